@@ -2,6 +2,7 @@
 # In prometheus.yml:  rule_files: [alarms.yaml]  and a scrape job named "writ" with each node's admin
 # address. severity "page": wake somebody; "ticket": in working hours.
 # Rules that test the age of the process also report what happened before its first scrape.
+# Generated from governance/alarm/alarms.def.
 groups:
   - name: writ-nodes
     rules:

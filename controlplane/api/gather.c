@@ -3,7 +3,9 @@
 #include "api/health/health.h"
 #include "api/visible.h"
 
+#include "alarm/table.h"
 #include "base/check.h"
+#include "base/json_read.h"
 #include "catalogue/erasure/erasure_progress.h"
 #include "catalogue/webhooks/webhooks.h"
 
@@ -303,18 +305,33 @@ static bool digests_agree(struct api_ctx *x, const struct json_doc *doc, size_t 
 static void put_away(struct api_ctx *x, struct json_writer *w, const struct api_part *part,
                      size_t n)
 {
-    json_name(w, "cluster_alarms");
-    json_begin_array(w);
+    struct alarms all = {0};
     for (size_t i = 0; i < n; i++) {
         const struct view_node *node = view_node_by_id(x->view, part[i].node);
         if (part[i].status != 200 && node && node->fenced)
-            json_put_cstr(
-                w, arena_printf(x->arena,
-                                "node %d is down or unreachable: start it or check its log; if it "
-                                "is lost, run writ node replace %d or writ node remove %d",
-                                node->id, node->id, node->id));
+            ALARM_RAISE(NODE_DOWN, &all, node->id, node->id, node->id);
     }
-    json_end_array(w);
+    alarms_write_texts(&all, "cluster_alarms", w);
+    alarms_write_named(&all, "named_cluster_alarms", x->api->config.node_id, w);
+    alarms_free(&all);
+}
+
+/* Copies a node's status, and names its alarms if its release does not. */
+static void put_node_status(struct json_writer *w, const struct json_doc *doc, int32_t node)
+{
+    struct slice object = json_raw(doc, 0);
+    uint32_t texts = json_find(doc, 0, "alarms");
+    struct alarms all = {0};
+    if (texts == JSON_NONE || json_get(doc, 0, "named_alarms") != JSON_NONE) {
+        json_put_raw(w, doc->text);
+        return;
+    }
+    alarms_read_older(&all, doc, texts);
+    json_begin_object(w);
+    json_put_raw(w, slice_of(object.p + 1, object.n - 2));
+    alarms_write_named(&all, "named_alarms", node, w);
+    json_end_object(w);
+    alarms_free(&all);
 }
 
 /* Contracts that enforce, where governance is off. */
@@ -370,7 +387,7 @@ static void on_status(struct api_ctx *x, struct api_pending *p, const struct api
     json_begin_array(&w);
     for (size_t i = 0; i < n; i++)
         if (doc[i].n)
-            json_put_raw(&w, bytes_slice(&part[i].body));
+            put_node_status(&w, &doc[i], part[i].node);
     json_end_array(&w);
     api_put_missing(&w, part, n);
     json_name(&w, "digests_agree");

@@ -89,7 +89,7 @@ static bool is_left_out(struct copy *c, uint32_t element)
 static bool holds_messages(struct slice member)
 {
     return slice_eq_str(member, "alarms") || slice_eq_str(member, "message") ||
-           slice_eq_str(member, "detail");
+           slice_eq_str(member, "detail") || slice_eq_str(member, "subject");
 }
 
 /* NOLINTNEXTLINE(misc-no-recursion): at most COPY_DEPTH_MAX levels */

@@ -1,10 +1,12 @@
 /* status: every node at a glance. */
 #include "cli/status.h"
 
+#include "alarm/table.h"
 #include "cli/display.h"
 #include "cli/erasure.h"
 #include "cli/link_site.h"
 #include "cli/status_health.h"
+#include "cli/status_notes.h"
 #include "cli/status_quarantines.h"
 #include "cli/table.h"
 #include "cli/terminal.h"
@@ -155,7 +157,7 @@ static void tell_cluster(const cJSON *status)
     table_note("Cluster %s, controller: node %s", text_of(status, "cluster_id"), bytes_cstr(&cell));
     cli_site_print_role(output_member(status, "site"));
     if (cJSON_IsFalse(cJSON_GetObjectItemCaseSensitive(status, "digests_agree")))
-        table_note("ALARM: nodes have different contents at the same catalogue version");
+        table_note("ALARM: %s", ALARM_FORMAT(DIGESTS_DIFFER));
     bytes_clear(&cell);
     if (cJSON_GetArraySize(cJSON_GetObjectItemCaseSensitive(status, "missing")) > 0) {
         output_cell(status, "missing", &cell);
@@ -254,6 +256,7 @@ bool cli_status_local(struct slice json)
     cJSON_AddItemToArray(nodes, node);
     terminal_guard();
     tell_node(nodes, node);
+    status_print_notes(json, false);
     cJSON_Delete(nodes);
     return true;
 }
@@ -296,6 +299,8 @@ int cli_status(struct cli *c)
             cli_tell_all_webhook_states(c);
         status_hint_health(a.json);
     }
+    if (rc == 0 && c->format == CLI_TABLE)
+        status_print_notes(bytes_slice(&a.body), cli_flag(c, "health"));
     const char *failure = rc == 0 && cli_flag(c, "check") ? check_failure(a.json) : NULL;
     if (failure != NULL) {
         (void)fflush(stdout);

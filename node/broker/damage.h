@@ -3,18 +3,18 @@
 #ifndef BROKER_DAMAGE_H
 #define BROKER_DAMAGE_H
 
+#include "alarm/alarms.h"
 #include "broker/broker.h"
 
-enum { DAMAGE_ALARMS_MAX = 4, DAMAGE_ALARM_BYTES = 1280 };
+enum { DAMAGE_ALARMS_MAX = 4 };
 
 struct damage_summary {
     uint64_t ranges, lost_ranges;      /* current counts */
     uint64_t found, repaired, skipped; /* ranges, since the start */
     int64_t scrubbed_ms;               /* wall-clock time of the last complete scrub; 0: none */
-    size_t alarms_n;
-    char alarm[DAMAGE_ALARMS_MAX + 1][DAMAGE_ALARM_BYTES];
 };
-void broker_damage(struct broker *b, struct damage_summary *out);
+/* Replaces the contents of both. */
+void broker_damage(struct broker *b, struct damage_summary *out, struct alarms *alarms);
 void broker_damage_json(struct broker *b, struct bytes *out); /* NodeDamage of the admin API */
 void broker_damage_metrics(const struct broker *b, struct metric_set *out);
 

@@ -1,4 +1,5 @@
 #include "broker/health.h"
+#include "alarm/table.h"
 #include "broker/partitions/cleaner.h"
 #include "broker/partitions/masks/redact.h"
 #include "broker/partitions/once/once_memory.h"
@@ -9,31 +10,21 @@
 
 enum {
     LOOK_MS = 1000,
-    FULL_ALARM_MS = 30000,      /* after the last batch that found no memory */
-    OUTDATED_ALARM_MS = 30000,  /* after the last partition that this node gave up */
-    COMPACTION_LATE_MS = 60000, /* as in alarms.yaml */
+    FULL_ALARM_MS = 30000,     /* after the last batch that found no memory */
+    OUTDATED_ALARM_MS = 30000, /* after the last partition that this node gave up */
 };
 
-static char *next_alarm(struct broker_health *h)
-{
-    ASSERT(h->alarms_n < BROKER_HEALTH_ALARMS_MAX);
-    return h->alarm[h->alarms_n++];
-}
-
-static void alarm_once(const struct broker *b, struct broker_health *h)
+static void alarm_once(const struct broker *b, struct alarms *out)
 {
     const struct topic_row *full = once_memory_full_topic(b, b->now_ms - FULL_ALARM_MS);
     if (!full)
         return;
     const struct topic_row *largest = once_memory_largest_topic(b);
-    (void)snprintf(next_alarm(h), BROKER_HEALTH_ALARM_BYTES,
-                   "once-memory has no room for new ids of %.*s, whose producers get a retriable "
-                   "error; %.*s uses the most: raise once-memory or shorten once.window",
-                   SLICE_FMT(view_topic_name(full->view)),
-                   SLICE_FMT(view_topic_name(largest->view)));
+    ALARM_RAISE(ONCE_MEMORY_FULL, out, SLICE_FMT(view_topic_name(full->view)),
+                SLICE_FMT(view_topic_name(largest->view)));
 }
 
-static void alarm_replay(const struct broker *b, struct broker_health *h)
+static void alarm_replay(const struct broker *b, struct broker_health *h, struct alarms *out)
 {
     struct txn_replay_stats replay;
     txn_replay_stats(b->partitions.replay, &replay);
@@ -41,49 +32,51 @@ static void alarm_replay(const struct broker *b, struct broker_health *h)
         h->replay_full_until_ms = b->now_ms + FULL_ALARM_MS;
     h->replay_full = replay.full_refusals;
     if (b->now_ms < h->replay_full_until_ms)
-        (void)snprintf(next_alarm(h), BROKER_HEALTH_ALARM_BYTES,
-                       "replay-memory is full, and producers of signed records get a retriable "
-                       "error: raise replay-memory or shorten signing.window");
+        ALARM_RAISE(REPLAY_MEMORY_FULL, out);
 }
 
-static void alarm_outdated(const struct broker *b, struct broker_health *h)
+static void alarm_outdated(const struct broker *b, struct broker_health *h, struct alarms *out)
 {
     if (b->metrics.outdated_leaders > h->outdated_leaders)
         h->outdated_until_ms = b->now_ms + OUTDATED_ALARM_MS;
     h->outdated_leaders = b->metrics.outdated_leaders;
     if (b->now_ms < h->outdated_until_ms)
-        (void)snprintf(next_alarm(h), BROKER_HEALTH_ALARM_BYTES,
-                       "this node was elected although it lacked acknowledged records: "
-                       "its log names the partitions; find out whether a data "
-                       "directory was put back from a snapshot");
+        ALARM_RAISE(LEADER_OUTDATED, out);
 }
 
-static void alarm_compaction(const struct broker *b, struct broker_health *h)
+static void alarm_compaction(const struct broker *b, struct alarms *out)
 {
     struct cleaner_gauges g = cleaner_gauges(b);
-    if (g.late_ms > COMPACTION_LATE_MS)
-        (void)snprintf(next_alarm(h), BROKER_HEALTH_ALARM_BYTES,
-                       "compaction of %.*s is more than a minute behind its maximum lag: look for "
-                       "an open transaction, too few in-sync replicas, or a slow or full disk",
-                       SLICE_FMT(g.latest));
+    if (g.late_ms > ALARM_COMPACTION_LATE_MS)
+        ALARM_RAISE(COMPACTION_LATE, out, SLICE_FMT(g.latest));
     if (g.failing)
-        (void)snprintf(next_alarm(h), BROKER_HEALTH_ALARM_BYTES,
-                       "compaction fails on this node: see its log");
+        ALARM_RAISE(COMPACTION_FAILS, out);
 }
 
-void broker_health(const struct broker *b, struct broker_health *h)
+static void count_unreported_topics(const struct broker *b, struct omissions *out)
+{
+    char node[24];
+    size_t n = 0;
+    for (size_t i = 0; i < UNREPORTED_TOPIC_SLOTS; i++)
+        n += b->now_ms < b->sessions.unreported_until_ms[i];
+    (void)snprintf(node, sizeof node, "node %d", b->config.node_id);
+    omissions_add(out, OMITTED_AT_LEAST, "waiting-topics", slice_str(node), n);
+}
+
+void broker_health(const struct broker *b, struct broker_health *h, struct alarms *out)
 {
     if (b->now_ms < h->next_ms)
         return;
     h->next_ms = b->now_ms + LOOK_MS;
     h->quarantines_n = quarantine_report_list(b, h->quarantine);
-    h->alarms_n = 0;
-    alarm_once(b, h);
-    alarm_replay(b, h);
-    alarm_outdated(b, h);
-    alarm_compaction(b, h);
-    h->alarms_n += tier_store_alarm(b, h->alarm[h->alarms_n], BROKER_HEALTH_ALARM_BYTES);
-    h->alarms_n += tier_damage_alarm(b, h->alarm[h->alarms_n], BROKER_HEALTH_ALARM_BYTES);
-    h->alarms_n += redact_alarm(b, h->alarm[h->alarms_n], BROKER_HEALTH_ALARM_BYTES);
-    h->alarms_n += queues_alarm(b, h->alarm[h->alarms_n], BROKER_HEALTH_ALARM_BYTES);
+    alarms_free(out);
+    alarm_once(b, out);
+    alarm_replay(b, h, out);
+    alarm_outdated(b, h, out);
+    alarm_compaction(b, out);
+    tier_store_alarm(b, out);
+    tier_damage_alarm(b, out);
+    redact_alarm(b, out);
+    queues_alarm(b, out);
+    count_unreported_topics(b, &out->omitted);
 }

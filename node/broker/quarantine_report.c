@@ -68,9 +68,10 @@ size_t quarantine_report_list(const struct broker *b,
                               struct quarantine_report out[QUARANTINE_REPORTS_MAX])
 {
     struct map_iter it = {0};
-    size_t n = 0;
+    size_t n = 0, all = 0;
     for (const struct topic_row *t; (t = next_quarantine(b, &it)) != NULL;) {
         struct quarantine_report r = report_quarantine(b, t);
+        all += r.records != 0;
         if (r.records == 0 || (n == QUARANTINE_REPORTS_MAX && !is_more_urgent(&r, &out[n - 1])))
             continue;
         n += n < QUARANTINE_REPORTS_MAX;
@@ -79,7 +80,7 @@ size_t quarantine_report_list(const struct broker *b,
             out[at] = out[at - 1];
         out[at] = r;
     }
-    return n;
+    return all;
 }
 
 void quarantine_report_add(const struct broker *b, enum quarantine_gauge gauge,

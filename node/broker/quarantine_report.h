@@ -15,7 +15,8 @@ struct quarantine_report {
     int32_t at_risk;    /* partitions that have used most of their retention */
 };
 
-/* Lists those that have records, the most urgent first, and returns how many it has listed. */
+/* Lists those that have records, the most urgent first. Returns their number, which may exceed
+ * that of the reports. */
 size_t quarantine_report_list(const struct broker *b,
                               struct quarantine_report out[QUARANTINE_REPORTS_MAX]);
 

@@ -11,6 +11,7 @@
 #ifndef CONTROL_CONTROL_H
 #define CONTROL_CONTROL_H
 
+#include "alarm/alarms.h"
 #include "base/metrics.h"
 #include "catalogue/catalogue.h"
 #include "identity/cluster_file.h"
@@ -192,9 +193,9 @@ void control_groups(struct control *c, const struct control_groups_query *query,
                     control_group_done done, void *arg);
 /* Of all groups, as of the last look. From any thread. */
 void control_lag_metrics(struct control *c, struct metric_set *out);
-/* Describes a queue that has just lost records or soon will, even if its leader has not opened it.
- * Returns false if there is none. From any thread. */
-bool control_lag_alarm(struct control *c, char *text, size_t size_bytes);
+/* Reports a queue that has just lost records or soon will, even if its leader has not opened it.
+ * From any thread. */
+void control_lag_alarms(struct control *c, struct alarms *out);
 void control_metrics(struct control *c, struct metric_set *out); /* the others; from any thread */
 
 /* The audit file does not fit the chain: shown in status until the next start. From any thread. */

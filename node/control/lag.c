@@ -393,13 +393,16 @@ void lag_note_losses(struct lag *l, int64_t now_ms)
     }
 }
 
+static bool has_lost_since(const struct lag_row *r, int64_t after_ms)
+{
+    return r->lost_ms && r->lost_ms > after_ms && !r->had_webhook;
+}
+
 const struct lag_row *lag_find_loss(const struct lag *l, int64_t after_ms)
 {
-    for (size_t i = 0; i < l->rows_n; i++) {
-        const struct lag_row *r = &l->row[i];
-        if (r->lost_ms && r->lost_ms > after_ms && !r->had_webhook)
-            return r;
-    }
+    for (size_t i = 0; i < l->rows_n; i++)
+        if (has_lost_since(&l->row[i], after_ms))
+            return &l->row[i];
     return NULL;
 }
 
@@ -425,6 +428,16 @@ const struct lag_row *lag_find_at_risk(const struct lag *l, int64_t percent, int
             return &l->row[i];
     }
     return NULL;
+}
+
+size_t lag_count_backlogs(const struct lag *l, int64_t after_ms, int64_t percent, int64_t now_ms)
+{
+    size_t n = 0;
+    for (size_t i = 0; i < l->rows_n; i++) {
+        int64_t used = retention_used_percent(l, &l->row[i], now_ms);
+        n += has_lost_since(&l->row[i], after_ms) || (used >= percent && used < 100);
+    }
+    return n;
 }
 
 /* A leader reports only the queues that a worker has opened there. This covers the others too. */

@@ -131,6 +131,8 @@ const struct lag_row *lag_find_at_risk(const struct lag *l, int64_t percent, int
 void lag_note_losses(struct lag *l, int64_t now_ms);
 /* The first queue whose loss was noted after this time, or NULL. */
 const struct lag_row *lag_find_loss(const struct lag *l, int64_t after_ms);
+/* The number of queues that either of the two searches would accept. */
+size_t lag_count_backlogs(const struct lag *l, int64_t after_ms, int64_t percent, int64_t now_ms);
 /* Rows that no leader has answered for. */
 size_t lag_unknown(const struct lag *l);
 

@@ -17,7 +17,6 @@
 #include "group/share.h"
 #include "policy/webhook_group.h"
 
-#include <stdio.h>
 #include <string.h>
 
 enum {
@@ -63,8 +62,8 @@ struct lagging {
     int64_t next_ms;
     size_t looks, rounds;
     uint64_t unknown_total;
-    struct metric_set metrics;             /* under the control's lock */
-    char alarm[BROKER_HEALTH_ALARM_BYTES]; /* likewise; empty: none */
+    struct metric_set metrics; /* under the control's lock */
+    struct alarms alarms;      /* likewise */
 };
 
 void lagging_open(struct control *c)
@@ -94,17 +93,17 @@ static void with_broker(struct control *c, void (*call)(void *arg, struct broker
 /* ---- the end of a round ---- */
 
 /* As at a leader, a loss takes precedence over a risk. */
-static void describe_alarm(const struct lag *l, char text[BROKER_HEALTH_ALARM_BYTES])
+static void alarm_backlog(const struct lag *l, struct alarms *out)
 {
-    const struct lag_row *loss = lag_find_loss(l, thread_boot_ms() - BROKER_QUEUE_LOSS_ALARM_MS);
-    const struct lag_row *risk = lag_find_at_risk(l, BROKER_QUEUE_RISK_PERCENT, thread_time_ms());
-    text[0] = '\0';
-    if (loss)
-        broker_describe_queue_loss(l->group[loss->group].id, l->topic[loss->topic].name,
-                                   loss->partition, text);
-    else if (risk)
-        broker_describe_queue_risk(l->group[risk->group].id, l->topic[risk->topic].name,
-                                   risk->partition, text);
+    int64_t after_ms = thread_boot_ms() - BROKER_QUEUE_LOSS_ALARM_MS, now_ms = thread_time_ms();
+    const struct lag_row *loss = lag_find_loss(l, after_ms);
+    const struct lag_row *r = loss ? loss : lag_find_at_risk(l, BROKER_QUEUE_RISK_PERCENT, now_ms);
+    if (!r)
+        return;
+    broker_alarm_backlog(l->group[r->group].id, l->topic[r->topic].name, r->partition, r == loss,
+                         out);
+    omissions_add(&out->omitted, OMITTED_EXACTLY, "queue-backlogs", SLICE_NULL,
+                  lag_count_backlogs(l, after_ms, BROKER_QUEUE_RISK_PERCENT, now_ms) - 1);
 }
 
 static void publish(struct control *c, struct round *r)
@@ -113,11 +112,12 @@ static void publish(struct control *c, struct round *r)
     struct metric_set set = {0};
     g->unknown_total += lag_unknown(r->lag);
     lag_metrics(r->lag, thread_time_ms(), thread_boot_ms() - r->began_ms, g->unknown_total, &set);
-    char alarm[BROKER_HEALTH_ALARM_BYTES] = "";
+    struct alarms alarms = {0};
     lag_note_losses(r->lag, thread_boot_ms());
-    describe_alarm(r->lag, alarm);
+    alarm_backlog(r->lag, &alarms);
     pthread_mutex_lock(&c->lock);
-    memcpy(g->alarm, alarm, sizeof alarm);
+    alarms_free(&g->alarms);
+    g->alarms = alarms;
     struct metric_set old = g->metrics;
     g->metrics = set;
     pthread_mutex_unlock(&c->lock);
@@ -428,12 +428,11 @@ void control_lag_metrics(struct control *c, struct metric_set *out)
     pthread_mutex_unlock(&c->lock);
 }
 
-bool control_lag_alarm(struct control *c, char *text, size_t size_bytes)
+void control_lag_alarms(struct control *c, struct alarms *out)
 {
     pthread_mutex_lock(&c->lock);
-    int n = snprintf(text, size_bytes, "%s", c->lagging->alarm);
+    alarms_append(out, &c->lagging->alarms);
     pthread_mutex_unlock(&c->lock);
-    return n > 0;
 }
 
 void lagging_free(struct control *c)
@@ -441,5 +440,6 @@ void lagging_free(struct control *c)
     struct lagging *g = c->lagging;
     lag_free(g->last);
     metric_set_free(&g->metrics);
+    alarms_free(&g->alarms);
     mem_free(g);
 }

@@ -69,6 +69,6 @@ void gateway_renew(struct gateway_threads *g, const struct runtime_tls *tls); /*
 void gateway_metrics(const struct gateway_threads *g, struct metric_set *out);
 void gateway_ask_link_report(struct gateway_threads *g, const struct link_report_question *q);
 void gateway_link_metrics(struct gateway_threads *g, struct metric_set *out);
-void gateway_link_alarms(struct gateway_threads *g, struct json_writer *w); /* writes array items */
+void gateway_link_alarms(struct gateway_threads *g, struct alarms *out);
 
 #endif

@@ -4,11 +4,11 @@
 
 enum { PUBLISH_EVERY_MS = 1000 };
 
-static void publish(struct gateway_threads *all, struct metric_set metrics, struct bytes alarms)
+static void publish(struct gateway_threads *all, struct metric_set metrics, struct alarms alarms)
 {
     pthread_mutex_lock(&all->lock);
     metric_set_free(&all->links.metrics);
-    bytes_free(&all->links.alarms);
+    alarms_free(&all->links.alarms);
     all->links.metrics = metrics;
     all->links.alarms = alarms;
     pthread_mutex_unlock(&all->lock);
@@ -19,7 +19,7 @@ static void on_timer(void *arg)
     struct gateway_thread *g = arg;
     struct mirror_report *report = NULL;
     struct metric_set metrics = {0};
-    struct bytes alarms = {0};
+    struct alarms alarms = {0};
     struct arena a;
     arena_init(&a, 0);
     size_t n = mirror_report(&g->core, &a, &report);
@@ -42,7 +42,7 @@ void link_monitor_follow_view(struct gateway_thread *g)
 void link_monitor_stop(struct gateway_thread *g)
 {
     gateway_timer_stop(&g->core, &g->all->links.timer);
-    publish(g->all, (struct metric_set){0}, (struct bytes){0});
+    publish(g->all, (struct metric_set){0}, (struct alarms){0});
 }
 
 int link_monitor_report(struct gateway_thread *g, struct slice name, struct bytes *json,
@@ -69,11 +69,9 @@ void gateway_link_metrics(struct gateway_threads *g, struct metric_set *out)
     pthread_mutex_unlock(&g->lock);
 }
 
-void gateway_link_alarms(struct gateway_threads *g, struct json_writer *w)
+void gateway_link_alarms(struct gateway_threads *g, struct alarms *out)
 {
     pthread_mutex_lock(&g->lock);
-    const char *texts = (const char *)g->links.alarms.p;
-    for (size_t at = 0; at < g->links.alarms.n; at += strlen(texts + at) + 1)
-        json_put_cstr(w, texts + at);
+    alarms_append(out, &g->links.alarms);
     pthread_mutex_unlock(&g->lock);
 }

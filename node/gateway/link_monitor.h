@@ -12,7 +12,7 @@ struct link_monitor {
     struct mirror_monitor history;
     /* Protected by gateway_threads.lock. */
     struct metric_set metrics;
-    struct bytes alarms;
+    struct alarms alarms;
 };
 
 /* On the first loop. */

@@ -26,6 +26,8 @@ static bool unknown_topic_is_due(struct broker *b, struct slice name)
     }
     if (free)
         *free = (struct unknown_topic){hash, b->now_ms};
+    b->sessions.unreported_until_ms[hash % UNREPORTED_TOPIC_SLOTS] =
+        free ? 0 : b->now_ms + BROKER_UNKNOWN_EVERY_MS;
     return free != NULL;
 }
 

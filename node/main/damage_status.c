@@ -2,25 +2,11 @@
 
 #include "base/codec.h"
 
-static void summary_of(const struct node *n, struct damage_summary *out)
-{
-    *out = (struct damage_summary){0};
-    if (n->runtime)
-        runtime_damage(n->runtime, out);
-}
-
-void damage_alarms(const struct node *n, struct json_writer *w)
-{
-    struct damage_summary d;
-    summary_of(n, &d);
-    for (size_t i = 0; i < d.alarms_n; i++)
-        json_put_cstr(w, d.alarm[i]);
-}
-
 void damage_status(const struct node *n, struct json_writer *w)
 {
-    struct damage_summary d;
-    summary_of(n, &d);
+    struct damage_summary d = {0};
+    if (n->runtime)
+        runtime_damage(n->runtime, &d);
     json_name(w, "damage");
     json_begin_object(w);
     json_member_int(w, "ranges", (int64_t)d.ranges);

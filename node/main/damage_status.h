@@ -5,7 +5,6 @@
 #include "base/json.h"
 #include "main/node.h"
 
-void damage_alarms(const struct node *n, struct json_writer *w); /* writes array items */
 void damage_status(const struct node *n, struct json_writer *w); /* writes the member "damage" */
 
 #endif

@@ -1,6 +1,7 @@
 #include "main/issuer.h"
 
 #include "admin/admin.h"
+#include "alarm/table.h"
 #include "api/api.h"
 #include "base/codec.h"
 #include "base/log.h"
@@ -135,25 +136,18 @@ int issuer_sign_in(void *arg, const struct api_issuer_step *step, struct bytes *
     return rc;
 }
 
-void issuer_alarm(const struct node *n, const struct view *view, struct json_writer *w)
+void issuer_alarm(const struct node *n, const struct view *view, struct alarms *out)
 {
     struct oidc_facts f;
-    char text[512];
     if (!n->oidc)
         return;
     if (!*n->config.oauth_groups_claim && has_group_grant(view, false))
-        json_put_cstr(w, "Grants with issuer_groups neither allow nor deny anything on this node: "
-                         "set oauth-groups-claim");
+        ALARM_RAISE(ISSUER_GROUPS_IGNORED, out);
     oidc_facts(n->oidc, &f);
     if (!*f.problem)
         return;
     if (f.keys)
-        (void)snprintf(text, sizeof text,
-                       "the issuer's keys cannot be fetched, those from %s remain in use: %s",
-                       TIME_TEXT(f.fetched_ms), f.problem);
+        ALARM_RAISE(ISSUER_KEYS_OLD, out, TIME_TEXT(f.fetched_ms), f.problem);
     else
-        (void)snprintf(text, sizeof text,
-                       "nobody can log in with a token: the issuer's keys cannot be fetched: %s",
-                       f.problem);
-    json_put_cstr(w, text);
+        ALARM_RAISE(ISSUER_KEYS_MISSING, out, f.problem);
 }

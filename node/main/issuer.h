@@ -2,6 +2,7 @@
 #ifndef MAIN_ISSUER_H
 #define MAIN_ISSUER_H
 
+#include "alarm/alarms.h"
 #include "base/json.h"
 #include "main/node.h"
 #include "policy/caller.h"
@@ -19,6 +20,6 @@ void issuer_enter(const struct node *n, struct slice token, struct caller *c);
 /* The hook `issuer` of admin_hooks; `arg` is the node. */
 int issuer_sign_in(void *arg, const struct api_issuer_step *step, struct bytes *out,
                    struct err *err);
-void issuer_alarm(const struct node *n, const struct view *view, struct json_writer *w);
+void issuer_alarm(const struct node *n, const struct view *view, struct alarms *out);
 
 #endif

@@ -2,6 +2,7 @@
 
 #include "address/address.h"
 #include "admin/admin.h"
+#include "alarm/table.h"
 #include "base/codec.h"
 #include "base/log.h"
 #include "base/mem.h"
@@ -337,69 +338,37 @@ void doors_status(const struct node *n, struct json_writer *w)
 }
 
 /* A controller of the first release does not record the listeners that a node registers. */
-static void alarm_unknown(const struct node *n, struct json_writer *w)
+static void alarm_unknown(const struct node *n, struct alarms *out)
 {
     const struct view *v = admin_view(n->admin);
     const struct view_node *own = v ? view_node_by_id(v, n->folder.node_id) : NULL;
     if (own && !own->fenced && !slice_eq_str(own->listeners, n->doors->others_told))
-        json_put_cstr(w,
-                      "the other nodes do not know this node's listeners, because the controller "
-                      "ran an older release when this node started: restart this node");
+        ALARM_RAISE(LISTENERS_UNKNOWN, out);
     if (v)
         view_unref(v);
 }
 
-static void alarm_end(const char *what, int64_t end_ms, int64_t due_ms, const char *file,
-                      struct json_writer *w)
-{
-    int64_t now_ms = thread_wall_ms();
-    char text[2 * CONFIG_TEXT_MAX];
-    if (now_ms < due_ms)
-        return;
-    (void)snprintf(text, sizeof text,
-                   "%s %s at %s: replace %s; the new one is loaded without a restart", what,
-                   now_ms < end_ms ? "ends" : "has ended", TIME_TEXT(end_ms), file);
-    json_put_cstr(w, text);
-}
-
-static void alarm_not_yet_valid(int64_t begin_ms, const char *file, struct json_writer *w)
-{
-    char text[2 * CONFIG_TEXT_MAX];
-    if (thread_wall_ms() >= begin_ms)
-        return;
-    (void)snprintf(text, sizeof text,
-                   "the certificate for clients is not valid before %s: replace %s, or correct "
-                   "this node's clock",
-                   TIME_TEXT(begin_ms), file);
-    json_put_cstr(w, text);
-}
-
-static void alarm_not_loaded(const struct tlsproxy *proxy, struct json_writer *w)
-{
-    char problem[TLSPROXY_PROBLEM_BYTES], text[TLSPROXY_PROBLEM_BYTES + 200];
-    if (!tlsproxy_problem(proxy, problem))
-        return;
-    (void)snprintf(
-        text, sizeof text,
-        "the TLS certificate and key files cannot be loaded; the previous ones remain in "
-        "use, but the node would fail to restart: %s",
-        problem);
-    json_put_cstr(w, text);
-}
-
-void doors_alarm(const struct node *n, struct json_writer *w)
+void doors_alarm(const struct node *n, struct alarms *out)
 {
     const struct config *c = &n->config;
-    int64_t end_ms, due_ms;
-    alarm_unknown(n, w);
+    char problem[TLSPROXY_PROBLEM_BYTES];
+    int64_t now_ms = thread_wall_ms(), end_ms, due_ms;
+    alarm_unknown(n, out);
     if (!n->doors->proxy)
         return;
-    alarm_not_loaded(n->doors->proxy, w);
-    alarm_not_yet_valid(tlsproxy_begin_ms(n->doors->proxy), c->tls_certificate, w);
+    if (tlsproxy_problem(n->doors->proxy, problem))
+        ALARM_RAISE(TLS_NOT_LOADED, out, problem);
+    int64_t begin_ms = tlsproxy_begin_ms(n->doors->proxy);
+    if (now_ms < begin_ms)
+        ALARM_RAISE(CLIENT_CERTIFICATE_EARLY, out, TIME_TEXT(begin_ms), c->tls_certificate);
     tlsproxy_certificate(n->doors->proxy, &end_ms, &due_ms);
-    alarm_end("the certificate for clients", end_ms, due_ms, c->tls_certificate, w);
+    if (now_ms >= due_ms)
+        ALARM_RAISE(CLIENT_CERTIFICATE_ENDS, out, now_ms < end_ms ? "ends" : "has ended",
+                    TIME_TEXT(end_ms), c->tls_certificate);
     tlsproxy_lists(n->doors->proxy, &end_ms, &due_ms);
-    alarm_end("a revocation list", end_ms, due_ms, c->tls_client_crl, w);
+    if (now_ms >= due_ms)
+        ALARM_RAISE(REVOCATION_LIST_ENDS, out, now_ms < end_ms ? "ends" : "has ended",
+                    TIME_TEXT(end_ms), c->tls_client_crl);
 }
 
 void doors_metrics(const struct node *n, struct metric_set *out)

@@ -3,6 +3,7 @@
 #ifndef MAIN_LISTENERS_H
 #define MAIN_LISTENERS_H
 
+#include "alarm/alarms.h"
 #include "base/json.h"
 #include "base/metrics.h"
 #include "events/loop/limits.h"
@@ -52,7 +53,7 @@ void doors_let_in(struct node *n);
 bool doors_admin_is_plain(const struct node *n);
 /* Report the listeners in the node's status, alarms and metrics. */
 void doors_status(const struct node *n, struct json_writer *w);
-void doors_alarm(const struct node *n, struct json_writer *w);
+void doors_alarm(const struct node *n, struct alarms *out);
 void doors_metrics(const struct node *n, struct metric_set *out);
 void doors_stop(struct node *n); /* stops accepting TLS clients */
 void doors_free(struct node *n);

@@ -10,6 +10,7 @@
 #include "main/status_health.h"
 #include "main/status_site.h"
 
+#include "alarm/table.h"
 #include "base/codec.h"
 #include "base/json.h"
 #include "base/version.h"
@@ -201,11 +202,11 @@ static void put_link(struct json_writer *w, const struct link_stats *s)
     json_end_object(w);
 }
 
-enum { EXPIRY_ALARM_DAYS = 90, CLOCK_ALARM_MS = 10000, CLOCK_DOUBT_ALARM_MS = 60000 };
+enum { CLOCK_ALARM_MS = ALARM_CLOCK_APART_S * 1000, CLOCK_DOUBT_ALARM_MS = 60000 };
 
 static bool ends_soon(int64_t expires_ms)
 {
-    return expires_ms >= 0 && expires_ms - thread_time_ms() < (int64_t)EXPIRY_ALARM_DAYS * 86400000;
+    return expires_ms >= 0 && expires_ms - thread_time_ms() < (int64_t)ALARM_EXPIRY_DAYS * 86400000;
 }
 
 static void put_certificate(struct json_writer *w, const struct control_facts *f)
@@ -227,45 +228,41 @@ static size_t voters(const struct view *v)
     return count;
 }
 
-static void alarm_partitions(struct json_writer *w, const char *which, uint64_t n,
-                             const struct view_place *first, const char *advice)
+#define COUNT_AND_FIRST(n, first)                                                                  \
+    (size_t)(n), SLICE_FMT((first).topic->name), (first).partition, (n) > 1 ? ", ..." : ""
+
+static void alarm_partitions(struct alarms *out, const struct view_counts *c)
 {
-    char text[512];
-    if (!n)
-        return;
-    snprintf(text, sizeof text, "partitions %s: %" PRIu64 " (%.*s/%d%s); %s", which, n,
-             SLICE_FMT(first->topic->name), first->partition, n > 1 ? ", ..." : "", advice);
-    json_put_cstr(w, text);
+    uint64_t leaderless = c->leaderless - c->conflicting;
+    if (c->conflicting)
+        ALARM_RAISE(PARTITIONS_CONFLICT, out,
+                    COUNT_AND_FIRST(c->conflicting, c->first_conflicting));
+    if (leaderless)
+        ALARM_RAISE(PARTITIONS_LEADERLESS, out, COUNT_AND_FIRST(leaderless, c->first_leaderless));
+    if (c->under_min_isr)
+        ALARM_RAISE(PARTITIONS_UNDER_MIN_ISR, out,
+                    COUNT_AND_FIRST(c->under_min_isr, c->first_under_min_isr));
 }
 
 /* What the controller hears of the others. */
-static void alarm_nodes(struct json_writer *w, const struct control_facts *f)
+static void alarm_nodes(struct alarms *out, const struct control_facts *f)
 {
-    char text[160];
     for (size_t i = 0; i < f->nodes_n; i++) {
         const struct controller_node *n = &f->node[i];
-        if (!n->alive || (!n->full && !n->slow))
-            continue;
-        snprintf(text, sizeof text, "%s %d is %s, or was recently: other nodes lead where possible",
-                 n->full ? "the disk of node" : "node", n->id, n->full ? "full" : "slow");
-        json_put_cstr(w, text);
+        if (n->alive && n->full)
+            ALARM_RAISE(DISK_FULL, out, n->id);
+        else if (n->alive && n->slow)
+            ALARM_RAISE(NODE_SLOW, out, n->id);
     }
 }
 
 /* First voters that have never registered; told once, by the controller. */
-static void alarm_awaited(struct json_writer *w, const struct control_facts *f,
-                          const struct view *v)
+static void alarm_awaited(struct alarms *out, const struct control_facts *f, const struct view *v)
 {
-    char text[200];
     for (size_t i = 0; f->ready && v && i < v->nodes_n; i++) {
         const struct view_node *n = &v->node[i];
-        if (!view_node_is_awaited(n))
-            continue;
-        snprintf(text, sizeof text,
-                 "node %d is a voter and has not started yet: start it with its bundle; if it is "
-                 "lost, run writ node replace %d or writ node remove %d",
-                 n->id, n->id, n->id);
-        json_put_cstr(w, text);
+        if (view_node_is_awaited(n))
+            ALARM_RAISE(VOTER_NOT_STARTED, out, n->id, n->id, n->id);
     }
 }
 
@@ -274,43 +271,30 @@ static const char *ahead_or_behind(int64_t off_ms)
     return off_ms < 0 ? "behind" : "ahead of";
 }
 
-static int64_t seconds(int64_t ms)
+static long long seconds(int64_t ms)
 {
     return (ms < 0 ? -ms : ms) / 1000;
 }
 
 /* Whose clock is believed: placement/clock.h. */
-static void alarm_clock(struct json_writer *w, const struct control_facts *f, int32_t node)
+static void alarm_clock(struct alarms *out, const struct control_facts *f, int32_t node)
 {
-    char text[400] = "", whose[80] = "the other nodes";
+    char whose[80] = "the other nodes";
     int64_t off_ms = f->clock.off_ms, apart_ms = f->clock_ahead_ms;
     bool apart =
         f->controller != node && (apart_ms >= CLOCK_ALARM_MS || apart_ms <= -CLOCK_ALARM_MS);
     if (apart && f->controller >= 0)
         snprintf(whose, sizeof whose, "that of the controller, node %d", f->controller);
     if (f->clock.sure && (f->clock.wrong || f->clock.jumped))
-        snprintf(text, sizeof text,
-                 "this node's clock is %" PRId64
-                 " s %s %s: it uses the time on which the nodes agree; check its time service",
-                 seconds(off_ms), ahead_or_behind(off_ms), whose);
+        ALARM_RAISE(CLOCK_WRONG, out, seconds(off_ms), ahead_or_behind(off_ms), whose);
     else if (f->clock.jumped)
-        snprintf(text, sizeof text,
-                 "this node's clock has jumped %s by %" PRId64
-                 " s, and no other node can tell which time is correct: for %" PRId64
-                 " min more nothing is deleted by time, then the clock is trusted; if it is wrong, "
-                 "correct it before then",
-                 off_ms < 0 ? "back" : "ahead", seconds(off_ms), f->clock.left_ms / 60000 + 1);
+        ALARM_RAISE(CLOCK_JUMPED, out, off_ms < 0 ? "back" : "ahead", seconds(off_ms),
+                    (long long)f->clock.left_ms / 60000 + 1);
     else if (apart)
-        snprintf(text, sizeof text,
-                 "this node's clock is %" PRId64 " s %s %s: check the time service on both%s",
-                 seconds(apart_ms), ahead_or_behind(apart_ms), whose,
-                 f->clock.sure ? "" : "; until a majority agrees nothing is deleted by time");
+        ALARM_RAISE(CLOCK_APART, out, seconds(apart_ms), ahead_or_behind(apart_ms), whose,
+                    f->clock.sure ? "" : "; until a majority agrees nothing is deleted by time");
     else if (f->clock.doubted_ms > CLOCK_DOUBT_ALARM_MS)
-        snprintf(text, sizeof text,
-                 "no majority of the voters agrees with this node's clock: nothing is deleted by "
-                 "time here; check the time service on all nodes");
-    if (*text)
-        json_put_cstr(w, text);
+        ALARM_RAISE(CLOCK_DOUBTED, out);
 }
 
 static void put_clock(struct json_writer *w, const struct control_facts *f)
@@ -324,26 +308,18 @@ static void put_clock(struct json_writer *w, const struct control_facts *f)
 }
 
 /* What goes an hour after an upgrade, and how to keep it. */
-static void alarm_spared(struct json_writer *w, const struct node *n)
+static void alarm_spared(struct alarms *out, const struct node *n)
 {
     struct store_spared s = {0};
-    char text[320], until[TIME_TEXT_SIZE];
     if (n->runtime)
         runtime_spared(n->runtime, &s);
-    if (!s.replicas)
-        return;
-    time_text(s.until_ms, until);
-    snprintf(text, sizeof text,
-             "an earlier release kept more than the topics' retention allows: %" PRIu64
-             " bytes will be deleted at %s (replicas on this node: %" PRIu64
-             "); to keep them, increase the topics' retention before then",
-             s.bytes, until, s.replicas);
-    json_put_cstr(w, text);
+    if (s.replicas)
+        ALARM_RAISE(RETENTION_PENDING, out, (unsigned long long)s.bytes, TIME_TEXT(s.until_ms),
+                    (size_t)s.replicas);
 }
 
-static void alarm_contracts(struct json_writer *w, const struct view *view)
+static void alarm_contracts(struct alarms *out, const struct view *view)
 {
-    char text[480];
     size_t broken = 0;
     struct slice first = SLICE_NULL;
     for (size_t i = 0; view && i < view->topics_n; i++) {
@@ -352,27 +328,20 @@ static void alarm_contracts(struct json_writer *w, const struct view *view)
         if (broken++ == 0)
             first = view_topic_at(view, i)->name;
     }
-    if (!broken)
-        return;
-    snprintf(text, sizeof text,
-             "%zu contracts have a schema that does not compile on this node, the first is that of "
-             "%.*s: their topics accept no records here; apply them with a schema that writ plan "
-             "accepts",
-             broken, SLICE_FMT(first));
-    json_put_cstr(w, text);
+    if (broken)
+        ALARM_RAISE(CONTRACTS_BROKEN, out, broken, SLICE_FMT(first));
 }
 
-static void alarm_unmasked(struct json_writer *w, const struct view *view)
+static void alarm_unmasked(struct alarms *out, const struct view *view)
 {
     for (size_t i = 0; view && !view->access && i < view->topics_n; i++)
         if (contract_masks(view_topic_at(view, i)->contract)) {
-            json_put_cstr(w, "personal data is not masked, because access control is off: run writ "
-                             "access on, or change the contracts to personal.mode: label");
+            ALARM_RAISE(NOT_MASKED, out);
             return;
         }
 }
 
-static void alarm_compaction(struct json_writer *w, const struct view *view)
+static void alarm_compaction(struct alarms *out, const struct view *view)
 {
     enum { NAMED_MAX = 20 };
     struct bytes text = {0};
@@ -380,78 +349,74 @@ static void alarm_compaction(struct json_writer *w, const struct view *view)
     for (size_t i = 0; view && i < view->topics_n; i++) {
         const struct view_topic *t = view_topic_at(view, i);
         if (t->compaction.held && held++ < NAMED_MAX)
-            bytes_printf(&text, "%s%.*s",
-                         held > 1 ? ", "
-                                  : "topics with cleanup.policy=compact that predate compaction "
-                                    "and still keep every value: ",
-                         SLICE_FMT(t->name));
+            bytes_printf(&text, "%s%.*s", held > 1 ? ", " : "", SLICE_FMT(t->name));
     }
     if (held > NAMED_MAX)
         bytes_printf(&text, " and %zu more", held - NAMED_MAX);
-    bytes_add_str(&text, "; to compact them: writ topic compact NAME, or --all");
     if (held)
-        json_put_string(w, bytes_slice(&text));
+        ALARM_RAISE(COMPACTION_HELD, out, bytes_cstr(&text));
     bytes_free(&text);
 }
 
 /* An upgrade has put another file in the place of the one that runs. */
-static void alarm_program(struct json_writer *w)
+static void alarm_program(struct alarms *out)
 {
     static const char deleted[] = " (deleted)";
     char path[4096];
     ssize_t n = readlink("/proc/self/exe", path, sizeof path);
     size_t end = sizeof deleted - 1;
     if (n > (ssize_t)end && memcmp(path + (size_t)n - end, deleted, end) == 0)
-        json_put_cstr(w, "this node's executable was replaced: the old one keeps running until the "
-                         "node restarts");
+        ALARM_RAISE(PROGRAM_REPLACED, out);
 }
 
-static void put_alarms(struct json_writer *w, const struct node *n, const struct control_facts *f,
-                       const struct view_counts *c, const struct view *view)
+static void raise_alarms(struct alarms *out, const struct node *n, const struct control_facts *f,
+                         const struct view_counts *c, const struct view *view)
 {
-    json_name(w, "alarms");
-    json_begin_array(w);
-    status_health_alarms(n, f, view, free_bytes(n), w);
-    alarm_partitions(w, "with conflicting acknowledged records and no leader", c->conflicting,
-                     &c->first_conflicting, "choose a replica: see writ topic elect --help");
-    alarm_partitions(w, "without a leader", c->leaderless - c->conflicting, &c->first_leaderless,
-                     "start the nodes that hold them; if their disks are lost: writ restore "
-                     "--beside or, without a backup, writ topic elect --unclean");
-    alarm_partitions(w, "with fewer in-sync replicas than min.insync.replicas", c->under_min_isr,
-                     &c->first_under_min_isr,
-                     "they refuse acks=all: start the nodes that hold them");
-    damage_alarms(n, w);
-    alarm_nodes(w, f);
-    alarm_clock(w, f, n->folder.node_id);
-    alarm_spared(w, n);
-    alarm_program(w);
-    issuer_alarm(n, view, w);
-    doors_alarm(n, w);
-    alarm_awaited(w, f, view);
-    alarm_contracts(w, view);
-    alarm_unmasked(w, view);
+    status_health_alarms(n, f, view, free_bytes(n), out);
+    alarm_partitions(out, c);
+    if (n->runtime)
+        runtime_damage_alarms(n->runtime, out);
+    alarm_nodes(out, f);
+    alarm_clock(out, f, n->folder.node_id);
+    alarm_spared(out, n);
+    alarm_program(out);
+    issuer_alarm(n, view, out);
+    doors_alarm(n, out);
+    alarm_awaited(out, f, view);
+    alarm_contracts(out, view);
+    alarm_unmasked(out, view);
     if (view && !site_copies(&view->site))
-        alarm_compaction(w, view);
-    status_site_alarms(w, view, thread_time_ms());
-    gateway_link_alarms(n->events_http.gateway, w);
-    status_backup_alarms(w, view, thread_wall_ms());
-    status_erasure_alarm(w, view, thread_wall_ms());
+        alarm_compaction(out, view);
+    status_site_alarms(out, view, thread_time_ms());
+    gateway_link_alarms(n->events_http.gateway, out);
+    status_backup_alarms(out, view, thread_wall_ms());
+    status_erasure_alarm(out, view, thread_wall_ms());
     if (f->audit_damaged)
-        json_put_cstr(w, "the audit log's file does not continue the catalogue's chain: run writ "
-                         "audit verify");
+        ALARM_RAISE(AUDIT_DAMAGED, out);
     if (f->digests_differ)
-        json_put_cstr(w,
-                      "nodes have different catalogues: see \"heard\" in the controller's status");
+        ALARM_RAISE(CATALOGUES_DIFFER, out);
     if (f->ready && voters(view) % 2 == 0) /* told once, by the controller */
-        json_put_cstr(w, "the number of voters is even, which is no safer than one fewer: add a "
-                         "node (writ node add); it becomes a voter automatically");
+        ALARM_RAISE(VOTERS_EVEN, out);
     if (f->linked && ends_soon(f->cert_expires_ms))
-        json_put_cstr(w, "this node's certificate expires soon and could not be renewed: see its "
-                         "log, or rejoin it (writ node replace)");
+        ALARM_RAISE(CERTIFICATE_ENDS, out);
     if (f->linked && ends_soon(f->authority_expires_ms))
-        json_put_cstr(w, "the cluster's CA certificate expires soon: after that the nodes cannot "
-                         "communicate; run writ rotate authority");
-    json_end_array(w);
+        ALARM_RAISE(AUTHORITY_ENDS, out);
+}
+
+static void put_findings(struct json_writer *w, struct node *n, const struct control_facts *f,
+                         const struct view_counts *c, const struct view *view)
+{
+    struct alarms all = {0};
+    char node[24];
+    snprintf(node, sizeof node, "node %d", n->folder.node_id);
+    raise_alarms(&all, n, f, c, view);
+    alarms_write_texts(&all, "alarms", w);
+    alarms_write_named(&all, "named_alarms", n->folder.node_id, w);
+    status_waiting_write(&n->waiting, view, thread_wall_ms(), w);
+    size_t more = status_health_quarantines(n, w);
+    omissions_add(&all.omitted, OMITTED_EXACTLY, "quarantines", slice_str(node), more);
+    omissions_write(&all.omitted, w);
+    alarms_free(&all);
 }
 
 void status_write(struct node *n, struct bytes *out)
@@ -485,9 +450,7 @@ void status_write(struct node *n, struct bytes *out)
         json_member_bool(&w, "disk_full", true);
     status_site_write(&w, view);
     put_clock(&w, &f);
-    put_alarms(&w, n, &f, &partitions, view);
-    status_waiting_write(&n->waiting, view, thread_wall_ms(), &w);
-    status_health_quarantines(n, &w);
+    put_findings(&w, n, &f, &partitions, view);
     write_note(n, view, &partitions, note);
     if (*note)
         json_member_cstr(&w, "note", note);

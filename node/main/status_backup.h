@@ -2,10 +2,10 @@
 #ifndef MAIN_STATUS_BACKUP_H
 #define MAIN_STATUS_BACKUP_H
 
-#include "base/json.h"
+#include "alarm/alarms.h"
 #include "catalogue/view.h"
 
-void status_backup_alarms(struct json_writer *w, const struct view *v, int64_t now_ms);
+void status_backup_alarms(struct alarms *out, const struct view *v, int64_t now_ms);
 /* When the last backup finished, or 0. Backups that ended when a site became the standby have
  * moved to the other site, and do not count. */
 int64_t status_backup_ms(const struct view *v);

@@ -1,11 +1,8 @@
 #include "main/status_erasure.h"
 
+#include "alarm/table.h"
 #include "base/minmax.h"
 #include "catalogue/erasure/erasure_progress.h"
-
-#include <inttypes.h>
-
-enum { ERASURE_OLD_S = 3600 }; /* as in alarms.yaml */
 
 static const struct view_erasure *oldest_pending(const struct view *v)
 {
@@ -28,15 +25,13 @@ int64_t status_erasure_age_s(const struct view *v, int64_t now_ms)
     return e ? max_i64(now_ms - e->sequence, 0) / 1000 : 0;
 }
 
-void status_erasure_alarm(struct json_writer *w, const struct view *v, int64_t now_ms)
+void status_erasure_alarm(struct alarms *out, const struct view *v, int64_t now_ms)
 {
     struct bytes text = {0};
-    if (status_erasure_age_s(v, now_ms) <= ERASURE_OLD_S)
+    if (status_erasure_age_s(v, now_ms) <= ALARM_ERASURE_PENDING_S)
         return;
     const struct view_erasure *e = oldest_pending(v);
-    bytes_printf(&text, "erasure %" PRId64 " has been waiting for more than an hour for ", e->id);
     erasure_describe_waiting(v, e, &text);
-    bytes_add_str(&text, ": see writ erase status");
-    json_put_string(w, bytes_slice(&text));
+    ALARM_RAISE(ERASURE_PENDING, out, (long long)e->id, bytes_cstr(&text));
     bytes_free(&text);
 }

@@ -3,13 +3,14 @@
 #ifndef MAIN_STATUS_HEALTH_H
 #define MAIN_STATUS_HEALTH_H
 
+#include "alarm/alarms.h"
 #include "base/json.h"
 #include "main/node.h"
 
-/* The member "quarantines". */
-void status_health_quarantines(const struct node *n, struct json_writer *w);
+/* The member "quarantines". Returns how many it leaves out. */
+size_t status_health_quarantines(const struct node *n, struct json_writer *w);
 
 void status_health_alarms(const struct node *n, const struct control_facts *f,
-                          const struct view *view, uint64_t free_bytes, struct json_writer *w);
+                          const struct view *view, uint64_t free_bytes, struct alarms *out);
 
 #endif

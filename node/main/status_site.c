@@ -1,8 +1,9 @@
 #include "main/status_site.h"
 
+#include "alarm/table.h"
 #include "api/standby/site_status.h"
 
-enum { SWITCH_STUCK_MS = 60000 }; /* as in alarms.yaml */
+enum { SWITCH_STUCK_MS = ALARM_SITE_SWITCH_MINUTES * 60000 };
 
 void status_site_write(struct json_writer *w, const struct view *v)
 {
@@ -14,23 +15,19 @@ void status_site_write(struct json_writer *w, const struct view *v)
     json_end_object(w);
 }
 
-void status_site_alarms(struct json_writer *w, const struct view *v, int64_t now_ms)
+void status_site_alarms(struct alarms *out, const struct view *v, int64_t now_ms)
 {
     if (!v)
         return;
     if (site_accepts_writes(&v->site)) {
         if (view_has_standby_token(v) && !view_site_link(v))
-            json_put_cstr(w, "this site has a token for a standby but no Link to it, and cannot "
-                             "tell whether it copies: apply the Link, or revoke the token");
+            ALARM_RAISE(PRIMARY_WITHOUT_LINK, out);
     } else if (v->site.status.role == SITE_DEPOSED)
-        json_put_cstr(w, "there were two primaries, and this site has stopped accepting writes: "
-                         "point its clients at the other site, and run writ link resync here");
+        ALARM_RAISE(SITE_DEPOSED, out);
     else if (!view_site_link(v))
-        json_put_cstr(w, "this site copies nothing: apply a Link to the primary, and see writ "
-                         "link status");
+        ALARM_RAISE(STANDBY_WITHOUT_LINK, out);
     else if (!site_copies(&v->site) && now_ms - v->site.changed_ms > SWITCH_STUCK_MS)
-        json_put_cstr(w, "a switchover or failover has held up writes for more than a minute: see "
-                         "writ link status");
+        ALARM_RAISE(SITE_SWITCH_STUCK, out);
 }
 
 void status_site_add_role(const struct view *v, struct metric_set *out)

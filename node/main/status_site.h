@@ -3,12 +3,13 @@
 #ifndef MAIN_STATUS_SITE_H
 #define MAIN_STATUS_SITE_H
 
+#include "alarm/alarms.h"
 #include "base/json.h"
 #include "base/metrics.h"
 #include "catalogue/view.h"
 
 void status_site_write(struct json_writer *w, const struct view *v);
-void status_site_alarms(struct json_writer *w, const struct view *v, int64_t now_ms);
+void status_site_alarms(struct alarms *out, const struct view *v, int64_t now_ms);
 void status_site_add_role(const struct view *v, struct metric_set *out);
 void status_site_add_term(const struct view *v, struct metric_set *out);
 

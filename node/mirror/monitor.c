@@ -1,5 +1,7 @@
 #include "mirror/monitor.h"
 
+#include "alarm/table.h"
+
 /* The next topic of a link that this node supervises, or NULL. */
 static const struct view_topic *next_supervised(const struct view *v, const struct mirror_report *r,
                                                 size_t *at)
@@ -171,34 +173,22 @@ void mirror_metrics(const struct mirror_reports *all, struct metric_set *out)
 
 /* ---- Alarms. They name no topic or address, because more callers see them than the Link. ---- */
 
-static void end_alarm(const struct mirror_report *r, struct bytes *out)
-{
-    bytes_printf(out, ": see writ link status %.*s", SLICE_FMT(r->name));
-    bytes_add_u8(out, 0);
-}
-
-static void alarm_causes(const struct view *v, const struct mirror_report *r, struct bytes *out)
+static void alarm_causes(const struct view *v, const struct mirror_report *r, struct alarms *out)
 {
     size_t stopped = 0, written = 0, at = 0;
     for (const struct view_topic *t; (t = next_supervised(v, r, &at)) != NULL;) {
         stopped += t->link->status.state == LINK_STOPPED;
         written += t->link->status.cause == LINK_CAUSE_WRITTEN;
     }
-    if (stopped > 0) {
-        bytes_printf(out, "a link has stopped copying %zu topic%s", stopped,
-                     stopped > 1 ? "s" : "");
-        end_alarm(r, out);
-    }
-    if (written > 0) {
-        bytes_printf(out, "the source of a link has received records for %zu promoted topic%s",
-                     written, written > 1 ? "s" : "");
-        end_alarm(r, out);
-    }
+    if (stopped > 0)
+        ALARM_RAISE(LINK_STOPPED, out, stopped, stopped > 1 ? "s" : "", SLICE_FMT(r->name));
+    if (written > 0)
+        ALARM_RAISE(LINK_WRITTEN, out, written, written > 1 ? "s" : "", SLICE_FMT(r->name));
 }
 
 /* The first copy of a large topic is far behind for hours, but it gains on the source. */
 static void alarm_progress(struct monitored_link *l, const struct mirror_report *r, int64_t now_ms,
-                           struct bytes *out)
+                           struct alarms *out)
 {
     const char *code = r->problem.code;
     int64_t lag_records = 0;
@@ -216,37 +206,30 @@ static void alarm_progress(struct monitored_link *l, const struct mirror_report 
     }
     if (!code)
         l->sound_ms = now_ms;
-    if (code && now_ms - l->sound_ms >= MONITOR_PROBLEM_MS)
-        bytes_printf(out, "%s (%s)",
-                     r->leads_to_standby
-                         ? "the standby may lack new records, because its link is failing"
-                         : "a link is failing",
-                     code);
+    bool fails = code && now_ms - l->sound_ms >= MONITOR_PROBLEM_MS;
+    if (fails && r->leads_to_standby)
+        ALARM_RAISE(STANDBY_LINK_FAILS, out, code, SLICE_FMT(r->name));
+    else if (fails)
+        ALARM_RAISE(LINK_FAILS, out, code, SLICE_FMT(r->name));
     else if (l->stays_behind)
-        bytes_add_str(out, "a link is more than a minute behind its source and is not catching up");
-    else
-        return;
-    end_alarm(r, out);
+        ALARM_RAISE(LINK_BEHIND, out, SLICE_FMT(r->name));
 }
 
 /* Just after a switchover, the last response of the other site may still have its old role. */
 static void alarm_partner(struct monitored_link *l, const struct view *v,
-                          const struct mirror_report *r, int64_t now_ms, struct bytes *out)
+                          const struct mirror_report *r, int64_t now_ms, struct alarms *out)
 {
     bool leads = partner_responds(r) && site_accepts_writes(&v->site);
     if (!leads || !partner_accepts_writes(r))
         l->single_ms = now_ms;
     if (now_ms - l->single_ms > MONITOR_SILENCE_MS)
-        bytes_add_str(out, "there are two primaries, and both accept writes");
+        ALARM_RAISE(SITE_TWO_PRIMARIES, out, SLICE_FMT(r->name));
     else if (leads && r->partner.role == SITE_DEPOSED)
-        bytes_add_str(out, "the other site is deposed, and copies nothing until its resync");
-    else
-        return;
-    end_alarm(r, out);
+        ALARM_RAISE(SITE_PARTNER_DEPOSED, out, SLICE_FMT(r->name));
 }
 
 void mirror_alarms(struct mirror_monitor *m, const struct mirror_reports *all, int64_t now_ms,
-                   struct bytes *out)
+                   struct alarms *out)
 {
     const struct mirror_monitor before = *m;
     m->links_n = all->n < LINKS_MAX ? all->n : LINKS_MAX;

@@ -3,6 +3,7 @@
 #ifndef MIRROR_MONITOR_H
 #define MIRROR_MONITOR_H
 
+#include "alarm/alarms.h"
 #include "base/json.h"
 #include "catalogue/links/links.h"
 #include "mirror/report.h"
@@ -35,8 +36,8 @@ struct mirror_reports {
 /* The object that api/links/link_status.c merges with those of the other nodes. */
 void mirror_write_report(const struct mirror_report *r, struct json_writer *w);
 void mirror_metrics(const struct mirror_reports *all, struct metric_set *out);
-/* Appends texts, each with a final NUL. Call it about once a second. */
+/* Call it about once a second. */
 void mirror_alarms(struct mirror_monitor *m, const struct mirror_reports *all, int64_t now_ms,
-                   struct bytes *out);
+                   struct alarms *out);
 
 #endif

@@ -63,8 +63,9 @@ struct runtime {
     _Atomic uint64_t spared_replicas, spared_bytes; /* likewise: broker_spared */
     _Atomic int64_t spared_until_ms;
     pthread_mutex_t damage_lock;
-    struct damage_summary damage;       /* likewise, under that lock: broker_damage */
-    struct broker_health broker_health; /* likewise */
+    struct damage_summary damage;               /* likewise, under that lock: broker_damage */
+    struct broker_health broker_health;         /* likewise */
+    struct alarms damage_alarms, broker_alarms; /* likewise */
     uint64_t epoch_told; /* the broker knows this broker epoch; before the thread runs */
 
     struct inbox inbox;

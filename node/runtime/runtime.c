@@ -296,6 +296,8 @@ void runtime_free(struct runtime *rt)
     for (int q = 0; q < DISK_QUEUES_N; q++)
         if (rt->writer[q])
             writer_free(rt->writer[q]); /* stopped; only now: runtime_health comes from elsewhere */
+    alarms_free(&rt->damage_alarms);
+    alarms_free(&rt->broker_alarms);
     files_free(&rt->files);
     arena_free(&rt->arena);
     for (int q = 0; q < DISK_QUEUES_N; q++)
@@ -514,6 +516,20 @@ void runtime_damage(struct runtime *rt, struct damage_summary *out)
 {
     pthread_mutex_lock(&rt->damage_lock);
     *out = rt->damage;
+    pthread_mutex_unlock(&rt->damage_lock);
+}
+
+void runtime_damage_alarms(struct runtime *rt, struct alarms *out)
+{
+    pthread_mutex_lock(&rt->damage_lock);
+    alarms_append(out, &rt->damage_alarms);
+    pthread_mutex_unlock(&rt->damage_lock);
+}
+
+void runtime_broker_alarms(struct runtime *rt, struct alarms *out)
+{
+    pthread_mutex_lock(&rt->damage_lock);
+    alarms_append(out, &rt->broker_alarms);
     pthread_mutex_unlock(&rt->damage_lock);
 }
 

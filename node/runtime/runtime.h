@@ -101,6 +101,8 @@ void runtime_health(const struct runtime *rt, uint32_t *data_age_ms, uint32_t *d
 void runtime_spared(const struct runtime *rt, struct store_spared *out);
 void runtime_damage(struct runtime *rt, struct damage_summary *out);       /* likewise */
 void runtime_broker_health(struct runtime *rt, struct broker_health *out); /* likewise */
+void runtime_damage_alarms(struct runtime *rt, struct alarms *out);        /* likewise; appends */
+void runtime_broker_alarms(struct runtime *rt, struct alarms *out);        /* likewise */
 /* Runs `call` on the data thread with the broker's facts, which are valid during the call. */
 void runtime_ask_report(struct runtime *rt, void (*call)(void *arg, const struct report *r),
                         void *arg);

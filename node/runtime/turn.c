@@ -123,8 +123,8 @@ static void note_health(struct runtime *rt)
     atomic_store(&rt->spared_bytes, spared.bytes);
     atomic_store(&rt->spared_until_ms, spared.until_ms);
     pthread_mutex_lock(&rt->damage_lock);
-    broker_damage(rt->broker, &rt->damage);
-    broker_health(rt->broker, &rt->broker_health);
+    broker_damage(rt->broker, &rt->damage, &rt->damage_alarms);
+    broker_health(rt->broker, &rt->broker_health, &rt->broker_alarms);
     pthread_mutex_unlock(&rt->damage_lock);
     atomic_store(&rt->full, broker_is_full(rt->broker));
 }

@@ -3,6 +3,7 @@
 #include "harness/jobs.h"
 
 #include "broker/queues/queues.h"
+#include "harness/first_alarm.h"
 
 enum {
     LOOK_US = 250000,
@@ -244,8 +245,9 @@ static void check_alarm(struct cluster *c, const struct jobs *j)
 {
     const struct sim_node *n = &c->node[cluster_random(c, (uint64_t)c->nodes)];
     char text[256];
-    if (n->serving && queues_alarm(n->broker, text, sizeof text) && strstr(text, j->topic) &&
-        !j->has_retention && j->partition[0].start + j->partition[1].start == 0)
+    if (n->serving && first_alarm(queues_alarm, n->broker, text, sizeof text) &&
+        strstr(text, j->topic) && !j->has_retention &&
+        j->partition[0].start + j->partition[1].start == 0)
         cluster_violation(c, "a false alarm: %s", text);
 }
 

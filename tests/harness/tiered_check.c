@@ -6,6 +6,7 @@
 #include "base/minmax.h"
 #include "broker/partitions/once/once_memory.h"
 #include "broker/partitions/tier/report.h"
+#include "harness/first_alarm.h"
 #include "tier/piece.h"
 
 #include <inttypes.h>
@@ -355,7 +356,8 @@ static bool node_is_tidy(struct cluster *c, struct sim_node *n, char *why, size_
                        t->label, n->at + 1, plog_size_bytes(log), plog_start_offset(log));
         return false;
     }
-    return !tier_store_alarm(n->broker, why, size) && !tier_damage_alarm(n->broker, why, size);
+    return !first_alarm(tier_store_alarm, n->broker, why, size) &&
+           !first_alarm(tier_damage_alarm, n->broker, why, size);
 }
 
 static bool may_be_committed(const struct tiered_partition *t, struct slice name)

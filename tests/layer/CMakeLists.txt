@@ -16,3 +16,5 @@ add_test(NAME layer_runners COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOU
 set_tests_properties(layer_reach layer_runners PROPERTIES LABELS "layer" TIMEOUT 300)
 writ_document(docs/reference/metrics.md ${CMAKE_CURRENT_SOURCE_DIR}/metrics_page.py)
 writ_document(docs/reference/plan-codes.md ${CMAKE_CURRENT_SOURCE_DIR}/plan_codes_page.py)
+writ_document(docs/reference/alarms.md ${CMAKE_CURRENT_SOURCE_DIR}/alarm_pages.py index)
+writ_document(deploy/alarms.yaml ${CMAKE_CURRENT_SOURCE_DIR}/alarm_pages.py rules)

@@ -5,7 +5,7 @@ import tables
 KINDS = {
     "VIOLATION": "A violation blocks the whole change.",
     "GUARD": "A guard is a violation that you can [override](../how-to/change-a-contract.md#override-a-guard). "
-             "If the change is intended, pass its code to `--accept`.",
+             "If the change is intended, pass its code to `--accept`. In JSON, it has `guard: true`.",
     "IMPACT": "An impact describes how a change affects others. It does not block the change.",
     "WARNING": "A warning points out a probable mistake in a document. It does not block the change, "
                "and JSON output lists it among the impacts.",

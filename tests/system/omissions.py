@@ -5,6 +5,9 @@ import sys
 import tempfile
 from pathlib import Path
 
+from deleting import writ
+from queues import FLAGS, JOBS, leave_backlog
+
 import node
 
 TEAM = {"kind": "Team", "name": "shop"}
@@ -74,6 +77,36 @@ def test_plan_and_apply_report_on_standard_error():
         counts = {(o["code"], o["kind"]): o["count"] for o in plan["omitted"]}
         assert sum(i["code"] == "schema.warning" for i in plan["impact"]) + counts["schema.warning", "exact"] == 600
         assert sum(i["code"] == "grant.none" for i in plan["impact"]) + counts["grant.none", "unexamined"] == 30
+
+
+def status_omits(n):
+    return {o["code"]: o["count"] for o in n.http("GET", "/v1/status")[1]["health"].get("omitted", [])}
+
+
+def test_status_counts_notices_and_waiting_topics():
+    with node.Node() as n:
+        for i in range(67):
+            n.kcat("-L", "-t", f"missing{i}", "-X", "allow.auto.create.topics=true")
+        node.wait(lambda: status_omits(n) == {"waiting-topics": 3, "topic.awaited": 59}, seen=lambda: status_omits(n))
+        done = run(["status", "--health", "--server", n.me["admin"]], [])
+        assert done.stdout.count("notice: A client is waiting") == 5, done
+        assert done.stderr == ("writ: waiting-topics of node 1: at least 3 more are not shown\n"
+                               "writ: topic.awaited: 59 more are not shown\n"), done
+
+
+def test_status_counts_backlogs_and_hides_their_topic():
+    def subjects(**caller):
+        status = n.http("GET", "/v1/status", **caller)[1]
+        return [a["subject"]["topic"] for a in status["named_alarms"] + status["health"]["problems"]]
+
+    with node.Node(*FLAGS) as n:
+        leave_backlog(n, ["mail"], partitions=3)
+        node.wait(lambda: status_omits(n).get("queue-backlogs") == 2, seen=lambda: status_omits(n))
+        n.change("POST", "/v1/apply", {"documents": [
+            {"kind": "Grant", "name": "watch", "principals": ["User:watcher"], "cluster": True, "operations": ["describe"]}]})
+        secret = n.http("POST", "/v1/tokens", {"name": "watch", "principal": "User:watcher"})[1]["token"]
+        writ(n, "access", "on", "--accept", "no-administrator")
+        assert set(subjects()) == {JOBS} and set(subjects(token=False, headers={"Authorization": f"Bearer {secret}"})) == {"<hidden>"}
 
 
 if __name__ == "__main__":

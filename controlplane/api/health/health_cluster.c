@@ -2,6 +2,9 @@
  * reports, so whatever fails `writ status --check` is a problem here. */
 #include "api/health/health.h"
 
+#include "alarm/table.h"
+#include "base/json_read.h"
+#include "base/map.h"
 #include "base/mem.h"
 
 enum { NOTICES_OF_A_KIND_MAX = 5 };
@@ -14,6 +17,8 @@ struct finding {
     const char *command; /* the arguments of writ, none of which contains a space */
     const char *affects; /* what to list: "partitions", "nodes", "topics", "webhooks" or "links" */
     int32_t node;        /* 0: it is not about one node */
+    uint32_t alarm;      /* its item of "named_alarms"; 0: it is no alarm */
+    bool has_several_subjects;
 };
 
 struct assessment {
@@ -22,25 +27,17 @@ struct assessment {
     struct json_doc doc;
     struct finding *finding; /* owned */
     size_t n, cap;
+    struct map notices; /* their lines, including the omitted ones */
+    struct omissions omitted;
 };
 
 static uint32_t status_member(const struct assessment *a, uint32_t object, const char *name)
 {
-    return json_type(&a->doc, object) == JSON_OBJECT ? json_get(&a->doc, object, name) : JSON_NONE;
-}
-
-/* The element of an array member that follows `item`, or the first if that is JSON_NONE. */
-static uint32_t status_next(const struct assessment *a, uint32_t object, const char *name,
-                            uint32_t item)
-{
-    uint32_t list = status_member(a, object, name);
-    if (json_type(&a->doc, list) != JSON_ARRAY)
-        return JSON_NONE;
-    return item == JSON_NONE ? json_first(&a->doc, list) : json_sibling(&a->doc, list, item);
+    return json_find(&a->doc, object, name);
 }
 
 #define STATUS_EACH(item, a, object, name)                                                         \
-    for (uint32_t item = JSON_NONE; ((item) = status_next(a, object, name, item)) != JSON_NONE;)
+    JSON_EACH (item, &(a)->doc, status_member(a, object, name))
 
 static int32_t status_int(const struct assessment *a, uint32_t at)
 {
@@ -187,76 +184,69 @@ static void assess_nodes(struct assessment *a)
     }
 }
 
-/* Alarms are texts. One that matches no row leads to its node's log. A command only reads. */
-static const struct alarm_lead {
-    const char *text, *covered_by, *command, *affects;
-} alarm_leads[] = {
-    {"writ link status", NULL, "link status", "links"},
-    {"writ erase status", NULL, "erase status", "nodes"},
-    {"writ link resync", NULL, "link resync --help", "links"},
-    {"there is no controller", "controller.missing", "status", "nodes"},
-    {"partitions with conflicting", NULL, "topic elect --help", "partitions"},
-    {"partitions without a leader", "partitions.unavailable", "status --health", "partitions"},
-    {"partitions with fewer", "partitions.unavailable", "status --health", "partitions"},
-    {"writ audit verify", NULL, "audit verify", "nodes"},
-    {"writ topic compact", NULL, "topic compact --help", "topics"},
-    {"does not compile", NULL, "get topics", "topics"},
-    {"a restore is open", NULL, "restore --help", "topics"},
-    {"the last complete backup", NULL, "backup --help", "nodes"},
-    {"writ rotate authority", NULL, "rotate authority --help", "nodes"},
-    {" voter", NULL, "node list", "nodes"},
-};
-
-static const struct alarm_lead *lead_of_alarm(const char *text)
+static const struct alarm_lead *lead_of_alarm(const struct assessment *a, uint32_t alarm)
 {
-    for (size_t i = 0; i < sizeof alarm_leads / sizeof *alarm_leads; i++)
-        if (strstr(text, alarm_leads[i].text))
-            return &alarm_leads[i];
-    return NULL;
+    return alarm_lead_of(status_text(a, status_member(a, alarm, "cause")));
 }
 
-static bool reports_alarm(const struct assessment *a, uint32_t node, const char *text)
+static bool status_has_same(const struct assessment *a, uint32_t one, uint32_t other,
+                            const char *name)
 {
-    STATUS_EACH (item, a, node, "alarms") {
-        if (json_string_is(&a->doc, item, slice_str(text)))
-            return true;
+    uint32_t i = status_member(a, one, name), k = status_member(a, other, name);
+    return i != JSON_NONE && k != JSON_NONE && json_equal(&a->doc, i, &a->doc, k);
+}
+
+/* The node's alarm that would be shown as the same line, or JSON_NONE. */
+static uint32_t repeated_alarm(const struct assessment *a, uint32_t node, uint32_t alarm)
+{
+    STATUS_EACH (item, a, node, "named_alarms") {
+        if (status_has_same(a, item, alarm, "message"))
+            return item;
     }
-    return false;
+    return JSON_NONE;
 }
 
 /* An alarm of several nodes is added for the first of them. */
-static void assess_alarm(struct assessment *a, uint32_t reporter, const char *text)
+static void assess_alarm(struct assessment *a, uint32_t reporter, uint32_t alarm)
 {
-    const struct alarm_lead *lead = lead_of_alarm(text);
+    const struct alarm_lead *lead = lead_of_alarm(a, alarm);
+    const char *text = status_text(a, status_member(a, alarm, "message"));
+    bool has_several_subjects = false;
     const char *ids = "";
     int32_t only = 0;
-    if (lead && lead->covered_by && count_findings(a, lead->covered_by) > 0)
+    if (lead->covered_by && count_findings(a, lead->covered_by) > 0)
         return;
     STATUS_EACH (node, a, 0, "nodes") {
         int32_t id = status_int(a, status_member(a, node, "node"));
-        if (!reports_alarm(a, node, text))
+        uint32_t same = repeated_alarm(a, node, alarm);
+        if (same == JSON_NONE)
             continue;
         if (node < reporter)
             return;
+        has_several_subjects |= !status_has_same(a, same, alarm, "subject");
         only = *ids ? 0 : id;
         ids = arena_printf(a->arena, "%s%s%d", ids, *ids ? ", " : "", id);
     }
-    add_finding(a, (struct finding){.code = "alarm",
-                                    .state = HEALTH_WARNING,
-                                    .summary = arena_printf(a->arena, "%s %s: %s.",
-                                                            only ? "Node" : "Nodes", ids, text),
-                                    .command = lead ? lead->command : logs_command(a, only),
-                                    .affects = lead ? lead->affects : "nodes",
-                                    .node = lead ? 0 : only});
+    add_finding(a,
+                (struct finding){.code = "alarm",
+                                 .state = HEALTH_WARNING,
+                                 .summary = arena_printf(a->arena, "%s %s: %s.",
+                                                         only ? "Node" : "Nodes", ids, text),
+                                 .command = lead->command ? lead->command : logs_command(a, only),
+                                 .affects = lead->affects,
+                                 .node = lead->command ? 0 : only,
+                                 .alarm = alarm,
+                                 .has_several_subjects = has_several_subjects});
 }
 
 static void add_notice(struct assessment *a, const char *code, const char *summary,
                        const char *command, const char *affects)
 {
-    for (size_t i = 0; i < a->n; i++)
-        if (strcmp(a->finding[i].summary, summary) == 0)
-            return;
-    if (count_findings(a, code) < NOTICES_OF_A_KIND_MAX)
+    if (map_put(&a->notices, slice_str(summary), a))
+        return;
+    if (count_findings(a, code) >= NOTICES_OF_A_KIND_MAX)
+        omissions_add(&a->omitted, OMITTED_EXACTLY, code, SLICE_NULL, 1);
+    else
         add_finding(a, (struct finding){.code = code,
                                         .state = HEALTH_WARNING,
                                         .is_notice = true,
@@ -269,8 +259,9 @@ static void assess_reports(struct assessment *a, uint32_t node)
 {
     int32_t id = status_int(a, status_member(a, node, "node"));
     const char *note = status_text(a, status_member(a, node, "note"));
-    STATUS_EACH (item, a, node, "alarms") {
-        assess_alarm(a, node, status_text(a, item));
+    omissions_read(&a->omitted, &a->doc, node);
+    STATUS_EACH (item, a, node, "named_alarms") {
+        assess_alarm(a, node, item);
     }
     STATUS_EACH (item, a, node, "waiting_topics") {
         add_notice(a, "topic.awaited",
@@ -326,15 +317,22 @@ static struct health health_of_node(const struct assessment *a, const struct vie
                                NULL};
     if (status_is_true(a, heard, "slow"))
         return (struct health){HEALTH_WARNING, "slow", NULL};
-    STATUS_EACH (item, a, own, "alarms") {
-        const struct alarm_lead *lead = lead_of_alarm(status_text(a, item));
-        if (!lead || !lead->covered_by)
+    STATUS_EACH (item, a, own, "named_alarms") {
+        if (!lead_of_alarm(a, item)->covered_by)
             return (struct health){HEALTH_WARNING, "active, with an alarm", NULL};
     }
     return (struct health){HEALTH_OK, "active", NULL};
 }
 
-static void put_finding(struct json_writer *w, const struct finding *f)
+static void put_alarm_member(struct json_writer *w, const struct assessment *a, uint32_t alarm,
+                             const char *name)
+{
+    uint32_t value = status_member(a, alarm, name);
+    json_name(w, name);
+    json_put_raw(w, value == JSON_NONE ? SLICE_LIT("null") : json_verbatim(&a->doc, value));
+}
+
+static void put_finding(struct json_writer *w, const struct assessment *a, const struct finding *f)
 {
     json_begin_object(w);
     json_member_cstr(w, "code", f->code);
@@ -343,6 +341,12 @@ static void put_finding(struct json_writer *w, const struct finding *f)
     json_member_cstr(w, "advice", f->advice);
     json_member_cstr(w, "affects", f->affects);
     json_member_known(w, "node", f->node > 0 ? f->node : -1);
+    if (f->alarm) {
+        put_alarm_member(w, a, f->alarm, "name");
+        put_alarm_member(w, a, f->alarm, "severity");
+        put_alarm_member(w, a, f->has_several_subjects ? JSON_NONE : f->alarm, "subject");
+        put_alarm_member(w, a, f->alarm, "remedy");
+    }
     json_name(w, "command");
     json_begin_array(w);
     for (const char *word = f->command, *end; word; word = end ? end + 1 : NULL) {
@@ -360,7 +364,7 @@ static void put_findings(struct json_writer *w, const struct assessment *a, bool
     for (enum health_state state = HEALTH_CRITICAL; health_is_problem(state); state--)
         for (size_t i = 0; i < a->n; i++)
             if (a->finding[i].state == state && a->finding[i].is_notice == notices)
-                put_finding(w, &a->finding[i]);
+                put_finding(w, a, &a->finding[i]);
     json_end_array(w);
 }
 
@@ -380,6 +384,7 @@ static void put_assessment(struct json_writer *w, const struct assessment *a)
     json_member_cstr(w, "summary", summaries[worst]);
     put_findings(w, a, false);
     put_findings(w, a, true);
+    omissions_write(&a->omitted, w);
     json_name(w, "nodes");
     json_begin_array(w);
     for (size_t i = 0; i < v->nodes_n; i++) {
@@ -410,4 +415,6 @@ void health_put_cluster(struct api_ctx *x, struct json_writer *w, const struct h
     }
     json_free(&a.doc);
     mem_free(a.finding);
+    map_free(&a.notices);
+    omissions_free(&a.omitted);
 }

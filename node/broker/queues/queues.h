@@ -3,6 +3,7 @@
 #ifndef BROKER_QUEUES_QUEUES_H
 #define BROKER_QUEUES_QUEUES_H
 
+#include "alarm/alarms.h"
 #include "broker/partitions/queue_hooks.h"
 
 extern const struct queue_hooks queue_hooks;
@@ -23,7 +24,7 @@ void queues_serve_ask(struct broker *b, struct peer_incoming *in);
 /* ---- report.c ---- */
 
 void queues_metrics(const struct broker *b, struct metric_set *out);
-/* Describes the most urgent problem of any queue. Returns false if there is none. */
-bool queues_alarm(const struct broker *b, char *text, size_t size_bytes);
+/* Raises the most urgent problem of any queue, and counts the other queues that have one. */
+void queues_alarm(const struct broker *b, struct alarms *out);
 
 #endif

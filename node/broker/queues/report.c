@@ -1,4 +1,5 @@
 /* The metrics and alarms of queues. */
+#include "alarm/table.h"
 #include "base/minmax.h"
 #include "broker/health.h"
 #include "broker/partitions/tier/read.h"
@@ -128,10 +129,13 @@ void queues_metrics(const struct broker *b, struct metric_set *out)
 
 /* ---- alarms ---- */
 
-static const char at_risk_problem[] = "has an unfinished record that retention will soon remove: "
-                                      "process it or lengthen the retention";
-static const char lost_problem[] = "has lost unfinished records to retention or a deletion: "
-                                   "lengthen the retention or shorten the retry delays";
+/* All formats of queues take the same arguments. */
+struct queue_problem {
+    enum alarm_cause cause;
+    const char *format; /* NULL: there is none */
+};
+#define PROBLEM(cause) ((struct queue_problem){ALARM_##cause, ALARM_FORMAT(cause)})
+static const struct queue_problem no_problem = {0};
 
 static bool names_collide(struct slice a, struct slice b)
 {
@@ -141,87 +145,75 @@ static bool names_collide(struct slice a, struct slice b)
     return a.n == b.n;
 }
 
-/* Why the group's dead-letter topic cannot have its name, or NULL. This is known before the first
+/* Why the group's dead-letter topic cannot have its name. This is known before the first
  * record is given up. */
-static const char *name_problem_of(const struct broker *b, const struct led_queue *q)
+static struct queue_problem name_problem_of(const struct broker *b, const struct led_queue *q)
 {
     char room[LADDER_NAME_SIZE];
     struct slice name = ladder_dead_name(q->name.topic, q->name.group, room);
     if (!name.p)
-        return "cannot write its dead letters, because the name of their topic would be too long: "
-               "use a shorter name for the group";
+        return PROBLEM(QUEUE_NAME_TOO_LONG);
     char fallback[LADDER_NAME_SIZE];
     struct ladder_name l;
     if (queue_letters_topic(b, q->name.topic, q->name.group) ||
         (ladder_name_parse(name, &l) && dead_letters_fallback_name(&l, fallback).p))
-        return NULL;
+        return no_problem;
     struct slice prefix = slice_of(name.p, q->name.topic.n + strlen(LADDER_DEAD_MARK));
     for (size_t i = view_topic_find(b->view, prefix); i < b->view->topics_n; i++) {
         struct slice other = view_topic_at(b->view, i)->name;
         if (!slice_starts(other, prefix))
             break;
         if (names_collide(name, other) && !slice_eq(name, other))
-            return "cannot write its dead letters, because another group's name differs only in "
-                   "'.' and '_', and its own is too long to be escaped: use a shorter name";
+            return PROBLEM(QUEUE_NAME_COLLIDES);
     }
-    return NULL;
+    return no_problem;
 }
 
-/* Returns NULL if there is none. */
-static const char *problem_of(const struct broker *b, const struct led_queue *q, int rank)
+static struct queue_problem problem_of(const struct broker *b, const struct led_queue *q)
 {
     uint64_t value[GAUGES];
-    if (rank == 0)
-        return q->lost_ms && b->now_ms - q->lost_ms < BROKER_QUEUE_LOSS_ALARM_MS ? lost_problem
-                                                                                 : NULL;
-    const char *of_name =
-        q->policy.dead_letters || q->writer.failing_ms ? name_problem_of(b, q) : NULL;
-    if (of_name)
+    if (q->lost_ms && b->now_ms - q->lost_ms < BROKER_QUEUE_LOSS_ALARM_MS)
+        return PROBLEM(QUEUE_LOST);
+    struct queue_problem of_name =
+        q->policy.dead_letters || q->writer.failing_ms ? name_problem_of(b, q) : no_problem;
+    if (of_name.format)
         return of_name;
     if (q->writer.failing_ms && b->now_ms - q->writer.failing_ms >= LETTERS_LATE_MS)
-        return "cannot write its dead letters: check the dead-letter topic and the node's log";
+        return PROBLEM(QUEUE_LETTERS_FAIL);
     gauges_of(b, q, value);
-    if (value[FULL])
-        return "has so many unfinished records that it gets no new ones: fix the consumers that "
-               "release or hold them";
-    return value[AT_RISK] ? at_risk_problem : NULL;
+    return value[FULL] ? PROBLEM(QUEUE_FULL) : value[AT_RISK] ? PROBLEM(QUEUE_AT_RISK) : no_problem;
 }
 
-static void describe_problem(const struct queue_name *name, const char *problem, char *text,
-                             size_t size_bytes)
+static void raise_problem(const struct queue_name *name, struct queue_problem p, struct alarms *out)
 {
     char room[LADDER_NAME_SIZE];
     struct slice group = name->group;
     group.n = group.n < LADDER_NAME_SIZE / 4 ? group.n : LADDER_NAME_SIZE / 4;
     group = ladder_group_spell(group, room); /* a name may contain any bytes */
-    (void)snprintf(text, size_bytes, "the group %.*s on partition %d of %.*s %s", SLICE_FMT(group),
-                   name->partition, SLICE_FMT(name->topic), problem);
+    alarm_raise(p.cause, p.format, out, SLICE_FMT(group), name->partition, SLICE_FMT(name->topic));
 }
 
-void broker_describe_queue_risk(struct slice group, struct slice topic, int32_t partition,
-                                char text[BROKER_HEALTH_ALARM_BYTES])
+void broker_alarm_backlog(struct slice group, struct slice topic, int32_t partition, bool is_lost,
+                          struct alarms *out)
 {
-    describe_problem(&(struct queue_name){group, topic, partition}, at_risk_problem, text,
-                     BROKER_HEALTH_ALARM_BYTES);
+    raise_problem(&(struct queue_name){group, topic, partition},
+                  is_lost ? PROBLEM(QUEUE_LOST) : PROBLEM(QUEUE_AT_RISK), out);
 }
 
-void broker_describe_queue_loss(struct slice group, struct slice topic, int32_t partition,
-                                char text[BROKER_HEALTH_ALARM_BYTES])
+void queues_alarm(const struct broker *b, struct alarms *out)
 {
-    describe_problem(&(struct queue_name){group, topic, partition}, lost_problem, text,
-                     BROKER_HEALTH_ALARM_BYTES);
-}
-
-bool queues_alarm(const struct broker *b, char *text, size_t size_bytes)
-{
-    for (int rank = 0; rank < 2; rank++) {
-        for (const struct led_queue *q = LIST_FIRST(&b->queues.led); q; q = LIST_NEXT(q, link)) {
-            const char *problem = q->core ? problem_of(b, q, rank) : NULL;
-            if (!problem)
-                continue;
-            describe_problem(&q->name, problem, text, size_bytes);
-            return true;
+    const struct led_queue *first = NULL;
+    struct queue_problem urgent = no_problem;
+    for (const struct led_queue *q = LIST_FIRST(&b->queues.led); q; q = LIST_NEXT(q, link)) {
+        struct queue_problem p = q->core ? problem_of(b, q) : no_problem;
+        if (!p.format)
+            continue;
+        omissions_add(&out->omitted, OMITTED_EXACTLY, "queue-alarms", SLICE_NULL, first != NULL);
+        if (!first || (p.cause == ALARM_QUEUE_LOST && urgent.cause != ALARM_QUEUE_LOST)) {
+            first = q;
+            urgent = p;
         }
     }
-    return false;
+    if (first)
+        raise_problem(&first->name, urgent, out);
 }

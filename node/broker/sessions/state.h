@@ -18,6 +18,8 @@ struct node_left {
     int64_t ms; /* when, by now_ms */
 };
 
+enum { UNREPORTED_TOPIC_SLOTS = 1024 };
+
 /* A name that a client asked for, and that no topic has (kafka/unknown_topics.c). */
 struct unknown_topic {
     uint64_t name;   /* its hash */
@@ -64,6 +66,8 @@ struct sessions {
     struct txn_ids ids;
     struct request_row *ids_first, *ids_last; /* InitProducerId requests that wait for a block */
     struct unknown_topic unknown[BROKER_UNKNOWN_TOPICS];
+    /* By the hash of a name for which `unknown` had no room: until when it counts as waited for. */
+    int64_t unreported_until_ms[UNREPORTED_TOPIC_SLOTS];
     struct denial denial[BROKER_DENIALS];
 };
 

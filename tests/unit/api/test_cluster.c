@@ -703,6 +703,24 @@ static void test_health_of_the_cluster(void **state)
     expect(w, 400, "query.invalid");
 }
 
+/* Node 1 runs an older release, and node 2 a newer one. Words in a sentence decide nothing. */
+static void test_alarms_of_other_releases_have_names(void **state)
+{
+    struct world *w = *state;
+    w->told[1] = READY(1, "\"the group voters on partition 4 of jobs cannot write its dead "
+                          "letters: check the dead-letter topic and the node's log\"");
+    w->told[2] = "{\"node\":2,\"ready\":true,\"alarms\":[\"partitions with fewer "
+                 "racks\"],\"named_alarms\":[{\"name\":\"New\",\"cause\":\"NEW\",\"subject\":{"
+                 "\"rack\":\"a\"},\"message\":\"partitions with fewer racks\"}]}";
+    call(w, "GET", "/v1/status");
+    expect_at(w, "/named_cluster_alarms/0/subject/node", "3");
+    expect_at(w, "/nodes/0/named_alarms/0/subject/group", "voters");
+    expect_at(w, "/health/problems/3/name", "QueueDeadLettersFail");
+    expect_at(w, "/health/problems/3/command/0", "logs");
+    expect_at(w, "/health/problems/4/name", "New");
+    expect_at(w, "/health/problems/4/subject/rack", "a");
+}
+
 /* The catalogue still has node 2 as active, as the controller and as a leader. */
 static void test_nothing_is_healthy_without_a_majority(void **state)
 {
@@ -938,6 +956,7 @@ int main(void)
         API_TEST(test_cluster_in_short),
         API_TEST(test_status_of_all),
         API_TEST(test_health_of_the_cluster),
+        API_TEST(test_alarms_of_other_releases_have_names),
         API_TEST(test_nothing_is_healthy_without_a_majority),
         API_TEST(test_groups_with_problems_come_first),
         API_TEST(test_jobs),

@@ -6,6 +6,7 @@
 #include "broker/queues/led_queue.h"
 #include "broker/queues/manage.h"
 #include "broker/queues/queues.h"
+#include "harness/first_alarm.h"
 #include "policy/dead_letters.h"
 
 #define KEEPS        ",\"queue\":{\"dead_letters\":\"keep\"}"
@@ -104,13 +105,13 @@ static void test_groups_that_differ_only_in_dots_each_get_dead_letters(void **st
 {
     (void)state;
     struct shop s = open_jobs(1, KEEPS);
-    char text[BROKER_HEALTH_ALARM_BYTES];
+    char text[800];
     put_jobs(&s, 0, "a");
     assert_int_equal(reject_into(&s, "a.b_c", JOBS ".dead.a.b_c"), 1);
     assert_int_equal(reject_into(&s, "a_b_c", JOBS ".dead.a--5Fb--5Fc"), 1);
     assert_int_equal(reject_into(&s, "a_b.c", JOBS ".dead.a--5Fb--2Ec"), 1);
     assert_int_equal(reject_into(&s, "a--5Fb--5Fc", JOBS ".dead.a--2D-5Fb--2D-5Fc"), 1);
-    assert_false(queues_alarm(world_broker(s.w), text, sizeof text));
+    assert_false(first_alarm(queues_alarm, world_broker(s.w), text, sizeof text));
     assert_true(metrics_have(&s, "writ_retry_dead_records{topic=\"" JOBS "\",group=\"a_b.c\"} 1"));
 
     /* The topics follow the contract, and are deleted with it. */
@@ -148,16 +149,16 @@ static void test_a_name_that_cannot_be_had_is_reported_before_a_record_is_given_
     (void)state;
     struct shop s = open_jobs(1, KEEPS);
     struct worker b = worker_of(s.w, "b");
-    char text[BROKER_HEALTH_ALARM_BYTES], group[80] = {0}, dead[LADDER_NAME_SIZE];
+    char text[800], group[80] = {0}, dead[LADDER_NAME_SIZE];
     memset(group, '_', sizeof group - 1);
     (void)snprintf(dead, sizeof dead, JOBS ".dead.%s", group);
     put_jobs(&s, 0, "a");
     assert_int_equal(reject_into(&s, group, dead), 1);
-    assert_false(queues_alarm(world_broker(s.w), text, sizeof text));
+    assert_false(first_alarm(queues_alarm, world_broker(s.w), text, sizeof text));
     group[0] = '.';
     b.group = group;
     assert_string_equal(take(&b, 1), "0-0x1");
-    assert_true(queues_alarm(world_broker(s.w), text, sizeof text));
+    assert_true(first_alarm(queues_alarm, world_broker(s.w), text, sizeof text));
     assert_true(strstr(text, "the group .___") && strstr(text, "use a shorter name"));
     world_free(s.w);
 }
@@ -259,7 +260,7 @@ static void test_a_queue_without_workers_is_reported_after_a_restart(void **stat
     (void)state;
     struct shop s = open_jobs(1, HOURLY ",\"retention\":{\"time\":\"1h\"}");
     struct worker a = worker_of(s.w, "a"), done = worker_of(s.w, "a");
-    char text[BROKER_HEALTH_ALARM_BYTES];
+    char text[800];
     done.group = "done";
     put_jobs(&s, 0, "a");
     assert_string_equal(take(&a, 1), "0-0x1");
@@ -272,7 +273,7 @@ static void test_a_queue_without_workers_is_reported_after_a_restart(void **stat
     assert_true(metrics_have(&s, "waiting_records{topic=\"" JOBS "\",group=\"mail\"} 1\n"));
     assert_true(metrics_have(&s, "served_partitions{topic=\"" JOBS "\",group=\"mail\"} 0\n"));
     assert_true(metrics_have(&s, "writ_queues 1\n"));
-    assert_true(queues_alarm(world_broker(s.w), text, sizeof text));
+    assert_true(first_alarm(queues_alarm, world_broker(s.w), text, sizeof text));
     assert_non_null(strstr(text, "retention will soon remove"));
     world_free(s.w);
 }

@@ -5,6 +5,7 @@
 #include "broker/health.h"
 #include "broker/queues/led_queue.h"
 #include "broker/queues/queues.h"
+#include "harness/first_alarm.h"
 #include "queue/store.h"
 
 static void crash(struct shop *s)
@@ -533,12 +534,12 @@ static void test_the_alarm_names_a_group_that_is_too_long_for_dead_letters(void 
     (void)state;
     struct shop s = open_jobs(1, ",\"retry\":[\"1s\"]");
     struct worker a = worker_with_long_group(&s);
-    char text[BROKER_HEALTH_ALARM_BYTES];
+    char text[800];
     put_jobs(&s, 0, "a");
     assert_string_equal(take(&a, 1), "0-0x1");
     assert_int_equal(answer(&a, 0, 0, QUEUE_REJECT), 0);
     world_run_ms(s.w, 61000);
-    assert_true(queues_alarm(world_broker(s.w), text, sizeof text));
+    assert_true(first_alarm(queues_alarm, world_broker(s.w), text, sizeof text));
     assert_non_null(strstr(text, "use a shorter name"));
     world_free(s.w);
 }

@@ -1,6 +1,8 @@
 /* When a link's problems and lag raise an alarm. */
 #include "mirror/monitor.h"
 
+#include "alarm/table.h"
+
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -11,10 +13,10 @@
 static bool rings(struct mirror_monitor *m, struct mirror_topic_report topic, int64_t now_ms)
 {
     const struct mirror_report link = {.name = SLICE_LIT("old"), .topic = &topic, .topics_n = 1};
-    struct bytes alarms = {0};
+    struct alarms alarms = {0};
     mirror_alarms(m, &(struct mirror_reports){.link = &link, .n = 1}, now_ms, &alarms);
     bool has_alarm = alarms.n > 0;
-    bytes_free(&alarms);
+    alarms_free(&alarms);
     return has_alarm;
 }
 
@@ -49,15 +51,16 @@ static void test_two_primaries_ring_unless_the_report_is_old(void **state)
     struct mirror_report link = {.name = SLICE_LIT("site"), .partner.is_known = true};
     const struct mirror_reports all = {&primary, &link, 1};
     struct mirror_monitor m = {0};
-    struct bytes alarms = {0};
+    struct alarms alarms = {0};
     (void)state;
     for (; link.partner.age_ms < 20000; link.partner.age_ms += 1000)
         mirror_alarms(&m, &all, link.partner.age_ms, &alarms);
     assert_int_equal(alarms.n, 0);
     link.partner.age_ms = 0;
     mirror_alarms(&m, &all, 40000, &alarms);
-    assert_non_null(strstr(bytes_cstr(&alarms), "two primaries"));
-    bytes_free(&alarms);
+    assert_int_equal(alarms.n, 1);
+    assert_int_equal(alarms.item[0].cause, ALARM_SITE_TWO_PRIMARIES);
+    alarms_free(&alarms);
 }
 
 int main(void)

@@ -13,7 +13,16 @@ export interface NodeHealth {
   health: Health;
 }
 
+export interface Omission {
+  code: string;
+  subject: string | null;
+  count: number;
+  kind: string;
+}
+
 export interface Problem {
+  /** Of an alarm. */
+  name?: string | null;
   code: string;
   state: string;
   summary: string;
@@ -38,6 +47,7 @@ export interface NodeStatus {
   free_bytes?: Num;
   reasons?: string[];
   alarms?: string[];
+  named_alarms?: { name: string | null; message: string }[];
   quarantines?: Quarantine[];
   controller?: number | null;
   partitions?: { total: number };
@@ -55,7 +65,14 @@ export interface Status extends NodeStatus {
   site?: Site;
   nodes?: NodeStatus[];
   missing?: number[];
-  health?: { state: string; summary: string; problems: Problem[]; notices: Problem[]; nodes: NodeHealth[] };
+  health?: {
+    state: string;
+    summary: string;
+    problems: Problem[];
+    notices: Problem[];
+    nodes: NodeHealth[];
+    omitted?: Omission[];
+  };
 }
 
 export const UNKNOWN_HEALTH: Health = { state: "unknown", label: "unknown", detail: "There is no current report." };

@@ -1,13 +1,12 @@
 #include "broker/partitions/masks/redact_job.h"
 
+#include "alarm/table.h"
 #include "base/log.h"
 #include "broker/partitions/erasure/erased.h"
 #include "catalogue/masks/view_personal.h"
 #include "log/tail.h"
 
-#include <stdio.h>
-
-enum { LOG_EVERY_MS = 60000, NOTICE_BYTES = 2 * BROKER_TOPIC_NAME_MAX };
+enum { LOG_EVERY_MS = 60000 };
 
 struct redactor {
     unsigned jobs_n;
@@ -15,7 +14,7 @@ struct redactor {
     struct admit_scratch *spare[REDACT_JOBS_MAX]; /* owned; of jobs that have ended */
     unsigned spares_n;
     int64_t alarm_until_ms, log_after_ms;
-    char notice[NOTICE_BYTES]; /* names the last withheld record */
+    struct alarms withheld; /* names the last withheld record */
 };
 
 void redact_init(struct broker *b)
@@ -29,6 +28,7 @@ void redact_free(struct broker *b)
     struct redactor *all = b->partitions.redactor;
     while (all->spares_n > 0)
         admit_scratch_free(all->spare[--all->spares_n]);
+    alarms_free(&all->withheld);
     mem_free(all);
 }
 
@@ -54,9 +54,9 @@ static void count_withheld(struct broker *b, const struct redact_item *item)
         return;
     t->counters.withheld += item->withheld;
     all->alarm_until_ms = b->now_ms + REDACT_ALARM_MS;
-    (void)snprintf(all->notice, sizeof all->notice, "offset %lld of partition %d of %.*s, which %s",
-                   (long long)item->withheld_offset, item->partition,
-                   SLICE_FMT(view_topic_name(item->topic)), item->withheld_why);
+    alarms_free(&all->withheld);
+    ALARM_RAISE(RECORDS_WITHHELD, &all->withheld, (long long)item->withheld_offset, item->partition,
+                SLICE_FMT(view_topic_name(item->topic)), item->withheld_why);
     if (b->now_ms < all->log_after_ms)
         return;
     all->log_after_ms = b->now_ms + LOG_EVERY_MS;
@@ -65,16 +65,11 @@ static void count_withheld(struct broker *b, const struct redact_item *item)
               LOG_I("offset", item->withheld_offset), LOG_T("why", item->withheld_why));
 }
 
-bool redact_alarm(const struct broker *b, char *text, size_t size_bytes)
+void redact_alarm(const struct broker *b, struct alarms *out)
 {
     const struct redactor *all = b->partitions.redactor;
-    if (!all->notice[0] || b->now_ms >= all->alarm_until_ms)
-        return false;
-    (void)snprintf(text, size_bytes,
-                   "records that cannot be masked are withheld from readers without clearance, "
-                   "such as %s: read it with clearance, and fix its producer or the contract",
-                   all->notice);
-    return true;
+    if (b->now_ms < all->alarm_until_ms)
+        alarms_append(out, &all->withheld);
 }
 
 void redact_add_withheld(const struct broker *b, struct metric_set *out)

@@ -6,6 +6,7 @@
 #ifndef BROKER_PARTITIONS_REDACT_H
 #define BROKER_PARTITIONS_REDACT_H
 
+#include "alarm/alarms.h"
 #include "broker/partitions/partition.h"
 #include "queue/types.h"
 
@@ -83,8 +84,8 @@ bool redact_item_is_current(const struct broker *b, const struct redaction *r,
 
 void redact_init(struct broker *b);
 void redact_free(struct broker *b);
-/* Returns whether records were withheld lately, and then describes the last. */
-bool redact_alarm(const struct broker *b, char *text, size_t size_bytes);
+/* If records were withheld lately, raises an alarm about the last. */
+void redact_alarm(const struct broker *b, struct alarms *out);
 void redact_add_withheld(const struct broker *b, struct metric_set *out); /* of masked topics */
 
 #endif

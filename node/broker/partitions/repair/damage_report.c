@@ -4,6 +4,7 @@
 #include "broker/partitions/tier/skip.h"
 #include "broker/partitions/tier/verify.h"
 
+#include "alarm/table.h"
 #include "base/codec.h"
 #include "base/json.h"
 #include "base/minmax.h"
@@ -68,43 +69,32 @@ static struct replica_damage damage_of(const struct partition *p)
     return all;
 }
 
-static void alarm_of(const struct partition *p, const struct replica_damage *d,
-                     char out[DAMAGE_ALARM_BYTES])
+static void alarm_of(const struct partition *p, const struct replica_damage *d, struct alarms *out)
 {
     char offsets[OFFSET_LIST_TEXT];
     struct slice name = view_topic_name(p->topic->view);
     const struct offset_list *l = d->lost.n ? &d->lost : &d->pending;
     offset_list_text(l, offsets);
     if (d->lost.n)
-        snprintf(out, DAMAGE_ALARM_BYTES,
-                 "offsets %s of %.*s/%d are damaged and no replica has an intact copy: consumers "
-                 "stop there; writ topic repair takes them from a backup or a copy of the file; to "
-                 "give these records up, run writ topic skip %.*s %d "
-                 "--offsets %lld-%lld --accept loses-records",
-                 offsets, SLICE_FMT(name), p->index, SLICE_FMT(name), p->index,
-                 (long long)l->range[0].first, (long long)l->range[0].next - 1);
+        ALARM_RAISE(DAMAGE_LOST, out, offsets, SLICE_FMT(name), p->index, SLICE_FMT(name), p->index,
+                    (long long)l->range[0].first, (long long)l->range[0].next - 1);
     else if (d->pending.n && !d->is_needed)
-        snprintf(out, DAMAGE_ALARM_BYTES,
-                 "offsets %s of %.*s/%d are damaged on this node, and readers get them from the "
-                 "tier; they are being repaired or dropped",
-                 offsets, SLICE_FMT(name), p->index);
+        ALARM_RAISE(DAMAGE_TIERED, out, offsets, SLICE_FMT(name), p->index);
+    else if (d->pending.n && d->waits)
+        ALARM_RAISE(DAMAGE_WAITING, out, offsets, SLICE_FMT(name), p->index,
+                    p->repair.why ? p->repair.why : "they are being repaired");
     else if (d->pending.n)
-        snprintf(out, DAMAGE_ALARM_BYTES,
-                 "offsets %s of %.*s/%d are damaged on this node and are not served: %s%s", offsets,
-                 SLICE_FMT(name), p->index, d->waits ? "the repair waits, because " : "",
-                 d->waits && p->repair.why ? p->repair.why : "they are being repaired");
+        ALARM_RAISE(DAMAGE_REPAIRING, out, offsets, SLICE_FMT(name), p->index);
     else
-        snprintf(out, DAMAGE_ALARM_BYTES,
-                 "a segment of %.*s/%d cannot be read on this node and is being examined for "
-                 "damage; if this lasts, see the node's log",
-                 SLICE_FMT(name), p->index);
+        ALARM_RAISE(DAMAGE_SUSPECTED, out, SLICE_FMT(name), p->index);
 }
 
-void broker_damage(struct broker *b, struct damage_summary *out)
+void broker_damage(struct broker *b, struct damage_summary *out, struct alarms *alarms)
 {
     const struct repairs *r = b->partitions.repairs;
     size_t replicas = 0;
-    out->ranges = out->lost_ranges = out->alarms_n = 0;
+    out->ranges = out->lost_ranges = 0;
+    alarms_free(alarms);
     out->found = r->found;
     out->repaired = r->repaired;
     out->skipped = r->skipped;
@@ -113,13 +103,11 @@ void broker_damage(struct broker *b, struct damage_summary *out)
         struct replica_damage d = damage_of(p);
         out->ranges += d.ranges;
         out->lost_ranges += d.lost_ranges;
-        if (out->alarms_n < DAMAGE_ALARMS_MAX)
-            alarm_of(p, &d, out->alarm[out->alarms_n++]);
+        if (replicas < DAMAGE_ALARMS_MAX)
+            alarm_of(p, &d, alarms);
     }
     if (replicas > DAMAGE_ALARMS_MAX)
-        snprintf(out->alarm[out->alarms_n++], DAMAGE_ALARM_BYTES,
-                 "%zu more partitions are damaged on this node: writ scrub --status lists them",
-                 replicas - DAMAGE_ALARMS_MAX);
+        ALARM_RAISE(DAMAGE_MORE, alarms, replicas - DAMAGE_ALARMS_MAX);
 }
 
 void broker_damage_metrics(const struct broker *b, struct metric_set *out)

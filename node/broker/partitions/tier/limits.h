@@ -10,7 +10,6 @@ enum {
     TIER_POLL_MS = 100,          /* until readers that wait look again */
     TIER_READ_ERROR_MS = 10000,  /* until a reader of a block that does not arrive gets an error */
     TIER_ALARM_MS = 15000,       /* until an operation that keeps failing raises an alarm */
-    TIER_LAG_ALARM_MS = 300000,  /* as in alarms.yaml */
     TIER_MARKER_MS = 30000,      /* between two looks at the marker */
 
     TIER_BEACON_MS = 5000,          /* between two looks of a node at its own beacon */

@@ -1,8 +1,8 @@
 #include "broker/partitions/tier/report.h"
+#include "alarm/table.h"
 #include "broker/partitions/tier/marker.h"
 
 #include <inttypes.h>
-#include <stdio.h>
 
 bool tiering_is_on(const struct broker *b, const struct view_topic *t)
 {
@@ -72,7 +72,7 @@ static const char *cause_of(enum tier_status status)
                                  : "is unavailable for";
 }
 
-bool tier_store_alarm(const struct broker *b, char *out, size_t cap)
+void tier_store_alarm(const struct broker *b, struct alarms *out)
 {
     const struct tiering *all = b->partitions.tiering;
     const struct topic_row *t = all->config.has_store || !b->view ? NULL : first_tiered(b);
@@ -80,54 +80,34 @@ bool tier_store_alarm(const struct broker *b, char *out, size_t cap)
     struct summary sum = summarize(b);
     char marker[TIER_NAME_MAX];
     if (t) {
-        (void)snprintf(out, cap,
-                       "%.*s is tiered, but this node has no tier-store: it uploads nothing, keeps "
-                       "all records on its disk, and cannot serve tiered ones; set tier-store",
-                       SLICE_FMT(view_topic_name(t->view)));
+        ALARM_RAISE(TIER_NO_STORE, out, SLICE_FMT(view_topic_name(t->view)));
     } else if (all->marker.is_missing) {
         tier_marker_name(b, b->view->tier_store_id, marker);
-        (void)snprintf(out, cap,
-                       "the tier store of this node lacks the cluster's marker %s, so nothing is "
-                       "uploaded or removed from the disks: check that tier-store names the same "
-                       "bucket or shared directory on every node, and that it is mounted",
-                       marker);
+        ALARM_RAISE(TIER_NO_MARKER, out, marker);
     } else if (all->census.twin[0]) {
-        (void)snprintf(out, cap,
-                       "another cluster with the same ID uses the tier store, such as one started "
-                       "from disk snapshots, so this node deletes nothing there: give the copy a "
-                       "store of its own, and restart the nodes that still report this (%s)",
-                       all->census.twin);
+        ALARM_RAISE(TIER_SHARED, out, all->census.twin);
     } else if (call && b->now_ms - call->begun_ms >= TIER_ALARM_MS) {
-        (void)snprintf(out, cap, "the tier store %s the operation %s: %s",
-                       cause_of(call->request->status), tier_op_kind_name(call->request->kind),
-                       call->request->message);
-    } else if (sum.lag_ms >= TIER_LAG_ALARM_MS) {
-        (void)snprintf(out, cap,
-                       "uploads of %.*s to the tier store are more than five minutes behind, and "
-                       "its records stay on the disks: look for a slow store, a low tier-rate, or "
-                       "damaged local records",
-                       SLICE_FMT(view_topic_name(sum.latest->partition->topic->view)));
-    } else {
-        return false;
+        ALARM_RAISE(TIER_FAILS, out, cause_of(call->request->status),
+                    tier_op_kind_name(call->request->kind), call->request->message);
+    } else if (sum.lag_ms / 1000 >= ALARM_TIER_BEHIND_S) {
+        ALARM_RAISE(TIER_BEHIND, out,
+                    SLICE_FMT(view_topic_name(sum.latest->partition->topic->view)));
     }
-    return true;
 }
 
-bool tier_damage_alarm(const struct broker *b, char *out, size_t cap)
+void tier_damage_alarm(const struct broker *b, struct alarms *out)
 {
-    const struct tier_leader *l = summarize(b).first_damaged;
+    struct summary sum = summarize(b);
+    const struct tier_leader *l = sum.first_damaged;
     char name[TIER_NAME_MAX];
     if (!l)
-        return false;
+        return;
     struct slice topic = view_topic_name(l->partition->topic->view);
     tier_name(l->prefix, &l->damage.object, false, name);
-    (void)snprintf(out, cap,
-                   "offsets %" PRId64 " to %" PRId64 " of %.*s, partition %d, are damaged or "
-                   "missing in the tier store: put the file back, or give them up with writ "
-                   "topic skip; writ scrub --status lists all such ranges (%s: %s)",
-                   l->damage.first, l->damage.end - 1, SLICE_FMT(topic), l->partition->index, name,
-                   l->damage.message);
-    return true;
+    ALARM_RAISE(TIER_DAMAGED, out, (long long)l->damage.first, (long long)l->damage.end - 1,
+                SLICE_FMT(topic), l->partition->index, name, l->damage.message);
+    omissions_add(&out->omitted, OMITTED_EXACTLY, alarm_name(ALARM_TIER_DAMAGED), SLICE_NULL,
+                  sum.damaged - 1);
 }
 
 /* ---- metrics ---- */

@@ -4,6 +4,7 @@
 #include "broker/partitions/masks/redact.h"
 #include "broker/queues/led_queue.h"
 #include "catalogue/erasure/erasures.h"
+#include "harness/first_alarm.h"
 #include "harness/sim_store.h"
 #include "wire/aborted.h"
 
@@ -290,13 +291,13 @@ static void test_withheld_records_are_gaps(void **state)
     struct world *w = open_seed(1, EMAIL);
     struct consumer *k = consumer_new(w, world_connect(w));
     char alarm[800];
-    assert_false(redact_alarm(world_broker(w), alarm, sizeof alarm));
+    assert_false(first_alarm(redact_alarm, world_broker(w), alarm, sizeof alarm));
     append(w, 0, WIRE_CODEC_LZ4, ". .. x. . . x . .");
     struct seen seen = fetch_from(k, 0);
     assert_string_equal(seen.offsets, "3 7");
     assert_true(seen.empty_batches == 1 && seen.next == 10); /* only the filler */
     assert_int_equal(withheld(w), 8);
-    assert_true(redact_alarm(world_broker(w), alarm, sizeof alarm));
+    assert_true(first_alarm(redact_alarm, world_broker(w), alarm, sizeof alarm));
     assert_non_null(strstr(alarm, "offset 0 of partition 0 of t"));
 
     k->partition->partition_max_bytes = 1; /* the search goes on until it finds a record */
@@ -314,7 +315,7 @@ static void test_withheld_records_are_gaps(void **state)
     assert_in_range(world_now_ms(w) - began_ms, WAIT_MS, WAIT_MS + 50);
     world_run_ms(w, REDACT_ALARM_MS);
     append(w, 0, 0, "x");
-    assert_false(redact_alarm(world_broker(w), alarm, sizeof alarm));
+    assert_false(first_alarm(redact_alarm, world_broker(w), alarm, sizeof alarm));
     world_free(w);
 }
 

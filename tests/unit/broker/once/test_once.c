@@ -2,6 +2,7 @@
  * capital has the id of its small letter but breaks the contract. */
 #include "../governed.h"
 
+#include "alarm/table.h"
 #include "broker/health.h"
 
 #include <ctype.h>
@@ -403,8 +404,11 @@ static void test_signatures_of_transactions(void **state)
 static bool has_alarm(struct shop *s, const char *text)
 {
     struct broker_health h = {0};
-    broker_health(world_broker(s->w), &h);
-    return h.alarms_n == 1 && strstr(h.alarm[0], text);
+    struct alarms all = {0};
+    broker_health(world_broker(s->w), &h, &all);
+    bool has = all.n == 1 && strstr(all.item[0].text, text);
+    alarms_free(&all);
+    return has;
 }
 
 static void test_a_full_topic_leaves_room_and_raises_an_alarm(void **state)

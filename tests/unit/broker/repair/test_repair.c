@@ -2,6 +2,7 @@
  * reported as lost, and what a skip does. Each batch has one record. */
 #include "../trio.h"
 
+#include "alarm/table.h"
 #include "broker/damage.h"
 #include "broker/partitions/rebuild.h"
 #include "broker/partitions/repair/repair.h"
@@ -103,8 +104,19 @@ static void scrub_all(struct trio *t)
 static struct damage_summary summary(struct trio *t, int32_t node)
 {
     struct damage_summary s;
-    broker_damage(t->node[node].broker, &s);
+    struct alarms all = {0};
+    broker_damage(t->node[node].broker, &s, &all);
+    alarms_free(&all);
     return s;
+}
+
+static bool has_alarm(struct trio *t, int32_t node, const char *words)
+{
+    struct alarms all = {0};
+    broker_damage(t->node[node].broker, &(struct damage_summary){0}, &all);
+    bool has = all.n > 0 && strstr(all.item[0].text, words);
+    alarms_free(&all);
+    return has;
 }
 
 static uint64_t skip_on(struct trio *t, int32_t node, int64_t first, int64_t last, bool force)
@@ -122,7 +134,7 @@ static void assert_healed(struct trio *t)
 {
     trio_run_ms(t, 1000);
     for (int32_t node = 1; node <= t->nodes_n; node++)
-        assert_int_equal(summary(t, node).alarms_n, 0);
+        assert_false(has_alarm(t, node, ""));
     trio_assert_same(t, 0);
 }
 
@@ -171,7 +183,7 @@ static void test_only_what_nobody_has_is_lost(void **state)
     scrub_all(t);
     for (int32_t node = 1; node <= 3; node++) {
         assert_int_equal(summary(t, node).lost_ranges, 1);
-        assert_non_null(strstr(summary(t, node).alarm[0], "offsets 11-12 of t/0"));
+        assert_true(has_alarm(t, node, "offsets 11-12 of t/0"));
     }
     struct reading got = consume(t, RECORDS);
     assert_int_equal(got.next, 11);
@@ -204,7 +216,7 @@ static void test_a_silent_replica_may_have_a_copy(void **state)
         trio_run_ms(t, 10000);
         assert_int_equal(summary(t, 1).ranges, 1);
         assert_int_equal(summary(t, 1).lost_ranges, 0);
-        assert_non_null(strstr(summary(t, 1).alarm[0], "does not respond"));
+        assert_true(has_alarm(t, 1, "does not respond"));
         assert_int_equal(skip_on(t, 1, 0, RECORDS, force), force);
         trio_run_ms(t, force ? 10000 : 0);
         trio_start(t, 3);
@@ -222,7 +234,7 @@ static void test_one_replica(void **state)
     struct plog_range r = place(t, 1, 3);
     assert_true(sim_disk_poke(t->node[1].disk, r.path, r.position + 66, 1));
     scrub_all(t);
-    assert_non_null(strstr(summary(t, 1).alarm[0], "offsets 3-3, 39-39 of t/0"));
+    assert_true(has_alarm(t, 1, "offsets 3-3, 39-39 of t/0"));
     assert_true(sim_disk_poke(t->node[1].disk, r.path, r.position + 66, 1)); /* restored by hand */
     TRIO_UNTIL(t, 15000, summary(t, 1).lost_ranges == 1);
     assert_int_equal(skip_on(t, 1, 0, INT64_MAX, false), 1);
@@ -232,7 +244,7 @@ static void test_one_replica(void **state)
     trio_start(t, 1);
     trio_elect(t, 0, 1);
     assert_int_equal(consume(t, RECORDS + 1).records, RECORDS);
-    assert_int_equal(summary(t, 1).alarms_n, 0);
+    assert_false(has_alarm(t, 1, ""));
     trio_free(t);
 }
 

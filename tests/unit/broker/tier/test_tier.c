@@ -9,6 +9,7 @@
 #include "broker/partitions/tier/tiering.h"
 #include "broker/partitions/tier/verify.h"
 #include "catalogue/erasure/erasures.h"
+#include "harness/first_alarm.h"
 #include "tier/piece.h"
 #include "txn/producer.h"
 
@@ -130,7 +131,7 @@ static void damage_files(const struct scene *s, const char *part, bool is_damage
 static bool has_alarm(const struct scene *s)
 {
     char text[1000];
-    return tier_damage_alarm(world_broker(s->w), text, sizeof text);
+    return first_alarm(tier_damage_alarm, world_broker(s->w), text, sizeof text);
 }
 
 static void expect_storage_error(struct scene *s)
@@ -283,7 +284,7 @@ static void test_nothing_is_deleted_from_a_store_that_a_twin_uses(void **state)
         world_run_ms(s->w, 1000);
     }
     world_run_ms(s->w, 600000); /* the twin is stopped */
-    assert_true(tier_store_alarm(world_broker(s->w), text, sizeof text));
+    assert_true(first_alarm(tier_store_alarm, world_broker(s->w), text, sizeof text));
     assert_non_null(strstr(text, "another cluster"));
     assert_non_null(first_file(s, orphan));
     restart(s);

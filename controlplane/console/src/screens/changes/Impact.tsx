@@ -3,6 +3,7 @@ import { useLoad } from "../../app/hooks";
 import { stringifyJson, type JsonObject } from "../../lib/json";
 import { topicPath } from "../../lib/urls";
 import { Checkbox, Icon, Notice, Text, type Tone } from "../../ui";
+import { Omitted } from "../shared/Omitted";
 import { operate } from "../shared/operation";
 import { textAt } from "../shared/types";
 import { guardsOf, isGuard, type Finding, type Plan } from "./plan";
@@ -96,6 +97,7 @@ export function Violations({ plan, accepted, onAccept }: ViolationsProps) {
           {lines(errors)}
         </Notice>
       )}
+      <Omitted omitted={plan.omitted} />
       {guardsOf(plan).map((guard) => (
         <Notice key={guard} tone="warning">
           {lines(plan.violations.filter((violation) => violation.code === guard))}

@@ -3,6 +3,7 @@ import { useApi, useLoad } from "../../app/hooks";
 import { isObject, type JsonObject } from "../../lib/json";
 import { urls } from "../../lib/urls";
 import { Badge, Card, Facts, JsonView, Loaded, Text, Time, View } from "../../ui";
+import { Omitted } from "../shared/Omitted";
 import { textAt } from "../shared/types";
 import { Decided, DecisionButtons, useDecision, type Decision } from "./Decision";
 import { Differences } from "./Differences";
@@ -50,11 +51,14 @@ function WaitingImpact({ change, request }: { change: WaitingChange; request: Js
   return (
     <Card title="Impact">
       <Loaded resource={plan} what="the plan">
-        {({ impact }) => (
-          <Impact
-            impact={impact.filter(({ code }) => code !== "needs-consent")}
-            documents={documents.slice(0, SAMPLES_MAX)}
-          />
+        {({ impact, omitted }) => (
+          <>
+            <Impact
+              impact={impact.filter(({ code }) => code !== "needs-consent")}
+              documents={documents.slice(0, SAMPLES_MAX)}
+            />
+            <Omitted omitted={omitted} />
+          </>
         )}
       </Loaded>
     </Card>

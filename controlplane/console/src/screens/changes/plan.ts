@@ -1,4 +1,5 @@
 // What a change would do.
+import type { Omission } from "../../lib/health";
 import { indentJson, stringifyJson, type Json, type JsonObject } from "../../lib/json";
 
 export interface FieldChange {
@@ -18,6 +19,7 @@ export interface Finding {
   code: string;
   detail: string;
   pointer?: string;
+  guard?: boolean;
 }
 
 export interface Plan {
@@ -25,11 +27,12 @@ export interface Plan {
   changes: DocumentChange[];
   violations: Finding[];
   impact: Finding[];
+  omitted?: Omission[];
 }
 
-/** A guard is a violation that the user can accept by name. */
-export function isGuard({ code, detail }: Finding): boolean {
-  return detail.endsWith(`accept "${code}"`);
+/** A guard is a violation that the user can accept by name. Controllers before 0.5.0 say so only in words. */
+export function isGuard({ code, detail, guard }: Finding): boolean {
+  return guard ?? detail.endsWith(`accept "${code}"`);
 }
 
 export function guardsOf(plan: Plan): string[] {

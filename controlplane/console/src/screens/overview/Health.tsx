@@ -4,6 +4,7 @@ import { linkOf, quarantinesOf, toneOf, type Problem, type Status } from "../../
 import { urls } from "../../lib/urls";
 import { Command, Icon, LinkButton, Loaded, Notice, Text } from "../../ui";
 import { SiteNotice } from "../links/SiteNotice";
+import { Omitted } from "../shared/Omitted";
 
 const QUARANTINES_SHOWN = 5;
 
@@ -15,6 +16,7 @@ function Problems({ problems }: { problems: Problem[] }) {
         <li key={problem.summary}>
           <p>
             <Text>{problem.summary}</Text>{" "}
+            {problem.name && <span className="muted">{problem.name}</span>}
             {problem.advice && (
               <span className="muted">
                 <Text>{problem.advice}</Text>
@@ -48,6 +50,7 @@ function Verdict({ status }: { status: Status }) {
           </p>
         )}
         <Problems problems={[...problems, ...notices]} />
+        <Omitted omitted={status.health?.omitted} />
       </div>
       {!problems.length && !notices.length && (
         <LinkButton to={urls.cluster()} icon="cluster">
@@ -75,7 +78,9 @@ function Quarantines({ status }: { status: Status }) {
           {expires_at && `; the oldest expires at ${localTime(expires_at)}`}.
         </div>
       ))}
-      {quarantines.length > QUARANTINES_SHOWN && <div>Further quarantines have records.</div>}
+      {quarantines.length > QUARANTINES_SHOWN && (
+        <div>Further quarantines have records. Not shown: {quarantines.length - QUARANTINES_SHOWN}.</div>
+      )}
     </Notice>
   );
 }

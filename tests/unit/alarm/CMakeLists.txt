@@ -1,0 +1,1 @@
+writ_test(NAME alarm SOURCES test_alarm.c USES alarm base)
