@@ -46,7 +46,7 @@ void omissions_write(const struct omissions *o, struct json_writer *w)
     json_begin_array(w);
     for (size_t i = 0; i < o->n; i++) {
         json_begin_object(w);
-        json_member_cstr(w, "code", o->item[i].code);
+        json_member_cstr(w, "list", o->item[i].code);
         json_member_text(w, "subject", slice_str(o->item[i].subject));
         json_member_int(w, "count", (int64_t)o->item[i].count);
         json_member_cstr(w, "kind", omission_kinds[o->item[i].kind]);
@@ -66,7 +66,7 @@ void omissions_read(struct omissions *o, const struct json_doc *doc, uint32_t ob
             if (strcmp(json_get_cstr(doc, item, "kind", &a), omission_kinds[k]) == 0)
                 kind = k;
         if (json_int64(doc, json_find(doc, item, "count"), &count) && count > 0)
-            omissions_add(o, kind, json_get_cstr(doc, item, "code", &a),
+            omissions_add(o, kind, json_get_cstr(doc, item, "list", &a),
                           slice_str(json_get_cstr(doc, item, "subject", &a)), (size_t)count);
     }
     arena_free(&a);

@@ -162,12 +162,13 @@ static void put_teams(struct judge *j, struct slice request)
     json_free(&doc);
 }
 
-/* An entry of "omitted" may name a whole list instead of a code. */
+/* An entry of "omitted" has its code in "list", which may also name a whole list. */
 static void put_warnings(struct json_writer *w, const struct json_doc *doc, uint32_t list)
 {
     json_begin_array(w);
     for (uint32_t i = json_first(doc, list); i != JSON_NONE; i = json_sibling(doc, list, i)) {
-        struct slice name = json_raw(doc, json_get(doc, i, "code"));
+        uint32_t at = json_get(doc, i, "code");
+        struct slice name = json_raw(doc, at != JSON_NONE ? at : json_get(doc, i, "list"));
         enum plan_code code = plan_code_find(name);
         /* Release 0.3.0 leaves host.unmatched out, and scripts may rely on that. */
         if (code == PLAN_CODES || (plan_code_is_warning(name) && code != WARNING_HOST_UNMATCHED))

@@ -26,7 +26,7 @@ def test_alarms_are_named_beside_0_4_0():
         assert [(a["name"], a["subject"]) for a in status()["named_cluster_alarms"]] == [("WritNodeDown", {"node": "3"})]
         for program in BINARY, files_of("0.4.0")[0]:
             for at in 1, 2:
-                done = subprocess.run([program, "status", "--check", "--server", c.node(at)["admin"]],
+                done = subprocess.run([program, "status", "--check", "--server", c.node(at)["admin"], "--token-file", f"{c.data}/token"],
                                       capture_output=True, text=True, timeout=60, check=False)
                 assert done.returncode == 1 and f"ALARM on node 1, 2: {of_new_node['message']}\n" in done.stdout, done
                 assert ("WritNodeDown, WritPartitionsOffline" in done.stderr) == (program == BINARY), done

@@ -41,7 +41,7 @@ def run(words, documents, before=()):
 def omitted(*documents, before=()):
     done = run(["check", "-o", "json"], documents, before)
     assert done.stdout, done.stderr
-    return {(o["code"], o["subject"], o["kind"]): o["count"] for o in json.loads(done.stdout).get("omitted", [])}
+    return {(o["list"], o["subject"], o["kind"]): o["count"] for o in json.loads(done.stdout).get("omitted", [])}
 
 
 def test_check_counts_the_warnings_that_it_omits():
@@ -74,13 +74,13 @@ def test_plan_and_apply_report_on_standard_error():
             assert done.stderr == "writ: personal.visible of shop.a: 3 more are not shown\n", done.stderr
         many = [topic(record(20, maxLenght=1), f"shop.t{i}") for i in range(30)]
         plan = json.loads(run(["plan", "--data", n.data, "-o", "json"], many).stdout)
-        counts = {(o["code"], o["kind"]): o["count"] for o in plan["omitted"]}
+        counts = {(o["list"], o["kind"]): o["count"] for o in plan["omitted"]}
         assert sum(i["code"] == "schema.warning" for i in plan["impact"]) + counts["schema.warning", "exact"] == 600
         assert sum(i["code"] == "grant.none" for i in plan["impact"]) + counts["grant.none", "unexamined"] == 30
 
 
 def status_omits(n):
-    return {o["code"]: o["count"] for o in n.http("GET", "/v1/status")[1]["health"].get("omitted", [])}
+    return {o["list"]: o["count"] for o in n.http("GET", "/v1/status")[1]["health"].get("omitted", [])}
 
 
 def test_status_counts_notices_and_waiting_topics():
@@ -88,7 +88,7 @@ def test_status_counts_notices_and_waiting_topics():
         for i in range(67):
             n.kcat("-L", "-t", f"missing{i}", "-X", "allow.auto.create.topics=true")
         node.wait(lambda: status_omits(n) == {"waiting-topics": 3, "topic.awaited": 59}, seen=lambda: status_omits(n))
-        done = run(["status", "--health", "--server", n.me["admin"]], [])
+        done = run(["status", "--health", "--server", n.me["admin"], "--token-file", f"{n.data}/token"], [])
         assert done.stdout.count("notice: A client is waiting") == 5, done
         assert done.stderr == ("writ: waiting-topics of node 1: at least 3 more are not shown\n"
                                "writ: topic.awaited: 59 more are not shown\n"), done
@@ -103,8 +103,8 @@ def test_status_counts_backlogs_and_hides_their_topic():
         leave_backlog(n, ["mail"], partitions=3)
         node.wait(lambda: status_omits(n).get("queue-backlogs") == 2, seen=lambda: status_omits(n))
         n.change("POST", "/v1/apply", {"documents": [
-            {"kind": "Grant", "name": "watch", "principals": ["User:watcher"], "cluster": True, "operations": ["describe"]}]})
-        secret = n.http("POST", "/v1/tokens", {"name": "watch", "principal": "User:watcher"})[1]["token"]
+            {"kind": "Grant", "name": "watch", "principals": ["User:watcher"], "effect": "deny", "topics": [JOBS], "operations": ["describe"]}]})
+        secret = n.http("POST", "/v1/tokens", {"name": "watch", "role": "viewer", "principal": "User:watcher"})[1]["token"]
         writ(n, "access", "on", "--accept", "no-administrator")
         assert set(subjects()) == {JOBS} and set(subjects(token=False, headers={"Authorization": f"Bearer {secret}"})) == {"<hidden>"}
 

@@ -14,7 +14,7 @@ export interface NodeHealth {
 }
 
 export interface Omission {
-  code: string;
+  list: string;
   subject: string | null;
   count: number;
   kind: string;

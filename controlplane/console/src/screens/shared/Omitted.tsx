@@ -6,9 +6,9 @@ import { Text } from "../../ui";
 export function Omitted({ omitted = [] }: { omitted?: readonly Omission[] }) {
   return (
     <>
-      {omitted.map(({ code, subject, count: n, kind }, i) => (
+      {omitted.map(({ list, subject, count: n, kind }, i) => (
         <p key={i} className="muted">
-          <code>{code}</code>
+          <code>{list}</code>
           {subject && <Text>{` of ${subject}`}</Text>}: {kind === "at-least" && "at least "}
           {count(n)} more {n === 1 ? "is" : "are"} not {kind === "unexamined" ? "examined" : "shown"}.
         </p>
