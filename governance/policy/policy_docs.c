@@ -54,22 +54,13 @@ static const char *type_text(const struct field *f)
     }
 }
 
-static void put_choices(struct bytes *out, const struct field *f, bool built)
+static void put_choices(struct bytes *out, const struct field *f)
 {
     unsigned n = 0;
     for (const struct field_choice *c = f->choices; c->name != NULL; c++) {
-        if (c->built == built)
+        if (c->built)
             bytes_printf(out, "%s`%s`", n++ > 0 ? ", " : "", c->name);
     }
-}
-
-static bool has_unbuilt(const struct field *f)
-{
-    for (const struct field_choice *c = f->choices; c != NULL && c->name != NULL; c++) {
-        if (!c->built)
-            return true;
-    }
-    return false;
 }
 
 static void put_limit(struct bytes *out, const struct field *f)
@@ -127,28 +118,20 @@ static void put_meanings(struct bytes *out, const struct field *f)
         if (c->built && c->about != NULL && f->type != FIELD_CHOICES)
             bytes_printf(out, " `%s`: %s.", c->name, c->about);
     }
-    if (has_unbuilt(f)) {
-        bytes_add_str(out, " Not implemented: ");
-        put_choices(out, f, false);
-        bytes_add_str(out, ".");
-    }
 }
 
 static void put_table(struct bytes *out, const struct field_table *t)
 {
-    unsigned unbuilt = 0;
     bytes_printf(out, "### %s\n\n%s\n\n", t->title, t->about);
     bytes_add_str(out, "| field | value | default | meaning |\n|---|---|---|---|\n");
     for (size_t i = 0; i < t->n; i++) {
         const struct field *f = &t->field[i];
-        if (f->type == FIELD_NOT_BUILT) {
-            unbuilt++;
+        if (f->type == FIELD_NOT_BUILT)
             continue;
-        }
         bytes_printf(out, "| `%s` | ", f->path);
         if (f->choices != NULL) {
             bytes_add_str(out, f->type == FIELD_CHOICES ? "list of " : "");
-            put_choices(out, f, true);
+            put_choices(out, f);
         } else {
             bytes_add_str(out, type_text(f));
         }
@@ -160,15 +143,6 @@ static void put_table(struct bytes *out, const struct field_table *t)
         put_limit(out, f);
         put_meanings(out, f);
         bytes_add_str(out, " |\n");
-    }
-    bytes_add_str(out, "\n");
-    if (unbuilt == 0)
-        return;
-    bytes_add_str(out, "The following fields are recognized but not implemented, and are "
-                       "rejected:\n\n");
-    for (size_t i = 0; i < t->n; i++) {
-        if (t->field[i].type == FIELD_NOT_BUILT)
-            bytes_printf(out, "- `%s`: %s\n", t->field[i].path, t->field[i].about);
     }
     bytes_add_str(out, "\n");
 }
