@@ -367,7 +367,8 @@ static const struct field topic_fields[] = {
      .most = POLICY_RECORD_MAX_BYTES, .standard = "1MiB",
      .about =
          "Maximum uncompressed record size, counting key, value, header names and header values."},
-    {"limits.rate", FIELD_NOT_BUILT, .about = "A rate limit in records or bytes."},
+    {"limits.rate", FIELD_NOT_BUILT,
+     .about = "leave it out, and limit the producers with a Quota document"},
     {"min_insync_replicas", FIELD_INT, AT(contract, min_insync_replicas), .least = 1,
      .most = POLICY_REPLICAS_MAX, .standard = "1",
      .about = "How many replicas must have a record before it is acknowledged (`acks=all`)."},
@@ -423,8 +424,7 @@ static const struct field topic_fields[] = {
 #define BEHAVIOUR_FIELD_TOPIC(...) BEHAVIOUR_FIELD_ROW(contract, __VA_ARGS__)
 #define BEHAVIOUR_FIELD_WEBHOOK(...)
 #include "policy/behaviour.def"
-    {"stale", FIELD_NOT_BUILT,
-     .about = "What a node does when its copy of the catalogue is stale."},
+    {"stale", FIELD_NOT_BUILT, .about = "leave it out"},
     {"tags", FIELD_TAGS, AT(contract, tag_names), AT2(contract, tag_values),
      .most = POLICY_TAGS_MAX, .item_most = POLICY_TAG_MAX, .standard = "",
      .about = "User-defined names and values."},

@@ -458,7 +458,7 @@ void parse_set_field(struct parse *p, const struct field *f, void *base, const c
 {
     if (f->type == FIELD_NOT_BUILT) {
         document_errors_add(p->errors, VIOLATION_NOT_BUILT, pointer,
-                            "\"%s\" is not implemented in this version; leave it out", f->path);
+                            "\"%s\" is not implemented in this version; %s", f->path, f->about);
         return;
     }
     if (json_type(p->doc, node) == JSON_NULL) {

@@ -215,6 +215,7 @@ static void test_not_built_is_refused_by_name(void **state)
         {TOPIC(",\"flush\":\"replicated\""), "/flush", "\"replicated\""},
         {TOPIC(",\"stale\":\"allow\""), "/stale", "\"stale\""},
         {TOPIC(",\"limits\":{\"rate\":1}"), "/limits/rate", "\"limits.rate\""},
+        {TOPIC(",\"limits\":{\"rate\":1}"), "/limits/rate", "Quota"},
     };
     (void)state;
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++)
