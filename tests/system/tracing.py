@@ -328,7 +328,7 @@ def test_a_redrive(n: Any) -> None:
 
 
 def test_the_audit_filter_knows_every_action(n: Any) -> None:
-    source = "".join(p.read_text() for p in (Path(__file__).parents[2] / "controlplane/decide").glob("*.c"))
+    source = "".join(p.read_text() for p in (Path(__file__).parents[2] / "controlplane/decide").rglob("*.c"))
     statements = re.findall(r"p->action = [^;]*;|actions\[\w*\] = [^;]*;|\[SUBJECT_\w+\] = {.*", source)
     actions = {a for s in statements for a in re.findall(r'"([a-z.-]+)"', s)}
     assert actions > {"damage.skipped", "tier.commit", "webhook.hold", "subject.reserve"}, actions
