@@ -21,8 +21,9 @@ from comparison.lockstep import Diverged, Lockstep
 from comparison.results import parse_output, shown
 from comparison.varying import Normaliser
 
+# With these timeouts, a busy machine fences no node.
 SETTINGS = ("group-initial-rebalance-delay=0ms", "groups-partitions=1", "memory=1GiB", "scrub-rate=0", "free-space-min=1MiB",
-            "group-lag-interval=1s", "rebalance-after=0s", "catalogue-lease=10s", "liveness-timeout=15s")  # a busy machine must not fence a node
+            "group-lag-interval=1s", "rebalance-after=0s", "catalogue-lease=16s", "liveness-timeout=8s", "replica-lag-time=30s")
 Result = dict[str, Any]
 Until = Callable[[Any], Any] | None
 
