@@ -12,6 +12,7 @@ from typing import Any
 from cluster import Cluster
 from deleting import writ
 from governing import PRODUCER, TEAM, TOPIC
+from kafka_messages import Connection
 
 import node
 
@@ -77,6 +78,19 @@ def test_redrive_needs_no_second_person() -> None:
         assert delete_records(n, b"shop.orders.quarantine") == 44, "POLICY_VIOLATION"
         assert totals(n, "shop.orders") == [-1]
         assert totals(n, "shop.orders.quarantine") == [-9]
+
+
+def test_a_redrive_without_a_producer_id_is_rejected() -> None:
+    with node.Node() as n, Connection(n, n.status["token"]) as c:
+        apply(n, "quarantine")
+        n.produce("shop.orders", ['{"total": -1}'])
+        quarantine = {"topic": "shop.orders.quarantine", "partitions": [{"partition_max_bytes": 1 << 20}]}
+        fetched = c.call("Fetch", {"topics": [quarantine], "min_bytes": 1, "max_wait_ms": 60000}, 12)
+        request = {"topic": "shop.orders", "timeout_ms": 60000, "records": fetched["responses"][0]["partitions"][0]["records"]}
+        dry_run, redrive = (c.call("Append", {**request, "purpose": purpose}) for purpose in (2, 1))
+        assert dry_run["error_code"] == 0, dry_run
+        assert redrive["error_code"] == 87 and b"producer id" in redrive["error_message"], redrive
+        assert totals(n, "shop.orders.quarantine") == [-1]
 
 
 def test_a_policy_asks_no_contract_of_a_quarantine() -> None:

@@ -188,6 +188,10 @@ int16_t sequence_check(struct broker *b, struct partition *p, const struct wire_
 int16_t sequence_returned(struct broker *b, struct partition *p, const struct wire_batch *batch,
                           struct txn_stored *stored, const char **message)
 {
+    if (batch->producer_id < 0) {
+        *message = "a redriven batch needs a producer id, by which a repetition is recognized";
+        return WIRE_E_INVALID_RECORD;
+    }
     struct txn_batch t = sequence_batch(batch);
     switch (txn_check(p->producers, &t, b->now_ms, stored)) {
     case TXN_DUPLICATE:
