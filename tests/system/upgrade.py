@@ -1,6 +1,7 @@
 """Data directories that earlier releases wrote open whole in this version: at once, and node by node under load.
 
 WRIT_RELEASES names a directory into which tests/system/release.sh has built each release."""
+import contextlib
 import json
 import os
 import shutil
@@ -13,7 +14,9 @@ from backup import Place, backup, writ
 from cluster import Cluster
 from compaction import put
 from governing import PRODUCER, TEAM, TOPIC
+from link_node import LinkNode
 from upgrade_state import StateOf030
+from upgrade_state_0_4_0 import StateOf040
 from webhook_receiver import Receiver
 
 import node
@@ -49,7 +52,13 @@ class Upgraded(Cluster):
         self.topics = ["free.text", "shop.orders"]
         self.lists: list[str] = []
         self.of_0_3_0: StateOf030 | None = None
+        self.of_0_4_0: StateOf040 | None = None
+        self.others = contextlib.ExitStack()
         self.upgrade(release)
+
+    def __exit__(self, *exception: object) -> None:
+        with self.others:
+            super().__exit__(*exception)
 
     def kcat(self, *args: str, **options: Any) -> Any:
         """Finds the end of a partition sooner than with the default of half a second."""
@@ -71,11 +80,25 @@ class Upgraded(Cluster):
             self.fill_more()
         if release not in ("0.1.0", "0.2.0"):
             self.fill_0_3_0()
+        if release not in ("0.1.0", "0.2.0", "0.3.0"):
+            self.fill_0_4_0()
 
     def fill_0_3_0(self) -> None:
         """The receiver of its webhook listens until the test's process ends."""
         self.of_0_3_0 = StateOf030(self, Receiver())
         self.of_0_3_0.fill()
+
+    def fill_0_4_0(self) -> None:
+        assert self.of_0_3_0
+        self.add_tier_store()
+        self.of_0_4_0 = StateOf040(self.of_0_3_0, self.others.enter_context(LinkNode()))
+        self.of_0_4_0.fill()
+
+    def add_tier_store(self) -> None:
+        self.env["WRIT_TIER_STORE"] = os.path.join(self.base, "store")
+        os.mkdir(self.env["WRIT_TIER_STORE"])
+        self.call("term", "all")
+        self.call("start", "all", "--wait")
 
     def apply_at_new_level(self, documents: list[dict[str, Any]]) -> None:
         """The cluster level rises a moment after the last node is upgraded."""
@@ -196,6 +219,8 @@ def go_on(c: Upgraded) -> None:
     assert latest["id"] == c.http("GET", "/v1/topics/shop.orders")[1]["schema_id"], latest
     if "more.once" in c.topics:
         go_on_with_more(c)
+    if c.of_0_4_0:
+        c.of_0_4_0.go_on()
     if c.of_0_3_0:
         c.of_0_3_0.go_on()
 
@@ -244,17 +269,29 @@ def test_one_node_after_0_3_0_was_killed() -> None:
     one_node_opens("0.3.0", "kill")
 
 
+def test_one_node_after_0_4_0_stopped() -> None:
+    one_node_opens("0.4.0", "term")
+
+
+def test_one_node_after_0_4_0_was_killed() -> None:
+    one_node_opens("0.4.0", "kill")
+
+
 def backup_is_restored(release: str) -> None:
     with Upgraded(1, release) as old, Upgraded(1, MAIN) as new, Place() as place:
         old.fill_as(release)
         subprocess.run([old.program, "backup", place / "b", "--data", old.data], check=True, timeout=300,
                        stdout=subprocess.DEVNULL)
+        if old.of_0_4_0:
+            new.add_tier_store()
         writ("restore", place / "b", "--data", new.data)
         assert new.records(old.topics) == old.records(old.topics)
         assert len(new.read_some()) == 300
         if old.of_0_3_0:
             old.of_0_3_0.c = new
             old.of_0_3_0.go_on_after_restore()
+        if old.of_0_4_0:
+            old.of_0_4_0.go_on_after_restore()
 
 
 def test_a_backup_of_0_2_0_is_restored() -> None:
@@ -263,6 +300,10 @@ def test_a_backup_of_0_2_0_is_restored() -> None:
 
 def test_a_backup_of_0_3_0_is_restored() -> None:
     backup_is_restored("0.3.0")
+
+
+def test_a_backup_of_0_4_0_is_restored() -> None:
+    backup_is_restored("0.4.0")
 
 
 def roll(c: Upgraded, release: str) -> None:
@@ -311,11 +352,19 @@ def test_three_nodes_go_from_0_1_0_one_by_one() -> None:
         go_on(c)
 
 
-def test_three_nodes_go_from_0_3_0_one_by_one() -> None:
-    with Upgraded(3, "0.3.0") as c:
-        c.fill_as("0.3.0")
+def three_nodes_go_from(release: str) -> None:
+    with Upgraded(3, release) as c:
+        c.fill_as(release)
         roll(c, MAIN)
         go_on(c)
+
+
+def test_three_nodes_go_from_0_3_0_one_by_one() -> None:
+    three_nodes_go_from("0.3.0")
+
+
+def test_three_nodes_go_from_0_4_0_one_by_one() -> None:
+    three_nodes_go_from("0.4.0")
 
 
 def test_three_nodes_go_through_every_release() -> None:
@@ -325,6 +374,8 @@ def test_three_nodes_go_through_every_release() -> None:
         c.fill_more()
         roll(c, "0.3.0")
         c.fill_0_3_0()
+        roll(c, "0.4.0")
+        c.fill_0_4_0()
         roll(c, MAIN)
         go_on(c)
 
@@ -355,6 +406,10 @@ def test_writ_upgrade_from_0_2_0() -> None:
 
 def test_writ_upgrade_from_0_3_0() -> None:
     writ_upgrade_leads_through("0.3.0")
+
+
+def test_writ_upgrade_from_0_4_0() -> None:
+    writ_upgrade_leads_through("0.4.0")
 
 
 def writ_upgrade_leads_through(release: str) -> None:
@@ -446,14 +501,22 @@ def test_the_level_rises_with_the_last_node_of_0_2_0() -> None:
             assert c.http("POST", "/v1/apply", {"documents": documents})[0] == 200
 
 
-def test_the_level_rises_with_the_last_node_of_0_3_0() -> None:
-    with Upgraded(3, "0.3.0") as c:
-        node.wait(lambda: c.levels() == [2])
+def level_rises_with_the_last_node(release: str, level: int) -> None:
+    with Upgraded(3, release) as c:
+        node.wait(lambda: c.levels() == [level])
         c.restart(1)
         c.restart(2)
-        assert c.levels() == [2]
+        assert c.levels() == [level]
         c.restart(3)
-        node.wait(lambda: c.levels() == [2, 4])
+        node.wait(lambda: c.levels() == [level, 4])
+
+
+def test_the_level_rises_with_the_last_node_of_0_3_0() -> None:
+    level_rises_with_the_last_node("0.3.0", 2)
+
+
+def test_the_level_rises_with_the_last_node_of_0_4_0() -> None:
+    level_rises_with_the_last_node("0.4.0", 3)
 
 
 if __name__ == "__main__":

@@ -42,7 +42,7 @@ class StateOf030(Events):
     def ok(self, method: str, path: str, body: Any = None, headers: dict[str, str] | None = None) -> Any:
         reply = self.events(method, path, body, headers)
         assert reply.status < 300, (method, path, reply)
-        return reply.json
+        return reply.json if reply.body else None
 
     def send(self, topic: str, number: int, header: str) -> Reply:
         """The Idempotency-Key makes it safe to repeat the request."""
