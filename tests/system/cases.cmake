@@ -27,7 +27,7 @@ set(quick_cases # exceptions to the above
     "^oauth[.]clients_log_in$" "^tls[.]three_nodes$")
 set(release_cases # need the programs of earlier releases
     "^upgrade[.]" "_upgrade[.]" "^large[.].*release")
-set(previous_release_cases "0_3_0" "0_4_0") # of those, the gate runs these, and the soak the others
+set(previous_release_cases "0_3_0" "0_4_0" "^compare_upgrade[.]") # of those, the gate runs these, and the soak the others
 set(confluent_cases # need packages from PyPI
     "^webhook_libraries[.]" "^pending_offsets[.]" "^flows_services[.]" "^tier_confluent[.]"
     "^otlp(_collector)?[.]" "^events_read_clients[.]" "^flows_telemetry[.]" "^(new|share)_groups[.]" "^pages_application[.]")
@@ -57,6 +57,7 @@ set(soak_cases
     "^tier_(backup|confluent|endurance|faults)[.]" "^tier_history[.](an_unclean|recovery_with)" "^tier_readers[.]redrive"
     "^tier_offline[.]a_recovery_reports"
     "^tls[.]what_each_side" "^tracing_failures[.]gaps_expire"
+    "^upgrade[.](one_node_after|writ_upgrade_from|the_level_rises_with_the_last_node_of)_0_3_0"
     "^upgrading[.]upgrade_goes" "^versions[.]upgrade_replaces" "^webhooks[.]records_behind"
     # They install further programs.
     "^(application_logs|graphql_example|otlp_collector)[.]" "^tier_store[.]operations_with" "^webhook_libraries[.]javascript")

@@ -15,6 +15,8 @@ def users(s: Side) -> None:
         s.http(f"PUT /v1/users/{name}", {"password": PASSWORD})
     s.show("user list")
     s.get("/v1/users", "/v1/users/sam")
+    s.run("user add sam", fails=True)
+    s.get("/v1/users/absent", fails=True)
     s.run("user remove bob")
     s.http("DELETE /v1/users/eve")
 

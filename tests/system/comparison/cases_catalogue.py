@@ -50,7 +50,8 @@ def documents(s: Side) -> None:
         s.query("export")
         s.http(f"DELETE {path}")
         s.get(path, fails=True)
-        s.query(f"get {kind} extra", fails=True)
+        s.http(f"DELETE {path}", fails=True)
+        s.query(f"get {kind} extra", f"describe {kind} extra", f"delete {kind} extra", fails=True)
         s.http(f"PUT {path}", {name: value for name, value in body.items() if name != "keys"})  # a key's ID is used only once
         s.await_leaders()
         s.run(f"delete {kind} extra --reason unused")

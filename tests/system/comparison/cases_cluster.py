@@ -103,6 +103,7 @@ def damage(s: Side) -> None:
     s.run(f"topic skip shop.orders 0 {LOSES}")
     damage_record(s, 0)
     s.http("DELETE /v1/damage?topic=shop.orders&partition=0&accept=loses-records")
+    s.get("/v1/damage", until=lambda found: not found["nodes"][0]["ranges"])
     s.show("read shop.orders --from start")
     s.http("POST /v1/scrub?topic=shop.orders")
 
@@ -127,7 +128,7 @@ def two_nodes(s: Side) -> None:
 def join_tokens(s: Side) -> None:
     token = s.run("node add", new="token").strip()
     s.show("node tokens")
-    s.run(f"node tokens --revoke {token}")
+    s.run(f"node tokens --revoke={token}")
     s.http("POST /v1/join-tokens", {"lifetime": "2h"}, new="token")
     s.http("DELETE /v1/join-tokens/" + s.alias(s.get("/v1/join-tokens")["items"][0]["id"], "token ID"))
     s.http("POST /v1/join", {}, fails=True)
@@ -147,8 +148,10 @@ def outage(s: Side) -> None:
 
 
 def await_role(s: Side, number: int, role: str) -> None:
-    node.wait(lambda: all(job["ended"] for job in s.n.http("GET", "/v1/jobs")[1]["items"])
-              and s.n.http("GET", f"/v1/nodes/{number}")[1]["role"] == role)
+    def is_settled() -> bool:
+        member, jobs = s.n.http("GET", f"/v1/nodes/{number}")[1], s.n.http("GET", "/v1/jobs")[1]["items"]
+        return member["role"] == role and (member["raft_role"] == "voter") == (role == "voter") and all(job["ended"] for job in jobs)
+    node.wait(is_settled)
 
 
 def add_node(s: Side) -> None:

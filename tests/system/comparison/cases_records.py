@@ -1,15 +1,18 @@
 """Sending and reading records by command and over HTTP, queues, webhooks, signatures and personal data."""
+import asyncio
 import base64
 import hashlib
 import hmac
 import json
 from typing import Any
 
+import websockets
 from webhook_receiver import POLICY, Delivery
 
 import node
 from comparison import wire
-from comparison.results import parse_output
+from comparison.cases_cluster import compare_health
+from comparison.results import parse_headers, parse_output
 from comparison.shop import (
     JSON,
     KEY,
@@ -20,6 +23,7 @@ from comparison.shop import (
     operate,
     order,
     produce,
+    row,
     topic,
 )
 from comparison.side import Side
@@ -61,6 +65,8 @@ def sending(s: Side) -> None:
         s.http(f"POST {ORDERS}/records{query}", body, headers, events=True)
     s.http(f"POST {ORDERS}/records", order(12), {"Idempotency-Key": "first"}, events=True, fails=True)
     s.http(f"POST {ORDERS}/records", "{", events=True, fails=True)
+    s.http(f"POST {ORDERS}/records", f"{order(12)}\n{order(-2)}\n", {"Content-Type": "application/x-ndjson"}, events=True, fails=True)
+    s.http(f"POST {ORDERS}/records?partition=9", order(12), events=True, fails=True)
     s.http("POST /v1/topics/absent/records", "{}", events=True, fails=True)
     for end in "", "/partitions/0":
         s.http(f"POST /topics/shop.orders{end}", {"records": [{"key": {"b": 1, "a": 2}, "value": {"id": "o-13"}}]},
@@ -82,15 +88,22 @@ def reading(s: Side) -> None:
     s.http(f"POST {ORDERS}/commits", {"group": "pages", "cursor": cursor}, events=True)
     ticket = s.http(f"POST {ORDERS}/tickets", {"ttl": "1h", "key": "o-1"}, new="ticket")["ticket"]
     s.get(*(f"{ORDERS}/records?limit=1&{query}" for query in (f"cursor={cursor}", "group=pages", f"from=earliest&ticket={ticket}")), events=True)
+    s.note("messages of a WebSocket", asyncio.run(receive(f"{s.n.url().replace('http', 'ws', 1)}{ORDERS}/records?from=earliest&limit=2")))
+    s.on_terminal("read shop.orders --limit 2")
     s.get("/v1/trace/o-1", f"/v1/trace/{TRACE_ID}", until=lambda trace: trace["items"])
     s.show("trace o-1")
-    s.get("/v1/rejections", f"{ORDERS}/rejections", until=lambda page: len(page["items"]) >= 3)
+    s.get("/v1/rejections", f"{ORDERS}/rejections", until=lambda page: len(page["items"]) >= 4)
     s.show("rejections", "rejections --topic shop.orders --code payload.invalid", "describe topic shop.orders", "flows", "get topics --size")
     s.get(f"{ORDERS}/partitions", f"{ORDERS}/offsets", "/v1/flows", "/v1/activity/topics", "/v1/activity/groups")
     s.get("/v1/activity", shape=totals_of)
     for number in 1, -1:
         s.show("explain shop.orders -", stdin=order(number), fails=number < 0)
         s.http(f"POST {ORDERS}/explain", {"value": order(number)})
+
+
+async def receive(url: str) -> list[Any]:
+    async with asyncio.timeout(100), websockets.connect(url, open_timeout=100) as connection:
+        return [parse_output(message.encode()) async for message in connection]
 
 
 def totals_of(activity: dict[str, Any]) -> dict[str, Any]:
@@ -117,6 +130,17 @@ def formats(s: Side) -> None:
         s.get(f"{path}?from=earliest&raw=true", events=True)
 
 
+def older_schemas(s: Side) -> None:
+    """Values of an earlier schema version, and one that no version can decode."""
+    for schema, values in (row(), [b"\2"]), (row("note"), [b"\4\2a", b"\xff"]):
+        s.apply(topic("rows", {"format": "avro", "schema": schema}, mode="shadow"))
+        s.kafka("Produce", wire.produce_request("shop.rows", wire.batch(s.record_time_ms, *values)), 9)
+    s.show("read shop.rows", "read shop.rows --raw")
+    s.get("/v1/topics/shop.rows/records?from=earliest", events=True)
+    s.run("send shop.rows --envelope", '{"key": "k", "value": {"id": 3, "note": "b"}}')
+    s.http("POST /v1/topics/shop.avro/records", {"id": "many"}, events=True, fails=True)
+
+
 def attachments(s: Side) -> None:
     s.apply(topic("files", attachments={"max_size": "1MiB"}))
     digest = hashlib.sha256(b"an invoice").hexdigest()
@@ -132,6 +156,10 @@ def duplicates(s: Side) -> None:
         s.http("POST /v1/topics/shop.once/records?header=id:1", order(1), events=True)
         s.http("POST /v1/topics/shop.once/records?header=id:2&split=true", f"[{order(2)}, {order(3)}]", events=True)
     s.http("POST /v1/topics/shop.once/records?header=id:1", order(4), events=True)
+    for total in 5, 6:
+        s.http("POST /v1/topics/shop.once/records?header=id:3", f"{order(5, total=total)}\n{order(6)}\n", {"Content-Type": "application/x-ndjson"},
+               events=True, fails=total == 6)
+        s.run("send shop.once -H id=4", order(7))
     s.show("read shop.once")
 
 
@@ -163,9 +191,11 @@ def queues(s: Side) -> None:
     produce(s, "shop.jobs", 0, 1, 2)
     queue = "/v1/topics/shop.jobs/queues/workers"
     items = s.http(f"POST {queue}/take?max=3&wait=60s&lock=5m&from=earliest", events=True)["items"]
-    for action, index, more in (("renew", 0, {"lock": "5m"}), ("acknowledge", 0, {}), ("reject", 1, {"reason": "no stock"}),
-                                ("release", 2, {"delay": "1h", "reason": "later"})):
+    for action, index, more, lag in (("release", 2, {"delay": "1h", "reason": "later"}, 3), ("renew", 0, {"lock": "5m"}, 3),
+                                     ("acknowledge", 0, {}, 2), ("reject", 1, {"reason": "no stock"}, 1)):
         s.http(f"POST {queue}/{action}", {"receipts": [items[index]["receipt"]], **more}, events=True)
+        # The group's health depends on whether the node has sampled its lag before and after a change.
+        s.get("/v1/groups?prefix=workers", until=lambda page, lag=lag: page["items"][0]["lag"] == lag)
     s.get("/v1/topics/shop.jobs.dead.workers/records?from=earliest", until=lambda page: page["items"])
     s.show("describe group workers", "redrive shop.jobs --group workers --dry-run", "group records workers -t shop.jobs")
     operate(s, "/v1/groups/workers/records", {"topic": "shop.jobs"})
@@ -194,7 +224,7 @@ def signatures(s: Side) -> None:
 
 
 def delivery_result(delivery: Delivery, secret: str) -> dict[str, Any]:
-    headers = {name.lower(): value for name, value in delivery.headers.items()}
+    headers = parse_headers(delivery.headers)
     signed = f"{headers['webhook-id']}.{headers['webhook-timestamp']}.".encode() + delivery.body
     signature = base64.b64encode(hmac.digest(base64.b64decode(secret.removeprefix("whsec_")), signed, "sha256")).decode()
     return {"headers": headers, "is_signed": f"v1,{signature}" in headers["webhook-signature"].split(), **parse_output(delivery.body)}
@@ -273,4 +303,16 @@ def search(s: Side, path: str, request: dict[str, Any]) -> None:
     s.http(f"POST {path}", request, until=is_finished)
 
 
-PARTS = (sending, reading, formats, attachments, duplicates, quarantine, groups, queues, signatures, deliveries, webhooks, rules, personal_data)
+def warnings(s: Side) -> None:
+    s.apply(topic("checked", mode="quarantine"))
+    produce(s, "shop.checked", -2)
+    s.receiver.respond["/gone"] = lambda _: 410
+    s.apply(s.receiver.hook("gone", "shop.signed", start="earliest"))
+    s.get("/v1/webhooks/gone/status", until=lambda status: status["state"] == "disabled")
+    s.get("/v1/status", until=lambda status: status["quarantines"])
+    compare_health(s, True)
+    s.run("webhook test gone", fails=True)
+
+
+PARTS = (sending, reading, formats, older_schemas, attachments, duplicates, quarantine, groups, queues, signatures, deliveries, webhooks,
+         rules, personal_data, warnings)

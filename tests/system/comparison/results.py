@@ -1,6 +1,7 @@
 """The form in which results are compared, their differences, and the list of intended differences."""
 import dataclasses
 import difflib
+import email.message
 import json
 import pathlib
 import re
@@ -29,6 +30,11 @@ def parse_output(data: bytes) -> dict[str, Any]:
         return {"json_lines": [json.loads(line, parse_float=Decimal) for line in text.removesuffix("\n").split("\n")]}
     except ValueError:
         return {"text": text}
+
+
+def parse_headers(headers: email.message.Message) -> dict[str, str]:
+    """A repeated header has one line for each value."""
+    return {name.lower(): "\n".join(headers.get_all(name, [])) for name in headers}
 
 
 def shown(value: Any) -> str:

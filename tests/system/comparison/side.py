@@ -18,12 +18,13 @@ from webhook_receiver import Receiver
 import node
 from comparison import wire
 from comparison.lockstep import Diverged, Lockstep
-from comparison.results import parse_output, shown
+from comparison.results import parse_headers, parse_output, shown
 from comparison.varying import Normaliser
 
 # With these timeouts, a busy machine fences no node.
 SETTINGS = ("group-initial-rebalance-delay=0ms", "groups-partitions=1", "memory=1GiB", "scrub-rate=0", "free-space-min=1MiB",
-            "group-lag-interval=1s", "rebalance-after=0s", "catalogue-lease=16s", "liveness-timeout=8s", "replica-lag-time=30s")
+            "group-lag-interval=1s", "rebalance-after=0s", "catalogue-lease=16s", "liveness-timeout=8s", "replica-lag-time=30s",
+            "election-timeout=2s")
 Result = dict[str, Any]
 Until = Callable[[Any], Any] | None
 
@@ -184,7 +185,7 @@ class Side(contextlib.ExitStack):
 
         def perform() -> tuple[Result, Any]:
             self.reply: Reply = self.n.events(method, path, body, (bearer(token) if token else {}) | (headers or {}), admin=not events)
-            status, fields = self.reply.status, {name.lower(): value for name, value in self.reply.headers.items()}
+            status, fields = self.reply.status, parse_headers(self.reply.headers)
             return {"status": status, "headers": fields, **parse_output(self.reply.body)}, status >= 400 and repr(self.reply)
         return self.step(request + " (events)" * events, perform, **options)
 

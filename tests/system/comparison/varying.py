@@ -24,6 +24,7 @@ RANDOM = [
     (AUDIT, "/(correlation_id|prev|hash|head|head_hash)"),
     ("/healthz", "/authority|/authorities"),
     ("/records", "^/json/(next|newer)|/id/text"),
+    ("WebSocket", "/cursor"),
     ("/take", "/receipt"),
     ("trace", "/position"),
     ("/statement", "^/json/signature"),
@@ -36,9 +37,9 @@ RANDOM = [
     ("logs", "^/json/follow"),
 ]
 # Measurements, counters of background work and opaque values. Their type is compared. The catalogue's version is among
-# them, because the cluster's own changes also raise it.
+# them, because the cluster's own changes also raise it, and so is the cluster level, which each release raises.
 MEASURED = [
-    ("", "^/headers/(content-length|catalogue-version)|/(catalogue|applied|enforced)_version|_per_second|/lag_seconds"),
+    ("", "/headers/(content-length|catalogue-version)|/(catalogue|applied|enforced)_version|_per_second|/lag_seconds"),
     (CATALOGUE_VERSION, "^/json(/items|(/status)?/topics)?/version|^/headers/etag"),
     (AUDIT, "/(seq|head_seq|records)"),
     ("Kafka Site", "/level"),
@@ -58,7 +59,7 @@ MEASURED = [
 # Parts of text. The groups of the pattern vary, and RELEASE stands for the version of either program.
 TEXTS = [
     (f"{STATUS}|writ version|writ upgrade|node wait|deliveries to|/healthz|/v1/cluster|/metadata/version", "(RELEASE)"),
-    ("", r"(?:[Cc]atalogue version|catalogue's version is|already matches \(version) (\d+)"),
+    ("", r"(?:[Cc]atalogue:? version|catalogue's version is|already matches \(version) (\d+)"),
     (CATALOGUE_VERSION, r"^version: (\d+)$"),
     ("writ read", r"writ-idempotency: ([\w-]{22})$"),
     ("describe node", r"^(?:raft_id|incarnation|heard_ago_ms|lease_left_ms|broker_epoch|applied_version|enforced_version): (\S+)$"),

@@ -40,10 +40,14 @@ def text_of(data: bytes | None) -> str | None:
 
 
 def batches_of(data: bytes) -> list[Message]:
-    return [{"is_intact": b.validate_crc(), "attributes": b.attributes, "base_offset": b.base_offset,
-             "records": [{"offset": r.offset, "timestamp": r.timestamp, "key": text_of(r.key), "value": text_of(r.value),
-                          "headers": [{"name": name, "value": text_of(value)} for name, value in r.headers]} for r in b]}
-            for b in iter(MemoryRecords(data).next_batch, None)]
+    batches, at = [], 0
+    for b in iter(MemoryRecords(data).next_batch, None):
+        header = struct.unpack_from(">qiib4xhiqqqhii", data, at)  # without the checksum, which covers times
+        at += 12 + header[1]
+        batches.append({"header": list(header), "is_intact": b.validate_crc(), "records": [
+            {"offset": r.offset, "timestamp": r.timestamp, "key": text_of(r.key), "value": text_of(r.value),
+             "headers": [{"name": name, "value": text_of(value)} for name, value in r.headers]} for r in b]})
+    return batches
 
 
 def call(connection: Connection, name: str, request: Message, version: int) -> Message:
