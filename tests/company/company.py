@@ -1,0 +1,54 @@
+"""The company's main cluster, with its bucket and its backup."""
+import contextlib
+import ssl
+import threading
+import time
+
+from bucket import Bucket
+from paths import ROOT
+from sites import Site
+from supervisor import Supervisor
+
+RACKS, SMALL_NODE = "aabbcc", 6
+BACKUP = "s3://bucket/backup"
+STARTED = time.monotonic()
+
+
+def say(text):
+    minutes, seconds = divmod(int(time.monotonic() - STARTED), 60)
+    print(f"{minutes:2}:{seconds:02} {text}", flush=True)
+
+
+class Company(Site):
+    """with Company(seed, scale) as company: six running nodes with access control, and the administrator `operator`."""
+    say = staticmethod(say)
+
+    def __init__(self, seed, scale, settings=None):
+        self.seed, self.scale, self.passwords, self.backing_up = seed, scale, {}, threading.Lock()
+        self.settings = {"tier-upload-after": "10s", **(settings or {})}
+        if scale < 1:
+            self.settings = {"journal-file": "4MiB", "journal-total": "32MiB", "journal-group": "1MiB",
+                             "group-initial-rebalance-delay": "0ms", **self.settings}
+
+    def __enter__(self):
+        with contextlib.ExitStack() as stack:
+            self.supervisor = stack.enter_context(contextlib.closing(Supervisor()))
+            self.dir = self.supervisor.dir
+            self.supervisor.run(["/usr/bin/python3", ROOT / "tests/harness/certificates.py", self.dir / "tls"]).check_returncode()
+            self.ca = str(self.dir / "tls/ca.crt")
+            self.tls = ssl.create_default_context(cafile=self.ca)
+            self.bucket = stack.enter_context(Bucket(self.dir / "bucket"))
+            super().__init__(self, "node", {**self.bucket.settings, **self.settings})
+            self.plan(RACKS)
+            self.disk[SMALL_NODE].capacity_bytes = int((1 + 2 * self.scale) * (1 << 30))
+            self.form()
+            self.secure()
+            self.stack = stack.pop_all()
+        return self
+
+    def __exit__(self, *_):
+        self.stack.close()
+
+    def backup(self, *options, check=True, timeout=600):
+        with self.backing_up:
+            return self.writ("backup", BACKUP, *options, check=check, timeout=timeout)
