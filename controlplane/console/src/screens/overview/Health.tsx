@@ -15,8 +15,7 @@ function Problems({ problems }: { problems: Problem[] }) {
       {problems.map((problem) => (
         <li key={problem.summary}>
           <p>
-            <Text>{problem.summary}</Text>{" "}
-            {problem.name && <span className="muted">{problem.name}</span>}
+            <Text>{problem.summary}</Text> {problem.name && <span className="muted">{problem.name}</span>}
             {problem.advice && (
               <span className="muted">
                 <Text>{problem.advice}</Text>
