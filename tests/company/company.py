@@ -1,13 +1,18 @@
 """The company's main cluster, with its bucket and its backup."""
 import contextlib
+import os
+import shutil
 import ssl
 import threading
 import time
+from pathlib import Path
 
 from bucket import Bucket
 from paths import ROOT
 from sites import Site
 from supervisor import Supervisor
+
+from node import BINARY
 
 RACKS, SMALL_NODE = "aabbcc", 6
 BACKUP = "s3://bucket/backup"
@@ -25,10 +30,11 @@ class Company(Site):
 
     def __init__(self, seed, scale, settings=None):
         self.seed, self.scale, self.passwords, self.backing_up = seed, scale, {}, threading.Lock()
-        self.settings = {"tier-upload-after": "10s", **(settings or {})}
+        self.settings = {"tier-upload-after": "10s" if scale >= 1 else "1s", **(settings or {})}
+        self.replace_after_s = 25 if scale >= 1 else 3  # stands for ten minutes
         if scale < 1:
             self.settings = {"journal-file": "4MiB", "journal-total": "32MiB", "journal-group": "1MiB",
-                             "group-initial-rebalance-delay": "0ms", **self.settings}
+                             "group-initial-rebalance-delay": "0ms", "rebalance-after": "2s", **self.settings}
 
     def __enter__(self):
         with contextlib.ExitStack() as stack:
@@ -39,6 +45,8 @@ class Company(Site):
             self.tls = ssl.create_default_context(cafile=self.ca)
             self.bucket = stack.enter_context(Bucket(self.dir / "bucket"))
             super().__init__(self, "node", {**self.bucket.settings, **self.settings})
+            if "--replace-after" in self.supervisor.run([BINARY, "serve", "--help"]).stdout:
+                self.settings.setdefault("replace-after", f"{self.replace_after_s}s")
             self.plan(RACKS)
             self.disk[SMALL_NODE].capacity_bytes = int((1 + 2 * self.scale) * (1 << 30))
             self.form()
@@ -52,3 +60,29 @@ class Company(Site):
     def backup(self, *options, check=True, timeout=600):
         with self.backing_up:
             return self.writ("backup", BACKUP, *options, check=check, timeout=timeout)
+
+    @contextlib.contextmanager
+    def backup_job(self, interval_s):
+        """Yields the list of the finished runs. As under a timer, a failed run is followed by the next one."""
+        ended, runs = threading.Event(), []
+
+        def repeat():
+            with contextlib.suppress(ChildProcessError):
+                while not ended.wait(interval_s):
+                    runs.append(self.backup(check=False))
+
+        threading.Thread(target=repeat, daemon=True).start()
+        try:
+            yield runs
+        finally:
+            ended.set()
+
+    def cpu_seconds(self):
+        """Of the running nodes."""
+        fields = [Path(f"/proc/{n.pid}/stat").read_text().rpartition(")")[2].split() for n in self.nodes.values() if n.pid]
+        return sum(int(f[11]) + int(f[12]) for f in fields) / os.sysconf("SC_CLK_TCK")
+
+    def save_logs(self, directory):
+        os.makedirs(directory, exist_ok=True)
+        for log in self.dir.glob("*.log"):
+            shutil.copy(log, directory)

@@ -259,10 +259,10 @@ int fsync(int fd)
         return -1;
     pthread_mutex_lock(&lock);
     struct file *f = *slot_of(s.st_ino);
-    if (f)
+    if (!f)
+        enqueue(0); /* a directory */
+    else if (f->is_dirty)
         write_back(f, INT64_MAX);
-    else
-        enqueue(0);
     unlock_and_wait(true);
     return 0;
 }
@@ -300,7 +300,7 @@ int sync_file_range(int fd, off64_t offset, off64_t n, unsigned flags)
     if (f && f->is_dirty && (flags & SYNC_FILE_RANGE_WRITE))
         write_back(f, n ? n : INT64_MAX);
     if (flags & (SYNC_FILE_RANGE_WAIT_BEFORE | SYNC_FILE_RANGE_WAIT_AFTER))
-        unlock_and_wait(true);
+        unlock_and_wait(false);
     else
         pthread_mutex_unlock(&lock);
     return 0;

@@ -2,6 +2,7 @@
 import ctypes
 import mmap
 import subprocess
+import sys
 
 from paths import HERE
 
@@ -36,3 +37,10 @@ def create(root, capacity_bytes):
     disk.heal()
     disk.capacity_bytes = capacity_bytes
     return disk, {"LD_PRELOAD": str(library), "DISK_MODEL": str(path), "DISK_MODEL_ROOT": str(root)}
+
+
+if __name__ == "__main__":  # disks.py FILE [FIELD=VALUE...]
+    shown = attach(sys.argv[1])
+    for field, value in (word.split("=") for word in sys.argv[2:]):
+        getattr(Disk, field).__set__(shown, int(value))
+    print(*(f"{name}={getattr(shown, name)}" for name, _ in Disk._fields_))

@@ -3,6 +3,7 @@ import contextlib
 import http.client
 import json
 import os
+import secrets
 import signal
 import time
 
@@ -43,7 +44,8 @@ class Site:
     def __init__(self, company, name, settings):
         self.supervisor, self.dir, self.ca, self.tls = company.supervisor, company.dir, company.ca, company.tls
         self.bucket, self.passwords, self.spawn = company.bucket, company.passwords, company.supervisor.spawn
-        self.name, self.settings, self.nodes, self.disk, self.token, self.serving = name, settings, {}, {}, "", set()
+        self.name, self.settings, self.nodes, self.disk, self.serving = name, settings, {}, {}, set()
+        self.token = secrets.token_urlsafe(32)
 
     def plan(self, racks):
         """Defines a further node for each letter, and returns their IDs."""
@@ -56,11 +58,12 @@ class Site:
     def form(self, *init_options):
         """Starts the planned nodes. The first three vote, whatever their racks."""
         voters, bundles = list(self.nodes)[:VOTERS], self.dir / f"{self.name}-bundles"
-        self.writ("init", *init_options, "--out", bundles, "--voters", ",".join(f"{i}@{self.nodes[i].peer}" for i in voters))
+        (token_file := self.dir / f"{self.name}.token").write_text(self.token)
+        self.writ("init", *init_options, "--token-file", token_file, "--out", bundles,
+                  "--voters", ",".join(f"{i}@{self.nodes[i].peer}" for i in voters))
         for number in voters:
             self.nodes[number].settings["bundle"] = bundles / f"node-{number}.bundle"
         self.start(*voters)
-        self.token = (self.nodes[1].data / "token").read_text().strip()
         self.join(*list(self.nodes)[VOTERS:])
 
     def join(self, *numbers):
@@ -75,8 +78,12 @@ class Site:
             n.config.write_text("".join(f"{key}: {json.dumps(str(value))}\n" for key, value in n.settings.items()))
             self.supervisor.start(n)
         for n in map(self.nodes.get, numbers):
-            wait(lambda n=n: self.http("GET", "/readyz", at=n.id, timeout=10)[0] == 200, PATIENCE_S, n.log_tail)
+            wait(lambda n=n: self.has_started(n.id), PATIENCE_S, n.log_tail)
             self.serving |= {n.id}
+
+    def has_started(self, number):
+        status, reasons, _ = self.http("GET", "/readyz", at=number, timeout=10)
+        return status == 200 or "restore" in str(reasons)
 
     def stop(self, *numbers, how=signal.SIGTERM):
         self.serving -= set(numbers)

@@ -1,0 +1,80 @@
+"""The events in which disks are busy, slow or hung."""
+import time
+
+from probes import PULSE, QUIET
+from report import duration, quantile
+
+SLOW_SYNC_US = 500_000
+
+
+def ordinary_day(week):
+    start, before = time.monotonic(), week.company.cpu_seconds()
+    time.sleep(week.seconds(10, 1))
+    week.findings.figure("ordinary-day: cores that the nodes use", (week.company.cpu_seconds() - before) / (time.monotonic() - start))
+    week.findings.figure("ordinary-day: 90th percentile", duration(quantile(week.waits(start), 0.9)))
+
+
+def bulk_load(week):
+    start, before = time.monotonic(), week.company.cpu_seconds()
+    load = week.traffic.bulk_load(week.seconds(40, 2))
+    week.more_waits = list(load["waits"])
+    week.findings.figure("bulk-load: MB/s accepted", load["mb_s"], f"{load['offered_mb_s']:.3g}")
+    week.findings.figure("bulk-load: cores that the nodes use", (week.company.cpu_seconds() - before) / (time.monotonic() - start))
+
+
+def in_sync_sets(week, number, topic):
+    """Describes where other nodes still wait for this one, although they would be enough without it."""
+    count = sum(number in p["isr"] and len(p["isr"]) > 2 for p in week.partitions(topic))
+    return count and f"node {number} is still in {count} in-sync sets of {topic}"
+
+
+def busiest(week, role):
+    """The node with this role, other than the controller, that leads the most partitions."""
+    return max((n for n in week.members() if n["role"] == role and not n["controller"]), key=lambda n: n["leaders"])["id"]
+
+
+def slow_disk(week):
+    number = week.random.choice([n["id"] for n in week.members() if n["role"] == "observer"])
+    week.company.disk[number].sync_us = SLOW_SYNC_US
+    time.sleep(week.seconds(15, 1))
+    start = time.monotonic()
+    week.expect_writes(5)
+    if week.is_timed:
+        time.sleep(4)
+        week.findings.figure("slow-disk: 90th percentile after 15 s", duration(quantile(week.waits(start), 0.9)), "twice the ordinary")
+        week.expect("in-sync", 1, lambda: in_sync_sets(week, number, QUIET))
+
+
+def hang(week, number):
+    week.company.say(f"  the disk of node {number} hangs")
+    week.company.disk[number].is_hung = True
+    end = time.monotonic() + week.seconds(15, 0)
+    week.expect("leaders", 5, lambda: any(p["leader"] == number for p in week.partitions(PULSE)) and f"node {number} still leads")
+    week.expect("in-sync", week.seconds(5, 2), lambda: in_sync_sets(week, number, QUIET))
+    week.probes.send(QUIET)
+    time.sleep(max(0, end - time.monotonic()))
+
+
+def hung_leader(week):
+    hang(week, busiest(week, "observer"))
+
+
+def hung_follower(week):
+    """A follower of both the catalogue and partitions."""
+    hang(week, busiest(week, "voter"))
+
+
+def hung_coordinator(week):
+    def coordinators():
+        return [p["leader"] for p in week.partitions("__consumer_offsets")]
+
+    number = max((n["id"] for n in week.members() if not n["controller"]), key=coordinators().count)
+    assert number in coordinators(), "only the controller coordinates groups"
+    hang(week, number)
+    week.expect("role", 1, lambda: number in coordinators() and f"node {number} still coordinates groups")
+
+
+def hung_controller(week):
+    number = next(n["id"] for n in week.members() if n["controller"])
+    hang(week, number)
+    week.expect("role", 1, lambda: week.company.get("/v1/status?scope=node")["controller"] in (number, None) and "there is no new controller")
