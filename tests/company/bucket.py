@@ -34,9 +34,9 @@ class Bucket(SmallStore):
                     expired.unlink()
             self.store(key, body)
 
-    def go_back(self, seconds):
+    def go_back(self, since):
         """Undoes the tier's latest uploads and deletions, as a failover to a lagging replica does. Returns their keys."""
-        since, keys = time.monotonic() - seconds, []
+        keys = []
         with self.writing:
             while self.undo and self.undo[-1][0] >= since:
                 _, key, kept = self.undo.pop()

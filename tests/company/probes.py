@@ -41,6 +41,7 @@ class Probes:
                                   "reconnect.backoff.max.ms": 1000, "logger": SILENT})
         self.numbers, self.pending, self.times, self.errors = itertools.count(), {}, [], []
         self.acknowledged, self.ended = collections.defaultdict(set), threading.Event()
+        self.company, self.archived_at = company, None
         self.thread = threading.Thread(target=self._pulse, daemon=True)
         self.thread.start()
 
@@ -56,6 +57,13 @@ class Probes:
             self.pending[value] = time.monotonic()
             self.producer.produce(topic, value, partition=index % PARTITIONS[topic], on_delivery=self._delivered)
         return lambda: not any(value in self.pending for value in values)
+
+    def archive(self):
+        """Returns the offsets of ARCHIVE, and notes when its records were first found to be only in the store."""
+        offsets = self.company.get(f"/v1/topics/{ARCHIVE}/offsets")["items"][0]
+        if not self.archived_at and offsets["tier"]["local_start"] == offsets["end"]:
+            self.archived_at = time.monotonic()
+        return offsets
 
     def waits(self, since, until):
         spans = self.times + [(sent, time.monotonic()) for sent in list(self.pending.values())]

@@ -47,8 +47,9 @@ def play_week(week, options, sites):
             if name in options.steps:
                 week.play(name, event, target_s)
     findings.figure("backups that succeeded during the week", sum(not done.returncode for done in backups), len(backups))
-    week.traffic.stop()
-    week.probes.stop()
+    with findings.attempt("company.applications-stop"):
+        week.probes.stop()
+        week.traffic.stop()
     if "accounts" in options.steps:
         week.begin("accounts")
         with findings.attempt("accounts.played"):
@@ -59,6 +60,11 @@ def play_week(week, options, sites):
                 missing = site.missing_records(week)
                 week.check(site.name, not missing, f"{len(missing)} records were not copied")
             week.traffic.account(findings, company)
+    if "restore" in options.steps:
+        with findings.attempt("restore.backup"):
+            week_copies.last_backup(week)
+    if "accounts" in options.steps and not options.plant_loss:
+        week.traffic.check_planted_loss(findings)
     if "restore" in options.steps:
         with findings.attempt("restore.played"):
             week_copies.restore(week, options.keep)
@@ -100,6 +106,7 @@ def run(options, detach):
             sites = [kind(company) for kind, wanted in ((remote.Standby, options.standby), (remote.Source, options.source)) if wanted]
             say("traffic")
             traffic = Traffic(company, installed, plant_loss=options.plant_loss)
+            company.stack.callback(traffic.close)
             traffic.start()
             week = Week(company, installed, traffic, findings)
             rows = week.rows

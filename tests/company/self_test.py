@@ -1,0 +1,162 @@
+"""Tests of the company's own instruments. Times are only compared with lower bounds, which a busy machine cannot break."""
+import concurrent.futures
+import contextlib
+import ctypes
+import errno
+import functools
+import os
+import subprocess
+import sys
+import tempfile
+import threading
+import time
+from pathlib import Path
+
+import disks
+from bucket import Bucket
+from findings import Findings, read_known
+from paths import HERE
+
+from node import main, wait
+
+LIBC, MIB = ctypes.CDLL(None), 1 << 20
+WRITE_AND_WAIT = 6  # flags of sync_file_range
+
+
+def on_volume(case):
+    """Runs the case in a process whose current directory is on a volume of 64 MiB, of which a file occupies 1 MiB."""
+    def run():
+        if "DISK_MODEL" in os.environ:
+            case(disks.attach(os.environ["DISK_MODEL"]))
+            return
+        with tempfile.TemporaryDirectory() as directory:
+            (root := Path(directory, "data")).mkdir()
+            (root / "old").write_bytes(os.urandom(MIB))
+            _, env = disks.create(root, 64 * MIB)
+            subprocess.run([sys.executable, __file__, "=" + case.__name__], env={**os.environ, **env}, cwd=root, check=True)
+    return run
+
+
+def written(name, size=100, flags=0):
+    descriptor = os.open(str(name), os.O_WRONLY | os.O_CREAT | flags)
+    os.write(descriptor, bytes(size))
+    return descriptor
+
+
+@contextlib.contextmanager
+def costs(disk, operations, seconds):
+    before, start = disk.operations, time.monotonic()
+    yield
+    assert disk.operations - before == operations, disk.operations - before
+    assert time.monotonic() - start >= seconds, time.monotonic() - start
+
+
+def sync_range(descriptor):
+    LIBC.sync_file_range(descriptor, ctypes.c_int64(0), ctypes.c_int64(0), WRITE_AND_WAIT)
+
+
+WAYS_TO_SYNC = [
+    *(lambda name, sync=sync: sync(written(name)) for sync in (os.fsync, os.fdatasync, LIBC.syncfs, sync_range)),
+    *(functools.partial(written, flags=flag) for flag in (os.O_DSYNC, os.O_SYNC, os.O_DIRECT)),
+    lambda name: os.pwritev(written(name, 0), [b"x"], 0, os.RWF_DSYNC),
+]
+
+
+@on_volume
+def test_each_dirty_file_costs_an_operation(disk):
+    for way in WAYS_TO_SYNC:
+        with costs(disk, 30, 30 / 3000):
+            list(map(way, range(30)))
+    with costs(disk, 0, 0):
+        for name in [*range(600)] * 2:
+            os.close(written(name))
+    for operations in 600, 0:
+        with costs(disk, operations, operations / 3000):
+            LIBC.syncfs(os.open(".", os.O_RDONLY))
+
+
+@on_volume
+def test_threads_share_the_limits(disk):
+    for files, size, operations, seconds in (900, 100, 900, 900 / 3000), (40, MIB, 160, 40 * MIB / 125e6):
+        descriptors = [written(name, size) for name in range(files)]
+        with costs(disk, operations, seconds), concurrent.futures.ThreadPoolExecutor(40) as pool:
+            list(pool.map(os.fdatasync, descriptors))
+
+
+@on_volume
+def test_normal_slow_and_hung_syncs(disk):
+    with costs(disk, 50, 50 * 0.003):
+        for _ in range(50):
+            os.fsync(written("a"))
+    disk.sync_us = 200_000
+    with costs(disk, 1, 0.2):
+        written("a", flags=os.O_DSYNC)
+    disk.heal()
+    disk.is_hung = True
+    threads = [threading.Thread(target=way, args=(name,), daemon=True) for name, way in enumerate(WAYS_TO_SYNC)]
+    for thread in threads:
+        thread.start()
+    time.sleep(0.3)
+    assert all(thread.is_alive() for thread in threads)
+    disk.heal()
+    wait(lambda: not any(thread.is_alive() for thread in threads))
+
+
+@on_volume
+def test_free_space_follows_use(_disk):
+    def free_mib():
+        return round(os.statvfs(".").f_bavail * os.statvfs(".").f_frsize / MIB)
+
+    assert free_mib() == 63
+    descriptor = written("a", 10 * MIB)
+    assert free_mib() == 53
+    os.posix_fallocate(descriptor, 0, 60 * MIB)
+    assert free_mib() == 3
+    try:
+        error_number = written("b", 4 * MIB) and 0
+    except OSError as error:
+        error_number = error.errno
+    assert error_number == errno.ENOSPC
+    os.ftruncate(descriptor, 5 * MIB)
+    assert free_mib() == 58
+    os.rename("old", "a")
+    assert free_mib() == 63
+    os.unlink("a")
+    assert free_mib() == 64
+
+
+def test_known_failures_must_fail():
+    text = "# comment\na.x all A fault.\nb.x >=1 Another fault.\n"
+    for scale, results, skipped, problems in [
+            (0.1, [("a.x", False), ("a.x", True), ("b.x", True)], (), 0), (0.1, [("a.x", True)], (), 1),
+            (0.1, [("a.x", False), ("b.x", False)], (), 1), (1, [("a.x", False)], (), 1), (1, [("a.x", False)], ("b",), 0)]:
+        findings = Findings(read_known(scale, text), lambda _: None)
+        for name, ok in results:
+            findings.check(name, ok)
+        assert len(findings.problems(skipped)) == problems, (scale, results)
+
+
+def test_the_bucket_goes_back():
+    with tempfile.TemporaryDirectory() as directory, Bucket(Path(directory, "bucket")) as bucket:
+        bucket.write("changed", b"1")
+        bucket.write("deleted", b"2")
+        moment = time.monotonic()
+        for name in "changed", "changed", "new":
+            bucket.write(name, b"3")
+        bucket.delete("deleted")
+        bucket.go_back(moment)
+        assert {name: bucket.read(name) for name in bucket.sizes()} == {"changed": b"1", "deleted": b"2"}
+
+
+def test_a_killed_run_leaves_nothing():
+    script = "import supervisor; s = supervisor.Supervisor(); s.spawn(['sleep', 900]); print(s.dir, flush=True); input()"
+    with subprocess.Popen([sys.executable, "-Bc", script], cwd=HERE, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True) as run:
+        directory = Path(run.stdout.readline().strip())
+        assert directory.name.startswith("writ-company-") and directory.exists()
+        run.kill()
+        run.communicate(timeout=60)  # the child has the same output, which therefore ends only with it
+    wait(lambda: not directory.exists())
+
+
+if __name__ == "__main__":
+    main(sys.modules[__name__])
