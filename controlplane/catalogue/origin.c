@@ -49,7 +49,8 @@ struct part_origins *part_origins_make(struct catalogue *c)
 {
     struct part_origins *p = MEM_NEW(struct part_origins);
     atomic_init(&p->refs, 1);
-    p->was_created_earlier = meta_number(c, meta_name(META_KEY_CLUSTER_ID), VIEW_LEVEL_LAST) == 0;
+    struct row id = meta_row(META_KEY_CLUSTER_ID, 0, SLICE_LIT(""));
+    p->was_created_earlier = rows_get(&c->rows, &id, &c->scratch) && id.cell[META_NUMBER].i == 0;
     for (size_t i = 0; i < ORIGIN_KINDS; i++)
         map_init(&p->marks[i], 0);
     sqlite3_stmt *st = rows_query(&c->rows, "SELECT * FROM meta WHERE name>?1 AND name<?1||'~'");
