@@ -1,6 +1,7 @@
 /* The way in and out: which handler a call gets, and how one that waited is continued. */
 #include "api/access/cookie.h"
 #include "api/attempt.h"
+#include "api/older_commands.h"
 
 #include "base/check.h"
 #include "base/codec.h"
@@ -143,7 +144,7 @@ static void route_call(struct api_ctx *x)
         /* A browser presents its certificate for the pages of every site. */
         api_problem(x, 403, "origin.denied",
                     "a page from another origin cannot make changes with a client certificate");
-    } else if (x->route && !may_call(x)) {
+    } else if (x->route && (!may_call(x) || !api_command_is_recent(x))) {
         return; /* answered */
     } else if (x->route && x->route->where == API_CONTROLLER && !api_is_controller(x)) {
         api_pass_on(x);

@@ -96,6 +96,11 @@ struct api_kafka {
     bool beyond_limit; /* admitted beyond max-connections */
 };
 
+struct api_saving {
+    enum view_level command, oldest; /* as in archive_readers */
+    bool pins_behaviour;
+};
+
 struct api_promotion {
     int32_t node;
     struct slice correlation_id;
@@ -120,7 +125,6 @@ struct api_question {
     union {
         struct slice name;              /* of the topic, group or webhook, if that is all */
         struct slice join;              /* joinCluster: the request's body */
-        bool pins_behaviour;            /* getCatalogue */
         struct api_entries entries;     /* listRejections, listAudit, listRefusals */
         struct api_logs logs;           /* listLogs */
         struct slice search;            /* searchRecords: an encoded record_search */
@@ -131,6 +135,7 @@ struct api_question {
         struct api_source source;       /* checkLink, listLinkAcls */
         struct api_skip skip;           /* skipDamage */
         struct api_kafka kafka;         /* takeKafka */
+        struct api_saving saving;       /* getCatalogue, saveCatalogue */
         struct api_promotion promotion; /* promoteNode */
         struct api_scan scan;           /* getActivity */
         struct flows_selection flows;   /* listFlows */

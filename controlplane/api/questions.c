@@ -2,6 +2,7 @@
 #include "api/visible.h"
 
 #include "api/masks/clearance.h"
+#include "api/older_commands.h"
 #include "base/version.h"
 #include "catalogue/standby/audit_copies.h"
 #include "catalogue/team_names.h"
@@ -184,7 +185,8 @@ void api_get_catalogue(struct api_ctx *x)
     if (!api_may_see_all(x) || !api_may_see_documents(x))
         return;
     struct api_pending *p = api_pending_new(x);
-    p->question.pins_behaviour = slice_eq_str(api_query(x, "behaviour"), "true");
+    p->question.saving.pins_behaviour = slice_eq_str(api_query(x, "behaviour"), "true");
+    p->question.saving.command = api_command_level(x);
     api_ask(x, p);
 }
 

@@ -635,7 +635,7 @@ static const struct api_route routes[] = {
           .summary = "End or abandon a restore and admit clients"),
     ROUTE("GET", "/v1/restore/catalogue", api_save_catalogue, ALTER, CLUSTER,
           .operation = "saveCatalogue", .tag = "backup", .status = 200,
-          .response = "SavedCatalogue",
+          .query = PARAMS(PARAM_RELEASE), .response = "SavedCatalogue",
           .summary = "Export the catalogue with all state that a backup saves, including password "
                      "verifiers"),
     ROUTE("POST", "/v1/restore/catalogue", api_restore_catalogue, ALTER, SECRET,

@@ -1,21 +1,23 @@
 /* What the view does not answer: the export and the history. */
 #include "base/check.h"
 #include "base/codec.h"
+#include "catalogue/features_used.h"
 #include "catalogue/origin_json.h"
 #include "catalogue/schemas/subject.h"
 
 #include <stdio.h>
 
-static void put_document(struct json_writer *w, const struct document *d)
+static void put_document(struct json_writer *w, const struct document *d, enum view_level level)
 {
     struct bytes text = {0};
-    document_write(d, &text);
+    document_write_at(d, level, &text);
     json_put_raw(w, bytes_slice(&text));
     bytes_free(&text);
 }
 
 struct exporting {
     const struct view *view;
+    enum view_level level;
     bool pins;
     int64_t unpinned; /* documents that would give other results in another cluster */
 };
@@ -24,7 +26,9 @@ static void put_exported(struct json_writer *w, struct exporting *x, const struc
 {
     struct document pinned = *d;
     x->unpinned += origin_pin(x->view, &pinned) && !x->pins;
-    put_document(w, x->pins ? &pinned : d);
+    bool is_earlier =
+        d->kind == DOCUMENT_WEBHOOK && view_comes_from_earlier(x->view, ORIGIN_WEBHOOK, d->name);
+    put_document(w, x->pins ? &pinned : d, is_earlier ? VIEW_LEVEL_THIRD : x->level);
 }
 
 static void put_kind(struct json_writer *w, struct exporting *x, enum document_kind kind)
@@ -57,14 +61,14 @@ static void put_ungoverned(struct json_writer *w, const struct view_topic *t)
 int catalogue_export(struct catalogue *c, struct bytes *out, struct err *err)
 {
     (void)err;
-    catalogue_export_as(c, false, out);
+    catalogue_export_as(c, VIEW_LEVEL_LAST, false, out);
     return 0;
 }
 
-void catalogue_export_as(struct catalogue *c, bool pins, struct bytes *out)
+void catalogue_export_as(struct catalogue *c, enum view_level level, bool pins, struct bytes *out)
 {
     const struct view *v = cat_view(c);
-    struct exporting x = {.view = v, .pins = pins};
+    struct exporting x = {.view = v, .level = level, .pins = pins};
     struct json_writer w;
     struct arena whole;
     uint8_t digest[32];
@@ -116,7 +120,7 @@ static void put_contract(struct json_writer *w, struct slice skeleton, struct sl
         return;
     }
     struct document *d = document_of(text);
-    put_document(w, d);
+    put_document(w, d, VIEW_LEVEL_LAST);
     document_free(d);
 }
 

@@ -10,6 +10,8 @@ static const struct cli_option backup_options[] = {
     {"forget-deleted", 0, NULL,
      "remove deleted topics, and records that were cut, from the backup"},
     {"forget-lost", 0, NULL, "remove the earlier histories of partitions from the backup"},
+    {"forget-fallback", 0, NULL, "remove the backups that are kept for earlier releases"},
+    {"cut-records", 0, "MODE", "keep or forget records that were cut, in this and later runs"},
     {"erasures", 0, "FILE", "only remove the records that this list erases; needs no node"},
     TIER_OPTIONS,
     END_OF_OPTIONS,

@@ -2,6 +2,7 @@
 #include "access/rules.h"
 #include "base/check.h"
 #include "catalogue/document_row.h"
+#include "catalogue/features_used.h"
 #include "decide/decide_adoption.h"
 #include "decide/decide_level.h"
 #include "decide/masks/plan_personal.h"
@@ -14,15 +15,15 @@
 #include "policy/quarantine.h"
 #include "policy/retry.h"
 
-static bool same_text(const struct document *a, const struct document *b, struct arena *arena,
+static bool same_text(const struct document *a, const struct document *b, struct plan *p,
                       struct slice *text)
 {
     struct bytes x = {0}, y = {0};
-    document_write(a, &x);
+    document_write_at(a, p->v->level, &x);
     if (b)
-        document_write(b, &y);
+        document_write_at(b, p->v->level, &y);
     bool same = b && slice_eq(bytes_slice(&x), bytes_slice(&y));
-    *text = arena_copy(arena, bytes_slice(&x));
+    *text = arena_copy(&p->arena, bytes_slice(&x));
     bytes_free(&x);
     bytes_free(&y);
     return same;
@@ -33,7 +34,7 @@ bool plan_put_document(struct plan *p, const struct document *d)
 {
     const struct view_document *old = view_document_by_name(p->v, d->kind, d->name);
     struct slice text;
-    if (same_text(d, old ? old->document : NULL, &p->arena, &text)) {
+    if (same_text(d, old ? old->document : NULL, p, &text)) {
         plan_change(p, "unchanged", d->kind, d->name, NULL, NULL);
         return false;
     }
@@ -144,8 +145,6 @@ void plan_policy(struct plan *p, int index, const struct document *d)
     if (!plan_put_document(p, d))
         return;
     plan_owner(p, index, SLICE_NULL);
-    if (d->policy.deletion_approval == APPROVAL_INDEPENDENT)
-        (void)plan_needs(p, FEATURE_INDEPENDENT_APPROVAL);
     p->policies_moved = true;
     const struct view_document *previous = view_document_by_name(p->v, DOCUMENT_POLICY, d->name);
     plan_rules_end(p, previous);

@@ -467,8 +467,6 @@ void plan_schemas(struct plan *p, int index, const struct document *d, const str
     keys.is_key = true;
     if (old && !old->contract)
         old = NULL;
-    if (d->topic.value.accept == ACCEPT_RESOLVABLE)
-        (void)plan_needs(p, FEATURE_RESOLVABLE);
     plan_signed_headers(p, &d->topic);
     if (old)
         plan_producers(p, old->contract, &d->topic);

@@ -582,7 +582,7 @@ static const struct field policy_fields[] = {
          "How long a deleted topic can be restored with its records ([deleting a "
          "topic](../how-to/delete-a-topic.md)). With `0s` (the default), deletion is immediate."},
     {"deletion.approval", FIELD_TRISTATE, AT(policy, deletion_approval), .standard = "null",
-     .later = true, .third = "independent",
+     .later = true, .feature = "DELETION_POLICY", .third = "independent",
      .about = "If true, changes that can lose records wait for approval by a second person. "
               "`independent`: for an administrator's change too, that person must not be one that "
               "the requester created or added "

@@ -216,11 +216,21 @@ static bool is_unwritten(const struct field *f, const void *base)
     }
 }
 
+/* Some later fields are written although they have their default. */
+static bool has_own_value(const struct field *f, const void *base)
+{
+    if (f->type == FIELD_TRISTATE)
+        return GET(int32_t, base, f->offset) >= 0;
+    if (f->type == FIELD_INT && strcmp(f->standard, "0") == 0)
+        return GET(int32_t, base, f->offset) > 0;
+    return !is_unwritten(f, base);
+}
+
 const char *document_next_feature(const struct document *d, size_t *row)
 {
     for (const struct field_table *t = field_table_of(d->kind); *row < t->n;) {
         const struct field *f = &t->field[(*row)++];
-        if (f->feature && !is_unwritten(f, &d->topic))
+        if (f->feature && has_own_value(f, &d->topic))
             return f->feature;
     }
     return NULL;
@@ -251,15 +261,35 @@ static void write_fields(struct json_writer *w, const struct field_table *t, con
         json_end_object(w);
 }
 
-void document_write(const struct document *d, struct bytes *out)
+static void write_document(const struct document *d, const struct field_table *t, struct bytes *out)
 {
     struct json_writer w;
     json_writer_init(&w, out);
     json_begin_object(&w);
     json_name(&w, "kind");
     json_put_cstr(&w, document_kind_name(d->kind));
-    write_fields(&w, field_table_of(d->kind), &d->topic);
+    write_fields(&w, t, &d->topic);
     json_end_object(&w);
+}
+
+void document_write(const struct document *d, struct bytes *out)
+{
+    write_document(d, field_table_of(d->kind), out);
+}
+
+void document_write_for(const struct document *d,
+                        bool (*has_feature)(const void *reader, const char *feature),
+                        const void *reader, struct bytes *out)
+{
+    const struct field_table *all = field_table_of(d->kind);
+    struct field field[FIELDS_MAX];
+    struct field_table kept = {.field = field};
+    ASSERT(all->n <= FIELDS_MAX);
+    for (const struct field *f = all->field; f < all->field + all->n; f++)
+        if (!f->feature || has_own_value(f, &d->topic) ||
+            (!is_unwritten(f, &d->topic) && has_feature(reader, f->feature)))
+            field[kept.n++] = *f;
+    write_document(d, &kept, out);
 }
 
 /* One field's value as text, for comparing. */

@@ -1,5 +1,6 @@
 /* This node's topic offsets, the history of contracts, and exports of the whole catalogue. */
 #include "admin/ask.h"
+#include "catalogue/features_used.h"
 #include "catalogue/restore/archive.h"
 
 #include "base/codec.h"
@@ -86,12 +87,14 @@ int answer_history(struct ask *a, struct catalogue *c, struct err *err)
 
 int answer_saved_catalogue(struct ask *a, struct catalogue *c, struct err *err)
 {
-    return catalogue_save(c, &a->reply->body, err);
+    struct archive_readers readers = {a->question->saving.command, a->question->saving.oldest};
+    return catalogue_save_for(c, readers, &a->reply->body, err);
 }
 
 int answer_catalogue(struct ask *a, struct catalogue *c, struct err *err)
 {
     (void)err;
-    catalogue_export_as(c, a->question->pins_behaviour, &a->reply->body);
+    catalogue_export_as(c, a->question->saving.command, a->question->saving.pins_behaviour,
+                        &a->reply->body);
     return 0;
 }

@@ -1,7 +1,9 @@
 /* Support for writ backup and writ restore besides the catalogue itself: a Kafka connection with
  * the caller's permissions, and the restore state, in which records are accepted at their
  * original offsets. */
-#include "api/internal.h"
+#include "api/older_commands.h"
+#include "api/visible.h"
+#include "catalogue/features_used.h"
 
 /* If the shell has taken over the connection, this response is discarded. */
 static void on_taken(struct api_ctx *x, struct api_pending *p, const struct api_reply *r)
@@ -147,8 +149,18 @@ void api_restore_registry(struct api_ctx *x)
 
 void api_save_catalogue(struct api_ctx *x)
 {
-    if (api_may_back_up(x))
-        api_get_catalogue(x);
+    enum view_level command = api_command_level(x);
+    enum view_level oldest = command < VIEW_LEVEL_FOURTH ? command : VIEW_LEVEL_FOURTH;
+    struct slice release = api_query(x, "release");
+    if (!api_may_back_up(x) || !api_may_see_all(x) || !api_may_see_documents(x))
+        return;
+    if (release.n > 0 && !level_of_release(release, &oldest)) {
+        api_problem(x, 400, "query.invalid", "release must be a version, such as 0.4.0");
+        return;
+    }
+    struct api_pending *p = api_pending_new(x);
+    p->question.saving = (struct api_saving){.command = command, .oldest = oldest};
+    api_ask(x, p);
 }
 
 static bool take_flag(struct api_ctx *x, const struct json_doc *doc, const char *name, bool *out)

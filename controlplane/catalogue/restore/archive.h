@@ -11,6 +11,18 @@
  * password verifiers and token digests. Returns ERR_UNAVAILABLE while an entry is being applied. */
 int catalogue_save(struct catalogue *c, struct bytes *out, struct err *err);
 
+/* Releases are given as their levels. */
+struct archive_readers {
+    enum view_level command; /* of the writ backup that asks; it is only recorded */
+    enum view_level oldest;  /* must be able to restore it, unless a newer feature is in use */
+};
+/* The same. Units that the oldest reader would reject are in "later_state", which it ignores. */
+int catalogue_save_for(struct catalogue *c, struct archive_readers readers, struct bytes *out,
+                       struct err *err);
+
+/* Whether the body of a request to restore units has a contract that masks. It may be malformed. */
+bool archive_request_has_masks(struct slice body, struct arena *a);
+
 /* The response to a piece has "items": objects with kind, name, outcome and perhaps a note. */
 #define ARCHIVE_ADDED    "added"
 #define ARCHIVE_RELATED  "related"  /* the cluster has this topic, or one restored from it */

@@ -2,6 +2,7 @@
 
 #include "base/codec.h"
 #include "base/mem.h"
+#include "catalogue/kinds.h"
 #include "catalogue/masks/mask_summary.h"
 #include "catalogue/masks/view_personal.h"
 #include "catalogue/origin.h"
@@ -72,6 +73,14 @@ static int add_unit(struct archive *a, const struct json_doc *d, uint32_t node,
     return 0;
 }
 
+/* A later release may have saved kinds of state that this one lacks. */
+static bool is_known(struct archive *a, const struct json_doc *d, uint32_t unit)
+{
+    const struct table *table = saved_table_of(d, unit);
+    return table && (table->id != TABLE_META || meta_key_of(text_at(a, d, json_get(d, unit, "row"),
+                                                                    META_NAME)) != META_KEY_END);
+}
+
 int archive_add_units(struct archive *a, struct slice text, struct slice replacing, struct err *err)
 {
     static const struct json_limits limits = {.max_depth = 4 * JSON_DEPTH_DEFAULT};
@@ -89,6 +98,9 @@ int archive_add_units(struct archive *a, struct slice text, struct slice replaci
     for (uint32_t i = json_first_item(d, list); i != JSON_NONE && rc == 0;
          i = json_sibling(d, list, i))
         rc = add_unit(a, d, i, replacing, err);
+    list = json_get(d, 0, "later_state");
+    for (uint32_t i = cell_at(d, list, 0); i != JSON_NONE && rc == 0; i = json_sibling(d, list, i))
+        rc = is_known(a, d, i) ? add_unit(a, d, i, replacing, err) : 0;
     return rc;
 }
 
@@ -162,6 +174,28 @@ void archive_set_masks(struct archive *a, const struct view *saved)
         u->masked_by = origin != t ? archive_unit(a, TABLE_TOPIC, origin->name) : NULL;
     }
     bytes_free(&summary);
+}
+
+bool archive_request_has_masks(struct slice body, struct arena *a)
+{
+    struct json_doc d = {0}, contract = {0};
+    bool masks = false;
+    uint32_t list =
+        json_parse(&d, body, NULL, NULL) == 0 ? json_at(&d, 0, SLICE_LIT("/units")) : JSON_NONE;
+    for (uint32_t i = cell_at(&d, list, 0); i != JSON_NONE && !masks;
+         i = json_sibling(&d, list, i)) {
+        struct row r;
+        if (saved_table_of(&d, i) != table_of(TABLE_TOPIC) ||
+            !saved_row_read(&d, json_get(&d, i, "row"), TABLE_TOPIC, a, &r) ||
+            json_parse(&contract, r.cell[TOPIC_DOCUMENT].b, NULL, NULL) != 0)
+            continue;
+        uint32_t mode = json_at(&contract, 0, SLICE_LIT("/personal/mode"));
+        masks = json_type(&contract, mode) == JSON_STRING &&
+                json_string_is(&contract, mode, SLICE_LIT("mask"));
+    }
+    json_free(&contract);
+    json_free(&d);
+    return masks;
 }
 
 bool archive_omits_parent(struct archive *a)

@@ -4,6 +4,7 @@
 #include "base/codec.h"
 #include "catalogue/document_row.h"
 #include "catalogue/erasure/erasure_list.h"
+#include "catalogue/features_used.h"
 #include "catalogue/internal.h"
 #include "catalogue/links/link_rows.h"
 #include "catalogue/origin_json.h"
@@ -192,8 +193,28 @@ static void put_webhook_origin(struct json_writer *w, const struct view *v, cons
         json_member_bool(w, ORIGIN_SAVED, view_comes_from_earlier(v, ORIGIN_WEBHOOK, name));
 }
 
+struct unit_lists {
+    enum view_level reader;
+    struct json_writer known, later;
+    struct bytes document;
+};
+
+/* The stored text may have defaults of fields that the reader does not know. */
+static void rewrite_document(const struct view *v, struct row *r, struct unit_lists *lists)
+{
+    struct slice name;
+    enum document_kind kind;
+    if ((r->table->id != TABLE_DOCUMENT && r->table->id != TABLE_POLICY) ||
+        !document_row_of(r, &kind, &name))
+        return;
+    bytes_clear(&lists->document);
+    document_write_at(view_document_by_name(v, kind, name)->document, lists->reader,
+                      &lists->document);
+    document_row_text(r)->b = bytes_slice(&lists->document);
+}
+
 static void put_table(struct catalogue *c, enum table_id id, sqlite3_stmt *const *query,
-                      struct json_writer *w)
+                      struct unit_lists *lists)
 {
     char sql[64];
     (void)snprintf(sql, sizeof sql, "SELECT * FROM %s", table_of(id)->name);
@@ -203,6 +224,9 @@ static void put_table(struct catalogue *c, enum table_id id, sqlite3_stmt *const
         rows_column_row(st, id, &r);
         if (!is_unit(&r) || is_of_site_link(c, &r))
             continue;
+        struct json_writer *w =
+            state_of_row(&r)->level > lists->reader ? &lists->later : &lists->known;
+        rewrite_document(cat_view(c), &r, lists);
         saved_unit_begin(w, &r);
         put_parts(w, &r, query);
         if (id == TABLE_TOPIC) {
@@ -257,10 +281,40 @@ static void put_erasures(const struct view *v, struct bytes *out)
     erasure_list_free(list);
 }
 
-int catalogue_save(struct catalogue *c, struct bytes *out, struct err *err)
+static void put_units(struct catalogue *c, enum view_level reader, struct bytes *out)
 {
     sqlite3_stmt *query[TABLE_ID_END] = {0};
-    struct json_writer w;
+    struct bytes later = {0};
+    /* Releases before 0.3.0 ignore all units. */
+    struct unit_lists lists = {.reader = reader > VIEW_LEVEL_THIRD ? reader : VIEW_LEVEL_THIRD};
+    bytes_add_str(out, ",\"state\":");
+    json_writer_init(&lists.known, out);
+    json_begin_array(&lists.known);
+    json_writer_init(&lists.later, &later);
+    json_begin_array(&lists.later);
+    for (const enum table_id *id = state_tables; *id; id++)
+        query[*id] = query_parts(c, *id);
+    for (const enum table_id *id = state_tables; *id; id++)
+        if (has_units(*id) && rows_has_table(&c->rows, *id))
+            put_table(c, *id, query, &lists);
+    for (const enum table_id *id = state_tables; *id; id++)
+        sqlite3_finalize(query[*id]);
+    json_end_array(&lists.known);
+    json_end_array(&lists.later);
+    bytes_add_str(out, ",\"later_state\":");
+    bytes_add_slice(out, bytes_slice(&later));
+    bytes_free(&later);
+    bytes_free(&lists.document);
+}
+
+int catalogue_save(struct catalogue *c, struct bytes *out, struct err *err)
+{
+    return catalogue_save_for(c, (struct archive_readers){.command = VIEW_LEVEL_LAST}, out, err);
+}
+
+int catalogue_save_for(struct catalogue *c, struct archive_readers readers, struct bytes *out,
+                       struct err *err)
+{
     if (catalogue_is_applying(c))
         return err_set(err, ERR_UNAVAILABLE, "a change of the catalogue is being applied");
     int rc = catalogue_export(c, out, err);
@@ -270,17 +324,12 @@ int catalogue_save(struct catalogue *c, struct bytes *out, struct err *err)
     put_restoring(cat_view(c), out);
     put_erasures(cat_view(c), out);
     origin_save_groups(cat_view(c), out);
-    bytes_add_str(out, ",\"state\":");
-    json_writer_init(&w, out);
-    json_begin_array(&w);
-    for (const enum table_id *id = state_tables; *id; id++)
-        query[*id] = query_parts(c, *id);
-    for (const enum table_id *id = state_tables; *id; id++)
-        if (has_units(*id) && rows_has_table(&c->rows, *id))
-            put_table(c, *id, query, &w);
-    for (const enum table_id *id = state_tables; *id; id++)
-        sqlite3_finalize(query[*id]);
-    json_end_array(&w);
+    enum view_level needed = view_newest_feature(cat_view(c)).level;
+    needed = needed > readers.oldest ? needed : readers.oldest;
+    bytes_printf(out, ",\"releases\":{\"cluster\":\"%s\",\"command\":\"%s\",\"needed\":\"%s\"}",
+                 level_release(cat_view(c)->level), level_release(readers.command),
+                 level_release(needed));
+    put_units(c, needed, out);
     bytes_add_u8(out, '}');
     return 0;
 }

@@ -119,7 +119,8 @@ static bool restore_unit(struct restoring *x)
     struct row r;
     return table &&
            saved_row_read(x->doc, json_get(x->doc, x->unit, "row"), table->id, &x->p->arena, &r) &&
-           restore[table->id](x, &r);
+           (!plan_needs_level(x->p, state_of_row(&r)->level, "this backup") ||
+            restore[table->id](x, &r));
 }
 
 static void restore_units(struct restoring *x)
@@ -156,7 +157,6 @@ static void add_units(struct plan *p)
         outcome_set(p->out, ERR_CONFLICT, "restore.none", "no restore is open: begin one first");
         return;
     }
-    /* A saved contract may use any feature of this release. */
     if (!has_room(p) || !plan_needs(p, FEATURE_RESTORE_UNITS))
         return;
     for (size_t i = 0; i < sizeof maps / sizeof maps[0]; i++)

@@ -1,6 +1,8 @@
 /* Reads the documents in the units of a backup. */
 #include "decide/restore/restoring.h"
 
+#include "decide/decide_level.h"
+
 struct document *restoring_parse(struct restoring *x, struct slice text, enum document_kind kind,
                                  struct slice name, const char **why)
 {
@@ -12,7 +14,8 @@ struct document *restoring_parse(struct restoring *x, struct slice text, enum do
                                    errors.item[0].pointer, errors.item[0].detail)
                     : "its document is damaged";
     document_errors_free(&errors);
-    if (d && d->kind == kind && slice_eq(d->name, name))
+    if (d && d->kind == kind && slice_eq(d->name, name) &&
+        plan_allows_document(x->p, &(struct request_document){.document = d}))
         return d;
     document_free(d);
     return NULL;

@@ -7,8 +7,6 @@
 #include "documents/text.h"
 #include "os/files.h"
 
-enum { LIST_MAX_BYTES = 1 << 30 };
-
 void erasing_free(struct erasing *e)
 {
     erased_free(&e->erased);
@@ -55,7 +53,7 @@ int erasing_add_options(struct erasing *e, const struct cli *c)
     for (size_t i = 0; exit == 0 && (path = cli_value_at(c, "erasures", i)) != NULL; i++) {
         struct err err;
         bytes_clear(&e->scratch);
-        if (file_read(path, LIST_MAX_BYTES, &e->scratch, &err) != 0)
+        if (file_read(path, ERASING_MAX_BYTES, &e->scratch, &err) != 0)
             return cli_fail(CLI_USAGE, "%s", err.msg);
         exit = text_decode(path, &e->scratch, &err) != 0
                    ? cli_fail(CLI_REFUSED, "%s", err.msg)
@@ -70,7 +68,7 @@ int erasing_add_location(struct erasing *e, struct place *p)
     struct erasure_list *trial = erasure_list_new();
     struct err err;
     bytes_clear(&e->scratch);
-    int rc = p->get(p, ERASING_FILE, LIST_MAX_BYTES, &e->scratch, &err);
+    int rc = p->get(p, ERASING_FILE, ERASING_MAX_BYTES, &e->scratch, &err);
     if (rc == 0)
         rc = erasure_list_read(trial, bytes_slice(&e->scratch), &err);
     erasure_list_free(trial);

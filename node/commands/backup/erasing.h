@@ -8,6 +8,7 @@
 #include "commands/backup/parts.h"
 
 #define ERASING_FILE "erasures.json" /* in a location: the list that its last run knew */
+enum { ERASING_MAX_BYTES = 1 << 30 };
 
 /* Start with zeroes. */
 struct erasing {

@@ -5,7 +5,9 @@
 
 #include "base/arena.h"
 #include "base/map.h"
+#include "catalogue/features.h"
 #include "objectstore/backup/location.h"
+#include "policy/behaviour.h"
 
 enum {
     MANIFEST_FORMAT = 1,
@@ -107,6 +109,10 @@ struct manifest {
     /* The IDs of the run that wrote this manifest and of the finished run that it started from.
      * NULL or "" if there is none, or if release 0.2.0 wrote the manifest. */
     const char *run, *base;
+    /* The release of the command from which the location comes, and the release that gets a
+     * fallback before it can no longer restore this backup. VIEW_LEVEL_FIRST: not recorded. */
+    enum view_level origin, restorable_by;
+    enum behaviour_choice cut_records;
     int64_t began_ms, finished_ms; /* of the last run; 0: it has not ended */
     struct manifest_file catalogue, groups, secrets;
     struct manifest_partition audit;

@@ -4,6 +4,7 @@
 #include "base/codec.h"
 #include "base/json.h"
 #include "base/mem.h"
+#include "catalogue/features_used.h"
 
 #include <stdio.h>
 
@@ -189,6 +190,12 @@ int manifest_write(struct place *p, const char *name, const struct manifest *m, 
     json_member_cstr(&w, "source", m->source != NULL && m->source[0] != '\0' ? m->source : NULL);
     json_member_cstr(&w, "run", m->run);
     json_member_cstr(&w, "base", m->base);
+    if (m->origin != VIEW_LEVEL_FIRST)
+        json_member_cstr(&w, "origin", level_release(m->origin));
+    if (m->restorable_by != VIEW_LEVEL_FIRST)
+        json_member_cstr(&w, "restorable_by", level_release(m->restorable_by));
+    if (m->cut_records != BEHAVIOUR_UNSET)
+        json_member_cstr(&w, "cut_records", behaviour_word(BEHAVIOUR_CUT_RECORDS, m->cut_records));
     json_member_time_if(&w, "began_at", m->began_ms > 0, m->began_ms);
     json_member_time_if(&w, "finished_at", m->finished_ms > 0, m->finished_ms);
     put_own_file(&w, "catalogue", &m->catalogue);
@@ -403,6 +410,10 @@ static int read_all(struct reader *r, const char *name, struct err *err)
     m->source = get_optional_text(r, 0, "source");
     m->run = get_optional_text(r, 0, "run");
     m->base = get_optional_text(r, 0, "base");
+    (void)level_of_release(slice_str(get_optional_text(r, 0, "origin")), &m->origin);
+    (void)level_of_release(slice_str(get_optional_text(r, 0, "restorable_by")), &m->restorable_by);
+    m->cut_records =
+        behaviour_parse(BEHAVIOUR_CUT_RECORDS, slice_str(get_optional_text(r, 0, "cut_records")));
     m->began_ms = get_time(r, 0, "began_at");
     m->finished_ms = get_time(r, 0, "finished_at");
     get_file(r, member(r, 0, "catalogue"), &m->catalogue);

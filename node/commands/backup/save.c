@@ -2,6 +2,8 @@
  * the last run. Unreachable parts are reported, and the rest is still saved. */
 #include "commands/backup/backup.h"
 
+#include "catalogue/features_used.h"
+#include "commands/backup/fallback.h"
 #include "commands/migrate/resync.h"
 #include "commands/migrate/surplus.h"
 #include "policy/attachments.h"
@@ -46,7 +48,11 @@ static int read_catalogue(struct save *s)
 {
     struct answer a = {0};
     struct err err;
-    int exit = answer_any(s->c, "GET", "/v1/restore/catalogue", NULL, &a);
+    enum view_level reader =
+        s->m.restorable_by < VIEW_LEVEL_LAST ? s->m.restorable_by : VIEW_LEVEL_FIRST;
+    const char *path =
+        arena_printf(&s->notes, "/v1/restore/catalogue?release=%s", level_release(reader));
+    int exit = answer_any(s->c, "GET", path, NULL, &a);
     if (exit == 0 && a.status == 404) { /* release 0.2.0: a restore converts its export */
         answer_free(&a);
         exit = answer_any(s->c, "GET", "/v1/catalogue", NULL, &a);
@@ -128,7 +134,7 @@ static void warn_unmatched(const struct save *s)
     }
 }
 
-static int save_all(struct save *s)
+static int save_all(struct save *s, const char *where)
 {
     struct err err = {0};
     int exit = save_read_erasures(s);
@@ -139,6 +145,8 @@ static int save_all(struct save *s)
     if (s->only == NULL)
         warn_unmatched(s);
     save_read_changes(s);
+    if (save_keep_fallback(s, &err) != 0)
+        return parts_fail(&err);
     progress_start(&s->progress, "saving records");
     int rc = save_erase_former_topics(s, &err);
     if (rc == 0 && cli_flag(s->c, "repair"))
@@ -156,9 +164,11 @@ static int save_all(struct save *s)
     progress_end(&s->progress);
     if (rc == 0)
         rc = save_apply_erasures(s, &err);
-    if (rc == 0)
-        rc = save_commit(s, &err);
-    return rc != 0 ? parts_fail(&err) : 0;
+    exit = rc != 0 ? parts_fail(&err) : save_apply_late_erasures(s);
+    if (exit != 0)
+        return exit;
+    (void)save_update_fallbacks(s, where);
+    return save_commit(s, &err) != 0 ? parts_fail(&err) : 0;
 }
 
 /* Reports the backup to the cluster, for the metric of its age. A failure is only a warning. */
@@ -264,6 +274,8 @@ static int claim_backup(struct save *s, const char **where, const char **foreign
         rc = save_open(s, err);
         why = rc == 0 ? why_foreign(s, cluster_id, source) : NULL;
     }
+    if (rc == 0)
+        rc = save_note_origin(s, err);
     return rc != 0 ? rc : save_claim(s, cluster_id, source, err);
 }
 
@@ -274,6 +286,7 @@ static int finish(struct save *s, const char *given, const char *where, const ch
     size_t changed = kept_tell(&s->m, s->c);
     if (foreign != NULL ? !save_was_ever_complete(s) : changed == 0)
         note_complete(s); /* a cluster's first report starts the time for the alarm */
+    fallback_tell(s->place, where);
     int exit = tell_done(s, where);
     if (foreign != NULL && save_may_have_erased_records(s, given))
         (void)fprintf(stderr,
@@ -312,42 +325,54 @@ static int save_run(struct save *s, const char *where)
     if (cli_flag(s->c, "secrets"))
         exit = secrets_save(s->place, &s->m, s->c);
     if (exit == 0)
-        exit = save_all(s);
+        exit = save_all(s, where);
     return exit != 0 || s->only != NULL || s->surplus != NULL ? exit
                                                               : finish(s, given, where, foreign);
 }
 
-static int save_begin(struct save *s, const char *where, bool writes)
+/* writ backup --erasures. Returns an exit code. */
+static int save_only_erase(struct save *s, const char *where)
 {
-    struct err err;
-    int rc = 0;
-    /* Opening a directory for writing would create it. */
-    if (s->only_erases && (rc = place_open(where, false, &s->place, &err)) == 0)
-        s->place->close(s->place);
-    if (rc != 0 || place_open(where, writes, &s->place, &err) != 0)
-        return cli_fail(err.code == ERR_INVALID ? CLI_USAGE : CLI_REFUSED, "%s", err.msg);
-    manifest_init(&s->m);
-    arena_init(&s->arena, 0);
-    arena_init(&s->notes, 0);
-    map_init(&s->restoring, 0);
-    return 0;
+    struct err err = {0};
+    size_t failures = 0;
+    int exit = erasing_add_options(&s->erasing, s->c);
+    if (exit == 0)
+        exit = erasing_add_location(&s->erasing, s->place);
+    if (exit != 0)
+        return exit;
+    int rc = save_open(s, &err);
+    if (rc == 0 && s->m.id == NULL)
+        return cli_fail(CLI_REFUSED, "%s holds no finished backup", where);
+    if (rc == 0)
+        erasing_note_saved(&s->erasing, &s->m);
+    size_t n = erasing_choose(&s->erasing, &s->m, true);
+    if (rc == 0 && n > 0)
+        rc = save_claim(s, NULL, NULL, &err);
+    if (rc == 0 && n > 0)
+        rc = save_erase_finished(s, &failures, &err);
+    if (rc == 0 && n > 0)
+        failures += save_update_fallbacks(s, where);
+    if (rc != 0 || (n > 0 && save_commit(s, &err) != 0))
+        return parts_fail(&err);
+    erasing_tell(&s->erasing, "Removed from the backup");
+    if (s->erasing.erased.leaves_attachments)
+        (void)fprintf(stderr, "Warning: some removed records were only in this backup. Their "
+                              "attachments may remain in it until you delete it.\n");
+    if (kept_tell_successors(s->place, where) > 0)
+        (void)fprintf(stderr, "Warning: the list was not applied to the successors named above. "
+                              "Repeat the command for each of them.\n");
+    (void)printf("Applied %zu %s to %s.\n", n, n == 1 ? "erasure" : "erasures", where);
+    return failures > 0 ? cli_fail(CLI_REFUSED, "the files named above could not be rewritten")
+                        : CLI_DONE;
 }
 
-static void save_end(struct save *s)
+/* Returns an exit code. */
+static int open_location(struct save *s, const char *where, bool writes)
 {
-    s->place->close(s->place);
-    erasing_free(&s->erasing);
-    cut_free(&s->cut);
-    kafka_close(&s->k);
-    manifest_free(&s->m);
-    map_free(&s->present);
-    map_free(&s->restoring);
-    cJSON_Delete(s->changes);
-    map_free(&s->changes_by_topic);
-    arena_free(&s->arena);
-    arena_free(&s->notes);
-    json_free(&s->doc);
-    bytes_free(&s->catalogue);
+    struct err err;
+    return save_begin(s, where, writes, &err) == 0
+               ? 0
+               : cli_fail(err.code == ERR_INVALID ? CLI_USAGE : CLI_REFUSED, "%s", err.msg);
 }
 
 int backup_run(struct cli *c)
@@ -358,12 +383,18 @@ int backup_run(struct cli *c)
     if (verify && cli_flag(c, "repair"))
         return cli_usage(c,
                          "--verify cannot be combined with --repair, which reads every file too");
+    const char *cuts = cli_value(c, behaviour_name(BEHAVIOUR_CUT_RECORDS));
+    bool changes_location = cuts != NULL || cli_flag(c, "forget-fallback");
+    if (cuts != NULL && behaviour_parse(BEHAVIOUR_CUT_RECORDS, slice_str(cuts)) == BEHAVIOUR_UNSET)
+        return cli_usage(c, "--cut-records takes keep or forget");
+    if (verify && changes_location)
+        return cli_usage(c, "--verify cannot be combined with --cut-records or --forget-fallback");
     s.only_erases = cli_value(c, "erasures") != NULL;
-    if (s.only_erases && (verify || cli_flag(c, "repair") || cli_flag(c, "secrets") ||
-                          cli_flag(c, "forget-deleted") || cli_flag(c, "forget-lost") ||
-                          cli_value(c, "topic") != NULL))
+    if (s.only_erases && (verify || changes_location || cli_flag(c, "repair") ||
+                          cli_flag(c, "secrets") || cli_flag(c, "forget-deleted") ||
+                          cli_flag(c, "forget-lost") || cli_value(c, "topic") != NULL))
         return cli_usage(c, "--erasures only removes records, and takes no other option");
-    int exit = save_begin(&s, where, !verify);
+    int exit = open_location(&s, where, !verify);
     if (exit != 0)
         return exit;
     exit = verify          ? verify_run(s.place, c)
@@ -376,7 +407,7 @@ int backup_run(struct cli *c)
 int resync_save(const struct resync *r, struct offsets *committed)
 {
     struct save s = {.c = r->c, .only = &r->names};
-    int exit = save_begin(&s, r->where, true);
+    int exit = open_location(&s, r->where, true);
     if (exit != 0)
         return exit;
     exit = save_run(&s, r->where);
@@ -400,7 +431,7 @@ int surplus_save(struct cli *c, const char *where, struct surplus *u)
     const char *accepted = cli_value(c, "accept");
     if (accepted != NULL && strcmp(accepted, "loses-records") != 0)
         return cli_usage(c, "the only guard of this command is loses-records");
-    int exit = save_begin(&s, where, true);
+    int exit = open_location(&s, where, true);
     if (exit != 0)
         return exit;
     exit = save_run(&s, where);

@@ -53,6 +53,9 @@ struct save_topic {
 };
 
 /* save_state.c */
+/* Opens the location. Call save_end if it succeeds. */
+int save_begin(struct save *s, const char *where, bool writes, struct err *err);
+void save_end(struct save *s);
 /* Reads the manifest to continue from. */
 int save_open(struct save *s, struct err *err);
 /* Claims the backup for this run. The arguments describe a new backup. */
@@ -100,6 +103,8 @@ bool save_change_is_recorded(struct save *s, const struct bound *b,
 void save_rewind_offset(struct save *s, struct offset *o);
 
 /* save_cut.c */
+/* Whether this run removes the records that writ topic cut has removed. */
+bool save_forgets_cuts(const struct save *s);
 /* Takes note of an entry of the audit log if it concerns cuts. */
 void save_note_cut(struct save *s, const struct json_doc *d, uint32_t entry);
 /* Whether the log starts before the saved start again, as after writ restore --with-cut or a
@@ -158,8 +163,21 @@ int save_erase_former_topics(struct save *s, struct err *err);
 int save_apply_erasures(struct save *s, struct err *err);
 /* Whether the finished backup at another location may have erased records. */
 bool save_may_have_erased_records(struct save *s, const char *where);
-/* writ backup --erasures. Returns an exit code. */
-int save_only_erase(struct save *s, const char *where);
+/* Afterwards: applies the erasures that have begun or grown during the run. Returns an exit code.
+ */
+int save_apply_late_erasures(struct save *s);
+/* Applies the chosen erasures to a finished backup. *failures counts the files that may still have
+ * their records. */
+int save_erase_finished(struct save *s, size_t *failures, struct err *err);
+
+/* save_upgrade.c */
+/* Before save_claim: sets the manifest's releases and options. */
+int save_note_origin(struct save *s, struct err *err);
+/* Before s->catalogue is written: creates a fallback if it needs a later release. */
+int save_keep_fallback(struct save *s, struct err *err);
+/* Applies the run's erasures and purges to the fallbacks, or removes them. Reports those for which
+ * that fails, and returns their number. */
+size_t save_update_fallbacks(struct save *s, const char *where);
 
 /* save_audit.c */
 /* Whether the cluster was recovered or otherwise rolled back since the last run. */
@@ -170,6 +188,8 @@ bool save_was_resynced(struct save *s);
 bool save_take_from_partner(struct save *s, const char *cluster_id);
 /* Whether the cluster has recorded a complete backup. */
 bool save_was_ever_complete(struct save *s);
+/* The last level in the cluster's audit log; VIEW_LEVEL_FIRST if it has none. */
+enum view_level save_audited_level(struct save *s);
 int save_audit(struct save *s, struct err *err);
 
 #endif

@@ -7,6 +7,13 @@
 
 #include <stdlib.h>
 
+bool save_forgets_cuts(const struct save *s)
+{
+    return cli_flag(s->c, "forget-deleted") ||
+           behaviour_resolve(s->m.cut_records, s->m.origin <= VIEW_LEVEL_THIRD) ==
+               BEHAVIOUR_EARLIER;
+}
+
 void save_note_cut(struct save *s, const struct json_doc *d, uint32_t entry)
 {
     static const char kind[] = "Topic/";
@@ -77,7 +84,7 @@ void save_follow_start(struct save *s, struct manifest_partition *p, const struc
     bool by_cut = start <= p->cut_before || s->audit_incomplete;
     if (save_cut_is_undone(p, b))
         return;
-    if (!by_cut || cli_flag(s->c, "forget-deleted"))
+    if (!by_cut || save_forgets_cuts(s))
         manifest_drop_part(&s->m, &p->cut);
     else
         kept_add_cut(&s->m, p, start, now_ms);

@@ -131,13 +131,18 @@ static int rewrite_all(struct save *s, bool reads_all, size_t *failures, struct 
     return rc != 0 ? rc : throw_unnamed(s, err);
 }
 
-int save_read_erasures(struct save *s)
+static int read_erasures(struct save *s, bool all)
 {
     int exit = erasing_add_cluster(&s->erasing, s->c);
     if (exit == 0 && erasing_known(&s->erasing) > 0)
         exit = erasing_add_location(&s->erasing, s->place);
-    (void)erasing_choose(&s->erasing, &s->m, cli_flag(s->c, "repair"));
+    (void)erasing_choose(&s->erasing, &s->m, all);
     return exit;
+}
+
+int save_read_erasures(struct save *s)
+{
+    return read_erasures(s, cli_flag(s->c, "repair"));
 }
 
 /* A restored topic takes over the files from which it was restored. The restore has left their
@@ -198,6 +203,24 @@ int save_apply_erasures(struct save *s, struct err *err)
     return rc;
 }
 
+/* An erasure's report counts this run if it finishes later. The manifest does not list these
+ * erasures as applied, because the starts of the logs may have moved before their searches. */
+int save_apply_late_erasures(struct save *s)
+{
+    struct err err = {0};
+    size_t failures;
+    if (s->m.missing_n > 0 || s->surplus != NULL)
+        return 0;
+    erasing_free(&s->erasing);
+    int exit = read_erasures(s, false);
+    if (exit != 0 || s->erasing.erased.erasures_n == 0)
+        return exit;
+    if (rewrite_all(s, false, &failures, &err) != 0)
+        return parts_fail(&err);
+    erasing_tell(&s->erasing, "Removed from the backup");
+    return 0;
+}
+
 bool save_may_have_erased_records(struct save *s, const char *where)
 {
     struct place *place;
@@ -215,37 +238,10 @@ bool save_may_have_erased_records(struct save *s, const char *where)
     return lacks;
 }
 
-int save_only_erase(struct save *s, const char *where)
+int save_erase_finished(struct save *s, size_t *failures, struct err *err)
 {
-    struct err err = {0};
-    size_t failures = 0;
-    int exit = erasing_add_options(&s->erasing, s->c);
-    if (exit == 0)
-        exit = erasing_add_location(&s->erasing, s->place);
-    if (exit != 0)
-        return exit;
-    int rc = save_open(s, &err);
-    if (rc == 0 && s->m.id == NULL)
-        return cli_fail(CLI_REFUSED, "%s holds no finished backup", where);
-    if (rc == 0)
-        erasing_note_saved(&s->erasing, &s->m);
-    size_t n = erasing_choose(&s->erasing, &s->m, true);
-    if (rc == 0 && n > 0)
-        rc = save_claim(s, NULL, NULL, &err);
-    if (rc == 0 && n > 0)
-        rc = rewrite_all(s, true, &failures, &err);
-    if (rc == 0 && failures == 0)
+    int rc = rewrite_all(s, true, failures, err);
+    if (rc == 0 && *failures == 0)
         erasing_note_done(&s->erasing, &s->m);
-    if (rc != 0 || (n > 0 && save_commit(s, &err) != 0))
-        return parts_fail(&err);
-    erasing_tell(&s->erasing, "Removed from the backup");
-    if (s->erasing.erased.leaves_attachments)
-        (void)fprintf(stderr, "Warning: some removed records were only in this backup. Their "
-                              "attachments may remain in it until you delete it.\n");
-    if (kept_tell_successors(s->place, where) > 0)
-        (void)fprintf(stderr, "Warning: the list was not applied to the successors named above. "
-                              "Repeat the command for each of them.\n");
-    (void)printf("Applied %zu %s to %s.\n", n, n == 1 ? "erasure" : "erasures", where);
-    return failures > 0 ? cli_fail(CLI_REFUSED, "the files named above could not be rewritten")
-                        : CLI_DONE;
+    return rc;
 }

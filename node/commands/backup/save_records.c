@@ -566,8 +566,7 @@ static int save_partition(struct save *s, const struct manifest_topic *t, struct
         keep_better(&c, &failure);
     /* An outdated replica starts before the cut too, but may have only some of its records. */
     if (undone && rc == 0 && p->cut != NULL && b->offset[BOUND_START] <= p->cut->start &&
-        (cli_flag(s->c, "forget-deleted") ||
-         (p->restored && failure.code == ERR_OK && !has_lost(p))))
+        (save_forgets_cuts(s) || (p->restored && failure.code == ERR_OK && !has_lost(p))))
         manifest_drop_part(&s->m, &p->cut);
     if (rc == 0 && p->start <= b->offset[BOUND_START])
         p->restored = false;
@@ -615,6 +614,12 @@ static void prepare(struct save *s, const struct manifest_topic *t, const struct
     s->total += (uint64_t)(end > p->end ? end - p->end : 0);
 }
 
+static bool trims_first_file(const struct save *s, const struct manifest_partition *p)
+{
+    return cli_flag(s->c, "forget-deleted") ||
+           (save_forgets_cuts(s) && p->chunks_n > 0 && p->chunk[0].first < p->cut_before);
+}
+
 int save_records(struct save *s, struct err *err)
 {
     int rc = 0;
@@ -630,7 +635,7 @@ int save_records(struct save *s, struct err *err)
         for (size_t k = 0; t != NULL && t->seen && k < now->partitions_n && rc == 0; k++) {
             if (now->bound[k].unreachable == NULL)
                 rc = save_partition(s, t, &now->bound[k], err);
-            if (rc == 0 && cli_flag(s->c, "forget-deleted"))
+            if (rc == 0 && trims_first_file(s, kept_latest(&t->partition[k])))
                 rc = save_trim_first_file(s, t, (int32_t)k, err);
             tell_lost(s, t, &now->bound[k]);
         }

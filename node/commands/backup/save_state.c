@@ -12,6 +12,38 @@
 
 enum { MISSING_TOLD_MAX = 200, MISSING_BYTES = 1024 };
 
+int save_begin(struct save *s, const char *where, bool writes, struct err *err)
+{
+    int rc = 0;
+    /* Opening a directory for writing would create it. */
+    if (s->only_erases && (rc = place_open(where, false, &s->place, err)) == 0)
+        s->place->close(s->place);
+    if (rc != 0 || (rc = place_open(where, writes, &s->place, err)) != 0)
+        return rc;
+    manifest_init(&s->m);
+    arena_init(&s->arena, 0);
+    arena_init(&s->notes, 0);
+    map_init(&s->restoring, 0);
+    return 0;
+}
+
+void save_end(struct save *s)
+{
+    s->place->close(s->place);
+    erasing_free(&s->erasing);
+    cut_free(&s->cut);
+    kafka_close(&s->k);
+    manifest_free(&s->m);
+    map_free(&s->present);
+    map_free(&s->restoring);
+    cJSON_Delete(s->changes);
+    map_free(&s->changes_by_topic);
+    arena_free(&s->arena);
+    arena_free(&s->notes);
+    json_free(&s->doc);
+    bytes_free(&s->catalogue);
+}
+
 /* Can this unfinished manifest be resumed? If another run has committed since, it may name
  * deleted files. */
 static bool continues(const struct manifest *work, const struct manifest *done)

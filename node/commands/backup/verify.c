@@ -1,5 +1,6 @@
 /* writ backup --verify: compares every file with its digest and every batch with its checksum, and
  * restores the catalogue in memory. Needs no node. */
+#include "commands/backup/fallback.h"
 #include "commands/backup/kept.h"
 #include "commands/backup/saved.h"
 
@@ -131,8 +132,10 @@ int verify_run(struct place *p, const struct cli *c)
                      TIME_TEXT(m.finished_ms));
     saved_tell_missing(&m);
     (void)kept_tell(&m, c);
-    if (v.failure.code == ERR_OK)
+    if (v.failure.code == ERR_OK) {
         kept_tell_successors(p, c->argument[0]);
+        fallback_tell(p, c->argument[0]);
+    }
     bytes_free(&v.data);
     manifest_free(&m);
     return exit;

@@ -25,6 +25,9 @@ struct place {
      * At most PLACE_GUARDS_MAX names. NULL where a lock keeps other writers out. */
     void (*guard)(struct place *p, const char *name);
     void (*close)(struct place *p);
+    /* Gives a file a second, durable name without copying it. Returns false if that is not possible
+     * or the name exists. NULL for a bucket. */
+    bool (*link)(struct place *p, const char *name, const char *second);
 };
 
 /* Opens "s3://BUCKET/PREFIX" or a directory. With `make`, a missing directory is created. */

@@ -93,20 +93,46 @@ static int write_file(const struct folder *f, const char *name, struct slice dat
 }
 
 /* Root writes as the user who made the last backup, whose job could not read root's files. */
+static bool become_owner(const struct folder *f)
+{
+    struct stat last;
+    if (geteuid() != 0 || fstatat(f->dir_fd, MANIFEST_DONE, &last, 0) != 0 || last.st_uid == 0)
+        return false;
+    (void)setfsgid(last.st_gid);
+    (void)setfsuid(last.st_uid);
+    return true;
+}
+
+static void become_root(void)
+{
+    (void)setfsuid(0);
+    (void)setfsgid(getegid());
+}
+
 static int folder_put(struct place *p, const char *name, struct slice data, struct err *err)
 {
     const struct folder *f = (const struct folder *)p;
-    struct stat last;
-    if (geteuid() == 0 && fstatat(f->dir_fd, MANIFEST_DONE, &last, 0) == 0 && last.st_uid != 0) {
-        (void)setfsgid(last.st_gid);
-        (void)setfsuid(last.st_uid);
+    if (become_owner(f)) {
         int rc = write_file(f, name, data, err);
-        (void)setfsuid(0);
-        (void)setfsgid(getegid());
+        become_root();
         if (rc == 0)
             return 0;
     }
     return write_file(f, name, data, err);
+}
+
+static bool folder_link(struct place *p, const char *name, const char *second)
+{
+    const struct folder *f = (const struct folder *)p;
+    bool is_owner = become_owner(f);
+    int parent = open_parent(f, second, true);
+    bool ok = parent >= 0 && linkat(f->dir_fd, name, parent, base_name(second), 0) == 0 &&
+              fsync(parent) == 0;
+    if (parent >= 0)
+        (void)close(parent);
+    if (is_owner)
+        become_root();
+    return ok;
 }
 
 static int read_all(const struct folder *f, int fd, const char *name, size_t most,
@@ -211,8 +237,8 @@ int place_open_folder(const char *path, bool make, struct place **out, struct er
         return err_set(err, ERR_CONFLICT, "another process is using the backup in %s", path);
     }
     struct folder *f = MEM_NEW(struct folder);
-    f->place =
-        (struct place){folder_put, folder_get, folder_remove, folder_list, NULL, folder_close};
+    f->place = (struct place){folder_put, folder_get,   folder_remove, folder_list,
+                              NULL,       folder_close, folder_link};
     f->dir_fd = fd;
     (void)snprintf(f->path, sizeof f->path, "%s", path);
     *out = &f->place;

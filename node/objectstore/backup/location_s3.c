@@ -260,8 +260,8 @@ static void bucket_close(struct place *p)
 int place_open_s3(const char *where, bool writes, struct place **out, struct err *err)
 {
     struct bucket *b = MEM_NEW(struct bucket);
-    b->place = (struct place){bucket_put,  bucket_get,   bucket_remove,
-                              bucket_list, bucket_guard, bucket_close};
+    b->place = (struct place){bucket_put,   bucket_get,   bucket_remove, bucket_list,
+                              bucket_guard, bucket_close, NULL};
     b->writes = writes;
     int rc = s3_open(&b->s3, where, err);
     if (rc != 0) {

@@ -1,0 +1,36 @@
+/* Finds the features (features.def) that a document or a whole catalogue uses. A release cannot
+ * read state that uses a feature above its level. */
+#ifndef CATALOGUE_FEATURES_USED_H
+#define CATALOGUE_FEATURES_USED_H
+
+#include "catalogue/view.h"
+
+/* The release that introduced the level, such as "0.3.0". */
+const char *level_release(enum view_level level);
+/* The level of a release "MAJOR.MINOR.PATCH". A later release has VIEW_LEVEL_LAST. Returns false,
+ * and leaves *out unchanged, for any other text. */
+bool level_of_release(struct slice release, enum view_level *out);
+
+struct feature_list {
+    enum feature item[FEATURES];
+    size_t n;
+};
+
+/* The features that are apparent without the document's schemas. */
+struct feature_list document_features(const struct document *d);
+
+/* As document_write, but without the defaults of fields that this level does not have. */
+void document_write_at(const struct document *d, enum view_level level, struct bytes *out);
+
+struct feature_use {
+    enum view_level level;   /* VIEW_LEVEL_FIRST: there is none, and the other fields are zero */
+    const char *description; /* static, as in features.def */
+    const char *kind;        /* static: of the object that uses it */
+    struct slice name;       /* of that object; borrowed from the view, and may be empty */
+};
+
+/* One of the features with the highest level in the state that a backup saves. Only features that
+ * a user has chosen count. Takes time in proportion to the size of the catalogue. */
+struct feature_use view_newest_feature(const struct view *v);
+
+#endif

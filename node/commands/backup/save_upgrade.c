@@ -1,0 +1,180 @@
+/* Continues a location across upgrades: records the release that it comes from, keeps a fallback
+ * for that release, and removes erased and purged records from the fallbacks. */
+#include "commands/backup/save.h"
+
+#include "commands/backup/fallback.h"
+#include "commands/backup/releases.h"
+
+/* A node before release 0.5.0 does not say which features its catalogue uses. */
+static struct saved_releases current_releases(struct save *s)
+{
+    struct saved_releases now = {0};
+    if (!releases_of_catalogue(&s->doc, &now))
+        now.cluster = now.needed = save_audited_level(s);
+    return now;
+}
+
+/* s->m may be the manifest of an interrupted run, but a fallback is a copy of the finished one. */
+static int adopt_location(struct save *s, struct err *err)
+{
+    struct saved_releases last = {0};
+    struct manifest done;
+    manifest_init(&done);
+    int rc = manifest_read(s->place, MANIFEST_DONE, &done, err);
+    if (rc == 0 || rc == ERR_NOT_FOUND)
+        rc = releases_of_backup(s->place, rc == 0 ? &done : &s->m, &last, err);
+    enum view_level oldest = last.command < last.cluster ? last.command : last.cluster;
+    bool is_recorded = done.origin != VIEW_LEVEL_FIRST;
+    s->m.origin = is_recorded ? done.origin : last.command;
+    s->m.restorable_by = is_recorded            ? done.restorable_by
+                         : last.needed > oldest ? last.needed
+                                                : oldest;
+    s->m.cut_records = done.cut_records;
+    manifest_free(&done);
+    return rc;
+}
+
+int save_note_origin(struct save *s, struct err *err)
+{
+    const char *given = cli_value(s->c, behaviour_name(BEHAVIOUR_CUT_RECORDS));
+    int rc = 0;
+    if (s->m.id == NULL) {
+        s->m.origin = VIEW_LEVEL_LAST;
+        s->m.restorable_by = current_releases(s).cluster;
+    } else if (s->m.origin == VIEW_LEVEL_FIRST) {
+        rc = adopt_location(s, err);
+    }
+    if (given != NULL)
+        s->m.cut_records = behaviour_parse(BEHAVIOUR_CUT_RECORDS, slice_str(given));
+    return rc;
+}
+
+/* ---- fallbacks ---- */
+
+/* In a bucket, the checkpoint stops a run that another one has overtaken. */
+static int note_copied(void *arg, bool now, struct err *err)
+{
+    struct save *s = arg;
+    progress_step(&s->progress, ++s->done, 0);
+    return save_checkpoint(s, now, err);
+}
+
+int save_keep_fallback(struct save *s, struct err *err)
+{
+    struct saved_releases now = current_releases(s);
+    enum view_level level = s->m.restorable_by;
+    int rc = 0;
+    if (!cli_flag(s->c, "forget-fallback") && level != VIEW_LEVEL_FIRST) {
+        if (now.needed <= level)
+            return 0;
+        progress_start(&s->progress, "keeping the backup of the earlier release");
+        rc = fallback_create(s->place, level, note_copied, s, err);
+        progress_end(&s->progress);
+        s->done = 0;
+    }
+    if (rc != 0)
+        return err_wrap(err, "the last backup for the earlier release cannot be kept; "
+                             "--forget-fallback continues without it");
+    s->m.restorable_by = now.cluster;
+    return 0;
+}
+
+static int cut_partition(struct save *f, struct manifest_topic *t, size_t k,
+                         struct manifest_partition *now, bool *changed, struct err *err)
+{
+    struct manifest_partition *p = kept_latest(&t->partition[k]);
+    int64_t cut = kept_history(now, kept_histories(&t->partition[k]))->cut_before;
+    int64_t start = cut < p->end ? cut : p->end;
+    if (start <= p->start && p->cut == NULL)
+        return 0;
+    *changed = true;
+    manifest_drop_part(&f->m, &p->cut);
+    save_drop_before(f, p, start);
+    p->start = start > p->start ? start : p->start;
+    return f->place != NULL ? save_trim_first_file(f, t, (int32_t)k, err) : 0;
+}
+
+/* Removes from the fallback `f` the cuts and the deleted topics that the run `s` has forgotten. If
+ * `f` is not open, only its manifest in memory changes. */
+static int follow_purges(struct save *f, struct save *s, bool *changed, struct err *err)
+{
+    int rc = 0;
+    if (s->only_erases || !save_forgets_cuts(s) || strcmp(f->m.id, s->m.id) != 0)
+        return 0;
+    for (size_t i = 0; rc == 0 && i < f->m.topics_n; i++) {
+        struct manifest_topic *t = &f->m.topic[i], *now = manifest_topic(&s->m, t->name);
+        t->forgotten =
+            cli_flag(s->c, "forget-deleted") && (now == NULL || strcmp(now->id, t->id) != 0);
+        *changed |= t->forgotten;
+        if (t->forgotten || now == NULL || !now->seen)
+            continue;
+        for (size_t k = 0; rc == 0 && k < t->partitions_n && k < now->partitions_n; k++)
+            rc = cut_partition(f, t, k, &now->partition[k], changed, err);
+    }
+    manifest_sweep(&f->m);
+    return rc;
+}
+
+static int rewrite_fallback(struct save *s, const char *where, struct err *err)
+{
+    struct save f = {.c = s->c, .only_erases = true, .erasing.list = s->erasing.list};
+    size_t failures = 0;
+    bool changed = false;
+    int rc = save_begin(&f, where, true, err);
+    if (rc != 0)
+        return rc;
+    rc = save_open(&f, err);
+    if (rc == 0)
+        rc = f.m.id != NULL ? save_claim(&f, NULL, NULL, err)
+                            : err_set(err, ERR_CONFLICT, "another process is removing it");
+    if (rc == 0)
+        rc = follow_purges(&f, s, &changed, err);
+    erasing_note_saved(&f.erasing, &f.m);
+    if (rc == 0 && erasing_choose(&f.erasing, &f.m, s->only_erases) > 0)
+        rc = save_erase_finished(&f, &failures, err);
+    if (rc == 0)
+        rc = save_commit(&f, err);
+    if (rc == 0 && failures + f.refused > 0)
+        rc = err_set(err, ERR_CORRUPT, "the files named above could not be rewritten");
+    if (rc == 0)
+        erasing_tell(&f.erasing, arena_printf(&f.notes, "Removed from %s", where));
+    f.erasing.list = NULL;
+    save_end(&f);
+    return rc;
+}
+
+/* The fallback is opened for writing only if it must change, because a restore may be reading it.
+ */
+static int update_fallback(struct save *s, enum view_level level, const char *where,
+                           struct err *err)
+{
+    struct save trial = {0};
+    manifest_init(&trial.m);
+    int rc = fallback_read(s->place, level, &trial.m, err);
+    bool changes = trial.m.garbage_n > 0 || !erasing_is_completed(&s->erasing, &trial.m);
+    if (rc == 0)
+        rc = follow_purges(&trial, s, &changes, err);
+    manifest_free(&trial.m);
+    if (rc == ERR_NOT_FOUND || cli_flag(s->c, "forget-fallback"))
+        return fallback_remove(s->place, level, err);
+    return rc == 0 && changes ? rewrite_fallback(s, where, err) : rc;
+}
+
+size_t save_update_fallbacks(struct save *s, const char *where)
+{
+    size_t failures = 0;
+    EACH_FALLBACK(level)
+    {
+        const char *location = fallback_location(where, level, &s->notes);
+        struct err err = {0};
+        if (update_fallback(s, level, location, &err) == 0)
+            continue;
+        failures++;
+        s->refused += err.code != ERR_UNAVAILABLE;
+        if (s->only_erases)
+            (void)cli_fail(CLI_REFUSED, "%s may still have erased records: %s", location, err.msg);
+        else
+            save_missing(s, "the removal of records from %s: %s", location, err.msg);
+    }
+    return failures;
+}

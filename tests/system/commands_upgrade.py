@@ -1,0 +1,188 @@
+"""The commands of earlier releases work with these nodes, or are rejected if they would defeat a feature in use."""
+import pathlib
+import subprocess
+import sys
+from typing import Any
+
+from backup import Place, backup, restore, writ
+from backup_beside import TEAM, WEB, apply
+from backup_kept import create_on, elect, lose_volume
+from cluster import Cluster
+from upgrade import MAIN, Upgraded, files_of
+from webhook_receiver import POLICY, Receiver
+
+import node
+
+ACCEPT = ("--accept", "loses-records")
+VALUE = {"format": "json", "schema": {"type": "object", "properties": {"id": {"type": "string"}, "mail": {"type": "string"}}}}
+PEOPLE = {"kind": "Topic", "name": "shop.people", "team": "shop", "value": VALUE, "retention": {"time": "forever"}}
+PERSONAL = {"index": ["/id"], "personal": {"mode": "label", "fields": ["/mail"], "subject": "/id"}}
+ADA, BOB, CY = (f'{{"id":"{who}","mail":"{who}@example.com"}}' for who in ("ada", "bob", "cy"))
+KEYED = {"kind": "Producer", "name": "till", "team": "shop", "keys": [{"id": "k1", "public_key": "11qYAYKxCrfVS_7TyWQHOg7hcvPapiMlrwIaaPcHURo"}]}
+
+
+def node_of(release: str) -> node.Node:
+    n = node.Node("--governance", "on", env={"WRIT_BINARY": files_of(release)[0]})
+    n.tool = files_of(release)[1]
+    return n
+
+
+def run(release: str, n: Any, *words: str, code: int | None = 0, env: dict[str, str] | None = None) -> Any:
+    """Runs the release's command, against the node unless that is None."""
+    target = {"WRIT_SERVER": n.me["admin"], "WRIT_TOKEN": n.status["token"]} if n else {}
+    done = subprocess.run([files_of(release)[0], *words], env={**target, **(env or {})}, text=True, capture_output=True, timeout=120, check=False)
+    assert code in (None, done.returncode), done
+    return done
+
+
+def restored(release: str, where: str, nodes: str | None = None, env: dict[str, str] | None = None) -> list[str]:
+    run(release, None, "backup", where, "--verify", env=env)
+    with node_of(nodes or release) as n:
+        run(release, n, "restore", where, env=env)
+        return list(n.consume("shop.people"))
+
+
+def contents(where: str) -> dict[str, bytes]:
+    return {str(p): p.read_bytes() for p in pathlib.Path(where).rglob("*") if p.is_file()}
+
+
+def fill(n: Any) -> None:
+    apply(n, TEAM, WEB, PEOPLE)
+    n.produce("shop.people", [ADA, BOB], "-X", "linger.ms=100")
+
+
+def keeps_working(release: str) -> None:
+    """The cluster has rows that nobody has asked for: of a deleted Producer, and of restored keys."""
+    with Place() as place, Receiver() as receiver:
+        with node_of(MAIN) as n:
+            fill(n)
+            apply(n, KEYED, {"kind": "Policy", "name": "other", "prefix": "other.", "governance": "off"})
+            n.produce("other.plain", ["one"])
+            if release >= "0.2.0":
+                apply(n, {"kind": "Grant", "name": "auditors", "principals": ["alice"], "role": "viewer"})
+            if release >= "0.3.0":
+                apply(n, POLICY, receiver.hook("people", "shop.people"))
+            run(release, n, "delete", "producer", "till")
+            backup(n, place / "first")
+        with node_of(MAIN) as n:
+            restore(n, place / "first")
+            pathlib.Path(place / "export.yaml").write_text(run(release, n, "export").stdout)
+            run(release, n, "diff", "-f", place / "export.yaml")
+            with node_of(release) as old:
+                run(release, old, "apply", "-f", place / "export.yaml")
+            if release == "0.1.0":
+                return
+            run(release, None, "check", "-f", place / "export.yaml")
+            run(release, n, "backup", place / "old")
+            backup(n, place / "new")
+        assert restored(release, place / "old") == restored(release, place / "new", MAIN) == [ADA, BOB]
+        assert b"deleted_producer/till" in b"".join(contents(place / "new").values())
+        writ("backup", place / "old", "--verify")
+
+
+def test_the_command_of_0_1_0_keeps_working() -> None:
+    keeps_working("0.1.0")
+
+
+def test_the_command_of_0_2_0_keeps_working() -> None:
+    keeps_working("0.2.0")
+
+
+def test_the_command_of_0_3_0_keeps_working() -> None:
+    keeps_working("0.3.0")
+
+
+def test_the_command_of_0_4_0_keeps_working() -> None:
+    keeps_working("0.4.0")
+
+
+def rejected(release: str, n: Any, reason: str, *words: str) -> None:
+    told = " ".join(run(release, n, *words, code=1).stderr.split())
+    assert f"writ {release} cannot" in told and reason in told, told
+
+
+def test_commands_before_0_4_0_are_rejected_while_its_features_are_in_use() -> None:
+    masked = {**PEOPLE, "name": "shop.masked", "personal": {"mode": "mask", "fields": ["/mail"]}}
+    with Place() as place, node_of(MAIN) as n:
+        fill(n)
+        run("0.3.0", n, "backup", place / "b")
+        run(MAIN, n, "access", "on", "--accept", "no-administrator")
+        before = contents(place / "b")
+        for document in ({**PEOPLE, "name": "shop.ruled", "rules": [{"name": "id", "expression": "has(value.id)"}]},
+                         {**WEB, "name": "service", "groups": ["billing"]}, masked):
+            apply(n, document)
+            rejected("0.3.0", n, f"{document['kind']} {document['name']}", "backup", place / "b")
+            if document is masked:
+                rejected("0.3.0", n, "mask personal data", "restore", place / "b", "--beside")
+                backup(n, place / "masked")
+                with node_of(MAIN) as other:
+                    apply(other, TEAM, {**PEOPLE, "name": "shop.masked"})
+                    rejected("0.3.0", other, "of the backup mask", "restore", place / "masked", "--beside")
+            run("0.4.0", n, "backup", place / "fourth")
+            run(MAIN, n, "delete", str(document["kind"]).lower(), str(document["name"]))
+        run("0.3.0", n, "backup", place / "again")
+
+        apply(n, {**PEOPLE, "mode": "quarantine", "event": "change"})
+        run("0.3.0", n, "redrive", "shop.people")
+        apply(n, {"kind": "Policy", "name": "cdc", "prefix": "shop.", "adopt": {"team": "shop", "event": "change"}})
+        rejected("0.3.0", n, "adopt.event", "redrive", "shop.people")
+
+        apply(n, {**PEOPLE, **PERSONAL})
+        run("0.4.0", n, "erase", "--subject", "ada", "--reference", "DSR-1", *ACCEPT)
+        rejected("0.3.0", n, "erased", "backup", place / "b")
+        rejected("0.3.0", n, "erased", "restore", place / "b", "--beside")
+        assert contents(place / "b") == before
+        assert "no complete backup has run since" in run(MAIN, n, "erase", "status", "1", "-o", "json").stdout
+        run("0.4.0", n, "access", "off")
+        run("0.4.0", n, "backup", place / "fourth")
+        assert restored("0.4.0", place / "fourth") == [BOB]
+
+
+def test_the_backup_of_0_2_0_is_rejected_while_later_features_are_in_use() -> None:
+    with Place() as place, node_of(MAIN) as n:
+        fill(n)
+        apply(n, {**PEOPLE, "index": ["/id"]})
+        rejected("0.2.0", n, "needs writ 0.3.0", "backup", place / "b")
+        run("0.3.0", n, "backup", place / "b")
+
+
+def test_an_older_backup_is_rejected_after_an_unclean_election() -> None:
+    with Place() as place, Cluster("--governance", "off") as c:
+        create_on(c, 3, "lost")
+        c.produce("lost", ["old"])
+        run("0.3.0", c, "backup", place / "b")
+        lose_volume(c, 3)
+        elect(c, "lost")
+        c.produce("lost", ["new", "newer"])
+        rejected("0.3.0", c, "lost/0 may have used offsets twice", "backup", place / "b")
+
+
+def upgrade_all_but_one(c: Upgraded, release: str) -> None:
+    """Node 3 keeps its release, and is not the controller."""
+    for number in 1, 2:
+        c.restart(number)
+    c.call("term", "3")
+    c.apply_at_new_level([{"kind": "Team", "name": "other"}])
+    c.upgrade(release)
+    c.call("start", "3", "--wait")
+
+
+def test_a_cluster_in_an_upgrade_takes_what_its_oldest_node_can_read() -> None:
+    with Upgraded(3, "0.3.0") as c, Receiver() as receiver:
+        fill(c)
+        upgrade_all_but_one(c, "0.3.0")
+        apply(c, POLICY, receiver.hook("people", "shop.people"))
+        node.wait(lambda: c.at(3, "GET", "/v1/webhooks/people")[0] == 200)
+    with Place() as place, node_of(MAIN) as n, Upgraded(3, "0.4.0") as c:
+        fill(n)
+        backup(n, place / "plain")
+        apply(n, {**PEOPLE, "name": "shop.newer", "behaviour": {"decoding": "newest"}})
+        backup(n, place / "newer")
+        upgrade_all_but_one(c, "0.4.0")
+        run("0.4.0", c, "restore", place / "plain", "--beside")
+        assert "nodes.older" in run(MAIN, c, "restore", place / "newer", "--beside", code=1).stderr
+        assert c.consume("shop.people") == [ADA, BOB] and c.at(3, "GET", "/v1/topics/shop.newer")[0] == 404
+
+
+if __name__ == "__main__":
+    node.main(sys.modules[__name__])
