@@ -1,17 +1,32 @@
 #include "commands/backup/saved.h"
 
 #include "base/mem.h"
+#include "commands/backup/releases.h"
 #include "decide/restore/archive_trial.h"
 
 enum { MISSING_TOLD_MAX = 20 };
+
+/* For objects whose origin is not saved. Once the cluster runs release 0.5.0, these are only the
+ * deleted topics that the location has kept from before the upgrade. */
+static bool has_earlier_objects(const struct manifest *m, enum view_level cluster)
+{
+    if (cluster <= VIEW_LEVEL_FOURTH)
+        return cluster < VIEW_LEVEL_FOURTH;
+    return m->origin != VIEW_LEVEL_FIRST && m->origin < VIEW_LEVEL_FOURTH;
+}
 
 int saved_open_last(struct place *p, const struct manifest *m, struct archive **out,
                     struct err *err)
 {
     struct bytes text = {0};
+    struct saved_releases releases;
     int rc = manifest_get(p, &m->catalogue, &text, err);
     if (rc == 0)
+        rc = releases_of_backup(p, m, &releases, err);
+    if (rc == 0)
         rc = archive_open(bytes_slice(&text), m->began_ms, out, err);
+    if (rc == 0 && has_earlier_objects(m, releases.cluster))
+        archive_assume_earlier(*out);
     bytes_free(&text);
     return rc;
 }
