@@ -9,10 +9,11 @@ TEAMS, CONTRACTS, PARTITIONS_PER_CONTRACT, GROUPS = 40, 1000, 6, 500
 WRITER, ANALYST, ACCOUNTANT = USERS = "services", "analyst", "accountant"
 RETENTION_S = 300  # the shortest that takes effect
 MASKED = {"index": ["/customer"], "personal": {"mode": "mask", "fields": ["/mail"], "subject": "/customer"}}
-TIERED = {"retention": {"time": "3y", "local": "10s"}}
+TIERED = {"retention": {"time": "3y", "local": "2m"}}
 EXPIRING = {"retention": {"time": f"{RETENTION_S}s"}}
 ORDERS, HISTORY, PRICES, FILES, DEBITS, CREDITS, SIGNUPS, CLICKS = (
     "shop." + name for name in ("orders", "history", "prices", "files", "debits", "credits", "signups", "clicks"))
+QUARANTINE = ORDERS + ".quarantine"
 # One topic for each feature that has an application of its own.
 SHOP = {
     ORDERS: {**MASKED, "mode": "quarantine", "retry": ["1s"], "rules": [{"name": "counted", "expression": "value.n >= 0"}]},
@@ -50,7 +51,11 @@ class Topic:
 
     @property
     def is_expiring(self):
-        return self.fields == EXPIRING
+        return self.fields.get("retention", {}).get("time") == EXPIRING["retention"]["time"]
+
+    @property
+    def is_compacted(self):
+        return "compaction" in self.fields
 
     def document(self):
         value = {"format": self.format, **({"schema": SCHEMAS[self.format]} if self.format in SCHEMAS else {})}
@@ -96,7 +101,8 @@ def generate(seed, scale):
     spare = round(CONTRACTS * PARTITIONS_PER_CONTRACT * scale) - sum(topic.partitions for topic in topics)
     for topic in choice.choices(others, [3 if topic.is_hot else 1 for topic in others], k=max(0, spare)):
         topic.partitions += 1
-    groups = {f"{choice.choice(teams)}-job-{number}": choice.choice(others).name for number in range(max(4, round(GROUPS * scale)))}
+    read = [topic.name for topic in others if not topic.is_tiered]
+    groups = {f"{choice.choice(teams)}-job-{number}": choice.choice(read) for number in range(max(4, round(GROUPS * scale)))}
     return Catalogue(teams, {topic.name: topic for topic in topics}, groups)
 
 
