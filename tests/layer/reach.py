@@ -131,9 +131,10 @@ def speed_tests(root, tests, programs):
         if path.match("test_*.c") and marks.search(path.read_text()):
             yield from tests_of(programs.get(path, set()), tests)
         elif path.match("system/*.py"):
-            yield from (f"system_{path.stem}.{'shared' if node.args.args else node.name[5:]}"
-                        for node in ast.parse(path.read_text()).body
-                        if isinstance(node, ast.FunctionDef) and marks.search(ast.unparse(node)))
+            for node in ast.parse(path.read_text()).body:
+                if isinstance(node, ast.FunctionDef) and marks.search(ast.unparse(node)):
+                    case = "shared" if node.args.args else node.name[5:]
+                    yield f"system_{path.stem}.{case if node.name.startswith('test_') else '[^.]*'}"  # any case may call a helper
 
 
 def main(arguments):
