@@ -1,4 +1,5 @@
 /* Retired keys: those of a deleted Producer. They verify stored records, and admit no new ones.
+ * A revoked key is also retired when its Producer needs the room for a new one.
  *
  * In the row of a retired key, `position` is the time of the deletion. With the producer's name, it
  * identifies a meta row that has the team and the topics, each followed by a newline. Without

@@ -37,9 +37,29 @@ static bool token_read(struct plan *p, struct slice s, struct token *t)
     return false;
 }
 
-/* The lowest number that neither a node nor a token has. */
+/* Once nodes and valid tokens have taken as many IDs as there can be, returns that of the node that
+ * was removed first and has no such token. Otherwise returns 0. */
+static int32_t reusable_number(struct plan *p)
+{
+    sqlite3_stmt *st = rows_query(
+        &p->c->rows, "SELECT id FROM node WHERE phase='gone' AND id>0"
+                     " AND id NOT IN (SELECT node FROM join_token WHERE expires_ms>?1)"
+                     " AND ?2<=(SELECT count(*) FROM"
+                     " (SELECT id FROM node UNION SELECT node FROM join_token WHERE expires_ms>?1))"
+                     " ORDER BY rev, id LIMIT 1");
+    sqlite3_bind_int64(st, 1, p->r->now_ms);
+    sqlite3_bind_int(st, 2, CATALOGUE_NODES_MAX);
+    int32_t id = rows_step(st) ? sqlite3_column_int(st, 0) : 0;
+    sqlite3_finalize(st);
+    return id;
+}
+
+/* The lowest number that neither a node nor a token has, while there is room for another. */
 static int32_t free_number(struct plan *p)
 {
+    int32_t reused = reusable_number(p);
+    if (reused)
+        return reused;
     for (int32_t id = 1;; id++) {
         sqlite3_stmt *st = rows_query(&p->c->rows, "SELECT 1 FROM node WHERE id=?1 UNION ALL"
                                                    " SELECT 1 FROM join_token WHERE node=?1");

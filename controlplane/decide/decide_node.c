@@ -31,7 +31,10 @@ bool node_ok(struct plan *p, const struct view_node *n)
         return false;
     }
     if (!view_node_by_id(p->v, n->id) && p->v->nodes_n >= CATALOGUE_NODES_MAX) {
-        outcome_set(p->out, ERR_LIMIT, "limit.nodes", "more than %d nodes", CATALOGUE_NODES_MAX);
+        outcome_set(p->out, ERR_LIMIT, "limit.nodes",
+                    "more than %d nodes: use the ID of a removed node, as writ node add does "
+                    "without --node",
+                    CATALOGUE_NODES_MAX);
         return false;
     }
     return true;

@@ -104,6 +104,30 @@ static struct producer_key merge_key(struct plan *p, int index, size_t i, struct
     return k;
 }
 
+/* A document may go on listing a key that make_room has retired. */
+static bool was_displaced(struct plan *p, const struct producer *old, const struct producer_key *k)
+{
+    if (!old || old->keys_n < CATALOGUE_KEYS_PER_PRODUCER_MAX)
+        return false;
+    const struct view_key *retired = view_retired_key(p->v, kid_of(p, old->name, k->id));
+    return retired && retired->key->state == KEY_REVOKED &&
+           memcmp(retired->key->public_key, k->public_key, sizeof k->public_key) == 0;
+}
+
+/* Above the limit, removes the oldest keys that were revoked before this request. `to` begins with
+ * the keys of `old`. */
+static void make_room(struct producer *to, const struct producer *old)
+{
+    size_t n = to->keys_n;
+    for (size_t i = 0, kept = 0; i < n; i++) {
+        if (to->keys_n > CATALOGUE_KEYS_PER_PRODUCER_MAX && i < old->keys_n &&
+            old->key[i].state == KEY_REVOKED)
+            to->keys_n--;
+        else
+            to->key[kept++] = to->key[i];
+    }
+}
+
 /* The producer with the keys that it has and those that the document adds. */
 static struct document merge(struct plan *p, int index, const struct document *d,
                              const struct producer *old)
@@ -124,15 +148,19 @@ static struct document merge(struct plan *p, int index, const struct document *d
             to->key[at] = merge_key(p, index, i, d->name, &old->key[at], k);
             continue;
         }
+        if (p->r->kind != REQUEST_KEY_ADD && was_displaced(p, old, k))
+            continue;
         check_new_key(p, index, i, kid_of(p, d->name, k->id), k);
         struct producer_key *added = &to->key[to->keys_n++];
         *added = *k;
         if (added->state == KEY_REVOKED && added->revoked_at_ms == 0)
             added->revoked_at_ms = p->r->now_ms;
     }
+    if (old && view_allows(p->v, FEATURE_RETIRED_KEYS))
+        make_room(to, old);
     if (to->keys_n > CATALOGUE_KEYS_PER_PRODUCER_MAX)
         plan_violation(p, index, VIOLATION_LIMIT_KEYS, "/keys",
-                       "%zu keys, more than %d (revoked ones count: create a new producer)",
+                       "%zu keys, more than %d: first revoke those that are no longer used",
                        to->keys_n, CATALOGUE_KEYS_PER_PRODUCER_MAX);
     return merged;
 }
@@ -165,7 +193,8 @@ static void put_keys(struct plan *p, const struct producer *now, const struct pr
 {
     for (size_t i = 0; i < now->keys_n; i++) {
         const struct producer_key *was = find_key(old, now->key[i].id);
-        if (was && same_key(was, &now->key[i]))
+        bool same = was && same_key(was, &now->key[i]);
+        if (same && (size_t)(was - old->key) == i)
             continue;
         struct row r = key_row(p, now->name, i, &now->key[i]);
         /* The producer's own row guards the keys that it has; a new id must be nobody's. */
@@ -173,7 +202,7 @@ static void put_keys(struct plan *p, const struct producer *now, const struct pr
             facts_put_any(&p->facts, &r);
         else
             facts_put(&p->facts, &r, 0);
-        if (now->key[i].state == KEY_REVOKED)
+        if (!same && now->key[i].state == KEY_REVOKED)
             retirement_revoke_same(p, now->team, &now->key[i], now->key[i].reason);
         /* The list of all keys may be too long to stand in the plan. */
         if (!was)
@@ -183,6 +212,26 @@ static void put_keys(struct plan *p, const struct producer *now, const struct pr
             plan_impact(p, IMPACT_KEY_REVOKED, DOCUMENT_PRODUCER, now->name, -1,
                         "signatures by %.*s/%.*s are rejected from now on", SLICE_FMT(now->name),
                         SLICE_FMT(now->key[i].id));
+    }
+}
+
+/* Retires the keys of `was` that `now`, which may be NULL, does not have. */
+static void retire_keys(struct plan *p, const struct producer *was, const struct producer *now)
+{
+    bool any = false;
+    for (size_t i = 0; i < was->keys_n; i++) {
+        if (find_key(now, was->key[i].id))
+            continue;
+        struct row r = key_row(p, was->name, i, &was->key[i]);
+        r.cell[KEY_STATE].i |= KEY_ROW_RETIRED;
+        r.cell[KEY_POSITION].i = p->r->now_ms;
+        key_row_end(&r, p->r->now_ms);
+        facts_put_any(&p->facts, &r);
+        any = true;
+    }
+    if (any && view_allows(p->v, FEATURE_RETIRED_KEYS)) {
+        struct row r = deleted_producer_row(was, p->r->now_ms, &p->arena);
+        facts_put_any(&p->facts, &r);
     }
 }
 
@@ -264,6 +313,8 @@ void plan_producer(struct plan *p, int index, const struct document *d)
         plan_owner(p, index, d->producer.team);
     put_producer(p, &now, old ? old->version : 0);
     put_keys(p, &now.producer, was);
+    if (was)
+        retire_keys(p, was, &now.producer);
     plan_change(p, old ? "update" : "create", d->kind, d->name, old ? old->document : NULL, &now);
     consent_ask_owners(p, DOCUMENT_PRODUCER, d->name, d->producer.team, &now.producer.topics,
                        was ? &was->topics : NULL);
@@ -278,17 +329,7 @@ void plan_producer(struct plan *p, int index, const struct document *d)
 void plan_producer_delete(struct plan *p, const struct view_document *d)
 {
     const struct producer *was = &d->document->producer;
-    for (size_t i = 0; i < was->keys_n; i++) {
-        struct row r = key_row(p, was->name, i, &was->key[i]);
-        r.cell[KEY_STATE].i |= KEY_ROW_RETIRED;
-        r.cell[KEY_POSITION].i = p->r->now_ms;
-        key_row_end(&r, p->r->now_ms);
-        facts_put_any(&p->facts, &r);
-    }
-    if (was->keys_n > 0 && view_allows(p->v, FEATURE_RETIRED_KEYS)) {
-        struct row r = deleted_producer_row(was, p->r->now_ms, &p->arena);
-        facts_put_any(&p->facts, &r);
-    }
+    retire_keys(p, was, NULL);
     lost_grants(p, was, NULL);
     if (was->keys_n > 0)
         plan_impact(

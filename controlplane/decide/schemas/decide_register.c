@@ -148,6 +148,15 @@ static const struct view_version *same_version(struct plan *p, const struct view
     return NULL;
 }
 
+/* Deleted subjects do not count, because every deleted contract leaves some. */
+static bool subjects_are_full(const struct view *v)
+{
+    size_t room = CATALOGUE_SUBJECTS_MAX + v->topics_n;
+    if (view_subjects_n(v) >= room)
+        (void)view_subject_skip(v, 0, VIEW_LIVING_SUBJECTS, &room);
+    return room == 0;
+}
+
 static bool may_register(struct plan *p, const struct request_subject *r,
                          const struct view_subject *s)
 {
@@ -172,7 +181,7 @@ static bool may_register(struct plan *p, const struct request_subject *r,
     else if (s && s->versions_n >= CATALOGUE_SUBJECT_VERSIONS_MAX)
         outcome_set(p->out, ERR_LIMIT, "limit.versions", "a subject has at most %d versions",
                     CATALOGUE_SUBJECT_VERSIONS_MAX);
-    else if (!s && view_subjects_n(p->v) >= CATALOGUE_SUBJECTS_MAX + p->v->topics_n)
+    else if (!s && subjects_are_full(p->v))
         outcome_set(p->out, ERR_LIMIT, "limit.subjects", "more than %d subjects",
                     CATALOGUE_SUBJECTS_MAX);
     else

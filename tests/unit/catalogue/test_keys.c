@@ -225,6 +225,52 @@ static void test_grants(void **state)
     world_close(&w);
 }
 
+static bool key_done(struct world *w, enum request_kind kind, unsigned id, unsigned key)
+{
+    char name[16];
+    snprintf(name, sizeof name, "k%u", id);
+    struct result r = key_request(w, kind, "p", name, key);
+    bool done = r.code == ERR_OK;
+    result_free(&r);
+    return done;
+}
+
+static void test_rotation_has_no_end(void **state)
+{
+    (void)state;
+    struct world w;
+    char doc[1024];
+    world_open(&w);
+    catalogue_allow_level(w.a, NULL, 0);
+    catalogue_allow_level(w.b, NULL, 0);
+    struct result r = world_do(&w, world_request(&w, REQUEST_LEVEL));
+    result_free(&r);
+    world_must(&w, "[" TEAM("t") "]", true);
+    world_must(&w, with_key(doc, "k1", 1), true);
+    for (unsigned i = 2; i <= 64; i++)
+        assert_true(key_done(&w, REQUEST_KEY_ADD, i, i));
+    assert_false(key_done(&w, REQUEST_KEY_ADD, 65, 65)); /* all are active */
+    for (unsigned i = 2; i <= 10; i++)
+        assert_true(key_done(&w, REQUEST_KEY_REVOKE, i, 0));
+    for (unsigned i = 65; i <= 70; i++)
+        assert_true(key_done(&w, REQUEST_KEY_ADD, i, i));
+
+    const struct view *v = catalogue_view(w.a);
+    const struct producer *p = view_key_by_id(v, SLICE_LIT("p/k1"))->producer;
+    assert_int_equal(p->keys_n, 64);
+    assert_true(slice_eq_str(p->key[1].id, "k8") && slice_eq_str(p->key[63].id, "k70"));
+    const struct view_key *old = view_retired_key(v, SLICE_LIT("p/k2"));
+    assert_int_equal(old->key->state, KEY_REVOKED);
+    assert_true(view_producer_granted(old->producer, SLICE_LIT("shop.a")));
+    view_unref(v);
+
+    world_must(&w, with_key(doc, "k2", 2), false); /* a file that still lists it */
+    world_refused(&w, with_key(doc, "k2", 71), "key.id-used", "/documents/0/keys/0/id");
+    assert_false(key_done(&w, REQUEST_KEY_ADD, 2, 2));
+    assert_false(key_done(&w, REQUEST_KEY_ADD, 71, 2));
+    world_close(&w);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -233,6 +279,7 @@ int main(void)
         cmocka_unit_test(test_ids_outlive_the_producer),
         cmocka_unit_test(test_the_last_team_revokes),
         cmocka_unit_test(test_grants),
+        cmocka_unit_test(test_rotation_has_no_end),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

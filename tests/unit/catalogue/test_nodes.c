@@ -830,6 +830,33 @@ static void test_a_turn_of_a_wrong_clock(void **state)
     world_close(&w);
 }
 
+static int32_t invited_id(struct world *w, const char *token_id)
+{
+    struct result out = world_do(w, token_request(w, token_id, 0));
+    int32_t id = out.node.id;
+    assert_int_equal(out.code, ERR_OK);
+    result_free(&out);
+    return id;
+}
+
+/* Two nodes at a time, so that one pair has the last new ID and the first reused one. */
+static void test_ids_of_removed_nodes_are_reused_at_the_limit(void **state)
+{
+    (void)state;
+    struct world w;
+    cluster_open(&w, 3);
+    for (int32_t n = 0; n < 110; n += 2) {
+        int32_t a = invited_id(&w, "a"), b = invited_id(&w, "b");
+        assert_int_equal(a, 4 + n % 97);
+        assert_int_equal(b, 4 + (n + 1) % 97);
+        cluster_do(&w, join_request(&w, "a", 0, 500 + (uint64_t)n), true);
+        cluster_do(&w, join_request(&w, "b", 0, 501 + (uint64_t)n), true);
+        cluster_do(&w, cluster_about(&w, REQUEST_NODE_REMOVE, a), true);
+        cluster_do(&w, cluster_about(&w, REQUEST_NODE_REMOVE, b), true);
+    }
+    world_close(&w);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -857,6 +884,7 @@ int main(void)
         cmocka_unit_test(test_authority),
         cmocka_unit_test(test_if_version),
         cmocka_unit_test(test_a_turn_of_a_wrong_clock),
+        cmocka_unit_test(test_ids_of_removed_nodes_are_reused_at_the_limit),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -2,6 +2,8 @@
 #include "../help.h"
 #include "decide/decide.h"
 
+#include "catalogue/facts.h"
+#include "catalogue/limits.h"
 #include "catalogue/schemas/subject.h"
 
 #include <setjmp.h>
@@ -657,6 +659,31 @@ static void test_backup(void **state)
     bytes_free(&again);
 }
 
+static void test_deleted_subjects_do_not_count(void **state)
+{
+    (void)state;
+    struct world w;
+    struct facts f = {0};
+    world_open(&w);
+    w.check = false;
+    must_register(&w, "a", "true", 1, 1);
+    for (int i = 1; i < CATALOGUE_SUBJECTS_MAX; i++) {
+        char name[32];
+        snprintf(name, sizeof name, "::s%05d", i);
+        struct row s = row_new(TABLE_SUBJECT), v = row_new(TABLE_VERSION);
+        s.cell[SUBJECT_KEY].b = v.cell[VERSION_SUBJECT].b = slice_str(name);
+        s.cell[SUBJECT_LAST].i = v.cell[VERSION_NUMBER].i = v.cell[VERSION_SCHEMA].i = 1;
+        v.cell[VERSION_DELETED].i = i == 7;
+        facts_put_any(&f, &s);
+        facts_put_any(&f, &v);
+    }
+    world_commit(&w, &f);
+    facts_free(&f);
+    must_register(&w, "b", "true", 1, 1);
+    must(&w, schema(&w, "c", "true"), "limit.subjects", NULL);
+    world_close(&w);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -675,6 +702,7 @@ int main(void)
         cmocka_unit_test(test_adoption),
         cmocka_unit_test(test_proposals),
         cmocka_unit_test(test_backup),
+        cmocka_unit_test(test_deleted_subjects_do_not_count),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
