@@ -28,6 +28,7 @@ def parse():
     parser.add_argument("--standby", action="store_true", help="add a standby site 100 ms away")
     parser.add_argument("--source", action="store_true", help="add a cluster 100 ms away from which a link copies")
     parser.add_argument("--plant-loss", action="store_true", help="destroy acknowledged records, so that the run must fail")
+    parser.add_argument("--endure", type=float, metavar="MINUTES", help="instead of the age and the week, look for leaks for this long")
     parser.add_argument("--set", action="append", default=[], metavar="KEY=VALUE", help="a setting for all nodes")
     parser.add_argument("--logs", metavar="DIR", help="copy the nodes' logs to this directory at the end")
     options = parser.parse_args()
@@ -35,6 +36,8 @@ def parse():
         parser.error("--scale must be above 0 and at most 100")
     if not all("=" in pair for pair in options.set):
         parser.error("--set takes KEY=VALUE")
+    if options.endure:
+        options.skip = [*options.skip, "age", *story.EVENTS]
     options.steps = [name for name in options.only if name not in options.skip]
     return options
 

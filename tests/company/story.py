@@ -9,6 +9,7 @@ import paths  # noqa: F401
 # isort: split
 import age
 import catalogue
+import leaks
 import remote
 import report
 import week_copies
@@ -43,6 +44,8 @@ STEPS = ["age", *EVENTS, "accounts", "restore"]
 def play_week(week, options, sites):
     company, findings = week.company, week.findings
     with company.backup_job(week.seconds(60, 10)) as backups:
+        if options.endure:
+            week.play("endurance", lambda _: leaks.endure(week, sites, options.endure), None)
         for name, (event, target_s) in EVENTS.items():
             if name in options.steps:
                 week.play(name, event, target_s)

@@ -102,7 +102,7 @@ class Traffic:
         self._check_masks(findings, site, step, before, seen)
         with findings.attempt(f"{step}.group-offsets"):
             operator = Session(site, "operator", "admin")
-            offsets = {(group, stored["partition"]): stored["offset"] for group in self.catalogue.groups
+            offsets = {(group, stored["partition"]): stored["committed"] for group in self.catalogue.groups
                        for stored in operator.call("GET", f"/v1/groups/{group}").json["offsets"]}
             wrong = [(*key, offsets.get(key)) for key, commits in self.books.commits.items() if not accounts.is_position_kept(commits, offsets.get(key))]
             assert not wrong, f"{len(wrong)} offsets differ from their commits: {wrong[:5]}"
