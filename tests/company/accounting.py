@@ -102,9 +102,9 @@ class Accounts:
         visible = {self.sent[n].transaction for n in present} - {None}
         faults["atomic"] = [r for r in self.sent.values()
                             if r.transaction in visible and r.topic in names and r.n not in present and not self._has_expired(r)]
-        quarantined = {got.n for got in seen if got.topic == QUARANTINE}
+        quarantined = {got.n for got in seen if got.topic.endswith(QUARANTINE)}
         for record in (r for r in self.sent.values() if r.topic in names and not r.is_valid and r.acknowledged_at < self.before):
-            if self.topics[record.topic].fields.get("mode") != "quarantine":
+            if not self.topics[record.topic].has_quarantine:
                 faults["invalid"].append(record)
             elif record.n not in quarantined and not self._has_expired(record):
                 faults["lost"].append(record)

@@ -78,11 +78,11 @@ def test_transactions():
 def test_invalid_records():
     assert faults([sent(0, is_valid=False)], []) == faults([sent(0, is_valid=False, acknowledged_at=NEVER)], log(0)) == {"invalid": [0]}
     assert faults([sent(0, ORDERS, is_valid=False)], []) == {"lost": [0]}
-    assert not faults([sent(0, ORDERS, is_valid=False)], log(0, topic=QUARANTINE))
+    assert not faults([sent(0, ORDERS, is_valid=False)], log(0, topic=ORDERS + QUARANTINE))
 
 
 def test_disclosures_and_positions():
-    accounts, seen = Accounts(TOPICS, [], {}, 0, before=3), [Seen(0, t, 0, 0, has_secret=True) for t in (ORDERS, QUARANTINE, CLICKS)]
+    accounts, seen = Accounts(TOPICS, [], {}, 0, before=3), [Seen(0, t, 0, 0, has_secret=True) for t in (ORDERS, ORDERS + QUARANTINE, CLICKS)]
     assert accounts.disclosed(seen + log(1)) == seen[:2]
     commits = [Commit(10, 1), Commit(20, 2), Commit(30, 3)]
     assert [offset for offset in (None, 10, 20, 30, 40) if accounts.is_position_kept(commits, offset)] == [20, 30]

@@ -11,9 +11,9 @@ RETENTION_S = 300  # the shortest that takes effect
 MASKED = {"index": ["/customer"], "personal": {"mode": "mask", "fields": ["/mail"], "subject": "/customer"}}
 TIERED = {"retention": {"time": "3y", "local": "2m"}}
 EXPIRING = {"retention": {"time": f"{RETENTION_S}s"}}
-ORDERS, HISTORY, PRICES, FILES, DEBITS, CREDITS, SIGNUPS, CLICKS = (
-    "shop." + name for name in ("orders", "history", "prices", "files", "debits", "credits", "signups", "clicks"))
-QUARANTINE = ORDERS + ".quarantine"
+ORDERS, HISTORY, PRICES, FILES, DEBITS, CREDITS, SIGNUPS, CLICKS, REVIEWS = (
+    "shop." + name for name in ("orders", "history", "prices", "files", "debits", "credits", "signups", "clicks", "reviews"))
+QUARANTINE = ".quarantine"
 # One topic for each feature that has an application of its own.
 SHOP = {
     ORDERS: {**MASKED, "mode": "quarantine", "retry": ["1s"], "rules": [{"name": "counted", "expression": "value.n >= 0"}]},
@@ -24,6 +24,7 @@ SHOP = {
     CREDITS: {},
     SIGNUPS: {"once": {"header": "id"}},
     CLICKS: EXPIRING,
+    REVIEWS: {"mode": "quarantine"},
 }
 # The other topics take these in turn, one for each round of the formats.
 VARIANTS = [MASKED, {}, EXPIRING, TIERED, *[{}] * 21]
@@ -56,6 +57,10 @@ class Topic:
     @property
     def is_compacted(self):
         return "compaction" in self.fields
+
+    @property
+    def has_quarantine(self):
+        return self.fields.get("mode") == "quarantine"
 
     def document(self):
         value = {"format": self.format, **({"schema": SCHEMAS[self.format]} if self.format in SCHEMAS else {})}

@@ -13,6 +13,7 @@ from application import PATIENCE_S, Application, client_config
 from books import seen_by_kafka
 from catalogue import ACCOUNTANT, ANALYST
 
+ENDS = KafkaError._PARTITION_EOF, KafkaError.TOPIC_AUTHORIZATION_FAILED  # the quarantine of a masked topic needs clearance
 READING = {"auto.offset.reset": "earliest", "isolation.level": "read_committed", "check.crcs": True, "fetch.queue.backoff.ms": 20}
 
 
@@ -49,7 +50,7 @@ def read_logs(site, starts, user=ACCOUNTANT, patience_s=PATIENCE_S / 2):
         while unfinished and time.monotonic() < progress_at + patience_s:
             for message in consumer.consume(1000, 0.05):
                 place, error = (message.topic(), message.partition()), message.error()
-                if place in unfinished and (not error or error.code() == KafkaError._PARTITION_EOF):
+                if place in unfinished and (not error or error.code() in ENDS):
                     progress_at = time.monotonic()
                     if error:
                         unfinished.remove(place)

@@ -6,7 +6,7 @@ from confluent_kafka import KafkaError, KafkaException, Producer
 
 from accounting import NEVER
 from application import PATIENCE_S, Application, client_config
-from catalogue import CREDITS, DEBITS, ORDERS, PRICES, WRITER
+from catalogue import CREDITS, DEBITS, ORDERS, PRICES, REVIEWS, WRITER
 
 RECORDS_PER_S, MIN_RECORDS_PER_S, HOT_SHARE = 60, 20, 0.8
 BULK_RECORD_BYTES, BULK_PENDING_RECORDS = 16000, 250
@@ -87,7 +87,7 @@ class Loader(Writer):
 
 
 class Careless(Writer):
-    """Sends invalid records: one that is quarantined, and one that is rejected."""
+    """Sends invalid records: two that are quarantined, and one that is rejected."""
     period_s = 2
 
     def __init__(self, traffic):
@@ -95,7 +95,7 @@ class Careless(Writer):
         self.targets = itertools.cycle({t.format: t.name for t in self.catalogue.topics.values() if t.format != "bytes"}.values())
 
     def step(self):
-        for topic in ORDERS, next(self.targets):
+        for topic in ORDERS, REVIEWS, next(self.targets):
             self.send(*self.any_partition(topic), is_valid=False)
         self.finish()
 

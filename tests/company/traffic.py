@@ -129,7 +129,8 @@ class Traffic:
 
     def _starts(self, names):
         places = [place for place in self.catalogue.partitions if place[0] in names]
-        return dict.fromkeys(places + [(QUARANTINE, index) for topic, index in places if topic == ORDERS], OFFSET_BEGINNING)
+        places += [(topic + QUARANTINE, index) for topic, index in places if self.catalogue.topics[topic].has_quarantine]
+        return dict.fromkeys(places, OFFSET_BEGINNING)
 
     def _read_at_risk(self, ends):
         """Only records at which a reader stalls count as the store's fault. One that it silently passes over is a loss."""
@@ -173,7 +174,7 @@ class Traffic:
         for name, reader in self.readers.items():
             check_none(findings, f"accounts.{name}", accounts.delivered(reader.names, reader.seen))
             findings.check("accounts.disclosed", not (shown := accounts.disclosed(reader.seen)), f"{name}: {describe(shown)}")
-        quarantined = [got for reader in self.readers.values() for got in reader.seen if got.topic == QUARANTINE]
+        quarantined = [got for reader in self.readers.values() for got in reader.seen if got.topic.endswith(QUARANTINE)]
         findings.check("accounts.pattern-reads-quarantine", not quarantined, describe(quarantined))
 
 
