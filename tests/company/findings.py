@@ -34,7 +34,7 @@ class Findings:
         """A check that fails if the block raises an exception. The run continues."""
         try:
             yield
-        except Exception as error:
+        except Exception as error:  # noqa: BLE001
             if not isinstance(error, AssertionError):
                 traceback.print_exc()
             self.check(name, False, f"{type(error).__name__}: {error}")

@@ -61,7 +61,7 @@ def work(options, parent):
     threading.Thread(target=follow_parent, daemon=True).start()
     try:
         parent.send(bytes([story.run(options, detach)]))
-    except Exception:
+    except Exception:  # noqa: BLE001
         traceback.print_exc()
     finally:
         os.killpg(0, signal.SIGKILL)  # clients may still be waiting for nodes that are gone

@@ -11,7 +11,8 @@ from sites import PATIENCE_S
 PULSE, QUIET, ARCHIVE = "platform.pulse", "platform.quiet", "platform.archive"
 PARTITIONS = {PULSE: 12, QUIET: 12, ARCHIVE: 1}
 PULSE_INTERVAL_S = 0.25
-SILENT = logging.Logger("librdkafka", logging.CRITICAL)
+SILENT = logging.getLogger("probes")
+SILENT.disabled = True
 
 
 def contract(topic, **more):

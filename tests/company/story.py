@@ -4,7 +4,7 @@ import shlex
 import signal
 import time
 
-import paths  # noqa: F401
+import paths
 
 # isort: split
 import age

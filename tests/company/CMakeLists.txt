@@ -1,0 +1,15 @@
+# A run compiles the model for itself. This target applies the project's warnings and linter to it.
+add_library(disk_model MODULE disk_model.c)
+
+add_test(NAME company_instruments COMMAND ${WRIT_PYTHON} ${CMAKE_CURRENT_SOURCE_DIR}/self_test.py)
+set_tests_properties(company_instruments PROPERTIES LABELS system TIMEOUT 300)
+
+# Scale 1 is a step of .ci/release. A sanitizer's runtime cannot be loaded after the disk model.
+if(NOT WRIT_SANITIZE)
+  add_test(NAME company COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/run --scale 0.02)
+  add_test(NAME company_sites COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/run --scale 0.02 --standby --source --skip age)
+  set_tests_properties(company PROPERTIES LABELS ci)
+  set_tests_properties(company_sites PROPERTIES LABELS soak)
+  set_tests_properties(company company_sites PROPERTIES TIMEOUT 1200 RUN_SERIAL ON
+                       ENVIRONMENT WRIT_BINARY=$<TARGET_FILE:writ>)
+endif()
