@@ -19,7 +19,7 @@ static void index_inner(struct nearby *n, const char *path, struct slice text)
     struct json_doc doc = {0};
     avro_spell_out(text, &spelled);
     bool parsed = json_parse(&doc, bytes_slice(&spelled), &limits, NULL) == 0;
-    uint32_t listed = parsed && json_first_item(&doc, 0);
+    uint32_t listed = parsed ? json_first_item(&doc, 0) : JSON_NONE;
     for (uint32_t i = 1; parsed && i < doc.n; i++) {
         bytes_clear(&name);
         if (avro_defines_type(&doc, i) && avro_type_name(json_raw(&doc, i), &name))

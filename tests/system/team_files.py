@@ -220,5 +220,16 @@ def test_asyncapi_subtypes() -> None:
         p.verdicts("mapped", [{"kind": "c", "lives": 9}], [{"kind": "c", "lives": "nine"}])
 
 
+def test_top_level_avro_type_precedes_a_nested_one() -> None:
+    with project({
+        "order.yaml": topic("order", "avro", "./order.avsc"),
+        "order.avsc": record("Order", line="Line"),
+        "all.avsc": {"type": "array", "items": record("Line", nested="int")},
+        "line.avsc": record("Line", top_level="int"),
+    }) as p:
+        p.apply("order.yaml")
+        assert "top_level" in json.dumps(p.contract("order"))
+
+
 if __name__ == "__main__":
     node.main(sys.modules[__name__])
