@@ -1,0 +1,62 @@
+"""Measures everything that can grow."""
+import collections
+import contextlib
+import os
+import re
+
+from age_client import limit
+from sites import DISK_BYTES
+
+# The lists of the admin API whose length has a limit.
+COUNTED = {"topics": "TOPICS", "teams": "TEAMS", "producers": "PRODUCERS", "policies": "POLICIES", "grants": "GRANTS", "users": "CREDENTIALS",
+           "changes": "CHANGES", "proposals": "PROPOSALS"}
+LIMITS = {
+    "catalogue-bytes": limit("CATALOGUE_REGISTRY_MAX_BYTES"),
+    "audit-bytes": DISK_BYTES // 2,
+    "data-bytes": DISK_BYTES // 4,
+    "data-files": DISK_BYTES // 16384,  # the inodes of ext4
+    "group-bytes": 64 << 20,  # `group-memory`, as if all groups had the same coordinator
+    "bucket-bytes": None,
+    "bucket-objects": None,
+    "backup-bytes": None,
+    "backup-files": (256 << 20) // 256,  # the largest manifest, and the size of an entry
+    "subjects": limit("CATALOGUE_SUBJECTS_MAX"),
+    "group-settings": limit("GROUPS_MAX"),
+    **{name: limit(f"CATALOGUE_{constant}_MAX") for name, constant in COUNTED.items()},
+}
+# By how much a gauge can move without any growth. The catalogue is allocated in pages of 4 KiB.
+NOISE = collections.Counter({"catalogue-bytes": 4 * 4096, "data-bytes": 64 << 10, "data-files": 8, "group-bytes": 4096})
+# The entries of a data directory that a setting or the catalogue's size bounds, or that have a gauge of their own.
+BOUNDED = ("journal", "raft", "catalogue.image", "ledger", "recent-logs", "flows", "audit")
+
+
+def file_sizes(root, without=()):
+    sizes = []
+    for directory, _, names in os.walk(root):
+        for path in (os.path.join(directory, name) for name in names):
+            with contextlib.suppress(FileNotFoundError):
+                sizes += [] if path[len(str(root)) + 1:].startswith(without) else [os.stat(path).st_size]
+    return sizes
+
+
+def metric(text, name):
+    return float(re.search(rf"(?m)^{name} (\S+)", text)[1])
+
+
+def measure(c):
+    """Data directories are averaged over the nodes, because a new topic is on only some of them."""
+    company, nodes = c.company, c.company.nodes
+    metrics = [company.get("/metrics", at=number) for number in nodes]
+    data = [size for node in nodes.values() for size in file_sizes(node.data, BOUNDED)]
+    objects, saved = company.bucket.server.sizes().values(), file_sizes(c.backup)
+    return collections.Counter({
+        "catalogue-bytes": metric(metrics[0], "writ_catalogue_state_bytes"),
+        "audit-bytes": max(sum(file_sizes(node.data / "audit")) for node in nodes.values()),
+        "data-bytes": sum(data) / len(nodes), "data-files": len(data) / len(nodes),
+        "group-bytes": sum(metric(text, "writ_group_memory_bytes") for text in metrics),
+        "bucket-bytes": sum(objects), "bucket-objects": len(objects),
+        "backup-bytes": sum(saved), "backup-files": len(saved),
+        "subjects": len(c.call("GET", "/subjects?subjectPrefix=:*:")),
+        "group-settings": len(c.groups_with_settings),  # no request lists them
+        **{name: len(list(c.items("/v1/" + name))) for name in COUNTED},
+    })

@@ -1,0 +1,43 @@
+"""Nodes that come and go. One without replicas shows what the catalogue costs in memory and start time."""
+import concurrent.futures
+import re
+import time
+from pathlib import Path
+
+from age_client import limit
+from sites import PATIENCE_S
+
+from node import wait
+
+KINDS, COMMANDS = "NODE TOKEN LISTENERS", "node add, node remove, node tokens, serve"
+REPLACED_YEARLY = 24  # each machine is rebuilt every quarter
+
+
+def memory_bytes(node):
+    return 1024 * int(re.search(r"RssAnon:\s*(\d+)", Path(f"/proc/{node.pid}/status").read_text())[1])
+
+
+def visit(c):
+    """Adds, restarts and removes a node. Returns its memory and the duration of the restart."""
+    company = c.company
+    [number] = company.plan("a")
+    company.join(number)
+    company.stop(number)
+    start = time.monotonic()
+    company.start(number)
+    cost = {"start-seconds": time.monotonic() - start, "memory-bytes": memory_bytes(company.nodes[number])}
+    company.stop(number)
+    c.call("POST", f"/v1/nodes/{number}/remove", {})
+    wait(lambda: c.call("GET", f"/v1/nodes/{number}")["state"] == "gone", PATIENCE_S)
+    del company.nodes[number]
+    return cost
+
+
+def check_ids(c, findings):
+    """Join tokens stand for the nodes of the coming years, until all IDs are taken. The next must get the ID of a removed node."""
+    most, nodes = limit("CATALOGUE_NODES_MAX"), {node["id"]: node["state"] for node in c.items("/v1/nodes")}
+    with concurrent.futures.ThreadPoolExecutor(4) as pool:
+        list(pool.map(lambda number: c.call("POST", "/v1/join-tokens", {"node": number}), set(range(1, most + 1)) - set(nodes)))
+        offered = c.company.change("POST", "/v1/join-tokens", {})["node"]
+        list(pool.map(lambda token: c.call("DELETE", f"/v1/join-tokens/{token['id']}"), c.call("GET", "/v1/join-tokens")["items"]))
+    findings.check("age.node-ids", nodes.get(offered) == "gone", f"after {most / REPLACED_YEARLY:.0f} years, a new node gets the ID {offered} of {most}")

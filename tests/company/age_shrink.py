@@ -1,0 +1,37 @@
+"""Follows the manual's ways to shrink, which must lower their gauges."""
+import time
+from urllib.parse import quote
+
+from age_client import TIERED
+from age_gauges import measure
+from sites import PATIENCE_S
+
+from node import wait
+
+
+def delete_subjects(c):
+    registered = c.call("GET", "/subjects?subjectPrefix=:*:event")
+    for subject in registered:
+        c.call("DELETE", "/subjects/" + quote(subject))
+    for subject in registered + c.call("GET", "/subjects?deletedOnly=true&subjectPrefix=age."):
+        c.call("DELETE", f"/subjects/{quote(subject)}?permanent=true")
+
+
+def delete_groups(c):
+    for group in list(c.items("/v1/groups")):
+        if group["name"].startswith("age-"):
+            c.call("DELETE", "/v1/groups/" + group["name"])
+
+
+def cut_tier(c):
+    c.company.writ("topic", "cut", TIERED, "--before", "end", "--accept", "loses-records")
+
+
+def check(c, findings):
+    before = measure(c)
+    # The few schemas of a small scale may free no whole page.
+    ways = {"catalogue-bytes" if c.company.scale >= 1 else "subjects": delete_subjects, "group-bytes": delete_groups, "bucket-bytes": cut_tier}
+    for gauge, shrink in ways.items():
+        with findings.attempt(f"age.shrink.{gauge}"):
+            shrink(c)
+            wait(lambda gauge=gauge: measure(c)[gauge] < before[gauge] or time.sleep(0.5), PATIENCE_S)
