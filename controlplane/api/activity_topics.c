@@ -4,6 +4,7 @@
 #include "api/health/health.h"
 
 #include "base/codec.h"
+#include "base/json_write.h"
 #include "base/map.h"
 
 #include <stdlib.h>
@@ -291,10 +292,8 @@ static void put_item(struct json_writer *w, const struct health_reach *reach,
     json_begin_array(w);
     for (size_t i = 0; c && i < c->tag_names.n; i++) {
         json_begin_object(w);
-        json_name(w, "name");
-        json_put_string(w, c->tag_names.item[i]);
-        json_name(w, "value");
-        json_put_string(w, c->tag_values.item[i]);
+        json_member_string(w, "name", c->tag_names.item[i]);
+        json_member_string(w, "value", c->tag_values.item[i]);
         json_end_object(w);
     }
     json_end_array(w);

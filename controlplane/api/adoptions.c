@@ -2,6 +2,7 @@
 #include "api/internal.h"
 
 #include "base/compare.h"
+#include "base/json_write.h"
 #include "base/mem.h"
 #include "catalogue/adoption.h"
 #include "catalogue/conditions.h"
@@ -151,8 +152,7 @@ static void put_adoption(struct api_ctx *x, struct slice name, struct json_write
     of.team = api_query(x, "team");
     of.mode = api_query(x, "mode");
     json_begin_object(w);
-    json_name(w, "name");
-    json_put_string(w, name);
+    json_member_string(w, "name", name);
     json_member_bool(w, "exists", living(x->view, name) != NULL);
     if (wants_rules(x) || mode != RULE_IGNORE) {
         struct conditions list = conditions_of_topic(x->view, name, x->arena);
@@ -192,11 +192,7 @@ void api_list_adoptions(struct api_ctx *x)
         }
     }
     json_end_array(&w);
-    json_name(&w, "next");
-    if (more)
-        json_put_string(&w, last);
-    else
-        json_put_null(&w);
+    json_member_string_if(&w, "next", more, last);
     json_end_object(&w);
     mem_free(names.item);
 }

@@ -3,6 +3,7 @@
 #include "api/internal.h"
 
 #include "base/codec.h"
+#include "base/json_write.h"
 #include "base/mem.h"
 #include "catalogue/schemas/subjects.h"
 #include "policy/plan_code.h"
@@ -22,8 +23,7 @@ static const struct view_proposal *asked_for(struct api_ctx *x)
 static void put_proposal(struct json_writer *w, const struct view_proposal *p)
 {
     json_member_int(w, "id", p->id);
-    json_name(w, "topic");
-    json_put_string(w, p->topic);
+    json_member_string(w, "topic", p->topic);
     json_member_cstr(w, "part", p->is_key ? "key" : "value");
     json_member_cstr(w, "format", schema_format_name(p->format));
     json_member_text(w, "client", p->client);
@@ -88,8 +88,7 @@ static void put_part(struct json_writer *w, const struct json_doc *doc, uint32_t
             put_member(w, doc, i, value);
         i = json_sibling(doc, part, value);
     }
-    json_name(w, "schema");
-    json_put_string(w, text);
+    json_member_string(w, "schema", text);
     json_end_object(w);
 }
 
@@ -171,8 +170,7 @@ static void add_conflicts(struct api_ctx *x, const struct view_proposal *p, stru
     struct registry_answer answer;
     json_writer_init(&w, &body);
     json_begin_object(&w);
-    json_name(&w, "schema");
-    json_put_string(&w, schema);
+    json_member_string(&w, "schema", schema);
     json_member_cstr(&w, "schemaType", schema_format_name(p->format));
     json_end_object(&w);
     const char *part = p->is_key ? "key" : "value";

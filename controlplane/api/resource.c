@@ -2,6 +2,7 @@
 #include "api/visible.h"
 
 #include "base/codec.h"
+#include "base/json_write.h"
 #include "catalogue/links/links.h"
 #include "catalogue/origin_json.h"
 #include "catalogue/schemas/schema_history.h"
@@ -29,12 +30,9 @@ const char *api_topic_mode(const struct view_topic *t)
 static void put_head(struct json_writer *w, const char *kind, struct slice name, uint64_t version,
                      int64_t updated_ms)
 {
-    json_name(w, "kind");
-    json_put_cstr(w, kind);
-    json_name(w, "name");
-    json_put_string(w, name);
-    json_name(w, "version");
-    json_put_int(w, (int64_t)version);
+    json_member_cstr(w, "kind", kind);
+    json_member_string(w, "name", name);
+    json_member_int(w, "version", (int64_t)version);
     json_member_time(w, "updated_at", updated_ms);
 }
 
@@ -71,19 +69,16 @@ static void put_topic_members(struct json_writer *w, const struct view_topic *t)
     put_head(w, "Topic", t->name, t->version, t->updated_ms);
     json_name(w, "topic_id");
     api_put_topic_id(w, &t->id);
-    json_name(w, "governed");
-    json_put_bool(w, t->governed);
+    json_member_bool(w, "governed", t->governed);
     if (t->compaction.on || t->compaction.held)
         json_member_cstr(w, "compaction", t->compaction.on ? "on" : "held");
-    json_name(w, "mode");
-    json_put_cstr(w, api_topic_mode(t));
+    json_member_cstr(w, "mode", api_topic_mode(t));
     json_name(w, "schema_id");
     if (t->schema_id > 0)
         json_put_int(w, t->schema_id);
     else
         json_put_null(w);
-    json_name(w, "partitions");
-    json_put_int(w, t->partitions_n);
+    json_member_int(w, "partitions", t->partitions_n);
     put_ladder(w, t);
     if (t->link)
         put_link(w, t->link);

@@ -4,6 +4,7 @@
 #include "api/visible.h"
 
 #include "base/codec.h"
+#include "base/json_write.h"
 #include "catalogue/team_names.h"
 
 /* Writes the effect as in a plan. A document's former values are shown only to callers who may
@@ -49,21 +50,13 @@ static void put_change(struct api_ctx *x, struct json_writer *w, const struct vi
     bool known = api_call_decode(c->call, &call, field);
     json_begin_object(w);
     json_member_int(w, "id", c->id);
-    json_name(w, "principal");
-    json_put_string(w, c->principal);
-    json_name(w, "team");
-    if (c->team.n)
-        json_put_string(w, c->team);
-    else
-        json_put_null(w);
-    json_name(w, "summary");
-    json_put_string(w, c->summary);
+    json_member_string(w, "principal", c->principal);
+    json_member_text(w, "team", c->team);
+    json_member_string(w, "summary", c->summary);
     json_member_time(w, "created_at", c->created_ms);
     json_member_time(w, "expires_at", c->expires_ms);
-    json_name(w, "method");
-    json_put_string(w, known ? call.method : SLICE_LIT(""));
-    json_name(w, "path");
-    json_put_string(w, known ? call.path : SLICE_LIT(""));
+    json_member_string(w, "method", known ? call.method : SLICE_LIT(""));
+    json_member_string(w, "path", known ? call.path : SLICE_LIT(""));
     if (whole) {
         put_effect(x, w, c);
         json_name(w, "body");

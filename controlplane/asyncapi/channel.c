@@ -2,6 +2,7 @@
 #include "asyncapi/internal.h"
 
 #include "base/codec.h"
+#include "base/json_write.h"
 #include "policy/rule_json.h"
 
 struct channel {
@@ -212,8 +213,7 @@ static void put_message(struct channel *c)
     json_name_slice(w, k->name);
     json_begin_object(w);
     if (k->type.n) {
-        json_name(w, "name");
-        json_put_string(w, k->type);
+        json_member_string(w, "name", k->type);
     }
     json_member_cstr(w, "contentType", content_type(k->value.format));
     put_payload(c);
@@ -227,11 +227,10 @@ static void put_message(struct channel *c)
 static void put_tag(struct channel *c, struct slice name, struct slice value, struct slice about)
 {
     json_begin_object(c->w);
-    json_name(c->w, "name");
-    json_put_cstr(c->w, arena_printf(&c->arena, "%.*s:%.*s", SLICE_FMT(name), SLICE_FMT(value)));
+    json_member_cstr(c->w, "name",
+                     arena_printf(&c->arena, "%.*s:%.*s", SLICE_FMT(name), SLICE_FMT(value)));
     if (about.n) {
-        json_name(c->w, "description");
-        json_put_string(c->w, about);
+        json_member_string(c->w, "description", about);
     }
     json_end_object(c->w);
 }
@@ -263,8 +262,7 @@ static void put_bindings(struct channel *c)
     json_begin_object(w);
     json_name(w, "kafka");
     json_begin_object(w);
-    json_name(w, "topic");
-    json_put_string(w, k->name);
+    json_member_string(w, "topic", k->name);
     json_member_int(w, "partitions", k->partitions);
     json_member_int(w, "replicas", k->replicas);
     json_name(w, "topicConfiguration");
@@ -403,11 +401,9 @@ void asyncapi_put_channel(struct json_writer *w, const struct view *v, const str
     c.document = view_topic_document(t, &c.arena);
     c.contract = &c.document->topic;
     json_begin_object(w);
-    json_name(w, "address");
-    json_put_string(w, t->name);
+    json_member_string(w, "address", t->name);
     if (c.contract->description.n) {
-        json_name(w, "description");
-        json_put_string(w, c.contract->description);
+        json_member_string(w, "description", c.contract->description);
     }
     put_message(&c);
     put_tags(&c);

@@ -4,6 +4,7 @@
 
 #include "base/codec.h"
 #include "base/json.h"
+#include "base/json_write.h"
 #include "documents/text.h"
 
 #include <sodium.h>
@@ -97,10 +98,8 @@ static int put_password(struct cli *c, bool is_new)
     if (rc == 0) {
         json_writer_init(&w, &body);
         json_begin_object(&w);
-        json_name(&w, "password");
-        json_put_string(&w, bytes_slice(&password));
-        json_name(&w, "new");
-        json_put_bool(&w, is_new);
+        json_member_string(&w, "password", bytes_slice(&password));
+        json_member_bool(&w, "new", is_new);
         if (iterations) {
             json_name(&w, "iterations");
             json_put_raw(&w, slice_str(iterations));

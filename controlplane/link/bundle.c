@@ -18,32 +18,20 @@ static void put_key(struct json_writer *w, const char *name, const uint8_t key[3
     bytes_free(&text);
 }
 
-static void put_text(struct json_writer *w, const char *name, const char *text)
-{
-    json_name(w, name);
-    json_put_cstr(w, text);
-}
-
-static void put_int(struct json_writer *w, const char *name, int64_t value)
-{
-    json_name(w, name);
-    json_put_int(w, value);
-}
-
 void link_bundle_write(const struct link_bundle *b, struct bytes *out)
 {
     const struct link_identity *id = &b->identity;
     struct json_writer w;
     json_writer_init(&w, out);
     json_begin_object(&w);
-    put_int(&w, "writ_bundle", 1);
-    put_text(&w, "cluster_id", id->cluster_id);
-    put_int(&w, "node_id", id->node_id);
-    put_int(&w, "raft_id", (int64_t)b->raft_id);
-    put_text(&w, "ca_certificate", id->ca_cert_pem);
-    put_text(&w, "ca_key", b->ca_key_pem);
-    put_text(&w, "certificate", id->cert_pem);
-    put_text(&w, "key", id->key_pem);
+    json_member_int(&w, "writ_bundle", 1);
+    json_member_cstr(&w, "cluster_id", id->cluster_id);
+    json_member_int(&w, "node_id", id->node_id);
+    json_member_int(&w, "raft_id", (int64_t)b->raft_id);
+    json_member_cstr(&w, "ca_certificate", id->ca_cert_pem);
+    json_member_cstr(&w, "ca_key", b->ca_key_pem);
+    json_member_cstr(&w, "certificate", id->cert_pem);
+    json_member_cstr(&w, "key", id->key_pem);
     put_key(&w, "link_public", id->link_public);
     put_key(&w, "link_secret", id->link_secret);
     put_key(&w, "secret", b->secret);
@@ -51,9 +39,9 @@ void link_bundle_write(const struct link_bundle *b, struct bytes *out)
     json_begin_array(&w);
     for (size_t i = 0; i < b->voters_n; i++) {
         json_begin_object(&w);
-        put_int(&w, "node_id", b->voter[i].node_id);
-        put_int(&w, "raft_id", (int64_t)b->voter[i].raft_id);
-        put_text(&w, "address", b->voter[i].address);
+        json_member_int(&w, "node_id", b->voter[i].node_id);
+        json_member_int(&w, "raft_id", (int64_t)b->voter[i].raft_id);
+        json_member_cstr(&w, "address", b->voter[i].address);
         put_key(&w, "link_public", b->voter[i].link_public);
         json_end_object(&w);
     }

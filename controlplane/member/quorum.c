@@ -9,8 +9,7 @@ static void put_member(struct json_writer *w, int32_t node, bool votes, int64_t 
 {
     json_begin_object(w);
     json_member_int(w, "node", node);
-    json_name(w, "voter");
-    json_put_bool(w, votes);
+    json_member_bool(w, "voter", votes);
     json_member_int(w, "index", index);
     json_member_int(w, "heard_ms", heard_ms);
     json_member_int(w, "caught_up_ms", caught_up_ms);

@@ -2,6 +2,7 @@
 #include "registry/internal.h"
 
 #include "base/codec.h"
+#include "base/json_write.h"
 #include "protobuf/text.h"
 
 #include <stdio.h>
@@ -12,8 +13,7 @@ void registry_put_error(struct bytes *out, int error_code, struct slice message)
     json_writer_init(&w, out);
     json_begin_object(&w);
     json_member_int(&w, "error_code", error_code);
-    json_name(&w, "message");
-    json_put_string(&w, message);
+    json_member_string(&w, "message", message);
     json_end_object(&w);
 }
 
@@ -118,10 +118,8 @@ static void put_references(struct json_writer *w, const struct view_reference *r
     json_begin_array(w);
     for (size_t i = 0; i < n; i++) {
         json_begin_object(w);
-        json_name(w, "name");
-        json_put_string(w, r[i].name);
-        json_name(w, "subject");
-        json_put_string(w, r[i].subject);
+        json_member_string(w, "name", r[i].name);
+        json_member_string(w, "subject", r[i].subject);
         json_member_int(w, "version", r[i].version);
         json_end_object(w);
     }
@@ -177,8 +175,8 @@ void registry_put_schema(struct registry_ctx *x, struct json_writer *w,
                          const struct view_schema *schema)
 {
     if (subject) {
-        json_name(w, "subject");
-        json_put_string(w, registry_name_text(subject->context, subject->name, x->arena));
+        json_member_string(w, "subject",
+                           registry_name_text(subject->context, subject->name, x->arena));
         json_member_int(w, "version", version->version);
         json_member_int(w, "id", schema->id);
     }
@@ -198,8 +196,7 @@ void registry_put_schema(struct registry_ctx *x, struct json_writer *w,
         json_name(w, "ruleSet");
         json_put_raw(w, schema->rules);
     }
-    json_name(w, "schema");
-    json_put_string(w, text);
+    json_member_string(w, "schema", text);
     if (subject && version->deleted)
         json_member_bool(w, "deleted", true);
 }

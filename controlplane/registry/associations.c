@@ -3,6 +3,7 @@
 #include "registry/internal.h"
 
 #include "base/codec.h"
+#include "base/json_write.h"
 
 static bool wants(const struct registry_ctx *x, const char *parameter, const char *value)
 {
@@ -32,14 +33,10 @@ static void put(struct registry_ctx *x, struct json_writer *w, const struct view
     struct bytes id = {0};
     base64url_add(&id, slice_of(t->id.bytes, sizeof t->id.bytes));
     json_begin_object(w);
-    json_name(w, "subject");
-    json_put_string(w, name);
-    json_name(w, "resourceName");
-    json_put_string(w, t->name);
-    json_name(w, "resourceNamespace");
-    json_put_string(w, x->view->cluster_id);
-    json_name(w, "resourceId");
-    json_put_string(w, bytes_slice(&id));
+    json_member_string(w, "subject", name);
+    json_member_string(w, "resourceName", t->name);
+    json_member_string(w, "resourceNamespace", x->view->cluster_id);
+    json_member_string(w, "resourceId", bytes_slice(&id));
     json_member_cstr(w, "resourceType", "topic");
     json_member_cstr(w, "associationType", type);
     json_member_cstr(w, "lifecycle", lifecycle);

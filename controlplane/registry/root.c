@@ -1,4 +1,5 @@
 /* Endpoints that describe the registry itself. */
+#include "base/json_write.h"
 #include "base/version.h"
 #include "registry/internal.h"
 
@@ -23,8 +24,7 @@ void registry_get_cluster(struct registry_ctx *x)
     json_end_array(&w);
     json_name(&w, "clusters");
     json_begin_object(&w);
-    json_name(&w, "kafka-cluster");
-    json_put_string(&w, x->view->cluster_id);
+    json_member_string(&w, "kafka-cluster", x->view->cluster_id);
     json_member_cstr(&w, "schema-registry-cluster", "writ");
     json_end_object(&w);
     json_end_object(&w);

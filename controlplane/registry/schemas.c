@@ -2,6 +2,7 @@
 #include "registry/internal.h"
 
 #include "base/codec.h"
+#include "base/json_write.h"
 
 /* The context comes from the path or from the `subject` parameter, which clients send for this
  * purpose. */
@@ -153,8 +154,7 @@ static void put_uses(struct registry_ctx *x, bool with_version)
         struct slice name = registry_name_text(v->subject->context, v->subject->name, x->arena);
         if (with_version) {
             json_begin_object(&w);
-            json_name(&w, "subject");
-            json_put_string(&w, name);
+            json_member_string(&w, "subject", name);
             json_member_int(&w, "version", v->version);
             json_end_object(&w);
         } else {

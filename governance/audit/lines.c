@@ -1,6 +1,7 @@
 #include "audit/lines.h"
 
 #include "base/codec.h"
+#include "base/json_write.h"
 
 bool audit_take_line(struct slice *text, struct slice *line)
 {
@@ -35,10 +36,7 @@ bool audit_line_head(struct slice line, struct audit_head *head, int64_t *time_m
 
 void audit_put_hash(struct json_writer *w, const char *name, const struct audit_head *head)
 {
-    struct bytes hex = {0};
-    hex_add(&hex, slice_of(head->hash, sizeof head->hash));
-    json_member_text(w, name, bytes_slice(&hex));
-    bytes_free(&hex);
+    json_member_hex(w, name, head->hash, sizeof head->hash);
 }
 
 void audit_add_with_site(struct bytes *out, const char *site, struct slice object)

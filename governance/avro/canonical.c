@@ -1,6 +1,7 @@
 /* Parsing Canonical Form and its fingerprint, as defined in the specification. */
 #include "avro/internal.h"
 
+#include "base/json_write.h"
 #include "base/map.h"
 
 struct canonical {
@@ -17,8 +18,7 @@ static void write_parts(struct canonical *c, const struct avro_type *t)
         json_begin_array(&c->w);
         for (uint32_t i = 0; i < t->n; i++) {
             json_begin_object(&c->w);
-            json_name(&c->w, "name");
-            json_put_string(&c->w, t->field[i].name);
+            json_member_string(&c->w, "name", t->field[i].name);
             json_name(&c->w, "type");
             write_type(c, t->part[i]);
             json_end_object(&c->w);
@@ -53,8 +53,7 @@ static void write_type(struct canonical *c, const struct avro_type *t)
         json_begin_object(&c->w);
         if (t->name.n > 0) {
             map_put(&c->seen, t->name, c);
-            json_name(&c->w, "name");
-            json_put_string(&c->w, t->name);
+            json_member_string(&c->w, "name", t->name);
         }
         json_member_cstr(&c->w, "type", avro_kind_names[t->kind]);
         write_parts(c, t);

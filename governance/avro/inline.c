@@ -2,6 +2,7 @@
  * attributes, where it is first used. */
 #include "avro/internal.h"
 
+#include "base/json_write.h"
 #include "base/map.h"
 
 enum { DEPTH_MAX = 512 };
@@ -57,8 +58,7 @@ static void put_name(struct inliner *n, const struct avro_type *t)
     struct slice space = avro_space_of(t->name);
     size_t skip = space.n ? space.n + 1 : 0;
     json_member_text(&n->w, "name", slice_of(t->name.p + skip, t->name.n - skip));
-    json_name(&n->w, "namespace");
-    json_put_string(&n->w, space);
+    json_member_string(&n->w, "namespace", space);
 }
 
 static void put_object(struct inliner *n, const struct avro_type *t, uint32_t depth)

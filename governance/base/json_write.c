@@ -1,4 +1,4 @@
-#include "base/json.h"
+#include "base/json_write.h"
 
 #include "base/check.h"
 #include "base/codec.h"
@@ -224,4 +224,44 @@ void json_squeeze(struct slice json, struct bytes *out)
         if (in_string || (c != ' ' && c != '\n' && c != '\r' && c != '\t'))
             out->p[out->n++] = json.p[i];
     }
+}
+
+void json_member_string(struct json_writer *w, const char *name, struct slice s)
+{
+    json_name(w, name);
+    json_put_string(w, s);
+}
+
+void json_member_hex(struct json_writer *w, const char *name, const void *p, size_t n)
+{
+    struct bytes text = {0};
+    hex_add(&text, slice_of(p, n));
+    json_member_string(w, name, bytes_slice(&text));
+    bytes_free(&text);
+}
+
+void json_member_base64url(struct json_writer *w, const char *name, const void *p, size_t n)
+{
+    struct bytes text = {0};
+    base64url_add(&text, slice_of(p, n));
+    json_member_string(w, name, bytes_slice(&text));
+    bytes_free(&text);
+}
+
+void json_member_string_if(struct json_writer *w, const char *name, bool known, struct slice s)
+{
+    json_name(w, name);
+    if (known)
+        json_put_string(w, s);
+    else
+        json_put_null(w);
+}
+
+void json_member_seconds(struct json_writer *w, const char *name, int64_t ms)
+{
+    json_name(w, name);
+    if (ms < 0)
+        json_put_null(w);
+    else
+        json_put_double(w, (double)ms / 1000);
 }

@@ -1,6 +1,7 @@
 /* Describes the documents as JSON Schemas. These are generated from the field tables, so that
  * /openapi.json cannot omit a field or allow what parse.c rejects. Checks that depend on other
  * documents or compare two fields are not included. */
+#include "base/json_write.h"
 #include "policy/fields.h"
 
 /* A field that has a default may be null, which selects the default. */
@@ -94,8 +95,7 @@ static void put_quantity(struct json_writer *w, const struct field *f)
                  size ? "([KMGT]i?B|kB|B)?" : "(ms|s|m|h|d|y)");
     if (unbounded)
         bytes_printf(&form, "|^(forever|unlimited)$");
-    json_name(w, "pattern");
-    json_put_string(w, bytes_slice(&form));
+    json_member_string(w, "pattern", bytes_slice(&form));
     bytes_free(&form);
     if (size) {
         json_member_int(w, "minimum", f->least);

@@ -1,6 +1,7 @@
 /* Prints a value in Protobuf's JSON mapping. The value has been validated, so its nesting is
  * bounded. On the wire, the fields of a message may come in any order, more than once and in
  * pieces, so they are first gathered and sorted. */
+#include "base/json_write.h"
 #include "protobuf/known.h"
 #include "protobuf/wire.h"
 
@@ -434,8 +435,7 @@ static bool print_any(struct printer *p, const struct proto_message *any, struct
     *add_item(p) = (struct item){.is = {.kind = WIRE_SIZED, .bytes = bytes}};
     struct span in = {p->n - 1, p->n};
     json_begin_object(&p->w);
-    json_name(&p->w, "@type");
-    json_put_string(&p->w, url);
+    json_member_string(&p->w, "@type", url);
     if (m->known) {
         json_name(&p->w, "value");
         print_message(p, m, in);

@@ -3,6 +3,7 @@
 
 #include "access/seen.h"
 #include "base/codec.h"
+#include "base/json_write.h"
 #include "broker/broker.h"
 
 int answer_seen(struct ask *a, struct broker *b, struct err *err)
@@ -24,11 +25,7 @@ int answer_seen(struct ask *a, struct broker *b, struct err *err)
         }
         json_member_cstr(&w, "operation", access_operation_name(row.need.operation));
         json_member_cstr(&w, "resource", access_resource_name(row.need.resource));
-        json_name(&w, "name");
-        if (row.name.p)
-            json_put_string(&w, row.name);
-        else
-            json_put_null(&w);
+        json_member_string_if(&w, "name", row.name.p != NULL, row.name);
         json_member_text(&w, "host", row.host);
         json_member_int(&w, "times", (int64_t)row.times);
         json_member_time(&w, "last", row.last_ms);

@@ -7,18 +7,14 @@ static void put_node(struct json_writer *w, const struct controller_node *n)
 {
     json_begin_object(w);
     put_known(w, "id", true, n->id);
-    json_name(w, "alive");
-    json_put_bool(w, n->alive);
-    json_name(w, "slow");
-    json_put_bool(w, n->slow);
-    json_name(w, "disk_full");
-    json_put_bool(w, n->full);
+    json_member_bool(w, "alive", n->alive);
+    json_member_bool(w, "slow", n->slow);
+    json_member_bool(w, "disk_full", n->full);
     put_known(w, "heard_ago_ms", n->heard_ago_ms >= 0, n->heard_ago_ms);
     put_known(w, "lease_left_ms", n->lease_left_ms >= 0, n->lease_left_ms);
     put_known(w, "applied_version", n->heard_ago_ms >= 0, (int64_t)n->applied_version);
     put_known(w, "enforced_version", n->heard_ago_ms >= 0, (int64_t)n->enforced_version);
-    json_name(w, "digest_differs");
-    json_put_bool(w, n->digest_differs);
+    json_member_bool(w, "digest_differs", n->digest_differs);
 }
 
 /* Writes a node's Raft role and how far its log is behind the controller's commit index. */
@@ -30,8 +26,7 @@ static void put_member(struct json_writer *w, const struct control_cluster *c, i
     for (size_t i = 0; i < c->members_n; i++)
         if (c->member_node[i] == id)
             m = &c->member[i];
-    json_name(w, "raft_role");
-    json_put_cstr(w, m ? roles[m->role] : NULL);
+    json_member_cstr(w, "raft_role", m ? roles[m->role] : NULL);
     uint64_t at = !m ? 0 : m->self ? c->commit_index : m->match_index;
     put_known(w, "raft_behind", m != NULL,
               c->commit_index > at ? (int64_t)(c->commit_index - at) : 0);
@@ -63,19 +58,14 @@ int answer_jobs(struct ask *a, const struct control_cluster *c, struct err *err)
     for (size_t i = 0; i < c->jobs_n; i++) {
         const struct controller_job *j = &c->job[i];
         json_begin_object(&w);
-        json_name(&w, "id");
-        json_put_cstr(&w, j->id);
-        json_name(&w, "kind");
-        json_put_cstr(&w, j->kind);
+        json_member_cstr(&w, "id", j->id);
+        json_member_cstr(&w, "kind", j->kind);
         put_known(&w, "node", j->node >= 0, j->node);
         put_known(&w, "total", true, j->total);
         put_known(&w, "done", true, j->done);
-        json_name(&w, "ended");
-        json_put_bool(&w, j->ended);
-        json_name(&w, "stuck");
-        json_put_bool(&w, j->stuck);
-        json_name(&w, "message");
-        json_put_cstr(&w, j->message);
+        json_member_bool(&w, "ended", j->ended);
+        json_member_bool(&w, "stuck", j->stuck);
+        json_member_cstr(&w, "message", j->message);
         json_end_object(&w);
     }
     json_end_array(&w);

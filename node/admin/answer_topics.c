@@ -16,8 +16,7 @@ static void put_followers(struct json_writer *w, const struct report_partition *
         const struct report_follower *f = &p->follower[i];
         json_begin_object(w);
         put_known(w, "node", true, f->node);
-        json_name(w, "in_sync");
-        json_put_bool(w, f->in_sync);
+        json_member_bool(w, "in_sync", f->in_sync);
         put_known(w, "log_end", f->log_end_offset >= 0, f->log_end_offset);
         put_known(w, "synced", f->synced_offset >= 0, f->synced_offset);
         json_member_time_if(w, "caught_up_at", f->caught_up_ms > 0, f->caught_up_ms);
@@ -68,8 +67,7 @@ int answer_offsets(struct ask *a, struct broker *b, struct err *err)
         put_known(&w, "log_end", true, p->log_end_offset);
         put_known(&w, "size_bytes", true, p->size_bytes);
         put_known(&w, "max_timestamp_ms", true, p->max_timestamp_ms);
-        json_name(&w, "leads");
-        json_put_bool(&w, p->leads);
+        json_member_bool(&w, "leads", p->leads);
         if (broker_is_full(b))
             json_member_bool(&w, "disk_full", true);
         put_tier(&w, broker_view(b), p);

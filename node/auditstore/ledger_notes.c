@@ -1,6 +1,7 @@
 #include "auditstore/ledger_notes.h"
 
 #include "auditstore/ledger.h"
+#include "base/json_write.h"
 #include "base/mem.h"
 #include "base/minmax.h"
 #include "events/record_ids.h"
@@ -277,8 +278,7 @@ static void put_unstored(const struct ledger_notes *n, sqlite3_stmt *s, struct b
     for (size_t i = 0; i < sizeof numbers / sizeof *numbers; i++)
         json_member_known(&w, numbers[i], sqlite3_column_int64(s, 3 + (int)i));
     for (size_t i = 0; i < sizeof texts / sizeof *texts; i++) {
-        json_name(&w, texts[i]);
-        json_put_string(&w, column_slice(s, 7 + (int)i));
+        json_member_string(&w, texts[i], column_slice(s, 7 + (int)i));
     }
     for (size_t i = 0; i < sizeof empty / sizeof *empty; i++)
         json_member_cstr(&w, empty[i], "");

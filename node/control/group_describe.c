@@ -4,6 +4,7 @@
 #include "base/check.h"
 #include "base/codec.h"
 #include "base/json.h"
+#include "base/json_write.h"
 #include "base/mem.h"
 #include "broker/coordinators/group_origins.h"
 #include "catalogue/origin_json.h"
@@ -103,15 +104,6 @@ void group_tell_reader(struct group_tell *t, const struct lag *l, const struct g
 
 /* ---- as JSON ---- */
 
-static void put_seconds(struct json_writer *w, const char *name, int64_t ms)
-{
-    json_name(w, name);
-    if (ms < 0)
-        json_put_null(w);
-    else
-        json_put_double(w, (double)ms / 1000.0);
-}
-
 /* What a consumer was assigned; null where that cannot be read (other protocols' bytes). */
 static void put_assignment(struct json_writer *w, const struct group_tell *t, struct slice in)
 {
@@ -195,7 +187,7 @@ static void put_offset(struct json_writer *w, const struct lag *l, size_t i, int
     json_member_known(w, "start", r->known ? r->start : -1);
     json_member_known(w, "end", r->known ? r->end : -1);
     json_member_known(w, "lag", lag_records(r));
-    put_seconds(w, "lag_seconds", lag_ms(r, now_ms));
+    json_member_seconds(w, "lag_seconds", lag_ms(r, now_ms));
     json_member_time_if(w, "committed_at", r->committed_ms > 0, r->committed_ms);
     json_member_text(w, "metadata", reader->metadata);
     json_member_text(w, "member", reader->member_id);

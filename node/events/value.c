@@ -1,6 +1,7 @@
 #include "events/value.h"
 
 #include "base/codec.h"
+#include "base/json_write.h"
 #include "base/mem.h"
 #include "schema/plain.h"
 
@@ -257,8 +258,7 @@ void values_put_headers(struct json_writer *w, const struct sign_record *r)
     for (size_t i = 0; i < r->headers_n; i++) {
         struct slice value = r->headers[i].value;
         json_begin_object(w);
-        json_name(w, "name");
-        json_put_string(w, r->headers[i].name);
+        json_member_string(w, "name", r->headers[i].name);
         values_put(w, "value", values_kind(value), value);
         json_end_object(w);
     }

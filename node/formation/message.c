@@ -1,6 +1,7 @@
 #include "formation/message.h"
 
 #include "base/json.h"
+#include "base/json_write.h"
 #include "base/mem.h"
 
 #include <sodium.h>
@@ -61,8 +62,7 @@ static void write_fields(const struct formation_message *m, struct bytes *out)
     json_member_int(&w, "port", m->port);
     json_member_int(&w, "challenge", (int64_t)m->challenge);
     json_member_int(&w, "status", m->status);
-    json_name(&w, "text");
-    json_put_string(&w, m->text.n > 0 ? bytes_slice(&m->text) : SLICE_LIT(""));
+    json_member_string(&w, "text", m->text.n > 0 ? bytes_slice(&m->text) : SLICE_LIT(""));
     json_end_object(&w);
 }
 

@@ -3,6 +3,7 @@
 
 #include "base/codec.h"
 #include "base/json.h"
+#include "base/json_write.h"
 #include "base/mem.h"
 
 #include <errno.h>
@@ -139,15 +140,6 @@ static void put_id(struct json_writer *w, const char *name, uint64_t id)
     json_put_cstr(w, text);
 }
 
-static void put_key(struct json_writer *w, const char *name, const uint8_t key[LINK_KEY_BYTES])
-{
-    struct bytes text = {0};
-    base64url_add(&text, slice_of(key, LINK_KEY_BYTES));
-    json_name(w, name);
-    json_put_string(w, bytes_slice(&text));
-    bytes_free(&text);
-}
-
 void peers_write(const struct cluster_peers *p, struct bytes *out)
 {
     struct json_writer w;
@@ -163,9 +155,9 @@ void peers_write(const struct cluster_peers *p, struct bytes *out)
         json_put_int(&w, (int64_t)p->version);
         put_id(&w, "incarnation", p->peer[i].incarnation);
         put_id(&w, "raft_id", p->peer[i].raft_id);
-        put_key(&w, "link_key", p->peer[i].link_public);
+        json_member_base64url(&w, "link_key", p->peer[i].link_public, LINK_KEY_BYTES);
         if (!sodium_is_zero(p->peer[i].former, LINK_KEY_BYTES))
-            put_key(&w, "former_key", p->peer[i].former);
+            json_member_base64url(&w, "former_key", p->peer[i].former, LINK_KEY_BYTES);
         json_end_object(&w);
     }
     json_end_array(&w);

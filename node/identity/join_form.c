@@ -3,6 +3,7 @@
 
 #include "base/codec.h"
 #include "base/json.h"
+#include "base/json_write.h"
 #include "base/mem.h"
 
 #include <sodium.h>
@@ -11,15 +12,6 @@
 enum { FORMAT = 1, MAC_BYTES = 32 };
 
 /* ---- Pieces ---- */
-
-static void put_bytes(struct json_writer *w, const char *name, const void *p, size_t n)
-{
-    struct bytes text = {0};
-    base64url_add(&text, slice_of(p, n));
-    json_name(w, name);
-    json_put_string(w, bytes_slice(&text));
-    bytes_free(&text);
-}
 
 static void put_id(struct json_writer *w, const char *name, uint64_t id)
 {
@@ -107,8 +99,8 @@ static void put_outer(const struct link_token *t, int who, struct json_writer *w
 {
     uint8_t mac[MAC_BYTES];
     link_token_mac(t, who, bytes_slice(inner), mac);
-    put_bytes(w, "body", inner->p, inner->n);
-    put_bytes(w, "mac", mac, sizeof mac);
+    json_member_base64url(w, "body", inner->p, inner->n);
+    json_member_base64url(w, "mac", mac, sizeof mac);
     json_end_object(w);
 }
 
@@ -124,13 +116,13 @@ void join_question_write(const struct link_token *t, const struct join_question 
     json_name(&w, "format");
     json_put_int(&w, FORMAT);
     json_member_cstr(&w, "csr", q->csr_pem);
-    put_bytes(&w, "link_key", q->link_public, sizeof q->link_public);
+    json_member_base64url(&w, "link_key", q->link_public, sizeof q->link_public);
     put_id(&w, "incarnation", q->incarnation);
     put_id(&w, "raft_id", q->raft_id);
     json_name(&w, "node");
     json_put_int(&w, q->node_id);
     json_member_cstr(&w, "peer_address", q->peer_address);
-    put_bytes(&w, "nonce", q->nonce, sizeof q->nonce);
+    json_member_base64url(&w, "nonce", q->nonce, sizeof q->nonce);
     json_end_object(&w);
     json_writer_init(&w, out);
     json_begin_object(&w);
@@ -212,10 +204,10 @@ void join_answer_write(const struct link_token *t, const struct join_answer *a, 
     json_put_int(&w, a->node_id);
     json_member_cstr(&w, "ca", a->ca_cert_pem);
     json_member_cstr(&w, "cert", a->cert_pem);
-    put_bytes(&w, "secret", box, sizeof box);
+    json_member_base64url(&w, "secret", box, sizeof box);
     json_name(&w, "peers");
     json_put_raw(&w, bytes_slice(&peers));
-    put_bytes(&w, "nonce", a->nonce, sizeof a->nonce);
+    json_member_base64url(&w, "nonce", a->nonce, sizeof a->nonce);
     json_end_object(&w);
     json_writer_init(&w, out);
     json_begin_object(&w);

@@ -3,6 +3,7 @@
 #include "base/check.h"
 #include "base/codec.h"
 #include "base/crc32c.h"
+#include "base/json_write.h"
 #include "base/map.h"
 #include "base/mem.h"
 #include "catalogue/view.h"
@@ -402,8 +403,7 @@ static void put_group(struct slice group, const struct series *s, uint32_t i, st
 {
     const struct point *p = s && i < s->n ? &s->point[i] : NULL;
     json_begin_object(w);
-    json_name(w, "group");
-    json_put_string(w, group);
+    json_member_string(w, "group", group);
     json_member_bool(w, "committed", p != NULL);
     put_time(w, "time", p);
     json_member_bool(w, "exact", !p || p->follows);

@@ -4,6 +4,7 @@
 #include "api/access/sessions.h"
 #include "api/visible.h"
 #include "base/codec.h"
+#include "base/json_write.h"
 #include "base/map.h"
 #include "base/mem.h"
 #include "catalogue/access/view_permits.h"
@@ -376,11 +377,7 @@ static void put_deed(struct api_ctx *x, struct viewer *s, struct json_writer *w,
     json_member_text(w, "principal", d->q.principal);
     json_member_cstr(w, "operation", access_operation_name(d->q.need.operation));
     json_member_cstr(w, "resource", access_resource_name(d->q.need.resource));
-    json_name(w, "name");
-    if (d->q.name.p)
-        json_put_string(w, d->q.name);
-    else
-        json_put_null(w);
+    json_member_string_if(w, "name", d->q.name.p != NULL, d->q.name);
     json_member_int(w, "times", d->times);
     json_member_text(w, "last", d->last);
     json_member_cstr(w, "why", why_text(x, s, &d->answer));
@@ -472,11 +469,7 @@ static void on_deeds(struct api_ctx *x, struct api_pending *p, const struct api_
     json_member_cstr(&w, "access", x->view->access ? "on" : "off");
     json_member_int(&w, "seen", (int64_t)seen);
     json_member_int(&w, "refused", (int64_t)refused.n);
-    json_name(&w, "anonymous_last");
-    if (anonymous.n)
-        json_put_string(&w, anonymous);
-    else
-        json_put_null(&w);
+    json_member_text(&w, "anonymous_last", anonymous);
     json_name(&w, "items");
     json_begin_array(&w);
     for (size_t i = 0; i < refused.n && i < TOLD_MAX; i++)

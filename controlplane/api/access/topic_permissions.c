@@ -1,6 +1,7 @@
 /* Lists the principals that may write and read a topic, and the documents that say so. */
 #include "access/rules.h"
 #include "api/flows/flows.h"
+#include "base/json_write.h"
 
 #define BIT(operation) (UINT32_C(1) << ACCESS_##operation)
 
@@ -12,8 +13,7 @@ static void put_rule(struct json_writer *w, const char *kind, struct slice name,
     json_name(w, "document");
     json_begin_object(w);
     json_member_cstr(w, "kind", kind);
-    json_name(w, "name");
-    json_put_string(w, name);
+    json_member_string(w, "name", name);
     json_end_object(w);
     json_name(w, "principals");
     json_begin_array(w);

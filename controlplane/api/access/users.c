@@ -2,6 +2,7 @@
 #include "api/internal.h"
 
 #include "base/codec.h"
+#include "base/json_write.h"
 #include "catalogue/limits.h"
 
 enum { PASSWORD_LEAST = 8, PASSWORD_MOST = 128 }; /* in characters; sasl.h allows 512 bytes */
@@ -17,8 +18,7 @@ static size_t put_user(struct json_writer *w, const struct view *v, size_t i)
     const struct view_credential *first = view_credential_at(v, i), *last = first;
     size_t n = 0;
     json_begin_object(w);
-    json_name(w, "name");
-    json_put_string(w, first->user);
+    json_member_string(w, "name", first->user);
     json_name(w, "credentials");
     json_begin_array(w);
     for (; i + n < view_credentials_n(v); n++) {
@@ -29,8 +29,7 @@ static size_t put_user(struct json_writer *w, const struct view *v, size_t i)
         json_begin_object(w);
         json_name(w, "mechanism");
         put_mechanism(w, k->keys.hash);
-        json_name(w, "iterations");
-        json_put_int(w, k->keys.iterations);
+        json_member_int(w, "iterations", k->keys.iterations);
         json_end_object(w);
     }
     json_end_array(w);
@@ -91,11 +90,7 @@ void api_list_users(struct api_ctx *x)
         i += put_user(&w, x->view, i);
     }
     json_end_array(&w);
-    json_name(&w, "next");
-    if (i < n)
-        json_put_string(&w, last);
-    else
-        json_put_null(&w);
+    json_member_string_if(&w, "next", i < n, last);
     json_end_object(&w);
 }
 
@@ -235,15 +230,6 @@ void api_delete_user(struct api_ctx *x)
 
 /* ---- backups: password and token hashes, only for writ backup and writ restore ---- */
 
-static void put_bytes(struct json_writer *w, const char *name, const uint8_t *p, size_t n)
-{
-    struct bytes text = {0};
-    base64url_add(&text, slice_of(p, n));
-    json_name(w, name);
-    json_put_string(w, bytes_slice(&text));
-    bytes_free(&text);
-}
-
 void api_export_users(struct api_ctx *x)
 {
     struct json_writer w;
@@ -257,15 +243,13 @@ void api_export_users(struct api_ctx *x)
         const struct view_credential *k = view_credential_at(x->view, i);
         size_t n = scram_key_bytes(k->keys.hash);
         json_begin_object(&w);
-        json_name(&w, "name");
-        json_put_string(&w, k->user);
+        json_member_string(&w, "name", k->user);
         json_name(&w, "mechanism");
         put_mechanism(&w, k->keys.hash);
-        json_name(&w, "iterations");
-        json_put_int(&w, k->keys.iterations);
-        put_bytes(&w, "salt", k->keys.salt, k->keys.salt_n);
-        put_bytes(&w, "stored_key", k->keys.stored_key, n);
-        put_bytes(&w, "server_key", k->keys.server_key, n);
+        json_member_int(&w, "iterations", k->keys.iterations);
+        json_member_base64url(&w, "salt", k->keys.salt, k->keys.salt_n);
+        json_member_base64url(&w, "stored_key", k->keys.stored_key, n);
+        json_member_base64url(&w, "server_key", k->keys.server_key, n);
         json_end_object(&w);
     }
     json_end_array(&w);

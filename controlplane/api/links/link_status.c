@@ -3,6 +3,7 @@
 #include "api/health/health.h"
 #include "api/standby/site_status.h"
 #include "api/visible.h"
+#include "base/json_write.h"
 #include "base/mem.h"
 #include "catalogue/links/links.h"
 
@@ -263,18 +264,9 @@ static void put_reason(struct json_writer *w, const char *name, struct reason r)
     json_end_object(w);
 }
 
-static void put_known_seconds(struct json_writer *w, const char *name, int64_t ms)
-{
-    json_name(w, name);
-    if (ms < 0)
-        json_put_null(w);
-    else
-        json_put_double(w, (double)ms / 1000);
-}
-
 static void put_link_lag(struct json_writer *w, struct lag lag)
 {
-    put_known_seconds(w, "lag_seconds", lag.ms);
+    json_member_seconds(w, "lag_seconds", lag.ms);
     json_member_known(w, "lag_records", lag.records);
 }
 
@@ -319,7 +311,7 @@ static void put_uncopied(struct json_writer *w, const struct merged_status *s)
     if (ms >= 0 && s->partner.age_ms > ms)
         ms = s->partner.age_ms;
     json_begin_object(w);
-    put_known_seconds(w, "seconds", unknown_n > 0 ? -1 : ms);
+    json_member_seconds(w, "seconds", unknown_n > 0 ? -1 : ms);
     json_member_int(w, "records", s->reported_records);
     json_member_known(w, "catalogue_versions",
                       s->partner.json.n == 0 ? -1
@@ -359,7 +351,7 @@ static void put_link_status(const struct merged_status *s)
     put_reason(&w, "problem", s->problem);
     put_link_lag(&w, lag_of_link(s));
     json_member_known(&w, "groups", s->groups);
-    put_known_seconds(&w, "offsets_age_seconds", s->offsets_age_ms);
+    json_member_seconds(&w, "offsets_age_seconds", s->offsets_age_ms);
     api_put_missing(&w, s->reach.part, s->reach.parts_n);
     json_name(&w, "topics");
     json_begin_array(&w);

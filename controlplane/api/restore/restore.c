@@ -3,6 +3,7 @@
  * original offsets. */
 #include "api/older_commands.h"
 #include "api/visible.h"
+#include "base/json_write.h"
 #include "catalogue/features_used.h"
 
 /* If the shell has taken over the connection, this response is discarded. */
@@ -81,10 +82,8 @@ static void on_restore(struct api_ctx *x, struct api_pending *p, const struct re
     }
     api_json(x, 200, &w);
     json_begin_object(&w);
-    json_name(&w, "backup");
-    json_put_string(&w, p->name);
-    json_name(&w, "began");
-    json_put_bool(&w, r->changed); /* false: it was already in progress */
+    json_member_string(&w, "backup", p->name);
+    json_member_bool(&w, "began", r->changed); /* false: it was already in progress */
     json_end_object(&w);
 }
 

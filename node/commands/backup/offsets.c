@@ -2,6 +2,7 @@
 
 #include "base/codec.h"
 #include "base/json.h"
+#include "base/json_write.h"
 #include "base/mem.h"
 #include "queue/format.h"
 
@@ -121,8 +122,7 @@ void offsets_write(struct offsets *o, struct bytes *json)
             if (last != NULL)
                 end_group(&w);
             json_begin_object(&w);
-            json_name(&w, "group");
-            json_put_string(&w, item->group);
+            json_member_string(&w, "group", item->group);
             if (!utf8_valid(item->group))
                 write_base64(&w, "group_bytes", item->group);
             json_name(&w, "offsets");
@@ -132,8 +132,7 @@ void offsets_write(struct offsets *o, struct bytes *json)
         json_member_text(&w, "topic", item->topic);
         json_member_int(&w, "partition", item->partition);
         json_member_int(&w, "offset", item->offset);
-        json_name(&w, "metadata");
-        json_put_string(&w, bytes_slice(&item->metadata));
+        json_member_string(&w, "metadata", bytes_slice(&item->metadata));
         if (!utf8_valid(bytes_slice(&item->metadata)))
             write_base64(&w, "metadata_bytes", bytes_slice(&item->metadata));
         if (item->queue.n > 0)

@@ -5,6 +5,7 @@
 
 #include "base/codec.h"
 #include "base/json.h"
+#include "base/json_write.h"
 #include "documents/text.h"
 
 #include <errno.h>
@@ -105,14 +106,6 @@ static int derive(const char *text, const uint8_t *salt, uint8_t key[crypto_secr
 
 /* ---- the file ---- */
 
-static void put_hex(struct json_writer *w, const char *name, const uint8_t *p, size_t n)
-{
-    struct bytes hex = {0};
-    hex_add(&hex, slice_of(p, n));
-    json_member_cstr(w, name, bytes_cstr(&hex));
-    bytes_free(&hex);
-}
-
 static int write_sealed(struct place *p, struct manifest *m, const struct sealed *s)
 {
     struct manifest_file f = {0};
@@ -123,9 +116,9 @@ static int write_sealed(struct place *p, struct manifest *m, const struct sealed
     json_begin_object(&w);
     json_member_cstr(&w, "key", "argon2id13, moderate");
     json_member_cstr(&w, "cipher", "xsalsa20-poly1305");
-    put_hex(&w, "salt", s->salt, sizeof s->salt);
-    put_hex(&w, "nonce", s->nonce, sizeof s->nonce);
-    put_hex(&w, "box", s->box, s->box_n);
+    json_member_hex(&w, "salt", s->salt, sizeof s->salt);
+    json_member_hex(&w, "nonce", s->nonce, sizeof s->nonce);
+    json_member_hex(&w, "box", s->box, s->box_n);
     json_end_object(&w);
     hex_add(&hex, slice_of(s->salt, 8));
     (void)snprintf(f.name, sizeof f.name, "secrets-%s.json", bytes_cstr(&hex));

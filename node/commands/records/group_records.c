@@ -2,6 +2,7 @@
 #include "commands/records/read.h"
 
 #include "base/codec.h"
+#include "base/json_write.h"
 #include "commands/client/records.h"
 #include "wire/error.h"
 
@@ -24,11 +25,9 @@ static void unfinished_add(struct unfinished *u, const struct wire_queue_manage_
     json_begin_object(&u->w);
     json_member_int(&u->w, "partition", u->request.partition);
     json_member_int(&u->w, "offset", r->offset);
-    json_name(&u->w, "state");
-    json_put_string(&u->w, r->state);
+    json_member_string(&u->w, "state", r->state);
     json_member_int(&u->w, "attempts", r->attempts);
-    json_name(&u->w, "reason");
-    json_put_string(&u->w, r->reason);
+    json_member_string(&u->w, "reason", r->reason);
     json_member_time_if(&u->w, "due", r->due_ms >= 0, r->due_ms);
     json_end_object(&u->w);
     bytes_printf(&u->table, "%-10d %-12" PRId64 " %-9.*s %-9d %-25s %.*s\n", u->request.partition,

@@ -10,6 +10,7 @@
 #include "commands/records/read.h"
 
 #include "base/codec.h"
+#include "base/json_write.h"
 #include "base/map.h"
 #include "base/mem.h"
 #include "commands/client/records.h"
@@ -519,14 +520,10 @@ static void tell_json(const struct redrive *r)
     struct json_writer w;
     json_writer_init(&w, &text);
     json_begin_object(&w);
-    json_name(&w, "topic");
-    json_put_string(&w, r->to_queue ? slice_str(r->c->argument[0]) : r->topic);
-    json_name(&w, "dry_run");
-    json_put_bool(&w, r->asks);
-    json_name(&w, "accepted");
-    json_put_int(&w, (int64_t)written(r));
-    json_name(&w, "refused");
-    json_put_int(&w, (int64_t)r->refused);
+    json_member_string(&w, "topic", r->to_queue ? slice_str(r->c->argument[0]) : r->topic);
+    json_member_bool(&w, "dry_run", r->asks);
+    json_member_int(&w, "accepted", (int64_t)written(r));
+    json_member_int(&w, "refused", (int64_t)r->refused);
     if (r->left_out > 0)
         json_member_int(&w, "superseded", (int64_t)r->left_out);
     if (keeps_some(r))
@@ -539,10 +536,8 @@ static void tell_json(const struct redrive *r)
     json_begin_array(&w);
     for (size_t i = 0; i < r->reasons_n; i++) {
         json_begin_object(&w);
-        json_name(&w, "records");
-        json_put_int(&w, (int64_t)r->reason[i].n);
-        json_name(&w, "why");
-        json_put_cstr(&w, r->reason[i].text);
+        json_member_int(&w, "records", (int64_t)r->reason[i].n);
+        json_member_cstr(&w, "why", r->reason[i].text);
         json_end_object(&w);
     }
     json_end_array(&w);

@@ -3,6 +3,7 @@
 #include "commands/records/send.h"
 
 #include "base/codec.h"
+#include "base/json_write.h"
 
 #include <sodium.h>
 
@@ -207,8 +208,7 @@ static void put_base64(struct json_writer *j, const char *name, struct slice dat
 static void put_header(struct json_writer *j, struct slice name, struct slice value)
 {
     json_begin_object(j);
-    json_name(j, "name");
-    json_put_string(j, name);
+    json_member_string(j, "name", name);
     put_base64(j, "value_base64", value);
     json_end_object(j);
 }

@@ -1,6 +1,7 @@
 #include "commands/recover/report.h"
 
 #include "base/codec.h"
+#include "base/json_write.h"
 #include "base/minmax.h"
 
 #include <stdlib.h>
@@ -42,8 +43,7 @@ static void put_partition(struct json_writer *w, const struct view_topic *t, int
                           const struct recover_partition *x)
 {
     json_begin_object(w);
-    json_name(w, "topic");
-    json_put_string(w, t->name);
+    json_member_string(w, "topic", t->name);
     json_member_int(w, "partition", number);
     json_member_cstr(w, "state", states[x->state]);
     if (x->tier.version > 0) {

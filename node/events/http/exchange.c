@@ -1,6 +1,7 @@
 #include "access/rules.h"
 #include "base/check.h"
 #include "base/codec.h"
+#include "base/json_write.h"
 #include "base/log.h"
 #include "base/mem.h"
 #include "events/loop/state.h"
@@ -274,8 +275,7 @@ void exchange_begin_problem(struct json_writer *w, int status, const char *code,
     json_member_cstr(w, "type", type);
     json_member_cstr(w, "title", http_status_phrase(status));
     json_member_int(w, "status", status);
-    json_name(w, "detail");
-    json_put_string(w, detail);
+    json_member_string(w, "detail", detail);
     json_member_cstr(w, "code", code);
 }
 

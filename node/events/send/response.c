@@ -1,5 +1,6 @@
 /* The response to a request that sends records, in Writ's form and in those of the REST Proxy. */
 #include "base/http_message.h"
+#include "base/json_write.h"
 #include "events/send/request.h"
 
 #include "base/codec.h"
@@ -29,12 +30,6 @@ static const struct send_record *worst_record(const struct send_request *q)
 
 /* ---- Writ's form ---- */
 
-static void put_text(struct json_writer *w, const char *name, struct slice text)
-{
-    json_name(w, name);
-    json_put_string(w, text);
-}
-
 static bool splitting_may_help(const struct send_request *q, const struct send_problem *problem)
 {
     return q->has_whole_array && q->records_n == 1 &&
@@ -52,11 +47,11 @@ static void put_verdict(struct json_writer *w, const struct send_request *q,
             &detail,
             "%.*s; to store each element of the array as a record, add split=true to the query",
             SLICE_FMT(problem->detail));
-    put_text(w, "code", problem->code);
-    put_text(w, "path", problem->path);
+    json_member_string(w, "code", problem->code);
+    json_member_string(w, "path", problem->path);
     if (problem->rule.n > 0)
-        put_text(w, "rule", problem->rule);
-    put_text(w, "detail", detail.n ? bytes_slice(&detail) : problem->detail);
+        json_member_string(w, "rule", problem->rule);
+    json_member_string(w, "detail", detail.n ? bytes_slice(&detail) : problem->detail);
     bytes_free(&detail);
 }
 
@@ -165,7 +160,7 @@ static void put_message(struct json_writer *w, const char *name, const struct se
     else if (problem && !send_detail_has_code(problem->detail, problem->code))
         bytes_printf(&text, "%.*s: ", SLICE_FMT(problem->code));
     bytes_add_slice(&text, problem ? problem->detail : SLICE_LIT("quarantined"));
-    put_text(w, name, bytes_slice(&text));
+    json_member_string(w, name, bytes_slice(&text));
     bytes_free(&text);
 }
 
@@ -242,8 +237,8 @@ static void put_v3_report(struct json_writer *w, const struct send_record *r,
     json_begin_object(w);
     if (r->state == SEND_STORED || r->state == SEND_DUPLICATE) {
         json_member_int(w, "error_code", 200);
-        put_text(w, "cluster_id", in->view->cluster_id);
-        put_text(w, "topic_name", in->topic->name);
+        json_member_string(w, "cluster_id", in->view->cluster_id);
+        json_member_string(w, "topic_name", in->topic->name);
         json_member_int(w, "partition_id", r->partition);
         json_member_int(w, "offset", r->offset);
         json_member_time(w, "timestamp", r->time_ms);
