@@ -2,6 +2,7 @@
  * changes, so that one query finds both. */
 #include "api/attempt.h"
 
+#include "base/json_value.h"
 #include "catalogue/schemas/subjects.h"
 
 #include <stdio.h>
@@ -55,19 +56,11 @@ static void target_proposal(struct api_ctx *x, struct api_attempt *out)
     set_target(out, v ? "Topic" : "Proposal", v ? v->topic : x->param[0]);
 }
 
-/* Returns a string member of the body, or an empty slice if it is absent or not a string. */
-static struct slice text_of(const struct json_doc *doc, uint32_t object, const char *name,
-                            struct arena *a)
-{
-    uint32_t i = json_get(doc, object, name);
-    return json_type(doc, i) == JSON_STRING ? json_string(doc, i, a) : SLICE_LIT("");
-}
-
 static void target_new_token(struct api_ctx *x, struct api_attempt *out)
 {
     struct json_doc doc = {0};
     if (json_parse(&doc, x->call->body, NULL, NULL) == 0)
-        set_target(out, "Token", text_of(&doc, 0, "name", x->arena));
+        set_target(out, "Token", json_get_text(&doc, 0, "name", x->arena));
     json_free(&doc);
 }
 
@@ -126,9 +119,9 @@ void api_attempt_documents(struct slice body, struct bytes *out)
     uint32_t i = json_first_item(&doc, list);
     for (size_t n = 0; i != JSON_NONE && n < API_DOCUMENTS_MAX;
          i = json_sibling(&doc, list, i), n++) {
-        add_text(out, text_of(&doc, i, "kind", &a), KIND_MAX_BYTES);
+        add_text(out, json_get_text(&doc, i, "kind", &a), KIND_MAX_BYTES);
         bytes_add_u8(out, '/');
-        add_text(out, text_of(&doc, i, "name", &a), NAME_MAX_BYTES);
+        add_text(out, json_get_text(&doc, i, "name", &a), NAME_MAX_BYTES);
         bytes_add_u8(out, 0);
     }
     arena_free(&a);
@@ -168,13 +161,13 @@ static size_t take_pointed(const struct json_doc *doc, struct slice documents, s
     uint32_t i = json_first_item(doc, list);
     for (; i != JSON_NONE && n < API_REFUSALS_MAX; i = json_sibling(doc, list, i)) {
         struct slice target =
-            document_at(documents, arena_strdup(a, text_of(doc, i, "pointer", a)));
+            document_at(documents, arena_strdup(a, json_get_text(doc, i, "pointer", a)));
         bool known = !target.n;
         for (size_t k = 0; k < n; k++)
             known |= slice_eq(out[k].target, target);
         if (!known)
-            out[n++] = (struct api_refusal){target, text_of(doc, i, "code", a),
-                                            text_of(doc, i, "detail", a)};
+            out[n++] = (struct api_refusal){target, json_get_text(doc, i, "code", a),
+                                            json_get_text(doc, i, "detail", a)};
     }
     return n;
 }
@@ -220,8 +213,8 @@ size_t api_refusals_read(const struct api_response *r, const char *target, struc
         uint32_t list = json_get(&doc, 0, "errors");
         uint32_t first = json_first_item(&doc, list);
         if (first != JSON_NONE) { /* more informative than "1 violation" */
-            whole.code = text_of(&doc, first, "code", a);
-            whole.detail = text_of(&doc, first, "detail", a);
+            whole.code = json_get_text(&doc, first, "code", a);
+            whole.detail = json_get_text(&doc, first, "detail", a);
         }
     }
     json_free(&doc);

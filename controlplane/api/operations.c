@@ -5,6 +5,7 @@
 #include "api/access/seal.h"
 #include "api/masks/clearance.h"
 #include "base/codec.h"
+#include "base/json_value.h"
 #include "catalogue/access/sessions.h"
 
 #include <stdlib.h>
@@ -41,9 +42,7 @@ static bool reject(struct draft *d, const char *member, const char *expected)
 
 static bool add_value(struct draft *d, uint32_t at, const char *member, const char *option)
 {
-    struct slice text = json_type(&d->body, at) == JSON_STRING
-                            ? json_string(&d->body, at, d->x->arena)
-                            : SLICE_NULL;
+    struct slice text = json_string_or_null(&d->body, at, d->x->arena);
     if (!is_plain(text))
         return reject(d, member, "a string of 1 to 1024 bytes");
     add_word(d, arena_printf(&d->p->arena, "--%s=%.*s", option, SLICE_FMT(text)));

@@ -3,6 +3,7 @@
 #include "api/internal.h"
 
 #include "base/codec.h"
+#include "base/json_read.h"
 #include "base/json_write.h"
 #include "base/mem.h"
 #include "catalogue/schemas/subjects.h"
@@ -182,7 +183,7 @@ static void add_conflicts(struct api_ctx *x, const struct view_proposal *p, stru
     registry_call(x->view, &call, x->arena, &answer);
     bool told = json_parse(&doc, bytes_slice(&answer.body), NULL, NULL) == 0;
     uint32_t list = told ? json_get(&doc, 0, "messages") : JSON_NONE;
-    for (uint32_t i = json_first_item(&doc, list); i != JSON_NONE; i = json_sibling(&doc, list, i))
+    JSON_EACH (i, &doc, list)
         document_errors_add(errors, VIOLATION_SCHEMA_INCOMPATIBLE,
                             p->is_key ? "/key/schema" : "/value/schema", "%s",
                             json_cstr(&doc, i, x->arena));

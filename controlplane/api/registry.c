@@ -5,6 +5,7 @@
 
 #include "base/check.h"
 #include "base/codec.h"
+#include "base/json_value.h"
 #include "catalogue/adoption.h"
 #include "registry/registry.h"
 
@@ -331,8 +332,7 @@ void api_shape(struct slice path, struct api_response *r)
                 json_type(&doc, 0) == JSON_OBJECT;
     uint32_t code_at = good ? json_get(&doc, 0, "code") : JSON_NONE;
     uint32_t detail_at = good ? json_get(&doc, 0, "detail") : JSON_NONE;
-    struct slice code =
-        json_type(&doc, code_at) == JSON_STRING ? json_string(&doc, code_at, &a) : SLICE_NULL;
+    struct slice code = json_string_or_null(&doc, code_at, &a);
     struct slice detail = json_type(&doc, detail_at) == JSON_STRING
                               ? json_string(&doc, detail_at, &a)
                               : SLICE_LIT("failed");

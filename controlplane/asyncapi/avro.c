@@ -1,6 +1,7 @@
 /* Extracts Avro schemas from an AsyncAPI document. */
 #include "asyncapi/import.h"
 
+#include "base/json_value.h"
 #include "schema/bundle.h"
 
 enum { AVRO_TYPES_MAX = 4096 };
@@ -129,9 +130,7 @@ static void add_branch(struct taking *t, struct branches *b, uint32_t node)
 static void put_branch(struct avro *a, uint32_t node)
 {
     const struct json_doc *doc = a->t->doc;
-    struct slice text = json_type(doc, node) == JSON_STRING
-                            ? json_string(doc, node, &a->t->out->arena)
-                            : SLICE_NULL;
+    struct slice text = json_string_or_null(doc, node, &a->t->out->arena);
     if (slice_find(text, '{') || slice_find(text, '['))
         bytes_add_slice(&a->text, text);
     else

@@ -2,6 +2,7 @@
 #include "asyncapi/internal.h"
 
 #include "base/codec.h"
+#include "base/json.h"
 #include "base/json_write.h"
 #include "policy/rule_json.h"
 
@@ -287,14 +288,6 @@ static bool is_empty(const struct json_doc *doc, uint32_t i)
            (type >= JSON_ARRAY && !doc->node[i].count);
 }
 
-static void put_raw(struct json_writer *w, const struct json_doc *doc, uint32_t i)
-{
-    struct slice raw = json_raw(doc, i);
-    if (json_type(doc, i) == JSON_STRING) /* with its quotes */
-        raw = slice_of(raw.p - 1, raw.n + 2);
-    json_put_raw(w, raw);
-}
-
 static bool is_elsewhere(struct slice name)
 {
     static const char *const names[] = {"kind",    "name",       "description", "type",
@@ -319,7 +312,7 @@ static void put_local_retention(struct json_writer *w, const struct json_doc *do
         if (value == JSON_NONE)
             continue;
         json_name(w, names[i]);
-        put_raw(w, doc, value);
+        json_put_raw(w, json_verbatim(doc, value));
     }
     json_end_object(w);
 }
@@ -339,7 +332,7 @@ static void put_members(struct json_writer *w, const struct json_doc *doc, uint3
             if (top && json_type(doc, value) == JSON_OBJECT && !slice_eq_str(name, "tags"))
                 put_members(w, doc, value, false);
             else
-                put_raw(w, doc, value);
+                json_put_raw(w, json_verbatim(doc, value));
         }
         i = json_sibling(doc, object, value);
     }

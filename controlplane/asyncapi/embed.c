@@ -4,6 +4,7 @@
 #include "asyncapi/internal.h"
 #include "asyncapi/read.h"
 
+#include "base/json_value.h"
 #include "base/mem.h"
 #include "base/uri.h"
 
@@ -33,10 +34,7 @@ static void add_target(struct embed *e, struct slice uri, struct slice anchor, u
 
 static struct slice text_of(struct embed *e, uint32_t object, const char *name)
 {
-    uint32_t i = json_get(&e->doc, object, name);
-    return i != JSON_NONE && json_type(&e->doc, i) == JSON_STRING
-               ? json_string(&e->doc, i, &e->arena)
-               : SLICE_NULL;
+    return json_get_string(&e->doc, object, name, &e->arena);
 }
 
 /* Returns an object's base URI, and registers its "$id" and anchors as targets. */

@@ -1,6 +1,7 @@
 /* Import helpers: notes about a document, and resolution of the references within it. */
 #include "asyncapi/import.h"
 
+#include "base/json_value.h"
 #include "base/mem.h"
 #include "base/uri.h"
 
@@ -30,10 +31,7 @@ void taking_note(struct taking *t, uint32_t node, bool refused, const char *fmt,
 
 struct slice taking_text(struct taking *t, uint32_t object, const char *name)
 {
-    uint32_t i = json_get(t->doc, object, name);
-    return i != JSON_NONE && json_type(t->doc, i) == JSON_STRING
-               ? json_string(t->doc, i, &t->out->arena)
-               : SLICE_NULL;
+    return json_get_string(t->doc, object, name, &t->out->arena);
 }
 
 void taking_note_others(struct taking *t, uint32_t object, const char *const *known, size_t n)

@@ -2,6 +2,7 @@
  * one type, so several messages become one schema that accepts each of them. */
 #include "asyncapi/import.h"
 #include "asyncapi/settings.h"
+#include "base/json_value.h"
 #include "schema/bundle.h"
 
 enum { EXAMPLES_MAX = 16 };
@@ -57,8 +58,7 @@ static struct slice word_of(struct taking *t, uint32_t node)
 {
     if (json_type(t->doc, node) == JSON_NUMBER)
         return json_raw(t->doc, node);
-    return json_type(t->doc, node) == JSON_STRING ? json_string(t->doc, node, &t->out->arena)
-                                                  : SLICE_NULL;
+    return json_string_or_null(t->doc, node, &t->out->arena);
 }
 
 /* The format of values without a schema, or under a JSON Schema. */

@@ -1,6 +1,7 @@
 #include "cli/export_history.h"
 
 #include "base/codec.h"
+#include "base/json_read.h"
 #include "base/map.h"
 #include "base/mem.h"
 #include "cli/limits.h"
@@ -49,11 +50,11 @@ static void select_topics(struct selection *s)
     const struct json_doc *doc = s->doc;
     uint32_t list = get(doc, 0, "/documents");
     struct map prefixes = {0};
-    for (uint32_t i = json_first_item(doc, list); i != JSON_NONE; i = json_sibling(doc, list, i))
+    JSON_EACH (i, doc, list)
         if (slice_eq_str(text_at(s, i, "/kind"), "Policy") &&
             is_transitive(text_at(s, i, "/compatibility")))
             map_put(&prefixes, text_at(s, i, "/prefix"), s);
-    for (uint32_t i = json_first_item(doc, list); i != JSON_NONE; i = json_sibling(doc, list, i)) {
+    JSON_EACH (i, doc, list) {
         struct slice name = text_at(s, i, "/name");
         bool wanted = is_transitive(text_at(s, i, "/value/compatibility"));
         for (size_t n = 0; !wanted && n <= name.n; n++)
@@ -71,11 +72,9 @@ static void select_references(struct selection *s, uint32_t subject)
 {
     const struct json_doc *doc = s->doc;
     uint32_t versions = get(doc, subject, "/versions");
-    for (uint32_t v = json_first_item(doc, versions); v != JSON_NONE;
-         v = json_sibling(doc, versions, v)) {
+    JSON_EACH (v, doc, versions) {
         uint32_t list = get(doc, v, "/references");
-        for (uint32_t i = json_first_item(doc, list); i != JSON_NONE;
-             i = json_sibling(doc, list, i))
+        JSON_EACH (i, doc, list)
             select_subject(s, text_at(s, i, "/subject"));
     }
 }
@@ -86,8 +85,7 @@ bool export_history_write(const struct json_doc *catalogue, struct bytes *yaml)
     uint32_t list = get(catalogue, 0, "/subjects");
     size_t documents_n = yaml->n;
     arena_init(&s.arena, 0);
-    for (uint32_t i = json_first_item(catalogue, list); i != JSON_NONE;
-         i = json_sibling(catalogue, list, i))
+    JSON_EACH (i, catalogue, list)
         if (text_at(&s, i, "/context").n == 0)
             map_put(&s.waiting, text_at(&s, i, "/subject"), &catalogue->node[i]);
     s.subject = mem_zalloc(s.waiting.n + 1, sizeof *s.subject);

@@ -2,6 +2,7 @@
 
 #include "asyncapi/read.h"
 #include "base/json.h"
+#include "base/json_value.h"
 #include "base/mem.h"
 #include "base/uri.h"
 #include "documents/bundle.h"
@@ -130,7 +131,7 @@ static struct slice text_at(struct asyncapi_files *f, const struct json_doc *doc
                             const char *name)
 {
     uint32_t i = json_type(doc, object) == JSON_OBJECT ? json_get(doc, object, name) : JSON_NONE;
-    return json_type(doc, i) == JSON_STRING ? json_string(doc, i, &f->arena) : SLICE_NULL;
+    return json_string_or_null(doc, i, &f->arena);
 }
 
 /* The schema with this $id: in the referring file, or at the top of one nearby. */

@@ -3,6 +3,7 @@
 #include "asyncapi/read.h"
 #include "base/codec.h"
 #include "base/json.h"
+#include "base/json_value.h"
 #include "base/map.h"
 #include "base/mem.h"
 #include "documents/asyncapi_files.h"
@@ -144,14 +145,6 @@ static int refuse_bare_name(struct loading *l, size_t line, struct slice s, stru
     return rc;
 }
 
-static void put_raw(const struct json_doc *doc, uint32_t i, struct json_writer *w)
-{
-    struct slice raw = json_raw(doc, i);
-    if (json_type(doc, i) == JSON_STRING) /* with its quotes */
-        raw = slice_of(raw.p - 1, raw.n + 2);
-    json_put_raw(w, raw);
-}
-
 /* A schema that stands in the document refers to files beside that. */
 static int put_schema_in_place(struct loading *l, const struct json_doc *doc, uint32_t i,
                                struct json_writer *w, struct err *err)
@@ -175,7 +168,7 @@ static int put_schema_in_place(struct loading *l, const struct json_doc *doc, ui
 static int put_source(struct loading *l, const struct json_doc *doc, uint32_t i, bool is_schema,
                       struct arena *a, struct json_writer *w, struct err *err)
 {
-    struct slice text = json_type(doc, i) == JSON_STRING ? json_string(doc, i, a) : SLICE_NULL;
+    struct slice text = json_string_or_null(doc, i, a);
     if (text.p != NULL && is_path(text))
         return put_file(l, l->line[i], text, is_schema, w, err);
     if (text.p != NULL && is_bare_name(l, text))
@@ -187,7 +180,7 @@ static int put_source(struct loading *l, const struct json_doc *doc, uint32_t i,
         avro_blank_comments((uint8_t *)plain, text.n);
         json_put_string(w, slice_of(plain, text.n));
     } else {
-        put_raw(doc, i, w);
+        json_put_raw(w, json_verbatim(doc, i));
     }
     return 0;
 }
@@ -196,7 +189,7 @@ static int put_sources(struct loading *l, const struct json_doc *doc, uint32_t l
                        struct arena *a, struct json_writer *w, struct err *err)
 {
     if (json_type(doc, list) != JSON_ARRAY) {
-        put_raw(doc, list, w);
+        json_put_raw(w, json_verbatim(doc, list));
         return 0;
     }
     json_begin_array(w);
@@ -256,7 +249,7 @@ static int put_object(struct loading *l, const struct json_doc *doc, uint32_t ob
         else if (at == AT_TLS && (slice_eq_str(name, "ca") || slice_eq_str(name, "certificate")))
             rc = put_source(l, doc, value, false, a, w, err);
         else
-            put_raw(doc, value, w);
+            json_put_raw(w, json_verbatim(doc, value));
         if (rc != 0)
             return rc; /* the output is thrown away */
         i = json_sibling(doc, object, value);

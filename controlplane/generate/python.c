@@ -1,6 +1,7 @@
 #include "generate/python.h"
 
 #include "base/codec.h"
+#include "base/json_value.h"
 #include "base/mem.h"
 #include "generate/module.h"
 
@@ -46,11 +47,6 @@ static uint32_t field(const struct json_doc *doc, uint32_t contract, const char 
     return json_get(doc, json_get(doc, contract, group), name);
 }
 
-static struct slice text_of(const struct json_doc *doc, uint32_t i, struct arena *a)
-{
-    return i != JSON_NONE && json_type(doc, i) == JSON_STRING ? json_string(doc, i, a) : SLICE_NULL;
-}
-
 static bool is_true(const struct json_doc *doc, uint32_t i)
 {
     return i != JSON_NONE && json_type(doc, i) == JSON_TRUE;
@@ -65,7 +61,7 @@ static void put_names(const struct json_doc *doc, uint32_t list, struct slice mo
         return;
     bytes_printf(out, "    %s=(", name);
     for (uint32_t i = json_first(doc, list); i != JSON_NONE; i = json_sibling(doc, list, i)) {
-        struct slice text = text_of(doc, i, a);
+        struct slice text = json_string_or_null(doc, i, a);
         bytes_add_str(out, n++ ? ", " : "");
         python_string(text, out);
         more = slice_eq(text, more) ? SLICE_NULL : more;
@@ -81,22 +77,22 @@ static void put_names(const struct json_doc *doc, uint32_t list, struct slice mo
 static void put_rules(const struct json_doc *doc, uint32_t k, struct arena *a, struct bytes *out)
 {
     int64_t most;
-    struct slice limit = text_of(doc, field(doc, k, "limits", "record"), a);
-    struct slice cleanup = text_of(doc, field(doc, k, "retention", "cleanup"), a);
-    if (slice_eq_str(text_of(doc, field(doc, k, "value", "formats"), a), "assert"))
+    struct slice limit = json_string_or_null(doc, field(doc, k, "limits", "record"), a);
+    struct slice cleanup = json_string_or_null(doc, field(doc, k, "retention", "cleanup"), a);
+    if (slice_eq_str(json_string_or_null(doc, field(doc, k, "value", "formats"), a), "assert"))
         bytes_add_str(out, "    formats_count=True,\n");
     if (is_true(doc, field(doc, k, "key", "required")))
         bytes_add_str(out, "    key_required=True,\n");
-    if (slice_eq_str(text_of(doc, field(doc, k, "key", "format"), a), "string"))
+    if (slice_eq_str(json_string_or_null(doc, field(doc, k, "key", "format"), a), "string"))
         bytes_add_str(out, "    key_text=True,\n");
     put_names(doc, field(doc, k, "headers", "required"),
-              text_of(doc, field(doc, k, "once", "header"), a), "headers", a, out);
+              json_string_or_null(doc, field(doc, k, "once", "header"), a), "headers", a, out);
     if (is_true(doc, field(doc, k, "signing", "required")))
         bytes_add_str(out, "    signed=True,\n");
     put_names(doc, field(doc, k, "signing", "headers"), SLICE_NULL, "signed_headers", a, out);
     if (limit.p && size_parse(limit, &most) && most > 0)
         bytes_printf(out, "    most_bytes=%lld,\n", (long long)most);
-    struct slice tombstones = text_of(doc, field(doc, k, "value", "tombstones"), a);
+    struct slice tombstones = json_string_or_null(doc, field(doc, k, "value", "tombstones"), a);
     if (tombstones.n ? slice_eq_str(tombstones, "allow")
                      : slice_starts(cleanup, SLICE_LIT("compact")))
         bytes_add_str(out, "    deletes=True,\n");
@@ -151,9 +147,9 @@ static struct coding coding_of(const struct json_doc *doc, uint32_t k, const cha
                                struct arena *a)
 {
     uint32_t schema = field(doc, k, group, "schema");
-    struct coding c = {.format = text_of(doc, field(doc, k, group, "format"), a),
-                       .framing = text_of(doc, field(doc, k, group, "framing"), a),
-                       .schema = text_of(doc, schema, a),
+    struct coding c = {.format = json_string_or_null(doc, field(doc, k, group, "format"), a),
+                       .framing = json_string_or_null(doc, field(doc, k, group, "framing"), a),
+                       .schema = json_string_or_null(doc, schema, a),
                        .type = "bytes"};
     if (!c.schema.p && schema != JSON_NONE && json_type(doc, schema) != JSON_NULL)
         c.schema = json_raw(doc, schema); /* the schema is inline JSON */
@@ -206,10 +202,11 @@ static void put_module(struct package *p, const struct json_doc *doc, uint32_t k
     struct module m = {.arena = a};
     struct bytes text = {0};
     struct coding value = coding_of(doc, k, "value", a), key = coding_of(doc, k, "key", a);
-    find_type(p, &m, &value, root_name(text_of(doc, json_get(doc, k, "type"), a), topic));
+    find_type(p, &m, &value,
+              root_name(json_string_or_null(doc, json_get(doc, k, "type"), a), topic));
     if (key.schema.n)
         find_type(p, &m, &key, SLICE_LIT("Key"));
-    put_head(&m, topic, text_of(doc, json_get(doc, k, "description"), a), &text);
+    put_head(&m, topic, json_string_or_null(doc, json_get(doc, k, "description"), a), &text);
     bytes_add_slice(&text, bytes_slice(&m.text));
     bytes_printf(&text, "%sTOPIC: Topic[%s] = Topic(\n", m.classes.n ? "\n\n" : "\n", value.type);
     put_coding(&value, topic, "    ", &text);
@@ -230,9 +227,9 @@ static void put_module(struct package *p, const struct json_doc *doc, uint32_t k
 static void put_topic(struct package *p, const struct json_doc *doc, uint32_t k)
 {
     struct arena *a = &p->out->arena;
-    struct slice topic = text_of(doc, json_get(doc, k, "name"), a);
-    struct slice format = text_of(doc, field(doc, k, "value", "format"), a);
-    struct slice framing = text_of(doc, field(doc, k, "value", "framing"), a);
+    struct slice topic = json_string_or_null(doc, json_get(doc, k, "name"), a);
+    struct slice format = json_string_or_null(doc, field(doc, k, "value", "format"), a);
+    struct slice framing = json_string_or_null(doc, field(doc, k, "value", "framing"), a);
     if (slice_eq_str(format, "protobuf") && framing.n && !slice_eq_str(framing, "none"))
         add_note(p, topic,
                  "its values are bytes here, as Protobuf serializers for registries write them");
@@ -298,7 +295,9 @@ void generate_python(const struct json_doc *documents, struct slice package, str
     out->note = arena_alloc(&out->arena, (n + 1) * sizeof *out->note);
     p.name = name_choose(&scope, NAME_MODULE, package, &out->arena);
     for (uint32_t i = json_first(documents, 0); i != JSON_NONE; i = json_sibling(documents, 0, i))
-        if (slice_eq_str(text_of(documents, json_get(documents, i, "kind"), &out->arena), "Topic"))
+        if (slice_eq_str(
+                json_string_or_null(documents, json_get(documents, i, "kind"), &out->arena),
+                "Topic"))
             put_topic(&p, documents, i);
     put_rest(&p);
     names_free(&scope);

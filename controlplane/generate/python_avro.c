@@ -1,6 +1,7 @@
 /* Maps Avro schemas to Python types. */
 #include "generate/module.h"
 
+#include "base/json_value.h"
 #include "base/mem.h"
 
 enum { DEPTH_MAX = 60 };
@@ -22,10 +23,7 @@ static const char *type_of(struct typing *t, uint32_t node, struct slice space, 
 
 static struct slice text_at(struct typing *t, uint32_t node, const char *name)
 {
-    uint32_t i = json_get(t->doc, node, name);
-    return i != JSON_NONE && json_type(t->doc, i) == JSON_STRING
-               ? json_string(t->doc, i, t->m->arena)
-               : SLICE_NULL;
+    return json_get_string(t->doc, node, name, t->m->arena);
 }
 
 static struct slice full_name(struct typing *t, struct slice name, struct slice space)

@@ -2,6 +2,7 @@
  * conditions) are validated against the schema when a value is sent. */
 #include "generate/module.h"
 
+#include "base/json_value.h"
 #include "base/mem.h"
 #include "base/uri.h"
 
@@ -22,9 +23,7 @@ static uint32_t get(const struct typing *t, uint32_t node, const char *name)
 static struct slice text_at(struct typing *t, uint32_t node, const char *name)
 {
     uint32_t i = get(t, node, name);
-    return i != JSON_NONE && json_type(t->doc, i) == JSON_STRING
-               ? json_string(t->doc, i, t->m->arena)
-               : SLICE_NULL;
+    return json_string_or_null(t->doc, i, t->m->arena);
 }
 
 /* Returns the target of the node's "$ref", or JSON_NONE if it has none or it is external. */

@@ -1,6 +1,7 @@
 /* The CEL types of a schema, and their bindings to a writer's schema. Records may form long chains
  * and cycles, so both are built from work lists. */
 #include "avro/cursor_internal.h"
+#include "base/json_value.h"
 
 /* The other branch of a union of null and one type. Any other type is returned itself. */
 static const struct avro_type *without_null(const struct avro_type *t)
@@ -271,8 +272,7 @@ static void bind_symbols(struct binder *b, struct avro_binding *to)
     const struct avro_type *r = to->reader, *w = to->writer;
     const struct json_doc *doc = &b->types->schema->documents[r->document];
     uint32_t node = json_get(doc, r->node, "default");
-    struct slice other =
-        json_type(doc, node) == JSON_STRING ? json_string(doc, node, b->a) : SLICE_NULL;
+    struct slice other = json_string_or_null(doc, node, b->a);
     struct slice *symbol = arena_zalloc(b->a, w->n, sizeof *symbol);
     struct map known = {0};
     for (uint32_t i = 0; i < r->n; i++)

@@ -2,6 +2,7 @@
  * limited to AVRO_SCHEMA_DEPTH_MAX. */
 #include "avro/internal.h"
 
+#include "base/json_value.h"
 #include "base/map.h"
 #include "base/mem.h"
 
@@ -241,13 +242,10 @@ static bool parse_enum(struct parser *p, uint32_t node, struct avro_type *t, str
     t->symbol = arena_zalloc(p->arena, p->doc->node[symbols].count + 1, sizeof *t->symbol);
     struct map seen = {0};
     bool ok = true, found = standard == JSON_NONE || p->lenient;
-    struct slice wanted = json_type(p->doc, standard) == JSON_STRING
-                              ? json_string(p->doc, standard, p->arena)
-                              : SLICE_NULL;
+    struct slice wanted = json_string_or_null(p->doc, standard, p->arena);
     for (uint32_t i = json_first(p->doc, symbols); ok && i != JSON_NONE;
          i = json_sibling(p->doc, symbols, i)) {
-        struct slice symbol =
-            json_type(p->doc, i) == JSON_STRING ? json_string(p->doc, i, p->arena) : SLICE_NULL;
+        struct slice symbol = json_string_or_null(p->doc, i, p->arena);
         ok = accepts_name(p, symbol, avro_is_name(symbol))
                  ? unique(p, &seen, symbol, i, "the symbol")
                  : fail(p, ERR_INVALID, i, "symbols", "must be a name");

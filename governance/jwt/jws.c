@@ -1,6 +1,7 @@
 #include "jwt/jws.h"
 
 #include "base/codec.h"
+#include "base/json_value.h"
 
 #include <openssl/ecdsa.h>
 #include <openssl/err.h>
@@ -31,9 +32,9 @@ static int read_header(struct slice text, struct arena *a, struct jws *out, stru
         return err_set(err, ERR_DENIED, "the token's header is not a JSON object");
     }
     uint32_t alg = json_get(&d, 0, "alg"), kid = json_get(&d, 0, "kid");
-    struct slice name = json_type(&d, alg) == JSON_STRING ? json_string(&d, alg, a) : SLICE_NULL;
+    struct slice name = json_string_or_null(&d, alg, a);
     out->algorithm = jwt_algorithm_find(name);
-    out->key_id = json_type(&d, kid) == JSON_STRING ? json_string(&d, kid, a) : SLICE_NULL;
+    out->key_id = json_string_or_null(&d, kid, a);
     if (out->algorithm == NULL)
         rc = err_set(err, ERR_DENIED, "tokens signed with \"%.*s\" are not accepted",
                      (int)(name.n < 20 ? name.n : 20), (const char *)name.p);

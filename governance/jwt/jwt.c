@@ -1,6 +1,7 @@
 /* Validation of tokens and their claims. */
 #include "jwt/jwt.h"
 
+#include "base/json_value.h"
 #include "base/mem.h"
 #include "jwt/jws.h"
 #include "jwt/profile.h"
@@ -61,9 +62,7 @@ struct token {
 /* Returns a claim's string value; p is NULL if it is missing or not a string. */
 static struct slice text_of(struct token *t, const char *name)
 {
-    uint32_t i = json_get(&t->claims, 0, name);
-    return json_type(&t->claims, i) == JSON_STRING ? json_string(&t->claims, i, &t->arena)
-                                                   : SLICE_NULL;
+    return json_get_string(&t->claims, 0, name, &t->arena);
 }
 
 /* Reads seconds since the epoch, possibly with a fraction. Returns false for any other value. */

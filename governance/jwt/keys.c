@@ -3,6 +3,7 @@
 
 #include "base/codec.h"
 #include "base/json.h"
+#include "base/json_value.h"
 #include "base/mem.h"
 
 #include <openssl/bn.h>
@@ -56,13 +57,6 @@ static struct slice member_bytes(const struct json_doc *d, uint32_t at, const ch
     size_t n = 0;
     uint8_t *p = arena_alloc(a, text.n + 1);
     return base64url_get(text, p, text.n + 1, &n) ? slice_of(p, n) : SLICE_NULL;
-}
-
-static struct slice member_text(const struct json_doc *d, uint32_t at, const char *name,
-                                struct arena *a)
-{
-    uint32_t i = json_get(d, at, name);
-    return json_type(d, i) == JSON_STRING ? json_string(d, i, a) : SLICE_NULL;
 }
 
 static EVP_PKEY *from_parameters(const char *type, OSSL_PARAM_BLD *build)
@@ -138,7 +132,7 @@ static const struct jwt_algorithm *kind_of(struct slice type, struct slice curve
 static bool is_for_signatures(const struct json_doc *d, uint32_t at, struct arena *a)
 {
     uint32_t use = json_get(d, at, "use"), operations = json_get(d, at, "key_ops");
-    if (use != JSON_NONE && !slice_eq_str(member_text(d, at, "use", a), "sig"))
+    if (use != JSON_NONE && !slice_eq_str(json_get_string(d, at, "use", a), "sig"))
         return false;
     if (json_type(d, operations) != JSON_ARRAY)
         return operations == JSON_NONE;
@@ -153,16 +147,16 @@ static void read_key(struct jwt_keys *keys, const struct json_doc *d, uint32_t a
     if (json_type(d, at) != JSON_OBJECT || !is_for_signatures(d, at, a))
         return;
     const struct jwt_algorithm *kind =
-        kind_of(member_text(d, at, "kty", a), member_text(d, at, "crv", a));
+        kind_of(json_get_string(d, at, "kty", a), json_get_string(d, at, "crv", a));
     const struct jwt_algorithm *only = NULL;
     if (json_get(d, at, "alg") != JSON_NONE) {
-        only = jwt_algorithm_find(member_text(d, at, "alg", a));
+        only = jwt_algorithm_find(json_get_string(d, at, "alg", a));
         if (only == NULL)
             return;
     }
     if (kind == NULL)
         return;
-    struct slice id = member_text(d, at, "kid", a);
+    struct slice id = json_get_string(d, at, "kid", a);
     struct jwt_key *k = &keys->key[keys->n];
     *k = (struct jwt_key){.only = only,
                           .type = kind->type,

@@ -1,5 +1,6 @@
 #include "jwt/profile.h"
 
+#include "base/json_value.h"
 #include "jwt/jws.h"
 
 /* Leaves `out` alone unless the claim is a text that fits and has no control characters. */
@@ -7,7 +8,7 @@ static void copy_claim(const struct json_doc *d, const char *claim, struct arena
                        size_t size)
 {
     uint32_t at = json_get(d, 0, claim);
-    struct slice text = json_type(d, at) == JSON_STRING ? json_string(d, at, a) : SLICE_NULL;
+    struct slice text = json_string_or_null(d, at, a);
     for (size_t i = 0; i < text.n; i++)
         if (text.p[i] < ' ' || text.p[i] == 0x7f)
             return;
@@ -55,7 +56,7 @@ static int read_groups(const struct json_doc *d, const char *claim, struct arena
         return 0;
     for (uint32_t i = is_list ? json_first(d, at) : at; i != JSON_NONE;
          i = is_list ? json_sibling(d, at, i) : JSON_NONE) {
-        struct slice name = json_type(d, i) == JSON_STRING ? json_string(d, i, a) : SLICE_NULL;
+        struct slice name = json_string_or_null(d, i, a);
         if (json_type(d, i) != JSON_STRING || (name.n > 0 && slice_find(name, '\0')))
             return err_set(err, ERR_DENIED, "the claim \"%s\" is not a list of names", claim);
         if (out->groups_n == JWT_GROUPS_MAX || name.n >= sizeof out->groups - used)

@@ -2,6 +2,7 @@
 
 #include "base/check.h"
 #include "base/codec.h"
+#include "base/json_value.h"
 #include "policy/quarantine.h"
 #include "policy/retry.h"
 
@@ -138,8 +139,7 @@ int proof_open(struct slice file, const uint8_t public_key[32], struct json_doc 
 struct slice proof_text(const struct json_doc *doc, uint32_t object, const char *name,
                         struct arena *a)
 {
-    uint32_t i = json_get(doc, object, name);
-    return json_type(doc, i) == JSON_STRING ? json_string(doc, i, a) : SLICE_NULL;
+    return json_get_string(doc, object, name, a);
 }
 
 int64_t proof_number(const struct json_doc *doc, uint32_t object, const char *name)

@@ -1,6 +1,8 @@
 /* An Avro schema must define a type before it refers to it. An external type is therefore
  * inlined at its first use, and referred to by name after that. */
 #include "base/json.h"
+#include "base/json_read.h"
+#include "base/json_value.h"
 #include "base/map.h"
 #include "base/mem.h"
 #include "base/outline.h"
@@ -33,7 +35,7 @@ static struct slice member(struct walk *b, const struct json_doc *doc, uint32_t 
                            const char *name)
 {
     uint32_t i = json_type(doc, object) == JSON_OBJECT ? json_get(doc, object, name) : JSON_NONE;
-    return json_type(doc, i) == JSON_STRING ? json_string(doc, i, &b->arena) : SLICE_NULL;
+    return json_string_or_null(doc, i, &b->arena);
 }
 
 static struct slice space_of(struct slice name)
@@ -170,8 +172,7 @@ static void walk_object(struct walk *b, struct text *t, uint32_t at, struct slic
     }
     map_put(&b->defined, full, d);
     uint32_t fields = record ? json_get(doc, at, "fields") : JSON_NONE;
-    for (uint32_t i = json_first_item(doc, fields); i != JSON_NONE;
-         i = json_sibling(doc, fields, i))
+    JSON_EACH (i, doc, fields)
         if (json_type(doc, i) == JSON_OBJECT)
             walk(b, t, json_get(doc, i, "type"), space_of(full));
 }

@@ -1,5 +1,7 @@
 #include "formation/admission.h"
 
+#include "base/json_read.h"
+
 static int64_t number(const struct json_doc *doc, uint32_t object, const char *name)
 {
     int64_t n = -1;
@@ -17,8 +19,7 @@ static bool has_text(const struct json_doc *doc, uint32_t object, const char *na
 uint32_t admission_find_node(const struct json_doc *nodes, int32_t node)
 {
     uint32_t items = json_get(nodes, 0, "items");
-    for (uint32_t i = json_first_item(nodes, items); i != JSON_NONE;
-         i = json_sibling(nodes, items, i))
+    JSON_EACH (i, nodes, items)
         if (number(nodes, i, "id") == node && !has_text(nodes, i, "state", "gone"))
             return i;
     return JSON_NONE;
@@ -37,8 +38,7 @@ static int check_report(const struct admission_facts *facts, uint32_t report, in
     long long at = number(doc, report, "node");
     uint32_t ranges = json_get(doc, report, "ranges");
     int64_t listed = 0;
-    for (uint32_t i = json_first_item(doc, ranges); i != JSON_NONE;
-         i = json_sibling(doc, ranges, i)) {
+    JSON_EACH (i, doc, ranges) {
         uint32_t topic = json_get(doc, i, "topic");
         int64_t partition = number(doc, i, "partition");
         listed++;
@@ -62,8 +62,7 @@ static int check_missing(const struct admission_facts *facts, int32_t node, stru
 {
     const struct json_doc *doc = facts->damage;
     uint32_t missing = json_get(doc, 0, "missing");
-    for (uint32_t i = json_first_item(doc, missing); i != JSON_NONE;
-         i = json_sibling(doc, missing, i)) {
+    JSON_EACH (i, doc, missing) {
         int64_t id = node;
         (void)json_int64(doc, i, &id);
         uint32_t item = admission_find_node(facts->nodes, (int32_t)id);

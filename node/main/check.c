@@ -1,6 +1,7 @@
 /* writ check validates a directory of documents without a node. It runs the admin API over a
  * private catalogue, so its rules, messages and exit codes are the same as a cluster's. */
 #include "main/check.h"
+#include "base/json_read.h"
 #include "decide/decide.h"
 
 #include "api/api.h"
@@ -249,7 +250,7 @@ static size_t count_unchecked(struct slice plan)
     bool ok = json_parse(&doc, plan, &limits, NULL) == 0 && json_type(&doc, 0) == JSON_OBJECT;
     uint32_t list = ok ? json_get(&doc, 0, "impact") : JSON_NONE;
     size_t n = 0;
-    for (uint32_t i = json_first_item(&doc, list); i != JSON_NONE; i = json_sibling(&doc, list, i))
+    JSON_EACH (i, &doc, list)
         n += json_string_is(&doc, json_get(&doc, i, "code"),
                             plan_code_slice(IMPACT_SCHEMA_UNCHECKED));
     json_free(&doc);

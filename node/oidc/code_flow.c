@@ -3,6 +3,7 @@
 #include "base/arena.h"
 #include "base/codec.h"
 #include "base/json.h"
+#include "base/json_value.h"
 #include "httpclient/keyfile.h"
 #include "oidc/oidc.h"
 #include "oidc/source.h"
@@ -77,12 +78,6 @@ static int add_secret(const struct code_client *c, struct bytes *fields, struct 
     return rc != 0 ? err_wrap(err, "oauth-console-secret-file") : 0;
 }
 
-static struct slice text_of(const struct json_doc *doc, const char *name, struct arena *a)
-{
-    uint32_t at = json_get(doc, 0, name);
-    return json_type(doc, at) == JSON_STRING ? json_string(doc, at, a) : SLICE_LIT("");
-}
-
 static int read_tokens(int status, struct slice body, struct code_tokens *out, struct err *err)
 {
     struct json_doc doc = {0};
@@ -93,15 +88,15 @@ static int read_tokens(int status, struct slice body, struct code_tokens *out, s
         rc =
             err_set(err, ERR_UNAVAILABLE, "the issuer's token endpoint returned status %d", status);
     } else if (status != 200) {
-        struct slice code = text_of(&doc, "error", &a),
-                     why = text_of(&doc, "error_description", &a);
+        struct slice code = json_get_text(&doc, 0, "error", &a),
+                     why = json_get_text(&doc, 0, "error_description", &a);
         rc = err_set(err, status >= 500 || status == 429 ? ERR_UNAVAILABLE : ERR_DENIED,
                      "the issuer rejected the sign-in: %.*s %.*s", SLICE_FMT(code), SLICE_FMT(why));
     } else {
-        bytes_add_slice(&out->access, text_of(&doc, "access_token", &a));
-        bytes_add_slice(&out->id, text_of(&doc, "id_token", &a));
-        bytes_add_slice(&out->refresh, text_of(&doc, "refresh_token", &a));
-        bytes_add_slice(&out->scope, text_of(&doc, "scope", &a));
+        bytes_add_slice(&out->access, json_get_text(&doc, 0, "access_token", &a));
+        bytes_add_slice(&out->id, json_get_text(&doc, 0, "id_token", &a));
+        bytes_add_slice(&out->refresh, json_get_text(&doc, 0, "refresh_token", &a));
+        bytes_add_slice(&out->scope, json_get_text(&doc, 0, "scope", &a));
     }
     json_free(&doc);
     arena_free(&a);

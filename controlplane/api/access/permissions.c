@@ -4,6 +4,7 @@
 #include "api/access/sessions.h"
 #include "api/visible.h"
 #include "base/codec.h"
+#include "base/json_value.h"
 #include "base/json_write.h"
 #include "base/map.h"
 #include "base/mem.h"
@@ -314,26 +315,21 @@ struct deed {
     struct access_answer answer;
 };
 
-static struct slice member(const struct json_doc *doc, uint32_t item, const char *name,
-                           struct arena *a)
-{
-    uint32_t i = json_get(doc, item, name);
-    return json_type(doc, i) == JSON_STRING ? json_string(doc, i, a) : SLICE_NULL;
-}
-
 static bool read_deed(struct api_ctx *x, const struct json_doc *doc, uint32_t item, struct deed *d)
 {
-    *d = (struct deed){.q = {.principal = member(doc, item, "principal", x->arena),
-                             .name = member(doc, item, "name", x->arena),
-                             .host = member(doc, item, "host", x->arena),
+    *d = (struct deed){.q = {.principal = json_get_string(doc, item, "principal", x->arena),
+                             .name = json_get_string(doc, item, "name", x->arena),
+                             .host = json_get_string(doc, item, "host", x->arena),
                              .view = x->view},
-                       .last = member(doc, item, "last", x->arena)};
-    struct slice digests = member(doc, item, "group_digests", x->arena);
+                       .last = json_get_string(doc, item, "last", x->arena)};
+    struct slice digests = json_get_string(doc, item, "group_digests", x->arena);
     struct issuer_groups groups;
     if (digests.n && issuer_groups_read(digests, &groups))
         d->q.issuer_groups = arena_copy(x->arena, issuer_groups_digests(&groups));
-    return access_operation_parse(member(doc, item, "operation", x->arena), &d->q.need.operation) &&
-           access_resource_parse(member(doc, item, "resource", x->arena), &d->q.need.resource) &&
+    return access_operation_parse(json_get_string(doc, item, "operation", x->arena),
+                                  &d->q.need.operation) &&
+           access_resource_parse(json_get_string(doc, item, "resource", x->arena),
+                                 &d->q.need.resource) &&
            json_int64(doc, json_get(doc, item, "times"), &d->times);
 }
 

@@ -2,6 +2,7 @@
 #include "api/internal.h"
 
 #include "base/codec.h"
+#include "base/json_value.h"
 #include "catalogue/access/tokens.h"
 
 #include <openssl/sha.h>
@@ -91,8 +92,7 @@ static bool take_topics(struct api_ctx *x, const struct json_doc *doc, struct sl
     bool ok = list == JSON_NONE || json_type(doc, list) == JSON_ARRAY;
     for (uint32_t i = ok && list != JSON_NONE ? json_first(doc, list) : JSON_NONE; i != JSON_NONE;
          i = json_sibling(doc, list, i)) {
-        struct slice topic =
-            json_type(doc, i) == JSON_STRING ? json_string(doc, i, x->arena) : SLICE_NULL;
+        struct slice topic = json_string_or_null(doc, i, x->arena);
         ok &= topic.n > 0 && !memchr(topic.p, '\n', topic.n);
         if (lines.n)
             bytes_add_u8(&lines, '\n');

@@ -2,6 +2,7 @@
 #include "api/internal.h"
 
 #include "base/codec.h"
+#include "base/json_value.h"
 #include "base/json_write.h"
 #include "catalogue/limits.h"
 
@@ -182,8 +183,7 @@ void api_put_user(struct api_ctx *x)
     if (api_body(x, &doc) && api_known_members(x, &doc, 0, members, 3)) {
         uint32_t text = json_get(&doc, 0, "password"), number = json_get(&doc, 0, "iterations");
         int64_t iterations = SCRAM_ITERATIONS_MIN;
-        struct slice password =
-            json_type(&doc, text) == JSON_STRING ? json_string(&doc, text, x->arena) : SLICE_NULL;
+        struct slice password = json_string_or_null(&doc, text, x->arena);
         bool must_exist = json_type(&doc, json_get(&doc, 0, "new")) == JSON_FALSE;
         struct slice name = must_exist ? existing_name(x) : api_user_name(x);
         struct request *r = api_request_new(x, REQUEST_CREDENTIALS);

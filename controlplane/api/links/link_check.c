@@ -1,5 +1,6 @@
 #include "api/links/link_check.h"
 
+#include "base/json_value.h"
 #include "catalogue/links/links.h"
 
 static bool may_connect(struct api_ctx *x)
@@ -50,8 +51,7 @@ static void inspect_given(struct api_ctx *x, const struct json_doc *doc, uint32_
 static void check_body(struct api_ctx *x, const struct json_doc *doc)
 {
     uint32_t document = json_get(doc, 0, "document"), given = json_get(doc, 0, "secret");
-    struct slice secret =
-        json_type(doc, given) == JSON_STRING ? json_string(doc, given, x->arena) : SLICE_NULL;
+    struct slice secret = json_string_or_null(doc, given, x->arena);
     if (given != JSON_NONE &&
         (secret.n == 0 || secret.n > LINK_SECRET_MAX_BYTES || slice_find(secret, 0)))
         api_problem(x, 422, "invalid", "secret must be a text of 1 to %d bytes",

@@ -3,6 +3,7 @@
 
 #include "api/masks/clearance.h"
 #include "base/codec.h"
+#include "base/json_value.h"
 #include "catalogue/links/links.h"
 
 enum { DEFAULT_TIMEOUT_MS = 60000 };
@@ -34,8 +35,7 @@ static bool take_patterns(struct api_ctx *x, const struct json_doc *doc, struct 
         return false;
     out->item = arena_zalloc(&r->arena, doc->node[list].count + 1, sizeof *out->item);
     for (uint32_t i = json_first(doc, list); i != JSON_NONE; i = json_sibling(doc, list, i)) {
-        struct slice text =
-            json_type(doc, i) == JSON_STRING ? json_string(doc, i, x->arena) : SLICE_NULL;
+        struct slice text = json_string_or_null(doc, i, x->arena);
         if (text.n == 0 || slice_find(text, 0))
             return false;
         out->item[out->n++] = arena_copy(&r->arena, text);

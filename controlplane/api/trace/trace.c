@@ -2,6 +2,7 @@
 
 #include "api/masks/clearance.h"
 #include "base/codec.h"
+#include "base/json_value.h"
 #include "policy/correlation.h"
 
 enum { ID_MAX_BYTES = 4096, CURSOR_MAX_BYTES = 319 };
@@ -90,8 +91,7 @@ static void put_without_reason(struct json_writer *w, const struct json_doc *doc
     json_begin_object(w);
     for (size_t k = 0; k < sizeof kept / sizeof *kept; k++) {
         uint32_t i = json_get(doc, attempt, kept[k]);
-        json_member_text(w, kept[k],
-                         json_type(doc, i) == JSON_STRING ? json_string(doc, i, a) : SLICE_NULL);
+        json_member_text(w, kept[k], json_string_or_null(doc, i, a));
     }
     json_member_cstr(w, "reason", NULL);
     json_end_object(w);

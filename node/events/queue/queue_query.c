@@ -2,6 +2,7 @@
 
 #include "base/check.h"
 #include "base/json.h"
+#include "base/json_value.h"
 
 enum { SHOWN_MAX_BYTES = 80 };
 _Static_assert(RELEASE_DELAY_MAX_MS - QUEUE_DELAY_MAX_MS <= 0, "the queue would shorten a delay");
@@ -113,8 +114,7 @@ static int add_member(struct outcome_query *q, const struct json_doc *doc, struc
     int rc = 0;
     for (uint32_t i = json_first(doc, value); i != JSON_NONE && rc == 0;
          i = json_sibling(doc, value, i))
-        rc = add_receipt(q, json_type(doc, i) == JSON_STRING ? json_string(doc, i, a) : SLICE_NULL,
-                         a, err);
+        rc = add_receipt(q, json_string_or_null(doc, i, a), a, err);
     return rc;
 }
 
