@@ -2,6 +2,7 @@
 #include "base/check.h"
 #include "base/log.h"
 #include "base/mem.h"
+#include "base/minmax.h"
 #include "placement/internal.h"
 
 #include <stdio.h>
@@ -9,17 +10,12 @@
 
 /* ---- time ---- */
 
-static int64_t min_ms(int64_t a, int64_t b)
-{
-    return a < b ? a : b;
-}
-
 /* The liveness timeout is long so that a stalled node keeps its leaderships. Waits that have
  * another purpose use this time instead, and grow only with the lease. */
 static int64_t grace_of(const struct controller_config *config)
 {
     int64_t quarter_ms = config->lease_ms / 4;
-    return min_ms(config->liveness_ms, quarter_ms > GRACE_MS ? quarter_ms : GRACE_MS);
+    return min_i64(config->liveness_ms, quarter_ms > GRACE_MS ? quarter_ms : GRACE_MS);
 }
 
 /* After a stall of its own (SIGSTOP, a busy machine), the controller finds every node silent,
@@ -27,8 +23,8 @@ static int64_t grace_of(const struct controller_config *config)
 static void tick(struct controller *c, int64_t now_ms)
 {
     int64_t stall_ms = now_ms - c->now_ms;
-    if (stall_ms > min_ms(c->config.liveness_ms, GRACE_MS) / 2 + TICK_MS) {
-        int64_t until_ms = now_ms + min_ms(stall_ms, c->config.liveness_ms);
+    if (stall_ms > min_i64(c->config.liveness_ms, GRACE_MS) / 2 + TICK_MS) {
+        int64_t until_ms = now_ms + min_i64(stall_ms, c->config.liveness_ms);
         c->pause_until_ms = until_ms > c->pause_until_ms ? until_ms : c->pause_until_ms;
         c->resumed_ms = now_ms;
     }
@@ -392,9 +388,9 @@ static int64_t silent_at_ms(const struct controller *c, const struct member *m)
     int64_t since = m->heard_ms > c->start_ms ? m->heard_ms : c->start_ms;
     int64_t at_ms = since + c->config.liveness_ms, pause_until_ms = c->pause_until_ms;
     if (m->lost_ms) {
-        int64_t short_ms = min_ms(c->config.liveness_ms, GRACE_MS);
+        int64_t short_ms = min_i64(c->config.liveness_ms, GRACE_MS);
         at_ms = since + short_ms / 4;
-        pause_until_ms = min_ms(pause_until_ms, c->resumed_ms + short_ms);
+        pause_until_ms = min_i64(pause_until_ms, c->resumed_ms + short_ms);
     }
     return c->now_ms < pause_until_ms && at_ms < pause_until_ms ? pause_until_ms : at_ms;
 }

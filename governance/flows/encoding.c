@@ -17,16 +17,9 @@ enum {
 };
 #define TIME_MAX_MS (UINT64_C(1) << 48)
 
-static void put_number(struct bytes *out, uint64_t v)
-{
-    for (; v >= 0x80; v >>= 7)
-        bytes_add_u8(out, (uint8_t)(v | 0x80));
-    bytes_add_u8(out, (uint8_t)v);
-}
-
 static void put_text(struct bytes *out, struct slice s)
 {
-    put_number(out, s.n);
+    bytes_add_varint(out, s.n);
     bytes_add_slice(out, s);
 }
 
@@ -50,19 +43,19 @@ static void put_flow(struct bytes *out, const struct flow *flow, unsigned minute
     put_text(out, flow->id.principal);
     put_text(out, flow->id.client_id);
     for (size_t i = 0; i < sizeof number / sizeof *number; i++)
-        put_number(out, number[i]);
+        bytes_add_varint(out, number[i]);
     for (unsigned i = 0; flow->history && i < minutes; i++) {
         struct flow_minute m = flow_minute_at(flow, flow->minute - i);
-        put_number(out, m.bytes);
-        put_number(out, m.records);
-        put_number(out, m.rejected);
-        put_number(out, m.lag_records);
-        put_number(out, m.lag_ms);
+        bytes_add_varint(out, m.bytes);
+        bytes_add_varint(out, m.records);
+        bytes_add_varint(out, m.rejected);
+        bytes_add_varint(out, m.lag_records);
+        bytes_add_varint(out, m.lag_ms);
     }
-    put_number(out, flow->transaction ? FLOW_TRANSACTIONS : 0);
+    bytes_add_varint(out, flow->transaction ? FLOW_TRANSACTIONS : 0);
     for (size_t i = 0; flow->transaction && i < FLOW_TRANSACTIONS; i++) {
-        put_number(out, flow->transaction[i].hash);
-        put_number(out, (uint64_t)flow->transaction[i].last_ms);
+        bytes_add_varint(out, flow->transaction[i].hash);
+        bytes_add_varint(out, (uint64_t)flow->transaction[i].last_ms);
     }
 }
 
@@ -73,20 +66,20 @@ static void put_client(struct bytes *out, const struct telemetry_client *c)
     put_text(out, c->client_id);
     put_text(out, c->software);
     put_text(out, c->group);
-    put_number(out, c->consumes);
-    put_number(out, (uint64_t)c->time_ms);
-    put_number(out, c->reported);
+    bytes_add_varint(out, c->consumes);
+    bytes_add_varint(out, (uint64_t)c->time_ms);
+    bytes_add_varint(out, c->reported);
     for (size_t i = 0; i < TELEMETRY_METRICS; i++) {
         uint64_t bits;
         memcpy(&bits, &c->value[i], sizeof bits);
         if (c->reported >> i & 1)
-            put_number(out, bits);
+            bytes_add_varint(out, bits);
     }
 }
 
 static void put_entry(struct bytes *out, unsigned type, struct bytes *entry)
 {
-    put_number(out, type);
+    bytes_add_varint(out, type);
     put_text(out, bytes_slice(entry));
     bytes_clear(entry);
 }
@@ -97,9 +90,9 @@ void flows_encode(const struct flows *f, const struct flows_selection *s, struct
     size_t from = out->n;
     bytes_add(out, magic, sizeof magic);
     bytes_add_be64(out, 0);
-    put_number(out, s->generation);
-    put_number(out, (uint64_t)flows_summary(f).since_ms);
-    put_number(out, flows_summary(f).evicted);
+    bytes_add_varint(out, s->generation);
+    bytes_add_varint(out, (uint64_t)flows_summary(f).since_ms);
+    bytes_add_varint(out, flows_summary(f).evicted);
     for (size_t i = 0; i < flows_size(f); i++) {
         const struct flow *flow = flows_at(f, i);
         bool is_other = slice_cmp(flow->id.topic, s->first_topic) < 0 ||
@@ -114,7 +107,7 @@ void flows_encode(const struct flows *f, const struct flows_selection *s, struct
         put_client(&entry, telemetry_at(s->telemetry, i));
         put_entry(out, ENTRY_CLIENT, &entry);
     }
-    put_number(&entry, (uint64_t)flows_evicted_ms(f));
+    bytes_add_varint(&entry, (uint64_t)flows_evicted_ms(f));
     put_entry(out, ENTRY_COVERAGE, &entry);
     bytes_free(&entry);
     uint8_t *header = out->p + from;

@@ -1,5 +1,6 @@
 #include "policy/trace_id.h"
 
+#include "base/ascii_space.h"
 #include "base/codec.h"
 #include "policy/correlation.h"
 
@@ -8,16 +9,11 @@ enum {
     BARE_DIGITS_MIN = 8, /* so that the key 7 does not find the trace 00...07 */
 };
 
-static bool is_white_space(uint8_t c)
-{
-    return c == ' ' || c == '\t' || c == '\r' || c == '\n';
-}
-
 struct slice trace_id_unquote(struct slice text)
 {
-    while (text.n && is_white_space(text.p[0]))
+    while (text.n && ascii_is_space(text.p[0]))
         text = slice_from(text, 1);
-    while (text.n && is_white_space(text.p[text.n - 1]))
+    while (text.n && ascii_is_space(text.p[text.n - 1]))
         text.n--;
     bool quoted =
         text.n > 2 && (text.p[0] == '"' || text.p[0] == '\'') && text.p[text.n - 1] == text.p[0];

@@ -1,6 +1,7 @@
 /* Encodes JSON in Protobuf's JSON mapping, such as a contract's examples, as a binary value.
  * Fields are written in number order, as Protobuf's own writers do. Nesting is bounded by that
  * of the JSON text. */
+#include "base/compare.h"
 #include "protobuf/known.h"
 #include "protobuf/wire.h"
 
@@ -357,12 +358,6 @@ static int by_number(const void *a, const void *b)
     return (x->field->number > y->field->number) - (x->field->number < y->field->number);
 }
 
-static int by_value(const void *a, const void *b)
-{
-    const uint32_t *x = a, *y = b;
-    return (*x > *y) - (*x < *y);
-}
-
 /* Collects the members that have a value, sorted by field number. */
 static bool find_members(struct encoder *e, const struct proto_message *m, uint32_t node,
                          bool in_any, struct field_value *list, uint32_t *n)
@@ -388,7 +383,7 @@ static bool find_members(struct encoder *e, const struct proto_message *m, uint3
     for (uint32_t i = 1; i < *n; i++)
         if (list[i].field == list[i - 1].field)
             return fail(e, list[i].node, "duplicate", "appears twice, under both of its names");
-    qsort(oneof, oneofs_n, sizeof *oneof, by_value);
+    qsort(oneof, oneofs_n, sizeof *oneof, compare_as_u32);
     for (uint32_t i = 1; i < oneofs_n; i++)
         if (oneof[i] == oneof[i - 1])
             return fail(e, node, "oneof", "has two members of the oneof %.*s",

@@ -1,5 +1,6 @@
 #include "formation/message.h"
 
+#include "base/ascii_space.h"
 #include "base/json.h"
 #include "base/json_write.h"
 #include "base/mem.h"
@@ -8,17 +9,12 @@
 
 enum { OVERHEAD_BYTES = FORMATION_NONCE_BYTES + crypto_aead_xchacha20poly1305_ietf_ABYTES };
 
-static bool is_space(uint8_t c)
-{
-    return c == ' ' || c == '\t' || c == '\r' || c == '\n';
-}
-
 int formation_key(struct slice secret, uint8_t key[FORMATION_KEY_BYTES], struct err *err)
 {
     static const uint8_t context[] = "writ formation key 1";
-    while (secret.n > 0 && is_space(secret.p[secret.n - 1]))
+    while (secret.n > 0 && ascii_is_space(secret.p[secret.n - 1]))
         secret.n--;
-    while (secret.n > 0 && is_space(secret.p[0]))
+    while (secret.n > 0 && ascii_is_space(secret.p[0]))
         secret = slice_of(secret.p + 1, secret.n - 1);
     if (secret.n < FORMATION_SECRET_MIN_BYTES)
         return err_set(err, ERR_INVALID,

@@ -2,6 +2,7 @@
 #include "group/modern.h"
 
 #include "base/codec.h"
+#include "base/minmax.h"
 #include "base/random.h"
 
 struct group_config group_config_default(void)
@@ -132,18 +133,13 @@ void group_shard_tick(struct group_shard *s, int64_t now_ms, struct group_out *o
     expire_tick(s);
 }
 
-static int64_t sooner(int64_t a, int64_t b)
-{
-    return a < b ? a : b;
-}
-
 int64_t group_shard_deadline_ms(const struct group_shard *s)
 {
     if (!s->loaded)
         return INT64_MAX;
-    int64_t at = sooner(write_deadline_ms(s->store), s->store->expiry_ms);
-    at = sooner(at, rewrite_deadline_ms(s));
-    return sooner(at, members_deadline_ms(s));
+    int64_t at = min_i64(write_deadline_ms(s->store), s->store->expiry_ms);
+    at = min_i64(at, rewrite_deadline_ms(s));
+    return min_i64(at, members_deadline_ms(s));
 }
 
 void group_shard_resign(struct group_shard *s, struct group_out *out)

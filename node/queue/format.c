@@ -8,12 +8,6 @@ enum { SPAN_CAUSE = 3, SPAN_GIVEN_UP = 4, SPAN_HAS_NUMBER = 8, SPAN_HAS_KEY = 16
 enum { SPAN_HAS_LOCK = 32, SPAN_FLAGS = 63 };
 enum { LOCK_OF_MEMBER = 1, LOCK_ALONE = 2, LOCK_FLAGS = 3 };
 
-static void put(struct bytes *out, uint64_t value)
-{
-    bytes_reserve(out, VARINT_MAX_BYTES);
-    out->n += varint_put(out->p + out->n, value);
-}
-
 static bool get_bytes(struct slice *in, size_t n, struct slice *out)
 {
     if (in->n < n || !in->p)
@@ -40,7 +34,7 @@ static bool get_offset(struct slice *in, int64_t *out)
 
 static void put_text(struct bytes *out, struct slice text)
 {
-    put(out, text.n);
+    bytes_add_varint(out, text.n);
     bytes_add_slice(out, text);
 }
 
@@ -56,7 +50,7 @@ void queue_name_put(struct bytes *out, const struct queue_name *name)
 {
     put_text(out, name->group);
     put_text(out, name->topic);
-    put(out, (uint32_t)name->partition);
+    bytes_add_varint(out, (uint32_t)name->partition);
 }
 
 bool queue_name_get(struct slice *in, struct queue_name *out)
@@ -77,20 +71,20 @@ int queue_name_compare(const struct queue_name *a, const struct queue_name *b)
 
 void queue_head_put(struct bytes *out, const struct queue_head *head)
 {
-    put(out, head->resumed_ms ? HEAD_VERSION_RESUMED : HEAD_VERSION);
+    bytes_add_varint(out, head->resumed_ms ? HEAD_VERSION_RESUMED : HEAD_VERSION);
     bytes_add(out, head->topic_id, sizeof head->topic_id);
-    put(out, head->token);
-    put(out, head->sequence);
-    put(out, head->redrive);
-    put(out, (uint64_t)head->start);
-    put(out, (uint64_t)head->front);
-    put(out, (uint64_t)head->unfinished);
-    put(out, (uint64_t)head->waiting);
-    put(out, (uint32_t)head->leader_epoch);
-    put(out, (uint32_t)head->partitions_n);
-    put(out, head->ordered);
+    bytes_add_varint(out, head->token);
+    bytes_add_varint(out, head->sequence);
+    bytes_add_varint(out, head->redrive);
+    bytes_add_varint(out, (uint64_t)head->start);
+    bytes_add_varint(out, (uint64_t)head->front);
+    bytes_add_varint(out, (uint64_t)head->unfinished);
+    bytes_add_varint(out, (uint64_t)head->waiting);
+    bytes_add_varint(out, (uint32_t)head->leader_epoch);
+    bytes_add_varint(out, (uint32_t)head->partitions_n);
+    bytes_add_varint(out, head->ordered);
     if (head->resumed_ms)
-        put(out, (uint64_t)head->resumed_ms);
+        bytes_add_varint(out, (uint64_t)head->resumed_ms);
 }
 
 bool queue_head_get(struct slice *in, struct queue_head *out)
@@ -121,8 +115,9 @@ uint64_t queue_holder(struct slice name)
 
 static void put_lock(struct bytes *page, const struct queue_stored_lock *lock)
 {
-    put(page, (lock->is_member ? LOCK_OF_MEMBER : 0U) | (lock->is_alone ? LOCK_ALONE : 0U));
-    put(page, (uint64_t)lock->until_ms);
+    bytes_add_varint(page,
+                     (lock->is_member ? LOCK_OF_MEMBER : 0U) | (lock->is_alone ? LOCK_ALONE : 0U));
+    bytes_add_varint(page, (uint64_t)lock->until_ms);
     bytes_add_be64(page, lock->holder);
 }
 
@@ -141,14 +136,15 @@ static bool get_lock(struct slice *page, struct queue_stored_lock *out)
 
 void queue_span_put(struct bytes *page, uint16_t *next, const struct queue_stored_span *span)
 {
-    put(page, (uint64_t)(span->first - *next));
-    put(page, (uint64_t)(span->last - span->first));
-    put(page, span->deliveries);
-    put(page, span->cause | (span->given_up ? SPAN_GIVEN_UP : 0U) |
-                  (span->number ? SPAN_HAS_NUMBER : 0U) | (span->key ? SPAN_HAS_KEY : 0U) |
-                  (span->lock.until_ms ? SPAN_HAS_LOCK : 0U));
+    bytes_add_varint(page, (uint64_t)(span->first - *next));
+    bytes_add_varint(page, (uint64_t)(span->last - span->first));
+    bytes_add_varint(page, span->deliveries);
+    bytes_add_varint(page, span->cause | (span->given_up ? SPAN_GIVEN_UP : 0U) |
+                               (span->number ? SPAN_HAS_NUMBER : 0U) |
+                               (span->key ? SPAN_HAS_KEY : 0U) |
+                               (span->lock.until_ms ? SPAN_HAS_LOCK : 0U));
     if (span->number)
-        put(page, (uint64_t)span->number);
+        bytes_add_varint(page, (uint64_t)span->number);
     if (span->lock.until_ms)
         put_lock(page, &span->lock);
     if (span->key)
@@ -204,7 +200,7 @@ void queue_page_put_unlocked(struct bytes *out, struct slice page)
 
 void queue_pages_add(struct bytes *out, int64_t number, struct slice page)
 {
-    put(out, (uint64_t)number);
+    bytes_add_varint(out, (uint64_t)number);
     put_text(out, page);
 }
 

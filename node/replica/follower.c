@@ -1,11 +1,7 @@
 #include "replica/follower.h"
 
 #include "base/backoff.h"
-
-static int64_t least(int64_t a, int64_t b)
-{
-    return a < b ? a : b;
-}
+#include "base/minmax.h"
 
 /* KIP-279. The leader named the largest epoch that it has of those up to ours, and its end. If this
  * log has that epoch, the two agree up to the smaller of both ends. If not, this log's next lower
@@ -20,7 +16,7 @@ static struct replica_decision decide_truncation(const struct replica_answer *a,
 {
     bool deleted = a->diverging_epoch < 0 && a->diverging_end <= a->leader_start;
     int64_t own = deleted ? log->end : log->own_end;
-    int64_t to = least(least(own, a->diverging_end), log->end);
+    int64_t to = min_i64(min_i64(own, a->diverging_end), log->end);
     /* Nothing would change: neither records nor an epoch without records goes. The leader's answer
      * makes no sense, and asking again at once would not end. */
     if (to == log->end && log->own_epoch == log->last_epoch)
@@ -64,7 +60,7 @@ bool replica_follower_takes(int32_t batch_epoch, int32_t leader_epoch, int32_t l
 
 int64_t replica_follower_high_watermark(int64_t leader_high_watermark, int64_t stable)
 {
-    return least(leader_high_watermark, stable);
+    return min_i64(leader_high_watermark, stable);
 }
 
 int64_t replica_backoff_ms(uint32_t failures)

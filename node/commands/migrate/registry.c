@@ -59,10 +59,7 @@ static int number_of(const cJSON *object, const char *member)
 
 static void keep(struct import *m, size_t subject, cJSON *schema, bool deleted)
 {
-    if (m->n == m->cap) {
-        m->cap = m->cap ? m->cap * 2 : 256;
-        m->item = mem_realloc(m->item, m->cap * sizeof *m->item);
-    }
+    MEM_ROOM(m->item, m->n, m->cap, 256);
     m->item[m->n++] = (struct found){.subject = subject,
                                      .id = number_of(schema, "id"),
                                      .version = number_of(schema, "version"),
