@@ -73,9 +73,8 @@ void api_get_proposal(struct api_ctx *x)
 static void put_member(struct json_writer *w, const struct json_doc *doc, uint32_t name,
                        uint32_t value)
 {
-    struct slice raw = json_raw(doc, value);
     json_name_slice(w, json_raw(doc, name));
-    json_put_raw(w, json_type(doc, value) == JSON_STRING ? slice_of(raw.p - 1, raw.n + 2) : raw);
+    json_put_raw(w, json_verbatim(doc, value));
 }
 
 /* Writes the contract's value or key section with the proposed schema. */

@@ -48,9 +48,7 @@ static void put_avro(struct avro *a, uint32_t node, unsigned depth)
         bytes_add_str(&a->text, "null");
         return;
     }
-    struct slice whole = json_raw(doc, node);
-    if (json_type(doc, node) == JSON_STRING)
-        whole = slice_of(whole.p - 1, whole.n + 2);
+    struct slice whole = json_verbatim(doc, node);
     const uint8_t *from = whole.p;
     for (uint32_t i = node; i < doc->node[node].next; i++) {
         if (json_type(doc, i) != JSON_OBJECT)

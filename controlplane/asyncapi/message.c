@@ -233,9 +233,7 @@ static void take_examples(struct taking *t, struct settings *s, const struct val
             taking_note_others(t, example, known, COUNT(known));
             if (payload == JSON_NONE)
                 continue;
-            struct slice raw = json_raw(t->doc, payload);
-            if (json_type(t->doc, payload) == JSON_STRING)
-                raw = slice_of(raw.p - 1, raw.n + 2);
+            struct slice raw = json_verbatim(t->doc, payload);
             if (seen++ == 0)
                 schema = compile(v, type);
             if (!is_valid_example(t, schema, i, raw))

@@ -202,11 +202,10 @@ static void put_module(struct package *p, const struct json_doc *doc, uint32_t k
     struct module m = {.arena = a};
     struct bytes text = {0};
     struct coding value = coding_of(doc, k, "value", a), key = coding_of(doc, k, "key", a);
-    find_type(p, &m, &value,
-              root_name(json_string_or_null(doc, json_get(doc, k, "type"), a), topic));
+    find_type(p, &m, &value, root_name(json_get_string(doc, k, "type", a), topic));
     if (key.schema.n)
         find_type(p, &m, &key, SLICE_LIT("Key"));
-    put_head(&m, topic, json_string_or_null(doc, json_get(doc, k, "description"), a), &text);
+    put_head(&m, topic, json_get_string(doc, k, "description", a), &text);
     bytes_add_slice(&text, bytes_slice(&m.text));
     bytes_printf(&text, "%sTOPIC: Topic[%s] = Topic(\n", m.classes.n ? "\n\n" : "\n", value.type);
     put_coding(&value, topic, "    ", &text);
@@ -227,7 +226,7 @@ static void put_module(struct package *p, const struct json_doc *doc, uint32_t k
 static void put_topic(struct package *p, const struct json_doc *doc, uint32_t k)
 {
     struct arena *a = &p->out->arena;
-    struct slice topic = json_string_or_null(doc, json_get(doc, k, "name"), a);
+    struct slice topic = json_get_string(doc, k, "name", a);
     struct slice format = json_string_or_null(doc, field(doc, k, "value", "format"), a);
     struct slice framing = json_string_or_null(doc, field(doc, k, "value", "framing"), a);
     if (slice_eq_str(format, "protobuf") && framing.n && !slice_eq_str(framing, "none"))
@@ -295,9 +294,7 @@ void generate_python(const struct json_doc *documents, struct slice package, str
     out->note = arena_alloc(&out->arena, (n + 1) * sizeof *out->note);
     p.name = name_choose(&scope, NAME_MODULE, package, &out->arena);
     for (uint32_t i = json_first(documents, 0); i != JSON_NONE; i = json_sibling(documents, 0, i))
-        if (slice_eq_str(
-                json_string_or_null(documents, json_get(documents, i, "kind"), &out->arena),
-                "Topic"))
+        if (slice_eq_str(json_get_string(documents, i, "kind", &out->arena), "Topic"))
             put_topic(&p, documents, i);
     put_rest(&p);
     names_free(&scope);

@@ -61,10 +61,8 @@ static void put_settings(struct json_writer *w, const struct json_doc *doc,
         struct slice name = json_raw(doc, i);
         bool told = unless && json_get_slice(unless, 0, name) != JSON_NONE;
         if (is_setting(name) && json_type(doc, value) != JSON_NULL && !told) {
-            struct slice raw = json_raw(doc, value);
-            bool text = json_type(doc, value) == JSON_STRING;
             json_name_slice(w, name);
-            json_put_raw(w, text ? slice_of(raw.p - 1, raw.n + 2) : raw);
+            json_put_raw(w, json_verbatim(doc, value));
         }
         i = json_sibling(doc, 0, value);
     }

@@ -113,10 +113,8 @@ static struct slice tagged(struct registry_ctx *x, const struct json_doc *sent,
             k = json_sibling(&old, value, list);
         }
         if (!tags) {
-            struct slice raw = json_raw(&old, value);
             json_name_slice(&w, json_string(&old, i, x->arena));
-            json_put_raw(&w, json_type(&old, value) == JSON_STRING ? slice_of(raw.p - 1, raw.n + 2)
-                                                                   : raw);
+            json_put_raw(&w, json_verbatim(&old, value));
         }
         i = json_sibling(&old, 0, value);
     }

@@ -21,10 +21,8 @@ static void put_member(struct inliner *n, const struct json_doc *doc, uint32_t i
 {
     struct arena arena;
     struct bytes value = {0};
-    struct slice raw = json_raw(doc, i + 1);
     arena_init(&arena, 0);
-    json_squeeze(json_type(doc, i + 1) == JSON_STRING ? slice_of(raw.p - 1, raw.n + 2) : raw,
-                 &value);
+    json_squeeze(json_verbatim(doc, i + 1), &value);
     json_name_slice(&n->w, json_string(doc, i, &arena));
     json_put_raw(&n->w, bytes_slice(&value));
     bytes_free(&value);

@@ -217,6 +217,5 @@ struct slice terms_default_at(struct term_finder *b, const struct json_doc *doc,
     uint32_t value = b->standard ? JSON_NONE : terms_annotation(b, doc, node, "default");
     if (json_type(doc, value) == JSON_NULL)
         return SLICE_NULL;
-    struct slice raw = json_raw(doc, value);
-    return json_type(doc, value) == JSON_STRING ? slice_of(raw.p - 1, raw.n + 2) : raw;
+    return json_verbatim(doc, value);
 }

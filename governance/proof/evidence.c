@@ -1,5 +1,6 @@
 #include "audit/lines.h"
 #include "base/codec.h"
+#include "base/json_value.h"
 #include "base/mem.h"
 #include "proof/statement.h"
 
@@ -90,7 +91,7 @@ struct proof_evidence *proof_evidence_new(const struct proof_subject *s, struct 
     e->entries_end = &e->entries;
     e->since_ms = s->arrived_ms > 0 && s->arrived_ms < s->time_ms ? s->arrived_ms : s->time_ms;
     e->key_version = proof_number(&e->catalogue, key, "catalogue_version");
-    e->producer = proof_text(&e->catalogue, key, "producer", &e->arena);
+    e->producer = json_get_string(&e->catalogue, key, "producer", &e->arena);
     select_versions(e);
     if (e->producer.n > 0)
         e->of_producer = slice_str(
@@ -271,7 +272,7 @@ static void put_versions(struct proof_evidence *e, struct json_writer *w)
         json_member_known(w, "redriven_ms", v->redriven_ms);
         json_member_bool(w, "restored", v->restored);
         json_member_known(w, "schema_id", proof_number(doc, v->node, "schema_id"));
-        json_member_text(w, "applied_by", proof_text(doc, v->node, "principal", &e->arena));
+        json_member_text(w, "applied_by", json_get_string(doc, v->node, "principal", &e->arena));
         json_name(w, "contract");
         json_put_raw(w, json_raw(doc, json_get(doc, v->node, "contract")));
         json_end_object(w);

@@ -1,6 +1,7 @@
 #include "proof/reading.h"
 
 #include "base/codec.h"
+#include "base/json_value.h"
 
 #include <stdio.h>
 
@@ -25,7 +26,7 @@ void proof_say(struct bytes *to, const char *fmt, ...)
 static const char *text_in(struct reading *x, const struct json_doc *doc, uint32_t object,
                            const char *name)
 {
-    struct slice s = proof_text(doc, object, name, x->arena);
+    struct slice s = json_get_string(doc, object, name, x->arena);
     return s.n > 0 ? arena_strdup(x->arena, s) : "";
 }
 

@@ -136,12 +136,6 @@ int proof_open(struct slice file, const uint8_t public_key[32], struct json_doc 
     return 0;
 }
 
-struct slice proof_text(const struct json_doc *doc, uint32_t object, const char *name,
-                        struct arena *a)
-{
-    return json_get_string(doc, object, name, a);
-}
-
 int64_t proof_number(const struct json_doc *doc, uint32_t object, const char *name)
 {
     uint32_t i = json_get(doc, object, name);
@@ -185,8 +179,8 @@ static struct slice get_bytes(const struct json_doc *doc, uint32_t object, const
     uint32_t i = json_get(doc, object, name);
     struct bytes plain = {0};
     if (json_type(doc, i) != JSON_OBJECT)
-        return proof_text(doc, object, name, a);
-    struct slice s = base64_get(proof_text(doc, i, "base64", a), &plain)
+        return json_get_string(doc, object, name, a);
+    struct slice s = base64_get(json_get_string(doc, i, "base64", a), &plain)
                          ? arena_copy(a, bytes_slice(&plain))
                          : SLICE_NULL;
     bytes_free(&plain);
@@ -252,7 +246,7 @@ static struct slice dead_letter_verdict(const struct sign_record *r)
 static void read_arrival(const struct json_doc *doc, uint32_t statement, struct arena *a,
                          struct proof_record *r)
 {
-    struct slice topic = proof_text(doc, statement, "topic", a), of;
+    struct slice topic = json_get_string(doc, statement, "topic", a), of;
     r->arrived_ms = r->rejected_by = -1;
     if (slice_eq(topic, r->r.topic)) { /* an ordinary topic, whatever its name */
         r->place = PROOF_IN_TOPIC;
@@ -277,7 +271,7 @@ bool proof_record_read(const struct json_doc *doc, uint32_t statement, struct ar
     if (json_type(doc, list) != JSON_ARRAY)
         return false;
     struct sign_header *h = arena_zalloc(a, doc->node[list].count + 1, sizeof *h);
-    out->r = (struct sign_record){.topic = proof_text(doc, statement, "origin", a),
+    out->r = (struct sign_record){.topic = json_get_string(doc, statement, "origin", a),
                                   .key = get_bytes(doc, statement, "key", a),
                                   .value = get_bytes(doc, statement, "value", a),
                                   .headers = h};

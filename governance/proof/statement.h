@@ -29,9 +29,7 @@ struct proof_subject proof_record_subject(const struct proof_record *r);
 int proof_open(struct slice file, const uint8_t public_key[32], struct json_doc *doc,
                uint32_t *record, uint32_t *evidence, size_t *rotations, struct err *err);
 
-/* Members of an object. The results for a missing or null member are SLICE_NULL and -1. */
-struct slice proof_text(const struct json_doc *doc, uint32_t object, const char *name,
-                        struct arena *a);
+/* Members of an object. The result for a missing or null member is -1. */
 int64_t proof_number(const struct json_doc *doc, uint32_t object, const char *name);
 int64_t proof_time(const struct json_doc *doc, uint32_t object, const char *name);
 
