@@ -11,10 +11,7 @@ enum {
 
 struct slice trace_id_unquote(struct slice text)
 {
-    while (text.n && ascii_is_space(text.p[0]))
-        text = slice_from(text, 1);
-    while (text.n && ascii_is_space(text.p[text.n - 1]))
-        text.n--;
+    text = ascii_trim(text);
     bool quoted =
         text.n > 2 && (text.p[0] == '"' || text.p[0] == '\'') && text.p[text.n - 1] == text.p[0];
     return quoted ? slice_of(text.p + 1, text.n - 2) : text;

@@ -1,5 +1,7 @@
 #include "protobuf/known.h"
 
+#include "base/calendar.h"
+
 #include <stdio.h>
 
 enum { BILLION = 1000000000 };
@@ -19,37 +21,18 @@ static void add_nanos(char *out, size_t size, int64_t nanos)
         snprintf(out, size, ".%09d", (int)nanos);
 }
 
-/* Convert a Gregorian date to days since 1970-01-01, and back (Howard Hinnant's algorithm, in
- * which years begin in March). */
-static int64_t days_of(int64_t y, int m, int d)
-{
-    y -= m <= 2;
-    int64_t era = (y >= 0 ? y : y - 399) / 400, year = y - era * 400;
-    int64_t day = (153 * (m + (m > 2 ? -3 : 9)) + 2) / 5 + d - 1;
-    return era * 146097 + year * 365 + year / 4 - year / 100 + day - 719468;
-}
-
-static void date_of(int64_t days, int *y, int *m, int *d)
-{
-    int64_t z = days + 719468, era = (z >= 0 ? z : z - 146096) / 146097, day = z - era * 146097;
-    int64_t year = (day - day / 1460 + day / 36524 - day / 146096) / 365;
-    int64_t in_year = day - (365 * year + year / 4 - year / 100), month = (5 * in_year + 2) / 153;
-    *d = (int)(in_year - (153 * month + 2) / 5 + 1);
-    *m = (int)(month < 10 ? month + 3 : month - 9);
-    *y = (int)(year + era * 400 + (*m <= 2));
-}
-
 bool known_timestamp_text(int64_t seconds, int64_t nanos, char out[KNOWN_TEXT_SIZE])
 {
-    int y, m, d;
+    int64_t y;
+    int m, d;
     char part[12];
     if (seconds < first_second || seconds > last_second || nanos < 0 || nanos >= BILLION)
         return false;
     int64_t days = (seconds - first_second) / 86400 + first_second / 86400;
     int in_day = (int)(seconds - days * 86400);
-    date_of(days, &y, &m, &d);
+    civil_from_days(days, &y, &m, &d);
     add_nanos(part, sizeof part, nanos);
-    snprintf(out, KNOWN_TEXT_SIZE, "%04d-%02d-%02dT%02d:%02d:%02d%sZ", y, m, d, in_day / 3600,
+    snprintf(out, KNOWN_TEXT_SIZE, "%04d-%02d-%02dT%02d:%02d:%02d%sZ", (int)y, m, d, in_day / 3600,
              in_day / 60 % 60, in_day % 60, part);
     return true;
 }
@@ -112,8 +95,8 @@ static bool read_zone(struct slice *s, int64_t *seconds)
 
 bool known_timestamp_read(struct slice s, int64_t *seconds, int32_t *nanos)
 {
-    int64_t part[6], zone;
-    int y, m, d;
+    int64_t part[6], zone, y;
+    int m, d;
     static const char *const between[] = {"-", "-", "T", ":", ":"};
     for (int i = 0; i < 6; i++)
         if (read_digits(&s, i == 0 ? 4 : 2, &part[i]) != (i == 0 ? 4 : 2) ||
@@ -122,8 +105,8 @@ bool known_timestamp_read(struct slice s, int64_t *seconds, int32_t *nanos)
     if (!read_nanos(&s, nanos) || !read_zone(&s, &zone) || s.n > 0 || part[1] < 1 || part[1] > 12 ||
         part[3] > 23 || part[4] > 59 || part[5] > 59)
         return false;
-    int64_t days = days_of(part[0], (int)part[1], (int)part[2]);
-    date_of(days, &y, &m, &d);
+    int64_t days = days_from_civil(part[0], (int)part[1], (int)part[2]);
+    civil_from_days(days, &y, &m, &d);
     *seconds = days * 86400 + part[3] * 3600 + part[4] * 60 + part[5] - zone;
     return d == part[2] && m == part[1] && *seconds >= first_second && *seconds <= last_second;
 }

@@ -12,10 +12,7 @@ enum { OVERHEAD_BYTES = FORMATION_NONCE_BYTES + crypto_aead_xchacha20poly1305_ie
 int formation_key(struct slice secret, uint8_t key[FORMATION_KEY_BYTES], struct err *err)
 {
     static const uint8_t context[] = "writ formation key 1";
-    while (secret.n > 0 && ascii_is_space(secret.p[secret.n - 1]))
-        secret.n--;
-    while (secret.n > 0 && ascii_is_space(secret.p[0]))
-        secret = slice_of(secret.p + 1, secret.n - 1);
+    secret = ascii_trim(secret);
     if (secret.n < FORMATION_SECRET_MIN_BYTES)
         return err_set(err, ERR_INVALID,
                        "the secret must have at least %d characters; create one with: openssl rand "

@@ -18,17 +18,11 @@ struct writer {
 
 static int encode_struct(struct writer *w, const struct wire_struct *s, const uint8_t *in);
 
-static void put_uvarint(struct bytes *out, uint64_t v)
-{
-    uint8_t text[10];
-    bytes_add(out, text, varint_put(text, v));
-}
-
 /* n is -1 for null. */
 static void put_length(struct writer *w, size_t width, int64_t n)
 {
     if (w->flexible)
-        put_uvarint(w->out, (uint64_t)(n + 1));
+        bytes_add_varint(w->out, (uint64_t)(n + 1));
     else if (width == 2)
         bytes_add_be16(w->out, (uint16_t)n);
     else
@@ -157,7 +151,7 @@ static bool field_is_default(const struct wire_field *f, const uint8_t *in, cons
 /* The size precedes the bytes and is a varint: write the bytes, then push them aside for it. */
 static int encode_tagged_field(struct writer *w, const struct wire_field *f, const uint8_t *in)
 {
-    put_uvarint(w->out, (uint64_t)f->tag);
+    bytes_add_varint(w->out, (uint64_t)f->tag);
     size_t start = w->out->n;
     int rv = encode_field(w, f, in);
     if (rv != 0)
@@ -183,7 +177,7 @@ static int encode_tagged(struct writer *w, const struct wire_struct *s, const ui
     unsigned n = 0;
     for (size_t i = 0; i < s->fields_n; i++)
         n += writes_tag(w, s, &s->field[i], in);
-    put_uvarint(w->out, n);
+    bytes_add_varint(w->out, n);
     for (size_t i = 0; n > 0 && i < s->fields_n; i++) {
         if (!writes_tag(w, s, &s->field[i], in))
             continue;
