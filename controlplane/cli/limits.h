@@ -12,7 +12,6 @@ enum {
     CLI_HEADERS_MAX = 64,  /* --header */
     CLI_FILE_MAX_BYTES = DOCUMENTS_FILE_MAX_BYTES,
     CLI_VALUE_MAX_BYTES = 64 * 1024 * 1024, /* a record's value on standard input */
-    CLI_BATCH_MAX_BYTES = 1024 * 1024 * 1024,
     CLI_KEY_FILE_MAX_BYTES = 4096,
     CLI_PAGES_MAX = 100000,
     CLI_PAGE_ITEMS = 1000, /* asked for at once: the API's limit */
