@@ -29,9 +29,6 @@ int avro_compile_with(struct slice text, const struct schema_reference *refs, si
                       struct schema_problem *problem, struct err *err);
 void avro_free(struct avro_schema *s);
 
-/* The schema in Parsing Canonical Form; two schemas with equal forms read and write the same. */
-void avro_canonical(const struct avro_schema *s, struct bytes *out);
-
 /* Appends the schema with its references inlined. False: it nests too deeply. */
 bool avro_inline(const struct avro_schema *s, struct bytes *out);
 enum schema_likeness avro_likeness(const struct avro_schema *writer,

@@ -35,7 +35,7 @@ set_tests_properties(record_errors PROPERTIES TIMEOUT 900 LABELS soak
                      FIXTURES_REQUIRED clients_packages)
 
 # Avro beside fastavro and Apache's package. Needs PyPI: .ci/run.
-add_executable(avro_values avro_values.c)
+add_executable(avro_values avro_values.c ../lib/avro_canonical.c)
 writ_link(avro_values USES avro)
 add_test(NAME avro_values COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/avro_values.sh ${CMAKE_BINARY_DIR} 1 1000)
 set_tests_properties(avro_values PROPERTIES TIMEOUT 600 LABELS "ci")

@@ -5,6 +5,7 @@
  *   CANONICAL <tab> JSON <tab> HEX      the value as JSON, and the value that this stands for
  * avro_values --pairs: two schemas a line; can the second read what the first wrote, and does it
  * take it as it stands? */
+#include "../lib/avro_canonical.h"
 #include "avro/avro.h"
 #include "base/codec.h"
 

@@ -1,6 +1,7 @@
 /* A schema, a zero byte, a value as JSON. A schema that is taken has a canonical form that is taken
  * too and is its own; a value that can be encoded is valid, and comes back the same from its print.
  */
+#include "../../lib/avro_canonical.h"
 #include "avro/avro.h"
 #include "base/check.h"
 

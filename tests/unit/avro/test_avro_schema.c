@@ -2,6 +2,7 @@
 #include "avro/avro.h"
 #include "avro/limits.h"
 
+#include "../../lib/avro_canonical.h"
 #include "../../lib/speed.h"
 
 #include <setjmp.h>

@@ -1,6 +1,7 @@
-/* Parsing Canonical Form and its fingerprint, as defined in the specification. */
-#include "avro/internal.h"
+/* Parsing Canonical Form, as defined in the Avro specification. */
+#include "avro_canonical.h"
 
+#include "avro/internal.h"
 #include "base/json_write.h"
 #include "base/map.h"
 
