@@ -69,9 +69,9 @@ class Accounts:
             place = record.topic, record.partition
             if record.customer in self.erasures:
                 reasons["erasure"].append(record)
-            elif self._has_expired(record) and record.offset < first.get(place, NEVER):
+            elif self._has_expired(record) and (record.offset or 0) < first.get(place, NEVER):
                 reasons["retention"].append(record)
-            elif self.topics[record.topic].is_compacted and record.offset < newest.get((place, record.key), -1):
+            elif self.topics[record.topic].is_compacted and (record.offset or 0) < newest.get((place, record.key), -1):
                 reasons["compaction"].append(record)
             else:
                 reasons["lost"].append(record)

@@ -32,6 +32,7 @@ def test_losses():
         assert faults(records, log(*sorted({0, 1, 2} - {n}))) == {"lost": [n]}
     assert faults(records, []) == {"lost": [0, 1, 2]}
     assert faults(records, log(0), before=2) == {"lost": [1]}
+    assert faults([sent(0, offset=None)], []) == {"lost": [0]} and not faults([sent(0, offset=None)], log(0))
     doubtful = [sent(0, offset=None, acknowledged_at=NEVER)]
     assert not faults(doubtful, []) and not faults(doubtful, log(0))
 

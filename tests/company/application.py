@@ -39,7 +39,7 @@ class Application(threading.Thread):
                 if self.ending.wait(began + self.period_s - time.monotonic()):
                     break
             self.finish()
-        except Exception as error:
+        except Exception as error:  # noqa: BLE001 (a check reports it)
             self.books.errors.append(f"{self.name} has stopped: {error!r}")
             if not self.ending.is_set():
                 traceback.print_exc()

@@ -45,13 +45,11 @@ class Books:
         return record, value
 
     def acknowledge(self, record, offset):
-        if record.is_valid and offset is None:
-            self.errors.append(f"{record.topic}/{record.partition} has acknowledged a record without an offset")
-            return
+        """librdkafka reports no offset if only the success of a later batch has shown that the record is stored."""
         record.offset = offset
         if record.transaction is None:
             record.acknowledged_at = time.monotonic()
-        if record.is_valid:
+        if record.is_valid and offset is not None:
             self.ends[record.topic, record.partition] = offset + 1
 
     def accounts(self, before=NEVER):

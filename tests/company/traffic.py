@@ -116,7 +116,8 @@ class Traffic:
 
     def plant_loss(self, topic):
         """Removes one acknowledged record from the cluster. The books are not told."""
-        record = random.Random(self.company.seed).choice([r for r in self.books.accounts().due({topic}) if r.customer not in self.books.erasures][-5:])
+        candidates = [r for r in self.books.accounts().due({topic}) if r.offset is not None and r.customer not in self.books.erasures]
+        record = random.Random(self.company.seed).choice(candidates[-5:])
         self.company.writ("erase", topic, "--partition", record.partition, "--offsets", record.offset, "--accept", "loses-records", "--no-wait")
         self.company.say(f"  planted the loss of {describe([record])}")
         return record
@@ -137,7 +138,7 @@ class Traffic:
         seen, stalled = read_logs(self.company, dict.fromkeys(ends, OFFSET_BEGINNING), patience_s=STALLED_S)
         reached = {(got.topic, got.partition): got.offset for got in seen}
         self.unreadable |= {r.n for r in self.books.accounts().due(self.catalogue.topics)
-                            if (place := (r.topic, r.partition)) in stalled and reached.get(place, -1) < r.offset < ends[place]}
+                            if (place := (r.topic, r.partition)) in stalled and (r.offset is None or reached.get(place, -1) < r.offset < ends[place])}
         return [got for got in seen if got.offset < ends[got.topic, got.partition]]
 
     def _check_logs(self, findings, site, step, names, before):
