@@ -22,7 +22,8 @@ file(GLOB folders LIST_DIRECTORIES true CONFIGURE_DEPENDS
      ${CMAKE_CURRENT_SOURCE_DIR}/unit/* ${CMAKE_CURRENT_SOURCE_DIR}/fuzz/*
      ${CMAKE_CURRENT_SOURCE_DIR}/layer ${CMAKE_CURRENT_SOURCE_DIR}/real
      ${CMAKE_CURRENT_SOURCE_DIR}/compat ${CMAKE_CURRENT_SOURCE_DIR}/bench
-     ${CMAKE_CURRENT_SOURCE_DIR}/system ${CMAKE_CURRENT_SOURCE_DIR}/clients)
+     ${CMAKE_CURRENT_SOURCE_DIR}/system ${CMAKE_CURRENT_SOURCE_DIR}/clients
+     ${CMAKE_CURRENT_SOURCE_DIR}/company)
 foreach(dir IN LISTS folders)
   if(EXISTS ${dir}/CMakeLists.txt)
     add_subdirectory(${dir})

@@ -2,7 +2,8 @@
 add_library(disk_model MODULE disk_model.c)
 
 add_test(NAME company_instruments COMMAND ${WRIT_PYTHON} ${CMAKE_CURRENT_SOURCE_DIR}/self_test.py)
-set_tests_properties(company_instruments PROPERTIES LABELS system TIMEOUT 300)
+add_test(NAME company_accounting COMMAND ${WRIT_PYTHON} ${CMAKE_CURRENT_SOURCE_DIR}/accounting_test.py)
+set_tests_properties(company_instruments company_accounting PROPERTIES LABELS system TIMEOUT 300)
 
 # Scale 1 is a step of .ci/release. A sanitizer's runtime cannot be loaded after the disk model.
 if(NOT WRIT_SANITIZE)
