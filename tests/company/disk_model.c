@@ -37,17 +37,21 @@ enum {
 struct volume {
     _Atomic int64_t sync_us, operations_per_s, bytes_per_s, capacity_bytes, is_hung;
     _Atomic int64_t used_bytes, operations, written_bytes, syncs;
+    /* Syncs of files that had none for a second, unlike a journal; those that began beside no
+     * other. */
+    _Atomic int64_t cold_syncs, lone_cold_syncs;
 };
 
 /* By inode, because a file stays dirty when it is closed. */
 struct file {
     struct file *next;
     ino_t inode;
-    int64_t used_bytes, dirty_bytes;
+    int64_t used_bytes, dirty_bytes, synced_ns;
     bool is_dirty;
 };
 
 static struct volume *volume;
+static _Atomic int cold_syncs_running;
 static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
 static struct file *files[BUCKETS];
 static int64_t operations_end_ns, bytes_end_ns; /* when all that is queued will have been served */
@@ -259,11 +263,20 @@ int fsync(int fd)
         return -1;
     pthread_mutex_lock(&lock);
     struct file *f = *slot_of(s.st_ino);
-    if (!f)
+    bool is_cold = f && now_ns() - f->synced_ns > NS_PER_S;
+    if (is_cold) {
+        volume->cold_syncs++;
+        volume->lone_cold_syncs += cold_syncs_running++ == 0;
+    }
+    if (f) {
+        f->synced_ns = now_ns();
+        if (f->is_dirty)
+            write_back(f, INT64_MAX);
+    } else {
         enqueue(0); /* a directory */
-    else if (f->is_dirty)
-        write_back(f, INT64_MAX);
+    }
     unlock_and_wait(true);
+    cold_syncs_running -= is_cold;
     return 0;
 }
 
@@ -277,8 +290,10 @@ void sync(void)
     pthread_mutex_lock(&lock);
     for (int i = 0; i < BUCKETS; i++)
         for (struct file *f = files[i]; f; f = f->next)
-            if (f->is_dirty)
+            if (f->is_dirty) {
                 write_back(f, INT64_MAX);
+                volume->cold_syncs++;
+            }
     unlock_and_wait(true);
 }
 

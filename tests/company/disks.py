@@ -12,7 +12,7 @@ SYNC_US, OPERATIONS_PER_S, BYTES_PER_S = 3000, 3000, 125_000_000
 class Disk(ctypes.Structure):
     """`struct volume`. The first five fields may be changed at any time."""
     _fields_ = [(name, ctypes.c_int64) for name in ("sync_us", "operations_per_s", "bytes_per_s", "capacity_bytes", "is_hung",
-                                                    "used_bytes", "operations", "written_bytes", "syncs")]
+                                                    "used_bytes", "operations", "written_bytes", "syncs", "cold_syncs", "lone_cold_syncs")]
 
     def heal(self):
         self.sync_us, self.operations_per_s, self.bytes_per_s, self.is_hung = SYNC_US, OPERATIONS_PER_S, BYTES_PER_S, 0

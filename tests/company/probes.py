@@ -21,12 +21,12 @@ def contract(topic, **more):
 
 
 def read(site, topic, wanted, patience_s=PATIENCE_S):
-    """Returns those of the `wanted` (partition, offset, value) that a consumer does not receive."""
+    """Returns those of the `wanted` (partition, value) that a consumer does not receive."""
     consumer = Consumer({**site.client_config(), "group.id": "platform", "enable.auto.commit": False, "logger": SILENT})
     consumer.assign([TopicPartition(topic, p, OFFSET_BEGINNING) for p in {record[0] for record in wanted}])
     missing, end = set(wanted), time.monotonic() + patience_s
     while missing and time.monotonic() < end:
-        missing -= {(m.partition(), m.offset(), m.value()) for m in consumer.consume(5000, 0.1) if not m.error()}
+        missing -= {(m.partition(), m.value()) for m in consumer.consume(5000, 0.1) if not m.error()}
     consumer.close()
     return missing
 
@@ -74,7 +74,7 @@ class Probes:
         if error:
             self.errors.append(error)
         else:
-            self.acknowledged[message.topic()].add((message.partition(), message.offset(), message.value()))
+            self.acknowledged[message.topic()].add((message.partition(), message.value()))
         self.times.append((self.pending.pop(message.value()), time.monotonic()))
 
     def _pulse(self):

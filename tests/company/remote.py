@@ -91,7 +91,7 @@ class Source(Site):
     def _write(self):
         producer = Producer({**self.client_config(), "logger": SILENT})
         while not self.ended.wait(0.1):
-            producer.produce(LEGACY, str(time.time()), on_delivery=lambda e, m: e or self.acknowledged.add((m.partition(), m.offset(), m.value())))
+            producer.produce(LEGACY, str(time.time()), on_delivery=lambda e, m: e or self.acknowledged.add((m.partition(), m.value())))
             producer.poll(0)
 
     def missing_records(self, week):

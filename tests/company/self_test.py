@@ -103,6 +103,18 @@ def test_normal_slow_and_hung_syncs(disk):
 
 
 @on_volume
+def test_serial_syncs_are_told_from_concurrent_ones(disk):
+    for name in range(10):
+        os.fsync(written(name))
+    assert (disk.cold_syncs, disk.lone_cold_syncs) == (10, 10)
+    disk.is_hung = True
+    for name in range(10, 20):
+        threading.Thread(target=os.fsync, args=(written(name),), daemon=True).start()
+    wait(lambda: disk.syncs == 20)
+    assert (disk.cold_syncs, disk.lone_cold_syncs) == (20, 11)
+
+
+@on_volume
 def test_free_space_follows_use(_disk):
     def free_mib():
         return round(os.statvfs(".").f_bavail * os.statvfs(".").f_frsize / MIB)

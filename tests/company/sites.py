@@ -127,7 +127,7 @@ class Site:
         once, end = {"Idempotency-Key": os.urandom(8).hex()}, time.monotonic() + PATIENCE_S
         while True:
             status, result, _ = self.http(method, path, body, once, **options)
-            if status != 503 or result.get("code") not in ELECTION_CODES or time.monotonic() > end:
+            if status != 503 or result.get("code") not in (*ELECTION_CODES, "starting") or time.monotonic() > end:
                 assert status // 100 == 2, f"{method} {path}: {status} {str(result)[:1500]}"
                 return result
             time.sleep(0.2)

@@ -7,6 +7,7 @@ import threading
 from pathlib import Path
 
 RESTART_AFTER_S, STOP_TIMEOUT_S = 1, 90
+GAVE_UP = 70  # the exit status of a node whose disk has hung for too long
 # Leads the process group. Its input ends when this process does, even by SIGKILL.
 GUARD = """trap '' HUP INT TERM; read -r _; setsid sh -c 'kill -9 -"$0"; sleep 0.2; rm -rf "$1" || rm -rf "$1"' $$ "$0"; exit"""
 
@@ -65,6 +66,6 @@ class Supervisor:
         while not self.ended.wait(RESTART_AFTER_S):
             with self.lock:
                 for node in [n for n in self.wanted if not n.pid and not self.ended.is_set()]:
-                    if status := node.process.returncode:
+                    if (status := node.process.returncode) and not (status == GAVE_UP and "has not completed" in node.log_tail()):
                         self.crashes.append(f"{node.log.stem} exited with status {status}: {node.log_tail()}")
                     self.start(node)

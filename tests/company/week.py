@@ -110,7 +110,7 @@ class Week:
                 self.ask_status()
         with self.findings.attempt(f"{name}.recovery"):
             self.settle()
-        tried(self.probes.archive)
+            tried(self.probes.archive)
         waits = self.waits(start) + self.more_waits
         row = Row(name, time.monotonic() - start, max(waits, default=0), target_s, quantile(waits, 0.99), self.worst_status())
         self.rows.append(row)

@@ -1,10 +1,11 @@
 """The events in which disks are busy, slow or hung."""
 import time
 
+from disks import OPERATIONS_PER_S
 from probes import PULSE, QUIET
 from report import duration, quantile
 
-SLOW_SYNC_US = 500_000
+SLOW_SYNC_US, STALL_S = 500_000, 2
 
 
 def ordinary_day(week):
@@ -15,11 +16,22 @@ def ordinary_day(week):
 
 
 def bulk_load(week):
-    start, before = time.monotonic(), week.company.cpu_seconds()
+    company = week.company
+
+    def counters():
+        return [time.monotonic(), company.cpu_seconds(),
+                *(sum(getattr(n.disk, name) for n in company.nodes.values()) for name in ("operations", "cold_syncs", "lone_cold_syncs"))]
+
+    before = counters()
     load = week.traffic.bulk_load(week.seconds(40, 2))
-    week.more_waits = list(load["waits"])
+    seconds, cpu_s, operations, files, lone = (after - first for first, after in zip(before, counters(), strict=True))
+    week.more_waits, rate = list(load["waits"]), operations / seconds / len(company.nodes)
     week.findings.figure("bulk-load: MB/s accepted", load["mb_s"], f"{load['offered_mb_s']:.3g}")
-    week.findings.figure("bulk-load: cores that the nodes use", (week.company.cpu_seconds() - before) / (time.monotonic() - start))
+    week.findings.figure("bulk-load: cores that the nodes use", cpu_s / seconds)
+    if week.is_timed:  # a long wait alone could be due to the processors
+        week.check("checkpoints", max(load["waits"]) < STALL_S or lone <= files / 2,
+                   f"writes waited {max(load['waits']):.1f} s at {load['mb_s']:.1f} MB/s, while {lone} of {files} files were synced one at a time "
+                   f"and a disk served {rate:.0f} of its {OPERATIONS_PER_S} operations a second")
 
 
 def in_sync_sets(week, number, topic):
@@ -45,14 +57,16 @@ def slow_disk(week):
         week.expect("in-sync", 1, lambda: in_sync_sets(week, number, QUIET))
 
 
-def hang(week, number):
+def hang(week, number, kept_role=None):
+    """Lasts less than the 20 s after which a node ends itself. kept_role() describes a role that it must give up first."""
     week.company.say(f"  the disk of node {number} hangs")
     week.company.disk[number].is_hung = True
-    end = time.monotonic() + week.seconds(15, 0)
-    week.expect("leaders", 5, lambda: any(p["leader"] == number for p in week.partitions(PULSE)) and f"node {number} still leads")
-    week.expect("in-sync", week.seconds(5, 2), lambda: in_sync_sets(week, number, QUIET))
+    start = time.monotonic()
+    if not kept_role or week.expect("role", 6, kept_role):
+        week.expect("leaders", 5, lambda: any(p["leader"] == number for p in week.partitions(PULSE)) and f"node {number} still leads")
+        week.expect("in-sync", 3, lambda: in_sync_sets(week, number, QUIET))
     week.probes.send(QUIET)
-    time.sleep(max(0, end - time.monotonic()))
+    time.sleep(max(0, start + week.seconds(16, 0) - time.monotonic()))
 
 
 def hung_leader(week):
@@ -70,11 +84,9 @@ def hung_coordinator(week):
 
     number = max((n["id"] for n in week.members() if not n["controller"]), key=coordinators().count)
     assert number in coordinators(), "only the controller coordinates groups"
-    hang(week, number)
-    week.expect("role", 1, lambda: number in coordinators() and f"node {number} still coordinates groups")
+    hang(week, number, lambda: number in coordinators() and f"node {number} still coordinates groups")
 
 
 def hung_controller(week):
     number = next(n["id"] for n in week.members() if n["controller"])
-    hang(week, number)
-    week.expect("role", 1, lambda: week.company.get("/v1/status?scope=node")["controller"] in (number, None) and "there is no new controller")
+    hang(week, number, lambda: week.company.get("/v1/status?scope=node")["controller"] in (number, None) and "there is no new controller")

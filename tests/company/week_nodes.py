@@ -8,7 +8,10 @@ from sites import PATIENCE_S, VOTERS
 def rolling_restart(week):
     company, longest_s = week.company, 0.0
     for number in week.random.sample(list(company.nodes), len(company.nodes)):
-        company.writ("node", "turn", number, "--wait", "--timeout", f"{PATIENCE_S}s")
+        if week.is_timed:  # turns are at least 15 s apart
+            company.writ("node", "turn", number, "--wait", "--timeout", f"{PATIENCE_S}s")
+        else:
+            week.settle()
         start = time.monotonic()
         company.stop(number)
         status = company.nodes[number].process.returncode
