@@ -6,8 +6,11 @@ from typing import Any
 
 from backup import Place, backup, restore, writ
 from backup_beside import TEAM, WEB, apply
-from backup_kept import create_on, elect, lose_volume
+from backup_kept import OFF, TOPIC, create_on, elect, lose_volume
 from cluster import Cluster
+from object_stores import SmallStore
+from raw_client import Client
+from standby_node import pair
 from upgrade import MAIN, Upgraded, files_of
 from webhook_receiver import POLICY, Receiver
 
@@ -96,6 +99,19 @@ def test_the_command_of_0_4_0_keeps_working() -> None:
     keeps_working("0.4.0")
 
 
+def test_a_feature_that_was_removed_again_leaves_backups_readable() -> None:
+    with Place() as place, node_of(MAIN) as n:
+        fill(n)
+        apply(n, {**PEOPLE, "behaviour": {"decoding": "newest"}})
+        apply(n, PEOPLE)
+        for release in "0.3.0", "0.4.0":
+            run(release, n, "backup", place / release)
+            with node_of(release) as old:
+                run(release, old, "restore", place / release)
+                assert old.http("GET", "/v1/topics/shop.people/history")[0] == 200
+                assert old.consume("shop.people") == [ADA, BOB]
+
+
 def rejected(release: str, n: Any, reason: str, *words: str) -> None:
     told = " ".join(run(release, n, *words, code=1).stderr.split())
     assert f"writ {release} cannot" in told and reason in told, told
@@ -155,6 +171,43 @@ def test_an_older_backup_is_rejected_after_an_unclean_election() -> None:
         elect(c, "lost")
         c.produce("lost", ["new", "newer"])
         rejected("0.3.0", c, "lost/0 may have used offsets twice", "backup", place / "b")
+
+
+def test_an_older_backup_is_rejected_with_a_tier_or_a_link() -> None:
+    with Place() as place, SmallStore() as store, node.Node(*OFF, *store.flags) as source, node.Node(*OFF) as n:
+        create_on(source, 1, "t")
+        run("0.3.0", source, "backup", place / "tiered")
+        with Client(source) as client:
+            client.configure(TOPIC, "t", "remote.storage.enable", "true")
+        rejected("0.3.0", source, "(topic t:", "backup", place / "tiered")
+        run("0.4.0", source, "backup", place / "tiered")
+        apply(n, {"kind": "Link", "name": "old", "topics": ["other"], "source": {"servers": [source.kafka], "tls": "off"}})
+        rejected("0.3.0", n, "(Link old:", "backup", place / "linked")
+        run("0.4.0", n, "backup", place / "linked")
+
+
+def test_an_older_backup_is_rejected_at_both_sites() -> None:
+    with Place() as place, pair() as (primary, standby):
+        rejected("0.3.0", primary, "needs writ 0.4.0", "backup", place / "b")
+        rejected("0.3.0", standby, "pair of sites", "backup", place / "b")
+        run("0.4.0", primary, "backup", place / "b")
+
+
+def test_an_older_restore_is_rejected_during_a_refill() -> None:
+    with Place() as place, Cluster(*OFF) as c:
+        create_on(c, 3, "lost")
+        c.produce("lost", ["old"])
+        backup(c, place / "b")
+        lose_volume(c, 3)
+        node.wait(lambda: c.http("POST", "/v1/topics/lost/partitions/0/elect?unclean=true")[0] == 422, 120)
+        words = "restore", place / "b", "--beside", "--topic", "lost"
+        file = next(pathlib.Path(place / "b").rglob("*.batches"))
+        aside = file.rename(place / "aside")
+        assert "held back from clients" in run(MAIN, c, *words, *ACCEPT, code=1).stderr
+        aside.rename(file)
+        rejected("0.3.0", c, "lost/0 is being refilled", *words)
+        run(MAIN, c, *words, *ACCEPT)
+        assert c.consume("lost") == ["old"]
 
 
 def upgrade_all_but_one(c: Upgraded, release: str) -> None:
