@@ -97,6 +97,49 @@ def test_0_4_0_keeps_a_fallback() -> None:
     keeps_a_fallback("0.4.0")
 
 
+def test_a_fallback_for_0_3_0_loses_erased_records_of_a_deleted_topic() -> None:
+    with Place() as place, Upgraded(1, "0.3.0") as n:
+        fill(n)
+        run("0.3.0", n, "backup", place / "b")
+        upgrade(n)
+        apply(n, {**PEOPLE, **PERSONAL}, {**PEOPLE, **PERSONAL, "name": "shop.others"})
+        run(MAIN, n, "backup", place / "b")
+        run(MAIN, n, "delete", "topic", "shop.people", *ACCEPT)
+        erase(n, "bob")
+        run(MAIN, n, "backup", place / "b")
+        assert not has(place / "b", BOB) and has(place / "b/release-0.3.0", ADA)
+
+
+def test_a_fallback_for_0_4_0_ignores_the_cut_of_an_earlier_topic() -> None:
+    with Place() as place, Upgraded(1, "0.4.0") as n:
+        fill(n)
+        cut(n, "2")
+        run(MAIN, n, "delete", "topic", "shop.people", *ACCEPT)
+        fill(n)
+        run("0.4.0", n, "backup", place / "b")
+        upgrade(n)
+        apply(n, {**PEOPLE, **NEWER["0.4.0"]})
+        run(MAIN, n, "backup", place / "b", "--forget-deleted")
+        assert has(place / "b/release-0.4.0", ADA)
+
+
+def test_0_4_0_does_not_save_beside_a_fallback() -> None:
+    with Place() as place, Upgraded(1, "0.3.0") as n:
+        fill(n)
+        run("0.3.0", n, "backup", place / "b")
+        upgrade(n)
+        apply(n, {**PEOPLE, **PERSONAL})
+        run(MAIN, n, "backup", place / "b")
+        erase(n, "bob")
+        assert "later release" in run("0.4.0", n, "backup", place / "b", code=1).stderr
+        assert "no complete backup has run since" in run(MAIN, n, "erase", "status", "1", "-o", "json").stdout
+        run(MAIN, n, "backup", place / "b")
+        run("0.4.0", n, "backup", place / "b", code=1)
+        assert restored("0.4.0", place / "b") == [ADA]
+        run(MAIN, n, "backup", place / "b", "--forget-fallback")
+        run("0.4.0", n, "backup", place / "b")
+
+
 def test_a_bucket_survives_an_interruption_at_every_write() -> None:
     """The first run after the upgrade creates the fallback and erases from it. A later one removes it."""
     fallback = WHERE + "/release-0.3.0"

@@ -25,6 +25,7 @@ void erased_set_view(struct erased *e, const struct view *view)
                           .is_completed = e->is_completed,
                           .erasures_n = e->erasures_n,
                           .view = view,
+                          .later_view = e->later_view,
                           .dropped = e->dropped,
                           .dropped_again = e->dropped_again,
                           .leaves_attachments = e->leaves_attachments,
@@ -133,6 +134,18 @@ static void begin(struct erased *e)
             subject_set_add(&e->subjects, e->erasure[i]->salt, e->erasure[i]->digest, i);
 }
 
+/* An erasure records no subject for a deleted topic, whose contract may have declared one only
+ * after this backup was made. */
+static struct subject_items declared_items(const struct erased *e, const struct view_topic *t)
+{
+    const struct view_topic *later =
+        e->later_view != NULL ? view_topic_by_name(e->later_view, t->name) : NULL;
+    struct subject_items items = {0};
+    if (later != NULL && !later->deleted)
+        items = record_subject_items(e->later_view, later);
+    return items.n > 0 ? items : record_subject_items(e->view, t);
+}
+
 bool erased_select(struct erased *e, const struct erased_source *source)
 {
     ASSERT(e->view != NULL && source->topic != NULL && source->partition >= 0);
@@ -140,7 +153,7 @@ bool erased_select(struct erased *e, const struct erased_source *source)
     if (e->ids == NULL)
         begin(e);
     e->source = *source;
-    e->items = record_subject_items(e->view, source->topic);
+    e->items = declared_items(e, source->topic);
     e->range_n = 0;
     e->is_searched = true;
     e->is_covered = e->subjects_differ = false;

@@ -29,7 +29,8 @@ struct erased {
     const struct view_erasure *const *erasure;
     const bool *is_completed; /* for each: it was applied earlier, so only its own ends count */
     size_t erasures_n;
-    const struct view *view; /* the backup's catalogue */
+    const struct view *view;       /* the backup's catalogue */
+    const struct view *later_view; /* for a fallback, that of the enclosing location; or NULL */
 
     uint64_t dropped, unreadable; /* records, in all calls of erased_filter */
     uint64_t dropped_again;  /* of `dropped`, second copies: the files of a cut overlap others */

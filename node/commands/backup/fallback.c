@@ -174,6 +174,7 @@ int fallback_create(struct place *p, enum view_level level, fallback_step *step,
     manifest_init(&m);
     int rc = manifest_read(p, MANIFEST_DONE, &m, err);
     m.garbage_n = 0;
+    m.has_fallback = false;
     rc = rc == 0 ? copy_backup(&w, &m) : rc == ERR_NOT_FOUND ? 0 : rc;
     manifest_free(&m);
     bytes_free(&w.data);

@@ -113,6 +113,7 @@ struct manifest {
      * fallback before it can no longer restore this backup. VIEW_LEVEL_FIRST: not recorded. */
     enum view_level origin, restorable_by;
     enum behaviour_choice cut_records;
+    bool has_fallback;             /* perhaps an incomplete one */
     int64_t began_ms, finished_ms; /* of the last run; 0: it has not ended */
     struct manifest_file catalogue, groups, secrets;
     struct manifest_partition audit;
@@ -136,6 +137,9 @@ void manifest_free(struct manifest *m);
 /* Fails with ERR_NOT_FOUND, ERR_CORRUPT, or ERR_UNSUPPORTED if a later release wrote it. */
 int manifest_read(struct place *p, const char *name, struct manifest *m, struct err *err);
 int manifest_write(struct place *p, const char *name, const struct manifest *m, struct err *err);
+/* Removes MANIFEST_WORK. Beside a fallback, it leaves a marker that stops writ backup of releases
+ * before 0.5.0, which would not erase from the fallback. manifest_read takes it for no file. */
+int manifest_end_work(struct place *p, const struct manifest *m, struct err *err);
 
 struct manifest_topic *manifest_topic(struct manifest *m, const char *name); /* or NULL */
 struct manifest_topic *manifest_add_topic(struct manifest *m);

@@ -8,6 +8,10 @@
 
 #include <stdio.h>
 
+/* Only MANIFEST_WORK has this format. Earlier releases read that file to save, not to restore. */
+enum { FORMAT_WITH_FALLBACK = 2 };
+static const char fallback_marker[] = "{\"writ_backup\":2,\"has_fallback\":true}\n";
+
 /* ---- writing ---- */
 
 static void put_file(struct json_writer *w, const struct manifest_file *f)
@@ -178,13 +182,24 @@ static bool has_wrong_sum(struct slice text)
     return memcmp(text.p + text.n - line + begin, sum, DIGEST_TEXT_BYTES - 1) != 0;
 }
 
+int manifest_end_work(struct place *p, const struct manifest *m, struct err *err)
+{
+    if (!m->has_fallback)
+        return p->remove(p, MANIFEST_WORK, err);
+    int rc = p->put(p, MANIFEST_WORK, slice_str(fallback_marker), err);
+    return rc == ERR_CONFLICT ? 0 : rc; /* a later run has begun */
+}
+
 int manifest_write(struct place *p, const char *name, const struct manifest *m, struct err *err)
 {
     struct bytes text = {0};
     struct json_writer w;
     json_writer_init(&w, &text);
     json_begin_object(&w);
-    json_member_int(&w, "writ_backup", MANIFEST_FORMAT);
+    bool stops_older = m->has_fallback && strcmp(name, MANIFEST_WORK) == 0;
+    json_member_int(&w, "writ_backup", stops_older ? FORMAT_WITH_FALLBACK : MANIFEST_FORMAT);
+    if (m->has_fallback)
+        json_member_bool(&w, "has_fallback", true);
     json_member_cstr(&w, "id", m->id);
     json_member_cstr(&w, "cluster_id", m->cluster_id);
     json_member_cstr(&w, "source", m->source != NULL && m->source[0] != '\0' ? m->source : NULL);
@@ -403,7 +418,8 @@ static int read_all(struct reader *r, const char *name, struct err *err)
     int64_t format = get_int(r, 0, "writ_backup");
     if (r->bad)
         return err_set(err, ERR_CORRUPT, "%s is not the manifest of a backup", name);
-    if (format != MANIFEST_FORMAT)
+    m->has_fallback = json_type(d, member(r, 0, "has_fallback")) == JSON_TRUE;
+    if (format != MANIFEST_FORMAT && (format != FORMAT_WITH_FALLBACK || !m->has_fallback))
         return err_set(err, ERR_UNSUPPORTED, "%s was written by a later release", name);
     m->id = get_text(r, 0, "id");
     m->cluster_id = get_text(r, 0, "cluster_id");
@@ -449,6 +465,8 @@ int manifest_read(struct place *p, const char *name, struct manifest *m, struct 
     struct bytes text = {0};
     struct reader r = {.m = m};
     int rc = p->get(p, name, MANIFEST_MAX_BYTES, &text, err);
+    if (rc == 0 && slice_eq_str(bytes_slice(&text), fallback_marker))
+        rc = err_set(err, ERR_NOT_FOUND, "%s describes no run", name);
     if (rc == 0 && json_parse(&r.doc, bytes_slice(&text), NULL, err) != 0)
         rc = err_set(err, ERR_CORRUPT, "%s is damaged: %s", name, r.doc.error);
     if (rc == 0)

@@ -89,12 +89,13 @@ static int confirm_base(struct save *s, struct err *err)
     done.run = "";
     int rc = manifest_read(s->place, MANIFEST_DONE, &done, err);
     bool same = strcmp(done.run, s->m.base) == 0;
+    s->m.has_fallback |= done.has_fallback;
     manifest_free(&done);
     if (rc != 0 && rc != ERR_NOT_FOUND)
         return rc;
     if (same)
         return 0;
-    (void)s->place->remove(s->place, MANIFEST_WORK, err);
+    (void)manifest_end_work(s->place, &s->m, err);
     return err_set(
         err, ERR_CONFLICT,
         "another run of writ backup has just finished; this run stops, and the backup is "
@@ -171,7 +172,7 @@ int save_commit(struct save *s, struct err *err)
     if (rc == 0)
         rc = manifest_write(s->place, MANIFEST_DONE, m, err);
     if (rc == 0)
-        rc = s->place->remove(s->place, MANIFEST_WORK, err);
+        rc = manifest_end_work(s->place, m, err);
     for (size_t i = 0; i < garbage_n && rc == 0; i++)
         rc = s->place->remove(s->place, m->garbage[i], err);
     m->garbage_n = 0;

@@ -2,8 +2,10 @@
  * for that release, and removes erased and purged records from the fallbacks. */
 #include "commands/backup/save.h"
 
+#include "base/minmax.h"
 #include "commands/backup/fallback.h"
 #include "commands/backup/releases.h"
+#include "commands/backup/saved.h"
 
 /* A node before release 0.5.0 does not say which features its catalogue uses. */
 static struct saved_releases current_releases(struct save *s)
@@ -68,6 +70,7 @@ int save_keep_fallback(struct save *s, struct err *err)
         if (now.needed <= level)
             return 0;
         progress_start(&s->progress, "keeping the backup of the earlier release");
+        s->m.has_fallback = true;
         rc = fallback_create(s->place, level, note_copied, s, err);
         progress_end(&s->progress);
         s->done = 0;
@@ -83,8 +86,9 @@ static int cut_partition(struct save *f, struct manifest_topic *t, size_t k,
                          struct manifest_partition *now, bool *changed, struct err *err)
 {
     struct manifest_partition *p = kept_latest(&t->partition[k]);
-    int64_t cut = kept_history(now, kept_histories(&t->partition[k]))->cut_before;
-    int64_t start = cut < p->end ? cut : p->end;
+    now = kept_history(now, kept_histories(&t->partition[k]));
+    /* The cut may have been undone, or may concern an earlier topic with this name. */
+    int64_t start = min_i64(min_i64(now->cut_before, now->start), p->end);
     if (start <= p->start && p->cut == NULL)
         return 0;
     *changed = true;
@@ -115,6 +119,19 @@ static int follow_purges(struct save *f, struct save *s, bool *changed, struct e
     return rc;
 }
 
+static int erase_fallback(struct save *f, const struct save *s, size_t *failures, struct err *err)
+{
+    struct saved later;
+    int rc =
+        saved_try(&later, s->place, &s->m, &(struct archive_selection){0}, GOVERNANCE_UNSET, err);
+    f->erasing.erased.later_view = later.view;
+    if (rc == 0)
+        rc = save_erase_finished(f, failures, err);
+    f->erasing.erased.later_view = NULL;
+    saved_close(&later);
+    return rc;
+}
+
 static int rewrite_fallback(struct save *s, const char *where, struct err *err)
 {
     struct save f = {.c = s->c, .only_erases = true, .erasing.list = s->erasing.list};
@@ -131,7 +148,7 @@ static int rewrite_fallback(struct save *s, const char *where, struct err *err)
         rc = follow_purges(&f, s, &changed, err);
     erasing_note_saved(&f.erasing, &f.m);
     if (rc == 0 && erasing_choose(&f.erasing, &f.m, s->only_erases) > 0)
-        rc = save_erase_finished(&f, &failures, err);
+        rc = erase_fallback(&f, s, &failures, err);
     if (rc == 0)
         rc = save_commit(&f, err);
     if (rc == 0 && failures + f.refused > 0)
@@ -157,12 +174,15 @@ static int update_fallback(struct save *s, enum view_level level, const char *wh
     manifest_free(&trial.m);
     if (rc == ERR_NOT_FOUND || cli_flag(s->c, "forget-fallback"))
         return fallback_remove(s->place, level, err);
+    s->m.has_fallback |= rc == 0;
     return rc == 0 && changes ? rewrite_fallback(s, where, err) : rc;
 }
 
 size_t save_update_fallbacks(struct save *s, const char *where)
 {
     size_t failures = 0;
+    bool had_fallback = s->m.has_fallback;
+    s->m.has_fallback = false;
     EACH_FALLBACK(level)
     {
         const char *location = fallback_location(where, level, &s->notes);
@@ -170,6 +190,7 @@ size_t save_update_fallbacks(struct save *s, const char *where)
         if (update_fallback(s, level, location, &err) == 0)
             continue;
         failures++;
+        s->m.has_fallback |= had_fallback;
         s->refused += err.code != ERR_UNAVAILABLE;
         if (s->only_erases)
             (void)cli_fail(CLI_REFUSED, "%s may still have erased records: %s", location, err.msg);
