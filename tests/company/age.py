@@ -46,17 +46,20 @@ def repeat(c, operation, before):
     scale = c.company.scale
     most = int(operation.most * min(scale, 1))
     done, step = 0, max(operation.least, most // 4)
+    finish = operation.finish or (lambda _: None)
     operation.perform(c, 0)
+    finish(c)
     start = measure(c)
     with concurrent.futures.ThreadPoolExecutor(operation.at_once) as pool:
         while True:
             list(pool.map(functools.partial(operation.perform, c), range(done + 1, done + step + 1)))
+            finish(c)
             done, end = done + step, measure(c)
             total = end - start
             step = min(done, most - done)
             if step <= 0 or total["catalogue-bytes"] >= 20 * NOISE["catalogue-bytes"]:
                 break
-    if operation.shares_audit:
+    if operation.finish:  # overlapping repetitions share audit records, which they do not at the real rate
         total["audit-bytes"] = done * (start - before)["audit-bytes"]
     return Growth(operation, operation.yearly * (scale if operation.is_scaled else 1), done, total), end
 
@@ -106,7 +109,10 @@ def check_costs(c, findings, new, growths):
 def run(company, _catalogue, findings):
     age_coverage.check_operations(findings)
     c, growths = Client(company), []
-    new = last = collections.Counter(measure_costs(c))
+    has_costs = company.scale >= 1  # below that, the growth is too small to tell its cost from noise
+    if not has_costs:
+        age_nodes.remove(c, age_nodes.add(c))
+    new = last = collections.Counter(measure_costs(c) if has_costs else measure(c))
     for operation in OPERATIONS:
         with findings.attempt(f"age.{operation.name}"):
             growth, last = repeat(c, operation, last)
@@ -118,7 +124,7 @@ def run(company, _catalogue, findings):
     growing = [gauge for gauge in LIMITS if project(new, growths, YEARS, gauge, True) > new[gauge]]
     for gauge in growing:
         show(findings, gauge, functools.partial(project, new, growths, gauge=gauge), LIMITS[gauge])
-    if company.scale >= 1:  # below that, the growth is too small to tell its cost from noise
+    if has_costs:
         check_costs(c, findings, new, growths)
     age_coverage.check_manual(findings, growing)
     age_shrink.check(c, findings)

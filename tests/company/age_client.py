@@ -44,7 +44,9 @@ class Client:
                    contract(PEOPLE, index=["/customer"], personal={"mode": "label", "fields": ["/customer"], "subject": "/customer"}))
         self.send(LOG, {})
 
-    def _request(self, *request):
+    def request(self, method, path, body=None, headers=None):
+        fields = {"Authorization": f"Bearer {self.company.token}", "Content-Type": "application/json", **(headers or {})}
+        request = method, path, None if body is None else json.dumps(body), {name: value for name, value in fields.items() if value}
         if not hasattr(self.local, "connection"):
             self.local.connection = self.company.connect()
         try:
@@ -53,14 +55,12 @@ class Client:
             return response.status, parse(response.read())
         except (OSError, http.client.HTTPException) as error:
             self.local.connection.close()
-            return 503, repr(error)
+            return 503, {"detail": repr(error)}
 
     def call(self, method, path, body=None, headers=None, is_rejected=False):
         """Sends no idempotency key, because its stored result would count as growth. A repeated request may therefore find its work done."""
-        fields = {"Authorization": f"Bearer {self.company.token}", "Content-Type": "application/json", **(headers or {})}
-        request = method, path, None if body is None else json.dumps(body), {name: value for name, value in fields.items() if value}
         end, done_before = time.monotonic() + PATIENCE_S, ()
-        while (response := self._request(*request))[0] in (429, 503) and time.monotonic() < end:
+        while (response := self.request(method, path, body, headers))[0] in (429, 503) and time.monotonic() < end:
             done_before = 404, 409
             time.sleep(0.2)
         status, result = response

@@ -17,19 +17,27 @@ def memory_bytes(node):
     return 1024 * int(re.search(r"RssAnon:\s*(\d+)", Path(f"/proc/{node.pid}/status").read_text())[1])
 
 
+def add(c):
+    [number] = c.company.plan("a")
+    c.company.join(number)
+    return number
+
+
+def remove(c, number):
+    c.company.stop(number)
+    c.call("POST", f"/v1/nodes/{number}/remove", {})
+    wait(lambda: c.call("GET", f"/v1/nodes/{number}")["state"] == "gone", PATIENCE_S)
+    del c.company.nodes[number]
+
+
 def visit(c):
     """Adds, restarts and removes a node. Returns its memory and the duration of the restart."""
-    company = c.company
-    [number] = company.plan("a")
-    company.join(number)
+    company, number = c.company, add(c)
     company.stop(number)
     start = time.monotonic()
     company.start(number)
     cost = {"start-seconds": time.monotonic() - start, "memory-bytes": memory_bytes(company.nodes[number])}
-    company.stop(number)
-    c.call("POST", f"/v1/nodes/{number}/remove", {})
-    wait(lambda: c.call("GET", f"/v1/nodes/{number}")["state"] == "gone", PATIENCE_S)
-    del company.nodes[number]
+    remove(c, number)
     return cost
 
 

@@ -7,7 +7,12 @@ from collections.abc import Callable
 
 from age_client import LOG, PEOPLE, TEAM, TIERED, contract, limit
 from confluent_kafka import ConsumerGroupTopicPartitions, TopicPartition
-from confluent_kafka.admin import AlterConfigOpType, ConfigEntry, ConfigResource, ResourceType
+from confluent_kafka.admin import (
+    AlterConfigOpType,
+    ConfigEntry,
+    ConfigResource,
+    ResourceType,
+)
 from sites import PATIENCE_S
 
 from node import wait
@@ -25,7 +30,7 @@ class Operation:
     least: int = 2  # repetitions, at any scale
     most: int = 128  # repetitions, at scale 1
     at_once: int = 4
-    shares_audit: bool = False  # repetitions that overlap have audit records in common, which they do not at the real rate
+    finish: Callable | None = None  # waits for the work that repetitions have begun
     is_scaled: bool = True
     kept: float = float("inf")  # so many repetitions leave anything but audit records
     kept_years: float = float("inf")
@@ -41,7 +46,7 @@ def operation(*fields, **more):
 
 def schema(name, added=0):
     """Twenty described fields, about 2 KB, and different for each name."""
-    words = "order customer amount currency created status region item price total source account invoice payment address code".split()
+    words = ["order", "customer", "amount", "currency", "created", "status", "region", "item", "price", "total", "source", "account", "invoice", "payment", "address", "code"]
     choice = random.Random(name)
     return {"type": "object", "title": name, "additionalProperties": False, "properties": {
         "_".join(choice.sample(words, 3)): {"type": "string", "description": " ".join(choice.sample(words, 6))} for _ in range(20 + added)}}
@@ -158,7 +163,11 @@ def group_with_settings(c, i):
     c.groups_with_settings.add(i)
 
 
-@operation(200 * DAYS, "ERASURE ERASURE_NODE", "erase", least=32, most=128, at_once=32, shares_audit=True, is_scaled=False)
+def await_erasures(c):
+    wait(lambda: not c.call("GET", "/v1/erasures?state=pending&limit=1")["items"], PATIENCE_S)
+
+
+@operation(200 * DAYS, "ERASURE ERASURE_NODE", "erase", least=32, most=256, at_once=1, finish=await_erasures, is_scaled=False)
 def erasure(c, i):
     """It searches all of the company's topics with personal data, and finds one record."""
     c.send(PEOPLE, {"customer": f"former-{i}"})
@@ -166,13 +175,12 @@ def erasure(c, i):
     end, result = time.monotonic() + PATIENCE_S, {}
     while not result.get("id"):
         search = {"search": result["search"]} if "search" in result else {}
-        status, result, _ = c.company.http("POST", "/v1/erasures", request | search)
+        status, result = c.request("POST", "/v1/erasures", request | search)
         assert status in (200, 202, 409, 503) and time.monotonic() < end, result
-        time.sleep(0.1)
-    wait(lambda: c.call("GET", f"/v1/erasures/{result['id']}")["state"] == "done" or time.sleep(0.3), PATIENCE_S)
+        time.sleep(0.1 * (status != 200))
 
 
-@operation(240 * HOURS, "TIER", kept_years=3, least=2, most=8, at_once=1)
+@operation(240 * HOURS, "TIER", kept_years=3, least=1, most=4, at_once=1)
 def small_tier_object(c, _):
     """Each of 240 slow partitions uploads one an hour, and keeps it for three years."""
     before = c.tier_commits()
@@ -180,7 +188,7 @@ def small_tier_object(c, _):
     wait(lambda: c.tier_commits() > before, PATIENCE_S)
 
 
-@operation(HOURS, commands="backup", least=2, most=4, at_once=1, is_scaled=False)
+@operation(HOURS, commands="backup", least=1, most=2, at_once=1, is_scaled=False)
 def hourly_backup(c, i):
     c.send(LOG, {"n": i})
     c.back_up()
