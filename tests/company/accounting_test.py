@@ -4,7 +4,16 @@ import sys
 import catalogue
 import paths  # noqa: F401
 from accounting import NEVER, Accounts, Commit, Seen, Sent
-from catalogue import CLICKS, CREDITS, DEBITS, HISTORY, ORDERS, PRICES, QUARANTINE, RETENTION_S
+from catalogue import (
+    CLICKS,
+    CREDITS,
+    DEBITS,
+    HISTORY,
+    ORDERS,
+    PRICES,
+    QUARANTINE,
+    RETENTION_S,
+)
 from leaks import MIB, levels
 
 import node

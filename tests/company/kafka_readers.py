@@ -3,15 +3,14 @@ import contextlib
 import re
 import time
 
+from application import PATIENCE_S, Application, client_config
+from books import seen_by_kafka
+from catalogue import ACCOUNTANT, ANALYST
 from confluent_kafka import (
     Consumer,
     KafkaError,
     TopicPartition,
 )
-
-from application import PATIENCE_S, Application, client_config
-from books import seen_by_kafka
-from catalogue import ACCOUNTANT, ANALYST
 
 ENDS = KafkaError._PARTITION_EOF, KafkaError.TOPIC_AUTHORIZATION_FAILED  # the quarantine of a masked topic needs clearance
 READING = {"auto.offset.reset": "earliest", "isolation.level": "read_committed", "check.crcs": True, "fetch.queue.backoff.ms": 20}

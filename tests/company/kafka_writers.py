@@ -2,11 +2,10 @@
 import itertools
 import time
 
-from confluent_kafka import KafkaError, KafkaException, Producer
-
 from accounting import NEVER
 from application import PATIENCE_S, Application, client_config
 from catalogue import CREDITS, DEBITS, ORDERS, PRICES, REVIEWS, WRITER
+from confluent_kafka import KafkaError, KafkaException, Producer
 
 RECORDS_PER_S, MIN_RECORDS_PER_S, HOT_SHARE = 60, 20, 0.8
 BULK_RECORD_BYTES, BULK_PENDING_RECORDS = 16000, 250
