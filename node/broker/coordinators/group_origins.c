@@ -1,6 +1,7 @@
 #include "broker/coordinators/group_origins.h"
 
 #include "broker/coordinators/groups.h"
+#include "broker/site.h"
 #include "group/share.h"
 
 enum { ORIGINS_RETRY_MS = 1000 };
@@ -93,9 +94,13 @@ static void list_shards(const struct broker *b, struct mark_changes *m)
 /* A node can fail between the deletion of a group and that of its mark. */
 static void unmark_missing(struct broker *b, struct mark_changes *m)
 {
+    const struct topic_row *t = topic_by_name(b, SLICE_LIT(VIEW_GROUPS_TOPIC));
+    if (!t || !broker_originates(b))
+        return;
     for (struct map_iter it = {0}; map_next(view_origin_marks(b->view, ORIGIN_GROUP), &it);) {
-        struct coordinator *c;
-        if (groups_find(b, it.key, true, &c) == 0 &&
+        const struct partition *p = t->partition[group_shard_of(it.key, t->view->partitions_n)];
+        const struct coordinator *c = p ? p->coordinator : NULL;
+        if (c && c->state == COORDINATOR_SERVES &&
             group_share_idle(c->shard, it.key) == WIRE_E_GROUP_ID_NOT_FOUND)
             change_mark(m, ORIGIN_GROUP, it.key, false);
     }
