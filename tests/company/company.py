@@ -70,6 +70,7 @@ class Company(Site):
             with contextlib.suppress(ChildProcessError):
                 while not ended.wait(interval_s):
                     runs.append(self.backup(check=False))
+                    say(f"  backup: {(runs[-1].stderr if runs[-1].returncode else runs[-1].stdout).strip()[-160:].splitlines()[-1]}")
 
         threading.Thread(target=repeat, daemon=True).start()
         try:

@@ -88,7 +88,7 @@ def test_normal_slow_and_hung_syncs(disk):
     with costs(disk, 50, 50 * 0.003):
         for _ in range(50):
             os.fsync(written("a"))
-    disk.sync_us = 200_000
+    subprocess.run([sys.executable, HERE / "disks.py", os.environ["DISK_MODEL"], "sync_us=200000"], check=True)
     with costs(disk, 1, 0.2):
         written("a", flags=os.O_DSYNC)
     disk.heal()

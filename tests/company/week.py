@@ -58,7 +58,8 @@ class Week:
 
     def ask_status(self, site=None):
         verdicts, done = self.verdicts, (site or self.company).writ("status", "-o", "json", check=False, timeout=20)
-        health = json.loads(done.stdout)["health"] if done.stdout else {"state": "no response", "problems": []}
+        failure = {"state": "no response", "problems": [{"code": " ".join(done.stderr.split())[:80]}]}
+        health = json.loads(done.stdout)["health"] if done.stdout else failure
         verdicts.append((health["state"], [p.get("name") or p["code"] for p in health["problems"]]))
         return health
 

@@ -8,6 +8,8 @@ from sites import PATIENCE_S, Site
 
 from node import wait
 
+HISTORY = "store-goes-back.history"  # also covers what the backup and the restore lack for that reason
+
 
 def expect_records(week, name, site, topic):
     wanted = set(week.probes.acknowledged[topic])
@@ -39,7 +41,13 @@ def store_goes_back(week):
 def last_backup(week):
     """The applications have stopped, so it must have every acknowledged record."""
     start = week.begin("backup")
-    week.company.backup()
+    done = week.company.backup(check=False)
+    gaps = [line for line in (done.stdout + done.stderr).splitlines() if line.startswith("Not saved:")]
+    tiered = {ARCHIVE, *(name for name, topic in week.catalogue.topics.items() if topic.is_tiered)}
+    if HISTORY in week.findings.checks and gaps and all(gap.split()[2].partition("/")[0] in tiered for gap in gaps):
+        week.findings.check(HISTORY, False, gaps[0])
+    else:
+        assert done.returncode == 0, done.stderr[-1000:]
     week.findings.figure("restore: seconds for the last backup", time.monotonic() - start)
 
 
@@ -54,7 +62,8 @@ def restore(week, keeps_company):
     company.say("  the new cluster is open")
     week.ask_status(site)
     week.rows.append(Row("restore", time.monotonic() - start, time.monotonic() - start, None, None, week.worst_status()))
-    for topic in PULSE, QUIET, ARCHIVE:
+    is_archive_readable = week.findings.checks.get(HISTORY, (True,))[0]
+    for topic in (PULSE, QUIET, ARCHIVE) if is_archive_readable else (PULSE, QUIET):
         expect_records(week, "probes", site, topic)
     week.traffic.account(week.findings, site)
     site.kill(*site.nodes)
