@@ -7,7 +7,7 @@ from payloads import FORMATS, SCHEMAS
 TEAMS, CONTRACTS, PARTITIONS_PER_CONTRACT, GROUPS = 40, 1000, 6, 500
 # The applications' users. All may read every team's topics, but only ACCOUNTANT is cleared for personal data.
 WRITER, ANALYST, ACCOUNTANT = USERS = "services", "analyst", "accountant"
-RETENTION_S = 300  # the shortest that takes effect
+RETENTION_S = 300  # longer than any outage, so that every reader must get every record
 MASKED = {"index": ["/customer"], "personal": {"mode": "mask", "fields": ["/mail"], "subject": "/customer"}}
 TIERED = {"retention": {"time": "3y", "local": "2m"}}
 EXPIRING = {"retention": {"time": f"{RETENTION_S}s"}}

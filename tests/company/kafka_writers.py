@@ -50,7 +50,7 @@ class Services(Writer):
         self.all = list(self.catalogue.topics)
 
     def fill(self):
-        """Gives each partition a record of yesterday, so that retention has work from the start."""
+        """Gives each partition its first record, dated yesterday."""
         for place in self.catalogue.partitions:
             self.send(*place, age_s=86400)
         self.finish()
