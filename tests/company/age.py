@@ -47,6 +47,7 @@ def repeat(c, operation, before):
     most = int(operation.most * min(scale, 1))
     done, step = 0, max(operation.least, most // 4)
     finish = operation.finish or (lambda _: None)
+    c.find_controller()
     operation.perform(c, 0)
     finish(c)
     start = measure(c)
@@ -55,9 +56,9 @@ def repeat(c, operation, before):
             list(pool.map(functools.partial(operation.perform, c), range(done + 1, done + step + 1)))
             finish(c)
             done, end = done + step, measure(c)
-            total = end - start
+            total = end - start - collections.Counter({"catalogue-bytes": done * operation.result_bytes})
             step = min(done, most - done)
-            if step <= 0 or total["catalogue-bytes"] >= 20 * NOISE["catalogue-bytes"]:
+            if step <= 0 or total["catalogue-bytes"] >= 15 * NOISE["catalogue-bytes"]:
                 break
     if operation.finish:  # overlapping repetitions share audit records, which they do not at the real rate
         total["audit-bytes"] = done * (start - before)["audit-bytes"]

@@ -36,6 +36,7 @@ class Client:
     def __init__(self, company):
         self.company, self.local, self.backup = company, threading.local(), company.dir / "age-backup"
         self.admin, self.groups_with_settings = AdminClient({**company.client_config(), "log_level": 0}), set()
+        self.controller = None
         self.apply({"kind": "Team", "name": TEAM},
                    {"kind": "Producer", "name": TEAM, "team": TEAM, "topics": ["age.*"], "principals": ["admin"]},
                    {"kind": "Policy", "name": "age-approval", "prefix": LOG, "deletion": {"approval": True}},
@@ -44,11 +45,17 @@ class Client:
                    contract(PEOPLE, index=["/customer"], personal={"mode": "label", "fields": ["/customer"], "subject": "/customer"}))
         self.send(LOG, {})
 
+    def find_controller(self):
+        """Any other node would add an idempotency key to the requests that it forwards."""
+        number = self.call("GET", "/v1/status?scope=node")["controller"]
+        if number != self.controller and number in self.company.nodes:
+            self.controller, self.local = number, threading.local()
+
     def request(self, method, path, body=None, headers=None):
         fields = {"Authorization": f"Bearer {self.company.token}", "Content-Type": "application/json", **(headers or {})}
         request = method, path, None if body is None else json.dumps(body), {name: value for name, value in fields.items() if value}
         if not hasattr(self.local, "connection"):
-            self.local.connection = self.company.connect()
+            self.local.connection = self.company.connect(self.controller)
         try:
             self.local.connection.request(*request)
             response = self.local.connection.getresponse()

@@ -39,6 +39,12 @@ def file_sizes(root, without=()):
     return sizes
 
 
+def audit_bytes(node):
+    """Leaves out the elections and changes of in-sync sets that a busy machine causes at any time."""
+    lines = (node.data / "audit/audit.log").read_bytes().splitlines(keepends=True)
+    return sum(len(line) for line in lines if not re.search(rb'"action":"(node|partition)\.', line))
+
+
 def metric(text, name):
     return float(re.search(rf"(?m)^{name} (\S+)", text)[1])
 
@@ -46,14 +52,14 @@ def metric(text, name):
 def measure(c):
     """Data directories are averaged over the nodes, because a new topic is on only some of them."""
     company, nodes = c.company, c.company.nodes
-    metrics = [company.get("/metrics", at=number) for number in nodes]
+    metrics = {number: company.get("/metrics", at=number) for number in nodes}
     data = [size for node in nodes.values() for size in file_sizes(node.data, BOUNDED)]
     objects, saved = company.bucket.server.sizes().values(), file_sizes(c.backup)
     return collections.Counter({
-        "catalogue-bytes": metric(metrics[0], "writ_catalogue_state_bytes"),
-        "audit-bytes": max(sum(file_sizes(node.data / "audit")) for node in nodes.values()),
+        "catalogue-bytes": metric(metrics[min(nodes)], "writ_catalogue_state_bytes"),
+        "audit-bytes": audit_bytes(company.node(c.controller)),
         "data-bytes": sum(data) / len(nodes), "data-files": len(data) / len(nodes),
-        "group-bytes": sum(metric(text, "writ_group_memory_bytes") for text in metrics),
+        "group-bytes": sum(metric(text, "writ_group_memory_bytes") for text in metrics.values()),
         "bucket-bytes": sum(objects), "bucket-objects": len(objects),
         "backup-bytes": sum(saved), "backup-files": len(saved),
         "subjects": len(c.call("GET", "/subjects?subjectPrefix=:*:")),

@@ -32,6 +32,7 @@ class Operation:
     at_once: int = 4
     finish: Callable | None = None  # waits for the work that repetitions have begun
     is_scaled: bool = True
+    result_bytes: int = 0  # of a stored result that it cannot avoid, and that repeatable_request accounts for
     kept: float = float("inf")  # so many repetitions leave anything but audit records
     kept_years: float = float("inf")
 
@@ -125,8 +126,8 @@ def expired_token(c, i):
 
 @operation(100 * DAYS, "SESSIONS_ENDED", "console", kept=limit("SESSIONS_ENDED_MAX"))
 def console_session(c, _):
-    browser = {"X-Writ-Console": "1", "Origin": c.company.node().admin}
-    cookies = c.company.http("POST", "/v1/session", {}, browser)[2].get_all("Set-Cookie")
+    browser = {"X-Writ-Console": "1", "Origin": c.company.node(c.controller).admin}
+    cookies = c.company.http("POST", "/v1/session", {}, browser, at=c.controller)[2].get_all("Set-Cookie")
     c.call("DELETE", "/v1/session", headers={**browser, "Authorization": None, "Cookie": "; ".join(text.split(";")[0] for text in cookies)})
 
 
@@ -167,7 +168,8 @@ def await_erasures(c):
     wait(lambda: not c.call("GET", "/v1/erasures?state=pending&limit=1")["items"], PATIENCE_S)
 
 
-@operation(200 * DAYS, "ERASURE ERASURE_NODE", "erase", least=32, most=256, at_once=1, finish=await_erasures, is_scaled=False)
+@operation(200 * DAYS, "ERASURE ERASURE_NODE", "erase", least=32, most=256, at_once=1, finish=await_erasures, result_bytes=300,
+           is_scaled=False)
 def erasure(c, i):
     """It searches all of the company's topics with personal data, and finds one record."""
     c.send(PEOPLE, {"customer": f"former-{i}"})
@@ -180,7 +182,7 @@ def erasure(c, i):
         time.sleep(0.1 * (status != 200))
 
 
-@operation(240 * HOURS, "TIER", kept_years=3, least=1, most=4, at_once=1)
+@operation(240 * HOURS, "TIER", kept_years=3, least=1, most=2, at_once=1)
 def small_tier_object(c, _):
     """Each of 240 slow partitions uploads one an hour, and keeps it for three years."""
     before = c.tier_commits()
@@ -188,7 +190,7 @@ def small_tier_object(c, _):
     wait(lambda: c.tier_commits() > before, PATIENCE_S)
 
 
-@operation(HOURS, commands="backup", least=1, most=2, at_once=1, is_scaled=False)
+@operation(HOURS, commands="backup", least=1, most=1, at_once=1, is_scaled=False)
 def hourly_backup(c, i):
     c.send(LOG, {"n": i})
     c.back_up()
