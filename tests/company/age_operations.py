@@ -18,6 +18,7 @@ from sites import PATIENCE_S
 from node import wait
 
 DAYS, HOURS = 365, 365 * 24
+SCHEMA_CHANGES = 256
 OPERATIONS = []
 
 
@@ -58,11 +59,13 @@ def key(c, name):
     return {"id": name, "public_key": json.loads(printed)["public_key"]}
 
 
-@operation(2 * 1000, "TEXT HISTORY VERSION SCHEMA SCHEMA_ID SCHEMA_STARTS", "apply", at_once=1, most=256)
+@operation(2 * 1000, "TEXT HISTORY VERSION SCHEMA SCHEMA_ID SCHEMA_STARTS", "apply", at_once=1, most=SCHEMA_CHANGES)
 def schema_change(c, i):
     """Twice a year for each contract, so a contract has twenty versions after ten years."""
-    name = f"age.evolving-{i // 20}"
-    c.apply(contract(name, schema(name, i % 20)))
+    names = [f"age.evolving-{number}" for number in range(int(SCHEMA_CHANGES * min(c.company.scale, 1)) // 20 + 1)]
+    if i == 0:
+        c.apply(*(contract(name, schema(name)) for name in names))
+    c.apply(contract(names[i // 20], schema(names[i // 20], 1 + i % 20)))
 
 
 @operation(3 * DAYS, "TOPIC CONFIG CLAIM PARTITION SUBJECT DELETED DELETED_MASK", "delete, send")
