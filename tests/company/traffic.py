@@ -69,6 +69,12 @@ class Traffic:
         """For each everyday record that was sent in this period, the seconds until its acknowledgement, or until now."""
         return waits_of(r for r in self.books.sent.copy() if r.producer == "services" and since <= r.sent_at <= until)
 
+    def pending(self, until):
+        """Describes the everyday records that were sent before this time and are not acknowledged yet."""
+        places = [(r.topic, r.partition) for r in self.books.sent.copy()
+                  if r.producer == "services" and r.sent_at <= until and r.acknowledged_at == NEVER]
+        return places and f"{len(places)} records wait in {len(set(places))} partitions, first in {places[:5]}"
+
     def bulk_load(self, seconds, mb_per_s=None):
         offered, partitions = mb_per_s or BULK_MB_PER_S * self.company.scale, self.catalogue.partitions
         share, began = -(-len(partitions) // LOADERS), time.monotonic()

@@ -112,6 +112,8 @@ class Week:
         with self.findings.attempt(f"{name}.recovery"):
             self.settle()
             tried(self.probes.archive)
+            settled_at = time.monotonic()  # a backlog must not count against the next event
+            wait(lambda: not self.traffic.pending(settled_at), PATIENCE_S, lambda: self.traffic.pending(settled_at))
         waits = self.waits(start) + self.more_waits
         row = Row(name, time.monotonic() - start, max(waits, default=0), target_s, quantile(waits, 0.99), self.worst_status())
         self.rows.append(row)
