@@ -17,7 +17,8 @@ enum behaviour_choice origin_read(const struct json_doc *response, enum behaviou
  * of its document. Returns whether there are any. */
 bool origin_pin(const struct view *v, struct document *copy);
 
-/* catalogue_export for a reader of this level, with origin_pin applied to each document if `pins` is true. */
+/* catalogue_export for a reader of this level, with origin_pin applied to each document if `pins`
+ * is true. */
 void catalogue_export_as(struct catalogue *c, enum view_level level, bool pins, struct bytes *out);
 
 /* Appends a comma and the member ORIGIN_SAVED_GROUPS. */
