@@ -112,9 +112,6 @@ static void markdown_introduction(enum conf_page page, struct bytes *out)
                        "variables stop the node regardless:\n\n");
     list_guards(GUARDS_SECURITY, "Always", out);
     list_guards(GUARDS_JOINING, "If the node would otherwise start a new cluster", out);
-    bytes_add_str(out,
-                  "\nA malformed variable for `cores`, `access-contact`, `tier-cache`, `tier-rate` "
-                  "or `tier-upload-after` only causes a warning, also in `writ check-config`.\n");
     if (page == CONF_PAGE_NODE)
         bytes_add_str(out, "\nThe settings for topics, consumer groups, limits, the disk, the "
                            "rejection ledger and stopping are printed by `--print "

@@ -30,29 +30,6 @@ static const char *value_for(const struct config *c, size_t row, const struct co
     return value != NULL && *value != '\0' ? value : NULL;
 }
 
-static void note_ignored(struct config *c, size_t row, const char *why)
-{
-    char name[NAME_BYTES];
-    size_t n = strlen(c->ignored);
-    int added =
-        snprintf(c->ignored + n, sizeof c->ignored - n, "the variable %s is ignored: %.*s\n",
-                 variable_name(&conf_keys[row], name), (int)strcspn(why, "\n"), why);
-    if ((size_t)added >= sizeof c->ignored - n)
-        c->ignored[n] = '\0';
-}
-
-/* These settings are newer than the reading of variables, so a start script may already use their
- * names for something else. A node is safe with their defaults. */
-static bool is_dispensable(const struct conf_key *k)
-{
-    static const char *const keys[] = {"access-contact", "cores", "tier-cache", "tier-rate",
-                                       "tier-upload-after"};
-    for (size_t i = 0; i < sizeof keys / sizeof *keys; i++)
-        if (strcmp(k->key, keys[i]) == 0)
-            return true;
-    return false;
-}
-
 static int set_from(struct config *c, size_t row, const char *value, struct err *err)
 {
     const struct conf_key *k = &conf_keys[row];
@@ -63,11 +40,7 @@ static int set_from(struct config *c, size_t row, const char *value, struct err 
         rc = conf_set(c, slice_str(k->key), slice_str(value), err);
     while (k->type == CONFIG_LIST && rc == 0 && conf_next_item(&value, ";\n", &item))
         rc = conf_set(c, slice_str(k->key), item, err);
-    if (rc == 0 || !is_dispensable(k))
-        return rc;
-    c->given[row] = c->from_variable[row] = false;
-    note_ignored(c, row, err->msg);
-    return 0;
+    return rc;
 }
 
 int conf_complete(struct config *c, const struct conf_host *host, struct err *err)
@@ -87,6 +60,17 @@ bool conf_is_from_variable(const struct config *c, const char *key)
 }
 
 /* ---- Ignoring unusable variables ---- */
+
+static void note_ignored(struct config *c, size_t row, const char *why)
+{
+    char name[NAME_BYTES];
+    size_t n = strlen(c->ignored);
+    int added =
+        snprintf(c->ignored + n, sizeof c->ignored - n, "the variable %s is ignored: %.*s\n",
+                 variable_name(&conf_keys[row], name), (int)strcspn(why, "\n"), why);
+    if ((size_t)added >= sizeof c->ignored - n)
+        c->ignored[n] = '\0';
+}
 
 bool conf_ignore_late(struct config *c, const char *key, const char *why)
 {

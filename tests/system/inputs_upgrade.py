@@ -215,12 +215,12 @@ ACCEPTED = [
     send("bytes", "-f a", b"\xff\xfe\x01\n\x02\x03\n"),
     command("check -f a", b"kind: Topic\nname: t\nteam: shop\nvalue: {format: json, schema: {default: {expression: ! x}}}\n"
                           b"---\n{kind: Team, name: shop, contact: shop@example.com}\n"),
-    command("check-config a", b"data: unused\n", WRIT_CORES="0-3", WRIT_TIER_CACHE="redis"),
-    serve(WRIT_CORES="1.5"),
     secrets("repeated", "a" * 12 + "b" * 3),
 ]
 
 REJECTED = [
+    command("check-config a", b"data: unused\n", WRIT_CORES="0-3", WRIT_TIER_CACHE="redis"),
+    serve(WRIT_CORES="1.5"),
     *(post("avro", {"day": text}) for text in ("2026", "202601", "260131", "310126", "2026031", "20260131", "1769851800")),
     post("avro", {"at": "20260131"}),
     *(post("avro", {"price": text}) for text in ("", "n/a", "d", "1,5", "12\n", {"bytes": "1,5"})),
