@@ -127,5 +127,5 @@ def run(company, _catalogue, findings):
         show(findings, gauge, functools.partial(project, new, growths, gauge=gauge), LIMITS[gauge])
     if has_costs:
         check_costs(c, findings, new, growths)
-    age_coverage.check_manual(findings, growing)
+    age_coverage.check_manual(findings, LIMITS)
     age_shrink.check(c, findings)

@@ -33,9 +33,9 @@ EXEMPT_COMMANDS = {
 ROWS = {
     "Schema versions": "schema-change",
     "Subjects": "deleted-topic registered-schema subjects",
-    "Pending changes and proposals": "refused-change refused-proposal",
+    "Pending changes and proposals": "refused-change refused-proposal changes proposals",
     "Signing keys": "key-rotation ended-project",
-    "Documents and users": "former-administrator ended-webhook",
+    "Documents and users": "former-administrator ended-webhook topics teams producers policies grants users",
     "Tokens": "expired-token",
     "Recent history": "console-session policy-change repeatable-request",
     "Groups": "one-off-group group-bytes",

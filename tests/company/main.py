@@ -21,7 +21,7 @@ def parse():
     parser = argparse.ArgumentParser(prog="tests/company/run", description=__doc__,
                                      epilog=f"The steps are {', '.join(story.STEPS)}. WRIT_BINARY names the program to test.")
     parser.add_argument("--seed", type=int, default=1, help="chooses the catalogue, the traffic and the nodes that fail (default: 1)")
-    parser.add_argument("--scale", type=float, default=1, help="1 (default) is 6,000 partitions; the gate uses 0.02")
+    parser.add_argument("--scale", type=float, default=1, help="1 (default) is 6,000 partitions; 0.02 takes a few minutes")
     parser.add_argument("--only", type=step_names, default=story.STEPS, metavar="STEP,...", help="run only these steps")
     parser.add_argument("--skip", type=step_names, default=[], metavar="STEP,...", help="leave out these steps")
     parser.add_argument("--keep", action="store_true", help="leave the cluster running, and print how to use and stop it")
