@@ -145,6 +145,30 @@ static int compare_groups(const void *a, const void *b)
     return x->lsn != y->lsn ? (x->lsn > y->lsn) - (x->lsn < y->lsn) : y->whole - x->whole;
 }
 
+static uint64_t file_start_lsn(const struct group_place *g)
+{
+    return g->lsn - (g->position - LOG_ALIGN);
+}
+
+/* A start discards the groups that follow a torn one, and begins a file at the torn one's LSN.
+ * Removes the groups that such a file has superseded. The groups are sorted by LSN. */
+static void drop_superseded(struct reading *r)
+{
+    uint64_t start[LOG_SLOTS_MAX] = {0};
+    size_t kept = 0;
+    for (size_t i = 0; i < r->groups_n; i++)
+        start[r->group[i].slot] = max_u64(start[r->group[i].slot], file_start_lsn(&r->group[i]));
+    for (size_t i = 0; i < r->groups_n; i++) {
+        const struct group_place *g = &r->group[i];
+        bool is_superseded = false;
+        for (int slot = 0; slot < LOG_SLOTS_MAX; slot++)
+            is_superseded |= start[slot] > file_start_lsn(g) && start[slot] <= g->lsn;
+        if (!is_superseded)
+            r->group[kept++] = *g;
+    }
+    r->groups_n = kept;
+}
+
 /* ---- using them ---- */
 
 static int note_record(struct reading *r, const struct log_record *rec, const uint8_t *body)
@@ -246,6 +270,7 @@ int log_hints_read(struct disk *disk, struct journal_hints *h, struct err *err)
         rc = find_groups(&r, slot);
     if (r.groups_n)
         qsort(r.group, r.groups_n, sizeof *r.group, compare_groups);
+    drop_superseded(&r);
     rc = rc ? rc : visit_groups(&r, note_record);
     rc = rc ? rc : visit_groups(&r, write_batch);
     mem_free(r.group);
