@@ -350,6 +350,7 @@ static void broker_route(struct broker *b, const struct event *ev)
         break;
     case EVENT_STOP:
         store_save_watermarks(b->store);
+        store_sync_soon(b->store);
         break;
     case EVENT_TIER_DONE:
         tiering_returned(b, ev->tier_op);

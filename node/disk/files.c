@@ -174,7 +174,8 @@ int files_sync_yielding(struct files *f, const struct disk_op *op, struct watch 
     struct fdcache_file *file = get(f, op->path, false);
     if (!file)
         return -errno;
-    int rc = background_write_out(watch, file->fd, op->offset);
+    bool is_small = op->dirty_bytes && op->dirty_bytes <= THROTTLE_WRITE_PIECE_BYTES;
+    int rc = is_small ? 0 : background_write_out(watch, file->fd, op->offset);
     uint64_t start_ns = thread_clock_ns();
     if (!rc && fdatasync(file->fd) < 0)
         rc = -errno;

@@ -16,6 +16,7 @@ struct writer {
     struct direct direct; /* the same */
     struct writer_stats stats;
     struct worker worker; /* of struct disk_op */
+    bool is_started;
 };
 
 static bool syncs(const struct disk_op *op)
@@ -26,6 +27,8 @@ static bool syncs(const struct disk_op *op)
 static int try_once(struct writer *w, const struct disk_op *op)
 {
     int rc = -ENOTSUP;
+    if (w->config.order && op->kind == DISK_SYNC)
+        return sync_order_sync(w->config.order, w->config.root->dir_fd, op->path);
     if (w->config.yields && op->kind == DISK_SYNC)
         return files_sync_yielding(&w->files, op, w->config.watch);
     if (w->config.remover && op->kind == DISK_REMOVE && remover_take(w->config.remover, op->path))
@@ -61,8 +64,10 @@ static int execute(struct writer *w, const struct disk_op *op)
     int rc = try_patiently(w, op);
     if (syncs(op)) {
         uint64_t end_ns = thread_clock_ns();
-        bool small = bytes && bytes <= WRITER_SMALL_SYNC_BYTES;
-        histogram_add(&w->stats.sync, end_ns - start_ns);
+        uint64_t synced_bytes = bytes + op->dirty_bytes;
+        bool small = synced_bytes && synced_bytes <= WRITER_SMALL_SYNC_BYTES;
+        if (w->config.syncs)
+            histogram_add(w->config.syncs, end_ns - start_ns);
         if (watch)
             watch_synced(watch, small ? number : 0, start_ns, end_ns);
     }
@@ -112,6 +117,8 @@ static void *writer_main(void *arg)
     while (worker_take_all(&w->worker, WORKER_FOREVER, &batch)) {
         files_note_removals(&w->files);
         run(w, (void *)batch.p, batch.n / sizeof(struct disk_op));
+        if (!w->config.cache_max)
+            fdcache_clear(&w->files.cache);
     }
     bytes_free(&batch);
     return NULL;
@@ -124,7 +131,8 @@ int writer_start(struct writer **out, const struct writer_config *config, struct
     files_init(&w->files, config->root, config->cache_max);
     direct_init(&w->direct, config->root);
     worker_init(&w->worker, WORKER_UNLIMITED);
-    int rc = worker_start(&w->worker, config->name, writer_main, w, err);
+    w->is_started = !config->on_demand;
+    int rc = w->is_started ? worker_start(&w->worker, config->name, writer_main, w, err) : 0;
     if (rc) {
         writer_stop(w);
         mem_free(w);
@@ -132,6 +140,13 @@ int writer_start(struct writer **out, const struct writer_config *config, struct
     }
     *out = w;
     return 0;
+}
+
+bool writer_ensure(struct writer *w)
+{
+    if (!w->is_started)
+        w->is_started = worker_start(&w->worker, w->config.name, writer_main, w, NULL) == 0;
+    return w->is_started;
 }
 
 void writer_push(struct writer *w, const struct disk_op *op, size_t n)
@@ -145,7 +160,8 @@ void writer_push(struct writer *w, const struct disk_op *op, size_t n)
 
 void writer_note_removals(struct writer *w)
 {
-    worker_wake(&w->worker);
+    if (w->config.cache_max)
+        worker_wake(&w->worker);
 }
 
 const struct writer_stats *writer_stats(const struct writer *w)

@@ -25,6 +25,12 @@ bool log_batch_parse(const uint8_t *p, struct log_batch *out)
            out->base_offset < INT64_MAX - out->last_delta;
 }
 
+bool log_batch_is_transactional(const uint8_t *p)
+{
+    enum { TRANSACTIONAL = 0x10, CONTROL = 0x20 };
+    return (be16_get(p + LOG_BATCH_CRC_FROM) & (TRANSACTIONAL | CONTROL)) != 0;
+}
+
 void log_batch_patch(uint8_t *p, int64_t base_offset, int32_t epoch)
 {
     wire_batch_set_base_offset(p, base_offset);

@@ -67,7 +67,12 @@ static void check_journal(const struct store *s)
 {
     const struct log_journal *j = &s->journal;
     ASSERT(j->replay_lsn <= j->synced_lsn && j->synced_lsn <= j->lsn);
-    ASSERT(s->group.active || s->failed || j->synced_lsn == j->lsn);
+    const struct log_commits *c = &s->commits;
+    ASSERT(j->synced_lsn <= c->covered_lsn && c->covered_lsn <= c->written_lsn);
+    ASSERT(c->written_lsn <= j->lsn && c->wanted_lsn <= j->lsn && c->written_n <= c->touched_n);
+    ASSERT((c->syncs_n > 0) == (j->synced_lsn < c->covered_lsn));
+    ASSERT(j->synced_lsn == j->lsn ? !c->touched_n
+                                   : j->slot[j->current].start_lsn <= j->synced_lsn);
     for (uint32_t i = 0; i < LOG_SLOTS_MAX; i++) {
         const struct log_slot *t = &j->slot[i];
         ASSERT(t->state != SLOT_USED || (t->start_lsn <= t->end_lsn && t->seq < j->next_seq));

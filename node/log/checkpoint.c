@@ -250,6 +250,8 @@ void log_checkpoint_begin(struct store *s, uint64_t lsn)
     s->inherited = s->names_wanted = s->runs_pause = false;
     s->wipe.wants_checkpoint = s->wipe.is_unsaved = false;
     c->lsn = lsn;
+    c->budget_bytes = log_pace_budget_bytes(s);
+    log_commit_want_sync(s);
     c->rows_below = s->row_serial + 1;
     c->items_n = c->items_issued = c->items_done = 0;
     c->image = log_checkpoint_encode(s, c->seq + 1, lsn);
@@ -295,10 +297,10 @@ static void save_index(struct store *s, struct plog *p, struct log_segment *g,
 /* What was reserved or cut off beyond the snapshot's size goes. Not what was cut off since: a crash
  * may take that truncation back. */
 static void shrink(struct log_segment *g, const struct log_sync_item *item, const char *path,
-                   struct disk_ops *ops)
+                   enum disk_queue queue, struct disk_ops *ops)
 {
     if (g->allocated > item->size) {
-        disk_ops_add(ops, DISK_BACKGROUND, DISK_TRUNCATE, path)->offset = item->size;
+        disk_ops_add(ops, queue, DISK_TRUNCATE, path)->offset = item->size;
         g->allocated = item->size > g->size ? item->size : 0;
     }
 }
@@ -322,6 +324,8 @@ static bool issue_item(struct store *s, const struct log_sync_item *item, struct
 {
     char path[DISK_PATH_MAX] = "topics";
     enum disk_op_kind kind = DISK_SYNC_DIR;
+    int lane = __builtin_ctzll(~s->checkpoint.busy_queues);
+    enum disk_queue queue = (enum disk_queue)(DISK_CHECKPOINT_SYNC + lane);
     if (item->kind != ITEM_TOPICS) {
         struct plog *p = log_plog_by_no(s, item->plog_no);
         struct log_segment *g = p ? item_segment(p, item) : NULL;
@@ -333,22 +337,18 @@ static bool issue_item(struct store *s, const struct log_sync_item *item, struct
             log_path_segment(&p->id, item->segment, item->generation, ".log", path);
             kind = DISK_SYNC;
             if (item->kind == ITEM_ROLLED && g) {
-                shrink(g, item, path, ops);
+                shrink(g, item, path, queue, ops);
             }
         }
     }
     struct log_row *r = log_row_new(s, ROW_CHECKPOINT_SYNC);
     r->position = (uint32_t)(item - s->checkpoint.item);
-    struct disk_op *op = disk_ops_add(ops, DISK_BACKGROUND, kind, path);
+    r->segment = lane;
+    s->checkpoint.busy_queues |= UINT64_C(1) << lane;
+    struct disk_op *op = disk_ops_add(ops, queue, kind, path);
     op->id = r->id;
     op->offset = item->from;
-    if (kind == DISK_SYNC) {
-        struct plog *p = log_plog_by_no(s, item->plog_no);
-        struct log_segment *g = item_segment(p, item);
-        if (!p->deleted && g) {
-            save_index(s, p, g, item, ops);
-        }
-    }
+    op->dirty_bytes = item->size > item->from ? item->size - item->from : 0;
     return true;
 }
 
@@ -374,7 +374,8 @@ void log_checkpoint_step(struct store *s, int64_t now_ms, struct disk_ops *ops)
     if (c->step != CHECKPOINT_SYNC) {
         return;
     }
-    while (c->items_issued < c->items_n && c->items_issued - c->items_done < LOG_SYNCS_WINDOW) {
+    uint32_t syncs_max = log_pace_syncs(s, now_ms);
+    while (c->items_issued < c->items_n && c->items_issued - c->items_done < syncs_max) {
         if (!issue_item(s, &c->item[c->items_issued++], ops)) {
             c->items_done++;
         }
@@ -384,16 +385,18 @@ void log_checkpoint_step(struct store *s, int64_t now_ms, struct disk_ops *ops)
     }
 }
 
-void log_checkpoint_synced(struct store *s, const struct log_row *r, int status)
+void log_checkpoint_synced(struct store *s, const struct log_row *r, int status,
+                           struct disk_ops *ops)
 {
     struct log_checkpoint *c = &s->checkpoint;
     const struct log_sync_item *item = &c->item[r->position];
     c->items_done++;
-    if (!status) {
-        return;
-    }
-    const struct plog *p = item->kind == ITEM_TOPICS ? NULL : log_plog_by_no(s, item->plog_no);
-    if (status != -ENOENT || !item_is_gone(p, item)) {
+    c->busy_queues &= ~(UINT64_C(1) << r->segment);
+    struct plog *p = item->kind == ITEM_TOPICS ? NULL : log_plog_by_no(s, item->plog_no);
+    struct log_segment *g = p && item->kind != ITEM_DIR ? item_segment(p, item) : NULL;
+    if (!status && g && !p->deleted) {
+        save_index(s, p, g, item, ops);
+    } else if (status && (status != -ENOENT || !item_is_gone(p, item))) {
         log_store_fail(s, "sync of a segment", status);
     }
 }

@@ -46,18 +46,29 @@ struct disk {
     int64_t (*read_cached)(struct disk *d, const char *path, uint64_t offset, void *p, size_t n);
 };
 
+enum { DISK_JOURNAL_SYNCS_N = 4, DISK_CHECKPOINT_SYNCS_N = 32, DISK_DATA_N = 4 };
+
 enum disk_queue {
-    DISK_JOURNAL, /* one writer: write, then sync; strictly in order */
+    DISK_JOURNAL, /* one writer for the groups; strictly in order */
     DISK_FILES,   /* one writer for segments and indexes; strictly in order */
-    /* Slow work that nothing on the hot path waits behind: syncs of checkpoints, preparation of
+    /* Slow work that nothing on the hot path waits behind: images of checkpoints, preparation of
      * journal files. One writer, strictly in order; a shell may serve it with the writer of
      * DISK_FILES at the price of latency. The store itself orders it against the other queues. */
     DISK_BACKGROUND,
+    /* The first of several, for overlapping syncs of the journal. */
+    DISK_JOURNAL_SYNC,
+    /* The first of several, for the concurrent syncs of a checkpoint. */
+    DISK_CHECKPOINT_SYNC = DISK_JOURNAL_SYNC + DISK_JOURNAL_SYNCS_N,
     /* The first of several: writes and syncs of what is written once. Each partition has its place
      * in one of them, so that several files are served at a time. */
-    DISK_DATA,
+    DISK_DATA = DISK_CHECKPOINT_SYNC + DISK_CHECKPOINT_SYNCS_N,
 };
-enum { DISK_DATA_N = 4, DISK_QUEUES_N = DISK_DATA + DISK_DATA_N };
+enum { DISK_QUEUES_N = DISK_DATA + DISK_DATA_N };
+
+static inline bool disk_queue_is_journal(int queue)
+{
+    return queue == DISK_JOURNAL || (queue >= DISK_JOURNAL_SYNC && queue < DISK_CHECKPOINT_SYNC);
+}
 
 enum disk_op_kind {
     DISK_WRITE,      /* path, offset, parts */
@@ -82,6 +93,7 @@ struct disk_op {
     struct buf_slice
         *part; /* owned array, each with a reference; the shell unrefs after the write */
     size_t parts_n;
+    uint64_t dirty_bytes; /* DISK_SYNC: how much it will write; 0: not known */
     /* DISK_WRITE: nobody is going to read it from the file soon, so it need not stay in memory. No
      * other write to its file is under way until it is done, what lies before it in the file is
      * never written anew with other bytes, and behind it are zeros at most, or what a removal that

@@ -63,26 +63,12 @@ static void remove_plog(struct store *s, struct plog *p, struct disk_ops *ops)
     p->files_removed = true;
 }
 
-static void touched_done(struct store *s, const struct log_touched *t, struct disk_ops *ops,
-                         store_moved moved, void *arg)
+/* Applies the records whose group no other could follow (note_urgency in flush.c). Returns true if
+ * an offset has moved. */
+static bool apply_removals(struct plog *p, struct disk_ops *ops)
 {
-    struct plog *p = t->plog;
-    p->touched = false;
-    p->holds--;
-    log_replaced_remove(p, p->replaced_packed, ops);
-    if (p->deleted) {
-        /* Its last write is before the removal in the files' queue. */
-        if (p->delete_packed && !p->files_removed) {
-            remove_plog(s, p, ops);
-        }
-        log_plog_release(s, p);
-        return;
-    }
     if (p->generation_packed != p->generation_durable) {
         remove_cut(p, ops);
-    }
-    if (t->mark.offset > p->synced.offset) {
-        p->synced = t->mark;
     }
     if (p->hole_packed) {
         p->hole_packed = false;
@@ -95,35 +81,76 @@ static void touched_done(struct store *s, const struct log_touched *t, struct di
             p->written = (struct log_mark){p->start_packed, p->segment[0].base, 0};
         }
     }
-    m = log_plog_settle(p) || m;
     if (p->start_packed > p->start) {
         p->start = p->start_packed;
         m = true;
         log_trim_files(p, ops);
     }
-    if (m && moved) {
+    return m;
+}
+
+static void touched_synced(struct store *s, const struct log_touched *t, struct disk_ops *ops,
+                           store_moved moved, void *arg)
+{
+    struct plog *p = t->plog;
+    bool removes = t->lsn == s->commits.barrier_lsn;
+    p->holds--;
+    if (removes) {
+        log_replaced_remove(p, p->replaced_packed, ops);
+    }
+    if (p->deleted) {
+        /* Its last write is before the removal in the files' queue. */
+        if (removes && p->delete_packed && !p->files_removed) {
+            remove_plog(s, p, ops);
+        }
+        log_plog_release(s, p);
+        return;
+    }
+    if (t->mark.offset > p->synced.offset) {
+        p->synced = t->mark;
+    }
+    if (t->mark.offset > p->durable_offset) {
+        p->durable_offset = t->mark.offset;
+    }
+    bool m = removes && apply_removals(p, ops);
+    if ((log_plog_settle(p) || m) && moved) {
         moved(arg, p);
     }
 }
 
-static void group_done(struct store *s, int status, struct disk_ops *ops, store_moved moved,
-                       void *arg)
+static void touched_written(const struct log_touched *t, store_moved moved, void *arg)
 {
-    struct log_journal *j = &s->journal;
-    if (status) {
-        log_store_fail(s, "write or sync of the journal", status);
+    struct plog *p = t->plog;
+    if (!t->is_deferred || p->deleted || t->mark.offset <= p->synced.offset) {
         return;
     }
-    s->group.active = false;
-    j->synced_lsn = s->group.end_lsn;
-    if (j->synced_seq != j->slot[j->current].seq) {
+    p->synced = t->mark;
+    if (log_plog_settle(p) && moved) {
+        moved(arg, p);
+    }
+}
+
+/* Tells the replicas how far the journal has been written and synced. */
+static void journal_moved(struct store *s, struct disk_ops *ops, store_moved moved, void *arg)
+{
+    struct log_journal *j = &s->journal;
+    struct log_commits *c = &s->commits;
+    if (j->synced_seq != j->slot[j->current].seq && j->synced_lsn > j->slot[j->current].start_lsn) {
         j->synced_seq = j->slot[j->current].seq;
         log_journal_recycle(s);
     }
-    size_t n = s->group.touched_n;
-    s->group.touched_n = 0;
-    for (size_t i = 0; i < n; i++) {
-        touched_done(s, &s->group.touched[i], ops, moved, arg);
+    for (; c->written_n < c->touched_n && c->touched[c->written_n].lsn <= c->written_lsn;
+         c->written_n++) {
+        touched_written(&c->touched[c->written_n], moved, arg);
+    }
+    size_t n = 0;
+    for (; n < c->touched_n && c->touched[n].lsn <= j->synced_lsn; n++) {
+        touched_synced(s, &c->touched[n], ops, moved, arg);
+    }
+    c->touched_n -= n;
+    c->written_n -= n;
+    if (n && c->touched_n) {
+        memmove(c->touched, c->touched + n, c->touched_n * sizeof *c->touched);
     }
 }
 
@@ -210,14 +237,21 @@ void store_done(struct store *s, uint64_t op_id, int status, int64_t now_ms, str
         file_done(s, r, status, now_ms, ops, moved, arg);
         return;
     }
-    if (kind == ROW_CHECKPOINT_SYNC) {
-        log_checkpoint_synced(s, r, status);
+    bool is_journal = kind == ROW_JOURNAL || kind == ROW_JOURNAL_SYNC;
+    if (is_journal && status) {
+        log_store_fail(s, "write or sync of the journal", status);
+    } else if (kind == ROW_JOURNAL) {
+        log_commit_written(s, now_ms);
+    } else if (kind == ROW_JOURNAL_SYNC) {
+        log_commit_synced(s, r->position, now_ms);
+    } else if (kind == ROW_CHECKPOINT_SYNC) {
+        log_checkpoint_synced(s, r, status, ops);
     } else if (kind == ROW_RUN_SYNC) {
         log_run_synced(s, r, status);
     }
     log_row_free(s, r);
-    if (kind == ROW_JOURNAL) {
-        group_done(s, status, ops, moved, arg);
+    if (is_journal && !status) {
+        journal_moved(s, ops, moved, arg);
     } else if (kind == ROW_PREPARE) {
         log_journal_prepared(s, status, now_ms, ops);
     } else if (kind == ROW_CHECKPOINT_WRITE) {

@@ -100,10 +100,11 @@ static bool measure_all(struct store *s, struct pack *k)
 }
 
 /* Decides what the next group holds and where it goes. False: nothing, or it must wait. */
-static bool plan(struct store *s, struct pack *k, int *slot, bool *snapshot)
+static bool plan(struct store *s, int64_t now_ms, struct pack *k, int *slot, bool *snapshot)
 {
     const struct log_entry *first = first_free(s);
-    if (!first) {
+    uint64_t limit = first ? log_pace_group_bytes(s, now_ms) : 0;
+    if (!limit) {
         return false;
     }
     if (*snapshot) {
@@ -111,7 +112,6 @@ static bool plan(struct store *s, struct pack *k, int *slot, bool *snapshot)
     }
     if (!*snapshot) {
         /* One entry larger than the limit still goes, alone. */
-        uint64_t limit = s->config.group_max_bytes;
         measure(s, k, limit, LOG_COPY_MAX_BYTES);
         if (!k->records) {
             limit = LOG_GROUP_HEADER_BYTES + LOG_RECORD_BATCH_BYTES + first->bytes.n;
@@ -122,6 +122,9 @@ static bool plan(struct store *s, struct pack *k, int *slot, bool *snapshot)
     *slot = log_journal_place(s, pack_total(k), &last);
     if (*slot == s->journal.current && *slot >= 0) {
         return true;
+    }
+    if (*slot >= 0 && !log_commit_may_begin_file(s)) {
+        return false;
     }
     bool may_snapshot = s->checkpoint.step == CHECKPOINT_NONE && !s->rows_failed;
     if (*slot >= 0 && last && !*snapshot) {
@@ -200,17 +203,35 @@ static struct log_row *row_for(struct store *s, const struct log_entry *e)
 
 /* ---- the group ---- */
 
+/* journal.lsn is already the end of the group. */
 static struct log_touched *touch(struct store *s, struct plog *p)
 {
-    struct log_group *g = &s->group;
-    if (!p->touched) {
-        MEM_ROOM(g->touched, g->touched_n, g->touched_cap, 16);
-        p->touched = true;
-        p->touched_at = (uint32_t)g->touched_n;
-        p->holds++;
-        g->touched[g->touched_n++] = (struct log_touched){.plog = p, .mark = {.offset = -1}};
+    return log_commit_touch(s, p, s->journal.lsn);
+}
+
+/* A record that removes something takes effect with its group's sync, through the `packed` fields
+ * of its replica. These describe one group, so the next group waits for that sync. */
+static void note_urgency(struct store *s, const struct log_entry *e)
+{
+    switch (e->kind) {
+    case LOG_WATERMARK:
+    case LOG_NOTE:
+        return;
+    case LOG_BATCH:
+    case LOG_STORED:
+        if (e->generation > e->plog->generation_packed) {
+            s->commits.barrier_lsn = s->journal.lsn;
+        } else if (!e->in_transaction) {
+            return;
+        }
+        break;
+    case LOG_CREATE:
+    case LOG_EPOCH:
+        break;
+    default:
+        s->commits.barrier_lsn = s->journal.lsn;
     }
-    return &g->touched[p->touched_at];
+    e->plog->strict_lsn = s->journal.lsn;
 }
 
 static struct log_record entry_record(const struct log_entry *e)
@@ -341,6 +362,7 @@ static void pack_entries(struct store *s, const struct pack *k, struct buf *g, s
             continue;
         }
         touch(s, e->plog);
+        note_urgency(s, e);
         pack_small(s, e);
         struct log_record r = entry_record(e);
         head += log_record_put(head, &r);
@@ -403,34 +425,35 @@ static void pack_group(struct store *s, const struct pack *k, int slot, int64_t 
     }
     struct buf *g = buf_new(k->header_bytes + k->copied_bytes);
     g->n = k->header_bytes + k->copied_bytes;
-    s->group.touched_n = 0;
+    uint64_t total = pack_total(k), start_lsn = j->lsn;
+    j->lsn += total;
+    if (begins) { /* recovery finds the later groups of a file through its header */
+        s->commits.barrier_lsn = j->lsn;
+    }
     struct log_row *before = s->file_last;
     pack_entries(s, k, g, op);
     struct log_group_header h = {.salt = j->salt,
-                                 .lsn = j->lsn,
+                                 .lsn = start_lsn,
                                  .synced_lsn = j->synced_lsn,
                                  .header_bytes = (uint32_t)k->header_bytes,
                                  .group_bytes = (uint32_t)(k->header_bytes + k->body_bytes),
                                  .records_n = (uint32_t)k->records,
                                  .time_ms = log_time_ms(s, now_ms)};
     log_group_header_put(g->data, &h);
-    uint64_t total = pack_total(k);
     if (total > h.group_bytes) {
         disk_op_add_part(op, NULL, slice_of(log_zeros, (size_t)(total - h.group_bytes)));
     }
     buf_unref(g);
     op->id = log_row_new(s, ROW_JOURNAL)->id;
+    op->kind = log_commit_packed(s, start_lsn);
     *disk_ops_add(ops, DISK_JOURNAL, DISK_WRITE_SYNC, path) = *op;
     mem_free(one.op);
 
     j->position += total;
-    j->lsn += total;
     j->slot[slot].end_lsn = j->lsn;
     if (j->position > j->slot[slot].used_bytes) {
         j->slot[slot].used_bytes = j->position;
     }
-    s->group.active = true;
-    s->group.end_lsn = j->lsn;
     s->stats.groups++;
     s->stats.group_bytes += total;
     log_pack_issue(s, before, ops);
@@ -442,10 +465,11 @@ static bool pack_empty_group(struct store *s, int64_t now_ms, struct disk_ops *o
     struct pack k = {.header_bytes = LOG_GROUP_HEADER_BYTES};
     bool last;
     int slot = s->runs_n ? -1 : log_journal_place(s, pack_total(&k), &last);
-    if (slot >= 0) {
-        pack_group(s, &k, slot, now_ms, ops);
+    if (slot < 0 || !log_commit_may_begin_file(s)) {
+        return false;
     }
-    return slot >= 0;
+    pack_group(s, &k, slot, now_ms, ops);
+    return true;
 }
 
 void store_flush(struct store *s, int64_t now_ms, struct disk_ops *ops)
@@ -458,7 +482,8 @@ void store_flush(struct store *s, int64_t now_ms, struct disk_ops *ops)
     }
     log_wipe_step(s);
     log_runs_begin(s, now_ms, ops);
-    if (!s->group.active) {
+    log_commit_start_sync(s, now_ms, ops);
+    if (log_commit_may_pack(s, now_ms)) {
         bool snapshot = log_checkpoint_due(s, now_ms);
         if (!s->entries_n) {
             if ((s->wipe.leaves_file && pack_empty_group(s, now_ms, ops)) || snapshot) {
@@ -467,7 +492,7 @@ void store_flush(struct store *s, int64_t now_ms, struct disk_ops *ops)
         } else {
             struct pack k;
             int slot;
-            if (plan(s, &k, &slot, &snapshot)) {
+            if (plan(s, now_ms, &k, &slot, &snapshot)) {
                 pack_group(s, &k, slot, now_ms, ops);
                 if (snapshot) {
                     log_checkpoint_begin(s, s->journal.lsn);
@@ -475,6 +500,7 @@ void store_flush(struct store *s, int64_t now_ms, struct disk_ops *ops)
             }
         }
     }
+    log_commit_start_sync(s, now_ms, ops); /* a snapshot or a new file may have asked for one */
     log_checkpoint_step(s, now_ms, ops);
     log_journal_prepare(s, now_ms, ops);
 }

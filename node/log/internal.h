@@ -6,19 +6,14 @@
 #include "base/map.h"
 #include "log/batch.h"
 #include "log/batch_reader.h"
+#include "log/commit.h"
 #include "log/damage.h"
 #include "log/erased.h"
 #include "log/format.h"
 #include "log/journal_state.h"
 #include "log/limits.h"
+#include "log/pace.h"
 #include "log/store.h"
-
-/* A place in a plog: between two batches. */
-struct log_mark {
-    int64_t offset;
-    int64_t segment; /* base offset of the segment */
-    uint32_t position;
-};
 
 /* ---- one segment ---- */
 
@@ -130,8 +125,11 @@ struct plog {
     bool watermark_waits; /* `watermark` waits for the next group */
     /* RESET: wanted and packed run ahead of `start` and `stable` until the journal has it. */
     bool reset_wanted, reset_packed;
-    uint32_t touched_at; /* see `touched` */
-    struct log_mark end, synced, written, stable;
+    uint32_t touched_at;    /* its place in commits.touched, while a group is packed */
+    uint64_t touched_lsn;   /* the end of the last group with one of its records */
+    uint64_t strict_lsn;    /* ... and with one whose sync cannot be deferred */
+    int64_t durable_offset; /* synced in the journal; valid until touched_lsn is synced */
+    struct log_mark end, synced, written, stable; /* `synced` includes deferred batches */
     uint32_t generation; /* rises with each truncation, so that no file name comes twice */
     uint32_t generation_packed, generation_durable;
     uint32_t holds;        /* rows, entries and the group under way that point here */
@@ -167,7 +165,6 @@ struct plog {
     bool deleted;     /* gone for the caller */
     bool delete_packed;
     bool files_removed;
-    bool touched;                         /* by the group under way */
     struct log_row *row_first, *row_last; /* segment writes under way, in order */
     struct log_row *row_pack;             /* of the group being packed */
     /* A run under way (large.c): entries from this serial on wait for it, up to the other they are
@@ -186,11 +183,12 @@ struct plog {
 
 enum log_row_kind {
     ROW_FREE,
-    ROW_JOURNAL,  /* the group */
-    ROW_WRITE,    /* segment bytes */
-    ROW_MAKE_DIR, /* before a plog's first write */
+    ROW_JOURNAL,      /* the group */
+    ROW_JOURNAL_SYNC, /* position: its place in commits.sync */
+    ROW_WRITE,        /* segment bytes */
+    ROW_MAKE_DIR,     /* before a plog's first write */
     ROW_ALLOCATE,
-    ROW_CHECKPOINT_SYNC,
+    ROW_CHECKPOINT_SYNC, /* position: the item; segment: the queue, counted from the first */
     ROW_CHECKPOINT_WRITE,
     ROW_PREPARE,
     ROW_RUN_SYNC, /* of the segment that a run was written to; position: the replica's number */
@@ -223,6 +221,7 @@ struct log_entry {
     struct plog *plog;         /* NULL: packed, and about to leave the queue */
     uint64_t serial;           /* order of coming */
     bool in_run;               /* BATCH: its segment's write has been issued */
+    bool in_transaction;       /* BATCH, STORED */
     uint32_t size_bytes, crc;  /* STORED, whose bytes are gone */
     struct buf *buf;           /* BATCH, NOTE: owned reference */
     struct slice bytes;
@@ -237,18 +236,6 @@ struct log_entry {
     int64_t max_offset;
     uint32_t next_generation;
     int64_t held;
-};
-
-struct log_touched {
-    struct plog *plog;
-    struct log_mark mark; /* its end in the group */
-};
-
-struct log_group {
-    bool active;
-    uint64_t end_lsn;
-    struct log_touched *touched; /* owned */
-    size_t touched_n, touched_cap;
 };
 
 struct log_sync_item {
@@ -274,7 +261,11 @@ struct log_checkpoint {
     struct buf *image;          /* encoded */
     struct log_sync_item *item; /* owned */
     size_t items_n, items_cap, items_issued, items_done;
-    int64_t again_ms; /* not to be written before */
+    int64_t again_ms;      /* not to be written before */
+    uint64_t busy_queues;  /* a bit for each DISK_CHECKPOINT_SYNC queue */
+    uint64_t budget_bytes; /* pace.h */
+    bool is_pacing;
+    int64_t pacing_since_ms, warn_again_ms;
 };
 
 /* The segment whose records are being looked at, and what they have said so far: times.c. */
@@ -338,7 +329,7 @@ struct store {
     struct map tails;        /* by path */
     struct map tail_buffers; /* the number of pieces of tails in each buffer */
 
-    struct log_group group;
+    struct log_commits commits;
     struct log_journal journal;
     struct log_wipe wipe;
     struct log_checkpoint checkpoint;
@@ -621,7 +612,8 @@ bool log_checkpoint_wanted(const struct store *s, int64_t now_ms); /* due but fo
 /* Takes the snapshot: everything appended so far is in groups below lsn. */
 void log_checkpoint_begin(struct store *s, uint64_t lsn);
 void log_checkpoint_step(struct store *s, int64_t now_ms, struct disk_ops *ops);
-void log_checkpoint_synced(struct store *s, const struct log_row *r, int status);
+void log_checkpoint_synced(struct store *s, const struct log_row *r, int status,
+                           struct disk_ops *ops);
 void log_checkpoint_written(struct store *s, int status, int64_t now_ms, struct disk_ops *ops);
 
 /* ---- flush.c ---- */

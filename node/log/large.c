@@ -20,6 +20,7 @@ void store_set_sync_ns(struct store *s, uint64_t sync_ns)
         return;
     }
     sync_ns = sync_ns < LOG_SYNC_DEAR_US * 1000ull ? sync_ns : LOG_SYNC_DEAR_US * 1000ull;
+    s->commits.sync_ns = sync_ns;
     s->sync_ns = sync_ns < s->sync_ns ? sync_ns : s->sync_ns + (sync_ns - s->sync_ns) / MEMORY;
 }
 

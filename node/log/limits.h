@@ -22,6 +22,13 @@ enum {
     LOG_TAIL_MAX_BYTES = 32 << 20, /* of all tails */
     LOG_FLOOD_MS = 125,     /* a burst of what bypass_from_bytes allows in this time is cached */
     LOG_PENDING_GROUPS = 4, /* bytes that may wait: this many times group_max_bytes */
+    LOG_OVERLAP_FROM_US = 1000,      /* syncs of the journal overlap if one takes this long */
+    LOG_DEFERRED_SYNC_MS = 100,      /* a sync that nothing waits for begins after this time */
+    LOG_DEFERRED_STALL_MS = 1000,    /* while a sync takes longer, no further group is written */
+    LOG_CALM_SYNCS_MAX = 4,          /* concurrent syncs of a checkpoint that is on schedule */
+    LOG_PACE_FROM_FILES = 64,        /* a checkpoint with fewer left does not slow the journal */
+    LOG_PACE_GROUP_BYTES = 64 << 10, /* a slowed journal still writes groups of this size */
+    LOG_PACE_WARN_MS = 60 * 1000,
     LOG_PLOGS_MAX = 100000,
     LOG_SEGMENTS_MAX = 65536, /* of one plog */
     LOG_EPOCHS_MAX = 65536,   /* of one plog */
@@ -35,7 +42,6 @@ enum {
     LOG_SURVEY_LINKS = 3,   /* headers that must follow a batch that a search has found */
     LOG_CURSORS = 4,        /* ends of recent reads remembered per plog */
     LOG_GAPS = 4,           /* gaps that consumers met, remembered per plog */
-    LOG_SYNCS_WINDOW = 16,  /* syncs of a checkpoint under way */
     LOG_AHEAD_LEAST_BYTES = 64 << 10, /* a smaller read is no sign of catching up */
     LOG_AHEAD_MOST_BYTES = 4 << 20,   /* verified ahead at once */
     LOG_COLD_MS = 5000, /* after a miss in the page cache, the reader thread paces a log's reads */

@@ -418,6 +418,7 @@ static int settle_ring(struct recovery *r)
     j->next_seq = last->h.seq + 1;
     j->synced_seq = last->h.seq;
     j->lsn = j->synced_lsn = j->replay_lsn = r->lsn;
+    r->s->commits.written_lsn = r->s->commits.covered_lsn = r->lsn;
     /* The first group needs a file, and not the one that holds the journal's end. */
     return free_slot >= 0 ? 0 : make_file(r, absent, false);
 }

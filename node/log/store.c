@@ -94,7 +94,7 @@ bool store_is_pressed(const struct store *s)
     bool file_late = j->prepare_slot >= 0 && j->current >= 0 &&
                      log_journal_left(s) < j->slot[j->current].capacity / 4;
     return store_is_full(s) || j->file_wanted || file_late || s->names_wanted ||
-           log_journal_used(s) > s->config.journal_total_bytes / 2;
+           log_pace_is_behind(s) || log_journal_used(s) > s->config.journal_total_bytes / 2;
 }
 
 uint64_t store_room(const struct store *s)
@@ -159,6 +159,8 @@ static void append(struct store *s, struct plog *p, struct buf *buf, struct slic
     e->records_n = records_n;
     e->epoch = epoch;
     e->max_timestamp = max_timestamp;
+    e->in_transaction = log_batch_is_transactional(bytes.p);
+    s->commits.has_deferred_entry |= p->settings.defers_sync && !e->in_transaction;
     log_plog_account(s, p, g, base, records_n, (uint32_t)bytes.n, max_timestamp, epoch,
                      log_time_ms(s, now_ms));
     s->pending_bytes += bytes.n;
@@ -281,8 +283,8 @@ void store_close(struct store *s)
         p->holds--;
         close_release(s, p);
     }
-    for (size_t i = 0; i < s->group.touched_n; i++) {
-        struct plog *p = s->group.touched[i].plog;
+    for (size_t i = 0; i < s->commits.touched_n; i++) {
+        struct plog *p = s->commits.touched[i].plog;
         p->holds--;
         close_release(s, p);
     }
@@ -307,7 +309,7 @@ void store_close(struct store *s)
     log_index_free(s->timing.index);
     buf_unref(s->checkpoint.image);
     mem_free(s->checkpoint.item);
-    mem_free(s->group.touched);
+    mem_free(s->commits.touched);
     mem_free(s->large); /* NOLINT(bugprone-multi-level-implicit-pointer-conversion) */
     mem_free(s->row);
     mem_free(s->entry);

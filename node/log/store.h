@@ -3,9 +3,10 @@
  * operations; store_done brings completions back. Owned by one thread.
  *
  * Life of a batch: store_append gives it its offset and queues it; store_flush packs everything
- * that waits into one journal group (at most one write-and-sync under way) and writes the segments
- * beside it; when the group's sync and the segment write have completed, the partition's stable
- * offset moves and the batch may be acknowledged and read. Reads are byte ranges of segment files.
+ * that waits into one journal group (one write at a time; syncs may overlap) and writes the
+ * segments beside it; when the group's sync and the segment write have completed, the partition's
+ * stable offset moves and the batch may be acknowledged and read. Reads are byte ranges of segment
+ * files.
  */
 #ifndef LOG_STORE_H
 #define LOG_STORE_H
@@ -85,6 +86,9 @@ struct plog_settings {
     uint64_t segment_bytes;                /* 0: the store's */
     int64_t segment_ms;                    /* 0: the store's */
     uint64_t batch_bytes;                  /* its largest batch; 0: 1 MiB */
+    /* A batch outside transactions is stable once it is written to the journal and its segment. It
+     * survives the end of the process, and is synced after LOG_DEFERRED_SYNC_MS. */
+    bool defers_sync;
 };
 void plog_set_settings(struct plog *p, const struct plog_settings *settings);
 const struct plog_id *plog_id(const struct plog *p);
@@ -126,9 +130,12 @@ uint64_t store_room_max(const struct store *s); /* a batch larger than this neve
 /* No room, and waiting for the disk does not help: failed, or full. Answer a retriable error. */
 bool store_is_full(const struct store *s);
 
-/* Packs what waits into operations. Call after each step; does nothing while a group is under way.
- */
+/* Packs what waits into operations. Call after each step, and at store_sync_deadline_ms. */
 void store_flush(struct store *s, int64_t now_ms, struct disk_ops *ops);
+int64_t store_sync_deadline_ms(const struct store *s);
+/* For an orderly stop: from now on no sync is deferred, and checkpoints do not yield. */
+void store_sync_soon(struct store *s);
+bool store_has_deferred(const struct store *s); /* may anything stable be unsynced? */
 /* A completion. status 0 or -errno. After a failed journal write or sync the store is dead:
  * store_failed; the process must end (design 6.7). ENOSPC on segments stops appends (store_room 0)
  * until space returns. Calls back once per plog whose written, stable or start offset moved (so
@@ -191,6 +198,8 @@ int64_t
 plog_start_wanted(const struct plog *p);       /* the one on its way to the journal, or the same */
 int64_t plog_end_offset(const struct plog *p); /* next to be given */
 int64_t plog_stable_offset(const struct plog *p); /* all below is durable and readable */
+/* The same, but without the unsynced batches of a log with `defers_sync`. */
+int64_t plog_durable_offset(const struct plog *p);
 /* All below is in its segment file, synced or not: it may be sent to followers. */
 int64_t plog_written_offset(const struct plog *p);
 uint64_t plog_size_bytes(const struct plog *p);
@@ -329,6 +338,8 @@ struct store_stats {
     uint64_t stored_bytes;      /* of batches that were written to their segments alone */
     uint64_t stored_from_bytes; /* on this disk */
     uint64_t groups, group_bytes, syncs_failed, checkpoints, replayed_bytes;
+    uint64_t journal_syncs;
+    uint64_t paced_ms; /* for which groups have waited for a checkpoint's progress */
     uint64_t journal_used_bytes, pending_bytes;
     uint64_t tail_bytes; /* of the buffers that tails hold */
 };

@@ -164,9 +164,7 @@ static void marks_cut(struct store *s, struct plog *p, const struct log_mark *cu
     for (struct log_row *r = p->row_first; r; r = r->plog_next) {
         mark_cut(&r->mark, cut);
     }
-    if (p->touched) {
-        mark_cut(&s->group.touched[p->touched_at].mark, cut);
-    }
+    log_commit_cut(s, p, cut->offset, cut);
 }
 
 void plog_reset(struct store *s, struct plog *p, int64_t start_offset)
@@ -184,9 +182,8 @@ void plog_reset(struct store *s, struct plog *p, int64_t start_offset)
     for (struct log_row *r = p->row_first; r; r = r->plog_next) {
         r->mark = none;
     }
-    if (p->touched) {
-        s->group.touched[p->touched_at].mark.offset = -1;
-    }
+    log_commit_cut(s, p, 0, &(struct log_mark){.offset = -1});
+    p->durable_offset = p->start;
     struct log_entry *e = log_entry_push(s, LOG_RESET, p);
     e->value = start_offset;
     e->generation = p->generation;

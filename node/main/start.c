@@ -174,7 +174,11 @@ static void on_lease(void *arg, int64_t until_boot_ms)
 static void on_health(void *arg, uint32_t *data_age_ms, uint32_t *disk_age_ms, bool *full)
 {
     struct node *n = arg;
-    runtime_health(n->runtime, data_age_ms, disk_age_ms, full);
+    struct runtime_health health;
+    runtime_health(n->runtime, &health);
+    *data_age_ms = health.data_age_ms;
+    *disk_age_ms = health.disk_age_ms;
+    *full = health.full;
 }
 
 struct background {

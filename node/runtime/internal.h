@@ -82,6 +82,8 @@ struct runtime {
     struct net *net;
     struct files files; /* the data thread's own door to the disk */
     struct writer *writer[DISK_QUEUES_N];
+    struct sync_order journal_order;
+    struct histogram journal_syncs, checkpoint_syncs;
     struct pool *pool;
     struct compaction_thread *slow;
     struct compaction_thread *uploads; /* NULL until it is needed */
@@ -109,6 +111,8 @@ void group_delete_free(struct group_delete *d);
 void runtime_step(struct runtime *rt, struct event *ev); /* fills in the clock */
 /* Executes effects until there are none. looked: the loop has just looked at the sockets. */
 void runtime_turn(struct runtime *rt, bool looked);
+int runtime_start_writers(struct runtime *rt, struct err *err);
+uint64_t runtime_journal_busy_since_ns(const struct runtime *rt); /* 0: it is idle */
 /* Passes a batch to its writer. */
 void runtime_submit(struct runtime *rt, enum disk_queue queue);
 void runtime_receive(void *arg, const struct inbox_message *m);

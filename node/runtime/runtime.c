@@ -131,18 +131,6 @@ static void on_budget(void *arg)
     inbox_send(&rt->inbox, MESSAGE_BUDGET, 0, NULL);
 }
 
-/* On the journal writer's thread: nothing that this write was to make durable may be answered, and
- * a second sync could lie (design 6.7). */
-static void on_journal_failed(void *arg, const struct disk_op *op, int status)
-{
-    struct runtime *rt = arg;
-    if (op->kind != DISK_WRITE_SYNC && op->kind != DISK_WRITE && op->kind != DISK_SYNC)
-        return;
-    char text[256];
-    snprintf(text, sizeof text, "journal %s failed: %s", op->path, strerror(-status));
-    rt->config.hooks.fatal(rt->config.hooks.arg, text);
-}
-
 static void on_prepare(uv_prepare_t *h)
 {
     runtime_turn(h->data, false);
@@ -360,25 +348,9 @@ int runtime_replica_port(const struct runtime *rt)
 
 static int start_threads(struct runtime *rt, struct err *err)
 {
-    static const char *const name[DISK_QUEUES_N] = {
-        "writ-journal", "writ-segments", "writ-background", "writ-data-0",
-        "writ-data-1",  "writ-data-2",   "writ-data-3"};
     int rc = remover_start(&rt->remover, rt->config.root, &rt->watch, err);
-    for (int q = 0; q < DISK_QUEUES_N && !rc; q++) {
-        struct writer_config config = {.name = name[q],
-                                       .root = rt->config.root,
-                                       .cache_max =
-                                           q < DISK_DATA ? FDCACHE_WRITE_MAX : FDCACHE_DISK_MAX,
-                                       .inbox = &rt->inbox,
-                                       .done_kind = MESSAGE_DISK_DONE,
-                                       .direct = q == DISK_JOURNAL && rt->config.journal_direct,
-                                       .failed = q == DISK_JOURNAL ? on_journal_failed : NULL,
-                                       .failed_arg = rt,
-                                       .watch = &rt->watch,
-                                       .yields = q == DISK_BACKGROUND,
-                                       .remover = rt->remover};
-        rc = writer_start(&rt->writer[q], &config, err);
-    }
+    if (!rc)
+        rc = runtime_start_writers(rt, err);
     struct pool_config pool = {.threads = rt->config.judge_threads,
                                .inbox = &rt->inbox,
                                .done_kind = MESSAGE_JUDGED,
@@ -485,24 +457,23 @@ static uint32_t age_ms(uint64_t since_ns, uint64_t now_ns)
     return ms < UINT32_MAX ? (uint32_t)ms : UINT32_MAX;
 }
 
-void runtime_health(const struct runtime *rt, uint32_t *data_age_ms, uint32_t *disk_age_ms,
-                    bool *full)
+void runtime_health(const struct runtime *rt, struct runtime_health *out)
 {
-    *data_age_ms = *disk_age_ms = 0;
-    *full = atomic_load(&rt->full);
+    *out = (struct runtime_health){.full = atomic_load(&rt->full)};
     if (!atomic_load(&rt->running))
         return;
     struct runtime *asked = (struct runtime *)(uintptr_t)rt; /* to ask is no change of state */
     uint64_t now_ns = thread_clock_ns(), none = 0;
-    *data_age_ms = age_ms(atomic_load(&rt->ping_sent_ns), now_ns);
+    out->data_age_ms = age_ms(atomic_load(&rt->ping_sent_ns), now_ns);
     uint32_t net_age_ms = age_ms(net_busy_since_ns(rt->net), now_ns);
-    if (net_age_ms > *data_age_ms)
-        *data_age_ms = net_age_ms;
+    if (net_age_ms > out->data_age_ms)
+        out->data_age_ms = net_age_ms;
     if (atomic_compare_exchange_strong(&asked->ping_sent_ns, &none, now_ns))
         post(asked, MESSAGE_PING, 0, NULL);
-    *disk_age_ms = age_ms(atomic_load_explicit(&writer_stats(rt->writer[DISK_JOURNAL])->since_ns,
-                                               memory_order_relaxed),
-                          now_ns);
+    out->disk_age_ms = age_ms(runtime_journal_busy_since_ns(rt), now_ns);
+    for (int i = 0; i <= HISTOGRAM_BUCKETS; i++)
+        out->syncs += atomic_load(&rt->journal_syncs.count[i]);
+    out->sync_ns = atomic_load(&rt->journal_syncs.sum_ns);
 }
 
 void runtime_spared(const struct runtime *rt, struct store_spared *out)

@@ -91,11 +91,13 @@ void runtime_set_lease(struct runtime *rt, int64_t until_boot_ms);
 void runtime_set_broker_epoch(struct runtime *rt, uint64_t broker_epoch);
 /* Does the data thread run? What it is asked before then waits until it does. */
 bool runtime_runs(const struct runtime *rt);
-/* How long the data thread has not come round, how old the oldest journal write under way is (0:
- * none), and whether the disk takes no records: too little space, or writes of segments fail.
- * Cheap, from any thread. */
-void runtime_health(const struct runtime *rt, uint32_t *data_age_ms, uint32_t *disk_age_ms,
-                    bool *full);
+struct runtime_health {
+    uint32_t data_age_ms;    /* for how long the data thread has not come round */
+    uint32_t disk_age_ms;    /* of the oldest journal write or sync in progress; 0: none */
+    bool full;               /* too little space, or writes of segments fail */
+    uint64_t syncs, sync_ns; /* of the journal since the start, and their total duration */
+};
+void runtime_health(const struct runtime *rt, struct runtime_health *out); /* cheap; any thread */
 /* What retention takes later, after an upgrade (broker_spared), as found at the last look at the
  * health; records are not told. */
 void runtime_spared(const struct runtime *rt, struct store_spared *out);

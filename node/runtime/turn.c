@@ -215,16 +215,6 @@ static void do_send(struct runtime *rt, struct effect *fx)
         fx->part[i].buf = NULL; /* taken */
 }
 
-/* Operations for one writer go over together: one lock, one wake-up. */
-void runtime_submit(struct runtime *rt, enum disk_queue queue)
-{
-    struct disk_batch *b = &rt->batch[queue];
-    if (b->n)
-        writer_push(rt->writer[queue], b->op, b->n);
-    b->n = 0;
-    b->has_punch = false;
-}
-
 static void do_disk(struct runtime *rt)
 {
     for (size_t i = 0; i < rt->fx.n; i++) {
@@ -240,7 +230,7 @@ static void do_disk(struct runtime *rt)
         rt->disk_under_way++;
     }
     for (int q = 0; q < DISK_QUEUES_N; q++) /* the journal first: the rest runs beside it */
-        if (!rt->batch[q].has_punch)
+        if (rt->batch[q].n && !rt->batch[q].has_punch)
             runtime_submit(rt, (enum disk_queue)q);
 }
 

@@ -68,6 +68,7 @@ int64_t partitions_deadline_ms(const struct broker *b)
 {
     const struct partitions *all = &b->partitions;
     int64_t least = earlier_ms(store_deadline_ms(b->store), store_times_deadline_ms(b->store));
+    least = earlier_ms(least, store_sync_deadline_ms(b->store));
     least = earlier_ms(least, fetchers_deadline_ms(b));
     least = earlier_ms(least, deadlines_next_ms(&all->txn.questions_due));
     least = earlier_ms(least, once_memory_deadline_ms(b));

@@ -51,7 +51,7 @@ void model_clear(struct model_plog *m)
     lineage_push(m, 0);
     struct model_state *st = state_push(m, NULL);
     st->epoch = mem_alloc(sizeof *st->epoch);
-    m->durable = 0;
+    m->durable = m->stable = 0;
     m->note = m->note_now = m->note_certain = 0;
     m->watermark = m->watermark_most = m->watermark_certain = -1;
 }
@@ -182,16 +182,23 @@ void model_watermark(struct model_plog *m, int64_t offset)
     m->watermark_most = m->watermark > m->watermark_most ? m->watermark : m->watermark_most;
 }
 
+static void raise_to_offset(const struct model_plog *m, int64_t offset, uint32_t *state)
+{
+    const struct model_node *n = model_now(m)->tip;
+    while (n && n->end > offset) {
+        n = n->parent;
+    }
+    if (n && n->state > *state) {
+        *state = n->state;
+    }
+}
+
 void model_observe(struct model_plog *m, const struct plog *p)
 {
     const struct model_state *st = model_now(m);
-    const struct model_node *n = st->tip;
-    while (n && n->end > plog_stable_offset(p)) {
-        n = n->parent;
-    }
-    if (n && n->state > m->durable) {
-        m->durable = n->state;
-    }
+    raise_to_offset(m, plog_stable_offset(p), &m->stable);
+    raise_to_offset(m, m->defers_sync ? plog_durable_offset(p) : plog_stable_offset(p),
+                    &m->durable);
     struct model_lineage *l = &m->lineage[st->lineage];
     int64_t start = plog_start_offset(p);
     if (start >= l->from && start > l->told) { /* below: the reset is not durable yet */
@@ -202,7 +209,7 @@ void model_observe(struct model_plog *m, const struct plog *p)
 void model_settled(struct model_plog *m)
 {
     m->certain = true;
-    m->durable = m->states_n - 1;
+    m->durable = m->stable = m->states_n - 1;
     m->note_certain = m->note_now;
 }
 
@@ -289,7 +296,7 @@ void model_becomes(struct model_plog *m, uint32_t state, const struct plog *p)
     }
     m->state[0] = m->state[state];
     m->states_n = 1;
-    m->durable = 0;
+    m->durable = m->stable = 0;
     for (struct model_node *n = m->all; n; n = n->all_next) {
         n->state = 0;
     }

@@ -44,6 +44,8 @@ struct model_plog {
     struct model_state *state;
     uint32_t states_n, states_cap;
     uint32_t durable; /* the oldest state that a crash may leave */
+    uint32_t stable;  /* the same if only the process ends */
+    bool defers_sync;
     struct model_lineage *lineage;
     uint32_t lineages_n, lineages_cap;
     struct model_node *all; /* owned */

@@ -1,4 +1,4 @@
-/* Bugs in what is written once, one for each of its steps, for test_crash.c to find. The linker
+/* Bugs in what is written once and in the journal's syncs, for test_crash.c to find. The linker
  * wraps the functions; LOG_PLANT names the bug. */
 #include "log/internal.h"
 
@@ -18,6 +18,8 @@ WRAPPED(log_run_synced);
 WRAPPED(log_run_failed);
 WRAPPED(log_checkpoint_due);
 WRAPPED(log_checkpoint_begin);
+WRAPPED(log_commit_packed);
+WRAPPED(log_commit_written);
 
 /* A run goes to a file whose name no checkpoint covers; or past the page cache while another
  * write to it is under way. */
@@ -80,5 +82,31 @@ void __wrap_log_checkpoint_begin(struct store *s, uint64_t lsn)
     }
     __real_log_checkpoint_begin(s, lsn);
     s->runs_n = runs_n;
+}
+
+/* A log defers its syncs because another does; or a deferred batch counts before it is written. */
+enum disk_op_kind __wrap_log_commit_packed(struct store *s, uint64_t start_lsn)
+{
+    enum disk_op_kind kind = __real_log_commit_packed(s, start_lsn);
+    for (size_t i = s->commits.written_n; i < s->commits.touched_n; i++) {
+        struct log_touched *t = &s->commits.touched[i];
+        t->is_deferred |= planted("deferred") && store_has_deferred(s) &&
+                          t->plog->strict_lsn <= s->journal.synced_lsn;
+        if (planted("unwritten") && t->is_deferred && t->mark.offset > t->plog->synced.offset) {
+            t->plog->synced = t->mark;
+        }
+    }
+    return kind;
+}
+
+/* A sync that began before a group was written counts for it. */
+void __wrap_log_commit_written(struct store *s, int64_t now_ms)
+{
+    struct log_commits *c = &s->commits;
+    __real_log_commit_written(s, now_ms);
+    if (planted("overlap") && c->syncs_n) {
+        uint32_t last = (c->sync_first + c->syncs_n - 1) % DISK_JOURNAL_SYNCS_N;
+        c->sync[last].lsn = c->covered_lsn = c->written_lsn;
+    }
 }
 /* NOLINTEND(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp) */

@@ -2,7 +2,7 @@
 
 #include "base/bytes.h"
 #include "base/codec.h"
-#include "log/batch.h"
+#include "log/internal.h"
 #include "wire/batch.h"
 
 void fx_init(struct fixture *fx, uint64_t seed)
@@ -28,6 +28,7 @@ void fx_close(struct fixture *fx)
 {
     store_close(fx->s);
     fx->s = NULL;
+    fx->late.id = 0;
     disk_ops_free(&fx->ops);
 }
 
@@ -57,8 +58,17 @@ bool fx_step(struct fixture *fx)
 {
     uint64_t id;
     int status;
-    if (!sim_disk_step(fx->sd, &id, &status)) {
+    if (fx->late.id && (!--fx->late.steps || !sim_disk_queued(fx->sd))) {
+        id = fx->late.id;
+        status = fx->late.status;
+        fx->late.id = 0;
+    } else if (!sim_disk_step(fx->sd, &id, &status)) {
         return false;
+    } else if (id && !fx->late.id && fx->s->row[id & 0xffffff]->kind == ROW_JOURNAL_SYNC) {
+        fx->late.id = id;
+        fx->late.status = status;
+        fx->late.steps = 4;
+        return true;
     }
     store_done(fx->s, id, status, fx->now_ms, &fx->ops, moved, fx);
     fx_flush(fx);

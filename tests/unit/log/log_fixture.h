@@ -22,6 +22,10 @@ struct fixture {
     void (*moved)(struct fixture *fx, struct plog *p);             /* may be NULL */
     void (*punches)(struct fixture *fx, const struct disk_op *op); /* may be NULL */
     void *arg;
+    struct { /* a sync of the journal that has ended, of which the store learns late */
+        uint64_t id;
+        int status, steps;
+    } late;
     struct err err;
 };
 

@@ -32,6 +32,8 @@ struct world {
     uint64_t seed;
     uint64_t recoveries, lives;
     uint64_t resumed, failed, cuts, resets, stored;
+    bool is_slow;    /* syncs of the journal overlap */
+    bool lost_power; /* since the last comparison */
 };
 
 static bool with_faults;
@@ -294,6 +296,7 @@ static void work_append(struct world *w, struct plog *p, struct model_plog *m)
     struct buf *b = fx_batch(n, value, time, 1, (uint8_t)rnd(w, 256));
     int32_t epoch = next_epoch(w, p, m);
     CHECK(w, plog_end_offset(p) == end, "end");
+    p->settings.defers_sync = m->defers_sync;
     if (rnd(w, 2)) {
         struct store_batch sb = {.buf = b,
                                  .bytes = buf_bytes(b),
@@ -439,6 +442,7 @@ static void work_one(struct world *w)
     struct plog *p = store_find(fx->s, &m->id);
     CHECK(w, (p != NULL) == m->exists, "existence");
     uint64_t kind = rnd(w, 100);
+    fx->s->commits.sync_ns = w->is_slow ? 3000000 : 0; /* the threshold of runs stays */
     if (!p) {
         if (kind < 30 && m->certain) {
             work_create(w, m);
@@ -480,10 +484,19 @@ static void work_one(struct world *w)
     }
 }
 
+static void drain_and_sync(struct world *w)
+{
+    fx_drain(&w->fx);
+    if (store_has_deferred(w->fx.s)) {
+        w->fx.now_ms += LOG_DEFERRED_SYNC_MS;
+        fx_drain(&w->fx);
+    }
+}
+
 /* Everything that was asked for is durable when nothing is under way any more. */
 static void settle(struct world *w)
 {
-    fx_drain(&w->fx);
+    drain_and_sync(w);
     if (store_failed(w->fx.s)) {
         return;
     }
@@ -507,7 +520,7 @@ static void settle_watermarks(struct world *w)
     settle(w);
     w->fx.now_ms += 1100;
     tick(w);
-    fx_drain(&w->fx);
+    drain_and_sync(w);
     for (int i = 0; i < PLOGS && !store_failed(w->fx.s); i++) {
         if (store_find(w->fx.s, &w->m[i].id)) {
             w->m[i].watermark_certain = w->m[i].watermark;
@@ -537,7 +550,8 @@ static uint32_t find_state(struct world *w, struct plog *p, const struct model_p
 {
     int64_t start = plog_start_offset(p);
     char why[256] = "no state ends there", one[256];
-    for (uint32_t k = m->states_n; k-- > m->durable;) {
+    uint32_t oldest = w->lost_power ? m->durable : m->stable;
+    for (uint32_t k = m->states_n; k-- > oldest;) {
         const struct model_state *st = &m->state[k];
         const struct model_lineage *l = &m->lineage[st->lineage];
         if (model_matches(st, w->fx.s, p, one)) {
@@ -551,7 +565,7 @@ static uint32_t find_state(struct world *w, struct plog *p, const struct model_p
             memcpy(why, one, sizeof why);
         }
     }
-    CHECK(w, false, "it is in none of the states %u to %u: %s", m->durable, m->states_n - 1, why);
+    CHECK(w, false, "it is in none of the states %u to %u: %s", oldest, m->states_n - 1, why);
     return 0;
 }
 
@@ -656,7 +670,9 @@ static void crash(struct world *w)
         w->stored += fx->s->stats.stored_bytes;
     }
     fx_close(fx);
-    switch (rnd(w, 4)) {
+    uint64_t kind = rnd(w, 4);
+    w->lost_power |= kind > 0;
+    switch (kind) {
     case 0:
         sim_disk_kill(fx->sd);
         break;
@@ -679,6 +695,7 @@ static void recover(struct world *w)
         } else {
             CHECK(w, sim_disk_is_cut(fx->sd), "%s", fx->err.msg);
             if (rnd(w, 2)) {
+                w->lost_power = true;
                 sim_disk_power_cut(fx->sd);
             } else {
                 sim_disk_kill(fx->sd);
@@ -712,7 +729,9 @@ static struct world *world_new(uint64_t seed)
         model_clear(&w->m[i]);
         w->m[i].id = fx_id(i / 2, i % 2);
         w->m[i].certain = true;
+        w->m[i].defers_sync = seed / 4 % 2 && i < 3;
     }
+    w->is_slow = seed / 2 % 2;
     return w;
 }
 
@@ -736,6 +755,7 @@ static void next_life(struct world *w)
     CHECK(w, !sim_disk_clashes(w->fx.sd), "a write past the page cache had company");
     sim_disk_fail(w->fx.sd, 0, NULL, 0, 0, 0);
     sim_disk_set_space(w->fx.sd, UINT64_MAX);
+    w->lost_power = false;
     crash(w);
     recover(w);
     compare(w);

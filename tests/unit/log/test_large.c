@@ -132,8 +132,8 @@ static void test_others_do_not_wait(void **state)
     store_flush(fx.s, fx.now_ms, &fx.ops);
     assert_int_equal(fx.s->runs_n, 1);
     assert_int_equal(fx.s->held_n, 0 + 2);
-    assert_true(fx.s->group.active);        /* with q's */
-    for (size_t i = 0; i < fx.ops.n; i++) { /* nor is q's write queued behind the large one */
+    assert_true(fx.s->commits.touched_n > 0); /* with q's */
+    for (size_t i = 0; i < fx.ops.n; i++) {   /* nor is q's write queued behind the large one */
         if (fx.ops.op[i].kind == DISK_WRITE) {
             assert_int_equal(fx.ops.op[i].queue >= DISK_DATA,
                              strstr(fx.ops.op[i].path, "1112") != NULL);

@@ -809,7 +809,7 @@ static void test_thousands_of_replicas_are_cheap(void **state)
         }
     }
     if (before) { /* sanitizers have an allocator that does not say */
-        assert_in_range((mallinfo2().uordblks - before) / N, 1, 1023);
+        assert_in_range((mallinfo2().uordblks - before) / N, 1, 1056);
     }
     fx_drain(&fx);
     reopen(&fx);

@@ -408,15 +408,14 @@ static void on_report(void *arg, const struct report *r)
  * is the machine's affair. */
 static uint32_t data_age_ms(struct world *w, uint32_t least_ms)
 {
-    uint32_t data_ms = 0, disk_ms;
-    bool full;
+    struct runtime_health h = {0};
     for (int i = 0; i < LIMIT_MS / 20; i++) {
-        runtime_health(w->node[1], &data_ms, &disk_ms, &full);
-        if (least_ms ? data_ms >= least_ms : !data_ms && !disk_ms)
+        runtime_health(w->node[1], &h);
+        if (least_ms ? h.data_age_ms >= least_ms : !h.data_age_ms && !h.disk_age_ms)
             break;
         usleep(20000);
     }
-    return data_ms;
+    return h.data_age_ms;
 }
 
 /* A data thread that does not come round is seen; one that does has no age. */

@@ -1,0 +1,161 @@
+/* Decides when journal groups are written and synced. On a fast disk, one operation writes and
+ * syncs a group. Otherwise groups are written in order, and several syncs overlap. A sync covers
+ * the groups that were written when it began, and syncs take effect in that order. */
+#include "log/internal.h"
+
+#include "base/mem.h"
+
+static uint32_t syncs_max(const struct log_commits *c)
+{
+    return c->sync_ns >= LOG_OVERLAP_FROM_US * UINT64_C(1000) ? DISK_JOURNAL_SYNCS_N : 1;
+}
+
+bool log_commit_may_pack(const struct store *s, int64_t now_ms)
+{
+    const struct log_commits *c = &s->commits;
+    if (c->written_lsn < s->journal.lsn || s->journal.synced_lsn < c->barrier_lsn) {
+        return false;
+    }
+    if (c->has_deferred_entry) {
+        return !c->syncs_n || now_ms - c->sync[c->sync_first].began_ms < LOG_DEFERRED_STALL_MS;
+    }
+    /* A group that could not be synced at once would only make the next one smaller. */
+    return c->syncs_n + (c->covered_lsn < c->wanted_lsn) < syncs_max(c);
+}
+
+void log_commit_want_sync(struct store *s)
+{
+    s->commits.wanted_lsn = s->journal.lsn;
+}
+
+bool log_commit_may_begin_file(struct store *s)
+{
+    log_commit_want_sync(s);
+    return s->journal.synced_lsn == s->journal.lsn;
+}
+
+struct log_touched *log_commit_touch(struct store *s, struct plog *p, uint64_t lsn)
+{
+    struct log_commits *c = &s->commits;
+    if (p->touched_lsn == lsn) {
+        return &c->touched[p->touched_at];
+    }
+    if (p->touched_lsn <= s->journal.synced_lsn) {
+        p->durable_offset = p->synced.offset;
+    }
+    MEM_ROOM(c->touched, c->touched_n, c->touched_cap, 16);
+    p->touched_lsn = lsn;
+    p->touched_at = (uint32_t)c->touched_n;
+    p->holds++;
+    c->touched[c->touched_n] = (struct log_touched){.plog = p, .mark.offset = -1, .lsn = lsn};
+    return &c->touched[c->touched_n++];
+}
+
+enum disk_op_kind log_commit_packed(struct store *s, uint64_t start_lsn)
+{
+    struct log_commits *c = &s->commits;
+    const struct log_journal *j = &s->journal;
+    bool is_wanted = c->barrier_lsn == j->lsn || c->syncs_everything;
+    for (size_t i = c->written_n; i < c->touched_n; i++) {
+        struct log_touched *t = &c->touched[i];
+        t->is_deferred = t->plog->settings.defers_sync && t->plog->strict_lsn <= j->synced_lsn &&
+                         !c->syncs_everything;
+        c->deferred_lsn = t->is_deferred ? j->lsn : c->deferred_lsn;
+        is_wanted |= !t->is_deferred;
+    }
+    if (is_wanted) {
+        log_commit_want_sync(s);
+    }
+    c->has_deferred_entry &= s->entries_n > 0;
+    /* A direct write syncs only its own bytes, so no earlier group may be unsynced. */
+    c->write_syncs =
+        is_wanted && syncs_max(c) == 1 && j->synced_lsn == start_lsn && c->deferred_lsn < j->lsn;
+    return c->write_syncs ? DISK_WRITE_SYNC : DISK_WRITE;
+}
+
+int64_t store_sync_deadline_ms(const struct store *s)
+{
+    const struct log_commits *c = &s->commits;
+    bool may_begin = c->covered_lsn < c->written_lsn && c->syncs_n < syncs_max(c) && !s->failed;
+    return may_begin ? c->due_ms : INT64_MAX;
+}
+
+void log_commit_start_sync(struct store *s, int64_t now_ms, struct disk_ops *ops)
+{
+    struct log_commits *c = &s->commits;
+    int64_t due_ms = store_sync_deadline_ms(s);
+    bool is_wanted = c->covered_lsn < c->wanted_lsn && c->wanted_lsn <= c->written_lsn;
+    if (due_ms == INT64_MAX || (!is_wanted && now_ms < due_ms)) {
+        return;
+    }
+    char path[DISK_PATH_MAX];
+    log_path_journal(s->journal.current, path);
+    uint32_t sync = (c->sync_first + c->syncs_n++) % DISK_JOURNAL_SYNCS_N;
+    c->sync[sync] = (struct log_journal_sync){.lsn = c->written_lsn, .began_ms = now_ms};
+    struct log_row *r = log_row_new(s, ROW_JOURNAL_SYNC);
+    r->position = sync;
+    struct disk_op *op =
+        disk_ops_add(ops, (enum disk_queue)(DISK_JOURNAL_SYNC + sync), DISK_SYNC, path);
+    op->id = r->id;
+    op->dirty_bytes = c->written_lsn - c->covered_lsn;
+    c->covered_lsn = c->written_lsn;
+    s->stats.journal_syncs++;
+}
+
+void log_commit_written(struct store *s, int64_t now_ms)
+{
+    struct log_commits *c = &s->commits;
+    if (c->covered_lsn == c->written_lsn) {
+        c->due_ms = now_ms + LOG_DEFERRED_SYNC_MS;
+    }
+    /* A sync that was wanted for an earlier group must not wait for the groups that follow. */
+    c->due_ms = c->covered_lsn < c->wanted_lsn ? now_ms : c->due_ms;
+    c->written_lsn = s->journal.lsn;
+    if (c->write_syncs) {
+        s->journal.synced_lsn = c->covered_lsn = c->written_lsn;
+        s->stats.journal_syncs++;
+    }
+}
+
+void log_commit_synced(struct store *s, uint32_t sync, int64_t now_ms)
+{
+    struct log_commits *c = &s->commits;
+    c->sync[sync].is_done = true;
+    if (now_ms == c->sync[sync].began_ms) {
+        c->sync_ns = 0; /* overlapping syncs are not measured, but this one was fast */
+    }
+    while (c->syncs_n && c->sync[c->sync_first].is_done) {
+        s->journal.synced_lsn = c->sync[c->sync_first].lsn;
+        c->sync_first = (c->sync_first + 1) % DISK_JOURNAL_SYNCS_N;
+        c->syncs_n--;
+    }
+    c->sync_first = c->syncs_n ? c->sync_first : 0; /* light load needs only one thread */
+}
+
+void log_commit_cut(struct store *s, struct plog *p, int64_t from, const struct log_mark *to)
+{
+    struct log_commits *c = &s->commits;
+    p->durable_offset = p->durable_offset < from ? p->durable_offset : to->offset;
+    for (size_t i = 0; p->touched_lsn > s->journal.synced_lsn && i < c->touched_n; i++) {
+        if (c->touched[i].plog == p && c->touched[i].mark.offset >= from) {
+            c->touched[i].mark = *to;
+        }
+    }
+}
+
+void store_sync_soon(struct store *s)
+{
+    s->commits.syncs_everything = true;
+    log_commit_want_sync(s);
+}
+
+bool store_has_deferred(const struct store *s)
+{
+    return s->journal.synced_lsn < s->commits.deferred_lsn;
+}
+
+int64_t plog_durable_offset(const struct plog *p)
+{
+    bool is_synced = p->touched_lsn <= p->store->journal.synced_lsn;
+    return is_synced || p->stable.offset < p->durable_offset ? p->stable.offset : p->durable_offset;
+}
