@@ -527,6 +527,9 @@ static void play_disk(struct cluster *c, struct sim_node *n)
 {
     uint64_t id;
     int status;
+    if (n->broker &&
+        (c->options.seed + (uint64_t)(n - c->node)) % 2) /* its journal's syncs overlap */
+        store_set_sync_ns(n->broker->store, 1000000);
     if (sim_disk_step(n->disk, &id, &status) && id)
         cluster_event(c, n, &(struct event){.kind = EVENT_DISK_DONE, .id = id, .status = status});
 }
