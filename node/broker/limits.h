@@ -32,7 +32,9 @@ enum {
     BROKER_SPARED_A_MINUTE = 60,
     /* Refused records wait so long for the leader of their quarantine; then the batch comes again.
      */
-    BROKER_FETCH_PART_BYTES = 512, /* of a waiting read, for each partition */
+    BROKER_SESSION_REST_MS = 20000,     /* a session examines an unchanged partition this often */
+    BROKER_SESSION_SHORT_REST_MS = 400, /* ... or this often, if the result depends on time */
+    BROKER_FETCH_PART_BYTES = 512,      /* of a waiting read, for each partition */
     BROKER_QUARANTINE_WAIT_MS = 5000,
     BROKER_QUARANTINE_SENDER_MS = 600000, /* longer than any connection delays a call */
     /* Before a login that the listener needs: how long a client may take, how much it may send. */

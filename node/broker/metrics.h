@@ -46,7 +46,7 @@ struct metrics {
     uint64_t bytes_in, bytes_out;
     uint64_t judged_batches, judged_again;
     uint64_t long_polls;
-    uint64_t sessions_declined; /* fetch sessions for which there was no room */
+    uint64_t fetch_partitions, sessions_declined; /* fetch sessions for which there was no room */
     uint64_t sent_on; /* partitions whose consumer was told to read from another replica */
     uint64_t follower_bytes_out; /* batches served to consumers as a follower */
     uint64_t corrupt_ranges;

@@ -23,6 +23,7 @@
 #include "broker/pending.h"
 #include "broker/queues/state.h"
 #include "broker/sessions/state.h"
+#include "broker/watch.h"
 #include "group/group.h"
 #include "quota/quota.h"
 #include "replica/follower.h"

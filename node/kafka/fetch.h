@@ -25,6 +25,7 @@ struct topic_row *fetch_topic(const struct broker *b, const struct request_row *
  * step that found the ranges, because the log may forget the transactions while the ranges are
  * read into memory. */
 void fetch_find_aborted(struct request_row *row);
+void fetch_stop_listening(const struct fetch_work *work); /* to its session, if any */
 /* Sends the response with the ranges found. */
 void fetch_answer(struct broker *b, struct request_row *row);
 /* Rejects the whole request with one error. */

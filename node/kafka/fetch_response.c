@@ -232,12 +232,91 @@ struct topic_row *fetch_topic(const struct broker *b, const struct request_row *
                                                            : topic_by_id_live(b, in->topic_id);
 }
 
+void fetch_stop_listening(const struct fetch_work *work)
+{
+    if (work->session)
+        fetch_session_listen(work->session, (struct fetch_listener){0});
+}
+
+/* Parks a partition if the client has all of it. */
+static void fetch_park(const struct broker *b, const struct fetch_part *part,
+                       const struct wire_fetch_request_partition *asked)
+{
+    const struct fetch_work *work = part->work;
+    struct partition *p = part->partition;
+    if (!p || part->offset != plog_end_offset(p->log) || part->offset != p->high_watermark)
+        return;
+    struct fetch_parking where = {.watches = &p->watches, .is_brief = work->has_rack};
+    if (work->follower >= 0) {
+        /* Its last report may be newer than the part. */
+        if (!p->lead || asked->fetch_offset != part->offset ||
+            asked->synced_offset != part->offset || part->start < p->start_wish)
+            return;
+        where.lead = &p->lead;
+        where.follower = work->follower;
+        where.is_brief = !view_ids_have(p->view->isr, p->view->isr_n, work->follower);
+    }
+    fetch_session_park(b, part->session_part, &where);
+}
+
+/* Lists the partitions about which the session's client has something to learn. */
+static void fetch_fill_news(const struct broker *b, struct request_row *row,
+                            struct wire_fetch_response *resp)
+{
+    const struct fetch_work *work = row->work;
+    struct wire_fetch_response_partition *o = arena_alloc(&row->arena, work->parts_n * sizeof *o);
+    struct wire_fetch_response_topic *out = NULL;
+    resp->responses = arena_alloc(&row->arena, work->parts_n * sizeof *resp->responses);
+    for (const struct fetch_part *part = work->part; part < work->part + work->parts_n; part++) {
+        struct wire_fetch_request_topic in = fetch_session_asked(part->session_part);
+        bool is_unusual = part->error || part->diverges || part->sent_on;
+        fetch_fill(b, part, o, in.partitions->partition);
+        bool is_news = fetch_session_news(work->session, part->session_part, is_unusual,
+                                          part->range.size_bytes > 0, o);
+        if (!is_unusual)
+            fetch_park(b, part, in.partitions);
+        if (!is_news)
+            continue;
+        if (!out || !slice_eq(out->topic, in.topic) ||
+            memcmp(out->topic_id, in.topic_id, sizeof in.topic_id) != 0) {
+            out = &resp->responses[resp->responses_n++];
+            *out = wire_fetch_response_topic_default;
+            out->topic = in.topic;
+            memcpy(out->topic_id, in.topic_id, sizeof out->topic_id);
+            out->partitions = o;
+        }
+        out->partitions_n++;
+        o++;
+    }
+}
+
+static void fetch_fill_all(const struct broker *b, struct request_row *row,
+                           struct wire_fetch_response *resp)
+{
+    const struct wire_fetch_request *req = row->request;
+    const struct fetch_part *part = ((const struct fetch_work *)row->work)->part;
+    resp->responses = arena_alloc(&row->arena, (size_t)req->topics_n * sizeof *resp->responses);
+    for (; resp->responses_n < req->topics_n; resp->responses_n++) {
+        const struct wire_fetch_request_topic *in = &req->topics[resp->responses_n];
+        struct wire_fetch_response_topic *out = &resp->responses[resp->responses_n];
+        *out = wire_fetch_response_topic_default;
+        out->topic = in->topic;
+        memcpy(out->topic_id, in->topic_id, sizeof out->topic_id);
+        out->partitions_n = in->partitions_n;
+        out->partitions =
+            arena_alloc(&row->arena, (size_t)in->partitions_n * sizeof *out->partitions);
+        for (int32_t j = 0; j < in->partitions_n; j++)
+            fetch_fill(b, part++, &out->partitions[j], in->partitions[j].partition);
+    }
+}
+
 void fetch_answer(struct broker *b, struct request_row *row)
 {
     const struct wire_fetch_request *req = row->request;
     struct fetch_work *work = row->work;
     struct wire_fetch_response resp = wire_fetch_response_default;
     fetch_unlink_all(work);
+    fetch_stop_listening(work);
     fetch_count(b, work, row->conn);
     reader_flows_fetched(b, row);
     resp.throttle_time_ms = row->conn ? quotas_pause_ms(b, row->conn, WIRE_FETCH) : 0;
@@ -248,28 +327,14 @@ void fetch_answer(struct broker *b, struct request_row *row)
     if (req->reports_state)
         resp.catalogue_version = (int64_t)b->view->version;
     resp.session_id = fetch_session_id(work->session);
-    resp.responses = arena_alloc(&row->arena, (size_t)req->topics_n * sizeof *resp.responses);
-    struct fetch_part *part = work->part;
+    if (work->session)
+        fetch_fill_news(b, row, &resp);
+    else
+        fetch_fill_all(b, row, &resp);
     bool any_error = false;
-    for (int32_t i = 0; i < req->topics_n; i++) {
-        struct wire_fetch_response_topic *out = &resp.responses[resp.responses_n];
-        *out = wire_fetch_response_topic_default;
-        out->topic = req->topics[i].topic;
-        memcpy(out->topic_id, req->topics[i].topic_id, sizeof out->topic_id);
-        int32_t n = req->topics[i].partitions_n;
-        out->partitions = arena_alloc(&row->arena, (size_t)n * sizeof *out->partitions);
-        for (int32_t j = 0; j < n; j++, part++) {
-            struct wire_fetch_response_partition *o = &out->partitions[out->partitions_n];
-            fetch_fill(b, part, o, req->topics[i].partitions[j].partition);
-            any_error |= part->error != 0;
-            if (work->session && !fetch_session_news(work->session, part->session_part,
-                                                     part->error || part->diverges || part->sent_on,
-                                                     part->range.size_bytes > 0, o))
-                continue;
-            out->partitions_n++;
-        }
-        resp.responses_n += out->partitions_n > 0 || !work->session;
-    }
+    for (uint32_t i = 0; i < work->parts_n; i++)
+        any_error |= work->part[i].error != 0;
+    b->metrics.fetch_partitions += work->parts_n;
     if (any_error && work->follower < 0 && row->header.api_version >= FETCH_WITH_LEADERS)
         fetch_tell_leaders(b, row, &resp);
     struct wire_cut *cut = arena_alloc(&row->arena, work->parts_n * sizeof *cut);

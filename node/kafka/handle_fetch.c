@@ -2,9 +2,9 @@
  * responds immediately if min_bytes are available, on an error, or if max_wait_ms is 0.
  * Otherwise it joins the wait list of each of its partitions. Records are sent as ranges of
  * segment files. A range whose CRCs were not checked recently is loaded by a reader thread
- * (EFFECT_READ) and verified here before it is served. A session's incremental request (KIP-227)
- * is first expanded to a full one. Ranges that are masked or have erased records are rebuilt in
- * the pool and sent from memory.
+ * (EFFECT_READ) and verified here before it is served. A session's request (KIP-227) examines
+ * the session's active partitions, and adds those that become active while it waits. Ranges that
+ * are masked or have erased records are rebuilt in the pool and sent from memory.
  *
  * Consumers see the records below visible_offset. Followers (on the replica listener only) get
  * everything written, even if not yet synced, and report their own progress in the request. */
@@ -64,6 +64,12 @@ struct last_clearance {
     const struct topic_row *topic;
     bool as_uncleared;
     enum clearance result;
+};
+
+struct last_topic {
+    const struct topic_row *topic;
+    int16_t refused;
+    struct last_clearance clearance;
 };
 
 static void fetch_check_clearance(const struct broker *b, struct fetch_part *part,
@@ -257,6 +263,8 @@ static void fetch_decide(struct broker *b, struct request_row *row)
     if (!broker_timer_is_set(&work->timer)) {
         b->metrics.long_polls++;
         broker_timer_set(b, &work->timer, fetch_wait_ms(row));
+    } else if (work->follower >= 0 && work->timer.due.at_ms > b->now_ms + fetch_wait_ms(row)) {
+        broker_timer_set(b, &work->timer, fetch_wait_ms(row)); /* for a part that was added */
     }
     for (uint32_t i = 0; i < work->parts_n && work->follower < 0; i++) {
         const struct partition *p = work->part[i].partition;
@@ -322,37 +330,101 @@ static void fetch_tell(struct broker *b, struct request_row *row, const struct c
     row->work = NULL;
 }
 
+/* Adds a part for each partition of a requested topic. */
+static void fetch_add_topic(struct broker *b, struct fetch_work *work,
+                            const struct wire_fetch_request_topic *in, uint32_t parts_max,
+                            struct last_topic *last)
+{
+    struct request_row *row = work->owner;
+    struct topic_row *t = fetch_topic(b, row, in);
+    if (!t || t != last->topic)
+        last->refused = fetch_refused(b, row, t ? t->name : in->topic);
+    last->topic = t;
+    for (int32_t j = 0; j < in->partitions_n; j++) {
+        struct fetch_part *part = fetch_add_part(work, parts_max);
+        part->error = last->refused;
+        part->as_uncleared = in->partitions[j].as_uncleared;
+        if (!part->error && t && work->follower < 0)
+            fetch_check_clearance(b, part, t, &last->clearance);
+        if (!part->error)
+            fetch_begin_part(b, part, t, &in->partitions[j]);
+    }
+}
+
+/* Adds the session's partitions that have become active, unless the response is being prepared. */
+static void fetch_add_active(struct broker *b, struct fetch_work *work)
+{
+    const struct request_row *row = work->owner;
+    const struct wire_fetch_request *req = row->request;
+    struct fetch_session *s = work->session;
+    if (!s || work->reading || work->reads)
+        return;
+    fetch_session_set_terms(s, (struct fetch_terms){.view_version = b->view->version,
+                                                    .broker_epoch = work->broker_epoch,
+                                                    .may_read = !fetch_refused(b, row, SLICE_NULL),
+                                                    .is_full = req->full});
+    struct last_topic last = {0};
+    struct session_part *sp = work->parts_n ? work->part[work->parts_n - 1].session_part : NULL;
+    while ((sp = fetch_session_next(s, sp))) {
+        struct wire_fetch_request_topic in = fetch_session_asked(sp);
+        fetch_add_topic(b, work, &in, fetch_session_size(s), &last);
+        struct fetch_part *part = &work->part[work->parts_n - 1];
+        part->session_part = sp;
+        /* As in fetch_start_moved: a follower that waits learns of a new log start at once. */
+        work->expired |= work->follower >= 0 && broker_timer_is_set(&work->timer) &&
+                         part->partition && part->start < part->partition->start_wish;
+    }
+}
+
 static void fetch_begin_parts(struct broker *b, struct request_row *row)
 {
     const struct wire_fetch_request *req = row->request;
     struct fetch_work *work = row->work;
-    struct fetch_part *part = work->part;
-    struct session_part *sp = NULL;
-    struct last_clearance last = {0};
-    for (int32_t i = 0; i < req->topics_n; i++) {
-        const struct wire_fetch_request_topic *in = &req->topics[i];
-        struct topic_row *t = fetch_topic(b, row, in);
-        int16_t refused = fetch_refused(b, row, t ? t->name : in->topic);
-        for (int32_t j = 0; j < in->partitions_n; j++, part++) {
-            part->work = work;
-            part->error = refused;
-            if (work->session)
-                part->session_part = sp = fetch_session_next(work->session, sp);
-            part->as_uncleared = in->partitions[j].as_uncleared;
-            if (!refused && t && work->follower < 0)
-                fetch_check_clearance(b, part, t, &last);
-            if (!part->error)
-                fetch_begin_part(b, part, t, &in->partitions[j]);
-        }
+    struct last_topic last = {0};
+    for (int32_t i = 0; i < req->topics_n && !work->session; i++)
+        work->parts_cap += (uint32_t)req->topics[i].partitions_n;
+    if (work->session) {
+        work->parts_cap = fetch_session_active(work->session);
+        fetch_session_listen(work->session, (struct fetch_listener){fetch_invite, work});
     }
+    work->part = arena_zalloc(&row->arena, work->parts_cap, sizeof *work->part);
+    for (int32_t i = 0; i < req->topics_n && !work->session; i++)
+        fetch_add_topic(b, work, &req->topics[i], work->parts_cap, &last);
+    fetch_add_active(b, work);
+}
+
+/* Examines only the parts from `first` on. Returns true if the fetch still has too few bytes, so
+ * that a long wait for many partitions does not examine all of them for each. */
+static bool fetch_keeps_waiting(struct broker *b, struct fetch_work *work, uint32_t first)
+{
+    if (work->min_bytes <= 1 || work->reading || work->expired)
+        return false;
+    for (struct fetch_part *part = work->part + first; part < work->part + work->parts_n; part++) {
+        if (!part->partition || part->error || part->is_masked ||
+            view_is_rung(part->partition->topic->view) || !fetch_is_served(b, part))
+            return false;
+        fetch_look(b, part, work->room, true);
+        work->known_bytes += part->range.size_bytes;
+        if (part->error || part->tiered || work->known_bytes >= (uint64_t)work->min_bytes)
+            return false;
+        fetch_link(part);
+    }
+    return true;
 }
 
 static void fetch_resume(struct broker *b, struct fetch_work *work)
 {
     struct request_row *row = work->owner;
+    uint32_t known_n = work->parts_n;
+    bool is_only_invited = work->is_only_invited && work->clearance_version == b->view->version &&
+                           lease_confirmed(b) && !login_has_expired(b, row->conn);
+    work->is_only_invited = false;
     fetch_ask_again(b, row);
     fetch_recheck_clearance(b, work);
-    if (!work->reading || work->reads > 0 || !fetch_serve(b, row))
+    if (work->reading && work->reads == 0 && fetch_serve(b, row))
+        return;
+    fetch_add_active(b, work);
+    if (!is_only_invited || !fetch_keeps_waiting(b, work, known_n))
         fetch_decide(b, row);
 }
 
@@ -398,6 +470,7 @@ static void fetch_expire(struct broker *b, struct broker_timer *timer)
     if (work->dirty) /* it is processed before the step ends */
         return;
     fetch_ask_again(b, row);
+    fetch_add_active(b, work);
     fetch_decide(b, row);
 }
 
@@ -421,11 +494,8 @@ static void fetch_begin(struct broker *b, struct request_row *row)
         row_answer(b, row, &resp);
         return;
     }
-    const struct wire_fetch_request *req = row->request; /* now the full request */
+    const struct wire_fetch_request *req = row->request;
     struct fetch_work *work = arena_zalloc(&row->arena, 1, sizeof *work);
-    for (int32_t i = 0; i < req->topics_n; i++)
-        work->parts_n += (uint32_t)req->topics[i].partitions_n;
-    work->part = arena_zalloc(&row->arena, work->parts_n, sizeof *work->part);
     work->resume = fetch_resume;
     work->timer.fire = fetch_expire;
     work->owner = row;
@@ -455,6 +525,7 @@ static void fetch_begin(struct broker *b, struct request_row *row)
 static bool fetch_abandon(struct broker *b, struct request_row *row)
 {
     fetch_leave(b, row->work);
+    fetch_stop_listening(row->work);
     return true;
 }
 

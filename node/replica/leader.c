@@ -13,6 +13,7 @@ struct follower {
     int64_t start, end, synced;
     int64_t doubt_until_ms; /* was a new member of a proposal whose answer was lost; 0: no */
     int64_t caught_up_ms;   /* 0: never */
+    const int64_t *idle_ms; /* replica_leader_idle; NULL: it is not */
     int64_t mark_ms;        /* of one of its fetches; 0: none */
     int64_t mark_written;   /* this node's written offset then */
     int64_t told;           /* the high watermark in the last answer to it */
@@ -256,6 +257,28 @@ enum replica_fetch_answer replica_leader_fetched(struct replica_leader *l,
     return REPLICA_FETCH_OK;
 }
 
+static int64_t follower_caught_up_ms(const struct follower *f)
+{
+    return f->idle_ms && *f->idle_ms > f->caught_up_ms ? *f->idle_ms : f->caught_up_ms;
+}
+
+void replica_leader_idle(struct replica_leader *l, int32_t node, const int64_t *fetched_ms)
+{
+    struct follower *f = leader_find(l, node);
+    if (f)
+        f->idle_ms = fetched_ms;
+}
+
+void replica_leader_idle_end(struct replica_leader *l, const int64_t *fetched_ms)
+{
+    for (struct follower *f = l->follower; f < l->follower + l->followers_n; f++) {
+        if (f->idle_ms != fetched_ms)
+            continue;
+        f->caught_up_ms = follower_caught_up_ms(f);
+        f->idle_ms = NULL;
+    }
+}
+
 void replica_leader_told(struct replica_leader *l, int32_t node)
 {
     struct follower *f = leader_find(l, node);
@@ -391,7 +414,7 @@ size_t replica_leader_facts(const struct replica_leader *l, struct replica_follo
                                                  .in_sync = f->in_isr,
                                                  .end = f->end,
                                                  .synced = f->synced,
-                                                 .caught_up_ms = f->caught_up_ms};
+                                                 .caught_up_ms = follower_caught_up_ms(f)};
     }
     return (size_t)l->followers_n;
 }

@@ -70,6 +70,10 @@ enum replica_fetch_answer {
 enum replica_fetch_answer replica_leader_fetched(struct replica_leader *l,
                                                  const struct replica_progress *p, int64_t now_ms);
 
+/* The follower has everything, and its further fetches are not reported. It counts as caught up
+ * at *fetched_ms, which is borrowed until replica_leader_idle_end. Call that when the log grows. */
+void replica_leader_idle(struct replica_leader *l, int32_t node, const int64_t *fetched_ms);
+void replica_leader_idle_end(struct replica_leader *l, const int64_t *fetched_ms);
 /* The follower was answered, and so told the high watermark as it is now. */
 void replica_leader_told(struct replica_leader *l, int32_t node);
 /* Is there a newer high watermark than the one that it was told? */

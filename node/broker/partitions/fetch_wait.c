@@ -32,11 +32,50 @@ void fetch_unlink_all(struct fetch_work *work)
 
 void fetch_mark(struct broker *b, struct fetch_work *work)
 {
+    work->is_only_invited = false;
     if (work->dirty)
         return;
     work->dirty = true;
     work->dirty_next = b->partitions.dirty;
     b->partitions.dirty = work;
+}
+
+void fetch_invite(struct broker *b, struct fetch_work *work)
+{
+    if (work->dirty)
+        return;
+    fetch_mark(b, work);
+    work->is_only_invited = true;
+}
+
+static void fetch_grow(struct fetch_work *work, uint32_t cap)
+{
+    struct fetch_part *part = arena_zalloc(work->arena, cap, sizeof *part);
+    for (uint32_t i = 0; i < work->parts_n; i++) {
+        bool was_waiting = work->part[i].waiting;
+        fetch_unlink(&work->part[i]);
+        part[i] = work->part[i];
+        if (was_waiting)
+            fetch_link(&part[i]);
+    }
+    if (work->withheld) {
+        struct fetch_withheld *withheld = arena_zalloc(work->arena, cap, sizeof *withheld);
+        memcpy(withheld, work->withheld, work->parts_n * sizeof *withheld);
+        work->withheld = withheld;
+    }
+    work->part = part;
+    work->parts_cap = cap;
+}
+
+struct fetch_part *fetch_add_part(struct fetch_work *work, uint32_t parts_max)
+{
+    ASSERT(work->parts_n < parts_max && !work->reads);
+    if (work->parts_n == work->parts_cap) {
+        uint32_t cap = 4 * work->parts_cap + 4;
+        fetch_grow(work, cap < parts_max ? cap : parts_max);
+    }
+    work->part[work->parts_n].work = work;
+    return &work->part[work->parts_n++];
 }
 
 /* ---- partition events ---- */

@@ -69,9 +69,10 @@ struct fetch_work {
     int32_t min_bytes;         /* appends resume it only when so many may be available */
     bool skips_delay;          /* sees records of a retry topic that are not yet due */
     bool dirty;                /* on the list of reads to resume before the step ends */
+    bool is_only_invited;      /* on that list because of fetch_invite alone */
     struct fetch_work *dirty_next;
     struct fetch_part *part;
-    uint32_t parts_n;
+    uint32_t parts_n, parts_cap;
     uint64_t known_bytes; /* found at the last check, plus later appends */
     uint32_t reads;       /* parts that are being loaded or verified */
     bool reading;         /* reads were requested; respond when they finish */
@@ -94,8 +95,13 @@ struct fetch_work {
 };
 
 void fetch_mark(struct broker *b, struct fetch_work *work); /* recheck it before the step ends */
-void fetch_link(struct fetch_part *part);                   /* add to its partition's waiters */
-void fetch_unlink_all(struct fetch_work *work);             /* remove all parts from the waiters */
+/* The same, if its parts are unchanged but its owner has more for it. */
+void fetch_invite(struct broker *b, struct fetch_work *work);
+/* Adds a zeroed part, of at most `parts_max` in all. The other parts may move, so no read or
+ * redaction may be pending. */
+struct fetch_part *fetch_add_part(struct fetch_work *work, uint32_t parts_max);
+void fetch_link(struct fetch_part *part);       /* add to its partition's waiters */
+void fetch_unlink_all(struct fetch_work *work); /* remove all parts from the waiters */
 /* Reads part->range into memory. Completion decrements work->reads, and resumes the work at 0. */
 void fetch_ask_read(struct broker *b, struct fetch_part *part);
 /* Likewise has the pool verify it. Returns false if the range is not one for the pool. */

@@ -112,7 +112,8 @@ static void fetcher_step(struct broker *b, struct fetcher *f)
             fetcher_send(b, f, to);
         else /* its address comes with another view */
             f->wake_ms = b->now_ms + REPLICA_BACKOFF_MOST_MS;
-    } else if (f->stale && f->open && f->sent_n < FETCHER_SENT_MAX && to && to->replica_port > 0) {
+    } else if (!LIST_EMPTY(&f->stale) && f->open && f->sent_n < FETCHER_SENT_MAX && to &&
+               to->replica_port > 0) {
         fetcher_tell(b, f, to); /* with two under way it might come before the second one's word */
     }
     if (f->sent_n > 0 && f->sent[0].deadline_ms < f->wake_ms)

@@ -27,13 +27,14 @@ struct fetcher {
     int32_t node;
     struct partition *first, *last; /* in the order of the next request */
     size_t partitions_n;
-    size_t unsynced_n;       /* partitions with fetched records that are not stable yet */
-    size_t paused_n;         /* partitions in a pause */
-    struct partition *stale; /* of which something is new to the leader */
-    bool open;               /* it has answered on this connection */
-    int32_t session_id;      /* the leader's; 0: none, the next Fetch names all */
-    int32_t session_epoch;   /* of the next Fetch */
-    struct fetch_gone *gone; /* owned */
+    size_t unsynced_n;            /* partitions with fetched records that are not stable yet */
+    size_t paused_n;              /* partitions in a pause */
+    int64_t pause_end_ms;         /* none of these pauses ends earlier */
+    LIST_HEAD(, partition) stale; /* of which something is new to the leader */
+    bool open;                    /* it has answered on this connection */
+    int32_t session_id;           /* the leader's; 0: none, the next Fetch names all */
+    int32_t session_epoch;        /* of the next Fetch */
+    struct fetch_gone *gone;      /* owned */
     size_t gone_n, gone_cap;
     struct fetch_sent sent[FETCHER_SENT_MAX];
     size_t sent_n;

@@ -76,16 +76,16 @@ static bool may_ask(const struct partition *p)
 static size_t stale_count(const struct fetcher *f)
 {
     size_t n = 0;
-    for (const struct partition *p = f->stale; p; p = p->stale_next)
+    for (const struct partition *p = LIST_FIRST(&f->stale); p; p = LIST_NEXT(p, stale_link))
         n++;
     return n;
 }
 
 static void stale_clear(struct fetcher *f)
 {
-    for (struct partition *p = f->stale; p; p = p->stale_next)
+    for (struct partition *p = LIST_FIRST(&f->stale); p; p = LIST_NEXT(p, stale_link))
         p->stale = false;
-    f->stale = NULL;
+    LIST_INIT(&f->stale);
     f->gone_n = 0;
 }
 
@@ -105,7 +105,7 @@ static void request_fill_news(struct broker *b, struct fetcher *f, struct wire_f
 {
     size_t n = stale_count(f);
     struct request_parts r = request_parts(b, req, n, n + f->gone_n);
-    for (struct partition *p = f->stale; p; p = p->stale_next) {
+    for (struct partition *p = LIST_FIRST(&f->stale); p; p = LIST_NEXT(p, stale_link)) {
         if (may_ask(p)) {
             request_add(b, &r, p, f->correlation_id);
         } else if (p->asked) {
@@ -141,15 +141,12 @@ void fetcher_tell(struct broker *b, struct fetcher *f, const struct view_node *t
 {
     struct wire_fetch_request req = wire_fetch_request_default;
     struct request_parts r = request_parts(b, &req, stale_count(f), 0);
-    struct partition **at = &f->stale;
-    while (*at) {
-        struct partition *p = *at;
+    for (struct partition *p = LIST_FIRST(&f->stale), *next; p; p = next) {
+        next = LIST_NEXT(p, stale_link);
         bool news = p->asked && may_ask(p) && plog_stable_offset(p->log) > p->told_synced;
-        if (!news) {
-            at = &p->stale_next;
+        if (!news)
             continue;
-        }
-        *at = p->stale_next;
+        LIST_REMOVE(p, stale_link);
         p->stale = false;
         request_add(b, &r, p, f->correlation_id + 1);
     }

@@ -50,22 +50,10 @@ static void fetcher_touch(struct broker *b, struct fetcher *f, struct partition 
     ASSERT(p->fetcher == f);
     if (!p->stale) {
         p->stale = true;
-        p->stale_next = f->stale;
-        f->stale = p;
+        LIST_INSERT_HEAD(&f->stale, p, stale_link);
     }
     f->wake_ms = b->now_ms;
     b->partitions.fetchers_dirty = true;
-}
-
-static void stale_remove(struct fetcher *f, struct partition *p)
-{
-    struct partition **at = &f->stale;
-    if (!p->stale)
-        return;
-    while (*at != p)
-        at = &(*at)->stale_next;
-    *at = p->stale_next;
-    p->stale = false;
 }
 
 void fetcher_changed(struct broker *b, struct fetcher *f)
@@ -113,7 +101,9 @@ void fetcher_leave(struct broker *b, struct partition *p)
     fetcher_settle(f, p);
     p->barred = false;
     f->paused_n -= p->fetch_again_ms > 0;
-    stale_remove(f, p);
+    if (p->stale)
+        LIST_REMOVE(p, stale_link);
+    p->stale = false;
     if (p->asked)
         fetcher_gone(f, p);
     p->asked = false;
@@ -158,6 +148,7 @@ void fetcher_rest(struct broker *b, struct partition *p, int64_t until_ms)
     p->fetcher->paused_n += p->fetch_again_ms == 0;
     if (p->fetch_again_ms < until_ms)
         p->fetch_again_ms = until_ms;
+    p->fetcher->pause_end_ms = earlier_ms(p->fetcher->pause_end_ms, p->fetch_again_ms);
     fetcher_touch(b, p->fetcher, p); /* the next Fetch leaves it out */
 }
 
@@ -180,6 +171,8 @@ void fetcher_resume(struct broker *b, struct partition *p)
 int64_t fetcher_end_pauses(struct broker *b, struct fetcher *f)
 {
     int64_t least = INT64_MAX;
+    if (f->paused_n > 0 && b->now_ms < f->pause_end_ms)
+        return f->pause_end_ms;
     for (struct partition *p = f->first; p && f->paused_n > 0; p = p->fetch_next) {
         if (p->fetch_again_ms == 0)
             continue;
@@ -192,5 +185,5 @@ int64_t fetcher_end_pauses(struct broker *b, struct fetcher *f)
         f->changed = true;
         fetcher_touch(b, f, p);
     }
-    return least;
+    return f->pause_end_ms = least;
 }

@@ -147,7 +147,7 @@ struct partition {
     int32_t asked_in;              /* correlation ID of the first Fetch that reflects told_end */
     int64_t told_end, told_synced; /* end and stable offset last sent to the leader */
     bool stale;                    /* on the fetcher's list of partitions with changes to send */
-    struct partition *stale_next;
+    LIST_ENTRY(partition) stale_link;
     int64_t fetch_again_ms;     /* earliest time of the next fetch; 0: no pause */
     uint32_t fetch_failures;    /* consecutive */
     int64_t copy_from, copy_to; /* fetcher_copy.c: this round's range; -1: none yet */
@@ -187,10 +187,11 @@ struct partition {
     struct partition_sender sender;
     struct partition_oldest oldest;
     LIST_HEAD(, fetch_part) waiters;
-    struct delete_part *deletes;     /* DeleteRecords that wait for the journal */
-    struct coordinator *coordinator; /* group coordinator, on a leader of the internal topic */
-    struct led_queue *queues;        /* of the groups that take its records, on a leader */
-    int32_t known_leader;            /* in leader_epoch; -1: none */
+    struct partition_watches watches; /* of sessions that have everything */
+    struct delete_part *deletes;      /* DeleteRecords that wait for the journal */
+    struct coordinator *coordinator;  /* group coordinator, on a leader of the internal topic */
+    struct led_queue *queues;         /* of the groups that take its records, on a leader */
+    int32_t known_leader;             /* in leader_epoch; -1: none */
     int32_t known_partition_epoch;
     bool handed_over;              /* the leader of the previous epoch had not failed */
     struct object_keeper *objects; /* owned; on the leader of an object index */

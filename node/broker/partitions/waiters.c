@@ -34,8 +34,19 @@ static void tell_fetcher(struct broker *b, struct partition *p, unsigned change)
         fetcher_moved(b, p);
 }
 
+/* Consumers see a change of the log only when it moves the high watermark or the start. */
+static void wake_watches(struct broker *b, struct partition *p, unsigned change)
+{
+    for (struct partition_watch *w = LIST_FIRST(&p->watches), *next; w; w = next) {
+        next = LIST_NEXT(w, link);
+        if (change & ~(unsigned)(w->lead ? CHANGED_HEAD : CHANGED_HEAD | CHANGED_LOG))
+            w->wake(b, w);
+    }
+}
+
 static void tell(struct broker *b, struct partition *p, unsigned change)
 {
+    wake_watches(b, p, change);
     if (p->deletes && change & CHANGED_START)
         deletes_moved(b, p);
     if ((p->once || p->keys) && change & CHANGED_LOG)
@@ -93,6 +104,7 @@ void waiters_dismiss(struct broker *b, struct partition *p, int16_t error)
     forget_changes(b, p);
     produce_fail_all(b, p, error);
     fetch_fail_all(b, p, error);
+    wake_watches(b, p, CHANGED_ROLE);
     deletes_fail_all(b, p, error);
     if (p->queues)
         b->partitions.queue_hooks->resign(b, p, error);

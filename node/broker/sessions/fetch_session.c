@@ -3,7 +3,10 @@
  *
  * It belongs to its connection and ends with it: nobody can use or evict another's, and none is
  * left behind. On another connection it is not found, at which clients begin a new one. It keeps no
- * right and no partition, only names: each request is made whole, and then treated as any other. */
+ * permissions: a request checks each partition that it examines as it would without a session.
+ *
+ * A request examines only the active partitions. One with nothing to send is parked until it
+ * changes, the client names it, the view changes or its rest ends. */
 #include "broker/sessions/fetch_session.h"
 
 enum {
@@ -12,8 +15,15 @@ enum {
     MAP_ENTRY_BYTES = 64, /* with its bucket, and what the allocator takes */
 };
 
+/* Each list of parked partitions is in the order in which their rests end. */
+enum session_list { ACTIVE, PARKED_SHORT, PARKED_LONG, LISTS_N };
+
 struct session_part {
-    struct session_part *prev, *next; /* in the order in which they are looked at */
+    TAILQ_ENTRY(session_part) link;
+    enum session_list list;
+    struct fetch_session *session;
+    struct partition_watch watch; /* while it is parked */
+    int64_t rest_until_ms;
     struct wire_fetch_request_partition asked;
     int64_t told_watermark, told_stable, told_start, told_held; /* in the last answer */
     size_t key_n;
@@ -26,7 +36,11 @@ struct fetch_session {
     bool by_id;    /* how it names topics */
     bool consumer;
     struct map parts;
-    struct session_part *first, *last;
+    TAILQ_HEAD(, session_part) list[LISTS_N];
+    size_t active_n;
+    int64_t fetched_ms;           /* of the last request */
+    struct fetch_terms terms;     /* under which the partitions were parked */
+    struct fetch_listener waiter; /* the request in progress, if any */
 };
 
 static struct slice key_of(uint8_t key[KEY_MAX], struct slice topic, int32_t index)
@@ -47,32 +61,72 @@ static struct slice topic_key(const struct fetch_session *s, struct slice name, 
 static size_t part_bytes(const struct fetch_session *s, size_t key_n)
 {
     size_t kept = sizeof(struct session_part) + 2 * key_n + MAP_ENTRY_BYTES;
-    size_t work = BROKER_FETCH_PART_BYTES + sizeof(struct wire_fetch_request_topic) +
-                  sizeof(struct wire_fetch_request_partition);
-    return s->consumer ? kept + work : 0;
+    return s->consumer ? kept + BROKER_FETCH_PART_BYTES : 0;
 }
 
-static void part_link(struct fetch_session *s, struct session_part *sp)
+static void part_link(struct fetch_session *s, struct session_part *sp, enum session_list list)
 {
-    sp->next = NULL;
-    sp->prev = s->last;
-    if (s->last)
-        s->last->next = sp;
-    else
-        s->first = sp;
-    s->last = sp;
+    sp->list = list;
+    s->active_n += list == ACTIVE;
+    TAILQ_INSERT_TAIL(&s->list[list], sp, link);
 }
 
 static void part_unlink(struct fetch_session *s, struct session_part *sp)
 {
-    if (sp->prev)
-        sp->prev->next = sp->next;
-    else
-        s->first = sp->next;
-    if (sp->next)
-        sp->next->prev = sp->prev;
-    else
-        s->last = sp->prev;
+    TAILQ_REMOVE(&s->list[sp->list], sp, link);
+    s->active_n -= sp->list == ACTIVE;
+    if (sp->list == ACTIVE)
+        return;
+    LIST_REMOVE(&sp->watch, link);
+    if (sp->watch.lead && *sp->watch.lead)
+        replica_leader_idle_end(*sp->watch.lead, &s->fetched_ms);
+}
+
+static void part_activate(struct fetch_session *s, struct session_part *sp)
+{
+    if (sp->list == ACTIVE)
+        return;
+    part_unlink(s, sp);
+    part_link(s, sp, ACTIVE);
+}
+
+static void part_wake(struct broker *b, struct partition_watch *watch)
+{
+    struct session_part *sp = OWNER_OF(watch, struct session_part, watch);
+    struct fetch_session *s = sp->session;
+    part_activate(s, sp);
+    if (s->waiter.invite)
+        s->waiter.invite(b, s->waiter.work);
+}
+
+void fetch_session_park(const struct broker *b, struct session_part *sp,
+                        const struct fetch_parking *where)
+{
+    struct fetch_session *s = sp->session;
+    part_unlink(s, sp);
+    part_link(s, sp, where->is_brief ? PARKED_SHORT : PARKED_LONG);
+    sp->rest_until_ms =
+        b->now_ms + (where->is_brief ? BROKER_SESSION_SHORT_REST_MS : BROKER_SESSION_REST_MS);
+    sp->watch = (struct partition_watch){.wake = part_wake, .lead = where->lead};
+    LIST_INSERT_HEAD(where->watches, &sp->watch, link);
+    if (where->lead)
+        replica_leader_idle(*where->lead, where->follower, &s->fetched_ms);
+}
+
+static void session_end_rests(struct fetch_session *s, int64_t until_ms)
+{
+    struct session_part *sp;
+    for (int list = PARKED_SHORT; list < LISTS_N; list++)
+        while ((sp = TAILQ_FIRST(&s->list[list])) && sp->rest_until_ms <= until_ms)
+            part_activate(s, sp);
+}
+
+void fetch_session_set_terms(struct fetch_session *s, struct fetch_terms terms)
+{
+    if (terms.view_version != s->terms.view_version || terms.may_read != s->terms.may_read ||
+        terms.is_full != s->terms.is_full || terms.broker_epoch != s->terms.broker_epoch)
+        session_end_rests(s, INT64_MAX);
+    s->terms = terms;
 }
 
 static struct session_part *session_find(const struct fetch_session *s, struct slice topic,
@@ -97,8 +151,9 @@ static struct session_part *session_add(struct broker *b, struct fetch_session *
     memcpy(sp->key, key.p, key.n);
     sp->key_n = key.n;
     sp->told_watermark = NOT_TOLD;
+    sp->session = s;
     map_put(&s->parts, key, sp);
-    part_link(s, sp);
+    part_link(s, sp, ACTIVE);
     b->sessions.fetch_sessions_bytes += bytes;
     return sp;
 }
@@ -129,6 +184,7 @@ static bool session_take(struct broker *b, struct fetch_session *s,
             if (!sp)
                 return false;
             sp->asked = t->partitions[j];
+            part_activate(s, sp);
             if (!s->consumer)
                 sp->told_watermark = NOT_TOLD;
         }
@@ -141,8 +197,9 @@ void fetch_session_end(struct broker *b, struct conn *c)
     struct fetch_session *s = c->session;
     if (!s)
         return;
-    while (s->first)
-        session_forget(b, s, s->first);
+    for (int list = 0; list < LISTS_N; list++)
+        while (!TAILQ_EMPTY(&s->list[list]))
+            session_forget(b, s, TAILQ_FIRST(&s->list[list]));
     b->sessions.fetch_sessions_n -= s->consumer;
     map_free(&s->parts);
     mem_free(s);
@@ -156,8 +213,10 @@ void fetch_session_tell(struct fetch_session *s, const struct wire_fetch_request
         struct slice topic = topic_key(s, t->topic, t->topic_id);
         for (int32_t j = 0; j < t->partitions_n; j++) {
             struct session_part *sp = session_find(s, topic, t->partitions[j].partition);
-            if (sp)
-                sp->asked = t->partitions[j];
+            if (!sp)
+                continue;
+            sp->asked = t->partitions[j];
+            part_activate(s, sp);
         }
     }
 }
@@ -183,48 +242,17 @@ static int16_t session_continue(struct broker *b, struct request_row *row)
         return WIRE_E_FETCH_SESSION_ID_NOT_FOUND;
     }
     s->epoch = s->epoch == INT32_MAX ? 1 : s->epoch + 1;
+    s->fetched_ms = b->now_ms;
+    session_end_rests(s, b->now_ms);
     return 0;
-}
-
-/* The request as it would be without a session, in the row's arena. Names are the session's: it
- * does not change before the row is answered. */
-static struct wire_fetch_request *session_expand(const struct fetch_session *s,
-                                                 struct request_row *row)
-{
-    struct wire_fetch_request *all = arena_alloc(&row->arena, sizeof *all);
-    *all = *(const struct wire_fetch_request *)row->request;
-    all->topics = arena_alloc(&row->arena, s->parts.n * sizeof *all->topics);
-    all->topics_n = 0;
-    struct wire_fetch_request_partition *part = arena_alloc(&row->arena, s->parts.n * sizeof *part);
-    struct wire_fetch_request_topic *t = NULL;
-    for (const struct session_part *sp = s->first; sp; sp = sp->next, part++) {
-        struct slice topic = slice_of(sp->key + 4, sp->key_n - 4);
-        if (!t || !slice_eq(topic_key(s, t->topic, t->topic_id), topic)) {
-            t = &all->topics[all->topics_n++];
-            *t = wire_fetch_request_topic_default;
-            if (s->by_id)
-                memcpy(t->topic_id, topic.p, 16);
-            else
-                t->topic = topic;
-            t->partitions = part;
-        }
-        *part = sp->asked;
-        t->partitions_n++;
-    }
-    return all;
 }
 
 int16_t fetch_session_begin(struct broker *b, struct request_row *row, int32_t follower)
 {
     const struct wire_fetch_request *req = row->request;
     struct conn *c = row->conn;
-    if (req->session_epoch > 0) {
-        int16_t error = session_continue(b, row);
-        if (error)
-            return error;
-        row->request = session_expand(c->session, row);
-        return 0;
-    }
+    if (req->session_epoch > 0)
+        return session_continue(b, row);
     fetch_session_end(b, c);
     if (req->session_epoch < 0)
         return 0; /* it wants none */
@@ -235,9 +263,10 @@ int16_t fetch_session_begin(struct broker *b, struct request_row *row, int32_t f
     s->consumer = follower < 0;
     b->sessions.fetch_sessions_n += s->consumer;
     map_init(&s->parts, broker_random(b));
-    if (session_take(b, s, req)) {
-        row->request = session_expand(s, row); /* what is named twice is meant once */
-    } else {
+    for (int list = 0; list < LISTS_N; list++)
+        TAILQ_INIT(&s->list[list]);
+    s->fetched_ms = b->now_ms;
+    if (!session_take(b, s, req)) {
         fetch_session_end(b, c);
         b->metrics.sessions_declined++;
     }
@@ -249,9 +278,36 @@ int32_t fetch_session_id(const struct fetch_session *s)
     return s ? s->id : 0;
 }
 
+void fetch_session_listen(struct fetch_session *s, struct fetch_listener waiter)
+{
+    s->waiter = waiter;
+}
+
+uint32_t fetch_session_size(const struct fetch_session *s)
+{
+    return (uint32_t)s->parts.n;
+}
+
+uint32_t fetch_session_active(const struct fetch_session *s)
+{
+    return (uint32_t)s->active_n;
+}
+
 struct session_part *fetch_session_next(const struct fetch_session *s, struct session_part *after)
 {
-    return after ? after->next : s->first;
+    return after ? TAILQ_NEXT(after, link) : TAILQ_FIRST(&s->list[ACTIVE]);
+}
+
+struct wire_fetch_request_topic fetch_session_asked(struct session_part *sp)
+{
+    struct wire_fetch_request_topic t = wire_fetch_request_topic_default;
+    if (sp->session->by_id)
+        memcpy(t.topic_id, sp->key + 4, sizeof t.topic_id);
+    else
+        t.topic = slice_of(sp->key + 4, sp->key_n - 4);
+    t.partitions = &sp->asked;
+    t.partitions_n = 1;
+    return t;
 }
 
 bool fetch_session_news(struct fetch_session *s, struct session_part *sp, bool unusual,
@@ -269,7 +325,7 @@ bool fetch_session_news(struct fetch_session *s, struct session_part *sp, bool u
     sp->told_held = out->held_start_offset;
     if (has_records) { /* no partition starves behind a busy one */
         part_unlink(s, sp);
-        part_link(s, sp);
+        part_link(s, sp, ACTIVE);
     }
     return news;
 }

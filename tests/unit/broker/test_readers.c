@@ -130,10 +130,59 @@ static void test_session_starves_no_partition(void **state)
         put(t, c, i);
     /* Each has a new high watermark; there is room for the records of one. */
     assert_int_equal(named(ask(t, c, (struct ask){0, id, 1, .max_bytes = 1})), 3);
-    for (int32_t i = 1; i < 6; i++) {
+    int32_t served[7];
+    for (int32_t i = 1; i < 7; i++) {
         struct ask a = {0, id, i + 1, .max_bytes = 1};
-        assert_int_equal(only(ask(t, c, a))->partition_index, i % 3);
+        served[i] = only(ask(t, c, a))->partition_index;
+        assert_true(i < 4 || served[i] == served[i - 3]);
     }
+    assert_int_equal((1 << served[1]) | (1 << served[2]) | (1 << served[3]), 7);
+    trio_free(t);
+}
+
+static void test_session_examines_only_what_changed(void **state)
+{
+    (void)state;
+    enum { PARTS = TRIO_PARTITIONS, RECORDS = 20 };
+    struct trio *t = trio_new(7, 3, PARTS, 2);
+    for (struct trio_part *p = t->part; p < t->part + PARTS; p++) {
+        p->leader = 1;
+        p->leader_epoch++;
+        p->partition_epoch++;
+    }
+    trio_publish(t);
+    trio_run_ms(t, 1000);
+    const struct metrics *m = &t->node[1].broker->metrics;
+    uint64_t c = trio_connect(t, 1, PEER_CLIENT), writer = trio_connect(t, 1, PEER_CLIENT);
+    int32_t id = ask(t, c, (struct ask){.parts_n = PARTS})->session_id, epoch = 1;
+    trio_run_ms(t, 2000);
+    ask(t, c, (struct ask){0, id, .epoch = epoch++});
+    uint64_t before = m->fetch_partitions;
+    trio_run_ms(t, 5000);
+    ask(t, c, (struct ask){0, id, .epoch = epoch++});
+    assert_int_equal(m->fetch_partitions, before);
+    for (int64_t i = 0; i < RECORDS; i++) {
+        put(t, writer, 0);
+        struct ask a = {0, id, epoch++, .parts_n = i > 0, .offset = i};
+        assert_true(only(ask(t, c, a))->records.n > 0);
+    }
+    /* One partition for the consumer, and for a few fetches of each follower. */
+    assert_in_range(m->fetch_partitions - before, RECORDS, RECORDS * 7);
+    trio_free(t);
+}
+
+/* Its fetches show that it is caught up, although they do not examine the partition. */
+static void test_quiet_follower_stays_in_sync(void **state)
+{
+    (void)state;
+    struct trio *t = trio_new(8, 3, 1, 2);
+    uint64_t writer = trio_connect(t, 1, PEER_CLIENT);
+    trio_run_ms(t, 1000 + t->lag_ms);
+    t->cut[2][1] = true;
+    assert_int_equal(trio_put(t, writer, 0, 1, -1, -1, "a")->error_code, 0);
+    trio_run_ms(t, t->lag_ms / 2);
+    assert_true(trio_in_isr(t, 0, 2));
+    TRIO_UNTIL(t, t->lag_ms, !trio_in_isr(t, 0, 2));
     trio_free(t);
 }
 
@@ -409,6 +458,8 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_session_names_what_is_new),
         cmocka_unit_test(test_session_starves_no_partition),
+        cmocka_unit_test(test_session_examines_only_what_changed),
+        cmocka_unit_test(test_quiet_follower_stays_in_sync),
         cmocka_unit_test(test_session_is_its_connections),
         cmocka_unit_test(test_sessions_are_bounded),
         cmocka_unit_test(test_sent_to_its_rack),

@@ -81,7 +81,7 @@ static void report_withheld(struct fetch_part *part, const struct redact_item *i
         range[i] = (struct wire_fetch_response_withheld){.first_offset = item->omitted[i].first,
                                                          .last_offset = item->omitted[i].last};
     if (!work->withheld)
-        work->withheld = arena_zalloc(work->arena, work->parts_n, sizeof *work->withheld);
+        work->withheld = arena_zalloc(work->arena, work->parts_cap, sizeof *work->withheld);
     work->withheld[item->part] = (struct fetch_withheld){range, (int32_t)item->omitted_n};
     part->is_sifted = true;
 }
