@@ -115,7 +115,7 @@ static const struct cli_command commands[] = {
     {"status", "", 0, 0, status_options, true, true, cli_status, "show the state of every node",
      "Any node reports on the whole cluster and names the nodes that do not respond. DIGEST shows "
      "whether a node has the same catalogue as the others at its catalogue version. Use -o json or "
-     "-o yaml for all details.\n\n"
+     "-o yaml for all details. Replicas that are moving are listed on standard error.\n\n"
      "With --data and no other option, the command asks the local node about itself through its "
      "Unix socket. This works even if the node's listeners cannot be reached.\n\n"
      "Alarms do not affect the exit code unless you pass --check, which is meant for probes and "

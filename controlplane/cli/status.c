@@ -6,6 +6,7 @@
 #include "cli/erasure.h"
 #include "cli/link_site.h"
 #include "cli/status_health.h"
+#include "cli/status_moves.h"
 #include "cli/status_notes.h"
 #include "cli/status_quarantines.h"
 #include "cli/table.h"
@@ -298,6 +299,7 @@ int cli_status(struct cli *c)
         if (!cJSON_IsFalse(output_member(a.json, "site.accepts_writes")))
             cli_tell_all_webhook_states(c);
         status_hint_health(a.json);
+        status_print_moves(c, a.json);
     }
     if (rc == 0 && c->format == CLI_TABLE)
         status_print_notes(bytes_slice(&a.body), cli_flag(c, "health"));

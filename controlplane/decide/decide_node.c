@@ -1,5 +1,6 @@
 /* Members of the cluster: they register, are fenced and serve again, are drained and go. */
 #include "base/check.h"
+#include "decide/chosen_role.h"
 #include "decide/decide_history.h"
 #include "decide/placing.h"
 
@@ -432,6 +433,7 @@ void decide_node_role(struct plan *p)
                 (!n->raft_id || n->raft_id == (uint64_t)r.cell[NODE_RAFT_ID].i);
     if (same)
         return;
+    chosen_role_record(p);
     r.cell[NODE_ROLE].b = n->role;
     if (n->raft_id)
         r.cell[NODE_RAFT_ID].i = (int64_t)n->raft_id;

@@ -46,8 +46,9 @@ enum link_kind {
     LINK_RAFT_CHUNK = 2, /* a piece of a snapshot */
     LINK_HEARTBEAT = 3,  /* placement/heartbeat.h */
     LINK_HEARTBEAT_ANSWER = 4,
-    LINK_MOVED = 5, /* the catalogue has a new version: observers fetch it */
-    LINK_GONE = 6,  /* you were removed from the cluster */
+    LINK_MOVED = 5,     /* the catalogue has a new version: observers fetch it */
+    LINK_GONE = 6,      /* you were removed from the cluster */
+    LINK_STOPPING = 16, /* the sender is stopping in order; its broker epoch */
 };
 
 /* What is asked for in a call; the number is on the wire. */
@@ -61,6 +62,7 @@ enum link_method {
     LINK_LAG = 7,     /* committed offsets of groups -> how far that node's partitions are */
     LINK_CLOCK = 8,   /* what time it is there: placement/clock.h */
     LINK_LOGS = 9,    /* log lines of the caller, to be kept as copies */
+    LINK_USAGE = 16,  /* a cursor -> sizes and traffic of replicas: placement/usage.h */
 };
 
 struct link;

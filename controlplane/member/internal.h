@@ -217,6 +217,9 @@ void votes_forget(struct member *m, const struct member_event *ev);
 void votes_changed(struct member *m, const struct member_event *ev);
 void votes_answered(struct member *m, uint64_t number, const struct result *r);
 void votes_tick(struct member *m);
+/* Tells all nodes that this one is stopping in order, because any may be the next controller. */
+void votes_announce_stop(struct member *m);
+void votes_heard_stop(struct member *m, int32_t from, struct slice body);
 void votes_drop(struct member *m);
 bool votes_under_way(const struct member *m); /* true during a membership change */
 void votes_free(struct member *m);

@@ -18,7 +18,7 @@ enum {
     LOST_MS = 40,       /* time allowed to reconnect to the leader */
     SLOW_MS = 2000,     /* stall limit for a data thread or a disk */
     BALANCE_MS = 10000, /* interval between leader balance checks */
-    MOVES_AT_ONCE = 4,
+    MOVES_PER_NODE = 4,
 };
 
 struct leader {
@@ -242,7 +242,8 @@ static void begin(struct member *m)
                                        .lease_ms = m->config.lease_ms,
                                        .slow_ms = SLOW_MS,
                                        .balance_ms = BALANCE_MS,
-                                       .moves_at_once = MOVES_AT_ONCE,
+                                       .moves_per_node = MOVES_PER_NODE,
+                                       .replace_ms = m->config.replace_ms,
                                        .rebalance_ms = m->config.rebalance_ms,
                                        .seed = seed};
     m->controller = controller_new(&config, m->view, m->now.boot_ms);

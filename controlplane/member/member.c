@@ -5,6 +5,7 @@
 #include "base/check.h"
 #include "base/log.h"
 #include "base/mem.h"
+#include "placement/moves.h"
 
 enum { PIECES_AT_ONCE = 4 }; /* entry slices per step, except MEMBER_ON_TURN */
 
@@ -203,7 +204,11 @@ static void on_message(struct member *m, const struct member_event *ev)
         leader_heard(m, ev->node, ev->body);
     else if (ev->message == MEMBER_HEARTBEAT_ANSWER)
         leader_answered(m, ev->node, ev->body);
-    else if (ev->node == member_controller(m))
+    else if (ev->message == MEMBER_STOPPING)
+        votes_heard_stop(m, ev->node, ev->body);
+    else if (ev->message == MEMBER_USAGE && m->controller)
+        controller_take_usage(m->controller, ev->node, ev->body, m->now.boot_ms);
+    else if (ev->message == MEMBER_MOVED && ev->node == member_controller(m))
         feed_pushed(m, ev->body);
 }
 
@@ -239,6 +244,7 @@ static void on_node(struct member *m, const struct member_event *ev)
         leader_beat(m);
         break;
     case MEMBER_ON_LEAVE:
+        votes_announce_stop(m);
         register_leave(m, ev->within_ms);
         break;
     case MEMBER_ON_GONE:

@@ -70,7 +70,13 @@ struct member_now {
 
 /* ---- Events ---- */
 
-enum member_message { MEMBER_HEARTBEAT, MEMBER_HEARTBEAT_ANSWER, MEMBER_MOVED };
+enum member_message {
+    MEMBER_HEARTBEAT,
+    MEMBER_HEARTBEAT_ANSWER,
+    MEMBER_MOVED,
+    MEMBER_STOPPING,
+    MEMBER_USAGE /* a response that the shell has requested (placement/moves.h) */
+};
 enum member_call { MEMBER_REQUEST, MEMBER_FEED };
 
 enum member_outcome {
@@ -188,7 +194,7 @@ struct member_config {
     uint64_t last_epoch; /* as stored in the data directory; 0: none */
     bool linked;         /* there is a link to other nodes */
     bool has_tier_store; /* the node has the setting tier-store */
-    int64_t liveness_ms, lease_ms, rebalance_ms;
+    int64_t liveness_ms, lease_ms, rebalance_ms, replace_ms;
     const struct member_voter *voter; /* initial voters; must outlive the member */
     size_t voters_n;
     struct request *bootstrap; /* creates the cluster, has its entropy; taken */

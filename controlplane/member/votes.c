@@ -4,19 +4,26 @@
  * node that is being removed loses its vote only when it is drained, so that the removal can be
  * canceled until then.
  *
+ * Votes also move as placement/voters.h says. A dead voter is removed first, because it only
+ * enlarges the majority. A live one is removed after its successor votes, so that the cluster
+ * tolerates a failure throughout.
+ *
  * A result from Raft or the catalogue may arrive after its change was abandoned on loss of
  * leadership and another change has begun. Each change therefore has a number, and results for
  * other numbers are ignored. */
 #include "member/internal.h"
 
+#include "base/codec.h"
 #include "base/log.h"
 #include "base/mem.h"
+#include "decide/chosen_role.h"
+#include "placement/moves.h"
 
 #include <stdio.h>
 
-enum { LOOK_MS = 1000 };
+enum { LOOK_MS = 1000, HANDOVER_TRIES = 10 };
 
-enum change_kind { PROMOTE, TAKE_VOTE, FORGET };
+enum change_kind { PROMOTE, TAKE_VOTE, MOVE_VOTE, FORGET };
 
 struct change {
     uint64_t number; /* 0: no change is in progress */
@@ -36,6 +43,14 @@ struct votes {
     bool ghosts_wait; /* removing a ghost failed: try other changes first */
     int32_t stuck;    /* node whose vote could not be removed yet; 0: none */
     char why[200];
+    int64_t crowded_ms; /* a vote has belonged in another rack since then; 0: none does */
+    int32_t leaving;    /* the voter whose successor is being promoted; 0: none */
+    int leaving_tries;
+    struct {
+        int32_t node;
+        uint64_t broker_epoch;
+    } stopped[MEMBER_NODES_MAX]; /* each node's last announcement of an orderly stop */
+    size_t stopped_n;
 };
 
 struct votes *votes_new(void)
@@ -97,6 +112,8 @@ static void finish(struct member *m, enum err_code code, const char *why)
     /* The caller updates the catalogue next, so delay reconciliation until then. */
     if (w->what == FORGET && w->asked)
         v->look_ms = m->now.boot_ms + LOOK_MS;
+    if (!code && (w->what == MOVE_VOTE || v->leaving))
+        v->look_ms = m->now.boot_ms; /* the other half of the move follows at once */
     if (w->ghost && code) {
         v->ghosts_wait = true;
         v->look_ms = m->now.boot_ms;
@@ -139,7 +156,7 @@ static void raft_has_it(struct member *m)
     const struct view_node *n = who_is(m, w->node);
     if (w->what == PROMOTE)
         ask_role(m, "voter");
-    else if (w->what == TAKE_VOTE && n && slice_eq_str(n->role, "voter"))
+    else if (w->what != FORGET && n && slice_eq_str(n->role, "voter"))
         ask_role(m, "observer");
     else
         finish(m, ERR_OK, "");
@@ -320,34 +337,150 @@ static bool drop_ghost(struct member *m)
     return false;
 }
 
-static bool rack_votes(const struct view *v, struct slice rack)
+/* ---- Moving votes ---- */
+
+static bool votes_may_move(const struct member *m)
 {
+    return m->config.rebalance_ms && m->config.linked && view_allows(m->view, FEATURE_PLACEMENT);
+}
+
+void votes_announce_stop(struct member *m)
+{
+    if (!votes_may_move(m) || !m->broker_epoch)
+        return;
+    struct member_effect *e = do_put(m, MEMBER_DO_SEND);
+    e->message = MEMBER_STOPPING;
+    bytes_add_be64(&e->body, m->broker_epoch);
+}
+
+void votes_heard_stop(struct member *m, int32_t from, struct slice body)
+{
+    struct votes *v = m->votes;
+    size_t at = 0;
+    while (at < v->stopped_n && v->stopped[at].node != from)
+        at++;
+    if (body.n != sizeof(uint64_t) || at == MEMBER_NODES_MAX)
+        return;
+    v->stopped_n += at == v->stopped_n;
+    v->stopped[at].node = from;
+    v->stopped[at].broker_epoch = be64_get(body.p);
+}
+
+struct electorate {
+    struct voter_facts node[MEMBER_NODES_MAX];
+    size_t n;
+};
+
+/* with_choices: also reads from the catalogue which roles an operator has chosen. */
+static void list_electorate(struct member *m, struct electorate *e, bool with_choices)
+{
+    e->n = 0;
+    for (size_t i = 0; i < m->view->nodes_n && e->n < MEMBER_NODES_MAX; i++) {
+        const struct view_node *n = &m->view->node[i];
+        struct voter_facts *x = &e->node[e->n++];
+        *x = (struct voter_facts){.id = n->id,
+                                  .rack = n->rack,
+                                  .votes = slice_eq_str(n->role, "voter"),
+                                  .can_vote = can_vote(m, n),
+                                  .is_controller = n->id == who_self(m)};
+        if (!votes_may_move(m))
+            continue;
+        controller_judge_voter(m->controller, x);
+        x->is_chosen =
+            with_choices && !member_is_applying(m) && chosen_role_applies(m->catalogue, n);
+    }
+}
+
+static void begin_promotion(struct member *m, int32_t node)
+{
+    const struct view_node *n = view_node_by_id(m->view, node);
+    begin(m, PROMOTE, n);
+    promote(m, n);
+}
+
+/* If the node is the controller, it only hands over, and its successor continues. */
+static void begin_demotion(struct member *m, int32_t node)
+{
+    begin(m, MOVE_VOTE, view_node_by_id(m->view, node));
+    take_out(m);
+}
+
+static size_t count_voters(const struct view *v)
+{
+    size_t voters = 0;
     for (size_t i = 0; i < v->nodes_n; i++)
-        if (slice_eq_str(v->node[i].role, "voter") && slice_eq(v->node[i].rack, rack))
-            return true;
-    return false;
+        voters += slice_eq_str(v->node[i].role, "voter");
+    return voters;
 }
 
 /* An even number of voters tolerates no more failures than one fewer. So after a voter is
- * removed, promote a ready node, preferably from a rack that has no voter. */
+ * removed, promote a ready node, preferably from the rack with the fewest votes. */
 static bool make_odd(struct member *m)
 {
-    const struct view_node *best = NULL;
-    size_t voters = 0;
-    for (size_t i = 0; i < m->view->nodes_n; i++) {
-        const struct view_node *n = &m->view->node[i];
-        if (slice_eq_str(n->role, "voter"))
-            voters++;
-        else if (can_vote(m, n) &&
-                 (!best || (rack_votes(m->view, best->rack) && !rack_votes(m->view, n->rack))))
-            best = n;
-    }
-    if (voters % 2 || !best)
+    struct electorate e;
+    if (count_voters(m->view) % 2)
         return false;
-    begin(m, PROMOTE, best);
-    promote(m, best);
+    list_electorate(m, &e, true);
+    const struct voter_facts *best = voters_choose(e.node, e.n, NULL);
+    if (best)
+        begin_promotion(m, best->id);
+    return best != NULL;
+}
+
+/* Removes the voter whose successor has been promoted. */
+static bool end_handover(struct member *m)
+{
+    struct votes *v = m->votes;
+    const struct view_node *n = v->leaving ? who_is(m, v->leaving) : NULL;
+    if (!n || !slice_eq_str(n->role, "voter") || count_voters(m->view) % 2 ||
+        v->leaving_tries++ == HANDOVER_TRIES) {
+        v->leaving = 0;
+        return false;
+    }
+    begin_demotion(m, n->id);
     return true;
 }
+
+static struct vote_move plan_vote(struct member *m, struct electorate *e)
+{
+    for (size_t i = 0; i < m->votes->stopped_n; i++)
+        controller_expect_restart(m->controller, m->votes->stopped[i].node,
+                                  m->votes->stopped[i].broker_epoch);
+    list_electorate(m, e, false);
+    if (!voters_plan(e->node, e->n).from)
+        return (struct vote_move){0};
+    list_electorate(m, e, true);
+    return voters_plan(e->node, e->n);
+}
+
+static void move_vote(struct member *m)
+{
+    struct votes *v = m->votes;
+    struct electorate e;
+    if (!votes_may_move(m) || member_is_applying(m))
+        return;
+    struct vote_move move = plan_vote(m, &e);
+    if (!move.from || !v->crowded_ms)
+        v->crowded_ms = move.from ? m->now.boot_ms : 0;
+    if (!move.from ||
+        (!move.from->is_dead && m->now.boot_ms - v->crowded_ms < m->config.rebalance_ms))
+        return;
+    v->crowded_ms = 0;
+    log_event(LOG_INFO, "placement",
+              move.from->is_dead ? "the vote of a node that is down moves to another node"
+                                 : "a vote moves to a rack with fewer voters",
+              LOG_I("node", move.from->id), LOG_I("to", move.to->id));
+    if (move.from->is_dead || move.from->is_controller) {
+        v->taken = true;
+        begin_demotion(m, move.from->id);
+    } else {
+        v->leaving = move.from->id;
+        v->leaving_tries = 0;
+        begin_promotion(m, move.to->id);
+    }
+}
+
+/* ---- The periodic check ---- */
 
 static void look(struct member *m)
 {
@@ -355,7 +488,7 @@ static void look(struct member *m)
     bool ghosts_wait = v->ghosts_wait;
     v->look_ms = m->now.boot_ms + LOOK_MS;
     v->ghosts_wait = false;
-    if (!ghosts_wait && drop_ghost(m))
+    if ((!ghosts_wait && drop_ghost(m)) || end_handover(m))
         return;
     /* Replace a removed vote before removing the next: if two of three voters leave at once, the
      * remaining count would be odd. */
@@ -368,7 +501,8 @@ static void look(struct member *m)
         if (put_right(m, &m->view->node[at]))
             return;
     }
-    make_odd(m);
+    if (!make_odd(m))
+        move_vote(m);
 }
 
 void votes_tick(struct member *m)
@@ -376,8 +510,10 @@ void votes_tick(struct member *m)
     struct votes *v = m->votes;
     if (!m->controller && v->change.number)
         finish(m, ERR_UNAVAILABLE, "leadership moved in the meantime: try again");
-    if (!m->controller)
-        v->stuck = 0;
+    if (!m->controller) {
+        v->stuck = v->leaving = 0;
+        v->crowded_ms = 0;
+    }
     if (m->controller && !v->change.number && m->now.boot_ms >= v->look_ms)
         look(m);
 }

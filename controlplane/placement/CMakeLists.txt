@@ -1,2 +1,3 @@
-writ_room(NAME placement PURE SOURCES controller.c clock.c heartbeat.c jobs.c moves.c rebalance.c
+writ_room(NAME placement PURE SOURCES controller.c clock.c heartbeat.c jobs.c moves.c
+          absence.c leaders.c planner.c planner_balance.c planner_repair.c planner_state.c stalls.c survey.c usage.c voters.c
           USES base catalogue)

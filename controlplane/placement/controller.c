@@ -107,10 +107,8 @@ static void take_moves(struct controller *c)
     int32_t moving = c->view->moving;
     if (moving > c->moving)
         c->moving_total += moving - c->moving;
-    if (moving < c->moving && c->scan_ms > c->now_ms + DRAIN_SCAN_MS) {
+    if (moving < c->moving && c->scan_ms > c->now_ms + DRAIN_SCAN_MS)
         c->scan_ms = c->now_ms + DRAIN_SCAN_MS;
-        c->rebalance.look_ms = c->scan_ms;
-    }
     if (moving == 0)
         c->moving_total = 0;
     c->moving = moving;
@@ -129,18 +127,17 @@ struct controller *controller_new(const struct controller_config *config, const 
         c->config.lease_ms = 2000;
     if (c->config.slow_ms <= 0)
         c->config.slow_ms = 1000;
-    if (c->config.moves_at_once <= 0)
-        c->config.moves_at_once = 4;
+    if (c->config.moves_per_node <= 0)
+        c->config.moves_per_node = 4;
     c->grace_ms = grace_of(&c->config);
     c->view = view_ref(view);
     c->start_ms = c->now_ms = c->pause_until_ms = c->resumed_ms = now_ms;
     c->scan_ms = now_ms + SCAN_MS;
-    c->balance_ms = now_ms + c->config.balance_ms;
     c->next_id = c->config.term << 20;
-    c->rebalance.since_ms = -1;
     take_members(c);
     take_version(c);
     take_moves(c);
+    moves_open(c);
     return c;
 }
 
@@ -148,6 +145,7 @@ void controller_free(struct controller *c)
 {
     if (!c)
         return;
+    moves_close(c);
     view_unref(c->view);
     mem_free(c);
 }

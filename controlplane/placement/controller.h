@@ -16,13 +16,13 @@ struct controller;
 struct controller_config {
     int32_t node_id;
     uint64_t term;
-    int64_t liveness_ms;   /* not heard for so long: fenced. Default 3000 */
-    int64_t lease_ms;      /* default 2000 */
-    int64_t slow_ms;       /* data thread or disk stuck for so long: loses its leaderships */
-    int64_t balance_ms;    /* how often leaders are balanced; 0: never */
-    int32_t moves_at_once; /* reassignments under way at most (drain, remove, balance) */
-    int64_t rebalance_ms;  /* replicas that lie unevenly for so long are moved to nodes with few;
-                            * 0: never */
+    int64_t liveness_ms;    /* not heard for so long: fenced. Default 3000 */
+    int64_t lease_ms;       /* default 2000 */
+    int64_t slow_ms;        /* data thread or disk stuck for so long: loses its leaderships */
+    int64_t balance_ms;     /* how often leaders are balanced; 0: never */
+    int32_t moves_per_node; /* large replicas that a node receives, and sends, at one time */
+    int64_t rebalance_ms;   /* an imbalance that lasts this long is corrected; 0: never */
+    int64_t replace_ms; /* the replicas of a node that is down this long are rebuilt; 0: never */
     uint64_t seed;
 };
 
@@ -70,7 +70,7 @@ size_t controller_nodes(const struct controller *c, int64_t now_ms, struct contr
 /* Long work (drain, removal, moves) for /v1/jobs: replicas to move and moved. */
 struct controller_job {
     char id[32];   /* "drain-3" */
-    char kind[16]; /* "drain", "remove", "reassign", "rebalance" */
+    char kind[16]; /* "drain", "remove", "rebuild", "reassign", "rebalance" */
     int32_t node;
     uint32_t total, done;
     bool ended;

@@ -3,6 +3,7 @@
 #define PLACEMENT_INTERNAL_H
 
 #include "placement/controller.h"
+#include "placement/loop.h"
 
 enum {
     ASKS_MAX = 8,
@@ -16,13 +17,6 @@ enum {
     UNFIT_BEATS = 2,      /* heartbeats in a row that say so */
     BAN_FIRST_MS = 5000,  /* a node that was unfit counts as such for so long after it, */
     BAN_MOST_MS = 300000, /* longer each time */
-    ELECTIONS_MAX = 64,   /* preferred leaders in one request */
-    REPLICAS_MAX = 64,
-    MOVES_MAX = 64,        /* in one request */
-    AWAY_GRACES = 20,      /* grace periods that a move waits for a node that is down */
-    INTERNAL_REPLICAS = 3, /* that internal topics have as soon as there are nodes for them */
-    UNEVEN_PERCENT = 10,   /* of the mean: nodes may differ by so much without a move, */
-    UNEVEN_LEAST = 2,      /* and always by less than this: a move must make it better */
 };
 
 /* What is known of one node. */
@@ -66,59 +60,14 @@ struct controller {
     size_t seen_n;
     struct asked asked[ASKS_MAX];
     uint64_t next_id;
-    int64_t scan_ms, balance_ms; /* next */
+    int64_t scan_ms; /* next */
     /* Until then it trusts nobody's silence: it stood still itself, and what came meanwhile is not
      * read yet. */
     int64_t pause_until_ms;
     int64_t resumed_ms;           /* when its last stall ended */
     int32_t moving, moving_total; /* reassignments under way; and since there were none */
-    struct {
-        int64_t look_ms;  /* next */
-        int64_t since_ms; /* replicas lie unevenly since; -1: they do not */
-        uint64_t nodes;   /* which nodes took part then */
-        uint32_t asked;   /* moves since it began */
-    } rebalance;
+    struct placement_loop loop;
 };
-
-/* Replicas as they will lie: targets count, not sources. By the view's order of nodes. */
-struct load {
-    int32_t replicas[NODES_MAX];
-    int32_t leaders[NODES_MAX]; /* first replicas: they lead by preference */
-    int32_t moving;             /* moves that go on */
-};
-void load_measure(const struct controller *c, struct load *l);
-size_t load_place(const struct view *v, int32_t node); /* NODES_MAX: not there */
-/* What a partition's replicas will be. */
-const int32_t *load_replicas(const struct view_partition *p, int32_t *n);
-
-/* A request REASSIGN being filled. */
-struct moves {
-    struct controller *c;
-    struct request *r; /* NULL: nothing is wanted yet */
-    struct request_partition want[MOVES_MAX];
-    size_t n;
-};
-/* The partition's replicas become `list`; false: there is no room for another one. */
-bool moves_want(struct moves *m, const struct view_topic *t, int32_t index, const int32_t *list,
-                int32_t n);
-struct request *moves_request(struct moves *m); /* NULL: none is wanted */
-
-/* Who may take over a replica that leaves: another rack than those that stay, then the least
- * loaded. -1: nobody. leaving -1: one more is wanted. */
-int32_t moves_replacement(const struct controller *c, const struct load *l,
-                          const struct view_partition *p, int32_t leaving);
-/* Is the partition on its way, and nothing that it needs missing? */
-bool moves_goes_on(const struct controller *c, const struct view_topic *t,
-                   const struct view_partition *p);
-/* The node without which a move does not end, and nobody can take its place; -1: none. */
-int32_t moves_waits_for(const struct controller *c, const struct load *l,
-                        const struct view_topic *t, const struct view_partition *p);
-/* Can a replica leave the node (or the move that brings it there be changed)? to: where it goes; -1
- * when it is given up, as internal topics may, or the move called off. */
-bool moves_may_leave(const struct controller *c, const struct load *l, const struct view_topic *t,
-                     const struct view_partition *p, int32_t node, int32_t *to);
-/* Healthy for so long, and leads by choice. */
-bool moves_is_settled(const struct controller *c, int32_t node, int64_t ms);
 
 struct member *controller_member(struct controller *c, int32_t id); /* NULL: not in the view */
 const struct member *controller_member_of(const struct controller *c, int32_t id);
@@ -131,12 +80,5 @@ static inline bool member_is_unfit(const struct member *m)
 
 /* Fit to lead by choice: heard, not fenced, not unfit, not on its way out. */
 bool controller_prefers(const struct controller *c, int32_t node);
-
-/* moves.c: what partitions want, or NULL. */
-struct request *moves_next(struct controller *c);
-/* rebalance.c */
-struct request *rebalance_internal(struct controller *c);
-struct request *rebalance_next(struct controller *c);
-size_t rebalance_job(const struct controller *c, struct controller_job *out);
 
 #endif

@@ -1,294 +1,242 @@
-/* What partitions want of the controller: replicas away from nodes that are being drained, and
- * leaders back on their preferred replicas. */
-#include "base/log.h"
+/* The placement loop. It runs the planner when its input has changed, delays the moves for balance
+ * by rebalance_ms, and turns the plan into a request. While nothing changes, its cost does not
+ * depend on the number of partitions. */
 #include "placement/internal.h"
 
-#include <string.h>
+#include "base/log.h"
+#include "base/mem.h"
+#include "base/minmax.h"
+#include "base/random.h"
+#include "placement/planner.h"
 
-/* ---- who holds how much ---- */
+enum {
+    PARTITIONS_PER_MS = 200, /* plans are further apart in a larger cluster */
+    REVIEW_MS = 10000,       /* least time between plans for changes that seldom need a move */
+    PERIOD_MOST_MS = 60000,  /* of the average of traffic */
+    /* Usage has changed if it differs from that of the last plan by both a share and an amount. */
+    DRIFT_SHARE = 32,
+    DRIFT_DISK_SHARE = 200,
+    DRIFT_BYTES = 256 << 10,
+    DRIFT_RATE = 1 << 10,
+};
 
-size_t load_place(const struct view *v, int32_t node)
+void moves_open(struct controller *c)
 {
-    const struct view_node *n = view_node_by_id(v, node);
-    size_t at = n ? (size_t)(n - v->node) : NODES_MAX;
-    return at < NODES_MAX ? at : NODES_MAX;
+    struct placement_loop *loop = &c->loop;
+    int64_t period_ms = min_i64(max_i64(c->config.rebalance_ms, SCAN_MS), PERIOD_MOST_MS);
+    usage_open(&loop->usage, period_ms, c->config.seed, c->now_ms);
+    loop->uneven_ms = -1;
+    loop->is_due = true;
+    loop->leaders.round_ms = c->now_ms + c->config.balance_ms;
+    absence_update(c);
 }
 
-const int32_t *load_replicas(const struct view_partition *p, int32_t *n)
+void moves_close(struct controller *c)
 {
-    *n = p->target_n ? p->target_n : p->replicas_n;
-    return p->target_n ? p->target : p->replicas;
+    usage_close(&c->loop.usage);
 }
 
-void load_measure(const struct controller *c, struct load *l)
+/* ---- Usage reports ---- */
+
+bool controller_wants_usage(const struct controller *c, int32_t node, int64_t now_ms,
+                            uint64_t *cursor)
+{
+    const struct usage_node *u = usage_node_of(&c->loop.usage, node);
+    *cursor = u ? u->cursor : USAGE_CURSOR_FIRST;
+    return c->view->nodes_n > 1 && view_allows(c->view, FEATURE_PLACEMENT) &&
+           (!u || now_ms >= u->due_ms);
+}
+
+void controller_take_usage(struct controller *c, int32_t node, struct slice report, int64_t now_ms)
+{
+    struct usage_report r = {.replica = mem_alloc(USAGE_REPLICAS_MAX * sizeof *r.replica)};
+    if (usage_decode(report, &r))
+        usage_take(&c->loop.usage, c->view, node, &r, now_ms);
+    mem_free(r.replica);
+}
+
+/* ---- Has the input changed? ---- */
+
+static uint64_t mark_with(uint64_t mark, int64_t value)
+{
+    return random_mix(mark + (uint64_t)value);
+}
+
+/* Which nodes there are, and which of them serve. When that changes, the wait begins again. */
+static uint64_t serving_mark(const struct view *v)
+{
+    uint64_t mark = 0;
+    for (const struct view_node *n = v->node; n < v->node + v->nodes_n; n++)
+        mark = mark_with(mark, (int64_t)n->id * 4 + n->fenced * 2 + n->draining);
+    return mark;
+}
+
+/* A digest of the planner's input, as far as it is available without visiting the partitions. */
+static uint64_t input_mark(const struct controller *c)
 {
     const struct view *v = c->view;
-    memset(l, 0, sizeof *l);
-    for (size_t i = 0; i < v->topics_all_n; i++) {
-        const struct view_topic *t = view_topic_at(v, i);
-        for (int32_t k = 0; !t->deleted && k < t->partitions_n; k++) {
-            int32_t n;
-            const int32_t *id = load_replicas(&t->partition[k], &n);
-            l->moving += moves_goes_on(c, t, &t->partition[k]);
-            for (int32_t j = 0; j < n; j++) {
-                size_t at = load_place(v, id[j]);
-                if (at == NODES_MAX)
-                    continue;
-                l->replicas[at]++;
-                l->leaders[at] += j == 0;
-            }
+    uint64_t mark = mark_with(serving_mark(v), v->moving);
+    for (const struct view_node *n = v->node; n < v->node + v->nodes_n; n++) {
+        const struct usage_node *u = usage_node_of(&c->loop.usage, n->id);
+        mark = mark_with(mark, (int64_t)n->broker_epoch);
+        mark = mark_with(mark, absence_of(c, n) * 16 + absence_is_long(c, n->id) * 8 +
+                                   node_is_settled(c, n->id) * 4 + node_can_receive(c, n) * 2 +
+                                   (u && u->is_complete));
+    }
+    for (const struct view_load *l = v->load; l < v->load + v->loads_n; l++)
+        mark = mark_with(mark_with(mark_with(mark, l->held), l->replicas), l->first);
+    return mark;
+}
+
+static bool differs(double now, double then, double by)
+{
+    return now > then + by || now < then - by;
+}
+
+/* Compares each node's usage with that of the last plan. With `record`, it becomes that. */
+static bool usage_has_drifted(struct controller *c, bool record)
+{
+    const struct usage *usage = &c->loop.usage;
+    struct usage_clock clock = usage_clock_at(usage, c->now_ms);
+    bool has_drifted = false;
+    for (const struct usage_node *u = usage->node; u < usage->node + usage->nodes_n; u++) {
+        struct watched_node *w = node_watched(c, u->id);
+        struct usage_traffic traffic = usage_rates(u->traffic, clock);
+        double held = (double)u->held_bytes, used = held + (double)u->other_bytes;
+        double rate = (double)(traffic.written + traffic.read);
+        if (!w)
+            continue;
+        has_drifted |= differs(held, w->planned_held_bytes, held / DRIFT_SHARE + DRIFT_BYTES) ||
+                       differs(used, w->planned_used_bytes,
+                               (double)u->disk_bytes / DRIFT_DISK_SHARE + DRIFT_BYTES) ||
+                       differs(rate, w->planned_rate, rate / DRIFT_SHARE + DRIFT_RATE);
+        if (record) {
+            w->planned_held_bytes = held;
+            w->planned_used_bytes = used;
+            w->planned_rate = rate;
         }
     }
+    return has_drifted;
 }
 
-/* ---- a request to move ---- */
-
-bool moves_want(struct moves *m, const struct view_topic *t, int32_t index, const int32_t *list,
-                int32_t n)
+static bool wait_is_over(const struct controller *c, int64_t at_ms)
 {
-    const struct view_partition *p = &t->partition[index];
-    if (m->n == MOVES_MAX || (!m->r && !(m->r = controller_request(m->c, REQUEST_REASSIGN, 0))))
-        return false;
-    int32_t *replica = arena_alloc(&m->r->arena, (size_t)n * sizeof *replica);
-    memcpy(replica, list, (size_t)n * sizeof *replica);
-    m->want[m->n++] = (struct request_partition){.topic = t->id,
-                                                 .partition = index,
-                                                 .leader_epoch = p->leader_epoch,
-                                                 .partition_epoch = p->partition_epoch,
-                                                 .replica = replica,
-                                                 .replicas_n = n};
-    return true;
+    return c->loop.uneven_ms >= 0 && at_ms - c->loop.uneven_ms >= c->config.rebalance_ms;
 }
 
-struct request *moves_request(struct moves *m)
+static bool plan_is_due(struct controller *c)
 {
-    if (!m->r)
-        return NULL;
-    struct request_partition *copy = arena_alloc(&m->r->arena, m->n * sizeof *copy);
-    memcpy(copy, m->want, m->n * sizeof *copy);
-    m->r->partitions.item = copy;
-    m->r->partitions.n = m->n;
-    return m->r;
-}
-
-/* ---- moves that stand ---- */
-
-/* Did the replica come with the move? */
-static bool is_added(const struct view_partition *p, int32_t node)
-{
-    int32_t old = p->replicas_n - p->adding_n;
-    return view_ids_have(p->replicas + old, p->adding_n, node);
-}
-
-static bool is_draining(const struct view *v, int32_t node)
-{
-    const struct view_node *n = view_node_by_id(v, node);
-    return n && n->draining;
-}
-
-/* Down for longer than a restart takes, which is to find its half-finished copies again. One with a
- * full disk is waited for: the next node might fill up as well, and then the first one again. */
-static bool is_away(const struct controller *c, int32_t node)
-{
-    const struct view_node *n = view_node_by_id(c->view, node);
-    const struct member *m = controller_member_of(c, node);
-    return !n || !m || (n->fenced && c->now_ms - m->fenced_ms >= AWAY_GRACES * c->grace_ms);
-}
-
-/* The node without which the move does not end; -1: none, it goes on. */
-static int32_t missing(const struct controller *c, const struct view_topic *t,
-                       const struct view_partition *p)
-{
-    int32_t kept = -1, serving = p->target_n;
-    bool copied = true;
-    for (int32_t i = 0; i < p->target_n; i++) {
-        int32_t id = p->target[i];
-        if (view_ids_have(p->isr, p->isr_n, id))
-            continue;
-        if (is_added(p, id)) {
-            if (is_draining(c->view, id) || is_away(c, id))
-                return id;
-            copied = false;
-        } else if (is_away(c, id)) {
-            serving--;
-            kept = kept < 0 || is_draining(c->view, id) ? id : kept;
-        }
-    }
-    /* All is copied, but too few of the new replicas would be in sync. */
-    return copied && serving < p->target_n && serving < t->min_insync_replicas ? kept : -1;
-}
-
-bool moves_goes_on(const struct controller *c, const struct view_topic *t,
-                   const struct view_partition *p)
-{
-    return p->target_n > 0 && p->leader >= 0 && missing(c, t, p) < 0;
-}
-
-/* ---- drains ---- */
-
-int32_t moves_replacement(const struct controller *c, const struct load *l,
-                          const struct view_partition *p, int32_t leaving)
-{
-    const struct view *v = c->view;
-    int32_t best = -1, best_load = 0, stay_n;
-    const int32_t *stay = load_replicas(p, &stay_n);
-    bool best_rack = false;
-    for (size_t i = 0; i < v->nodes_n && i < NODES_MAX; i++) {
-        const struct view_node *n = &v->node[i];
-        const struct member *m = controller_member_of(c, n->id);
-        if (n->fenced || n->draining || (m && m->full) ||
-            view_ids_have(p->replicas, p->replicas_n, n->id))
-            continue;
-        bool rack = true;
-        for (int32_t k = 0; k < stay_n && n->rack.n; k++) {
-            const struct view_node *other = view_node_by_id(v, stay[k]);
-            if (other && other->id != leaving && slice_eq(other->rack, n->rack))
-                rack = false;
-        }
-        if (best >= 0 && (rack < best_rack || (rack == best_rack && l->replicas[i] >= best_load)))
-            continue;
-        best = n->id;
-        best_load = l->replicas[i];
-        best_rack = rack;
-    }
-    return best;
-}
-
-static int32_t draining_replica(const struct view *v, const struct view_partition *p)
-{
-    for (int32_t i = 0; i < p->replicas_n; i++)
-        if (is_draining(v, p->replicas[i]))
-            return p->replicas[i];
-    return -1;
-}
-
-static bool may_drop(const struct view_topic *t, const struct view_partition *p)
-{
-    return t->internal && p->replicas_n > 1 && p->replicas_n > t->min_insync_replicas;
-}
-
-bool moves_may_leave(const struct controller *c, const struct load *l, const struct view_topic *t,
-                     const struct view_partition *p, int32_t node, int32_t *to)
-{
-    bool draining = is_draining(c->view, node), added = is_added(p, node);
-    *to = -1;
-    if (p->target_n && !added && !draining)
-        return false; /* nobody asked for that replica to move */
-    *to = moves_replacement(c, l, p, node);
-    if (*to >= 0)
+    const struct placement_loop *loop = &c->loop;
+    int64_t rebalance_ms = c->config.rebalance_ms;
+    int64_t review_ms = rebalance_ms ? min_i64(rebalance_ms / 3, REVIEW_MS) : REVIEW_MS;
+    bool is_review = c->now_ms - loop->planned_ms >= review_ms;
+    if (loop->is_due || input_mark(c) != loop->planned_mark ||
+        wait_is_over(c, c->now_ms) != wait_is_over(c, loop->planned_ms))
         return true;
-    return p->target_n ? added && (draining || t->internal) : may_drop(t, p);
-}
-
-int32_t moves_waits_for(const struct controller *c, const struct load *l,
-                        const struct view_topic *t, const struct view_partition *p)
-{
-    int32_t node = missing(c, t, p), to;
-    if (node < 0 || draining_replica(c->view, p) < 0)
-        return node;
-    return moves_may_leave(c, l, t, p, node, &to) ? -1 : node;
-}
-
-/* The replica that a drain wants elsewhere. A move that stands is changed only for a drain that
- * waits for it: else it waits for its node, for whoever asked for it may have meant that one. */
-static int32_t leaving(const struct controller *c, const struct view_topic *t,
-                       const struct view_partition *p)
-{
-    int32_t drained = draining_replica(c->view, p);
-    return drained >= 0 && p->target_n ? missing(c, t, p) : drained;
-}
-
-static bool want_drain(struct moves *m, struct load *l, const struct view_topic *t, int32_t index)
-{
-    const struct view_partition *p = &t->partition[index];
-    int32_t list[REPLICAS_MAX];
-    int32_t from = leaving(m->c, t, p), to, have_n, n = 0;
-    const int32_t *have = load_replicas(p, &have_n);
-    if (from < 0 || have_n > REPLICAS_MAX || !moves_may_leave(m->c, l, t, p, from, &to))
+    if (c->view->version != loop->planned_version && (is_review || loop->has_lagging))
         return true;
-    bool call_off = to < 0 && p->target_n;
-    for (int32_t i = 0; i < have_n && !call_off; i++)
-        if (have[i] != from || to >= 0)
-            list[n++] = have[i] == from ? to : have[i];
-    if (!moves_want(m, t, index, list, n))
-        return false;
+    return is_review && rebalance_ms && usage_has_drifted(c, false);
+}
+
+/* ---- From the plan to a request ---- */
+
+/* Returns how many of the plan's moves may begin now. */
+static size_t admit_moves(struct controller *c, const struct layout *l,
+                          const struct layout_plan *plan)
+{
+    struct placement_loop *loop = &c->loop;
+    uint64_t serving = serving_mark(c->view);
+    size_t urgent = 0;
+    while (urgent < plan->n && plan->move[urgent].reason < MOVE_RACKS)
+        urgent++;
+    if (urgent == plan->n) {
+        if (!l->has_moves && plan->n == 0)
+            loop->uneven_ms = -1;
+        return urgent;
+    }
+    loop->reason = plan->move[urgent].reason;
+    if (loop->uneven_ms < 0 || loop->uneven_nodes != serving) {
+        loop->uneven_ms = c->now_ms;
+        loop->uneven_nodes = serving;
+        loop->asked = 0;
+    }
+    if (!wait_is_over(c, c->now_ms))
+        return urgent;
+    if (c->now_ms < c->pause_until_ms) {
+        loop->is_due = true;
+        return urgent;
+    }
+    loop->asked += (uint32_t)(plan->n - urgent);
+    return plan->n;
+}
+
+static int32_t node_id_at(const struct view *v, uint8_t position)
+{
+    return position == LAYOUT_NONE ? -1 : v->node[position].id;
+}
+
+static struct request_partition reassignment(struct controller *c, const struct survey *s,
+                                             const struct layout_move *m, struct arena *a)
+{
+    const struct layout_partition *x = &s->layout.partition[m->partition];
+    const struct view_topic *t = s->topic[m->partition];
+    int32_t index = (int32_t)(m->partition - x->topic_first);
+    const struct view_partition *p = &t->partition[index];
+    uint8_t list[LAYOUT_REPLICAS_MAX + 1];
+    memcpy(list, s->layout.replica + x->first, x->n);
+    int32_t n = (int32_t)planner_apply(m, list, x->n);
+    int32_t *target = arena_alloc(a, (size_t)(n + 1) * sizeof *target);
+    for (int32_t i = 0; i < n; i++)
+        target[i] = node_id_at(c->view, list[i]);
+    if (!m->cancels)
+        survey_begin_move(&usage_partitions(&c->loop.usage, t)[index], target, n, m->reason,
+                          c->now_ms);
     if (p->target_n)
         log_event(LOG_WARN, "placement",
-                  call_off ? "a move is called off: its node is away or drained"
-                           : "a move goes to another node: its own is away or drained",
-                  LOG_S("topic", t->name), LOG_I("partition", index), LOG_I("node", from),
-                  LOG_I("to", to));
-    if (to >= 0)
-        l->replicas[load_place(m->c->view, to)]++;
-    return true;
+                  m->cancels ? "a move is called off: its node is away or drained"
+                             : "a move goes to another node: its own is away or drained",
+                  LOG_S("topic", t->name), LOG_I("partition", index),
+                  LOG_I("node", node_id_at(c->view, m->from)),
+                  LOG_I("to", node_id_at(c->view, m->to)));
+    return (struct request_partition){.topic = t->id,
+                                      .partition = index,
+                                      .leader_epoch = p->leader_epoch,
+                                      .partition_epoch = p->partition_epoch,
+                                      .replica = target,
+                                      .replicas_n = n};
 }
 
-/* Up to moves_at_once partitions are on their way at one time, those that stand not counted; nodes
- * bound the bytes that they fetch for them. */
-static struct request *next_drain(struct controller *c)
+static struct request *plan_moves(struct controller *c)
 {
-    const struct view *v = c->view;
-    struct load l;
-    struct moves m = {.c = c};
-    bool any = false;
-    for (size_t i = 0; i < v->nodes_n; i++)
-        any |= v->node[i].draining;
-    if (!any)
-        return NULL;
-    load_measure(c, &l);
-    for (size_t i = 0; i < v->topics_all_n; i++) {
-        const struct view_topic *t = view_topic_at(v, i);
-        for (int32_t k = 0; !t->deleted && k < t->partitions_n; k++)
-            if (l.moving + (int32_t)m.n >= c->config.moves_at_once || !want_drain(&m, &l, t, k))
-                return moves_request(&m);
+    struct placement_loop *loop = &c->loop;
+    struct layout_plan plan;
+    struct survey s;
+    survey_open(&s, c);
+    s.layout.is_balancing = wait_is_over(c, c->now_ms) && loop->asked > 0 &&
+                            loop->uneven_nodes == serving_mark(c->view);
+    planner_plan(&s.layout, &plan);
+    loop->is_due = false;
+    size_t n = admit_moves(c, &s.layout, &plan);
+    struct request *r = n ? controller_request(c, REQUEST_REASSIGN, 0) : NULL;
+    if (r) {
+        struct request_partition *item = arena_alloc(&r->arena, n * sizeof *item);
+        for (size_t i = 0; i < n; i++)
+            item[i] = reassignment(c, &s, &plan.move[i], &r->arena);
+        r->partitions.item = item;
+        r->partitions.n = n;
     }
-    return moves_request(&m);
-}
-
-/* ---- leaders ---- */
-
-bool moves_is_settled(const struct controller *c, int32_t node, int64_t ms)
-{
-    const struct member *m = controller_member_of(c, node);
-    return controller_prefers(c, node) && c->now_ms - m->healthy_since_ms >= ms;
-}
-
-/* Kafka's rule: the first replica is the preferred leader; placement makes them even. */
-static struct request *next_balance(struct controller *c)
-{
-    const struct view *v = c->view;
-    struct request *r = NULL;
-    struct request_partition *want = NULL;
-    if (!c->config.balance_ms || c->now_ms < c->balance_ms)
-        return NULL;
-    c->balance_ms = c->now_ms + c->config.balance_ms;
-    if (c->now_ms < c->pause_until_ms)
-        return NULL;
-    for (size_t i = 0; i < v->topics_all_n; i++) {
-        const struct view_topic *t = view_topic_at(v, i);
-        for (int32_t k = 0; !t->deleted && k < t->partitions_n; k++) {
-            const struct view_partition *p = &t->partition[k];
-            if (p->replicas_n == 0 || p->leader < 0 || p->leader == p->replicas[0] || p->target_n ||
-                !view_ids_have(p->isr, p->isr_n, p->replicas[0]) ||
-                !moves_is_settled(c, p->replicas[0], c->config.balance_ms))
-                continue;
-            if (!r) {
-                if (!(r = controller_request(c, REQUEST_ELECT, 0)))
-                    return NULL;
-                want = arena_zalloc(&r->arena, ELECTIONS_MAX, sizeof *want);
-                r->partitions.item = want;
-            }
-            want[r->partitions.n++] = (struct request_partition){.topic = t->id, .partition = k};
-            if (r->partitions.n == ELECTIONS_MAX) {
-                c->balance_ms = c->now_ms + SCAN_MS; /* there is more */
-                return r;
-            }
-        }
-    }
+    loop->is_due |= n > 0; /* the request may fail, and more may be possible after it */
+    loop->has_planned = true;
+    loop->has_lagging = s.has_lagging;
+    loop->planned_mark = input_mark(c);
+    loop->planned_version = c->view->version;
+    loop->planned_ms = c->now_ms;
+    usage_has_drifted(c, true);
+    survey_close(&s);
     return r;
 }
 
-static bool under_way(const struct controller *c, enum request_kind kind)
+static bool is_pending(const struct controller *c, enum request_kind kind)
 {
     for (size_t i = 0; i < ASKS_MAX; i++)
         if (c->asked[i].id && c->asked[i].kind == kind)
@@ -298,17 +246,19 @@ static bool under_way(const struct controller *c, enum request_kind kind)
 
 struct request *moves_next(struct controller *c)
 {
+    int64_t earliest_ms = c->loop.planned_ms + c->view->partitions_n / PARTITIONS_PER_MS;
+    bool is_reassigning = is_pending(c, REQUEST_REASSIGN),
+         is_electing = is_pending(c, REQUEST_ELECT);
     struct request *r = NULL;
-    if (!under_way(c, REQUEST_REASSIGN)) {
-        r = next_drain(c);
-        if (!r)
-            r = rebalance_internal(c);
-        if (!r)
-            r = rebalance_next(c);
+    absence_update(c);
+    bool is_due = !is_reassigning && plan_is_due(c);
+    if (is_due && c->now_ms >= earliest_ms) {
+        r = plan_moves(c);
+        is_due = false;
     }
-    if (!r && !under_way(c, REQUEST_ELECT))
-        r = next_balance(c);
+    if (!r && !is_electing)
+        r = leaders_next(c);
     if (!r)
-        c->scan_ms = c->now_ms + SCAN_MS;
+        c->scan_ms = c->now_ms + (is_due || is_reassigning || is_electing ? TICK_MS : SCAN_MS);
     return r;
 }

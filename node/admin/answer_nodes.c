@@ -1,6 +1,7 @@
 /* The nodes and jobs as the controller sees them, and changes of cluster membership. */
 #include "admin/ask.h"
 #include "catalogue/access/tokens.h"
+#include "placement/moves.h"
 #include "threads/thread.h"
 
 static void put_node(struct json_writer *w, const struct controller_node *n)
@@ -48,6 +49,40 @@ int answer_nodes(struct ask *a, const struct control_cluster *c, struct err *err
     return 0;
 }
 
+static void put_move(struct json_writer *w, const struct controller_move *m)
+{
+    const struct view_partition *p = m->state;
+    json_begin_object(w);
+    json_member_text(w, "topic", m->topic);
+    json_member_int(w, "partition", m->partition);
+    json_name(w, "from");
+    json_begin_array(w);
+    for (int32_t i = 0; i < p->replicas_n; i++)
+        if (!view_ids_have(p->target, p->target_n, p->replicas[i]))
+            json_put_int(w, p->replicas[i]);
+    json_end_array(w);
+    json_name(w, "to");
+    json_begin_array(w);
+    for (int32_t i = p->replicas_n - p->adding_n; i < p->replicas_n; i++)
+        json_put_int(w, p->replicas[i]);
+    json_end_array(w);
+    json_member_cstr(w, "reason", move_reason_name(m->reason));
+    json_member_cstr(w, "purpose", move_reason_text(m->reason));
+    json_member_known(w, "total_bytes", m->total_bytes);
+    json_member_known(w, "copied_bytes", m->copied_bytes);
+    json_member_known(w, "remaining_ms", m->remaining_ms);
+    json_end_object(w);
+}
+
+static void put_moves(struct json_writer *w, const struct control_cluster *c)
+{
+    json_name(w, "moves");
+    json_begin_array(w);
+    for (size_t i = 0; i < c->moves_n; i++)
+        put_move(w, &c->move[i]);
+    json_end_array(w);
+}
+
 int answer_jobs(struct ask *a, const struct control_cluster *c, struct err *err)
 {
     struct json_writer w;
@@ -66,6 +101,8 @@ int answer_jobs(struct ask *a, const struct control_cluster *c, struct err *err)
         json_member_bool(&w, "ended", j->ended);
         json_member_bool(&w, "stuck", j->stuck);
         json_member_cstr(&w, "message", j->message);
+        if (strcmp(j->kind, "reassign") == 0)
+            put_moves(&w, c);
         json_end_object(&w);
     }
     json_end_array(&w);

@@ -76,6 +76,7 @@ void begin_core(struct control *c)
         .liveness_ms = k->liveness_ms,
         .lease_ms = k->lease_ms,
         .rebalance_ms = k->rebalance_ms,
+        .replace_ms = k->replace_ms,
         .voter = c->voter,
         .voters_n = b->voters_n,
         .bootstrap = bootstrap(k),

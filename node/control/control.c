@@ -215,6 +215,7 @@ static void on_tick(uv_timer_t *t)
     renew_tick(c, now_ms);
     keep_tick(c, now_ms);
     lag_tick(c, now_ms);
+    usage_poll_tick(c, now_ms);
     log_copies_tick(c);
     c->show = true;
 }

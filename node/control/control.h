@@ -81,6 +81,7 @@ struct control_config {
     const char *listeners; /* view_node.listeners */
     int64_t liveness_ms, lease_ms, election_ms;
     int64_t rebalance_ms;    /* placement/controller.h; 0: never */
+    int64_t replace_ms;      /* likewise */
     int64_t group_lag_ms;    /* between two looks at how far groups are behind; 0: none */
     int64_t renew_before_ms; /* the node's certificate is renewed so long before its end; 0: five
                               * years */
@@ -139,6 +140,8 @@ struct control_cluster {
     size_t nodes_n;
     const struct controller_job *job;
     size_t jobs_n;
+    const struct controller_move *move; /* placement/moves.h */
+    size_t moves_n;
     const struct raft_node_member *member;
     size_t members_n;
     const int32_t *member_node; /* the node number of each member, -1: unknown */

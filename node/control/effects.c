@@ -83,7 +83,8 @@ static void send_message(struct control *c, const struct member_effect *e)
 {
     static const enum link_kind kind[] = {[MEMBER_HEARTBEAT] = LINK_HEARTBEAT,
                                           [MEMBER_HEARTBEAT_ANSWER] = LINK_HEARTBEAT_ANSWER,
-                                          [MEMBER_MOVED] = LINK_MOVED};
+                                          [MEMBER_MOVED] = LINK_MOVED,
+                                          [MEMBER_STOPPING] = LINK_STOPPING};
     const struct view *v = member_view(c->member);
     if (!c->link)
         return;

@@ -11,6 +11,7 @@
  *   peers.c      the list of other nodes
  *   report.c     reports from the brokers of all nodes
  *   lag_poll.c   consumer group lag (lag.c, group_list.c, group_describe.c)
+ *   usage_poll.c sizes and traffic of replicas, for the controller
  *   audit.c      audit records that a snapshot skipped
  *   join.c       responses to joining nodes
  *   renew.c      the node's certificate
@@ -88,6 +89,11 @@ struct control {
     int64_t keep_again_ms;
     struct renewing *renewing;
     struct telling *telling;
+    struct {
+        bool is_pending[MEMBER_NODES_MAX]; /* by position in the view */
+        int64_t next_ms;
+        unsigned collecting; /* reports that this node's data thread is making */
+    } usage;
 
     pthread_mutex_t lock; /* protects `shown` */
     struct control_facts shown;
@@ -202,6 +208,10 @@ void lagging_free(struct control *c);
 /* Gets one group's last measured lag. Returns false if it was not measured. */
 struct lag_sums;
 bool lag_last_sums(struct control *c, struct slice group_id, struct lag_sums *out);
+
+/* usage_poll.c */
+void usage_poll_tick(struct control *c, int64_t now_ms);
+void usage_poll_asked(struct control *c, struct slice body, struct link_answer *to);
 
 /* join.c */
 void join_begin(struct control *c, struct slice body, control_done done, void *arg);

@@ -38,6 +38,9 @@ static void on_message(void *arg, int32_t from, enum link_kind kind, struct slic
     case LINK_MOVED:
         hear(c, from, MEMBER_MOVED, body);
         break;
+    case LINK_STOPPING:
+        hear(c, from, MEMBER_STOPPING, body);
+        break;
     case LINK_GONE:
         control_step(c, &(struct member_event){.kind = MEMBER_ON_GONE, .yes = true});
         break;
@@ -69,6 +72,9 @@ static void on_call(void *arg, int32_t from, enum link_method method, struct sli
         break;
     case LINK_REPORT:
         report_asked(c, to);
+        break;
+    case LINK_USAGE:
+        usage_poll_asked(c, body, to);
         break;
     case LINK_AUDIT:
         audit_asked(c, body, to);

@@ -1,6 +1,7 @@
 /* The control thread's data for status, metrics and the API. */
 #include "control/audit_copies.h"
 #include "control/internal.h"
+#include "placement/moves.h"
 
 #include <stdio.h>
 
@@ -171,6 +172,7 @@ void control_give_cluster(struct control *c,
 {
     struct controller_node node[LINK_PEERS_MAX];
     struct controller_job job[64];
+    struct controller_move move[CONTROLLER_MOVES_LISTED_MAX];
     struct raft_node_member member[RAFT_NODE_MEMBERS_MAX];
     int32_t member_node[RAFT_NODE_MEMBERS_MAX];
     struct raft_node_metrics raft = {0};
@@ -179,11 +181,13 @@ void control_give_cluster(struct control *c,
                                   .controller_here = k != NULL,
                                   .node = node,
                                   .job = job,
+                                  .move = move,
                                   .member = member,
                                   .member_node = member_node};
     if (k) {
         out.nodes_n = controller_nodes(k, thread_boot_ms(), node, LINK_PEERS_MAX);
         out.jobs_n = controller_jobs(k, job, sizeof job / sizeof *job);
+        out.moves_n = controller_moves(k, move, CONTROLLER_MOVES_LISTED_MAX);
         tell_votes(c, job, out.jobs_n);
     }
     if (c->raft) {

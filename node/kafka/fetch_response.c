@@ -210,6 +210,8 @@ static void fetch_count(struct broker *b, const struct fetch_work *work, struct 
         uint64_t size_bytes = fetch_size_bytes(part);
         if (part->partition)
             part->partition->topic->counters.fetched_bytes += size_bytes;
+        if (part->partition && size_bytes)
+            usage_note(b, part->partition, 0, size_bytes);
         if (part->partition && !part->partition->lead)
             b->metrics.follower_bytes_out += size_bytes;
         b->metrics.sent_on += part->sent_on;

@@ -184,6 +184,10 @@ void share_taken(struct broker *b, struct share_work *work, bool is_unwanted)
         }
         size_bytes += part->taken->size_bytes;
         t->counters.fetched_bytes += part->taken->size_bytes;
+        int16_t error;
+        struct partition *led = partition_find(b, t, part->place.partition, &error);
+        if (led)
+            usage_note(b, led, 0, part->taken->size_bytes);
         reader_flows_acquired(b, work->row, work->group, t,
                               (struct flow_counts){.records = (uint64_t)part->taken->records_n,
                                                    .bytes = part->taken->size_bytes});

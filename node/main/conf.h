@@ -46,7 +46,7 @@ struct config {
     char rack[256];
     bool cluster_tls;
     int64_t login_lifetime_ms;
-    int64_t liveness_ms, lease_ms, replica_lag_ms, election_ms, rebalance_ms;
+    int64_t liveness_ms, lease_ms, replica_lag_ms, election_ms, rebalance_ms, replace_ms;
     int64_t move_rate_bytes;
     char log_file[CONFIG_TEXT_MAX];
     char log_level[16];

@@ -209,9 +209,13 @@ KEY("catalogue-lease", lease_ms, DURATION, "2s", 500, SECONDS(600), NULL,       
 KEY("replica-lag-time", replica_lag_ms, DURATION, "10s", 500, SECONDS(600), NULL,                  \
     "A follower that has not caught up for this long is removed from the in-sync replicas.")       \
 KEY("rebalance-after", rebalance_ms, DURATION, "30s", 0, DAYS(7), NULL,                            \
-    "If replicas stay unevenly distributed for this long (after a node joined or was "             \
-    "drained), the controller moves them, a few at a time. 0: never rebalance. Must be the "       \
-    "same on all nodes.")                                                                          \
+    "If votes or replicas stay badly placed for this long (by racks, disk space, bytes, "          \
+    "traffic or counts), the controller moves them. 0: no automatic moves, not even for "          \
+    "replace-after. Must be the same on all nodes.")                                               \
+KEY("replace-after", replace_ms, DURATION, "0s", 0, DAYS(30), NULL,                                \
+    "The replicas of a node that has been down for this long are rebuilt on other nodes. 0: "      \
+    "never. Its vote moves to an observer after a minute, or after this time if that is "          \
+    "shorter. An orderly stop adds 5 minutes to both. Must be the same on all nodes.")             \
 KEY("move-rate", move_rate_bytes, SIZE, "64MiB", 0, GIB(64), NULL,                                 \
     "Maximum bytes per second that this node fetches for replicas being moved to it, so that "     \
     "moves and drains do not slow down clients. 0: no limit. Followers that are catching up "      \

@@ -436,6 +436,7 @@ static int start_control(struct node *n, struct err *err)
         .has_tier_store = *c->tier_store != '\0',
         .liveness_ms = c->liveness_ms,
         .rebalance_ms = c->rebalance_ms,
+        .replace_ms = c->replace_ms,
         .group_lag_ms = c->group_lag_ms,
         .lease_ms = c->lease_ms,
         .election_ms = c->election_ms,

@@ -12,8 +12,6 @@ from paths import ROOT
 from sites import Site
 from supervisor import Supervisor
 
-from node import BINARY
-
 RACKS, SMALL_NODE = "aabbcc", 6
 BACKUP = "s3://bucket/backup"
 STARTED = time.monotonic()
@@ -30,8 +28,8 @@ class Company(Site):
 
     def __init__(self, seed, scale, settings=None):
         self.seed, self.scale, self.passwords, self.backing_up = seed, scale, {}, threading.Lock()
-        self.settings = {"tier-upload-after": "10s" if scale >= 1 else "1s", **(settings or {})}
         self.replace_after_s = 25 if scale >= 1 else 3  # stands for ten minutes
+        self.settings = {"tier-upload-after": "10s" if scale >= 1 else "1s", "replace-after": f"{self.replace_after_s}s", **(settings or {})}
         if scale < 1:  # on an overloaded machine, the TLS handshakes between nodes time out for ever
             self.settings = {"cluster-tls": "off", "journal-file": "4MiB", "journal-total": "32MiB", "journal-group": "1MiB",
                              "group-initial-rebalance-delay": "0ms", "rebalance-after": "2s", **self.settings}
@@ -45,8 +43,6 @@ class Company(Site):
             self.tls = ssl.create_default_context(cafile=self.ca)
             self.bucket = stack.enter_context(Bucket(self.dir / "bucket"))
             super().__init__(self, "node", {**self.bucket.settings, **self.settings})
-            if "--replace-after" in self.supervisor.run([BINARY, "serve", "--help"]).stdout:
-                self.settings.setdefault("replace-after", f"{self.replace_after_s}s")
             self.plan(RACKS)
             self.disk[SMALL_NODE].capacity_bytes = int((1 + 2 * self.scale) * (1 << 30))
             self.form()

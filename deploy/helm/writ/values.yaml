@@ -15,6 +15,7 @@ commonLabels: {}
 
 # Change it with helm upgrade, which moves the replicas off the nodes that are removed.
 replicas: 3
+# The first pods vote. The cluster then spreads the votes over the zones.
 initialVoters: 3
 # on, off, restore or standby. Set it to off after the installation, so that the loss of all volumes
 # does not produce a new, empty cluster. A change restarts no pod.

@@ -34,4 +34,5 @@ void offsets_moved(struct broker *b, struct partition *p)
         replica_leader_moved(p->lead, plog_written_offset(p->log), plog_stable_offset(p->log));
     offsets_watermark(b, p);
     rebuild_start_moved(b, p);
+    usage_note(b, p, 0, 0);
 }

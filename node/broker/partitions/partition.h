@@ -186,6 +186,7 @@ struct partition {
     struct partition_gap gap;
     struct partition_sender sender;
     struct partition_oldest oldest;
+    struct partition_usage usage;
     LIST_HEAD(, fetch_part) waiters;
     struct partition_watches watches; /* of sessions that have everything */
     struct delete_part *deletes;      /* DeleteRecords that wait for the journal */

@@ -211,6 +211,7 @@ void rebuild_before_start(struct broker *b, struct partition *p, int64_t offset)
 
 void rebuild_appended(struct broker *b, struct partition *p, size_t n)
 {
+    usage_note(b, p, n, 0);
     p->since_note_bytes += n;
     p->appended_ms = b->now_ms;
     if (!p->unnoted) {

@@ -8,6 +8,7 @@
 #include "base/map.h"
 #include "broker/idmap.h"
 #include "broker/partitions/once/once_state.h"
+#include "broker/partitions/usage_state.h"
 #include "broker/pending.h"
 #include "timer/deadline.h"
 
@@ -108,6 +109,7 @@ struct partitions {
     struct comparisons comparisons;
     struct positions_inquiry positions;
 
+    struct usage_state usage;
     struct broker_timer stores_look; /* erase_stores.c */
 };
 

@@ -47,6 +47,7 @@ static void partition_apply(struct broker *b, struct partition *p)
     rebuild_replay(b, p);
     once_memory_apply(b, p);
     role_apply(b, p);
+    usage_note_role(b, p);
 }
 
 static struct partition *partition_new(struct broker *b, struct topic_row *t, int32_t index)
@@ -74,6 +75,7 @@ static struct partition *partition_new(struct broker *b, struct topic_row *t, in
 
 static void partition_free(struct broker *b, struct partition *p)
 {
+    usage_forget(b, p);
     object_store_forget(p);
     tiering_forget(p);
     erase_pass_drop(p);

@@ -1,4 +1,5 @@
 /* The Kafka requests about replicas and leaders, on one node: what the view and the log say. */
+#include "broker/usage.h"
 #include "harness/client.h"
 
 #include <setjmp.h>
@@ -258,12 +259,36 @@ static void test_election_that_is_not_needed(void **state)
     world_free(w);
 }
 
+static void test_usage_reports_only_what_changed(void **state)
+{
+    static struct usage_replica x[USAGE_REPLICAS_MAX];
+    struct usage_report r = {.replica = x};
+    uint64_t c;
+    struct world *w = world_with_topic(&c);
+    (void)state;
+    broker_usage(world_broker(w), USAGE_CURSOR_FIRST, &r);
+    assert_true(r.replicas_n == 2 && !r.is_partial && r.disk_bytes > 0);
+    assert_true(r.held_bytes > 0 && r.held_bytes == x[0].bytes + x[1].bytes);
+    broker_usage(world_broker(w), r.cursor, &r);
+    assert_int_equal(r.replicas_n, 0);
+    assert_int_equal(client_produce_text(w, c, "t", 1, "y").error, 0);
+    client_fetch(w, c, "t", 1, &(struct client_fetch){.leader_epoch = -1});
+    uint64_t before = r.cursor;
+    broker_usage(world_broker(w), before, &r);
+    assert_true(r.replicas_n == 1 && x[0].partition == 1 && x[0].leads && x[0].bytes > 0);
+    assert_true(x[0].written_bytes == x[0].bytes && x[0].read_bytes == x[0].bytes);
+    broker_usage(world_broker(w), before, &r); /* the response was lost */
+    assert_int_equal(r.replicas_n, 2);
+    world_free(w);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_epoch_end),
         cmocka_unit_test(test_local_offsets),
         cmocka_unit_test(test_log_dirs),
+        cmocka_unit_test(test_usage_reports_only_what_changed),
         cmocka_unit_test(test_no_moves),
         cmocka_unit_test(test_moves_that_make_no_sense),
         cmocka_unit_test(test_placed_by_hand),

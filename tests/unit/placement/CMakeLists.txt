@@ -8,3 +8,7 @@ writ_test(NAME placement_rebalance SOURCES test_rebalance.c ../catalogue/cluster
           USES placement decide catalogue sign base LIBS libsodium)
 writ_test(NAME placement_turn SOURCES test_turn.c ../catalogue/cluster.c ../catalogue/help.c
           USES placement decide catalogue sign base LIBS libsodium)
+writ_test(NAME placement_loop SOURCES test_loop.c ../catalogue/cluster.c ../catalogue/help.c
+          USES placement decide catalogue sign base LIBS libsodium WRAP view_topic_at)
+writ_test(NAME placement_planner SOURCES test_planner.c USES placement base)
+writ_test(NAME placement_voters SOURCES test_voters.c USES placement base)

@@ -73,7 +73,7 @@ static void new_controller(struct sim *s)
                                        .lease_ms = LEASE,
                                        .slow_ms = 1000,
                                        .balance_ms = 3000,
-                                       .moves_at_once = 3,
+                                       .moves_per_node = 3,
                                        .rebalance_ms = 2000,
                                        .seed = s->term};
     s->c = controller_new(&config, v, s->now_ms);
