@@ -1,12 +1,11 @@
 /* Metadata (3): brokers, topics, leaders; and automatic creation of topics where governance is off.
  */
 #include "broker/catalogue_wait.h"
-#include "broker/sessions/misdirected.h"
 #include "broker/sessions/nodes.h"
 #include "kafka/handlers.h"
 #include "kafka/metadata.h"
+#include "kafka/metadata_partitions.h"
 #include "kafka/permits.h"
-#include "kafka/restoring.h"
 #include "kafka/unknown_topics.h"
 
 #include "base/log.h"
@@ -41,34 +40,16 @@ static void metadata_brokers(struct broker *b, struct request_row *row,
 }
 
 static void metadata_topic(const struct broker *b, const struct view_topic *t,
-                           struct request_row *row, struct wire_metadata_response_topic *o)
+                           struct request_row *row, const struct metadata_partitions *m,
+                           struct wire_metadata_response_topic *o)
 {
     const struct wire_metadata_request *req = row->request;
-    struct arena *a = &row->arena;
     if (req->include_topic_authorized_operations)
         o->topic_authorized_operations = access_to_topic(b, row, t);
     o->name = t->name;
     o->is_internal = t->internal;
     memcpy(o->topic_id, t->id.bytes, sizeof o->topic_id);
-    o->partitions_n = t->partitions_n;
-    o->partitions = arena_alloc(a, (size_t)t->partitions_n * sizeof *o->partitions);
-    for (int32_t i = 0; i < t->partitions_n; i++) {
-        struct wire_metadata_response_partition *p = &o->partitions[i];
-        const struct view_partition *v = &t->partition[i];
-        *p = wire_metadata_response_partition_default;
-        p->partition_index = i;
-        bool hidden = restore_hides(b, row, t, i);
-        p->leader_id = hidden ? -1 : v->leader;
-        /* librdkafka validates its position only if the leader appears with a new epoch. */
-        p->leader_epoch =
-            conn_leader_epoch(b, row->conn, v->leader_epoch - (hidden && v->leader_epoch > 0));
-        p->error_code = p->leader_id < 0 ? WIRE_E_LEADER_NOT_AVAILABLE : 0;
-        p->replica_nodes = (int32_t *)v->replicas;
-        p->replica_nodes_n = v->replicas_n;
-        p->isr_nodes = (int32_t *)v->isr;
-        p->isr_nodes_n = v->isr_n;
-        p->offline_replicas_n = replicas_offline(b, v, a, &p->offline_replicas);
-    }
+    metadata_partitions_set(m, t, o);
 }
 
 static bool metadata_is_all(const struct request_row *row)
@@ -88,6 +69,7 @@ static int16_t metadata_refused(const struct broker *b, const struct request_row
 /* False: the topic stands in the answer already (a topic with many partitions that is named a
  * hundred thousand times is still answered once, as Kafka does). */
 static bool metadata_one(struct broker *b, struct request_row *row, int32_t i,
+                         const struct metadata_partitions *m,
                          struct wire_metadata_response_topic *o)
 {
     const struct wire_metadata_request *req = row->request;
@@ -102,7 +84,7 @@ static bool metadata_one(struct broker *b, struct request_row *row, int32_t i,
         if (t->described_in == row->id)
             return false;
         t->described_in = row->id;
-        metadata_topic(b, t->view, row, o);
+        metadata_topic(b, t->view, row, m, o);
         return true;
     }
     o->name = in->name;
@@ -130,6 +112,7 @@ static void metadata_answer(struct broker *b, struct request_row *row)
 {
     const struct wire_metadata_request *req = row->request;
     struct wire_metadata_response resp = wire_metadata_response_default;
+    const struct metadata_partitions *m = metadata_partitions_new(b, row);
     metadata_brokers(b, row, &resp);
     if (req->include_cluster_authorized_operations)
         resp.cluster_authorized_operations = access_to_cluster(b, row);
@@ -141,12 +124,12 @@ static void metadata_answer(struct broker *b, struct request_row *row)
                 continue;
             struct wire_metadata_response_topic *o = &resp.topics[resp.topics_n++];
             *o = wire_metadata_response_topic_default;
-            metadata_topic(b, t, row, o);
+            metadata_topic(b, t, row, m, o);
         }
     } else {
         resp.topics = arena_alloc(&row->arena, (size_t)req->topics_n * sizeof *resp.topics);
         for (int32_t i = 0; i < req->topics_n; i++)
-            resp.topics_n += metadata_one(b, row, i, &resp.topics[resp.topics_n]);
+            resp.topics_n += metadata_one(b, row, i, m, &resp.topics[resp.topics_n]);
     }
     row_answer(b, row, &resp);
 }

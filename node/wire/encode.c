@@ -3,6 +3,7 @@
 #include "base/check.h"
 #include "base/codec.h"
 #include "wire/api.h"
+#include "wire/array_writer.h"
 #include "wire/describe.h"
 
 #define STRING_MAX_BYTES 32767
@@ -92,6 +93,12 @@ static int encode_many(struct writer *w, const struct wire_field *f, const uint8
     int32_t n;
     memcpy(&element, in + f->offset, sizeof(element));
     memcpy(&n, in + f->count_offset, sizeof(n));
+    if (n == WIRE_ARRAY_WRITTEN) {
+        const struct wire_array_writer *array = (const void *)element;
+        put_length(w, 4, array->n);
+        array->write(array, w->flexible, w->out);
+        return 0;
+    }
     if (n < 0) {
         put_length(w, 4, wire_field_nullable(f, w->version) ? -1 : 0);
         return 0;

@@ -1,6 +1,8 @@
 /* What clients are told of the nodes: which there are, who leads and where. */
 #include "trio.h"
 
+#include "wire/api.h"
+
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -41,6 +43,37 @@ static void test_gone_a_moment_ago(void **state)
     trio_free(t);
 }
 
+/* The partitions are encoded without the message's table, by which they are decoded here. */
+static void test_partitions_in_every_version(void **state)
+{
+    (void)state;
+    struct trio *t = trio_new(3, 3, 2, 1);
+    uint64_t c = trio_connect(t, 1, PEER_CLIENT);
+    trio_crash(t, 3, false);
+    t->part[1].isr = (struct trio_set){{2}, 1};
+    trio_elect(t, 1, -1);
+    trio_run_ms(t, 100);
+    for (int16_t version = 0; wire_api_codec_has(WIRE_METADATA, version); version++) {
+        struct wire_metadata_request req = wire_metadata_request_default;
+        req.topics_n = -1;
+        struct wire_metadata_response *r = trio_call(t, c, WIRE_METADATA, version, &req);
+        assert_true(r->topics_n == 1 && r->topics[0].partitions_n == 2);
+        for (int i = 0; i < 2; i++) {
+            const struct wire_metadata_response_partition *p = &r->topics[0].partitions[i];
+            const struct trio_part *is = &t->part[i];
+            assert_int_equal(p->error_code, i == 1 ? WIRE_E_LEADER_NOT_AVAILABLE : 0);
+            assert_int_equal(p->partition_index, i);
+            assert_int_equal(p->leader_id, is->leader);
+            assert_int_equal(p->leader_epoch, version >= 7 ? is->leader_epoch : -1);
+            assert_true(p->replica_nodes_n == 3 && p->isr_nodes_n == is->isr.n);
+            assert_memory_equal(p->replica_nodes, is->replicas.node, 3 * sizeof(int32_t));
+            assert_memory_equal(p->isr_nodes, is->isr.node, (size_t)is->isr.n * sizeof(int32_t));
+            assert_true(version < 5 || (p->offline_replicas_n == 1 && p->offline_replicas[0] == 3));
+        }
+    }
+    trio_free(t);
+}
+
 /* KIP-951: Produce names the leader and its address together, Fetch below version 16 neither. */
 static void test_who_leads_instead(void **state)
 {
@@ -67,6 +100,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_gone_a_moment_ago),
+        cmocka_unit_test(test_partitions_in_every_version),
         cmocka_unit_test(test_who_leads_instead),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
