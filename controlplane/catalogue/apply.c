@@ -5,6 +5,7 @@
 #include "base/mem.h"
 #include "catalogue/internal.h"
 #include "catalogue/outcome.h"
+#include "catalogue/partition_rows.h"
 #include "catalogue/standby/site_copy.h"
 #include "catalogue/standby/site_journal.h"
 #include "catalogue/standby/site_rows.h"
@@ -51,6 +52,7 @@ struct applying {
     size_t done;            /* texts, or leaves */
     struct touched touched;
     struct loose loose;
+    struct partition_rows partitions;
     bool written;         /* all but the end */
     uint64_t version;     /* that the change will have */
     struct result result; /* code: why it does not fit */
@@ -100,7 +102,7 @@ static int check_some(struct catalogue *c, struct applying *a, size_t work)
     while (work-- && (rc = next_write(c, a, &f)) == 1) {
         if (f.op == FACT_PUT_ANY || f.op == FACT_DELETE_ANY)
             continue;
-        uint64_t rev = rows_rev(&c->rows, &f.row);
+        uint64_t rev = partition_rows_rev(c, &a->partitions, &f.row);
         if (f.op == FACT_EXISTS ? rev == 0 : rev != f.expected_rev)
             return ERR_CONFLICT;
     }
@@ -142,7 +144,7 @@ static void write_one(struct catalogue *c, struct applying *a, struct fact *f)
     loosen(c, a, &f->row, put && a->head.kind != REQUEST_SITE_COPY); /* it replaces any row */
     journal_note(c, &f->row);
     if (put)
-        rows_put(&c->rows, &f->row);
+        partition_rows_put(c, &a->partitions, &f->row);
     else
         rows_delete(&c->rows, &f->row);
     if (put && f->row.table->id == TABLE_PARTITION)

@@ -44,8 +44,13 @@ static struct view_load *load_of(struct view_full *full, int32_t node)
 {
     struct view *v = &full->v;
     size_t i = 0;
-    while (i < v->loads_n && full->load[i].node < node)
-        i++;
+    for (size_t end = v->loads_n; i < end;) {
+        size_t middle = i + (end - i) / 2;
+        if (full->load[middle].node < node)
+            i = middle + 1;
+        else
+            end = middle;
+    }
     if (i < v->loads_n && full->load[i].node == node)
         return &full->load[i];
     full->load = mem_realloc(full->load, (v->loads_n + 1) * sizeof *full->load);
@@ -56,23 +61,44 @@ static struct view_load *load_of(struct view_full *full, int32_t node)
     return &full->load[i];
 }
 
-static void count(struct view_full *full, const struct view_topic *t, int32_t by)
+static void count_load(struct view_full *full, const struct view_partition *p, int32_t by)
 {
-    for (int32_t k = 0; k < t->partitions_n; k++) {
-        const struct view_partition *p = &t->partition[k];
-        const int32_t *lies = p->target_n ? p->target : p->replicas;
-        int32_t lies_n = p->target_n ? p->target_n : p->replicas_n;
-        full->v.partitions_n += by;
-        full->v.moving += p->target_n ? by : 0;
-        if (p->leader >= 0)
-            load_of(full, p->leader)->led += by;
-        for (int32_t i = 0; i < p->replicas_n; i++)
-            load_of(full, p->replicas[i])->held += by;
-        for (int32_t i = 0; i < lies_n; i++) {
-            struct view_load *l = load_of(full, lies[i]);
-            l->replicas += by;
-            l->first += i == 0 ? by : 0;
-        }
+    const int32_t *lies = p->target_n ? p->target : p->replicas;
+    int32_t lies_n = p->target_n ? p->target_n : p->replicas_n;
+    full->v.partitions_n += by;
+    full->v.moving += p->target_n ? by : 0;
+    if (p->leader >= 0)
+        load_of(full, p->leader)->led += by;
+    for (int32_t i = 0; i < p->replicas_n; i++)
+        load_of(full, p->replicas[i])->held += by;
+    for (int32_t i = 0; i < lies_n; i++) {
+        struct view_load *l = load_of(full, lies[i]);
+        l->replicas += by;
+        l->first += i == 0 ? by : 0;
+    }
+}
+
+static bool has_same_load(const struct view_partition *a, const struct view_partition *b)
+{
+    return a->leader == b->leader && a->target_n == 0 && b->target_n == 0 &&
+           a->replicas_n == b->replicas_n &&
+           memcmp(a->replicas, b->replicas, (size_t)a->replicas_n * sizeof *a->replicas) == 0;
+}
+
+/* Either topic may be NULL. */
+static void recount(struct view_full *full, const struct view_topic *went,
+                    const struct view_topic *came)
+{
+    int32_t went_n = went ? went->partitions_n : 0, came_n = came ? came->partitions_n : 0;
+    for (int32_t k = 0; k < went_n || k < came_n; k++) {
+        bool was = k < went_n, is = k < came_n;
+        full->regular_n += (is && view_is_regular(came, k)) - (was && view_is_regular(went, k));
+        if (was && is && has_same_load(&went->partition[k], &came->partition[k]))
+            continue;
+        if (was)
+            count_load(full, &went->partition[k], -1);
+        if (is)
+            count_load(full, &came->partition[k], 1);
     }
 }
 
@@ -80,6 +106,7 @@ static void share_load(struct view_full *full, const struct view *old)
 {
     full->v.partitions_n = old->partitions_n;
     full->v.moving = old->moving;
+    full->regular_n = full_of(old)->regular_n;
     full->v.loads_n = old->loads_n;
     full->load = mem_alloc((old->loads_n + 1) * sizeof *full->load);
     if (old->loads_n)
@@ -123,10 +150,7 @@ static void change_topics(struct view_full *full, struct changes *by_name)
     atomic_init(&p->refs, 1);
     for (size_t i = 0; i < by_name->n; i++) {
         const struct view_topic *went = by_name->item[i].old, *came = by_name->item[i].now;
-        if (went)
-            count(full, went, -1);
-        if (came)
-            count(full, came, 1);
+        recount(full, went, came);
         bool same = went && came && !memcmp(&went->id, &came->id, sizeof went->id);
         change(&by_id, went, same ? came : NULL);
         change(&by_id, NULL, same ? NULL : came);
@@ -425,6 +449,8 @@ static struct view_full *build(struct catalogue *c, const struct view_full *old,
     struct view *v = &full->v;
     v->version = c->version;
     v->controller = c->controller;
+    full->definitions_version =
+        t->definitions || t->everything ? c->version : old->definitions_version;
     load_meta(c, full);
     v->level = (enum view_level)meta_number(c, "level", VIEW_LEVEL_FIRST);
     legacy_build(c, full, old);

@@ -86,11 +86,12 @@ static void check_rows(struct catalogue *c, const struct view_topic *t)
 /* What is kept with each change is what a count of all partitions says. */
 static void check_load(const struct view *v)
 {
-    int32_t partitions = 0, moving = 0, held = 0, led = 0, replicas = 0;
+    int32_t partitions = 0, moving = 0, held = 0, led = 0, replicas = 0, regular = 0;
     for (size_t i = 0; i < v->topics_all_n; i++) {
         const struct view_topic *t = view_topic_at(v, i);
         for (int32_t k = 0; k < t->partitions_n; k++) {
             partitions++;
+            regular += view_is_regular(t, k);
             moving += t->partition[k].target_n > 0;
             held += t->partition[k].replicas_n;
             led += t->partition[k].leader >= 0;
@@ -98,7 +99,8 @@ static void check_load(const struct view *v)
                 t->partition[k].target_n ? t->partition[k].target_n : t->partition[k].replicas_n;
         }
     }
-    ASSERT(partitions == v->partitions_n && moving == v->moving);
+    ASSERT(partitions == v->partitions_n && moving == v->moving &&
+           regular == full_of(v)->regular_n);
     for (size_t i = 0; i < v->loads_n; i++) {
         const struct view_load *l = &v->load[i];
         ASSERT(l->held >= l->led && l->replicas >= l->first && l->led >= 0 && l->first >= 0);

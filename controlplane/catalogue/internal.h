@@ -155,6 +155,8 @@ struct view_full {
     _Atomic uint32_t refs;
     struct view_parts parts;
     struct view_load *load; /* owned */
+    int32_t regular_n;      /* partitions for which view_is_regular holds */
+    uint64_t definitions_version;
     char cluster_id[24];
     bool joins_reserved; /* joins.h */
     struct lost_history lost_history;
@@ -192,6 +194,8 @@ const struct view_topic *view_topic_live(const struct view *v, struct slice name
 const struct view_topic *view_topic_row(const struct view *v, struct slice name);
 /* How many topics the view has; deleted ones that are kept stand last. */
 void view_count_topics(struct view *v);
+/* Is there nothing for view_count to report of the partition except where it is? */
+bool view_is_regular(const struct view_topic *t, int32_t index);
 void leaf_topic_free(struct leaf_topic *leaf);
 void leaf_topic_unref(const struct view_topic *t);
 void leaf_document_unref(const struct view_document *d);
@@ -300,6 +304,7 @@ struct touched {
     struct touched_keys users, tokens, retired;
     struct touched_keys erasures; /* whole names of rows */
     bool nodes, meta, changes, groups, webhooks, origins, links, tier_meta;
+    bool definitions; /* a row that is neither a node nor a partition */
     bool everything;
     bool settled; /* touched_settle was there */
     size_t built; /* so many of the names are in the view that is being made */

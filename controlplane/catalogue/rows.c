@@ -273,6 +273,7 @@ void rows_close(struct rows *s)
         sqlite3_finalize(s->add[i]);
         sqlite3_finalize(s->del[i]);
         sqlite3_finalize(s->rev[i]);
+        sqlite3_finalize(s->update[i]);
     }
     sqlite3_finalize(s->versions);
     for (struct map_iter it = {0}; s->kept && map_next(s->kept, &it);)
@@ -380,6 +381,23 @@ static bool mostly_new(const struct table *t)
            t->id != TABLE_SUBJECT;
 }
 
+/* Runs a statement whose parameters are the columns in order. False: it changed nothing. */
+static bool write_row(struct rows *s, sqlite3_stmt *st, const struct row *r)
+{
+    const struct table *t = r->table;
+    sqlite3_bind_int64(st, (int)t->keys_n + 1, (sqlite3_int64)r->rev);
+    for (unsigned i = 0; i < t->cells_n; i++) {
+        int index = (int)(i < t->keys_n ? i + 1 : i + 2);
+        if (t->column[i].type == 'i')
+            sqlite3_bind_int64(st, index, r->cell[i].i);
+        else
+            rows_bind_slice(st, index, r->cell[i].b, t->column[i].type == 't');
+    }
+    rows_step(st);
+    sqlite3_reset(st);
+    return sqlite3_changes(s->db) > 0;
+}
+
 /* Writes the row; false: it is there already, and `verb` does not replace it. */
 static bool insert(struct rows *s, sqlite3_stmt **slot, const char *verb, const struct row *r)
 {
@@ -392,18 +410,7 @@ static bool insert(struct rows *s, sqlite3_stmt **slot, const char *verb, const 
         snprintf(sql + n, sizeof sql - (size_t)n, ")");
         prepare(s, slot, sql);
     }
-    sqlite3_stmt *st = *slot;
-    sqlite3_bind_int64(st, (int)t->keys_n + 1, (sqlite3_int64)r->rev);
-    for (unsigned i = 0; i < t->cells_n; i++) {
-        int index = (int)(i < t->keys_n ? i + 1 : i + 2);
-        if (t->column[i].type == 'i')
-            sqlite3_bind_int64(st, index, r->cell[i].i);
-        else
-            rows_bind_slice(st, index, r->cell[i].b, t->column[i].type == 't');
-    }
-    rows_step(st);
-    sqlite3_reset(st);
-    return sqlite3_changes(s->db) > 0;
+    return write_row(s, *slot, r);
 }
 
 void rows_put(struct rows *s, const struct row *r)
@@ -419,6 +426,34 @@ void rows_put(struct rows *s, const struct row *r)
         insert(s, &s->put[id], "INSERT OR REPLACE", r);
     }
     digest_add(s, s->digest, r, false);
+}
+
+/* The parameters are those of write_row, followed by the expected revision. */
+static void prepare_update(struct rows *s, const struct table *t)
+{
+    struct bytes sql = {0};
+    bytes_printf(&sql, "UPDATE %s SET rev=?%u", t->name, t->keys_n + 1);
+    for (unsigned i = t->keys_n; i < t->cells_n; i++)
+        bytes_printf(&sql, ", %s=?%u", t->column[i].name, i + 2);
+    bytes_printf(&sql, " WHERE rev=?%u", t->cells_n + 2);
+    for (unsigned i = 0; i < t->keys_n; i++)
+        bytes_printf(&sql, " AND %s=?%u", t->column[i].name, i + 1);
+    prepare(s, &s->update[t->id], bytes_cstr(&sql));
+    bytes_free(&sql);
+}
+
+bool rows_update(struct rows *s, const struct row *old, const struct row *r)
+{
+    const struct table *t = r->table;
+    if (!s->update[t->id])
+        prepare_update(s, t);
+    sqlite3_bind_int64(s->update[t->id], (int)t->cells_n + 2, (sqlite3_int64)old->rev);
+    if (!write_row(s, s->update[t->id], r))
+        return false;
+    s->written++;
+    digest_add(s, s->digest, old, true);
+    digest_add(s, s->digest, r, false);
+    return true;
 }
 
 void rows_delete(struct rows *s, const struct row *r)

@@ -68,7 +68,7 @@ bool row_read_cells(struct row *r, unsigned from, unsigned to, const uint8_t **p
 struct rows {
     sqlite3 *db;
     sqlite3_stmt *get[TABLE_ID_END], *put[TABLE_ID_END], *add[TABLE_ID_END];
-    sqlite3_stmt *del[TABLE_ID_END], *rev[TABLE_ID_END];
+    sqlite3_stmt *del[TABLE_ID_END], *rev[TABLE_ID_END], *update[TABLE_ID_END];
     uint64_t digest[4];     /* sum over rows of BLAKE2b-256(row), four lanes modulo 2^64 */
     struct bytes scratch;   /* one row as the digest reads it */
     uint64_t written;       /* and deleted */
@@ -100,6 +100,9 @@ bool rows_get(struct rows *s, struct row *r, struct arena *a);
 uint64_t rows_rev(struct rows *s, struct row *r);
 /* Writes with r->rev; keeps the digest. */
 void rows_put(struct rows *s, const struct row *r);
+/* As rows_put, but faster, if the caller knows the stored row. Returns false and writes nothing if
+ * no row has the key and revision of `old`. */
+bool rows_update(struct rows *s, const struct row *old, const struct row *r);
 void rows_delete(struct rows *s, const struct row *r); /* absent is allowed */
 /* Row of a "SELECT * FROM table" statement, slices borrowed until the next step. */
 void rows_column_row(sqlite3_stmt *st, enum table_id id, struct row *out);

@@ -284,6 +284,11 @@ const struct view_key *view_key_by_id(const struct view *v, struct slice kid)
     return NULL;
 }
 
+uint64_t view_definitions_version(const struct view *v)
+{
+    return full_of(v)->definitions_version ? full_of(v)->definitions_version : v->version;
+}
+
 bool view_expires(const struct view *v, int64_t now_ms)
 {
     for (size_t i = v->topics_n; i < v->topics_all_n; i++)
@@ -359,6 +364,14 @@ const struct view_conflict *view_conflict_of(const struct view_topic *t, int32_t
                                                                                            : NULL;
 }
 
+bool view_is_regular(const struct view_topic *t, int32_t index)
+{
+    const struct view_partition *p = &t->partition[index];
+    return p->target_n == 0 && p->leader >= 0 && p->isr_n == p->replicas_n &&
+           p->isr_n >= t->min_insync_replicas &&
+           p->replicas_n - p->adding_n >= t->replicas_wanted && !view_conflict_of(t, index);
+}
+
 static void count_one(struct view_counts *c, const struct view_topic *t, int32_t index,
                       int32_t node)
 {
@@ -388,6 +401,13 @@ static void count_one(struct view_counts *c, const struct view_topic *t, int32_t
 void view_count(const struct view *v, int32_t node, struct view_counts *out)
 {
     *out = (struct view_counts){0};
+    if (v->partitions_n > 0 && full_of(v)->regular_n == v->partitions_n) {
+        struct view_load load = view_load_of(v, node);
+        out->total = (uint64_t)v->partitions_n;
+        out->held = (uint64_t)load.held;
+        out->led = (uint64_t)load.led;
+        return;
+    }
     for (size_t i = 0; i < v->topics_all_n; i++)
         for (int32_t k = 0; k < view_topic_at(v, i)->partitions_n; k++)
             count_one(out, view_topic_at(v, i), k, node);

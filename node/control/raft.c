@@ -46,12 +46,13 @@ struct transfers {
 /* ---- The state machine ---- */
 
 /* One that starts beside others serves first: it has their entries of the meantime to apply, and
- * more will come. */
+ * more will come. An image costs time for each partition, so with many of them it is due later. */
 static bool image_is_due(const struct control *c)
 {
+    uint64_t half = (uint64_t)member_view(c->member)->partitions_n / 2;
     uint64_t rows = catalogue_rows_written(member_catalogue(c->member));
     return c->raft && (c->serving || member_view(c->member)->nodes_n < 2) &&
-           rows - c->transfers->image_rows >= SNAPSHOT_ROWS;
+           rows - c->transfers->image_rows >= (half > SNAPSHOT_ROWS ? half : SNAPSHOT_ROWS);
 }
 
 static void on_apply(void *arg, uint64_t index, uint64_t term, struct slice entry)

@@ -129,14 +129,17 @@ void control_show(struct control *c)
     f->version = catalogue_version(catalogue);
     f->enforced_version = m.enforced;
     memcpy(f->digest, m.digest, sizeof f->digest);
-    f->applied_index = catalogue_applied_index(catalogue);
+    if (!member_is_applying(c->member) &&
+        (!f->state_bytes || f->applied_index != catalogue_applied_index(catalogue))) {
+        f->applied_index = catalogue_applied_index(catalogue);
+        f->state_bytes = catalogue_size_bytes(catalogue); /* runs SQL statements */
+    }
     f->broker_epoch = m.broker_epoch;
     f->lease_left_ms = m.lease_until_ms ? m.lease_until_ms - thread_boot_ms() : 0;
     f->clock_ahead_ms = m.clock_ahead_ms;
     f->requests = m.requests;
     f->forwarded = m.forwarded;
     f->waiting = m.waiting;
-    f->state_bytes = catalogue_size_bytes(catalogue);
     f->audit_seq = head.seq;
     f->audit_damaged = c->audit.damaged || copies_are_damaged(c);
     show_clock(c, f);

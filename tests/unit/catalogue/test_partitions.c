@@ -25,6 +25,35 @@ static void open_three(struct world *w, int32_t min_insync)
     cluster_is(w, "t", "leader 1 isr 1,2,3 replicas 1,2,3");
 }
 
+static struct view_counts counts_now(struct world *w, uint64_t *definitions_version)
+{
+    struct view_counts counts;
+    const struct view *v = catalogue_view(w->a);
+    view_count(v, 3, &counts);
+    *definitions_version = view_definitions_version(v);
+    view_unref(v);
+    return counts;
+}
+
+/* What a view keeps so that nobody has to look at all topics or partitions. */
+static void test_summaries_follow_placement(void **state)
+{
+    (void)state;
+    struct world w;
+    uint64_t before, after;
+    open_three(&w, 2);
+    struct view_counts c = counts_now(&w, &before);
+    assert_true(c.total == 1 && c.held == 1 && c.led == 0 && c.under_replicated == 0);
+    cluster_fence(&w, 3);
+    c = counts_now(&w, &after);
+    assert_true(c.total == 1 && c.out_of_sync == 1 && c.under_replicated == 1);
+    assert_int_equal(after, before);
+    cluster_topic(&w, "u", 2, 1, 0);
+    assert_int_equal(counts_now(&w, &after).total, 3);
+    assert_true(after > before);
+    world_close(&w);
+}
+
 static void test_alter(void **state)
 {
     (void)state;
@@ -666,6 +695,7 @@ static void test_placed_by_hand(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_summaries_follow_placement),
         cmocka_unit_test(test_alter),
         cmocka_unit_test(test_alter_refused),
         cmocka_unit_test(test_alter_broker_epochs),
