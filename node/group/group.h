@@ -84,9 +84,12 @@ struct group_config {
     /* Does this share group divide its partitions among its members? NULL: none does. */
     bool (*share_divides)(const void *arg, struct slice group_id);
     int32_t (*leader_of)(const void *arg, struct slice topic, int32_t partition); /* for those */
+    uint64_t (*leaders_version)(const void *arg); /* another one when leaders may have changed */
+    /* Can every coordinator load records in pieces (pieces.h)? NULL: no. */
+    bool (*allows_pieces)(const void *arg);
     /* Adjusts a committed offset to its partition's current history. NULL: none changes. */
     void (*adjust_offset)(const void *arg, struct group_offset_fact *o);
-    const void *topics_arg; /* of all three */
+    const void *topics_arg; /* of all these */
 };
 struct group_config group_config_default(void);
 

@@ -269,12 +269,19 @@ struct waiting_offsets {
     struct waiting *shown_first, *shown_last; /* owned; ended, but their records are uncommitted */
 };
 
+/* The pieces of a record that have been loaded so far (pieces.h). */
+struct assembly {
+    struct bytes key, value;
+    size_t total_bytes;
+};
+
 struct store {
     struct write_batch *first, *last; /* owned */
     struct write_batch *waiting;      /* the first batch not yet taken */
     struct write_batch *spare;        /* owned; a few batches kept for reuse */
     size_t spares_n, under_way;
     uint64_t next_seq, taken_seq, committed_seq;
+    uint64_t piece_seq;     /* of the last piece written */
     uint64_t waiting_bytes; /* in records not yet taken */
     size_t waiting_n;
     int64_t end_offset;                /* of the log, as far as known */
@@ -301,6 +308,7 @@ struct store {
 
     struct map aside; /* loading: modern_load.c */
     uint64_t aside_bytes;
+    struct assembly assembly;
 
     struct bytes key, value;
     struct arena arena;
@@ -501,7 +509,7 @@ void write_group_gone(struct group *g);
 void write_offset_again(struct offset_row *row);
 void write_group_again(struct group *g);
 /* Writes the group's current state (members_encode). Returns false if it exceeds
- * GROUP_RECORD_MAX_BYTES or too many writes are pending. If `told` is set, members_stored is
+ * its limit or the memory, or too many writes are pending. If `told` is set, members_stored is
  * called exactly once, in write order, when the record is committed or times out, unless the
  * shard has resigned. */
 bool write_group(struct group *g, bool told);

@@ -1,6 +1,7 @@
 /* JoinGroup: who may join, and the ways in. */
 #include "group/at_limit.h"
 #include "group/modern.h"
+#include "group/pieces.h"
 
 /* ---- waiting ---- */
 
@@ -58,10 +59,10 @@ static int16_t check_request(const struct group_shard *s, const struct wire_join
     uint64_t bytes = req->protocol_type.n;
     for (int32_t i = 0; i < req->protocols_n; i++)
         bytes += req->protocols[i].name.n + req->protocols[i].metadata.n;
-    if (bytes > GROUP_MEMBER_MAX_BYTES)
+    size_t most = pieces_limit_bytes(s, GROUP_RECORD_MAX_BYTES);
+    if (bytes > most)
         return group_at_limit(WIRE_E_GROUP_MAX_SIZE_REACHED, req->group_id, "metadata of a group",
-                              "the member's subscription has too many bytes",
-                              GROUP_MEMBER_MAX_BYTES);
+                              "the member's subscription has too many bytes", (int64_t)most);
     return 0;
 }
 
@@ -84,10 +85,11 @@ static int16_t check_room(const struct group *g, const struct member *m,
                           const struct wire_join_group_request *req)
 {
     uint64_t record = member_record_bytes(about, req->protocols, req->protocols_n);
-    if (g->members_record_bytes - (m ? m->record_bytes : 0) + record > GROUP_RECORD_MAX_BYTES)
+    size_t most = pieces_limit_bytes(g->shard, GROUP_RECORD_MAX_BYTES);
+    if (g->members_record_bytes - (m ? m->record_bytes : 0) + record > most)
         return group_at_limit(WIRE_E_GROUP_MAX_SIZE_REACHED, g->id, "metadata of a group",
                               "the subscriptions of all members have too many bytes",
-                              GROUP_RECORD_MAX_BYTES);
+                              (int64_t)most);
     if (!group_has_room(g->shard, member_memory_bytes(about, req->protocols, req->protocols_n)))
         return WIRE_E_COORDINATOR_NOT_AVAILABLE;
     return 0;

@@ -15,6 +15,7 @@
     SAVED(RECORD_OFFSET, 1, read_offset)                                                           \
     LEFT_OUT(RECORD_GROUP, 2, "members and their assignments: consumers join again")               \
     LEFT_OUT(RECORD_MEMBER, 848, "a member of a group of the new protocol: it joins again")        \
+    LEFT_OUT(RECORD_PIECE, 849, "a piece of a large record of the two kinds above")                \
     /* A transactional id: decides which transactions are saved. Producers initialise again. */    \
     SAVED(RECORD_TRANSACTION, 1000, read_transaction)                                              \
     /* Offsets in an open transaction: saved if the transaction is. */                             \

@@ -10,11 +10,12 @@ enum {
     GROUP_PENDING_COMMITS_MAX_BYTES = 6 << 20, /* commits leave the rest to groups' own records */
     GROUP_ID_MAX_BYTES = 1024,
     GROUP_MEMBER_ID_MAX_BYTES = 512,
-    GROUP_METADATA_MAX_BYTES = 4096,   /* of one committed offset (offset.metadata.max.bytes) */
-    GROUP_PROTOCOLS_MAX = 64,          /* that one member offers */
-    GROUP_MEMBER_MAX_BYTES = 1 << 20,  /* protocols' metadata of one member */
-    GROUP_RECORD_MAX_BYTES = 1 << 20,  /* a group with all members must fit: GROUP_MAX_SIZE_REACHED
-                                        * or INVALID_COMMIT_OFFSET_SIZE otherwise */
+    GROUP_METADATA_MAX_BYTES = 4096,  /* of one committed offset (offset.metadata.max.bytes) */
+    GROUP_PROTOCOLS_MAX = 64,         /* that one member offers */
+    GROUP_RECORD_MAX_BYTES = 1 << 20, /* larger records are stored in pieces (pieces.h) */
+    /* A group's metadata may take this fraction of the shard's memory, which holds it twice, */
+    GROUP_MEMORY_SHARE = 3,
+    GROUP_SPLIT_MAX_BYTES = 256 << 20, /* up to this size */
     GROUP_TOPIC_MAX_BYTES = 249,       /* of a topic's name, as in Kafka */
     GROUP_ITEMS_MAX = 100000,          /* partitions in one commit */
     GROUP_PENDING_MEMBERS_MAX = 10000, /* ids given out (KIP-394) and not used yet, of one group */
@@ -28,7 +29,8 @@ enum {
 };
 
 /* Of the new protocol (KIP-848). A member's record holds what it wants, for a classic one twice,
- * and what it holds: together at most GROUP_RECORD_MAX_BYTES. */
+ * and what it holds: together at most GROUP_RECORD_MAX_BYTES. The first two limits therefore
+ * apply only until the cluster allows pieces. */
 enum {
     GROUP_SUBSCRIPTION_MAX_BYTES = 256 << 10, /* names and pattern of one member */
     GROUP_HELD_MAX_BYTES = 496 << 10, /* some 60,000 partitions; the rest is not given out */

@@ -1,5 +1,6 @@
 /* A shard is read back from the records of its log. */
 #include "group/modern.h"
+#include "group/pieces.h"
 
 #include "base/codec.h"
 
@@ -74,13 +75,20 @@ static int load_group_gone(struct group_shard *s, const struct wire_group_metada
     return 0;
 }
 
+/* Members take more than their bytes: their rows, and each string's own block. */
+static uint64_t loaded_bytes(size_t value_n, size_t members_n)
+{
+    return 2 * value_n + members_n * (sizeof(struct member) + 256);
+}
+
 static int load_group(struct group_shard *s, const struct wire_group_metadata_key *key,
                       const struct wire_group_metadata_value *v, struct slice bytes,
                       size_t record_n, struct err *err)
 {
-    /* Members take more than their bytes: their rows, and each string's own block. */
-    uint64_t need = 2 * bytes.n + (uint64_t)v->members_n * (sizeof(struct member) + 256);
     struct group *g = group_find(s, key->group);
+    uint64_t replaced = g ? loaded_bytes(g->record.n, g->members_n) : 0;
+    uint64_t need = loaded_bytes(bytes.n, (size_t)v->members_n);
+    need = need > replaced ? need - replaced : 0;
     if (!group_has_room(s, need + (g ? 0 : group_cost_bytes(key->group))))
         return load_full(s, err);
     if (g == NULL)
@@ -170,6 +178,15 @@ static int load_record(struct group_shard *s, const struct wire_record *r, struc
     return 0;
 }
 
+static int load_piece_or_record(struct group_shard *s, const struct wire_record *r, struct err *err)
+{
+    struct wire_record whole;
+    if (r->key.n < 2 || be16_get(r->key.p) != RECORD_PIECE)
+        return load_record(s, r, err);
+    int rv = pieces_load(s->store, r, &whole, err);
+    return rv == 1 ? load_record(s, &whole, err) : rv;
+}
+
 static int load_records(struct group_shard *s, const struct wire_batch *b, struct err *err)
 {
     struct wire_record_iter it;
@@ -177,7 +194,7 @@ static int load_records(struct group_shard *s, const struct wire_batch *b, struc
     int rv, broken = 0;
     wire_record_iter_open(&it, b, GROUP_LOAD_MAX_BYTES, NULL, &s->store->unpacked, err);
     while ((rv = wire_record_next(&it, &r, err)) == 1) {
-        rv = load_record(s, &r, err);
+        rv = load_piece_or_record(s, &r, err);
         if (rv == 0)
             continue;
         err_wrap(err, "offset %lld", (long long)wire_record_offset(b, &r));

@@ -4,6 +4,7 @@
  * in SyncGroup. Its generation is its epoch. */
 #include "group/at_limit.h"
 #include "group/modern.h"
+#include "group/pieces.h"
 
 enum { RECORD_SLACK_BYTES = 4096 }; /* a classic group's record without members */
 
@@ -65,7 +66,8 @@ static bool upgrade_member(struct member *m, struct arena *a)
     if (m->assignment.n > 0)
         has = read_as(WIRE_DATA_consumer_protocol_assignment, m->assignment, a);
     if (!sub || !has || !can_replace(assignor, has->user_data) ||
-        m->bytes + m->assignment.n > GROUP_SUBSCRIPTION_MAX_BYTES)
+        m->bytes + m->assignment.n >
+            pieces_limit_bytes(m->group->shard, GROUP_SUBSCRIPTION_MAX_BYTES))
         return false;
     struct wish wish = wish_in(sub);
     if (subscription_take(m->group, &wish, false, &subscription, &why) != 0)
@@ -178,7 +180,8 @@ static bool has_common_protocol(const struct group *g)
 static bool may_be_classic(const struct group *g)
 {
     return g->members_n > 0 && g->modern->classic_n == g->members_n && has_common_protocol(g) &&
-           g->modern->record_bytes + RECORD_SLACK_BYTES <= GROUP_RECORD_MAX_BYTES;
+           g->modern->record_bytes + RECORD_SLACK_BYTES <=
+               pieces_limit_bytes(g->shard, GROUP_RECORD_MAX_BYTES);
 }
 
 /* Requires all members to be in the same generation, because changing a member's would lose what
@@ -268,10 +271,10 @@ static int16_t check_joiner(const struct group *g, const struct member_about *ab
                             const struct wire_join_group_request *req)
 {
     uint64_t bytes = member_memory_bytes(about, req->protocols, req->protocols_n);
-    if (bytes > GROUP_SUBSCRIPTION_MAX_BYTES)
+    size_t most = pieces_limit_bytes(g->shard, GROUP_SUBSCRIPTION_MAX_BYTES);
+    if (bytes > most)
         return group_at_limit(WIRE_E_GROUP_MAX_SIZE_REACHED, g->id, "subscription of a member",
-                              "the member's subscription has too many bytes",
-                              GROUP_SUBSCRIPTION_MAX_BYTES);
+                              "the member's subscription has too many bytes", (int64_t)most);
     return modern_has_room(g->shard) && group_has_room(g->shard, bytes)
                ? 0
                : WIRE_E_COORDINATOR_NOT_AVAILABLE;

@@ -79,7 +79,7 @@ int modern_load_record(struct group_shard *s, const struct wire_record *r, struc
         forget(s->store, r->key);
         return 0;
     }
-    if (r->value.n < 2 || r->value.n > GROUP_BATCH_MAX_BYTES)
+    if (r->value.n < 2)
         return err_set(err, ERR_INVALID, "a member of %zu bytes", r->value.n);
     if (be16_get(r->value.p) != MEMBER_VERSION) {
         s->stats.records_skipped++;

@@ -3,6 +3,7 @@
  * target partition as soon as that is free. */
 #include "group/at_limit.h"
 #include "group/modern.h"
+#include "group/pieces.h"
 
 #include <stddef.h>
 
@@ -152,17 +153,17 @@ static bool take_free(struct member *m)
     struct modern_member *mm = m->modern;
     const struct modern_topic *last = NULL;
     uint64_t bytes = held_record_bytes(&mm->held);
-    size_t before = mm->held.n;
+    size_t before = mm->held.n, most = pieces_limit_bytes(m->group->shard, GROUP_HELD_MAX_BYTES);
     for (size_t i = 0; i < mm->target.n; i++) {
         struct part p = mm->target.at[i];
         if (slot_of(p)->owner)
             continue;
         bytes += PART_RECORD_BYTES + (p.topic == last ? 0 : TOPIC_RECORD_BYTES + p.topic->name.n);
-        if (bytes > GROUP_HELD_MAX_BYTES) {
+        if (bytes > most) {
             group_at_limit(
                 0, m->group->id, "partitions of a member",
                 "a member does not get all its partitions, because their list has too many bytes",
-                GROUP_HELD_MAX_BYTES);
+                (int64_t)most);
             break;
         }
         last = p.topic;

@@ -16,7 +16,8 @@ void group_shard_rewrite(struct group_shard *s)
     if (!s->loaded || st->rewriting)
         return;
     st->rewriting = true;
-    st->rewrite_after_seq = st->taken_seq;
+    /* The new log start could cut a series of pieces, so such a record is repeated too. */
+    st->rewrite_after_seq = st->taken_seq > st->piece_seq ? st->taken_seq : st->piece_seq;
     st->rewrite_last_seq = UINT64_MAX;
     st->rewrite_base = -1;
     cursor_start(&st->rewrite, s);

@@ -1,5 +1,6 @@
 /* The shard as a whole: its life, its groups, its memory, its time. */
 #include "group/modern.h"
+#include "group/pieces.h"
 
 #include "base/codec.h"
 #include "base/minmax.h"
@@ -86,6 +87,7 @@ void group_shard_free(struct group_shard *s)
     write_free(s);
     topics_gone_free(s->store);
     modern_load_free(s->store);
+    pieces_load_end(s->store);
     waiting_offsets_free(s->store);
     entry_free_all(&s->store->entries);
     while (s->first)
@@ -109,6 +111,7 @@ void group_shard_loaded(struct group_shard *s, int64_t now_ms)
     ASSERT(!s->loaded);
     s->now_ms = now_ms;
     s->loaded = true;
+    pieces_load_end(s->store);
     bytes_free(&s->store->unpacked);
     s->store->expiry_ms = now_ms + GROUP_EXPIRE_EVERY_MS;
     s->store->time_off_ms = group_time_ms(s) - now_ms;

@@ -5,6 +5,7 @@
 #include "group/share.h"
 #include "base/compare.h"
 #include "group/internal.h"
+#include "group/pieces.h"
 
 #include "base/codec.h"
 
@@ -116,8 +117,8 @@ static int16_t check_request(struct beat *b)
             return refuse(b, invalid, "a topic name is longer than 249 bytes");
         bytes += 2 + req->subscribed_topic_names[i].n;
     }
-    if (bytes > GROUP_SUBSCRIPTION_MAX_BYTES)
-        return refuse(b, invalid, "the topic names are longer than 256 KiB together");
+    if (bytes > pieces_limit_bytes(b->shard, GROUP_SUBSCRIPTION_MAX_BYTES))
+        return refuse(b, invalid, "the topic names are too long together (group-memory)");
     return 0;
 }
 
@@ -161,9 +162,10 @@ static int16_t check_room(struct beat *b, const struct member_about *about,
                        g->members_n >= GROUP_SHARE_MEMBERS_MAX))
         return refuse(b, WIRE_E_GROUP_MAX_SIZE_REACHED,
                       "the share group has 1000 members, or as many as group-max-members allows");
-    if (others + member_record_bytes(about, offer, 1) > GROUP_RECORD_MAX_BYTES - GROUP_FIELDS_BYTES)
+    if (others + member_record_bytes(about, offer, 1) >
+        pieces_limit_bytes(b->shard, GROUP_RECORD_MAX_BYTES) - GROUP_FIELDS_BYTES)
         return refuse(b, WIRE_E_GROUP_MAX_SIZE_REACHED,
-                      "the subscriptions of the share group are longer than 1 MiB together");
+                      "the subscriptions of the share group are too long together (group-memory)");
     if (!group_has_room(b->shard, member_memory_bytes(about, offer, 1)))
         return refuse(b, WIRE_E_COORDINATOR_NOT_AVAILABLE,
                       "the memory for groups is full (group-memory)");

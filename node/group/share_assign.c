@@ -233,6 +233,8 @@ bool share_assign(struct group *g)
     const struct group_config *config = &g->shard->config;
     struct share_state *state = &g->share;
     uint64_t version = config->topics ? config->topics->version(config->topics_arg) : 0;
+    if (config->leaders_version)
+        version += config->leaders_version(config->topics_arg);
     if (state->assigned && version == state->topics_version)
         return false;
     struct arena a;

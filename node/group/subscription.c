@@ -1,5 +1,6 @@
 /* Subscriptions of a group that uses the new consumer protocol, and their resolution to topics. */
 #include "group/modern.h"
+#include "group/pieces.h"
 
 #include "base/codec.h"
 #include "base/compare.h"
@@ -235,8 +236,10 @@ static int16_t subscription_find(struct group *g, struct wish *wish, bool held, 
 {
     struct pattern *pattern = NULL;
     size_t names_n = make_key(wish, key);
-    if (names_n == SIZE_MAX || key->n > GROUP_SUBSCRIPTION_MAX_BYTES) {
-        *why = "a topic's name is longer than 249 bytes, or all together are longer than 256 KiB";
+    if (names_n == SIZE_MAX ||
+        key->n > pieces_limit_bytes(g->shard, GROUP_SUBSCRIPTION_MAX_BYTES)) {
+        *why =
+            "a topic's name is longer than 249 bytes, or all together are too long (group-memory)";
         return WIRE_E_INVALID_REQUEST;
     }
     *out = map_get(&g->modern->subscriptions, bytes_slice(key));

@@ -1,6 +1,7 @@
 /* SyncGroup: the assignment is stored, then given out. */
 #include "group/at_limit.h"
 #include "group/modern.h"
+#include "group/pieces.h"
 
 /* ---- the assignment is stored ---- */
 
@@ -26,11 +27,11 @@ static void store_assignment(struct group *g, const struct wire_sync_group_reque
     uint64_t bytes = 0;
     for (int32_t i = 0; i < req->assignments_n; i++)
         bytes += req->assignments[i].assignment.n;
-    if (g->members_record_bytes + bytes > GROUP_RECORD_MAX_BYTES) {
-        int16_t error =
-            group_at_limit(WIRE_E_INVALID_COMMIT_OFFSET_SIZE, g->id, "metadata of a group",
-                           "the subscriptions and assignments of all members have too many bytes",
-                           GROUP_RECORD_MAX_BYTES);
+    size_t most = pieces_limit_bytes(g->shard, GROUP_RECORD_MAX_BYTES);
+    if (g->members_record_bytes + bytes > most) {
+        int16_t error = group_at_limit(
+            WIRE_E_INVALID_COMMIT_OFFSET_SIZE, g->id, "metadata of a group",
+            "the subscriptions and assignments of all members have too many bytes", (int64_t)most);
         assignment_failed(g, error, out);
         return;
     }

@@ -1,6 +1,7 @@
 /* The write cycle: records wait in batches, batches go to the log, and when the high watermark has
  * passed one, what its records say becomes true. Who waits for one stands in a queue: cycle.c. */
 #include "group/internal.h"
+#include "group/pieces.h"
 
 enum {
     SPARES_MAX = GROUP_BATCHES_MAX + 1,
@@ -64,17 +65,16 @@ static size_t batch_max(const struct group_config *config)
     return asked && asked < GROUP_BATCH_MAX_BYTES ? asked : GROUP_BATCH_MAX_BYTES;
 }
 
-/* st->key and the value become a record; its note is the caller's to fill. *record_n: its bytes. */
-static struct note *write_record(struct group_shard *s, struct slice value, size_t *record_n)
+static struct note *batch_add(struct group_shard *s, struct slice key, struct slice value,
+                              size_t *record_n)
 {
     struct store *st = s->store;
     struct write_batch *b = st->waiting ? st->last : NULL;
-    if (b == NULL ||
-        WIRE_BATCH_HEADER_BYTES + b->builder.records.n + record_bytes(st->key.n, value.n) >
-            batch_max(&s->config))
+    if (b == NULL || WIRE_BATCH_HEADER_BYTES + b->builder.records.n + record_bytes(key.n, value.n) >
+                         batch_max(&s->config))
         b = batch_new(st);
     size_t before = b->builder.records.n;
-    wire_batch_builder_add(&b->builder, group_time_ms(s), bytes_slice(&st->key), value, NULL, 0);
+    wire_batch_builder_add(&b->builder, group_time_ms(s), key, value, NULL, 0);
     *record_n = b->builder.records.n - before;
     st->waiting_bytes += *record_n;
     st->waiting_n++;
@@ -83,6 +83,30 @@ static struct note *write_record(struct group_shard *s, struct slice value, size
     struct note *n = &b->note[b->notes_n++];
     *n = (struct note){.kind = NOTE_REPEATED};
     return n;
+}
+
+static struct note *batch_add_pieces(struct group_shard *s, struct slice value, size_t *record_n)
+{
+    struct bytes key = {0}, piece = {0};
+    struct note *last = NULL;
+    pieces_encode_key(bytes_slice(&s->store->key), &key);
+    *record_n = 0;
+    for (size_t at = 0, n; at < value.n; *record_n += n) {
+        at = pieces_encode_value(value, at, batch_max(&s->config) / 8 * 7, &piece);
+        last = batch_add(s, bytes_slice(&key), bytes_slice(&piece), &n);
+    }
+    s->store->piece_seq = s->store->next_seq - 1;
+    bytes_free(&key);
+    bytes_free(&piece);
+    return last;
+}
+
+/* st->key and the value become a record; its note is the caller's to fill. *record_n: its bytes. */
+static struct note *write_record(struct group_shard *s, struct slice value, size_t *record_n)
+{
+    struct slice key = bytes_slice(&s->store->key);
+    return pieces_are_needed(s, record_bytes(key.n, value.n)) ? batch_add_pieces(s, value, record_n)
+                                                              : batch_add(s, key, value, record_n);
 }
 
 /* ---- what is written ---- */
@@ -210,6 +234,16 @@ void write_await_late(struct group_shard *s, const struct group_call *call,
     wait_push(s, (struct write_wait){.request = call->request, .part = call->part, .late = late});
 }
 
+/* A record in pieces may exceed the limit on pending records, so the shard's memory bounds it. */
+static bool large_record_fits(const struct group *g, size_t record_n)
+{
+    const struct group_shard *s = g->shard;
+    size_t value_n = s->store->value.n;
+    return record_n <= pieces_limit_bytes(s, GROUP_RECORD_MAX_BYTES) &&
+           (value_n <= g->record.n || group_has_room(s, value_n - g->record.n)) &&
+           write_has_room(s->store, GROUP_RECORD_MAX_BYTES, GROUP_PENDING_MAX_BYTES);
+}
+
 bool write_group(struct group *g, bool told)
 {
     struct group_shard *s = g->shard;
@@ -223,8 +257,8 @@ bool write_group(struct group *g, bool told)
     size_t n = record_bytes(st->key.n, st->value.n);
     /* Without members in it, it is small, and goes with a member that comes or goes. */
     bool is_small = g->modern || (g->share.is && g->members_n == 0);
-    if (n > GROUP_RECORD_MAX_BYTES ||
-        (!is_small && !write_has_room(st, n, GROUP_PENDING_MAX_BYTES)))
+    if (n > GROUP_RECORD_MAX_BYTES ? !large_record_fits(g, n)
+                                   : !is_small && !write_has_room(st, n, GROUP_PENDING_MAX_BYTES))
         return false;
     n = write_group_record(g, bytes_slice(&st->value));
     group_set_record(g, bytes_slice(&st->value), n, st->next_seq - 1);
@@ -257,6 +291,8 @@ bool write_take(struct store *st, struct bytes *batch, int32_t *records_n,
     st->waiting = b->next;
     st->taken_seq = b->last_seq;
     st->under_way++;
+    if (st->value.cap > GROUP_BATCH_MAX_BYTES)
+        bytes_free(&st->value);
     return true;
 }
 

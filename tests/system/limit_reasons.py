@@ -38,7 +38,7 @@ def join(c: Client, group: str, session_ms: int = 10000, protocols: int = 1, met
 
 
 def test_groups_transactions_and_connections() -> None:
-    settings = ("max-connections=8", "group-max-members=1", "group-initial-rebalance-delay=1ms", "request-timeout=2s")
+    settings = ("max-connections=8", "group-max-members=1", "group-initial-rebalance-delay=1ms", "request-timeout=2s", "group-memory=3MiB")
     with node.Node(*(word for s in settings for word in ("--set", s))) as n, Client(n) as c:
         c.find_coordinator()
         assert error(c.send(FIND_COORDINATOR, 1, text("t" * 1025) + b"\1"), 4) == INVALID_REQUEST

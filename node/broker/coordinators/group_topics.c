@@ -15,7 +15,17 @@ static void tell(const struct view_topic *t, struct group_topic *out)
 
 static uint64_t topics_version(const void *arg)
 {
+    return view_definitions_version(view_of(arg));
+}
+
+static uint64_t leaders_version(const void *arg)
+{
     return view_of(arg)->version;
+}
+
+static bool allows_pieces(const void *arg)
+{
+    return view_allows(view_of(arg), FEATURE_LARGE_GROUPS);
 }
 
 static bool topics_find(const void *arg, struct slice name, struct group_topic *out)
@@ -87,6 +97,8 @@ void groups_show_topics(const struct broker *b, struct group_config *config)
     config->set_timing = set_timing;
     config->share_divides = share_divides;
     config->leader_of = topics_leader;
+    config->leaders_version = leaders_version;
+    config->allows_pieces = allows_pieces;
     config->adjust_offset = adjust_offset;
     config->topics_arg = b;
 }
