@@ -165,11 +165,20 @@ void link_call_answered(struct conn *on, const struct frame *f)
     mem_free(c);
 }
 
-/* A connection that is being made is waited for a little longer: its handshake has a limit. */
+bool link_call_awaits(const struct conn *on)
+{
+    for (const struct call *c = on->l->calls; c; c = c->next)
+        if (c->conn == on->id)
+            return true;
+    return false;
+}
+
+/* A connection that is being made is waited for a little longer, unless its handshake is slow. */
 static bool more_grace(struct link *l, struct call *c, int64_t now)
 {
     struct peer *p = link_peer_find(l, c->node);
-    if (!p || !p->lane[c->lane].out || c->deadline_ms <= now)
+    const struct conn *out = p ? p->lane[c->lane].out : NULL;
+    if (!out || out->ticks >= LINK_HANDSHAKE_TICKS || c->deadline_ms <= now)
         return false;
     c->grace_ms = now + LINK_GRACE_MORE_MS;
     return true;

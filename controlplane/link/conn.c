@@ -145,7 +145,23 @@ bool link_conn_put(struct conn *c, const struct frame *f)
         return false;
     frame_put(&c->send, f, &c->pending);
     transmit_soon(c);
+    if (c->dialled)
+        link_conn_wake(c);
     return true;
+}
+
+void link_conn_wake(struct conn *c)
+{
+    c->offers_rest = false;
+    if (!c->rests)
+        return;
+    c->rests = false;
+    if (!c->dialled) {
+        c->ticks = 0;
+        (void)link_conn_put(c, &(struct frame){.type = FRAME_PONG, .id = FRAME_PONG_WAKE});
+    } else if (!c->ping_out && c->ticks > LINK_PING_TICKS) {
+        c->ticks = LINK_PING_TICKS;
+    }
 }
 
 /* ---- receiving ---- */
@@ -157,6 +173,26 @@ static void bad_frame(struct conn *c)
     link_conn_close(c, NULL, false);
 }
 
+static void take_ping(struct conn *c, uint64_t id)
+{
+    c->rests = id == FRAME_PING_REST;
+    (void)link_conn_put(c,
+                        &(struct frame){.type = FRAME_PONG, .id = c->rests ? FRAME_PONG_REST : id});
+}
+
+static void take_pong(struct conn *c, uint64_t id)
+{
+    if (id == FRAME_PONG_WAKE) {
+        c->awake_ticks = LINK_AWAKE_TICKS;
+        link_conn_wake(c);
+        return;
+    }
+    pace_note_delay(c->peer, c->ping_ticks);
+    c->peer->timed_out &= c->lane != LINK_FAST;
+    c->ping_out = false;
+    c->rests = c->offers_rest && id == FRAME_PONG_REST;
+}
+
 static void take_frame(struct conn *c, const struct frame *f)
 {
     struct link *l = c->l;
@@ -165,6 +201,7 @@ static void take_frame(struct conn *c, const struct frame *f)
         bad_frame(c);
         return;
     }
+    c->rests &= c->dialled;
     switch (f->type) {
     case FRAME_MESSAGE:
         if (f->kind == LINK_ADDRESS) {
@@ -185,10 +222,10 @@ static void take_frame(struct conn *c, const struct frame *f)
         link_call_answered(c, f);
         break;
     case FRAME_PING:
-        (void)link_conn_put(c, &(struct frame){.type = FRAME_PONG, .id = f->id});
+        take_ping(c, f->id);
         break;
     case FRAME_PONG:
-        c->ping_out = false;
+        take_pong(c, f->id);
         break;
     default:
         UNREACHABLE();
@@ -321,6 +358,7 @@ void link_conn_close(struct conn *c, const char *why, bool refused)
         link_complain(l, c->remote, -1, why);
     transmit(c); /* what this turn has sent: "you are removed", say */
     c->state = CONN_CLOSED;
+    l->closed_n++;
     nng_stream_close(c->stream);
     bytes_free(&c->pending); /* what waited must not reach the peer's next life */
     link_wake(l);
@@ -333,6 +371,8 @@ void link_conn_close(struct conn *c, const char *why, bool refused)
     if (lane->out != c)
         return;
     lane->out = NULL;
+    if (!was_open)
+        pace_note_failed_handshake(c);
     if (!was_open && !lane->complained && !l->closing && !p->removed) {
         lane->complained = true;
         log_event(LOG_WARN, "link", "cannot connect", LOG_I("node", p->node_id),
@@ -352,17 +392,38 @@ void link_conn_close(struct conn *c, const char *why, bool refused)
         l->hooks.peer(l->hooks.arg, p->node_id, false);
 }
 
+/* A resting bulk lane would learn only much later what the fast lane has found. */
+static void time_out(struct conn *c)
+{
+    const struct lane *lane = &c->peer->lane[LINK_BULK];
+    struct conn *bulk = c->dialled ? lane->out : lane->in;
+    link_conn_close(c, "no heartbeat received", false);
+    if (bulk && bulk->rests)
+        link_conn_close(bulk, "no heartbeat received", false);
+}
+
+static void ping(struct conn *c)
+{
+    bool may_rest = c->lane == LINK_BULK || c->peer->may_rest;
+    c->offers_rest = may_rest && c->awake_ticks == 0 && !link_call_awaits(c);
+    struct frame f = {.type = FRAME_PING,
+                      .id = c->offers_rest ? FRAME_PING_REST : FRAME_PING_PLAIN};
+    frame_put(&c->send, &f, &c->pending); /* also when full */
+    transmit_soon(c);
+    c->l->stats.pings++;
+    c->ping_out = true;
+    c->ticks = c->ping_ticks = 0;
+}
+
 static void tick_dialled(struct conn *c)
 {
-    if (!c->ping_out && c->ticks >= LINK_PING_TICKS) {
-        frame_put(&c->send, &(struct frame){.type = FRAME_PING}, &c->pending); /* also when full */
-        transmit_soon(c);
-        c->ping_out = true;
-        c->ticks = 0;
-    } else if (c->ticks >= LINK_PONG_TICKS) {
-        c->peer->timed_out |= c->lane == LINK_FAST;
-        link_conn_close(c, "no heartbeat received", false);
-    }
+    c->awake_ticks -= c->awake_ticks > 0;
+    /* Also if this node waits longer: the peer may give up first, which is no sign of its end. */
+    c->peer->timed_out |= c->lane == LINK_FAST && c->ping_out && c->ticks >= LINK_PONG_TICKS;
+    if (!c->ping_out && c->ticks >= (c->rests ? LINK_REST_TICKS : LINK_PING_TICKS))
+        ping(c);
+    else if (c->ping_out && c->ticks >= pace_timeout_ticks(c))
+        time_out(c);
 }
 
 static bool has_socket(struct conn *c)
@@ -381,9 +442,10 @@ bool link_conn_check(struct conn *c)
     return false;
 }
 
-void link_conn_tick(struct conn *c)
+static void tick(struct conn *c)
 {
     c->ticks++;
+    c->ping_ticks++;
     c->blocked_ticks++;
     if (is_drained_first(c) && !c->ended && !has_socket(c)) {
         c->ended = true;
@@ -393,15 +455,23 @@ void link_conn_tick(struct conn *c)
         return;
     if (c->state == CONN_OPEN && c->dialled)
         tick_dialled(c);
-    else if (c->state == CONN_OPEN && c->ticks >= LINK_IDLE_TICKS)
-        link_conn_close(c, "no heartbeat received", false);
-    else if (c->state != CONN_OPEN && c->ticks >= LINK_HANDSHAKE_TICKS)
+    else if (c->state == CONN_OPEN && c->ticks >= pace_timeout_ticks(c))
+        time_out(c);
+    else if (c->ticks >= pace_timeout_ticks(c))
         link_conn_close(c, "it did not identify itself in time", false);
+}
+
+void link_conns_tick(struct link *l)
+{
+    pace_hurry_strangers(l);
+    for (struct conn *c = l->conns; c; c = c->next)
+        if (c->state != CONN_CLOSED)
+            tick(c);
 }
 
 void link_conn_free_closed(struct link *l)
 {
-    for (struct conn **at = &l->conns; *at;) {
+    for (struct conn **at = &l->conns; *at && l->closed_n > 0;) {
         struct conn *c = *at;
         if (c->state != CONN_CLOSED || c->rx.busy || c->tx.busy || c->unsent) {
             at = &c->next;
@@ -409,6 +479,7 @@ void link_conn_free_closed(struct link *l)
         }
         *at = c->next;
         l->conns_n--;
+        l->closed_n--;
         link_io_free(&c->rx);
         link_io_free(&c->tx);
         nng_stream_free(c->stream);

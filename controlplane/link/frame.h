@@ -91,6 +91,13 @@ enum frame_type {
     FRAME_PING = 4,
     FRAME_PONG = 5,
 };
+/* The ID of a ping or a pong. Release 0.4.0 and earlier send 0 and repeat the ID of a ping. */
+enum frame_ping {
+    FRAME_PING_PLAIN = 0,
+    FRAME_PING_REST = 1, /* the dialler proposes to ping rarely until it sends something else */
+    FRAME_PONG_REST = 2, /* the acceptor agrees */
+    FRAME_PONG_WAKE = 3, /* unsolicited, after FRAME_PONG_REST: ping often again for a while */
+};
 struct frame {
     uint8_t type; /* enum frame_type */
     uint8_t kind;

@@ -27,6 +27,7 @@ static void open_sessions(struct conn *c)
     const uint8_t *key = c->peer->key;
     frame_session_init(&c->send, c->dialled, key, c->challenge, c->hello.nonce);
     frame_session_init(&c->receive, !c->dialled, key, c->challenge, c->hello.nonce);
+    pace_note_delay(c->peer, c->ticks);
     c->state = CONN_OPEN;
     c->ticks = 0;
 }
@@ -62,7 +63,12 @@ static bool is_taken(struct peer *p, uint64_t life)
 {
     for (int i = 0; i < LINK_LANES; i++) {
         struct conn *in = p->lane[i].in;
-        if (in && in->hello.life != life && in->ticks < LINK_PONG_TICKS && link_conn_check(in))
+        if (!in || in->hello.life == life)
+            continue;
+        /* Rest is no sign of death. The fast lane, if there is one, tells for both. */
+        if (i == LINK_FAST || !p->lane[LINK_FAST].in)
+            link_conn_wake(in);
+        if (in->ticks < LINK_PONG_TICKS && link_conn_check(in))
             return true;
     }
     return false;
@@ -151,7 +157,7 @@ static size_t take_hello(struct conn *c, struct slice in)
     }
     take_place(c, p);
     open_sessions(c);
-    link_peer_is_there(p, c->stream);
+    link_peer_is_there(p, c);
     return FRAME_HELLO_BYTES;
 }
 
@@ -159,7 +165,8 @@ static void opened(struct conn *c)
 {
     struct link *l = c->l;
     struct lane *lane = &c->peer->lane[c->lane];
-    lane->attempts = lane->refusals = 0;
+    lane->attempts = lane->refusals = lane->stalls = 0;
+    link_wake_at(l, link_now(l)); /* another lane may be waiting to dial */
     lane->complained = lane->nameless = false;
     addresses_prefer(&c->peer->found, &lane->dialled);
     c->peer->taken = 0;

@@ -21,10 +21,19 @@ enum {
     LINK_LANES = 2,
     LINK_ADDRESS = 255, /* besides enum link_kind: where a node is reached, for us only */
     LINK_TICK_MS = 250,
-    LINK_PING_TICKS = 2,      /* of rest before a dialled connection is asked whether it lives */
-    LINK_PONG_TICKS = 6,      /* without a sign of life: dead. 2 s at most after a cable is cut */
-    LINK_IDLE_TICKS = 12,     /* an accepted connection without its pings */
-    LINK_HANDSHAKE_TICKS = 8, /* to prove who it is */
+    LINK_PING_TICKS = 2,        /* of rest before a dialled connection is asked whether it lives */
+    LINK_PONG_TICKS = 6,        /* without a sign of life: dead. 2 s at most after a cable is cut */
+    LINK_IDLE_TICKS = 12,       /* an accepted connection without its pings */
+    LINK_HANDSHAKE_TICKS = 8,   /* to prove who it is */
+    LINK_REST_TICKS = 40,       /* between the pings of a resting connection */
+    LINK_REST_IDLE_TICKS = 120, /* LINK_IDLE_TICKS for it: the dialler must give up first */
+    LINK_AWAKE_TICKS = 32,      /* without resting after FRAME_PONG_WAKE: outlasts LINK_TAKEN_MAX */
+    LINK_SLOW_MAX_TICKS = 12,   /* of a peer's measured delay, by which timeouts are extended */
+    LINK_STALLS_MAX = 3,        /* doublings of the handshake's timeout and of the pause after it */
+    LINK_HANDSHAKES_MAX = 8, /* outgoing ones in progress, of those begun within the next limit */
+    LINK_HANDSHAKE_FRESH_MS = 1000,
+    LINK_STRANGERS_MAX = 16,  /* accepted handshakes beyond one for each lane of each peer */
+    LINK_LATE_MS = 5000,      /* after a late tick, the node counts as overloaded this long */
     LINK_DIAL_MS = 700,       /* a new SYN so often, whatever TCP's back-off has come to */
     LINK_DIAL_LONG_MS = 3000, /* each fourth round of a name's addresses: slow networks */
     LINK_SEARCH_MS = 1000,    /* between look-ups of a peer's name, while it is dialled */
@@ -98,8 +107,13 @@ struct conn {
     size_t flight_done;
     unsigned ticks;         /* since the last sign of life */
     unsigned blocked_ticks; /* since the write that is under way began */
+    unsigned ping_ticks;    /* since the last ping */
+    unsigned awake_ticks;   /* dialled: it does not propose to rest for this many more */
     bool ping_out;
-    bool ended; /* its socket is closed, but what was received may not have been taken yet */
+    bool offers_rest; /* dialled: FRAME_PING_REST is the last frame that it has sent */
+    bool rests;       /* both ends have agreed on rare pings */
+    bool hurried;     /* accepted among too many others, so its handshake gets no extra time */
+    bool ended;       /* its socket is closed, but what was received may not have been taken yet */
 };
 
 struct lane {
@@ -111,6 +125,7 @@ struct lane {
     struct conn *out, *in;
     int64_t dial_at_ms, dialled_ms; /* when next, and when last */
     unsigned attempts, refusals;    /* since it was last open; attempts: over all addresses */
+    unsigned stalls;                /* handshakes that took too long since it was last open */
     bool complained;                /* logged once for each outage */
     bool nameless;                  /* it has waited for the first answer to its name */
 };
@@ -127,6 +142,9 @@ struct peer {
     char search_why[160];          /* why the last one had no answer; "": it had */
     uint64_t incarnation;          /* 0: not known yet */
     uint64_t stranger;             /* the last other incarnation that was refused, logged once */
+    uint64_t life;                 /* of the process that last connected to this one */
+    unsigned slow_ticks;           /* its recent delay in handshakes and pongs */
+    bool may_rest;                 /* link_peer.may_rest */
     unsigned taken;                /* FRAME_TAKEN, so many times running */
     uint8_t public[32], key[FRAME_KEY_BYTES];
     nng_tls_config *tls; /* NULL in plain mode */
@@ -191,6 +209,7 @@ struct link {
     uv_prepare_cb on_prepare;
     struct conn *unsent;
     int64_t timer_at_ms, tick_at_ms;
+    int64_t late_until_ms; /* LINK_LATE_MS */
 
     struct door door[ADDRESSES_MAX]; /* one for each address that it listens at */
     size_t doors;
@@ -202,7 +221,7 @@ struct link {
     struct former former[LINK_FORMER_MAX];
     size_t formers;
     struct conn *conns;
-    size_t conns_n, conns_max;
+    size_t conns_n, conns_max, closed_n;
     uint64_t last_conn;
     struct buried *buried;
 
@@ -232,6 +251,17 @@ void link_flush_soon(struct link *l);               /* link_conn_flush before th
 struct peer *link_peer_find(const struct link *l, int32_t node_id);
 void link_complain(struct link *l, const char *remote, int32_t node, const char *why);
 
+/* pace.c: timeouts and rates that adapt to an overload, so that it does not sustain itself. */
+void pace_note_tick(struct link *l, int64_t now_ms);
+void pace_note_delay(struct peer *p, unsigned ticks); /* of a handshake or a pong */
+void pace_note_failed_handshake(const struct conn *dialled);
+unsigned pace_timeout_ticks(const struct conn *c); /* of its handshake, or of its silence */
+/* Shortens the accepted handshakes if there are more than the peers can account for. */
+void pace_hurry_strangers(struct link *l);
+size_t pace_free_handshakes(const struct link *l); /* that may begin now */
+nng_duration pace_dial_timeout_ms(const struct lane *lane, size_t round);
+int64_t pace_pause_ms(const struct lane *lane); /* before the next attempt */
+
 /* resolve.c: the addresses of a peer's name, and which of them is dialled. */
 void where_begin(struct peer *p); /* `address` is new: what was found before is of another */
 /* That lane's next address; NULL: its name has no answer yet, and is being looked up. */
@@ -248,10 +278,10 @@ int link_tls_listener(struct link *l, nng_tls_config **out, struct err *err);
 int link_tls_dialer(struct link *l, int32_t node_id, nng_tls_config **out, struct err *err);
 
 /* peer.c */
-void link_peer_tick(struct peer *p);               /* dials what is due */
+void link_peers_tick(struct link *l);              /* dials what is due */
 void link_peer_lost(struct conn *c, bool refused); /* a connection of the peer was closed */
 /* It has just connected to us: it can be reached, so what still waits for it is dialled now. */
-void link_peer_is_there(struct peer *p, nng_stream *from);
+void link_peer_is_there(struct peer *p, const struct conn *from);
 /* Where nodes are reached is told over a new connection, and taken from one. */
 void link_peer_tell_addresses(struct conn *to);
 void link_peer_take_address(struct conn *from, struct slice body);
@@ -270,7 +300,9 @@ void link_conn_flush(struct link *l); /* sends what the turn has put */
 void link_conn_close(struct conn *c, const char *why, bool refused);
 bool link_conn_put(struct conn *c, const struct frame *f); /* false: its queue is full */
 void link_conn_send_bytes(struct conn *c, const void *p, size_t n);
-void link_conn_tick(struct conn *c);
+void link_conns_tick(struct link *l);
+/* Ends the rest of an open connection, so that its state is known within LINK_PONG_TICKS. */
+void link_conn_wake(struct conn *c);
 /* nng's TLS forgets an end of the stream that it meets while no read is under way: asks the socket.
  * false: it is closed now. */
 bool link_conn_check(struct conn *c);
@@ -288,6 +320,7 @@ void link_call_answered(struct conn *c, const struct frame *f);
 void link_call_received(struct conn *c, const struct frame *f);
 void link_call_conn_open(struct conn *c);
 void link_call_conn_lost(struct conn *c);
+bool link_call_awaits(const struct conn *c); /* a response on it */
 void link_call_tick(struct link *l);
 void link_call_tell_failed(struct link *l);
 void link_call_fail_all(struct link *l, const char *why);

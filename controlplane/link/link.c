@@ -105,14 +105,12 @@ static void on_timer(uv_timer_t *h)
         return;
     }
     if (now >= l->tick_at_ms) {
+        pace_note_tick(l, now);
         l->tick_at_ms = now + LINK_TICK_MS;
-        for (struct conn *c = l->conns; c; c = c->next)
-            if (c->state != CONN_CLOSED)
-                link_conn_tick(c);
+        link_conns_tick(l);
     }
     link_wake_at(l, l->tick_at_ms);
-    for (size_t i = 0; i < l->peers; i++)
-        link_peer_tick(l->peer[i]);
+    link_peers_tick(l);
     link_call_tick(l);
     accept_tick(l, now);
     end_turn(l);

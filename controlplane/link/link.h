@@ -125,6 +125,9 @@ struct link_peer {
     uint64_t incarnation; /* of its data folder; 0: not known yet: the first that proves to have the
                            * key is taken (the first start of a cluster) */
     uint8_t key[32];      /* its X25519 public key */
+    /* The fast lane is pinged rarely while it is unused, so link_connected may be ten seconds out
+     * of date. The bulk lane always behaves so. */
+    bool may_rest;
 };
 /* Adds or changes a peer: dials it. The same again changes nothing, also when the peer itself has
  * told another address since; incarnation 0 leaves the one that was seen first; a new address, key
@@ -161,6 +164,7 @@ struct link_stats {
     uint64_t refused;   /* connections: wrong certificate, key, MAC, receiver or form */
     uint64_t strangers; /* connections: right key, other data folder */
     uint64_t calls, calls_failed;
+    uint64_t pings, dials;
     uint32_t peers, connected;
 };
 void link_stats(const struct link *l, struct link_stats *out);

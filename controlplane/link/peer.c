@@ -16,17 +16,6 @@ static void redial_after(struct lane *lane, int64_t ms)
     link_wake_at(lane->peer->l, lane->dial_at_ms);
 }
 
-/* Random, so that nodes which lost each other at once do not knock at once. */
-static int64_t pause_ms(const struct lane *lane)
-{
-    if (lane->refusals) {
-        int64_t most = (int64_t)LINK_REDIAL_MAX_MS * lane->refusals;
-        most = most < LINK_REDIAL_SLOW_MS ? most : LINK_REDIAL_SLOW_MS;
-        return most / 2 + randombytes_uniform((uint32_t)(most / 2));
-    }
-    return LINK_REDIAL_MIN_MS + randombytes_uniform(LINK_REDIAL_MAX_MS - LINK_REDIAL_MIN_MS);
-}
-
 static void bury_dialer(struct lane *lane)
 {
     struct link *l = lane->peer->l;
@@ -54,9 +43,10 @@ static void complain(struct lane *lane, const char *why)
 /* The other addresses of its name have their turn at once. */
 static void cannot_dial(struct lane *lane, const char *why)
 {
+    link_wake_at(lane->peer->l, link_now(lane->peer->l)); /* another lane may be waiting */
     if (!where_more(lane))
         complain(lane, why);
-    redial_after(lane, where_more(lane) ? 0 : pause_ms(lane));
+    redial_after(lane, where_more(lane) ? 0 : pace_pause_ms(lane));
 }
 
 static int make_dialer(struct lane *lane, const struct address *at)
@@ -87,6 +77,7 @@ static void dialled(struct link_io *io)
         return;
     }
     if (!stream) {
+        lane->stalls = rv == NNG_ETIMEDOUT ? lane->stalls : 0;
         cannot_dial(lane, nng_strerror(rv));
         return;
     }
@@ -118,22 +109,29 @@ static void dial(struct lane *lane)
         cannot_dial(lane, nng_strerror(rv));
         return;
     }
-    bool patient = round % 4 == 3;
+    lane->peer->l->stats.dials++;
     lane->dialled_ms = link_now(lane->peer->l);
-    link_io_begin(&lane->dial, patient ? LINK_DIAL_LONG_MS : LINK_DIAL_MS);
+    link_io_begin(&lane->dial, pace_dial_timeout_ms(lane, round));
     nng_stream_dialer_dial(lane->dialer, lane->dial.aio);
 }
 
-void link_peer_tick(struct peer *p)
+/* Fast lanes come first. One that must wait is dialled when a handshake ends, or at a tick. */
+void link_peers_tick(struct link *l)
 {
-    for (int i = 0; i < LINK_LANES; i++) {
-        struct lane *lane = &p->lane[i];
-        if (lane->dial.busy || lane->out)
-            continue;
-        if (lane->dial_at_ms <= link_now(p->l))
-            dial(lane);
-        else
-            link_wake_at(p->l, lane->dial_at_ms);
+    size_t may = pace_free_handshakes(l);
+    size_t first = randombytes_uniform((uint32_t)l->peers); /* so that no peer is always last */
+    for (int k = 0; k < LINK_LANES; k++) {
+        for (size_t i = 0; i < l->peers; i++) {
+            struct lane *lane = &l->peer[(first + i) % l->peers]->lane[k];
+            if (lane->dial.busy || lane->out)
+                continue;
+            if (lane->dial_at_ms > link_now(l)) {
+                link_wake_at(l, lane->dial_at_ms);
+            } else if (may > 0) {
+                dial(lane);
+                may -= lane->dial.busy;
+            }
+        }
     }
 }
 
@@ -143,7 +141,7 @@ void link_peer_lost(struct conn *c, bool refused)
     if (c->l->closing || c->peer->removed)
         return;
     lane->refusals = refused ? lane->refusals + 1 : 0;
-    redial_after(lane, !refused && where_more(lane) ? 0 : pause_ms(lane));
+    redial_after(lane, !refused && where_more(lane) ? 0 : pace_pause_ms(lane));
 }
 
 /* ---- who they are ---- */
@@ -209,16 +207,26 @@ void link_peer_take_answers(struct link *l)
     }
 }
 
-void link_peer_is_there(struct peer *p, nng_stream *from)
+static int64_t fresh_ms(const struct link *l)
+{
+    return link_now(l) < l->late_until_ms ? LINK_DIAL_LONG_MS : LINK_DIAL_FRESH_MS;
+}
+
+void link_peer_is_there(struct peer *p, const struct conn *from)
 {
     int64_t now = link_now(p->l);
-    where_heard(p, from);
+    bool restarted = p->life && p->life != from->hello.life;
+    p->life = from->hello.life;
+    where_heard(p, from->stream);
     for (int i = 0; i < LINK_LANES; i++) {
         struct lane *lane = &p->lane[i];
-        if ((lane->out && link_conn_check(lane->out)) ||
-            (lane->dial.busy && now - lane->dialled_ms < LINK_DIAL_FRESH_MS))
-            continue;
-        dial_anew(lane);
+        if (restarted && lane->out && lane->out->state != CONN_OPEN &&
+            lane->out->ticks >= LINK_HANDSHAKE_TICKS)
+            link_conn_close(lane->out, "it has restarted", false);
+        if (lane->out && link_conn_check(lane->out))
+            link_conn_wake(lane->out); /* it may have been lost unnoticed */
+        else if (!lane->dial.busy || now - lane->dialled_ms >= fresh_ms(p->l))
+            dial_anew(lane);
     }
 }
 
@@ -299,7 +307,10 @@ static int check_peer(struct link *l, const struct link_peer *p, uint8_t key[FRA
         !address_split(p->address, host, &port) || port == 0)
         return err_set(err, ERR_INVALID, "node %d: \"%s\" is not host:port", p->node_id,
                        p->address ? p->address : "");
-    if (!frame_pair_key(l->identity->link_secret, l->identity->link_public, p->key, key))
+    const struct peer *known = link_peer_find(l, p->node_id);
+    if (known && memcmp(known->public, p->key, sizeof known->public) == 0)
+        memcpy(key, known->key, FRAME_KEY_BYTES); /* each view sets all peers again */
+    else if (!frame_pair_key(l->identity->link_secret, l->identity->link_public, p->key, key))
         return err_set(err, ERR_INVALID, "node %d: not a link key", p->node_id);
     return 0;
 }
@@ -318,6 +329,7 @@ static int add_peer(struct link *l, const struct link_peer *wanted, const uint8_
     p->l = l;
     p->node_id = wanted->node_id;
     p->incarnation = wanted->incarnation;
+    p->may_rest = wanted->may_rest;
     snprintf(p->address, sizeof p->address, "%s", wanted->address);
     snprintf(p->given, sizeof p->given, "%s", wanted->address);
     memcpy(p->public, wanted->key, sizeof p->public);
@@ -327,10 +339,11 @@ static int add_peer(struct link *l, const struct link_peer *wanted, const uint8_
         p->lane[i].peer = p;
         p->lane[i].lane = (enum link_lane)i;
         link_io_init(&p->lane[i].dial, l, dialled, &p->lane[i]);
-        dial(&p->lane[i]);
+        redial_after(&p->lane[i], 0);
     }
     l->peer[l->peers++] = p;
     l->stats.peers = (uint32_t)l->peers;
+    link_peers_tick(l);
     return 0;
 }
 
@@ -345,6 +358,9 @@ int link_set_peer(struct link *l, const struct link_peer *wanted, struct err *er
     struct peer *p = link_peer_find(l, wanted->node_id);
     if (!p)
         return add_peer(l, wanted, key, err);
+    p->may_rest = wanted->may_rest;
+    if (!p->may_rest && open_to(p))
+        link_conn_wake(open_to(p));
     bool new_key = memcmp(p->public, wanted->key, sizeof p->public) != 0;
     /* The catalogue repeats the old address until the node has registered the one that it told. */
     bool new_address =

@@ -13,7 +13,10 @@ enum {
     LONELY_MS = 3000,
 };
 
-enum { GONE_MAX = 8 };
+enum {
+    GONE_MAX = 8,
+    WATCHED_NODES = 7, /* in a cluster of up to this size, all fast lanes are pinged often */
+};
 
 struct peering {
     struct cluster_peers peers; /* as last written */
@@ -26,10 +29,25 @@ struct peering {
     bool told_lonely;
 };
 
+static bool is_voter(const struct view *v, int32_t id)
+{
+    const struct view_node *n = view_node_by_id(v, id);
+    return !n || slice_eq_str(n->role, "voter");
+}
+
+/* Voters must know whether they reach a majority. Other pairs need not know anything of each other
+ * until one sends something. */
+static bool may_rest(const struct control *c, int32_t id)
+{
+    const struct view *v = c->peering->view;
+    return v->nodes_n > WATCHED_NODES && !(is_voter(v, id) && is_voter(v, control_self(c)));
+}
+
 static void set_peer(struct control *c, int32_t id, const char *address, uint64_t incarnation,
                      const uint8_t key[LINK_KEY_BYTES])
 {
-    struct link_peer p = {.node_id = id, .address = address, .incarnation = incarnation};
+    struct link_peer p = {
+        .node_id = id, .address = address, .incarnation = incarnation, .may_rest = may_rest(c, id)};
     struct err err;
     memcpy(p.key, key, sizeof p.key);
     if (link_set_peer(c->link, &p, &err))

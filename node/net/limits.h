@@ -46,6 +46,7 @@ enum {
     REPLICA_ANSWER_EXTRA_BYTES = 16 << 20, /* what an answer has besides its records */
     NET_PROOFS_MAX = 64,                   /* of them in the handshake: the oldest goes */
     NET_PROOF_MS = 2000,                   /* for the handshake, each side */
+    NET_PROOF_DOUBLINGS = 3,               /* of that time, after handshakes that exceeded it */
     NET_PROOF_LOG_MS = 1000,               /* one line about failed ones in that time */
     NET_TLS_READ_BYTES = 256 * 1024,       /* of one connection at a time */
     NET_TLS_PER_TURN_BYTES = 1 << 20, /* sent of one connection, before others get their turn */

@@ -144,7 +144,8 @@ uint64_t net_cold_since_ns(const struct net *n, uint64_t conn);
  * peer_closed is told and this one is lost with them. */
 void net_peer_send(struct net *n, int32_t node, struct slice host, int port,
                    const struct send_part *part, size_t parts_n, bool answered);
-/* Ends the connection to the node. peer_closed follows, unless something is sent before it. */
+/* Ends the connection to the node. peer_closed follows, unless something is sent before it. A TLS
+ * handshake goes on, without the requests that waited for it. */
 void net_peer_close(struct net *n, int32_t node, const char *why);
 /* While paused no client is read from or accepted; what is queued still goes out. */
 void net_pause(struct net *n, bool paused);

@@ -64,6 +64,7 @@ static bool in_use(const struct peer *p)
 /* The next address of its name has its turn, if there is one. */
 static void give_up(struct peer *p)
 {
+    p->stalls += p->conn && p->conn->proving && p->stalls < NET_PROOF_DOUBLINGS;
     if (p->conn)
         conn_kill(p->conn, "time-out");
     else
@@ -186,7 +187,8 @@ void peer_connected(struct conn *c)
         peer_proven(c);
         return;
     }
-    c->peer->deadline_ms = uv_now(c->net->loop) + c->net->config.handshake_timeout_ms;
+    c->peer->deadline_ms =
+        uv_now(c->net->loop) + ((uint64_t)c->net->config.handshake_timeout_ms << c->peer->stalls);
     conn_prove(c, NULL);
 }
 
@@ -194,6 +196,7 @@ void peer_proven(struct conn *c)
 {
     struct peer *p = c->peer;
     p->deadline_ms = 0;
+    p->stalls = 0;
     p->open = true;
     p->net->stats.peer_open++;
     addresses_prefer(&p->found, &p->dialled);
@@ -349,7 +352,13 @@ void net_peer_close(struct net *n, int32_t node, const char *why)
         return;
     log_event(LOG_DEBUG, "runtime", "leaving node", LOG_I("peer", node), LOG_T("why", why));
     p->dropped = true;
-    reset(p);
+    if (n->halted || !p->conn || !p->conn->proving) {
+        reset(p);
+        return;
+    }
+    /* Nothing was sent yet. Beginning the handshake anew would add to the load that delays it. */
+    p->unanswered = 0;
+    drop_waiting(p);
 }
 
 void peer_free_all(struct net *n)

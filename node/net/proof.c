@@ -7,6 +7,15 @@
 
 #include <errno.h>
 
+/* While this node's own handshakes are slow, those of its peers probably are too. */
+uint64_t conn_proof_timeout_ms(const struct net *n)
+{
+    unsigned stalls = 0;
+    for (const struct peer *p = n->peers; p; p = p->next)
+        stalls = p->stalls > stalls ? p->stalls : stalls;
+    return (uint64_t)n->config.handshake_timeout_ms << stalls;
+}
+
 void conn_prove(struct conn *c, const char *from)
 {
     struct net *n = c->net;

@@ -2,6 +2,8 @@
  * server as the other side. */
 #include "pair.h"
 
+#include "net/conn.h"
+
 #include "base/codec.h"
 #include "base/log.h"
 
@@ -257,6 +259,26 @@ static void test_half_a_handshake_is_ended(void **state)
     pair_tear_down(&w);
 }
 
+/* The broker's deadline for a response passes sooner than a handshake on an overloaded machine. */
+static void test_a_handshake_outlasts_its_request(void **state)
+{
+    (void)state;
+    struct world w;
+    pair_set_up(&w, true);
+    int port, server = silent_server(&port);
+    pair_send_to(&w, "127.0.0.1", port, 20);
+    const struct peer *p = w.a.net->peers;
+    SPIN_UNTIL(&w, p->conn && p->conn->proving, PAIR_WAIT_MS);
+    net_peer_close(w.a.net, OTHER, "no response");
+    SPIN_UNTIL(&w, w.a.peer_closed == 1, PAIR_WAIT_MS);
+    assert_int_equal(w.a.peer_closed, 1);
+    pair_send_to(&w, "127.0.0.1", port, 20);
+    assert_int_equal(net_stats(w.a.net)->peer_dials, 1);
+    assert_int_equal(p->unanswered, 1);
+    close(server);
+    pair_tear_down(&w);
+}
+
 /* However many connect and say nothing, a node comes through. */
 static void test_flood_does_not_keep_nodes_out(void **state)
 {
@@ -467,6 +489,7 @@ int main(void)
         cmocka_unit_test(test_strangers_are_refused),
         cmocka_unit_test(test_plain_bytes_are_refused),
         cmocka_unit_test(test_half_a_handshake_is_ended),
+        cmocka_unit_test(test_a_handshake_outlasts_its_request),
         cmocka_unit_test(test_flood_does_not_keep_nodes_out),
         cmocka_unit_test(test_server_of_another_implementation),
         cmocka_unit_test(test_false_servers_are_left),
