@@ -125,8 +125,11 @@ enum {
     /* A follower that waits hears of another high watermark after so long at the latest: it may
      * lead soon, and shows consumers no more than it knows. */
     BROKER_TELL_WATERMARK_MS = 50,
-    /* Partitions in one request for changes of ISRs. */
+    /* Partitions in one request to yield leaderships or to report the start of a history. */
     BROKER_ALTER_MAX = 1000,
+    /* Changes of ISRs in one request to the controller, and those of them that are logged. */
+    BROKER_ISR_WISHES_MAX = 5000,
+    BROKER_ISR_WISHES_LOGGED = 16,
     /* Followers that lag are looked for so often, within replica_lag_ms. */
     BROKER_SWEEP_MIN_MS = 100,
     BROKER_SWEEP_MAX_MS = 1000,

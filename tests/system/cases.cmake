@@ -35,7 +35,7 @@ set(tool_cases # need Prometheus or Chromium, which tests/run does not install
     "^console_tour[.]" "^alarms[.](a_healthy|an_erasure|disks)" "^dashboard[.]")
 set(soak_cases
     # Too long for the gate.
-    "^(personal|erasure)_[a-z_]+[.]long_"
+    "^(personal|erasure)_[a-z_]+[.]long_" "^sizes[.]long_"
     "^alarms[.](clocks|cluster|consumers|faults|limits|links|quarantines|queues|tier)"
     "^backup[.]killed" "^backup_bucket[.]overlapping" "^backup_history[.]any_history"
     "^backup_outdated[.](a_damaged_log|a_refill_repeats|a_refill_ends_the_transactions_of)"

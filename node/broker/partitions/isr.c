@@ -6,6 +6,7 @@
 #include "broker/partitions/offsets.h"
 
 #include "base/log.h"
+#include "catalogue/limits.h"
 
 static struct partition *isr_partition(const struct broker *b, const struct isr_wish *w)
 {
@@ -27,9 +28,15 @@ static bool isr_eligible(void *arg, int32_t node, uint64_t *broker_epoch)
     return n && !n->fenced;
 }
 
+/* The return of a node changes thousands of ISRs, whose lines would displace all others. */
+static enum log_level isr_log_level(size_t place_in_request)
+{
+    return place_in_request < BROKER_ISR_WISHES_LOGGED ? LOG_INFO : LOG_DEBUG;
+}
+
 void isr_look(struct broker *b, struct partition *p)
 {
-    if (!p->replicated || b->partitions.isr_wishes == BROKER_ALTER_MAX)
+    if (!p->replicated || b->partitions.isr_wishes == BROKER_ISR_WISHES_MAX)
         return;
     MEM_ROOM(b->partitions.isr_wish, b->partitions.isr_wishes, b->partitions.isr_wish_cap, 8);
     struct isr_wish *w = &b->partitions.isr_wish[b->partitions.isr_wishes];
@@ -40,8 +47,9 @@ void isr_look(struct broker *b, struct partition *p)
     w->topic = p->topic->id;
     w->index = p->index;
     b->partitions.isr_wishes++;
-    log_event(LOG_INFO, "broker", "proposes another ISR", LOG_S("topic", p->topic->name),
-              LOG_I("partition", p->index), LOG_I("members", w->proposal.members_n),
+    log_event(isr_log_level(b->partitions.isr_wishes - 1 - b->partitions.isr_sent), "broker",
+              "proposes another ISR", LOG_S("topic", p->topic->name), LOG_I("partition", p->index),
+              LOG_I("members", w->proposal.members_n),
               LOG_I("partition_epoch", w->proposal.partition_epoch));
 }
 
@@ -53,20 +61,32 @@ static void isr_settle(struct broker *b, const struct isr_wish *w, const struct 
     struct partition *p = isr_partition(b, w);
     if (!p)
         return;
+    enum log_level level = isr_log_level((size_t)(w - b->partitions.isr_wish));
     enum replica_outcome outcome = REPLICA_UNKNOWN;
     int32_t epoch = 0;
     if (rp) {
         outcome = rp->code == ERR_OK ? REPLICA_ACCEPTED : REPLICA_REFUSED;
         epoch = rp->partition_epoch;
         if (rp->code != ERR_OK)
-            log_event(LOG_INFO, "broker", "ISR not changed", LOG_S("topic", p->topic->name),
+            log_event(level, "broker", "ISR not changed", LOG_S("topic", p->topic->name),
                       LOG_I("partition", p->index), LOG_T("why", rp->reason));
     } else {
-        log_event(LOG_INFO, "broker", "ISR not changed", LOG_S("topic", p->topic->name),
+        log_event(level, "broker", "ISR not changed", LOG_S("topic", p->topic->name),
                   LOG_I("partition", p->index), LOG_T("why", r->reason));
     }
     replica_leader_settle(p->lead, w->proposal.partition_epoch, outcome, epoch, b->now_ms);
     offsets_watermark(b, p);
+}
+
+/* Finds the changes for which the full list had no room, without waiting for further fetches. */
+static void isr_look_at_all(struct broker *b)
+{
+    for (struct map_iter it = {0}; map_next(&b->partitions.topics_by_id, &it);) {
+        const struct topic_row *t = it.value;
+        for (int32_t i = 0; i < t->partitions_n; i++)
+            if (t->partition[i])
+                isr_look(b, t->partition[i]);
+    }
 }
 
 static void isr_answered(struct broker *b, struct request_row *row, uint32_t part,
@@ -76,15 +96,25 @@ static void isr_answered(struct broker *b, struct request_row *row, uint32_t par
     (void)part;
     size_t n = b->partitions.isr_sent;
     bool whole = r->partitions.n == n;
+    bool was_full = b->partitions.isr_wishes == BROKER_ISR_WISHES_MAX;
     for (size_t i = 0; i < n; i++)
         isr_settle(b, &b->partitions.isr_wish[i], r, whole ? &r->partitions.item[i] : NULL);
     b->partitions.isr_wishes -= n;
     memmove(b->partitions.isr_wish, b->partitions.isr_wish + n,
             b->partitions.isr_wishes * sizeof *b->partitions.isr_wish);
     b->partitions.isr_sent = 0;
+    if (was_full)
+        isr_look_at_all(b);
+    if (b->partitions.isr_wishes == 0 && b->partitions.isr_wish_cap > BROKER_ALTER_MAX) {
+        mem_free(b->partitions.isr_wish);
+        b->partitions.isr_wish = NULL;
+        b->partitions.isr_wish_cap = 0;
+    }
 }
 
 /* ---- the request ---- */
+
+_Static_assert((int)BROKER_ISR_WISHES_MAX <= (int)CATALOGUE_REQUEST_PARTITIONS_MAX, "one request");
 
 static void isr_fill(struct request *r, struct request_partition *out, const struct isr_wish *w)
 {
@@ -105,13 +135,17 @@ static void isr_fill(struct request *r, struct request_partition *out, const str
     };
 }
 
-/* Forgets wishes of partitions that this node does not lead any more. */
+/* Forgets wishes of partitions that this node does not lead any more, or that have changed since.
+ * A partition then has at most one. */
 static void isr_drop_stale(struct broker *b)
 {
     size_t kept = 0;
-    for (size_t i = 0; i < b->partitions.isr_wishes; i++)
-        if (isr_partition(b, &b->partitions.isr_wish[i]))
-            b->partitions.isr_wish[kept++] = b->partitions.isr_wish[i];
+    for (size_t i = 0; i < b->partitions.isr_wishes; i++) {
+        const struct isr_wish *w = &b->partitions.isr_wish[i];
+        const struct partition *p = isr_partition(b, w);
+        if (p && p->view->partition_epoch <= w->proposal.partition_epoch)
+            b->partitions.isr_wish[kept++] = *w;
+    }
     b->partitions.isr_wishes = kept;
 }
 
@@ -119,7 +153,10 @@ void isr_flush(struct broker *b)
 {
     if (b->partitions.isr_sent > 0 || b->partitions.isr_wishes == 0)
         return;
+    bool was_full = b->partitions.isr_wishes == BROKER_ISR_WISHES_MAX;
     isr_drop_stale(b);
+    if (was_full && b->partitions.isr_wishes < BROKER_ISR_WISHES_MAX)
+        isr_look_at_all(b);
     if (b->partitions.isr_wishes == 0)
         return;
     struct request *r = request_new(REQUEST_PARTITION_ALTER);
