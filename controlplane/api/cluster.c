@@ -219,19 +219,6 @@ void api_demote_node(struct api_ctx *x)
     api_ask_catalogue(x, r, p);
 }
 
-void api_turn_node(struct api_ctx *x)
-{
-    const struct view_node *n = api_node_or_404(x);
-    if (!n)
-        return;
-    struct request *r = api_request_new(x, REQUEST_NODE_TURN);
-    r->node.id = n->id;
-    struct api_pending *p = api_pending_new(x);
-    p->node = n->id;
-    p->on_result = on_role_result;
-    api_ask_catalogue(x, r, p);
-}
-
 /* ---- Join tokens ---- */
 
 static void on_token_result(struct api_ctx *x, struct api_pending *p, const struct result *r)

@@ -271,6 +271,9 @@ bool api_put_references(struct api_ctx *x, struct document *d, struct document_e
 /* ---- nodes.c ---- */
 const struct view_node *api_node_or_404(struct api_ctx *x); /* of the path */
 void api_answer_node(struct api_ctx *x, int32_t id);        /* 200 as the view has it, or 404 */
+/* Leaves the node's object open. f: the controller's facts, or NULL. */
+void api_begin_node(struct json_writer *w, const struct view *v, const struct view_node *n,
+                    const struct json_doc *f);
 
 /* ---- topics.c ---- */
 const struct view_topic *api_topic_or_404(struct api_ctx *x);

@@ -84,8 +84,8 @@ static void put_load(struct json_writer *w, const struct view *v, int32_t node)
     json_put_int(w, leaving);
 }
 
-static void put_node(struct json_writer *w, const struct view *v, const struct view_node *n,
-                     const struct json_doc *f)
+void api_begin_node(struct json_writer *w, const struct view *v, const struct view_node *n,
+                    const struct json_doc *f)
 {
     json_begin_object(w);
     json_name(w, "id");
@@ -117,6 +117,17 @@ static void put_node(struct json_writer *w, const struct view *v, const struct v
         else
             json_put_raw(w, json_raw(f, value));
     }
+    uint32_t reason = told == JSON_NONE ? JSON_NONE : json_get(f, told, "slow_reason");
+    if (reason != JSON_NONE) {
+        json_name(w, "slow_reason");
+        put_quoted(w, json_raw(f, reason));
+    }
+}
+
+static void put_node(struct json_writer *w, const struct view *v, const struct view_node *n,
+                     const struct json_doc *f)
+{
+    api_begin_node(w, v, n, f);
     json_end_object(w);
 }
 

@@ -473,7 +473,7 @@ static const struct api_route routes[] = {
           .summary = "Demote a voter to observer if the number of voters is even"),
     ROUTE("POST", "/v1/nodes/{id}/turn", api_turn_node, ALTER, CLUSTER,
           .operation = "turnNode", .tag = "nodes", .status = 200, .where = API_CONTROLLER,
-          .response = "Node",
+          .query = PARAMS(PARAM_STRICT_TURN), .response = "Node",
           .summary = "Request this node's turn to restart, held until it has restarted or for "
                      "five minutes; 409 gives the reason to wait"),
     ROUTE("POST", "/v1/nodes/{id}/remove", api_remove_node, ALTER, CLUSTER,

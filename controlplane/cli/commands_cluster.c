@@ -88,6 +88,7 @@ static const struct cli_option job_options[] = {
 };
 static const struct cli_option turn_options[] = {
     {"wait", 0, NULL, "wait until the node may restart"},
+    {"strict", 0, NULL, "refuse if the restart would interrupt a topic"},
     {"timeout", 0, "TIME", "time limit for --wait (default: 10m)"},
     END_OF_OPTIONS,
 };
@@ -196,9 +197,10 @@ static const struct cli_command commands[] = {
     {"node turn", "[ID]", 0, 1, turn_options, true, true, cli_node_turn,
      "request permission to restart a node",
      "The cluster gives the turn to one node at a time, and only while the other nodes are in "
-     "sync. Restarts that wait for their turn therefore never make the quorum or a partition "
-     "unavailable. A turn ends when the node is back, or after five minutes. A single node always "
-     "gets the turn.\n\n"
+     "sync. A turn ends when the node is back, or after five minutes.\n\n"
+     "The restart still interrupts topics whose only replica is on the node, or that need all of "
+     "their replicas for min_insync_replicas. The command names them on standard error, and "
+     "refuses the turn if --strict is given.\n\n"
      "If the node may not restart now, the command prints the reason and exits with code 1. "
      "Without ID, it applies to the node that --data names.\n\n"
      "  writ node turn --data /var/lib/writ --wait && systemctl restart writ\n"},

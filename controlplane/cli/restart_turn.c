@@ -12,6 +12,7 @@ struct turn {
     int64_t until_ms; /* 0: do not retry */
     char told[512];   /* last reason printed, to avoid repeats */
     bool may_lack;    /* succeed if the release does not support turns */
+    bool is_strict;
 };
 
 /* Gets the ID of the local node, which --data identifies. */
@@ -59,6 +60,32 @@ static bool lacks(const struct answer *a)
            (a->status == 409 && strcmp(code, "nodes.older") == 0);
 }
 
+static void tell_interrupted(const cJSON *node)
+{
+    const cJSON *total = cJSON_GetObjectItemCaseSensitive(node, "interrupted_topics_total"), *t;
+    int more = cJSON_IsNumber(total) ? total->valueint : 0;
+    cJSON_ArrayForEach(t, cJSON_GetObjectItemCaseSensitive(node, "interrupted_topics"))
+    {
+        bool is_offline = strcmp(answer_text(t, "effect"), "offline") == 0;
+        (void)fprintf(stderr, "writ: warning: during the restart, %s %s\n", answer_text(t, "topic"),
+                      is_offline ? "is offline: the node has the only replica of a partition"
+                                 : "rejects writes: it has fewer than min_insync_replicas");
+        more--;
+    }
+    if (more > 0)
+        (void)fprintf(stderr, "writ: warning: the restart interrupts %d more topics\n", more);
+}
+
+/* A controller of an earlier release ignores the parameter, and lists nothing. */
+static int accept_turn(const struct turn *t, const cJSON *node)
+{
+    if (t->is_strict && !cJSON_HasObjectItem(node, "interrupted_topics"))
+        return cli_fail(CLI_REFUSED,
+                        "the controller runs a release that does not support --strict");
+    tell_interrupted(node);
+    return 0;
+}
+
 static int ask(struct turn *t)
 {
     for (;;) {
@@ -75,6 +102,8 @@ static int ask(struct turn *t)
                                              "time, each after the previous one is in sync again");
         else if (!again && rc == 0 && (a.status < 200 || a.status > 299))
             rc = answer_tell(&a);
+        else if (!again && rc == 0)
+            rc = accept_turn(t, a.json);
         if (!again && rc == 0 && t->cli->format != CLI_TABLE)
             rc = output_value(t->cli, bytes_slice(&a.body));
         answer_free(&a);
@@ -107,8 +136,9 @@ int cli_node_turn(struct cli *c)
         return cli_usage(
             c, "a node id must be a number, not \"%s\"; writ node list shows the nodes", id);
     struct turn t = {.cli = c,
+                     .is_strict = cli_flag(c, "strict"),
                      .until_ms = cli_flag(c, "wait") ? clock_monotonic_ms() + timeout_ms : 0};
-    bytes_printf(&t.path, "/v1/nodes/%s/turn", id);
+    bytes_printf(&t.path, "/v1/nodes/%s/turn%s", id, t.is_strict ? "?strict=true" : "");
     rc = ask(&t);
     if (rc == 0 && c->format == CLI_TABLE)
         (void)printf("Node %s may restart now, within five minutes.\n", id);
