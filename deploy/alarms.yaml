@@ -11,6 +11,11 @@ groups:
         for: 1m
         labels: {severity: page}
         annotations: {summary: "{{ $labels.instance }} is not responding"}
+      - alert: WritNodeSlow
+        expr: max by (job, peer, symptom) (writ_node_slow) > 0
+        for: 1m
+        labels: {severity: ticket}
+        annotations: {summary: "node {{ $labels.peer }} is slow ({{ $labels.symptom }}), and other nodes take its roles where possible"}
       - alert: WritPartitionsOffline
         expr: max by (job) (writ_partitions_offline) > 0
         for: 10s

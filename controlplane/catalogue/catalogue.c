@@ -65,6 +65,11 @@ void catalogue_set_unfit(struct catalogue *c, const int32_t *node, size_t n)
         memcpy(c->unfit, node, c->unfit_n * sizeof *node);
 }
 
+void catalogue_set_exclusions(struct catalogue *c, const struct exclusions *e)
+{
+    c->exclusions = *e;
+}
+
 void catalogue_set_report(struct catalogue *c, const struct report *r)
 {
     arena_reset(&c->report_arena);

@@ -30,6 +30,9 @@ bool catalogue_wants_report(const struct catalogue *c, const struct request *r);
 /* Nodes that cannot do a leader's work now, as the controller hears them: decisions let them lead
  * only where nobody else can. Copied; more than CATALOGUE_NODES_MAX are ignored. */
 void catalogue_set_unfit(struct catalogue *c, const int32_t *node, size_t n);
+/* The ill ones among them, which also stay out of the ISRs that can do without them. Copied. */
+struct exclusions;
+void catalogue_set_exclusions(struct catalogue *c, const struct exclusions *e);
 
 bool catalogue_has_subjects(const struct catalogue *c);
 /* Records the nodes that are not known to support this level, at most CATALOGUE_NODES_MAX. They

@@ -4,6 +4,7 @@
 
 #include "catalogue/catalogue.h"
 #include "catalogue/facts.h"
+#include "catalogue/fitness.h"
 #include "catalogue/kinds.h"
 #include "catalogue/legacy.h"
 #include "catalogue/limits.h"
@@ -247,6 +248,7 @@ struct catalogue {
     struct arena report_arena;
     int32_t unfit[CATALOGUE_NODES_MAX]; /* catalogue_set_unfit */
     size_t unfit_n;
+    struct exclusions exclusions;
     struct older_nodes below_level[VIEW_LEVEL_LAST + 1]; /* catalogue_allow_levels_to */
     int32_t controller;
     struct view_full *view, *making; /* making: what build_ahead has so far; or NULL */

@@ -3,6 +3,7 @@
 #include "base/check.h"
 #include "decide/decide_conflict.h"
 #include "decide/decide_history.h"
+#include "decide/exclusion.h"
 #include "decide/placing.h"
 
 #include <stdio.h>
@@ -110,6 +111,10 @@ static void alter(struct placing *g, struct judged *j)
     }
     if (!alter_allowed(g, j, &isr))
         return;
+    if (!exclusion_filter_isr(g, &j->old.isr, min_insync, &isr)) {
+        refuse(j, ERR_CONFLICT, "unfit");
+        return;
+    }
     partition_set_isr(&j->now, &isr, min_insync);
     partition_complete(&j->now, min_insync);
     partition_elect(&j->now, &g->members, min_insync);

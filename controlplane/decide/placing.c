@@ -3,6 +3,7 @@
 #include "base/check.h"
 #include "base/codec.h"
 #include "decide/assign.h"
+#include "decide/exclusion.h"
 
 enum { SKIP_LEAST = 100, SKIP_SPREAD = 1000, SKIP_BELOW_EPOCH = INT32_MAX / 4 };
 
@@ -169,6 +170,7 @@ static void on_event(struct placing *g, enum placing_event event, int32_t node, 
     case PLACING_YIELD:
         if (s->leader == node)
             partition_move_leader(s, &g->members, node);
+        exclusion_take_roles(g, node, min_insync, s);
         return;
     }
     partition_elect(s, &g->members, min_insync);

@@ -8,6 +8,7 @@
 
 #include "base/log.h"
 #include "base/mem.h"
+#include "base/minmax.h"
 #include "catalogue/erasure/erasure_progress.h"
 
 enum {
@@ -19,6 +20,9 @@ enum {
     SLOW_MS = 2000,     /* stall limit for a data thread or a disk */
     BALANCE_MS = 10000, /* interval between leader balance checks */
     MOVES_PER_NODE = 4,
+    INHERIT_MS = 10000, /* older diagnoses are not passed to a new controller */
+    RESIGN_AGAIN_MS = 600,
+    SUCCESSOR_SILENT_MS = 400,
 };
 
 struct leader {
@@ -38,6 +42,8 @@ struct leader {
     bool expiring;    /* a REQUEST_EXPIRE is pending */
     int64_t expire_ms;
     bool raising; /* a REQUEST_LEVEL is pending */
+    struct diagnoses diagnoses;
+    int64_t resign_ms; /* of the next attempt */
 };
 
 struct leader *leader_new(void)
@@ -91,6 +97,8 @@ static void take_answer(struct member *m, int32_t from, const struct heartbeat_a
     }
     m->hint = from;
     l->heard_ms = m->now.boot_ms;
+    if (a->has_diagnoses)
+        l->diagnoses = a->diagnoses;
     heartbeat_clock_ahead(a, m->now.boot_ms, m->now.wall_ms, &l->clock_ahead_ms);
     if (a->wall_ms) {
         struct member_effect *e = do_put(m, MEMBER_DO_TIME);
@@ -109,6 +117,11 @@ void leader_answered(struct member *m, int32_t from, struct slice body)
     struct heartbeat_answer a;
     if (heartbeat_answer_decode(body, &a))
         take_answer(m, from, &a);
+}
+
+const struct diagnoses *member_diagnoses(const struct member *m)
+{
+    return &m->leader->diagnoses;
 }
 
 /* ---- Heartbeats ---- */
@@ -143,6 +156,13 @@ static void fill(const struct member *m, struct heartbeat *h)
     h->data_age_ms = m->now.data_age_ms;
     h->disk_age_ms = m->now.disk_age_ms;
     h->full = m->now.full;
+    h->has_vitals = view_allows(m->view, FEATURE_FITNESS);
+    if (!h->has_vitals)
+        return;
+    int64_t heard_ms = m->leader->heard_ms;
+    h->vitals = m->now.vitals;
+    h->vitals.unanswered_ms =
+        heard_ms && !m->controller ? (uint32_t)min_i64(m->now.boot_ms - heard_ms, UINT32_MAX) : 0;
 }
 
 void leader_beat(struct member *m)
@@ -247,6 +267,8 @@ static void begin(struct member *m)
                                        .rebalance_ms = m->config.rebalance_ms,
                                        .seed = seed};
     m->controller = controller_new(&config, m->view, m->now.boot_ms);
+    if (m->now.boot_ms - m->leader->heard_ms <= INHERIT_MS)
+        controller_inherit(m->controller, &m->leader->diagnoses);
     for (size_t i = 0; m->config.linked && i < m->view->nodes_n; i++) {
         int32_t id = m->view->node[i].id;
         if (id != who_self(m) && find_connected(m->leader, id) == m->leader->connected_n)
@@ -267,6 +289,42 @@ void leader_change(struct member *m)
         controller_free(m->controller);
         m->controller = NULL;
     }
+}
+
+/* The fit voter with the longest log among those that respond; -1: none. */
+static int32_t find_successor(const struct member *m)
+{
+    int32_t unfit[MEMBER_NODES_MAX];
+    size_t unfit_n = controller_unfit(m->controller, unfit, MEMBER_NODES_MAX);
+    const struct member_server *best = NULL;
+    for (size_t i = 0; i < m->now.raft.servers_n; i++) {
+        const struct member_server *s = &m->now.raft.server[i];
+        const struct view_node *n = who_is(m, s->node);
+        if (s->self || !s->votes || s->silent_ms < 0 || s->silent_ms > SUCCESSOR_SILENT_MS || !n ||
+            n->fenced || view_ids_have(unfit, (int32_t)unfit_n, s->node))
+            continue;
+        if (!best || s->match_index > best->match_index)
+            best = s;
+    }
+    return best ? best->node : -1;
+}
+
+/* A transfer needs no write on this node, so it also works if the disk hangs. Its result is
+ * ignored: the attempt is repeated for as long as this node is ill and the controller. */
+static void resign_if_ill(struct member *m)
+{
+    if (!m->controller || m->now.boot_ms < m->leader->resign_ms ||
+        !controller_should_resign(m->controller))
+        return;
+    int32_t successor = find_successor(m);
+    if (successor < 0)
+        return;
+    m->leader->resign_ms = m->now.boot_ms + RESIGN_AGAIN_MS;
+    log_event(LOG_WARN, "main", "this node is slow and hands over the role of controller",
+              LOG_I("successor", successor));
+    struct member_effect *e = do_put(m, MEMBER_DO_TRANSFER);
+    e->id = who_next_id(m);
+    e->node = successor;
 }
 
 void leader_drive(struct member *m)
@@ -373,6 +431,7 @@ void leader_tick(struct member *m)
     adopt(m);
     expire(m);
     raise_level(m);
+    resign_if_ill(m);
     look_at_lost(m);
     if (m->hint >= 0 && m->now.boot_ms - l->heard_ms > HINT_MS)
         m->hint = -1;

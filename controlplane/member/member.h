@@ -66,6 +66,7 @@ struct member_now {
     struct member_raft raft;
     uint32_t data_age_ms, disk_age_ms; /* as in a heartbeat */
     bool full;
+    struct vitals_report vitals;
 };
 
 /* ---- Events ---- */
@@ -134,7 +135,7 @@ enum member_effect_kind {
     MEMBER_DO_PROPOSE,     /* id, body */
     MEMBER_DO_ADD,         /* id, raft_id, text: address */
     MEMBER_DO_REMOVE,      /* id, raft_id */
-    MEMBER_DO_TRANSFER,    /* id */
+    MEMBER_DO_TRANSFER,    /* id, node: the successor; 0: any voter */
     MEMBER_DO_LEADER_LOST, /* raft_id: the leader's process has exited */
     MEMBER_DO_SEND,        /* node (0: all others in the view), message, body */
     MEMBER_DO_CALL,        /* id, node, call, body, within_ms */
@@ -232,6 +233,8 @@ struct catalogue *member_catalogue(struct member *m);
 const struct view *member_view(const struct member *m); /* borrowed until the next step */
 int32_t member_controller(const struct member *m);      /* node ID, possibly ours; -1: unknown */
 const struct controller *member_clockwork(const struct member *m); /* NULL unless controller */
+/* As the controller last reported them; borrowed until the next step. */
+const struct diagnoses *member_diagnoses(const struct member *m);
 /* Returns the node ID of a Raft server, or -1 if unknown. address may be NULL. */
 int32_t member_node_of(const struct member *m, uint64_t raft_id, const char *address);
 

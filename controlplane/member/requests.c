@@ -183,6 +183,9 @@ static void set_facts(struct member *m, const struct report *report)
     size_t n = m->controller ? controller_unfit(m->controller, unfit, MEMBER_NODES_MAX) : 0;
     catalogue_set_unfit(m->catalogue, unfit, n);
     if (m->controller) {
+        struct exclusions exclusions;
+        controller_exclusions(m->controller, &exclusions);
+        catalogue_set_exclusions(m->catalogue, &exclusions);
         for (enum view_level level = VIEW_LEVEL_LAST; level > VIEW_LEVEL_FIRST; level--) {
             n = controller_below_level(m->controller, level, unfit, MEMBER_NODES_MAX);
             catalogue_allow_levels_to(m->catalogue, level, unfit, n);

@@ -1,4 +1,3 @@
-#include "base/backoff.h"
 #include "base/check.h"
 #include "base/log.h"
 #include "base/mem.h"
@@ -66,8 +65,8 @@ static void take_members(struct controller *c)
             m->broker_epoch = n->broker_epoch;
             m->lost_ms = 0;
             m->enforced_version = m->applied_version = 0;
-            m->ready = m->stopping = m->slow = m->full = false;
-            m->unfit_beats = 0;
+            m->ready = m->stopping = false;
+            diagnoses_forget(c, m);
         }
         uint32_t left = n->draining ? (uint32_t)view_load_of(c->view, n->id).held : 0;
         m->drain_total = n->draining && m->drain_total > left ? m->drain_total : left;
@@ -185,42 +184,6 @@ size_t controller_below_level(const struct controller *c, enum view_level level,
     return n;
 }
 
-static void note_fit(struct controller *c, struct member *m)
-{
-    m->unfit_beats = 0;
-    if (member_is_unfit(m) && c->now_ms >= m->banned_until_ms) {
-        m->slow = m->full = false;
-        log_event(LOG_INFO, "placement", "a node may lead again", LOG_I("node", m->id));
-    }
-    if (m->ban_ms && c->now_ms - m->healthy_since_ms > 2 * BAN_MOST_MS)
-        m->ban_ms = 0;
-}
-
-static void note_health(struct controller *c, struct member *m, const struct heartbeat *h)
-{
-    bool slow = h->data_age_ms > c->config.slow_ms || h->disk_age_ms > c->config.slow_ms;
-    if (!slow && !h->full) {
-        note_fit(c, m);
-        return;
-    }
-    m->healthy_since_ms = c->now_ms;
-    if (++m->unfit_beats < UNFIT_BEATS)
-        return;
-    if (!member_is_unfit(m)) {
-        m->ban_ms = backoff_next_ms(m->ban_ms, BAN_FIRST_MS, BAN_MOST_MS);
-    }
-    m->banned_until_ms = c->now_ms + m->ban_ms;
-    if (slow && !m->slow)
-        log_event(LOG_WARN, "placement", "a node is slow and loses its leaderships",
-                  LOG_I("node", m->id), LOG_I("data_age_ms", h->data_age_ms),
-                  LOG_I("disk_age_ms", h->disk_age_ms));
-    if (h->full && !m->full)
-        log_event(LOG_WARN, "placement", "a node's disk is full and it loses its leaderships",
-                  LOG_I("node", m->id));
-    m->slow |= slow;
-    m->full |= h->full;
-}
-
 /* Nodes that have come apart may count versions differently for ever, but not Raft's entries. */
 static bool same_state(const struct member *m, const struct heartbeat *h)
 {
@@ -265,7 +228,8 @@ void controller_heard(struct controller *c, const struct heartbeat *h, int64_t n
         return;
     }
     m->whole = false;
-    if (m->heard_ms < 0 || now_ms - m->heard_ms > c->config.liveness_ms)
+    int64_t gap_ms = m->heard_ms < 0 ? INT64_MAX : now_ms - m->heard_ms;
+    if (gap_ms > c->config.liveness_ms)
         m->healthy_since_ms = now_ms;
     m->heard_ms = now_ms;
     m->lost_ms = 0;
@@ -278,10 +242,13 @@ void controller_heard(struct controller *c, const struct heartbeat *h, int64_t n
     m->ready = h->ready && h->level >= (uint32_t)c->view->level;
     m->level = h->level;
     m->stopping = h->stopping;
-    note_health(c, m, h);
+    diagnoses_hear(c, m, h, gap_ms);
     note_digest(c, m, h);
     memcpy(m->digest, h->digest, sizeof m->digest);
     out->fenced = n->fenced;
+    out->has_diagnoses = h->has_vitals;
+    if (out->has_diagnoses)
+        controller_diagnoses(c, &out->diagnoses);
     out->granted = m->ready && m->enforced_version >= required_version(c);
     if (out->granted)
         m->lease_until_ms = now_ms + c->config.lease_ms;
@@ -445,7 +412,7 @@ static enum request_kind wanted(const struct controller *c, const struct view_no
             return m->whole && misses_another(c, n->id) ? REQUEST_KINDS : REQUEST_NODE_FENCE;
         if (m->stopping && !leads_replaceable(c, n->id))
             return REQUEST_NODE_FENCE;
-        if ((m->stopping || member_is_unfit(m) || n->draining) && leads_replaceable(c, n->id))
+        if ((m->stopping || m->full || n->draining) && leads_replaceable(c, n->id))
             return REQUEST_NODE_DEMOTE;
         return REQUEST_KINDS;
     }
@@ -464,6 +431,8 @@ struct request *controller_next(struct controller *c, int64_t now_ms)
         if (!m || m->asking || now_ms < m->retry_ms)
             continue;
         enum request_kind kind = wanted(c, n, m);
+        if (kind == REQUEST_KINDS && diagnoses_find_role(c, m))
+            kind = REQUEST_NODE_DEMOTE;
         if (kind == REQUEST_KINDS)
             continue;
         struct request *r = controller_request(c, kind, n->id);
@@ -492,7 +461,6 @@ size_t controller_nodes(const struct controller *c, int64_t now_ms, struct contr
             .id = v->id,
             .alive = m->heard_ms >= 0 && now_ms <= silent_at_ms(c, m),
             .fenced = v->fenced && !view_node_is_gone(v),
-            .slow = m->slow,
             .full = m->full,
             .heard_ago_ms = m->heard_ms < 0 ? -1 : now_ms - m->heard_ms,
             .lease_left_ms = m->lease_until_ms > now_ms ? m->lease_until_ms - now_ms : 0,
@@ -500,6 +468,7 @@ size_t controller_nodes(const struct controller *c, int64_t now_ms, struct contr
             .enforced_version = m->enforced_version,
             .digest_differs = m->digest_differs,
         };
+        diagnoses_describe(c, m, &out[n - 1]);
     }
     return n;
 }

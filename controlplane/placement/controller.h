@@ -18,7 +18,7 @@ struct controller_config {
     uint64_t term;
     int64_t liveness_ms;    /* not heard for so long: fenced. Default 3000 */
     int64_t lease_ms;       /* default 2000 */
-    int64_t slow_ms;        /* data thread or disk stuck for so long: loses its leaderships */
+    int64_t slow_ms;        /* data thread or disk stuck for so long: the node is ill */
     int64_t balance_ms;     /* how often leaders are balanced; 0: never */
     int32_t moves_per_node; /* large replicas that a node receives, and sends, at one time */
     int64_t rebalance_ms;   /* an imbalance that lasts this long is corrected; 0: never */
@@ -58,8 +58,10 @@ bool controller_enforced(const struct controller *c, uint64_t version, int64_t n
 struct controller_node {
     int32_t id;
     bool alive, fenced;
-    bool slow, full;      /* unfit to lead: stuck; its disk takes no records. Or so until lately */
-    int64_t heard_ago_ms; /* -1: never */
+    bool slow, full; /* it has a symptom; its disk takes no records. Or so until lately */
+    enum fitness_rank rank;
+    struct symptom evidence; /* if slow */
+    int64_t heard_ago_ms;    /* -1: never */
     int64_t lease_left_ms;
     uint64_t applied_version, enforced_version;
     bool digest_differs; /* at the same version or Raft index: an alarm */
@@ -80,6 +82,13 @@ struct controller_job {
 size_t controller_jobs(const struct controller *c, struct controller_job *out, size_t cap);
 /* The slow and full nodes, for catalogue_set_unfit. Returns how many. */
 size_t controller_unfit(const struct controller *c, int32_t *out, size_t cap);
+/* The slow ones with their ranks. Both are empty without FEATURE_FITNESS. */
+void controller_diagnoses(const struct controller *c, struct diagnoses *out);
+void controller_exclusions(const struct controller *c, struct exclusions *out);
+/* Starts a new controller from the diagnoses of its predecessor. */
+void controller_inherit(struct controller *c, const struct diagnoses *from);
+/* This node is ill, so a fit voter should become the controller. */
+bool controller_should_resign(const struct controller *c);
 /* The nodes that have not reported support for this level. Returns how many. */
 size_t controller_below_level(const struct controller *c, enum view_level level, int32_t *out,
                               size_t cap);

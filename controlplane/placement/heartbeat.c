@@ -6,8 +6,13 @@
 
 enum {
     VERSION = 1,
+    VERSION_FITNESS = 2, /* vitals or diagnoses follow the fields of version 1 */
     HEARTBEAT_BYTES = 1 + 4 + 7 * 8 + 32 + 4 * 4,
     ANSWER_BYTES = 1 + 4 + 4 * 8 + 4,
+    VITALS_BYTES = 4 * 4,
+    LINK_FAULT_BYTES = 3 * 4,
+    DIAGNOSES_BYTES = 2 * 4,
+    DIAGNOSIS_BYTES = 8 * 4,
     READY = 1,
     STOPPING = 2,
     FULL = 4,
@@ -44,9 +49,102 @@ static uint32_t level_bits(uint32_t level)
     return level ? UINT32_C(15) << ONCE_SHIFT | (level - 1) << LEVEL_SHIFT : 0;
 }
 
+static void put_vitals(const struct vitals_report *v, struct bytes *out)
+{
+    bytes_add_be32(out, v->sync_us);
+    bytes_add_be32(out, v->paused_s);
+    bytes_add_be32(out, v->unanswered_ms);
+    bytes_add_be32(out, (uint32_t)v->links.n);
+    for (size_t i = 0; i < v->links.n; i++) {
+        bytes_add_be32(out, (uint32_t)v->links.item[i].leader);
+        bytes_add_be32(out, v->links.item[i].overdue_ms);
+        bytes_add_be32(out, v->links.item[i].late_s);
+    }
+}
+
+static bool take_vitals(struct cursor *c, size_t size_bytes, struct vitals_report *v)
+{
+    if (size_bytes < VITALS_BYTES)
+        return false;
+    v->sync_us = take32(c);
+    v->paused_s = take32(c);
+    v->unanswered_ms = take32(c);
+    size_t n = take32(c);
+    if (n > LINK_FAULTS_MAX || size_bytes != VITALS_BYTES + n * LINK_FAULT_BYTES)
+        return false;
+    for (; v->links.n < n; v->links.n++) {
+        struct link_fault *f = &v->links.item[v->links.n];
+        f->leader = (int32_t)take32(c);
+        f->overdue_ms = take32(c);
+        f->late_s = take32(c);
+    }
+    return true;
+}
+
+static void put_diagnoses(const struct diagnoses *all, struct bytes *out)
+{
+    bytes_add_be32(out, all->wants_probes);
+    bytes_add_be32(out, (uint32_t)all->n);
+    for (const struct diagnosis *v = all->item; v < all->item + all->n; v++) {
+        bytes_add_be32(out, (uint32_t)v->node);
+        bytes_add_be32(out, v->rank);
+        bytes_add_be32(out, v->evidence.kind);
+        bytes_add_be32(out, v->evidence.value);
+        bytes_add_be32(out, v->evidence.usual);
+        bytes_add_be32(out, (uint32_t)v->evidence.peer);
+        bytes_add_be32(out, v->ban_ms);
+        bytes_add_be32(out, v->left_ms);
+    }
+}
+
+static bool take_diagnoses(struct cursor *c, size_t size_bytes, struct diagnoses *all)
+{
+    if (size_bytes < DIAGNOSES_BYTES)
+        return false;
+    all->wants_probes = take32(c) != 0;
+    size_t n = take32(c);
+    if (n > CATALOGUE_NODES_MAX || size_bytes != DIAGNOSES_BYTES + n * DIAGNOSIS_BYTES)
+        return false;
+    for (; all->n < n; all->n++) {
+        struct diagnosis *v = &all->item[all->n];
+        v->node = (int32_t)take32(c);
+        uint32_t rank = take32(c), kind = take32(c);
+        if (rank == FITNESS_FIT || rank > FITNESS_HUNG || kind >= SYMPTOM_KINDS)
+            return false;
+        v->rank = (enum fitness_rank)rank;
+        v->evidence.kind = (enum symptom_kind)kind;
+        v->evidence.value = take32(c);
+        v->evidence.usual = take32(c);
+        v->evidence.peer = (int32_t)take32(c);
+        v->ban_ms = take32(c);
+        v->left_ms = take32(c);
+    }
+    return true;
+}
+
+void diagnoses_exclusions(const struct diagnoses *v, struct exclusions *out)
+{
+    out->n = v->n;
+    for (size_t i = 0; i < v->n; i++)
+        out->item[i] = (struct exclusion){.node = v->item[i].node, .rank = v->item[i].rank};
+}
+
+bool diagnoses_want_probes(const struct diagnoses *v, int32_t node)
+{
+    for (size_t i = 0; i < v->n; i++)
+        if (v->item[i].node == node)
+            return true;
+    return v->wants_probes;
+}
+
+static bool has_known_form(struct slice in, size_t fixed_bytes)
+{
+    return in.n >= fixed_bytes && in.p[0] == (in.n > fixed_bytes ? VERSION_FITNESS : VERSION);
+}
+
 void heartbeat_encode(const struct heartbeat *h, struct bytes *out)
 {
-    bytes_add_u8(out, VERSION);
+    bytes_add_u8(out, h->has_vitals ? VERSION_FITNESS : VERSION);
     bytes_add_be32(out, (uint32_t)h->node_id);
     bytes_add_be64(out, h->incarnation);
     bytes_add_be64(out, h->raft_id);
@@ -61,12 +159,14 @@ void heartbeat_encode(const struct heartbeat *h, struct bytes *out)
     bytes_add_be32(out, h->leaderships | level_bits(h->level));
     bytes_add_be32(out,
                    (h->ready ? READY : 0u) | (h->stopping ? STOPPING : 0u) | (h->full ? FULL : 0u));
+    if (h->has_vitals)
+        put_vitals(&h->vitals, out);
 }
 
 bool heartbeat_decode(struct slice in, struct heartbeat *out)
 {
     struct cursor c = {in.p + 1};
-    if (in.n != HEARTBEAT_BYTES || in.p[0] != VERSION)
+    if (!has_known_form(in, HEARTBEAT_BYTES))
         return false;
     *out = (struct heartbeat){0};
     out->node_id = (int32_t)take32(&c);
@@ -91,24 +191,29 @@ bool heartbeat_decode(struct slice in, struct heartbeat *out)
     out->ready = flags & READY;
     out->stopping = flags & STOPPING;
     out->full = flags & FULL;
+    out->has_vitals = in.n > HEARTBEAT_BYTES;
+    if (out->has_vitals && !take_vitals(&c, in.n - HEARTBEAT_BYTES, &out->vitals))
+        return false;
     return flags <= (READY | STOPPING | FULL);
 }
 
 void heartbeat_answer_encode(const struct heartbeat_answer *a, struct bytes *out)
 {
-    bytes_add_u8(out, VERSION);
+    bytes_add_u8(out, a->has_diagnoses ? VERSION_FITNESS : VERSION);
     bytes_add_be32(out, (uint32_t)a->controller);
     bytes_add_be64(out, a->term);
     bytes_add_be64(out, a->version);
     bytes_add_be64(out, (uint64_t)a->sent_boot_ms);
     bytes_add_be64(out, (uint64_t)a->wall_ms);
     bytes_add_be32(out, (a->granted ? GRANTED : 0u) | (a->fenced ? FENCED : 0u));
+    if (a->has_diagnoses)
+        put_diagnoses(&a->diagnoses, out);
 }
 
 bool heartbeat_answer_decode(struct slice in, struct heartbeat_answer *out)
 {
     struct cursor c = {in.p + 1};
-    if (in.n != ANSWER_BYTES || in.p[0] != VERSION)
+    if (!has_known_form(in, ANSWER_BYTES))
         return false;
     *out = (struct heartbeat_answer){0};
     out->controller = (int32_t)take32(&c);
@@ -119,6 +224,9 @@ bool heartbeat_answer_decode(struct slice in, struct heartbeat_answer *out)
     uint32_t flags = take32(&c);
     out->granted = flags & GRANTED;
     out->fenced = flags & FENCED;
+    out->has_diagnoses = in.n > ANSWER_BYTES;
+    if (out->has_diagnoses && !take_diagnoses(&c, in.n - ANSWER_BYTES, &out->diagnoses))
+        return false;
     return flags <= (GRANTED | FENCED);
 }
 

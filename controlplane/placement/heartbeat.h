@@ -5,6 +5,22 @@
 
 #include "base/bytes.h"
 #include "base/slice.h"
+#include "placement/symptoms.h"
+
+/* The controller's exclusions. Every node holds them, so that its broker can respect them and so
+ * that the next controller can start from them. */
+struct diagnoses {
+    bool wants_probes; /* some disk is suspected, so all nodes measure theirs */
+    size_t n;
+    struct diagnosis {
+        int32_t node;
+        enum fitness_rank rank;
+        struct symptom evidence;
+        uint32_t ban_ms, left_ms; /* how long it must be without symptoms, and the rest of that */
+    } item[CATALOGUE_NODES_MAX];
+};
+void diagnoses_exclusions(const struct diagnoses *v, struct exclusions *out);
+bool diagnoses_want_probes(const struct diagnoses *v, int32_t node); /* of that node's disk */
 
 struct heartbeat {
     int32_t node_id;
@@ -17,12 +33,14 @@ struct heartbeat {
     uint64_t applied_index; /* of Raft, with which the catalogue is at applied_version */
     uint8_t digest[32];     /* of the catalogue there */
     uint32_t data_age_ms;   /* since the data thread last answered the control thread */
-    uint32_t disk_age_ms;   /* age of the oldest journal write under way, 0: none */
+    uint32_t disk_age_ms;   /* age of the oldest write or probe under way, 0: none */
     bool full;              /* its disk takes no records: too little space, or writes fail */
     bool ready;             /* may serve: wants to be unfenced */
     bool stopping;          /* orderly stop: move its leaderships, do not fence it for silence */
     uint32_t leaderships;   /* it still leads so many partitions */
     uint32_t level;         /* the highest cluster level that it supports (enum view_level) */
+    bool has_vitals;        /* only with FEATURE_FITNESS: older releases reject them */
+    struct vitals_report vitals;
 };
 
 struct heartbeat_answer {
@@ -33,6 +51,8 @@ struct heartbeat_answer {
     int64_t wall_ms;      /* the controller's clock of the day; 0: not from the controller */
     bool granted;         /* the lease runs from sent_boot_ms */
     bool fenced;          /* as the controller sees the node now */
+    bool has_diagnoses;   /* only in response to a heartbeat with vitals */
+    struct diagnoses diagnoses;
 };
 
 void heartbeat_encode(const struct heartbeat *h, struct bytes *out);

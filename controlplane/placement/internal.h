@@ -19,6 +19,18 @@ enum {
     BAN_MOST_MS = 300000, /* longer each time */
 };
 
+/* diagnoses.c */
+struct member_fitness {
+    enum fitness_rank rank;
+    struct symptom evidence; /* the last one that counted */
+    unsigned beats;          /* heartbeats in a row with a symptom, */
+    int64_t lasted_ms;       /* and the time that they span */
+    bool has_shared_symptom;
+    int64_t ill_since_ms, ill_ms; /* the first and the last symptom of this episode */
+    int64_t worst_at_ms, unsteady_ms;
+    int64_t scan_ms; /* of the next search for its roles */
+};
+
 /* What is known of one node. */
 struct member {
     int32_t id;
@@ -33,7 +45,8 @@ struct member {
     bool digest_differs;
     bool ready, stopping;
     uint32_t level; /* the highest cluster level that it supports */
-    unsigned unfit_beats;
+    unsigned full_beats;
+    struct member_fitness fitness;
     bool slow, full; /* either: unfit to lead. Until banned_until_ms, which moves on with it */
     int64_t healthy_since_ms, banned_until_ms, ban_ms;
     bool asking; /* a request about it is under way */
@@ -58,6 +71,11 @@ struct controller {
         int64_t since_ms;
     } seen[VERSIONS_MAX]; /* oldest first */
     size_t seen_n;
+    struct {
+        struct symptom_node node[NODES_MAX]; /* in the order of `member` */
+        struct symptom symptom[NODES_MAX];
+        int64_t compare_ms, probes_until_ms;
+    } fitness;
     struct asked asked[ASKS_MAX];
     uint64_t next_id;
     int64_t scan_ms; /* next */
@@ -77,6 +95,15 @@ static inline bool member_is_unfit(const struct member *m)
 {
     return m->slow || m->full;
 }
+
+/* diagnoses.c. gap_ms is the time since the node's previous heartbeat. */
+void diagnoses_hear(struct controller *c, struct member *m, const struct heartbeat *h,
+                    int64_t gap_ms);
+void diagnoses_forget(struct controller *c, struct member *m); /* another process has registered */
+/* Is the node ill, with a role that a better node could fill? */
+bool diagnoses_find_role(struct controller *c, struct member *m);
+void diagnoses_describe(const struct controller *c, const struct member *m,
+                        struct controller_node *out);
 
 /* Fit to lead by choice: heard, not fenced, not unfit, not on its way out. */
 bool controller_prefers(const struct controller *c, int32_t node);

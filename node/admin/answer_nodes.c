@@ -6,10 +6,14 @@
 
 static void put_node(struct json_writer *w, const struct controller_node *n)
 {
+    char evidence[SYMPTOM_TEXT_BYTES];
+    symptom_describe(&n->evidence, evidence);
     json_begin_object(w);
     put_known(w, "id", true, n->id);
     json_member_bool(w, "alive", n->alive);
     json_member_bool(w, "slow", n->slow);
+    if (*evidence)
+        json_member_cstr(w, "slow_reason", evidence);
     json_member_bool(w, "disk_full", n->full);
     put_known(w, "heard_ago_ms", n->heard_ago_ms >= 0, n->heard_ago_ms);
     put_known(w, "lease_left_ms", n->lease_left_ms >= 0, n->lease_left_ms);

@@ -207,6 +207,7 @@ static void on_tick(uv_timer_t *t)
         log_output_avoid_disk();
     clock_tick(c, now_ms);
     peers_tick(c, now_ms);
+    fitness_tick(c, now_ms);
     control_step(c, &(struct member_event){.kind = MEMBER_ON_TICK});
     state_tick(c, now_ms);
     report_tick(c, now_ms);
@@ -299,6 +300,7 @@ void control_free(struct control *c)
         ;
     member_effects_free(&c->effects);
     lagging_free(c);
+    fitness_free(c);
     mem_free(c->log_copies);
     state_free(c);
     audit_free(c);
@@ -322,6 +324,7 @@ int control_open(struct control **out, const struct control_config *config, stru
     open_loop(c);
     clock_open(c);
     lagging_open(c);
+    fitness_open(c);
     log_copies_open(c);
     renew_open(c);
     int rc = audit_open(c, err);

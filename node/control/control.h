@@ -38,7 +38,7 @@ struct control_hooks {
     void (*serving)(void *arg);
     /* This node's view counts as confirmed until then, on CLOCK_BOOTTIME. */
     void (*lease)(void *arg, int64_t until_boot_ms);
-    void (*health)(void *arg, uint32_t *data_age_ms, uint32_t *disk_age_ms, bool *full);
+    void (*health)(void *arg, uint32_t *data_age_ms, struct disk_timings *journal, bool *full);
     /* Asks for the broker's facts, to be given to control_report. */
     void (*want_report)(void *arg);
     /* Runs call(call_arg) on the data thread with the broker (runtime_ask_broker). */

@@ -18,6 +18,7 @@
  *   log_copies.c copies of log lines for other nodes
  *   clock.c      wall-clock time
  *   step.c       a step of the core
+ *   fitness.c    measurements for heartbeats (disk_probe.c)
  *   post.c       messages to this thread */
 #ifndef CONTROL_INTERNAL_H
 #define CONTROL_INTERNAL_H
@@ -39,6 +40,7 @@ enum {
 struct answered;
 struct auditing;
 struct call;
+struct fitness_watch;
 struct gathering;
 struct lagging;
 struct log_copies;
@@ -74,6 +76,7 @@ struct control {
     enum raft_node_state raft_state;
     struct member_raft raft_seen; /* at the last step */
     bool raft_moves;              /* Raft is calling back from within a state change */
+    uint64_t raft_missed_term;    /* the highest one in a message that a stuck disk kept out */
     char raft_address[320];       /* "<node>@<address>", as Raft's configuration has it */
     struct transfers *transfers;
 
@@ -81,6 +84,7 @@ struct control {
     struct auditlog audit;
     struct auditing *auditing;
     struct copy_files *copies;
+    struct fitness_watch *fitness;
     struct gathering *gathering;
     struct lagging *lagging;
     struct log_copies *log_copies;
@@ -149,6 +153,13 @@ void control_post(struct control *c, enum message kind, uint64_t id, void *p);
 /* Runs task on the control thread, or in control_free if that thread has ended. May be called
  * from any thread. */
 void control_task(struct control *c, void (*task)(struct control *c, void *arg), void *arg);
+
+/* fitness.c */
+void fitness_open(struct control *c);
+void fitness_free(struct control *c);
+void fitness_tick(struct control *c, int64_t now_ms);
+void fitness_look(const struct control *c, struct member_now *now);
+bool fitness_is_disk_stuck(const struct control *c);
 
 /* step.c */
 /* Passes an event to the core. Its effects are executed at the end of this loop iteration. */

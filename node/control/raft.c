@@ -158,6 +158,14 @@ static void on_changed(void *arg, enum raft_node_outcome o, const char *text)
     mem_free(a);
 }
 
+static uint64_t voter_of_node(const struct control *c, int32_t node)
+{
+    for (size_t i = 0; node && i < c->raft_seen.servers_n; i++)
+        if (c->raft_seen.server[i].node == node && c->raft_seen.server[i].votes)
+            return c->raft_seen.server[i].raft_id;
+    return 0;
+}
+
 void state_ask(struct control *c, struct member_effect *e)
 {
     struct asked *a = MEM_NEW(struct asked);
@@ -174,7 +182,7 @@ void state_ask(struct control *c, struct member_effect *e)
     else if (e->kind == MEMBER_DO_REMOVE)
         rc = raft_node_remove(c->raft, e->raft_id, on_changed, a, &err);
     else
-        rc = raft_node_transfer(c->raft, 0, on_changed, a, &err);
+        rc = raft_node_transfer(c->raft, voter_of_node(c, e->node), on_changed, a, &err);
     if (rc == 0)
         return;
     /* Leadership went after the core had spoken: it hears so, and nothing is lost. */
@@ -301,6 +309,25 @@ static void on_send(void *arg, uint64_t to_id, const char *to_address, const str
 
 /* ---- Messages in ---- */
 
+/* Raft stores a new term or a vote before it returns. On a stuck disk that would stop this thread,
+ * and the node would not learn that its leaderships have moved. Raft tolerates lost messages. */
+static bool would_wait_for_disk(struct control *c, const struct raft_message *m)
+{
+    uint64_t term;
+    if (!fitness_is_disk_stuck(c))
+        return false;
+    if (m->type == RAFT_IO_APPEND_ENTRIES)
+        term = m->append_entries.term;
+    else if (m->type == RAFT_IO_APPEND_ENTRIES_RESULT)
+        term = m->append_entries_result.term;
+    else
+        return true;
+    if (term <= raft_node_position(c->raft).term)
+        return false;
+    c->raft_missed_term = term;
+    return true;
+}
+
 void state_message(struct control *c, int32_t from, struct slice body, bool chunk)
 {
     if (!c->raft || body.n < PREFIX_BYTES || body.n < PREFIX_BYTES + (size_t)body.p[16])
@@ -326,6 +353,10 @@ void state_message(struct control *c, int32_t from, struct slice body, bool chun
                   LOG_T("why", err.msg));
     if (rc < 0 || (chunk && rc == 0))
         return;
+    if (would_wait_for_disk(c, &m)) {
+        raft_wire_release(&m);
+        return;
+    }
     m.server_id = from_id;
     m.server_address = address;
     raft_node_receive(c->raft, &m);

@@ -216,6 +216,17 @@ static void add_appends(const struct raft_node_metrics *r, struct metric_set *ou
     metric_add_histogram(out, (double)r->append_us_sum / 1e6, NULL, 0, bucket, BUCKETS);
 }
 
+static void add_slow_nodes(const struct control_facts *f, struct metric_set *out)
+{
+    for (const struct controller_node *n = f->node; n < f->node + f->nodes_n; n++) {
+        char id[12];
+        if (!n->alive || !n->slow)
+            continue;
+        (void)snprintf(id, sizeof id, "%d", n->id);
+        METRIC_ADD(out, 1, slice_str(id), slice_str(symptom_name(n->evidence.kind)));
+    }
+}
+
 void control_metrics(struct control *c, struct metric_set *out)
 {
     struct control_facts f;

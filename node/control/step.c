@@ -23,6 +23,8 @@ static void look_at_raft(const struct control *c, struct member_raft *out)
     out->commit_index = at.commit_index;
     out->last_index = at.last_index;
     out->leader_id = raft_node_leader(c->raft, &address);
+    if (at.term < c->raft_missed_term && out->state == MEMBER_FOLLOWER)
+        out->leader_id = 0; /* heartbeats will find the new one */
     out->leader = out->leader_id ? member_node_of(c->member, out->leader_id, address) : -1;
     out->servers_n = raft_node_members(c->raft, member, RAFT_NODE_MEMBERS_MAX);
     for (size_t i = 0; i < out->servers_n; i++)
@@ -51,9 +53,7 @@ static void look(struct control *c, struct member_now *now)
                                .wall_ms = thread_wall_ms(),
                                .raft = c->raft_seen};
     now->raft.open = c->raft != NULL;
-    if (c->data_runs)
-        c->config.hooks.health(c->config.hooks.arg, &now->data_age_ms, &now->disk_age_ms,
-                               &now->full);
+    fitness_look(c, now);
 }
 
 void control_measure(struct control *c, uint64_t start_ns)

@@ -326,6 +326,8 @@ void fetch_answer(struct broker *b, struct request_row *row)
         resp.catalogue_version = (int64_t)b->view->version;
         resp.primary_term = b->view->site.status.term;
     }
+    if (work->follower >= 0 && view_allows(b->view, FEATURE_FITNESS))
+        resp.held_ms = (int32_t)(b->now_ms - row->received_ms);
     if (req->reports_state)
         resp.catalogue_version = (int64_t)b->view->version;
     resp.session_id = fetch_session_id(work->session);

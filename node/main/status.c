@@ -154,11 +154,15 @@ static void put_heard(struct json_writer *w, const struct control_facts *f)
     json_begin_array(w);
     for (size_t i = 0; i < f->nodes_n; i++) {
         const struct controller_node *n = &f->node[i];
+        char evidence[SYMPTOM_TEXT_BYTES];
+        symptom_describe(&n->evidence, evidence);
         json_begin_object(w);
         json_member_known(w, "node", n->id);
         json_member_bool(w, "alive", n->alive);
         json_member_bool(w, "fenced", n->fenced);
         json_member_bool(w, "slow", n->slow);
+        if (*evidence)
+            json_member_cstr(w, "slow_reason", evidence);
         json_member_bool(w, "disk_full", n->full);
         json_name(w, "heard_ago_ms");
         json_put_int(w, n->heard_ago_ms);
@@ -244,6 +248,19 @@ static void alarm_partitions(struct alarms *out, const struct view_counts *c)
                     COUNT_AND_FIRST(c->under_min_isr, c->first_under_min_isr));
 }
 
+static void alarm_slow(struct alarms *out, const struct controller_node *n)
+{
+    char evidence[SYMPTOM_TEXT_BYTES];
+    symptom_describe(&n->evidence, evidence);
+    ALARM_RAISE(NODE_SLOW, out, n->id);
+    if (n->rank == FITNESS_FIT)
+        ALARM_RAISE(NODE_SLOW_WITH_OTHERS, out, n->id, evidence);
+    else if (n->rank == FITNESS_RECOVERING)
+        ALARM_RAISE(NODE_RECOVERING, out, n->id, evidence);
+    else
+        ALARM_RAISE(NODE_EXCLUDED, out, n->id, evidence);
+}
+
 /* What the controller hears of the others. */
 static void alarm_nodes(struct alarms *out, const struct control_facts *f)
 {
@@ -252,7 +269,7 @@ static void alarm_nodes(struct alarms *out, const struct control_facts *f)
         if (n->alive && n->full)
             ALARM_RAISE(DISK_FULL, out, n->id);
         else if (n->alive && n->slow)
-            ALARM_RAISE(NODE_SLOW, out, n->id);
+            alarm_slow(out, n);
     }
 }
 

@@ -112,6 +112,14 @@ foreach(name IN ITEMS store_wipe_begin erase_from_replicated erase_guard_repair 
   target_link_options(cluster_sim PRIVATE "LINKER:--wrap=${name}")
 endforeach()
 
+# Slow and hung disks, and bad networks.
+target_sources(cluster_sim PRIVATE illness.c)
+foreach(name IN ITEMS exclusions_keep_out controller_should_resign)
+  target_link_options(cluster_sim PRIVATE "LINKER:--wrap=${name}")
+endforeach()
+add_test(NAME cluster_sim_illness COMMAND cluster_sim --illness --count 10 --quiet)
+set_tests_properties(cluster_sim_illness PROPERTIES TIMEOUT 600 LABELS "unit;slow")
+
 # Each seed chooses its own features. The first ones are played twice, which checks determinism, and
 # some of them once more with sanitizers. The others are divided so that they run side by side.
 set(first_seeds --count 4 --twice)

@@ -4,6 +4,7 @@
 #include "harness/cluster_calls.h"
 #include "harness/damage.h"
 #include "harness/exact.h"
+#include "harness/illness.h"
 #include "harness/sim_gateway.h"
 #include "harness/tiered.h"
 #include "harness/workload.h"
@@ -530,7 +531,10 @@ static void play_disk(struct cluster *c, struct sim_node *n)
     if (n->broker &&
         (c->options.seed + (uint64_t)(n - c->node)) % 2) /* its journal's syncs overlap */
         store_set_sync_ns(n->broker->store, 1000000);
-    if (sim_disk_step(n->disk, &id, &status) && id)
+    int64_t wait_us = illness_disk_wait_us(c, n);
+    if (wait_us)
+        cluster_push(c, (struct item){.kind = ITEM_DISK, .node = n->at, .life = n->life}, wait_us);
+    else if (sim_disk_step(n->disk, &id, &status) && id)
         cluster_event(c, n, &(struct event){.kind = EVENT_DISK_DONE, .id = id, .status = status});
 }
 

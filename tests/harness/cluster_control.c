@@ -1,6 +1,7 @@
 /* The control plane of each simulated node: the core that ships (member/member.h), with Raft,
  * links, broker and disk played around it. Also the operator who lets a node in again whose folder
  * was lost. */
+#include "harness/illness.h"
 #include "harness/sim_gateway.h"
 
 #include <stdio.h>
@@ -31,6 +32,7 @@ static void look(const struct cluster *c, const struct sim_node *n, struct membe
                                .time_ms = node_time_ms(c, n),
                                .wall_ms = node_wall_ms(c, n)};
     raft_look(c, n, &now->raft);
+    illness_look(n, now);
 }
 
 static void begin_serving(struct cluster *c, struct sim_node *n, struct member_effect *e)
@@ -245,6 +247,7 @@ void control_turn(struct cluster *c, struct sim_node *n)
 
 void control_tick(struct cluster *c, struct sim_node *n)
 {
+    illness_measure(c, n);
     control_event(c, n, &(struct member_event){.kind = MEMBER_ON_TICK});
     cluster_push(c, (struct item){.kind = ITEM_CONTROL, .node = n->at, .life = n->life},
                  cluster_between(c, TICK_US * 9 / 10, TICK_US * 11 / 10));

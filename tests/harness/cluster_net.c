@@ -2,6 +2,7 @@
  * it is mended or somebody gives up. */
 #include "harness/cluster_calls.h"
 #include "harness/damage.h"
+#include "harness/illness.h"
 #include "harness/sim_gateway.h"
 
 enum { GIVES_UP_US = 3000000, HELD_US = 5000 };
@@ -58,7 +59,7 @@ struct sim_conn *net_open(struct cluster *c, int server, int client_node)
 void net_put(struct cluster *c, struct sim_conn *k, int direction, struct buf *frame)
 {
     struct piece *p = MEM_NEW(struct piece);
-    int64_t at = c->now_us + cluster_between(c, 30, 600);
+    int64_t at = c->now_us + cluster_between(c, 30, 600) + illness_loss_us(c, k);
     if (k->remote)
         at += cluster_between(c, c->wan.latency_us / 2, c->wan.latency_us) +
               c->wan.byte_us * (int64_t)frame->n;
@@ -195,6 +196,8 @@ static bool net_passes(const struct cluster *c, const struct sim_conn *k, int di
 {
     if (k->client < 0)
         return !k->remote || net_wan_passes(c, k->server, k->remote);
+    if (illness_blocks(c, k))
+        return false;
     /* TCP needs both directions: what is not acknowledged is not followed by more. */
     return direction == TO_SERVER
                ? nodes_linked(c, k->client, k->server) && nodes_linked(c, k->server, k->client)

@@ -2,6 +2,7 @@
  * can reach both ways; it is replaced one to two election time-outs after it lost it, and finds out
  * by itself in the same time, so for a while two nodes may think that they lead. What a deposed
  * leader had proposed is committed or lost by chance. Raft itself is played by raft_sim. */
+#include "harness/illness.h"
 #include "harness/tiered.h"
 #include "harness/workload.h"
 
@@ -177,8 +178,10 @@ void raft_commit(struct cluster *c, struct sim_node *n)
 {
     if (!n->raft.first || c->leader != n->at)
         return; /* told when it steps down */
-    if (!reaches_majority(c, n)) {
-        cluster_push(c, (struct item){.kind = ITEM_COMMIT, .node = n->at, .life = n->life}, 5000);
+    bool waits_for_disk = illness_disk_wait_us(c, n) > 0;
+    if (waits_for_disk || !reaches_majority(c, n)) {
+        cluster_push(c, (struct item){.kind = ITEM_COMMIT, .node = n->at, .life = n->life},
+                     waits_for_disk ? 2000 : 5000);
         return;
     }
     struct sim_proposal *p = take_proposal(&n->raft);
@@ -388,12 +391,20 @@ static void begin_change(struct cluster *c, struct sim_node *n, const struct mem
 
 /* ---- what the control plane asks for ---- */
 
+static void take_over(struct cluster *c, uint64_t node)
+{
+    if ((int)node != c->leader && reaches_majority(c, &c->node[node]))
+        elect(c, &c->node[node]);
+}
+
 void raft_carry(struct cluster *c, struct sim_node *n, struct member_effect *e)
 {
     if (e->kind == MEMBER_DO_LEADER_LOST) {
         int at = server_of(c, e->raft_id);
         if (at >= 0 && c->server[at].node == c->leader && !c->node[c->leader].up)
             c->elect_us = c->now_us + cluster_between(c, 5000, 60000);
+    } else if (e->kind == MEMBER_DO_TRANSFER && e->node) {
+        cluster_after(c, cluster_between(c, 2000, 20000), take_over, (uint64_t)e->node - 1);
     } else if (e->kind != MEMBER_DO_PROPOSE) {
         begin_change(c, n, e);
     } else if (n->raft.state != MEMBER_READY) {

@@ -21,6 +21,7 @@ from cluster import Cluster
 from damage import LINES, change
 from deleting import apply, writ
 from faults import DAY, Clocks, Faulty
+from fitness import Stallable
 from groups import Member
 from issuer import Issuer
 from kafka import KafkaConsumer, KafkaProducer, TopicPartition
@@ -496,6 +497,17 @@ def test_cluster_has_a_slow_follower() -> set[str]:
             node.wait(lambda: len(c.partition("t", at=leader)["isr"]) == 3)
 
         p.fire("WritFollowerAtTheEdge", by=fall_behind, repeat=True)
+        return p.fired
+
+
+@fires("WritNodeSlow")
+def test_cluster_has_a_hung_disk() -> set[str]:
+    with Stallable(*settings()) as c, watch(c) as p:
+        hung = others(c.status["controller"])[0]
+        p.scrape()
+        p.fire("WritNodeSlow", by=lambda: c.stall(hung, 12))
+        c.stall(hung, 0)
+        p.end("WritNodeSlow")
         return p.fired
 
 

@@ -5,7 +5,7 @@ set(slow_cases # too long for tests/run
     "^(activity|cluster|compaction|completeness|console_files|consumer_admin|credentials|daily_work|decoding)[.]"
     "^(deleting|events_queue|flows|formation|frameworks|group_pages|history_readers|key_files|logins|oauth)[.]"
     "^(pages_kubernetes|proofs|queues|relay|removal|rescue|rescue_faults|retries|rights|sessions|sign_on)[.]"
-    "^(signed_groups|stalls|tls|tracing|tracing_failures|webhooks)[.]"
+    "^(fitness|signed_groups|stalls|tls|tracing|tracing_failures|webhooks)[.]"
     "^(personal|erasure)_" "^placement[.]"
     "^approvals[.](joins|nobody)" "^asyncapi[.]large"
     "^backup_(beside|damage|faults|history|idle|outdated|refill|transactions)[.]"

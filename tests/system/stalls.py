@@ -3,12 +3,12 @@ import contextlib
 import os
 import signal
 import socket
-import struct
 import sys
 import time
 from collections.abc import Callable
 
 from cluster import Cluster
+from fitness import Stallable
 
 import node
 
@@ -63,20 +63,11 @@ def test_the_timeout_is_for_silence_and_not_for_a_crash() -> None:
 
 def test_heartbeats_do_not_wait_for_the_disk() -> None:
     """The node has an audit record and a log line to write, and the disk stalls for longer than the timeout."""
-    c = Cluster("--governance", "off")
-    c.env["DEV_CLUSTER_WRAP"] = f"env LD_PRELOAD={os.environ['FAULT_IO']} FAULT_STALL={c.base}/stall-%i"
-
-    def stall_disk(number: int, seconds: float) -> None:
-        with open(os.open(f"{c.base}/stall-{number}", os.O_WRONLY | os.O_CREAT), "wb") as f:
-            f.write(struct.pack("q", int((time.monotonic() + seconds) * 1000)))
-
-    for number in 1, 2, 3:
-        stall_disk(number, 0)
-    with c:
+    with Stallable("--governance", "off") as c:
         for attempt in range(3):
             stalled = controller(c) % 3 + 1
             before, won, end = fences(c, 1), elections(c), time.monotonic() + 5
-            stall_disk(stalled, 4.5)
+            c.stall(stalled, 4.5)
             host, port = c.node(stalled)["peer"].split(":")
             with socket.create_connection((host, int(port)), 60) as s, contextlib.suppress(OSError):
                 s.sendall(b"not a handshake\r\n\r\n")

@@ -26,6 +26,7 @@ static void fetcher_fail(struct broker *b, struct fetcher *f, const char *why, b
     if (f->failures == 0) /* once, not at each attempt */
         log_event(LOG_INFO, "broker", "no answer of a leader", LOG_I("node", f->node),
                   LOG_T("why", why));
+    fetcher_link_failed(b, f);
     sent_drop(f, f->sent_n);
     f->open = false;
     f->session_id = 0;
@@ -71,6 +72,8 @@ static void fetcher_take(struct broker *b, struct fetcher *f, struct buf *frame)
         return;
     }
     sent_drop(f, 1);
+    fetcher_link_answered(b, f, &sent, ((const struct wire_fetch_response *)resp)->held_ms,
+                          frame->n);
     f->open = true;
     if (fetched_take(b, f, sent.correlation_id, resp, frame)) {
         if (sent.full && !(f->sent_n > 0 && f->sent[0].full)) {
@@ -130,7 +133,7 @@ void fetchers_step(struct broker *b)
         struct fetcher *f = *at;
         if (f->wake_ms <= b->now_ms)
             fetcher_step(b, f);
-        if (f->partitions_n == 0 && f->sent_n == 0) {
+        if (f->partitions_n == 0 && f->sent_n == 0 && !fetcher_link_probe(b, f)) {
             broker_effect(b, EFFECT_PEER_CLOSE)->node = f->node; /* not needed */
             *at = f->next;
             mem_free(f->gone);

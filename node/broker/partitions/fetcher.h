@@ -43,6 +43,8 @@ struct fetcher {
     int64_t again_ms;  /* no request before */
     int64_t wake_ms;   /* when to look at it again; INT64_MAX: when something happens */
     uint32_t failures; /* of the connection, in a row */
+    int64_t unanswered_since_ms; /* of the first request that failed since the last response */
+    struct recent_seconds late;
 };
 
 enum { FETCH_VERSION = 16 };
@@ -75,6 +77,8 @@ void fetchers_free(struct broker *b);
 
 /* A Fetch of all that may be fetched, if there is anything. */
 void fetcher_send(struct broker *b, struct fetcher *f, const struct view_node *to);
+/* An empty Fetch without a session, to which the leader responds at once. */
+void fetcher_send_empty(struct broker *b, struct fetcher *f, const struct view_node *to);
 /* While a Fetch is under way: what the disk has done since, if it has done anything. */
 void fetcher_tell(struct broker *b, struct fetcher *f, const struct view_node *to);
 
@@ -83,6 +87,15 @@ void fetcher_tell(struct broker *b, struct fetcher *f, const struct view_node *t
 int32_t copy_max_bytes(const struct broker *b, const struct partition *p); /* of one Fetch */
 /* An answer brought so many bytes, 0 too: it may have to rest. */
 void copy_took(struct broker *b, struct partition *p, size_t n);
+
+/* ---- fetcher_link.c: the quality of the connection ---- */
+
+/* held_ms: how long the leader kept the request; -1: unknown. */
+void fetcher_link_answered(const struct broker *b, struct fetcher *f, const struct fetch_sent *sent,
+                           int32_t held_ms, size_t size_bytes);
+void fetcher_link_failed(const struct broker *b, struct fetcher *f); /* before `sent` is emptied */
+/* For a fetcher with neither partitions nor requests. Returns true if it must be kept. */
+bool fetcher_link_probe(struct broker *b, struct fetcher *f);
 
 /* ---- fetched.c: answers of leaders ---- */
 

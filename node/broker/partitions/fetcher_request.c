@@ -156,6 +156,17 @@ void fetcher_tell(struct broker *b, struct fetcher *f, const struct view_node *t
     request_send(b, f, to, &req);
 }
 
+void fetcher_send_empty(struct broker *b, struct fetcher *f, const struct view_node *to)
+{
+    struct wire_fetch_request req = wire_fetch_request_default;
+    f->sent[f->sent_n++] = (struct fetch_sent){
+        .correlation_id = ++f->correlation_id,
+        .deadline_ms = b->now_ms + b->config.replica_wait_ms + BROKER_PEER_GRACE_MS,
+        .full = true,
+    };
+    request_send(b, f, to, &req);
+}
+
 void fetcher_send(struct broker *b, struct fetcher *f, const struct view_node *to)
 {
     struct wire_fetch_request req = wire_fetch_request_default;

@@ -3,10 +3,21 @@
  * broker and carries what many partitions wish. */
 #include "broker/partitions/isr.h"
 #include "broker/catalogue_wait.h"
+#include "broker/fitness.h"
 #include "broker/partitions/offsets.h"
 
 #include "base/log.h"
 #include "catalogue/limits.h"
+
+struct isr_candidates {
+    const struct broker *b;
+    const struct partition *p;
+};
+
+void broker_set_exclusions(struct broker *b, const struct exclusions *e)
+{
+    b->partitions.exclusions = *e;
+}
 
 static struct partition *isr_partition(const struct broker *b, const struct isr_wish *w)
 {
@@ -15,17 +26,20 @@ static struct partition *isr_partition(const struct broker *b, const struct isr_
     return p && p->lead && p->leader_epoch == w->proposal.leader_epoch ? p : NULL;
 }
 
-/* Registered and not fenced; a node that is being drained may still catch up. */
+/* Registered, and neither fenced nor excluded; a node that is being drained may still catch up. */
 static bool isr_eligible(void *arg, int32_t node, uint64_t *broker_epoch)
 {
-    const struct broker *b = arg;
+    const struct broker *b = ((const struct isr_candidates *)arg)->b;
+    const struct partition *p = ((const struct isr_candidates *)arg)->p;
     if (node == b->config.node_id) {
         *broker_epoch = b->broker_epoch;
         return true;
     }
     const struct view_node *n = view_node_by_id(b->view, node);
     *broker_epoch = n ? n->broker_epoch : 0;
-    return n && !n->fenced;
+    return n && !n->fenced &&
+           !exclusions_keep_out(&b->partitions.exclusions, node, p->view->isr, p->view->isr_n,
+                                p->topic->view->min_insync_replicas);
 }
 
 /* The return of a node changes thousands of ISRs, whose lines would displace all others. */
@@ -40,7 +54,9 @@ void isr_look(struct broker *b, struct partition *p)
         return;
     MEM_ROOM(b->partitions.isr_wish, b->partitions.isr_wishes, b->partitions.isr_wish_cap, 8);
     struct isr_wish *w = &b->partitions.isr_wish[b->partitions.isr_wishes];
-    bool wishes = replica_leader_propose(p->lead, isr_eligible, b, b->now_ms, &w->proposal);
+    struct isr_candidates candidates = {.b = b, .p = p};
+    bool wishes =
+        replica_leader_propose(p->lead, isr_eligible, &candidates, b->now_ms, &w->proposal);
     offsets_watermark(b, p); /* a doubt may have ended */
     if (!wishes)
         return;

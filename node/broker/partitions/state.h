@@ -10,6 +10,7 @@
 #include "broker/partitions/once/once_state.h"
 #include "broker/partitions/usage_state.h"
 #include "broker/pending.h"
+#include "catalogue/fitness.h"
 #include "timer/deadline.h"
 
 #include <sys/queue.h>
@@ -105,6 +106,7 @@ struct partitions {
     struct isr_wish *isr_wish; /* owned; the first isr_sent are with the catalogue */
     size_t isr_wishes, isr_wish_cap, isr_sent;
     int64_t isr_sweep_ms; /* of the next search for lagging followers */
+    struct exclusions exclusions;
     struct history_reports history;
     struct comparisons comparisons;
     struct positions_inquiry positions;

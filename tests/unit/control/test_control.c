@@ -83,10 +83,11 @@ static void on_lease(void *arg, int64_t until_boot_ms)
     atomic_fetch_add(&((struct node *)arg)->leases, 1);
 }
 
-static void on_health(void *arg, uint32_t *data_age_ms, uint32_t *disk_age_ms, bool *full)
+static void on_health(void *arg, uint32_t *data_age_ms, struct disk_timings *journal, bool *full)
 {
     (void)arg;
-    *data_age_ms = *disk_age_ms = 0;
+    *data_age_ms = 0;
+    *journal = (struct disk_timings){0};
     *full = false;
 }
 

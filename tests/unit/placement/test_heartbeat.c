@@ -99,6 +99,39 @@ static void test_answer(void **state)
     }
 }
 
+static void test_vitals_and_diagnoses(void **state)
+{
+    (void)state;
+    struct heartbeat h = example(), heard;
+    struct heartbeat_answer a = {.has_diagnoses = true,
+                                 .diagnoses = {.wants_probes = true, .n = 1}},
+                            told;
+    struct bytes b = {0};
+    h.has_vitals = true;
+    h.vitals = (struct vitals_report){1, 2, 3, {2, {{4, 5, 6}, {7, 8, 9}}}};
+    check(&h);
+    heartbeat_encode(&h, &b);
+    assert_true(heartbeat_decode(bytes_slice(&b), &heard) && heard.has_vitals);
+    assert_true(heard.vitals.sync_us == 1 && heard.vitals.paused_s == 2);
+    assert_true(heard.vitals.unanswered_ms == 3 && heard.vitals.links.n == 2);
+    assert_memory_equal(heard.vitals.links.item, h.vitals.links.item, sizeof h.vitals.links.item);
+    bytes_clear(&b);
+    a.diagnoses.item[0] =
+        (struct diagnosis){3, FITNESS_ILL, {SYMPTOM_DISK_SLOW, 4, 5, 6, false}, 7, 8};
+    heartbeat_answer_encode(&a, &b);
+    assert_true(heartbeat_answer_decode(bytes_slice(&b), &told) && told.has_diagnoses);
+    const struct diagnosis *d = told.diagnoses.item;
+    assert_true(told.diagnoses.wants_probes && told.diagnoses.n == 1);
+    assert_true(d->node == 3 && d->rank == FITNESS_ILL && d->ban_ms == 7 && d->left_ms == 8);
+    assert_true(d->evidence.kind == SYMPTOM_DISK_SLOW && d->evidence.value == 4);
+    assert_true(d->evidence.usual == 5 && d->evidence.peer == 6);
+    for (size_t n = 0; n < b.n; n++)
+        assert_false(heartbeat_answer_decode(slice_of(b.p, n), &told));
+    b.p[b.n - 21] = SYMPTOM_KINDS;
+    assert_false(heartbeat_answer_decode(bytes_slice(&b), &told));
+    bytes_free(&b);
+}
+
 static void test_clock(void **state)
 {
     (void)state;
@@ -116,6 +149,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {cmocka_unit_test(test_heartbeat),
                                        cmocka_unit_test(test_flags_of_0_2_0),
+                                       cmocka_unit_test(test_vitals_and_diagnoses),
                                        cmocka_unit_test(test_answer), cmocka_unit_test(test_clock)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
