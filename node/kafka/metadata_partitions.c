@@ -3,7 +3,6 @@
 #include "kafka/restoring.h"
 
 #include "base/codec.h"
-#include "catalogue/limits.h"
 #include "wire/array_writer.h"
 
 enum {
@@ -11,8 +10,9 @@ enum {
     VERSION_EPOCH = 7,
     FIXED_BYTES = 32, /* of an encoded partition without its node IDs, at most */
     ONLINE_SLOTS = 128,
+    NODES_MAX =
+        126, /* in a list: more than the catalogue allows, and its compact count is one byte */
 };
-_Static_assert(2 * CATALOGUE_REPLICAS_MAX + 1 < 128, "a compact count of nodes takes one byte");
 
 struct metadata_partitions {
     const struct broker *b;
@@ -71,7 +71,7 @@ static uint8_t *put_nodes(uint8_t *at, bool flexible, const int32_t *id, int32_t
 static uint8_t *put_offline(uint8_t *at, bool flexible, const struct metadata_partitions *m,
                             const struct view_partition *p)
 {
-    int32_t offline[2 * CATALOGUE_REPLICAS_MAX];
+    int32_t offline[NODES_MAX];
     int32_t n = 0;
     for (int32_t i = 0; i < p->replicas_n; i++)
         if (!is_online(m, p->replicas[i]))
@@ -92,8 +92,7 @@ static void write_partitions(const struct wire_array_writer *self, bool flexible
         int32_t leader = hidden ? -1 : p->leader;
         /* librdkafka validates its position only if the leader appears with a new epoch. */
         int32_t epoch = p->leader_epoch - (hidden && p->leader_epoch > 0);
-        ASSERT(p->replicas_n <= 2 * CATALOGUE_REPLICAS_MAX &&
-               p->isr_n <= 2 * CATALOGUE_REPLICAS_MAX);
+        ASSERT(p->replicas_n <= NODES_MAX && p->isr_n <= NODES_MAX);
         bytes_reserve(out, FIXED_BYTES + sizeof(int32_t) * (size_t)(2 * p->replicas_n + p->isr_n));
         uint8_t *at = out->p + out->n;
         be16_put(at, leader < 0 ? WIRE_E_LEADER_NOT_AVAILABLE : 0);
