@@ -2,6 +2,10 @@
 #include "broker/partitions/repair/repair_state.h"
 
 #include "base/log.h"
+#include "base/minmax.h"
+
+/* A read of the background scrub counts as at least this size, or this time if that is less. */
+enum { READ_LEAST_BYTES = 256 << 10, READ_LEAST_US = 32000 };
 
 struct scrub_work {
     struct work work;
@@ -112,6 +116,14 @@ void scrub_step(struct broker *b)
     broker_effect(b, EFFECT_WORK)->work = &w->work;
 }
 
+/* A read of a small file costs the disk as much as a larger one. */
+static int64_t cost_us(const struct broker *b, uint64_t bytes)
+{
+    double byte_us = 1e6 / (double)b->config.scrub_bytes;
+    int64_t least_us = min_i64((int64_t)(READ_LEAST_BYTES * byte_us), READ_LEAST_US);
+    return max_i64((int64_t)((double)bytes * byte_us), least_us);
+}
+
 void scrub_worked(struct broker *b, struct work *work)
 {
     ASSERT(b->partitions.scrubber->busy);
@@ -122,8 +134,7 @@ void scrub_worked(struct broker *b, struct work *work)
     s->busy = false;
     if (w->kind == SCRUB_BACKGROUND) {
         int64_t now_us = b->now_ms * 1000;
-        s->paid_us = (s->paid_us > now_us ? s->paid_us : now_us) +
-                     (int64_t)((double)bytes * 1e6 / (double)b->config.scrub_bytes);
+        s->paid_us = (s->paid_us > now_us ? s->paid_us : now_us) + cost_us(b, bytes);
     }
     work_free(work);
 }
