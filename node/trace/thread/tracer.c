@@ -4,6 +4,7 @@
 #include "base/check.h"
 #include "base/log.h"
 #include "base/mem.h"
+#include "base/minmax.h"
 #include "broker/erasure_parts.h"
 #include "threads/worker.h"
 #include "trace/thread/erasing.h"
@@ -18,7 +19,10 @@ enum {
     STEP_BYTES = 4 << 20,
     FREE_LEAST_BYTES = 64 << 20, /* more than one step writes */
     ROUND_MS = 1000,
-    IDLE_ROUND_MS = 8000,
+    IDLE_ROUNDS = 8,
+    /* A round visits every replica, so a node with many of them has longer rounds. */
+    REPLICAS_PER_MS = 2,
+    ROUND_MAX_MS = 16000,
     SAVE_COMMITS_MS = 60000,
     WARN_MS = 600000,
     /* While records arrive, a smaller backlog is indexed only in every so many rounds. */
@@ -161,10 +165,15 @@ static bool may_build(struct tracer *t)
     return room;
 }
 
+static int64_t round_ms(const struct tracer *t)
+{
+    return min_i64(max_i64((int64_t)t->state.list.n / REPLICAS_PER_MS, ROUND_MS), ROUND_MAX_MS);
+}
+
 /* Returns how long to wait before the next call. */
 static uint64_t work(struct tracer *t, int64_t *pause_ms)
 {
-    if (!t->state.list.view || thread_steady_ms() - t->listed_ms >= ROUND_MS) {
+    if (!t->state.list.view || thread_steady_ms() - t->listed_ms >= round_ms(t)) {
         t->listed_ms = thread_steady_ms();
         if (!begin_round(t))
             return ROUND_MS * UINT64_C(1000000);
@@ -178,7 +187,9 @@ static uint64_t work(struct tracer *t, int64_t *pause_ms)
     t->rest_ns = 0;
     measure_backlog(t);
     index_release_memory(t->state.index);
-    *pause_ms = t->is_busy ? ROUND_MS : backoff_next_ms(*pause_ms, ROUND_MS, IDLE_ROUND_MS);
+    int64_t least_ms = round_ms(t);
+    *pause_ms =
+        t->is_busy ? least_ms : backoff_next_ms(*pause_ms, least_ms, IDLE_ROUNDS * least_ms);
     return (uint64_t)*pause_ms * 1000000;
 }
 
