@@ -191,7 +191,8 @@ void fallback_tell(struct place *p, const char *where)
         if (fallback_read(p, level, &m, &ignored) == 0)
             (void)fprintf(stderr,
                           "Note: %s is the last backup that release %s can restore, as of %s. Its "
-                          "records do not expire; writ backup --forget-fallback removes it.\n",
+                          "records do not expire, and DeleteRecords does not apply to them; "
+                          "writ backup --forget-fallback removes it.\n",
                           fallback_location(where, level, &m.arena), level_release(level),
                           TIME_TEXT(m.finished_ms));
         manifest_free(&m);
