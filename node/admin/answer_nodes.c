@@ -1,7 +1,6 @@
 /* The nodes and jobs as the controller sees them, and changes of cluster membership. */
 #include "admin/ask.h"
 #include "catalogue/access/tokens.h"
-#include "placement/moves.h"
 #include "threads/thread.h"
 
 static void put_node(struct json_writer *w, const struct controller_node *n)

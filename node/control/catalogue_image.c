@@ -28,7 +28,7 @@ void keep_tick(struct control *c, int64_t now_ms)
 {
     uint64_t version = catalogue_version(member_catalogue(c->member));
     if (version == c->kept_version || now_ms < c->keep_again_ms || !c->raft || !c->serving ||
-        raft_node_role(c->raft) == RAFT_NODE_VOTER || member_is_applying(c->member))
+        control_is_voter(c) || member_is_applying(c->member))
         return;
     struct keep_task *t = MEM_NEW(struct keep_task);
     t->dir_fd = c->config.dir_fd;

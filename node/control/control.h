@@ -17,6 +17,7 @@
 #include "identity/cluster_file.h"
 #include "link/link.h"
 #include "placement/controller.h"
+#include "placement/moves.h"
 #include "raft/node.h"
 
 struct control;
@@ -140,7 +141,7 @@ struct control_cluster {
     size_t nodes_n;
     const struct controller_job *job;
     size_t jobs_n;
-    const struct controller_move *move; /* placement/moves.h */
+    const struct controller_move *move;
     size_t moves_n;
     const struct raft_node_member *member;
     size_t members_n;

@@ -108,6 +108,14 @@ static inline int32_t control_self(const struct control *c)
     return c->config.bundle->identity.node_id;
 }
 
+/* Raft does not tell a voter that it was removed, so the catalogue is consulted too. */
+static inline bool control_is_voter(const struct control *c)
+{
+    const struct view_node *n = view_node_by_id(member_view(c->member), control_self(c));
+    return c->raft && raft_node_role(c->raft) == RAFT_NODE_VOTER &&
+           !(n && slice_eq_str(n->role, "observer"));
+}
+
 /* post.c: messages from other threads, handled by receive() in control.c. */
 enum message {
     MESSAGE_ASK,

@@ -1,7 +1,6 @@
 /* The control thread's data for status, metrics and the API. */
 #include "control/audit_copies.h"
 #include "control/internal.h"
-#include "placement/moves.h"
 
 #include <stdio.h>
 
@@ -84,7 +83,7 @@ static void show_clock(const struct control *c, struct control_facts *f)
 static void show_raft(struct control *c, struct control_facts *f)
 {
     f->ready = c->raft && raft_node_ready(c->raft);
-    f->voter = c->raft && raft_node_role(c->raft) == RAFT_NODE_VOTER;
+    f->voter = control_is_voter(c);
     f->members_n = 0;
     if (c->raft) {
         raft_node_metrics(c->raft, &f->raft);

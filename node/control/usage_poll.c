@@ -4,7 +4,6 @@
 #include "base/codec.h"
 #include "base/mem.h"
 #include "broker/usage.h"
-#include "placement/moves.h"
 #include "placement/usage.h"
 
 enum {

@@ -46,6 +46,9 @@ def test_a_dead_voter_is_replaced_and_returns_as_an_observer():
         c.call("start", str(dead), "--wait")
         wait(lambda: c.settled(4))
         assert c.consume("t") == ["first", "second"]
+        # Its Raft log still lists it as a voter. Like any observer, it must keep an image of the catalogue for a recovery.
+        wait(lambda: c.at(dead, "GET", "/v1/status?scope=node")[1]["role"] == "observer")
+        wait(lambda: Path(c.node(dead)["data"], "catalogue.image").exists())
         c.call("kill", str(min(others)))
         wait(lambda: dead in voters(c) and len(voters(c)) == 3, seen=lambda: nodes(c))
 
