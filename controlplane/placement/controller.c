@@ -33,19 +33,6 @@ static void tick(struct controller *c, int64_t now_ms)
 
 /* ---- members ---- */
 
-const struct member *controller_member_of(const struct controller *c, int32_t id)
-{
-    for (size_t i = 0; i < c->members_n; i++)
-        if (c->member[i].id == id)
-            return &c->member[i];
-    return NULL;
-}
-
-struct member *controller_member(struct controller *c, int32_t id)
-{
-    return (struct member *)(uintptr_t)controller_member_of(c, id);
-}
-
 static void take_members(struct controller *c)
 {
     for (size_t i = 0; i < c->view->nodes_n && c->members_n < NODES_MAX; i++) {
@@ -292,19 +279,6 @@ bool controller_enforced(const struct controller *c, uint64_t version, int64_t n
 
 /* ---- decisions ---- */
 
-struct request *controller_request(struct controller *c, enum request_kind kind, int32_t node)
-{
-    for (size_t i = 0; i < ASKS_MAX; i++) {
-        if (c->asked[i].id)
-            continue;
-        struct request *r = request_new(kind);
-        r->id = ++c->next_id;
-        c->asked[i] = (struct asked){.id = r->id, .kind = kind, .node = node};
-        return r;
-    }
-    return NULL;
-}
-
 void controller_asked(struct controller *c, const struct result *r, int64_t now_ms)
 {
     tick(c, now_ms);
@@ -338,14 +312,6 @@ static bool leads_replaceable(const struct controller *c, int32_t node)
         }
     }
     return false;
-}
-
-bool controller_prefers(const struct controller *c, int32_t node)
-{
-    const struct view_node *n = view_node_by_id(c->view, node);
-    const struct member *m = controller_member_of(c, node);
-    return n && m && !n->fenced && !n->draining && !m->stopping && m->heard_ms >= 0 &&
-           c->now_ms - m->heard_ms <= c->grace_ms && !member_is_unfit(m);
 }
 
 static int64_t silent_at_ms(const struct controller *c, const struct member *m)
