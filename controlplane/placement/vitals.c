@@ -67,7 +67,8 @@ static bool is_probe_due(const struct vitals *v, const struct vitals_input *in)
 {
     if (in->probe.age_ms || v->now_ms - v->probed_ms < SAMPLE_MS)
         return false;
-    if (in->is_suspected || v->disk_age_ms >= VITALS_STRAINED_MS || has_slowed(v))
+    if (in->is_suspected || max_i64(v->disk_age_ms, in->other_age_ms) >= VITALS_STRAINED_MS ||
+        has_slowed(v))
         return true;
     return v->now_ms - max_i64(v->sampled_ms, v->probed_ms) >= IDLE_PROBE_MS;
 }

@@ -28,6 +28,9 @@ struct disk_timings {
 struct vitals_input {
     uint32_t data_age_ms;
     struct disk_timings journal, probe;
+    /* Of a write to a segment or to Raft's log. These can be slow on a good disk, so they only
+     * start probes. */
+    int64_t other_age_ms;
     bool is_suspected; /* the controller wants probes from this node */
 };
 

@@ -22,6 +22,7 @@
 
 struct control;
 struct broker;
+struct runtime_health;
 
 /* Hooks come on the control thread and must not wait. */
 struct control_hooks {
@@ -39,7 +40,7 @@ struct control_hooks {
     void (*serving)(void *arg);
     /* This node's view counts as confirmed until then, on CLOCK_BOOTTIME. */
     void (*lease)(void *arg, int64_t until_boot_ms);
-    void (*health)(void *arg, uint32_t *data_age_ms, struct disk_timings *journal, bool *full);
+    void (*health)(void *arg, struct runtime_health *out);
     /* Asks for the broker's facts, to be given to control_report. */
     void (*want_report)(void *arg);
     /* Runs call(call_arg) on the data thread with the broker (runtime_ask_broker). */

@@ -3,12 +3,15 @@
 #include "control/internal.h"
 
 #include "base/mem.h"
+#include "base/minmax.h"
 #include "broker/fitness.h"
 #include "control/disk_probe.h"
+#include "runtime/runtime.h"
+#include "threads/log_output.h"
 
 enum {
     EXCHANGE_MS = 250,
-    RAFT_STUCK_MS = 1000, /* of a probe; Raft then avoids storing a term or vote */
+    STUCK_MS = 1000, /* of a probe; Raft and the log then avoid waiting for the disk */
 };
 
 struct fitness_watch {
@@ -18,6 +21,7 @@ struct fitness_watch {
     bool is_full;
     bool is_exchanging; /* the data thread owns `exchange` */
     int64_t exchange_ms;
+    int64_t committed_ms; /* when Raft last had no uncommitted entry */
     struct {
         struct exclusions exclusions;
         struct link_faults links;
@@ -70,17 +74,27 @@ void fitness_tick(struct control *c, int64_t now_ms)
 {
     struct fitness_watch *w = c->fitness;
     const struct diagnoses *diagnoses = member_diagnoses(c->member);
-    struct vitals_input in = {0};
+    struct runtime_health health;
     struct exclusions exclusions;
     if (!c->data_runs)
         return;
     diagnoses_exclusions(diagnoses, &exclusions);
-    c->config.hooks.health(c->config.hooks.arg, &in.data_age_ms, &in.journal, &w->is_full);
+    c->config.hooks.health(c->config.hooks.arg, &health);
+    w->is_full = health.full;
+    if (!w->committed_ms || c->raft_seen.commit_index >= c->raft_seen.last_index)
+        w->committed_ms = now_ms;
+    struct vitals_input in = {
+        .data_age_ms = health.data_age_ms,
+        .other_age_ms = max_i64(health.files_age_ms, now_ms - w->committed_ms),
+        .journal = {health.disk_age_ms, health.syncs, health.sync_ns},
+    };
     disk_probe_timings(w->probe, &in.probe);
     bool has_peers = member_view(c->member)->nodes_n > 1;
     in.is_suspected = has_peers && diagnoses_want_probes(diagnoses, control_self(c));
     if (vitals_step(&w->vitals, &in, now_ms) && has_peers)
         disk_probe_start(w->probe);
+    if (fitness_is_disk_stuck(c)) /* the data thread must stay able to redirect its clients */
+        log_output_queue_for(STUCK_MS);
     if (has_peers)
         begin_exchange(c, &exclusions, now_ms);
 }
@@ -97,5 +111,5 @@ void fitness_look(const struct control *c, struct member_now *now)
 
 bool fitness_is_disk_stuck(const struct control *c)
 {
-    return c->fitness->vitals.probe_age_ms >= RAFT_STUCK_MS;
+    return c->fitness->vitals.probe_age_ms >= STUCK_MS;
 }

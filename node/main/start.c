@@ -171,14 +171,9 @@ static void on_lease(void *arg, int64_t until_boot_ms)
     gateway_set_lease(n->events_http.gateway, until_boot_ms);
 }
 
-static void on_health(void *arg, uint32_t *data_age_ms, struct disk_timings *journal, bool *full)
+static void on_health(void *arg, struct runtime_health *out)
 {
-    struct node *n = arg;
-    struct runtime_health health;
-    runtime_health(n->runtime, &health);
-    *data_age_ms = health.data_age_ms;
-    *journal = (struct disk_timings){health.disk_age_ms, health.syncs, health.sync_ns};
-    *full = health.full;
+    runtime_health(((struct node *)arg)->runtime, out);
 }
 
 struct background {

@@ -457,6 +457,11 @@ static uint32_t age_ms(uint64_t since_ns, uint64_t now_ns)
     return ms < UINT32_MAX ? (uint32_t)ms : UINT32_MAX;
 }
 
+static uint32_t writer_age_ms(const struct runtime *rt, int queue, uint64_t now_ns)
+{
+    return age_ms(atomic_load(&writer_stats(rt->writer[queue])->since_ns), now_ns);
+}
+
 void runtime_health(const struct runtime *rt, struct runtime_health *out)
 {
     *out = (struct runtime_health){.full = atomic_load(&rt->full)};
@@ -471,6 +476,10 @@ void runtime_health(const struct runtime *rt, struct runtime_health *out)
     if (atomic_compare_exchange_strong(&asked->ping_sent_ns, &none, now_ns))
         post(asked, MESSAGE_PING, 0, NULL);
     out->disk_age_ms = age_ms(runtime_journal_busy_since_ns(rt), now_ns);
+    out->files_age_ms = writer_age_ms(rt, DISK_FILES, now_ns);
+    for (int q = DISK_DATA; q < DISK_QUEUES_N; q++)
+        if (writer_age_ms(rt, q, now_ns) > out->files_age_ms)
+            out->files_age_ms = writer_age_ms(rt, q, now_ns);
     for (int i = 0; i <= HISTOGRAM_BUCKETS; i++)
         out->syncs += atomic_load(&rt->journal_syncs.count[i]);
     out->sync_ns = atomic_load(&rt->journal_syncs.sum_ns);

@@ -94,6 +94,7 @@ bool runtime_runs(const struct runtime *rt);
 struct runtime_health {
     uint32_t data_age_ms;    /* for how long the data thread has not come round */
     uint32_t disk_age_ms;    /* of the oldest journal write or sync in progress; 0: none */
+    uint32_t files_age_ms;   /* likewise, of a segment */
     bool full;               /* too little space, or writes of segments fail */
     uint64_t syncs, sync_ns; /* of the journal since the start, and their total duration */
 };

@@ -135,6 +135,15 @@ void log_output_avoid_disk(void)
     avoids_disk = true;
 }
 
+void log_output_queue_for(int duration_ms)
+{
+    int64_t until_ms = thread_boot_ms() + duration_ms;
+    pthread_mutex_lock(&output.lock);
+    if (output.slow_until_ms < until_ms)
+        output.slow_until_ms = until_ms;
+    pthread_mutex_unlock(&output.lock);
+}
+
 void log_output_set(int fd)
 {
     pthread_mutex_lock(&output.lock);

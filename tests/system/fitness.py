@@ -35,7 +35,7 @@ def declare(c: Cluster, **topics: tuple[int, int]) -> None:
 
 
 def test_a_controller_with_a_hung_disk_gives_up_every_role() -> None:
-    with Stallable("--set", "replica-lag-time=10m", "--set", "liveness-timeout=12s") as c:
+    with Stallable("--set", "replica-lag-time=10m", "--set", "liveness-timeout=12s", "--set", "log-level=warn") as c:
         declare(c, quiet=(3, 2))
         node.wait(lambda: c.call("status") and c.status["controller"])
         ill = int(c.status["controller"])
@@ -50,7 +50,7 @@ def test_a_controller_with_a_hung_disk_gives_up_every_role() -> None:
 
         c.stall(ill, 600)
         try:
-            c.kcat("-P", "-t", "quiet", "-X", "acks=0", stdin="shows the hang before the next probe\n")
+            c.kcat("-P", "-t", "quiet", "-X", "acks=all", "-X", "message.timeout.ms=500", stdin="shows the hang\n", check=False)
             node.wait(lambda: get("/v1/status?scope=node")["controller"] not in (ill, None))
             node.wait(lambda: all(ill not in isr for isr in in_sync(well)))
             node.wait(lambda: all(ill not in isr for isr in in_sync(ill)))  # so that it redirects its clients

@@ -4,6 +4,7 @@
 #include "base/json.h"
 #include "base/mem.h"
 #include "control/control.h"
+#include "runtime/runtime.h"
 
 #include <arpa/inet.h>
 #include <fcntl.h>
@@ -83,12 +84,10 @@ static void on_lease(void *arg, int64_t until_boot_ms)
     atomic_fetch_add(&((struct node *)arg)->leases, 1);
 }
 
-static void on_health(void *arg, uint32_t *data_age_ms, struct disk_timings *journal, bool *full)
+static void on_health(void *arg, struct runtime_health *out)
 {
     (void)arg;
-    *data_age_ms = 0;
-    *journal = (struct disk_timings){0};
-    *full = false;
+    *out = (struct runtime_health){0};
 }
 
 static void on_want_report(void *arg)

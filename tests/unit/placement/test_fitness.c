@@ -413,6 +413,8 @@ static void test_probes_are_rare(void **state)
     }
     assert_in_range(none.probe.syncs, 11, 12);
     assert_in_range(busy.sync_us, FAST_US, FAST_US + 1);
+    traffic.other_age_ms = VITALS_STRAINED_MS; /* large batches bypass the journal */
+    assert_true(vitals_step(&busy, &traffic, 160000));
 }
 
 int main(void)
