@@ -7,7 +7,6 @@
 #include "broker/partitions/offsets.h"
 
 #include "base/log.h"
-#include "catalogue/limits.h"
 
 struct isr_candidates {
     const struct broker *b;
