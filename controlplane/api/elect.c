@@ -3,6 +3,7 @@
  * accepts it by name, and the refusal tells what would happen. */
 #include "api/internal.h"
 
+#include "catalogue/deferral.h"
 #include "catalogue/partition.h"
 
 #define GUARD "loses-records"
@@ -77,6 +78,18 @@ static void refuse_loss(struct api_ctx *x, const struct view_topic *t, int32_t n
                 "leader, but acknowledged records that it lacks are lost permanently, even if the "
                 "others return.%s Restart one of those if you can; otherwise accept " GUARD,
                 number, SLICE_FMT(t->name), ids(x, p->isr, p->isr_n), eligible, next, tiered);
+}
+
+static void refuse_comparison(struct api_ctx *x, const struct view_topic *t, int32_t number)
+{
+    const struct view_partition *p = &t->partition[number];
+    api_problem(x, 422, GUARD,
+                "partition %d of %.*s has no leader, because its in-sync replicas may have lost "
+                "unsynced records, and it waits for all its replicas (%s) to find the best log. An "
+                "election now chooses among those in service, and acknowledged records that only "
+                "the others have are lost permanently. Restart those if you can; otherwise "
+                "accept " GUARD,
+                number, SLICE_FMT(t->name), ids(x, p->replicas, p->replicas_n));
 }
 
 static void refuse_conflict(struct api_ctx *x, const struct view_topic *t, int32_t number,
@@ -187,7 +200,10 @@ void api_elect_leader(struct api_ctx *x)
         return;
     }
     if (unclean && at->leader < 0 && !accepts_loss(x)) {
-        refuse_loss(x, t, number, next);
+        if (chosen < 0 && deferral_awaits_comparison(x->view, t, number))
+            refuse_comparison(x, t, number);
+        else
+            refuse_loss(x, t, number, next);
         return;
     }
     struct request *r = api_request_new(x, REQUEST_ELECT);

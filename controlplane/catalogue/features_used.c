@@ -64,6 +64,7 @@ static void add_contract(struct feature_list *l, const struct contract *k)
     add_if(l, k->value.unknown_fields, FEATURE_UNKNOWN_FIELDS);
     add_if(l, framed, FEATURE_FRAMING);
     add_if(l, k->value.accept == ACCEPT_RESOLVABLE, FEATURE_RESOLVABLE);
+    add_if(l, k->flush == FLUSH_REPLICATED, FEATURE_DEFERRED_SYNC);
 }
 
 static void add_policy(struct feature_list *l, const struct policy *k)

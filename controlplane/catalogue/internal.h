@@ -54,11 +54,12 @@ struct leaf_body {
     struct packed_text schema_text, examples;
     struct partition_history *history; /* owned, its changes too */
     int32_t history_n;
-    bool was_tiered;            /* tier_rows.h */
-    struct slice schema_starts; /* owned (schema_history.h) */
-    struct slice skips;         /* owned (skips.h) */
-    struct view_cut *cut;       /* owned */
-    struct view_config *config; /* owned, its slices too */
+    bool was_tiered;                /* tier_rows.h */
+    struct slice schema_starts;     /* owned (schema_history.h) */
+    struct slice skips;             /* owned (skips.h) */
+    struct view_cut *cut;           /* owned */
+    struct view_deferral *deferral; /* owned */
+    struct view_config *config;     /* owned, its slices too */
     size_t config_n;
     uint8_t data[];
 };

@@ -252,6 +252,15 @@ static void take_conflict(struct leaf_topic *leaf, const struct row *r)
     c->offset = take_number(&text);
 }
 
+static void take_deferral(struct leaf_topic *leaf, const struct row *r)
+{
+    struct leaf_body *b = leaf->body;
+    int32_t node = topic_state_partition(TOPIC_STATE_DEFERRAL, r->cell[CONFIG_NAME].b);
+    b->deferral = mem_realloc(b->deferral, ((size_t)leaf->v.deferrals_n + 1) * sizeof *b->deferral);
+    b->deferral[leaf->v.deferrals_n++] = (struct view_deferral){node, r->rev};
+    leaf->v.deferral = b->deferral;
+}
+
 static void take_cut(struct leaf_topic *leaf, struct slice text)
 {
     struct view_topic *t = &leaf->v;
@@ -316,6 +325,7 @@ static void body_unref(struct leaf_body *b)
     }
     mem_free(b->config);
     mem_free(b->cut);
+    mem_free(b->deferral);
     mem_free((void *)(uintptr_t)b->schema_starts.p);
     mem_free((void *)(uintptr_t)b->skips.p);
     for (int32_t i = 0; i < b->history_n; i++)

@@ -60,11 +60,10 @@ int64_t history_reused_from(struct partition_history h)
 
 const char *history_cause_name(enum history_cause cause)
 {
-    static const char *const names[HISTORY_CAUSES] = {[HISTORY_BY_ELECTION] = "unclean-election",
-                                                      [HISTORY_BY_RECOVERY] = "recovery",
-                                                      [HISTORY_BY_RESTORE] = "restore",
-                                                      [HISTORY_BY_SNAPSHOT] = "snapshot",
-                                                      [HISTORY_BY_FAILOVER] = "failover"};
+    static const char *const names[HISTORY_CAUSES] = {
+        [HISTORY_BY_ELECTION] = "unclean-election", [HISTORY_BY_RECOVERY] = "recovery",
+        [HISTORY_BY_RESTORE] = "restore",           [HISTORY_BY_SNAPSHOT] = "snapshot",
+        [HISTORY_BY_FAILOVER] = "failover",         [HISTORY_BY_POWER_LOSS] = "power-loss"};
     ASSERT((unsigned)cause < HISTORY_CAUSES);
     return names[cause];
 }

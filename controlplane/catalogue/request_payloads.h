@@ -61,7 +61,7 @@ struct request_partition {
     int32_t replicas_n;           /* REASSIGN: 0 cancels; ELECT: 1 names the unclean leader */
     const uint64_t *broker_epoch; /* ALTER: of each member of the new ISR */
     bool unclean;                 /* ELECT: the operator accepts the loss; audited */
-    int64_t end_offset;           /* HISTORY_START: of the sender's log */
+    int64_t end_offset;           /* HISTORY_START: of the sender's log; DEFERRAL: its version */
     int32_t last_epoch;           /* HISTORY_START: likewise; -1: none */
 };
 
@@ -217,7 +217,8 @@ struct request_registration {
      * served_epoch is taken from the sender's view; if it has changed since and the directory
      * appears to be old, the request is stale and is rejected. */
     struct view_node node;
-    bool clean; /* its journal is intact; otherwise the node leaves every ISR and ELR */
+    bool clean;         /* its journal is intact; otherwise the node leaves every ISR and ELR */
+    bool lost_unsynced; /* it may lack what it had written but not synced (deferral.h) */
 };
 
 /* A request about a node that is in the catalogue. */

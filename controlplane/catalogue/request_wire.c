@@ -70,7 +70,8 @@ LAYOUT(bootstrap,
 LAYOUT(registration,
        FIELD(registration.node, node),
        FIELD(registration.node.listeners, name),
-       FIELD(registration.clean, clean));
+       FIELD(registration.clean, clean),
+       FIELD(registration.lost_unsynced, enable));
 LAYOUT(node,
        FIELD(node.id, node.id),
        FIELD(node.broker_epoch, node.broker_epoch),

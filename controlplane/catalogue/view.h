@@ -66,6 +66,12 @@ struct view_conflict {
     int64_t offset;       /* their logs are equal below it */
 };
 
+/* The node may hold acknowledged records of the topic that are not synced (deferral.h). */
+struct view_deferral {
+    int32_t node;
+    uint64_t version; /* the catalogue version that recorded it */
+};
+
 enum topic_kind {
     TOPIC_PLAIN,
     TOPIC_INTERNAL,
@@ -108,6 +114,8 @@ struct view_topic {
     int32_t cuts_n;
     const struct partition_history *history; /* view_history; NULL: no partition has a change */
     const struct view_conflict *conflict;    /* by partition, or NULL; see view_conflict_of */
+    const struct view_deferral *deferral;
+    int32_t deferrals_n;
     enum contract_cleanup cleanup;
     struct {
         bool on;   /* records go whose key has a newer one */

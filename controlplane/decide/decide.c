@@ -135,6 +135,7 @@ static void decide_kind(struct plan *p)
         [REQUEST_ERASURE_FINISH] = decide_erasure_finish,
         [REQUEST_PERSONAL_READ] = decide_personal_read,
         [REQUEST_GROUP_ORIGINS] = decide_group_origins,
+        [REQUEST_DEFERRAL] = decide_deferral,
     };
     _Static_assert(sizeof decide / sizeof *decide == REQUEST_KINDS, "a new kind needs a function");
     if (decide[p->r->kind])

@@ -66,7 +66,11 @@ void history_refilled(struct plan *p, const struct view_topic *t, int32_t partit
     history_copy(&list, view_history(t, partition));
     if (list.n == 0)
         return;
-    list.change[list.n - 1].leader_epoch = t->partition[partition].leader_epoch;
+    struct history_change *last = &list.change[list.n - 1];
+    last->leader_epoch = t->partition[partition].leader_epoch;
+    /* While the partition waited for its replicas, groups may have committed old positions. */
+    if (last->cause == HISTORY_BY_POWER_LOSS && p->r->now_ms > last->time_ms)
+        last->time_ms = p->r->now_ms;
     history_settle(&list, abandoned_limit(p, t, partition, end, last_epoch), last_epoch);
     put_for_view(p, t, partition, &list);
 }

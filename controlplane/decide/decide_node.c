@@ -1,6 +1,7 @@
 /* Members of the cluster: they register, are fenced and serve again, are drained and go. */
 #include "base/check.h"
 #include "decide/chosen_role.h"
+#include "decide/decide_deferral.h"
 #include "decide/decide_history.h"
 #include "decide/placing.h"
 
@@ -119,6 +120,11 @@ static struct member *member_of(struct placing *g, int32_t id)
     return m;
 }
 
+static void place_node(struct placing *g, enum placing_event event, int32_t node)
+{
+    placing_node(g, event, node, deferral_after_event);
+}
+
 /* A folder that came back from a backup lacks what the node has confirmed since. A sole node has
  * nobody to have it from. */
 static bool is_older_folder(const struct plan *p)
@@ -192,11 +198,11 @@ void decide_node_register(struct plan *p)
     m->member = true;
     m->fenced = r.cell[NODE_FENCED].i != 0;
     if (is_older_folder(p))
-        placing_node(&g, PLACING_REPLACE, n->id);
+        place_node(&g, PLACING_REPLACE, n->id);
     else if (!p->r->registration.clean)
-        placing_node(&g, PLACING_LOSE, n->id);
+        place_node(&g, PLACING_LOSE, n->id);
     else
-        placing_node(&g, m->fenced ? PLACING_LEAVE : PLACING_SERVE, n->id);
+        place_node(&g, m->fenced ? PLACING_LEAVE : PLACING_SERVE, n->id);
     placing_close(&g);
 }
 
@@ -252,7 +258,7 @@ void decide_node_fence(struct plan *p)
     struct placing g;
     placing_open(&g, p);
     member_of(&g, p->r->node.id)->fenced = true;
-    placing_node(&g, PLACING_LEAVE, p->r->node.id);
+    place_node(&g, PLACING_LEAVE, p->r->node.id);
     placing_close(&g);
 }
 
@@ -267,7 +273,7 @@ void decide_node_unfence(struct plan *p)
     struct placing g;
     placing_open(&g, p);
     member_of(&g, p->r->node.id)->fenced = false;
-    placing_node(&g, PLACING_SERVE, p->r->node.id);
+    place_node(&g, PLACING_SERVE, p->r->node.id);
     placing_close(&g);
 }
 
@@ -279,7 +285,7 @@ void decide_node_demote(struct plan *p)
         return;
     struct placing g;
     placing_open(&g, p);
-    placing_node(&g, PLACING_YIELD, p->r->node.id);
+    place_node(&g, PLACING_YIELD, p->r->node.id);
     placing_close(&g);
 }
 
@@ -352,7 +358,7 @@ static void start_drain(struct plan *p, struct row *r, bool removing)
     struct placing g;
     placing_open(&g, p);
     member_of(&g, p->r->node.id)->draining = true;
-    placing_node(&g, PLACING_YIELD, p->r->node.id);
+    place_node(&g, PLACING_YIELD, p->r->node.id);
     placing_close(&g);
 }
 
@@ -484,6 +490,6 @@ void node_joins(struct plan *p, int32_t id)
     struct member *m = member_of(&g, id);
     m->fenced = true;
     m->member = false;
-    placing_node(&g, PLACING_REPLACE, id);
+    place_node(&g, PLACING_REPLACE, id);
     placing_close(&g);
 }

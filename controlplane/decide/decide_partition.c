@@ -1,7 +1,9 @@
 /* What leaders, operators and the controller ask of single partitions: a new ISR, a leader, other
  * replicas. Each partition is judged alone; the others of the request go on without it. */
 #include "base/check.h"
+#include "catalogue/deferral.h"
 #include "decide/decide_conflict.h"
+#include "decide/decide_deferral.h"
 #include "decide/decide_history.h"
 #include "decide/exclusion.h"
 #include "decide/placing.h"
@@ -200,7 +202,11 @@ static void elect(struct placing *g, struct judged *j)
     g->p->action = "partition.elect-unclean";
     j->now.leader_epoch++;
     placing_skip_epochs(g, &j->old, &j->now);
-    history_begin(g->p, j->t, j->asked->partition, j->old.leader_epoch + 1, HISTORY_BY_ELECTION);
+    /* After a loss of power, the best log that is in service wins unless the operator names one. */
+    bool compares =
+        j->asked->replicas_n == 0 && deferral_awaits_comparison(g->p->v, j->t, j->asked->partition);
+    history_begin(g->p, j->t, j->asked->partition, j->old.leader_epoch + 1,
+                  compares ? HISTORY_BY_POWER_LOSS : HISTORY_BY_ELECTION);
 }
 
 /* The elected node reports the end of its log or, with `unclean`, a loss that it has found. */
@@ -247,7 +253,7 @@ static void yield(struct placing *g, struct judged *j)
         (!node_set_has(&j->old.replicas, m->id) && j->old.replicas.n >= CATALOGUE_REPLICAS_MAX))
         return;
     partition_yield(&j->now, m->id, j->t->min_insync_replicas);
-    if (cause != YIELD_TO_LONGER)
+    if (cause != YIELD_TO_LONGER || deferral_awaits_comparison(g->p->v, j->t, a->partition))
         j->now.elr.n = 0; /* they were judged by the leader's log */
     if (cause == YIELD_CONFLICT) {
         j->now.isr.n = 0;
@@ -311,6 +317,16 @@ static void reassign(struct placing *g, struct judged *j)
     }
     partition_complete(&j->now, min_insync);
     partition_elect(&j->now, &g->members, min_insync);
+    deferral_elect(g, j->t, j->asked->partition, &j->now);
+}
+
+/* An item stands for its whole topic. */
+static void change_deferral(struct placing *g, struct judged *j)
+{
+    if (j->asked->partition != 0)
+        refuse(j, ERR_INVALID, "partition.unknown");
+    else if (!deferral_change(g, j->t, (uint64_t)j->asked->end_offset))
+        refuse(j, ERR_OK, "not-needed");
 }
 
 /* --- all of a request ----------------------------------------------------------------------------
@@ -376,16 +392,27 @@ void decide_partitions(struct plan *p)
     placing_close(&g);
 }
 
-void decide_history_start(struct plan *p)
+static void judge_for_sender(struct plan *p, const char *action,
+                             void (*judge)(struct placing *g, struct judged *j))
 {
     struct placing g;
-    p->action = "partition.history-start";
+    p->action = action;
     if (!request_ok(p))
         return;
     placing_open(&g, p);
     if (sender_ok(&g))
-        judge_all(&g, start_history);
+        judge_all(&g, judge);
     placing_close(&g);
+}
+
+void decide_history_start(struct plan *p)
+{
+    judge_for_sender(p, "partition.history-start", start_history);
+}
+
+void decide_deferral(struct plan *p)
+{
+    judge_for_sender(p, "partition.deferral", change_deferral);
 }
 
 void decide_yield(struct plan *p)
@@ -395,16 +422,9 @@ void decide_yield(struct plan *p)
                                                           "partition.leader-outdated",
                                                       [YIELD_CONFLICT] = "partition.conflict"};
     unsigned cause = (unsigned)p->r->partitions.cause;
-    struct placing g;
     if (cause >= YIELD_CAUSES || !actions[cause] || !view_allows(p->v, FEATURE_HISTORY)) {
         outcome_set(p->out, ERR_INVALID, "request.invalid", "the request to yield is malformed");
         return;
     }
-    p->action = actions[cause];
-    if (!request_ok(p))
-        return;
-    placing_open(&g, p);
-    if (sender_ok(&g))
-        judge_all(&g, yield);
-    placing_close(&g);
+    judge_for_sender(p, actions[cause], yield);
 }

@@ -3,6 +3,7 @@
 #include "base/codec.h"
 #include "catalogue/conditions.h"
 #include "decide/assign.h"
+#include "decide/decide_deferral.h"
 #include "decide/decide_level.h"
 #include "decide/decide_once.h"
 #include "decide/links/plan_link.h"
@@ -410,6 +411,7 @@ static void plan_changed(struct plan *p, int index, const struct request_documen
     }
     tell_replicas(p, &d->topic, old);
     plan_once(p, &d->topic, old);
+    deferral_plan(p, &d->topic, old);
     plan_tell_queues(p, &d->topic, old);
     if (d->topic.value.format == SCHEMA_PROTOBUF)
         (void)plan_takes_protobuf(p, d->topic.value.schema_text);

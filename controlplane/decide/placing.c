@@ -186,7 +186,7 @@ static bool concerns(const struct view_partition *p, enum placing_event event, i
     return false;
 }
 
-void placing_node(struct placing *g, enum placing_event event, int32_t node)
+void placing_node(struct placing *g, enum placing_event event, int32_t node, placing_after *after)
 {
     const struct view *v = g->p->v;
     struct partition_state old, now;
@@ -198,6 +198,7 @@ void placing_node(struct placing *g, enum placing_event event, int32_t node)
             partition_load(&old, &t->partition[n]);
             now = old;
             on_event(g, event, node, t->min_insync_replicas, &now);
+            after(g, t, n, event, &now);
             placing_skip_epochs(g, &old, &now);
             placing_put(g, t, n, &old, &now);
         }

@@ -32,7 +32,10 @@ enum placing_event {
     PLACING_SERVE,   /* it serves again */
     PLACING_YIELD,   /* it leads no more, where another can */
 };
-void placing_node(struct placing *g, enum placing_event event, int32_t node);
+/* May change the state of a partition further before it is written. */
+typedef void placing_after(struct placing *g, const struct view_topic *t, int32_t number,
+                           enum placing_event event, struct partition_state *s);
+void placing_node(struct placing *g, enum placing_event event, int32_t node, placing_after *after);
 
 /* The partitions that there are when the topic's min.insync.replicas becomes `min_insync` and its
  * number of replicas `replicas` (0: stays). Where the ISR is large enough now, the high watermark

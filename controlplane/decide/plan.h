@@ -196,6 +196,7 @@ void decide_node_join(struct plan *p);
 void decide_partitions(struct plan *p); /* PARTITION_ALTER, ELECT, REASSIGN */
 void decide_history_start(struct plan *p);
 void decide_yield(struct plan *p);
+void decide_deferral(struct plan *p);
 
 /* The row of a node; false: it has none (*out is then empty but for the id). */
 bool node_get(struct plan *p, int32_t id, struct row *out);

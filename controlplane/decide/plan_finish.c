@@ -218,6 +218,7 @@ static size_t state_limit(const struct plan *p, size_t most)
     case REQUEST_PARTITION_ALTER:
     case REQUEST_HISTORY_START:
     case REQUEST_YIELD:
+    case REQUEST_DEFERRAL:
     case REQUEST_TIER:
     case REQUEST_ELECT:
     case REQUEST_REASSIGN:

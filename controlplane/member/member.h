@@ -193,6 +193,7 @@ struct member_config {
      * outlive the member. */
     struct view_node self;
     uint64_t last_epoch; /* as stored in the data directory; 0: none */
+    bool lost_unsynced;  /* the last run may have lost what it had written but not synced */
     bool linked;         /* there is a link to other nodes */
     bool has_tier_store; /* the node has the setting tier-store */
     int64_t liveness_ms, lease_ms, rebalance_ms, replace_ms;

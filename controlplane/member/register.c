@@ -15,6 +15,7 @@ enum {
 
 struct registration {
     bool recovered, clean; /* state of the log */
+    bool lost_unsynced;    /* and the catalogue has not recorded that yet */
     bool asking, there, told, serving;
     int64_t again_ms;
     uint64_t version, last_epoch; /* last_epoch: as stored in the data directory */
@@ -28,6 +29,7 @@ struct registration *register_new(const struct member_config *config)
 {
     struct registration *r = MEM_NEW(struct registration);
     r->last_epoch = config->last_epoch;
+    r->lost_unsynced = config->lost_unsynced;
     return r;
 }
 
@@ -56,6 +58,7 @@ static struct request *make_request(const struct member *m)
     struct request *r = request_new(REQUEST_NODE_REGISTER);
     r->principal = SLICE_LIT("node");
     r->registration.clean = g->clean;
+    r->registration.lost_unsynced = g->lost_unsynced;
     r->registration.node = m->config.self;
     r->registration.node.listeners = arena_copy(&r->arena, m->config.self.listeners);
     r->registration.node.role =
@@ -96,6 +99,7 @@ void register_answered(struct member *m, const struct result *r)
     } else if (r->code == ERR_OK) {
         keep_epoch(m, r->node.broker_epoch);
         g->there = true;
+        g->lost_unsynced = false;
         m->broker_epoch = r->node.broker_epoch;
         g->version = r->version;
         if (g->told)

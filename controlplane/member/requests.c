@@ -354,6 +354,7 @@ static bool may_ask(const struct request *r, int32_t from)
     case REQUEST_PARTITION_ALTER:
     case REQUEST_HISTORY_START:
     case REQUEST_YIELD:
+    case REQUEST_DEFERRAL:
         return r->partitions.sender_id == from;
     case REQUEST_TIER:
         return r->tier.sender_id == from;

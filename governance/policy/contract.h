@@ -233,7 +233,7 @@ struct policy {
     int32_t replicas_min;
     int32_t min_insync_min;   /* of min_insync_replicas */
     int32_t signing_required; /* -1 unset, 0, 1 */
-    struct name_list modes_allowed;
+    struct name_list modes_allowed, flush_allowed;
     int64_t record_limit_max_bytes;
     struct { /* the terms of contracts that are made from registered schemas (policy_adopting) */
         struct slice team, compatibility, mode, accept, event, rules;

@@ -148,7 +148,10 @@ static const struct field_choice dead_letters[] = {
 
 static const struct field_choice flushes[] = {
     {"sync", FLUSH_SYNC, true, "acknowledged after it is synced to disk"},
-    {"replicated", FLUSH_REPLICATED, false, NULL},
+    {"replicated", FLUSH_REPLICATED, true,
+     "acknowledged after it is written, and synced shortly afterwards; requires "
+     "`min_insync_replicas` of 2 or more, and [can lose records](../concepts/flush.md) if all "
+     "in-sync replicas lose power"},
     END_OF_CHOICES,
 };
 
@@ -542,6 +545,9 @@ static const struct field policy_fields[] = {
      .most = POLICY_REPLICAS_MAX, .standard = "null",
      .about = "Minimum `min_insync_replicas`. If 2 or more, a contract also needs at least that "
               "many `replicas`."},
+    {"flush", FIELD_CHOICES, AT(policy, flush_allowed), .choices = flushes, .most = POLICY_LIST_MAX,
+     .standard = "", .later = true, .feature = "FLUSH_POLICY",
+     .about = "Allowed values of `flush`."},
     {"signing.required", FIELD_TRISTATE, AT(policy, signing_required), .standard = "null",
      .about = "If true, `signing.required` must be true."},
     {"modes", FIELD_CHOICES, AT(policy, modes_allowed), .choices = modes, .most = POLICY_LIST_MAX,

@@ -242,6 +242,8 @@ static void check_topic(struct parse *p, struct contract *c)
         document_errors_add(p->errors, VIOLATION_VALUE_INVALID, "/min_insync_replicas",
                             "is %d, more than the %d replicas", c->min_insync_replicas,
                             c->replicas);
+    if (c->flush == FLUSH_REPLICATED && c->min_insync_replicas < 2)
+        parse_invalid(p, "/flush", "replicated requires min_insync_replicas of 2 or more");
 }
 
 static void check_producer(struct parse *p, const struct producer *producer)

@@ -29,7 +29,7 @@ struct policy policy_resolve(const struct policy *const *policies, size_t n, str
                        .deletion_grace_ms = -1,
                        .deletion_approval = -1};
     /* Per field, the policy that set it. */
-    const struct policy *of[18] = {NULL};
+    const struct policy *of[19] = {NULL};
 #define LAY(slot, is_set, assign)                                                                  \
     do {                                                                                           \
         if ((is_set) && better(p, of[slot])) {                                                     \
@@ -60,6 +60,7 @@ struct policy policy_resolve(const struct policy *const *policies, size_t n, str
         LAY(15, p->webhooks.networks.n > 0, r.webhooks.networks = p->webhooks.networks);
         LAY(16, p->webhooks.hosts.n > 0, r.webhooks.hosts = p->webhooks.hosts);
         LAY(17, p->personal_modes.n > 0, r.personal_modes = p->personal_modes);
+        LAY(18, p->flush_allowed.n > 0, r.flush_allowed = p->flush_allowed);
     }
 #undef LAY
     return r;
@@ -166,6 +167,12 @@ static void check_values(const struct policy *r, const struct contract *c,
         list_text(r->modes_allowed, allowed, sizeof allowed);
         document_errors_add(out, VIOLATION_POLICY_MODE, "/mode", "is %s; allowed: %s",
                             mode_names[c->mode], allowed);
+    }
+    const char *flush = c->flush == FLUSH_SYNC ? "sync" : "replicated";
+    if (r->flush_allowed.n > 0 && !list_has(r->flush_allowed, flush)) {
+        list_text(r->flush_allowed, allowed, sizeof allowed);
+        document_errors_add(out, VIOLATION_POLICY_FLUSH, "/flush", "is %s; allowed: %s", flush,
+                            allowed);
     }
     const char *personal = personal_mode_name(c->personal.mode);
     if (r->personal_modes.n > 0 && !(personal && list_has(r->personal_modes, personal))) {

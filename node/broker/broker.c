@@ -4,6 +4,7 @@
 #include "broker/coordinators/positions_serve.h"
 #include "broker/coordinators/queue_shard.h"
 #include "broker/partitions/cleaner.h"
+#include "broker/partitions/deferred_sync.h"
 #include "broker/partitions/erasure/erase.h"
 #include "broker/partitions/erasure/erase_stores.h"
 #include "broker/partitions/fetch_wait.h"
@@ -127,6 +128,11 @@ int broker_new(struct broker **out, const struct broker_config *config, struct d
 bool broker_was_clean(const struct broker *b)
 {
     return store_was_clean(b->store);
+}
+
+bool broker_has_deferred(const struct broker *b)
+{
+    return store_has_deferred(b->store);
 }
 
 void broker_free(struct broker *b)
@@ -424,6 +430,7 @@ void broker_step(struct broker *b, const struct event *ev, int64_t now_ms, struc
     } while (transactions_step(b) || queues_step(b));
     isr_flush(b);
     history_start_step(b);
+    deferred_sync_step(b);
     once_memory_step(b);
     broker_look_at_times(b);
     repair_notice(b);

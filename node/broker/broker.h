@@ -256,7 +256,8 @@ void effects_free(struct effects *fx);
 int broker_new(struct broker **out, const struct broker_config *config, struct disk *disk,
                const struct store_config *store_config, int64_t now_ms, struct err *err);
 void broker_free(struct broker *b);
-bool broker_was_clean(const struct broker *b); /* its log at open: log/store.h */
+bool broker_was_clean(const struct broker *b);    /* its log at open: log/store.h */
+bool broker_has_deferred(const struct broker *b); /* store_has_deferred */
 
 /* Pre: an EVENT_VIEW comes before any connection. now_ms is a clock that only runs, as that of
  * broker_new: for sessions, time-outs, retries and all that waits. What time of the day it is says

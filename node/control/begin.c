@@ -4,6 +4,7 @@
 
 #include "base/check.h"
 #include "base/codec.h"
+#include "identity/run_file.h"
 
 #include <sys/random.h>
 
@@ -72,6 +73,7 @@ void begin_core(struct control *c)
                  .replica_host = slice_str(k->replica_host),
                  .replica_port = k->replica_port},
         .last_epoch = epoch_file_load(k->dir_fd),
+        .lost_unsynced = run_file_shows_loss(k->dir_fd),
         .linked = c->link != NULL,
         .liveness_ms = k->liveness_ms,
         .lease_ms = k->lease_ms,

@@ -18,6 +18,7 @@ struct log_touched {
     struct log_mark mark; /* its end in the group; offset -1: the group has none of its batches */
     uint64_t lsn;         /* the end of the group */
     bool is_deferred;     /* the mark counts when the group is written */
+    int32_t epoch;        /* of its last LOG_EPOCH in the group; 0: none */
 };
 
 struct log_journal_sync {

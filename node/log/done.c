@@ -113,6 +113,10 @@ static void touched_synced(struct store *s, const struct log_touched *t, struct 
         p->durable_offset = t->mark.offset;
     }
     bool m = removes && apply_removals(p, ops);
+    if (t->epoch > 0 && t->epoch == p->unsynced_epoch) {
+        p->unsynced_epoch = 0;
+        m = true;
+    }
     if ((log_plog_settle(p) || m) && moved) {
         moved(arg, p);
     }

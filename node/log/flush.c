@@ -225,8 +225,10 @@ static void note_urgency(struct store *s, const struct log_entry *e)
             return;
         }
         break;
-    case LOG_CREATE:
     case LOG_EPOCH:
+        touch(s, e->plog)->epoch = e->epoch;
+        break;
+    case LOG_CREATE:
         break;
     default:
         s->commits.barrier_lsn = s->journal.lsn;

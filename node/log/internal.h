@@ -128,6 +128,7 @@ struct plog {
     uint32_t touched_at;    /* its place in commits.touched, while a group is packed */
     uint64_t touched_lsn;   /* the end of the last group with one of its records */
     uint64_t strict_lsn;    /* ... and with one whose sync cannot be deferred */
+    int32_t unsynced_epoch; /* plog_epoch_is_unsynced; 0: none */
     int64_t durable_offset; /* synced in the journal; valid until touched_lsn is synced */
     struct log_mark end, synced, written, stable; /* `synced` includes deferred batches */
     uint32_t generation; /* rises with each truncation, so that no file name comes twice */

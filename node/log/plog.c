@@ -229,7 +229,13 @@ void plog_set_epoch(struct store *s, struct plog *p, int32_t epoch)
         struct log_entry *e = log_entry_push(s, LOG_EPOCH, p);
         e->epoch = epoch;
         e->value = p->end.offset;
+        p->unsynced_epoch = p->settings.defers_sync ? epoch : 0;
     }
+}
+
+bool plog_epoch_is_unsynced(const struct plog *p)
+{
+    return p->unsynced_epoch > 0 && p->unsynced_epoch == plog_last_epoch(p);
 }
 
 void log_watermark_push(struct store *s, struct plog *p)

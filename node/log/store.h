@@ -320,6 +320,8 @@ int32_t plog_last_epoch(const struct plog *p);
 /* A new leader notes its epoch with its log end as start, journalled with the next group, so that
  * followers of an epoch in between learn where theirs ended. Not above plog_last_epoch: ignored. */
 void plog_set_epoch(struct store *s, struct plog *p, int32_t epoch);
+/* Does a log with `defers_sync` wait for the sync of that epoch? `moved` is called after it. */
+bool plog_epoch_is_unsynced(const struct plog *p);
 /* The largest epoch <= `epoch` that this log has, and its end offset: the start of the next one, or
  * the log end. None (found_epoch -1): the start of the first epoch, the log end without any. */
 void plog_epoch_end(const struct plog *p, int32_t epoch, int32_t *found_epoch, int64_t *end_offset);

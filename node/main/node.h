@@ -63,6 +63,7 @@ struct node {
     _Atomic unsigned events;
     const struct view *first_view; /* of REGISTERED */
     uint64_t broker_epoch;
+    bool has_begun;  /* run_file_begin has succeeded */
     bool data_views; /* control thread: views are for the data thread too */
     char end_why[512], end_do[512];
     int64_t started_ms;  /* wall clock */
@@ -80,7 +81,7 @@ int node_run_data(struct node *n, struct err *err);
 void node_check(struct node *n);
 
 /* Logs, then ends the process at once (design 6.7). */
-_Noreturn void node_fatal(const char *why);
+_Noreturn void node_fatal(const struct node *n, const char *why);
 
 /* The status object: of GET /v1/status, of the socket, of `writ status --data`. */
 void status_write(struct node *n, struct bytes *out);

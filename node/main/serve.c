@@ -6,6 +6,7 @@
 #include "base/mem.h"
 #include "base/version.h"
 #include "identity/discovery.h"
+#include "identity/run_file.h"
 #include "main/conf_host.h"
 #include "main/listeners.h"
 #include "main/log_file.h"
@@ -41,8 +42,9 @@ enum {
     API_GRACE_MS = 2000,
 };
 
-void node_fatal(const char *why)
+void node_fatal(const struct node *n, const char *why)
 {
+    run_file_fail(n->folder.dir_fd);
     log_event(LOG_ERROR, "main", "the node ends at once", LOG_T("why", why),
               LOG_T("do", "fix the cause and start it again: it recovers what it acknowledged"));
     observe_flush();
@@ -66,6 +68,10 @@ static void stop(struct node *n)
         tracer_stop(n->tracer);
     if (n->runtime)
         runtime_stop(n->runtime, (unsigned)n->config.stop_grace_ms);
+    if (n->has_begun && runtime_has_deferred(n->runtime))
+        run_file_fail(n->folder.dir_fd); /* nobody has seen the result of the last sync */
+    else if (n->has_begun)
+        run_file_end(n->folder.dir_fd);
     otlp_stop(n->otlp);
     if (n->control)
         control_stop(n->control);
@@ -176,6 +182,13 @@ static void log_limits(const struct config *c)
                   LOG_I("compaction_memory", c->compaction_memory_bytes));
 }
 
+static int begin_run(struct node *n, struct err *err)
+{
+    int rc = run_file_begin(n->folder.dir_fd, err);
+    n->has_begun = rc == 0;
+    return rc ? rc : node_run_data(n, err);
+}
+
 /* Until a signal, or until the node cannot go on. */
 static int run(struct node *n, int signal_fd, struct err *err)
 {
@@ -187,7 +200,7 @@ static int run(struct node *n, int signal_fd, struct err *err)
         if (fd[0].revents && !take_signal(signal_fd))
             return 0;
         unsigned events = fd[1].revents ? take_events(n) : 0;
-        int rc = events & NODE_REGISTERED ? node_run_data(n, err) : 0;
+        int rc = events & NODE_REGISTERED ? begin_run(n, err) : 0;
         if (rc)
             return rc;
         if (events & NODE_REGISTERED)
@@ -291,6 +304,8 @@ int serve(const struct config *config)
         log_warnings(config);
         log_limits(config);
         rc = node_start(n, &err);
+        if (rc == ERR_IO && n->runtime) /* the recovery of the logs syncs them */
+            run_file_fail(n->folder.dir_fd);
     }
     if (!rc && !(rc = run(n, signal_fd, &err))) {
         n->stopping = true;

@@ -98,8 +98,7 @@ static void on_enforced(void *arg, uint64_t version)
 
 static void on_fatal(void *arg, const char *why)
 {
-    (void)arg;
-    node_fatal(why);
+    node_fatal(arg, why);
 }
 
 static void on_view(void *arg, const struct view *v)

@@ -62,6 +62,15 @@ enum replica_verdict replica_compare(const struct replica_summary *leader,
     return unproven && costs_nothing && ahead ? REPLICA_LONGER : REPLICA_FOLLOWS;
 }
 
+bool replica_is_better(const struct replica_summary *a, const struct replica_summary *b)
+{
+    int32_t a_epoch = replica_summary_epoch_at(a, a->end);
+    int32_t b_epoch = replica_summary_epoch_at(b, b->end);
+    if (a_epoch != b_epoch)
+        return a_epoch > b_epoch;
+    return a->end != b->end ? a->end > b->end : a->start > b->start;
+}
+
 /* ---- between nodes: start, end, acknowledged (8 bytes each), then epoch (4) and start (8) ---- */
 
 void replica_summary_encode(const struct replica_summary *s, struct bytes *out)

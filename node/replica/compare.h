@@ -40,6 +40,10 @@ enum replica_verdict {
 enum replica_verdict replica_compare(const struct replica_summary *leader,
                                      const struct replica_summary *follower, bool unproven);
 
+/* Ranks logs that may all have lost their ends. As in Raft, the one with the higher last epoch is
+ * better, and then the longer one. The higher start decides between logs that end alike. */
+bool replica_is_better(const struct replica_summary *a, const struct replica_summary *b);
+
 void replica_summary_encode(const struct replica_summary *s, struct bytes *out);
 /* False: `in` is not exactly one consistent summary. */
 bool replica_summary_decode(struct slice in, struct replica_summary *out);

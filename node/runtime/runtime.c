@@ -257,6 +257,11 @@ bool runtime_was_clean(const struct runtime *rt)
     return broker_was_clean(rt->broker);
 }
 
+bool runtime_has_deferred(const struct runtime *rt)
+{
+    return broker_has_deferred(rt->broker);
+}
+
 void runtime_free(struct runtime *rt)
 {
     rt->ended = true;

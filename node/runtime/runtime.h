@@ -135,6 +135,7 @@ void runtime_delete_group(struct runtime *rt, struct slice group_id,
 /* Stops in order within grace_ms. Nothing acknowledged is lost either way. Answers and views that
  * still come are thrown away. */
 void runtime_stop(struct runtime *rt, unsigned grace_ms);
+bool runtime_has_deferred(const struct runtime *rt); /* after runtime_stop: store_has_deferred */
 void runtime_free(struct runtime *rt);
 
 #endif

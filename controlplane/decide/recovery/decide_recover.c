@@ -5,6 +5,7 @@
 #include "base/minmax.h"
 #include "catalogue/tier/tier_rows.h"
 #include "decide/decide_conflict.h"
+#include "decide/decide_deferral.h"
 #include "decide/decide_history.h"
 #include "decide/placing.h"
 #include "decide/recovery/decide_salvage.h"
@@ -230,6 +231,9 @@ static void put_topic(struct plan *p, const struct view_topic *t, struct tally *
     }
     if (wanted > t->replicas_wanted)
         placing_want(p, t, wanted);
+    deferral_remove_all(p, t); /* the logs were compared as they are on the disks */
+    if (t->deferrals_n > 0 && p->history_topic != t)
+        placing_touch(p, t);
 }
 
 static void skip_producer_ids(struct plan *p)

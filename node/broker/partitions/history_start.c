@@ -1,8 +1,10 @@
 #include "broker/partitions/history_start.h"
 #include "broker/catalogue_wait.h"
 #include "broker/partitions/standby/standby.h"
+#include "broker/partitions/standing.h"
 
 #include "base/minmax.h"
+#include "catalogue/deferral.h"
 
 enum { HISTORY_START_AGAIN_MS = 100 };
 
@@ -24,14 +26,24 @@ bool history_starts_in_this_epoch(const struct partition *p)
     return history_is_pending(h) || history_changed_since(h, p->view->leader_epoch - 1);
 }
 
+static bool compares_logs(const struct broker *b, const struct partition *p)
+{
+    return deferral_awaits_comparison(b->view, p->topic->view, p->index);
+}
+
+static bool can_report(const struct broker *b, const struct partition *p)
+{
+    return history_start_is_due(b, p) && (!compares_logs(b, p) || standing_is_best(b, p));
+}
+
 void history_start_look(struct broker *b, const struct partition *p)
 {
-    b->partitions.history.due |= b->partitions.registered && history_start_is_due(b, p);
+    b->partitions.history.due |= b->partitions.registered && can_report(b, p);
 }
 
 int64_t history_start_deadline_ms(const struct broker *b)
 {
-    const struct history_reports *h = &b->partitions.history;
+    const struct catalogue_reports *h = &b->partitions.history;
     return h->due && !h->sent ? h->again_ms : INT64_MAX;
 }
 
@@ -47,9 +59,11 @@ static void answered(struct broker *b, struct request_row *row, uint32_t part,
 }
 
 /* The epoch of a pending election follows one without a leader, which follows the last leader's. */
-static bool has_missed_a_leader(const struct partition *p)
+static bool has_missed_a_leader(const struct broker *b, const struct partition *p)
 {
     struct partition_history h = view_history(p->topic->view, p->index);
+    if (compares_logs(b, p))
+        return !standing_has_seen_all(b, p);
     return history_is_pending(h) && h.change[h.n - 1].cause == HISTORY_BY_ELECTION &&
            plog_last_epoch(p->log) < h.change[h.n - 1].leader_epoch - 2;
 }
@@ -57,10 +71,10 @@ static bool has_missed_a_leader(const struct partition *p)
 /* The offset below which this log and the lost one have the same records for good. A crash could
  * still take what is not stable, and a later leader may have replaced what is above the high
  * watermark. Neither happens to what is tiered. */
-static int64_t common_end(const struct partition *p)
+static int64_t common_end(const struct broker *b, const struct partition *p)
 {
     int64_t end = plog_stable_offset(p->log);
-    if (has_missed_a_leader(p))
+    if (has_missed_a_leader(b, p))
         end = min_i64(end, max_i64(p->high_watermark, plog_start_offset(p->log)));
     return max_i64(end, partition_tier_row(p).end);
 }
@@ -78,13 +92,13 @@ static size_t collect(const struct broker *b, struct request_partition *out)
         const struct topic_row *t = it.value;
         for (int32_t i = 0; i < t->partitions_n && n < BROKER_ALTER_MAX; i++) {
             const struct partition *p = t->partition[i];
-            if (!p || !history_start_is_due(b, p))
+            if (!p || !can_report(b, p))
                 continue;
             out[n++] = (struct request_partition){.topic = t->id,
                                                   .partition = i,
                                                   .leader_epoch = p->view->leader_epoch,
                                                   .unclean = has_unrecorded_loss(p),
-                                                  .end_offset = common_end(p),
+                                                  .end_offset = common_end(b, p),
                                                   .last_epoch = reported_epoch(p)};
         }
     }
@@ -93,7 +107,7 @@ static size_t collect(const struct broker *b, struct request_partition *out)
 
 void history_start_step(struct broker *b)
 {
-    struct history_reports *h = &b->partitions.history;
+    struct catalogue_reports *h = &b->partitions.history;
     if (history_start_deadline_ms(b) > b->now_ms)
         return;
     struct request *r = request_new(REQUEST_HISTORY_START);

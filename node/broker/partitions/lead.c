@@ -1,6 +1,7 @@
 /* The state of a partition's leader: what it knows about the followers since the epoch began. */
 #include "broker/partitions/lead.h"
 #include "broker/partitions/cleaner.h"
+#include "broker/partitions/deferred_sync.h"
 #include "broker/partitions/sequence.h"
 #include "broker/partitions/standby/standby.h"
 #include "broker/partitions/start.h"
@@ -34,7 +35,7 @@ void lead_begin(struct broker *b, struct partition *p)
     sequence_lead(b, p);
     p->lead =
         replica_leader_new(b->config.node_id, b->config.replica_lag_ms, &a, p->high_watermark, end,
-                           plog_written_offset(p->log), plog_stable_offset(p->log), b->now_ms);
+                           plog_written_offset(p->log), deferred_sync_committable(p), b->now_ms);
     if (plog_held_start(p->log) > p->start_held) /* as known before a restart */
         p->start_held = plog_held_start(p->log);
     start_lead(p);

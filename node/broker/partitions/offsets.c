@@ -1,6 +1,7 @@
 /* Computes a partition's high watermark from its log and from the followers' reports (on a
  * leader) or the leader's high watermark (on a follower). */
 #include "broker/partitions/offsets.h"
+#include "broker/partitions/deferred_sync.h"
 #include "broker/partitions/rebuild.h"
 #include "broker/partitions/start.h"
 
@@ -31,7 +32,7 @@ void offsets_moved(struct broker *b, struct partition *p)
 {
     start_moved(b, p);
     if (p->lead)
-        replica_leader_moved(p->lead, plog_written_offset(p->log), plog_stable_offset(p->log));
+        replica_leader_moved(p->lead, plog_written_offset(p->log), deferred_sync_committable(p));
     offsets_watermark(b, p);
     rebuild_start_moved(b, p);
     usage_note(b, p, 0, 0);

@@ -20,6 +20,8 @@ struct topic_row {
     int64_t record_limit_bytes;           /* the contract's, when last compared with the node's */
     uint64_t once_bytes;                  /* once-memory used by its local replicas */
     int64_t once_full_ms, once_logged_ms; /* last time once-memory was full; 0: never */
+    bool wants_deferral;                  /* deferred_sync.h */
+    uint64_t ended_deferral;              /* the version of the last one that was given up */
     uint64_t described_in;                /* request row that already lists it; avoids duplicates */
 };
 
@@ -104,6 +106,8 @@ struct standing_term {
     int64_t wait_until_ms; /* on the elected node: it waits for comparisons; 0: it does not */
     uint64_t agreed;       /* a bit for each replica, by its position */
     bool disputed;         /* a replica has a longer log, but cannot lead yet */
+    int32_t agreed_in;     /* after a loss of power: the partition epoch of `agreed` */
+    bool saw_empty;        /* likewise: a replica has no log, so it may have lost its disk */
     struct standing_yield yield;
 };
 
@@ -153,6 +157,7 @@ struct partition {
     int64_t copy_from, copy_to; /* fetcher_copy.c: this round's range; -1: none yet */
     bool copy_free;             /* that range is no longer held */
     struct partition_standing standing;
+    int64_t deferred_end; /* no record from here on is stable before its sync (deferred_sync.c) */
     struct partition_repair repair;
     struct erase_pass *erase_pass;             /* owned; NULL: none is under way (erase_state.h) */
     struct partition_erasures *erased_by_name; /* owned; of a linked topic (erase_arrival.c) */

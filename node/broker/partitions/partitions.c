@@ -1,5 +1,6 @@
 #include "broker/partitions/partitions.h"
 #include "broker/partitions/cleaner.h"
+#include "broker/partitions/deferred_sync.h"
 #include "broker/partitions/erasure/erase.h"
 #include "broker/partitions/erasure/erase_confirm.h"
 #include "broker/partitions/fetcher.h"
@@ -77,6 +78,7 @@ int64_t partitions_deadline_ms(const struct broker *b)
     least = earlier_ms(least, erase_deadline_ms(b));
     least = earlier_ms(least, tiering_deadline_ms(b));
     least = earlier_ms(least, history_start_deadline_ms(b));
+    least = earlier_ms(least, deferred_sync_deadline_ms(b));
     least = earlier_ms(least, positions_deadline_ms(b));
     least = earlier_ms(least, earlier_ms(compare_deadline_ms(b), orphans_deadline_ms(b)));
     return all->led_replicated > 0 ? earlier_ms(least, all->isr_sweep_ms) : least;

@@ -2,6 +2,7 @@
 #include "broker/partitions/history_start.h"
 
 #include "base/minmax.h"
+#include "catalogue/deferral.h"
 
 enum {
     WAIT_FOR_ANY_MS = 2000, /* until the first replica agrees */
@@ -27,7 +28,8 @@ void standing_look(struct broker *b, struct partition *p)
     /* A node that registers leaves every ISR that has other members, so these have joined since. */
     if (in_sync && (v->isr_n == v->replicas_n || (v->leader >= 0 && v->leader != self)))
         s->unproven = false;
-    s->exempt = !compares || (s->exempt && !in_sync);
+    s->exempt = !compares || (s->exempt && !in_sync &&
+                              !deferral_awaits_comparison(b->view, p->topic->view, p->index));
     if (s->term.leader_epoch == v->leader_epoch)
         return;
     s->term = (struct standing_term){.leader_epoch = v->leader_epoch};
@@ -70,4 +72,43 @@ bool standing_expire(struct broker *b, struct partition *p)
     else
         p->standing.term.wait_until_ms = 0;
     return until_ms && until_ms <= b->now_ms;
+}
+
+/* ---- after a loss of power ---- */
+
+/* Positions change with the list of replicas, and the others keep asking, so it can start over. */
+void standing_outranks(struct partition *p, int32_t node, bool is_empty)
+{
+    struct standing_term *term = &p->standing.term;
+    const struct view_partition *v = p->view;
+    if (term->agreed_in != v->partition_epoch)
+        term->agreed = 0;
+    term->agreed_in = v->partition_epoch;
+    term->saw_empty |= is_empty;
+    for (int32_t i = 0; i < v->replicas_n; i++)
+        if (v->replicas[i] == node)
+            term->agreed |= (uint64_t)1 << (i % 64);
+}
+
+static bool has_outranked(const struct broker *b, const struct partition *p, int32_t position)
+{
+    const struct standing_term *term = &p->standing.term;
+    return p->view->replicas[position] == b->config.node_id ||
+           (term->agreed_in == p->view->partition_epoch && (term->agreed >> (position % 64) & 1));
+}
+
+bool standing_is_best(const struct broker *b, const struct partition *p)
+{
+    for (int32_t i = 0; i < p->view->replicas_n; i++)
+        if (!has_outranked(b, p, i) && !view_node_by_id(b->view, p->view->replicas[i])->fenced)
+            return false;
+    return p->standing.term.yield.cause == YIELD_NONE;
+}
+
+bool standing_has_seen_all(const struct broker *b, const struct partition *p)
+{
+    for (int32_t i = 0; i < p->view->replicas_n; i++)
+        if (!has_outranked(b, p, i))
+            return false;
+    return !p->standing.term.saw_empty;
 }

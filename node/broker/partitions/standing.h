@@ -15,4 +15,13 @@ void standing_heard(struct broker *b, struct partition *p, int32_t node, bool ag
 /* Ends the wait for other replicas if its time is over. Returns true if it has just ended. */
 bool standing_expire(struct broker *b, struct partition *p);
 
+/* ---- after a loss of power (deferral_awaits_comparison) ---- */
+
+/* The node's log is no better than this one. */
+void standing_outranks(struct partition *p, int32_t node, bool is_empty);
+/* Has every replica that serves shown that its log is no better? */
+bool standing_is_best(const struct broker *b, const struct partition *p);
+/* Were the logs of all replicas among them, and therefore that of the last leader? */
+bool standing_has_seen_all(const struct broker *b, const struct partition *p);
+
 #endif

@@ -29,8 +29,8 @@ struct partition_txns {
     bool markers_moved; /* some may be replicated now */
 };
 
-/* Reports of where a new history begins (history_start.c). */
-struct history_reports {
+/* Requests of one kind to the catalogue (history_start.c, deferred_sync.c). */
+struct catalogue_reports {
     bool due;  /* some partition may need one */
     bool sent; /* a request is with the catalogue */
     int64_t again_ms;
@@ -107,7 +107,7 @@ struct partitions {
     size_t isr_wishes, isr_wish_cap, isr_sent;
     int64_t isr_sweep_ms; /* of the next search for lagging followers */
     struct exclusions exclusions;
-    struct history_reports history;
+    struct catalogue_reports history, deferrals;
     struct comparisons comparisons;
     struct positions_inquiry positions;
 

@@ -2,6 +2,7 @@
  * node holds. Switching to another view touches only what differs. */
 #include "broker/partitions/topics.h"
 #include "broker/partitions/cleaner.h"
+#include "broker/partitions/deferred_sync.h"
 #include "broker/partitions/erasure/erase_state.h"
 #include "broker/partitions/objects/store.h"
 #include "broker/partitions/once/once_memory.h"
@@ -14,6 +15,7 @@
 #include "broker/partitions/waiters.h"
 
 #include "base/log.h"
+#include "catalogue/deferral.h"
 
 /* ---- partitions ---- */
 
@@ -43,6 +45,7 @@ static void partition_apply(struct broker *b, struct partition *p)
             .segment_bytes = (uint64_t)t->segment_bytes,
             .segment_ms = cleaner_segment_ms(b, t),
             .batch_bytes = (uint64_t)t->max_message_bytes,
+            .defers_sync = deferred_sync_choose(b, p),
         });
     rebuild_replay(b, p);
     once_memory_apply(b, p);
@@ -132,6 +135,7 @@ static void topic_apply(struct broker *b, struct topic_row *t, const struct view
     topic_shrink(b, t, v->partitions_n);
     t->view = v;
     topic_check_record_limit(b, t);
+    deferred_sync_look(b, t);
     if (v->partitions_n > t->partitions_n) {
         t->partition = mem_realloc(t->partition, (size_t)v->partitions_n * sizeof *t->partition);
         memset(t->partition + t->partitions_n, 0,
@@ -250,6 +254,17 @@ static void topics_judge(struct broker *b, const struct view *old)
         topic_judge(it.value, b->view);
 }
 
+/* Whether a topic defers its syncs also depends on the state of the whole cluster. */
+static void topics_apply_deferrals(struct broker *b)
+{
+    struct map_iter it = {0};
+    while (map_next(&b->partitions.topics_by_id, &it)) {
+        struct topic_row *t = it.value;
+        if (t->wants_deferral != deferral_is_allowed(b->view, t->view))
+            topic_apply(b, t, t->view);
+    }
+}
+
 void topics_switch_view(struct broker *b, const struct view *view)
 {
     const struct view *old = b->view;
@@ -257,6 +272,8 @@ void topics_switch_view(struct broker *b, const struct view *view)
     if (!old)
         role_registration(b); /* before there are partitions */
     topics_take(b, old);
+    if (old && deferral_conditions_differ(old, view))
+        topics_apply_deferrals(b);
     topics_judge(b, old);
     role_registration(b);
     if (!old || b->partitions.orphan_replicas)

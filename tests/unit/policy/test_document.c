@@ -212,7 +212,6 @@ static void test_not_built_is_refused_by_name(void **state)
     static const struct {
         const char *json, *pointer, *part;
     } cases[] = {
-        {TOPIC(",\"flush\":\"replicated\""), "/flush", "\"replicated\""},
         {TOPIC(",\"stale\":\"allow\""), "/stale", "\"stale\""},
         {TOPIC(",\"limits\":{\"rate\":1}"), "/limits/rate", "\"limits.rate\""},
         {TOPIC(",\"limits\":{\"rate\":1}"), "/limits/rate", "Quota"},
@@ -248,6 +247,8 @@ static void test_values_refused(void **state)
     help_refused(TOPIC(",\"partitions\":1001"), "value.invalid", "/partitions", "at most 1000");
     help_refused(TOPIC(",\"partitions\":\"6\""), "value.invalid", "/partitions", "whole number");
     help_refused(TOPIC(",\"partitions\":1.5"), "value.invalid", "/partitions", "whole number");
+    help_refused(TOPIC(",\"replicas\":3,\"flush\":\"replicated\""), "value.invalid", "/flush",
+                 "min_insync_replicas of 2");
     help_refused(TOPIC(",\"min_insync_replicas\":2"), "value.invalid", "/min_insync_replicas",
                  "more than the 1 replicas");
     help_refused(TOPIC(",\"retention\":{\"time\":7}"), "value.invalid", "/retention/time",

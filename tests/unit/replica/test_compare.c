@@ -113,12 +113,28 @@ static void test_encoding(void **state)
     bytes_free(&wire);
 }
 
+static void test_the_ranking_after_a_loss_of_power(void **state)
+{
+    static const char *const ascending[] = {"", "1", "1111", "112", "1122", ".122", "3"};
+    const size_t n = sizeof ascending / sizeof *ascending;
+    (void)state;
+    for (size_t i = 0; i < n * n; i++) {
+        struct replica_summary a = log_of(ascending[i / n], 0), b = log_of(ascending[i % n], 0);
+        assert_int_equal(replica_is_better(&a, &b), i / n > i % n);
+    }
+    /* A leader's epoch counts even without records. */
+    struct replica_summary led = log_of("11", 0), longer = log_of("1111", 0);
+    led.epoch[led.epochs_n++] = (struct replica_epoch){2, 2};
+    assert_true(replica_is_better(&led, &longer));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_verdicts),
         cmocka_unit_test(test_no_verdict_loses_an_acknowledged_record),
         cmocka_unit_test(test_encoding),
+        cmocka_unit_test(test_the_ranking_after_a_loss_of_power),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,5 +1,6 @@
 #include "broker/partitions/repair/compare_serve.h"
 #include "broker/catalogue_wait.h"
+#include "broker/partitions/history_start.h"
 #include "broker/partitions/repair/compare_ask.h"
 #include "broker/partitions/role.h"
 #include "broker/partitions/standby/standby.h"
@@ -9,6 +10,7 @@
 #include "base/codec.h"
 #include "base/log.h"
 #include "base/minmax.h"
+#include "catalogue/deferral.h"
 
 enum { YIELD_AGAIN_MS = 100 };
 
@@ -39,14 +41,23 @@ static bool loss_is_accepted(const struct broker *b, const struct partition *p,
     return history_changed_since(h, epoch) && plog_end_offset(p->log) >= kept;
 }
 
-static void tell_yield(struct broker *b, const struct partition *p, const struct question *q)
+static void give_way(struct broker *b, struct partition *p, const struct question *q,
+                     enum yield_cause cause, const struct replica_summary *own)
 {
     static const char *const events[] = {
         [YIELD_TO_LONGER] = "a replica with a longer log takes over",
         [YIELD_TO_COMPLETE] = "this replica lacks acknowledged records, and another one takes over",
         [YIELD_CONFLICT] = "replicas have conflicting acknowledged records",
     };
-    const struct standing_yield *y = &p->standing.term.yield;
+    struct standing_yield *y = &p->standing.term.yield;
+    *y = (struct standing_yield){
+        .cause = cause,
+        .node = q->node,
+        .broker_epoch = q->broker_epoch,
+        .last_epoch = replica_summary_epoch_at(&q->log, q->log.end),
+        .offset = replica_common_end(own, &q->log),
+    };
+    b->partitions.comparisons.yield_due = true;
     b->metrics.outdated_leaders += y->cause != YIELD_TO_LONGER;
     log_event(y->cause == YIELD_TO_LONGER ? LOG_INFO : LOG_ERROR, "broker", events[y->cause],
               LOG_S("topic", view_topic_name(p->topic->view)), LOG_I("partition", p->index),
@@ -106,16 +117,22 @@ static bool compare(struct broker *b, struct partition *p, const struct question
         return false;
     if (!assigned && !view_can_add_replica(v))
         return false;
-    p->standing.term.yield = (struct standing_yield){
-        .cause = causes[verdict],
-        .node = q->node,
-        .broker_epoch = q->broker_epoch,
-        .last_epoch = replica_summary_epoch_at(&q->log, q->log.end),
-        .offset = replica_common_end(&own, &q->log),
-    };
-    b->partitions.comparisons.yield_due = true;
-    tell_yield(b, p, q);
+    give_way(b, p, q, causes[verdict], &own);
     return false;
+}
+
+/* After a loss of power, the leadership passes to better logs until it reaches the best one. */
+static void rank(struct broker *b, struct partition *p, const struct question *q)
+{
+    struct replica_summary own;
+    if (!view_ids_have(p->view->replicas, p->view->replicas_n, q->node))
+        return;
+    compare_summarize(p->log, p->high_watermark, &own);
+    if (!replica_is_better(&q->log, &own))
+        standing_outranks(p, q->node, q->log.epochs_n == 0);
+    else if (!view_node_by_id(b->view, q->node)->fenced)
+        give_way(b, p, q, YIELD_TO_LONGER, &own);
+    history_start_look(b, p);
 }
 
 /* The partition, if the catalogue has elected this node for it in that epoch. */
@@ -125,7 +142,9 @@ static struct partition *elected(const struct broker *b, const uint8_t *head)
     int32_t index = (int32_t)be32_get(head + 16), epoch = (int32_t)be32_get(head + 20);
     struct partition *p = t && index >= 0 && index < t->partitions_n ? t->partition[index] : NULL;
     bool is = p && b->partitions.registered && p->view->leader == b->config.node_id &&
-              p->view->leader_epoch == epoch && !history_is_pending(view_history(t->view, index));
+              p->view->leader_epoch == epoch &&
+              (!history_is_pending(view_history(t->view, index)) ||
+               deferral_awaits_comparison(b->view, t->view, index));
     return is && p->standing.term.yield.cause == YIELD_NONE ? p : NULL;
 }
 
@@ -145,6 +164,10 @@ static int16_t answer(struct broker *b, struct slice in)
         return WIRE_E_NOT_LEADER_OR_FOLLOWER;
     if (!n || n->broker_epoch != q.broker_epoch || q.node == b->config.node_id)
         return WIRE_E_STALE_BROKER_EPOCH;
+    if (deferral_awaits_comparison(b->view, p->topic->view, p->index)) {
+        rank(b, p, &q);
+        return WIRE_E_NOT_LEADER_OR_FOLLOWER;
+    }
     enum tiered_match tiered = match_tiered(b, p, &q.log);
     if (tiered == TIERED_UNKNOWN)
         return WIRE_E_OFFSET_NOT_AVAILABLE;
