@@ -120,6 +120,13 @@ endforeach()
 add_test(NAME cluster_sim_illness COMMAND cluster_sim --illness --count 10 --quiet)
 set_tests_properties(cluster_sim_illness PROPERTIES TIMEOUT 600 LABELS "unit;slow")
 
+# Topics whose syncs are deferred, and losses of power.
+target_sources(cluster_sim PRIVATE power.c power_check.c power_clients.c power_plant.c)
+foreach(name IN ITEMS deferral_after_event standing_is_best replica_is_better deferred_sync_choose
+        deferred_sync_committable)
+  target_link_options(cluster_sim PRIVATE "LINKER:--wrap=${name}")
+endforeach()
+
 # Each seed chooses its own features. The first ones are played twice, which checks determinism, and
 # some of them once more with sanitizers. The others are divided so that they run side by side.
 set(first_seeds --count 4 --twice)
@@ -143,7 +150,8 @@ add_test(NAME cluster_sim_erase_tiered COMMAND cluster_sim --erase --tier --seed
 set_tests_properties(cluster_sim_link cluster_sim_standby cluster_sim_erase cluster_sim_erase_mixed cluster_sim_erase_tiered
                      PROPERTIES TIMEOUT 600 LABELS "unit;slow")
 add_test(NAME cluster_sim_masks COMMAND cluster_sim --masks --mix --count 6 --quiet)
-set_tests_properties(cluster_sim_masks PROPERTIES TIMEOUT 600 LABELS "unit;slow")
+add_test(NAME cluster_sim_power COMMAND cluster_sim --power --mix --count 6 --quiet)
+set_tests_properties(cluster_sim_masks cluster_sim_power PROPERTIES TIMEOUT 600 LABELS "unit;slow")
 
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS found_seeds.txt)
 file(STRINGS found_seeds.txt found REGEX "^-")

@@ -293,6 +293,7 @@ void node_kill(struct cluster *c, struct sim_node *n, bool power)
         return;
     cluster_trace(c, "node %d %s", n->at + 1, power ? "loses power" : "is killed");
     check_crashed(c, n);
+    n->lost_unsynced |= power;
     n->life++;
     n->stalled_until_us = 0;
     control_lost(c, n);

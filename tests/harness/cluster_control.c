@@ -40,6 +40,7 @@ static void begin_serving(struct cluster *c, struct sim_node *n, struct member_e
     const struct view *v = e->view;
     e->view = NULL;
     n->serving = true;
+    n->lost_unsynced = false;
     n->viewed = v->version;
     sim_gateway_view(c, n, v);
     cluster_event(c, n, &(struct event){.kind = EVENT_EPOCH, .id = e->index});
@@ -292,6 +293,7 @@ void control_start(struct cluster *c, struct sim_node *n)
 {
     struct member_config config = {.self = row_of(n),
                                    .last_epoch = n->last_epoch,
+                                   .lost_unsynced = n->lost_unsynced,
                                    .linked = true,
                                    .has_tier_store = c->tiered != NULL,
                                    .liveness_ms = LIVENESS_MS,

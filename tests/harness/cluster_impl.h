@@ -180,6 +180,7 @@ struct sim_node {
     bool up, serving, wiped;
     uint64_t life, incarnation, broker_epoch;
     uint64_t last_epoch; /* the last one of its folder */
+    bool lost_unsynced;  /* it has lost power since it last registered (identity/run_file.h) */
     int64_t stalled_until_us;
     int64_t still_us; /* until when it was down or stood still */
     int32_t drift_ppm;

@@ -77,7 +77,7 @@ uint32_t modes_mix(uint32_t modes, uint64_t seed)
         modes = modes_complete(perhaps_add(modes, seed, drawn, 1));
     for (int i = MODE_losses + 1; i < WORKLOADS; i++)
         if (i != MODE_tier && i != MODE_link && i != MODE_standby && i != MODE_masks &&
-            i != MODE_erase && i != MODE_illness)
+            i != MODE_erase && i != MODE_illness && i != MODE_power)
             modes =
                 perhaps_add(modes, seed, i, has_main ? BESIDE_MAIN_ONE_IN : AMONG_OTHERS_ONE_IN);
     modes = perhaps_add(modes, seed, MODE_tier, TIER_ONE_IN);
