@@ -307,7 +307,7 @@ struct touched {
     struct touched_keys users, tokens, retired;
     struct touched_keys erasures; /* whole names of rows */
     bool nodes, meta, changes, groups, webhooks, origins, links, tier_meta;
-    bool definitions; /* a row that is neither a node nor a partition */
+    bool definitions; /* a row that is not a partition */
     bool everything;
     bool settled; /* touched_settle was there */
     size_t built; /* so many of the names are in the view that is being made */

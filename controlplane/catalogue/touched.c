@@ -78,7 +78,7 @@ void touched_add(struct touched *t, const struct row *r, bool written)
 {
     struct slice name = r->cell[0].b;
     enum document_kind kind;
-    t->definitions |= r->table->id != TABLE_PARTITION && r->table->id != TABLE_NODE;
+    t->definitions |= r->table->id != TABLE_PARTITION;
     if (document_row_of(r, &kind, &name)) {
         touched_name(t, kind, name);
         return;

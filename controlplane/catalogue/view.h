@@ -310,7 +310,7 @@ struct view_unchecked {
 /* From *at on, which is 0 to begin with; false: there are no more. */
 bool view_next_unchecked(const struct view *v, size_t *at, struct view_unchecked *out);
 
-/* The version of the last change to anything but nodes and the placement of existing partitions, or
+/* The version of the last change to anything but the placement of existing partitions, or
  * a later one. */
 uint64_t view_definitions_version(const struct view *v);
 

@@ -359,10 +359,11 @@ static void fetch_add_active(struct broker *b, struct fetch_work *work)
     struct fetch_session *s = work->session;
     if (!s || work->reading || work->reads)
         return;
-    fetch_session_set_terms(s, (struct fetch_terms){.view_version = b->view->version,
-                                                    .broker_epoch = work->broker_epoch,
-                                                    .may_read = !fetch_refused(b, row, SLICE_NULL),
-                                                    .is_full = req->full});
+    fetch_session_set_terms(s,
+                            (struct fetch_terms){.view_version = view_definitions_version(b->view),
+                                                 .broker_epoch = work->broker_epoch,
+                                                 .may_read = !fetch_refused(b, row, SLICE_NULL),
+                                                 .is_full = req->full});
     struct last_topic last = {0};
     struct session_part *sp = work->parts_n ? work->part[work->parts_n - 1].session_part : NULL;
     while ((sp = fetch_session_next(s, sp))) {

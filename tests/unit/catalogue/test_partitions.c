@@ -44,7 +44,7 @@ static void test_summaries_follow_placement(void **state)
     open_three(&w, 2);
     struct view_counts c = counts_now(&w, &before);
     assert_true(c.total == 1 && c.held == 1 && c.led == 0 && c.under_replicated == 0);
-    cluster_fence(&w, 3);
+    cluster_outcome(&w, cluster_alter(&w, "t", "1,2"), ERR_OK, "");
     c = counts_now(&w, &after);
     assert_true(c.total == 1 && c.out_of_sync == 1 && c.under_replicated == 1);
     assert_int_equal(after, before);
