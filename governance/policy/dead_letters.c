@@ -33,7 +33,7 @@ bool derived_name_parse(struct slice name, struct ladder_name *out)
         return true;
     while (at > 0 && name.p[at - 1] != '.')
         at--;
-    if (at <= mark_n)
+    if (at <= mark_n || memcmp(name.p + at - mark_n, LADDER_DEAD_MARK, mark_n) != 0)
         return false;
     *out = (struct ladder_name){slice_of(name.p, at - mark_n), slice_of(name.p + at, name.n - at),
                                 LADDER_DEAD};

@@ -4,7 +4,7 @@
 #include "broker/sessions/nodes.h"
 #include "kafka/handlers.h"
 #include "kafka/metadata.h"
-#include "kafka/metadata_partitions.h"
+#include "kafka/metadata_all.h"
 #include "kafka/permits.h"
 #include "kafka/unknown_topics.h"
 
@@ -46,9 +46,6 @@ static void metadata_topic(const struct broker *b, const struct view_topic *t,
     const struct wire_metadata_request *req = row->request;
     if (req->include_topic_authorized_operations)
         o->topic_authorized_operations = access_to_topic(b, row, t);
-    o->name = t->name;
-    o->is_internal = t->internal;
-    memcpy(o->topic_id, t->id.bytes, sizeof o->topic_id);
     metadata_partitions_set(m, t, o);
 }
 
@@ -108,6 +105,22 @@ static bool metadata_one(struct broker *b, struct request_row *row, int32_t i,
     return true;
 }
 
+static void metadata_all(struct broker *b, struct request_row *row,
+                         const struct metadata_partitions *m, struct wire_metadata_response *resp)
+{
+    if (metadata_all_set(b, row, m, resp))
+        return;
+    resp->topics = arena_alloc(&row->arena, b->view->topics_n * sizeof *resp->topics);
+    for (size_t i = 0; i < b->view->topics_n; i++) {
+        const struct view_topic *t = view_topic_at(b->view, i);
+        if (t->deleted || metadata_refused(b, row, t->name))
+            continue;
+        struct wire_metadata_response_topic *o = &resp->topics[resp->topics_n++];
+        *o = wire_metadata_response_topic_default;
+        metadata_topic(b, t, row, m, o);
+    }
+}
+
 static void metadata_answer(struct broker *b, struct request_row *row)
 {
     const struct wire_metadata_request *req = row->request;
@@ -117,15 +130,7 @@ static void metadata_answer(struct broker *b, struct request_row *row)
     if (req->include_cluster_authorized_operations)
         resp.cluster_authorized_operations = access_to_cluster(b, row);
     if (metadata_is_all(row)) {
-        resp.topics = arena_alloc(&row->arena, b->view->topics_n * sizeof *resp.topics);
-        for (size_t i = 0; i < b->view->topics_n; i++) {
-            const struct view_topic *t = view_topic_at(b->view, i);
-            if (t->deleted || metadata_refused(b, row, t->name))
-                continue;
-            struct wire_metadata_response_topic *o = &resp.topics[resp.topics_n++];
-            *o = wire_metadata_response_topic_default;
-            metadata_topic(b, t, row, m, o);
-        }
+        metadata_all(b, row, m, &resp);
     } else {
         resp.topics = arena_alloc(&row->arena, (size_t)req->topics_n * sizeof *resp.topics);
         for (int32_t i = 0; i < req->topics_n; i++)

@@ -114,6 +114,9 @@ void metadata_partitions_set(const struct metadata_partitions *m, const struct v
 {
     struct topic_writer *w = arena_alloc(&m->row->arena, sizeof *w);
     *w = (struct topic_writer){{t->partitions_n, write_partitions}, m, t};
+    out->name = t->name;
+    out->is_internal = t->internal;
+    memcpy(out->topic_id, t->id.bytes, sizeof out->topic_id);
     out->partitions = (void *)w;
     out->partitions_n = WIRE_ARRAY_WRITTEN;
 }

@@ -9,7 +9,8 @@ struct metadata_partitions;
 struct metadata_partitions *metadata_partitions_new(const struct broker *b,
                                                     struct request_row *row);
 
-/* Sets the partitions of `out`, which must be encoded before the broker switches views. */
+/* Sets the identity and the partitions of `out`, which must be encoded before the broker switches
+ * views. */
 void metadata_partitions_set(const struct metadata_partitions *m, const struct view_topic *t,
                              struct wire_metadata_response_topic *out);
 

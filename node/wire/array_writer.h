@@ -14,4 +14,9 @@ struct wire_array_writer {
     void (*write)(const struct wire_array_writer *self, bool flexible, struct bytes *out);
 };
 
+/* Appends one element of the response's array of structs that is at this offset in its struct.
+ * Errors as in wire_encode_response. */
+int wire_encode_element(int16_t api_key, int16_t version, size_t array_offset, const void *element,
+                        struct bytes *out);
+
 #endif

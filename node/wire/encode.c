@@ -232,6 +232,18 @@ int wire_encode_response(int16_t api_key, int16_t version, const void *response,
     return encode_message(api_key, true, response, &w);
 }
 
+int wire_encode_element(int16_t api_key, int16_t version, size_t array_offset, const void *element,
+                        struct bytes *out)
+{
+    struct writer w = {
+        .out = out, .version = version, .flexible = wire_api_is_flexible(api_key, version)};
+    const struct wire_struct *s = wire_describe(api_key, true);
+    for (size_t i = 0; i < s->fields_n; i++)
+        if (s->field[i].offset == array_offset && s->field[i].type == WIRE_TYPE_STRUCT)
+            return encode_struct(&w, s->field[i].object(), element);
+    return ERR_UNSUPPORTED;
+}
+
 int wire_encode_data(enum wire_data kind, int16_t version, const void *in, struct bytes *out)
 {
     if (version < 0 || version > wire_data_last((int)kind))

@@ -15,6 +15,7 @@ void sessions_init(struct broker *b, const struct broker_seeds *seeds)
 
 void sessions_free(struct broker *b)
 {
+    topic_lists_clear(&b->sessions.topic_lists);
     struct sessions *s = &b->sessions;
     conn_free_all(b);
     logins_free(s->logins);

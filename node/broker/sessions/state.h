@@ -8,6 +8,7 @@
 #include "broker/idmap.h"
 #include "broker/limits.h"
 #include "broker/pending.h"
+#include "broker/sessions/topic_lists.h"
 #include "timer/deadline.h"
 #include "txn/ids.h"
 
@@ -34,6 +35,7 @@ struct denial {
 };
 
 struct sessions {
+    struct topic_lists topic_lists;
     struct idmap conns;
     struct idmap rows; /* active requests by ID */
     struct request_row *free_rows;

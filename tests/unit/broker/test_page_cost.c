@@ -40,6 +40,31 @@ static size_t page_cost(struct world *w, uint64_t conn)
     return reads;
 }
 
+static int32_t all_topics(struct world *w, uint64_t conn)
+{
+    struct wire_metadata_request req = wire_metadata_request_default;
+    req.topics_n = -1;
+    reads = 0;
+    const struct wire_metadata_response *r = world_call(w, conn, WIRE_METADATA, 12, &req);
+    return r->topics_n;
+}
+
+static void test_clients_share_the_encoding_of_all_topics(void **state)
+{
+    (void)state;
+    struct world *w =
+        world_new(&(struct world_options){.seed = 1, .governance_off = true, .auto_create = true});
+    uint64_t conn = world_connect(w);
+    client_create_topic(w, conn, "a", 2);
+    assert_int_equal(all_topics(w, conn), 1);
+    size_t first = reads;
+    assert_int_equal(all_topics(w, world_connect(w)), 1);
+    assert_true(reads < first);
+    client_create_topic(w, conn, "b", 2);
+    assert_int_equal(all_topics(w, conn), 2);
+    world_free(w);
+}
+
 static void test_ten_times_the_topics(void **state)
 {
     (void)state;
@@ -59,6 +84,8 @@ static void test_ten_times_the_topics(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(test_ten_times_the_topics)};
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_clients_share_the_encoding_of_all_topics),
+        cmocka_unit_test(test_ten_times_the_topics)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,0 +1,75 @@
+/* A list holds for each topic its head, its name and its encoding. One pass over this memory is
+ * several times faster than one over the view, in which each topic is several allocations. */
+#include "kafka/metadata_all.h"
+#include "broker/sessions/misdirected.h"
+
+#include "wire/array_writer.h"
+
+struct listed_topic {
+    uint32_t name_bytes, encoded_bytes;
+};
+
+struct all_writer {
+    struct wire_array_writer array;
+    struct slice *topic; /* the encodings of those that the client may describe */
+};
+
+static void list_topic(struct bytes *list, int16_t version, const struct metadata_partitions *m,
+                       const struct view_topic *t)
+{
+    struct wire_metadata_response_topic topic = wire_metadata_response_topic_default;
+    struct listed_topic head = {.name_bytes = (uint32_t)t->name.n};
+    size_t at = list->n;
+    metadata_partitions_set(m, t, &topic);
+    bytes_add(list, &head, sizeof head);
+    bytes_add_slice(list, t->name);
+    int rv = wire_encode_element(WIRE_METADATA, version,
+                                 offsetof(struct wire_metadata_response, topics), &topic, list);
+    ASSERT(rv == 0);
+    head.encoded_bytes = (uint32_t)(list->n - at - sizeof head - t->name.n);
+    memcpy(list->p + at, &head, sizeof head);
+}
+
+static void write_topics(const struct wire_array_writer *self, bool flexible, struct bytes *out)
+{
+    const struct all_writer *w = (const struct all_writer *)self;
+    (void)flexible;
+    for (int32_t i = 0; i < self->n; i++)
+        bytes_add_slice(out, w->topic[i]);
+}
+
+/* Nodes and administrators see partitions that a restore hides from others. */
+static bool is_told_as_others(const struct broker *b, const struct request_row *row)
+{
+    const struct wire_metadata_request *req = row->request;
+    const struct conn *c = row->conn;
+    return c && c->node == PEER_CLIENT && !c->administers && conn_leader_epoch(b, c, 0) == 0 &&
+           !req->include_topic_authorized_operations;
+}
+
+bool metadata_all_set(struct broker *b, struct request_row *row,
+                      const struct metadata_partitions *m, struct wire_metadata_response *out)
+{
+    int16_t version = row->header.api_version;
+    if (version >= TOPIC_LISTS_VERSIONS || !is_told_as_others(b, row))
+        return false;
+    struct bytes *list = &b->sessions.topic_lists.of_version[version];
+    if (list->n == 0)
+        for (size_t i = 0; i < b->view->topics_n; i++)
+            list_topic(list, version, m, view_topic_at(b->view, i));
+    struct all_writer *w = arena_alloc(&row->arena, sizeof *w);
+    *w = (struct all_writer){.array.write = write_topics,
+                             .topic =
+                                 arena_alloc(&row->arena, b->view->topics_n * sizeof *w->topic)};
+    for (size_t at = 0; at < list->n;) {
+        struct listed_topic head;
+        memcpy(&head, list->p + at, sizeof head);
+        struct slice name = slice_of(list->p + at + sizeof head, head.name_bytes);
+        if (!access_refused(b, row, ACCESS_DESCRIBE, ACCESS_TOPIC, name))
+            w->topic[w->array.n++] = slice_of(name.p + name.n, head.encoded_bytes);
+        at += sizeof head + head.name_bytes + head.encoded_bytes;
+    }
+    out->topics = (void *)w;
+    out->topics_n = WIRE_ARRAY_WRITTEN;
+    return true;
+}
