@@ -277,7 +277,7 @@ static void broker_switch_view(struct broker *b, const struct view *view)
     struct view_site before = is_first ? view->site : b->view->site;
     bool erases = !is_first && view_erasure_sequence(view) != view_erasure_sequence(b->view);
     nodes_note_left(b, view);
-    topic_lists_clear(&b->sessions.topic_lists);
+    sessions_forget_topic_lists(b);
     topics_switch_view(b, view);
     broker_site_view_moved(b, is_first ? NULL : &before);
     quotas_view_moved(b);

@@ -51,9 +51,9 @@ bool metadata_all_set(struct broker *b, struct request_row *row,
                       const struct metadata_partitions *m, struct wire_metadata_response *out)
 {
     int16_t version = row->header.api_version;
-    if (version >= TOPIC_LISTS_VERSIONS || !is_told_as_others(b, row))
+    if (version >= SESSIONS_TOPIC_LISTS || !is_told_as_others(b, row))
         return false;
-    struct bytes *list = &b->sessions.topic_lists.of_version[version];
+    struct bytes *list = &b->sessions.topic_list[version];
     if (list->n == 0)
         for (size_t i = 0; i < b->view->topics_n; i++)
             list_topic(list, version, m, view_topic_at(b->view, i));

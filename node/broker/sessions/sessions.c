@@ -13,9 +13,15 @@ void sessions_init(struct broker *b, const struct broker_seeds *seeds)
     s->logins = logins_new(&b->config, seeds->logins);
 }
 
+void sessions_forget_topic_lists(struct broker *b)
+{
+    for (size_t i = 0; i < SESSIONS_TOPIC_LISTS; i++)
+        bytes_free(&b->sessions.topic_list[i]);
+}
+
 void sessions_free(struct broker *b)
 {
-    topic_lists_clear(&b->sessions.topic_lists);
+    sessions_forget_topic_lists(b);
     struct sessions *s = &b->sessions;
     conn_free_all(b);
     logins_free(s->logins);

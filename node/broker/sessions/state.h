@@ -8,7 +8,6 @@
 #include "broker/idmap.h"
 #include "broker/limits.h"
 #include "broker/pending.h"
-#include "broker/sessions/topic_lists.h"
 #include "timer/deadline.h"
 #include "txn/ids.h"
 
@@ -34,8 +33,12 @@ struct denial {
     uint32_t untold;          /* repetitions since then */
 };
 
+enum { SESSIONS_TOPIC_LISTS = 16 };
+
 struct sessions {
-    struct topic_lists topic_lists;
+    /* Owned: the topics of a full Metadata response under the current view, by the request's
+     * version (kafka/metadata_all.c). Empty: not encoded yet. */
+    struct bytes topic_list[SESSIONS_TOPIC_LISTS];
     struct idmap conns;
     struct idmap rows; /* active requests by ID */
     struct request_row *free_rows;
