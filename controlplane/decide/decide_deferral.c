@@ -73,6 +73,14 @@ void deferral_elect(const struct placing *g, const struct view_topic *t, int32_t
         elect_if_all_serve(g, s);
 }
 
+/* A topic that defers syncs keeps two eligible replicas, unless some have lost records. */
+bool deferral_shows_loss(const struct placing *g, const struct view_topic *t, int32_t number,
+                         const struct partition_state *s)
+{
+    return deferral_awaits_comparison(g->p->v, t, number) ||
+           (t->deferrals_n > 0 && s->isr.n + s->elr.n < 2 && deferral_can_compare(g->p->v, t));
+}
+
 /* Returns true if that leaves no eligible replica. */
 static bool drop_registering_node(const struct placing *g, const struct view_topic *t,
                                   struct partition_state *s)

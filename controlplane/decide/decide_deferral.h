@@ -22,5 +22,8 @@ void deferral_after_event(struct placing *g, const struct view_topic *t, int32_t
 /* Elects a node to compare the logs, if the partition waits for that and all replicas serve. */
 void deferral_elect(const struct placing *g, const struct view_topic *t, int32_t number,
                     struct partition_state *s);
+/* Have replicas lost unsynced records, so that an unclean election should compare their logs? */
+bool deferral_shows_loss(const struct placing *g, const struct view_topic *t, int32_t number,
+                         const struct partition_state *s);
 
 #endif

@@ -204,7 +204,7 @@ static void elect(struct placing *g, struct judged *j)
     placing_skip_epochs(g, &j->old, &j->now);
     /* After a loss of power, the best log that is in service wins unless the operator names one. */
     bool compares =
-        j->asked->replicas_n == 0 && deferral_awaits_comparison(g->p->v, j->t, j->asked->partition);
+        j->asked->replicas_n == 0 && deferral_shows_loss(g, j->t, j->asked->partition, &j->old);
     history_begin(g->p, j->t, j->asked->partition, j->old.leader_epoch + 1,
                   compares ? HISTORY_BY_POWER_LOSS : HISTORY_BY_ELECTION);
 }

@@ -241,6 +241,26 @@ static void test_an_operator_need_not_wait(void **state)
     }
 }
 
+static void test_logs_are_compared_if_the_last_replica_never_returns(void **state)
+{
+    struct world w;
+    (void)state;
+    open_deferring(&w);
+    cluster_fence(&w, 2);
+    cluster_fence(&w, 1);
+    cluster_fence(&w, 3);
+    for (int32_t node = 1; node <= 2; node++) {
+        restart(&w, node, true);
+        cluster_unfence(&w, node);
+    }
+    assert_true(cluster_partition(&w, "r", 0)->leader == -1 && !awaits(&w));
+    struct request *r = cluster_ask(&w, REQUEST_ELECT, "r", 0, NULL);
+    only_item(r)->unclean = true;
+    cluster_outcome(&w, r, ERR_OK, "");
+    assert_true(cluster_partition(&w, "r", 0)->leader >= 0 && awaits(&w));
+    world_close(&w);
+}
+
 static void test_a_cancelled_move_ends_the_wait_for_its_node(void **state)
 {
     struct world w;
@@ -282,6 +302,7 @@ int main(void)
         cmocka_unit_test(test_an_intact_replica_is_awaited),
         cmocka_unit_test(test_all_replicas_compare_their_logs),
         cmocka_unit_test(test_an_operator_need_not_wait),
+        cmocka_unit_test(test_logs_are_compared_if_the_last_replica_never_returns),
         cmocka_unit_test(test_a_cancelled_move_ends_the_wait_for_its_node),
         cmocka_unit_test(test_a_deferral_outlasts_the_contract),
     };
