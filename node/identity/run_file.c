@@ -68,7 +68,8 @@ int run_file_begin(int dir_fd, struct err *err)
     struct run_text boot;
     bool was_stopped = run_file_has(dir_fd, run_text_of("stopped"));
     (void)read_boot(&boot);
-    if (run_file_write(dir_fd, boot, was_stopped) || !was_stopped)
+    /* Always synced, because a previous start may have ended between its write and its sync. */
+    if (run_file_write(dir_fd, boot, true) || !was_stopped)
         return 0;
     return err_set(err, ERR_IO, RUN_FILE " cannot be written: %s", strerror(errno));
 }
