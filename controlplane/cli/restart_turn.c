@@ -81,7 +81,9 @@ static int accept_turn(const struct turn *t, const cJSON *node)
 {
     if (t->is_strict && !cJSON_HasObjectItem(node, "interrupted_topics"))
         return cli_fail(CLI_REFUSED,
-                        "the controller runs a release that does not support --strict");
+                        "the controller runs a release that does not support --strict; it has "
+                        "granted the turn without that check, so other nodes wait until this one "
+                        "has restarted or five minutes have passed");
     tell_interrupted(node);
     return 0;
 }
