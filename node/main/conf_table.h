@@ -325,7 +325,8 @@ KEY("journal-group", journal_group_bytes, SIZE, "4MiB", KIB(64), MIB(256), NULL,
     "Maximum number of bytes made durable by one sync.")                                           \
 KEY("journal-direct", journal_direct, BOOL, "on", 0, 0, NULL,                                      \
     "Write the journal with direct I/O (O_DIRECT) if the file system supports it, for lower "      \
-    "CPU use and steadier latency. Durability is not affected.")                                   \
+    "CPU use and steadier latency. It is not used while syncs overlap or are deferred. "           \
+    "Durability is not affected.")                                                                 \
 KEY("written-once-from", written_once_from_bytes, SIZE, "60KiB", 0, MIB(256), NULL,                \
     "When this many bytes are pending for one partition, they are written only to its segment "    \
     "and not also to the journal. If a sync takes longer than 0.5 ms, the threshold grows in "     \
