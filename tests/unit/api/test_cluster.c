@@ -105,6 +105,7 @@ static void make_view(struct world *w)
     v->node = nodes;
     v->nodes_n = NODES;
     v->controller = 2;
+    v->partitions_n = 0; /* invalidates the view's summary of the replaced partitions */
     t->partition = partitions;
     t->min_insync_replicas = 2;
 }
