@@ -83,20 +83,6 @@ void store_set_steady(struct store *s, int64_t now_ms)
 
 /* ---- appends ---- */
 
-bool store_is_full(const struct store *s)
-{
-    return s->failed || s->space_low || s->rows_failed;
-}
-
-bool store_is_pressed(const struct store *s)
-{
-    const struct log_journal *j = &s->journal;
-    bool file_late = j->prepare_slot >= 0 && j->current >= 0 &&
-                     log_journal_left(s) < j->slot[j->current].capacity / 4;
-    return store_is_full(s) || j->file_wanted || file_late || s->names_wanted ||
-           log_pace_is_behind(s) || log_journal_used(s) > s->config.journal_total_bytes / 2;
-}
-
 uint64_t store_room(const struct store *s)
 {
     if (store_is_full(s) || s->pending_bytes >= s->pending_max_bytes) {
