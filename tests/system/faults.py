@@ -60,7 +60,7 @@ def test_error_while_writing_out_ends_the_process():
     """The kernel tells an error once: the checkpoint's sync that follows would succeed."""
     with Faulty("--governance", "off") as n:
         n.fault("sync_file_range topics 5")
-        n.produce("t", ["kept"])
+        n.produce("t", ["kept", *["x" * 1000] * 400], "-X", "batch.num.messages=10")  # up to 256 KiB are synced in one step
         node.wait(lambda: "sync of a segment" in n.log(), seen=n.log)
         n.gone()
         n.heal()
