@@ -61,7 +61,7 @@ static void exchange_with_broker(void *arg, struct broker *b)
 static void begin_exchange(struct control *c, const struct exclusions *e, int64_t now_ms)
 {
     struct fitness_watch *w = c->fitness;
-    if (w->is_exchanging || !c->config.hooks.with_broker ||
+    if (w->is_exchanging ||
         (now_ms < w->exchange_ms && exclusions_equal(e, &w->exchange.exclusions)))
         return;
     w->is_exchanging = true;

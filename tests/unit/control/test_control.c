@@ -90,6 +90,14 @@ static void on_health(void *arg, struct runtime_health *out)
     *out = (struct runtime_health){0};
 }
 
+/* As when the data thread has ended. */
+static void on_with_broker(void *arg, void (*call)(void *call_arg, struct broker *b),
+                           void *call_arg)
+{
+    (void)arg;
+    call(call_arg, NULL);
+}
+
 static void on_want_report(void *arg)
 {
     struct node *n = arg;
@@ -190,6 +198,7 @@ static void begin(struct node *n)
                   .lease = on_lease,
                   .health = on_health,
                   .want_report = on_want_report,
+                  .with_broker = on_with_broker,
                   .background = on_background,
                   .http = on_http,
                   .left = on_left,
