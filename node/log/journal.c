@@ -53,7 +53,10 @@ int log_journal_place(struct store *s, uint64_t bytes, bool *last)
     uint32_t more = 0; /* others that are or can be made free */
     for (uint32_t i = 0; i < LOG_SLOTS_MAX; i++) {
         const struct log_slot *t = &j->slot[i];
-        if (t->state == SLOT_FREE && !t->tainted && found < 0 && bytes + LOG_ALIGN <= t->capacity) {
+        /* The largest, because the budget of a checkpoint counts on files of the full size. */
+        if (t->state == SLOT_FREE && !t->tainted && bytes + LOG_ALIGN <= t->capacity &&
+            (found < 0 || t->capacity > j->slot[found].capacity)) {
+            more += found >= 0;
             found = (int)i;
         } else if (t->state == SLOT_FREE || t->state == SLOT_PREPARING ||
                    (t->state == SLOT_ABSENT && i < j->slots_max)) {

@@ -257,6 +257,23 @@ static void test_a_long_checkpoint_slows_producers_evenly(void **state)
     assert_in_range(longest, 1, LONGEST_PAUSE);
 }
 
+static void test_the_small_first_file_is_not_used_again(void **state)
+{
+    (void)state;
+    fx.config.journal_file_bytes = LOG_FIRST_FILE_BYTES + (1 << 20);
+    fx.config.journal_total_bytes = 4 * fx.config.journal_file_bytes;
+    fx.config.segment_bytes = 64 << 20;
+    assert_int_equal(fx_open(&fx), 0);
+    struct plog *p = create(1, false);
+    const struct log_journal *j = &fx.s->journal;
+    while (j->lsn < 3 * fx.config.journal_file_bytes) {
+        fx_append(&fx, p, 1, 16000, fx.now_ms, 0);
+        fx_drain(&fx);
+        if (j->lsn > LOG_FIRST_FILE_BYTES)
+            assert_int_equal(j->slot[j->current].capacity, fx.config.journal_file_bytes);
+    }
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
@@ -270,6 +287,7 @@ int main(void)
         TEST(test_a_hung_sync_stops_deferred_batches),
         TEST(test_a_transaction_is_never_deferred),
         TEST(test_a_long_checkpoint_slows_producers_evenly),
+        TEST(test_the_small_first_file_is_not_used_again),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
