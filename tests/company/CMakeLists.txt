@@ -8,8 +8,10 @@ set_tests_properties(company_instruments company_accounting PROPERTIES LABELS sy
 # Scale 1 is a step of .ci/soak. A sanitizer's runtime cannot be loaded after the disk model.
 if(NOT WRIT_SANITIZE)
   add_test(NAME company COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/run --scale 0.02
-           --only age,bulk-load,hung-leader,lost-rack,accounts)
-  add_test(NAME company_sites COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/run --scale 0.02 --standby --source --skip age)
-  set_tests_properties(company company_sites PROPERTIES LABELS soak TIMEOUT 1200 RUN_SERIAL ON
+           --only bulk-load,hung-leader,lost-rack,accounts)
+  add_test(NAME company_sites COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/run --scale 0.02 --standby --source)
+  set_tests_properties(company PROPERTIES LABELS ci)
+  set_tests_properties(company_sites PROPERTIES LABELS soak)
+  set_tests_properties(company company_sites PROPERTIES TIMEOUT 1200 RUN_SERIAL ON
                        ENVIRONMENT WRIT_BINARY=$<TARGET_FILE:writ>)
 endif()

@@ -107,8 +107,13 @@ def check_costs(c, findings, new, growths):
             findings.check(f"age.{name}", cost(name, gauge, YEARS) < most, f"{text(cost(name, gauge, YEARS), name)} in {YEARS} years")
 
 
-def run(company, _catalogue, findings):
+def check_coverage(findings):
+    """Needs no cluster, so every run does it."""
     age_coverage.check_operations(findings)
+    age_coverage.check_manual(findings, LIMITS)
+
+
+def run(company, _catalogue, findings):
     c, growths = Client(company), []
     has_costs = company.scale >= 1  # below that, the growth is too small to tell its cost from noise
     if not has_costs:
@@ -127,5 +132,4 @@ def run(company, _catalogue, findings):
         show(findings, gauge, functools.partial(project, new, growths, gauge=gauge), LIMITS[gauge])
     if has_costs:
         check_costs(c, findings, new, growths)
-    age_coverage.check_manual(findings, LIMITS)
     age_shrink.check(c, findings)

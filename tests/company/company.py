@@ -30,8 +30,8 @@ class Company(Site):
         self.seed, self.scale, self.passwords, self.backing_up = seed, scale, {}, threading.Lock()
         self.replace_after_s = 25 if scale >= 1 else 3  # stands for ten minutes
         self.settings = {"tier-upload-after": "10s" if scale >= 1 else "1s", "replace-after": f"{self.replace_after_s}s", **(settings or {})}
-        if scale < 1:  # on an overloaded machine, the TLS handshakes between nodes time out for ever
-            self.settings = {"cluster-tls": "off", "journal-file": "4MiB", "journal-total": "32MiB", "journal-group": "1MiB",
+        if scale < 1:
+            self.settings = {"journal-file": "4MiB", "journal-total": "32MiB", "journal-group": "1MiB",
                              "group-initial-rebalance-delay": "0ms", "rebalance-after": "2s", **self.settings}
 
     def __enter__(self):

@@ -1,5 +1,6 @@
 """The applications that write with confluent-kafka."""
 import itertools
+import re
 import time
 
 from accounting import NEVER
@@ -64,11 +65,16 @@ class Services(Writer):
 
 
 class Loader(Writer):
-    """One producer of the bulk load. It writes to its partitions in turn, and to each at least once."""
+    """One producer of the bulk load. It writes to its partitions in turn, and to each at least once.
+
+    librdkafka sends a request for each partition. With a backlog, it passes over some partitions for seconds while the cluster
+    responds promptly to the others, so the cluster is judged by the round trips of the requests.
+    """
     period_s = 0.05
 
     def __init__(self, traffic, name, partitions, bytes_per_s):
-        super().__init__(traffic, name)
+        self.round_trips_s = []
+        super().__init__(traffic, name, {"statistics.interval.ms": 2000, "stats_cb": self._note_round_trips})
         self.places, self.partition_count = itertools.cycle(self.choice.sample(partitions, len(partitions))), len(partitions)
         self.records_per_s, self.records, self.began = bytes_per_s / BULK_RECORD_BYTES, [], time.monotonic()
 
@@ -76,6 +82,10 @@ class Loader(Writer):
         due = int((time.monotonic() - self.began) * self.records_per_s) - len(self.records)
         self.producer.poll(0)
         self._load(min(due, BULK_PENDING_RECORDS - len(self.producer)))
+
+    def _note_round_trips(self, statistics):
+        """The longest one to each node. The document has megabytes, so it is not parsed."""
+        self.round_trips_s += [int(us) / 1e6 for us in re.findall(r'"rtt": \{ "min":\d+, "max":(\d+)', statistics)]
 
     def _load(self, count):
         self.records += [self.send(*next(self.places), padding_bytes=BULK_RECORD_BYTES) for _ in range(count)]

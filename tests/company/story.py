@@ -97,6 +97,7 @@ def run(options, detach):
     """Returns the exit status. With --keep, passes it to detach() instead, and serves until a signal ends the process."""
     findings, rows, sites, start = Findings(read_known(options.scale), say), [], [], time.monotonic()
     say(f"six nodes, with --seed {options.seed} --scale {options.scale:g}")
+    age.check_coverage(findings)
     with Company(options.seed, options.scale, dict(pair.split("=", 1) for pair in options.set)) as company:
         with findings.attempt("company.played"):
             say(f"catalogue, in {company.dir}")

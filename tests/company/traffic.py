@@ -85,7 +85,8 @@ class Traffic:
         end(loaders)
         records = [record for loader in loaders for record in loader.records]
         stored_mb = sum(record.acknowledged_at < NEVER for record in records) * BULK_RECORD_BYTES / 1e6
-        return {"offered_mb_s": offered, "mb_s": stored_mb / (time.monotonic() - began), "waits": waits_of(records)}
+        return {"offered_mb_s": offered, "mb_s": stored_mb / (time.monotonic() - began), "waits": waits_of(records),
+                "round_trips": [seconds for loader in loaders for seconds in loader.round_trips_s]}
 
     @contextlib.contextmanager
     def store_fault(self, findings):

@@ -25,12 +25,13 @@ def bulk_load(week):
     before = counters()
     load = week.traffic.bulk_load(week.seconds(40, 2))
     seconds, cpu_s, operations, files, lone = (after - first for first, after in zip(before, counters(), strict=True))
-    week.more_waits, rate = list(load["waits"]), operations / seconds / len(company.nodes)
+    week.more_waits, rate = load["round_trips"], operations / seconds / len(company.nodes)
     week.findings.figure("bulk-load: MB/s accepted", load["mb_s"], f"{load['offered_mb_s']:.3g}")
+    week.findings.figure("bulk-load: longest wait, with the time in the loaders' queues", duration(max(load["waits"])))
     week.findings.figure("bulk-load: cores that the nodes use", cpu_s / seconds)
     if week.is_timed:  # a long wait alone could be due to the processors
-        week.check("checkpoints", max(load["waits"]) < STALL_S or lone <= files / 2,
-                   f"writes waited {max(load['waits']):.1f} s at {load['mb_s']:.1f} MB/s, while {lone} of {files} files were synced one at a time "
+        week.check("checkpoints", max(load["round_trips"]) < STALL_S or lone <= files / 2,
+                   f"writes waited {max(load['round_trips']):.1f} s at {load['mb_s']:.1f} MB/s, while {lone} of {files} files were synced one at a time "
                    f"and a disk served {rate:.0f} of its {OPERATIONS_PER_S} operations a second")
 
 
