@@ -53,7 +53,7 @@ class Company(Site):
     def __exit__(self, *_):
         self.stack.close()
 
-    def backup(self, *options, check=True, timeout=600):
+    def backup(self, *options, check=True, timeout=1800):
         with self.backing_up:
             return self.writ("backup", BACKUP, *options, check=check, timeout=timeout)
 

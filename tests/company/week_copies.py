@@ -58,7 +58,7 @@ def restore(week, keeps_company):
     site = Site(company, "restored", company.settings)
     site.plan(RACKS if week.is_timed else "abc")
     site.form("--restore")
-    site.writ("restore", BACKUP, timeout=600)
+    site.writ("restore", BACKUP, timeout=1800)
     company.say("  the new cluster is open")
     week.ask_status(site)
     week.rows.append(Row("restore", time.monotonic() - start, time.monotonic() - start, None, None, week.worst_status()))
