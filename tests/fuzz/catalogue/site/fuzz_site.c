@@ -52,7 +52,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     struct catalogue *c;
     (void)catalogue_open(&c, NULL);
     run(c, (struct request){.kind = REQUEST_BOOTSTRAP, .bootstrap.is_standby = true});
-    run(c, (struct request){.kind = REQUEST_NODE_REGISTER, .registration = {node, true}});
+    run(c, (struct request){.kind = REQUEST_NODE_REGISTER,
+                            .registration = {.node = node, .clean = true}});
     ASSERT(cat_view(c)->nodes_n == 1 && !cat_view(c)->node->fenced);
     run(c, (struct request){.kind = REQUEST_SITE_COPY, .site.data = rest});
     for (int i = 0; i < COPIES_MAX && rest.n > 0; i++) {
