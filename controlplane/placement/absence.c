@@ -42,7 +42,7 @@ static bool is_in_outage(const struct view *v, const struct view_node *node)
     size_t all = 0, down = 0, in_rack = 0, down_in_rack = 0;
     if (!node->fenced || !counts_for_outage(node))
         return false;
-    for (const struct view_node *n = v->node; n < v->node + v->nodes_n; n++) {
+    for (const struct view_node *n = v->node; n && n < v->node + v->nodes_n; n++) {
         if (!counts_for_outage(n))
             continue;
         bool is_neighbor = n->rack.n && slice_eq(n->rack, node->rack);
@@ -58,7 +58,8 @@ void absence_update(struct controller *c)
 {
     struct placement_loop *loop = &c->loop;
     loop->is_outage = false;
-    for (const struct view_node *n = c->view->node; n < c->view->node + c->view->nodes_n; n++) {
+    for (const struct view_node *n = c->view->node; n && n < c->view->node + c->view->nodes_n;
+         n++) {
         const struct member *m = controller_member_of(c, n->id);
         struct watched_node *w = node_watched(c, n->id);
         if (!w && loop->nodes_n < LAYOUT_NODES_MAX) {

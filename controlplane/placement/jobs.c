@@ -34,7 +34,7 @@ static void note(struct waits *w, const struct view_topic *t, int32_t index, int
 
 static bool has_destination(const struct controller *c, const struct view_partition *p)
 {
-    for (const struct view_node *n = c->view->node; n < c->view->node + c->view->nodes_n; n++)
+    for (const struct view_node *n = c->view->node; n && n < c->view->node + c->view->nodes_n; n++)
         if (!view_ids_have(p->replicas, p->replicas_n, n->id) && node_can_receive(c, n))
             return true;
     return false;

@@ -66,7 +66,7 @@ static uint64_t mark_with(uint64_t mark, int64_t value)
 static uint64_t serving_mark(const struct view *v)
 {
     uint64_t mark = 0;
-    for (const struct view_node *n = v->node; n < v->node + v->nodes_n; n++)
+    for (const struct view_node *n = v->node; n && n < v->node + v->nodes_n; n++)
         mark = mark_with(mark, (int64_t)n->id * 4 + n->fenced * 2 + n->draining);
     return mark;
 }
@@ -76,14 +76,14 @@ static uint64_t input_mark(const struct controller *c)
 {
     const struct view *v = c->view;
     uint64_t mark = mark_with(serving_mark(v), v->moving);
-    for (const struct view_node *n = v->node; n < v->node + v->nodes_n; n++) {
+    for (const struct view_node *n = v->node; n && n < v->node + v->nodes_n; n++) {
         const struct usage_node *u = usage_node_of(&c->loop.usage, n->id);
         mark = mark_with(mark, (int64_t)n->broker_epoch);
         mark = mark_with(mark, absence_of(c, n) * 16 + absence_is_long(c, n->id) * 8 +
                                    node_is_settled(c, n->id) * 4 + node_can_receive(c, n) * 2 +
                                    (u && u->is_complete));
     }
-    for (const struct view_load *l = v->load; l < v->load + v->loads_n; l++)
+    for (const struct view_load *l = v->load; l && l < v->load + v->loads_n; l++)
         mark = mark_with(mark_with(mark_with(mark, l->held), l->replicas), l->first);
     return mark;
 }

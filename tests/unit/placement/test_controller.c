@@ -518,7 +518,7 @@ static void test_moves_are_told_as_jobs(void **state)
 static bool admits(const struct stage *s, int32_t node, bool clean)
 {
     struct request r = {.kind = REQUEST_NODE_REGISTER,
-                        .registration = {{.id = node, .broker_epoch = 7}, clean}};
+                        .registration = {.node = {.id = node, .broker_epoch = 7}, .clean = clean}};
     return controller_admits(s->c, &r);
 }
 
