@@ -2,13 +2,14 @@
 of an issuer, and the settings in the words of librdkafka and of Java."""
 import os
 import pathlib
-import random
 import sys
 
 ROOT = pathlib.Path(__file__).resolve().parents[3]
 sys.path[:0] = [str(ROOT / "tests" / "harness"), str(ROOT / "tests" / "system")]
 import certificates
 import issuer
+
+from node import port_stem
 
 USER, ADMINISTRATOR = "alice", "ada"  # with one password
 MECHANISMS = {"scram-sha-512": "SCRAM-SHA-512", "scram-sha-256": "SCRAM-SHA-256", "plain": "PLAIN"}
@@ -29,7 +30,7 @@ class Door:
     def __init__(self, folder: str) -> None:
         self.folder = pathlib.Path(folder)
         certificates.make(self.folder)
-        self.base = random.randrange(1300, 1990)
+        self.base = port_stem()
         self.issuer = issuer.Issuer(lifetime_s=3600)
         self.issuer.__enter__()
         self.password = ""
