@@ -102,6 +102,7 @@ struct personal {
     struct name_list tags;            /* of the schema's fields */
     struct slice subject;             /* an item of the contract's index; empty: none */
     struct name_list former_subjects; /* such items, for records without the subject */
+    struct name_list subject_places, subject_kinds;    /* parallel (subjects.h) */
     struct name_list replace_pointers, replace_values; /* parallel; the values are JSON texts */
 };
 

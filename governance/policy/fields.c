@@ -411,9 +411,15 @@ static const struct field topic_fields[] = {
      .item_most = PERSONAL_ITEM_MAX_BYTES, .standard = "", .later = true,
      .about = "Also marks the fields that have one of these tags in the schema's `confluent:tags` "
               "or `confluent.field_meta`. `debug_redact` selects that Protobuf option."},
+    {"personal.subjects", FIELD_TAGS, AT(contract, personal.subject_places),
+     AT2(contract, personal.subject_kinds), .most = INDEX_ITEMS_MAX,
+     .item_most = INDEX_ITEM_MAX_BYTES, .standard = "", .later = true, .feature = "SUBJECT_KINDS",
+     .about = "The places that identify a person, each with the [kind](erasures.md#what-is-erased) "
+              "of its ID, such as `/customer/id: customer`. They are added to `index`."},
     {"personal.subject", FIELD_TEXT, AT(contract, personal.subject), .most = INDEX_ITEM_MAX_BYTES,
      .standard = "", .later = true,
-     .about = "The item of `index` that identifies a person, for `writ erase --subject`."},
+     .about = "Instead of `personal.subjects`: the item of `index` that identifies a person, "
+              "without a kind."},
     {"personal.former_subjects", FIELD_LIST, AT(contract, personal.former_subjects),
      .most = INDEX_ITEMS_MAX - 1, .item_most = INDEX_ITEM_MAX_BYTES, .standard = "", .later = true,
      .about = "Items of `index` that identified a person in older records. For a record without "

@@ -224,6 +224,7 @@ static void check_topic(struct parse *p, struct contract *c)
     ladder_check(p->errors, c);
     attachments_check(p->errors, c);
     index_items_check(p->errors, c);
+    subjects_read(p->errors, c, p->arena);
     personal_check(p->errors, c);
     check_compaction(p, c);
     bool has_schema = c->value.schema_text.n > 0;

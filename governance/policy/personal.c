@@ -46,42 +46,6 @@ bool personal_marks_attachments(const struct personal *p)
     return marks(p, PERSONAL_IN_ATTACHMENTS, SLICE_NULL);
 }
 
-struct subject_items personal_subjects(const struct personal *p)
-{
-    struct subject_items s = {.item = {p->subject}, .n = p->subject.n > 0};
-    for (size_t i = 0; i < p->former_subjects.n && s.n < INDEX_ITEMS_MAX; i++)
-        s.item[s.n++] = p->former_subjects.item[i];
-    return s;
-}
-
-bool subject_items_have(const struct subject_items *s, struct slice item)
-{
-    for (size_t i = 0; i < s->n; i++)
-        if (slice_eq(s->item[i], item))
-            return true;
-    return false;
-}
-
-struct slice subject_items_join(const struct subject_items *s, struct arena *a)
-{
-    const char *text = "";
-    for (size_t i = 0; i < s->n; i++)
-        text = arena_printf(a, "%s%s%.*s", text, i ? "\n" : "", SLICE_FMT(s->item[i]));
-    return s->n ? slice_str(text) : SLICE_NULL;
-}
-
-struct subject_items subject_items_split(struct slice text)
-{
-    struct subject_items s = {0};
-    while (text.n > 0 && s.n < INDEX_ITEMS_MAX) {
-        const uint8_t *end = slice_find(text, '\n');
-        size_t n = end ? (size_t)(end - text.p) : text.n;
-        s.item[s.n++] = slice_of(text.p, n);
-        text = slice_from(text, end ? n + 1 : n);
-    }
-    return s;
-}
-
 /* Without these, a consumer cannot decode a record or recognize it as masked. */
 static bool is_structural_header(struct slice name)
 {
@@ -141,6 +105,8 @@ static void check_replacements(struct document_errors *errors, const struct pers
 static void check_subjects(struct document_errors *errors, const struct contract *c)
 {
     struct subject_items subjects = personal_subjects(&c->personal);
+    if (subject_items_have_kinds(&subjects)) /* subjects_read has checked them */
+        return;
     if (subjects.n > 0 && c->personal.subject.n == 0) {
         document_errors_add(errors, VIOLATION_FIELD_MISSING, "/personal/subject",
                             "personal.former_subjects needs personal.subject");

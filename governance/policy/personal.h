@@ -5,6 +5,7 @@
 
 #include "policy/contract.h"
 #include "policy/index.h"
+#include "policy/subjects.h"
 #include "policy/verdict.h"
 
 /* A masked record has this header. Its value is the name of the topic whose contract masked it. */
@@ -38,17 +39,6 @@ static inline struct slice personal_field_name(struct slice pointer)
 bool personal_marks_header(const struct personal *p, struct slice name);
 bool personal_marks_key(const struct personal *p); /* also a part of it */
 bool personal_marks_attachments(const struct personal *p);
-
-/* The items of `index` that identify a person. A record's subject is the first one that it has. */
-struct subject_items {
-    struct slice item[INDEX_ITEMS_MAX];
-    size_t n;
-};
-struct subject_items personal_subjects(const struct personal *p); /* borrows from p */
-bool subject_items_have(const struct subject_items *s, struct slice item);
-/* As text, with one item on each line. */
-struct slice subject_items_join(const struct subject_items *s, struct arena *a);
-struct subject_items subject_items_split(struct slice text);
 
 const char *personal_mode_name(enum personal_mode mode); /* "mask"; NULL if it is unstated */
 
