@@ -53,7 +53,7 @@ struct sim_object *sim_store_put(struct sim_store *s, const char *name, struct b
     buf_ref(body);
     buf_unref(o->body);
     o->body = body;
-    o->is_lost = o->is_damaged = o->was_listed = false;
+    o->is_lost = o->is_damaged = o->has_returned = o->was_listed = false;
     return o;
 }
 
@@ -103,6 +103,8 @@ static void execute_list(const struct sim_store *s, struct tier_op *op)
 void sim_store_execute(struct sim_store *s, struct tier_op *op)
 {
     ASSERT(op->status == TIER_OK && (op->body != NULL) == (op->kind == TIER_OP_PUT));
+    if (op->kind == TIER_OP_PUT && s->drops_puts)
+        return;
     if (op->kind == TIER_OP_GET)
         execute_get(s, op);
     else if (op->kind == TIER_OP_PUT)
@@ -111,4 +113,41 @@ void sim_store_execute(struct sim_store *s, struct tier_op *op)
         execute_delete(s, op->name);
     else
         execute_list(s, op);
+}
+
+/* ---- going back in time ---- */
+
+void sim_store_snapshot(const struct sim_store *s, struct sim_store *out)
+{
+    sim_store_free(out);
+    for (size_t i = 0; i < s->n; i++) {
+        const struct sim_object *o = s->object[i];
+        if (o->is_lost)
+            continue;
+        struct sim_object *copy = sim_store_put(out, o->name, o->body);
+        copy->is_damaged = o->is_damaged;
+        copy->is_needed = o->is_needed;
+    }
+}
+
+static bool has_prefix(const struct sim_store *s, size_t at, const char *prefix)
+{
+    return at < s->n && slice_starts(slice_str(s->object[at]->name), slice_str(prefix));
+}
+
+void sim_store_go_back(struct sim_store *s, const struct sim_store *snapshot, const char *prefix)
+{
+    for (size_t at = sim_store_seek(s, prefix); has_prefix(s, at, prefix); at++) {
+        struct sim_object *o = s->object[at];
+        o->is_lost |= !o->is_foreign && !sim_store_find(snapshot, o->name);
+    }
+    for (size_t at = sim_store_seek(snapshot, prefix); has_prefix(snapshot, at, prefix); at++) {
+        const struct sim_object *then = snapshot->object[at];
+        struct sim_object *o = sim_store_find(s, then->name);
+        if (o && !o->is_lost && o->body == then->body)
+            continue;
+        o = sim_store_put(s, then->name, then->body);
+        o->is_damaged = then->is_damaged;
+        o->has_returned = true;
+    }
 }
