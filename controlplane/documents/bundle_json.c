@@ -2,6 +2,7 @@
  * never looks outside a schema. The files are therefore embedded under $defs, and references are
  * rewritten to point there or to the file's $id. Where a base URI is known, references are
  * resolved by RFC 3986 and the schema's own $id. */
+#include "base/field_path.h"
 #include "base/json.h"
 #include "base/mem.h"
 #include "base/uri.h"
@@ -307,8 +308,8 @@ static void put_key(struct bytes *out, struct slice key)
 {
     for (size_t i = 0; i < key.n; i++) {
         uint8_t c = key.p[i];
-        if (c == '~' || c == '/')
-            bytes_add_str(out, c == '~' ? "~0" : "~1");
+        if (field_path_escape(c).p)
+            bytes_add_slice(out, field_path_escape(c));
         else if (c <= ' ' || c >= 0x7f || strchr("\"%<>\\^`{|}#", c))
             bytes_printf(out, "%%%02X", c);
         else

@@ -3,6 +3,7 @@
 
 #include "base/check.h"
 #include "base/codec.h"
+#include "base/field_path.h"
 #include "base/json_text.h"
 #include "base/mem.h"
 
@@ -185,10 +186,9 @@ bool json_double(const struct json_doc *doc, uint32_t i, double *out)
 void json_pointer_escape(struct slice token, struct bytes *out)
 {
     for (size_t i = 0; i < token.n; i++) {
-        if (token.p[i] == '~')
-            bytes_add_str(out, "~0");
-        else if (token.p[i] == '/')
-            bytes_add_str(out, "~1");
+        struct slice escape = field_path_escape(token.p[i]);
+        if (escape.p)
+            bytes_add_slice(out, escape);
         else
             bytes_add_u8(out, token.p[i]);
     }
@@ -241,45 +241,23 @@ static uint32_t array_element(const struct json_doc *doc, uint32_t array, uint32
     return i;
 }
 
-/* token ~-decoded into out, which has room for token.n bytes; false for a stray ~. */
-static bool pointer_token(struct slice token, uint8_t *out, size_t *out_n)
-{
-    size_t n = 0;
-    for (size_t i = 0; i < token.n; i++) {
-        uint8_t c = token.p[i];
-        if (c == '~') {
-            i++;
-            if (i == token.n || (token.p[i] != '0' && token.p[i] != '1'))
-                return false;
-            c = token.p[i] == '0' ? '~' : '/';
-        }
-        out[n++] = c;
-    }
-    *out_n = n;
-    return true;
-}
-
 uint32_t json_at(const struct json_doc *doc, uint32_t root, struct slice pointer)
 {
     uint32_t at = root;
-    uint8_t *token = mem_alloc(pointer.n);
-    size_t i = 0;
-    while (i < pointer.n && at != JSON_NONE) {
-        size_t end = i + 1;
-        while (end < pointer.n && pointer.p[end] != '/')
-            end++;
-        size_t token_n;
+    uint8_t *token = mem_alloc(pointer.n + 1);
+    while (pointer.n > 0 && at != JSON_NONE) {
+        struct slice step = field_path_step(pointer), raw = slice_from(step, 1);
+        struct slice name = field_path_unescape(raw, token);
         uint32_t index;
-        struct slice raw = {pointer.p + i + 1, end - i - 1};
-        if (pointer.p[i] != '/' || !pointer_token(raw, token, &token_n))
+        if (step.p[0] != '/' || !name.p)
             at = JSON_NONE;
         else if (json_type(doc, at) == JSON_OBJECT)
-            at = json_get_slice(doc, at, slice_of(token, token_n));
+            at = json_get_slice(doc, at, name);
         else if (json_type(doc, at) == JSON_ARRAY && pointer_index(raw, &index))
             at = array_element(doc, at, index);
         else
             at = JSON_NONE;
-        i = end;
+        pointer = slice_from(pointer, step.n);
     }
     mem_free(token);
     return at;

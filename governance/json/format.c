@@ -2,6 +2,7 @@
  * RFCs leave a choice; each function names its RFC. */
 #include "json/internal.h"
 
+#include "base/field_path.h"
 #include "json/format.h"
 
 static bool is_digit(uint8_t c)
@@ -147,17 +148,6 @@ static bool is_uuid(struct slice s)
     return true;
 }
 
-/* RFC 6901. */
-static bool is_json_pointer(struct slice s)
-{
-    if (s.n > 0 && s.p[0] != '/')
-        return false;
-    for (size_t i = 0; i < s.n; i++)
-        if (s.p[i] == '~' && (i + 1 == s.n || (s.p[i + 1] != '0' && s.p[i + 1] != '1')))
-            return false;
-    return true;
-}
-
 /* draft-bhutton-relative-json-pointer-00. */
 static bool is_relative_json_pointer(struct slice s)
 {
@@ -167,7 +157,7 @@ static bool is_relative_json_pointer(struct slice s)
     if (i == 0 || (i > 1 && s.p[0] == '0'))
         return false;
     struct slice rest = slice_of(s.p + i, s.n - i);
-    return slice_eq_str(rest, "#") || is_json_pointer(rest);
+    return slice_eq_str(rest, "#") || field_path_is_valid(rest);
 }
 
 static bool is_regex(struct slice s)
@@ -194,7 +184,7 @@ format_check format_find(struct slice name, const char **known_name)
         {"uri-template", format_is_uri_template},
         {"uuid", is_uuid},
         {"regex", is_regex},
-        {"json-pointer", is_json_pointer},
+        {"json-pointer", field_path_is_valid},
         {"relative-json-pointer", is_relative_json_pointer},
     };
     for (size_t i = 0; i < sizeof formats / sizeof *formats; i++) {

@@ -1,18 +1,10 @@
 #include "policy/index.h"
 
+#include "base/field_path.h"
 #include "policy/plan_code.h"
 #include "schema/field_path.h"
 
 #include <stdio.h>
-
-/* RFC 6901: a tilde only occurs in "~0" and "~1". */
-static bool is_pointer(struct slice s)
-{
-    for (size_t i = 0; i < s.n; i++)
-        if (s.p[i] == '~' && (i + 1 == s.n || (s.p[i + 1] != '0' && s.p[i + 1] != '1')))
-            return false;
-    return s.n == 0 || s.p[0] == '/';
-}
 
 enum index_source index_item_parse(struct slice item, struct slice *detail)
 {
@@ -24,9 +16,9 @@ enum index_source index_item_parse(struct slice item, struct slice *detail)
     }
     if (slice_starts(item, key)) {
         *detail = slice_of(item.p + key.n, item.n - key.n);
-        return is_pointer(*detail) ? INDEX_KEY : INDEX_INVALID;
+        return field_path_is_valid(*detail) ? INDEX_KEY : INDEX_INVALID;
     }
-    return item.n && is_pointer(item) ? INDEX_VALUE : INDEX_INVALID;
+    return item.n && field_path_is_valid(item) ? INDEX_VALUE : INDEX_INVALID;
 }
 
 void index_items_check(struct document_errors *errors, const struct contract *c)

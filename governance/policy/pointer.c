@@ -1,4 +1,5 @@
 /* JSON Pointers of a limited length, for errors and verdicts. */
+#include "base/field_path.h"
 #include "policy/parse.h"
 
 #include <stdio.h>
@@ -10,13 +11,10 @@ void pointer_child(char out[POINTER_MAX], const char *parent, struct slice name)
     if (n + 2 < POINTER_MAX)
         out[n++] = '/';
     for (size_t i = 0; i < name.n && n + 3 < POINTER_MAX; i++) {
-        uint8_t c = name.p[i];
-        if (c == '~' || c == '/') { /* RFC 6901 section 3 */
-            out[n++] = '~';
-            out[n++] = c == '~' ? '0' : '1';
-        } else {
-            out[n++] = (char)c;
-        }
+        struct slice escape = field_path_escape(name.p[i]);
+        struct slice text = escape.p ? escape : slice_of(name.p + i, 1);
+        memcpy(out + n, text.p, text.n);
+        n += text.n;
     }
     out[n] = '\0';
 }

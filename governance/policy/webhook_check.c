@@ -1,4 +1,5 @@
 /* Checks of a Webhook, and of a Policy's `webhooks`, that the field tables cannot express. */
+#include "base/field_path.h"
 #include "policy/destination.h"
 #include "policy/parse.h"
 #include "policy/retry.h"
@@ -12,12 +13,8 @@ static bool is_header_condition(struct slice s)
 static bool is_value_condition(struct slice s)
 {
     struct webhook_condition condition;
-    if (!webhook_condition_split(s, &condition))
-        return false;
-    for (const uint8_t *c = s.p; c < slice_end(condition.pointer); c++)
-        if (c[0] == '~' && c[1] != '0' && c[1] != '1')
-            return false;
-    return s.p[0] == '/';
+    return webhook_condition_split(s, &condition) && condition.pointer.n > 0 &&
+           field_path_is_valid(condition.pointer);
 }
 
 static bool is_network(struct slice s)

@@ -1,4 +1,5 @@
 /* Applies a validator to a value. A function returns false once it has recorded a violation. */
+#include "base/field_path.h"
 #include "protovalidate/options.h"
 #include "protovalidate/validator.h"
 
@@ -32,8 +33,8 @@ static void append_text(char text[CEL_MESSAGE_SIZE], struct slice s, bool in_poi
         struct slice part = slice_of(s.p, length);
         if (length == 0 || s.p[0] < ' ')
             part = SLICE_LIT("?");
-        else if (in_pointer && (s.p[0] == '~' || s.p[0] == '/'))
-            part = slice_str(s.p[0] == '~' ? "~0" : "~1");
+        else if (in_pointer && field_path_escape(s.p[0]).p)
+            part = field_path_escape(s.p[0]);
         memcpy(text + n, part.p, part.n);
         n += part.n;
         s = slice_from(s, length ? length : 1);

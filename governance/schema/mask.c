@@ -24,10 +24,11 @@ static const struct mask_format *const mask_formats[] = {
 static void add_pointer(struct schema_mask *m, struct slice pointer, struct slice replacement)
 {
     while (pointer.n) {
-        bool selects_items = field_path_in_array(pointer).n < pointer.n;
+        struct field_step step = field_path_read(pointer, FIELD_PATH_AS_MASK);
+        bool selects_items = step.items == FIELD_ITEMS_ALL;
         struct slice name = mask_take_step(&pointer, &m->arena);
         m->step[m->steps_n++] = (struct mask_step){.name = name,
-                                                   .is_wildcard = slice_eq_str(name, "*"),
+                                                   .is_wildcard = step.is_wildcard,
                                                    .selects_items = selects_items,
                                                    .replacement = replacement};
     }

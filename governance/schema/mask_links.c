@@ -8,15 +8,9 @@
 
 struct slice mask_take_step(struct slice *pointer, struct arena *a)
 {
-    struct slice raw = field_path_step(*pointer);
-    uint8_t *name = arena_alloc(a, raw.n);
-    size_t n = 0;
-    for (size_t i = 1; i < raw.n; i++) {
-        bool is_escape = raw.p[i] == '~' && i + 1 < raw.n;
-        name[n++] = !is_escape ? raw.p[i] : raw.p[++i] == '1' ? '/' : '~';
-    }
-    *pointer = slice_from(*pointer, raw.n);
-    return slice_of(name, n);
+    struct field_step step = field_path_read(*pointer, FIELD_PATH_AS_MASK);
+    *pointer = step.rest;
+    return field_step_name(&step, a);
 }
 
 bool mask_step_names(const struct outline *parent, const struct outline_member *member,

@@ -43,7 +43,7 @@ static unsigned follow_members(struct pointer_walk *w, const struct outline *t,
                                const struct mask_place *place, struct slice pointer)
 {
     struct slice rest = pointer, name = mask_take_step(&rest, &w->arena);
-    bool is_wildcard = slice_eq_str(name, "*"), is_listed = false;
+    bool is_wildcard = field_path_read(pointer, FIELD_PATH_AS_MASK).is_wildcard, is_listed = false;
     bool takes_all = is_wildcard && (w->question != IS_ALL_HIDDEN || !t->other);
     unsigned found = 0;
     w->steps -= place ? place->n : t->n;

@@ -1,6 +1,7 @@
 #include "events/filter.h"
 
 #include "base/codec.h"
+#include "base/field_path.h"
 #include "events/read/limits.h"
 #include "events/search_text.h"
 #include "events/spelling.h"
@@ -24,13 +25,7 @@ static struct slice split(struct slice s, char separator, struct slice *after)
 
 static bool is_pointer(struct slice s)
 {
-    size_t depth = 0;
-    for (size_t i = 0; i < s.n; i++) {
-        depth += s.p[i] == '/';
-        if (s.p[i] == '~' && (i + 1 == s.n || (s.p[i + 1] != '0' && s.p[i + 1] != '1')))
-            return false;
-    }
-    return (s.n == 0 || s.p[0] == '/') && depth <= FILTER_DEPTH_MAX;
+    return field_path_is_valid(s) && field_path_depth(s) <= FILTER_DEPTH_MAX;
 }
 
 static void keep_json(struct filter_term *t, struct arena *a)

@@ -320,14 +320,6 @@ static bool add_header_ids(struct record_ids *x, const struct wire_record *r)
 
 /* ---- IDs in keys and values ---- */
 
-/* Avro's JSON form wraps the value of a union in an object with one member. */
-static uint32_t unwrap(const struct json_doc *doc, uint32_t node)
-{
-    if (json_type(doc, node) != JSON_OBJECT || doc->node[node].count != 1)
-        return JSON_NONE;
-    return json_sibling(doc, node, json_first(doc, node));
-}
-
 /* Protobuf's JSON form spells order_id as orderId. */
 static uint32_t member_like(const struct json_doc *doc, uint32_t node, struct slice name)
 {
@@ -365,9 +357,15 @@ struct indexed_part {
     struct slice item;
 };
 
-static uint32_t member_of_step(const struct record_ids *x, const struct indexed_part *part,
-                               uint32_t node, struct slice step)
+struct indexed_search {
+    struct record_ids *x;
+    const struct indexed_part *part;
+};
+
+static uint32_t member_of_step(void *user, uint32_t node, struct slice step)
 {
+    const struct record_ids *x = ((struct indexed_search *)user)->x;
+    const struct indexed_part *part = ((struct indexed_search *)user)->part;
     const struct versions *v = &x->values.versions[part->is_key];
     struct slice name = slice_from(step, 1), alias;
     uint32_t member = json_at(&x->doc, node, step);
@@ -380,28 +378,21 @@ static uint32_t member_of_step(const struct record_ids *x, const struct indexed_
     return member;
 }
 
-/* Each call descends in the document, whose depth is limited. */
-static void add_at(struct record_ids *x, const struct indexed_part *part, uint32_t node,
-                   struct slice pointer)
+static void add_found(void *user, uint32_t node)
 {
-    const struct json_doc *doc = &x->doc;
-    struct slice step = field_path_step(pointer);
-    if (json_type(doc, node) == JSON_ARRAY) {
-        struct slice rest = field_path_in_array(pointer);
-        if (rest.n < pointer.n && step.p[1] != '*')
-            add_at(x, part, json_at(doc, node, step), rest);
-        else
-            for (uint32_t i = json_first(doc, node); i != JSON_NONE; i = json_sibling(doc, node, i))
-                add_at(x, part, i, rest);
-    } else if (json_type(doc, node) == JSON_OBJECT) {
-        uint32_t member = step.n ? member_of_step(x, part, node, step) : JSON_NONE;
-        if (member != JSON_NONE)
-            add_at(x, part, member, slice_from(pointer, step.n));
-        else if (part->format == SCHEMA_AVRO)
-            add_at(x, part, unwrap(doc, node), pointer);
-    } else if (!pointer.n) {
-        add_scalar(x, node, part->item);
-    }
+    const struct indexed_search *s = user;
+    add_scalar(s->x, node, s->part->item);
+}
+
+static void add_at(struct record_ids *x, const struct indexed_part *part, struct slice pointer)
+{
+    field_path_resolve(&(struct field_resolver){.doc = &x->doc,
+                                                .options = FIELD_PATH_AS_INDEX,
+                                                .unwraps_unions = part->format == SCHEMA_AVRO,
+                                                .find_member = member_of_step,
+                                                .found = add_found,
+                                                .user = &(struct indexed_search){x, part}},
+                       pointer);
 }
 
 /* A byte order mark makes JSON invalid, but the rejection must still be found. */
@@ -421,7 +412,7 @@ static bool add_fields(struct record_ids *x, struct indexed_part *part, struct s
         part->item = x->contract->index.item[i];
         if (index_item_parse(part->item, &pointer) == (part->is_key ? INDEX_KEY : INDEX_VALUE) &&
             (pointer.n || part->format != SCHEMA_BYTES))
-            add_at(x, part, 0, pointer);
+            add_at(x, part, pointer);
     }
     return true;
 }

@@ -15,27 +15,46 @@ static bool has_spellings(const struct schema *s)
 
 /* ---- Names ---- */
 
+/* A filter selects at most one node, so one place follows it through the schema. */
+struct spelled_search {
+    const struct json_doc *shown;
+    struct schema_place place;
+    uint32_t found;
+};
+
+static uint32_t find_spelled_member(void *user, uint32_t object, struct slice step)
+{
+    struct spelled_search *s = user;
+    struct slice name;
+    uint32_t exact = json_at(s->shown, object, step);
+    bool is_field = schema_place_step(&s->place, slice_from(step, 1), &name);
+    return exact == JSON_NONE && is_field ? json_get_slice(s->shown, object, name) : exact;
+}
+
+static void keep_found(void *user, uint32_t node)
+{
+    ((struct spelled_search *)user)->found = node;
+}
+
 static uint32_t follow_pointer(const struct json_doc *shown, struct slice pointer,
                                struct schema_place *place)
 {
-    uint32_t at = 0;
-    while (pointer.n > 0 && at != JSON_NONE) {
-        struct slice step = field_path_step(pointer), name;
-        uint32_t exact = json_at(shown, at, step);
-        bool is_field = json_type(shown, at) == JSON_OBJECT &&
-                        schema_place_step(place, slice_from(step, 1), &name);
-        at = exact == JSON_NONE && is_field ? json_get_slice(shown, at, name) : exact;
-        pointer = slice_from(pointer, step.n);
-    }
-    return at;
+    struct spelled_search s = {shown, *place, JSON_NONE};
+    field_path_resolve(&(struct field_resolver){.doc = shown,
+                                                .options = FIELD_PATH_AS_FILTER,
+                                                .find_member = find_spelled_member,
+                                                .found = keep_found,
+                                                .user = &s},
+                       pointer);
+    *place = s.place;
+    return s.found;
 }
 
 uint32_t spelling_find(const struct schema *schema, const struct json_doc *shown,
                        struct slice pointer)
 {
     struct schema_place place = schema_place_root(schema);
-    uint32_t at = json_at(shown, 0, pointer);
-    return at != JSON_NONE || !place.message ? at : follow_pointer(shown, pointer, &place);
+    return follow_pointer(shown, pointer, &place);
 }
 
 /* ---- Times ---- */
