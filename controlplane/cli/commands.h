@@ -26,7 +26,15 @@ extern const struct cli_section *const cli_sections[]; /* ends with NULL */
     {"tier-store", 0, "STORE", "with --data of a stopped node: also read its tier from here"}, \
     {"tier-endpoint", 0, "URL", "for that store, as in the node's settings"}, \
     {"tier-region", 0, "REGION", "likewise"}, \
-    {"tier-credentials-file", 0, "FILE", "likewise"}
+    {"tier-credentials-file", 0, "FILE", "likewise"}, \
+    {"tier-credentials-command", 0, "CMD", "likewise"}, \
+    {"tier-addressing", 0, "STYLE", "likewise"}, \
+    {"tier-encryption", 0, "KEY", "likewise"}
+/* For the commands that use a backup's location. */
+#define S3_OPTIONS \
+    {"s3-credentials-command", 0, "CMD", "for s3://: a command that prints keys, like credential_process"}, \
+    {"s3-addressing", 0, "STYLE", "for s3://: path, or virtual to name the bucket in the host"}, \
+    {"s3-encryption", 0, "KEY", "for s3://: encrypt uploads with AES256, aws:kms or a KMS key"}
 #define CLI_SECTION(title, rows, builtin) {title, rows, sizeof(rows) / sizeof((rows)[0]), builtin}
 /* clang-format on */
 

@@ -13,6 +13,7 @@ static const struct cli_option backup_options[] = {
     {"forget-fallback", 0, NULL, "remove the backups that are kept for earlier releases"},
     {"cut-records", 0, "MODE", "keep or forget records that were cut, in this and later runs"},
     {"erasures", 0, "FILE", "only remove the records that this list erases; needs no node"},
+    S3_OPTIONS,
     TIER_OPTIONS,
     END_OF_OPTIONS,
 };
@@ -32,10 +33,12 @@ static const struct cli_option restore_options[] = {
     {"give-up", 0, NULL, "end an interrupted restore as it is, and let clients in"},
     {"token-out", 0, "FILE", "only write the saved admin token to this file; needs no node"},
     {"passphrase-file", 0, "FILE", "read the passphrase from this file instead of the terminal"},
+    S3_OPTIONS,
     END_OF_OPTIONS,
 };
 static const struct cli_option repair_options[] = {
     {"from", 0, "SOURCE", "a backup (DIR or s3://BUCKET/PREFIX), or a segment file"},
+    S3_OPTIONS,
     END_OF_OPTIONS,
 };
 
@@ -51,7 +54,8 @@ static const struct cli_command commands[] = {
      "  writ backup /backup/week-51 --verify\n\n"
      "s3:// uses AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY, AWS_REGION and, for a store\n"
      "other than Amazon S3, AWS_ENDPOINT_URL. Without the keys, it uses\n"
-     "AWS_SHARED_CREDENTIALS_FILE, or AWS_WEB_IDENTITY_TOKEN_FILE and AWS_ROLE_ARN.\n"},
+     "AWS_SHARED_CREDENTIALS_FILE, or AWS_WEB_IDENTITY_TOKEN_FILE and AWS_ROLE_ARN.\n"
+     "--s3-credentials-command takes precedence over all of these keys.\n"},
     {"restore", "DIR|s3://BUCKET/PREFIX", 0, 1, restore_options, true, false, NULL,
      "restore a backup into an empty cluster, or add what a cluster lacks",
      "Records keep their offsets, timestamps and headers, and groups their positions.\n"

@@ -38,6 +38,7 @@ static const struct cli_option resync_options[] = {
     {"save", 0, "PLACE", "a new DIR or s3://BUCKET/PREFIX for the present records; required"},
     {"accept", 0, "GUARD", "loses-records: let a site follow although some parts cannot be read"},
     {"timeout", 0, "DURATION", "stop waiting for the positions of groups (default: never)"},
+    S3_OPTIONS,
     END_OF_OPTIONS,
 };
 

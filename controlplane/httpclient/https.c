@@ -15,11 +15,9 @@ struct https {
     struct outgoing *client;
     bool tls;
     char told[WEB_TOLD_BYTES]; /* host, plus the port if the URL has one */
-    const struct outgoing_s3 *s3;
     int call_ms, step_ms;
     bool (*stopped)(void *arg);
     void *arg;
-    char etag[HTTPS_ETAG_BYTES];
     int retry_after_s;
     enum { ROUTE_UNKNOWN, ROUTE_PROXY, ROUTE_DIRECT } route; /* which one has worked */
     bool warns_in_log;
@@ -36,10 +34,6 @@ struct call {
 static void on_done(void *arg, struct outgoing_response *r)
 {
     struct call *c = arg;
-    struct slice etag = outgoing_field(r->fields, "ETag");
-    c->h->etag[0] = '\0';
-    if (etag.n > 0 && etag.n < sizeof c->h->etag)
-        (void)snprintf(c->h->etag, sizeof c->h->etag, "%.*s", SLICE_FMT(etag));
     c->h->retry_after_s = r->retry_after_s;
     c->rc = r->error != 0 ? err_set(c->err, (enum err_code)r->error, "%s", r->message) : 0;
     c->status = r->status;
@@ -67,17 +61,26 @@ static int call_once(struct https *h, const struct outgoing_request *r, struct c
     return rc != 0 ? rc : c->rc;
 }
 
-static void warn_once(const struct https *h, const char *why)
+static bool is_first_warning(void)
 {
     static atomic_bool warned;
-    if (atomic_exchange(&warned, true))
-        return;
-    if (h->warns_in_log)
+    return !atomic_exchange(&warned, true);
+}
+
+void https_warn_of_proxy(const char *why)
+{
+    if (is_first_warning())
+        (void)fprintf(stderr, "Warning: %s. Connecting directly; add the host to no_proxy.\n", why);
+}
+
+static void warn_once(const struct https *h, const char *why)
+{
+    if (!h->warns_in_log)
+        https_warn_of_proxy(why);
+    else if (is_first_warning())
         log_event(LOG_WARN, "httpclient", "the proxy failed; connecting directly",
                   LOG_T("host", h->told), LOG_T("why", why),
                   LOG_T("do", "add the host to no_proxy"));
-    else
-        (void)fprintf(stderr, "Warning: %s. Connecting directly; add the host to no_proxy.\n", why);
 }
 
 /* Releases up to 0.2.0 ignored the proxy variables, so a server that the proxy does not reach is
@@ -128,7 +131,6 @@ int https_call(struct https *h, const char *method, const char *path, struct sli
                                  .timeout_ms = h->call_ms,
                                  .stall_ms = h->step_ms,
                                  .direct = h->route == ROUTE_DIRECT,
-                                 .s3 = h->s3,
                                  .done = on_done,
                                  .arg = &c};
     int rc = call_once(h, &r, &c);
@@ -143,11 +145,6 @@ int https_call(struct https *h, const char *method, const char *path, struct sli
     *status = c.status;
     bytes_free(&url);
     return rc;
-}
-
-const char *https_etag(const struct https *h)
-{
-    return h->etag;
 }
 
 int https_retry_after_s(const struct https *h)
@@ -192,11 +189,6 @@ void https_stopped(struct https *h, bool (*stopped)(void *arg), void *arg)
 void https_warn_in_log(struct https *h)
 {
     h->warns_in_log = true;
-}
-
-void https_sign(struct https *h, const struct outgoing_s3 *s3)
-{
-    h->s3 = s3;
 }
 
 void https_free(struct https *h)

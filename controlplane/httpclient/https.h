@@ -10,8 +10,6 @@
 
 #include <stdbool.h>
 
-enum { HTTPS_ETAG_BYTES = 200 };
-
 struct https;
 
 /* url: "https://host" or "http://host:port", without a path. authorities: a PEM file of CAs;
@@ -23,11 +21,10 @@ void https_patience(struct https *h, int call_ms, int step_ms);
 void https_stopped(struct https *h, bool (*stopped)(void *arg), void *arg);
 /* Sends warnings to the log instead of standard error. */
 void https_warn_in_log(struct https *h);
-/* Signs all requests for S3. The credentials are borrowed. */
-void https_sign(struct https *h, const struct outgoing_s3 *s3);
+/* Prints that warning, for a caller of outgoing.h that bypasses a proxy in the same way. */
+void https_warn_of_proxy(const char *why);
 void https_free(struct https *h);               /* NULL is allowed */
 const char *https_host(const struct https *h);  /* for messages */
-const char *https_etag(const struct https *h);  /* of the last response; "": it had none */
 int https_retry_after_s(const struct https *h); /* of the last response; 0: none */
 
 /* fields: header lines, each ending in CRLF. The response body replaces *answer.

@@ -76,6 +76,8 @@ struct config {
     int64_t index_rate_bytes;
     char tier_store[CONFIG_TEXT_MAX], tier_credentials_file[CONFIG_TEXT_MAX]; /* conf_tier.h */
     char tier_endpoint[CONFIG_TEXT_MAX], tier_region[64];
+    char tier_credentials_command[CONFIG_TEXT_MAX], tier_encryption[CONFIG_TEXT_MAX];
+    char tier_addressing[64];
     int64_t tier_cache_bytes, tier_rate_bytes, tier_upload_after_ms;
     int64_t ledger_rows, ledger_ms;
     int64_t stop_grace_ms;

@@ -360,10 +360,20 @@ KEY("tier-credentials-file", tier_credentials_file, TEXT, "", 0, 1000, "/etc/wri
     "File with the bucket's keys, in the format of the AWS shared credentials file. Reloaded "     \
     "when it changes. Empty: AWS_ACCESS_KEY_ID, AWS_SHARED_CREDENTIALS_FILE or "                   \
     "AWS_WEB_IDENTITY_TOKEN_FILE, in this order.")                                                 \
+KEY("tier-credentials-command", tier_credentials_command, TEXT, "", 0, 1000,                       \
+    "/usr/bin/aws configure export-credentials",                                                   \
+    "Shell command that prints the bucket's keys in the format of AWS's credential_process. It "   \
+    "runs again before they expire. An alternative to tier-credentials-file.")                     \
 KEY("tier-endpoint", tier_endpoint, TEXT, "", 0, 1000, "https://s3.example.com:9000",              \
     "URL of an S3-compatible server. Empty: AWS_ENDPOINT_URL_S3, AWS_ENDPOINT_URL, or Amazon S3.") \
 KEY("tier-region", tier_region, TEXT, "", 0, 60, "eu-west-1",                                      \
     "The bucket's region. Empty: AWS_REGION, AWS_DEFAULT_REGION, or us-east-1.")                   \
+KEY("tier-addressing", tier_addressing, TEXT, "", 0, 60, "virtual",                                \
+    "Where requests name the bucket: path, or virtual for the host name. Empty: the host name "    \
+    "for Amazon S3, and the path for any other endpoint.")                                         \
+KEY("tier-encryption", tier_encryption, TEXT, "", 0, 1000, "AES256",                               \
+    "Server-side encryption that uploads request: AES256, aws:kms for the default KMS key, or a "  \
+    "KMS key (its ARN, its ID, alias/NAME or kms:NAME). Empty: the bucket's default applies.")     \
 KEY("tier-cache", tier_cache_bytes, SIZE, "256MiB", MIB(8), GIB(1024), NULL,                       \
     "Memory for records downloaded from the store, allocated on demand. If memory is set, the "    \
     "default is at most a quarter of it.")                                                         \

@@ -13,6 +13,9 @@ struct tierstore_config conf_tier_store(const struct config *c, unsigned cores)
 {
     return (struct tierstore_config){.location = c->tier_store,
                                      .credentials_file = c->tier_credentials_file,
+                                     .credentials_command = c->tier_credentials_command,
+                                     .encryption = c->tier_encryption,
+                                     .addressing = c->tier_addressing,
                                      .endpoint = c->tier_endpoint,
                                      .region = c->tier_region,
                                      .data = c->data,
@@ -32,10 +35,13 @@ int conf_check_tier(const struct config *c, struct err *err)
 
 void conf_tier_warnings(const struct config *c, struct bytes *out)
 {
-    const char *unused = *c->tier_endpoint != '\0'           ? "tier-endpoint"
-                         : *c->tier_region != '\0'           ? "tier-region"
-                         : *c->tier_credentials_file != '\0' ? "tier-credentials-file"
-                                                             : NULL;
+    const char *unused = *c->tier_endpoint != '\0'              ? "tier-endpoint"
+                         : *c->tier_region != '\0'              ? "tier-region"
+                         : *c->tier_credentials_file != '\0'    ? "tier-credentials-file"
+                         : *c->tier_credentials_command != '\0' ? "tier-credentials-command"
+                         : *c->tier_encryption != '\0'          ? "tier-encryption"
+                         : *c->tier_addressing != '\0'          ? "tier-addressing"
+                                                                : NULL;
     if (unused != NULL && strncmp(c->tier_store, "s3://", 5) != 0)
         bytes_printf(out, "%s: it has no effect, because tier-store is not s3://BUCKET/PREFIX\n",
                      unused);

@@ -8,8 +8,13 @@ enum { NAMED_MAX = 20 };
 
 int offline_tier_configure(const struct cli *c, struct config *config, struct err *err)
 {
-    static const char *const keys[] = {"tier-store", "tier-endpoint", "tier-region",
-                                       "tier-credentials-file"};
+    static const char *const keys[] = {"tier-store",
+                                       "tier-endpoint",
+                                       "tier-region",
+                                       "tier-credentials-file",
+                                       "tier-credentials-command",
+                                       "tier-addressing",
+                                       "tier-encryption"};
     int rc = 0;
     for (size_t i = 0; i < sizeof keys / sizeof *keys && rc == 0; i++)
         if (cli_value(c, keys[i]) != NULL)

@@ -34,10 +34,22 @@ void tier_op_fail(struct tier_op *op, enum tier_status status, const char *forma
     va_end(arguments);
 }
 
+void tier_op_fail_with(struct tier_op *op, enum tier_status status, enum err_code error,
+                       const char *text)
+{
+    tier_op_fail(op, status, "%s", text);
+    op->cause.error = error;
+    memcpy(op->cause.text, op->message, sizeof op->cause.text);
+}
+
 void tier_op_verify(struct tier_op *op)
 {
     uint8_t digest[TIER_OP_DIGEST_BYTES];
-    if (op->kind != TIER_OP_GET || op->status != TIER_OK || op->size_bytes == 0)
+    if (op->kind != TIER_OP_GET || op->status != TIER_OK)
+        return;
+    if (op->is_whole && op->body && op->body->n > op->size_bytes)
+        tier_op_fail_with(op, TIER_DAMAGED, ERR_LIMIT, "the object is larger than expected");
+    if (op->is_whole || op->size_bytes == 0)
         return;
     if (!op->body || op->body->n != op->size_bytes) {
         tier_op_fail(op, TIER_DAMAGED, "the object is shorter than it was when it was stored");

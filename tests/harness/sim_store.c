@@ -4,6 +4,8 @@
 #include "base/check.h"
 #include "base/mem.h"
 
+#include <stdio.h>
+
 static void object_free(struct sim_object *o)
 {
     buf_unref(o->body);
@@ -53,8 +55,36 @@ struct sim_object *sim_store_put(struct sim_store *s, const char *name, struct b
     buf_ref(body);
     buf_unref(o->body);
     o->body = body;
+    o->version = ++s->versions;
     o->is_lost = o->is_damaged = o->has_returned = o->was_listed = false;
     return o;
+}
+
+static void format_etag(const struct sim_object *o, char out[TIER_ETAG_MAX])
+{
+    (void)snprintf(out, TIER_ETAG_MAX, "\"%llu\"", (unsigned long long)o->version);
+}
+
+static struct sim_object *find_present(const struct sim_store *s, const char *name)
+{
+    struct sim_object *o = sim_store_find(s, name);
+    return o && !o->is_lost ? o : NULL;
+}
+
+static void execute_put(struct sim_store *s, struct tier_op *op)
+{
+    const struct sim_object *old = find_present(s, op->name), *source = find_present(s, op->source);
+    char etag[TIER_ETAG_MAX] = "";
+    if (old)
+        format_etag(old, etag);
+    if ((op->condition == TIER_IF_MATCH && strcmp(etag, op->etag) != 0) ||
+        (op->condition == TIER_IF_ABSENT && old) || (!op->body && (old || !source))) {
+        tier_op_fail_with(op, TIER_DENIED, ERR_CONFLICT, "the condition does not hold");
+        return;
+    }
+    struct sim_object *o = sim_store_put(s, op->name, op->body ? op->body : source->body);
+    o->is_damaged = !op->body && source->is_damaged;
+    format_etag(o, op->etag);
 }
 
 static void execute_get(const struct sim_store *s, struct tier_op *op)
@@ -62,6 +92,11 @@ static void execute_get(const struct sim_store *s, struct tier_op *op)
     const struct sim_object *o = sim_store_find(s, op->name);
     if (!o || o->is_lost) {
         tier_op_fail(op, TIER_MISSING, "there is no such object");
+    } else if (op->is_whole) {
+        op->body = buf_from(o->body->data, o->body->n);
+        if (op->body->n > 0)
+            op->body->data[op->body->n - 1] ^= o->is_damaged;
+        format_etag(o, op->etag);
     } else if (op->position + op->size_bytes > o->body->n) {
         tier_op_fail(op, TIER_DAMAGED, "the object is too short");
     } else if (op->size_bytes > 0) {
@@ -83,7 +118,7 @@ static void execute_delete(struct sim_store *s, const char *name)
 static void execute_list(const struct sim_store *s, struct tier_op *op)
 {
     struct bytes names = {0};
-    size_t left = s->page_names ? s->page_names : TIER_LIST_NAMES;
+    size_t left = op->is_whole ? SIZE_MAX : s->page_names ? s->page_names : TIER_LIST_NAMES;
     size_t at = sim_store_seek(s, strcmp(op->after, op->name) > 0 ? op->after : op->name);
     for (; at < s->n && slice_starts(slice_str(s->object[at]->name), slice_str(op->name)); at++) {
         struct sim_object *o = s->object[at];
@@ -102,13 +137,14 @@ static void execute_list(const struct sim_store *s, struct tier_op *op)
 
 void sim_store_execute(struct sim_store *s, struct tier_op *op)
 {
-    ASSERT(op->status == TIER_OK && (op->body != NULL) == (op->kind == TIER_OP_PUT));
+    ASSERT(op->status == TIER_OK &&
+           (op->body != NULL) == (op->kind == TIER_OP_PUT && !op->source[0]));
     if (op->kind == TIER_OP_PUT && s->drops_puts)
         return;
     if (op->kind == TIER_OP_GET)
         execute_get(s, op);
     else if (op->kind == TIER_OP_PUT)
-        sim_store_put(s, op->name, op->body);
+        execute_put(s, op);
     else if (op->kind == TIER_OP_DELETE)
         execute_delete(s, op->name);
     else

@@ -1,4 +1,4 @@
-/* An object store in memory, which executes the broker's operations (tier/op.h) at once. */
+/* An object store in memory, which executes the operations of tier/op.h at once. */
 #ifndef HARNESS_SIM_STORE_H
 #define HARNESS_SIM_STORE_H
 
@@ -6,6 +6,7 @@
 
 struct sim_object {
     struct buf *body; /* as it was stored */
+    uint64_t version; /* its ETag */
     /* Damage at rest. A PUT cures it. */
     bool is_lost;      /* no operation finds it */
     bool is_damaged;   /* a GET returns a wrong byte */
@@ -19,6 +20,7 @@ struct sim_object {
 struct sim_store {
     struct sim_object **object; /* owned; by name */
     size_t n, cap;
+    uint64_t versions;
     size_t page_names; /* in a response to LIST; 0: TIER_LIST_NAMES */
     bool drops_puts;   /* a PUT succeeds, and stores nothing */
 };

@@ -78,7 +78,7 @@ ROOMS = {
     "kafkaclient": ("node", False, ["base", "os", "httpclient", "apiclient", "wire", "group"]),
     "backup": ("node", False, ["base", "schema", "sign", "policy", "audit", "httpclient", "cli", "wire", "kafkaclient",
                                "txn", "group", "queue", "catalogue", "decide", "os", "apiclient", "documents", "s3", "events",
-                               "admit", "objects"]),
+                               "admit", "objects", "tier", "tierstore"]),
     "commands": ("node", False, ["base", "schema", "sign", "policy", "catalogue", "cli", "wire", "events", "kafkaclient", "os", "apiclient"]),
     "identity": ("node", False, ["base", "address", "formation", "link", "http", "os", "apiclient", "threads", "disk", "runtime"]),
     "recover": ("node", False, ["base", "schema", "sign", "policy", "audit", "catalogue", "decide", "member", "raft", "link",

@@ -113,7 +113,7 @@ def test_signed_backup_through_a_proxy() -> None:
             where = "s3://bucket/a b/ü+=&?#%41~*//../x"
             n.produce("a", ["x" * 1000] * 3000)
             assert "Warning" not in backup(n, where, env=env).stderr
-            assert max(sizes) > 1 << 20 and proxy.seen == [f"{NAME}:443"], (max(sizes), proxy.seen)
+            assert max(sizes) > 1 << 20 and set(proxy.seen) == {f"{NAME}:443"}, (max(sizes), proxy.seen)
             assert "/bucket/" + urllib.parse.quote(where[12:]) + "/manifest.json" in store.objects, list(store.objects)
             assert "Whole" in writ("backup", where, "--verify", env=env).stdout
             for change, message in (({"AWS_SECRET_ACCESS_KEY": "wrong"}, "BadSignature"),

@@ -58,6 +58,11 @@ class Server(http.server.ThreadingHTTPServer):
         self.link_free_at = 0.0
         self.checks_payload = True  # a benchmark can save the processor time
         self.honours_range, self.needs_md5, self.page_keys = True, False, 1000
+        # The ETag of an upload. "md5"; "kms": another one, as with a KMS key; "opaque": another one; "none".
+        self.etags = "md5"
+        self.domain: str | None = None  # if set, the bucket is named by the host BUCKET.DOMAIN, and not by the path
+        self.drops: Callable[[str], bool] = lambda key: False  # confirms such an upload, and does not store it
+        self.page: Callable[[Handler], str | None] = lambda request: None  # a proxy responds with this, and status 200
         self.before: Callable[[Handler], None] = lambda request: None  # may raise RejectionError
         self.keys: dict[str, tuple[str, str | None, float]] = {"key": ("secret", None, float("inf"))}  # secret, token, expiry
         self.web_tokens: set[str] = set()  # that STS accepts
@@ -203,9 +208,14 @@ class Handler(http.server.BaseHTTPRequestHandler):
                 raise RejectionError(400, "BadDigest")
         elif self.server.needs_md5:
             raise RejectionError(400, "InvalidRequest", "Object lock requires the header Content-MD5")
-        self.server.store(key, self.body)
+        if not self.server.drops(key):
+            self.server.store(key, self.body)
         self.server.count("put", len(self.body))
-        self.respond(200)
+        tag = hashlib.md5(self.body, usedforsecurity=False).hexdigest() if self.server.etags == "md5" else os.urandom(16).hex()
+        fields = {"ETag": f'"{tag}"'} if self.server.etags != "none" else {}
+        if self.server.etags == "kms":
+            fields["x_amz_server_side_encryption"] = "aws:kms"
+        self.respond(200, "", None, **fields)
 
     def listing(self, query: dict[str, str]) -> None:
         if query.get("list-type") != "2":
@@ -223,6 +233,11 @@ class Handler(http.server.BaseHTTPRequestHandler):
     def carry_out(self) -> None:
         path, _, query = self.path.partition("?")
         bucket, _, key = urllib.parse.unquote(path)[1:].partition("/")
+        if self.server.domain:
+            bucket, key = self.headers["Host"].partition("." + self.server.domain)[0], urllib.parse.unquote(path)[1:]
+        if (page := self.server.page(self)) is not None:
+            self.respond(200, page)
+            return
         self.server.before(self)
         self.authenticate()
         if self.server.mode == "throttle":

@@ -3,6 +3,7 @@
 #include "base/codec.h"
 #include "catalogue/features_used.h"
 #include "commands/backup/erasing.h"
+#include "commands/backup/parts.h"
 
 #define DIRECTORY "release-%s"
 
@@ -67,8 +68,8 @@ static void remove_files(struct walk *w, struct manifest *m)
         manifest_spare_used(m);
     manifest_each_file(m, throw_file, m);
     remove_name(w, MANIFEST_DONE);
-    for (size_t i = 0; i < m->garbage_n; i++)
-        remove_name(w, m->garbage[i]);
+    for (size_t i = 0; i < m->garbage_n && w->rc == 0; i++)
+        w->rc = place_remove_later(w->place, name_in(w->level, m->garbage[i], name), w->err);
     remove_name(w, ERASING_FILE);
     remove_name(w, MANIFEST_WORK);
 }
@@ -109,7 +110,7 @@ static int copy_content(struct walk *w, const struct manifest_file *f)
                       level_release(w->level), w->err->msg);
     else if (rc != 0)
         return rc;
-    return p->put(p, copy.name, bytes_slice(&w->data), w->err);
+    return place_put_later(p, copy.name, bytes_slice(&w->data), w->err);
 }
 
 static void copy_file(void *arg, const struct manifest_file *f, const struct manifest_chunk *chunk)
@@ -155,7 +156,10 @@ static int copy_backup(struct walk *w, const struct manifest *m)
         w->rc = fallback_remove(w->place, w->level, w->err);
     if (w->rc == 0)
         w->rc = manifest_write(w->place, work, m, w->err);
+    if (w->place->link == NULL && !w->resumes)
+        parts_expect_all(w->place, m);
     manifest_each_file(m, copy_file, w);
+    place_expect_none(w->place);
     if (w->rc == 0)
         w->rc = copy_erasures(w);
     if (w->rc == 0)

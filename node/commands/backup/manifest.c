@@ -265,7 +265,7 @@ int manifest_put_chunk(struct place *p, const struct manifest_topic *t, int32_t 
                      t->name, t->id, partition, (long long)c->first, (long long)c->end, f->sha256);
     if (n < 0 || (size_t)n >= sizeof f->name)
         return err_set(err, ERR_LIMIT, "the name of the topic %s is too long", t->name);
-    return p->put(p, f->name, batches, err);
+    return place_put_later(p, f->name, batches, err);
 }
 
 static void take_back(struct manifest *m, const char *file)
@@ -304,17 +304,9 @@ int manifest_put_own(struct place *p, struct manifest *m, struct manifest_file *
 
 int manifest_get(struct place *p, const struct manifest_file *f, struct bytes *out, struct err *err)
 {
-    char digest[DIGEST_TEXT_BYTES];
-    size_t from = out->n;
-    int rc = p->get(p, f->name, (size_t)f->size_bytes, out, err);
+    int rc = place_get_known(p, f->name, f->size_bytes, f->sha256, out, err);
     if (rc == ERR_NOT_FOUND || rc == ERR_LIMIT)
         return err_set(err, ERR_CORRUPT, "%s is %s", f->name,
                        rc == ERR_LIMIT ? "larger than the manifest says" : "missing");
-    if (rc != 0)
-        return rc;
-    manifest_digest(slice_of(out->p + from, out->n - from), digest);
-    if (out->n - from != f->size_bytes || strcmp(digest, f->sha256) != 0)
-        return err_set(err, ERR_CORRUPT, "%s is damaged: its digest does not match the manifest",
-                       f->name);
-    return 0;
+    return rc;
 }

@@ -51,6 +51,37 @@ bool parts_has_id(const struct wire_metadata_response_topic *now, const char *id
            memcmp(bytes, now->topic_id, n) == 0;
 }
 
+static void expect_file(void *p, const struct manifest_file *f, const struct manifest_chunk *chunk)
+{
+    (void)chunk;
+    place_expect(p, f->name, f->size_bytes);
+}
+
+void parts_expect_all(struct place *p, const struct manifest *m)
+{
+    place_expect_none(p);
+    manifest_each_file(m, expect_file, p);
+}
+
+void parts_expect_records(struct place *p, const struct manifest *m,
+                          bool (*is_wanted)(const void *arg, size_t topic), const void *arg)
+{
+    place_expect_none(p);
+    for (size_t i = 0; i < m->topics_n; i++)
+        for (size_t k = 0; k < m->topic[i].partitions_n && is_wanted(arg, i); k++)
+            for (size_t c = 0; c < m->topic[i].partition[k].chunks_n; c++)
+                expect_file(p, &m->topic[i].partition[k].chunk[c].file, NULL);
+}
+
+void parts_expect_small(struct place *p, const struct manifest_partition *saved, int64_t log_end)
+{
+    const struct manifest_chunk *last =
+        saved->chunks_n > 0 ? &saved->chunk[saved->chunks_n - 1] : NULL;
+    if (last != NULL && !last->lost && last->file.size_bytes < CHUNK_SMALL_BYTES &&
+        saved->end < log_end)
+        expect_file(p, &last->file, last);
+}
+
 int parts_offsets_in(struct place *p, const struct manifest_file *f, struct offsets *out,
                      struct err *err)
 {

@@ -28,6 +28,14 @@ bool parts_selected(const struct cli *c, const char *topic);
 bool parts_owner_selected(const struct cli *c, const char *topic);
 /* Whether the cluster's topic has the ID given in the manifest. */
 bool parts_has_id(const struct wire_metadata_response_topic *now, const char *id);
+/* These announce the files that will be read next, in place of any earlier ones (place_expect): all
+ * of a manifest's in the order of manifest_each_file, or the records of the topics for which
+ * `is_wanted` returns true. */
+void parts_expect_all(struct place *p, const struct manifest *m);
+void parts_expect_records(struct place *p, const struct manifest *m,
+                          bool (*is_wanted)(const void *arg, size_t topic), const void *arg);
+/* Announces one more file: the partition's last, if it is small and the log has more records. */
+void parts_expect_small(struct place *p, const struct manifest_partition *saved, int64_t log_end);
 /* Adds the offsets in a file of groups to *out. */
 int parts_offsets_in(struct place *p, const struct manifest_file *f, struct offsets *out,
                      struct err *err);

@@ -265,7 +265,7 @@ static int claim_backup(struct save *s, const char **where, const char **foreign
                            *foreign);
         *where = arena_printf(&s->notes, "%s%s" KEPT_SUCCESSOR, given,
                               given[strlen(given) - 1] == '/' ? "" : "/", number);
-        if ((rc = place_open(*where, true, &successor, err)) != 0)
+        if ((rc = place_open(s->c, *where, true, &successor, err)) != 0)
             return rc;
         s->place->close(s->place);
         s->place = successor;

@@ -120,8 +120,10 @@ static int rewrite_all(struct save *s, bool reads_all, size_t *failures, struct 
     s->erasing.erased.view = saved.view;
     s->done = 0;
     progress_start(&s->progress, "removing erased records");
+    parts_expect_all(s->place, &s->m);
     for (w.t = s->m.topic; rc == 0 && w.t < s->m.topic + s->m.topics_n; w.t++)
         rc = rewrite_topic(&w, err);
+    place_expect_none(s->place);
     progress_end(&s->progress);
     saved_close(&saved);
     bytes_free(&w.data);
@@ -228,7 +230,7 @@ bool save_may_have_erased_records(struct save *s, const char *where)
     struct err ignored;
     if (erasing_known(&s->erasing) == 0)
         return false;
-    if (place_open(where, false, &place, &ignored) != 0)
+    if (place_open(s->c, where, false, &place, &ignored) != 0)
         return true;
     manifest_init(&m);
     bool lacks = manifest_read(place, MANIFEST_DONE, &m, &ignored) != 0 ||

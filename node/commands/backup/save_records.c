@@ -610,6 +610,7 @@ static void prepare(struct save *s, const struct manifest_topic *t, const struct
         save_missing(s, "%s", bytes_cstr(&sentence));
     bytes_free(&sentence);
     save_follow_start(s, p, b);
+    parts_expect_small(s->place, p, end);
     p->withheld_n = 0; /* committed by the last run's time, so in this cut */
     s->total += (uint64_t)(end > p->end ? end - p->end : 0);
 }
@@ -628,8 +629,10 @@ int save_records(struct save *s, struct err *err)
         for (size_t k = 0; t != NULL && t->seen && k < now->partitions_n; k++)
             prepare(s, t, &now->bound[k]);
     }
-    if (cli_flag(s->c, "repair"))
+    if (cli_flag(s->c, "repair")) {
+        parts_expect_all(s->place, &s->m);
         rc = check_deleted(s, err);
+    }
     for (const struct save_topic *now = s->topic; now < s->topic + s->topics_n; now++) {
         const struct manifest_topic *t = manifest_topic(&s->m, now->name);
         for (size_t k = 0; t != NULL && t->seen && k < now->partitions_n && rc == 0; k++) {

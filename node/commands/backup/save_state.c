@@ -16,9 +16,9 @@ int save_begin(struct save *s, const char *where, bool writes, struct err *err)
 {
     int rc = 0;
     /* Opening a directory for writing would create it. */
-    if (s->only_erases && (rc = place_open(where, false, &s->place, err)) == 0)
+    if (s->only_erases && (rc = place_open(s->c, where, false, &s->place, err)) == 0)
         s->place->close(s->place);
-    if (rc != 0 || (rc = place_open(where, writes, &s->place, err)) != 0)
+    if (rc != 0 || (rc = place_open(s->c, where, writes, &s->place, err)) != 0)
         return rc;
     manifest_init(&s->m);
     arena_init(&s->arena, 0);
@@ -174,7 +174,7 @@ int save_commit(struct save *s, struct err *err)
     if (rc == 0)
         rc = manifest_end_work(s->place, m, err);
     for (size_t i = 0; i < garbage_n && rc == 0; i++)
-        rc = s->place->remove(s->place, m->garbage[i], err);
+        rc = place_remove_later(s->place, m->garbage[i], err);
     m->garbage_n = 0;
     if (rc != 0 || garbage_n == 0)
         return rc;

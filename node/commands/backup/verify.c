@@ -114,6 +114,7 @@ int verify_run(struct place *p, const struct cli *c)
     }
     progress_start(&v.progress, "reading the backup");
     manifest_each_file(&m, add_size, &v.total);
+    parts_expect_all(p, &m);
     manifest_each_file(&m, check_file, &v);
     progress_end(&v.progress);
     int exit = CLI_DONE;

@@ -163,7 +163,7 @@ int resync_keep_positions(struct resync *r)
     struct err err;
     manifest_init(&p.saved);
     offsets_sort(&r->positions);
-    if (place_open(r->where, false, &p.place, &err) != 0 ||
+    if (place_open(r->c, r->where, false, &p.place, &err) != 0 ||
         manifest_read(p.place, MANIFEST_DONE, &p.saved, &err) != 0)
         p.exit = parts_fail(&err);
     else

@@ -72,12 +72,13 @@ static int request_resync(struct cli *c, const cJSON *local, int64_t saved_ms)
 
 /* Has an earlier run saved its surplus there, and let the site follow? The manifest's source is
  * `prefix` and the version of the site's role, which that run has changed. */
-static bool is_done(const char *where, const struct surplus *u, struct slice prefix)
+static bool is_done(const struct cli *c, const char *where, const struct surplus *u,
+                    struct slice prefix)
 {
     struct place *place;
     struct manifest m;
     struct err ignored;
-    if (u->is_deposed || place_open(where, false, &place, &ignored) != 0)
+    if (u->is_deposed || place_open(c, where, false, &place, &ignored) != 0)
         return false;
     manifest_init(&m);
     bool done = manifest_read(place, MANIFEST_DONE, &m, &ignored) == 0 &&
@@ -129,7 +130,7 @@ static int save_and_follow(struct cli *c, const char *where, const cJSON *sites,
     (void)snprintf(source, sizeof source, SURPLUS_SOURCE " up to the change of %lld, version %lld",
                    (long long)saved_ms, (long long)parts_number(local, "site_version"));
     if (parts_number(local, "resynced_ms") >= saved_ms &&
-        is_done(where, &u, slice_of(source, strcspn(source, ",") + 1))) {
+        is_done(c, where, &u, slice_of(source, strcspn(source, ",") + 1))) {
         (void)fprintf(stderr, "An earlier run has already saved the surplus to %s.\n", where);
         return 0;
     }

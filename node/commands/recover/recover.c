@@ -251,15 +251,18 @@ static int search_and_adopt(struct job *j, const struct tierstore_config *store,
 /* Sets *is_unread, and says why, if the store may have records that the plan lacks. */
 static int search_tier(struct job *j, bool *is_unread)
 {
-    const struct tierstore_config store = {.location = cli_value(j->c, "tier-store"),
-                                           .credentials_file =
-                                               cli_value(j->c, "tier-credentials-file"),
-                                           .endpoint = cli_value(j->c, "tier-endpoint"),
-                                           .region = cli_value(j->c, "tier-region"),
-                                           .data = j->r->shadow.path,
-                                           .node_id = j->r->self.id,
-                                           .cores = 1,
-                                           .read_only = true};
+    const struct tierstore_config store = {
+        .location = cli_value(j->c, "tier-store"),
+        .credentials_file = cli_value(j->c, "tier-credentials-file"),
+        .credentials_command = cli_value(j->c, "tier-credentials-command"),
+        .encryption = cli_value(j->c, "tier-encryption"),
+        .addressing = cli_value(j->c, "tier-addressing"),
+        .endpoint = cli_value(j->c, "tier-endpoint"),
+        .region = cli_value(j->c, "tier-region"),
+        .data = j->r->shadow.path,
+        .node_id = j->r->self.id,
+        .cores = 1,
+        .read_only = true};
     struct err err;
     if (j->plan.first_voter != j->r->self.id)
         return 0;

@@ -318,7 +318,7 @@ int repair_run(struct cli *c)
     if (r.where == NULL)
         return cli_usage(c, "name a backup or a segment file with --from");
     r.partition = (int32_t)strtol(c->argument[1], NULL, 10);
-    int exit = repair_source_open(&r.source, r.where, r.topic, r.partition, &err) != 0
+    int exit = repair_source_open(&r.source, c, r.where, r.topic, r.partition, &err) != 0
                    ? parts_fail(&err)
                    : kafka_open(&r.k, cli_nodes(c));
     r.k.backs_up = true;

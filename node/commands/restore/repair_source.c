@@ -21,15 +21,15 @@ static int map_file(struct repair_source *s, const char *path, size_t size, stru
     return rc;
 }
 
-int repair_source_open(struct repair_source *s, const char *where, const char *topic,
-                       int32_t partition, struct err *err)
+int repair_source_open(struct repair_source *s, const struct cli *c, const char *where,
+                       const char *topic, int32_t partition, struct err *err)
 {
     struct stat st;
     *s = (struct repair_source){0};
     manifest_init(&s->m);
     if (stat(where, &st) == 0 && S_ISREG(st.st_mode))
         return map_file(s, where, (size_t)st.st_size, err);
-    int rc = place_open_when_free(where, &s->place, err);
+    int rc = place_open_when_free(c, where, &s->place, err);
     rc = rc != 0 ? rc : manifest_read(s->place, MANIFEST_DONE, &s->m, err);
     if (rc == ERR_NOT_FOUND)
         return err_set(err, rc, "%s is neither a segment file nor a finished backup", where);

@@ -15,8 +15,8 @@ struct repair_source {
 };
 
 /* Call repair_source_close even on failure. */
-int repair_source_open(struct repair_source *s, const char *where, const char *topic,
-                       int32_t partition, struct err *err);
+int repair_source_open(struct repair_source *s, const struct cli *c, const char *where,
+                       const char *topic, int32_t partition, struct err *err);
 void repair_source_close(struct repair_source *s);
 /* Replaces *out with the intact batches that have records and overlap the offsets [from, to), until
  * it has `enough_bytes`. They are unchanged, so they have their producer and leader epoch. */

@@ -220,7 +220,7 @@ int restore_run(struct cli *c)
         return give_up(c);
     if (c->arguments_n == 0)
         return cli_usage(c, "name the directory or bucket of the backup");
-    if (place_open_when_free(c->argument[0], &r.l.place, &err) != 0)
+    if (place_open_when_free(c, c->argument[0], &r.l.place, &err) != 0)
         return cli_fail(err.code == ERR_INVALID ? CLI_USAGE : CLI_REFUSED, "%s", err.msg);
     manifest_init(&r.m);
     int exit = read_manifest(&r, c->argument[0]);

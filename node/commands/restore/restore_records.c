@@ -17,8 +17,9 @@ struct saved_groups {
     bool *is_added; /* for each item: restore_queues has added it */
 };
 
-static bool is_wanted(const struct restore *r, size_t i)
+static bool is_wanted(const void *restore, size_t i)
 {
+    const struct restore *r = restore;
     return r->state[i] == TOPIC_CREATED || r->state[i] == TOPIC_RELATED ||
            r->state[i] == TOPIC_FOREIGN;
 }
@@ -405,6 +406,7 @@ int restore_records(struct restore *r, struct err *err)
             const struct manifest_partition *p = &r->m.topic[i].partition[k];
             r->l.total += p->chunks_n > 0 ? (uint64_t)(p->end - p->chunk[0].first) : 0;
         }
+    parts_expect_records(r->l.place, &r->m, is_wanted, r);
     progress_start(&r->l.progress, "restoring records");
     int rc = find_targets(r, target, &bounds, err);
     if (rc == 0)

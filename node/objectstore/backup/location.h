@@ -1,5 +1,9 @@
-/* The location of a backup: a directory, or a bucket of an S3-compatible store. Files are
- * written atomically: even if the process is killed, a file is either complete or absent. */
+/* The location of a backup: a directory, or a bucket of an S3-compatible store. It is a blocking
+ * adapter over the operations of tier/op.h. Files are written atomically: even if the process is
+ * killed, a file is either complete or absent.
+ *
+ * A bucket that is unavailable is retried for two minutes. A write to a bucket counts only after it
+ * has been read back. */
 #ifndef BACKUP_LOCATION_H
 #define BACKUP_LOCATION_H
 
@@ -10,6 +14,7 @@ enum { PLACE_GUARDS_MAX = 2 };
 
 typedef void place_visit(void *arg, const char *name);
 
+/* put, remove, list and link begin with place_flush. */
 struct place {
     /* Replaces any existing file. The data is durable on return. */
     int (*put)(struct place *p, const char *name, struct slice data, struct err *err);
@@ -30,14 +35,48 @@ struct place {
     bool (*link)(struct place *p, const char *name, const char *second);
 };
 
-/* Opens "s3://BUCKET/PREFIX" or a directory. With `make`, a missing directory is created. */
-int place_open(const char *where, bool make, struct place **out, struct err *err);
-/* For reading. Waits for a backup run that is using the directory. */
-int place_open_when_free(const char *where, struct place **out, struct err *err);
+/* ---- Opening ---- */
 
-int place_open_folder(const char *path, bool make, struct place **out, struct err *err);
-/* `where` is the part after "s3://". The credentials and the endpoint come from the same
- * environment variables as for the AWS tools. */
-int place_open_s3(const char *where, bool writes, struct place **out, struct err *err);
+struct cli;
+struct tier_executor;
+
+/* Opens "s3://BUCKET/PREFIX" or a directory. With `make`, a missing directory is created. A bucket
+ * is reached as the environment variables of the AWS tools and the options --s3-* of `c` say. `c`
+ * may be NULL. */
+int place_open(const struct cli *c, const char *where, bool make, struct place **out,
+               struct err *err);
+/* For reading. Waits for a backup run that is using the directory. */
+int place_open_when_free(const struct cli *c, const char *where, struct place **out,
+                         struct err *err);
+
+enum place_kind {
+    PLACE_IN_DIRECTORY, /* the caller keeps other writers out, and the executor can link */
+    PLACE_IN_BUCKET,
+};
+
+/* A location on any executor, which it closes in the end. `where` is copied, for messages. */
+struct place *place_over(struct tier_executor *e, enum place_kind kind, const char *where,
+                         bool writes);
+
+/* ---- Overlapping requests ---- */
+
+/* Like put and remove, but they return once the request is in flight, and block only while too many
+ * are. The data is copied, and the name must not be guarded. A failure is returned by a later call,
+ * and from then on by every call that writes. A manifest that is written with put therefore never
+ * names a file that was not stored. */
+int place_put_later(struct place *p, const char *name, struct slice data, struct err *err);
+int place_remove_later(struct place *p, const char *name, struct err *err);
+/* Waits for all of those requests. */
+int place_flush(struct place *p, struct err *err);
+
+/* Like get, for a file whose size and SHA-256 (in hexadecimal) are known. ERR_CORRUPT: it has other
+ * contents, which are appended all the same. */
+int place_get_known(struct place *p, const char *name, uint64_t size_bytes, const char *sha256,
+                    struct bytes *out, struct err *err);
+/* Announces the next file for place_get_known. While the caller follows the announced order, the
+ * next files are read ahead, in bounded memory. It may also skip files, or read others. */
+void place_expect(struct place *p, const char *name, uint64_t size_bytes);
+/* Forgets the files that were announced. */
+void place_expect_none(struct place *p);
 
 #endif

@@ -6,6 +6,7 @@
 #include "httpclient/url.h"
 #include "objectstore/s3/environment.h"
 
+#include <arpa/inet.h>
 #include <stdio.h>
 
 enum { BUCKET_BYTES = 64 };
@@ -47,8 +48,8 @@ static void add_key(const struct s3_address *a, const char *parameter, const cha
 void s3_address_add_listing(const struct s3_address *a, const char *prefix, const char *after,
                             struct slice continuation, unsigned max_keys, struct bytes *out)
 {
-    add_encoded(out, slice_str(*a->bucket_path != '\0' ? a->bucket_path : "/"), true);
-    bytes_add_u8(out, '?');
+    add_encoded(out, slice_str(a->bucket_path), true);
+    bytes_add_str(out, a->is_virtual ? "/?" : "?");
     if (continuation.n > 0) {
         bytes_add_str(out, "continuation-token=");
         s3_add_encoded(out, continuation);
@@ -97,6 +98,7 @@ static void use_amazon(struct s3_address *a, const char *bucket)
     bool dots = strchr(bucket, '.') != NULL; /* no certificate is valid for such a host name */
     (void)snprintf(a->server, sizeof a->server, "https://%.63s%ss3.%.60s.%s", dots ? "" : bucket,
                    dots ? "" : ".", a->region, s3_amazon_domain(a->region));
+    a->is_virtual = !dots;
     if (dots)
         (void)snprintf(a->bucket_path, sizeof a->bucket_path, "/%s", bucket);
 }
@@ -136,4 +138,51 @@ int s3_address_init(struct s3_address *a, const char *where, const char *endpoin
         rc = err_set(err, ERR_INVALID, "%s is not an address such as https://example.com:9000",
                      a->server);
     return rc;
+}
+
+static int move_bucket_to_host(struct s3_address *a, struct slice bucket, struct err *err)
+{
+    char server[S3_SERVER_BYTES];
+    struct web_url url;
+    struct in_addr ignored;
+    const char *host = strstr(a->server, "://") + 3;
+    if (web_url_parse(&url, a->server, err) != 0)
+        return ERR_INVALID;
+    if (*host == '[' || inet_pton(AF_INET, url.host, &ignored) == 1)
+        return err_set(err, ERR_INVALID, "virtual needs an endpoint with a host name, not %s",
+                       url.host);
+    int n = snprintf(server, sizeof server, "%.*s%.*s.%s", (int)(host - a->server), a->server,
+                     SLICE_FMT(bucket), host);
+    if (strspn(a->name, "abcdefghijklmnopqrstuvwxyz0123456789-.") < bucket.n ||
+        (size_t)n >= sizeof server || web_url_parse(&url, server, NULL) != 0)
+        return err_set(err, ERR_INVALID,
+                       "virtual needs a bucket whose name can be part of a host name: lower-case "
+                       "letters, digits, '-' and '.'");
+    memcpy(a->server, server, sizeof server);
+    a->bucket_path[strlen(a->bucket_path) - bucket.n - 1] = '\0';
+    return 0;
+}
+
+/* Only Amazon's default address has the bucket in the host name. */
+static void move_bucket_to_path(struct s3_address *a, struct slice bucket)
+{
+    char *host = strstr(a->server, "://") + 3;
+    memmove(host, host + bucket.n + 1, strlen(host) - bucket.n);
+    (void)snprintf(a->bucket_path, sizeof a->bucket_path, "/%.*s", SLICE_FMT(bucket));
+}
+
+int s3_address_set_style(struct s3_address *a, const char *style, struct err *err)
+{
+    struct slice bucket = slice_of(a->name, strcspn(a->name, "/"));
+    bool is_virtual = strcmp(style, "virtual") == 0;
+    if (*style != '\0' && !is_virtual && strcmp(style, "path") != 0)
+        return err_set(err, ERR_INVALID, "it must be path or virtual");
+    if (*style == '\0' || is_virtual == a->is_virtual)
+        return 0;
+    if (is_virtual && move_bucket_to_host(a, bucket, err) != 0)
+        return ERR_INVALID;
+    if (!is_virtual)
+        move_bucket_to_path(a, bucket);
+    a->is_virtual = is_virtual;
+    return 0;
 }

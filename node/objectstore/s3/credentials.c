@@ -2,6 +2,7 @@
 
 #include "base/backoff.h"
 #include "base/mem.h"
+#include "objectstore/s3/command.h"
 #include "objectstore/s3/environment.h"
 #include "objectstore/s3/profile.h"
 #include "os/files.h"
@@ -36,6 +37,11 @@ void s3_credentials_init(struct s3_credentials *c, const char *file, const char 
     }
 }
 
+void s3_credentials_init_command(struct s3_credentials *c, const char *command)
+{
+    *c = (struct s3_credentials){.source = S3_SOURCE_COMMAND, .command = mem_strdup(command)};
+}
+
 void s3_credentials_free(struct s3_credentials *c)
 {
     s3_keys_clear(&c->keys);
@@ -43,6 +49,7 @@ void s3_credentials_free(struct s3_credentials *c)
     s3_web_identity_free(&c->identity);
     mem_free(c->file);
     mem_free(c->profile);
+    mem_free(c->command);
 }
 
 /* A file that is being written can parse: with part of its last value, or without its token. */
@@ -81,21 +88,28 @@ static void read_file(struct s3_credentials *c, int64_t now_ms)
     s3_secret_free(&text);
 }
 
-/* Renews at half the lifetime, which leaves the other half for an outage of STS. */
-static void ask_sts(struct s3_credentials *c, int64_t now_ms)
+/* Renews at half the lifetime, which leaves the other half for an outage of the source. */
+static void renew_if_due(struct s3_credentials *c, int64_t now_ms)
 {
     bool clock_went_back = c->renew_at_ms - now_ms > c->pause_ms;
     if (now_ms < c->renew_at_ms && !clock_went_back)
         return;
     struct s3_keys keys = {0};
     c->failure.code = ERR_OK;
-    int rc = s3_web_identity_assume(&c->identity, c->stopped, c->stopped_arg, &keys, &c->failure);
-    if (rc == 0 && keys.expires_ms <= now_ms)
+    bool runs_command = c->source == S3_SOURCE_COMMAND;
+    int rc = runs_command ? s3_command_run(c->command, S3_COMMAND_MS, c->stopped, c->stopped_arg,
+                                           &keys, &c->failure)
+                          : s3_web_identity_assume(&c->identity, c->stopped, c->stopped_arg, &keys,
+                                                   &c->failure);
+    if (rc == 0 && keys.expires_ms != 0 && keys.expires_ms <= now_ms)
         rc = err_set(&c->failure, ERR_DENIED,
-                     "the credentials from STS have already expired; check this machine's clock");
+                     "the credentials from %s have already expired; check this machine's clock",
+                     runs_command ? "the command" : "STS");
     if (rc == 0) {
         s3_keys_copy(&c->keys, &keys);
-        c->pause_ms = max_i64((keys.expires_ms - now_ms) / 2, PAUSE_FIRST_MS);
+        c->pause_ms = keys.expires_ms == 0
+                          ? S3_COMMAND_AGAIN_MS
+                          : max_i64((keys.expires_ms - now_ms) / 2, PAUSE_FIRST_MS);
         c->failures = 0;
     } else {
         c->pause_ms = backoff_after_ms(++c->failures, PAUSE_FIRST_MS, PAUSE_MAX_MS);
@@ -110,8 +124,8 @@ int s3_credentials_renew(struct s3_credentials *c, int64_t now_ms, struct err *e
         return err_set(err, ERR_DENIED, "there are no credentials");
     if (c->source == S3_SOURCE_FILE)
         read_file(c, now_ms);
-    if (c->source == S3_SOURCE_WEB_IDENTITY)
-        ask_sts(c, now_ms);
+    if (c->source == S3_SOURCE_WEB_IDENTITY || c->source == S3_SOURCE_COMMAND)
+        renew_if_due(c, now_ms);
     bool has_expired = c->keys.expires_ms != 0 && c->keys.expires_ms <= now_ms;
     if (c->failure.code == ERR_OK || (c->keys.access_key != NULL && !has_expired))
         return 0;

@@ -120,7 +120,7 @@ int s3_web_identity_assume(const struct s3_web_identity *w, bool (*stopped)(void
     if (rc == 0) {
         https_patience(client, CALL_MS, CALL_MS);
         https_stopped(client, stopped, arg);
-        if (stopped != NULL) /* only a node passes it */
+        if (w->warns_in_log)
             https_warn_in_log(client);
         rc = https_call(client, "POST", path,
                         SLICE_LIT("Content-Type: application/x-www-form-urlencoded\r\n"),

@@ -1,6 +1,10 @@
 #include "objectstore/tier/bucket.h"
 
 #include "base/codec.h"
+#include "base/mem.h"
+#include "base/minmax.h"
+#include "httpclient/https.h"
+#include "objectstore/s3/encryption.h"
 #include "objectstore/tier/bucket_result.h"
 #include "objectstore/tier/job.h"
 #include "objectstore/tier/limits.h"
@@ -8,6 +12,7 @@
 #include <inttypes.h>
 #include <openssl/evp.h>
 #include <openssl/sha.h>
+#include <stdio.h>
 
 static void send_request(struct job *j);
 
@@ -20,53 +25,154 @@ static void hash(struct job *j)
 {
     struct slice body = upload_of(j);
     SHA256(body.p, body.n, j->sha256);
-    j->has_md5 = j->has_md5 && EVP_Digest(body.p, body.n, j->md5, NULL, EVP_md5(), NULL) == 1;
+    j->has_md5 = EVP_Digest(body.p, body.n, j->md5, NULL, EVP_md5(), NULL) == 1;
 }
 
 static void verify(struct job *j)
 {
     tier_op_verify(&j->op);
+    if (j->op.status == TIER_DAMAGED && !j->op.is_whole && !j->is_object)
+        tier_op_fail(&j->op, TIER_UNAVAILABLE,
+                     "get in %s: the response does not come from the store; a proxy may be "
+                     "responding in its place",
+                     j->store->location);
+}
+
+static void note_detour(struct job *j, const struct outgoing_response *response)
+{
+    struct bytes why = {0};
+    if (response->error != 0)
+        bytes_add_str(&why, response->message);
+    else
+        bytes_printf(&why, "%s: the proxy returned status %d",
+                     strstr(j->store->bucket->address.server, "://") + 3, response->status);
+    mem_free(j->detour_why);
+    j->detour_why = mem_strdup(bytes_cstr(&why));
+    bytes_free(&why);
+}
+
+/* Backups of releases up to 0.2.0 ignored the proxy variables, so a server that the proxy does not
+ * reach is tried directly. If that gives no response either, the proxy has the last word. Returns
+ * whether the request must be sent again. */
+static bool takes_detour(struct job *j, const struct outgoing_response *response)
+{
+    struct bucket *b = j->store->bucket;
+    if (j->detour == DETOUR_DIRECT && response->status != 0) {
+        b->route = ROUTE_DIRECT;
+        j->detour = DETOUR_NONE;
+        https_warn_of_proxy(j->detour_why);
+        return false;
+    }
+    if (j->detour == DETOUR_DIRECT || (j->detour == DETOUR_NONE && response->proxy_failed &&
+                                       (b->route != ROUTE_PROXY || response->error != 0))) {
+        j->detour = j->detour == DETOUR_NONE ? DETOUR_DIRECT : DETOUR_FAILED;
+        note_detour(j, response);
+        return true;
+    }
+    if (response->error == 0 && response->proxied && !response->proxy_failed)
+        b->route = ROUTE_PROXY;
+    return false;
+}
+
+static void continue_listing(struct job *j)
+{
+    if (++j->pages < (j->op.is_whole ? TIERSTORE_WHOLE_LIST_PAGES : TIERSTORE_LIST_PAGES)) {
+        send_request(j);
+        return;
+    }
+    j->original->cause.error = ERR_UNSUPPORTED;
+    tier_job_abort(j, TIER_SLOW,
+                   "the listing has too many pages without an object; if the bucket is versioned, "
+                   "add a lifecycle rule that removes old versions and delete markers");
+}
+
+static void take_result(struct job *j, const struct outgoing_response *response)
+{
+    struct bucket *b = j->store->bucket;
+    struct tier_op *op = &j->op;
+    enum bucket_next next = bucket_result(&b->address, response, op, &j->continuation);
+    if (next == BUCKET_NEEDS_MD5 && !j->sends_md5) {
+        b->needs_md5 = true;
+        op->status = TIER_OK;
+        op->message[0] = '\0';
+        op->cause = (struct tier_cause){0};
+        bucket_start(j);
+    } else if (next == BUCKET_NEXT_PAGE) {
+        continue_listing(j);
+    } else if (op->status == TIER_OK && op->kind == TIER_OP_GET && op->body != NULL) {
+        j->is_object = bucket_sent_object(response, buf_bytes(op->body));
+        tier_job_run(j, verify, tier_job_finish);
+    } else if (op->status == TIER_OK && (op->kind == TIER_OP_PUT || op->kind == TIER_OP_DELETE) &&
+               !bucket_has_confirmed(response, op, j->has_md5 ? j->md5 : NULL)) {
+        j->is_checking = true;
+        send_request(j);
+    } else {
+        tier_job_finish(j);
+    }
 }
 
 static void on_response(void *arg, struct outgoing_response *response)
 {
     struct job *j = arg;
-    struct bucket *b = j->store->bucket;
+    char both[TIER_MESSAGE_MAX];
     j->state = JOB_QUEUED;
-    enum bucket_next next = bucket_result(&b->address, response, &j->op, &j->continuation);
-    if (next == BUCKET_NEEDS_MD5 && !b->needs_md5) { /* learned once; the digest is expensive */
-        b->needs_md5 = true;
-        j->op.status = TIER_OK;
-        j->op.message[0] = '\0';
-        bucket_start(j);
-    } else if (next == BUCKET_NEXT_PAGE && ++j->pages == TIERSTORE_LIST_PAGES) {
-        tier_job_abort(
-            j, TIER_SLOW,
-            "the listing has too many pages without an object; if the bucket is versioned, "
-            "add a lifecycle rule that removes old versions and delete markers");
-    } else if (next == BUCKET_NEXT_PAGE) {
+    if (j->store->for_backup && takes_detour(j, response)) {
         send_request(j);
-    } else if (j->op.kind == TIER_OP_GET && j->op.status == TIER_OK && j->op.size_bytes > 0) {
-        tier_job_run(j, verify, tier_job_finish);
-    } else {
-        tier_job_finish(j);
+        return;
     }
+    struct outgoing_response result = *response;
+    if (j->detour == DETOUR_FAILED && response->error != 0) {
+        (void)snprintf(both, sizeof both, "%s; directly: %s", response->message, j->detour_why);
+        result.message = both;
+    }
+    if (j->is_checking) {
+        bucket_check_result(&j->store->bucket->address, &result, buf_bytes(j->copy), &j->op);
+        tier_job_finish(j);
+    } else {
+        take_result(j, &result);
+    }
+}
+
+static void add_put_fields(const struct job *j, struct bytes *out)
+{
+    if (j->sends_md5 && j->has_md5) {
+        bytes_add_str(out, "Content-MD5: ");
+        base64_add(out, slice_of(j->md5, sizeof j->md5));
+        bytes_add_str(out, "\r\n");
+    }
+    if (j->op.condition == TIER_IF_ABSENT)
+        bytes_add_str(out, "If-None-Match: *\r\n");
+    else if (j->op.condition == TIER_IF_MATCH)
+        bytes_printf(out, "If-Match: %s\r\n", j->op.etag);
+    s3_encryption_add_fields(j->store->bucket->encryption, out);
 }
 
 /* HEAD is not used to test for an object, because its errors have no code. */
 static void add_fields(const struct job *j, struct bytes *out)
 {
     const struct tier_op *op = &j->op;
-    if (op->kind == TIER_OP_GET && op->size_bytes == 0)
+    bool has_range = op->kind == TIER_OP_GET && !op->is_whole;
+    if ((has_range && op->size_bytes == 0) || (op->kind == TIER_OP_DELETE && j->is_checking))
         bytes_add_str(out, "Range: bytes=0-0\r\n");
-    else if (op->kind == TIER_OP_GET)
+    else if (has_range)
         bytes_printf(out, "Range: bytes=%" PRIu64 "-%" PRIu64 "\r\n", op->position,
                      op->position + op->size_bytes - 1);
-    if (j->has_md5) {
-        bytes_add_str(out, "Content-MD5: ");
-        base64_add(out, slice_of(j->md5, sizeof j->md5));
-        bytes_add_str(out, "\r\n");
+    else if (op->kind == TIER_OP_PUT && !j->is_checking)
+        add_put_fields(j, out);
+}
+
+/* The buffer for the body of a successful response; NULL if its size is not known. */
+static struct buf *prepare_buffer(struct job *j)
+{
+    struct tier_op *op = &j->op;
+    if (j->is_checking) {
+        buf_unref(j->copy);
+        return j->copy = buf_new(upload_of(j).n + TIERSTORE_HEAD_BYTES);
     }
+    if (op->kind != TIER_OP_GET || op->is_whole)
+        return NULL;
+    buf_unref(op->body);
+    return op->body = buf_new(op->size_bytes > 0 ? op->size_bytes : TIERSTORE_HEAD_BYTES);
 }
 
 static int start_transfer(struct job *j, struct err *err)
@@ -74,28 +180,31 @@ static int start_transfer(struct job *j, struct err *err)
     static const char *const method[TIER_OP_KINDS] = {"GET", "PUT", "DELETE", "GET"};
     struct bucket *b = j->store->bucket;
     struct tier_op *op = &j->op;
+    enum tier_op_kind kind = j->is_checking ? TIER_OP_GET : op->kind;
     struct bytes url = {0}, fields = {0};
     struct outgoing_s3 signing = s3_keys_for_signing(&b->keys->keys, b->address.region);
     bytes_add_str(&url, b->address.server);
-    if (op->kind == TIER_OP_LIST)
+    if (kind == TIER_OP_LIST)
         s3_address_add_listing(&b->address, op->name, op->after, bytes_slice(&j->continuation),
                                TIER_LIST_NAMES, &url);
     else
         s3_address_add_object(&b->address, op->name, &url);
     add_fields(j, &fields);
-    if (op->kind == TIER_OP_GET)
-        op->body = buf_new(op->size_bytes > 0 ? op->size_bytes : 1);
-    struct outgoing_request request = {.method = method[op->kind],
-                                       .url = bytes_cstr(&url),
-                                       .fields = bytes_slice(&fields),
-                                       .body = upload_of(j),
-                                       .max_bytes = TIERSTORE_RESPONSE_BYTES,
-                                       .stall_ms = j->store->stall_ms,
-                                       .into = op->kind == TIER_OP_GET ? op->body : NULL,
-                                       .s3 = &signing,
-                                       .body_sha256 = op->kind == TIER_OP_PUT ? j->sha256 : NULL,
-                                       .done = on_response,
-                                       .arg = j};
+    struct outgoing_request request = {
+        .method = method[kind],
+        .url = bytes_cstr(&url),
+        .fields = bytes_slice(&fields),
+        .body = kind == TIER_OP_PUT ? upload_of(j) : SLICE_LIT(""),
+        .max_bytes = kind == TIER_OP_GET && op->is_whole
+                         ? (size_t)max_i64(op->size_bytes, TIERSTORE_ERROR_BYTES)
+                         : TIERSTORE_RESPONSE_BYTES,
+        .stall_ms = j->store->stall_ms,
+        .direct = b->route == ROUTE_DIRECT || j->detour == DETOUR_DIRECT,
+        .into = prepare_buffer(j),
+        .s3 = &signing,
+        .body_sha256 = kind == TIER_OP_PUT ? j->sha256 : NULL,
+        .done = on_response,
+        .arg = j};
     int rc = outgoing_start(b->client, &request, &j->transfer, err);
     bytes_free(&url);
     bytes_free(&fields);
@@ -112,10 +221,10 @@ static void send_request(struct job *j)
     if (keys == NULL)
         return;
     if (keys->failure.code != ERR_OK)
-        tier_job_abort(j, keys->failure.code == ERR_UNAVAILABLE ? TIER_UNAVAILABLE : TIER_DENIED,
-                       keys->failure.msg);
+        tier_job_fail(j, keys->failure.code == ERR_UNAVAILABLE ? TIER_UNAVAILABLE : TIER_DENIED,
+                      &keys->failure);
     else if (start_transfer(j, &err) != 0)
-        tier_job_abort(j, TIER_UNAVAILABLE, err.msg);
+        tier_job_fail(j, TIER_UNAVAILABLE, &err);
     else
         j->state = JOB_SENT;
 }
@@ -124,16 +233,21 @@ void bucket_start(struct job *j)
 {
     struct tierstore *s = j->store;
     struct bucket *b = s->bucket;
+    const struct keys_source source = {.file = b->credentials_file,
+                                       .command = b->credentials_command,
+                                       .region = b->address.region,
+                                       .for_node = !s->for_backup};
     struct err err;
     if (b->client == NULL)
         b->client = outgoing_new(
             &(struct outgoing_config){.loop = &s->loop, .max_requests = TIERSTORE_REQUESTS});
-    if (b->keys_thread == NULL &&
-        keys_thread_start(&b->keys_thread, b->credentials_file, b->address.region, &s->inbox,
-                          MESSAGE_KEYS, &err) != 0) {
+    if (j->op.source[0] != '\0') {
+        tier_job_abort(j, TIER_DENIED, "a bucket has no links");
+    } else if (b->keys_thread == NULL &&
+               keys_thread_start(&b->keys_thread, &source, &s->inbox, MESSAGE_KEYS, &err) != 0) {
         tier_job_abort(j, TIER_UNAVAILABLE, err.msg);
     } else if (j->op.kind == TIER_OP_PUT) {
-        j->has_md5 = b->needs_md5;
+        j->sends_md5 = b->needs_md5;
         tier_job_run(j, hash, send_request);
     } else {
         send_request(j);

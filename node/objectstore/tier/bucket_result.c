@@ -1,9 +1,13 @@
 #include "objectstore/tier/bucket_result.h"
 
+#include "base/ascii_space.h"
+#include "base/codec.h"
 #include "objectstore/s3/response.h"
 #include "objectstore/tier/names.h"
 
 #include <stdio.h>
+
+enum { MD5_BYTES = 16 };
 
 static const struct cause {
     const char *code;
@@ -34,12 +38,64 @@ static void fail(const struct s3_address *a, struct tier_op *op, enum tier_statu
     tier_op_fail(op, status, "%s in s3://%s: %s", tier_op_kind_name(op->kind), a->name, why);
 }
 
+/* For a failure that is not one of the store's error responses. */
+static void fail_with(const struct s3_address *a, struct tier_op *op, enum tier_status status,
+                      enum err_code error, const char *why)
+{
+    fail(a, op, status, why);
+    op->cause = (struct tier_cause){.error = error};
+    (void)snprintf(op->cause.text, sizeof op->cause.text, "s3://%s/%s: %s", a->name, op->name, why);
+}
+
+static void fail_unanswered(const struct s3_address *a, const struct outgoing_response *response,
+                            struct tier_op *op)
+{
+    fail(a, op, response->timed_out ? TIER_SLOW : TIER_UNAVAILABLE, response->message);
+    op->cause = (struct tier_cause){.error = (enum err_code)response->error};
+    (void)snprintf(op->cause.text, sizeof op->cause.text, "%s", response->message);
+}
+
+/* HTML or XML. No object that Writ stores begins like this. */
+static bool is_markup(struct slice body)
+{
+    static const char *const starts[] = {"<!doctype", "<!--",  "<html", "<head", "<body", "<title",
+                                         "<h1",       "<meta", "<div",  "<p>",   "<?xml", "<error"};
+    (void)slice_take(&body, "\xef\xbb\xbf");
+    body = ascii_trim(body);
+    for (size_t i = 0; i < sizeof starts / sizeof *starts; i++) {
+        struct slice start = slice_str(starts[i]);
+        if (body.n >= start.n && slice_eq_nocase(slice_of(body.p, start.n), start))
+            return true;
+    }
+    return false;
+}
+
+static bool is_error_document(struct slice body)
+{
+    struct slice error, code;
+    return is_markup(body) && s3_xml_next(&body, "Error", &error) &&
+           s3_xml_next(&error, "Code", &code);
+}
+
+/* False: the response has no ETag of that form. */
+static bool etag_as_md5(const struct outgoing_response *response, uint8_t out[MD5_BYTES])
+{
+    struct slice etag = outgoing_field(response->fields, "ETag");
+    size_t n = 0;
+    (void)slice_take(&etag, "W/");
+    if (etag.n >= 2 && etag.p[0] == '"' && etag.p[etag.n - 1] == '"')
+        etag = slice_of(etag.p + 1, etag.n - 2);
+    return hex_get(etag, out, MD5_BYTES, &n) && n == MD5_BYTES;
+}
+
 static const char *denial_advice(enum tier_op_kind kind)
 {
     static const char *const advice[TIER_OP_KINDS] = {
         [TIER_OP_GET] = ("the permission s3:GetObject is missing, or the object does not exist and "
                          "s3:ListBucket is missing"),
-        [TIER_OP_PUT] = "the permission s3:PutObject is missing, or the bucket is read-only",
+        [TIER_OP_PUT] =
+            ("the permission s3:PutObject is missing, or the bucket is read-only, or its "
+             "policy requires another tier-encryption"),
         [TIER_OP_DELETE] = "the permission s3:DeleteObject is missing",
         [TIER_OP_LIST] = "the permission s3:ListBucket is missing"};
     return advice[kind];
@@ -86,6 +142,25 @@ static void region_advice(const struct s3_address *a, const struct outgoing_resp
         (void)snprintf(out, cap, "check tier-region (now %.63s) and tier-endpoint", a->region);
 }
 
+static bool tests_existence(const struct tier_op *op)
+{
+    return op->kind == TIER_OP_GET && op->size_bytes == 0 && !op->is_whole;
+}
+
+/* Only backups use the text, and their region comes from the environment. */
+static void note_rejection(const struct s3_address *a, const struct s3_error *e, struct tier_op *op)
+{
+    struct tier_cause *c = &op->cause;
+    c->http_status = e->status;
+    (void)snprintf(c->code, sizeof c->code, "%s", e->code);
+    if (s3_error_is_wrong_region(e))
+        (void)snprintf(c->text, sizeof c->text,
+                       "set AWS_REGION to the bucket's region, which may not be %s: %s", a->region,
+                       e->message);
+    else
+        (void)snprintf(c->text, sizeof c->text, "%s", e->message);
+}
+
 static enum bucket_next rejected(const struct s3_address *a,
                                  const struct outgoing_response *response, struct tier_op *op)
 {
@@ -94,7 +169,7 @@ static enum bucket_next rejected(const struct s3_address *a,
     s3_error_parse(&e, response->status, bytes_slice(&response->body));
     if (op->kind == TIER_OP_DELETE && e.status == 404 && s3_error_is(&e, "NoSuchKey"))
         return BUCKET_DONE;
-    if (op->kind == TIER_OP_GET && op->size_bytes == 0 && e.status == 416) /* an empty object */
+    if (tests_existence(op) && e.status == 416) /* an empty object */
         return BUCKET_DONE;
     struct cause cause = cause_of(&e, op->kind);
     if (s3_error_is_wrong_region(&e) || e.status / 100 == 3 ||
@@ -106,10 +181,19 @@ static enum bucket_next rejected(const struct s3_address *a,
                    e.code, cause.advice, e.message[0] != '\0' ? " (" : "", e.message,
                    e.message[0] != '\0' ? ")" : "");
     fail(a, op, cause.status, why);
+    note_rejection(a, &e, op);
     bool wants_md5 = e.status == 400 &&
                      (strcasestr(e.message, "Content-MD5") || s3_error_is(&e, "MissingContentMD5"));
     return op->kind == TIER_OP_PUT && wants_md5 ? BUCKET_NEEDS_MD5 : BUCKET_DONE;
 }
+
+bool bucket_sent_object(const struct outgoing_response *response, struct slice head)
+{
+    return outgoing_field(response->fields, "Content-Range").n > 0 ||
+           (outgoing_field(response->fields, "ETag").n > 0 && !is_markup(head));
+}
+
+#define NOT_THE_STORE "does not come from the store; a proxy may be responding in its place"
 
 /* Other bytes than those requested must not be reported as a damaged object. */
 static void check_range(const struct s3_address *a, const struct outgoing_response *response,
@@ -120,19 +204,37 @@ static void check_range(const struct s3_address *a, const struct outgoing_respon
     if (op->size_bytes > 0 && (first < 0 || (uint64_t)first != op->position))
         fail(a, op, TIER_UNAVAILABLE,
              "the server, or a proxy before it, ignores the header Range, which Writ requires");
+    else if (op->size_bytes == 0 &&
+             !bucket_sent_object(response, op->body != NULL ? buf_bytes(op->body) : SLICE_NULL))
+        fail_with(a, op, TIER_UNAVAILABLE, ERR_UNAVAILABLE, "the response " NOT_THE_STORE);
+}
+
+/* A page that has replaced the object in the store has an MD5 as its ETag. That is damage. */
+static void take_whole(const struct s3_address *a, const struct outgoing_response *response,
+                       struct tier_op *op)
+{
+    uint8_t md5[MD5_BYTES];
+    if (is_markup(bytes_slice(&response->body)) && !etag_as_md5(response, md5))
+        fail_with(a, op, TIER_UNAVAILABLE, ERR_UNAVAILABLE,
+                  "the response is a web page, which " NOT_THE_STORE);
+    else
+        op->body = buf_from(response->body.p, response->body.n);
 }
 
 struct listing {
     const struct s3_address *address;
-    const struct tier_op *op;
+    struct tier_op *op;
     struct name_list names;
 };
 
 static void on_key(void *arg, struct slice key)
 {
     struct listing *l = arg;
-    if (slice_take(&key, l->address->prefix) && object_name_is_valid(key) &&
-        slice_starts(key, slice_str(l->op->name)) && slice_cmp(key, slice_str(l->op->after)) > 0)
+    if (!slice_take(&key, l->address->prefix) || !slice_starts(key, slice_str(l->op->name)))
+        return;
+    if (l->op->is_whole)
+        listing_add_name(l->op, key);
+    else if (object_name_is_valid(key) && slice_cmp(key, slice_str(l->op->after)) > 0)
         name_list_add(&l->names, key);
 }
 
@@ -140,34 +242,94 @@ static enum bucket_next take_listing(const struct s3_address *a, struct slice bo
                                      struct tier_op *op, struct bytes *continuation)
 {
     struct listing l = {.address = a, .op = op};
+    if (op->is_whole && op->body == NULL)
+        op->body = buf_new(0);
     if (!s3_listing_parse(body, on_key, &l, continuation)) {
         name_list_free(&l.names);
-        fail(a, op, TIER_UNAVAILABLE,
-             "the response is not one of ListObjectsV2; check tier-endpoint");
+        fail_with(a, op, TIER_UNAVAILABLE, ERR_UNSUPPORTED,
+                  "the response is not one of ListObjectsV2; check tier-endpoint");
         return BUCKET_DONE;
     }
     if (l.names.n == 0 && continuation->n > 0)
         return BUCKET_NEXT_PAGE;
-    name_list_finish(&l.names, op);
+    if (!op->is_whole)
+        name_list_finish(&l.names, op);
     op->has_more |= continuation->n > 0;
     return BUCKET_DONE;
+}
+
+static void take_etag(const struct outgoing_response *response, struct tier_op *op)
+{
+    struct slice etag = outgoing_field(response->fields, "ETag");
+    op->etag[0] = '\0';
+    if (etag.n > 0 && etag.n < sizeof op->etag)
+        (void)snprintf(op->etag, sizeof op->etag, "%.*s", SLICE_FMT(etag));
 }
 
 enum bucket_next bucket_result(const struct s3_address *a, const struct outgoing_response *response,
                                struct tier_op *op, struct bytes *continuation)
 {
     enum bucket_next next = BUCKET_DONE;
+    bool changes = op->kind == TIER_OP_PUT || op->kind == TIER_OP_DELETE;
     if (response->error != 0)
-        fail(a, op, response->timed_out ? TIER_SLOW : TIER_UNAVAILABLE, response->message);
-    else if (response->status / 100 != 2)
+        fail_unanswered(a, response, op);
+    else if (response->status / 100 != 2 ||
+             (changes && is_error_document(bytes_slice(&response->body))))
         next = rejected(a, response, op);
     else if (op->kind == TIER_OP_LIST)
         next = take_listing(a, bytes_slice(&response->body), op, continuation);
+    else if (op->kind == TIER_OP_GET && op->is_whole)
+        take_whole(a, response, op);
     else if (op->kind == TIER_OP_GET)
         check_range(a, response, op);
-    if (op->kind == TIER_OP_GET && op->size_bytes == 0) {
+    if (op->status == TIER_OK)
+        take_etag(response, op);
+    if (tests_existence(op)) {
         buf_unref(op->body);
         op->body = NULL;
     }
     return next;
+}
+
+/* With a KMS key, Amazon's ETag is no MD5. It then says so in a header, and it has verified the
+ * SHA-256 in the request's signature. */
+bool bucket_has_confirmed(const struct outgoing_response *response, const struct tier_op *op,
+                          const uint8_t *md5)
+{
+    uint8_t etag[MD5_BYTES];
+    if (op->kind == TIER_OP_DELETE)
+        return response->status == 204 || response->status == 404;
+    if (is_markup(bytes_slice(&response->body)))
+        return false;
+    if (md5 != NULL && etag_as_md5(response, etag) && memcmp(etag, md5, sizeof etag) == 0)
+        return true;
+    return op->etag[0] != '\0' && response->body.n == 0 &&
+           slice_starts(outgoing_field(response->fields, "x-amz-server-side-encryption"),
+                        SLICE_LIT("aws:kms"));
+}
+
+void bucket_check_result(const struct s3_address *a, const struct outgoing_response *response,
+                         struct slice copy, struct tier_op *op)
+{
+    char why[TIER_MESSAGE_MAX];
+    struct slice sent = op->body != NULL ? buf_bytes(op->body) : SLICE_LIT("");
+    bool is_put = op->kind == TIER_OP_PUT, is_found = response->status / 100 == 2;
+    bool is_denied = response->status == 403;
+    if (response->error != 0) {
+        fail_unanswered(a, response, op);
+        return;
+    }
+    op->was_read_back = is_put && is_found && slice_eq(copy, sent);
+    if (op->was_read_back || (!is_put && (response->status == 404 || is_denied)))
+        return;
+    (void)snprintf(why, sizeof why,
+                   "the store has not confirmed the %s, and a read of the object returns status "
+                   "%d%s",
+                   is_put ? "upload" : "deletion", response->status,
+                   is_denied            ? "; the permission s3:GetObject may be missing"
+                   : is_markup(copy)    ? " and a web page, which " NOT_THE_STORE
+                   : is_found && is_put ? " and other contents"
+                                        : "");
+    fail_with(a, op, is_denied ? TIER_DENIED : TIER_UNAVAILABLE,
+              is_denied ? ERR_DENIED : ERR_UNAVAILABLE, why);
 }

@@ -17,6 +17,7 @@ static void fail(const struct directory *d, struct tier_op *op, int error)
     tier_op_fail(op, status, "%s in %s: %s%s", tier_op_kind_name(op->kind), d->path,
                  strerror(error),
                  error == EROFS ? " (under systemd, add the directory to ReadWritePaths=)" : "");
+    op->cause.os_error = error;
 }
 
 /* Never 0. The device alone is not enough: it stays the same when a bind mount ends, or when the
@@ -71,11 +72,12 @@ static int open_root(struct directory *d, struct tier_op *op)
 }
 
 /* A short file gives a short body, which tier_op_verify rejects. */
-static int read_range(int fd, struct tier_op *op, struct progress *p)
+static int read_range(int fd, size_t size_bytes, struct tier_op *op, struct progress *p)
 {
-    struct buf *body = op->body = buf_new(op->size_bytes);
+    struct buf *body = op->body = buf_new(size_bytes);
     int error = 0;
-    (void)posix_fadvise(fd, 0, 0, POSIX_FADV_RANDOM);
+    if (!op->is_whole)
+        (void)posix_fadvise(fd, 0, 0, POSIX_FADV_RANDOM);
     while (body->n < body->cap && error == 0) {
         size_t left = body->cap - body->n;
         ssize_t n = pread(fd, body->data + body->n,
@@ -91,6 +93,7 @@ static int read_range(int fd, struct tier_op *op, struct progress *p)
     uint64_t page = (uint64_t)sysconf(_SC_PAGESIZE), before = op->position % page;
     (void)posix_fadvise(fd, (off_t)(op->position - before), (off_t)(before + body->n + page - 1),
                         POSIX_FADV_DONTNEED);
+    op->cause.error = error == EIO ? ERR_CORRUPT : ERR_OK; /* a bad sector */
     return error;
 }
 
@@ -99,24 +102,29 @@ static int get(const struct directory *d, int root, struct tier_op *op, struct p
     struct stat st;
     int fd = openat(root, op->name, O_RDONLY | O_CLOEXEC);
     int error = fd < 0 || fstat(fd, &st) != 0 ? errno : S_ISREG(st.st_mode) ? 0 : ENOENT;
-    if (error == 0 && op->size_bytes > 0)
-        error = read_range(fd, op, p);
+    if (error == 0 && op->is_whole && st.st_size > op->size_bytes)
+        tier_op_fail_with(op, TIER_DAMAGED, ERR_LIMIT, "the file is larger than expected");
+    else if (error == 0 && (op->is_whole || op->size_bytes > 0))
+        error = read_range(fd, op->is_whole ? (size_t)st.st_size : op->size_bytes, op, p);
     if (fd >= 0)
         (void)close(fd);
     if (error != ENOENT && error != ENOTDIR)
         return error;
     tier_op_fail(op, TIER_MISSING, "get in %s: there is no file %s", d->path, op->name);
+    op->cause.os_error = error;
     return 0;
 }
 
-/* Not synced: an object that returns after a crash is an orphan, which a sweep deletes. */
-static int remove_object(int root, const struct tier_op *op)
+/* Not synced: an object that returns after a crash is an orphan, which a sweep deletes. A tier
+ * keeps the first directory of the name, for accept_root. */
+static int remove_object(const struct directory *d, int root, const struct tier_op *op)
 {
-    char path[TIER_NAME_MAX];
+    char path[TIER_OP_NAME_MAX];
     if (unlinkat(root, op->name, 0) != 0 && errno != ENOENT && errno != ENOTDIR)
         return errno;
     memcpy(path, op->name, sizeof path);
-    for (char *slash; (slash = strrchr(path, '/')) != NULL && slash != strchr(path, '/');) {
+    for (char *slash; (slash = strrchr(path, '/')) != NULL &&
+                      (d->backup_fd >= 0 || slash != strchr(path, '/'));) {
         *slash = '\0';
         if (unlinkat(root, path, AT_REMOVEDIR) != 0 && errno != ENOENT)
             break;
@@ -126,14 +134,15 @@ static int remove_object(int root, const struct tier_op *op)
 
 void directory_execute(struct directory *d, struct tier_op *op, struct progress *p)
 {
-    int root = open_root(d, op);
+    int root = d->backup_fd >= 0 ? d->backup_fd : open_root(d, op);
     if (root < 0)
         return;
     int error = op->kind == TIER_OP_GET    ? get(d, root, op, p)
                 : op->kind == TIER_OP_PUT  ? directory_put(d, root, op, p)
                 : op->kind == TIER_OP_LIST ? directory_list(root, op, p)
-                                           : remove_object(root, op);
-    (void)close(root);
+                                           : remove_object(d, root, op);
+    if (root != d->backup_fd)
+        (void)close(root);
     if (error != 0)
         fail(d, op, error);
 }

@@ -14,6 +14,7 @@
 struct walk {
     int root;
     const char *after;
+    struct tier_op *whole; /* receives all names instead of `found`; may be NULL */
     struct progress *progress;
     struct name_list found;
 };
@@ -34,10 +35,11 @@ static int type_of(DIR *entries, const struct dirent *e, unsigned *type)
 static int consider(const struct walk *w, DIR *entries, const struct dirent *e, const char *path,
                     const char *done, struct name_list *out)
 {
-    char name[2 * TIER_NAME_MAX + 2];
+    char name[TIER_OP_NAME_MAX + sizeof e->d_name + 2];
     unsigned type;
     size_t n = (size_t)snprintf(name, sizeof name, "%s%s", path, e->d_name);
-    if (!object_name_is_valid(slice_of(name, n)))
+    if (w->whole != NULL ? strcmp(e->d_name, ".") == 0 || strcmp(e->d_name, "..") == 0
+                         : !object_name_is_valid(slice_of(name, n)))
         return 0;
     int error = type_of(entries, e, &type);
     if (error != 0 || (type != DT_DIR && type != DT_REG))
@@ -47,7 +49,8 @@ static int consider(const struct walk *w, DIR *entries, const struct dirent *e, 
     name[n] = '\0';
     bool is_wanted =
         strcmp(name, w->after) > 0 || (type == DT_DIR && strncmp(name, w->after, n) == 0);
-    if (is_wanted && n < TIER_NAME_MAX && strcmp(name, done) > 0)
+    if (is_wanted && n < (w->whole != NULL ? TIER_OP_NAME_MAX : TIER_NAME_MAX) &&
+        strcmp(name, done) > 0)
         name_list_add(out, slice_of(name, n));
     return 0;
 }
@@ -82,7 +85,7 @@ static bool is_full(const struct walk *w)
 /* Reads a large directory again for each batch of entries, so memory does not grow with it. */
 static int walk(struct walk *w, const char *path)
 {
-    char done[TIER_NAME_MAX] = "";
+    char done[TIER_OP_NAME_MAX] = "";
     int error = 0;
     for (bool has_more = true; has_more && error == 0 && !is_full(w);) {
         struct name_list batch = {0};
@@ -91,6 +94,8 @@ static int walk(struct walk *w, const char *path)
             struct slice name = slice_str(batch.name[i]);
             if (name.p[name.n - 1] == '/')
                 error = walk(w, batch.name[i]);
+            else if (w->whole != NULL)
+                listing_add_name(w->whole, name);
             else
                 name_list_add(&w->found, name);
             (void)snprintf(done, sizeof done, "%s", batch.name[i]);
@@ -104,8 +109,12 @@ static int walk(struct walk *w, const char *path)
 int directory_list(int root, struct tier_op *op, struct progress *p)
 {
     struct walk w = {.root = root, .after = op->after, .progress = p};
+    if (op->is_whole) {
+        w.whole = op;
+        op->body = buf_new(0);
+    }
     int error = walk(&w, op->name);
-    if (error == 0)
+    if (error == 0 && !op->is_whole)
         name_list_finish(&w.found, op);
     name_list_free(&w.found);
     return error;

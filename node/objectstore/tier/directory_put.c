@@ -1,5 +1,6 @@
 /* An object is written to FIRST/.uploads/NODE-RUN-NUMBER and then renamed. FIRST is the first part
- * of its name, so clusters that share the store never see each other's temporary files. */
+ * of its name, so clusters that share the store never see each other's temporary files. A
+ * backup has its directory to itself, and writes to NAME.part. */
 #include "objectstore/tier/directory_ops.h"
 
 #include "objectstore/tier/limits.h"
@@ -10,17 +11,23 @@
 #include <fcntl.h>
 #include <inttypes.h>
 #include <stdio.h>
+#include <sys/fsuid.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
-enum { OWNER_BYTES = 32, PATH_BYTES = TIER_NAME_MAX + 96 };
+enum { OWNER_BYTES = 32, PATH_BYTES = TIER_OP_NAME_MAX + 96 };
 
-static int make_parents(int root, const char *name)
+static mode_t permitted(const struct directory *d, mode_t mode)
+{
+    return d->backup_fd >= 0 ? mode & S_IRWXU : mode;
+}
+
+static int make_parents(const struct directory *d, int root, const char *name)
 {
     char path[PATH_BYTES];
     for (const char *slash = name; (slash = strchr(slash + 1, '/')) != NULL;) {
         (void)snprintf(path, sizeof path, "%.*s", (int)(slash - name), name);
-        if (mkdirat(root, path, 0770) != 0 && errno != EEXIST)
+        if (mkdirat(root, path, permitted(d, 0770)) != 0 && errno != EEXIST)
             return errno;
     }
     return 0;
@@ -40,7 +47,7 @@ static int sync_directory(int root, const char *path)
 /* All of them, because another thread or node may have created one and not synced it yet. */
 static int sync_parents(int root, const char *name, struct progress *p)
 {
-    char path[TIER_NAME_MAX];
+    char path[TIER_OP_NAME_MAX];
     (void)snprintf(path, sizeof path, "%s", name);
     for (char *slash; (slash = strrchr(path, '/')) != NULL;) {
         *slash = '\0';
@@ -119,51 +126,81 @@ static int write_body(int fd, struct slice body, struct progress *p)
     return 0;
 }
 
-static int move_into_place(int root, const char *temporary, const char *name)
+static int move_into_place(const struct directory *d, int root, const char *temporary,
+                           const char *name)
 {
     for (int tries = 0;; tries++) {
         if (renameat(root, temporary, root, name) == 0)
             return 0;
         if (errno != ENOENT || tries == TIERSTORE_CREATE_TRIES)
             return errno;
-        int error = make_parents(root, name);
+        int error = make_parents(d, root, name);
         if (error != 0 && error != ENOENT)
             return error;
     }
 }
 
-static int create(int root, const char *path, int *fd)
+static int create(const struct directory *d, int root, const char *path, int *fd)
 {
-    const int flags = O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC;
-    *fd = openat(root, path, flags, 0660);
+    const int flags = O_WRONLY | O_CREAT | O_CLOEXEC | (d->backup_fd >= 0 ? O_TRUNC : O_EXCL);
+    *fd = openat(root, path, flags, permitted(d, 0660));
     if (*fd < 0 && errno == ENOENT) {
-        int error = make_parents(root, path);
+        int error = make_parents(d, root, path);
         if (error != 0)
             return error;
-        *fd = openat(root, path, flags, 0660);
+        *fd = openat(root, path, flags, permitted(d, 0660));
     }
     return *fd < 0 ? errno : 0;
 }
 
-int directory_put(struct directory *d, int root, const struct tier_op *op, struct progress *p)
+static int write_object(struct directory *d, int root, const struct tier_op *op, struct progress *p)
 {
-    char uploads[TIER_NAME_MAX + 16], temporary[PATH_BYTES];
+    char uploads[TIER_OP_NAME_MAX + 16], temporary[PATH_BYTES];
     const char *slash = strchr(op->name, '/');
     (void)snprintf(uploads, sizeof uploads, "%.*s.uploads",
                    slash != NULL ? (int)(slash + 1 - op->name) : 0, op->name);
-    (void)snprintf(temporary, sizeof temporary, "%s/%d-%" PRIx64 "-%" PRIu64, uploads, d->node_id,
-                   d->run_id, atomic_fetch_add(&d->files, 1));
-    int fd = -1, error = create(root, temporary, &fd);
+    if (d->backup_fd >= 0)
+        (void)snprintf(temporary, sizeof temporary, "%s.part", op->name);
+    else
+        (void)snprintf(temporary, sizeof temporary, "%s/%d-%" PRIx64 "-%" PRIu64, uploads,
+                       d->node_id, d->run_id, atomic_fetch_add(&d->files, 1));
+    int fd = -1, error = create(d, root, temporary, &fd);
     if (error != 0)
         return error;
-    clean_if_due(d, root, uploads, fd);
+    if (d->backup_fd < 0)
+        clean_if_due(d, root, uploads, fd);
     error = write_body(fd, op->body != NULL ? buf_bytes(op->body) : SLICE_NULL, p);
     if (close(fd) != 0 && error == 0)
         error = errno;
     if (error == 0)
-        error = progress_note(p) ? move_into_place(root, temporary, op->name) : ECANCELED;
+        error = progress_note(p) ? move_into_place(d, root, temporary, op->name) : ECANCELED;
     if (error == 0)
         return sync_parents(root, op->name, p);
     (void)unlinkat(root, temporary, 0);
     return error;
+}
+
+static int store_object(struct directory *d, int root, const struct tier_op *op, struct progress *p)
+{
+    if (op->source[0] == '\0')
+        return write_object(d, root, op, p);
+    int error = make_parents(d, root, op->name);
+    if (error == 0 && linkat(root, op->source, root, op->name, 0) != 0)
+        error = errno;
+    return error != 0 ? error : sync_parents(root, op->name, p);
+}
+
+/* The IDs for the file system belong to the calling thread. */
+int directory_put(struct directory *d, int root, const struct tier_op *op, struct progress *p)
+{
+    struct stat owner;
+    if (d->owner_file == NULL || geteuid() != 0 || fstatat(root, d->owner_file, &owner, 0) != 0 ||
+        owner.st_uid == 0)
+        return store_object(d, root, op, p);
+    (void)setfsgid(owner.st_gid);
+    (void)setfsuid(owner.st_uid);
+    int error = store_object(d, root, op, p);
+    (void)setfsuid(0);
+    (void)setfsgid(getegid());
+    return error != 0 && op->source[0] == '\0' ? store_object(d, root, op, p) : error;
 }

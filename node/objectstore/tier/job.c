@@ -3,6 +3,8 @@
 #include "base/check.h"
 #include "base/mem.h"
 
+#include <stdio.h>
+
 static enum lane_kind lane_of(enum tier_op_kind kind)
 {
     return kind == TIER_OP_GET ? LANE_DOWN : kind == TIER_OP_PUT ? LANE_UP : LANE_OTHER;
@@ -16,6 +18,8 @@ struct lane *tier_job_lane(const struct job *j)
 void tier_job_free(struct job *j)
 {
     buf_unref(j->op.body);
+    buf_unref(j->copy);
+    mem_free(j->detour_why);
     bytes_free(&j->continuation);
     mem_free(j);
 }
@@ -33,6 +37,9 @@ void tier_job_finish(struct job *j)
     struct tier_op *op = j->original;
     op->status = j->op.status;
     op->has_more = j->op.has_more;
+    op->was_read_back = j->op.was_read_back;
+    op->cause = j->op.cause;
+    memcpy(op->etag, j->op.etag, sizeof op->etag);
     memcpy(op->message, j->op.message, sizeof op->message);
     if (op->kind != TIER_OP_PUT && op->status == TIER_OK) {
         op->body = j->op.body;
@@ -49,15 +56,23 @@ void tier_job_abort(struct job *j, enum tier_status status, const char *why)
     atomic_store(&j->progress.abandoned, true);
     tier_op_fail(j->original, status, "%s in %s: %s", tier_op_kind_name(j->original->kind),
                  j->store->location, why);
+    (void)snprintf(j->original->cause.text, sizeof j->original->cause.text, "%s", why);
     give_back(j);
     if (j->state != JOB_RUNNING) /* otherwise tier_job_ran frees it */
         tier_job_free(j);
 }
 
+void tier_job_fail(struct job *j, enum tier_status status, const struct err *why)
+{
+    j->original->cause.error = why->code;
+    tier_job_abort(j, status, why->msg);
+}
+
 static void *lane_main(void *arg)
 {
     struct lane *lane = arg;
-    thread_yield_to_others();
+    if (!lane->store->for_backup)
+        thread_yield_to_others();
     for (struct job *j;
          worker_take(&lane->worker, WORKER_FOREVER, (void *)&j, sizeof(struct job *));) {
         j->run(j);

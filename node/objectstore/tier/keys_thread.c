@@ -14,6 +14,7 @@ struct keys_thread {
     struct inbox *inbox;
     int kind;
     struct keys_report sent;
+    bool for_node;
     bool is_failing; /* and that has been logged */
 };
 
@@ -34,7 +35,7 @@ static bool is_stopping(void *arg)
 static void log_renewal(struct keys_thread *t, bool is_usable)
 {
     const struct err *failure = &t->credentials.failure;
-    if (failure->code != ERR_OK && is_usable && !t->is_failing && !is_stopping(t))
+    if (t->for_node && failure->code != ERR_OK && is_usable && !t->is_failing && !is_stopping(t))
         log_event(LOG_WARN, "tierstore",
                   "the store's credentials cannot be renewed; the previous ones remain in use",
                   LOG_T("why", failure->msg));
@@ -55,7 +56,7 @@ static void renew(struct keys_thread *t)
         keys_report_free(r);
         return;
     }
-    if (c->source == S3_SOURCE_FILE && t->sent.keys.access_key != NULL)
+    if (t->for_node && c->source == S3_SOURCE_FILE && t->sent.keys.access_key != NULL)
         log_event(LOG_INFO, "tierstore", "the store's credentials have changed",
                   LOG_T("file", c->file));
     s3_keys_copy(&t->sent.keys, &r->keys);
@@ -67,8 +68,9 @@ static void *keys_main(void *arg)
 {
     struct keys_thread *t = arg;
     bool changes =
-        t->credentials.source == S3_SOURCE_FILE || t->credentials.source == S3_SOURCE_WEB_IDENTITY;
-    thread_yield_to_others();
+        t->credentials.source != S3_SOURCE_NONE && t->credentials.source != S3_SOURCE_VARIABLES;
+    if (t->for_node)
+        thread_yield_to_others();
     do
         renew(t);
     while (changes &&
@@ -87,13 +89,18 @@ bool keys_thread_stop(struct keys_thread *t, int timeout_s)
     return true;
 }
 
-int keys_thread_start(struct keys_thread **out, const char *file, const char *region,
+int keys_thread_start(struct keys_thread **out, const struct keys_source *source,
                       struct inbox *inbox, int kind, struct err *err)
 {
     struct keys_thread *t = MEM_NEW(struct keys_thread);
     t->inbox = inbox;
     t->kind = kind;
-    s3_credentials_init(&t->credentials, file, region);
+    t->for_node = source->for_node;
+    if (*source->command != '\0')
+        s3_credentials_init_command(&t->credentials, source->command);
+    else
+        s3_credentials_init(&t->credentials, source->file, source->region);
+    t->credentials.identity.warns_in_log = source->for_node;
     t->credentials.stopped = is_stopping;
     t->credentials.stopped_arg = t;
     worker_init(&t->worker, 0);

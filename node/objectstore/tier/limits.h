@@ -13,7 +13,10 @@ enum {
     TIERSTORE_REQUESTS = 256,           /* to a bucket: the broker's, and blocking calls */
     TIERSTORE_RESPONSE_BYTES = 8 << 20, /* of a listing or an error */
     TIERSTORE_LIST_PAGES = 100,         /* in a row that contain none of our names */
-    TIERSTORE_HASH_THREADS = 4,         /* in each direction, and at most one for each core */
+    TIERSTORE_WHOLE_LIST_PAGES = 100000,
+    TIERSTORE_ERROR_BYTES = 1 << 20, /* of an error, where a whole object may have fewer */
+    TIERSTORE_HEAD_BYTES = 64,       /* that are enough to recognize a web page */
+    TIERSTORE_HASH_THREADS = 4,      /* in each direction, and at most one for each core */
 
     TIERSTORE_READ_THREADS = 16, /* for a directory, whose latency may be that of a network */
     TIERSTORE_WRITE_THREADS = 8,

@@ -1,6 +1,7 @@
 #include "objectstore/tier/location.h"
 
 #include "objectstore/s3/credentials.h"
+#include "objectstore/s3/encryption.h"
 
 #include <errno.h>
 #include <limits.h>
@@ -36,7 +37,8 @@ static bool has_odd_part(const char *prefix)
     return false;
 }
 
-int location_address(const struct tierstore_config *config, struct s3_address *out, struct err *err)
+static int tier_address(const struct tierstore_config *config, struct s3_address *out,
+                        struct err *err)
 {
     const char *where = config->location + sizeof scheme - 1, *endpoint = config->endpoint;
     if (!is_name(where, strcspn(where, "/"))) /* not quoted, because it may be KEY:SECRET@BUCKET */
@@ -62,6 +64,48 @@ int location_address(const struct tierstore_config *config, struct s3_address *o
                        "\".\" or \"..\"",
                        S3_KEY_MAX_BYTES - TIER_NAME_MAX - 1);
     return 0;
+}
+
+int location_address(const struct tierstore_config *config, struct s3_address *out, struct err *err)
+{
+    const char *names = config->for_backup ? "--s3" : "tier";
+    struct err why;
+    int rc = config->for_backup
+                 ? s3_address_init(out, config->location + sizeof scheme - 1, NULL, NULL, err)
+                 : tier_address(config, out, err);
+    if (rc == 0 && is_set(config->addressing) &&
+        s3_address_set_style(out, config->addressing, &why) != 0)
+        rc = err_set(err, ERR_INVALID, "%s-addressing: %s", names, why.msg);
+    if (rc == 0 && is_set(config->encryption) && s3_encryption_check(config->encryption, &why) != 0)
+        rc = err_set(err, ERR_INVALID, "%s-encryption: %s", names, why.msg);
+    return rc;
+}
+
+static bool has_credentials(const struct tierstore_config *config)
+{
+    struct s3_credentials c;
+    s3_credentials_init(&c, config->credentials_file, "");
+    bool has_source = c.source != S3_SOURCE_NONE || is_set(config->credentials_command);
+    s3_credentials_free(&c);
+    return has_source;
+}
+
+/* A node starts without credentials, but a backup has nothing else to do. */
+static int check_bucket(const struct tierstore_config *config, struct err *err)
+{
+    struct s3_address address;
+    int rc = location_address(config, &address, err);
+    if (rc == 0 && is_set(config->credentials_file) && is_set(config->credentials_command))
+        return err_set(
+            err, ERR_INVALID,
+            "tier-credentials-command: it cannot be combined with tier-credentials-file");
+    if (rc == 0 && config->for_backup && !has_credentials(config))
+        return err_set(
+            err, ERR_INVALID,
+            "s3:// needs AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY in the environment, "
+            "or AWS_SHARED_CREDENTIALS_FILE, or AWS_WEB_IDENTITY_TOKEN_FILE and "
+            "AWS_ROLE_ARN, or --s3-credentials-command");
+    return rc;
 }
 
 /* Makes the path absolute, with a final slash and without "." and "..". No link is followed. */
@@ -102,9 +146,10 @@ bool location_resolves_into(const char *path, const char *directory)
 
 int tierstore_check(const struct tierstore_config *config, struct err *err)
 {
-    struct s3_address address;
     if (location_is_bucket(config))
-        return location_address(config, &address, err);
+        return check_bucket(config, err);
+    if (config->for_backup)
+        return 0;
     if (strstr(config->location, ":/") != NULL)
         return err_set(err, ERR_INVALID,
                        "tier-store: it must be s3://BUCKET/PREFIX or the path of a directory");
@@ -133,7 +178,8 @@ void tierstore_warnings(const struct tierstore_config *config, struct bytes *out
 {
     struct stat st;
     if (location_is_bucket(config)) {
-        warn_of_credentials(config, out);
+        if (!is_set(config->credentials_command)) /* running it could send requests */
+            warn_of_credentials(config, out);
         return;
     }
     int error = stat(config->location, &st) != 0 ? errno : S_ISDIR(st.st_mode) ? 0 : ENOTDIR;

@@ -6,8 +6,8 @@
 #include "objectstore/tier/tierstore.h"
 
 #define TIERSTORE_NO_CREDENTIALS                                                                   \
-    "there are no credentials: set tier-credentials-file, or AWS_ACCESS_KEY_ID and "               \
-    "AWS_SECRET_ACCESS_KEY, or AWS_WEB_IDENTITY_TOKEN_FILE and AWS_ROLE_ARN"
+    "there are no credentials: set tier-credentials-file or tier-credentials-command, or "         \
+    "AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or AWS_WEB_IDENTITY_TOKEN_FILE and AWS_ROLE_ARN"
 
 bool location_is_bucket(const struct tierstore_config *config);
 int location_address(const struct tierstore_config *config, struct s3_address *out,

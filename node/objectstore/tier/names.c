@@ -69,3 +69,20 @@ void name_list_finish(struct name_list *v, struct tier_op *op)
     op->has_more = v->has_more;
     name_list_free(v);
 }
+
+void listing_add_name(struct tier_op *op, struct slice name)
+{
+    struct buf *old = op->body;
+    if (name.n == 0 || name.n >= TIER_OP_NAME_MAX || slice_find(name, '\n') != NULL ||
+        slice_find(name, '\0') != NULL)
+        return;
+    if (old->cap - old->n <= name.n) {
+        op->body = buf_new(2 * old->cap + TIER_OP_NAME_MAX);
+        memcpy(op->body->data, old->data, old->n);
+        op->body->n = old->n;
+        buf_unref(old);
+    }
+    memcpy(op->body->data + op->body->n, name.p, name.n);
+    op->body->n += name.n;
+    op->body->data[op->body->n++] = '\n';
+}

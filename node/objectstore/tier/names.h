@@ -20,4 +20,7 @@ void name_list_free(struct name_list *v);
 /* Sorts them into the result of a LIST, and frees them. */
 void name_list_finish(struct name_list *v, struct tier_op *op);
 
+/* For a LIST with is_whole: adds a line to its result, unless no operation could have that name. */
+void listing_add_name(struct tier_op *op, struct slice name);
+
 #endif

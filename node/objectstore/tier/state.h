@@ -46,7 +46,12 @@ struct job {
     /* For a bucket. */
     struct transfer *transfer;
     uint64_t transferred_bytes;
-    bool has_md5;
+    bool has_md5, sends_md5;
+    bool is_object;   /* GET: the response had the marks of a store */
+    bool is_checking; /* PUT, DELETE: the request is a GET that tests the outcome */
+    struct buf *copy; /* receives its body */
+    enum { DETOUR_NONE, DETOUR_DIRECT, DETOUR_FAILED } detour; /* around a failing proxy */
+    char *detour_why; /* owned: the failure of the proxy, or then that of the detour */
     uint8_t sha256[TIER_OP_DIGEST_BYTES], md5[16];
     struct bytes continuation;
     unsigned pages;
@@ -62,7 +67,8 @@ struct lane {
 
 struct bucket {
     struct s3_address address;
-    char *credentials_file;
+    char *credentials_file, *credentials_command, *encryption;
+    enum { ROUTE_UNKNOWN, ROUTE_PROXY, ROUTE_DIRECT } route; /* that has worked for a backup */
     struct outgoing *client;
     struct keys_thread *keys_thread;
     struct keys_report *keys; /* owned; NULL before the first */
@@ -87,7 +93,7 @@ struct tierstore {
     char *location;
     uint64_t rate_bytes;
     int stall_ms;
-    bool read_only;
+    bool read_only, for_backup;
     struct bucket *bucket; /* NULL: the store is the directory */
     struct directory directory;
 };

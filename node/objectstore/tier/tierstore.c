@@ -12,6 +12,7 @@
 
 #include <stdio.h>
 #include <sys/random.h>
+#include <unistd.h>
 
 enum { NS_PER_MS = 1000000 };
 static const char stopping[] = "the node is stopping";
@@ -65,6 +66,8 @@ static void note_progress(struct job *j)
 static void check_deadline(struct job *j, int64_t now_ms)
 {
     char why[96], limit[TIME_TEXT_SIZE];
+    if (j->store->for_backup) /* it waits for a file system, and libcurl watches a request */
+        return;
     note_progress(j);
     bool stalls =
         now_ms - atomic_load(&j->progress.at_ms) > j->store->stall_ms + TIERSTORE_WATCH_MS;
@@ -119,7 +122,7 @@ static void admit(struct tierstore *s, struct job *j)
 {
     int64_t now_ms = clock_monotonic_ms();
     TAILQ_INSERT_TAIL(&s->jobs, j, link);
-    if (!has_valid_name(&j->op)) {
+    if (!s->for_backup && !has_valid_name(&j->op)) {
         tier_job_abort(j, TIER_DENIED, "the object's name is invalid");
     } else if (s->read_only && (j->op.kind == TIER_OP_PUT || j->op.kind == TIER_OP_DELETE)) {
         tier_job_abort(j, TIER_DENIED, "this process only reads the store");
@@ -156,7 +159,8 @@ static void receive(void *arg, const struct inbox_message *m)
 static void *store_main(void *arg)
 {
     struct tierstore *s = arg;
-    thread_yield_to_others();
+    if (!s->for_backup)
+        thread_yield_to_others();
     (void)uv_run(&s->loop, UV_RUN_DEFAULT);
     return NULL;
 }
@@ -191,7 +195,8 @@ void tierstore_submit(struct tierstore *s, struct tier_op *op, tierstore_done *d
     }
     op->status = TIER_OK;
     op->message[0] = '\0';
-    op->has_more = false;
+    op->cause = (struct tier_cause){0};
+    op->has_more = op->was_read_back = false;
     *j = (struct job){.store = s, .op = *op, .original = op, .done = done, .arg = arg};
     if (op->body != NULL)
         (void)buf_ref(op->body);
@@ -254,15 +259,25 @@ int tierstore_new(struct tierstore **out, const struct tierstore_config *config,
     TAILQ_INIT(&s->jobs);
     s->location = copy_of(config->location);
     s->rate_bytes = config->rate_bytes;
-    s->stall_ms = config->stall_ms > 0 ? config->stall_ms : TIERSTORE_STALL_MS;
+    s->stall_ms = config->stall_ms > 0 ? config->stall_ms
+                  : config->for_backup ? OUTGOING_STALL_MS
+                                       : TIERSTORE_STALL_MS;
+    s->for_backup = config->for_backup;
     s->read_only = config->read_only;
     s->directory = (struct directory){
-        .path = s->location, .data = copy_of(config->data), .node_id = config->node_id};
+        .path = s->location,
+        .data = copy_of(config->data),
+        .node_id = config->node_id,
+        .backup_fd = config->for_backup && !location_is_bucket(config) ? config->directory_fd : -1,
+        .owner_file = config->owner_file};
     if (getrandom(&s->directory.run_id, sizeof s->directory.run_id, 0) < 0)
         s->directory.run_id = thread_clock_ns();
     if (location_is_bucket(config)) {
         s->bucket = MEM_NEW(struct bucket);
         s->bucket->credentials_file = copy_of(config->credentials_file);
+        s->bucket->credentials_command = copy_of(config->credentials_command);
+        s->bucket->encryption = copy_of(config->encryption);
+        s->bucket->needs_md5 = config->for_backup; /* for object lock, whatever its error says */
         (void)location_address(config, &s->bucket->address, err);
     }
     unsigned for_bucket = (unsigned)min_i64(max_i64(config->cores, 1), TIERSTORE_HASH_THREADS);
@@ -298,6 +313,8 @@ void tierstore_free(struct tierstore *s)
     tierstore_stop(s);
     if (s->hangs)
         return;
+    if (s->directory.backup_fd >= 0)
+        (void)close(s->directory.backup_fd);
     if (s->started) {
         inbox_drain(&s->inbox);
         if (s->bucket != NULL)
@@ -308,6 +325,8 @@ void tierstore_free(struct tierstore *s)
     if (s->bucket != NULL) {
         keys_report_free(s->bucket->keys);
         mem_free(s->bucket->credentials_file);
+        mem_free(s->bucket->credentials_command);
+        mem_free(s->bucket->encryption);
         mem_free(s->bucket);
     }
     for (size_t i = 0; i < LANES; i++)

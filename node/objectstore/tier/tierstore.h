@@ -12,15 +12,27 @@
 struct tierstore_config {
     const char *location;                             /* "s3://BUCKET/PREFIX", or a directory */
     const char *credentials_file, *endpoint, *region; /* of a bucket; else from the environment */
+    const char *credentials_command;                  /* see s3/command.h */
+    const char *encryption, *addressing;              /* see s3/encryption.h and s3/address.h */
     const char *data;                                 /* the node's data directory */
     uint64_t rate_bytes; /* per second in each direction; 0: unlimited */
     int32_t node_id;     /* identifies this node's temporary files */
     unsigned cores;
     bool read_only; /* PUT and DELETE fail with TIER_DENIED */
     int stall_ms;   /* 0: TIERSTORE_STALL_MS */
+
+    /* The store is a backup's location. It then accepts any name, has no deadline for a file
+     * system, bypasses a proxy that fails, keeps its files private and writes nothing to the log.
+     */
+    bool for_backup;
+    int directory_fd; /* of a backup's directory; the store closes it */
+    /* Root writes to that directory as the owner of this file, whose job could not read root's
+     * files. The string must outlive the store. */
+    const char *owner_file;
 };
 
-/* Validates the settings without I/O. The message of ERR_INVALID begins with a setting's name. */
+/* Validates the settings without I/O. Except for a backup, the message of ERR_INVALID begins with
+ * a setting's name. */
 int tierstore_check(const struct tierstore_config *config, struct err *err);
 /* Appends a line for each problem with the directory or the credentials of valid settings. It reads
  * files, so it may block, but it sends no request. */

@@ -26,7 +26,6 @@ static void expect(const char *path, int call_ms, int step_ms, int code, const c
         fail_msg("%s: %d, \"%s\", \"%s\"", path, rc, err.msg, bytes_cstr(&body));
     if (rc == 0) {
         assert_int_equal(status, 200);
-        assert_string_equal(https_etag(h), strcmp(path, "/plain") == 0 ? "\"e\"" : "");
         assert_int_equal(https_retry_after_s(h), strcmp(path, "/plain") == 0      ? 7
                                                  : strcmp(path, "/fraction") == 0 ? 1
                                                                                   : 0);

@@ -23,7 +23,7 @@ static int set_up(void **state)
     assert_non_null(f);
     (void)snprintf(f->path, sizeof f->path, "/tmp/writ-manifest-XXXXXX");
     assert_non_null(mkdtemp(f->path));
-    assert_int_equal(place_open(f->path, true, &f->place, &err), 0);
+    assert_int_equal(place_open(NULL, f->path, true, &f->place, &err), 0);
     *state = f;
     return 0;
 }
