@@ -233,8 +233,13 @@ static void take_history(struct leaf_topic *leaf, const struct row *r)
         b->history_n = leaf->v.partitions_n;
         leaf->v.history = b->history = mem_zalloc((size_t)b->history_n, sizeof *b->history);
     }
-    const void *changes = copy(slice_of(list.change, (size_t)list.n * sizeof *list.change)).p;
-    b->history[partition] = (struct partition_history){changes, list.n, list.refilling};
+    size_t size_bytes = (size_t)list.n * sizeof *list.change;
+    uint8_t *own = mem_alloc(size_bytes + list.inherited.n + 1); /* the changes, then the chain */
+    memcpy(own, list.change, size_bytes);
+    if (list.inherited.n > 0)
+        memcpy(own + size_bytes, list.inherited.p, list.inherited.n);
+    b->history[partition] = (struct partition_history){
+        (const void *)own, list.n, list.refilling, slice_of(own + size_bytes, list.inherited.n)};
 }
 
 static void take_conflict(struct leaf_topic *leaf, const struct row *r)

@@ -74,6 +74,7 @@ void history_copy(struct history_list *list, struct partition_history h)
 {
     ASSERT(h.n >= 0 && h.n <= HISTORY_CHANGES_MAX);
     list->refilling = h.refilling;
+    list->inherited = h.inherited;
     for (list->n = 0; list->n < h.n; list->n++)
         list->change[list->n] = h.change[list->n];
 }
@@ -107,11 +108,15 @@ void history_write(struct partition_history h, enum view_level level, struct byt
     bytes_add_str(out, h.refilling ? "R" : "");
     for (int32_t i = 0; i < h.n; i++)
         pack_history_change(out, &h.change[i], level);
+    if (h.n > 0 && h.inherited.n > 0 && level >= VIEW_LEVEL_FIFTH)
+        bytes_printf(out, "<%.*s", SLICE_FMT(h.inherited));
 }
 
 void history_read(struct slice text, struct history_list *out)
 {
     out->refilling = slice_take(&text, "R");
+    const uint8_t *mark = text.n > 0 ? slice_find(text, '<') : NULL;
+    out->inherited = mark ? slice_from(text, (size_t)(mark - text.p) + 1) : SLICE_NULL;
     struct unpack u = unpack_of(text);
     for (out->n = 0; out->n < HISTORY_CHANGES_MAX && !history_is_pending(history_of(out));) {
         struct history_change next = {0};

@@ -36,6 +36,9 @@ struct partition_history {
     /* A restore is putting back records that the partition has lost, and will then raise the offset
      * of the last change. The partition accepts no other records, and serves none to clients. */
     bool refilling;
+    /* Of a restored partition, the text of its chain up to the restore (history_chain.h). Borrowed.
+     */
+    struct slice inherited;
 };
 
 struct view_topic;
@@ -71,11 +74,12 @@ struct history_list {
     struct history_change change[HISTORY_CHANGES_MAX];
     int32_t n;
     bool refilling;
+    struct slice inherited; /* borrowed from the text or the view that the list was made from */
 };
 
 static inline struct partition_history history_of(const struct history_list *list)
 {
-    return (struct partition_history){list->change, list->n, list->refilling};
+    return (struct partition_history){list->change, list->n, list->refilling, list->inherited};
 }
 
 void history_copy(struct history_list *list, struct partition_history h);
@@ -88,6 +92,7 @@ void history_append(struct history_list *list, int32_t leader_epoch, enum histor
 void history_settle(struct history_list *list, int64_t end, int32_t last_epoch);
 
 /* The stored form is "epoch:cause:offset+1:time," for each change, after an "R" during a refill.
+ * From the level of FEATURE_HISTORY_CHAIN on, "<" and the inherited chain follow, if there is one.
  * Reading accepts any text, and stops at the first change that is malformed or out of order. */
 void history_write(struct partition_history h, enum view_level level, struct bytes *out);
 void history_read(struct slice text, struct history_list *out);

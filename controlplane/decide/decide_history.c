@@ -1,5 +1,6 @@
 #include "decide/decide_history.h"
 
+#include "catalogue/history_chain.h"
 #include "decide/links/plan_link.h"
 #include "decide/placing.h"
 #include "decide/standby/site_abandoned.h"
@@ -75,6 +76,30 @@ void history_refilled(struct plan *p, const struct view_topic *t, int32_t partit
     put_for_view(p, t, partition, &list);
 }
 
+/* Saved records that are added beyond the restored end were not written under the restore's link.
+ * Returns whether that changes the list. */
+static bool loosen_restore(struct plan *p, struct history_list *list, int64_t end)
+{
+    struct history_chain chain;
+    struct bytes text = {0};
+    history_chain_read(list->inherited, &chain);
+    if (chain.n == 0 || !chain.link[chain.n - 1].is_exact || end <= chain.link[chain.n - 1].offset)
+        return false;
+    chain.link[chain.n - 1].is_exact = false;
+    history_chain_write(&chain, &text);
+    list->inherited = arena_copy(&p->arena, bytes_slice(&text));
+    bytes_free(&text);
+    return true;
+}
+
+void history_extended(struct plan *p, const struct view_topic *t, int32_t partition, int64_t end)
+{
+    struct history_list list;
+    history_copy(&list, view_history(t, partition));
+    if (loosen_restore(p, &list, end))
+        put_for_view(p, t, partition, &list);
+}
+
 void history_hold(struct plan *p, const struct view_topic *t, int32_t partition)
 {
     struct history_list list;
@@ -82,6 +107,7 @@ void history_hold(struct plan *p, const struct view_topic *t, int32_t partition)
     if (list.refilling)
         return;
     list.refilling = true;
+    (void)loosen_restore(p, &list, INT64_MAX);
     put_for_view(p, t, partition, &list);
 }
 
@@ -106,6 +132,7 @@ void history_recovered(struct plan *p, const struct view_topic *t, int32_t parti
     struct history_list list;
     history_copy(&list, view_history(t, partition));
     list.refilling |= holds;
+    (void)loosen_restore(p, &list, holds ? INT64_MAX : 0);
     history_append(&list, leader_epoch, HISTORY_BY_RECOVERY, p->r->now_ms);
     history_settle(&list, end, last_epoch);
     put_for_view(p, t, partition, &list);
@@ -124,9 +151,9 @@ void history_failed_over(struct plan *p, const struct view_topic *t, int32_t par
 }
 
 void history_restored(struct plan *p, struct slice topic_id, int32_t partition, int64_t reused_from,
-                      int64_t saved_end)
+                      int64_t saved_end, struct slice inherited)
 {
-    struct history_list list = {0};
+    struct history_list list = {.inherited = inherited};
     history_append(&list, 0, HISTORY_BY_RESTORE, p->r->now_ms);
     history_settle(&list, reused_from < saved_end ? reused_from : saved_end, 0);
     put(p, topic_id, partition, &list);

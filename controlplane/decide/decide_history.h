@@ -28,9 +28,12 @@ void history_recovered(struct plan *p, const struct view_topic *t, int32_t parti
 void history_failed_over(struct plan *p, const struct view_topic *t, int32_t partition,
                          int32_t leader_epoch, const struct request_site_end *end);
 /* For a topic that this decision restores. `reused_from` is history_reused_from of the saved
- * partition. The change has epoch 0, so it moves no restored position. */
+ * partition. The change has epoch 0, so it moves no restored position. `inherited` may be empty.
+ */
 void history_restored(struct plan *p, struct slice topic_id, int32_t partition, int64_t reused_from,
-                      int64_t saved_end);
+                      int64_t saved_end, struct slice inherited);
+/* A restore is to add saved records below `end` to a partition that no client knows yet. */
+void history_extended(struct plan *p, const struct view_topic *t, int32_t partition, int64_t end);
 /* librdkafka ignores a leader whose epoch is below one that it has seen under the topic's name. A
  * deletion therefore stores an epoch that no partition has had, for restored topics to begin with.
  */

@@ -182,9 +182,9 @@ static int decide_record(void *ctx, const struct wire_batch *b, const struct wir
     struct batch_masker *k = ctx;
     struct admit_masking *m = k->m;
     int64_t offset = wire_record_offset(b, record);
-    int64_t time_ms = wire_record_visible_time(b, record);
+    const struct record_identity identity = wire_record_identity(b, record);
     m->plain_bytes += record->bytes.n;
-    if (m->is_erased && m->is_erased(m->arg, offset, b->partition_leader_epoch, time_ms))
+    if (m->is_erased && m->is_erased(m->arg, &identity))
         return WIRE_FILTER_DROP;
     if (k->withholds_all)
         return withhold_record(m, offset, MASK_NO_REPLACEMENT);
@@ -197,10 +197,11 @@ static int decide_record(void *ctx, const struct wire_batch *b, const struct wir
     else if (record->value.p && is_unmaskable_event(k, record))
         outcome = MASK_ENVELOPE;
     else if (record->value.p)
-        outcome = mask_record_value(k, record,
-                                    record_place_of(m->topic->kind, view_topic_name(m->origin),
-                                                    record, m->partition, offset, time_ms),
-                                    frame, to);
+        outcome =
+            mask_record_value(k, record,
+                              record_place_of(m->topic->kind, view_topic_name(m->origin), record,
+                                              m->partition, offset, identity.timestamp),
+                              frame, to);
     if (outcome != MASK_DONE)
         return withhold_record(m, offset, outcome);
     return WIRE_FILTER_REPLACE;

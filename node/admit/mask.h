@@ -10,6 +10,7 @@
 
 #include "admit/admit.h"
 #include "catalogue/masks/view_mask.h"
+#include "wire/record_identity.h"
 
 /* Everything is borrowed during a call. */
 struct admit_masking {
@@ -17,9 +18,8 @@ struct admit_masking {
     const struct view_topic *topic; /* that stores the batches */
     int32_t partition;
     const struct view_topic *origin; /* view_mask_origin; NULL: records are only dropped */
-    /* Is the record erased? It is then dropped, and not reported as withheld. The timestamp is the
-     * one that consumers see. May be NULL. */
-    bool (*is_erased)(void *arg, int64_t offset, int32_t leader_epoch, int64_t timestamp_ms);
+    /* Is the record erased? It is then dropped, and not reported as withheld. May be NULL. */
+    bool (*is_erased)(void *arg, const struct record_identity *record);
     /* Called for each withheld record, in order. May be NULL. */
     void (*on_withheld)(void *arg, int64_t offset, enum mask_outcome why);
     void *arg;

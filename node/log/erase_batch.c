@@ -7,12 +7,9 @@ static int drop_if_erased(void *ctx, const struct wire_batch *b, const struct wi
 {
     (void)replacement;
     const struct erase_rule *rule = ctx;
-    int64_t offset = wire_record_offset(b, record);
-    int64_t timestamp = wire_record_visible_time(b, record);
-    return offset < rule->below ||
-                   rule->contains(rule->ctx, offset, b->partition_leader_epoch, timestamp)
-               ? WIRE_FILTER_DROP
-               : WIRE_FILTER_KEEP;
+    const struct record_identity identity = wire_record_identity(b, record);
+    return identity.offset < rule->below || rule->contains(rule->ctx, &identity) ? WIRE_FILTER_DROP
+                                                                                 : WIRE_FILTER_KEEP;
 }
 
 static bool is_decodable(const struct wire_batch *b, struct wire_filter *scratch)
@@ -41,7 +38,7 @@ int erase_batch(const struct erase_rule *rule, const struct wire_batch *b,
     }
     bool overlaps = rule->overlaps(rule->ctx, b->base_offset, wire_batch_last_offset(b),
                                    b->partition_leader_epoch);
-    if (!overlaps && b->base_offset >= rule->below) {
+    if (!overlaps && !rule->reads_all && b->base_offset >= rule->below) {
         return 0;
     }
     scratch->decide = drop_if_erased;

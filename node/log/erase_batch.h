@@ -3,14 +3,16 @@
 #define LOG_ERASE_BATCH_H
 
 #include "wire/batch_filter.h"
+#include "wire/record_identity.h"
 
 /* What is erased. The log does not know how the caller describes that. */
 struct erase_rule {
     /* May a batch with these offsets and this leader epoch have an erased record? */
     bool (*overlaps)(const void *ctx, int64_t first, int64_t last, int32_t leader_epoch);
-    bool (*contains)(const void *ctx, int64_t offset, int32_t leader_epoch, int64_t timestamp);
+    bool (*contains)(const void *ctx, const struct record_identity *record);
     const void *ctx;
-    int64_t below; /* all records before this offset are removed too */
+    int64_t below;  /* all records before this offset are removed too */
+    bool reads_all; /* `contains` can also select records of batches that `overlaps` does not */
 };
 
 /* Sets *dropped to the number of records that the rule removes from the batch, whose CRC the caller

@@ -2,6 +2,7 @@
 
 #include "catalogue/erasure/erasures.h"
 #include "policy/trace_id.h"
+#include "wire/record_identity.h"
 
 void batch_search(struct batch_reader *reader, struct record_ids *ids,
                   const struct view_topic *topic, int32_t partition, int64_t start,
@@ -17,9 +18,8 @@ void batch_search(struct batch_reader *reader, struct record_ids *ids,
     struct slice normal = trace_id_normal(q->id, room);
     while (wire_record_next(&it, &record, NULL) == 1) {
         int64_t offset = wire_record_offset(b, &record);
-        if (offset < start || offset >= q->below ||
-            erasures_contain(erased, offset, b->partition_leader_epoch,
-                             wire_record_visible_time(b, &record)))
+        const struct record_identity identity = wire_record_identity(b, &record);
+        if (offset < start || offset >= q->below || erasures_contain(erased, &identity))
             continue;
         bool undecodable;
         size_t n = record_ids_read_stored(ids, partition, b, &record, &id, &undecodable), k = 0;

@@ -45,7 +45,7 @@ struct finder {
     int64_t *end; /* for the first place of each partition: its end when the search began, or -1 */
     unsigned sync_waits;
     struct walk walk;
-    size_t ranges_room, texts_bytes;
+    size_t ranges_room, digests_room, texts_bytes;
     struct batch_reader reader;
     struct entries positions;
 };
@@ -57,6 +57,7 @@ struct finder *finder_new(struct slice encoded)
     record_search_decode(&u, &f->search);
     f->report.stop.place = SIZE_MAX;
     f->ranges_room = SEARCH_REPORT_RANGES_MAX;
+    f->digests_room = SEARCH_DIGESTS_MAX;
     if (!u.failed && u.p == u.end)
         return f;
     finder_free(f);
@@ -304,6 +305,8 @@ static void walk_end(struct finder *f)
         found->start = w->start;
         found->end = w->until;
         search_finding_limit(found, &f->ranges_room);
+        search_digests_limit(&found->digests, found->ranges.item, found->ranges.n,
+                             &f->digests_room);
         for (size_t k = 0; k < found->texts_n; k++)
             f->texts_bytes += found->text[k].json.n;
     }

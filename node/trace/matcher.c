@@ -10,6 +10,7 @@
 #include "trace/batch_reader.h"
 #include "trace/copies.h"
 #include "trace/record_text.h"
+#include "wire/record_identity.h"
 
 #include <stdlib.h>
 
@@ -62,14 +63,22 @@ static void add_hash(struct matcher *m, uint32_t hash)
         entries_add(&m->hashes, hash, 0);
 }
 
+/* The digest of a bound range may find nothing at its offset, so copies of that record stay. */
+static bool may_be_absent(const struct erased_range *r, struct partition_history h)
+{
+    return r->digest && r->leader_epoch == ERASED_EPOCH_UNKNOWN &&
+           r->first >= history_reused_from(h);
+}
+
 static void add_origins(struct matcher *m, struct term *t, int32_t partition,
                         const struct erased_range *range, size_t n)
 {
     for (size_t i = 0; i < n && partition < m->origin->partitions_n; i++)
-        search_ranges_add(&t->origins[partition],
-                          (struct erased_range){.first = range[i].first,
-                                                .last = range[i].last,
-                                                .min_timestamp = range[i].min_timestamp});
+        if (!may_be_absent(&range[i], view_history(m->origin, partition)))
+            search_ranges_add(&t->origins[partition],
+                              (struct erased_range){.first = range[i].first,
+                                                    .last = range[i].last,
+                                                    .min_timestamp = range[i].min_timestamp});
 }
 
 static void hash_origins(struct matcher *m, struct search_ranges *origins, int32_t partition)
@@ -202,6 +211,7 @@ const struct entries *matcher_hashes(const struct matcher *m)
 struct candidate {
     const struct matcher_batch *in;
     struct wire_record record;
+    struct record_identity identity;
     struct erased_range at;
     const char *transaction; /* NULL: it has not been asked for */
 };
@@ -379,6 +389,7 @@ static void take(struct matcher *m, struct term *t, struct candidate *c)
         return;
     }
     search_ranges_add(&t->found->ranges, c->at);
+    search_digests_add(&t->found->digests, m->view, m->topic, &c->identity);
     if ((t->place->wants & SEARCH_CONTENTS) && t->found->contents_n < SEARCH_CONTENTS_MAX)
         search_finding_add_content(t->found, copies_content(&c->record));
     if (!m->is_reading_keys && needs_keys(m, t))
@@ -439,8 +450,8 @@ bool matcher_read(struct matcher *m, const struct matcher_batch *b)
     while ((more = wire_record_next(&it, &c.record, NULL)) == 1) {
         int64_t offset = c.at.first = c.at.last = wire_record_offset(batch, &c.record);
         c.at.min_timestamp = c.at.max_timestamp = wire_record_visible_time(batch, &c.record);
-        if (offset >= b->first && offset < b->below &&
-            !erasures_contain(erased, offset, c.at.leader_epoch, c.at.min_timestamp))
+        c.identity = wire_record_identity(batch, &c.record);
+        if (offset >= b->first && offset < b->below && !erasures_contain(erased, &c.identity))
             read_record(m, &c);
     }
     return more == 0;

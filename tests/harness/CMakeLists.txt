@@ -77,8 +77,8 @@ foreach(name IN ITEMS controller_below_level peer_calls_response produce_quarant
 endforeach()
 
 # Disks that are put back or emptied, and unclean elections.
-target_sources(cluster_sim PRIVATE accident.c accident_plant.c loss.c loss_check.c)
-foreach(name IN ITEMS standing_look replica_compare history_changed_since history_settle)
+target_sources(cluster_sim PRIVATE accident.c accident_plant.c loss.c loss_check.c loss_history.c)
+foreach(name IN ITEMS standing_look replica_compare history_changed_since history_settle view_history_chain)
   target_link_options(cluster_sim PRIVATE "LINKER:--wrap=${name}")
 endforeach()
 

@@ -11,6 +11,8 @@
 
 #include "harness/exact.h"
 
+#include "catalogue/history_chain.h"
+
 enum accident_plant {
     PLANT_ACCIDENT_FIRST = 500,
     PLANT_LEADS_AT_ONCE = PLANT_ACCIDENT_FIRST,
@@ -20,6 +22,7 @@ enum accident_plant {
     PLANT_CONFLICT_NOT_SEEN,
     PLANT_ELECTION_NOT_ACCEPTED,
     PLANT_HISTORY_BEGINS_LATE,
+    PLANT_CHANGE_KEEPS_ID,
     PLANT_ACCIDENT_END,
 };
 
@@ -31,7 +34,8 @@ enum accident_plant {
     {PLANT_ONLY_WATERMARK_COUNTS, "safety 65", "a longer log counts only below its watermark"}, \
     {PLANT_CONFLICT_NOT_SEEN, "safety 65", "a leader yields although it has records of its own"}, \
     {PLANT_ELECTION_NOT_ACCEPTED, "safety 66", "an unclean election raises the alarm"}, \
-    {PLANT_HISTORY_BEGINS_LATE, "safety 67", "a change of history has too high an offset"}
+    {PLANT_HISTORY_BEGINS_LATE, "safety 67", "a change of history has too high an offset"}, \
+    {PLANT_CHANGE_KEEPS_ID, "safety 177", "a change of history has the ID of its parent"}
 /* clang-format on */
 
 struct accidents {
@@ -73,6 +77,14 @@ struct loss_log { /* what a node's disk holds of a partition: the number of each
     uint64_t life;
 };
 
+enum { LOSS_COPIES_MAX = 32 };
+
+struct loss_copy {       /* what was committed under one history */
+    int32_t first_epoch; /* of its last change; -1: it has none */
+    struct history_chain chain;
+    struct loss_log log;
+};
+
 struct loss_place {
     struct line line; /* the first member */
     int32_t sent;
@@ -80,6 +92,8 @@ struct loss_place {
     struct loss_record *record;
     size_t records_n, records_cap;
     struct loss_log log[CLUSTER_NODES_MAX], tiered;
+    struct loss_copy copy[LOSS_COPIES_MAX];
+    int copies_n;
     int32_t accepted_epoch; /* the operator has given up the records of earlier epochs */
 };
 
@@ -99,5 +113,13 @@ void loss_follow(struct cluster *c, struct sim_node *n); /* after each step of a
 void loss_forget(struct cluster *c, const struct sim_node *n);
 bool loss_is_whole(struct cluster *c, char *why, size_t size);
 void loss_check_end(struct cluster *c);
+
+/* ---- loss_history.c ---- */
+
+/* Copies the committed records of `log` if `p`, which may be NULL, leads. */
+void loss_copy_leader(struct loss_place *place, const struct partition *p,
+                      const struct loss_log *log);
+/* 177: two copies have the same records as far as their histories agree. */
+void loss_check_copies(struct cluster *c, int at);
 
 #endif

@@ -37,3 +37,11 @@ WRAPPED(void, history_settle, struct history_list *list, int64_t end, int32_t la
 {
     __real_history_settle(list, end + planted(PLANT_HISTORY_BEGINS_LATE), last_epoch);
 }
+
+WRAPPED(void, view_history_chain, const struct view_topic *t, int32_t partition,
+        struct history_chain *out)
+{
+    __real_view_history_chain(t, partition, out);
+    if (planted(PLANT_CHANGE_KEEPS_ID) && out->n > 1)
+        out->link[out->n - 1].id = out->link[out->n - 2].id;
+}

@@ -112,6 +112,8 @@ static void loss_free(struct cluster *c)
     for (int i = 0; i < LOSS_PLACES; i++) {
         mem_free(c->losses->place[i].record);
         mem_free(c->losses->place[i].tiered.record);
+        for (int k = 0; k < LOSS_COPIES_MAX; k++)
+            mem_free(c->losses->place[i].copy[k].log.record);
         for (int k = 0; k < CLUSTER_NODES_MAX; k++)
             mem_free(c->losses->place[i].log[k].record);
     }

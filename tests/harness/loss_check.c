@@ -134,6 +134,7 @@ void loss_follow(struct cluster *c, struct sim_node *n)
         if (log && r.log->n >= start && plog_stable_offset(log) > r.log->n &&
             plog_scan(n->broker->store, log, r.log->n, read_batch, &r, NULL))
             cluster_violation(c, "place %d: node %d cannot read its log", at, n->at + 1);
+        loss_copy_leader(r.place, log ? plog_user(log) : NULL, r.log);
     }
 }
 
@@ -197,5 +198,6 @@ void loss_check_end(struct cluster *c)
                                   "history does not say so",
                                   at, (long long)r->acked, r->epoch);
         }
+        loss_check_copies(c, at);
     }
 }

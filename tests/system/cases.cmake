@@ -45,7 +45,7 @@ set(soak_cases
     "^completeness[.]random"
     "^console_(daily|links|outage|provider|records|safety|screens|snippets|views|webhooks)[.]"
     "^deleting[.]comes_back_while" "^disk[.]history"
-    "^erasure_(everywhere|logs)[.]a_node_that_is_down" "^erasure_logs[.]a_resync_warns"
+    "^erasure_(everywhere|logs)[.]a_node_that_is_down"
     "^events_(crowd|openapi|read_browser|tutorial|websocket_browser)[.]" "^events_descriptors[.]tls" "^events_gateway[.]a_busy"
     "^flows[.]a_restarted_node" "^flush[.](a_failed_sync|an_operator|backups|real_disks)"
     "^importing[.]too_many" "^key_files[.](a_certificate_that|an_unreadable_key|limits_name|several_lists)" "^large[.]the_controller_dies"

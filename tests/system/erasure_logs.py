@@ -117,23 +117,6 @@ def test_a_link_does_not_copy_them_again():
         assert files_with(SECRET, n.dir) == []
 
 
-def test_a_resync_warns_of_offsets_that_a_revert_has_changed():
-    with LinkNode() as source, LinkNode() as n:
-        n.link(source, ["shop.*"])
-        for topic in ("shop.copied", "shop.own"):
-            source.produce(topic, ["first", "second"], "-p", "0")
-            n.await_copy(source, topic)
-        n.command("link", "promote", "old", "--topic", "shop.*")
-        n.produce("shop.own", [SECRET, "neighbour"], "-p", "0")
-        erase(n, "shop.copied", "1")
-        erase(n, "shop.own", "2")
-        await_done(n, 2)
-        n.command("link", "revert", "old", "--topic", "shop.*")
-        warnings = n.command("link", "resync", "old", "--save", str(Path(n.base, "saved"))).stderr
-        assert "shop.own: " in warnings and "partition 0 with the source from offset 2 on" in warnings, warnings
-        assert "warning: shop.copied" not in warnings, warnings
-
-
 def test_long_damage_is_not_confirmed_until_it_is_skipped():
     with LinkNode("--set", "scrub-rate=0") as n:
         n.produce("t", ["first", f"damaged {SECRET}", SECRET, "last"], "-p", "0", "-X", "batch.num.messages=1")

@@ -48,6 +48,7 @@ static void unite_ranges(struct search_finding *to, const struct search_finding 
         search_ranges_add(&to->ranges, from->ranges.item[i]);
     for (size_t i = 0; i < from->contents_n; i++)
         search_finding_add_content(to, from->content[i]);
+    search_digests_unite(&to->digests, &from->digests);
     search_finding_sort(to);
     to->more_records = max_i64(0, records - search_ranges_count(&to->ranges));
 }
@@ -154,14 +155,17 @@ void gathered_free(struct gathered *g)
 
 void gathered_fold(struct gathered *g, struct record_search *s)
 {
+    size_t room = SEARCH_DIGESTS_MAX;
     for (size_t i = 0; i < s->places_n; i++) {
         struct search_finding *to = &s->place[i].found, *from = &g->found[i];
         enum search_coverage worst = to->coverage > from->coverage ? to->coverage : from->coverage;
         to->start = erasure_start_later(to->start, from->start);
         to->end = max_i64(to->end, from->end);
+        if (s->place[i].wants)
+            unite_ranges(to, from);
+        search_digests_limit(&to->digests, to->ranges.item, to->ranges.n, &room);
         if (!s->place[i].wants)
             continue;
-        unite_ranges(to, from);
         if (s->place[i].wants & SEARCH_UNREADABLE)
             prefer_replica(to, from);
         to->coverage = worst;
@@ -202,7 +206,9 @@ void record_gather_topics(const struct search_place **place, size_t n, struct re
 {
     struct erasure_topic *topic = arena_zalloc(&r->arena, n + 1, sizeof *topic);
     struct erasure_partition *partition = arena_zalloc(&r->arena, n + 1, sizeof *partition);
-    size_t topics_n = 0;
+    size_t topics_n = 0, room = ERASURE_STEP_RANGES_MAX;
+    for (size_t i = 0; i < n; i++)
+        room -= place[i]->found.ranges.n < room ? place[i]->found.ranges.n : room;
     qsort((void *)place, n, sizeof(void *), compare_place_topics);
     for (size_t i = 0; i < n; i++) {
         const struct search_ranges *found = &place[i]->found.ranges;
@@ -216,6 +222,8 @@ void record_gather_topics(const struct search_place **place, size_t n, struct re
             .records = search_ranges_count(found),
             .range = range,
             .range_n = found->n};
+        search_digests_apply(&place[i]->found.digests, &place[i]->topic, &partition[i], &room,
+                             &r->arena);
         if (i == 0 || compare_place_topics((const void *)&place[i], (const void *)&place[i - 1]))
             topic[topics_n++] =
                 (struct erasure_topic){.id = place[i]->topic, .partition = &partition[i]};

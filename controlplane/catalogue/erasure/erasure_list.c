@@ -4,6 +4,7 @@
 #include "base/codec.h"
 #include "base/mem.h"
 #include "base/minmax.h"
+#include "catalogue/erasure/erased_identity.h"
 #include "catalogue/erasure/erasure_report.h"
 #include "catalogue/erasure/erasure_view.h"
 
@@ -188,7 +189,11 @@ static struct erased_range read_range(struct reading *r, uint32_t array)
     for (uint32_t i = 0; i < RANGE_NUMBERS && !r->invalid; i++)
         require(r, json_int64(&r->d, array + 1 + i, &v[i]), "ranges");
     require(r, v[2] >= ERASED_EPOCH_UNKNOWN && v[2] <= INT32_MAX, "ranges");
-    return (struct erased_range){v[0], v[1], (int32_t)v[2], v[3], v[4], 0};
+    return (struct erased_range){.first = v[0],
+                                 .last = v[1],
+                                 .leader_epoch = (int32_t)v[2],
+                                 .min_timestamp = v[3],
+                                 .max_timestamp = v[4]};
 }
 
 static struct erasure_start read_start(struct reading *r, uint32_t object)
@@ -214,6 +219,9 @@ static struct erasure_partition read_partition(struct reading *r, uint32_t objec
     struct erased_range *range = arena_zalloc(&r->arena, p.range_n + 1, sizeof *range);
     for (size_t i = 0; i < p.range_n; i++, at = r->d.node[at].next)
         range[i] = read_range(r, at);
+    require(r,
+            erased_identities_read(&r->d, member(r, object, ERASED_IDENTITIES), range, p.range_n),
+            ERASED_IDENTITIES);
     p.range = range;
     return p;
 }
@@ -354,6 +362,7 @@ static void put_partition(struct json_writer *w, const struct erasure_partition 
         json_end_array(w);
     }
     json_end_array(w);
+    erased_identities_put(w, p->range, p->range_n);
     json_end_object(w);
 }
 

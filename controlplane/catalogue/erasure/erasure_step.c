@@ -53,7 +53,8 @@ static const char *partition_problem(const struct erasure_partition *p)
     for (size_t i = 0; i < p->range_n; i++) {
         const struct erased_range *r = &p->range[i];
         if (r->first < 0 || r->last < r->first || r->last > offset_max ||
-            r->leader_epoch < ERASED_EPOCH_UNKNOWN || r->max_timestamp < r->min_timestamp)
+            r->leader_epoch < ERASED_EPOCH_UNKNOWN || r->max_timestamp < r->min_timestamp ||
+            (r->digest && r->first != r->last))
             return "a range has invalid offsets, timestamps or an invalid epoch";
     }
     return NULL;
@@ -105,7 +106,7 @@ static int compare_ranges(const void *a, const void *b)
     for (size_t i = 0; i < sizeof left / sizeof *left; i++)
         if (left[i] != right[i])
             return left[i] < right[i] ? -1 : 1;
-    return 0;
+    return (x->digest > y->digest) - (x->digest < y->digest);
 }
 
 bool erased_ranges_include(const struct erasure_partition *all,

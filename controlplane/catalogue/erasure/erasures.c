@@ -4,6 +4,7 @@
 #include "base/check.h"
 #include "base/mem.h"
 #include "base/minmax.h"
+#include "catalogue/erasure/erased_identity.h"
 #include "catalogue/erasure/erasure_view.h"
 #include "catalogue/links/links.h"
 
@@ -38,19 +39,12 @@ int64_t erasures_count(const struct partition_erasures *e, int64_t from, int64_t
     return n;
 }
 
-bool erasures_contain(const struct partition_erasures *e, int64_t offset, int32_t leader_epoch,
-                      int64_t timestamp)
+bool erasures_contain(const struct partition_erasures *e, const struct record_identity *r)
 {
-    for (size_t i = erasures_find(e, offset); e && i < e->range_n; i++) {
-        const struct erased_range *r = &e->range[i];
-        if (r->first > offset)
-            break;
-        if (r->last >= offset &&
-            (r->leader_epoch == ERASED_EPOCH_UNKNOWN
-                 ? timestamp >= r->min_timestamp && timestamp <= r->max_timestamp
-                 : r->leader_epoch == leader_epoch))
+    for (size_t i = erasures_find(e, r->offset);
+         e && i < e->range_n && e->range[i].first <= r->offset; i++)
+        if (erased_range_has(&e->range[i], r, false))
             return true;
-    }
     return false;
 }
 

@@ -6,6 +6,7 @@
 #ifndef CATALOGUE_ERASURES_H
 #define CATALOGUE_ERASURES_H
 
+#include "base/record_identity.h"
 #include "catalogue/view.h"
 
 enum {
@@ -14,8 +15,10 @@ enum {
     ERASURE_REFERENCE_MAX_BYTES = 200,
     ERASURE_REASON_MAX_BYTES = 200,
     ERASURE_KEY_BYTES = 16,
-    /* Of a range in a restored topic, whose batches have new epochs. Its timestamps decide. */
-    ERASED_EPOCH_UNKNOWN = -1,
+    ERASED_EPOCH_UNKNOWN = -1, /* of a range in a restored topic, whose batches have new epochs */
+    /* The history of a record that was written after a linked topic's promotion. A revert copies it
+     * to the source, where it can get any offset. */
+    ERASED_AFTER_PROMOTION = 1,
 };
 
 /* The offsets first..last of one partition, as written in one leader epoch. */
@@ -24,6 +27,9 @@ struct erased_range {
     int32_t leader_epoch;
     int64_t min_timestamp, max_timestamp; /* of its records */
     int64_t sequence;                     /* of the step that added it; unused in requests */
+    /* See erased_identity.h. 0: unknown, as before release 0.5.0. */
+    uint64_t history;      /* the history_writer of its offsets */
+    uint64_t salt, digest; /* only a range of one record has a digest */
 };
 
 /* The log start that a partition's leader reported after a search. No range names the records below
@@ -73,10 +79,8 @@ static inline const struct partition_erasures *view_erased(const struct view_top
 struct partition_erasures *view_erased_by_name(const struct view *v, struct slice name,
                                                int32_t partition);
 
-/* Is this record erased? leader_epoch is its batch's. The timestamp is as consumers see it, and
- * matters only for ranges with ERASED_EPOCH_UNKNOWN. In all these functions `e` may be NULL. */
-bool erasures_contain(const struct partition_erasures *e, int64_t offset, int32_t leader_epoch,
-                      int64_t timestamp);
+/* Is this record erased? In all these functions `e` may be NULL. */
+bool erasures_contain(const struct partition_erasures *e, const struct record_identity *r);
 /* May a batch with these offsets have an erased record? */
 bool erasures_overlap(const struct partition_erasures *e, int64_t first, int64_t last,
                       int32_t leader_epoch);

@@ -156,6 +156,7 @@ int64_t search_finding_records(const struct search_finding *f)
 void search_finding_free(struct search_finding *f)
 {
     search_ranges_free(&f->ranges);
+    search_digests_free(&f->digests);
     search_ranges_free(&f->unreadable);
     for (size_t i = 0; i < f->texts_n; i++)
         bytes_free(&f->text[i].json);
@@ -200,9 +201,11 @@ void search_report_free(struct search_report *r)
     *r = (struct search_report){0};
 }
 
+/* Nodes make digests only from the level FIFTH on, and without them the bytes are those of FOURTH.
+ */
 void record_search_encode(const struct record_search *s, struct bytes *out)
 {
-    pack_record_search(out, s, VIEW_LEVEL_FOURTH);
+    pack_record_search(out, s, VIEW_LEVEL_FIFTH);
 }
 
 void record_search_decode(struct unpack *u, struct record_search *out)
@@ -213,7 +216,7 @@ void record_search_decode(struct unpack *u, struct record_search *out)
 
 void search_report_encode(const struct search_report *r, struct bytes *out)
 {
-    pack_search_report(out, r, VIEW_LEVEL_FOURTH);
+    pack_search_report(out, r, VIEW_LEVEL_FIFTH);
 }
 
 void search_report_decode(struct unpack *u, size_t places_n, struct search_report *out)

@@ -5,6 +5,7 @@
 #define CATALOGUE_RECORD_SEARCH_H
 
 #include "catalogue/erasure/erasures.h"
+#include "catalogue/erasure/search_digests.h"
 #include "catalogue/pack.h"
 #include "policy/erasure_digest.h"
 
@@ -51,7 +52,8 @@ struct search_finding {
     struct erasure_start start; /* only the leader reports it */
     int64_t end;                /* of the log */
     struct search_ranges ranges;
-    int64_t more_records; /* above those ranges */
+    struct search_digests digests; /* of the records in some of those ranges */
+    int64_t more_records;          /* above those ranges */
     struct search_ranges unreadable;
     int64_t unreadable_records; /* whose subject is unknown; `unreadable` has the first of them */
     uint64_t *content;          /* hashes of the records' keys and values */

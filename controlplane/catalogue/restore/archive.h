@@ -71,6 +71,9 @@ bool archive_add_topic(struct archive *a, const struct archive_topic *t);
 void archive_hold(struct archive *a, struct slice topic);
 /* The offsets at which the saved records of the first n partitions end. */
 void archive_set_ends(struct archive *a, struct slice topic, const int64_t *end, size_t n);
+/* `member` is the JSON member "histories" of the topic's unit with a comma after it, or is empty.
+ */
+void archive_set_histories(struct archive *a, struct slice topic, struct slice member);
 /* Sends with each topic what its mask hides in `saved`, the result of a trial of this archive. */
 void archive_set_masks(struct archive *a, const struct view *saved);
 void archive_set_governance(struct archive *a, enum governance governance);

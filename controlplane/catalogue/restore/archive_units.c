@@ -157,6 +157,8 @@ void archive_put_unit(struct archive *a, const struct unit *u, struct bytes *lis
         bytes_printf(list, "\"at_least\":%d,", u->at_least);
     if (u->ends.n > 0)
         bytes_printf(list, "\"ends\":%.*s,", SLICE_FMT(u->ends));
+    if (u->histories.n > 0)
+        bytes_add_slice(list, u->histories);
     bytes_add(list, raw.p + 1, raw.n - 1);
 }
 
@@ -220,6 +222,13 @@ void archive_set_ends(struct archive *a, struct slice topic, const int64_t *end,
     bytes_add_u8(&text, ']');
     u->ends = arena_copy(&a->arena, bytes_slice(&text));
     bytes_free(&text);
+}
+
+void archive_set_histories(struct archive *a, struct slice topic, struct slice member)
+{
+    struct unit *u = archive_unit(a, TABLE_TOPIC, topic);
+    if (u)
+        u->histories = arena_copy(&a->arena, member);
 }
 
 void archive_assume_earlier(struct archive *a)

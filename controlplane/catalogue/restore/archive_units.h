@@ -16,6 +16,7 @@ struct unit {
     bool has_contract, from_definition, replaced, hold;
     int32_t at_least;             /* minimum number of partitions */
     struct slice ends;            /* of a topic: a JSON array of the saved end offsets, or empty */
+    struct slice histories;       /* of a topic: see archive_set_histories */
     struct slice mask;            /* of a topic: a summary (mask_summary.h), or empty */
     const struct unit *masked_by; /* of a derived topic with a summary: its parent, or NULL */
     bool selected;

@@ -2,6 +2,7 @@
 
 #include "base/codec.h"
 #include "base/minmax.h"
+#include "catalogue/history_chain.h"
 #include "catalogue/skips.h"
 #include "catalogue/view.h"
 
@@ -39,29 +40,16 @@ void view_put_site_histories(const struct view *v, struct json_writer *w)
     bytes_free(&text);
 }
 
-/* The lowest offset of the changes of `h` that `other` lacks, or INT64_MAX. Those before its first
- * may have been merged into that. */
-static int64_t lowest_unknown(struct partition_history h, struct partition_history other)
-{
-    int64_t lowest = INT64_MAX;
-    for (const struct history_change *c = h.change; h.n > 0 && c < h.change + h.n; c++) {
-        bool is_known = other.n == HISTORY_CHANGES_MAX && c->time_ms < other.change[0].time_ms;
-        for (int32_t i = 0; i < other.n; i++)
-            is_known |= other.change[i].leader_epoch == c->leader_epoch &&
-                        other.change[i].time_ms == c->time_ms;
-        if (!is_known)
-            lowest = min_i64(lowest, max_i64(c->offset, 0));
-    }
-    return lowest;
-}
-
 int64_t history_shared_end(const struct local_log *log, struct partition_history primary)
 {
-    int64_t there = lowest_unknown(primary, log->history), resume = log->end;
+    struct history_chain here, there;
+    int64_t resume = log->end;
+    history_chain_within_topic(log->history, &here);
+    history_chain_within_topic(primary, &there);
     /* A failover changes the history of all partitions, so each site has added this one itself. */
-    if (log->is_deposed && there == INT64_MAX)
+    if (log->is_deposed && history_includes(&here, there.link[there.n - 1].id))
         return 0;
     if (history_locate(primary, log->end, log->last_epoch, &resume) == HISTORY_PENDING)
         return 0;
-    return min_i64(resume, min_i64(there, lowest_unknown(log->history, primary)));
+    return min_i64(resume, history_agreement(&here, &there));
 }

@@ -2,6 +2,7 @@
 
 #include "base/codec.h"
 #include "base/minmax.h"
+#include "catalogue/erasure/erased_identity.h"
 #include "catalogue/erasure/erasure_progress.h"
 #include "catalogue/erasure/erasure_report.h"
 #include "catalogue/masks/view_personal.h"
@@ -106,7 +107,7 @@ static bool reject_step(struct plan *p, const char *problem)
 
 /* A topic that has been removed since the search keeps its entry, because backups and the journal
  * may still have its records. Its tombstone knows only its name. */
-static bool identify_topic(struct plan *p, struct erasure_topic *topic)
+static bool identify_topic(struct plan *p, struct erasure_topic *topic, size_t *room)
 {
     const struct view_topic *t = view_topic_by_id(p->v, &topic->id);
     if (!t) {
@@ -124,6 +125,7 @@ static bool identify_topic(struct plan *p, struct erasure_topic *topic)
             return reject_step(p, "it names a partition that does not exist");
         if (view_is_object_store(t)) /* chunks do not count as records */
             partition->records = 0;
+        erased_ranges_place(t, partition, room, &p->arena);
     }
     struct erasure_topic known = erasure_topic_of(p, t);
     known.partition = topic->partition;
@@ -148,8 +150,11 @@ static bool take_step(struct plan *p, struct erasure_step *out)
         return reject_step(p, problem);
     step.time_ms = p->r->now_ms;
     *out = erasure_steps_merge(&step, 1, &p->arena);
+    size_t room = view_allows(p->v, FEATURE_HISTORY_CHAIN)
+                      ? ERASURE_STEP_RANGES_MAX - erasure_step_ranges(out)
+                      : 0;
     for (size_t i = 0; i < out->topics_n; i++)
-        if (!identify_topic(p, (struct erasure_topic *)&out->topic[i]))
+        if (!identify_topic(p, (struct erasure_topic *)&out->topic[i], &room))
             return false;
     return true;
 }

@@ -1,5 +1,6 @@
 /* Adds the erasures of other clusters: from a list, and at a standby from the primary's rows. */
 #include "base/minmax.h"
+#include "catalogue/erasure/erased_identity.h"
 #include "catalogue/erasure/erasure_list.h"
 #include "decide/decide_level.h"
 #include "decide/erasure/decide_erasure.h"
@@ -47,6 +48,7 @@ static const struct view_topic *relative_of(const struct merging *x,
 
 /* Offsets from the restored end on belong to other records. */
 static struct erasure_partition bind_partition(struct plan *p, const struct view_topic *t,
+                                               const struct topic_id *origin,
                                                const struct erasure_partition *from,
                                                bool with_ranges)
 {
@@ -54,11 +56,10 @@ static struct erasure_partition bind_partition(struct plan *p, const struct view
     struct erasure_partition to = {.partition = from->partition, .end = min_i64(from->end, limit)};
     size_t n = with_ranges ? from->range_n : 0;
     struct erased_range *range = arena_zalloc(&p->arena, n + 1, sizeof *range);
-    for (; to.range_n < n && from->range[to.range_n].first < limit; to.range_n++) {
-        struct erased_range *r = &range[to.range_n];
-        *r = from->range[to.range_n];
-        r->last = min_i64(r->last, limit - 1);
-        r->leader_epoch = ERASED_EPOCH_UNKNOWN;
+    for (size_t i = 0; i < n; i++) {
+        range[to.range_n] = from->range[i];
+        to.range_n += erased_range_bind(&range[to.range_n], origin, t, from->partition,
+                                        view_allows(p->v, FEATURE_HISTORY_CHAIN));
     }
     to.range = range;
     return to;
@@ -80,7 +81,8 @@ static struct erasure_step bind_step(struct merging *x, const struct erasure_ste
         struct erasure_topic to = erasure_topic_of(x->p, t);
         to.partition = partition;
         for (size_t k = 0; k < f->partitions_n && f->partition[k].partition < t->partitions_n; k++)
-            partition[to.partitions_n++] = bind_partition(p, t, &f->partition[k], with_ranges);
+            partition[to.partitions_n++] =
+                bind_partition(p, t, &f->origin, &f->partition[k], with_ranges);
         topic[step.topics_n] = to;
         step.topics_n += to.partitions_n > 0;
     }

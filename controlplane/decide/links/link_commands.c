@@ -1,5 +1,6 @@
 /* Promote, revert and resync. A command changes all the topics that it names, or none. */
 #include "base/minmax.h"
+#include "catalogue/erasure/erased_identity.h"
 #include "catalogue/erasure/erasures.h"
 #include "catalogue/webhooks/webhooks.h"
 #include "decide/assign.h"
@@ -196,14 +197,22 @@ static void require_paused(struct plan *p, const struct webhook *w)
                        SLICE_FMT(w->name), SLICE_FMT(w->topic), SLICE_FMT(w->name));
 }
 
-/* The new copy applies erasures by offset and timestamp (erase_arrival.c). Above the copied
- * records, a revert may have given an erased offset to another record. */
+static bool has_fixed_range(const struct partition_erasures *e, int64_t from)
+{
+    for (size_t i = erasures_find(e, from); e && i < e->range_n; i++)
+        if (e->range[i].last >= from && !erased_range_can_move(&e->range[i]))
+            return true;
+    return false;
+}
+
+/* The new copy applies ranges without a digest by offset and timestamp. Above the copied records, a
+ * revert may have given an erased offset to another record. */
 static void tell_erased_offsets(struct plan *p, const struct view_topic *t)
 {
     for (int32_t i = 0; i < t->partitions_n; i++) {
         const struct partition_erasures *e = view_erased(t, i);
         int64_t end = link_partition(t->link, i).end_offset;
-        if (!e || erasures_find(e, end) == e->range_n)
+        if (!has_fixed_range(e, end))
             continue;
         plan_impact(p, IMPACT_LINK_ERASED, DOCUMENT_TOPIC, t->name, -1,
                     "records that were written after the promotion have been erased, so the new "

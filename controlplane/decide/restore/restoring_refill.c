@@ -11,7 +11,8 @@
  * The list has the topics with a held partition, and as "added" those that the restore has created.
  * "cut" changes nothing, and has an item for the partition's last writ topic cut, if there was one.
  * A release has one pair for each partition, as history_release takes them. It has an origin if the
- * topic has never had other records than the saved ones; END is then where offsets are reused.
+ * topic has never had other records than the saved ones; END is then where offsets are reused,
+ * and the unit can have the members of restoring_history.h.
  * "skip" notes a gap that --skip-damaged has left, in any restore. "skips" changes nothing, and has
  * an item for each topic with such gaps, whose note is the text of catalogue/skips.h. */
 #include "catalogue/restore/archive.h"
@@ -20,6 +21,7 @@
 #include "decide/placing.h"
 #include "decide/recovery/decide_damage.h"
 #include "decide/restore/restoring.h"
+#include "decide/restore/restoring_history.h"
 
 static bool is_held(const struct view_topic *t)
 {
@@ -75,14 +77,16 @@ static bool release(struct restoring *x, const struct view_topic *t, uint32_t li
     struct slice id = slice_of(t->id.bytes, sizeof t->id.bytes);
     struct topic_id origin;
     bool adopts = restoring_read_id(x, "origin", &origin) && is_held(t);
+    struct saved_histories histories = restoring_histories(x);
     uint32_t i = json_first(x->doc, list);
     for (int32_t k = 0; k < t->partitions_n; k++) {
         int64_t end = 0, epoch = 0;
         if (i != JSON_NONE && !read_pair(x->doc, i, &end, &epoch))
             return false;
         i = i != JSON_NONE ? json_sibling(x->doc, list, i) : JSON_NONE;
+        struct slice inherited = restoring_take_history(x, &histories, id);
         if (adopts && !history_changed_since(view_history(t, k), 0))
-            history_restored(x->p, id, k, end, end);
+            history_restored(x->p, id, k, end, end, inherited);
         else
             history_release(x->p, t, k, adopts ? 0 : end, (int32_t)epoch);
     }

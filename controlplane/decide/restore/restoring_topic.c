@@ -12,6 +12,7 @@
 #include "decide/plan_objects.h"
 #include "decide/plan_rules.h"
 #include "decide/restore/restoring.h"
+#include "decide/restore/restoring_history.h"
 #include "decide/restore/restoring_masks.h"
 #include "decide/schemas/subject_plan.h"
 #include "decide/soft_delete.h"
@@ -383,10 +384,11 @@ static void put_identity(struct returning *t, struct slice saved_id)
              reused = json_get(d, t->x->unit, "reused_from");
     uint32_t end_at = json_first_item(d, ends);
     uint32_t reused_at = json_first_item(d, reused);
+    struct saved_histories histories = restoring_histories(t->x);
     for (int32_t k = 0; k < t->partitions; k++) {
         int64_t end = restoring_take_offset(d, ends, &end_at);
         history_restored(t->x->p, id, k, restoring_take_offset(d, reused, &reused_at),
-                         end == INT64_MAX ? 0 : end);
+                         end == INT64_MAX ? 0 : end, restoring_take_history(t->x, &histories, id));
     }
 }
 
@@ -440,6 +442,7 @@ bool restore_topic(struct restoring *x, struct row *r)
             restoring_tell(x, kind, t.name, ARCHIVE_FAILED, why);
             return true;
         }
+        restoring_continue_histories(x, view_topic_live(x->p->v, t.name));
         restoring_tell(x, kind, t.name, related ? ARCHIVE_RELATED : ARCHIVE_FOREIGN,
                        !related && r->cell[TOPIC_DOCUMENT].b.n && !now.cell[TOPIC_DOCUMENT].b.n
                            ? "it has no contract in this cluster, and the saved one is not applied"

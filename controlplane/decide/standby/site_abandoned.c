@@ -1,6 +1,7 @@
 #include "decide/standby/site_abandoned.h"
 
 #include "base/minmax.h"
+#include "catalogue/history_chain.h"
 #include "catalogue/standby/copied.h"
 
 #include <inttypes.h>
@@ -17,16 +18,6 @@ static struct row stored_row(struct plan *p, const struct view_topic *t, int32_t
     return r;
 }
 
-/* Changes before the first of a full list may have been merged into that. */
-static bool is_among(const struct history_change *c, const struct history_list *list)
-{
-    bool is_found = list->n == HISTORY_CHANGES_MAX && c->time_ms < list->change[0].time_ms;
-    for (int32_t i = 0; i < list->n; i++)
-        is_found |= list->change[i].leader_epoch == c->leader_epoch &&
-                    list->change[i].time_ms == c->time_ms;
-    return is_found;
-}
-
 void abandoned_note(struct plan *p, const struct row *now)
 {
     const struct view_topic *t = copied_topic(p->v, now->cell[CONFIG_TOPIC].b);
@@ -35,12 +26,16 @@ void abandoned_note(struct plan *p, const struct row *now)
         return;
     struct partition_history own = view_history(t, partition);
     struct history_list copied;
+    struct history_chain here, there;
     struct bytes text = {0};
     history_read(now->cell[CONFIG_VALUE].b, &copied);
-    for (int32_t i = own.n - history_is_pending(own) - 1; i >= 0; i--)
-        if (!is_among(&own.change[i], &copied))
-            bytes_printf(&text, "%d:%d:%" PRId64 ",", own.change[i].leader_epoch,
-                         t->partition[partition].leader_epoch, own.change[i].offset);
+    own.n -= history_is_pending(own);
+    history_chain_within_topic(own, &here);
+    history_chain_within_topic(history_of(&copied), &there);
+    /* The link of each change follows that of the topic's creation. */
+    for (int32_t i = own.n - 1; i >= 0 && !history_includes(&there, here.link[i + 1].id); i--)
+        bytes_printf(&text, "%d:%d:%" PRId64 ",", own.change[i].leader_epoch,
+                     t->partition[partition].leader_epoch, own.change[i].offset);
     if (text.n == 0)
         return;
     struct row r = stored_row(p, t, partition);

@@ -159,8 +159,8 @@ struct partition {
     struct partition_standing standing;
     int64_t deferred_end; /* no record from here on is stable before its sync (deferred_sync.c) */
     struct partition_repair repair;
-    struct erase_pass *erase_pass;             /* owned; NULL: none is under way (erase_state.h) */
-    struct partition_erasures *erased_by_name; /* owned; of a linked topic (erase_arrival.c) */
+    struct erase_pass *erase_pass;           /* owned; NULL: none is under way (erase_state.h) */
+    struct erased_at_source *erased_by_name; /* owned; of a linked topic (erase_arrival.c) */
     bool is_rewritten; /* an erasure is rewriting a segment, so compaction waits */
     /* Damage prevented the producer and transaction state from being loaded. Until it is loaded,
      * the replica does not lead and writes no note. */

@@ -4,6 +4,7 @@
 #include "base/minmax.h"
 #include "catalogue/erasure/erasures.h"
 #include "queue/retry.h"
+#include "wire/record_identity.h"
 
 #include <string.h>
 
@@ -17,10 +18,8 @@ static const struct partition_erasures *erasures_of(const struct led_queue *q)
 bool led_queue_is_erased(const struct led_queue *q, const struct wire_batch *batch,
                          const struct wire_record *record)
 {
-    const struct partition_erasures *e = erasures_of(q);
-    return e &&
-           erasures_contain(e, wire_record_offset(batch, record), batch->partition_leader_epoch,
-                            wire_record_visible_time(batch, record));
+    const struct record_identity identity = wire_record_identity(batch, record);
+    return erasures_contain(erasures_of(q), &identity);
 }
 
 bool led_queue_has_new_erasures(const struct led_queue *q)

@@ -79,21 +79,3 @@ int records_compare(struct kafka *k, struct place *place, const struct manifest_
     bytes_free(&data);
     return rc;
 }
-
-int records_go_on(struct kafka *k, struct place *place, const struct manifest_topic *t,
-                  const struct bound *now, size_t partitions_n, bool *yes, struct err *err)
-{
-    bool proven = false, possible = partitions_n >= t->partitions_n;
-    int rc = 0;
-    for (size_t i = 0; i < t->partitions_n && rc == 0 && possible; i++) {
-        const struct manifest_partition *p = &t->partition[i];
-        enum likeness like = LIKE_UNKNOWN;
-        possible = p->chunks_n == 0 || p->end <= now[i].offset[BOUND_END];
-        if (possible)
-            rc = records_compare(k, place, p, &now[i], &like, err);
-        possible &= like != LIKE_OTHER;
-        proven |= like == LIKE_SAME;
-    }
-    *yes = possible && proven;
-    return rc;
-}

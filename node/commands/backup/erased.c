@@ -2,9 +2,13 @@
 
 #include "base/check.h"
 #include "base/mem.h"
+#include "base/minmax.h"
+#include "catalogue/erasure/erased_identity.h"
 #include "catalogue/erasure/erasure_list.h"
+#include "catalogue/history_inferred.h"
 #include "commands/backup/parts.h"
 #include "policy/attachments.h"
+#include "wire/record_identity.h"
 
 void erased_free(struct erased *e)
 {
@@ -45,20 +49,41 @@ static bool ranges_have_only_subject(const struct erased *e, size_t index,
            !view_is_object_store(saved) && !view_is_derived(saved);
 }
 
-/* The saved batches have the epochs of the ranges only if the topic was never restored. */
+/* Adds the parts of a range that the saved history does not rule out. `inferred` is the range as it
+ * applies where that history proves nothing. */
+static void add_possible(struct erased *e, const struct history_chain *saved, uint64_t writer,
+                         struct erased_range inferred)
+{
+    for (int64_t first = inferred.first, end; first <= inferred.last; first = end) {
+        enum history_match match = history_match(saved, writer, first, &end);
+        if (match == HISTORY_OTHER_RECORD)
+            continue;
+        MEM_ROOM(e->range, e->range_n, e->range_cap, 16);
+        struct erased_range *part = &e->range[e->range_n++];
+        *part = inferred;
+        part->first = first;
+        part->last = min_i64(inferred.last, end - 1);
+        if (match == HISTORY_SAME_RECORD) /* a refill may have given it another epoch */
+            part->leader_epoch = ERASED_EPOCH_UNKNOWN;
+    }
+}
+
+/* A digest decides alone. Without one, the histories do, and then the inference. */
 static void add_ranges(struct erased *e, size_t index, const struct erasure_topic *t,
                        const struct erasure_partition *p)
 {
-    bool same_id = memcmp(&t->id, &e->source.saved_id, sizeof t->id) == 0;
-    bool same_epochs = same_id && memcmp(&t->id, &t->origin, sizeof t->id) == 0;
-    bool checks_subject = !same_id && ranges_have_only_subject(e, index, t);
+    struct history_chain saved;
+    history_chain_read(slice_str(e->source.history != NULL ? e->source.history : ""), &saved);
+    bool is_comparable = history_stems_from(&saved, &t->origin);
+    bool same_epochs = inferred_same_epochs(t, &e->source.saved_id);
+    bool checks_subject = memcmp(&t->id, &e->source.saved_id, sizeof t->id) != 0 &&
+                          ranges_have_only_subject(e, index, t);
     for (size_t i = 0; i < p->range_n; i++) {
-        MEM_ROOM(e->range, e->range_n, e->range_cap, 16);
-        e->range[e->range_n] = p->range[i];
-        e->range[e->range_n].sequence = checks_subject ? (int64_t)index : -1;
-        if (!same_epochs)
-            e->range[e->range_n].leader_epoch = ERASED_EPOCH_UNKNOWN;
-        e->range_n++;
+        struct erased_range range = p->range[i];
+        range.sequence = checks_subject && !range.digest ? (int64_t)index : -1;
+        if (range.digest || !same_epochs)
+            range.leader_epoch = ERASED_EPOCH_UNKNOWN;
+        add_possible(e, &saved, is_comparable && !range.digest ? range.history : 0, range);
     }
 }
 
@@ -225,12 +250,11 @@ static bool has_other_subject(struct erased *e, size_t index, const struct wire_
 static bool is_in_range(struct erased *e, const struct wire_batch *b, const struct wire_record *r)
 {
     struct partition_erasures ranges = selected_ranges(e);
-    int64_t offset = wire_record_offset(b, r), time_ms = wire_record_visible_time(b, r);
-    size_t i = erasures_find(&ranges, offset);
-    for (; i < e->range_n && e->range[i].first <= offset; i++) {
+    const struct record_identity record = wire_record_identity(b, r);
+    size_t i = erasures_find(&ranges, record.offset);
+    for (; i < e->range_n && e->range[i].first <= record.offset; i++) {
         const struct erased_range *range = &e->range[i];
-        struct partition_erasures one = {.range = range, .range_n = 1, .reach = &range->last};
-        if (erasures_contain(&one, offset, b->partition_leader_epoch, time_ms) &&
+        if (erased_range_has(range, &record, false) &&
             (range->sequence < 0 || !has_other_subject(e, (size_t)range->sequence, b, r)))
             return true;
     }

@@ -17,6 +17,7 @@ struct erased_source {
     const struct view_topic *topic; /* in the backup's catalogue */
     struct topic_id saved_id;       /* the topic's ID in the cluster that was saved */
     int32_t partition;
+    const char *history; /* manifest_partition.history */
     /* Its records were saved before this time; 0: some may be of today. Records that are saved
      * after an erasure has begun belong to it only below the ends that it has recorded. */
     int64_t saved_ms;

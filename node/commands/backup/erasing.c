@@ -177,6 +177,7 @@ static struct erased_source source_of(const struct erasing *e, const struct mani
     const struct view_topic *topic = view_topic_by_name(e->erased.view, slice_str(t->name));
     struct erased_source source = {.topic = topic != NULL && !topic->deleted ? topic : NULL,
                                    .partition = partition,
+                                   .history = p->history,
                                    .saved_ms = e->saved_ms,
                                    .is_deleted = t->deleted,
                                    .is_replaced = p->next != NULL || p->was_replaced};

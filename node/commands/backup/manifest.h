@@ -58,7 +58,8 @@ struct manifest_partition {
     struct manifest_withheld *withheld;
     size_t withheld_n, withheld_cap;
     struct manifest_tip tip;
-    int64_t cut_before; /* the highest offset that writ topic cut was given */
+    const char *history; /* as history_chain_write gives it; NULL: unknown */
+    int64_t cut_before;  /* the highest offset that writ topic cut was given */
     /* The topic was restored, and no run has saved this partition from the log's start since. */
     bool restored;
     /* Owned, or NULL: the files with records that a cut removed. They may overlap or leave gaps. */

@@ -89,6 +89,8 @@ static void put_history(struct json_writer *w, const struct manifest_partition *
         json_member_int(w, "crc", p->tip.crc);
         json_end_object(w);
     }
+    if (p->history != NULL)
+        json_member_cstr(w, "history", p->history);
     if (p->cut_before > 0)
         json_member_int(w, "cut_before", p->cut_before);
     if (p->restored)
@@ -343,6 +345,8 @@ static void get_history(struct reader *r, uint32_t object, struct manifest_parti
     if (tip != JSON_NONE)
         p->tip = (struct manifest_tip){p->end, (int32_t)get_int(r, tip, "epoch"),
                                        (uint32_t)get_int(r, tip, "crc")};
+    if (member(r, object, "history") != JSON_NONE)
+        p->history = get_text(r, object, "history");
     p->cut_before = get_optional_int(r, object, "cut_before");
     p->restored = json_type(d, member(r, object, "restored")) == JSON_TRUE;
     if (member(r, object, "cut") != JSON_NONE) {

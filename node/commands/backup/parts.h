@@ -62,9 +62,6 @@ bool records_are_same(const struct wire_batch *a, const struct wire_batch *b, in
  * the start and the end of the partition. */
 int records_compare(struct kafka *k, struct place *place, const struct manifest_partition *p,
                     const struct bound *now, enum likeness *out, struct err *err);
-/* Whether the cluster's topic demonstrably has all that the backup has, and perhaps more. */
-int records_go_on(struct kafka *k, struct place *place, const struct manifest_topic *t,
-                  const struct bound *now, size_t partitions_n, bool *yes, struct err *err);
 
 /* secrets.c: the admin token, encrypted with a passphrase from a file or the terminal. */
 int secrets_save(struct place *p, struct manifest *m, const struct cli *c);

@@ -4,6 +4,7 @@
 
 #include "commands/backup/cut.h"
 #include "commands/backup/erasing.h"
+#include "commands/backup/histories.h"
 #include "commands/backup/kept.h"
 
 struct save {
@@ -38,8 +39,7 @@ struct save {
     bool waited_for_repair; /* in vain; do not wait at other damaged ranges */
     bool storage_failed;    /* in the last save_read, the leader could not read the records */
     bool audit_incomplete;  /* cuts may be unknown */
-    cJSON *changes;         /* the items of /v1/histories */
-    struct map changes_by_topic;
+    struct histories histories;
     struct erasing erasing;
     bool only_erases; /* --erasures: the run saves nothing, so the backup keeps its time */
     size_t refused;   /* entries of m.missing not caused by unavailable nodes */
@@ -84,6 +84,11 @@ int save_list_topics(struct save *s, struct err *err);
 int save_definitions(struct save *s, struct err *err);
 
 /* save_history.c */
+/* Whether the cluster's topic, which has another ID, was restored from the saved topic `t`. `as`
+ * has one history of each of its partitions, with the files that were cut. */
+int save_was_restored(struct save *s, const struct manifest_topic *t,
+                      const struct manifest_topic *as, const struct save_topic *now, bool *yes,
+                      struct err *err);
 /* Compares each partition with its saved records, and begins a new history where they differ. */
 int save_check_partitions(struct save *s, struct err *err);
 
@@ -93,12 +98,6 @@ bool save_site_is(struct save *s, const char *role); /* false for a cluster with
  * BOUNDS_FAILOVER_MS. Its open transactions cannot end until the link works again. */
 bool save_copying_has_stopped(struct save *s);
 void save_read_changes(struct save *s);
-/* Whether any change is recorded for the partition. A restore records one. */
-bool save_has_changes(struct save *s, const struct bound *b);
-/* Whether offsets of this history were used again. This is the only evidence once the log no
- * longer has them. */
-bool save_change_is_recorded(struct save *s, const struct bound *b,
-                             const struct manifest_partition *p);
 /* Lowers a position from before a change of history, as the coordinator does when it is asked. */
 void save_rewind_offset(struct save *s, struct offset *o);
 

@@ -4,6 +4,7 @@
 #include "base/codec.h"
 #include "catalogue/partition_history.h"
 #include "cli/internal.h"
+#include "commands/backup/releases.h"
 
 enum { LINK_ASK_EVERY_MS = 2000 };
 
@@ -56,62 +57,17 @@ bool save_copying_has_stopped(struct save *s)
 
 void save_read_changes(struct save *s)
 {
-    struct answer a = {0};
-    struct bytes items = {0};
-    cJSON *topic;
-    map_init(&s->changes_by_topic, 0);
-    if (answer_any(s->c, "GET", "/v1/histories?limit=1", NULL, &a) == 0 && a.status == 200 &&
-        answer_list(s->c, "/v1/histories", &items) == 0)
-        s->changes = cJSON_ParseWithLength((const char *)items.p, items.n);
-    cJSON_ArrayForEach(topic, s->changes)
-    {
-        map_put(&s->changes_by_topic, slice_str(answer_text(topic, "topic")), topic);
-    }
-    answer_free(&a);
-    bytes_free(&items);
-}
-
-static void find_changes(struct save *s, struct slice name, int32_t index, struct history_list *out)
-{
-    const cJSON *topic = map_get(&s->changes_by_topic, name), *partition, *item, *list = NULL;
-    cJSON_ArrayForEach(partition, cJSON_GetObjectItemCaseSensitive(topic, "partitions"))
-    {
-        if (parts_number(partition, "partition") == index)
-            list = cJSON_GetObjectItemCaseSensitive(partition, "history");
-    }
-    *out = (struct history_list){0};
-    cJSON_ArrayForEach(item, list)
-    {
-        struct history_change change = {.leader_epoch = (int32_t)parts_number(item, "leader_epoch"),
-                                        .offset = parts_number(item, "offset")};
-        (void)time_parse(slice_str(answer_text(item, "time")), &change.time_ms);
-        if (out->n < HISTORY_CHANGES_MAX && change.offset != HISTORY_OFFSET_PENDING)
-            out->change[out->n++] = change;
-    }
-}
-
-bool save_has_changes(struct save *s, const struct bound *b)
-{
-    struct history_list list;
-    find_changes(s, b->topic, b->partition, &list);
-    return list.n > 0;
-}
-
-bool save_change_is_recorded(struct save *s, const struct bound *b,
-                             const struct manifest_partition *p)
-{
-    struct history_list list;
-    int64_t resume;
-    find_changes(s, b->topic, b->partition, &list);
-    return p->tip.end == p->end &&
-           history_locate(history_of(&list), p->end, p->tip.epoch, &resume) == HISTORY_REWIND;
+    struct saved_releases releases;
+    histories_read(&s->histories, s->c,
+                   releases_of_catalogue(&s->doc, &releases) &&
+                       releases.cluster >= VIEW_LEVEL_FIFTH);
 }
 
 void save_rewind_offset(struct save *s, struct offset *o)
 {
     struct history_list list;
     int64_t resume;
-    find_changes(s, o->topic, o->partition, &list);
+    histories_changes(&s->histories, o->topic, o->partition, &list);
     struct partition_history h = history_of(&list);
     int32_t epoch = o->queue.n > 0 ? o->leader_epoch : history_epoch_at(h, o->time_ms);
     if (o->offset > 0 && history_locate(h, o->offset, epoch, &resume) == HISTORY_REWIND)

@@ -1,9 +1,10 @@
 /* Finds the partitions whose offsets were used again since the last run. Their saved records stay
- * as they are, and the run begins another history beside them. The records decide, because nodes of
- * release 0.3.0 record no changes of history, and a restore may have put the old records back. */
+ * as they are, and the run begins another history beside them. A saved history that agrees with the
+ * cluster's needs only a check of its last records (docs/internals/backup.md#changed-histories). */
 #include "commands/backup/save.h"
 
 #include "base/mem.h"
+#include "catalogue/history_inferred.h"
 #include "commands/backup/overlap.h"
 
 static int compare_file(struct save *s, const struct bound *b, const struct manifest_chunk *c,
@@ -26,11 +27,21 @@ static int compare_file(struct save *s, const struct bound *b, const struct mani
     return rc == ERR_LIMIT ? 0 : rc; /* retention has just deleted them */
 }
 
-/* Compares the newest file that can be read, and all others too if *suspect is or becomes set. */
+/* What a run knows about a saved history and the cluster's partition. */
+struct likeness_check {
+    bool agrees;       /* their chains agree up to the saved end */
+    bool epochs_known; /* the last saved batch has been fetched, and the manifest has its epoch */
+    bool may_have_changed;
+    struct overlap overlap;
+};
+
+/* Compares the files from the newest on, until one settles the question. If the last batch has
+ * changed and the chains do not vouch for the earlier ones, that takes all of them. */
 static int compare_files(struct save *s, const struct bound *b, const struct manifest_partition *p,
-                         bool epochs_known, bool *suspect, struct overlap *o, struct err *err)
+                         struct likeness_check *check, struct err *err)
 {
     struct manifest_partition all = kept_with_cut(p);
+    struct overlap *o = &check->overlap;
     struct bytes data = {0};
     int rc = 0;
     o->start = p->start;
@@ -47,8 +58,9 @@ static int compare_files(struct save *s, const struct bound *b, const struct man
         overlap_begin(o, bytes_slice(&data));
         if (rc == 0)
             rc = compare_file(s, b, c, o, err);
-        *suspect |= !epochs_known && o->other_epoch;
-        if (!*suspect && (epochs_known || o->matched))
+        check->may_have_changed |= !check->epochs_known && o->other_epoch;
+        if (check->may_have_changed ? check->agrees && o->rewritten
+                                    : check->epochs_known || o->matched)
             break;
     }
     bytes_free(&data);
@@ -56,27 +68,50 @@ static int compare_files(struct save *s, const struct bound *b, const struct man
     return rc;
 }
 
-/* Whether the partition continues this history. Updates p->tip unless it does not. */
-static int compare(struct save *s, const struct bound *b, struct manifest_partition *p,
-                   enum likeness *out, struct err *err)
+static int64_t agreement_with(const struct manifest_partition *p, const struct history_chain *now)
 {
-    struct manifest_tip now;
-    struct overlap o = {0};
+    struct history_chain saved;
+    histories_saved(p, &saved);
+    return history_agreement(&saved, now);
+}
+
+/* For a partition whose last saved batch is gone: were any of the saved offsets used again? */
+static bool has_changed(const struct save *s, const struct bound *b,
+                        const struct manifest_partition *p, int64_t agreement)
+{
+    struct history_list changes;
+    if (agreement != HISTORY_UNKNOWN)
+        return agreement < p->end;
+    histories_changes(&s->histories, b->topic, b->partition, &changes);
+    return p->tip.end == p->end && inferred_change(history_of(&changes), p->end, p->tip.epoch);
+}
+
+/* Whether the partition, whose history is `now`, continues this one. Updates p->tip unless it does
+ * not. */
+static int compare(struct save *s, const struct bound *b, const struct history_chain *now,
+                   struct manifest_partition *p, enum likeness *out, struct err *err)
+{
+    struct manifest_tip tip;
+    int64_t agreement = agreement_with(p, now);
     *out = LIKE_OTHER;
     if (b->offset[BOUND_END] < p->end)
         return 0;
-    int rc = save_read_saved_tip(s, b, p, &now, err);
-    bool epochs_known = now.end > 0 && p->tip.end == now.end;
-    bool suspect = epochs_known ? now.epoch != p->tip.epoch : save_change_is_recorded(s, b, p);
-    bool unchanged = epochs_known && !suspect && now.crc == p->tip.crc;
+    int rc = save_read_saved_tip(s, b, p, &tip, err);
+    struct likeness_check check = {.agrees = agreement >= p->end,
+                                   .epochs_known = tip.end > 0 && p->tip.end == tip.end};
+    const struct overlap *o = &check.overlap;
+    check.may_have_changed =
+        check.epochs_known ? tip.epoch != p->tip.epoch : has_changed(s, b, p, agreement);
+    bool unchanged = check.epochs_known && !check.may_have_changed && tip.crc == p->tip.crc;
     if (rc == 0 && !unchanged)
-        rc = compare_files(s, b, p, epochs_known, &suspect, &o, err);
+        rc = compare_files(s, b, p, &check, err);
     /* A restore omits withheld transactions, which a continued history would contain. */
-    if (!o.conflict && (!suspect || (o.rewritten && p->withheld_n == 0)))
-        *out = unchanged || o.matched ? LIKE_SAME : LIKE_UNKNOWN;
-    if (rc == 0 && *out != LIKE_OTHER && now.end > 0)
-        p->tip = now;
-    overlap_free(&o);
+    if (inferred_continues((struct inferred_evidence){check.may_have_changed, o->conflict,
+                                                      o->rewritten && p->withheld_n == 0}))
+        *out = unchanged || o->matched ? LIKE_SAME : LIKE_UNKNOWN;
+    if (rc == 0 && *out != LIKE_OTHER && tip.end > 0)
+        p->tip = tip;
+    overlap_free(&check.overlap);
     return rc;
 }
 
@@ -98,12 +133,12 @@ static void begin_history(struct save *s, struct manifest_partition *first, stru
 
 /* A run may have come between the loss and the restore that refilled the partition. */
 static int resume_history(struct save *s, struct manifest_partition *first, const struct bound *b,
-                          struct err *err)
+                          const struct history_chain *now, struct err *err)
 {
     struct manifest_partition *before = kept_history(first, kept_histories(first) - 1);
     enum likeness like = LIKE_OTHER;
     int rc = before->next->end <= before->end && before->next->cut == NULL
-                 ? compare(s, b, before, &like, err)
+                 ? compare(s, b, now, before, &like, err)
                  : 0;
     if (rc == 0 && like == LIKE_SAME) {
         manifest_drop_part(&s->m, &before->next);
@@ -118,17 +153,21 @@ static int check_partition(struct save *s, const struct manifest_topic *t, struc
 {
     struct manifest_partition *first = &t->partition[b->partition], *p = kept_latest(first);
     enum likeness like = LIKE_UNKNOWN;
+    struct history_chain now;
     int rc = 0;
+    histories_chain(&s->histories, b->topic, t->id, b->partition, &now);
     if (p->chunks_n == 0 && p->cut == NULL)
         p->tip = (struct manifest_tip){0};
     else if (t->restored)
         rc = save_read_tip(s, b, p->end, &p->tip, err);
     else
-        rc = compare(s, b, p, &like, err);
+        rc = compare(s, b, &now, p, &like, err);
     if (rc == 0 && like == LIKE_OTHER)
         begin_history(s, first, b);
     else if (rc == 0 && p != first)
-        rc = resume_history(s, first, b, err);
+        rc = resume_history(s, first, b, &now, err);
+    if (rc == 0 && b->unreachable == NULL)
+        histories_set_saved(&s->m, kept_latest(first), &now);
     return rc;
 }
 
@@ -164,5 +203,56 @@ int save_check_partitions(struct save *s, struct err *err)
         for (size_t k = 0; k < t->partitions_n && (t->seen || parts_selected(s->c, t->name)); k++)
             kept_forget_histories(&s->m, &t->partition[k]);
     }
+    return rc;
+}
+
+/* ---- topics with another ID ---- */
+
+/* Continuing such a topic drops no file, so it needs no record that could be compared. */
+static bool continues_chains(const struct save *s, const struct manifest_topic *as,
+                             const struct save_topic *now)
+{
+    bool yes = true;
+    for (size_t k = 0; k < as->partitions_n && yes; k++) {
+        const struct manifest_partition *p = &as->partition[k];
+        struct history_chain chain;
+        histories_chain(&s->histories, slice_str(now->name), now->id, (int32_t)k, &chain);
+        yes = agreement_with(p, &chain) >= p->end && now->bound[k].offset[BOUND_START] <= p->start;
+    }
+    return yes;
+}
+
+static bool starts_after_cut(const struct save *s, const struct manifest_topic *t,
+                             const struct save_topic *now)
+{
+    bool yes = true;
+    for (size_t k = 0; k < t->partitions_n && yes; k++) {
+        const struct manifest_partition *p = &t->partition[k];
+        struct history_list changes;
+        histories_changes(&s->histories, slice_str(now->name), (int32_t)k, &changes);
+        yes = p->chunks_n == 0 && p->next == NULL &&
+              inferred_restored_after_cut((struct inferred_cut){
+                  p->end, now->bound[k].offset[BOUND_START], p->cut != NULL, changes.n > 0});
+    }
+    return yes;
+}
+
+int save_was_restored(struct save *s, const struct manifest_topic *t,
+                      const struct manifest_topic *as, const struct save_topic *now, bool *yes,
+                      struct err *err)
+{
+    bool has_all = now->partitions_n >= as->partitions_n, is_possible = has_all, is_proven = false;
+    int rc = 0;
+    for (size_t k = 0; k < as->partitions_n && rc == 0 && is_possible; k++) {
+        const struct manifest_partition *p = &as->partition[k];
+        enum likeness like = LIKE_UNKNOWN;
+        is_possible = p->chunks_n == 0 || p->end <= now->bound[k].offset[BOUND_END];
+        if (is_possible)
+            rc = records_compare(&s->k, s->place, p, &now->bound[k], &like, err);
+        is_possible &= like != LIKE_OTHER;
+        is_proven |= like == LIKE_SAME;
+    }
+    *yes = (is_possible && (is_proven || continues_chains(s, as, now))) ||
+           (has_all && starts_after_cut(s, t, now));
     return rc;
 }

@@ -36,8 +36,7 @@ void save_end(struct save *s)
     manifest_free(&s->m);
     map_free(&s->present);
     map_free(&s->restoring);
-    cJSON_Delete(s->changes);
-    map_free(&s->changes_by_topic);
+    histories_free(&s->histories);
     arena_free(&s->arena);
     arena_free(&s->notes);
     json_free(&s->doc);

@@ -82,20 +82,6 @@ static bool has_records(const struct manifest_topic *t)
     return false;
 }
 
-/* If all saved records were cut, a restore returns none that could be compared. It leaves each log
- * starting at the saved end, with a change of history. Continuing such a topic drops no file. */
-static bool starts_after_cut(struct save *s, const struct manifest_topic *t,
-                             const struct save_topic *now)
-{
-    bool yes = now->partitions_n >= t->partitions_n;
-    for (size_t k = 0; k < t->partitions_n && yes; k++) {
-        const struct manifest_partition *p = &t->partition[k];
-        yes = p->chunks_n == 0 && p->next == NULL && now->bound[k].offset[BOUND_START] == p->end &&
-              (p->cut == NULL || save_has_changes(s, &now->bound[k]));
-    }
-    return yes;
-}
-
 /* Whether the cluster's topic was restored from this history of the saved one. If so, notes it in
  * each partition, because this run may fail to save what the restore has returned. */
 static int is_restored(struct save *s, const struct manifest_topic *t, int history,
@@ -108,8 +94,7 @@ static int is_restored(struct save *s, const struct manifest_topic *t, int histo
         as.partition[k] = kept_with_cut(p);
         as.partition[k].start = p->start; /* earlier records may have been cut before any run */
     }
-    int rc = records_go_on(&s->k, s->place, &as, now->bound, now->partitions_n, yes, err);
-    *yes |= starts_after_cut(s, t, now);
+    int rc = save_was_restored(s, t, &as, now, yes, err);
     for (size_t k = 0; k < t->partitions_n; k++) {
         kept_history(&t->partition[k], history)->restored |= rc == 0 && *yes;
         mem_free(as.partition[k].chunk);

@@ -1,6 +1,7 @@
 #include "commands/backup/saved.h"
 
 #include "base/mem.h"
+#include "commands/backup/histories.h"
 #include "commands/backup/releases.h"
 #include "decide/restore/archive_trial.h"
 
@@ -105,6 +106,10 @@ static void set_ends(struct archive *a, const struct manifest *m)
             end[k] = t->partition[k].end;
         archive_set_ends(a, slice_str(t->name), end, t->partitions_n);
         mem_free(end);
+        struct bytes histories = {0};
+        histories_put_member(t, &histories);
+        archive_set_histories(a, slice_str(t->name), bytes_slice(&histories));
+        bytes_free(&histories);
     }
 }
 

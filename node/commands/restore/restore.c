@@ -231,6 +231,7 @@ int restore_run(struct cli *c)
     r.l.place->close(r.l.place);
     kafka_close(&r.l.k);
     erasing_free(&r.l.erasing);
+    histories_free(&r.histories);
     saved_close(&r.saved);
     manifest_free(&r.m);
     mem_free(r.state);

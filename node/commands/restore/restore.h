@@ -2,6 +2,7 @@
 #ifndef BACKUP_RESTORE_H
 #define BACKUP_RESTORE_H
 
+#include "commands/backup/histories.h"
 #include "commands/backup/saved.h"
 #include "commands/restore/load.h"
 
@@ -26,6 +27,7 @@ struct restore {
     struct reach reach;
     struct manifest m;
     struct saved saved;
+    struct histories histories; /* the cluster's, once they are needed */
     struct archive_selection selection;
     enum restore_topic *state; /* of each topic of m */
     bool *held;                /* of each topic of m: the cluster holds partitions for a refill */
@@ -43,6 +45,15 @@ struct restore {
 /* restore_check.c: runs all checks that are possible before anything is changed, and applies the
  * options to the archive. */
 int restore_check(struct restore *r);
+
+/* restore_histories.c */
+/* Whether the histories show that the last offset which the partition and the backup have in common
+ * has different records in them. */
+bool restore_history_differs(struct restore *r, const struct manifest_partition *p,
+                             const struct bound *now);
+/* Appends the members of decide/restore/restoring_history.h, with a comma after them. `filled` says
+ * which partitions have got the saved records, and may be NULL. */
+void restore_put_histories(const struct manifest_topic *t, const bool *filled, struct bytes *unit);
 
 /* restore_schemas.c: after archive_select, adds the subjects that --topic cannot select by name. */
 int restore_select_schemas(struct restore *r);

@@ -57,6 +57,8 @@ int restore_compare(struct restore *r, const struct manifest_partition *p, const
         clock_pause_ms(LOOK_MS / 10);
     }
     k->trouble_max_ms = usual_ms;
+    if (rc == 0 && *out == LIKE_UNKNOWN && restore_history_differs(r, p, now))
+        *out = LIKE_OTHER;
     return rc;
 }
 

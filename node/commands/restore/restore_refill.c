@@ -4,6 +4,8 @@
 
 #include "base/codec.h"
 #include "base/mem.h"
+#include "base/minmax.h"
+#include "catalogue/history_inferred.h"
 #include "commands/backup/kept.h"
 
 enum { LEADER_WAIT_MS = 60000 };
@@ -194,14 +196,15 @@ static int find_last_epoch(struct restore *r, const struct manifest_topic *t,
     return rc;
 }
 
-/* A disk from an earlier moment uses its leader epoch again, so the timestamps count too. */
 static bool is_later(const struct wire_batch *b, const struct manifest_partition *p, int32_t epoch)
 {
-    bool newest = true;
-    for (size_t i = 0; i < p->chunks_n; i++)
-        newest &= (p->chunk[i].newest_ms > 0 || p->chunk[i].lost) &&
-                  b->max_timestamp > p->chunk[i].newest_ms;
-    return b->records_count > 0 && (newest || b->partition_leader_epoch > epoch);
+    struct inferred_age saved = {epoch, INT64_MIN};
+    for (const struct manifest_chunk *c = p->chunk; c < p->chunk + p->chunks_n; c++)
+        saved.newest_ms =
+            max_i64(saved.newest_ms, c->newest_ms > 0 || c->lost ? c->newest_ms : INT64_MAX);
+    return b->records_count > 0 &&
+           inferred_is_later((struct inferred_age){b->partition_leader_epoch, b->max_timestamp},
+                             saved);
 }
 
 int refill_compare_age(struct restore *r, const struct manifest_topic *t, const struct bound *now,
@@ -317,6 +320,7 @@ int refill_end(struct restore *r, size_t i, const bool *filled, bool adopts, str
         bytes_add_str(&unit, "\"origin\":\"");
         hex_add(&unit, slice_of(saved->origin.bytes, sizeof saved->origin.bytes));
         bytes_add_str(&unit, "\",");
+        restore_put_histories(t, filled, &unit);
     }
     bytes_add_str(&unit, "\"partitions\":[");
     for (size_t k = 0; filled != NULL && k < t->partitions_n && rc == 0; k++) {

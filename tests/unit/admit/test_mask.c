@@ -114,10 +114,10 @@ static const char *masked_text(struct masked_shop *s)
 #define JSON_PERSON "'format':'json','schema':{'type':'object','properties':{'id':{},'email':{}}}"
 #define MARK        " " HEADER_MASKED "=" PEOPLE "\n"
 
-static bool erases_43(void *arg, int64_t offset, int32_t leader_epoch, int64_t timestamp_ms)
+static bool erases_43(void *arg, const struct record_identity *r)
 {
     (void)arg;
-    return offset == 43 && leader_epoch == LEADER_EPOCH && timestamp_ms == 5000;
+    return r->offset == 43 && r->leader_epoch == LEADER_EPOCH && r->timestamp == 5000;
 }
 
 static void test_batches_in_all_codecs(void **state)

@@ -1,6 +1,8 @@
 writ_test(NAME catalogue_sorted SOURCES test_sorted.c USES decide catalogue base)
 writ_test(NAME catalogue_sessions SOURCES access/test_sessions.c USES catalogue base)
 writ_test(NAME catalogue_coder SOURCES test_coder.c USES catalogue base)
+writ_test(NAME catalogue_history_chain SOURCES test_history_chain.c USES catalogue base)
+writ_test(NAME catalogue_erased_identity SOURCES erasure/test_erased_identity.c USES catalogue base)
 writ_test(NAME catalogue_values SOURCES test_values.c codecs.c USES api catalogue base ALONE)
 if(TARGET writ_schema)
   foreach(name config consent documents grants graves keys kafka quarantine restore schemas staged subjects

@@ -54,7 +54,8 @@ static const struct site_cursor cursor = {.base_version = 1,
                                           .scanned = TEXT("k"),
                                           .after_version = 5,
                                           .notes = 6};
-static struct erased_range ranges[] = {{10, 12, 3, 100, 105, 0}, {20, 29, INT32_MAX, 90, 97, 0}};
+static struct erased_range ranges[] = {{10, 12, 3, 100, 105, 0, 0, 0, 0},
+                                       {20, 29, INT32_MAX, 90, 97, 0, 0, 0, 0}};
 static const struct erasure_partition erased = {
     .partition = 1, .end = 40, .records = 13, .range = ranges, .range_n = 2, .start = {2, 3, 4}};
 static const struct erasure_topic erased_topics[] = {{.id = {{1}},

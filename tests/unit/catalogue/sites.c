@@ -162,7 +162,8 @@ static void dump_topic(const struct view_topic *t, struct bytes *out)
         history_write(h, VIEW_LEVEL_LAST, out);
         const struct partition_erasures *e = view_erased(t, i);
         for (int64_t offset = 0; e && offset < 60; offset++)
-            bytes_add_u8(out, erasures_contain(e, offset, 0, 0) ? 'x' : '.');
+            bytes_add_u8(
+                out, erasures_contain(e, &(struct record_identity){.offset = offset}) ? 'x' : '.');
     }
 }
 

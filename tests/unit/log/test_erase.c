@@ -35,10 +35,10 @@ static bool rule_overlaps(const void *ctx, int64_t first, int64_t last, int32_t 
     return first <= last;
 }
 
-static bool rule_contains(const void *ctx, int64_t offset, int32_t leader_epoch, int64_t timestamp)
+static bool rule_contains(const void *ctx, const struct record_identity *r)
 {
-    assert_int_equal(timestamp, TIME + offset);
-    return rule_overlaps(ctx, offset, offset, leader_epoch);
+    assert_int_equal(r->timestamp, TIME + r->offset);
+    return rule_overlaps(ctx, r->offset, r->offset, r->leader_epoch);
 }
 
 static bool rule_is_new(const void *ctx, int64_t first, int64_t last, int64_t after)
@@ -47,7 +47,7 @@ static bool rule_is_new(const void *ctx, int64_t first, int64_t last, int64_t af
 }
 
 static const struct erase_need need = {
-    SEQUENCE, {rule_overlaps, rule_contains, NULL, START}, rule_is_new};
+    SEQUENCE, {rule_overlaps, rule_contains, NULL, START, false}, rule_is_new};
 
 static void value_text(int64_t offset, char out[VALUE_BYTES])
 {

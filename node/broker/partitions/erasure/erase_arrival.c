@@ -102,28 +102,26 @@ int erase_from_replicated(struct broker *b, struct partition *p, const struct wi
     return code ? code : filter_arrived(&rule, batch, own, err);
 }
 
-/* A resync copies a linked topic again under a new ID, from a source that may still have the
- * records. */
-static const struct partition_erasures *erasures_for_imports(const struct broker *b,
-                                                             struct partition *p)
+/* Its `ctx` is NULL if nothing is erased. */
+static struct erase_rule rule_for_imports(const struct broker *b, struct partition *p)
 {
     int64_t newest = view_erasure_sequence(b->view);
     if (!newest || !link_copies(p->topic->view->link))
-        return view_erased(p->topic->view, p->index);
-    if (!p->erased_by_name || p->erased_by_name->sequence != newest) {
+        return erase_rule_in_any_epoch(view_erased(p->topic->view, p->index));
+    if (!p->erased_by_name || p->erased_by_name->all.sequence != newest) {
         mem_free(p->erased_by_name);
-        p->erased_by_name = view_erased_by_name(b->view, view_topic_name(p->topic->view), p->index);
+        p->erased_by_name =
+            erased_at_source_new(b->view, view_topic_name(p->topic->view), p->index);
     }
-    return p->erased_by_name;
+    return erase_rule_for_link(p->erased_by_name);
 }
 
 struct buf *erase_from_imported(const struct broker *b, struct partition *p,
                                 const struct wire_batch *batch)
 {
-    const struct partition_erasures *e = erasures_for_imports(b, p);
-    struct erase_rule rule = erase_rule_in_any_epoch(e);
+    struct erase_rule rule = rule_for_imports(b, p);
     struct buf *own = NULL;
-    int code = e ? filter_arrived(&rule, batch, &own, NULL) : 0;
+    int code = rule.ctx ? filter_arrived(&rule, batch, &own, NULL) : 0;
     ASSERT(!code); /* records that were decompressed can be compressed */
     return own;
 }
@@ -132,7 +130,7 @@ size_t erase_imported_bytes(const struct broker *b, struct partition *p, struct 
 {
     size_t n = batches.n;
     struct wire_batch batch;
-    while (erasures_for_imports(b, p) && !wire_batch_parse(batches, &batch, NULL)) {
+    while (rule_for_imports(b, p).ctx && !wire_batch_parse(batches, &batch, NULL)) {
         struct buf *own = erase_from_imported(b, p, &batch);
         n += own && own->n > batch.bytes.n ? own->n - batch.bytes.n : 0;
         buf_unref(own);

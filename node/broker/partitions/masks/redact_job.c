@@ -41,14 +41,14 @@ static void note_withheld(struct redact_item *item, int64_t offset, uint64_t rec
     item->withheld += records;
 }
 
-static bool is_left_out(void *arg, int64_t offset, int32_t leader_epoch, int64_t timestamp)
+static bool is_left_out(void *arg, const struct record_identity *record)
 {
     struct redact_item *item = arg;
+    int64_t offset = record->offset;
     const struct queue_acquired *range = acquired_from(item, offset);
     if (offset < item->from || (item->only && (!range || offset < range->first)))
         return true;
-    if (!erasures_contain(view_erased(item->topic, item->partition), offset, leader_epoch,
-                          timestamp))
+    if (!erasures_contain(view_erased(item->topic, item->partition), record))
         return false;
     note_omitted(item, (struct redact_omission){offset, offset, false});
     return true;

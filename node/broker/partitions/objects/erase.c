@@ -216,9 +216,12 @@ static bool entries_visit(void *arg, int64_t base_offset, struct slice bytes)
         if (object_entry_read(r.value, &entry) &&
             bsearch(&entry, x->garbage, x->garbage_n, sizeof entry, compare_uploads))
             range_add(&x->found, OBJECT_INDEX_PARTITION,
-                      (struct erased_range){offset, offset,
-                                            plog_epoch_at(s->keeper->partition->log, offset), ms,
-                                            ms, 0});
+                      (struct erased_range){.first = offset,
+                                            .last = offset,
+                                            .leader_epoch =
+                                                plog_epoch_at(s->keeper->partition->log, offset),
+                                            .min_timestamp = ms,
+                                            .max_timestamp = ms});
     }
     x->offset = base_offset + wire_batch_offsets(&batch);
     s->bytes += bytes.n;

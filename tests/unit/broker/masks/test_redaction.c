@@ -87,7 +87,10 @@ static void erase(struct world *w, int64_t first, int64_t last)
     struct slice accepted = SLICE_LIT("loses-records");
     const struct view *v = world_view(w);
     const struct view_topic *t = view_topic_by_name(v, SLICE_LIT("t"));
-    struct erased_range range = {first, last, t->partition[0].leader_epoch, 0, INT64_MAX / 2, 0};
+    struct erased_range range = {.first = first,
+                                 .last = last,
+                                 .leader_epoch = t->partition[0].leader_epoch,
+                                 .max_timestamp = INT64_MAX / 2};
     struct erasure_partition p = {
         .end = last + 1, .records = last - first + 1, .range = &range, .range_n = 1};
     struct erasure_topic topic = {.id = t->id, .partition = &p, .partitions_n = 1};

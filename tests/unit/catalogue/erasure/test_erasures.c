@@ -63,7 +63,11 @@ static struct request *ranges(struct world *w, enum request_kind kind, int64_t f
     struct erasure_partition *p = arena_zalloc(&r->arena, 1, sizeof *p);
     struct erasure_topic *t = arena_zalloc(&r->arena, 1, sizeof *t);
     for (size_t i = 0; i < n; i++, first += length + 1)
-        range[i] = (struct erased_range){first, first + length - 1, 3, TIME_MS, TIME_MS, 0};
+        range[i] = (struct erased_range){.first = first,
+                                         .last = first + length - 1,
+                                         .leader_epoch = 3,
+                                         .min_timestamp = TIME_MS,
+                                         .max_timestamp = TIME_MS};
     *p = (struct erasure_partition){
         .end = 1000, .records = (int64_t)n * length, .range = range, .range_n = n};
     *t = (struct erasure_topic){.id = topic(w, "a")->id, .partition = p, .partitions_n = 1};
@@ -89,9 +93,16 @@ static struct request *forwarded(struct request *r)
     return back;
 }
 
+static bool contains(const struct partition_erasures *e, int64_t offset, int32_t epoch,
+                     int64_t time_ms)
+{
+    return erasures_contain(e, &(struct record_identity){
+                                   .offset = offset, .leader_epoch = epoch, .timestamp = time_ms});
+}
+
 static bool is_erased(struct world *w, int64_t offset)
 {
-    return erasures_contain(view_erased(topic(w, "a"), 0), offset, 3, TIME_MS);
+    return contains(view_erased(topic(w, "a"), 0), offset, 3, TIME_MS);
 }
 
 static void confirm(struct world *w, int32_t node)
@@ -172,7 +183,7 @@ static void overlapping_ranges_agree_with_a_model(void **state)
         assert_int_equal(e->sequence, view_erasure_sequence(view_of(w)));
         for (int32_t k = 0; k < EPOCHS; k++)
             for (int64_t i = 0; i + 1 < OFFSETS; i++) {
-                assert_int_equal(erasures_contain(e, i, k, -1), model[i][k]);
+                assert_int_equal(contains(e, i, k, -1), model[i][k]);
                 assert_int_equal(erasures_overlap(e, i, i + 1, k), model[i][k] || model[i + 1][k]);
             }
     }
@@ -206,7 +217,7 @@ static void ranges_follow_their_topic_and_no_namesake(void **state)
     cluster_do(w, erase(w, 5, 6), true);
     world_must(w, POLICY("\"deletion\":{\"grace\":\"1h\"}"), true);
     cluster_do(w, named(w, REQUEST_DELETE, "a", NULL, NULL), true);
-    assert_true(erasures_contain(view_erased(topic(w, "~a"), 0), 5, 3, TIME_MS));
+    assert_true(contains(view_erased(topic(w, "~a"), 0), 5, 3, TIME_MS));
     cluster_do(w, named(w, REQUEST_UNDELETE, "a", NULL, NULL), true);
     cluster_do(w, accepting(world_documents(w, "[" TOPIC("3") "]")), true);
     assert_true(is_erased(w, 6) && !view_erased(topic(w, "a"), 2));
@@ -260,7 +271,7 @@ static void a_large_erasure_is_made_in_steps(void **state)
                    true);
     assert_true(is_erased(w, STEPS * SPAN - 2) && !is_erased(w, STEPS * SPAN - 3));
     assert_in_range(catalogue_size_bytes(w->a) - size_bytes, 1,
-                    STEPS * ERASURE_STEP_RANGES_MAX * 8);
+                    STEPS * ERASURE_STEP_RANGES_MAX * 9);
 }
 
 static void invalid_requests_change_nothing(void **state)
@@ -550,9 +561,8 @@ static void a_restore_binds_erasures_below_the_restored_end(void **state)
     assert_int_equal(state_of(&to, 2), ERASURE_REMOVING);
     assert_int_equal(view_erasure_by_id(view_of(&to), 2)->records, 5);
     const struct partition_erasures *e = view_erased(topic(&to, "a"), 0);
-    assert_true(erasures_contain(e, 49, 900, TIME_MS));
-    assert_false(erasures_contain(e, 49, 900, TIME_MS + 1) ||
-                 erasures_contain(e, 50, 900, TIME_MS));
+    assert_true(contains(e, 49, 900, TIME_MS));
+    assert_false(contains(e, 49, 900, TIME_MS + 1) || contains(e, 50, 900, TIME_MS));
     cluster_do(&to, import(&to, &list), false);
     cluster_do(&to, erase(&to, 1, 1), true);
     assert_int_equal(view_erasure_at(view_of(&to), 3)->id, 4);
