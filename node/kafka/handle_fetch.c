@@ -125,7 +125,7 @@ static uint64_t fetch_look_all(struct broker *b, struct request_row *row, bool *
     uint64_t quota = row->conn ? quotas_fetch_most(b, row->conn) : UINT64_MAX;
     room = room < quota ? room : quota;
     work->room = room;
-    work->pieces = work->searches = 0;
+    work->pieces = work->searches = work->tiered_n = work->tier_waits = 0;
     work->is_full = false;
     for (uint32_t i = 0; i < work->parts_n; i++) {
         struct fetch_part *part = &work->part[i];

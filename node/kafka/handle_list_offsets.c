@@ -1,5 +1,6 @@
 /* ListOffsets (2): the start, the end, the largest timestamp, or the first record at or after a
  * time. For read_committed the log ends at its last stable offset. */
+#include "broker/partitions/batch_identity.h"
 #include "broker/partitions/objects/store.h"
 #include "broker/partitions/record_time.h"
 #include "broker/partitions/standby/standby.h"
@@ -7,6 +8,7 @@
 #include "broker/partitions/tier/read.h"
 #include "broker/partitions/visible.h"
 #include "broker/sessions/misdirected.h"
+#include "kafka/clearance.h"
 #include "kafka/handlers.h"
 #include "kafka/restoring.h"
 
@@ -141,6 +143,26 @@ static int16_t list_record(struct broker *b, struct request_row *row, struct par
     return error;
 }
 
+/* A batch that cannot be described is no error, because a Fetch tells the reason. A CRC says
+ * something about the records, so it is only for a backup that may read the real ones. */
+static int16_t list_batch(struct broker *b, struct request_row *row, struct partition *p,
+                          int64_t offset, struct wire_list_offsets_response_partition *out)
+{
+    struct batch_identity found;
+    struct clearance_wish wish = {.needs_real = true};
+    if (!row->conn || !row->conn->backs_up || row->left++ >= BROKER_TIME_LOOKUPS_MAX ||
+        clearance_to_read(b, row, p->topic->view, wish) != CLEARANCE_REAL)
+        return 0;
+    enum tier_result result = batch_identity_find(b, p, offset, &found);
+    if (result == TIER_WAIT && b->now_ms - row->received_ms < BATCH_IDENTITY_WAIT_MS)
+        return LIST_DOWNLOADING;
+    if (result == TIER_FOUND) {
+        out->leader_epoch = found.leader_epoch;
+        out->batch_crc = found.crc;
+    }
+    return 0;
+}
+
 static int16_t list_partition(struct broker *b, struct request_row *row, struct slice topic,
                               const struct wire_list_offsets_request_partition *in,
                               int64_t *budget_bytes,
@@ -154,6 +176,8 @@ static int16_t list_partition(struct broker *b, struct request_row *row, struct 
         return object_store_find(p, in->object, &row->arena, &out->object_entry);
     int16_t error =
         partition_check_epoch(p, conn_leader_epoch(b, row->conn, in->current_leader_epoch));
+    if (!error && in->batch_before > 0)
+        return list_batch(b, row, p, in->batch_before - 1, out);
     if (!error && out->offset < 0)
         error = list_one(b, row, p, in->timestamp, out);
     if (error || !in->records_only || in->timestamp < 0 || out->offset < 0)

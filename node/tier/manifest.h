@@ -22,6 +22,7 @@ struct tier_change {
     const struct tier_entry *object; /* appended; the first begins at the row's end */
     size_t objects_n;
     int32_t last_epoch;              /* of the batch before the new end, if the end moves */
+    int64_t last_crc;                /* likewise, as in the row */
     struct tier_retention retention; /* keep_bytes is what the tier has to hold */
     struct tier_gap skip;            /* becomes a gap, unless it is empty */
     /* Without objects: the new end, for an outdated row or a standby's cut. It is not below the

@@ -48,6 +48,7 @@ void tier_writer_add(struct tier_writer *w, struct slice batch, int64_t newest_m
     ASSERT(b.base_offset <= w->next && w->next <= b.base_offset + b.last_delta);
     uint32_t position = body_add(w, batch);
     w->has_excess |= b.base_offset < w->next;
+    w->last_crc = b.crc;
     if (w->pieces_n == 0 || w->piece[w->pieces_n - 1].block_bytes + batch.n > w->piece_bytes) {
         bool is_stamped = b.attributes & WIRE_BATCH_LOG_APPEND_TIME;
         if (w->pieces_n > 0)

@@ -11,6 +11,7 @@ struct tier_writer {
     uint32_t piece_bytes;
     int64_t next;
     bool has_excess;
+    uint32_t last_crc;     /* of the last batch */
     struct bytes sections; /* for the footer: tier_section_write */
 };
 

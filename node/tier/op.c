@@ -55,10 +55,11 @@ void tier_op_verify(struct tier_op *op)
         tier_op_fail(op, TIER_DAMAGED, "the object is shorter than it was when it was stored");
         return;
     }
-    SHA256(op->body->data, op->body->n, digest);
+    SHA256(op->body->data + op->unverified_bytes, op->body->n - op->unverified_bytes, digest);
     if (memcmp(digest, op->digest, sizeof digest) != 0)
         tier_op_fail(op, TIER_DAMAGED, "the %u bytes at position %llu have the wrong checksum",
-                     op->size_bytes, (unsigned long long)op->position);
+                     op->size_bytes - op->unverified_bytes,
+                     (unsigned long long)op->position + op->unverified_bytes);
 }
 
 const char *tier_op_kind_name(enum tier_op_kind kind)

@@ -66,6 +66,7 @@ struct tier_op {
     uint64_t position;                    /* GET */
     uint32_t size_bytes;                  /* GET */
     uint8_t digest[TIER_OP_DIGEST_BYTES]; /* GET: the SHA-256 of the range */
+    uint32_t unverified_bytes;            /* GET: the digest omits so many at the range's start */
     /* Owned. PUT: the object. GET: the shell stores the range here. LIST: the shell stores up to
      * TIER_LIST_NAMES whole names in byte order, each followed by a newline. */
     struct buf *body;

@@ -19,7 +19,7 @@ set(slow_cases # too long for tests/run
     "^local_commands[.]other_nodes" "^modes[.]quarantine_while" "^objects[.](removal|failover)"
     "^redrive_compacted[.]" "^revocation[.]readers" "^rules[.]proofs" "^salvage[.]one_changed" "^snapshots[.](an_operator|elections|records)"
     "^standby_(audit|catalogue|commands|links|records|roles|shop|unfinished)[.]"
-    "^tier(_cluster|_features|_history|_offline|_readers)?[.]" "^tier_store[.](keys_are|a_web)"
+    "^tier(_bulk|_cluster|_features|_history|_offline|_readers)?[.]" "^tier_store[.](keys_are|a_web)"
     "^tokens[.](audit|marked|revoked|roles|secrets_change)" "^visibility[.]no_")
 set(quick_cases # exceptions to the above
     "^cluster[.](leader_is_killed|every_node_answers|a_node_joins)" "^compaction[.]the_newest_stays"

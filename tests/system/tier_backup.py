@@ -51,8 +51,7 @@ def test_local_records_are_saved_while_the_store_fails() -> None:
         n.drain(TOPIC, "shop.idle")
         store.server.mode = "hang"
         n.produce(TOPIC, lines(range(10, 20)))
-        told = n.command("backup", place, code=3).stderr
-        assert "shop.idle/0" in told and "tier store" in told and TOPIC + "/0" not in told, told
+        n.command("backup", place)  # the catalogue identifies the last tiered batches
         store.server.mode = "up"
         plain.command("restore", place, "--topic", TOPIC, code=None)
         assert plain.numbers(TOPIC) == list(range(20))

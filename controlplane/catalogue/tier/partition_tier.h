@@ -22,6 +22,7 @@ struct partition_tier {
      * start <= end, and neither decreases. */
     int64_t start, end;
     int32_t last_epoch; /* of the batch before `end`; -1: unknown */
+    int64_t last_crc;   /* of that batch as it was uploaded, plus 1; 0: unknown */
     int64_t size_bytes, objects;
     int64_t newest_ms; /* the largest timestamp */
     /* The first object, so that retention can be evaluated without the store. */

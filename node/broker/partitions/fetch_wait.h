@@ -80,11 +80,12 @@ struct fetch_work {
     bool is_full; /* waiting adds no records: they are from the tier, or enough for a redaction */
     bool hides_gaps; /* for Kafka clients; replicas and Writ's commands get the stored log */
     bool reports_withheld;
-    uint32_t pieces, searches; /* since all parts were last checked */
-    bool committed;            /* a consumer with isolation.level=read_committed */
-    bool has_rack;             /* a consumer with a rack, which may read from followers */
-    int32_t follower;          /* the requesting follower's node ID; -1: a consumer */
-    uint64_t reader;           /* identifies the reader from one read to the next */
+    uint32_t pieces, searches;     /* since all parts were last checked */
+    uint32_t tiered_n, tier_waits; /* likewise: parts that the tier serves, and those that wait */
+    bool committed;                /* a consumer with isolation.level=read_committed */
+    bool has_rack;                 /* a consumer with a rack, which may read from followers */
+    int32_t follower;              /* the requesting follower's node ID; -1: a consumer */
+    uint64_t reader;               /* identifies the reader from one read to the next */
     uint64_t broker_epoch;
     uint64_t view_version;      /* of the view that authorized the reader */
     uint64_t clearance_version; /* of the view from which is_masked was set */

@@ -40,6 +40,8 @@ struct save {
     bool storage_failed;    /* in the last save_read, the leader could not read the records */
     bool audit_incomplete;  /* cuts may be unknown */
     struct histories histories;
+    struct save_ahead *ahead; /* save_ahead.c; NULL outside save_records */
+    struct save_tip *tip;     /* save_tips.c: for each element of `bound`; or NULL */
     struct erasing erasing;
     bool only_erases; /* --erasures: the run saves nothing, so the backup keeps its time */
     size_t refused;   /* entries of m.missing not caused by unavailable nodes */
@@ -119,7 +121,8 @@ int save_trim_first_file(struct save *s, const struct manifest_topic *t, int32_t
                          struct err *err);
 
 /* save_read.c */
-enum save_fetch { FETCH_COMMITTED, FETCH_ANY, FETCH_ONE_BATCH };
+/* FETCH_NEXT is for the records to be saved, which may have been read ahead (save_ahead.h). */
+enum save_fetch { FETCH_COMMITTED, FETCH_ANY, FETCH_ONE_BATCH, FETCH_NEXT };
 struct save_read {
     /* Valid until the next request. It has records, unless an open transaction holds them back. */
     const struct wire_fetch_response_partition *got;
@@ -131,8 +134,9 @@ int save_read(struct save *s, const struct bound *b, enum save_fetch how, int64_
 /* Describes the batch before `end`. out->end is 0 if it is deleted or damaged. */
 int save_read_tip(struct save *s, const struct bound *b, int64_t end, struct manifest_tip *out,
                   struct err *err);
-/* The same at the end of what is saved. If the tier store does not provide that batch, a next one
- * of the same epoch proves that it is unchanged (invariant 4). */
+/* The same at the end of what is saved. It needs no Fetch if the leader confirms p->tip. If the
+ * tier store does not provide that batch, a next one of the same epoch proves that it is unchanged
+ * (invariant 4). */
 int save_read_saved_tip(struct save *s, const struct bound *b, const struct manifest_partition *p,
                         struct manifest_tip *out, struct err *err);
 

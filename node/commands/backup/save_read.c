@@ -1,5 +1,6 @@
 /* Reads partitions that may have damaged ranges, at which consumers stop. */
-#include "commands/backup/save.h"
+#include "commands/backup/save_ahead.h"
+#include "commands/backup/save_tips.h"
 
 /* Returns the end of the range at `offset` that is damaged on the leader, or 0. *lost: no replica
  * has a copy. */
@@ -35,12 +36,14 @@ static int fetch(struct save *s, const struct bound *b, enum save_fetch how, int
 {
     int32_t max_bytes = how == FETCH_ONE_BATCH ? 1 : RECORDS_FETCH_BYTES;
     *out = (struct save_read){0};
+    bool committed = how == FETCH_COMMITTED || (how == FETCH_NEXT && s->surplus == NULL);
     int rc =
-        how == FETCH_COMMITTED
+        how == FETCH_NEXT ? save_ahead_fetch(s, b, offset, &out->got, err)
+        : committed
             ? records_fetch_committed(&s->k, b->topic, b->partition, offset, &out->got, err)
             : records_fetch_up_to(&s->k, b->topic, b->partition, offset, max_bytes, &out->got, err);
     if (rc != 0 || out->got->records.n > 0 ||
-        (how == FETCH_COMMITTED && records_are_undecided(out->got, offset)))
+        (committed && records_are_undecided(out->got, offset)))
         return rc;
     return err_set(err, ERR_UNAVAILABLE, "no records arrive after offset %lld", (long long)offset);
 }
@@ -75,7 +78,8 @@ int save_read_tip(struct save *s, const struct bound *b, int64_t end, struct man
 {
     struct save_read read = {0};
     struct wire_batch batch;
-    int rc = end > 0 ? save_read(s, b, FETCH_ONE_BATCH, end - 1, &read, err) : ERR_LIMIT;
+    int rc = end > b->offset[BOUND_START] ? save_read(s, b, FETCH_ONE_BATCH, end - 1, &read, err)
+                                          : ERR_LIMIT;
     *out = (struct manifest_tip){0};
     if (rc == 0 && read.got != NULL && (rc = wire_batch_parse(read.got->records, &batch, err)) == 0)
         *out = (struct manifest_tip){end, batch.partition_leader_epoch, batch.crc};
@@ -88,7 +92,11 @@ int save_read_saved_tip(struct save *s, const struct bound *b, const struct mani
     struct save_read read;
     struct wire_batch batch;
     bool lost;
-    if (p->end == 0 || p->tip.end != p->end || p->end >= b->offset[BOUND_END])
+    if (p->tip.end == p->end && save_tip_holds(s, b, p->tip)) {
+        *out = p->tip;
+        return 0;
+    }
+    if (p->end <= b->offset[BOUND_START] || p->tip.end != p->end || p->end >= b->offset[BOUND_END])
         return save_read_tip(s, b, p->end, out, err);
     int rc = fetch(s, b, FETCH_ONE_BATCH, p->end - 1, &read, err);
     if (rc == 0 && wire_batch_parse(read.got->records, &batch, NULL) == 0) {

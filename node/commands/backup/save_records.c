@@ -1,6 +1,6 @@
 /* Copies what is new in each partition into files. Aborted records and markers become batches
  * without records; transactions outside the cut are copied and noted as withheld. */
-#include "commands/backup/save.h"
+#include "commands/backup/save_ahead.h"
 
 #include "base/check.h"
 #include "base/mem.h"
@@ -274,8 +274,10 @@ static int check_tip(struct copy *c, int32_t epoch, struct err *err)
 {
     ASSERT(c->tip.end > 0 && epoch != c->tip.epoch);
     struct manifest_tip now;
-    int rc = save_read_tip(c->s, c->bound, c->tip.end, &now, err);
     c->checked_epoch = epoch;
+    if (!c->refetches && save_ahead_follows_tip(c->s, c->tip))
+        return 0;
+    int rc = save_read_tip(c->s, c->bound, c->tip.end, &now, err);
     return rc == 0 && now.end > 0 && now.epoch != c->tip.epoch ? history_changed(err) : rc;
 }
 
@@ -286,8 +288,8 @@ static int read_on(struct copy *c, struct err *err)
     struct save_read read;
     struct wire_batch first;
     int64_t next = c->chunk.end;
-    int rc = save_read(c->s, c->bound, c->s->surplus != NULL ? FETCH_ANY : FETCH_COMMITTED, next,
-                       &read, err);
+    enum save_fetch again = c->s->surplus != NULL ? FETCH_ANY : FETCH_COMMITTED;
+    int rc = save_read(c->s, c->bound, c->refetches ? again : FETCH_NEXT, next, &read, err);
     if (rc != 0)
         return rc == ERR_LIMIT ? find_start(c, err) : rc;
     if (read.got == NULL && !c->skips_damage)
@@ -613,6 +615,7 @@ static void prepare(struct save *s, const struct manifest_topic *t, const struct
     parts_expect_small(s->place, p, end);
     p->withheld_n = 0; /* committed by the last run's time, so in this cut */
     s->total += (uint64_t)(end > p->end ? end - p->end : 0);
+    save_ahead_add(s, b, p);
 }
 
 static bool trims_first_file(const struct save *s, const struct manifest_partition *p)
@@ -624,6 +627,7 @@ static bool trims_first_file(const struct save *s, const struct manifest_partiti
 int save_records(struct save *s, struct err *err)
 {
     int rc = 0;
+    save_ahead_begin(s);
     for (const struct save_topic *now = s->topic; now < s->topic + s->topics_n; now++) {
         const struct manifest_topic *t = manifest_topic(&s->m, now->name);
         for (size_t k = 0; t != NULL && t->seen && k < now->partitions_n; k++)
@@ -643,5 +647,6 @@ int save_records(struct save *s, struct err *err)
             tell_lost(s, t, &now->bound[k]);
         }
     }
+    save_ahead_end(s);
     return rc;
 }

@@ -92,7 +92,7 @@ int kafka_know_releases(struct kafka *k, struct err *err)
     return 0;
 }
 
-static void hang_up(struct kafka_node *n)
+void kafka_hang_up(struct kafka_node *n)
 {
     stream_close(n->stream);
     n->stream = NULL;
@@ -103,7 +103,7 @@ bool kafka_read_as_backup(struct kafka *k)
 {
     struct err err;
     for (size_t i = 0; i < k->nodes_n; i++)
-        hang_up(&k->node[i]);
+        kafka_hang_up(&k->node[i]);
     k->backs_up = true;
     return kafka_metadata(k, true, &err) == 0;
 }
@@ -111,7 +111,7 @@ bool kafka_read_as_backup(struct kafka *k)
 void kafka_close(struct kafka *k)
 {
     for (size_t i = 0; i < k->nodes_n; i++)
-        hang_up(&k->node[i]);
+        kafka_hang_up(&k->node[i]);
     bytes_free(&k->frame);
     arena_free(&k->arena);
     arena_free(&k->places);
@@ -157,7 +157,7 @@ int kafka_call(struct kafka *k, int32_t node, int16_t api, int16_t version, cons
     if (rc == 0)
         rc = wire_decode_response(api, version, body, &k->arena, response, err);
     if (rc != 0)
-        hang_up(n);
+        kafka_hang_up(n);
     bytes_free(&text);
     return rc;
 }
@@ -243,7 +243,9 @@ int kafka_leader(struct kafka *k, struct slice topic, int32_t partition, int32_t
 {
     int rc = kafka_metadata(k, false, err);
     const struct wire_metadata_response_topic *t = rc == 0 ? kafka_topic(k, topic) : NULL;
-    for (int32_t i = 0; t != NULL && i < t->partitions_n; i++) {
+    bool is_in_place = t != NULL && partition >= 0 && partition < t->partitions_n &&
+                       t->partitions[partition].partition_index == partition;
+    for (int32_t i = is_in_place ? partition : 0; t != NULL && i < t->partitions_n; i++) {
         if (t->partitions[i].partition_index != partition || t->partitions[i].leader_id < 0)
             continue;
         *node = t->partitions[i].leader_id;

@@ -1,6 +1,6 @@
 /* Kafka protocol client for the command line. Each connection starts on a node's admin listener,
- * where it presents the token (POST /v1/kafka), and has the caller's permissions. Calls block,
- * and only one request is outstanding at a time. */
+ * where it presents the token (POST /v1/kafka), and has the caller's permissions. Calls block
+ * until their responses have arrived. */
 #ifndef KAFKACLIENT_KAFKA_H
 #define KAFKACLIENT_KAFKA_H
 
@@ -47,6 +47,7 @@ struct kafka {
  * cluster's function that has reported the failure. */
 int kafka_open(struct kafka *k, struct client_cluster cluster);
 void kafka_close(struct kafka *k);
+void kafka_hang_up(struct kafka_node *n); /* the next request connects again */
 /* Reconnects with backs_up set. False: the caller may not make a backup, or no node responds. */
 bool kafka_read_as_backup(struct kafka *k);
 /* Returns ERR_UNSUPPORTED if some node runs a release that does not let operators write records. */

@@ -1,5 +1,7 @@
 #include "commands/client/records.h"
 
+#include "base/check.h"
+
 enum {
     FETCH_VERSION = 12,
     PRODUCE_VERSION = 9,
@@ -18,43 +20,72 @@ int records_error(const struct wire_fetch_response_partition *got, struct slice 
     return kafka_error_of("read", got->error_code, "topic", topic, got->partition_index, err);
 }
 
+int records_result(struct kafka *k, const struct wire_fetch_response_partition *got,
+                   struct slice topic, int64_t offset, struct err *err)
+{
+    k->purged_offset = got->purged_offset;
+    if (got->error_code == WIRE_E_OFFSET_OUT_OF_RANGE)
+        return err_set(err, ERR_LIMIT, "offset %lld does not exist", (long long)offset);
+    return records_error(got, topic, err);
+}
+
+static int match_response(const struct wire_fetch_response *r, int32_t node,
+                          struct records_wanted *wanted, size_t n, struct err *err)
+{
+    size_t at = 0;
+    for (int32_t i = 0; i < r->responses_n && r->error_code == 0; i++)
+        for (int32_t j = 0; j < r->responses[i].partitions_n && at < n; j++)
+            if (r->responses[i].partitions[j].partition_index == wanted[at].partition &&
+                slice_eq(r->responses[i].topic, wanted[at].topic))
+                wanted[at++].got = &r->responses[i].partitions[j];
+    return at == n ? 0
+                   : err_set(err, ERR_UNAVAILABLE, "node %d returns no records: %s", node,
+                             wire_error_name(r->error_code));
+}
+
+int records_fetch_many(struct kafka *k, int32_t node, bool committed, struct records_wanted *wanted,
+                       size_t n, struct err *err)
+{
+    ASSERT(n > 0 && n <= RECORDS_WANTED_MAX);
+    struct wire_fetch_request_partition p[RECORDS_WANTED_MAX];
+    struct wire_fetch_request_topic t[RECORDS_WANTED_MAX];
+    struct wire_fetch_request req = wire_fetch_request_default;
+    void *response;
+    for (size_t i = 0; i < n; i++) {
+        if (i == 0 || !slice_eq(wanted[i].topic, wanted[i - 1].topic)) {
+            t[req.topics_n] = wire_fetch_request_topic_default;
+            t[req.topics_n].topic = wanted[i].topic;
+            t[req.topics_n++].partitions = &p[i];
+        }
+        p[i] = wire_fetch_request_partition_default;
+        p[i].partition = wanted[i].partition;
+        p[i].fetch_offset = wanted[i].offset;
+        p[i].partition_max_bytes = wanted[i].max_bytes;
+        t[req.topics_n - 1].partitions_n++;
+    }
+    req.topics = t;
+    req.max_wait_ms = FETCH_WAIT_MS;
+    req.min_bytes = 1;
+    req.isolation_level = (int8_t)committed;
+    req.max_bytes = n == 1 ? wanted->max_bytes : RECORDS_FETCH_BYTES;
+    req.needs_real = !k->accepts_masked;
+    int rc = kafka_call(k, node, WIRE_FETCH, FETCH_VERSION, &req, &response, err);
+    return rc != 0 ? rc : match_response(response, node, wanted, n, err);
+}
+
 static int fetch(struct kafka *k, struct slice topic, int32_t partition, int64_t offset,
                  bool committed, int32_t max_bytes,
                  const struct wire_fetch_response_partition **got, struct err *err)
 {
-    struct wire_fetch_request_partition p = wire_fetch_request_partition_default;
-    struct wire_fetch_request_topic t = wire_fetch_request_topic_default;
-    struct wire_fetch_request req = wire_fetch_request_default;
-    void *response;
+    struct records_wanted one = {topic, partition, max_bytes, offset, NULL};
     int32_t node;
     int rc = kafka_leader(k, topic, partition, &node, err);
+    if (rc == 0)
+        rc = records_fetch_many(k, node, committed, &one, 1, err);
     if (rc != 0)
         return rc;
-    p.partition = partition;
-    p.fetch_offset = offset;
-    p.partition_max_bytes = max_bytes;
-    t.topic = topic;
-    t.partitions = &p;
-    t.partitions_n = 1;
-    req.topics = &t;
-    req.topics_n = 1;
-    req.max_wait_ms = FETCH_WAIT_MS;
-    req.min_bytes = 1;
-    req.isolation_level = (int8_t)committed;
-    req.max_bytes = max_bytes;
-    req.needs_real = !k->accepts_masked;
-    rc = kafka_call(k, node, WIRE_FETCH, FETCH_VERSION, &req, &response, err);
-    const struct wire_fetch_response *r = rc == 0 ? response : NULL;
-    if (rc != 0)
-        return rc;
-    if (r->error_code != 0 || r->responses_n != 1 || r->responses[0].partitions_n != 1)
-        return err_set(err, ERR_UNAVAILABLE, "node %d returns no records: %s", node,
-                       wire_error_name(r->error_code));
-    *got = &r->responses[0].partitions[0];
-    k->purged_offset = (*got)->purged_offset;
-    if (r->responses[0].partitions[0].error_code == WIRE_E_OFFSET_OUT_OF_RANGE)
-        return err_set(err, ERR_LIMIT, "offset %lld does not exist", (long long)offset);
-    return records_error(*got, topic, err);
+    *got = one.got;
+    return records_result(k, one.got, topic, offset, err);
 }
 
 int records_fetch(struct kafka *k, struct slice topic, int32_t partition, int64_t offset,

@@ -9,7 +9,10 @@
 #include "wire/append.h"
 #include "wire/batch.h"
 
-enum { RECORDS_FETCH_BYTES = 8 << 20 }; /* per response, unless a single batch is larger */
+enum {
+    RECORDS_FETCH_BYTES = 8 << 20, /* per response, unless a single batch is larger */
+    RECORDS_WANTED_MAX = 32,       /* partitions in one call of records_fetch_many */
+};
 
 /* Returns whole batches, starting with the one that holds `offset`, valid until the next call.
  * The result is empty if nothing arrived for half a second; if the leader has the offset and is
@@ -27,6 +30,22 @@ int records_fetch_committed(struct kafka *k, struct slice topic, int32_t partiti
 int records_fetch_up_to(struct kafka *k, struct slice topic, int32_t partition, int64_t offset,
                         int32_t max_bytes, const struct wire_fetch_response_partition **got,
                         struct err *err);
+
+struct records_wanted {
+    struct slice topic;
+    int32_t partition, max_bytes;
+    int64_t offset;
+    const struct wire_fetch_response_partition *got; /* the result; valid until the next call */
+};
+
+/* One Fetch for several partitions of one leader. It returns as soon as any has records or an
+ * error.
+ */
+int records_fetch_many(struct kafka *k, int32_t node, bool committed, struct records_wanted *wanted,
+                       size_t n, struct err *err);
+/* The result of the functions above for one such partition. Sets k->purged_offset. */
+int records_result(struct kafka *k, const struct wire_fetch_response_partition *got,
+                   struct slice topic, int64_t offset, struct err *err);
 
 /* Is an open transaction holding back the records from `offset` on? */
 bool records_are_undecided(const struct wire_fetch_response_partition *got, int64_t offset);

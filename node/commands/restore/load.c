@@ -127,16 +127,69 @@ static int set_start(struct load *l, const struct bound *at, struct slice first,
     return rc == ERR_LIMIT ? 0 : rc; /* retention has already deleted them */
 }
 
+/* ---- small partitions ---- */
+
+/* Queues all batches of a partition, if its log is unused and they fit into one request. deleted_n
+ * of their records lie before `start`. */
+static bool defer(struct load *l, const struct manifest_topic *t, const struct bound *now,
+                  struct slice records, int64_t start, uint64_t deleted_n)
+{
+    uint64_t count;
+    size_t batches;
+    l->send_bytes = l->send_bytes > 0 ? l->send_bytes : SEND_BYTES;
+    if (!l->defers || load_queue_is_full(&l->queue) || now->offset[BOUND_END] > 0 ||
+        records.n == 0 || records.n > LOAD_QUEUE_ITEM_BYTES ||
+        next_run(l, records, &count, &batches).n < records.n)
+        return false;
+    struct load_item item = {
+        .topic = t, .at = *now, .start = start, .records_n = count, .deleted_n = deleted_n};
+    load_queue_add(&l->queue, item, records);
+    return true;
+}
+
+/* Repeats the steps that have not succeeded, one at a time and with retries. */
+static int complete(struct load *l, const struct load_item *item, struct err *err)
+{
+    struct slice records = bytes_slice(&item->records);
+    int rc = item->step == LOAD_APPEND ? send_batches(l, &item->at, records, err) : 0;
+    l->sent -= rc == 0 && item->step == LOAD_APPEND ? item->deleted_n : 0;
+    return rc != 0 || item->step == LOAD_DONE ? rc
+                                              : set_start(l, &item->at, records, item->start, err);
+}
+
+void load_flush(struct load *l,
+                void (*failed)(void *arg, const struct manifest_topic *t, const struct err *why),
+                void *arg)
+{
+    const struct manifest_topic *given_up = NULL;
+    load_queue_send(&l->queue, &l->k);
+    for (size_t i = 0; i < l->queue.n; i++) {
+        const struct load_item *item = &l->queue.item[i];
+        struct err why;
+        l->sent += item->step != LOAD_APPEND ? item->records_n - item->deleted_n : 0;
+        if (item->topic == given_up || complete(l, item, &why) == 0)
+            continue;
+        given_up = item->topic;
+        failed(arg, given_up, &why);
+    }
+    load_queue_free(&l->queue);
+}
+
+/* ---- one partition ---- */
+
 /* To create an empty log that starts above 0, sends an empty batch just before its start. */
-static int load_empty(struct load *l, const struct manifest_partition *p, const struct bound *now,
+static int load_empty(struct load *l, const struct manifest_topic *t, const struct bound *now,
                       struct err *err)
 {
+    const struct manifest_partition *p = &t->partition[now->partition];
     ASSERT(p->chunks_n == 0);
     uint8_t filler[WIRE_BATCH_HEADER_BYTES] = {0};
     struct slice batch = slice_of(filler, sizeof filler);
     if (p->end == 0 || now->offset[BOUND_START] >= p->end)
         return 0;
     wire_batch_put_empty(filler, p->end - 1, p->end - 1, 0);
+    if (defer(l, t, now, batch, p->end, 0))
+        return 0;
     int rc = now->offset[BOUND_END] == 0 ? send_batches(l, now, batch, err) : 0;
     return rc != 0 ? rc : set_start(l, now, batch, p->end, err);
 }
@@ -202,7 +255,7 @@ int load_partition(struct load *l, const struct manifest_topic *t, const struct 
     const struct manifest_partition *p = &t->partition[now->partition];
     int64_t end = now->offset[BOUND_END];
     bool erases = false;
-    int rc = p->chunks_n == 0 ? load_empty(l, p, now, err) : 0;
+    int rc = p->chunks_n == 0 ? load_empty(l, t, now, err) : 0;
     if (rc == 0 && p->chunks_n > 0 && (end < p->end || now->offset[BOUND_START] < p->start))
         rc = erasing_select(&l->erasing, l->place, t, now->partition, p, &erases, err);
     for (size_t i = 0; i < p->chunks_n && rc == 0; i++) {
@@ -218,12 +271,13 @@ int load_partition(struct load *l, const struct manifest_topic *t, const struct 
         if (rc == 0 && erases)
             rc = erasing_filter(&l->erasing, &l->data, true, err);
         struct slice records = skip_before(bytes_slice(&l->data), p->start);
-        if (rc == 0)
+        uint64_t deleted_n = rc == 0 ? count_deleted(records, p->start, now) : 0;
+        if (rc == 0 && !(p->chunks_n == 1 && defer(l, t, now, records, p->start, deleted_n))) {
             rc = send_rest(l, now, records, err);
-        if (rc == 0)
-            l->sent -= count_deleted(records, p->start, now);
-        if (rc == 0 && has_start)
-            rc = set_start(l, now, records, p->start, err);
+            l->sent -= rc == 0 ? deleted_n : 0;
+            if (rc == 0 && has_start)
+                rc = set_start(l, now, records, p->start, err);
+        }
         l->done += (uint64_t)(c->end - c->first);
         progress_step(&l->progress, l->done, l->total);
     }

@@ -4,8 +4,11 @@
 
 #include "commands/backup/erasing.h"
 #include "commands/backup/parts.h"
+#include "commands/restore/load_queue.h"
 
 struct load {
+    bool defers; /* load_partition may leave a small partition to load_flush */
+    struct load_queue queue;
     bool splits; /* the log may end within a saved batch, because it has no other records */
     struct place *place;
     struct kafka k;
@@ -22,6 +25,11 @@ struct load {
  * caller has made sure that it holds no other records. `now` has its start and end. */
 int load_partition(struct load *l, const struct manifest_topic *t, const struct bound *now,
                    struct err *err);
+/* Loads the partitions that were deferred, with overlapping requests. Calls `failed` for each topic
+ * of which one could not be loaded. */
+void load_flush(struct load *l,
+                void (*failed)(void *arg, const struct manifest_topic *t, const struct err *why),
+                void *arg);
 /* Returns when all in-sync replicas start at the offset or later. */
 int load_delete_before(struct load *l, const struct bound *at, int64_t offset, struct err *err);
 

@@ -222,12 +222,28 @@ static int check_outdated(struct restore *r, size_t i, const struct bound *now, 
     return rc;
 }
 
+/* A deferred partition has failed, perhaps after its topic was counted as loaded. */
+static void deferred_failed(void *arg, const struct manifest_topic *t, const struct err *why)
+{
+    struct restore *r = arg;
+    enum restore_topic *state = &r->state[t - r->m.topic];
+    if (*state != TOPIC_FAILED)
+        restore_failed(r, "the topic", slice_str(t->name), why);
+    r->topics -= *state == TOPIC_LOADED;
+    *state = TOPIC_FAILED;
+    r->half_loaded |= why->code == ERR_UNAVAILABLE;
+    if (why->code == ERR_UNAVAILABLE)
+        r->l.k.trouble_max_ms = BOUNDS_LEADERLESS_MS;
+}
+
 static int load_topic(struct restore *r, size_t i, const struct target *to,
                       const struct comparison *c, struct err *err)
 {
     const struct manifest_topic *t = &r->m.topic[i];
     int rc = 0;
-    for (size_t k = 0; k < t->partitions_n && rc == 0; k++) {
+    /* Clients cannot see such a topic before the restore ends. */
+    r->l.defers = !r->held[i] && (!r->beside || r->state[i] == TOPIC_CREATED);
+    for (size_t k = 0; k < t->partitions_n && rc == 0 && r->state[i] != TOPIC_FAILED; k++) {
         struct bound now = to->bound[k];
         if (!c->fits[k]) {
             (void)fprintf(stderr,
@@ -247,6 +263,8 @@ static int load_topic(struct restore *r, size_t i, const struct target *to,
             rc = restore_end_transactions(r, &t->partition[k], &to->bound[k], err);
         if (rc == 0 && r->held[i] && r->state[i] == TOPIC_RELATED && c->settled[k])
             rc = refill_delete_again(r, i, &to->bound[k], must_refill(r, c), err);
+        if (rc == 0 && load_queue_is_full(&r->l.queue))
+            load_flush(&r->l, deferred_failed, r);
     }
     return rc;
 }
@@ -329,7 +347,8 @@ static int restore_topic(struct restore *r, size_t i, const struct target *to,
     else if (r->held[i] && !r->dry_run && (rc == 0 || !c.lost))
         (void)refill_end(r, i, NULL, false, &ignored);
     r->half_loaded |= rc == ERR_UNAVAILABLE && (r->state[i] == TOPIC_CREATED || r->added[i]);
-    r->state[i] = rc != 0 ? TOPIC_FAILED : c.accepts ? TOPIC_LOADED : TOPIC_SKIPPED;
+    bool has_failed = rc != 0 || r->state[i] == TOPIC_FAILED;
+    r->state[i] = has_failed ? TOPIC_FAILED : c.accepts ? TOPIC_LOADED : TOPIC_SKIPPED;
     r->topics += r->state[i] == TOPIC_LOADED;
     mem_free(c.fits);
     mem_free(c.settled);
@@ -419,6 +438,7 @@ int restore_records(struct restore *r, struct err *err)
         if (why.code == ERR_UNAVAILABLE)
             r->l.k.trouble_max_ms = BOUNDS_LEADERLESS_MS;
     }
+    load_flush(&r->l, deferred_failed, r);
     progress_end(&r->l.progress);
     if (rc == 0 && groups_rc != 0)
         rc = fail_unread_offsets(r, groups_rc, &unread, err);

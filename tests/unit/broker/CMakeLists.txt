@@ -31,6 +31,7 @@ writ_test(NAME broker_groups SOURCES test_groups.c USES world)
 writ_test(NAME broker_transactions SOURCES transactions/test_transactions.c USES world)
 writ_test(NAME broker_transactions_log SOURCES transactions/test_transactions_log.c USES world)
 writ_test(NAME broker_tier SOURCES tier/test_tier.c USES world)
+writ_test(NAME broker_tier_bulk SOURCES tier/test_bulk.c USES world)
 # The same over many more histories.
 writ_test_run(NAME broker_crash_long OF broker_crash ARGS 1500 TIMEOUT 900 LABELS soak)
 # Several brokers and the network between them.

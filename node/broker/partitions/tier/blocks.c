@@ -21,6 +21,7 @@ enum tier_result broker_tier_block(struct broker *b, const struct plog_id *id,
     if (!p)
         return TIER_FAILED;
     tier_asker_init(&a, b, p);
+    a.extra = TIER_EXTRA_IDS;
     enum tier_result result = tier_cache_get(&a, entry, object, &c);
     if (result != TIER_FOUND)
         return c && c->call.failures >= FAILURES_MAX ? TIER_FAILED : result;

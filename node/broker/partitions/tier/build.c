@@ -112,6 +112,7 @@ static void object_finish(struct tier_build *job, struct building *x)
     tier_ids_write(&x->ids, w);
     w->has_excess &= job->version == 0; /* the filter drops what lies below the first offset */
     job->entry = tier_entry_cut(tier_writer_finish(w, job->leader_epoch, job->time_ms), job->end);
+    job->last_crc = w->last_crc;
     job->entry.version = job->version;
     job->entry.oldest_ms =
         max_i64(x->survey.has_records ? x->survey.oldest_ms : job->entry.newest_ms, 0);

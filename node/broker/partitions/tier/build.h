@@ -30,6 +30,7 @@ struct tier_build {
     struct err err;
     int64_t failed_offset;
     struct tier_entry entry;
+    uint32_t last_crc;
     struct buf *body;
 };
 

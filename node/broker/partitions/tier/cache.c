@@ -3,7 +3,9 @@
 #include "broker/partitions/tier/damage.h"
 
 #include "base/minmax.h"
+#include "tier/ids.h"
 
+#include <openssl/sha.h>
 #include <stdio.h>
 
 static struct tier_pool *pool_of(struct tiering *all, const struct tier_entry *entry)
@@ -37,15 +39,35 @@ static struct partition *partition_of(struct broker *b, const struct tier_cached
     return tier_partition_by_id(b, &c->key.partition);
 }
 
+static struct tier_blocks *list_of(const struct tier_cached *c)
+{
+    return c->is_done ? &c->pool->done : &c->pool->blocks;
+}
+
+static struct tier_cached *block_find(struct tiering *all, const struct partition *p,
+                                      const struct tier_entry *entry)
+{
+    struct tier_cached_key key = key_of(p, entry);
+    return map_get(&all->cache, slice_of(&key, sizeof key));
+}
+
+static void block_touch(const struct broker *b, struct tier_cached *c)
+{
+    c->used_ms = b->now_ms;
+    TAILQ_REMOVE(list_of(c), c, link);
+    TAILQ_INSERT_TAIL(list_of(c), c, link);
+}
+
 static void block_free(struct broker *b, struct tier_cached *c)
 {
     struct tiering *all = b->partitions.tiering;
-    struct tier_pool *pool = pool_of(all, &c->entry);
     all->downloads_n -= !c->bytes && c->damaged_n == 0;
     tier_call_cancel(b, &c->call);
     map_remove(&all->cache, slice_of(&c->key, sizeof c->key));
-    TAILQ_REMOVE(&pool->blocks, c, link);
-    pool->bytes -= charge_of(&c->entry);
+    TAILQ_REMOVE(list_of(c), c, link);
+    c->pool->bytes -= charge_of(&c->entry);
+    c->pool->done_bytes -= c->is_done ? charge_of(&c->entry) : 0;
+    all->pieces.bytes -= c->reserved_bytes;
     buf_unref(c->bytes);
     mem_free(c);
 }
@@ -58,6 +80,7 @@ static struct tier_cached *block_new(struct broker *b, const struct partition *p
     struct tier_cached *c = MEM_NEW(struct tier_cached);
     c->key = key_of(p, entry);
     c->entry = *entry;
+    c->pool = pool;
     c->used_ms = b->now_ms;
     map_put(&all->cache, slice_of(&c->key, sizeof c->key), c);
     TAILQ_INSERT_TAIL(&pool->blocks, c, link);
@@ -136,13 +159,47 @@ static void download_failed(struct broker *b, struct tier_call *call, const stru
     name_of(b, c, call->request->name);
 }
 
+/* Keeps the piece, or the bucket of IDs, that has arrived with this footer. If that is damaged, its
+ * own download will report it. */
+static void extra_take(struct broker *b, struct partition *p, const struct tier_cached *footer,
+                       const struct tier_op *op)
+{
+    struct tier_block block;
+    struct tier_entry entry;
+    uint8_t digest[TIER_DIGEST_BYTES];
+    bool is_piece = op->position == 0;
+    if (!tier_block_open(buf_bytes(footer->bytes), &block) || block.entries_n == 0)
+        return;
+    if (is_piece)
+        entry = tier_entry_cut(tier_block_entry(&block, 0), footer->entry.end);
+    else if (!tier_ids_bucket(&block, 0, &entry))
+        return;
+    if (entry.position < op->position ||
+        (uint64_t)entry.position + entry.block_bytes > footer->entry.position ||
+        block_find(b->partitions.tiering, p, &entry))
+        return;
+    const uint8_t *bytes = op->body->data + (entry.position - op->position);
+    SHA256(bytes, entry.block_bytes, digest);
+    if (memcmp(digest, entry.digest, sizeof digest) != 0)
+        return;
+    struct tier_cached *c = block_new(b, p, &entry);
+    c->object = footer->object;
+    c->bytes = buf_from(bytes, entry.block_bytes);
+    c->kept_until_ms = is_piece ? b->now_ms + TIER_UNREAD_KEPT_MS : 0;
+    c->was_awaited = footer->was_awaited;
+    tier_damage_heal(b, p, &entry);
+}
+
 static void download_done(struct broker *b, struct tier_call *call, struct tier_op *op)
 {
     struct tier_cached *c = OWNER_OF(call, struct tier_cached, call);
     struct partition *p = partition_of(b, c);
     b->partitions.tiering->downloads_n -= c->damaged_n == 0;
-    c->bytes = op->body;
-    op->body = NULL;
+    b->partitions.tiering->pieces.bytes -= c->reserved_bytes;
+    c->reserved_bytes = 0;
+    c->bytes = op->unverified_bytes
+                   ? buf_from(op->body->data + op->unverified_bytes, c->entry.block_bytes)
+                   : buf_ref(op->body);
     c->used_ms = b->now_ms;
     if (c->entry.level == TIER_LEVEL_PIECE) {
         c->kept_until_ms = b->now_ms + TIER_UNREAD_KEPT_MS;
@@ -153,6 +210,8 @@ static void download_done(struct broker *b, struct tier_call *call, struct tier_
         return;
     }
     tier_damage_heal(b, p, &c->entry);
+    if (p && op->unverified_bytes)
+        extra_take(b, p, c, op);
     if (p && p->awaits_tier)
         awaited_tell(b, p);
 }
@@ -168,37 +227,56 @@ static bool make_room(struct broker *b, struct tier_pool *pool, uint64_t size_by
 {
     uint64_t limit = limit_of(b->partitions.tiering, pool);
     for (int pass = 0; pass < 2; pass++) {
-        struct tier_cached *c = TAILQ_FIRST(&pool->blocks), *next;
+        struct tier_cached *c = TAILQ_FIRST(pass == 0 ? &pool->done : &pool->blocks), *next;
         for (; c && pool->bytes + size_bytes > limit; c = next) {
             next = TAILQ_NEXT(c, link);
-            if (is_evictable(b, c) && (pass == 1 || c->is_done))
+            if (is_evictable(b, c))
                 block_free(b, c);
         }
     }
     return pool->bytes + size_bytes <= limit || pool->bytes == 0;
 }
 
-/* Half of the memory and a quarter of the downloads are left for readers that wait. */
-static bool may_read_ahead(const struct tiering *all, const struct tier_entry *entry)
+/* Half of the memory is left for readers that wait. */
+static bool fits_ahead(const struct tiering *all, uint64_t size_bytes)
 {
-    uint64_t unread = charge_of(entry);
-    if (all->downloads_n >= TIER_DOWNLOADS_MAX - TIER_DOWNLOADS_MAX / 4)
-        return false;
-    if (all->pieces.bytes + unread <= limit_of(all, &all->pieces) / 2)
-        return true;
-    for (const struct tier_cached *c = TAILQ_FIRST(&all->pieces.blocks); c; c = TAILQ_NEXT(c, link))
-        unread += c->is_done ? 0 : charge_of(&c->entry);
-    return unread <= limit_of(all, &all->pieces) / 2;
+    const struct tier_pool *pool = &all->pieces;
+    return pool->bytes - pool->done_bytes + size_bytes <= limit_of(all, pool) / 2;
 }
 
-/* A reader needs several index blocks at once, so those are admitted even without room. */
+/* A quarter of the downloads is left for readers that wait and do not yield. A reader needs several
+ * index blocks at once, so those are admitted even without room. */
 static bool may_download(const struct tier_asker *a, const struct tier_entry *entry)
 {
     struct tiering *all = a->b->partitions.tiering;
-    if (all->downloads_n >= TIER_DOWNLOADS_MAX || (a->is_ahead && !may_read_ahead(all, entry)))
+    uint32_t left = a->is_ahead || a->yields ? TIER_DOWNLOADS_MAX / 4 : 0;
+    if (a->only_looks || all->downloads_n + left >= TIER_DOWNLOADS_MAX ||
+        (a->is_ahead && !fits_ahead(all, charge_of(entry))))
         return false;
     return make_room(a->b, pool_of(all, entry), charge_of(entry)) ||
            entry->level != TIER_LEVEL_PIECE || (a->is_urgent && !a->is_ahead);
+}
+
+/* Extends the request for a footer towards the object's start. Its batches come first. */
+static void extra_include(const struct tier_asker *a, struct tier_cached *c, struct tier_op *op)
+{
+    struct tiering *all = a->b->partitions.tiering;
+    bool is_piece = a->extra == TIER_EXTRA_PIECE;
+    if (a->extra == TIER_EXTRA_NONE || c->entry.level != TIER_LEVEL_OBJECT ||
+        c->entry.size_bytes < 0 || c->entry.size_bytes > all->config.piece_bytes)
+        return;
+    int64_t extra_bytes = c->entry.position - (is_piece ? 0 : c->entry.size_bytes);
+    uint64_t charge = (uint64_t)extra_bytes + sizeof *c;
+    if (extra_bytes <= 0 ||
+        extra_bytes + c->entry.block_bytes >
+            (is_piece ? TIER_SMALL_OBJECT_BYTES : TIER_SMALL_IDS_BYTES) ||
+        (a->is_ahead && !fits_ahead(all, charge)) || !make_room(a->b, &all->pieces, charge))
+        return;
+    c->reserved_bytes = (uint32_t)charge;
+    all->pieces.bytes += charge;
+    op->unverified_bytes = (uint32_t)extra_bytes;
+    op->size_bytes += op->unverified_bytes;
+    op->position -= op->unverified_bytes;
 }
 
 static struct tier_cached *download(const struct tier_asker *a, const struct tier_entry *entry,
@@ -212,6 +290,7 @@ static struct tier_cached *download(const struct tier_asker *a, const struct tie
     op->position = entry->position;
     op->size_bytes = entry->block_bytes;
     memcpy(op->digest, entry->digest, sizeof op->digest);
+    extra_include(a, c, op);
     a->b->partitions.tiering->downloads_n++;
     tier_call_begin(a->b, &c->call, op);
     return c;
@@ -241,8 +320,7 @@ enum tier_result tier_cache_get(const struct tier_asker *a, const struct tier_en
 {
     struct broker *b = a->b;
     struct tiering *all = b->partitions.tiering;
-    struct tier_cached_key key = key_of(a->partition, entry);
-    struct tier_cached *c = *out = map_get(&all->cache, slice_of(&key, sizeof key));
+    struct tier_cached *c = *out = block_find(all, a->partition, entry);
     if (c && fails_at_earlier_name(c, object))
         c->is_misnamed = true; /* not freed here, because its own callback may be the caller */
     if (!c && !all->config.has_store)
@@ -250,11 +328,8 @@ enum tier_result tier_cache_get(const struct tier_asker *a, const struct tier_en
     if (!c && may_download(a, entry))
         c = *out = download(a, entry, object);
     if (c) {
-        struct tier_pool *pool = pool_of(all, entry);
-        c->used_ms = b->now_ms;
+        block_touch(b, c);
         c->was_awaited |= !c->bytes && !a->is_ahead;
-        TAILQ_REMOVE(&pool->blocks, c, link);
-        TAILQ_INSERT_TAIL(&pool->blocks, c, link);
     }
     if (c && c->bytes)
         return TIER_FOUND;
@@ -314,8 +389,13 @@ const char *tier_cache_failure(const struct broker *b, const struct partition *p
 
 static enum tier_result source_get(void *arg, const struct tier_entry *entry, struct slice *out)
 {
+    struct tier_asker *a = arg;
     struct tier_cached *c;
-    enum tier_result result = tier_cache_get(arg, entry, entry, &c);
+    enum tier_result result = tier_cache_get(a, entry, entry, &c);
+    if (entry->level == TIER_LEVEL_OBJECT) {
+        a->object = *entry;
+        a->footer = c;
+    }
     if (result == TIER_FOUND)
         *out = buf_bytes(c->bytes);
     return result;
@@ -330,10 +410,9 @@ struct tier_cached *tier_cache_add(struct broker *b, const struct partition *p,
                                    const struct tier_entry *entry, struct buf *bytes)
 {
     struct tiering *all = b->partitions.tiering;
-    struct tier_cached_key key = key_of(p, entry);
-    struct tier_cached *c = map_get(&all->cache, slice_of(&key, sizeof key));
+    struct tier_cached *c = block_find(all, p, entry);
     if (c && c->bytes) {
-        c->used_ms = b->now_ms;
+        block_touch(b, c);
         return c;
     }
     if (c)
@@ -341,19 +420,24 @@ struct tier_cached *tier_cache_add(struct broker *b, const struct partition *p,
     (void)make_room(b, pool_of(all, entry), charge_of(entry));
     c = block_new(b, p, entry);
     c->bytes = buf_ref(bytes);
-    c->is_done = true;
+    tier_cache_release(c);
     return c;
 }
 
 void tier_cache_release(struct tier_cached *piece)
 {
-    piece->is_done = true;
     piece->kept_until_ms = 0;
+    if (piece->is_done)
+        return;
+    TAILQ_REMOVE(list_of(piece), piece, link);
+    piece->is_done = true;
+    TAILQ_INSERT_TAIL(list_of(piece), piece, link);
+    piece->pool->done_bytes += charge_of(&piece->entry);
 }
 
-static void pool_expire(struct broker *b, struct tier_pool *pool, bool all)
+static void list_expire(struct broker *b, struct tier_blocks *list, bool all)
 {
-    for (struct tier_cached *c = TAILQ_FIRST(&pool->blocks), *next; c; c = next) {
+    for (struct tier_cached *c = TAILQ_FIRST(list), *next; c; c = next) {
         bool has_failed = !c->bytes && c->call.failures > 0;
         next = TAILQ_NEXT(c, link);
         if (all || (has_failed && c->is_misnamed) ||
@@ -362,15 +446,30 @@ static void pool_expire(struct broker *b, struct tier_pool *pool, bool all)
     }
 }
 
-void tier_cache_drop_erased(struct broker *b)
+static void pool_expire(struct broker *b, struct tier_pool *pool, bool all)
 {
-    struct tier_cached *c = TAILQ_FIRST(&b->partitions.tiering->pieces.blocks), *next;
-    for (; c; c = next) {
-        const struct partition *p = partition_of(b, c);
+    list_expire(b, &pool->blocks, all);
+    list_expire(b, &pool->done, all);
+}
+
+/* A download of a whole object would bring its piece later. */
+static void list_drop_erased(struct broker *b, struct tier_blocks *list)
+{
+    for (struct tier_cached *c = TAILQ_FIRST(list), *next; c; c = next) {
         next = TAILQ_NEXT(c, link);
+        if (c->entry.level != TIER_LEVEL_PIECE && c->reserved_bytes == 0)
+            continue;
+        const struct partition *p = partition_of(b, c);
         if (!p || view_erased(p->topic->view, p->index))
             block_free(b, c);
     }
+}
+
+void tier_cache_drop_erased(struct broker *b)
+{
+    list_drop_erased(b, &b->partitions.tiering->pieces.blocks);
+    list_drop_erased(b, &b->partitions.tiering->pieces.done);
+    list_drop_erased(b, &b->partitions.tiering->index.blocks);
 }
 
 void tier_cache_tick(struct broker *b)

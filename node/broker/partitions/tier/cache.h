@@ -5,13 +5,22 @@
 
 #include "broker/partitions/tier/state.h"
 
+/* What the request for a small object's footer brings too, to save a round trip. */
+enum tier_extra { TIER_EXTRA_NONE, TIER_EXTRA_PIECE, TIER_EXTRA_IDS };
+
 /* Who asks for the blocks of a partition. */
 struct tier_asker {
     struct tier_source source;
     struct broker *b;
     struct partition *partition;
-    bool is_ahead;  /* nobody waits for them yet */
-    bool is_urgent; /* a piece that it waits for is admitted even without room */
+    bool is_ahead;   /* nobody waits for them yet */
+    bool is_urgent;  /* a piece that it waits for is admitted even without room */
+    bool yields;     /* it waits, but gets a download only if read-ahead would */
+    bool only_looks; /* it begins no download, and does not wait */
+    enum tier_extra extra;
+    /* Set by `source`: the last object whose footer was asked for, and that block or NULL. */
+    struct tier_entry object;
+    struct tier_cached *footer;
 };
 
 /* The asker must stay where it is. */

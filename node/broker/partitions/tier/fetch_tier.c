@@ -1,6 +1,7 @@
 /* Fetch: records in the tier. They are sent from the cache's memory, and were verified when they
  * were downloaded. A part that waits for its download does not hold up the others. */
 #include "broker/partitions/fetch_read.h"
+#include "broker/partitions/tier/limits.h"
 #include "broker/partitions/tier/read.h"
 
 static bool overlaps(const struct tier_aborted *a, const struct plog_range *range)
@@ -22,12 +23,31 @@ static void find_aborted(struct fetch_part *part, struct slice section)
                 (struct wire_fetch_response_aborted_transaction){a.producer_id, a.first_offset};
 }
 
+/* The parts of a Fetch share one reader's downloads, so that they proceed together. */
+static uint32_t count_tiered(struct fetch_work *work)
+{
+    if (work->tiered_n > 0)
+        return work->tiered_n;
+    for (const struct fetch_part *part = work->part; part < work->part + work->parts_n; part++)
+        work->tiered_n += part->partition && tier_serves(part->partition, part->from);
+    return work->tiered_n;
+}
+
 void fetch_find_tiered(struct broker *b, struct fetch_part *part, int64_t limit, uint64_t max_bytes)
 {
-    struct tier_reading reading = {part->from, limit, max_bytes, .continues = true,
-                                   .is_strict = !part->is_first};
+    struct fetch_work *work = part->work;
+    struct tier_reading reading = {
+        .offset = part->from,
+        .limit = limit,
+        .max_bytes = max_bytes,
+        .continues = part->max_bytes >= LOG_BATCH_HEADER_BYTES, /* less asks for one batch */
+        .is_strict = !part->is_first,
+        .joins = true,
+        .yields = work->tier_waits >= TIER_FETCH_WAITS_MAX,
+        .partitions_n = count_tiered(work)};
     struct tier_range found;
     enum tier_result result = tier_read(b, part->partition, reading, &found);
+    work->tier_waits += result != TIER_FOUND;
     part->range = (struct plog_range){0};
     /* An earlier error would make the client repeat its Fetch without a pause. */
     if (result == TIER_FAILED && (part->work->expired || part->work->never_waits))

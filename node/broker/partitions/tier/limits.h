@@ -26,12 +26,18 @@ enum {
     TIER_PATIENCE_MOST_MS = 16000,
 
     TIER_DOWNLOADS_MAX = 64,
-    TIER_AHEAD_MAX = 48,              /* pieces that are downloaded ahead of one reader */
-    TIER_AHEAD_PER_FOOTER = 8,        /* of those, for each footer that is downloaded beyond them */
-    TIER_INDEX_LEAST_BYTES = 4 << 20, /* of the cache, for blocks other than pieces */
-    TIER_UNREAD_KEPT_MS = 5000,       /* a downloaded piece waits this long for its reader */
-    TIER_BEGUN_KEPT_MS = 500,         /* and this long for one that has taken a part of it */
-    TIER_IDLE_MS = 60000,             /* until an unused block leaves the cache */
+    TIER_AHEAD_MAX = 48,       /* pieces that are downloaded ahead of one reader */
+    TIER_AHEAD_LEAST = 2,      /* of those, for each of its partitions */
+    TIER_AHEAD_PER_FOOTER = 8, /* of those, for each footer that is downloaded beyond them */
+    TIER_FETCH_WAITS_MAX = 4,  /* partitions of a Fetch whose downloads go before read-ahead */
+    TIER_SMALL_OBJECT_BYTES = 64 << 10, /* up to this, its piece is downloaded with its footer */
+    TIER_SMALL_IDS_BYTES = 4 << 10,     /* likewise its index of IDs, for a search */
+    TIER_JOINED_BYTES = 1 << 20,        /* of pieces that are copied into one range */
+    TIER_JOINED_MAX = 256,              /* pieces in such a range */
+    TIER_INDEX_LEAST_BYTES = 4 << 20,   /* of the cache, for blocks other than pieces */
+    TIER_UNREAD_KEPT_MS = 5000,         /* a downloaded piece waits this long for its reader */
+    TIER_BEGUN_KEPT_MS = 500,           /* and this long for one that has taken a part of it */
+    TIER_IDLE_MS = 60000,               /* until an unused block leaves the cache */
     TIER_DONE_MS = 10000,     /* likewise one that was read to its end, or has not arrived */
     TIER_DAMAGE_FAILURES = 4, /* downloads of a block, after which it counts as damaged */
 

@@ -181,6 +181,7 @@ static enum tier_result propose_uploads(struct broker *b, struct tier_leader *l)
     for (; u && u->is_stored; u = TAILQ_NEXT(u, link)) {
         object[change.objects_n++] = u->entry;
         change.last_epoch = u->last_epoch;
+        change.last_crc = (int64_t)u->last_crc + 1;
         end = u->entry.end;
         /* These bytes were counted as not yet tiered. */
         change.retention.keep_bytes += l->retention.keep_bytes > 0 ? u->entry.size_bytes : 0;

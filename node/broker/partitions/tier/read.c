@@ -1,5 +1,7 @@
 #include "broker/partitions/tier/read.h"
+#include "broker/partitions/tier/ahead.h"
 #include "broker/partitions/tier/cache.h"
+#include "broker/partitions/tier/join.h"
 
 #include "base/log.h"
 #include "base/minmax.h"
@@ -38,45 +40,6 @@ static enum tier_result place_of(struct tier_asker *a, int64_t offset, struct ti
     return TIER_FAILED;
 }
 
-/* An object's pieces are known only from its footer. Fetched one by one, footers would limit a
- * reader to one object per round trip. */
-static void footers_ahead(struct tier_asker *a, int64_t offset, uint32_t n)
-{
-    struct partition_tier row = partition_tier_row(a->partition);
-    struct tier_query query = {.offset = offset, .least_ms = INT64_MIN, .level = TIER_LEVEL_OBJECT};
-    struct tier_place place;
-    struct tier_cached *c;
-    for (; n > 0 && query.offset < plog_start_offset(a->partition->log); n--) {
-        if (tier_find(&a->source, &row, query, &place) != TIER_FOUND || place.is_gap)
-            return;
-        (void)tier_cache_get(a, &place.entry, &place.entry, &c);
-        query.offset = place.entry.end;
-    }
-}
-
-/* The distance doubles as long as the reader has to wait, so a slow reader holds little memory. */
-static void read_ahead(struct broker *b, struct partition *p, const struct tier_cached *from,
-                       int64_t offset)
-{
-    struct tier_asker a;
-    uint32_t ahead = from->was_awaited || from->ahead == 0 ? 2 * from->ahead + 1 : from->ahead;
-    ahead = ahead < TIER_AHEAD_MAX ? ahead : TIER_AHEAD_MAX;
-    tier_asker_init(&a, b, p);
-    a.is_ahead = true;
-    for (uint32_t i = 0; i < ahead && offset < plog_start_offset(p->log); i++) {
-        struct tier_place place;
-        struct tier_cached *c = NULL;
-        if (place_of(&a, offset, &place) != TIER_FOUND || place.is_gap)
-            break;
-        (void)tier_cache_get(&a, &place.entry, &place.object, &c);
-        if (!c)
-            break;
-        c->ahead = ahead;
-        offset = place.entry.end;
-    }
-    footers_ahead(&a, offset, ahead / TIER_AHEAD_PER_FOOTER);
-}
-
 static struct tier_cached *gap_piece(struct broker *b, const struct partition *p, int64_t offset,
                                      int64_t end)
 {
@@ -90,6 +53,36 @@ static struct tier_cached *gap_piece(struct broker *b, const struct partition *p
     return c;
 }
 
+/* How far its reader has had pieces downloaded beyond this one. Either block may be NULL. */
+static uint32_t distance_of(const struct tier_cached *piece, const struct tier_cached *footer)
+{
+    return (uint32_t)max_i64(piece ? piece->ahead : 0, footer ? footer->ahead : 0);
+}
+
+/* The distance doubles as long as the reader has to wait, or gets less than it has asked for. A
+ * slow reader thus holds little memory, and one that stops has caused few downloads. */
+static void read_on(struct broker *b, struct partition *p, const struct tier_reading *reading,
+                    const struct tier_run *run)
+{
+    uint32_t distance = run->distance;
+    if ((!reading->continues && distance == 0) || run->last->has_read_ahead)
+        return;
+    run->last->has_read_ahead = true;
+    if (run->was_held_up || distance == 0)
+        distance = 2 * distance + 1;
+    tier_ahead_pieces(b, p, run->end, tier_ahead_limit(distance, reading->partitions_n));
+}
+
+/* Footers that arrive while the reader waits lead to further downloads. */
+static void read_while_waiting(const struct tier_asker *a, const struct tier_reading *reading,
+                               const struct tier_cached *piece)
+{
+    uint32_t distance = (uint32_t)max_i64(distance_of(piece, a->footer), reading->has_continued);
+    if (distance > 0 && (piece || a->footer))
+        tier_ahead_pieces(a->b, a->partition, reading->offset,
+                          tier_ahead_limit(distance, reading->partitions_n));
+}
+
 enum tier_result tier_read(struct broker *b, struct partition *p, struct tier_reading reading,
                            struct tier_range *out)
 {
@@ -98,11 +91,15 @@ enum tier_result tier_read(struct broker *b, struct partition *p, struct tier_re
     struct tier_cached *c = NULL;
     ASSERT(reading.offset < reading.limit);
     tier_asker_init(&a, b, p);
+    a.extra = TIER_EXTRA_PIECE;
+    a.yields = reading.yields;
     enum tier_result result = place_of(&a, reading.offset, &place);
     if (result == TIER_FOUND && place.is_gap)
         c = gap_piece(b, p, reading.offset, min_i64(place.entry.end, reading.limit));
     else if (result == TIER_FOUND)
         result = tier_cache_get(&a, &place.entry, &place.object, &c);
+    if (result == TIER_WAIT)
+        read_while_waiting(&a, &reading, c);
     if (result != TIER_FOUND)
         return counted(b, result);
     *out = (struct tier_range){.buf = c->bytes,
@@ -115,12 +112,13 @@ enum tier_result tier_read(struct broker *b, struct partition *p, struct tier_re
     if (out->batches.bytes.n == 0 && place.entry.end < reading.limit)
         (void)tier_piece_range(buf_bytes(c->bytes), reading.offset, reading.limit, 1,
                                &out->batches);
-    if (reading.continues && !place.is_gap && !c->has_read_ahead)
-        read_ahead(b, p, c, place.entry.end);
-    c->has_read_ahead |= reading.continues;
-    c->is_begun |= !reading.is_strict || out->batches.first_batch_bytes <= reading.max_bytes;
-    if (out->batches.next_offset >= place.entry.end)
-        tier_cache_release(c);
+    if (place.is_gap || (reading.is_strict && out->batches.first_batch_bytes > reading.max_bytes))
+        return TIER_FOUND;
+    struct tier_run run = {0};
+    tier_run_add(&run, &a, c, &place, out->batches.next_offset);
+    if (reading.joins)
+        tier_run_join(b, p, &reading, &run, out);
+    read_on(b, p, &reading, &run);
     return TIER_FOUND;
 }
 
@@ -161,7 +159,8 @@ enum tier_result partition_scan(struct broker *b, struct partition *p, int64_t *
     *from = max_i64(*from, partition_start(p));
     for (int i = 0; tier_serves(p, *from); i++) {
         struct tier_range range;
-        struct tier_reading reading = {*from, INT64_MAX, UINT64_MAX, .continues = i > 0};
+        struct tier_reading reading = {*from, INT64_MAX, UINT64_MAX, .continues = i > 0,
+                                       .has_continued = i > 0};
         struct log_batch batch;
         enum tier_result result =
             i < SCAN_RANGES_MAX ? tier_read(b, p, reading, &range) : TIER_WAIT;

@@ -17,14 +17,18 @@ bool tier_serves(const struct partition *p, int64_t offset);
 struct tier_range {
     struct tier_batches batches;
     struct buf *buf;      /* that holds them; borrowed */
-    struct slice aborted; /* TIER_SECTION_ABORTED of their object */
+    struct slice aborted; /* as TIER_SECTION_ABORTED; has at least those that overlap them */
 };
 
 struct tier_reading {
     int64_t offset, limit; /* as for tier_piece_range */
     uint64_t max_bytes;
-    bool continues; /* the reader is likely to ask for what follows */
-    bool is_strict; /* it will not take a first batch that exceeds max_bytes */
+    bool continues;        /* the reader is likely to ask for what follows */
+    bool has_continued;    /* it has just read what precedes */
+    bool is_strict;        /* it will not take a first batch that exceeds max_bytes */
+    bool joins;            /* the range may span pieces and objects, as far as they are in memory */
+    bool yields;           /* it is one of many, and leaves the last downloads to other readers */
+    uint32_t partitions_n; /* among which the reader's read-ahead is divided; 0 counts as 1 */
 };
 
 /* For an offset that tier_serves. A gap is returned as an empty batch. Never TIER_NONE. */

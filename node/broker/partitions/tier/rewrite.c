@@ -143,6 +143,7 @@ static void download(struct broker *b, struct tier_rewrite *r, struct slice gaps
     }
     tier_asker_init(&a, b, l->partition);
     a.is_urgent = true; /* readers must not hold up an erasure */
+    a.extra = TIER_EXTRA_PIECE;
     if (tier_source_open(&a.source, &r->old, &footer) != TIER_FOUND ||
         !gather(&a, r, &footer, gaps))
         return;

@@ -42,8 +42,10 @@ struct tier_cached {
     struct tier_entry entry, object; /* the latter gives the name */
     struct buf *bytes;               /* NULL: not yet */
     struct tier_call call;
-    uint32_t damaged_n; /* downloads that found it missing or damaged */
-    uint32_t missing_n; /* the latest ones in a row that found it missing */
+    struct tier_pool *pool;
+    uint32_t reserved_bytes; /* of the pieces' pool, for a block that arrives with this footer */
+    uint32_t damaged_n;      /* downloads that found it missing or damaged */
+    uint32_t missing_n;      /* the latest ones in a row that found it missing */
     int64_t used_ms;
     int64_t kept_until_ms; /* it waits for its reader until then */
     bool was_awaited, has_read_ahead;
@@ -55,8 +57,8 @@ struct tier_cached {
 };
 
 struct tier_pool {
-    TAILQ_HEAD(, tier_cached) blocks; /* least recently used first */
-    uint64_t bytes;                   /* with those on their way */
+    TAILQ_HEAD(tier_blocks, tier_cached) blocks, done; /* by is_done; least recently used first */
+    uint64_t bytes, done_bytes;                        /* the first, with those on their way */
 };
 
 /* An object between its first read and its commit (upload.c). */
@@ -66,6 +68,7 @@ struct tier_upload {
     struct tier_call put;
     struct tier_entry entry; /* until it is built, only the offsets and the version */
     int32_t last_epoch;
+    uint32_t last_crc;
     bool is_stored;
     TAILQ_ENTRY(tier_upload) link;
 };
@@ -280,6 +283,7 @@ struct tiering {
 
     struct map cache; /* struct tier_cached_key -> struct tier_cached */
     struct tier_pool pieces, index;
+    uint64_t ranges_n;    /* that have been made of several pieces */
     uint32_t downloads_n; /* without those that have found their block damaged or missing */
     LIST_HEAD(, partition) awaited; /* whose readers wait for a block */
     struct broker_timer poll;

@@ -40,6 +40,8 @@ void tiering_init(struct broker *b)
     TAILQ_INIT(&all->calls);
     TAILQ_INIT(&all->pieces.blocks);
     TAILQ_INIT(&all->index.blocks);
+    TAILQ_INIT(&all->pieces.done);
+    TAILQ_INIT(&all->index.done);
     TAILQ_INIT(&all->leaders);
     TAILQ_INIT(&all->woken);
     TAILQ_INIT(&all->uploaders);

@@ -117,6 +117,7 @@ static void built(struct broker *b, struct work *work)
     } else {
         ASSERT(job->entry.first == u->entry.first && job->entry.end == u->entry.end);
         u->entry = job->entry;
+        u->last_crc = job->last_crc;
         tier_name(u->leader->prefix, &u->entry, false, name);
         tier_call_begin(b, &u->put, tier_put_request(name, job->body));
     }

@@ -1,4 +1,5 @@
 #include "broker/partitions/tier/verify.h"
+#include "broker/partitions/tier/ahead.h"
 #include "broker/partitions/tier/cache.h"
 #include "broker/partitions/tier/call.h"
 #include "broker/partitions/tier/damage.h"
@@ -78,6 +79,7 @@ static bool advance(struct broker *b, struct tier_leader *l, struct tier_probe *
     probe->done = verified;
     if (result == TIER_FOUND && !place.is_gap && part->footer_end < place.object.end) {
         part->footer_end = place.object.end;
+        tier_ahead_footers(b, l->partition, place.object.end, part->end, TIER_VERIFY_DOWNLOADS);
         tier_probe_begin(b, probe, l, &place.object, &place.object);
     } else if (result == TIER_FOUND) {
         part->offset = place.entry.end;
