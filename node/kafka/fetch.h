@@ -36,8 +36,9 @@ void fetch_refuse(struct broker *b, struct request_row *row, int16_t error);
 /* Identifies the requester: sets *follower to its node ID, or to -1 for a consumer. `proven` is
  * the connection's authenticated node. Returns 0 or an error for the whole request. */
 int16_t fetch_who(const struct request_row *row, int32_t proven, int32_t *follower);
-/* Has the follower's log, or a consumer's position, diverged from this log? (KIP-320, KIP-595) */
-bool fetch_has_parted(struct fetch_part *part);
+/* Has the follower's log, or a consumer's position, diverged from this log? (KIP-320, KIP-595)
+ * Also true, but without part->diverges, while the answer waits for a download from the tier. */
+bool fetch_has_parted(struct broker *b, struct fetch_part *part);
 /* For a follower or a standby that will begin at `start`. In the work's arena. */
 struct slice fetch_producers_at_start(const struct fetch_part *part, int64_t start);
 /* Records the progress that the follower reports, before anything is read for it. */

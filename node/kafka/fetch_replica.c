@@ -4,6 +4,8 @@
 #include "broker/partitions/offsets.h"
 #include "broker/partitions/standby/standby.h"
 #include "broker/partitions/start.h"
+#include "broker/partitions/tier/read.h"
+#include "broker/partitions/tier/state.h"
 #include "kafka/fetch.h"
 
 #include "base/minmax.h"
@@ -24,29 +26,73 @@ int16_t fetch_who(const struct request_row *row, int32_t proven, int32_t *follow
     return 0;
 }
 
-bool fetch_has_parted(struct fetch_part *part)
+enum tiered_match { TIERED_SAME, TIERED_OTHER, TIERED_UNKNOWN, TIERED_NOT_YET };
+
+/* Does the tier have the reader's last record in the same leader epoch? A gap claims epoch 0. */
+static enum tiered_match match_in_tier(struct broker *b, const struct fetch_part *part,
+                                       struct wire_batch *batch)
 {
-    const struct plog *log = part->partition->log;
-    int32_t epoch;
-    int64_t end;
+    struct tier_reading reading = {.offset = part->offset - 1, .limit = INT64_MAX, .max_bytes = 1};
+    struct tier_range found;
+    struct tier_leader *l = part->partition->tier;
+    if (l->matched.end == part->offset && l->matched.epoch == part->last_epoch)
+        return TIERED_SAME; /* a small cache may not hold both that piece and the next */
+    if (!tier_serves(part->partition, reading.offset))
+        return TIERED_UNKNOWN;
+    if (tier_read(b, part->partition, reading, &found) != TIER_FOUND)
+        return TIERED_NOT_YET;
+    if (wire_batch_parse(found.batches.bytes, batch, NULL) || batch->base_offset > reading.offset ||
+        (batch->records_count == 0 && batch->partition_leader_epoch == 0 && part->last_epoch > 0))
+        return TIERED_UNKNOWN;
+    l->matched.end = part->offset;
+    l->matched.epoch = batch->partition_leader_epoch;
+    return l->matched.epoch == part->last_epoch ? TIERED_SAME : TIERED_OTHER;
+}
+
+/* The log has forgotten the epochs that are only in the tier. The catalogue has a lower bound of
+ * where they were cut short, which is enough for a consumer. A standby is compared with the tier
+ * itself: the bound would have it truncate the same valid records for ever, and the catalogue does
+ * not have the changes of history that only the other site has made. */
+static bool has_parted_in_tier(struct broker *b, struct fetch_part *part)
+{
+    const struct partition *p = part->partition;
+    struct partition_history history = view_history(p->topic->view, p->index);
+    struct wire_batch batch;
+    int64_t resume;
+    if (!history_changed_since(history, part->last_epoch))
+        return part->diverges;
+    enum tiered_match match =
+        fetch_is_by_standby(fetch_row(part)) ? match_in_tier(b, part, &batch) : TIERED_UNKNOWN;
+    if (match == TIERED_NOT_YET) { /* an earlier pass may have found records */
+        part->range = (struct plog_range){0};
+        part->tiered = NULL;
+    }
+    if (match == TIERED_SAME || match == TIERED_NOT_YET)
+        return match == TIERED_NOT_YET;
+    if (history_locate(history, part->offset, part->last_epoch, &resume) == HISTORY_REWIND &&
+        resume < part->diverging_end) {
+        part->diverges = true;
+        part->diverging_epoch = part->last_epoch;
+        part->diverging_end = resume;
+    }
+    if (match == TIERED_OTHER) {
+        part->diverges = true;
+        part->diverging_epoch = (int32_t)min_i64(part->last_epoch, batch.partition_leader_epoch);
+        part->diverging_end = min_i64(part->diverging_end, batch.base_offset);
+    }
+    return part->diverges;
+}
+
+bool fetch_has_parted(struct broker *b, struct fetch_part *part)
+{
+    const struct partition *p = part->partition;
     if (part->last_epoch < 0)
         return false;
-    plog_epoch_end(log, part->last_epoch, &epoch, &end);
-    part->diverges = replica_diverges(part->last_epoch, part->offset, epoch, end);
-    /* The log has forgotten the epochs that are only in the tier, but the catalogue knows where
-     * they were cut short. */
-    const struct partition *p = part->partition;
-    int64_t resume;
-    if (epoch < 0 && p->tier && part->work->follower < 0 &&
-        history_locate(view_history(p->topic->view, p->index), part->offset, part->last_epoch,
-                       &resume) == HISTORY_REWIND &&
-        resume < end) {
-        part->diverges = true;
-        epoch = part->last_epoch;
-        end = resume;
-    }
-    part->diverging_epoch = epoch;
-    part->diverging_end = end;
+    plog_epoch_end(p->log, part->last_epoch, &part->diverging_epoch, &part->diverging_end);
+    part->diverges = replica_diverges(part->last_epoch, part->offset, part->diverging_epoch,
+                                      part->diverging_end);
+    if (part->diverging_epoch < 0 && p->tier && part->work->follower < 0)
+        return has_parted_in_tier(b, part);
     return part->diverges;
 }
 
@@ -73,7 +119,7 @@ int16_t fetch_progress(struct broker *b, struct fetch_part *part,
     part->start = in->log_start_offset;
     if (!n || n->broker_epoch != work->broker_epoch)
         return WIRE_E_STALE_BROKER_EPOCH; /* KIP-903 */
-    if (fetch_has_parted(part) || part->offset > plog_end_offset(p->log))
+    if (fetch_has_parted(b, part) || part->offset > plog_end_offset(p->log))
         return 0;
     const struct follower_log log = {.node = work->follower,
                                      .start = in->log_start_offset,

@@ -105,10 +105,10 @@ static void fetch_recheck_clearance(const struct broker *b, struct fetch_work *w
 
 /* ---- deciding ---- */
 
-static bool fetch_is_served(const struct broker *b, struct fetch_part *part)
+static bool fetch_is_served(struct broker *b, struct fetch_part *part)
 {
     const struct fetch_work *work = part->work;
-    bool parted = fetch_has_parted(part);
+    bool parted = fetch_has_parted(b, part);
     return !(work->has_rack && fetch_send_on(b, part)) && !parted;
 }
 
@@ -298,7 +298,7 @@ static void fetch_begin_part(struct broker *b, struct fetch_part *part, struct t
     if (part->partition && !part->error && work->follower >= 0)
         part->error = fetch_progress(b, part, in);
     else if (part->partition && !part->error && fetch_is_by_standby(fetch_row(part)) &&
-             !fetch_has_parted(part))
+             !fetch_has_parted(b, part))
         cleaner_standby_fetched(b, part->partition, part->offset);
 }
 

@@ -170,9 +170,13 @@ struct tier_leader {
     struct partition *partition;
     char prefix[TIER_PREFIX_MAX];
     struct partition_tier row; /* as last acted on */
-    int64_t start_wish;        /* for the log start; the partition's own is for the local start */
-    struct tier_gap skip;      /* what an operator has given up, until it is committed */
-    struct tier_gap skipped;   /* the last that was; a probe may still report it */
+    struct {
+        int64_t end;
+        int32_t epoch;
+    } matched;               /* of the record before `end`, which a standby's Fetch has looked up */
+    int64_t start_wish;      /* for the log start; the partition's own is for the local start */
+    struct tier_gap skip;    /* what an operator has given up, until it is committed */
+    struct tier_gap skipped; /* the last that was; a probe may still report it */
 
     TAILQ_HEAD(tier_uploads, tier_upload) uploads; /* contiguous from the row's end */
     uint32_t uploads_n;
