@@ -108,12 +108,16 @@ static bool may_begin_here(const struct broker *b, struct partition *p, const st
     return lease_confirmed(b) && insisted_ms(b, p, t) >= BROKER_GAP_UNKNOWN_MS;
 }
 
-/* The former primary may have acknowledged the missing batches, which then never come again. */
+/* The former primary may have acknowledged the missing batches, which then never come again. If the
+ * log no longer has the producer's last batch, nothing shows on which side of the failover it is.
+ */
 static bool gap_spans_failover(const struct partition *p, const struct txn_batch *t)
 {
     const struct history_change *failover = partition_failover(p);
-    return failover && txn_is_ahead(p->producers, t) &&
-           failover_follows(failover, p, txn_last_offset(p->producers, t->producer_id));
+    if (!failover || !txn_is_ahead(p->producers, t))
+        return false;
+    int64_t last = txn_last_offset(p->producers, t->producer_id);
+    return last < plog_start_offset(p->log) || failover_follows(failover, p, last);
 }
 
 /* A batch that matches an aborted one need not be its retry. When librdkafka aborts, it reuses the
