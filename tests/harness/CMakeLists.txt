@@ -98,10 +98,11 @@ foreach(name IN ITEMS batches_convert copy_fail_by_source copy_append task_ask_s
 endforeach()
 
 # Two clusters, of which one is the other's standby.
-target_sources(cluster_sim PRIVATE sites.c sites_catalogue.c sites_consumers.c sites_end.c sites_logs.c
-               sites_operator.c sites_plant.c sites_producers.c sites_roles.c)
+target_sources(cluster_sim PRIVATE sites.c sites_catalogue.c sites_consumers.c sites_copies_plant.c sites_end.c sites_logs.c
+               sites_operator.c sites_personal.c sites_plant.c sites_producers.c sites_readers.c sites_roles.c)
 foreach(name IN ITEMS produce_site_rejects site_ends_find broker_site_hear_term cuts_lead cuts_abort_soon
-        history_shared_end restoring_raise_producer_ids site_guard wire_decode_response wire_encode_request)
+        history_shared_end restoring_raise_producer_ids site_guard wire_decode_response wire_encode_request
+        tier_piece_range erase_rule_of admit_mask_batches)
   target_link_options(cluster_sim PRIVATE "LINKER:--wrap=${name}")
 endforeach()
 
@@ -111,6 +112,10 @@ foreach(name IN ITEMS store_wipe_begin erase_from_replicated erase_guard_repair 
         cleaner_reach erase_batch leftovers_list)
   target_link_options(cluster_sim PRIVATE "LINKER:--wrap=${name}")
 endforeach()
+
+# Access control, beside the clients of most modes.
+target_sources(cluster_sim PRIVATE guest.c)
+target_link_options(cluster_sim PRIVATE "LINKER:--wrap=access_refused")
 
 # Slow and hung disks, and bad networks.
 target_sources(cluster_sim PRIVATE illness.c)
@@ -136,22 +141,18 @@ endif()
 add_test(NAME cluster_sim COMMAND cluster_sim --mix ${first_seeds} --quiet)
 set_tests_properties(cluster_sim PROPERTIES TIMEOUT 1500 LABELS "unit" COST 50)
 foreach(first 5 34 63 92)
-  add_test(NAME cluster_sim_from_${first} COMMAND cluster_sim --mix --seed ${first} --count 29 --all-calls --quiet)
+  add_test(NAME cluster_sim_from_${first}
+           COMMAND cluster_sim --mix --seed ${first} --count 29 --all-calls --all-pairs --quiet)
   set_tests_properties(cluster_sim_from_${first} PROPERTIES TIMEOUT 1200 LABELS "unit;slow" COST 50)
 endforeach()
-set_property(TEST cluster_sim_from_34 cluster_sim_from_63 cluster_sim_from_92 APPEND PROPERTY LABELS soak)
+set_property(TEST cluster_sim_from_63 cluster_sim_from_92 APPEND PROPERTY LABELS soak)
 
-# No seed chooses --link, --standby or --erase by itself.
+# No seed chooses --link or --power by itself, and --erase has unclean elections only when it is alone.
 add_test(NAME cluster_sim_link COMMAND cluster_sim --link --mix --count 6 --quiet)
-add_test(NAME cluster_sim_standby COMMAND cluster_sim --standby --mix --count 8 --quiet)
-add_test(NAME cluster_sim_erase COMMAND cluster_sim --erase --count 12 --quiet)
-add_test(NAME cluster_sim_erase_mixed COMMAND cluster_sim --erase --mix --count 4 --quiet)
-add_test(NAME cluster_sim_erase_tiered COMMAND cluster_sim --erase --tier --seed 2 --count 4 --quiet)
-set_tests_properties(cluster_sim_link cluster_sim_standby cluster_sim_erase cluster_sim_erase_mixed cluster_sim_erase_tiered
-                     PROPERTIES TIMEOUT 600 LABELS "unit;slow")
-add_test(NAME cluster_sim_masks COMMAND cluster_sim --masks --mix --count 6 --quiet)
 add_test(NAME cluster_sim_power COMMAND cluster_sim --power --mix --count 6 --quiet)
-set_tests_properties(cluster_sim_masks cluster_sim_power PROPERTIES TIMEOUT 600 LABELS "unit;slow")
+add_test(NAME cluster_sim_erase COMMAND cluster_sim --erase --count 12 --quiet)
+set_tests_properties(cluster_sim_link cluster_sim_power cluster_sim_erase
+                     PROPERTIES TIMEOUT 1200 LABELS "unit;slow")
 
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS found_seeds.txt)
 file(STRINGS found_seeds.txt found REGEX "^-")

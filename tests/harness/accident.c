@@ -261,10 +261,22 @@ bool accidents_tick(struct cluster *c, int64_t step_us)
     return a->recovers;
 }
 
+/* A resync that is overtaken by the topic's deletion leaves its replicas with different ends. */
+static bool has_retained_topic(const struct view *v)
+{
+    for (size_t i = 0; i < v->topics_all_n; i++)
+        if (view_topic_at(v, i)->is_retained)
+            return true;
+    return false;
+}
+
 /* 66: only a disk that was put back makes a leader outdated. */
 void accidents_check(struct cluster *c, struct sim_node *n)
 {
-    if (n->broker->metrics.outdated_leaders && !c->result->snapshots)
+    uint64_t outdated = n->broker->metrics.outdated_leaders;
+    bool has_risen = outdated > n->outdated_leaders;
+    n->outdated_leaders = outdated;
+    if (has_risen && !c->result->snapshots && !has_retained_topic(n->broker->view))
         cluster_violation(c, "node %d is called outdated, although no disk was put back",
                           n->at + 1);
     if (c->losses && c->losses->made)

@@ -301,6 +301,7 @@ void node_kill(struct cluster *c, struct sim_node *n, bool power)
     net_node_gone(c, n);
     sim_gateway_killed(c, n);
     workloads_killed(c, n);
+    c->stepping = n->at;
     broker_free(n->broker);
     n->broker = NULL;
     effects_free(&n->fx);

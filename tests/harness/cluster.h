@@ -54,7 +54,8 @@ struct cluster_result {
     char what[400];
     char report[2048]; /* lines from the workloads */
     uint64_t hash;
-    uint64_t call_kinds; /* a bit for each peer_call_kind that was sent to another node */
+    uint32_t effective_modes; /* workload_took_effect */
+    uint64_t call_kinds;      /* a bit for each peer_call_kind that was sent to another node */
     uint64_t acked, read, elections, controllers, crashes, power_cuts, cuts, stalls, wipes, revokes,
         jumps;
     uint64_t truncations, commits, starts;  /* starts: log starts heard that were higher ones */

@@ -98,7 +98,9 @@ static void answer(struct cluster *c, struct sim_node *n, struct member_effect *
         if (a->kind == ASK_SCHEMA)
             schemas_hear(c, a->node, a->result);
         else if (a->result->code)
-            cluster_trace(c, "a request fails: %s %s", a->result->reason, a->result->message);
+            cluster_trace(c, "a request fails: %s %s", a->result->reason,
+                          a->result->violations.n ? a->result->violations.item[0].detail
+                                                  : a->result->message);
         ask_free(a);
         return;
     }
@@ -356,8 +358,18 @@ static void ask(struct cluster *c, struct sim_node *n, struct request *r, enum a
     control_event(c, n, &(struct member_event){.kind = MEMBER_ON_ASK, .request = r, .to = a});
 }
 
+void control_make_root(struct request *r)
+{
+    r->principal = SLICE_LIT("admin");
+    (void)caller_enter(&r->caller, CALLER_TOKEN, r->principal);
+}
+
 void control_ask(struct cluster *c, struct sim_node *n, struct request *r, enum ask_kind kind)
 {
+    /* Under access control, the operators of the workloads have the admin token. */
+    if (kind != ASK_BROKER && r->principal.n == 0 && !caller_has_entered(&r->caller) &&
+        member_view(n->core)->access)
+        control_make_root(r);
     ask(c, n, r, kind, -1);
 }
 

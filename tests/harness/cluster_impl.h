@@ -204,8 +204,9 @@ struct sim_node {
     char token[96];                        /* with which it joins */
     int tokens;                            /* asked for; each takes the place of those before */
     uint64_t enforced;
-    uint64_t viewed; /* the last view that reached the data thread */
-    int64_t view_us; /* when the next one may come */
+    uint64_t outdated_leaders; /* its broker's metric after the last step */
+    uint64_t viewed;           /* the last view that reached the data thread */
+    int64_t view_us;           /* when the next one may come */
     int64_t tick_us;
     struct seen seen[PARTITIONS];
     struct phase phase[GROUPS];
@@ -549,6 +550,7 @@ void control_lost(struct cluster *c, struct sim_node *n); /* the node's memory h
 void control_event(struct cluster *c, struct sim_node *n, const struct member_event *ev);
 void control_restore(struct cluster *c, struct sim_node *n); /* its image */
 void control_ask(struct cluster *c, struct sim_node *n, struct request *r, enum ask_kind kind);
+void control_make_root(struct request *r); /* its caller has the admin token */
 void control_register(struct cluster *c, struct sim_node *n, struct request *r, int registrar);
 void control_call(struct cluster *c, struct sim_node *n, struct request *r, int gateway_call);
 void control_result(struct cluster *c, struct sim_node *n, struct ask *a);

@@ -1,14 +1,15 @@
 /* Plays histories of the simulated cluster.
  *
  *   cluster_sim [--seed FIRST] [--count N] [--plant NUMBER] [--nodes N] [--trace] [--twice]
- *               [--mix] [--all-calls] [MODE...]
+ *               [--mix] [--all-calls] [--all-pairs] [MODE...]
  *
  * With --mix, each seed chooses its own clients and further features.
  * A history that breaks a rule or crashes is named with the command that plays it again; exit
  * status 1. With --plant one of the bugs of `--plants` is planted, and the exit status is 0 only
  * when an invariant reports it in one of the histories: a crash does not count. --twice plays each
  * history two times and compares the hashes. With --all-calls, the histories together must send
- * every kind of peer call. */
+ * every kind of peer call. With --all-pairs, each two of MODES_OF_COPIES must take effect in one
+ * history; if N are too few for that, further seeds are played, but only those that may help. */
 #include "harness/modes.h"
 
 #include "broker/peer_call.h"
@@ -33,16 +34,20 @@ struct arguments {
     uint64_t seed, count;
     unsigned plant, nodes;
     uint32_t modes;
-    bool trace, twice, plants, quiet, mix, all_calls;
+    bool trace, twice, plants, quiet, mix, all_calls, all_pairs;
 };
 
-static uint64_t *call_kinds; /* shared with the processes of all histories */
+/* Shared with the processes of all histories. */
+static struct coverage {
+    uint64_t call_kinds;
+    uint32_t met[MODES]; /* the modes that took effect together with each */
+} * coverage;
 
 static int usage(const char *what)
 {
     fprintf(stderr,
             "cluster_sim: %s\nusage: cluster_sim [--seed N] [--count N] [--plant N] [--nodes N] "
-            "[--trace] [--twice] [--mix] [--all-calls] [--plants] [--quiet]",
+            "[--trace] [--twice] [--mix] [--all-calls] [--all-pairs] [--plants] [--quiet]",
             what);
     for (int i = 0; i < MODES; i++)
         fprintf(stderr, " [%s]", mode_option(i));
@@ -68,9 +73,10 @@ static bool read_arguments(int argc, char **argv, struct arguments *a)
         struct {
             const char *name;
             bool *to;
-        } flags[] = {{"--trace", &a->trace},   {"--twice", &a->twice},
-                     {"--plants", &a->plants}, {"--quiet", &a->quiet},
-                     {"--mix", &a->mix},       {"--all-calls", &a->all_calls}};
+        } flags[] = {
+            {"--trace", &a->trace},        {"--twice", &a->twice}, {"--plants", &a->plants},
+            {"--quiet", &a->quiet},        {"--mix", &a->mix},     {"--all-calls", &a->all_calls},
+            {"--all-pairs", &a->all_pairs}};
         uint32_t mode = 0;
         for (int k = 0; k < MODES; k++)
             mode |= strcmp(argv[i], mode_option(k)) ? 0 : 1u << k;
@@ -161,7 +167,9 @@ static enum outcome play_apart(const struct arguments *a, uint64_t seed)
     pid_t pid = fork();
     if (pid == 0) {
         struct cluster_result r = play(a, seed);
-        *call_kinds |= r.call_kinds;
+        coverage->call_kinds |= r.call_kinds;
+        for (int i = 0; i < MODES; i++)
+            coverage->met[i] |= r.effective_modes >> i & 1 ? r.effective_modes : 0;
         if (r.violated && a->plant && a->quiet)
             printf("plant %u: %s\n", a->plant, r.what);
         else if (r.violated || !a->quiet)
@@ -212,12 +220,50 @@ static bool has_sent_all_calls(void)
     bool all = true;
     for (int kind = PEER_CALL_NONE + 1; kind < PEER_CALL_KINDS; kind++) {
         /* No workload erases attachments. */
-        if (*call_kinds >> kind & 1 || kind == PEER_CALL_OBJECT_LOCATE)
+        if (coverage->call_kinds >> kind & 1 || kind == PEER_CALL_OBJECT_LOCATE)
             continue;
         printf("no history sends peer call %d (enum peer_call_kind) to another node\n", kind);
         all = false;
     }
     return all;
+}
+
+/* Counts the pairs among these modes that have not met, and can print them. */
+static unsigned pairs_missing(uint32_t modes, bool prints)
+{
+    unsigned missing = 0;
+    for (int i = 0; i < MODES; i++) {
+        for (int k = 0; k < i; k++) {
+            uint32_t pair = 1U << i | 1U << k;
+            if ((modes & MODES_OF_COPIES & pair) != pair || coverage->met[i] >> k & 1)
+                continue;
+            missing++;
+            if (prints)
+                printf("%s and %s never take effect together\n", mode_option(k), mode_option(i));
+        }
+    }
+    return missing;
+}
+
+static int play_all(const struct arguments *a)
+{
+    enum { PAIR_SEEDS_MAX = 300 };
+    uint64_t end = a->seed + a->count, played = 0, found = 0;
+    for (uint64_t seed = a->seed; seed < end + (a->all_pairs ? PAIR_SEEDS_MAX : 0); seed++) {
+        struct arguments one = *a;
+        if (a->mix)
+            one.modes = modes_mix(a->modes, seed);
+        if (seed >= end && (found > 0 || pairs_missing(one.modes, false) == 0))
+            continue;
+        played++;
+        if (play_apart(&one, seed) == HOLDS)
+            continue;
+        found++;
+        tell_again(&one, seed);
+    }
+    printf("%" PRIu64 " histories, %" PRIu64 " of them break a rule\n", played, found);
+    return found > 0 || (a->all_calls && !has_sent_all_calls()) ||
+           (a->all_pairs && pairs_missing(MODES_OF_COPIES, true) > 0);
 }
 
 /* A history is one short-lived thread that allocates a lot. */
@@ -233,7 +279,6 @@ static void tune_libraries(void)
 int main(int argc, char **argv)
 {
     struct arguments a = {.seed = 1, .count = 1};
-    uint64_t found = 0;
     if (!read_arguments(argc, argv, &a))
         return usage("invalid arguments");
     if (a.plants) {
@@ -243,21 +288,9 @@ int main(int argc, char **argv)
         return 0;
     }
     tune_libraries();
-    call_kinds =
-        mmap(NULL, sizeof *call_kinds, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
-    if (call_kinds == MAP_FAILED)
+    coverage =
+        mmap(NULL, sizeof *coverage, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
+    if (coverage == MAP_FAILED)
         return usage("out of memory");
-    if (a.plant)
-        return find_plant(&a);
-    for (uint64_t seed = a.seed; seed < a.seed + a.count; seed++) {
-        struct arguments one = a;
-        if (a.mix)
-            one.modes = modes_mix(a.modes, seed);
-        if (play_apart(&one, seed) == HOLDS)
-            continue;
-        found++;
-        tell_again(&one, seed);
-    }
-    printf("%" PRIu64 " histories, %" PRIu64 " of them break a rule\n", a.count, found);
-    return found > 0 || (a.all_calls && !has_sent_all_calls());
+    return a.plant ? find_plant(&a) : play_all(&a);
 }

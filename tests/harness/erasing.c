@@ -271,6 +271,8 @@ static void erasing_close(struct cluster *c)
                     "unclean elections %u",
                     erasing->persons_n - ERASING_ACTIVE, erased, erasing->records_n, erasing->scans,
                     erasing->moved, erasing->elections);
+    if (erased > 0)
+        workload_took_effect(c, MODE_erase);
     for (int at = 0; at < ERASING_PLACES; at++) {
         for (int i = 0; i < ERASING_WRITERS; i++)
             bytes_free(&erasing->place[at].writer[i].w.batch);
@@ -286,7 +288,8 @@ static void erasing_close(struct cluster *c)
 const struct workload workload_erase = {
     .option = "--erase",
     .plants = erasing_plants,
-    .excludes = MODE_BIT(link) | MODE_BIT(standby),
+    .excludes = MODE_BIT(link),
+    .in_pair = &workload_erase_in_pair,
     .open = erasing_open,
     .configure = erasing_configure,
     .documents = erasing_documents,

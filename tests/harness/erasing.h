@@ -125,5 +125,6 @@ void erasing_check_end(struct cluster *c);
 
 int erasing_find_leader(struct cluster *c, int place); /* by some node's view; -1: none */
 void erasing_operator_tick(struct cluster *c);
+void erasing_confirm_for_tracers(struct cluster *c, const struct view *v); /* needs a controller */
 
 #endif

@@ -193,7 +193,7 @@ static void search_last(struct cluster *c, const struct view_erasure *e)
     control_ask(c, &c->node[c->leader], r, ASK_UNHEARD);
 }
 
-static void confirm_for_tracers(struct cluster *c, const struct view *v)
+void erasing_confirm_for_tracers(struct cluster *c, const struct view *v)
 {
     for (int32_t node = 1; node <= c->nodes; node++) {
         for (enum erasure_part part = ERASURE_LEDGER; part < ERASURE_PARTS; part++) {
@@ -224,7 +224,7 @@ static void erase_persons(struct cluster *c)
     for (size_t i = 0; (e = view_pending_erasure(v, i)); i++)
         if (view_erasure_state(v, e) == ERASURE_CHECKING && !e->is_checked)
             search_last(c, e);
-    confirm_for_tracers(c, v);
+    erasing_confirm_for_tracers(c, v);
     view_unref(v);
 }
 

@@ -4,6 +4,7 @@
 #include "events/loop/loop.h"
 #include "events/read/topic.h"
 #include "harness/cluster_plant.h"
+#include "harness/guest.h"
 #include "harness/tagged.h"
 #include "kafka/clearance.h"
 
@@ -100,8 +101,7 @@ static void change_sometimes(struct cluster *c)
         return;
     masks->change_us = c->now_us + cluster_between(c, 100000, 900000);
     struct request *r = next_change(c);
-    r->principal = SLICE_LIT("admin");
-    (void)caller_enter(&r->caller, CALLER_TOKEN, r->principal);
+    control_make_root(r);
     control_ask(c, &c->node[c->leader], r, ASK_UNHEARD);
 }
 
@@ -207,10 +207,7 @@ static void open_masks(struct cluster *c)
 
 static const char *masks_documents(struct cluster *c)
 {
-    return quoted(c,
-                  "[%s,{'kind':'Grant','name':'all','principals':['anonymous','alice'],'role':"
-                  "'administrator'}]",
-                  tagged_documents(c, &masks->log, NULL, ""));
+    return quoted(c, "[%s," ACCESS_FOR_ALL "]", tagged_documents(c, &masks->log, NULL, ""));
 }
 
 static void tick_masks(struct cluster *c)
@@ -238,6 +235,8 @@ static bool masks_are_done(struct cluster *c, char *why, size_t size)
 static void close_masks(struct cluster *c)
 {
     workload_report(c, "records read: masked %u, real %u", masks->masked, masks->real);
+    if (masks->masked > 0)
+        workload_took_effect(c, MODE_masks);
     sim_http_free(&masks->sender);
     for (int i = 0; i < READER_KINDS; i++)
         sim_http_free(&masks->reader[i].http);
@@ -248,7 +247,8 @@ static void close_masks(struct cluster *c)
 const struct workload workload_masks = {
     .option = "--masks",
     .plants = mask_plants,
-    .excludes = (MODE_BIT(masks) - 1) & ~MODE_BIT(tier), /* it turns access control on */
+    .excludes = MODE_BIT(link),
+    .in_pair = &workload_masks_in_pair,
     .open = open_masks,
     .documents = masks_documents,
     .topic = "people",

@@ -5,6 +5,7 @@
 #include "harness/damage.h"
 #include "harness/erasing.h"
 #include "harness/exact_plant.h"
+#include "harness/sites.h"
 #include "harness/table_plant.h"
 #include "harness/tiered_plant.h"
 #include "harness/workload.h"
@@ -16,7 +17,8 @@ enum {
     WITHOUT_MAIN_ONE_IN = 3,
     AMONG_OTHERS_ONE_IN = 2,
     BESIDE_MAIN_ONE_IN = 8,
-    TIER_ONE_IN = 5,
+    COPIES_ONE_IN = 3,
+    STANDBY_ONE_IN = 4, /* it displaces the clients of the other workloads */
 };
 
 const char *mode_option(int mode)
@@ -31,7 +33,8 @@ const char *mode_option(int mode)
 
 uint32_t modes_complete(uint32_t modes)
 {
-    return !(modes & ANY_WORKLOAD) || modes & (MODE_BIT(ladder) | MODE_BIT(illness))
+    return !(modes & ANY_WORKLOAD & ~MODE_BIT(access)) ||
+                   modes & (MODE_BIT(ladder) | MODE_BIT(illness))
                ? modes | MODE_BIT(basic)
                : modes;
 }
@@ -42,7 +45,8 @@ bool modes_go_together(uint32_t modes)
     for (int i = 0; i < WORKLOADS; i++)
         if (modes & 1u << i && modes & workloads[i]->excludes)
             return false;
-    if (modes & MODE_BIT(losses) && (modes & ANY_WORKLOAD & ~MODE_BIT(tier)) != MODE_BIT(losses))
+    if (modes & MODE_BIT(losses) &&
+        (modes & ANY_WORKLOAD & ~(MODE_BIT(tier) | MODE_BIT(access))) != MODE_BIT(losses))
         return false;
     /* The checks of damage remember the bytes of a disk, which accidents replace. */
     if (modes & MODE_BIT(damage) && modes & (MODE_BIT(snapshots) | MODE_BIT(losses)))
@@ -73,14 +77,13 @@ uint32_t modes_mix(uint32_t modes, uint64_t seed)
                                     MODE_ladder, MODE_ladder, MODE_losses,  MODE_basic};
     bool has_main = choose(seed, "main", WITHOUT_MAIN_ONE_IN) != 0;
     int drawn = main_mode[choose(seed, "clients", sizeof main_mode / sizeof *main_mode)];
+    for (int i = 0; i < WORKLOADS; i++)
+        if (MODES_OF_COPIES & 1u << i)
+            modes = perhaps_add(modes, seed, i, i == MODE_standby ? STANDBY_ONE_IN : COPIES_ONE_IN);
     if (has_main)
         modes = modes_complete(perhaps_add(modes, seed, drawn, 1));
-    for (int i = MODE_losses + 1; i < WORKLOADS; i++)
-        if (i != MODE_tier && i != MODE_link && i != MODE_standby && i != MODE_masks &&
-            i != MODE_erase && i != MODE_illness && i != MODE_power)
-            modes =
-                perhaps_add(modes, seed, i, has_main ? BESIDE_MAIN_ONE_IN : AMONG_OTHERS_ONE_IN);
-    modes = perhaps_add(modes, seed, MODE_tier, TIER_ONE_IN);
+    for (int i = MODE_losses + 1; i < MODE_link; i++)
+        modes = perhaps_add(modes, seed, i, has_main ? BESIDE_MAIN_ONE_IN : AMONG_OTHERS_ONE_IN);
     modes = perhaps_add(modes, seed, MODE_schemas, 4);
     modes = perhaps_add(modes, seed, MODE_damage, 3);
     if (!(modes & MODE_BIT(losses)))
@@ -104,6 +107,9 @@ static uint32_t modes_of_plant(unsigned number)
         {PLANT_NO_ABORTED_LIST, PLANT_NOT_ALIGNED, MODE_BIT(exact)},
         {PLANT_NOT_ALIGNED, PLANT_TIER_END, MODE_BIT(losses)},
         {PLANT_ERASE_REPAIR_UNFILTERED, PLANT_ERASE_OTHERS, MODE_BIT(damage)},
+        {PLANT_TIERED_BATCH_SKIPPED, PLANT_TIERED_BATCH_SKIPPED + 1, MODE_BIT(tier)},
+        {PLANT_ERASED_RECORDS_STAY, PLANT_ERASED_RECORDS_STAY + 1, MODE_BIT(erase)},
+        {PLANT_STANDBY_DOES_NOT_MASK, PLANT_STANDBY_DOES_NOT_MASK + 1, MODE_BIT(masks)},
     };
     for (size_t i = 0; i < sizeof range / sizeof *range; i++)
         if (number >= range[i].first && number < range[i].end)

@@ -1,5 +1,6 @@
 /* The workload --standby, and the faults that only a pair of sites has. */
 #include "harness/sites.h"
+#include "harness/modes.h"
 #include "harness/sim_gateway.h"
 #include "harness/workload.h"
 
@@ -109,6 +110,7 @@ static void site_tick(struct cluster *c)
     if (!c->ending && sites_one_in(c, 500))
         hasten_rewrite(c);
     sites_play_operator(c);
+    sites_play_reader(c);
 }
 
 static void pair_tick(struct cluster *c)
@@ -161,7 +163,6 @@ static void pair_open(struct cluster *c)
     struct cluster_options second = *o;
     second.seed = cluster_random(c, 0);
     second.nodes = sizes[cluster_random(c, sizeof sizes / sizeof *sizes)];
-    second.modes &= ~MODE_BIT(standby);
     sites = MEM_NEW(struct sites);
     arena_init(&sites->arena, 0);
     map_init(&sites->producer_ids, 0);
@@ -189,7 +190,9 @@ static bool pair_is_done(struct cluster *c, char *why, size_t size)
     }
     if (sites->final_term == 0)
         sites->final_term = sites->newest_term + 1;
-    return sites->newest_term >= sites->final_term;
+    if (!sites_have_read_all())
+        (void)snprintf(why, size, "the readers do not reach the ends of the logs");
+    return sites->newest_term >= sites->final_term && sites_have_read_all();
 }
 
 static void pair_close(struct cluster *c)
@@ -207,7 +210,7 @@ static void pair_close(struct cluster *c)
 const struct workload workload_standby = {
     .option = "--standby",
     .plants = sites_plants,
-    .excludes = ~(MODE_BIT(standby) | MODE_BIT(schemas)),
+    .excludes = ~(MODES_OF_COPIES | MODE_BIT(schemas)),
     .open = pair_open,
     .configure = site_configure,
     .tick = pair_tick,

@@ -18,9 +18,12 @@ enum {
     SITES_TRANSACTORS = 2,
     SITES_GROUPS = 2,
     SITES_HELD_MAX = 32,
+    SITES_READ_PLACES = 3,
+    SITES_READ_MOST_BYTES = 6000,
 };
 
-#define SITES_QUEUE "workers"
+#define SITES_QUEUE  "workers"
+#define SITES_SECRET "<secret>" /* with --masks, in each value of the first topic */
 
 /* The partitions that clients use. Groups read the first two, and transactions write to the first
  * four. */
@@ -39,6 +42,8 @@ extern const struct site_address {
     const char *topic;
     int32_t partition;
 } site_places[SITE_PLACES];
+/* Those that are read from any offset, tiered and erased. */
+extern const enum site_place site_read_places[SITES_READ_PLACES];
 
 /* ---- All histories of a partition, which form a tree ---- */
 
@@ -49,6 +54,7 @@ struct site_append {
     int32_t epoch;
     int64_t first, end, term;
     uint64_t catalogue_version;
+    bool is_masked; /* in that version. No operator removes a mask. */
 };
 
 /* An offset that has been below a high watermark. */
@@ -57,14 +63,21 @@ struct site_entry {
     struct site_entry *sibling; /* at the same offset in another history */
     struct site_entry *repeats; /* with the same tag in another history */
     const struct site_append *append;
-    int64_t offset, producer_id;
+    int64_t offset, producer_id, time_ms;
     uint64_t digest; /* of its batch */
     int32_t tag;     /* 0: no record of a client */
     bool is_marker, commits;
     bool is_superseded; /* by a later record of its key, in any history */
     bool is_consumed, is_aborted;
     uint64_t rejected_terms; /* a bit for each in which the worker has rejected it */
+    unsigned erasure;        /* the request that names it, which may have failed; 0: none */
+    int64_t erased[SITES];   /* the sequence of the first step with it at each site; 0: none */
 };
+
+static inline bool site_entry_is_erased(const struct site_entry *e)
+{
+    return e->erased[0] || e->erased[1];
+}
 
 struct site_replica {
     uint64_t life;
@@ -148,6 +161,17 @@ struct site_worker {
     int held_n;
 };
 
+struct site_reader {
+    struct line line; /* the first member */
+    bool reads_all;
+    int place; /* in site_read_places; after the last when it has read all */
+    int64_t offset;
+    /* As they were when it sent the request. */
+    int node;
+    const struct site_log *log;
+    int64_t local_start, known_erasure;
+};
+
 /* ---- The pair ---- */
 
 struct site {
@@ -156,9 +180,11 @@ struct site {
     int64_t led_term;          /* the last in which it was the primary; -1: none */
     int64_t dead_until_us, wan_until_us;
     int64_t changed_us;          /* of the status */
+    int64_t originated_us;       /* the last commit at which it could write */
     int64_t link_us, command_us; /* the operator waits until then */
     uint64_t saved_version;      /* of the status whose surplus is saved; 0: none */
     int64_t saved_ms;
+    struct site_reader reader;
 };
 
 extern struct sites {
@@ -183,10 +209,15 @@ extern struct sites {
     struct site_consumer consumer[SITES_GROUPS];
     struct site_worker worker;
     struct site_client trimmer;
-    unsigned switchovers, failovers, resyncs, saved;
+    unsigned switchovers, failovers, resyncs, saved, erasures;
 } * sites;
 
 extern const struct cluster_plant sites_plants[];
+enum sites_copies_plant {
+    PLANT_TIERED_BATCH_SKIPPED = 1710,
+    PLANT_ERASED_RECORDS_STAY,
+    PLANT_STANDBY_DOES_NOT_MASK,
+};
 
 static inline bool sites_one_in(struct cluster *c, uint64_t n)
 {
@@ -223,8 +254,13 @@ int site_leader(struct cluster *c, enum site_place place); /* by some node's vie
 
 struct site_log *site_log_of(const struct view_topic *t, int32_t partition);
 struct site_entry *site_entry_at(const struct site_log *log, int64_t offset, int32_t epoch);
+/* An empty batch in a response may lack its epoch, and then stands for any history's gap. */
+struct site_entry *site_entry_in(const struct site_log *log, const struct wire_batch *b,
+                                 int64_t offset);
 struct site_entry *site_entry_before(const struct partition *p, int64_t offset);
+int32_t site_tag_in(const struct wire_record *r); /* 0: it has none */
 void site_violation(struct cluster *c, const struct partition *p, int64_t offset, const char *what);
+void sites_note_tiered_start(const struct cluster *c);
 void sites_check_logs(struct cluster *c, struct sim_node *n);
 
 /* ---- sites_end.c ---- */
@@ -240,6 +276,9 @@ void sites_open_consumers(void);
 void sites_play_consumers(void);
 bool sites_set_up(struct cluster *c); /* returns true when clients can start */
 void sites_play_operator(struct cluster *c);
+void sites_submit(struct cluster *c, struct request *r); /* takes it, and accepts loses-records */
+void sites_play_reader(struct cluster *c);
+bool sites_have_read_all(void);
 /* What some node reports about the link, with this code or (NULL) any; or NULL. */
 const char *site_problem(struct cluster *c, const char *code);
 

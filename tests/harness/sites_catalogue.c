@@ -12,12 +12,16 @@ static bool find_row(void *arg, struct row *r)
 {
     struct row_search *s = arg;
     struct row found = *r;
-    if (rows_get(&s->other->rows, &found, s->arena) && rows_are_equal(r, &found))
-        return true;
     struct slice name = SLICE_LIT(""); /* the first text */
     for (unsigned i = r->table->cells_n; i-- > 0;)
         if (r->table->column[i].type == 't')
             name = r->cell[i].b;
+    struct slice rest = name;
+    /* Each site stores a sequence or a version of its own in these. */
+    bool has_local_parts = slice_take(&rest, "erasure/") || slice_eq_str(name, "access");
+    if (rows_get(&s->other->rows, &found, s->arena) &&
+        (has_local_parts || rows_are_equal(r, &found)))
+        return true;
     s->missing = arena_printf(s->arena, "the catalogues differ in the row %.*s of %s",
                               SLICE_FMT(name), r->table->name);
     return false;

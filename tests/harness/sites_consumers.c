@@ -24,7 +24,7 @@ static struct site_entry *entry_in(struct cluster *c, enum site_place place, str
     struct wire_batch b;
     for (; wire_batch_parse(batches, &b, NULL) == 0; batches = slice_from(batches, b.bytes.n))
         if (offset >= b.base_offset && offset <= wire_batch_last_offset(&b))
-            return site_entry_at(log, offset, b.partition_leader_epoch);
+            return site_entry_in(log, &b, offset);
     return NULL;
 }
 
@@ -49,12 +49,20 @@ static bool on_records(struct cluster *c, struct site_consumer *k,
                        const struct wire_fetch_response *r)
 {
     const struct wire_fetch_response_partition *p = r->responses[0].partitions;
-    for (struct site_entry *e; !p->error_code && (e = entry_in(c, k->place, p->records, k->offset));
-         k->offset++) {
-        e->is_consumed = true;
-        k->epoch = k->place == PLACE_FIRST ? e->append->epoch : -1;
-        k->step = CONSUMER_COMMITS;
-        c->result->read++;
+    const struct site_log *log =
+        site_log_of(site_topic(c, k->place), site_places[k->place].partition);
+    struct wire_batch b;
+    for (struct slice rest = p->records; !p->error_code && wire_batch_parse(rest, &b, NULL) == 0;
+         rest = slice_from(rest, b.bytes.n)) {
+        for (k->offset = max_i64(k->offset, b.base_offset); k->offset <= wire_batch_last_offset(&b);
+             k->offset++) {
+            struct site_entry *e = site_entry_in(log, &b, k->offset);
+            if (e)
+                e->is_consumed = true;
+            k->epoch = k->place == PLACE_FIRST ? b.partition_leader_epoch : -1;
+            k->step = CONSUMER_COMMITS;
+            c->result->read++;
+        }
     }
     return k->step == CONSUMER_COMMITS || (!p->error_code && k->client.term == sites->newest_term);
 }

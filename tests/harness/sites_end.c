@@ -33,7 +33,7 @@ static const char *replica_left_over(const struct partition *p, const struct par
     if (site_entry_before(p, end) != site_entry_before(leader, end) &&
         plog_start_offset(p->log) < end && plog_start_offset(leader->log) < end)
         return "has another history";
-    if (plog_start_offset(p->log) < plog_start_offset(leader->log) && !p->topic->view->internal)
+    if (partition_start(p) < partition_start(leader) && !p->topic->view->internal)
         return "has deleted records";
     return partition_stable_offset(p) < end ? "has an open transaction" : NULL;
 }
@@ -79,7 +79,8 @@ static const char *unconsumed(struct cluster *c, enum site_place place)
     const struct site_address *at = &site_places[place];
     for (const struct site_entry *e = final_entry(site_topic(c, place), at->partition); e;
          e = e->parent)
-        if (e->tag && !e->is_consumed && !is_dead_letter(c, e->tag) && !may_lack_letter(e))
+        if (e->tag && !e->is_consumed && !e->erasure && !is_dead_letter(c, e->tag) &&
+            !may_lack_letter(e))
             return arena_printf(&c->arena, "offset %" PRId64 " of %s/%d is not consumed", e->offset,
                                 at->topic, at->partition);
     return NULL;
@@ -100,7 +101,8 @@ const char *sites_left_over(void)
     for (int i = 0; i < SITE_PLACES + SITES_TRANSACTORS; i++)
         if (!sites->producer[i].is_done)
             return arena_printf(&c->arena, "producer %d makes no progress", i);
-    for (size_t i = 0; !left && i < SITES * v->topics_all_n; i++)
+    /* The log of groups sorts first, but waits for all others. */
+    for (size_t i = SITES * v->topics_all_n; !left && i-- > 0;)
         if (!view_topic_at(v, i / SITES)->is_retained)
             left = topic_left_over(i % SITES ? c->other : c, view_topic_at(v, i / SITES));
     for (size_t i = 0; !left && i < sizeof consumed / sizeof *consumed; i++)
@@ -138,7 +140,7 @@ static void check_history(struct cluster *c, const struct partition *p, struct s
         r->is_kept = true;
         if (e->is_marker)
             map_put(&markers, producer, e);
-        if (!r->transaction || e->offset < plog_start_offset(p->log))
+        if (!r->transaction || e->offset < partition_start(p))
             continue;
         const struct site_entry *marker = map_get(&markers, producer);
         const char *wrong = marker ? wrong_outcome(r->transaction, marker) : NULL;
@@ -164,7 +166,8 @@ static void check_absent(struct final_scan *s, int64_t end)
     for (; s->next < end; s->next++) {
         const struct site_entry *e = s->history[s->next];
         const struct site_record *r = &sites->record[e->tag];
-        if (e->tag == 0 || e->is_superseded || (r->place == PLACE_COMPACTED && e->is_aborted))
+        if (e->tag == 0 || e->is_superseded || site_entry_is_erased(e) ||
+            (r->place == PLACE_COMPACTED && e->is_aborted))
             continue;
         if (!r->is_tombstone || s->has_value[r->key])
             site_violation(s->cluster, s->partition, s->next,
@@ -190,7 +193,10 @@ static bool check_present(void *arg, int64_t offset, struct slice bytes)
         s->next++;
         if (e->append->epoch != b.partition_leader_epoch)
             site_violation(s->cluster, s->partition, e->offset, "the primary has another record");
-        if (r->transaction &&
+        if (site_entry_is_erased(e)) /* 172 */
+            site_violation(s->cluster, s->partition, e->offset, "an erased record is in the log");
+        /* Compaction clears the flag of a committed batch, and readers then ignore the list. */
+        if (r->transaction && b.attributes & WIRE_BATCH_TRANSACTIONAL &&
             partition_is_aborted(s->partition, e->producer_id, e->offset) != e->is_aborted)
             site_violation(s->cluster, s->partition, e->offset,
                            "readers are told another outcome than the transaction's marker");
@@ -220,11 +226,11 @@ static void check_partition(const struct view_topic *t, int32_t partition)
     mem_free(history);
 }
 
-/* Deleted records need not be kept. */
+/* Deleted and erased records need not be kept. */
 static bool is_owed(const struct site_record *r)
 {
     const struct view_topic *trimmed = site_topic(sites_primary(), PLACE_TRIMMED);
-    return r->is_acknowledged && r->place != PLACE_RECREATED &&
+    return r->is_acknowledged && r->place != PLACE_RECREATED && !r->entries->erasure &&
            (r->place != PLACE_TRIMMED || r->entries->offset >= site_log_of(trimmed, 0)->start);
 }
 

@@ -2,9 +2,13 @@
  * the partition's histories, and every log must be a path in that tree. */
 #include "harness/sites.h"
 
+#include "broker/partitions/tier/state.h"
 #include "catalogue/links/links.h"
+#include "catalogue/masks/view_personal.h"
 
 #include <inttypes.h>
+
+enum { LATE_MANIFEST_US = 5000000 };
 
 struct site_log *site_log_of(const struct view_topic *t, int32_t partition)
 {
@@ -32,6 +36,17 @@ struct site_entry *site_entry_at(const struct site_log *log, int64_t offset, int
 {
     struct site_entry *e = newest_up_to(log, offset, epoch);
     return e && e->append->epoch == epoch ? e : NULL;
+}
+
+struct site_entry *site_entry_in(const struct site_log *log, const struct wire_batch *b,
+                                 int64_t offset)
+{
+    if (b->records_count > 0 || b->partition_leader_epoch >= 0)
+        return site_entry_at(log, offset, b->partition_leader_epoch);
+    struct site_entry *e = (size_t)offset < log->n ? log->at[offset] : NULL;
+    while (e && e->sibling && e->tag && !e->erasure)
+        e = e->sibling;
+    return e;
 }
 
 /* The log does not know the epochs below its start. */
@@ -64,15 +79,20 @@ static void fail_at(const struct site_scan *s, int64_t offset, const char *what)
 /* ---- New entries ---- */
 
 /* The tag is in a header, so that tombstones have one too. */
-static int32_t tag_of(const struct site_scan *s, const struct wire_batch *b,
-                      const struct wire_record *r)
+int32_t site_tag_in(const struct wire_record *r)
 {
-    if (s->partition->topic->view->internal || b->attributes & WIRE_BATCH_CONTROL)
-        return 0;
     for (struct slice rest = r->headers; rest.n > 0; rest = slice_from(rest, 1))
         if (slice_take(&rest, "tag#"))
             return (int32_t)slice_take_int(&rest, SITES_TAGS_MAX - 1);
     return 0;
+}
+
+static int32_t tag_of(const struct site_scan *s, const struct wire_batch *b,
+                      const struct wire_record *r)
+{
+    return s->partition->topic->view->internal || b->attributes & WIRE_BATCH_CONTROL
+               ? 0
+               : site_tag_in(r);
 }
 
 static void add_record(const struct site_scan *s, struct site_entry *e)
@@ -132,19 +152,21 @@ static void add_batch(const struct site_scan *s, const struct wire_batch *b, uin
     wire_record_iter_init(&it, b->records, b, false);
     while (wire_record_next(&it, &r, NULL) == 1) {
         e[r.offset_delta].tag = tag_of(s, b, &r);
+        e[r.offset_delta].time_ms = wire_record_timestamp(b, &r);
         add_record(s, &e[r.offset_delta]);
     }
 }
 
 /* ---- Copies ---- */
 
-/* Compaction removes records, and the log of groups may have a gap where it was rewritten. */
+/* Compaction and erasures remove records, and the log of groups may have a gap where it was
+ * rewritten. */
 static bool is_remainder(const struct site_scan *s, const struct wire_batch *b)
 {
     const struct view_topic *t = s->partition->topic->view;
     struct wire_record_iter it;
     struct wire_record r;
-    if (t->internal || !(t->compaction.on || t->is_retained))
+    if (t->internal || !(t->compaction.on || t->is_retained || sites->erasures))
         return t->internal && b->records_count == 0;
     wire_record_iter_init(&it, b->records, b, false);
     while (wire_record_next(&it, &r, NULL) == 1) {
@@ -192,14 +214,15 @@ static bool check_batch(void *arg, int64_t offset, struct slice bytes)
 static void note_append(const struct site_scan *s, const struct view *v, int64_t end)
 {
     struct site_append *a = arena_alloc(&sites->arena, sizeof *a);
-    *a = (struct site_append){.earlier = s->log->appends,
-                              .site = s->cluster->site,
-                              .epoch = plog_epoch_at(s->partition->log, end - 1),
-                              .first = s->replica->end,
-                              .end = end,
-                              .term = site_originates(&v->site) ? v->site.status.term
-                                                                : s->replica->term,
-                              .catalogue_version = v->version};
+    *a = (struct site_append){
+        .earlier = s->log->appends,
+        .site = s->cluster->site,
+        .epoch = plog_epoch_at(s->partition->log, end - 1),
+        .first = s->replica->end,
+        .end = end,
+        .term = site_originates(&v->site) ? v->site.status.term : s->replica->term,
+        .catalogue_version = v->version,
+        .is_masked = v->access && view_mask_origin(v, s->partition->topic->view)};
     s->log->appends = a;
     for (const struct site_append *old = a->earlier; old; old = old->earlier) {
         if (old->epoch != a->epoch)
@@ -216,12 +239,25 @@ static void check_leader(const struct site_scan *s, const struct view *v)
     const struct site_replica *r = s->replica;
     int64_t end = plog_end_offset(p->log);
     if (site_originates(&v->site) || r->role <= SITE_DRAINING) {
-        s->log->start = max_i64(s->log->start, max_i64(p->start_wish, plog_start_wanted(p->log)));
+        if (p->tier)
+            s->log->start = max_i64(s->log->start, p->tier->start_wish);
+        if (partition_tier_row(p).version == 0)
+            s->log->start =
+                max_i64(s->log->start, max_i64(p->start_wish, plog_start_wanted(p->log)));
         if (end > r->end)
             note_append(s, v, end);
     } else if (end > r->end && !site_copies(&v->site) && r->role != SITE_STANDBY) { /* 104 */
         fail_at(s, r->end, "the log grows in a role that writes nothing");
     }
+}
+
+/* A replica can follow its leader's local start before its view has the tier's row. */
+static int64_t committed_start(const struct cluster *c, const struct partition *p)
+{
+    const struct view_topic *t = view_topic_by_id(site_view(c), &p->topic->view->id);
+    struct partition_tier row =
+        t && p->index < t->partitions_n ? view_tier(t, p->index) : (struct partition_tier){0};
+    return row.version > 0 && plog_start_offset(p->log) <= row.end ? row.start : partition_start(p);
 }
 
 static void check_replica(struct cluster *c, struct sim_node *n, const struct partition *p)
@@ -237,8 +273,8 @@ static void check_replica(struct cluster *c, struct sim_node *n, const struct pa
     r->end = plog_end_offset(p->log);
     r->role = v->site.status.role;
     r->term = v->site.status.term;
-    if (start > log->start) /* 104 */
-        fail_at(&s, start, "records are deleted that no primary has deleted");
+    if (committed_start(c, p) > log->start) /* 104 */
+        fail_at(&s, committed_start(c, p), "records are deleted that no primary has deleted");
     if (r->checked > p->high_watermark || r->checked < start) {
         r->checked = max_i64(start, min_i64(r->checked, p->high_watermark));
         r->last = NULL;
@@ -246,6 +282,20 @@ static void check_replica(struct cluster *c, struct sim_node *n, const struct pa
     if (r->checked < p->high_watermark &&
         plog_scan(n->broker->store, p->log, r->checked, check_batch, &s, NULL))
         fail_at(&s, r->checked, "the log cannot be read");
+}
+
+/* A primary moves the start of a tiered log in its catalogue. The manifest that it has prepared may
+ * be committed after it has lost the role. */
+void sites_note_tiered_start(const struct cluster *c)
+{
+    const struct view_topic *t = site_topic(c, PLACE_TRIMMED);
+    struct site *s = &sites->site[c->site];
+    if (site_originates(&site_view(c)->site) || s->status.role <= SITE_DRAINING)
+        s->originated_us = c->now_us;
+    if (!t || view_tier(t, 0).version == 0 || c->now_us > s->originated_us + LATE_MANIFEST_US)
+        return;
+    struct site_log *log = site_log_of(t, 0);
+    log->start = max_i64(log->start, view_tier(t, 0).start);
 }
 
 void sites_check_logs(struct cluster *c, struct sim_node *n)

@@ -4,6 +4,7 @@
 
 #include "catalogue/access/tokens.h"
 #include "catalogue/links/links.h"
+#include "catalogue/masks/view_personal.h"
 #include "catalogue/standby/site_histories.h"
 #include "mirror/report.h"
 
@@ -12,7 +13,7 @@
 
 enum { SETUP_AGAIN_US = 150000, COMMAND_AGAIN_US = 700000, FINAL_TIMEOUT_MS = 20000 };
 
-static void submit(struct cluster *c, struct request *r)
+void sites_submit(struct cluster *c, struct request *r)
 {
     static struct slice guard = {(const uint8_t *)"loses-records", sizeof "loses-records" - 1};
     struct sim_node *n = c->leader < 0 ? NULL : &c->node[c->leader];
@@ -33,32 +34,54 @@ static struct request *named_request(enum request_kind kind, const char *name)
 
 /* ---- Topics ---- */
 
+/* The first topic gets its mask at some time, and keeps it. */
+static const char *value_members(struct cluster *c, enum site_place place)
+{
+    if (place != PLACE_FIRST || !(c->options.modes & MODE_BIT(masks)))
+        return "'value':{'format':'bytes'}";
+    const struct view *v = site_view(c);
+    bool is_masked = v->access && (view_mask_origin(v, site_topic(c, place)) || sites_one_in(c, 2));
+    return quoted(c,
+                  "'value':{'format':'json','schema':{'type':'object','properties':"
+                  "{'n':{'type':'integer'},'name':{'type':'string'}}}}%s",
+                  is_masked ? ",'personal':{'mode':'mask','fields':['/name']}" : "");
+}
+
+static const char *retention_member(struct cluster *c, enum site_place place)
+{
+    if (place == PLACE_COMPACTED)
+        return "'cleanup':'compact'";
+    if (place == PLACE_TRIMMED)
+        return c->tiered ? "'bytes':6000,'local_bytes':1000" : "'bytes':6000";
+    return c->tiered ? "'local_bytes':1000" : "";
+}
+
 static const char *topic_document(struct cluster *c, enum site_place place, const char *more)
 {
     return quoted(c,
-                  "{'kind':'Topic','name':'%s','team':'ops','value':{'format':'bytes'},"
+                  "{'kind':'Topic','name':'%s','team':'ops',%s,'retention':{%s},"
                   "'replicas':3,'min_insync_replicas':2,%s}",
-                  site_places[place].topic, more);
+                  site_places[place].topic, value_members(c, place), retention_member(c, place),
+                  more);
 }
 
 static void create_topics(struct cluster *c)
 {
     const char *compaction =
-        quoted(c,
-               "'retention':{'cleanup':'compact'},'compaction':{'max_lag':'1s',"
-               "'delete_retention':'%s'},'mode':'off'",
+        quoted(c, "'compaction':{'max_lag':'1s','delete_retention':'%s'},'mode':'off'",
                sites_one_in(c, 2) ? "2s" : "1h");
     const char *documents = quoted(
         c,
         "[{'kind':'Team','name':'ops'},"
         "{'kind':'Policy','name':'grace','prefix':'p.','deletion':{'grace':'%s'}},"
         "{'kind':'Producer','name':'all','team':'ops','topics':['p.*'],'principals':['anonymous']},"
+        "{'kind':'Grant','name':'site','principals':['site'],'topics':['*'],'personal':true},"
         "%s,%s,%s,%s]",
         sites_one_in(c, 2) ? "0s" : "3s", topic_document(c, PLACE_FIRST, "'partitions':2"),
         topic_document(c, PLACE_COMPACTED, compaction),
-        topic_document(c, PLACE_TRIMMED, "'retention':{'bytes':6000},'mode':'off'"),
+        topic_document(c, PLACE_TRIMMED, "'mode':'off'"),
         topic_document(c, PLACE_QUEUE, "'queue':{'dead_letters':'keep'}"));
-    submit(c, client_documents(c, documents));
+    sites_submit(c, client_documents(c, documents));
 }
 
 /* Also at a standby, which must reject it. */
@@ -69,15 +92,15 @@ static void change_topic(struct cluster *c)
     if (place == PLACE_RECREATED && site_topic(c, place)) {
         struct request *r = named_request(REQUEST_DELETE, name);
         r->deletion.kind = DOCUMENT_TOPIC;
-        submit(c, r);
+        sites_submit(c, r);
     } else if (view_topic_kept(site_view(c), slice_str(name)) && sites_one_in(c, 2)) {
-        submit(c, named_request(REQUEST_UNDELETE, name));
+        sites_submit(c, named_request(REQUEST_UNDELETE, name));
     } else {
         int partitions =
             place == PLACE_RECREATED ? 1 : 2 + (site_topic(c, PLACE_ADDED) || sites_one_in(c, 5));
         const char *more = quoted(c, "'partitions':%d,'limits':{'record':%d}", partitions,
                                   (int)cluster_between(c, 1000, 9000));
-        submit(c, client_documents(c, quoted(c, "[%s]", topic_document(c, place, more))));
+        sites_submit(c, client_documents(c, quoted(c, "[%s]", topic_document(c, place, more))));
     }
 }
 
@@ -99,7 +122,7 @@ static void add_token(struct cluster *c)
     r->token.config =
         two_settings(r, (const char *[]){TOKEN_SET_PRINCIPAL, "site", TOKEN_SET_ROLE, "standby"});
     r->token.config_n = 2;
-    submit(c, r);
+    sites_submit(c, r);
 }
 
 static void configure_queue(struct cluster *c)
@@ -109,7 +132,7 @@ static void configure_queue(struct cluster *c)
         two_settings(r, (const char *[]){view_share_setting_name(SHARE_OFFSET_RESET), "earliest",
                                          view_share_setting_name(SHARE_LOCK_DURATION), "1500"});
     r->group.config_n = 2;
-    submit(c, r);
+    sites_submit(c, r);
 }
 
 static bool is_formed(const struct cluster *c)
@@ -149,7 +172,7 @@ static void apply_link(struct cluster *c)
                                   "[{'kind':'Link','name':'" LINK_NAME "','description':'%lld',"
                                   "'source':{'kind':'writ','tls':'off','servers':[%s]}}]",
                                   (long long)c->now_us, servers + 1);
-    submit(c, client_documents(c, document));
+    sites_submit(c, client_documents(c, document));
 }
 
 static void keep_link(struct cluster *c, struct site *s)
@@ -162,7 +185,7 @@ static void keep_link(struct cluster *c, struct site *s)
     } else if (view_link_of(site_view(c), SLICE_LIT(LINK_NAME)).secret.n == 0) {
         struct request *r = named_request(REQUEST_LINK_COMMAND, LINK_NAME);
         r->link = (struct request_link){.action = LINK_SET_SECRET, .text = SLICE_LIT(TOKEN_NAME)};
-        submit(c, r);
+        sites_submit(c, r);
     }
 }
 
@@ -192,7 +215,7 @@ static void command(struct cluster *c, struct request_site what)
     struct request *r = named_request(REQUEST_SITE_COMMAND, LINK_NAME);
     r->site = what;
     cluster_trace(c, "site: the operator asks for a %s", names[what.action]);
-    submit(c, r);
+    sites_submit(c, r);
 }
 
 /* Returns 0 while a change is pending. */

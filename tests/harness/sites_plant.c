@@ -1,6 +1,6 @@
 /* The planted bugs of --standby. */
-#include "harness/cluster.h"
 #include "harness/cluster_plant.h"
+#include "harness/sites.h"
 
 #include "broker/partitions/standby/produce_site.h"
 #include "catalogue/standby/site_histories.h"
@@ -34,6 +34,9 @@ const struct cluster_plant sites_plants[] = {
     {PLANT_CUT_TRANSACTIONS_STAY, "108", "a failover leaves transactions open"},
     {PLANT_HIGHER_TERM_IGNORED, "110", "a primary ignores a higher term"},
     {PLANT_PRODUCER_IDS_NOT_SKIPPED, "22", "a failover skips no producer IDs"},
+    {PLANT_TIERED_BATCH_SKIPPED, "171", "a read from the tier omits its first batch"},
+    {PLANT_ERASED_RECORDS_STAY, "172", "a log is rewritten with its erased records"},
+    {PLANT_STANDBY_DOES_NOT_MASK, "173", "a standby does not mask"},
     {0},
 };
 

@@ -30,9 +30,18 @@ static void make_records(struct cluster *c, struct site_producer *p)
     }
 }
 
+static struct slice value_for(const struct cluster *c, const struct site_record *r)
+{
+    static const uint8_t zeros[TRIMMED_VALUE_BYTES];
+    if (c->options.modes & MODE_BIT(masks) &&
+        strcmp(site_places[r->place].topic, site_places[PLACE_FIRST].topic) == 0)
+        return SLICE_LIT("{\"n\":1,\"name\":\"" SITES_SECRET "\"}");
+    return r->is_tombstone ? SLICE_NULL
+                           : slice_of(zeros, r->place == PLACE_TRIMMED ? sizeof zeros : 1);
+}
+
 static void build_batch(struct cluster *c, const struct site_producer *p, struct bytes *out)
 {
-    static const uint8_t value[TRIMMED_VALUE_BYTES];
     struct wire_batch_builder b;
     wire_batch_builder_init(&b, WIRE_CODEC_NONE);
     b.attributes = p->transaction ? WIRE_BATCH_TRANSACTIONAL : 0;
@@ -43,9 +52,7 @@ static void build_batch(struct cluster *c, const struct site_producer *p, struct
         const struct site_record *r = &sites->record[tag];
         struct wire_record_header h = {SLICE_LIT("h"),
                                        slice_str(arena_printf(&c->arena, "tag#%d#", tag))};
-        size_t size = p->place == PLACE_TRIMMED ? sizeof value : 1;
-        wire_batch_builder_add(&b, c->now_us / 1000, slice_of(&r->key, 1),
-                               r->is_tombstone ? SLICE_NULL : slice_of(value, size), &h, 1);
+        wire_batch_builder_add(&b, c->now_us / 1000, slice_of(&r->key, 1), value_for(c, r), &h, 1);
     }
     (void)wire_batch_builder_finish(&b, out, NULL);
     wire_batch_builder_free(&b);
@@ -213,6 +220,7 @@ static bool is_missing(const struct cluster *c, const struct site_record *r)
     const struct partition *p = site_replica(c, t->partition[index].leader, t, index);
     const struct site_entry *e = r->entries;
     return p && p->lead && r->place < PLACE_COMPACTED && !sites_has_failed_back(e->append->term) &&
+           e->offset >= plog_start_offset(p->log) &&
            (e->offset >= plog_end_offset(p->log) ||
             plog_epoch_at(p->log, e->offset) != e->append->epoch ||
             partition_is_aborted(p, e->producer_id, e->offset));

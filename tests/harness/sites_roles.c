@@ -93,6 +93,7 @@ void sites_check_role(struct cluster *c)
     struct site_status old = s->status;
     if (v->cluster_id.n == 0)
         return;
+    sites_note_tiered_start(c);
     s->status = v->site.status;
     if (old.role == s->status.role && old.term == s->status.term)
         return;

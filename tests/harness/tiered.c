@@ -22,11 +22,11 @@ struct local_limits {
 void tiered_note_document(struct cluster *c, struct slice topic_json)
 {
     struct tiered *all = c->tiered;
-    for (size_t i = 0; all && i < all->documents_n; i++)
+    if (!all || c->other)
+        return;
+    for (size_t i = 0; i < all->documents_n; i++)
         if (slice_eq(slice_of(all->document[i] + 1, strlen(all->document[i]) - 2), topic_json))
             return;
-    if (!all)
-        return;
     ASSERT(all->documents_n < TIERED_DOCUMENTS_MAX);
     all->document[all->documents_n++] = arena_printf(&all->arena, "[%.*s]", SLICE_FMT(topic_json));
 }
@@ -186,6 +186,8 @@ static void tiered_close(struct cluster *c)
         "tier: commits %u, reads %u, time lookups %u, repeated batches %u, switches %u, "
         "topics deleted %u",
         all->commits, all->reads, all->lookups, all->repeats, all->switches, all->removals);
+    if (all->reads > 0)
+        workload_took_effect(c, MODE_tier);
     bucket_close(c);
     for (size_t i = 0; i < all->partitions_n; i++)
         mem_free(all->partition[i].batch);
@@ -195,9 +197,18 @@ static void tiered_close(struct cluster *c)
     c->tiered = NULL;
 }
 
+/* Each site has a store of its own. The pair's operator and readers use and check them. */
+static const struct workload tier_in_pair = {
+    .open = tiered_open,
+    .configure = tiered_configure,
+    .tick = bucket_faults_tick,
+    .close = tiered_close,
+};
+
 const struct workload workload_tier = {
     .option = "--tier",
     .plants = tier_plants,
+    .in_pair = &tier_in_pair,
     .open = tiered_open,
     .configure = tiered_configure,
     .tick = tiered_tick,

@@ -215,7 +215,7 @@ static void begin_following(struct cluster *c, const struct view *v, const struc
 
 void tiered_committed(struct cluster *c)
 {
-    if (!c->tiered)
+    if (!c->tiered || c->other) /* the archive knows only one history */
         return;
     const struct view *v = catalogue_view(c->truth);
     for (size_t i = 0; i < v->topics_n; i++)

@@ -22,17 +22,25 @@ void workload_report(struct cluster *c, const char *format, ...)
     (void)snprintf(all + used, sizeof c->result->report - used, "  %s\n", line);
 }
 
-void workloads_open(struct cluster *c)
+static void open_workload(struct cluster *c, const struct workload *w)
 {
     struct workload_run *p = c->played;
-    for (int i = 0; i < WORKLOADS; i++) {
-        if (!(c->options.modes & 1u << i))
-            continue;
-        *p++ =
-            (struct workload_run){.workload = workloads[i], .is_ready = !workloads[i]->documents};
-        if (workloads[i]->open)
-            workloads[i]->open(c);
-    }
+    while (p->workload)
+        p++;
+    *p = (struct workload_run){.workload = w, .is_ready = !w->documents};
+    if (w->open)
+        w->open(c);
+}
+
+void workloads_open(struct cluster *c)
+{
+    bool is_pair = c->options.modes & MODE_BIT(standby);
+    for (int i = 0; i < WORKLOADS && c->site == 0; i++)
+        if (c->options.modes & 1u << i && !(is_pair && workloads[i]->in_pair))
+            open_workload(c, workloads[i]);
+    for (int i = 0; i < WORKLOADS && is_pair; i++)
+        if (c->options.modes & 1u << i && workloads[i]->in_pair)
+            open_workload(c, workloads[i]->in_pair);
 }
 
 void workloads_configure(struct cluster *c, struct broker_config *config,
@@ -97,7 +105,7 @@ bool workloads_are_done(struct cluster *c, char *why, size_t size)
     for (const struct workload_run *p = c->played; p->workload; p++) {
         if (!p->is_ready)
             (void)snprintf(why, size, "the topic %s is not created", p->workload->topic);
-        if (!p->is_ready || !p->workload->is_done(c, why, size))
+        if (!p->is_ready || (p->workload->is_done && !p->workload->is_done(c, why, size)))
             return false;
     }
     return true;

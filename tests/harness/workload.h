@@ -6,12 +6,15 @@
 
 #include "harness/cluster_impl.h"
 
-/* All but `option`, `tick` and `is_done` are optional. */
+/* All but `option` and `tick` are optional. */
 struct workload {
     const char *option;
     /* Ends with a zeroed row. `--plant` with one of these selects the workload. */
     const struct cluster_plant *plants;
     uint32_t excludes; /* MODE_BIT of what it cannot be played with, beside MODE_losses */
+    /* With --standby, this is played in its place, at both sites. Only the first site is asked
+     * about the end. */
+    const struct workload *in_pair;
 
     /* Before the nodes start. It may turn faults off in c->options. */
     void (*open)(struct cluster *c);
@@ -35,10 +38,17 @@ struct workload {
 #include "harness/workloads.def"
 #undef WORKLOAD
 extern const struct workload *const workloads[WORKLOADS];
+extern const struct workload workload_erase_in_pair, workload_masks_in_pair; /* sites_personal.c */
 
 /* Adds a line to the summary of the history. */
 void workload_report(struct cluster *c, const char *format, ...)
     __attribute__((format(printf, 2, 3)));
+
+/* Notes that the mode has made a difference in this history, for --all-pairs. */
+static inline void workload_took_effect(struct cluster *c, enum cluster_mode mode)
+{
+    c->result->effective_modes |= 1U << mode;
+}
 
 /* Each of these calls all workloads that are played. */
 void workloads_open(struct cluster *c);
