@@ -29,6 +29,7 @@ struct term {
     /* For SEARCH_COPIES, the originals: their offsets for each partition, and their contents. */
     struct search_ranges *origins;
     struct search_finding contents;
+    bool has_all_contents;
     struct map keys;                /* key -> the highest offset that was found with it */
     struct search_ranges undecided; /* hits that need keys, but may never be committed */
     bool has_digest;                /* it is in the matcher's `digests` */
@@ -78,7 +79,8 @@ static void add_origins(struct matcher *m, struct term *t, int32_t partition,
             search_ranges_add(&t->origins[partition],
                               (struct erased_range){.first = range[i].first,
                                                     .last = range[i].last,
-                                                    .min_timestamp = range[i].min_timestamp});
+                                                    .min_timestamp = range[i].min_timestamp,
+                                                    .max_timestamp = range[i].max_timestamp});
 }
 
 static void hash_origins(struct matcher *m, struct search_ranges *origins, int32_t partition)
@@ -105,6 +107,8 @@ static void prepare_copies(struct matcher *m, struct term *t, const struct recor
         if (p->query != t->place->query || memcmp(&p->topic, &m->origin->id, sizeof p->topic) != 0)
             continue;
         add_origins(m, t, p->partition, p->found.ranges.item, p->found.ranges.n);
+        t->has_all_contents =
+            p->found.contents_n && search_finding_records(&p->found) <= SEARCH_CONTENTS_MAX;
         for (size_t k = 0; k < p->found.contents_n; k++) {
             search_finding_add_content(&t->contents, p->found.content[k]);
             add_hash(m, copies_hash_of_content(p->found.content[k]));
@@ -242,12 +246,30 @@ static bool is_reused_since(struct partition_history h, int64_t offset, int64_t 
     return false;
 }
 
+/* In an erasure by offsets, the first search knows the originals' contents, and has judged all
+ * copies below the end that it saw. */
+static bool has_other_content(const struct matcher *m, const struct term *t,
+                              const struct candidate *c)
+{
+    struct slice topic;
+    if (wire_record_header_find(&c->record, HEADER_MASKED, &topic))
+        return false;
+    if (!t->erasure)
+        return t->has_all_contents &&
+               !search_finding_has_content(&t->contents, copies_content(&c->record));
+    const struct erasure_partition *p =
+        erasure_partition_of(erasure_topic_by_id(t->erasure, &m->topic->id), m->partition);
+    return !t->erasure->has_digest && p && c->at.first < p->end;
+}
+
 /* A copy is of an earlier record at that offset if it is older than both the change of history and
  * the original. Either alone is not enough, because producers choose timestamps, and a queue's dead
- * letter keeps that of its original. */
+ * letter keeps that of its original. If that is the timestamp of both records, the contents decide.
+ */
 static bool has_origin(const struct matcher *m, const struct term *t, struct copy_origin of,
-                       int64_t time_ms)
+                       const struct candidate *c)
 {
+    int64_t time_ms = c->at.min_timestamp;
     if (of.partition >= m->origin->partitions_n ||
         !search_ranges_overlap(&t->origins[of.partition], of.offset, of.offset))
         return false;
@@ -256,14 +278,15 @@ static bool has_origin(const struct matcher *m, const struct term *t, struct cop
     const struct erased_range *original = t->origins[of.partition].item;
     while (original->last < of.offset)
         original++;
-    return time_ms >= original->min_timestamp;
+    return time_ms > original->max_timestamp ||
+           (time_ms >= original->min_timestamp && !has_other_content(m, t, c));
 }
 
 static bool is_copy(const struct matcher *m, const struct term *t, const struct candidate *c)
 {
     struct copy_origin of = copies_origin(m->topic, &c->record);
     if (of.offset >= 0)
-        return has_origin(m, t, of, c->at.min_timestamp) && !is_of_another_person(m, t, c);
+        return has_origin(m, t, of, c) && !is_of_another_person(m, t, c);
     return t->contents.contents_n &&
            search_finding_has_content(&t->contents, copies_content(&c->record));
 }

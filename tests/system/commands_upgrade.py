@@ -237,5 +237,25 @@ def test_a_cluster_in_an_upgrade_takes_what_its_oldest_node_can_read() -> None:
         assert c.consume("shop.people") == [ADA, BOB] and c.at(3, "GET", "/v1/topics/shop.newer")[0] == 404
 
 
+def test_0_4_0_reads_and_continues_a_backup_with_histories() -> None:
+    """Its command ignores histories and digests, and drops them from the files that it writes."""
+    with Place() as place, node_of(MAIN) as n:
+        fill(n)
+        backup(n, place / "b")
+        n.command("delete", "topic", "shop.people", *ACCEPT)
+        restore(n, place / "b", "--beside")
+        n.command("erase", "shop.people", "--partition", "0", "--offsets", "0", *ACCEPT)
+        backup(n, place / "b")
+        manifest, listed = pathlib.Path(place / "b/manifest.json"), pathlib.Path(place / "b/erasures.json")
+        assert '"history"' in manifest.read_text() and '"identities"' in listed.read_text()
+        assert restored("0.4.0", place / "b") == restored("0.4.0", place / "b", MAIN) == [BOB]
+        n.produce("shop.people", [CY])
+        run("0.4.0", n, "backup", place / "b")
+        assert '"history"' not in manifest.read_text()
+        backup(n, place / "b")
+        assert '"history"' in manifest.read_text() and '"later"' not in manifest.read_text()
+        assert restored(MAIN, place / "b") == [BOB, CY]
+
+
 if __name__ == "__main__":
     node.main(sys.modules[__name__])

@@ -19,10 +19,11 @@ TODAY_MS = int(time.time() * 1000) // DAY_MS * DAY_MS
 TOPIC = "shop.t"
 
 
-def send(n, *values):
+def send(n, *values, topic=TOPIC, origin=""):
     """All records have the same timestamp."""
     producer = KafkaProducer(bootstrap_servers=n.kafka, acks="all", retries=100, api_version=(2, 1), linger_ms=50)
-    sent = [producer.send(TOPIC, value.encode(), partition=0, timestamp_ms=TODAY_MS) for value in values]
+    headers = [("writ-retry-origin", origin.encode()), ("writ-retry-reason", b"failed")] if origin else []
+    sent = [producer.send(topic, value.encode(), headers=headers, partition=0, timestamp_ms=TODAY_MS) for value in values]
     for record in sent:
         record.get(120)
     producer.close()
@@ -147,6 +148,19 @@ def test_long_a_failover_of_a_restored_topic():
         for where in place / "b", f"{a.base}/surplus":
             writ("backup", where, "--erasures", place / "new/erasures.json")
             assert files_with("only-here", where) and files_with("gone-4711", where) == []
+
+
+def test_long_the_dead_letter_of_a_lost_record():
+    dead, lost, erased = f"{TOPIC}.dead.g", '{"id": "lost"}', '{"id": "gone-4711"}'
+    with Place() as place, LinkNode("--governance", "on") as n, LinkNode("--governance", "on") as new:
+        n.make_topic(TOPIC, value={"format": "json", "schema": {"type": "object"}}, retry=["100ms"])
+        send(n, lost, topic=dead, origin=f"{TOPIC}/0/0")
+        backup(n, place / "b")
+        restore(new, place / "b")
+        send(new, erased)
+        send(new, erased, topic=dead, origin=f"{TOPIC}/0/0")
+        erase(new, "0")
+        assert records(new) == [] and new.records(dead, "%s") == [lost]
 
 
 def test_a_revert_moves_records_to_other_offsets():
