@@ -73,6 +73,8 @@ static void add_ranges(struct erased *e, size_t index, const struct erasure_topi
                        const struct erasure_partition *p)
 {
     struct history_chain saved;
+    if (p->range_n == 0)
+        return;
     history_chain_read(slice_str(e->source.history != NULL ? e->source.history : ""), &saved);
     bool is_comparable = history_stems_from(&saved, &t->origin);
     bool same_epochs = inferred_same_epochs(t, &e->source.saved_id);

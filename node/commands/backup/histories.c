@@ -9,19 +9,39 @@ enum { HISTORIES_MEMBER_MAX_BYTES = 1 << 20 };
 
 /* ---- the cluster's ---- */
 
+static struct slice key_of(struct bytes *key, struct slice topic, int64_t partition)
+{
+    bytes_clear(key);
+    bytes_printf(key, "%.*s/%lld", SLICE_FMT(topic), (long long)partition);
+    return bytes_slice(key);
+}
+
+static void index_topic(struct histories *h, cJSON *topic)
+{
+    struct slice name = slice_str(answer_text(topic, "topic"));
+    struct bytes key = {0};
+    cJSON *partition;
+    map_put(&h->by_name, name, topic);
+    cJSON_ArrayForEach(partition, cJSON_GetObjectItemCaseSensitive(topic, "partitions"))
+    {
+        map_put(&h->by_name, key_of(&key, name, parts_number(partition, "partition")), partition);
+    }
+    bytes_free(&key);
+}
+
 void histories_read(struct histories *h, const struct cli *c, bool has_chains)
 {
     struct answer a = {0};
     struct bytes items = {0};
     cJSON *topic;
     histories_free(h);
-    map_init(&h->by_topic, 0);
+    map_init(&h->by_name, 0);
     if (answer_any(c, "GET", "/v1/histories?limit=1", NULL, &a) == 0 && a.status == 200 &&
         answer_list(c, "/v1/histories", &items) == 0)
         h->items = cJSON_ParseWithLength((const char *)items.p, items.n);
     cJSON_ArrayForEach(topic, h->items)
     {
-        map_put(&h->by_topic, slice_str(answer_text(topic, "topic")), topic);
+        index_topic(h, topic);
     }
     h->was_asked = true;
     h->has_chains = has_chains && h->items != NULL;
@@ -32,30 +52,28 @@ void histories_read(struct histories *h, const struct cli *c, bool has_chains)
 void histories_free(struct histories *h)
 {
     cJSON_Delete(h->items);
-    map_free(&h->by_topic);
+    map_free(&h->by_name);
     *h = (struct histories){0};
 }
 
 static const cJSON *find_topic(const struct histories *h, struct slice name)
 {
-    return h->items != NULL ? map_get(&h->by_topic, name) : NULL;
+    return h->items != NULL ? map_get(&h->by_name, name) : NULL;
 }
 
-static const cJSON *find_partition(const cJSON *topic, int32_t index)
+static const cJSON *find_partition(const struct histories *h, struct slice topic, int32_t index)
 {
-    const cJSON *partition;
-    cJSON_ArrayForEach(partition, cJSON_GetObjectItemCaseSensitive(topic, "partitions"))
-    {
-        if (parts_number(partition, "partition") == index)
-            return partition;
-    }
-    return NULL;
+    struct bytes key = {0};
+    const cJSON *partition =
+        h->items != NULL ? map_get(&h->by_name, key_of(&key, topic, index)) : NULL;
+    bytes_free(&key);
+    return partition;
 }
 
 void histories_changes(const struct histories *h, struct slice topic, int32_t partition,
                        struct history_list *out)
 {
-    const cJSON *item, *listed = find_partition(find_topic(h, topic), partition);
+    const cJSON *item, *listed = find_partition(h, topic, partition);
     *out = (struct history_list){0};
     cJSON_ArrayForEach(item, cJSON_GetObjectItemCaseSensitive(listed, "history"))
     {
@@ -87,7 +105,7 @@ static void read_chain(const cJSON *links, struct history_chain *out)
 void histories_chain(const struct histories *h, struct slice topic, const char *id,
                      int32_t partition, struct history_chain *out)
 {
-    const cJSON *item = find_topic(h, topic), *listed = find_partition(item, partition);
+    const cJSON *item = find_topic(h, topic), *listed = find_partition(h, topic, partition);
     struct topic_id own;
     size_t n = 0;
     out->n = 0;

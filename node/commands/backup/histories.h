@@ -10,8 +10,8 @@
 struct histories {
     bool was_asked;
     bool has_chains;
-    cJSON *items; /* of /v1/histories */
-    struct map by_topic;
+    cJSON *items;       /* of /v1/histories */
+    struct map by_name; /* "TOPIC" and "TOPIC/PARTITION" -> their items */
 };
 
 /* Leaves every history unknown if the request fails. So does `has_chains` false, which is for a
