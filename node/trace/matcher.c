@@ -79,8 +79,7 @@ static void add_origins(struct matcher *m, struct term *t, int32_t partition,
             search_ranges_add(&t->origins[partition],
                               (struct erased_range){.first = range[i].first,
                                                     .last = range[i].last,
-                                                    .min_timestamp = range[i].min_timestamp,
-                                                    .max_timestamp = range[i].max_timestamp});
+                                                    .min_timestamp = range[i].min_timestamp});
 }
 
 static void hash_origins(struct matcher *m, struct search_ranges *origins, int32_t partition)
@@ -264,7 +263,7 @@ static bool has_other_content(const struct matcher *m, const struct term *t,
 
 /* A copy is of an earlier record at that offset if it is older than both the change of history and
  * the original. Either alone is not enough, because producers choose timestamps, and a queue's dead
- * letter keeps that of its original. If that is the timestamp of both records, the contents decide.
+ * letter keeps that of its original. If it is older than only the change, the contents decide.
  */
 static bool has_origin(const struct matcher *m, const struct term *t, struct copy_origin of,
                        const struct candidate *c)
@@ -278,8 +277,7 @@ static bool has_origin(const struct matcher *m, const struct term *t, struct cop
     const struct erased_range *original = t->origins[of.partition].item;
     while (original->last < of.offset)
         original++;
-    return time_ms > original->max_timestamp ||
-           (time_ms >= original->min_timestamp && !has_other_content(m, t, c));
+    return time_ms >= original->min_timestamp && !has_other_content(m, t, c);
 }
 
 static bool is_copy(const struct matcher *m, const struct term *t, const struct candidate *c)

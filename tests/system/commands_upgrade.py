@@ -242,9 +242,9 @@ def test_0_4_0_reads_and_continues_a_backup_with_histories() -> None:
     with Place() as place, node_of(MAIN) as n:
         fill(n)
         backup(n, place / "b")
-        n.command("delete", "topic", "shop.people", *ACCEPT)
+        run(MAIN, n, "delete", "topic", "shop.people", *ACCEPT)
         restore(n, place / "b", "--beside")
-        n.command("erase", "shop.people", "--partition", "0", "--offsets", "0", *ACCEPT)
+        run(MAIN, n, "erase", "shop.people", "--partition", "0", "--offsets", "0", *ACCEPT)
         backup(n, place / "b")
         manifest, listed = pathlib.Path(place / "b/manifest.json"), pathlib.Path(place / "b/erasures.json")
         assert '"history"' in manifest.read_text() and '"identities"' in listed.read_text()

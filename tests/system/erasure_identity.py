@@ -160,7 +160,7 @@ def test_long_the_dead_letter_of_a_lost_record():
         send(new, erased)
         send(new, erased, topic=dead, origin=f"{TOPIC}/0/0")
         erase(new, "0")
-        assert records(new) == [] and new.records(dead, "%s") == [lost]
+        assert records(new) == [] and new.records(dead, "%s") == [lost], new.records(dead)
 
 
 def test_a_revert_moves_records_to_other_offsets():
