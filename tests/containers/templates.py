@@ -133,6 +133,12 @@ def check_tier(chart):
         return (yaml.safe_load(objects["ConfigMap", "a-writ"]["data"]["writ.conf"]),
                 objects["StatefulSet", "a-writ"]["spec"]["template"]["spec"], objects.get(("CronJob", "a-writ-backup")))
 
+    company = {"addressing": "virtual", "encryption": "alias/writ", "credentialsCommand": "keys --for 'a: b'"}
+    settings, _, backup = parts({"tier": {"bucket": "s3://b", **company}, "backup": {"enabled": True, "location": "s3://c", **company}})
+    command = backup["spec"]["jobTemplate"]["spec"]["template"]["spec"]["containers"][0]["command"]
+    for name, value in zip(("addressing", "encryption", "credentials-command"), company.values(), strict=True):
+        assert settings["tier-" + name] == value == command[command.index("--s3-" + name) + 1]
+
     settings, node, backup = parts(BUCKET)
     assert [settings["tier-" + key] for key in ("store", "endpoint", "region")] == ["s3://b/p", "https://s3.test", "r"]
     assert volume_at(node, settings["tier-credentials-file"].removesuffix("/credentials"))["secret"]["secretName"] == "1"

@@ -18,6 +18,7 @@ WHERE = "s3://bucket/week"
 
 class Store(http.server.ThreadingHTTPServer):
     """with Store() as s: one bucket on loopback, with object lock and without the permission s3:ListBucket."""
+    request_queue_size = 128
 
     def __init__(self, conditions: str = "honoured", path: str = "") -> None:
         super().__init__(("127.0.0.1", 0), Handler)

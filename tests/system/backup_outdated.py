@@ -306,11 +306,10 @@ def test_saving_again_keeps_the_old_files_until_it_has_as_much() -> None:
         damage(n, "rec-007")
 
         def interrupt(request: Handler) -> None:
-            if request.command == "PUT" and request.path.endswith(".batches"):
-                if b"rec-000" in request.body:
-                    time.sleep(CHECKPOINT_S)
-                else:
-                    killed.kill()
+            if request.command == "PUT" and "/audit/" in request.path:  # a checkpoint is then due after the first file of records
+                time.sleep(CHECKPOINT_S)
+            if request.command == "PUT" and request.path.endswith(".batches") and b"rec-000" not in request.body:
+                killed.kill()
         store.before = interrupt
         killed = subprocess.Popen([node.BINARY, "backup", WHERE, "--data", n.data], env={**os.environ, **store.env})
         assert killed.wait(120) < 0

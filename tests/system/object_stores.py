@@ -4,7 +4,8 @@
         store.server.mode = "hang"      # the faults are listed in small_s3.Server
         store.sizes()                   # {name below the prefix: size}
 
-DirectoryStore and SmallStore need nothing. MotoStore and SeaweedStore install their servers on first use, and are for the soak."""
+DirectoryStore and SmallStore need nothing. The others install their servers on first use, and are for the soak."""
+import base64
 import contextlib
 import fcntl
 import hashlib
@@ -197,24 +198,48 @@ class MotoStore(BucketStore):
         self.configure()
 
 
-class SeaweedStore(BucketStore):
-    """SeaweedFS from conda-forge. Without micromamba, the test is skipped."""
+def install(name: str, package: str, program: str) -> Path:
+    """From conda-forge. Without micromamba, the test is skipped."""
+    INSTALLED.mkdir(parents=True, exist_ok=True)
+    path = INSTALLED / name / "bin" / program
+    with (INSTALLED / "lock").open("w") as lock:
+        fcntl.flock(lock, fcntl.LOCK_EX)
+        if not path.exists() and not shutil.which("micromamba"):
+            print(f"skipped: {name} needs micromamba")
+            sys.exit(77)
+        if not path.exists():
+            subprocess.run(["micromamba", "create", "-q", "-y", "-p", INSTALLED / name, "-c", "conda-forge", package], check=True)
+    return path
 
-    def install(self) -> Path:
-        INSTALLED.mkdir(parents=True, exist_ok=True)
-        program = INSTALLED / "seaweedfs/bin/weed"
-        with (INSTALLED / "lock").open("w") as lock:
-            fcntl.flock(lock, fcntl.LOCK_EX)
-            if not program.exists() and not shutil.which("micromamba"):
-                print("skipped: SeaweedFS needs micromamba")
-                sys.exit(77)
-            if not program.exists():
-                subprocess.run(["micromamba", "create", "-q", "-y", "-p", INSTALLED / "seaweedfs", "-c", "conda-forge", "seaweedfs=4.18"],
-                               check=True)
-        return program
+
+class MinioStore(BucketStore):
+    """It also serves the host bucket.localhost, and has the KMS key "writ"."""
+    secret = "long-secret"
 
     def start(self) -> None:
-        program, ports = self.install(), iter(free_ports(8))
+        program, self.port = install("minio", "minio-server=2025.01.20.14.49.07", "minio"), free_ports(1)[0]
+        self.spawn(program, "server", "--address", f"127.0.0.1:{self.port}", "--certs-dir", self.base / "certs", self.base / "objects",
+                   MINIO_ROOT_USER=self.key, MINIO_ROOT_PASSWORD=self.secret, MINIO_UPDATE="off", MINIO_BROWSER="off", MINIO_CI_CD="on",
+                   MINIO_DOMAIN="localhost", MINIO_KMS_SECRET_KEY="writ:" + base64.b64encode(os.urandom(32)).decode())
+        self.await_server(lambda: self.call("PUT", f"/{BUCKET}") is not None)
+        self.configure()
+
+
+class RcloneStore(BucketStore):
+    """rclone serve s3, on a local directory."""
+
+    def start(self) -> None:
+        program, self.port = install("rclone", "rclone=1.73.3", "rclone"), free_ports(1)[0]
+        (self.base / "objects" / BUCKET).mkdir(parents=True)
+        self.spawn(program, "serve", "s3", "--config", "", "--addr", f"127.0.0.1:{self.port}", "--auth-key", f"{self.key},{self.secret}",
+                   "--vfs-cache-mode", "off", self.base / "objects")
+        self.await_server(lambda: self.call("GET", "/") is not None)
+        self.configure()
+
+
+class SeaweedStore(BucketStore):
+    def start(self) -> None:
+        program, ports = install("seaweedfs", "seaweedfs=4.18", "weed"), iter(free_ports(8))
         user = {"name": "writ", "credentials": [{"accessKey": self.key, "secretKey": self.secret}],
                 "actions": ["Admin", "Read", "Write", "List"]}
         (self.base / "s3.json").write_text(json.dumps({"identities": [user]}))

@@ -58,6 +58,7 @@ class Server(http.server.ThreadingHTTPServer):
         self.link_free_at = 0.0
         self.checks_payload = True  # a benchmark can save the processor time
         self.honours_range, self.needs_md5, self.page_keys = True, False, 1000
+        self.sorts_keys = True  # otherwise it lists by age, as rclone does
         # The ETag of an upload. "md5"; "kms": another one, as with a KMS key; "opaque": another one; "none".
         self.etags = "md5"
         self.domain: str | None = None  # if set, the bucket is named by the host BUCKET.DOMAIN, and not by the path
@@ -222,7 +223,11 @@ class Handler(http.server.BaseHTTPRequestHandler):
             raise RejectionError(501, "NotImplemented")
         after = base64.b64decode(query["continuation-token"]).decode() if "continuation-token" in query else query.get("start-after", "")
         sizes, most = self.server.sizes(), min(int(query.get("max-keys", "1000")), self.server.page_keys)
-        keys = sorted(k for k in sizes if k.startswith(query.get("prefix", "")) and k > after)
+        keys = [k for k in sizes if k.startswith(query.get("prefix", ""))]
+        if self.server.sorts_keys:
+            keys = sorted(k for k in keys if k > after)
+        elif after in keys:
+            keys = keys[keys.index(after) + 1:]
         token = f"<NextContinuationToken>{base64.b64encode(keys[most - 1].encode()).decode()}</NextContinuationToken>" if keys[most:] else ""
         self.server.count("list")
         self.respond(200, '<?xml version="1.0" encoding="UTF-8"?>\n<ListBucketResult xmlns="http://s3.amazonaws.com/doc/2006-03-01/">'

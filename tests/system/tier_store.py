@@ -1,6 +1,7 @@
 """node/objectstore/tier by itself, against a directory and S3 servers, and the credentials that it shares with backups."""
 import contextlib
 import hashlib
+import json
 import os
 import random
 import subprocess
@@ -10,10 +11,10 @@ from collections.abc import Iterator
 from pathlib import Path
 from typing import NamedTuple
 
-from backup import backup, writ
-from object_stores import DirectoryStore, MotoStore, SeaweedStore, SmallStore, Store
+from backup import backup, restore, writ
+from object_stores import BucketStore, DirectoryStore, MinioStore, MotoStore, RcloneStore, SeaweedStore, SmallStore, Store
 from outgoing import NAME, Proxy
-from small_s3 import Handler
+from small_s3 import Handler, RejectionError
 from tls_door import Authority
 
 import node
@@ -88,7 +89,7 @@ class Driver:
 @contextlib.contextmanager
 def driver(store: Store, /, stall_ms: int = 120000, rate: int = 0, env: dict[str, str] | None = None, **changed: str) -> Iterator[Driver]:
     settings = [changed.get(key.replace("-", "_"), store.settings.get("tier-" + key, ""))
-                for key in ("store", "endpoint", "region", "credentials-file")]
+                for key in ("store", "endpoint", "region", "credentials-file", "credentials-command", "addressing", "encryption")]
     with (store.base / "driver.log").open("a") as log, subprocess.Popen(
             [DRIVER, *settings, str(stall_ms), str(rate)], stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=log, text=True,
             env={**os.environ, **(env or {})}) as process:
@@ -146,6 +147,19 @@ def check_operations(store: Store, object_bytes: int, many: int) -> None:
         assert list(d.names("c/")) == [] and sorted(store.sizes()) == ["c/-t/1/not ours", "cc/other"]
 
 
+def check_backup(store: BucketStore, *options: str, env: dict[str, str] | None = None) -> None:
+    """The second run replaces a file and deletes the earlier one."""
+    where, env = "s3://bucket/backup", {**store.env, **(env or {})}
+    with node.Node("--governance", "off") as n:
+        for value in "one", "two":
+            n.produce("a", [value])
+            print(backup(n, where, *options, env=env).stderr, end="")
+    assert "Whole" in writ("backup", where, "--verify", *options, env=env).stdout
+    with node.Node("--governance", "off") as n:
+        restore(n, where, *options, env=env)
+        assert n.consume("a") == ["one", "two"]
+
+
 def test_operations() -> None:
     with DirectoryStore() as directory, SmallStore() as bucket:
         check_operations(directory, 2 * MIB, 10)
@@ -157,6 +171,7 @@ def test_operations() -> None:
 def test_operations_with_moto() -> None:
     with MotoStore() as store:
         check_operations(store, 16 * MIB, 1100)
+        check_backup(store)
         store.write_credentials(store.key, "wrong")
         with driver(store) as d:
             expect(d.list("c/"), "denied", "SignatureDoesNotMatch")
@@ -165,11 +180,104 @@ def test_operations_with_moto() -> None:
 def test_operations_with_seaweedfs() -> None:
     with SeaweedStore() as store:
         check_operations(store, 16 * MIB, 2100)
+        check_backup(store)
         with driver(store, store="s3://absent/tier") as d:
             expect(d.get("c/x"), "unavailable", "NoSuchBucket")
         store.write_credentials(store.key, "wrong")
         with driver(store) as d:
             expect(d.list("c/"), "denied", "SignatureDoesNotMatch")
+
+
+def test_operations_with_minio() -> None:
+    with MinioStore() as store:
+        check_operations(store, 16 * MIB, 1100)
+        endpoint = f"http://localhost:{store.port}"
+        for encryption in "AES256", "aws:kms", "kms:writ":
+            with driver(store, endpoint=endpoint, addressing="virtual", encryption=encryption) as d:
+                expect(d.put("e/" + encryption[:3], b"abc"), "ok")
+                expect(d.get("e/" + encryption[:3], b"bc", 1), "ok")
+                assert "e/" + encryption[:3] in d.names("e/")
+        with driver(store, encryption="kms:absent") as d:
+            assert d.put("e/x", b"abc").status != "ok"
+        check_backup(store, "--s3-addressing", "virtual", "--s3-encryption", "kms:writ", env={"AWS_ENDPOINT_URL": endpoint})
+
+
+def test_operations_with_rclone() -> None:
+    with RcloneStore() as store:
+        check_operations(store, 16 * MIB, 1100)
+        check_backup(store)
+
+
+def test_a_store_that_does_not_sort() -> None:
+    with SmallStore() as store, driver(store) as d:
+        store.server.sorts_keys, store.server.page_keys = False, 3
+        for name in "cfgabed":  # the first page is in order
+            store.write("c/" + name, b"x")
+        for after in "", "c/a", "c/bb", "c/g":
+            assert list(d.names("c/", after)) == ["c/" + name for name in "abcdefg" if "c/" + name > after], after
+
+
+def test_only_the_store_can_confirm() -> None:
+    with SmallStore() as store, driver(store) as d:
+        server = store.server
+        for server.etags, reads in ("md5", 0), ("kms", 0), ("opaque", 1), ("none", 1):
+            server.requests.clear()
+            expect(d.put("c/a", b"abc"), "ok")
+            assert server.requests["get"] == reads and store.read("c/a") == b"abc", server.etags
+        server.drops = lambda key: True
+        for server.etags in "opaque", "none":
+            expect(d.put("c/a", b"abd"), "unavailable", "not confirmed the upload", "other contents")
+            expect(d.put("c/b", b"abc"), "unavailable", "not confirmed the upload", "404")
+        for page in "<html><body>Back soon</body></html>", '{"status": "maintenance"}', "", "<Error><Code>InternalError</Code></Error>":
+            server.page = lambda request, page=page: page
+            for result in d.put("c/b", b"abc"), d.delete("c/a"), d.list("c/"), d.get("c/a"), d.get("c/a", b"ab"), d.get("c/a", b"c", 2):
+                expect(result, "unavailable")
+
+
+def test_a_backup_outlasts_a_faulty_store() -> None:
+    """Each request is answered by a proxy at first, and each file of records is then dropped once."""
+    with SmallStore() as store, node.Node("--governance", "off") as n:
+        server, where, seen = store.server, "s3://bucket/backup", set()
+
+        def is_new(*what: str) -> bool:
+            return what not in seen and not seen.add(what)
+
+        n.produce("a", ["one"])
+        backup(n, where, env=store.env)
+        n.produce("a", ["two"])
+        server.page = lambda r: "<html>Back soon</html>" if r.path.endswith((".batches", "manifest.json")) and is_new(r.command, r.path) else None
+        server.drops = lambda key: key.endswith(".batches") and is_new(key)
+        assert "damaged" not in backup(n, where, env=store.env).stderr
+        assert "2 records" in writ("backup", where, "--verify", env=store.env).stdout
+        assert sum(key.endswith(".batches") for key in server.sizes()) == 1 and {what[0] for what in seen} > {"GET", "PUT", "DELETE"}
+
+
+def test_a_bucket_of_a_company() -> None:
+    """It requires encryption and its name in the host, and its keys come from a command."""
+    def require_encryption(request: Handler) -> None:
+        asked = [request.headers["x-amz-server-side-encryption" + suffix] for suffix in ("", "-aws-kms-key-id")]
+        if asked != (["aws:kms", "alias/writ"] if request.command == "PUT" else [None, None]):
+            raise RejectionError(403, "AccessDenied")
+
+    with SmallStore() as store:
+        server, endpoint = store.server, f"http://localhost:{store.port}"
+        server.before, server.domain, server.etags = require_encryption, "localhost", "kms"
+        server.keys = {"temporary": ("hunter2", "token", float("inf"))}
+        (store.base / "keys.json").write_text(json.dumps({"Version": 1, "AccessKeyId": "temporary", "SecretAccessKey": "hunter2",
+                                                          "SessionToken": "token", "Expiration": "2999-01-01T00:00:00Z"}))
+        command = f"echo hunter2 >&2; cat '{store.base}/keys.json'"
+        settings = {"endpoint": endpoint, "addressing": "virtual", "credentials_file": "", "credentials_command": command}
+        with driver(store, **settings) as d:
+            expect(d.put("c/a", b"x"), "denied", "tier-encryption")
+        with driver(store, **settings, encryption="alias/writ") as d:
+            expect(d.put("c/a", b"x"), "ok")
+            assert list(d.names("c/")) == ["c/a"]
+        assert "hunter2" not in (store.base / "driver.log").read_text()
+        check_backup(store, "--s3-addressing", "virtual", "--s3-encryption", "alias/writ", "--s3-credentials-command", command,
+                     env={"AWS_ENDPOINT_URL": endpoint})
+        for option, value, status in ("addressing", "virtual", 2), ("encryption", "aes", 2), ("credentials-command", "echo hunter2", 1):
+            done = writ("backup", "s3://bucket/backup", "--verify", f"--s3-{option}", value, env=store.env, check=False)
+            assert done.returncode == status and option.replace("-", " ") in done.stderr and "hunter2" not in done.stderr, done
 
 
 def test_failures_are_named() -> None:
@@ -323,6 +431,8 @@ def test_check_config() -> None:
                 (True, "inside the data directory", f"tier-store: {store.base}/data/tier"),
                 (True, "tier-endpoint: ", "tier-store: s3://b", "tier-endpoint: http://key:hunter2@127.0.0.1"),
                 (True, "tier-cache: ", "tier-cache: 1MiB"), (True, "tier-rate must be", "tier-rate: 10"),
+                (True, "tier-encryption: it must be", "tier-store: s3://b", "tier-encryption: aes256"),
+                (True, "cannot be combined", "tier-store: s3://b", "tier-credentials-file: f", "tier-credentials-command: hunter2"),
                 (False, "a node does not create it", f"tier-store: {store.base}/absent"),
                 (False, "there are no credentials", "tier-store: s3://b"), (False, "it has no effect", "tier-region: r"),
                 (False, "has no aws_access_key_id", "tier-store: s3://b", f"tier-credentials-file: {store.base}/keys")):

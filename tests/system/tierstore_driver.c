@@ -1,5 +1,6 @@
-/* tierstore_driver LOCATION ENDPOINT REGION CREDENTIALS_FILE STALL_MS RATE_BYTES: submits the
- * operations on standard input to node/objectstore/tier, for tier_store.py. The lines are
+/* tierstore_driver LOCATION ENDPOINT REGION CREDENTIALS_FILE CREDENTIALS_COMMAND ADDRESSING
+ * ENCRYPTION STALL_MS RATE_BYTES: submits the operations on standard input to
+ * node/objectstore/tier, for tier_store.py. The lines are
  *   ID get NAME POSITION SIZE SHA256 | ID put NAME FILE | ID delete NAME | ID list PREFIX [AFTER]
  * Each result is printed when it arrives, as: ID STATUS HAS_MORE MESSAGE-OR-NAMES */
 #include "base/check.h"
@@ -66,13 +67,16 @@ int main(int argc, char **argv)
     struct tierstore *store;
     struct err err;
     char line[4096];
-    ASSERT(argc == 7);
+    ASSERT(argc == 10);
     struct tierstore_config config = {.location = argv[1],
                                       .endpoint = argv[2],
                                       .region = argv[3],
                                       .credentials_file = argv[4],
-                                      .stall_ms = (int)number(argv[5]),
-                                      .rate_bytes = number(argv[6]),
+                                      .stall_ms = (int)number(argv[8]),
+                                      .rate_bytes = number(argv[9]),
+                                      .credentials_command = argv[5],
+                                      .addressing = argv[6],
+                                      .encryption = argv[7],
                                       .cores = 2};
     if (logger_open(NULL, LOG_INFO, 1, &err) != 0 || tierstore_new(&store, &config, &err) != 0) {
         (void)fprintf(stderr, "%s\n", err.msg);

@@ -38,9 +38,12 @@ tier:
   bucket: "" # s3://BUCKET/PREFIX
   endpoint: "" # of a store other than Amazon S3
   region: ""
+  addressing: "" # path or virtual
+  encryption: "" # AES256, aws:kms, or a KMS key
   # Its keys, unless you use webIdentity. The first can be rotated without a restart.
   credentialsSecret: "" # a Secret whose key "credentials" is an AWS shared credentials file
   environmentSecret: "" # a Secret with AWS_ACCESS_KEY_ID and so on
+  credentialsCommand: "" # prints keys like AWS's credential_process; its program must be in the pod
   # Instead of a bucket: a ReadWriteMany claim, which is mounted at /tier.
   existingClaim: ""
 
@@ -109,6 +112,10 @@ backup:
   location: "" # s3://BUCKET/PREFIX, or a directory below /backup
   existingClaim: "" # mounted at /backup
   environmentSecret: "" # a Secret with AWS_ACCESS_KEY_ID and so on
+  # For a bucket, like the values of the same names under tier.
+  addressing: ""
+  encryption: ""
+  credentialsCommand: ""
   arguments: []
 
 # In a pair of a primary and a standby, set this at both. A job applies it as the Link "site".

@@ -74,6 +74,56 @@ static bool takes_detour(struct job *j, const struct outgoing_response *response
     return false;
 }
 
+/* start-after is useless in a store that does not sort. The job then lists everything, and keeps
+ * the smallest names above the original's `after`. */
+static void begin_scan(struct job *j)
+{
+    j->scans = j->op.is_whole = true;
+    j->store->bucket->order = ORDER_UNSORTED;
+    j->op.after[0] = '\0';
+    j->pages = 0;
+    bytes_clear(&j->continuation);
+}
+
+/* rclone lists by age, and ignores a start-after that is no key. Its page can be in order by
+ * chance, so the first request asks for the names above all valid ones, and expects none. */
+static void begin_listing(struct job *j)
+{
+    if (j->store->bucket->order == ORDER_UNSORTED)
+        begin_scan(j);
+    j->tests_order = j->store->bucket->order == ORDER_UNKNOWN;
+    if (j->tests_order)
+        (void)snprintf(j->op.after, sizeof j->op.after, "%.*s~", TIER_NAME_MAX - 2, j->op.name);
+}
+
+/* Returns whether the listing must begin again. */
+static bool learn_order(struct job *j, const struct outgoing_response *response)
+{
+    bool was_test = j->tests_order;
+    j->tests_order = false;
+    if (bucket_lists_unsorted(&j->store->bucket->address, response, &j->op)) {
+        begin_scan(j);
+        return true;
+    }
+    memcpy(j->op.after, j->original->after, sizeof j->op.after);
+    return was_test && response->error == 0;
+}
+
+static void take_scanned_page(struct job *j, bool is_last)
+{
+    struct slice rest = buf_bytes(j->op.body);
+    for (const uint8_t *end; (end = slice_find(rest, '\n')) != NULL;) {
+        struct slice name = slice_of(rest.p, (size_t)(end - rest.p));
+        if (object_name_is_valid(name) && slice_cmp(name, slice_str(j->original->after)) > 0)
+            name_list_add(&j->scanned, name);
+        rest = slice_from(rest, name.n + 1);
+    }
+    buf_unref(j->op.body);
+    j->op.body = NULL;
+    if (is_last)
+        name_list_finish(&j->scanned, &j->op);
+}
+
 static void continue_listing(struct job *j)
 {
     if (++j->pages < (j->op.is_whole ? TIERSTORE_WHOLE_LIST_PAGES : TIERSTORE_LIST_PAGES)) {
@@ -90,7 +140,16 @@ static void take_result(struct job *j, const struct outgoing_response *response)
 {
     struct bucket *b = j->store->bucket;
     struct tier_op *op = &j->op;
+    if (op->kind == TIER_OP_LIST && !op->is_whole && learn_order(j, response)) {
+        send_request(j);
+        return;
+    }
     enum bucket_next next = bucket_result(&b->address, response, op, &j->continuation);
+    if (op->kind == TIER_OP_LIST && b->order == ORDER_UNKNOWN && op->body != NULL &&
+        op->body->n > 0)
+        b->order = ORDER_SORTED;
+    if (j->scans && op->status == TIER_OK)
+        take_scanned_page(j, next == BUCKET_DONE);
     if (next == BUCKET_NEEDS_MD5 && !j->sends_md5) {
         b->needs_md5 = true;
         op->status = TIER_OK;
@@ -250,6 +309,8 @@ void bucket_start(struct job *j)
         j->sends_md5 = b->needs_md5;
         tier_job_run(j, hash, send_request);
     } else {
+        if (j->op.kind == TIER_OP_LIST && !j->op.is_whole)
+            begin_listing(j);
         send_request(j);
     }
 }

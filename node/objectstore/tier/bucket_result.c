@@ -250,12 +250,38 @@ static enum bucket_next take_listing(const struct s3_address *a, struct slice bo
                   "the response is not one of ListObjectsV2; check tier-endpoint");
         return BUCKET_DONE;
     }
-    if (l.names.n == 0 && continuation->n > 0)
+    if (l.names.n == 0 && continuation->n > 0) /* always with is_whole */
         return BUCKET_NEXT_PAGE;
     if (!op->is_whole)
         name_list_finish(&l.names, op);
     op->has_more |= continuation->n > 0;
     return BUCKET_DONE;
+}
+
+struct key_order {
+    struct bytes last;
+    bool is_broken;
+};
+
+static void check_order(void *arg, struct slice key)
+{
+    struct key_order *o = arg;
+    o->is_broken |= slice_cmp(key, bytes_slice(&o->last)) < 0;
+    bytes_clear(&o->last);
+    bytes_add_slice(&o->last, key);
+}
+
+bool bucket_lists_unsorted(const struct s3_address *a, const struct outgoing_response *response,
+                           const struct tier_op *op)
+{
+    struct key_order order = {0};
+    struct bytes token = {0};
+    if (op->after[0] != '\0')
+        bytes_printf(&order.last, "%s%s", a->prefix, op->after);
+    bool is_listing = s3_listing_parse(bytes_slice(&response->body), check_order, &order, &token);
+    bytes_free(&order.last);
+    bytes_free(&token);
+    return is_listing && order.is_broken;
 }
 
 static void take_etag(const struct outgoing_response *response, struct tier_op *op)

@@ -16,6 +16,10 @@ enum bucket_next {
 enum bucket_next bucket_result(const struct s3_address *a, const struct outgoing_response *response,
                                struct tier_op *op, struct bytes *continuation);
 
+/* Whether a response to a LIST shows that the store does not list in the order of names. */
+bool bucket_lists_unsorted(const struct s3_address *a, const struct outgoing_response *response,
+                           const struct tier_op *op);
+
 /* Any proxy can respond with status 200. These three say whether it was the store. */
 
 /* For a GET with a range, whose body begins with `head`. */

@@ -7,6 +7,7 @@
 #include "objectstore/s3/keys.h"
 #include "objectstore/tier/directory.h"
 #include "objectstore/tier/keys_thread.h"
+#include "objectstore/tier/names.h"
 #include "objectstore/tier/tierstore.h"
 #include "threads/inbox.h"
 #include "threads/worker.h"
@@ -55,6 +56,9 @@ struct job {
     uint8_t sha256[TIER_OP_DIGEST_BYTES], md5[16];
     struct bytes continuation;
     unsigned pages;
+    bool tests_order; /* LIST: the request in flight is that of begin_listing */
+    bool scans;       /* LIST: reads all pages, because the store does not sort them */
+    struct name_list scanned;
 };
 
 struct lane {
@@ -73,6 +77,7 @@ struct bucket {
     struct keys_thread *keys_thread;
     struct keys_report *keys; /* owned; NULL before the first */
     bool needs_md5;
+    enum { ORDER_UNKNOWN, ORDER_SORTED, ORDER_UNSORTED } order; /* of its listings */
 };
 
 struct tierstore {

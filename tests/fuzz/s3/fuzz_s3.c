@@ -1,5 +1,6 @@
 /* Any bytes as a listing, an error, a response of STS and a credentials file. */
 #include "base/check.h"
+#include "objectstore/s3/command.h"
 #include "objectstore/s3/profile.h"
 #include "objectstore/s3/web_identity.h"
 #include "objectstore/tier/bucket_result.h"
@@ -53,6 +54,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     respond(TIER_OP_LIST, 200, text);
     respond(TIER_OP_GET, 206, text);
     respond(TIER_OP_PUT, 400, text);
+    respond(TIER_OP_PUT, 200, text);
+    check_keys(&keys, s3_command_parse(text, &keys, NULL) == 0);
     check_keys(&keys, s3_web_identity_parse(text, &keys));
     check_keys(&keys, s3_profile_parse(text, "default", &keys, NULL) == 0);
     return 0;

@@ -104,6 +104,10 @@ node
 {{- with .bucket }}{{ $_ := set $settings "tier-store" . }}{{ end }}
 {{- with .endpoint }}{{ $_ := set $settings "tier-endpoint" . }}{{ end }}
 {{- with .region }}{{ $_ := set $settings "tier-region" . }}{{ end }}
+{{- with .addressing }}{{ $_ := set $settings "tier-addressing" . }}{{ end }}
+{{- with .encryption }}{{ $_ := set $settings "tier-encryption" . }}{{ end }}
+{{- with .credentialsCommand }}{{ $_ := set $settings "tier-credentials-command" . }}{{ end }}
+{{- if and .credentialsCommand .credentialsSecret }}{{ fail "set only one of tier.credentialsCommand and tier.credentialsSecret" }}{{ end }}
 {{- if .credentialsSecret }}{{ $_ := set $settings "tier-credentials-file" "/etc/writ/tier/credentials" }}{{ end }}
 {{- if .existingClaim }}{{ $_ := set $settings "tier-store" "/tier" }}{{ end }}
 {{- end }}

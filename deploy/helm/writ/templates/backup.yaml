@@ -4,7 +4,11 @@
 {{- fail "backup.location must be s3://BUCKET/PREFIX, or a directory below /backup with backup.existingClaim" }}
 {{- end }}
 {{- $job := dict "root" $ "component" "backup" "environmentSecret" .environmentSecret "serviceAccountName" (include "writ.name" $) }}
-{{- $_ := set $job "command" (concat (list "writ" "backup" .location) .arguments) }}
+{{- $command := list "writ" "backup" .location }}
+{{- with .addressing }}{{ $command = concat $command (list "--s3-addressing" .) }}{{ end }}
+{{- with .encryption }}{{ $command = concat $command (list "--s3-encryption" .) }}{{ end }}
+{{- with .credentialsCommand }}{{ $command = concat $command (list "--s3-credentials-command" .) }}{{ end }}
+{{- $_ := set $job "command" (concat $command .arguments) }}
 {{- if ($.Values.webIdentity).roleArn }}{{ $_ := set $job "identity" $.Values.webIdentity }}{{ end }}
 {{- with .existingClaim }}
 {{- $_ := set $job "mounts" (list (dict "name" "backup" "mountPath" "/backup")) }}
