@@ -188,14 +188,15 @@ class Handler(http.server.BaseHTTPRequestHandler):
         with file:
             first, size = 0, os.fstat(file.fileno()).st_size
             wanted = self.server.honours_range and re.fullmatch(r"bytes=(\d+)-(\d+)", self.headers["Range"] or "")
+            fields = {"ETag": f'"{os.path.basename(file.name)}"'} if self.server.etags != "none" else {}
             if not wanted:
-                self.respond(200, size=size)
+                self.respond(200, "", size, **fields)
             elif (first := int(wanted[1])) >= size:
                 raise RejectionError(416, "InvalidRange")
             else:
                 last, whole = min(int(wanted[2]), size - 1), size
                 size = last + 1 - first
-                self.respond(206, size=size, Content_Range=f"bytes {first}-{last}/{whole}")
+                self.respond(206, "", size, Content_Range=f"bytes {first}-{last}/{whole}", **fields)
             self.server.count("get", size)
             self.server.await_link(size)
             if size:
