@@ -164,6 +164,8 @@ static int save_all(struct save *s, const char *where)
     progress_end(&s->progress);
     if (rc == 0)
         rc = save_apply_erasures(s, &err);
+    if (rc == 0) /* the last look for erasures comes after the slow uploads */
+        rc = place_flush(s->place, &err);
     exit = rc != 0 ? parts_fail(&err) : save_apply_late_erasures(s);
     if (exit != 0)
         return exit;
