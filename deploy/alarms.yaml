@@ -214,6 +214,11 @@ groups:
         for: 1h
         labels: {severity: ticket}
         annotations: {summary: "a restore has been open for an hour; compaction and redrive are paused"}
+      - alert: WritClusterHeld
+        expr: max by (job) (writ_restore_held) == 1
+        for: 15m
+        labels: {severity: ticket}
+        annotations: {summary: "records are held from clients after a restore or a recovery"}
       - alert: WritErasurePending
         expr: max by (job) (writ_erasure_pending_age_seconds) > 3600
         for: 5m

@@ -218,6 +218,8 @@ struct request *api_result(struct api *a, const struct view *view, struct api_pe
         p->next = NULL;
         return next;
     }
+    if (result->is_for_standby && out->fields_n < sizeof out->field / sizeof *out->field)
+        api_field(&x, "Standby-Version", "%llu", (unsigned long long)result->version);
     finish(&x, p->correlation_id);
     api_pending_free(p);
     return NULL;

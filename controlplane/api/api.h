@@ -35,9 +35,10 @@ struct api_call {
     /* What is known of who calls: the address, and who has logged in already (with a certificate,
      * or at the node that passed the call on). The call's own token counts before that. */
     struct caller caller;
-    bool passed_on;   /* by another node, which has looked at the token */
-    bool own;         /* or by this one to itself, for a client that waits here */
-    bool lacks_lease; /* other nodes may have made changes that this node's view lacks */
+    bool passed_on;      /* by another node, which has looked at the token */
+    bool own;            /* or by this one to itself, for a client that waits here */
+    bool lacks_lease;    /* other nodes may have made changes that this node's view lacks */
+    bool has_site_lease; /* at a standby: the primary confirms the view */
 };
 
 struct api_response {

@@ -173,7 +173,7 @@ void api_start_redrive(struct api_ctx *x)
     static const char *const members[] = {"group", "dry_run", "overwrite", "accept"};
     struct draft d;
     bool valid = begin(&d, x, members, 4) && api_topic_or_404(x) &&
-                 api_cleared_or_403(x, x->param[0]) && add_text(&d, "group") &&
+                 api_gets_real_data(x, x->param[0], PURPOSE_COMPARE) && add_text(&d, "group") &&
                  add_flag(&d, "dry_run", "--dry-run") && add_flag(&d, "overwrite", "--overwrite") &&
                  add_list(&d, "accept", "accept", 1);
     finish(&d, valid, "redrive", x->param[0]);
@@ -244,7 +244,8 @@ void api_start_sample(struct api_ctx *x)
     static const char *const members[] = {"document", "records"};
     struct draft d;
     bool valid = begin(&d, x, members, 2) && api_topic_or_404(x) &&
-                 api_cleared_or_403(x, x->param[0]) && add_sample_size(&d) && add_contract(&d);
+                 api_gets_real_data(x, x->param[0], PURPOSE_EVIDENCE) && add_sample_size(&d) &&
+                 add_contract(&d);
     if (valid && api_sees(x, (struct access_need){ACCESS_READ, ACCESS_TOPIC}, x->param[0]))
         d.p->name = arena_copy(&d.p->arena, x->param[0]);
     finish(&d, valid, "sample", x->param[0]);

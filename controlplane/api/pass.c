@@ -22,8 +22,9 @@ enum { PASS_FORM = 1, ANSWER_FIELDS_MAX = 6 };
 static const char *const passed_names[] = {"if-match",    "if-none-match", "idempotency-key",
                                            "accept",      "user-agent",    "x-writ-reason",
                                            "content-type"};
-static const char *const answer_names[] = {"ETag",        "Location",         "Catalogue-Version",
-                                           "Retry-After", "WWW-Authenticate", "Allow"};
+static const char *const answer_names[] = {
+    "ETag",  "Location",       "Catalogue-Version", "Retry-After", "WWW-Authenticate",
+    "Allow", "Standby-Version"};
 static const char *const content_types[] = {
     "application/json",    "application/problem+json",  "text/plain; version=0.0.4; charset=utf-8",
     REGISTRY_CONTENT_TYPE, REGISTRY_OTHER_CONTENT_TYPE, "application/octet-stream"};

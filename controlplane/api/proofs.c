@@ -109,7 +109,7 @@ void api_get_record_statement(struct api_ctx *x)
         !api_query_value(x, PARAM_RECORD_OFFSET, &offset))
         return;
     const struct view_topic *t = api_topic_or_404(x);
-    if (t == NULL || !api_cleared_or_403(x, t->name) || !api_may_quote_records_or_503(x))
+    if (t == NULL || !api_gets_real_data(x, t->name, PURPOSE_EVIDENCE))
         return;
     if (x->caller.credential.session != 0) { /* their reads are audited, and only by the gateway */
         api_problem(x, 403, "access.denied",

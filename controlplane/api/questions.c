@@ -92,7 +92,7 @@ void api_list_rejections(struct api_ctx *x)
         check_and_gather(x);
         return;
     }
-    if (api_may_quote_records_or_503(x))
+    if (api_may_quote_records_or_503(x, api_query(x, "topic")))
         ask_list(x, "listRejections", api_query(x, "topic"));
 }
 
@@ -102,7 +102,7 @@ void api_get_topic_rejections(struct api_ctx *x)
         check_and_gather(x);
         return;
     }
-    if (api_may_quote_records_or_503(x))
+    if (api_may_quote_records_or_503(x, x->param[0]))
         ask_list(x, "listRejections", x->param[0]);
 }
 

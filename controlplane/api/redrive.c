@@ -5,7 +5,7 @@
 void api_begin_redrive(struct api_ctx *x)
 {
     struct slice name = x->param[0], group = api_query(x, "group");
-    if (!api_cleared_or_403(x, name))
+    if (!api_gets_real_data(x, name, PURPOSE_COMPARE))
         return;
     if (group.p) { /* redrive the group's dead letters */
         const struct view_topic *dead = view_dead_letters(x->view, name, group);

@@ -14,6 +14,8 @@
 #include "api/masks/personal.h"
 #include "api/operations.h"
 #include "api/proofs.h"
+#include "api/restore/restore_hold.h"
+#include "api/standby/site_status.h"
 #include "api/topic_rules.h"
 #include "api/trace/trace.h"
 #include "api/webhooks.h"
@@ -633,6 +635,15 @@ static const struct api_route routes[] = {
     ROUTE("DELETE", "/v1/restore", api_end_restore, ALTER, CLUSTER,
           .operation = "endRestore", .tag = "backup", .status = 204, .where = API_CONTROLLER,
           .summary = "End or abandon a restore and admit clients"),
+    ROUTE("GET", "/v1/restore/hold", api_get_hold, DESCRIBE, CLUSTER,
+          .operation = "getHold", .tag = "backup", .status = 200, .where = API_CONTROLLER,
+          .response = "Hold", .summary = "Get what is held after a restore or a recovery"),
+    ROUTE("DELETE", "/v1/restore/hold", api_end_hold, ALTER, CLUSTER,
+          .operation = "endHold", .tag = "backup", .status = 200, .where = API_CONTROLLER,
+          .response = "HoldEnded", .summary = "Confirm the catalogue, and open what is held"),
+    ROUTE("GET", "/v1/standby/copy", api_get_standby_copy, DESCRIBE, CLUSTER,
+          .operation = "getStandbyCopy", .tag = "links", .status = 200, .where = API_CONTROLLER,
+          .response = "StandbyCopy", .summary = "Get the catalogue version that the standby has"),
     ROUTE("GET", "/v1/restore/catalogue", api_save_catalogue, ALTER, CLUSTER,
           .operation = "saveCatalogue", .tag = "backup", .status = 200,
           .query = PARAMS(PARAM_RELEASE), .response = "SavedCatalogue",

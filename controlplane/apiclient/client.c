@@ -286,6 +286,15 @@ static int connect_any(struct client_target *t, struct stream **out, struct err 
     return rc;
 }
 
+static void note_standby_version(struct client_target *t, struct bytes *raw)
+{
+    static const char field[] = "\r\nStandby-Version:";
+    const char *head = bytes_cstr(raw), *end = strstr(head, "\r\n\r\n");
+    const char *at = strcasestr(head, field);
+    if (at != NULL && end != NULL && at < end)
+        t->standby_version = strtoull(at + sizeof field - 1, NULL, 10);
+}
+
 int client_call(struct client_target *t, const char *method, const char *path,
                 const struct bytes *body, int *status, struct bytes *answer, struct err *err)
 {
@@ -318,6 +327,8 @@ int client_call(struct client_target *t, const char *method, const char *path,
         rc = receive_all(t, s, deadline_ms, &raw, err);
     if (rc == 0)
         rc = take_answer(t, &raw, status, answer, err);
+    if (rc == 0 && strcmp(method, "GET") != 0)
+        note_standby_version(t, &raw);
     stream_close(s);
     bytes_free(&head);
     bytes_free(&raw);

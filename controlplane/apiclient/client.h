@@ -27,6 +27,7 @@ struct client_target {
     char reason[401];  /* for the audit log, or "" */
     int64_t answer_timeout_ms; /* 0: 2 minutes, as an apply waits for leases */
     bool connected; /* the last client_call reached a server, so it may have taken effect */
+    uint64_t standby_version; /* the last change that a standby should copy; 0: none */
     /* Asked while a call waits; true ends it with ERR_UNAVAILABLE. NULL: nobody can. */
     bool (*stopped)(void *arg);
     void *arg;

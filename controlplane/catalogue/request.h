@@ -129,6 +129,7 @@ struct result {
     struct bytes body;                 /* owned; JSON, usually the plan; may be empty */
     struct document_errors violations; /* owned; pointers start with /documents/<i> */
     int64_t waiting_change; /* not 0: the request was stored as this change, to await approval */
+    bool is_for_standby;    /* a standby should copy the change; set only on the controller */
 
     enum result_type type; /* RESULT_NONE, with a zeroed union, if the request was never decided */
     union {

@@ -250,12 +250,14 @@ enum restore_step {
     RESTORE_STEP_BEGIN,
     RESTORE_STEP_UNITS,
     RESTORE_STEP_SAVED, /* a complete backup of this cluster has just finished */
+    RESTORE_STEP_OPEN,  /* ends all holds (hold.h) */
 };
 
 struct request_restore {
     enum restore_step step;
     struct slice backup_id; /* BEGIN */
     bool exclusive;         /* BEGIN, and a dry run of UNITS: clients are locked out */
+    bool holds;             /* BEGIN: clients stay out until OPEN */
     struct slice units;     /* UNITS: a JSON array (saved.h) */
 };
 

@@ -90,7 +90,8 @@ LAYOUT(join,
 LAYOUT(restore,
        FIELD(restore.step, count),
        FIELD(restore.backup_id, name),
-       FIELD(restore.exclusive, enable));
+       FIELD(restore.exclusive, enable),
+       FIELD(restore.holds, clean));
 LAYOUT(access, FIELD(access.enforce, enable));
 LAYOUT(credentials,
        FIELD(credentials.item, credential),

@@ -9,6 +9,7 @@
 #include "catalogue/features.h"
 #include "catalogue/links/topic_link.h"
 #include "catalogue/partition_history.h"
+#include "catalogue/restore/hold.h"
 #include "catalogue/secrets.h"
 #include "catalogue/standby/site.h"
 #include "catalogue/tier/partition_tier.h"
@@ -269,6 +270,7 @@ struct view {
     int64_t producer_ids_from; /* lower ids may belong to producers of a restored cluster */
     int64_t backup_ms;         /* when the last complete backup finished; 0: there was none */
     enum view_level level;
+    struct view_hold hold;
     struct view_site site;
     const struct access_rules *access; /* who may do what; NULL: access is off */
     uint64_t access_version;           /* the change that switched it last; 0: none */
@@ -410,6 +412,13 @@ const struct policy *view_adopting(const struct view *v, struct slice name);
 bool view_topic_is_restoring(const struct view *v, const struct view_topic *t);
 /* Makes the id of a new topic that of such a topic, if such a restore is open. */
 void view_mark_restoring(const struct view *v, struct topic_id *id);
+/* The mark of the restore that the catalogue version `restore_version` begins. */
+void view_restore_mark(const struct view *v, uint64_t restore_version,
+                       uint8_t out[RESTORE_MARK_BYTES]);
+/* The hold of the restore that has added the topic. It ignores a hold of the whole cluster. */
+enum hold_scope view_restored_topic_hold(const struct view *v, const struct view_topic *t);
+/* Is it being restored, or did its restore have --hold? Then only administrators can use it. */
+bool view_topic_is_closed(const struct view *v, const struct view_topic *t);
 
 /* ---- kinds of topic (view_kind.c) ---- */
 

@@ -2,6 +2,7 @@
 #include "base/codec.h"
 #include "cli/context.h"
 #include "cli/internal.h"
+#include "cli/standby_copy.h"
 #include "cli/terminal.h"
 #include "cli/tool.h"
 
@@ -164,5 +165,6 @@ int cli_main_with(int argc, char **argv, const struct cli_tool *tool, size_t too
         rc = run(&c, tool, tools_n);
     if ((fflush(stdout) != 0 || terminal_output_is_lost()) && rc == CLI_DONE)
         rc = cli_fail(CLI_REFUSED, "the output could not be written");
+    standby_copy_await(&target);
     return rc;
 }

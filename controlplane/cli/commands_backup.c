@@ -30,6 +30,8 @@ static const struct cli_option restore_options[] = {
     {"with-cut", 0, NULL, "also restore the records that writ topic cut has removed"},
     {"erasures", 0, "FILE", "leave out the records that this list erases; may be repeated"},
     {"governance", 0, "MODE", "set the cluster's governance to on, optional or off"},
+    {"hold", 0, NULL, "keep clients out of what is restored until --open"},
+    {"open", 0, NULL, "confirm contracts, Grants and erasures, and open what is held"},
     {"give-up", 0, NULL, "end an interrupted restore as it is, and let clients in"},
     {"token-out", 0, "FILE", "only write the saved admin token to this file; needs no node"},
     {"passphrase-file", 0, "FILE", "read the passphrase from this file instead of the terminal"},
@@ -62,7 +64,11 @@ static const struct cli_command commands[] = {
      "An empty cluster keeps clients out until the restore has ended. With --beside,\n"
      "no record is replaced, and only those that the cluster had already deleted are\n"
      "deleted. If a restore is interrupted, run it again.\n\n"
-     "  writ restore /backup/week-51\n"
+     "A backup lacks later masks, revocations and erasures. With --hold, clients stay\n"
+     "out while you repeat those, until you run --open. Topics with \"stale: refuse\"\n"
+     "cannot be read until then in any case, also after writ recover.\n\n"
+     "  writ restore /backup/week-51 --hold\n"
+     "  writ restore --open\n"
      "  writ restore /backup/week-51 --beside --dry-run\n"
      "  writ restore /backup/week-51 --beside --topic shop.orders\n"},
     {"topic repair", "TOPIC PARTITION", 2, 2, repair_options, true, false, NULL,

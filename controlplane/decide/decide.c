@@ -136,6 +136,7 @@ static void decide_kind(struct plan *p)
         [REQUEST_PERSONAL_READ] = decide_personal_read,
         [REQUEST_GROUP_ORIGINS] = decide_group_origins,
         [REQUEST_DEFERRAL] = decide_deferral,
+        [REQUEST_SITE_LEASE] = NULL, /* the member responds */
     };
     _Static_assert(sizeof decide / sizeof *decide == REQUEST_KINDS, "a new kind needs a function");
     if (decide[p->r->kind])

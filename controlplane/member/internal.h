@@ -18,6 +18,7 @@
 
 #include "decide/decide.h"
 #include "member/member.h"
+#include "member/standby_leases.h"
 
 enum { MEMBER_PIECE = 16 }; /* rows or documents per slice of long work */
 
@@ -42,6 +43,8 @@ struct ask {
     int tries;
     uint64_t call; /* pending call to the controller; 0: none */
     int64_t until_ms, again_ms;
+    bool refused_stale;       /* before its change, some topic had `stale: refuse` */
+    int64_t standby_until_ms; /* the standby's earlier leases end then; 0: they do not matter */
 };
 
 struct ask_list {
@@ -96,6 +99,7 @@ struct member {
     uint64_t enforced, broker_epoch;
     bool data_runs, leaving;
 
+    struct standby_leases standby;
     struct feed *feed;
     struct leader *leader;
     struct registration *registration;

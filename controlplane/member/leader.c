@@ -267,6 +267,7 @@ static void begin(struct member *m)
                                        .rebalance_ms = m->config.rebalance_ms,
                                        .seed = seed};
     m->controller = controller_new(&config, m->view, m->now.boot_ms);
+    standby_leases_begin(m);
     if (m->now.boot_ms - m->leader->heard_ms <= INHERIT_MS)
         controller_inherit(m->controller, &m->leader->diagnoses);
     for (size_t i = 0; m->config.linked && i < m->view->nodes_n; i++) {

@@ -52,5 +52,6 @@ bool ask_in_force(const struct member *m, const struct ask *a)
         return false;
     if (request_wait_of(a->request->kind) == REQUEST_WAIT_THIS_NODE || a->call || !m->controller)
         return true;
-    return controller_enforced(m->controller, a->result.version, m->now.boot_ms);
+    return controller_enforced(m->controller, a->result.version, m->now.boot_ms) &&
+           standby_leases_enforce(m, a);
 }

@@ -206,6 +206,12 @@ static void decide(struct member *m, const struct report *report)
         ask_settle(m, take_first(m));
         return;
     }
+    if (a->request->kind == REQUEST_SITE_LEASE) {
+        standby_leases_respond(m, a);
+        ask_settle(m, take_first(m));
+        return;
+    }
+    standby_leases_before_change(m, a);
     if (a->request->kind == REQUEST_NODE_REGISTER && m->controller &&
         !controller_admits(m->controller, a->request)) {
         ask_refuse(m, take_first(m), "controller.new",

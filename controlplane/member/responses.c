@@ -110,6 +110,8 @@ void ask_settle(struct member *m, struct ask *a)
         a->result.changed || a->request->kind == REQUEST_TIER || a->request->kind == REQUEST_LINK;
     bool waits = shows && !a->request->dry_run && a->result.code == ERR_OK;
     a->until_ms = a->call ? m->now.boot_ms + APPLY_WAIT_MS : INT64_MAX;
+    if (waits)
+        standby_leases_after_change(m, a);
     if (!waits || ask_in_force(m, a) || !ask_list_put(&m->unenforced, a))
         ask_give(m, a);
 }

@@ -48,6 +48,8 @@ enum contract_key_format {
 /* What Kafka Streams appends to the key of a windowed aggregation. */
 enum contract_window { KEY_WINDOW_NONE, KEY_WINDOW_TIME, KEY_WINDOW_SESSION };
 enum contract_flush { FLUSH_SYNC, FLUSH_REPLICATED };
+/* What happens to reads while the catalogue is not confirmed as current. */
+enum stale_rule { STALE_UNSET, STALE_SERVE, STALE_REFUSE };
 /* Whose time a record has: its producer's (also when unset), or that of the node that appends it.
  */
 enum contract_ordering { QUEUE_ORDERING_UNSET, QUEUE_ORDERING_NONE, QUEUE_ORDERING_KEY };
@@ -180,6 +182,7 @@ struct contract {
     int32_t min_insync_replicas;
     int64_t record_limit_bytes;
     enum contract_flush flush;
+    enum stale_rule stale;
     enum contract_mode mode;
     struct name_list retry;                 /* delays, each a duration (retry.h) */
     struct name_list index;                 /* further IDs of a record (index.h) */
@@ -240,6 +243,7 @@ struct policy {
         struct slice team, compatibility, mode, accept, event, rules;
     } adopt;
     enum proposals proposals;
+    enum stale_rule stale;
     int64_t deletion_grace_ms; /* how long a deleted topic can be brought back */
     int32_t deletion_approval; /* a second person agrees to what loses records; -1 unset, 0, 1 */
     struct destination_rules webhooks;

@@ -146,6 +146,12 @@ static const struct field_choice dead_letters[] = {
     END_OF_CHOICES,
 };
 
+static const struct field_choice stale_rules[] = {
+    {"serve", STALE_SERVE, true, NULL},
+    {"refuse", STALE_REFUSE, true, NULL},
+    END_OF_CHOICES,
+};
+
 static const struct field_choice flushes[] = {
     {"sync", FLUSH_SYNC, true, "acknowledged after it is synced to disk"},
     {"replicated", FLUSH_REPLICATED, true,
@@ -433,7 +439,11 @@ static const struct field topic_fields[] = {
 #define BEHAVIOUR_FIELD_TOPIC(...) BEHAVIOUR_FIELD_ROW(contract, __VA_ARGS__)
 #define BEHAVIOUR_FIELD_WEBHOOK(...)
 #include "policy/behaviour.def"
-    {"stale", FIELD_NOT_BUILT, .about = "leave it out"},
+    {"stale", FIELD_CHOICE, AT(contract, stale), .choices = stale_rules, .standard = "null",
+     .later = true, .feature = "STALE",
+     .about =
+         "Whether records can be read while masks and permissions [may be "
+         "outdated](../how-to/refuse-stale-reads.md). Default: as the Policy says, or `serve`."},
     {"tags", FIELD_TAGS, AT(contract, tag_names), AT2(contract, tag_values),
      .most = POLICY_TAGS_MAX, .item_most = POLICY_TAG_MAX, .standard = "",
      .about = "User-defined names and values."},
@@ -554,6 +564,10 @@ static const struct field policy_fields[] = {
     {"flush", FIELD_CHOICES, AT(policy, flush_allowed), .choices = flushes, .most = POLICY_LIST_MAX,
      .standard = "", .later = true, .feature = "FLUSH_POLICY",
      .about = "Allowed values of `flush`."},
+    {"stale", FIELD_CHOICE, AT(policy, stale), .choices = stale_rules, .standard = "null",
+     .later = true, .feature = "STALE",
+     .about = "`refuse` applies at once to all topics with the prefix, also those without a "
+              "contract, and no contract may then say `serve`."},
     {"signing.required", FIELD_TRISTATE, AT(policy, signing_required), .standard = "null",
      .about = "If true, `signing.required` must be true."},
     {"modes", FIELD_CHOICES, AT(policy, modes_allowed), .choices = modes, .most = POLICY_LIST_MAX,

@@ -63,6 +63,7 @@ struct policy policy_resolve(const struct policy *const *policies, size_t n, str
         LAY(18, p->flush_allowed.n > 0, r.flush_allowed = p->flush_allowed);
     }
 #undef LAY
+    r.stale = policy_stale(policies, n, topic);
     return r;
 }
 
@@ -76,6 +77,17 @@ enum governance policy_governance(const struct policy *const *policies, size_t n
             of = p;
     }
     return of != NULL ? of->governance : cluster;
+}
+
+enum stale_rule policy_stale(const struct policy *const *policies, size_t n, struct slice topic)
+{
+    const struct policy *of = NULL;
+    for (size_t i = 0; i < n; i++) {
+        const struct policy *p = policies[i];
+        if (p->stale != STALE_UNSET && slice_starts(topic, p->prefix) && better(p, of))
+            of = p;
+    }
+    return of != NULL ? of->stale : STALE_UNSET;
 }
 
 const struct policy *policy_adopting(const struct policy *const *policies, size_t n,
@@ -174,6 +186,8 @@ static void check_values(const struct policy *r, const struct contract *c,
         document_errors_add(out, VIOLATION_POLICY_FLUSH, "/flush", "is %s; allowed: %s", flush,
                             allowed);
     }
+    if (r->stale == STALE_REFUSE && c->stale == STALE_SERVE)
+        document_errors_add(out, VIOLATION_POLICY_STALE, "/stale", "is serve; allowed: refuse");
     const char *personal = personal_mode_name(c->personal.mode);
     if (r->personal_modes.n > 0 && !(personal && list_has(r->personal_modes, personal))) {
         list_text(r->personal_modes, allowed, sizeof allowed);

@@ -30,7 +30,8 @@ struct admin_hooks {
     void (*rollout)(void *arg, struct bytes *out); /* why not in sync; empty if it is */
     void (*note)(void *arg, char out[IDENTITY_NOTE_BYTES]);
     void (*metrics)(void *arg, struct metric_set *out);
-    bool (*lacks_lease)(void *arg); /* see struct api_call; may be NULL */
+    bool (*lacks_lease)(void *arg);    /* see struct api_call; may be NULL */
+    bool (*has_site_lease)(void *arg); /* likewise */
     /* Checks for a bearer token from an external issuer, and sets *c to its owner. */
     void (*bearer)(void *arg, struct slice token, struct caller *c);
     /* Performs a step of signing in at the issuer. Unlike the others, it blocks and runs on a pool

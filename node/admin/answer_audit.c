@@ -32,7 +32,7 @@ int answer_rejections(struct ask *a, struct ledger *l, struct err *err)
     }
     int rc = ledger_find(l, &query, &a->reply->body, &a->reply->next, err);
     masked_search_free(&masked);
-    if (rc == 0 && !masked_entries_redact(a->question->view, &a->reply->body))
+    if (rc == 0 && !masked_entries_redact(a->question->view, a->question->caller, &a->reply->body))
         return err_set(err, ERR_CORRUPT, "the ledger has an entry that cannot be read");
     return rc;
 }

@@ -56,7 +56,7 @@ static int find_page(struct ask *a, struct ledger *l, struct entry_source from, 
             kind == TIMELINE_REJECTION
                 ? ledger_find(l, &query, &entries, next, &err) == 0
                 : ledger_notes(l) && ledger_notes_find(ledger_notes(l), &query, &entries, next);
-        ok = ok && masked_entries_redact(a->question->view, &entries);
+        ok = ok && masked_entries_redact(a->question->view, a->question->caller, &entries);
         bytes_add_slice(out, bytes_slice(&entries));
         bytes_free(&entries);
         return ok ? 0 : ERR_IO;

@@ -263,6 +263,7 @@ void flight_begin(struct flight *f, const struct api_call *call)
     copy_call(s, call);
     const struct admin_hooks *hooks = &a->config.hooks;
     s->call.lacks_lease = hooks->lacks_lease && hooks->lacks_lease(hooks->arg);
+    s->call.has_site_lease = hooks->has_site_lease && hooks->has_site_lease(hooks->arg);
     a->waiting_bytes += call->body.n;
     flight_work(f, begin_work, begin_done, s);
 }

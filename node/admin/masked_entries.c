@@ -3,6 +3,7 @@
 #include "audit/lines.h"
 #include "base/codec.h"
 #include "broker/trace_note.h"
+#include "catalogue/access/disclosure.h"
 #include "catalogue/masks/view_redact.h"
 #include "events/hidden_ids.h"
 
@@ -75,8 +76,12 @@ static void put_redacted(const struct entry *e, const struct view_topic *origin,
     json_end_object(&w);
 }
 
-bool masked_entries_redact(const struct view *v, struct bytes *entries)
+bool masked_entries_redact(const struct view *v, const struct caller *c, struct bytes *entries)
 {
+    /* The ledger has no real details of a masked topic for anyone. The API has checked the leases.
+     */
+    struct recipient to = recipient_of_api(v, c);
+    to.as_uncleared = true;
     struct bytes array = {0};
     struct json_doc doc = {0};
     struct arena arena;
@@ -89,12 +94,14 @@ bool masked_entries_redact(const struct view *v, struct bytes *entries)
     for (uint32_t i = parsed ? json_first(&doc, 0) : JSON_NONE; i != JSON_NONE;
          i = json_sibling(&doc, 0, i)) {
         const struct entry e = {&doc, i, &arena};
-        const struct view_topic *origin =
-            view_mask_origin(v, topic_of_entries(v, member_text(&e, "topic")));
+        const struct view_topic *t = topic_of_entries(v, member_text(&e, "topic"));
+        enum disclosure disclosed = view_disclose(v, &to, t, PURPOSE_QUOTE, VIEW_LEASE_VALID);
+        if (disclosed == DISCLOSURE_UNCONFIRMED)
+            continue;
         if (entries->n)
             bytes_add_u8(entries, ',');
-        if (origin)
-            put_redacted(&e, origin, entries);
+        if (disclosed != DISCLOSURE_REAL)
+            put_redacted(&e, view_mask_origin(v, t), entries);
         else
             bytes_add_slice(entries, json_raw(&doc, i));
     }
@@ -115,7 +122,7 @@ static void sort_topic(struct masked_search *s, const struct view *v, const stru
                        struct slice name)
 {
     const struct view_topic *t = topic_of_entries(v, name), *origin = view_mask_origin(v, t);
-    bool is_hidden = origin && !view_is_cleared(v, c, t);
+    bool is_hidden = view_lacks_clearance(v, c, t);
     unsigned kinds = is_hidden ? hidden_ids_kinds(v, origin) : 0;
     s->hides_a_quarantine |= is_hidden && view_resolve(v, name).kind == TOPIC_QUARANTINE;
     if (is_hidden && !kinds && origin->version > 1)
@@ -156,7 +163,7 @@ bool masked_entry_is_outdated(const struct view *v, const struct caller *c,
     const struct view_topic *t = topic_of_entries(v, json_raw(doc, json_get(doc, entry, "topic")));
     const struct view_topic *origin = view_mask_origin(v, t);
     int64_t version, time_ms;
-    if (!origin || origin->version == 1 || view_is_cleared(v, c, t))
+    if (!view_lacks_clearance(v, c, t) || origin->version == 1)
         return false;
     if (t == origin)
         return !json_int64(doc, json_get(doc, entry, "contract_version"), &version) ||

@@ -8,8 +8,9 @@
 #include "base/json.h"
 
 /* Rewrites the entries of masked topics among the JSON objects in *entries, which are separated by
- * commas. Returns false, and leaves none, if they cannot be parsed. */
-bool masked_entries_redact(const struct view *v, struct bytes *entries);
+ * commas, and removes those of held topics. Returns false, and leaves none, if they cannot be
+ * parsed. */
+bool masked_entries_redact(const struct view *v, const struct caller *c, struct bytes *entries);
 
 /* Lists of topics, as in ledger_query.topics. The last two have no bytes if they have no topic. */
 struct masked_search {

@@ -2,7 +2,6 @@
  * other nodes may have become leaders and the rules may have changed. */
 #include "broker/lease.h"
 #include "broker/partitions/partition.h"
-#include "broker/sessions/conn.h"
 
 bool lease_confirmed(const struct broker *b)
 {
@@ -15,9 +14,13 @@ bool lease_holds(const struct broker *b, const struct partition *p)
     return (!t->governed && !view_is_ladder(t) && !b->view->access) || lease_confirmed(b);
 }
 
-bool lease_lets_read(const struct broker *b, const struct conn *c)
+struct view_lease lease_of(const struct broker *b)
 {
-    /* A backup must be possible when the cluster has lost its majority. */
-    return !b->view->access || c->node != PEER_CLIENT || lease_confirmed(b) ||
-           caller_is_root(&c->caller) || c->is_link || (c->administers && c->backs_up);
+    return (struct view_lease){.node = lease_confirmed(b),
+                               .site = b->boot_ms < b->site.lease_until_ms};
+}
+
+bool lease_is_whole(const struct broker *b)
+{
+    return view_lease_is_whole(b->view, lease_of(b));
 }

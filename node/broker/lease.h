@@ -3,8 +3,8 @@
 #define BROKER_LEASE_H
 
 #include "broker/state.h"
+#include "catalogue/access/disclosure.h"
 
-struct conn;
 struct partition;
 
 /* Is the controller's lease on this node's view still valid? If not, other nodes may have taken
@@ -13,7 +13,8 @@ bool lease_confirmed(const struct broker *b);
 /* May the partition accept and acknowledge records now? A topic without a contract needs the
  * lease while access control is on, because write permissions may have changed. */
 bool lease_holds(const struct broker *b, const struct partition *p);
-/* The same for a client that reads, whose permission may have been revoked. */
-bool lease_lets_read(const struct broker *b, const struct conn *c);
+/* For view_disclose. At a standby, this includes the primary's lease. */
+struct view_lease lease_of(const struct broker *b);
+bool lease_is_whole(const struct broker *b);
 
 #endif

@@ -52,7 +52,8 @@ struct txn_posts {
 
 /* The broker in a pair of sites (site.h). */
 struct broker_site {
-    bool holds_writes; /* it may no longer be at the primary */
+    bool holds_writes;      /* it may no longer be at the primary */
+    int64_t lease_until_ms; /* of a standby, on the clock of boot_ms; 0: none */
     struct broker_timer hold_timer;
     struct broker_timer cut_timer; /* for the transactions that a failover has left open */
 };

@@ -65,6 +65,7 @@ void gateway_ask_webhook(struct gateway_threads *g, const struct webhook_questio
 void gateway_set_view(struct gateway_threads *g, const struct view *v); /* takes the reference */
 void gateway_set_lease(struct gateway_threads *g, int64_t until_boot_ms);
 bool gateway_has_lease(const struct gateway_threads *g);
+bool gateway_has_site_lease(const struct gateway_threads *g); /* from the primary of a standby */
 void gateway_renew(struct gateway_threads *g, const struct runtime_tls *tls); /* copies */
 void gateway_metrics(const struct gateway_threads *g, struct metric_set *out);
 void gateway_ask_link_report(struct gateway_threads *g, const struct link_report_question *q);

@@ -83,6 +83,22 @@ static bool has_lease(const struct gateway *g)
     return gateway_has_lease(thread_of(g)->all);
 }
 
+static int64_t site_lease_now_ms(const struct gateway *g)
+{
+    (void)g;
+    return thread_boot_ms();
+}
+
+static void extend_site_lease(struct gateway *g, int64_t until_ms)
+{
+    atomic_store(&thread_of(g)->all->site_lease_until_ms, until_ms);
+}
+
+static bool has_site_lease(const struct gateway *g)
+{
+    return gateway_has_site_lease(thread_of(g)->all);
+}
+
 static bool broker_runs(const struct gateway *g)
 {
     return runtime_runs(thread_of(g)->all->config.runtime);
@@ -156,6 +172,7 @@ const struct gateway_io gateway_thread_io = {
     .work = start_job,
     .loops = {.lock = lock_shared, .unlock = unlock_shared, .post = gateway_thread_post},
     .has_lease = has_lease,
+    .site_lease = {site_lease_now_ms, extend_site_lease, has_site_lease},
     .broker_runs = broker_runs,
     .change_catalogue = change_catalogue,
     .report_flows = report_flows,

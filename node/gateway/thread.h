@@ -33,7 +33,7 @@ struct gateway_threads {
     struct passwords *passwords; /* created with the first loop */
     struct http_totals totals;
     struct link_monitor links;
-    _Atomic int64_t lease_until_ms;
+    _Atomic int64_t lease_until_ms, site_lease_until_ms;
     pthread_mutex_t core_lock; /* gateway_lock */
 
     pthread_mutex_t lock; /* protects the fields of this paragraph */

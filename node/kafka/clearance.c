@@ -1,30 +1,33 @@
 #include "kafka/clearance.h"
 
-#include "catalogue/masks/view_personal.h"
+#include "broker/lease.h"
 
-/* Only the listener decides whether a connection is a node's, never a field of the request. */
-static bool is_cleared(const struct broker *b, const struct conn *c, const struct view_topic *t)
+enum disclosure clearance_of(const struct broker *b, const struct request_row *row,
+                             const struct view_topic *t, enum disclosure_purpose purpose,
+                             bool as_uncleared)
 {
-    return c && (peer_is_node(c->node) || view_is_cleared(b->view, &c->caller, t));
+    /* A Produce with acks=0 has only the connection's ID. */
+    const struct conn *c = row->conn ? row->conn : idmap_get(&b->sessions.conns, row->conn_id);
+    struct recipient to = {0};
+    if (c)
+        to = (struct recipient){.caller = &c->caller,
+                                .is_node = peer_is_node(c->node),
+                                .is_link = c->is_link,
+                                .backs_up = c->backs_up,
+                                .administers = c->administers,
+                                .as_uncleared = as_uncleared};
+    return view_disclose(b->view, &to, t, purpose, lease_of(b));
 }
 
 bool clearance_is_lacking(const struct broker *b, const struct request_row *row,
                           const struct view_topic *t)
 {
-    return view_mask_origin(b->view, t) &&
-           !is_cleared(b, row->conn ? row->conn : idmap_get(&b->sessions.conns, row->conn_id), t);
+    return clearance_of(b, row, t, PURPOSE_COMPARE, false) != DISCLOSURE_REAL;
 }
 
-enum clearance clearance_to_read(const struct broker *b, const struct request_row *row,
-                                 const struct view_topic *t, struct clearance_wish wish)
+int16_t clearance_error(enum disclosure d)
 {
-    const struct view_topic *origin = view_mask_origin(b->view, t);
-    if (!origin || (!wish.as_uncleared && is_cleared(b, row->conn, t)))
-        return CLEARANCE_REAL;
-    if (view_is_object_store(t))
-        return personal_marks_attachments(&origin->contract->personal) ? CLEARANCE_DENIED
-                                                                       : CLEARANCE_REAL;
-    bool copies = wish.needs_real || (row->conn && row->conn->backs_up);
-    /* The records of a quarantine do not follow the schema that locates the fields. */
-    return copies || view_is_quarantine(t) ? CLEARANCE_DENIED : CLEARANCE_MASKED;
+    if (d == DISCLOSURE_UNCONFIRMED)
+        return WIRE_E_NOT_LEADER_OR_FOLLOWER; /* the client refreshes metadata and retries */
+    return d == DISCLOSURE_DENIED ? WIRE_E_TOPIC_AUTHORIZATION_FAILED : 0;
 }

@@ -1,23 +1,18 @@
-/* Decides whether a client gets the real records of a topic, masked ones, or none
- * (docs/internals/broker-fetch.md). The permission to read is checked separately. */
+/* Asks view_disclose about the client of a Kafka request. */
 #ifndef KAFKA_CLEARANCE_H
 #define KAFKA_CLEARANCE_H
 
 #include "broker/sessions/conn.h"
+#include "catalogue/access/disclosure.h"
 
-/* Is the topic masked, itself or by its parent, for the client of this request? */
+/* `t` may be NULL. With `as_uncleared`, the gateway reads for others. */
+enum disclosure clearance_of(const struct broker *b, const struct request_row *row,
+                             const struct view_topic *t, enum disclosure_purpose purpose,
+                             bool as_uncleared);
+/* PURPOSE_COMPARE: is the topic masked, itself or by its parent, for this client? */
 bool clearance_is_lacking(const struct broker *b, const struct request_row *row,
                           const struct view_topic *t);
-
-enum clearance { CLEARANCE_REAL, CLEARANCE_MASKED, CLEARANCE_DENIED };
-
-/* What the request itself asks for. */
-struct clearance_wish {
-    bool as_uncleared; /* the gateway reads for others */
-    bool needs_real;   /* the client copies the records */
-};
-
-enum clearance clearance_to_read(const struct broker *b, const struct request_row *row,
-                                 const struct view_topic *t, struct clearance_wish wish);
+/* The error with which a read fails, or 0. */
+int16_t clearance_error(enum disclosure d);
 
 #endif

@@ -28,9 +28,10 @@ static int16_t fetch_refused(const struct broker *b, const struct request_row *r
 {
     int16_t refused =
         topic.n ? access_refused(b, row, ACCESS_READ, ACCESS_TOPIC, topic) : (int16_t)0;
-    if (!refused && (!lease_lets_read(b, row->conn) || login_has_expired(b, row->conn)))
+    if (!refused && login_has_expired(b, row->conn))
         return WIRE_E_NOT_LEADER_OR_FOLLOWER; /* the client refreshes metadata and retries */
-    return refused;
+    /* What applies to all topics; fetch_check_clearance decides about each. */
+    return refused ? refused : clearance_error(clearance_of(b, row, NULL, PURPOSE_READ, false));
 }
 
 /* Rechecks permissions. While the fetch waited, its permission may have been revoked, its token
@@ -63,7 +64,7 @@ static void fetch_ask_again(const struct broker *b, struct request_row *row)
 struct last_clearance {
     const struct topic_row *topic;
     bool as_uncleared;
-    enum clearance result;
+    enum disclosure result;
 };
 
 struct last_topic {
@@ -77,23 +78,24 @@ static void fetch_check_clearance(const struct broker *b, struct fetch_part *par
 {
     const struct request_row *row = fetch_row(part);
     const struct wire_fetch_request *req = row->request;
-    struct clearance_wish wish = {part->as_uncleared, req->needs_real};
+    enum disclosure_purpose purpose = req->needs_real ? PURPOSE_COPY : PURPOSE_READ;
     if (last->topic != t || last->as_uncleared != part->as_uncleared)
         *last = (struct last_clearance){t, part->as_uncleared,
-                                        clearance_to_read(b, row, t->view, wish)};
-    part->is_masked = last->result == CLEARANCE_MASKED;
-    if (last->result != CLEARANCE_DENIED)
+                                        clearance_of(b, row, t->view, purpose, part->as_uncleared)};
+    part->is_masked = last->result == DISCLOSURE_MASKED;
+    if (!clearance_error(last->result))
         return;
-    part->lacks_clearance = true;
-    part->error = WIRE_E_TOPIC_AUTHORIZATION_FAILED;
+    part->lacks_clearance = last->result == DISCLOSURE_DENIED;
+    part->error = clearance_error(last->result);
     part->partition = NULL;
     part->range.size_bytes = 0;
 }
 
-/* While the fetch waited, a mask may have been added or a Grant revoked. */
+/* While the fetch waited, a mask may have been added, a Grant revoked, or a lease lost. */
 static void fetch_recheck_clearance(const struct broker *b, struct fetch_work *work)
 {
-    if (work->clearance_version == b->view->version || work->follower >= 0 || work->reads)
+    bool same = work->clearance_version == b->view->version && lease_is_whole(b);
+    if (same || work->follower >= 0 || work->reads)
         return;
     struct last_clearance last = {0};
     work->clearance_version = b->view->version;
@@ -418,7 +420,8 @@ static void fetch_resume(struct broker *b, struct fetch_work *work)
     struct request_row *row = work->owner;
     uint32_t known_n = work->parts_n;
     bool is_only_invited = work->is_only_invited && work->clearance_version == b->view->version &&
-                           lease_confirmed(b) && !login_has_expired(b, row->conn);
+                           (work->follower >= 0 ? lease_confirmed(b) : lease_is_whole(b)) &&
+                           !login_has_expired(b, row->conn);
     work->is_only_invited = false;
     fetch_ask_again(b, row);
     fetch_recheck_clearance(b, work);

@@ -149,9 +149,8 @@ static int16_t list_batch(struct broker *b, struct request_row *row, struct part
                           int64_t offset, struct wire_list_offsets_response_partition *out)
 {
     struct batch_identity found;
-    struct clearance_wish wish = {.needs_real = true};
     if (!row->conn || !row->conn->backs_up || row->left++ >= BROKER_TIME_LOOKUPS_MAX ||
-        clearance_to_read(b, row, p->topic->view, wish) != CLEARANCE_REAL)
+        clearance_of(b, row, p->topic->view, PURPOSE_COPY, false) != DISCLOSURE_REAL)
         return 0;
     enum tier_result result = batch_identity_find(b, p, offset, &found);
     if (result == TIER_WAIT && b->now_ms - row->received_ms < BATCH_IDENTITY_WAIT_MS)

@@ -1,7 +1,5 @@
 /* QueueManage (10008): `writ group records` lists, retries or gives up unfinished records. */
-#include "broker/lease.h"
 #include "broker/queues/manage.h"
-#include "catalogue/masks/view_personal.h"
 #include "kafka/audit.h"
 #include "kafka/clearance.h"
 #include "kafka/handlers.h"
@@ -51,9 +49,7 @@ static void manage_begin(struct broker *b, struct request_row *row)
         return;
     }
     m->topic = t->id;
-    m->hides_reasons =
-        clearance_is_lacking(b, row, t->view) ||
-        (!lease_lets_read(b, row->conn) && view_quoting_needs_lease(b->view, &row->conn->caller));
+    m->hides_reasons = clearance_of(b, row, t->view, PURPOSE_QUOTE, false) != DISCLOSURE_REAL;
     m->principal = arena_copy(&row->arena, conn_principal(row->conn));
     queue_manage(b, m);
 }

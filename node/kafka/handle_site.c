@@ -71,10 +71,10 @@ static void on_page(struct broker *b, struct request_row *row, uint32_t part,
                 arena_copy(&row->arena, bytes_slice(&r->body)));
 }
 
-static void respond_with_catalogue(struct broker *b, struct request_row *row)
+static void ask_controller(struct broker *b, struct request_row *row, enum request_kind kind)
 {
     const struct wire_site_request *req = row->request;
-    struct request *r = request_new(REQUEST_SITE_READ);
+    struct request *r = request_new(kind);
     r->site.data = arena_copy(&r->arena, req->cursor);
     if (!catalogue_ask(b, r, row, 0, on_page))
         site_answer(b, row, WIRE_E_REQUEST_TIMED_OUT, "the node is busy", SLICE_NULL);
@@ -86,6 +86,25 @@ static void respond_with_role(struct broker *b, struct request_row *row)
     uint8_t page[sizeof(uint64_t)];
     be64_put(page, b->view->site.copied_version);
     site_answer(b, row, 0, NULL, arena_copy(&row->arena, slice_of(page, sizeof page)));
+}
+
+static void respond_with_lease(struct broker *b, struct request_row *row)
+{
+    if (row->conn->is_link && view_allows(b->view, FEATURE_STALE))
+        ask_controller(b, row, REQUEST_SITE_LEASE);
+    else
+        site_answer(b, row, WIRE_E_INVALID_REQUEST, "no lease is available", SLICE_NULL);
+}
+
+/* The lease is valid from the view that the request has waited for. */
+static void take_lease(struct broker *b, struct request_row *row)
+{
+    const struct wire_site_request *req = row->request;
+    bool is_valid = access_is_gateway(row) && req->cursor.n == sizeof(uint64_t) &&
+                    (int64_t)b->view->version > req->after_version;
+    if (is_valid)
+        b->site.lease_until_ms = (int64_t)be64_get(req->cursor.p);
+    site_answer(b, row, is_valid ? 0 : WIRE_E_INVALID_REQUEST, NULL, SLICE_NULL);
 }
 
 static void respond_with_erasures(struct broker *b, struct request_row *row)
@@ -105,7 +124,13 @@ static void respond(struct broker *b, struct request_row *row)
     const struct wire_site_request *req = row->request;
     switch (req->subject) {
     case WIRE_SITE_CATALOGUE:
-        respond_with_catalogue(b, row);
+        ask_controller(b, row, REQUEST_SITE_READ);
+        break;
+    case WIRE_SITE_LEASE:
+        respond_with_lease(b, row);
+        break;
+    case WIRE_SITE_LEASE_HELD:
+        take_lease(b, row);
         break;
     case WIRE_SITE_ROLE:
         respond_with_role(b, row);

@@ -85,7 +85,7 @@ static void write_partitions(const struct wire_array_writer *self, bool flexible
     const struct metadata_partitions *m = w->m;
     const struct view_topic *t = w->topic;
     int16_t version = m->row->header.api_version;
-    bool may_hide = t->history || view_topic_is_restoring(m->b->view, t);
+    bool may_hide = t->history || view_topic_is_closed(m->b->view, t);
     for (int32_t i = 0; i < t->partitions_n; i++) {
         const struct view_partition *p = &t->partition[i];
         bool hidden = may_hide && restore_hides(m->b, m->row, t, i);

@@ -25,13 +25,12 @@ int16_t share_topic_refused(const struct broker *b, const struct request_row *ro
     if (!t)
         return WIRE_E_UNKNOWN_TOPIC_ID;
     int16_t refused = access_refused(b, row, ACCESS_READ, ACCESS_TOPIC, t->name);
-    if (!refused && (!lease_lets_read(b, row->conn) || login_has_expired(b, row->conn)))
+    if (!refused && login_has_expired(b, row->conn))
         return WIRE_E_NOT_LEADER_OR_FOLLOWER; /* the client refreshes metadata and retries */
     const struct share_work *work = row->work;
-    struct clearance_wish wish = {.as_uncleared = work && work->as_uncleared};
-    if (!refused && clearance_to_read(b, row, t->view, wish) == CLEARANCE_DENIED)
-        return WIRE_E_TOPIC_AUTHORIZATION_FAILED;
-    return refused;
+    bool as_uncleared = work && work->as_uncleared;
+    return refused ? refused
+                   : clearance_error(clearance_of(b, row, t->view, PURPOSE_READ, as_uncleared));
 }
 
 int16_t share_work_begin(const struct broker *b, struct request_row *row, struct slice group,
@@ -158,7 +157,7 @@ static int16_t refused_now(const struct broker *b, const struct share_work *work
                            const struct topic_row *t)
 {
     const struct request_row *row = work->row;
-    if (t && work->view_version == b->view->version && lease_lets_read(b, row->conn) &&
+    if (t && work->view_version == b->view->version && lease_is_whole(b) &&
         !login_has_expired(b, row->conn))
         return 0;
     int16_t refused = access_refused(b, row, ACCESS_READ, ACCESS_GROUP, work->group);

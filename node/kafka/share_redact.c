@@ -19,9 +19,7 @@ static struct partition *partition_of(const struct broker *b, const struct share
 bool share_is_masked(const struct broker *b, const struct share_work *work,
                      const struct topic_row *t)
 {
-    return clearance_to_read(b, work->row, t->view,
-                             (struct clearance_wish){.as_uncleared = work->as_uncleared}) !=
-           CLEARANCE_REAL;
+    return clearance_of(b, work->row, t->view, PURPOSE_READ, work->as_uncleared) != DISCLOSURE_REAL;
 }
 
 /* Batches in memory are from the tier, or were cut from one of either place. */

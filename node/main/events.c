@@ -148,6 +148,12 @@ bool events_lacks_lease(void *node)
     return n->linked && !gateway_has_lease(n->events_http.gateway);
 }
 
+bool events_has_site_lease(void *node)
+{
+    const struct node *n = node;
+    return gateway_has_site_lease(n->events_http.gateway);
+}
+
 void events_status(const struct node *n, struct json_writer *w)
 {
     const struct events *e = &n->events_http;

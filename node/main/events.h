@@ -32,6 +32,7 @@ uint32_t events_prepare(struct node *n, uint64_t available, uint32_t kafka_wants
 int events_open(struct node *n, unsigned cores, struct err *err);
 void events_relay(void *node, const struct relayed_client *client); /* admin_hooks.relay_kafka */
 bool events_lacks_lease(void *node);                                /* admin_hooks.lacks_lease */
+bool events_has_site_lease(void *node);                             /* admin_hooks.has_site_lease */
 void events_status(const struct node *n, struct json_writer *w);
 
 #endif

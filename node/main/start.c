@@ -630,6 +630,7 @@ static int start_admin(struct node *n, struct err *err)
                   .ask_webhook = on_webhook_question,
                   .relay_kafka = events_relay,
                   .lacks_lease = events_lacks_lease,
+                  .has_site_lease = events_has_site_lease,
                   .ask_link_report = on_link_report,
                   .is_event_route = gateway_serves,
                   .serve_events = on_events_client}};

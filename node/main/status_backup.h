@@ -9,5 +9,6 @@ void status_backup_alarms(struct alarms *out, const struct view *v, int64_t now_
 /* When the last backup finished, or 0. Backups that ended when a site became the standby have
  * moved to the other site, and do not count. */
 int64_t status_backup_ms(const struct view *v);
+bool status_is_held(const struct view *v); /* until writ restore --open */
 
 #endif

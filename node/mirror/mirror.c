@@ -86,6 +86,8 @@ static void update_jobs(struct running_link *l)
     else if (!l->job[0])
         (is_site ? start_standby_jobs : start_kafka_jobs)(l);
     update_site_jobs(l, supervises && is_site);
+    keep_job(l, &l->lease, is_site && copies(run), site_lease_new);
+    job_wake(l->lease);
 }
 
 static void update_copier(struct running_link *l, const struct view *old)
@@ -104,6 +106,7 @@ static void end_link(struct running_link *l)
 {
     end_jobs(l);
     job_free(l->poll);
+    job_free(l->lease);
     job_free(l->erasures);
     job_free(l->progress);
     job_free(l->deposed_erasures);

@@ -14,6 +14,7 @@ struct running_link {
     struct job *deposed_erasures;    /* likewise at a deposed site */
     struct job *job[MIRROR_JOBS];    /* NULL unless this node supervises */
     struct job *poll, *steps;        /* of a link between sites: site_jobs.h */
+    struct job *lease;               /* NULL unless the site is a standby */
     struct offsets_progress offsets;
     LIST_ENTRY(running_link) list;
 };

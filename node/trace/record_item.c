@@ -1,5 +1,6 @@
 #include "trace/record_item.h"
 
+#include "catalogue/access/disclosure.h"
 #include "catalogue/masks/view_personal.h"
 #include "catalogue/retired_keys.h"
 #include "events/hidden_ids.h"
@@ -118,10 +119,15 @@ static void put_retry(struct json_writer *w, const struct record_hit *hit, bool 
 
 struct timeline_item *record_item_add(struct timeline *t, const struct record_hit *hit)
 {
-    const struct view_topic *masked = t->caller ? view_mask_origin(hit->view, hit->topic) : NULL;
-    bool is_cleared = !masked || view_is_cleared(hit->view, t->caller, hit->topic);
+    enum disclosure disclosed = DISCLOSURE_REAL;
+    if (t->caller) { /* the API has checked the leases */
+        const struct recipient to = recipient_of_api(hit->view, t->caller);
+        disclosed = view_disclose(hit->view, &to, hit->topic, PURPOSE_QUOTE, VIEW_LEASE_VALID);
+    }
+    bool is_cleared = disclosed == DISCLOSURE_REAL;
     if (!is_cleared &&
-        (view_is_quarantine(hit->topic) || hidden_ids_contain(hit->view, masked, hit->id)))
+        (disclosed != DISCLOSURE_MASKED ||
+         hidden_ids_contain(hit->view, view_mask_origin(hit->view, hit->topic), hit->id)))
         return NULL;
     const struct wire_batch *b = hit->batch;
     int64_t offset = wire_record_offset(b, hit->record);

@@ -448,7 +448,8 @@ static struct redaction_rules rules_of(const struct view *v, const struct view_d
 {
     const struct view_topic *t = topic_of(v, d), *origin = view_mask_origin(v, t);
     struct redaction_rules rules = {0};
-    if (origin != NULL && !view_team_is_cleared(v, d->document->webhook.team, t)) {
+    const struct recipient to = {.team = d->document->webhook.team};
+    if (view_disclose(v, &to, t, PURPOSE_COMPARE, VIEW_LEASE_VALID) != DISCLOSURE_REAL) {
         rules.mask_version = origin->version;
         rules.schemas_revision = view_schemas_revision(v, t);
     }

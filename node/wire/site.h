@@ -12,6 +12,8 @@ enum wire_site_subject {
     WIRE_SITE_HISTORIES,
     WIRE_SITE_ERASURES,        /* catalogue/erasure/erasure_site.h */
     WIRE_SITE_ERASURE_UPDATES, /* likewise */
+    WIRE_SITE_LEASE,           /* asks the primary for one: catalogue/standby/site_lease.h */
+    WIRE_SITE_LEASE_HELD,      /* from the node itself: when its lease ends, on the boot clock */
 };
 
 #endif

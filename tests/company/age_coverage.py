@@ -14,6 +14,7 @@ EXEMPT_KINDS = {
     "They end with the Link of a migration.": "LINK_SECRET LINK_SOURCE LINK_SKIP",
     "They are added only when a new standby cluster is built.": "LINK_AUDIT",
     "Each is one row that drops its oldest content.": "LINEAGE AUDIT_PAGE",
+    "It is one row, which writ restore --open removes.": "HOLD",
     "There is at most one for each node ID.": "CHOSEN_ROLE",
     "They exist only while a standby or the store has work to do.": "ERASURE_SURPLUS TIER_PURGE",
 }

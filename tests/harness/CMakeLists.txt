@@ -51,7 +51,7 @@ target_sources(cluster_sim PRIVATE sim_gateway.c sim_http.c tagged.c http_plant.
                http_rules.c http_masks.c)
 writ_link(cluster_sim USES mirror webhook events)
 foreach(name IN ITEMS idempotency_stamp wire_batch_set_producer once_memory_find_key scan_next cursor_read ticket_open
-        object_sweep_scanned object_index_claim object_sweep_decide rule_set_new clearance_to_read read_topic_mask)
+        object_sweep_scanned object_index_claim object_sweep_decide rule_set_new clearance_of read_topic_mask)
   target_link_options(cluster_sim PRIVATE "LINKER:--wrap=${name}")
 endforeach()
 
@@ -116,6 +116,12 @@ endforeach()
 # Access control, beside the clients of most modes.
 target_sources(cluster_sim PRIVATE guest.c)
 target_link_options(cluster_sim PRIVATE "LINKER:--wrap=access_refused")
+
+# The lease of a standby, and the hold after a restore.
+target_sources(cluster_sim PRIVATE sites_stale.c)
+foreach(name IN ITEMS standby_leases_enforce view_disclose unpack_hold)
+  target_link_options(cluster_sim PRIVATE "LINKER:--wrap=${name}")
+endforeach()
 
 # Slow and hung disks, and bad networks.
 target_sources(cluster_sim PRIVATE illness.c)

@@ -89,6 +89,8 @@ static void answer(struct cluster *c, struct sim_node *n, struct member_effect *
     a->result = e->result;
     e->request = NULL;
     e->result = NULL;
+    if (c->hear_result)
+        c->hear_result(c, a->request, a->result);
     if (a->kind == ASK_OPERATOR) { /* no node's to lose */
         client_operator_done(c, a->result);
         ask_free(a);

@@ -390,7 +390,9 @@ struct sim_wan {                 /* a site's side of the network between two sit
 
 struct cluster {
     struct cluster *other; /* the other site, which shares the clock and the result; or NULL */
-    int site;              /* 1: it was created as a standby */
+    /* Optional: sees each result that a node of this site gives. */
+    void (*hear_result)(struct cluster *c, const struct request *r, const struct result *result);
+    int site; /* 1: it was created as a standby */
     struct sim_wan wan;
     struct workload_run played[WORKLOADS + 1]; /* ends with a zeroed one */
     struct cluster_options options;

@@ -43,11 +43,11 @@ static const struct cluster_plant mask_plants[] = {
     {0},
 };
 
-WRAPPED(enum clearance, clearance_to_read, const struct broker *b, const struct request_row *row,
-        const struct view_topic *t, struct clearance_wish wish)
+WRAPPED(enum disclosure, clearance_of, const struct broker *b, const struct request_row *row,
+        const struct view_topic *t, enum disclosure_purpose purpose, bool as_uncleared)
 {
-    wish.as_uncleared &= !cluster_planted((enum plant)PLANT_WISH_IGNORED);
-    return __real_clearance_to_read(b, row, t, wish);
+    as_uncleared &= !cluster_planted((enum plant)PLANT_WISH_IGNORED);
+    return __real_clearance_of(b, row, t, purpose, as_uncleared);
 }
 
 WRAPPED(void, read_topic_mask, struct read_topic *t)

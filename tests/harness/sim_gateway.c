@@ -84,6 +84,16 @@ static bool has_lease(const struct gateway *g)
     return steady_ms(g) <= sim_of(g)->node->broker->lease_until_ms;
 }
 
+static void extend_site_lease(struct gateway *g, int64_t until_ms)
+{
+    sim_of(g)->site_lease_until_ms = until_ms;
+}
+
+static bool has_site_lease(const struct gateway *g)
+{
+    return steady_ms(g) < sim_of(g)->site_lease_until_ms;
+}
+
 static bool broker_serves(const struct gateway *g)
 {
     return sim_of(g)->node->serving;
@@ -437,6 +447,7 @@ static struct sim_gateway *start_gateway(struct cluster *c, struct sim_node *n)
                             .random = fill_random,
                             .work = start_job,
                             .has_lease = has_lease,
+                            .site_lease = {steady_ms, extend_site_lease, has_site_lease},
                             .broker_runs = broker_serves,
                             .change_catalogue = change_catalogue,
                             .report_flows = discard_flows,

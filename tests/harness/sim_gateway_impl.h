@@ -16,6 +16,7 @@ struct sim_gateway {
     struct gateway_timer view_timer;
     int64_t wake_us;    /* 0: no turn is scheduled */
     int64_t skipped_ms; /* after a kill, while the core frees its state */
+    int64_t site_lease_until_ms;
     unsigned jobs_n;
     LIST_HEAD(, http_conn) conns;
     LIST_HEAD(, catalogue_call) calls;

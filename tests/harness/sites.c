@@ -2,6 +2,7 @@
 #include "harness/sites.h"
 #include "harness/modes.h"
 #include "harness/sim_gateway.h"
+#include "harness/sites_stale.h"
 #include "harness/workload.h"
 
 #include "broker/coordinators/groups.h"
@@ -109,6 +110,7 @@ static void site_tick(struct cluster *c)
         play_node_faults(c, s, &c->node[i]);
     if (!c->ending && sites_one_in(c, 500))
         hasten_rewrite(c);
+    stale_play(c);
     sites_play_operator(c);
     sites_play_reader(c);
 }
@@ -119,7 +121,7 @@ static void pair_tick(struct cluster *c)
         site_tick(c);
         sites_play_producers();
         sites_play_consumers();
-    } else if (sites_set_up(c)) {
+    } else if (stale_set_up(c) && sites_set_up(c)) {
         sites->has_started = true;
         sites->change_us = c->now_us + cluster_between(c, 1000000, 6000000);
         begin_faults(c);
@@ -172,6 +174,7 @@ static void pair_open(struct cluster *c)
     cluster_add_standby(c, &second, &second_site);
     open_site(c, SITE_PRIMARY);
     open_site(c->other, SITE_STANDBY);
+    stale_open(c);
     sites_open_producers();
     sites_open_consumers();
 }
@@ -180,6 +183,8 @@ static void pair_open(struct cluster *c)
 static bool pair_is_done(struct cluster *c, char *why, size_t size)
 {
     const char *left = sites->has_started ? sites_left_over() : "the sites are not set up";
+    if (!left && !stale_is_served_at_both_sites())
+        left = "a site does not serve the topic with stale: refuse";
     const char *problem = site_problem(sites_primary()->other, NULL);
     problem = problem ? problem : site_problem(sites_primary(), NULL);
     (void)snprintf(why, size, "%s (%s)", left ? left : "a problem is reported",

@@ -4,6 +4,7 @@
 
 #include "broker/partitions/standby/produce_site.h"
 #include "catalogue/standby/site_histories.h"
+#include "harness/sites_stale.h"
 #include "mirror/standby/site_ends.h"
 
 struct plan;
@@ -37,6 +38,9 @@ const struct cluster_plant sites_plants[] = {
     {PLANT_TIERED_BATCH_SKIPPED, "171", "a read from the tier omits its first batch"},
     {PLANT_ERASED_RECORDS_STAY, "172", "a log is rewritten with its erased records"},
     {PLANT_STANDBY_DOES_NOT_MASK, "173", "a standby does not mask"},
+    {PLANT_STANDBY_NOT_AWAITED, "181", "a change does not wait for the standby"},
+    {PLANT_SITE_LEASE_ENDLESS, "181", "a standby serves without its lease"},
+    {PLANT_HOLD_FORGOTTEN, "182", "a view lacks the hold of a restore"},
     {0},
 };
 

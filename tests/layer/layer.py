@@ -10,6 +10,7 @@
   length     files of at most 700 lines, functions of at most 75
   documents  what is generated is up to date
   papers     every page that is named somewhere exists
+  disclosure one function decides who gets real data, and one file reads field paths
   paths      every source path that a page names exists
 
 layer.py --update SOURCE BUILD: writes the generated documents anew.
@@ -269,6 +270,17 @@ def check_documents(root, build):
             yield f"{document}: not up to date; run: {' '.join(command)}"
 
 
+def check_disclosure(root):
+    """Only view_disclose turns clearance into a decision, and only base/field_path.c knows the escapes of pointers."""
+    for _, path in sources(root):
+        name = os.path.relpath(path, root)
+        with open(path, encoding="utf-8") as f:
+            text = f.read()
+        for rule, allowed, advice in walls.SINGLE_RULES:
+            if (found := re.search(rule, text)) and not name.startswith(allowed):
+                yield f"{name} has {found.group()}: {advice}"
+
+
 def check_papers(root):
     """A comment or a page that sends its reader to X.md: there is one of that name."""
     pages, named = set(), []
@@ -332,7 +344,7 @@ def run(root, build):
     checks = [("includes", check_includes(root)), ("parts", check_parts(root)), ("calls", check_calls(build)),
               ("data", check_data(build)), ("names", check_names(build)), ("cycles", check_cycles(build)), ("length", check_length(root)),
               ("documents", check_documents(root, build)), ("papers", check_papers(root)),
-              ("paths", check_paths(root))]
+              ("paths", check_paths(root)), ("disclosure", check_disclosure(root))]
     failed = 0
     for name, breaches in checks:
         found = list(breaches)
@@ -382,6 +394,7 @@ def self_test():
         for room, files in (("replica", CYCLE_FILES_MAX), ("timer", CYCLE_FILES_MAX + 1)):
             ring(t, room, files)
         walls.CYCLES = {"wire": 9}
+        put(t, "node/kafka/own.c", 'view_is_cleared(v, c, t); add("~1");\n')
         put(t, "doc.md", "old\n")
         put(t, "docs/page.md", "See [here](../doc.md) and there.md.\n")
         put(t, "docs/paths.md", "`base/up.c`, `node/wire/`, `lo*.c` and `a/b`, but `admit/up.c` and `node/gone`.\n")
@@ -392,7 +405,7 @@ def self_test():
             "data": (list(check_data(build)), 1), "names": (list(check_names(build)), 1),
             "cycles": (list(check_cycles(build)), 2), "length": (list(check_length(t)), 2), "documents": (list(check_documents(t, build)), 1),
             "papers": (list(check_papers(t)), 1), "paths": (list(check_paths(t)), 2),
-            "parts": (list(check_parts(t)), 2),
+            "parts": (list(check_parts(t)), 2), "disclosure": (list(check_disclosure(t)), 2),
         }
     failed = 0
     for name, (found, n) in wanted.items():

@@ -194,3 +194,14 @@ LONG_FILES: dict[str, int] = {}
 # Rooms in which more files call each other in a circle than layer.py allows, and how many. Only shrinks:
 # whoever makes a cycle smaller lowers the number.
 CYCLES: dict[str, int] = {}
+
+# Rules that are implemented once: what shows a second implementation, where it may occur, and what to do instead.
+# Plans and the two routes that explain permissions describe clearance, but return no part of a record.
+SINGLE_RULES = [
+    (r"\b(view_is_cleared|view_is_cleared_api|view_team_is_cleared|view_decide_clearance|access_decide_clearance)\(",
+     ("governance/access/", "controlplane/catalogue/access/disclosure.c", "controlplane/catalogue/masks/view_personal.",
+      "controlplane/decide/", "controlplane/api/access/permissions.c", "controlplane/api/masks/personal.c"),
+     "ask view_disclose instead"),
+    (r"[=!]= STALE_REFUSE", ("governance/policy/", "controlplane/catalogue/access/disclosure.c"), "ask view_disclose instead"),
+    (r'"~[01]"', ("governance/base/field_path.",), "use base/field_path.h"),
+]

@@ -138,7 +138,7 @@ def test_documents():
         assert "if-version" in f.writ("apply", "-f", "contracts", "--if-version", "1", code=1)
         f.writ("apply", "-f", "contracts")
         assert "#orders" in f.writ("get", "teams") and "alice" in f.writ("get", "teams")
-        f.write("contracts/topic.yaml", TOPIC.replace("partitions: 1", "stale: allow"))
+        f.write("contracts/topic.yaml", TOPIC.replace("partitions: 1", "limits: {rate: 1}"))
         assert "not-built" in f.writ("plan", "-f", "contracts", code=1)
         assert "unknown" in f.writ("get", "topic", "none", code=1)
         f.writ("delete", "team", "orders", code=1)

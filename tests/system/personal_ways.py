@@ -65,7 +65,7 @@ QUERIES = names("""
     getProofKey verifyAudit getCatalogue getAsyncApi getAsyncApiYaml exportUsers saveCatalogue listLinks listKeyRecords getRegistry
     getRegistryId getRegistryVersion listSchemaTypes listContexts listSchemas getSchemaById getSchemaTextById listSubjectsById
     listVersionsById listSubjects listVersions getVersion getVersionText listReferrers getRegistryConfig getRegistryMode
-    listPersonalData listErasures exportErasures
+    listPersonalData listErasures exportErasures getHold getStandbyCopy
 """)
 # These change something, or ask for something that the node does not have. They may fail.
 OTHER_ROUTES = names("""
@@ -78,6 +78,7 @@ OTHER_ROUTES = names("""
     applyChange validatePayload acceptProposal refuseProposal acceptChange refuseChange drainNode undrainNode promoteNode demoteNode
     turnNode removeNode replaceNode createJoinToken revokeJoinToken joinCluster skipDamage startScrub addToken revokeToken rotateToken
     endOldToken rotateAuthority takeKafka beginRestore restoreUsers restoreToken restoreRegistry endRestore restoreCatalogue noteBackup
+    endHold
     putLink deleteLink putLinkSecret checkLink promoteLink revertLink resyncLink switchOver failOver reserveSchemaIds findSchema
     deleteSubject registerSchema deleteVersion changeTags checkCompatibilityWith checkCompatibility putRegistryConfig
     deleteRegistryConfig putSubjectConfig deleteSubjectConfig putRegistryMode deleteRegistryMode putSubjectMode deleteSubjectMode

@@ -111,7 +111,8 @@ static bool asks_about_itself(struct api_ctx *x)
         return false;
     if (x->route->handle != api_explain_access)
         return x->route->handle == api_preview_access ||
-               strcmp(x->route->path, "/v1/access/action") == 0;
+               strcmp(x->route->path, "/v1/access/action") == 0 ||
+               strcmp(x->route->path, "/v1/standby/copy") == 0; /* about its own change */
     struct slice who = api_query(x, "principal");
     return !who.n || slice_eq(who, x->principal);
 }

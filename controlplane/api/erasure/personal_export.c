@@ -3,18 +3,20 @@
 #include "api/erasure/erase.h"
 #include "api/erasure/erase_call.h"
 #include "api/erasure/erasures.h"
+#include "api/masks/clearance.h"
 #include "base/codec.h"
-#include "catalogue/masks/view_personal.h"
 
 static const char *export_denial(struct api_ctx *x, const struct view_topic *t)
 {
     const struct access_need need = {ACCESS_READ, ACCESS_TOPIC};
     const struct view_topic *origin = search_origin(x->view, t);
-    struct access_question q = api_access_question(x, need, SLICE_NULL);
+    enum disclosure disclosed = api_disclose(x, t, PURPOSE_EXPORT);
     if (!api_sees(x, need, view_topic_name(t)))
         return api_lacks(x, need, view_topic_name(t));
-    if (view_is_cleared_api(&q, t))
+    if (disclosed == DISCLOSURE_REAL)
         return NULL;
+    if (disclosed == DISCLOSURE_UNCONFIRMED)
+        return "the topic is held until writ restore --open";
     return arena_printf(
         x->arena, "%.*s needs a Grant with \"personal: true\" for %.*s, and no deny for %.*s",
         SLICE_FMT(x->principal), SLICE_FMT(view_topic_name(origin)), SLICE_FMT(view_topic_name(t)));
@@ -120,6 +122,8 @@ void api_export_personal(struct api_ctx *x)
     struct search_request r;
     struct erase_call c = {0};
     struct slice cursor;
+    if (!api_may_quote_records_or_503(x, SLICE_NULL))
+        return;
     bool is_valid = take_export(x, &r, &c, &cursor);
     if (is_valid && r.is_new) {
         search_request_audit(x, &r, &c.search, "personal.exported");

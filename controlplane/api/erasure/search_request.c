@@ -2,6 +2,7 @@
 
 #include "api/access/seal.h"
 #include "base/codec.h"
+#include "catalogue/access/disclosure.h"
 #include "catalogue/masks/view_personal.h"
 
 #include <sodium.h>
@@ -221,8 +222,7 @@ const struct view_topic *search_origin(const struct view *v, const struct view_t
 
 bool search_lacks_clearance(const struct api_ctx *x, const struct view_topic *t)
 {
-    struct access_question q = api_access_question(x, x->route->need, SLICE_NULL);
-    return view_mask_origin(x->view, t) && !view_is_cleared_api(&q, t);
+    return view_lacks_clearance(x->view, &x->caller, t);
 }
 
 static bool has_subject(const struct view *v, const struct view_topic *t)

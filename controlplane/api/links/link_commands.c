@@ -79,7 +79,8 @@ static bool take_revert(struct api_ctx *x, const struct json_doc *doc, struct re
         const struct view_topic *t = view_topic_at(x->view, i);
         bool is_linked = t->link && slice_eq(t->link->link, r->name);
         for (size_t k = 0; ok && is_linked && k < patterns->n; k++)
-            ok = !access_pattern_fits(patterns->item[k], t->name) || api_cleared_or_403(x, t->name);
+            ok = !access_pattern_fits(patterns->item[k], t->name) ||
+                 api_gets_real_data(x, t->name, PURPOSE_COMPARE);
     }
     return ok;
 }

@@ -7,15 +7,9 @@ static const struct view_topic *masking_topic(const struct api_ctx *x, struct sl
     return view_mask_origin(x->view, view_topic_by_name(x->view, name));
 }
 
-bool api_lacks_clearance(const struct api_ctx *x, struct slice topic)
-{
-    const struct view_topic *t = view_topic_by_name(x->view, topic);
-    return view_mask_origin(x->view, t) && !view_is_cleared(x->view, &x->caller, t);
-}
-
 const char *api_clearance_denial(struct api_ctx *x, struct slice topic)
 {
-    if (!api_lacks_clearance(x, topic))
+    if (!view_lacks_clearance(x->view, &x->caller, view_topic_by_name(x->view, topic)))
         return NULL;
     return arena_printf(x->arena,
                         "%.*s masks personal data, and this needs its real records: %.*s needs a "
@@ -24,19 +18,46 @@ const char *api_clearance_denial(struct api_ctx *x, struct slice topic)
                         SLICE_FMT(x->principal), SLICE_FMT(topic));
 }
 
-bool api_cleared_or_403(struct api_ctx *x, struct slice topic)
+/* A continuation has no call. It presents the results of nodes that have checked their leases. */
+static struct view_lease lease_of_call(const struct api_ctx *x)
 {
-    const char *why = api_clearance_denial(x, topic);
-    if (why)
-        api_problem(x, 403, "access.denied", "%s", why);
-    return why == NULL;
+    if (!x->call)
+        return VIEW_LEASE_VALID;
+    return (struct view_lease){.node = !x->call->lacks_lease, .site = x->call->has_site_lease};
 }
 
-bool api_may_quote_records_or_503(struct api_ctx *x)
+enum disclosure api_disclose(const struct api_ctx *x, const struct view_topic *t,
+                             enum disclosure_purpose purpose)
 {
-    if (!x->call->lacks_lease || !view_quoting_needs_lease(x->view, &x->caller))
-        return true;
-    api_problem(x, 503, "unavailable",
-                "this node has lost contact with the controller and cannot confirm permissions");
-    return false;
+    const struct recipient to = recipient_of_api(x->view, &x->caller);
+    return view_disclose(x->view, &to, t, purpose, lease_of_call(x));
+}
+
+static void respond_unconfirmed(struct api_ctx *x)
+{
+    api_problem(x, 503, x->call->lacks_lease ? "unavailable" : "catalogue.unconfirmed", "%s",
+                view_unconfirmed_reason(x->view, lease_of_call(x)));
+}
+
+bool api_gets_real_data(struct api_ctx *x, struct slice topic, enum disclosure_purpose purpose)
+{
+    enum disclosure disclosed = api_disclose(x, view_topic_by_name(x->view, topic), purpose);
+    const char *denial = disclosed == DISCLOSURE_REAL ? NULL : api_clearance_denial(x, topic);
+    if (denial)
+        api_problem(x, 403, "access.denied", "%s", denial);
+    else if (disclosed != DISCLOSURE_REAL)
+        respond_unconfirmed(x);
+    return disclosed == DISCLOSURE_REAL;
+}
+
+bool api_may_quote_records_or_503(struct api_ctx *x, struct slice topic)
+{
+    const struct view_topic *t = topic.n ? view_topic_by_name(x->view, topic) : NULL;
+    const struct recipient to = recipient_of_api(x->view, &x->caller);
+    bool is_confirmed = t && !t->deleted
+                            ? api_disclose(x, t, PURPOSE_QUOTE) != DISCLOSURE_UNCONFIRMED
+                            : view_confirms_search(x->view, &to, lease_of_call(x));
+    if (!is_confirmed)
+        respond_unconfirmed(x);
+    return is_confirmed;
 }

@@ -95,11 +95,23 @@ static void ask_restore(struct api_ctx *x, struct request *r)
     api_ask_catalogue(x, r, p);
 }
 
+static bool take_flag(struct api_ctx *x, const struct json_doc *doc, const char *name, bool *out)
+{
+    uint32_t i = json_get(doc, 0, name);
+    *out = json_type(doc, i) == JSON_TRUE;
+    if (i == JSON_NONE || *out || json_type(doc, i) == JSON_FALSE)
+        return true;
+    api_problem(x, 422, "value.invalid", "\"%s\" must be true or false", name);
+    return false;
+}
+
 void api_begin_restore(struct api_ctx *x)
 {
-    static const char *const members[] = {"backup", "clients_stay"};
+    static const char *const members[] = {"backup", "clients_stay", "hold"};
     struct json_doc doc = {0};
-    if (api_body(x, &doc) && api_known_members(x, &doc, 0, members, 2)) {
+    bool holds;
+    if (api_body(x, &doc) && api_known_members(x, &doc, 0, members, 3) &&
+        take_flag(x, &doc, "hold", &holds)) {
         uint32_t id = json_get(&doc, 0, "backup"), stay = json_get(&doc, 0, "clients_stay");
         if (json_type(&doc, id) != JSON_STRING) {
             api_problem(x, 422, "field.missing", "\"backup\" must be the backup's id, a string");
@@ -111,6 +123,7 @@ void api_begin_restore(struct api_ctx *x)
             r->restore.backup_id = arena_copy(&r->arena, json_string(&doc, id, x->arena));
             r->restore.step = RESTORE_STEP_BEGIN;
             r->restore.exclusive = json_type(&doc, stay) != JSON_TRUE;
+            r->restore.holds = holds;
             ask_restore(x, r);
         }
     }
@@ -160,16 +173,6 @@ void api_save_catalogue(struct api_ctx *x)
     struct api_pending *p = api_pending_new(x);
     p->question.saving = (struct api_saving){.command = command, .oldest = oldest};
     api_ask(x, p);
-}
-
-static bool take_flag(struct api_ctx *x, const struct json_doc *doc, const char *name, bool *out)
-{
-    uint32_t i = json_get(doc, 0, name);
-    *out = json_type(doc, i) == JSON_TRUE;
-    if (i == JSON_NONE || *out || json_type(doc, i) == JSON_FALSE)
-        return true;
-    api_problem(x, 422, "value.invalid", "\"%s\" must be true or false", name);
-    return false;
 }
 
 static bool take_units(struct api_ctx *x, const struct json_doc *doc, struct slice *out)

@@ -33,3 +33,22 @@ bool site_knows_groups(struct api_ctx *x)
                     "groups and queues are unknown while the site changes its role: try again");
     return false;
 }
+
+static void on_copy_described(struct api_ctx *x, struct api_pending *p, const struct result *r)
+{
+    (void)p;
+    struct json_writer w;
+    if (r->code) {
+        api_problem_result(x, r);
+        return;
+    }
+    api_json(x, 200, &w);
+    json_put_raw(&w, bytes_slice(&r->body));
+}
+
+void api_get_standby_copy(struct api_ctx *x)
+{
+    struct api_pending *p = api_pending_new(x);
+    p->on_result = on_copy_described;
+    api_ask_catalogue(x, api_request_new(x, REQUEST_SITE_LEASE), p);
+}

@@ -14,4 +14,6 @@ struct api_ctx;
 /* Returns false after it has responded, if the site runs no coordinators. */
 bool site_knows_groups(struct api_ctx *x);
 
+void api_get_standby_copy(struct api_ctx *x);
+
 #endif

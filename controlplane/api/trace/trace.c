@@ -107,7 +107,9 @@ static bool put_visible(struct api_ctx *x, struct json_writer *w, const struct j
     json_begin_array(w);
     TRACE_EACH(place, doc, places)
     {
-        bool hides_reasons = list == TRACE_ATTEMPTS && api_lacks_clearance(x, take_place(&names));
+        bool hides_reasons = list == TRACE_ATTEMPTS &&
+                             api_disclose(x, view_topic_by_name(x->view, take_place(&names)),
+                                          PURPOSE_QUOTE) != DISCLOSURE_REAL;
         json_begin_array(w);
         TRACE_EACH(i, doc, place)
         {
@@ -268,7 +270,7 @@ void api_get_trace(struct api_ctx *x)
 {
     struct api_pending *p = api_pending_new(x);
     struct bytes query = {0};
-    if (!take_query(x, p) || (api_scope_node(x) && !api_may_quote_records_or_503(x))) {
+    if (!take_query(x, p) || (api_scope_node(x) && !api_may_quote_records_or_503(x, SLICE_NULL))) {
         api_pending_free(p);
     } else if (api_scope_node(x)) {
         ask_own(x, p);

@@ -32,16 +32,6 @@ bool view_would_not_mask(const struct view *v, const struct contract *k)
     return contract_masks(k) && !v->access;
 }
 
-bool view_quoting_needs_lease(const struct view *v, const struct caller *c)
-{
-    if (!v->access || caller_is_root(c))
-        return false;
-    for (size_t i = 0; i < v->topics_all_n; i++)
-        if (view_mask_origin(v, view_topic_at(v, i)))
-            return true;
-    return false;
-}
-
 void view_decide_clearance(const struct access_question *q, const struct view_topic *t,
                            struct access_answer *out)
 {

@@ -16,9 +16,6 @@ const struct view_topic *view_mask_origin(const struct view *v, const struct vie
 
 /* Does the contract have masks that are without effect, because access control is off? */
 bool view_would_not_mask(const struct view *v, const struct contract *k);
-/* Must a node without a lease withhold what quotes records from this caller? It cannot know whether
- * a clearance has been revoked. This examines all topics. */
-bool view_quoting_needs_lease(const struct view *v, const struct caller *c);
 
 /* Is the caller root, or does a Grant with `personal: true` cover the topic? A derived topic has
  * the clearance of its parent, unless a deny covers its own name. A named token has that of its

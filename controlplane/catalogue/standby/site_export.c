@@ -3,6 +3,7 @@
  * reaches the journal's end. */
 #include "catalogue/standby/copied.h"
 #include "catalogue/standby/site_journal.h"
+#include "catalogue/standby/site_lease.h"
 #include "catalogue/standby/site_page.h"
 #include "catalogue/standby/site_rows.h"
 
@@ -148,16 +149,34 @@ static void fill_page(struct exporting *x, struct site_page *page, struct bytes 
     page->rows = bytes_slice(&x->rows);
 }
 
+static struct site_page empty_page(const struct view *v)
+{
+    return (struct site_page){.level = v->level,
+                              .cluster_id = v->cluster_id,
+                              .term = v->site.status.term,
+                              .is_from_primary = site_role_leads(v->site.status.role)};
+}
+
+bool catalogue_export_lease(struct catalogue *c, const struct site_lease_request *asked,
+                            struct bytes *out)
+{
+    struct site_page page = empty_page(cat_view(c));
+    page.went_back = went_back(c, &(struct site_cursor){.version = asked->copied_version,
+                                                        .lineage = asked->copied_lineage});
+    page.next.version = c->version;
+    page.rows = SLICE_LIT("");
+    site_page_write(&page, out);
+    arena_reset(&c->scratch);
+    return page.is_from_primary && !page.went_back;
+}
+
 bool catalogue_export_page(struct catalogue *c, struct slice cursor, size_t page_bytes,
                            struct bytes *out)
 {
     const struct view *v = cat_view(c);
     struct exporting x = {.c = c, .v = v, .page_bytes = page_bytes};
     struct bytes position = {0};
-    struct site_page page = {.level = v->level,
-                             .cluster_id = v->cluster_id,
-                             .term = v->site.status.term,
-                             .is_from_primary = site_role_leads(v->site.status.role)};
+    struct site_page page = empty_page(v);
     if (!site_cursor_read(cursor, &page.next))
         return false;
     map_init(&x.kept, 0);

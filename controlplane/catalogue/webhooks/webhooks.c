@@ -3,6 +3,7 @@
 #include "access/rules.h"
 #include "base/codec.h"
 #include "base/map.h"
+#include "catalogue/access/disclosure.h"
 #include "catalogue/access/view_permits.h"
 #include "catalogue/internal.h"
 #include "catalogue/masks/view_mask.h"
@@ -157,13 +158,20 @@ bool webhook_filter_is_masked(const struct webhook *w, const struct contract *k,
     return is_masked;
 }
 
+static enum disclosure disclose_to_webhook(const struct view *v, const struct webhook *w,
+                                           const struct view_topic *t,
+                                           enum disclosure_purpose purpose)
+{
+    return view_disclose(v, &(struct recipient){.team = w->team}, t, purpose, VIEW_LEASE_VALID);
+}
+
 /* Such a filter would skip records that it selects, and a queue does not return to them. */
 static bool filter_needs_clearance(const struct view *v, const struct webhook *w,
                                    const struct view_topic *t)
 {
     const struct view_topic *origin = view_mask_origin(v, t);
     if (!origin || w->filter.headers.n + w->filter.values.n == 0 ||
-        view_team_is_cleared(v, w->team, t))
+        disclose_to_webhook(v, w, t, PURPOSE_COMPARE) == DISCLOSURE_REAL)
         return false;
     struct view_mask *mask = view_mask_open(v, origin);
     bool is_masked = webhook_filter_is_masked(w, origin->contract, mask);
@@ -193,6 +201,9 @@ int view_webhook_check(const struct view *v, const struct webhook *w, struct err
                        SLICE_FMT(w->team));
     if (v->restore == RESTORE_ALONE || view_topic_is_restoring(v, t))
         return err_set(err, ERR_UNAVAILABLE, "the topic is being restored");
+    if (disclose_to_webhook(v, w, t, PURPOSE_READ) == DISCLOSURE_UNCONFIRMED &&
+        hold_exists(&v->hold))
+        return err_set(err, ERR_UNAVAILABLE, "the topic is held until writ restore --open");
     if (!webhook_has_secret(view_webhook_by_name(v, w->name)))
         return err_set(err, ERR_NOT_FOUND, WEBHOOK_NO_SECRET);
     return 0;

@@ -10,6 +10,7 @@
 #include "decide/placing.h"
 #include "decide/recovery/decide_salvage.h"
 #include "decide/recovery/recover.h"
+#include "decide/restore/decide_hold.h"
 #include "decide/restore/restoring.h"
 
 #include <stdlib.h>
@@ -278,6 +279,8 @@ void decide_recover(struct plan *p)
     skip_producer_ids(p);
     if (!r->read_only)
         restoring_skip_schema_ids(p, RESTORING_SCHEMA_ID_GAP);
+    if (!r->read_only)
+        hold_after_recovery(p);
     if (r->awaits_restore)
         await_restore(p);
     bytes_printf(

@@ -8,6 +8,7 @@
 #include "decide/decide_level.h"
 #include "decide/decide_origin.h"
 #include "decide/erasure/decide_erasure.h"
+#include "decide/restore/decide_hold.h"
 #include "decide/restore/restoring.h"
 
 enum {
@@ -76,10 +77,14 @@ static void begin_or_end(struct plan *p)
     if (begins && !may_begin(p, &now, state))
         return;
     bool named = state && now.cell[META_CONTENT].b.n;
-    if (begins ? named : state == wanted)
-        return; /* continues in its original mode, or none is open */
     if (state && begins)
         wanted = state;
+    if (begins && !hold_begin_restore(p, wanted, named ? now.rev : p->v->version + 1))
+        return;
+    if (begins ? named : state == wanted)
+        return; /* continues in its original mode, or none is open */
+    if (!begins)
+        hold_end_restore(p);
     struct row row = meta_row(row_key, wanted, begins ? r->restore.backup_id : SLICE_LIT(""));
     facts_put(&p->facts, &row, found ? now.rev : 0);
     p->target = slice_str(
@@ -186,6 +191,8 @@ void decide_restore(struct plan *p)
         add_units(p);
     else if (p->r->restore.step == RESTORE_STEP_SAVED)
         note_backup(p);
+    else if (p->r->restore.step == RESTORE_STEP_OPEN)
+        hold_open(p);
     else
         begin_or_end(p);
 }

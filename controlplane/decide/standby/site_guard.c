@@ -38,7 +38,7 @@ static bool changes_copied_state(struct plan *p)
     if (r->kind == REQUEST_RECOVER)
         return r->recovery->awaits_restore;
     if (r->kind == REQUEST_RESTORE)
-        return r->restore.step == RESTORE_STEP_BEGIN || r->restore.step == RESTORE_STEP_UNITS;
+        return r->restore.step != RESTORE_STEP_END && r->restore.step != RESTORE_STEP_SAVED;
     while (facts_next(&reader, &f) == 1)
         if (changes_copied_row(p, &f))
             return true;

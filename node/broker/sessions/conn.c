@@ -250,10 +250,15 @@ void conn_end(struct broker *b, struct conn *c, const char *why)
  * they try again until it has its topics, records and offsets. */
 static bool conn_turn_away(struct broker *b, struct conn *c)
 {
-    if (c->node != PEER_CLIENT || c->administers || c->closing || !b->view ||
-        b->view->restore != RESTORE_ALONE)
+    if (c->node != PEER_CLIENT || c->administers || c->closing || !b->view)
         return false;
-    conn_end(b, c, "a backup is being restored");
+    /* During a hold, links go on copying, and the gateway rejects its own clients. */
+    bool is_held = b->view->hold.cluster == HOLD_ALL && !c->by_gateway && !c->is_link;
+    if (b->view->restore != RESTORE_ALONE && !is_held)
+        return false;
+    conn_end(b, c,
+             b->view->restore == RESTORE_ALONE ? "a backup is being restored"
+                                               : "the cluster is held until writ restore --open");
     return true;
 }
 
@@ -273,7 +278,7 @@ void conn_view_moved(struct broker *b)
     struct conn *c;
     login_view_moved(b);
     conn_resume_polls(b);
-    if (b->view->restore != RESTORE_ALONE)
+    if (b->view->restore != RESTORE_ALONE && b->view->hold.cluster != HOLD_ALL)
         return;
     while ((c = idmap_next(&b->sessions.conns, &at)))
         n += conn_turn_away(b, c);

@@ -5,6 +5,7 @@
 #include "base/mem.h"
 #include "commands/backup/kept.h"
 #include "commands/restore/restore.h"
+#include "commands/restore/restore_hold.h"
 
 static int begin(struct restore *r)
 {
@@ -15,6 +16,8 @@ static int begin(struct restore *r)
     json_begin_object(&w);
     json_member_cstr(&w, "backup", r->m.id);
     json_member_bool(&w, "clients_stay", r->beside);
+    if (cli_flag(r->c, "hold")) /* earlier releases reject the member */
+        json_member_bool(&w, "hold", true);
     json_end_object(&w);
     int exit = answer_get(r->c, "POST", "/v1/restore", &body, &a);
     answer_free(&a);
@@ -31,7 +34,7 @@ static int end(const struct cli *c)
 }
 
 /* `unfinished` is the saved catalogue's list "restoring", which it has while a restore is open. */
-static void tell_given_up(const cJSON *unfinished)
+static void tell_given_up(const cJSON *unfinished, bool is_held)
 {
     const cJSON *topic;
     size_t n = 0;
@@ -42,8 +45,10 @@ static void tell_given_up(const cJSON *unfinished)
     {
         if (cJSON_IsString(topic))
             (void)fprintf(stderr, "%s %s",
-                          n++ == 0 ? "Open to clients now, and may lack saved records and offsets:"
-                                   : ",",
+                          n++ > 0 ? ","
+                          : is_held
+                              ? "These may lack saved records and offsets:"
+                              : "Open to clients now, and may lack saved records and offsets:",
                           topic->valuestring);
     }
     if (n > 0)
@@ -58,8 +63,9 @@ static int give_up(const struct cli *c)
     int exit = answer_any(c, "GET", "/v1/restore/catalogue", NULL, &before);
     if (exit == 0)
         exit = end(c);
+    bool is_held = exit == 0 && restore_hold_tell(c);
     if (exit == 0 && before.status == 200)
-        tell_given_up(cJSON_GetObjectItemCaseSensitive(before.json, "restoring"));
+        tell_given_up(cJSON_GetObjectItemCaseSensitive(before.json, "restoring"), is_held);
     answer_free(&before);
     return exit;
 }
@@ -121,6 +127,8 @@ static int finish(struct restore *r, int exit)
         exit = restore_import_erasures(r);
     if (exit == 0 && ended == 0)
         tell_done(r);
+    if (ended == 0 && !r->dry_run && !stays_open)
+        (void)restore_hold_tell(r->c);
     if (exit == 0 && r->failures > 0)
         exit = cli_fail(r->unreachable == r->failures ? CLI_UNREACHABLE : CLI_REFUSED,
                         "the restore is incomplete: %zu %s named above %s be restored", r->failures,
@@ -214,6 +222,10 @@ int restore_run(struct cli *c)
 {
     struct restore r = {.c = c, .beside = cli_flag(c, "beside"), .dry_run = cli_flag(c, "dry-run")};
     struct err err;
+    if (cli_flag(c, "open"))
+        return restore_hold_open(c);
+    if (cli_flag(c, "hold") && cli_flag(c, "give-up"))
+        return cli_usage(c, "--hold belongs to the restore itself, and --give-up keeps its hold");
     if (r.dry_run && (cli_flag(c, "give-up") || cli_value(c, "token-out") != NULL))
         return cli_usage(c, "--dry-run cannot be combined with --give-up or --token-out");
     if (cli_flag(c, "give-up"))

@@ -116,6 +116,11 @@ static void handle(struct exchange_state *r)
         exchange_problem(&r->x, 401, "token.revoked", "the credential has expired or was revoked");
         return;
     }
+    if (g->view->hold.cluster == HOLD_ALL) {
+        exchange_problem(&r->x, 503, "catalogue.unconfirmed",
+                         "the cluster is held until an administrator runs writ restore --open");
+        return;
+    }
     if (!suits_site(&r->x)) {
         exchange_add_field(&r->x, "Connection", "close"); /* the client resolves the name again */
         exchange_problem(&r->x, 503,

@@ -160,7 +160,7 @@ const struct view_topic *exchange_topic(struct exchange *x, struct slice name,
     else if (!allowed)
         exchange_problem(x, 403, "access.denied", "%s may not %s topic %.*s", x->caller.principal,
                          access_operation_name(operation), SLICE_FMT(name));
-    else if (!t || t->deleted || view_topic_is_restoring(x->gateway->view, t))
+    else if (!t || t->deleted || view_topic_is_closed(x->gateway->view, t))
         exchange_problem(x, 404, "topic.unknown", "there is no topic %.*s", SLICE_FMT(name));
     else {
         read_flows_note_use(x->gateway, &x->caller, t, operation == ACCESS_WRITE);

@@ -253,7 +253,7 @@ static void search_on(struct key_search *s)
         } else if (s->found >= s->limit ||
                    gateway_now_ms(s->exchange->gateway) - s->started_ms >= SEARCH_PAGE_MS) {
             break;
-        } else if (s->view->restore == RESTORE_ALONE || view_topic_is_restoring(s->view, t)) {
+        } else if (s->view->restore == RESTORE_ALONE || view_topic_is_closed(s->view, t)) {
             give_up_partition(s, "the topic is being restored");
         } else if (t->partition[s->at.partition].leader < 0) {
             give_up_partition(s, "the partition has no leader");

@@ -85,6 +85,11 @@ struct gateway_io {
 
     /* The rest of the node. */
     bool (*has_lease)(const struct gateway *g);
+    struct { /* of a standby; the times are on the clock of the broker's boot_ms */
+        int64_t (*now_ms)(const struct gateway *g);
+        void (*extend)(struct gateway *g, int64_t until_ms);
+        bool (*is_valid)(const struct gateway *g);
+    } site_lease;
     bool (*broker_runs)(const struct gateway *g);
     void (*change_catalogue)(struct gateway *g, struct request *request); /* takes it */
     void (*report_flows)(struct gateway *g, struct flows *flows);         /* takes them */

@@ -70,6 +70,29 @@ bool gateway_view_is_confirmed(const struct gateway *g)
     return !g->config.lease_checked || g->io->has_lease(g);
 }
 
+struct view_lease gateway_lease(const struct gateway *g)
+{
+    return (struct view_lease){.node = gateway_view_is_confirmed(g),
+                               .site =
+                                   site_copies(&g->view->site) && g->io->site_lease.is_valid(g)};
+}
+
+enum disclosure gateway_disclose(const struct gateway *g, const struct caller *c,
+                                 const struct view_topic *t, enum disclosure_purpose purpose)
+{
+    return view_disclose(g->view, &(struct recipient){.caller = c}, t, purpose, gateway_lease(g));
+}
+
+int64_t gateway_site_lease_now_ms(const struct gateway *g)
+{
+    return g->io->site_lease.now_ms(g);
+}
+
+void gateway_extend_site_lease(struct gateway *g, int64_t until_ms)
+{
+    g->io->site_lease.extend(g, until_ms);
+}
+
 bool gateway_lease_has_lapsed(const struct gateway *g)
 {
     return g->view->access && !gateway_view_is_confirmed(g);

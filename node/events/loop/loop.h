@@ -4,6 +4,7 @@
 #define EVENTS_LOOP_LOOP_H
 
 #include "base/metrics.h"
+#include "catalogue/access/disclosure.h"
 #include "catalogue/view.h"
 #include "policy/caller.h"
 #include "timer/deadline.h"
@@ -15,6 +16,13 @@ struct gateway;
 const struct view *gateway_view(const struct gateway *g);
 /* False if the node has lost the controller, so that the view may name former leaders. */
 bool gateway_view_is_confirmed(const struct gateway *g);
+struct view_lease gateway_lease(const struct gateway *g);
+/* view_disclose for a client of the gateway. */
+enum disclosure gateway_disclose(const struct gateway *g, const struct caller *c,
+                                 const struct view_topic *t, enum disclosure_purpose purpose);
+/* A standby's lease from its primary, and the clock on which it ends. */
+int64_t gateway_site_lease_now_ms(const struct gateway *g);
+void gateway_extend_site_lease(struct gateway *g, int64_t until_ms);
 int32_t gateway_node_id(const struct gateway *g);
 int64_t gateway_now_ms(const struct gateway *g);  /* monotonic */
 int64_t gateway_time_ms(const struct gateway *g); /* Unix time; also for background work */

@@ -439,14 +439,19 @@ static void on_interrupt(struct exchange *x, enum exchange_interrupt why)
 static bool may_download(struct exchange *x, const struct view_topic *t)
 {
     const struct view *v = gateway_view(x->gateway);
-    const struct view_topic *masked = masking_topic(v, t);
     const struct view_topic *store = view_object_store(v, t); /* a deny can name it alone */
-    if (!masked || view_is_cleared(v, &x->caller, store ? store : t))
+    enum disclosure disclosed =
+        gateway_disclose(x->gateway, &x->caller, store ? store : t, PURPOSE_ATTACHMENT);
+    if (disclosed == DISCLOSURE_REAL)
         return true;
-    exchange_problem(x, 403, "access.denied",
-                     "the attachments of %.*s are personal data: reading them needs a Grant with "
-                     "personal: true",
-                     SLICE_FMT(masked->name));
+    if (disclosed == DISCLOSURE_UNCONFIRMED)
+        exchange_problem(x, 503, "catalogue.unconfirmed", "%s",
+                         view_unconfirmed_reason(v, gateway_lease(x->gateway)));
+    else
+        exchange_problem(x, 403, "access.denied",
+                         "the attachments of %.*s are personal data: reading them needs a Grant "
+                         "with personal: true",
+                         SLICE_FMT(view_is_derived(t) ? t->parent.topic : t->name));
     return false;
 }
 

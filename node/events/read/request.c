@@ -1,6 +1,5 @@
 #include "events/read/request.h"
 
-#include "catalogue/masks/view_personal.h"
 #include "events/read/flows.h"
 #include "events/read/seen.h"
 
@@ -38,8 +37,7 @@ static bool fail(struct read_problem *p, int status, const char *code, const cha
 
 bool read_is_masked(const struct exchange *x, const struct view_topic *t)
 {
-    const struct view *v = gateway_view(x->gateway);
-    return view_mask_origin(v, t) != NULL && !view_is_cleared(v, &x->caller, t);
+    return view_lacks_clearance(gateway_view(x->gateway), &x->caller, t);
 }
 
 bool read_is_allowed(struct exchange *x, struct slice name, const struct view_topic *t,
@@ -47,6 +45,7 @@ bool read_is_allowed(struct exchange *x, struct slice name, const struct view_to
 {
     const struct view *v = gateway_view(x->gateway);
     bool entered = caller_has_entered(&x->caller);
+    enum disclosure disclosed = gateway_disclose(x->gateway, &x->caller, t, PURPOSE_READ);
     if (!gateway_allows(x->gateway, &x->caller, (struct access_need){ACCESS_READ, ACCESS_TOPIC},
                         name))
         read_problem_set(problem, entered ? 403 : 401, entered ? "access.denied" : "token.required",
@@ -55,7 +54,7 @@ bool read_is_allowed(struct exchange *x, struct slice name, const struct view_to
     else if (t == NULL || t->deleted)
         read_problem_set(problem, 404, "topic.unknown", "topic %.*s does not exist",
                          SLICE_FMT(name));
-    else if (view_is_quarantine(t) && read_is_masked(x, t))
+    else if (disclosed == DISCLOSURE_DENIED)
         read_problem_set(problem, entered ? 403 : 401, entered ? "access.denied" : "token.required",
                          "the records of %.*s cannot be masked, so %.*s needs a Grant with "
                          "personal: true for %.*s",
@@ -64,6 +63,9 @@ bool read_is_allowed(struct exchange *x, struct slice name, const struct view_to
     else if (v->restore == RESTORE_ALONE || view_topic_is_restoring(v, t))
         read_problem_set(problem, 503, "topic.restoring", "topic %.*s is being restored",
                          SLICE_FMT(name));
+    else if (disclosed == DISCLOSURE_UNCONFIRMED)
+        read_problem_set(problem, 503, "catalogue.unconfirmed", "%s",
+                         view_unconfirmed_reason(v, gateway_lease(x->gateway)));
     else {
         read_flows_note_use(x->gateway, &x->caller, t, false);
         return true;

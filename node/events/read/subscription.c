@@ -489,6 +489,8 @@ static size_t run(struct subscription *s)
     ASSERT(!s->running && !s->closed);
     size_t work = RECORD_WORK;
     s->running = true;
+    const struct gateway *g = s->exchange->gateway;
+    s->must_check |= !view_lease_is_whole(gateway_view(g), gateway_lease(g));
     if (!s->must_check || check_topics(s)) {
         struct caller caller = s->exchange->caller; /* the sink can end the exchange */
         if (!s->started) {

@@ -438,7 +438,7 @@ static bool admit(struct operation *op, struct slice name)
         s->gateway->io->note_rejected(s->gateway, &op->in, NULL);
     if (is_wanted)
         op->awaited = arena_copy(&op->request.arena, name);
-    else if (!t || t->deleted || t->partitions_n == 0 || view_topic_is_restoring(op->in.view, t))
+    else if (!t || t->deleted || t->partitions_n == 0 || view_topic_is_closed(op->in.view, t))
         return send_reject(&op->request, 404, "topic.unknown", "there is no topic %.*s",
                            SLICE_FMT(name));
     if (throttled_ms > 0) {

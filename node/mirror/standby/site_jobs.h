@@ -7,6 +7,8 @@
 /* On every node: keeps run->partner current, pins its cluster ID, and tells the local broker its
  * term. After each response it wakes *steps, unless that is NULL. */
 struct job *site_poll_new(struct link_run *run, struct job *const *steps);
+/* On every node of a standby: keeps the lease of catalogue/standby/site_lease.h. */
+struct job *site_lease_new(struct link_run *run);
 /* On the supervising node: carries out switchovers and failovers. */
 struct job *site_steps_new(struct link_run *run);
 /* On the supervising node of a primary: learns of the erasures at the other site. */

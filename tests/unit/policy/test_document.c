@@ -212,7 +212,6 @@ static void test_not_built_is_refused_by_name(void **state)
     static const struct {
         const char *json, *pointer, *part;
     } cases[] = {
-        {TOPIC(",\"stale\":\"allow\""), "/stale", "\"stale\""},
         {TOPIC(",\"limits\":{\"rate\":1}"), "/limits/rate", "\"limits.rate\""},
         {TOPIC(",\"limits\":{\"rate\":1}"), "/limits/rate", "Quota"},
     };

@@ -521,7 +521,10 @@ static void restore(struct world *to, struct bytes *saved, struct bytes *list)
     archive_set_ends(a, SLICE_LIT("a"), (const int64_t[]){50}, 1);
     archive_select(a, &(struct archive_selection){0});
     struct request *r = world_request(to, REQUEST_RESTORE);
-    r->restore = (struct request_restore){RESTORE_STEP_BEGIN, SLICE_LIT("b"), true, SLICE_NULL};
+    r->restore = (struct request_restore){.step = RESTORE_STEP_BEGIN,
+                                          .backup_id = SLICE_LIT("b"),
+                                          .exclusive = true,
+                                          .units = SLICE_NULL};
     cluster_do(to, r, true);
     for (enum archive_piece kind; (kind = archive_next(a, &body)) != ARCHIVE_END;) {
         if (kind != ARCHIVE_STATE)

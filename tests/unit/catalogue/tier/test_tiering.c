@@ -209,7 +209,8 @@ static void test_a_store_is_needed(void **state)
 static void restore_step(struct world *w, enum restore_step step, struct slice units)
 {
     struct request *r = world_request(w, REQUEST_RESTORE);
-    r->restore = (struct request_restore){step, SLICE_LIT("b"), true, units};
+    r->restore = (struct request_restore){
+        .step = step, .backup_id = SLICE_LIT("b"), .exclusive = true, .units = units};
     cluster_do(w, r, true);
 }
 

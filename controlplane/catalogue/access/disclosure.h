@@ -1,0 +1,74 @@
+/* The one decision whether a recipient gets the real data of a topic, masked data, or nothing.
+ * Everything that returns or quotes records takes its result (docs/internals/disclosure.md). The
+ * permission to read is checked separately. */
+#ifndef CATALOGUE_DISCLOSURE_H
+#define CATALOGUE_DISCLOSURE_H
+
+#include "catalogue/view.h"
+#include "policy/caller.h"
+
+enum disclosure {
+    DISCLOSURE_REAL,
+    DISCLOSURE_MASKED,
+    DISCLOSURE_DENIED,      /* it needs clearance, because it cannot be masked */
+    DISCLOSURE_UNCONFIRMED, /* the view may be outdated; the recipient can try again later */
+};
+
+enum disclosure_purpose {
+    PURPOSE_READ,       /* whole records */
+    PURPOSE_COPY,       /* whole records, which must be the real ones */
+    PURPOSE_ATTACHMENT, /* the objects that records name */
+    PURPOSE_QUOTE,      /* parts of records in traces, rejections and the reasons of queues */
+    PURPOSE_EVIDENCE,   /* proofs and samples, which must be about the real records */
+    PURPOSE_EXPORT,     /* a person's records; this needs clearance even without a mask */
+    /* No record leaves, but the outcome can confirm a guess of its content. The result is REAL or
+     * DENIED, and depends only on clearance. */
+    PURPOSE_COMPARE,
+};
+
+/* With neither a caller nor a team, it has no clearance. */
+struct recipient {
+    const struct caller *caller;
+    struct slice team; /* as whose webhook it reads */
+    bool is_node;      /* a replica; only the listener decides this */
+    bool is_link;      /* a standby */
+    bool backs_up;
+    bool administers;
+    bool as_uncleared; /* it reads for others who have no clearance */
+};
+
+/* Which leases confirm this node's view at the moment. */
+struct view_lease {
+    bool node; /* from the controller */
+    bool site; /* from the primary; only a standby needs it */
+};
+#define VIEW_LEASE_VALID ((struct view_lease){true, true}) /* if another step checks the leases */
+
+/* `t` may be deleted, or NULL for a topic that does not exist. */
+enum disclosure view_disclose(const struct view *v, const struct recipient *to,
+                              const struct view_topic *t, enum disclosure_purpose purpose,
+                              struct view_lease lease);
+/* For a search of all topics, before the decision about each: is none of them unconfirmed, apart
+ * from those that a restore has added beside others? It may examine all topics. */
+bool view_confirms_search(const struct view *v, const struct recipient *to,
+                          struct view_lease lease);
+/* Why a result was DISCLOSURE_UNCONFIRMED, as a static sentence. */
+const char *view_unconfirmed_reason(const struct view *v, struct view_lease lease);
+
+/* A caller of the admin API. */
+struct recipient recipient_of_api(const struct view *v, const struct caller *c);
+/* PURPOSE_COMPARE for a caller. */
+bool view_lacks_clearance(const struct view *v, const struct caller *c, const struct view_topic *t);
+
+/* While this holds, decisions change only with the view. */
+static inline bool view_lease_is_whole(const struct view *v, struct view_lease lease)
+{
+    return lease.node && (site_role_leads(v->site.status.role) ||
+                          (site_copies(&v->site) && v->site.copied_version > 0 && lease.site));
+}
+
+/* Does `stale: refuse` apply to the topic, by its contract, its parent's or a Policy? */
+bool view_topic_refuses_stale(const struct view *v, const struct view_topic *t);
+bool view_refuses_stale(const struct view *v); /* does any contract or Policy say so? */
+
+#endif

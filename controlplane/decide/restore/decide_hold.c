@@ -1,0 +1,129 @@
+#include "decide/restore/decide_hold.h"
+
+#include "catalogue/access/disclosure.h"
+#include "catalogue/standby/site_rows.h"
+#include "catalogue/values.h"
+#include "decide/decide_level.h"
+
+static void put_hold(struct plan *p, struct view_hold hold)
+{
+    struct bytes content = {0};
+    if (!hold_exists(&p->v->hold))
+        hold.since_ms = p->r->now_ms;
+    pack_hold(&content, &hold, VIEW_LEVEL_FIFTH);
+    struct row row = meta_row(META_KEY_HOLD, 0, pack_to_text(&content, &p->arena));
+    if (hold_exists(&hold))
+        facts_put_any(&p->facts, &row);
+    else
+        facts_delete_any(&p->facts, &row);
+}
+
+/* The index of the restore's entry, or restores_n. */
+static size_t find_restore(const struct view_hold *h, const uint8_t mark[RESTORE_MARK_BYTES])
+{
+    size_t i = 0;
+    while (i < h->restores_n && memcmp(h->restore[i].mark, mark, RESTORE_MARK_BYTES) != 0)
+        i++;
+    return i;
+}
+
+static enum hold_scope scope_of_restore(const struct view *v, enum view_restore kind,
+                                        const uint8_t mark[RESTORE_MARK_BYTES])
+{
+    size_t i = find_restore(&v->hold, mark);
+    return kind == RESTORE_ALONE    ? v->hold.cluster
+           : i < v->hold.restores_n ? v->hold.restore[i].scope
+                                    : HOLD_NOTHING;
+}
+
+/* If the list is full, the hold applies to the whole cluster, which is safe. */
+static void set_scope(struct plan *p, enum view_restore kind,
+                      const uint8_t mark[RESTORE_MARK_BYTES], enum hold_scope scope)
+{
+    struct view_hold h = p->v->hold;
+    size_t i = find_restore(&h, mark);
+    if (kind == RESTORE_ALONE) {
+        h.cluster = scope;
+    } else if (i == HOLD_RESTORES_MAX) {
+        h.cluster = scope > h.cluster ? scope : h.cluster;
+    } else if (scope == HOLD_NOTHING) {
+        h.restore[i] = h.restore[--h.restores_n];
+    } else {
+        h.restores_n += i == h.restores_n;
+        h.restore[i].scope = scope;
+        memcpy(h.restore[i].mark, mark, RESTORE_MARK_BYTES);
+    }
+    put_hold(p, h);
+}
+
+bool hold_begin_restore(struct plan *p, enum view_restore kind, uint64_t restore_version)
+{
+    const struct view *v = p->v;
+    uint8_t mark[RESTORE_MARK_BYTES];
+    view_restore_mark(v, restore_version, mark);
+    if (kind == RESTORE_BESIDE && find_restore(&v->hold, mark) == HOLD_RESTORES_MAX) {
+        outcome_set(
+            p->out, ERR_CONFLICT, "restore.held",
+            "the topics of %d restores are held: confirm them first with writ restore --open",
+            HOLD_RESTORES_MAX);
+        return false;
+    }
+    if (p->r->restore.holds && !plan_needs(p, FEATURE_HOLD))
+        return false;
+    /* A standby copies the restored topics and the hold, but does not know of the restore. */
+    bool protects_standby = view_has_partner(v) && view_allows(v, FEATURE_HOLD);
+    enum hold_scope scope = p->r->restore.holds ? HOLD_ALL
+                            : protects_standby  ? HOLD_REFUSING
+                                                : HOLD_NOTHING;
+    if (scope > scope_of_restore(v, kind, mark))
+        set_scope(p, kind, mark, scope);
+    return true;
+}
+
+static bool has_restored_refusing_topic(const struct view *v)
+{
+    if (v->restore == RESTORE_ALONE)
+        return view_refuses_stale(v);
+    for (size_t i = 0; i < v->topics_all_n; i++) {
+        const struct view_topic *t = view_topic_at(v, i);
+        if (view_topic_is_restoring(v, t) && view_topic_refuses_stale(v, t))
+            return true;
+    }
+    return false;
+}
+
+void hold_end_restore(struct plan *p)
+{
+    const struct view *v = p->v;
+    uint8_t mark[RESTORE_MARK_BYTES];
+    view_restore_mark(v, v->restore_version, mark);
+    enum hold_scope old = scope_of_restore(v, v->restore, mark);
+    if (old == HOLD_ALL)
+        return;
+    enum hold_scope scope = has_restored_refusing_topic(v) ? HOLD_REFUSING : HOLD_NOTHING;
+    if (scope != old)
+        set_scope(p, v->restore, mark, scope);
+}
+
+/* A standby needs no hold, because only its primary can confirm its catalogue. */
+void hold_after_recovery(struct plan *p)
+{
+    struct view_hold h = p->v->hold;
+    if (h.cluster != HOLD_NOTHING || !site_role_leads(p->v->site.status.role) ||
+        !view_refuses_stale(p->v))
+        return;
+    h.cluster = HOLD_REFUSING;
+    h.is_after_recovery = true;
+    put_hold(p, h);
+}
+
+void hold_open(struct plan *p)
+{
+    p->action = "restore.open";
+    p->target = slice_str(arena_printf(&p->arena, "Cluster/%.*s", SLICE_FMT(p->v->cluster_id)));
+    if (p->v->restore != RESTORE_NONE)
+        outcome_set(p->out, ERR_CONFLICT, "restore.unfinished",
+                    "a restore is in progress: finish it, or end it with writ restore --give-up");
+    else if (hold_exists(&p->v->hold))
+        put_hold(p, (struct view_hold){0});
+}
