@@ -42,16 +42,19 @@ def test_three_clusters_in_one_store() -> None:
 def test_local_records_are_saved_while_the_store_fails() -> None:
     with SmallStore() as store, TierNode(store) as n, TierNode(None) as plain:
         place = f"{n.base}/backup"
-        for topic in TOPIC, "shop.idle":
+        topics = TOPIC, "shop.idle", "shop.grown"
+        for topic in topics:
             n.make_tiered(topic, retention=STAYS)
             n.produce(topic, lines(range(10)))
         n.command("backup", place)
-        for topic in TOPIC, "shop.idle":
+        n.produce("shop.grown", lines(range(10, 20)))
+        for topic in topics:
             n.retain(topic, MOVES)
-        n.drain(TOPIC, "shop.idle")
+        n.drain(*topics)
         store.server.mode = "hang"
         n.produce(TOPIC, lines(range(10, 20)))
-        n.command("backup", place)  # the catalogue identifies the last tiered batches
+        told = n.command("backup", place, code=3).stderr
+        assert "shop.grown/0" in told and "tier store" in told and TOPIC + "/0" not in told and "shop.idle" not in told, told
         store.server.mode = "up"
         plain.command("restore", place, "--topic", TOPIC, code=None)
         assert plain.numbers(TOPIC) == list(range(20))
