@@ -12,7 +12,16 @@ from pathlib import Path
 from typing import NamedTuple
 
 from backup import backup, restore, writ
-from object_stores import BucketStore, DirectoryStore, MinioStore, MotoStore, RcloneStore, SeaweedStore, SmallStore, Store
+from object_stores import (
+    BucketStore,
+    DirectoryStore,
+    MinioStore,
+    MotoStore,
+    RcloneStore,
+    SeaweedStore,
+    SmallStore,
+    Store,
+)
 from outgoing import NAME, Proxy
 from small_s3 import Handler, RejectionError
 from tls_door import Authority
