@@ -3,7 +3,6 @@
 #include "base/codec.h"
 #include "base/mem.h"
 
-#include <openssl/sha.h>
 #include <sodium.h>
 #include <stdio.h>
 
@@ -240,12 +239,7 @@ void manifest_spare_used(struct manifest *m)
 
 void manifest_digest(struct slice data, char out[DIGEST_TEXT_BYTES])
 {
-    uint8_t digest[SHA256_DIGEST_LENGTH];
-    struct bytes hex = {0};
-    SHA256(data.p != NULL ? data.p : (const uint8_t *)"", data.n, digest);
-    hex_add(&hex, slice_of(digest, sizeof digest));
-    (void)snprintf(out, DIGEST_TEXT_BYTES, "%s", bytes_cstr(&hex));
-    bytes_free(&hex);
+    place_digest(data, out);
 }
 
 int manifest_put(struct place *p, struct manifest_file *f, struct slice data, struct err *err)

@@ -14,7 +14,7 @@ enum {
     MANIFEST_MAX_BYTES = 256 << 20,
     MANIFEST_HISTORIES_MAX = 16, /* of one partition */
     FILE_NAME_BYTES = 512,
-    DIGEST_TEXT_BYTES = 65,
+    DIGEST_TEXT_BYTES = PLACE_DIGEST_BYTES,
 };
 #define MANIFEST_DONE   "manifest.json"   /* of the last finished backup */
 #define MANIFEST_TOPICS "topics/"         /* the directory of all files with records */

@@ -10,7 +10,7 @@
 #include "base/bytes.h"
 #include "base/err.h"
 
-enum { PLACE_GUARDS_MAX = 2 };
+enum { PLACE_GUARDS_MAX = 2, PLACE_DIGEST_BYTES = 65 };
 
 typedef void place_visit(void *arg, const char *name);
 
@@ -69,7 +69,8 @@ int place_remove_later(struct place *p, const char *name, struct err *err);
 /* Waits for all of those requests. */
 int place_flush(struct place *p, struct err *err);
 
-/* Like get, for a file whose size and SHA-256 (in hexadecimal) are known. ERR_CORRUPT: it has other
+void place_digest(struct slice data, char out[PLACE_DIGEST_BYTES]); /* SHA-256, in hexadecimal */
+/* Like get, for a file whose size and digest are known. ERR_CORRUPT: it has other
  * contents, which are appended all the same. */
 int place_get_known(struct place *p, const char *name, uint64_t size_bytes, const char *sha256,
                     struct bytes *out, struct err *err);

@@ -59,7 +59,7 @@ int place_get_known(struct place *p, const char *name, uint64_t size_bytes, cons
     struct buf *ahead = place_take_expected(a, name);
     char digest[DIGEST_TEXT_BYTES];
     if (ahead != NULL)
-        manifest_digest(buf_bytes(ahead), digest);
+        place_digest(buf_bytes(ahead), digest);
     bool is_intact = ahead != NULL && ahead->n == size_bytes && strcmp(digest, sha256) == 0;
     if (is_intact) {
         bytes_reserve(out, ahead->n + 1);

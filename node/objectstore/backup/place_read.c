@@ -3,6 +3,9 @@
  * followed by a request with a known result, and then by the same request again. */
 #include "objectstore/backup/adapter.h"
 
+#include "base/codec.h"
+
+#include <openssl/sha.h>
 #include <stdio.h>
 
 enum doubt {
@@ -10,6 +13,16 @@ enum doubt {
     DOUBT_MISSING, /* status 403 or 404 without one of S3's codes */
     DOUBT_CONTENTS,
 };
+
+void place_digest(struct slice data, char out[PLACE_DIGEST_BYTES])
+{
+    uint8_t digest[SHA256_DIGEST_LENGTH];
+    struct bytes hex = {0};
+    SHA256(data.p != NULL ? data.p : (const uint8_t *)"", data.n, digest);
+    hex_add(&hex, slice_of(digest, sizeof digest));
+    (void)snprintf(out, PLACE_DIGEST_BYTES, "%s", bytes_cstr(&hex));
+    bytes_free(&hex);
+}
 
 struct tier_op *place_new_read(const char *name, uint64_t most_bytes)
 {
@@ -81,7 +94,7 @@ static int take_contents(struct place_reading *r, struct tier_op *op, enum doubt
 {
     r->body = op->body;
     op->body = NULL;
-    manifest_digest(buf_bytes(r->body), r->version.sha256);
+    place_digest(buf_bytes(r->body), r->version.sha256);
     memcpy(r->version.etag, op->etag, sizeof r->version.etag);
     if (r->sha256 == NULL) { /* such files are JSON */
         bool is_markup = r->body->n > 0 && r->body->data[0] == '<';

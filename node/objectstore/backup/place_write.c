@@ -181,7 +181,7 @@ int place_write(struct adapter *a, const char *name, struct buf *data, struct er
 {
     struct writing w = {.name = name, .data = data};
     if (a->is_bucket)
-        manifest_digest(buf_bytes(data), w.version.sha256);
+        place_digest(buf_bytes(data), w.version.sha256);
     int rc = place_retry(a, try_write, &w, err);
     return rc == ERR_NOT_FOUND ? ERR_IO : rc;
 }
