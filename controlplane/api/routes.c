@@ -12,6 +12,7 @@
 #include "api/links/link_status.h"
 #include "api/logs.h"
 #include "api/masks/personal.h"
+#include "api/masks/pseudonyms.h"
 #include "api/operations.h"
 #include "api/proofs.h"
 #include "api/restore/restore_hold.h"

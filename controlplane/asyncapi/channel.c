@@ -327,7 +327,8 @@ static void put_members(struct json_writer *w, const struct json_doc *doc, uint3
         struct slice name = json_raw(doc, i); /* field names have no escapes */
         if (top && slice_eq_str(name, "retention"))
             put_local_retention(w, doc, value);
-        if (!is_empty(doc, value) && !(top && is_elsewhere(name))) {
+        bool may_be_empty = !top && slice_eq_str(name, "show"); /* which then hides everything */
+        if ((!is_empty(doc, value) || may_be_empty) && !(top && is_elsewhere(name))) {
             json_name_slice(w, name);
             if (top && json_type(doc, value) == JSON_OBJECT && !slice_eq_str(name, "tags"))
                 put_members(w, doc, value, false);

@@ -305,6 +305,10 @@ void adoption_write(const struct view *v, const struct adoption *of, struct aren
         json_end_object(w);
     }
     put_value(v, of, policy, a, w);
+    if (rules.personal_closed == 1) {
+        json_name(w, "personal");
+        json_put_raw(w, SLICE_LIT("{\"mode\":\"mask\",\"show\":[]}"));
+    }
     if (of->rules.n) {
         json_name(w, "rules");
         json_begin_array(w);

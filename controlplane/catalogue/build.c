@@ -8,6 +8,7 @@
 #include "catalogue/group_settings.h"
 #include "catalogue/leaf.h"
 #include "catalogue/links/link_rows.h"
+#include "catalogue/masks/pseudonym_secret.h"
 #include "catalogue/origin.h"
 #include "catalogue/part_tokens.h"
 #include "catalogue/retired_keys.h"
@@ -388,6 +389,7 @@ static void load_meta(struct catalogue *c, struct view_full *full)
     }
     full->v.cluster_id = slice_str(full->cluster_id);
     secrets_view(c, &full->v.secrets);
+    pseudonym_secret_build(c, full);
     full->has_ticket_key = secrets_ticket_key(c, full->ticket_key);
     if (meta_get(c, meta_name(META_KEY_SESSIONS_ENDED), &r)) {
         full->sessions_floor = (uint64_t)r.cell[META_NUMBER].i;

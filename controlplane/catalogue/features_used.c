@@ -7,6 +7,7 @@
 #include "policy/approval.h"
 #include "policy/field_features.h"
 #include "policy/limits.h"
+#include "policy/personal.h"
 #include "schema/files.h"
 
 /* ---- releases ---- */
@@ -64,6 +65,11 @@ static void add_contract(struct feature_list *l, const struct contract *k)
     add_if(l, k->value.unknown_fields, FEATURE_UNKNOWN_FIELDS);
     add_if(l, framed, FEATURE_FRAMING);
     add_if(l, k->value.accept == ACCEPT_RESOLVABLE, FEATURE_RESOLVABLE);
+    for (size_t i = 0; i < k->personal.replace_values.n; i++)
+        add_if(l,
+               k->personal.replace_values.item[i].n > PERSONAL_ITEM_MAX_BYTES ||
+                   k->personal.replace_pointers.item[i].n > PERSONAL_ITEM_MAX_BYTES,
+               FEATURE_SHOW);
     add_if(l, k->flush == FLUSH_REPLICATED, FEATURE_DEFERRED_SYNC);
 }
 

@@ -11,6 +11,7 @@
 #include "catalogue/lost_history.h"
 #include "catalogue/rows.h"
 #include "catalogue/sorted.h"
+#include "policy/pseudonym.h"
 
 #include <stdatomic.h>
 
@@ -163,7 +164,8 @@ struct view_full {
     bool joins_reserved; /* joins.h */
     struct lost_history lost_history;
     struct legacy legacy;
-    bool has_ticket_key;
+    bool has_ticket_key, has_pseudonym_secret;
+    uint8_t pseudonym_secret[PSEUDONYM_SECRET_BYTES];
     uint8_t ticket_key[SECRETS_BYTES];
     uint64_t sessions_floor; /* sessions.h */
     struct bytes sessions_ended;

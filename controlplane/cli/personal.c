@@ -44,6 +44,8 @@ static void add_fields(const cJSON *topic, struct bytes *text)
     const cJSON *field;
     cJSON_ArrayForEach(field, output_member(topic, "fields"))
     {
+        if (has(field, "replacement", "pseudonym"))
+            continue;
         separate(text);
         output_cell(field, "field", text);
         if (has(field, "replacement", "withheld"))
@@ -51,6 +53,25 @@ static void add_fields(const cJSON *topic, struct bytes *text)
     }
     if (!is_true(topic, "fields_complete"))
         bytes_add_str(text, " (incomplete: a schema is too complex)");
+}
+
+static void print_lists(const cJSON *topic, struct bytes *text)
+{
+    const cJSON *show = output_member(topic, "show"), *item;
+    cJSON_ArrayForEach(item, show)
+    {
+        separate(text);
+        bytes_add_str(text, cJSON_IsString(item) ? item->valuestring : "");
+    }
+    if (cJSON_IsArray(show))
+        bytes_add_str(text, text->n > 0 ? "; everything else is hidden" : "nothing");
+    print_fact("Shown", text);
+    cJSON_ArrayForEach(item, output_member(topic, "pseudonyms"))
+    {
+        separate(text);
+        bytes_printf(text, "%s (%s)", item->string, cJSON_IsString(item) ? item->valuestring : "");
+    }
+    print_fact("Pseudonyms", text);
 }
 
 static void add_derived(const cJSON *topic, struct bytes *text)
@@ -114,6 +135,7 @@ static void print_topic(const cJSON *topic)
     table_fact("Topic", answer_text(topic, "topic"));
     table_fact("Team", answer_text(topic, "team"));
     table_fact("Mode", answer_text(topic, "mode"));
+    print_lists(topic, &text);
     add_fields(topic, &text);
     print_fact("Fields", &text);
     if (*answer_text(topic, "subject"))

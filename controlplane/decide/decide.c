@@ -12,6 +12,7 @@
 #include "decide/erasure/decide_erasure.h"
 #include "decide/links/decide_link.h"
 #include "decide/masks/decide_personal_read.h"
+#include "decide/masks/decide_pseudonyms.h"
 #include "decide/plan_consent.h"
 #include "decide/plan_quarantine.h"
 #include "decide/plan_waiting.h"
@@ -133,6 +134,7 @@ static void decide_kind(struct plan *p)
         [REQUEST_ERASURE_CONFIRM] = decide_erasure_confirm,
         [REQUEST_ERASURE_IMPORT] = decide_erasure_import,
         [REQUEST_ERASURE_FINISH] = decide_erasure_finish,
+        [REQUEST_PSEUDONYM_SECRET] = decide_pseudonym_secret,
         [REQUEST_PERSONAL_READ] = decide_personal_read,
         [REQUEST_GROUP_ORIGINS] = decide_group_origins,
         [REQUEST_DEFERRAL] = decide_deferral,

@@ -230,7 +230,12 @@ void adoption_check_policy(struct plan *p, int index, const struct policy *polic
         plan_impact(p, IMPACT_CONTRACT_IDLE, DOCUMENT_POLICY, policy->name, -1,
                     "governance is off for this prefix, so no topic is adopted; set governance to "
                     "on or optional");
-    if (policy_resolve(p->policy, p->policies_n, policy->prefix).personal_modes.n > 0)
+    struct policy rules = policy_resolve(p->policy, p->policies_n, policy->prefix);
+    if (rules.personal_closed == 1 && !p->v->access)
+        plan_impact(p, IMPACT_CONTRACT_IDLE, DOCUMENT_POLICY, policy->name, -1,
+                    "personal.closed masks adopted topics, and masks need access control, so no "
+                    "topic with this prefix is adopted until you run writ access on");
+    if (rules.personal_modes.n > 0 && rules.personal_closed != 1)
         plan_impact(p, IMPACT_CONTRACT_IDLE, DOCUMENT_POLICY, policy->name, -1,
                     "personal.modes demands an answer that only a person can give, so no topic "
                     "with this prefix is adopted automatically; use writ adopt");

@@ -7,6 +7,7 @@
 #include "decide/assign.h"
 #include "decide/decide_adoption.h"
 #include "decide/links/plan_link.h"
+#include "decide/masks/plan_personal.h"
 #include "decide/placing.h"
 #include "decide/plan_compaction.h"
 #include "decide/plan_consent.h"
@@ -219,7 +220,8 @@ void decide_topic_create(struct plan *p)
     struct view_config *config = check_new_topic(p, false) ? read_configs(p) : NULL;
     size_t config_n = p->r->topic.config_n;
     if (!config || !check_min_insync(p, config, 1, p->r->topic.replicas) ||
-        !tiering_check_settings(p, NULL, config) || adoption_at_creation(p, config, &config_n))
+        !tiering_check_settings(p, NULL, config) || adoption_at_creation(p, config, &config_n) ||
+        !personal_allows_creation(p, p->r->name))
         return;
     put_new_topic(p, p->r->name, p->r->topic.replicas, config, config_n);
     struct view_config mark = compaction_mark(p, NULL, config);

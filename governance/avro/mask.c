@@ -29,6 +29,7 @@ static struct outline *outline_of_type(struct type_walk *w, const struct avro_ty
     type = outline_add(w->o, kinds[t->kind], t);
     type->is_tagged = outline_has_tag(w->o, &w->schema->documents[t->document], t->node);
     type->has_positions = t->kind == AVRO_RECORD;
+    type->is_one_value = t->kind == AVRO_RECORD && readable_is_scaled_decimal(t);
     if (t->kind == AVRO_RECORD)
         type->name = t->name;
     map_put(&w->types, key, type);
@@ -126,8 +127,13 @@ static bool outline_schema(const void *compiled, struct outliner *o)
 
 struct zero_writer {
     const struct avro_schema *schema;
+    const struct mask_target *target;
     struct bytes *out;
-    int steps;
+    int steps, depth_max;
+    struct bytes pointer; /* from the target */
+    /* The second search does not enter a record again, so it can afford to go deeper. */
+    bool avoids_recursion;
+    const struct avro_type *open[MASK_DEEP_ZERO_DEPTH_MAX + 1]; /* by depth */
 };
 
 /* The schema as it would be with `t` as its root. It owns nothing. */
@@ -283,6 +289,34 @@ static enum mask_replacement put_replacement(struct zero_writer *z, const struct
                                              const struct avro_type *record, uint32_t field,
                                              int depth);
 
+static bool put_given(struct zero_writer *z, const struct avro_type *t, struct slice json)
+{
+    struct avro_schema part = schema_of_part(z->schema, t);
+    size_t start = z->out->n;
+    return keep_value(z, t, start,
+                      avro_from_json(&part, &(struct conversion){.json = json, .out = z->out}) ==
+                          SCHEMA_VALID);
+}
+
+static bool put_zero_record(struct zero_writer *z, const struct avro_type *t, int depth)
+{
+    size_t pointer_n = z->pointer.n;
+    bool is_put = true;
+    for (int i = 0; z->avoids_recursion && i < depth; i++)
+        is_put &= z->open[i] != t;
+    for (uint32_t i = 0; is_put && i < t->n; i++) {
+        bytes_add_u8(&z->pointer, '/');
+        json_pointer_escape(t->field[i].name, &z->pointer);
+        const struct mask_given *given = mask_given_at(z->target, bytes_slice(&z->pointer));
+        if (given && put_given(z, t->part[i], given->json))
+            mask_given_use(z->target, given);
+        else
+            is_put = put_replacement(z, t->part[i], t, i, depth + 1) != MASK_IMPOSSIBLE;
+        z->pointer.n = pointer_n;
+    }
+    return is_put;
+}
+
 static bool put_zero(struct zero_writer *z, const struct avro_type *t, int depth)
 {
     size_t start = z->out->n;
@@ -306,10 +340,7 @@ static bool put_zero(struct zero_writer *z, const struct avro_type *t, int depth
             encode_sized(z->out, SLICE_LIT("\0"));
             return true;
         }
-        for (uint32_t i = 0; i < t->n; i++)
-            if (put_replacement(z, t->part[i], t, i, depth + 1) == MASK_IMPOSSIBLE)
-                return false;
-        return true;
+        return put_zero_record(z, t, depth);
     case AVRO_UNION:
         for (uint32_t i = 0; i < t->n; i++, z->out->n = start) {
             encode_long(z->out, i);
@@ -335,8 +366,9 @@ static enum mask_replacement put_replacement(struct zero_writer *z, const struct
                                              const struct avro_type *record, uint32_t field,
                                              int depth)
 {
-    if (depth > MASK_ZERO_DEPTH_MAX || --z->steps < 0)
+    if (depth > z->depth_max || --z->steps < 0)
         return MASK_IMPOSSIBLE;
+    z->open[depth] = t;
     if (t->kind == AVRO_NULL)
         return MASK_NULL;
     for (uint32_t i = 0; t->kind == AVRO_UNION && i < t->n; i++) {
@@ -355,25 +387,102 @@ static enum mask_replacement put_replacement(struct zero_writer *z, const struct
     return put_zero(z, t, depth) ? MASK_ZERO : MASK_IMPOSSIBLE;
 }
 
+static enum mask_replacement put_target(struct zero_writer *z)
+{
+    const struct mask_target *target = z->target;
+    const struct avro_type *t = target->type->source;
+    bool is_field = target->member && target->parent->kind == OUTLINE_RECORD; /* not a branch */
+    size_t start = z->out->n;
+    enum mask_replacement found =
+        is_field ? put_replacement(z, t, target->parent->source,
+                                   (uint32_t)(target->member - target->parent->member), 0)
+                 : put_replacement(z, t, NULL, 0, 0);
+    return keep_value(z, t, start, found != MASK_IMPOSSIBLE) ? found : MASK_IMPOSSIBLE;
+}
+
 static enum mask_replacement replace_part(const void *context, const struct mask_target *target,
                                           struct bytes *out)
 {
-    struct zero_writer z = {context, out, MASK_ZERO_STEPS};
-    const struct avro_type *t = target->type->source;
-    size_t start = out->n;
-    enum mask_replacement found = MASK_IMPOSSIBLE;
-    if (target->given.p) {
-        struct avro_schema part = schema_of_part(z.schema, t);
-        if (avro_from_json(&part, &(struct conversion){.json = target->given, .out = out}) ==
-            SCHEMA_VALID)
-            found = MASK_GIVEN;
-    } else if (target->member && target->parent->kind == OUTLINE_RECORD) { /* not a branch */
-        found = put_replacement(&z, t, target->parent->source,
-                                (uint32_t)(target->member - target->parent->member), 0);
-    } else {
-        found = put_replacement(&z, t, NULL, 0, 0);
+    struct zero_writer z = {.schema = context,
+                            .target = target,
+                            .out = out,
+                            .steps = MASK_ZERO_STEPS,
+                            .depth_max = MASK_ZERO_DEPTH_MAX};
+    if (target->given.p)
+        return put_given(&z, target->type->source, target->given) ? MASK_GIVEN : MASK_IMPOSSIBLE;
+    enum mask_replacement found = put_target(&z);
+    if (found == MASK_IMPOSSIBLE) {
+        z.steps = MASK_DEEP_ZERO_STEPS;
+        z.depth_max = MASK_DEEP_ZERO_DEPTH_MAX;
+        z.avoids_recursion = target->findings->is_searched = true;
+        found = put_target(&z);
     }
-    return keep_value(&z, t, start, found != MASK_IMPOSSIBLE) ? found : MASK_IMPOSSIBLE;
+    bytes_free(&z.pointer);
+    return found;
+}
+
+/* ---- pseudonyms ---- */
+
+static unsigned forms_of_type(const struct avro_type *t)
+{
+    if (t->logical == LOGICAL_UUID || (t->kind == AVRO_FIXED && t->n == MASK_ID_UUID_BYTES))
+        return t->logical == LOGICAL_DECIMAL ? 0 : MASK_ID_UUID;
+    if (t->meaning || t->logical)
+        return 0;
+    if (t->kind == AVRO_STRING || t->kind == AVRO_BYTES)
+        return MASK_ID_STRINGS;
+    return t->kind == AVRO_LONG ? MASK_ID_NUMBER : 0;
+}
+
+static struct mask_id_fit fit_ids_of_part(const void *context, const struct mask_target *target)
+{
+    const struct avro_type *t = target->type->source;
+    struct mask_id_fit fit = {0};
+    (void)context;
+    for (uint32_t i = 0; i < (t->kind == AVRO_UNION ? t->n : 1); i++) {
+        const struct avro_type *branch = t->kind == AVRO_UNION ? t->part[i] : t;
+        fit.pseudonyms |= (uint8_t)forms_of_type(branch);
+        fit.ids |= (uint8_t)(branch->kind == AVRO_INT ? MASK_ID_NUMBER : forms_of_type(branch));
+    }
+    return fit;
+}
+
+/* Returns false if the value needs the edge's replacement instead. */
+static bool put_avro_pseudonym(struct mask_splice *s, const struct mask_edge *e,
+                               const struct avro_type *t, struct reader r)
+{
+    uint8_t room[MASK_ID_TEXT_SIZE];
+    int64_t number = 0;
+    if (t->kind == AVRO_UNION) {
+        (void)read_long(&r, &number);
+        t = t->part[number];
+    }
+    const uint8_t *from = r.p;
+    struct mask_id id = {e->kind, SLICE_NULL, MASK_STORED_AS_TEXT, forms_of_type(t)};
+    struct mask_pseudonym made;
+    if (!id.forms)
+        return t->kind == AVRO_NULL;
+    if (t->kind == AVRO_LONG) {
+        (void)read_long(&r, &number);
+        id.id = mask_id_digits((uint64_t)number, true, room);
+        id.storage = MASK_STORED_AS_NUMBER;
+    } else if (t->kind == AVRO_FIXED) {
+        id.id = mask_id_uuid_text(from, room);
+    } else {
+        (void)read_sized(&r, &id.id);
+        id.storage = t->kind == AVRO_BYTES ? MASK_STORED_AS_BYTES : MASK_STORED_AS_TEXT;
+    }
+    enum mask_id_action action = mask_id_convert(s->ids, id, &made);
+    if (action != MASK_ID_WRITE)
+        return action == MASK_ID_KEEP;
+    mask_cut(s, e->kind_digest, from, r.end);
+    if (t->kind == AVRO_LONG)
+        encode_long(s->out, (int64_t)made.number);
+    else if (t->kind == AVRO_FIXED)
+        mask_append(s->out, made.uuid, sizeof made.uuid);
+    else
+        encode_sized(s->out, mask_pseudonym_text(&made));
+    return true;
 }
 
 /* ---- values: validation has limited their depth and the number of their parts ---- */
@@ -401,7 +510,7 @@ static inline bool mask_part(struct mask_splice *s, struct reader *r, const stru
 {
     const uint8_t *value = r->p;
     mask_or_skip(s, r, t, e->into);
-    if (!e->is_hidden)
+    if (!e->is_hidden || (e->kind.p && put_avro_pseudonym(s, e, t, (struct reader){value, r->p})))
         return true;
     mask_hide(s, e, e->replacement == MASK_ABSENT ? entry : value, r->p);
     return e->replacement != MASK_ABSENT;
@@ -438,6 +547,7 @@ static void mask_blocks(struct mask_splice *s, struct reader *r, const struct av
 static void mask_datum(struct mask_splice *s, struct reader *r, const struct avro_type *t,
                        const struct mask_place *place)
 {
+    const uint8_t *first = r->p;
     int64_t branch = 0;
     switch ((enum avro_kind)t->kind) {
     case AVRO_RECORD:
@@ -450,6 +560,8 @@ static void mask_datum(struct mask_splice *s, struct reader *r, const struct avr
     case AVRO_UNION:
         (void)read_long(r, &branch);
         mask_or_skip(s, r, t->part[branch], place ? place->member[branch].into : NULL);
+        if (place && place->member[branch].is_hidden) /* its replacement is that of the union */
+            mask_hide(s, &place->member[branch], first, r->p);
         break;
     case AVRO_ARRAY:
     case AVRO_MAP:
@@ -467,14 +579,15 @@ static void mask_datum(struct mask_splice *s, struct reader *r, const struct avr
     }
 }
 
-static void mask_root(const void *context, const struct outline *type,
-                      const struct mask_place *place, struct mask_splice *s)
+static void mask_root(const void *context, const struct mask_edge *root, struct mask_splice *s)
 {
     struct reader r = {s->begin, s->end};
     (void)context;
-    if (place)
-        mask_or_skip(s, &r, type->source, place);
+    if (root->into || root->is_hidden)
+        (void)mask_part(s, &r, root->type->source, root, r.p);
 }
 
-const struct mask_format avro_mask_format = {
-    .outline = outline_schema, .replace = replace_part, .apply = mask_root};
+const struct mask_format avro_mask_format = {.outline = outline_schema,
+                                             .replace = replace_part,
+                                             .fit_ids = fit_ids_of_part,
+                                             .apply = mask_root};

@@ -5,12 +5,16 @@
 
 #include "base/field_path.h"
 #include "base/json_text.h"
+#include "base/mask_id.h"
 #include "base/outline.h"
 
 enum {
     MASK_ZERO_DEPTH_MAX = 16, /* nesting of a zero value */
     MASK_ZERO_STEPS = 10000,  /* its parts */
     MASK_ZERO_MAX_BYTES = 1 << 20,
+    MASK_DEEP_ZERO_DEPTH_MAX = 128, /* the limits of a second search, if the first finds none */
+    MASK_DEEP_ZERO_STEPS = 1000 * 1000,
+    MASK_INNER_MAX = 64, /* given values inside one replacement */
 };
 
 enum mask_replacement {
@@ -30,9 +34,20 @@ struct mask_edge {
     bool is_hidden, is_tagged, rejects_given;
     bool is_partial;     /* some alternative, or position of a tuple, rejects the replacement */
     bool hides_variants; /* an unlisted variant of the name gets `variant` */
+    bool is_unlisted;    /* it is hidden only because the mask does not list it */
+    bool hides_scalar, hides_container; /* it is hidden if the value has that shape */
+    bool is_searched;                   /* only the second search has found the replacement */
+    bool uses_inner;                    /* the replacement has all the values given for its parts */
     enum mask_replacement replacement;
     struct slice bytes; /* the encoded replacement */
     uint32_t ordinal;   /* among the members of its place that have a given replacement */
+    /* Protobuf: it is hidden in values that may be older than this version, because its number
+     * then belonged to a field that is not listed. */
+    uint32_t listed_since;
+    /* If p is not NULL, the part is hidden by a pseudonym of this kind, where the value allows. */
+    struct slice kind;
+    uint32_t kind_digest;
+    struct mask_id_fit fit;
 };
 
 /* A value in which something is hidden. */
@@ -102,6 +117,9 @@ struct mask_splice {
     const uint8_t *begin, *end;
     const uint8_t *copied; /* the output accounts for everything before it */
     struct bytes *out;
+    const struct mask_ids *ids; /* may be NULL */
+    uint32_t oldest;            /* the oldest version that the value may have */
+    bool is_closed;             /* the encoding must not show how many parts were removed */
     uint32_t edits;
     uint64_t hidden_digest; /* of the positions of the hidden bytes */
     bool has_failed;        /* the output must not be used */
@@ -137,14 +155,27 @@ static inline void mask_drop(struct mask_splice *s, const uint8_t *from, const u
     s->edits++;
 }
 
+/* Drops the part. The caller appends what takes its place. */
+static inline void mask_cut(struct mask_splice *s, uint32_t kind_digest, const uint8_t *from,
+                            const uint8_t *to)
+{
+    mask_drop(s, from, to);
+    s->hidden_digest = json_hash_mix(s->hidden_digest + 1 + kind_digest,
+                                     (uint64_t)(from - s->begin) << 32 | (uint64_t)(to - s->begin));
+}
+
 static inline void mask_hide(struct mask_splice *s, const struct mask_edge *e, const uint8_t *from,
                              const uint8_t *to)
 {
-    mask_drop(s, from, to);
+    mask_cut(s, 0, from, to);
     mask_append(s->out, e->bytes.p, e->bytes.n);
     s->has_failed |= e->replacement == MASK_IMPOSSIBLE;
-    s->hidden_digest = json_hash_mix(s->hidden_digest + 1,
-                                     (uint64_t)(from - s->begin) << 32 | (uint64_t)(to - s->begin));
+}
+
+/* Whether a value of this shape is hidden, by its replacement or by a pseudonym. */
+static inline bool mask_hides_shape(const struct mask_edge *e, bool is_container)
+{
+    return e->is_hidden || (is_container ? e->hides_container : e->hides_scalar);
 }
 
 /* Replaces n bytes of the output, such as a length that an edit has made wrong. */
@@ -160,6 +191,18 @@ static inline void mask_patch(struct mask_splice *s, size_t position, size_t n, 
         memcpy(out->p + position, with.p, with.n);
 }
 
+/* A value that the contract gives for a part of a hidden field. */
+struct mask_given {
+    struct slice pointer; /* from that field, with `*` for items */
+    struct slice json;
+};
+
+/* What a format says about a replacement. */
+struct mask_findings {
+    bool is_partial, is_searched; /* as in mask_edge */
+    uint64_t inner_used;          /* a bit for each inner value */
+};
+
 /* A part that needs a replacement. */
 struct mask_target {
     const struct outline *parent;        /* NULL: the part is the whole value */
@@ -168,8 +211,24 @@ struct mask_target {
     bool is_item;
     struct slice given; /* JSON; if p is not NULL, nothing else is tried */
     uint32_t ordinal;   /* as in mask_edge */
-    bool *is_partial;   /* a result, as in mask_edge; formats without alternatives leave it false */
+    const struct mask_given *inner;
+    size_t inner_n;
+    struct mask_findings *findings;
 };
+
+static inline const struct mask_given *mask_given_at(const struct mask_target *t,
+                                                     struct slice pointer)
+{
+    for (size_t i = 0; i < t->inner_n; i++)
+        if (slice_eq(t->inner[i].pointer, pointer))
+            return &t->inner[i];
+    return NULL;
+}
+
+static inline void mask_given_use(const struct mask_target *t, const struct mask_given *given)
+{
+    t->findings->inner_used |= UINT64_C(1) << (given - t->inner);
+}
 
 /* `context` is outliner.context. Only `outline` and `release` may change it. */
 struct mask_format {
@@ -179,9 +238,13 @@ struct mask_format {
     /* Appends the encoding of the first valid one of null, the default and zero. */
     enum mask_replacement (*replace)(const void *context, const struct mask_target *target,
                                      struct bytes *out);
-    /* Edits a valid payload of the type. `place` may be NULL. */
-    void (*apply)(const void *context, const struct outline *type, const struct mask_place *place,
-                  struct mask_splice *s);
+    struct mask_id_fit (*fit_ids)(const void *context, const struct mask_target *target);
+    /* Edits a valid payload. If the root is hidden, it has a kind. */
+    void (*apply)(const void *context, const struct mask_edge *root, struct mask_splice *s);
+    /* Optional. Appends an invalid masked value with other contents in its hidden parts, which make
+     * it valid. False: it has found none. */
+    bool (*complete)(const void *context, const struct mask_edge *root, struct slice masked,
+                     struct bytes *out);
 };
 
 #endif

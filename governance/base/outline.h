@@ -22,6 +22,7 @@ struct outline_member {
     struct outline *type;
     bool is_tagged, is_required;
     bool is_alternative; /* a member of a Protobuf oneof */
+    bool is_conditional; /* only some values require it; known only if outliner.is_closed */
 };
 
 /* One type. Types may refer to each other cyclically. */
@@ -40,6 +41,8 @@ struct outline {
     bool compares_items;             /* so could changing an item, but not removing all */
     bool may_be_one_item;            /* it is declared as an array or as a single value */
     bool may_be_scalar;              /* a scalar other than null is among its declared types */
+    bool admits_scalar;              /* it has parts, but a value may be a scalar instead */
+    bool is_one_value;               /* it has parts, but stands for a time, a number or a text */
     bool has_numbers;                /* Protobuf: names are not stored, and their spelling varies */
     bool has_positions;              /* Avro: only their order identifies the members */
     const void *source;              /* the format's own type */
@@ -54,6 +57,7 @@ struct outliner {
     size_t tags_n;
     struct slice type; /* the contract's */
     bool is_framed;    /* values may select one of several roots */
+    bool is_closed;    /* the mask lists what to show */
 
     struct outline *first, *last;
     struct outline **root; /* the first is the default */

@@ -1,20 +1,10 @@
-/* Outlines a JSON Schema, and finds replacements that it accepts. Each type of the outline stands
- * for a set of subschemas, so all alternatives of a place share one type. */
+/* Outlines a JSON Schema. Each type of the outline stands for a set of subschemas, so all
+ * alternatives of a place share one type. */
 #include "base/check.h"
 #include "base/map.h"
 #include "base/neutral.h"
 #include "json/compile.h"
-#include "json/mask.h"
-#include "json/terms.h"
-
-/* The `source` of a type. */
-struct subschemas {
-    struct terms terms;
-    struct slice fallback; /* the JSON of its default; empty: none */
-    struct slice neutral;  /* the JSON of a string in its format; empty: none */
-    uint8_t types;
-    bool has_unique_items;
-};
+#include "json/mask_internal.h"
 
 struct schema_walk {
     struct outliner *o;
@@ -207,7 +197,7 @@ static struct outline *type_of_terms(struct schema_walk *w, struct terms terms)
     return t;
 }
 
-static const struct property *property_named(const struct rule_object *o, struct slice name)
+const struct property *mask_property_named(const struct rule_object *o, struct slice name)
 {
     if (o->properties_n == 0)
         return NULL;
@@ -233,7 +223,7 @@ static bool add_member_terms(struct schema_walk *w, uint32_t term, struct slice 
     const struct rule_object *o = terms_rule(&w->f, term)->object;
     if (!o)
         return false;
-    const struct property *p = property_named(o, name);
+    const struct property *p = mask_property_named(o, name);
     bool is_described = p && p->rule != RULE_NONE;
     w->f.steps -= 1 + (int64_t)o->patterns_n * JSON_SHAPE_FIELD_STEPS + o->dependents_n;
     if (p)
@@ -297,6 +287,38 @@ static bool may_be_tagged_as_unevaluated(struct schema_walk *w, uint32_t rule, s
     return true;
 }
 
+/* Does every object that the subschema accepts have the member? */
+static bool always_requires(struct schema_walk *w, uint32_t rule, struct slice name, int depth)
+{
+    const struct rule *r = &w->f.program->rules[rule];
+    const struct property *p = r->object ? mask_property_named(r->object, name) : NULL;
+    bool is_needed = (p && p->required) || r->never || !(r->types & TYPE_OBJECT);
+    for (uint32_t i = 0; i < r->ops_n && !is_needed && depth < JSON_SHAPE_DEPTH_MAX; i++) {
+        const struct rule_op *op = &r->ops[i];
+        if (--w->f.steps < 0)
+            break;
+        is_needed = op->kind == OP_MUST ? always_requires(w, op->rule, name, depth + 1)
+                                        : op->kind == OP_ANY || op->kind == OP_ONE;
+        for (uint32_t k = 0; is_needed && op->kind != OP_MUST && k < op->branches_n; k++)
+            is_needed = always_requires(w, op->branches[k], name, depth + 1);
+    }
+    return is_needed;
+}
+
+static bool is_always_required(struct schema_walk *w, const struct outline *t, struct slice name)
+{
+    const struct terms *terms = &((const struct subschemas *)t->source)->terms;
+    size_t alternatives = 0, requiring = 0;
+    for (size_t i = 0; i < terms->n; i++) {
+        bool is_needed = always_requires(w, terms->item[i] / 2, name, 0);
+        if (is_needed && terms->item[i] % 2)
+            return true;
+        alternatives += terms->item[i] % 2 == 0;
+        requiring += is_needed;
+    }
+    return alternatives > 1 && requiring == alternatives;
+}
+
 static void outline_member(struct schema_walk *w, struct outline *t, const struct terms *objects,
                            struct slice name)
 {
@@ -311,6 +333,7 @@ static void outline_member(struct schema_walk *w, struct outline *t, const struc
         if (o && (!described || may_be_tagged_as_unevaluated(w, objects->item[i] / 2, name)))
             terms_add(&w->f, &terms, o->unevaluated, false);
     }
+    m.is_conditional = w->o->is_closed && m.is_required && !is_always_required(w, t, name);
     m.type = type_of_terms(w, terms);
     if (m.type)
         t->member[t->n++] = m;
@@ -411,6 +434,7 @@ static void outline_parts(struct schema_walk *w, struct outline *t)
         t->item && (of->types == TYPE_ANY
                         ? t->n > 0 && !t->item->is_open
                         : (of->types & TYPE_ARRAY) && (of->types & ~(TYPE_ARRAY | TYPE_NULL)));
+    t->admits_scalar = t->kind != OUTLINE_SCALAR && (possible & ~(TYPE_ARRAY | TYPE_OBJECT));
     t->may_be_scalar =
         of->types != TYPE_ANY && (of->types & ~(TYPE_ARRAY | TYPE_OBJECT | TYPE_NULL));
 }
@@ -443,18 +467,34 @@ static bool relates_parts(const struct rule *r)
            (a && (a->unique || a->prefix_n || a->unevaluated != RULE_NONE));
 }
 
+static struct rule_notes *read_notes(struct schema_walk *w)
+{
+    const struct json_program *p = w->f.program;
+    struct rule_notes *notes = arena_zalloc(w->o->arena, p->rules_n + 1, sizeof *notes);
+    for (uint32_t i = 0; i < p->rules_n; i++) {
+        const struct json_doc *d = &w->f.documents[p->rules[i].document];
+        uint32_t node = p->rules[i].node;
+        notes[i].fallback = terms_default_at(&w->f, d, node);
+        notes[i].neutral = neutral_of_format(d, terms_annotation(&w->f, d, node, "format"));
+    }
+    return notes;
+}
+
 bool json_mask_outline(const void *program, struct outliner *o)
 {
     static const struct subschemas anything = {.types = TYPE_ANY};
     struct json_program *whole = compile_unshortened(program, o->arena);
     struct schema_walk w = {.o = o};
     struct terms top = {0};
-    o->context = whole;
+    struct json_mask_context *context = o->context = arena_zalloc(o->arena, 1, sizeof *context);
+    context->program = whole;
     if (!whole)
         return false;
     for (uint32_t i = 0; i < whole->rules_n; i++)
         o->needs_validation |= relates_parts(&whole->rules[i]);
     term_finder_init(&w.f, whole, false);
+    context->notes = read_notes(&w);
+    w.f.steps = JSON_OUTLINE_STEPS;
     for (uint32_t i = 0; i < whole->sources_n; i++)
         w.has_tags |= w.f.documents[i].n > 0 && contains_tag(o, &w.f.documents[i], 0);
     w.match = pcre2_match_data_create(1, NULL);
@@ -462,7 +502,7 @@ bool json_mask_outline(const void *program, struct outliner *o)
     ASSERT(w.match && w.match_context);
     w.open = outline_add(o, OUTLINE_RECORD, &anything);
     w.open->other = w.open->item = w.open;
-    w.open->is_open = true;
+    w.open->is_open = w.open->admits_scalar = true;
     terms_add(&w.f, &top, whole->root, true);
     struct outline *root = type_of_terms(&w, top);
     outline_set_root(o, root ? root : w.open);
@@ -478,119 +518,5 @@ bool json_mask_outline(const void *program, struct outliner *o)
 
 void json_mask_release(void *context)
 {
-    json_program_free(context);
-}
-
-/* ---- replacements ---- */
-
-struct replacer {
-    struct json_program program; /* a shallow copy, whose root is the subschema to be tried */
-    struct json_scratch_run *scratch;
-    struct bytes *out;
-    int steps;
-    bool is_partial; /* an alternative rejects what was kept last */
-};
-
-/* Keeps what was appended since `start` if it is valid under everything that is certain to apply,
- * and under all of the alternatives or at least one. */
-static bool keep_if_valid(struct replacer *r, const struct subschemas *of, size_t start,
-                          bool under_all)
-{
-    struct slice json = slice_from(bytes_slice(r->out), start);
-    size_t alternatives = 0, accepting = 0;
-    bool is_valid = json.n > 0;
-    for (size_t i = 0; i < of->terms.n && is_valid; i++) {
-        r->program.root = of->terms.item[i] / 2;
-        bool accepts =
-            json_program_run(&r->program, json, r->scratch, NULL, 0, NULL) == SCHEMA_VALID;
-        is_valid = accepts || !(of->terms.item[i] % 2 || under_all);
-        alternatives += of->terms.item[i] % 2 == 0;
-        accepting += of->terms.item[i] % 2 == 0 && accepts;
-    }
-    is_valid &= alternatives == 0 || accepting > 0;
-    r->is_partial = is_valid && accepting < alternatives;
-    if (!is_valid)
-        r->out->n = start;
-    return is_valid;
-}
-
-static bool try_text(struct replacer *r, const struct subschemas *of, struct slice json,
-                     bool under_all)
-{
-    size_t start = r->out->n;
-    bytes_add_slice(r->out, json);
-    return keep_if_valid(r, of, start, under_all);
-}
-
-static enum mask_replacement put_first_valid(struct replacer *r, const struct outline *t,
-                                             int depth);
-
-/* An object with only its required members. */
-static bool try_object(struct replacer *r, const struct outline *t, bool under_all, int depth)
-{
-    size_t start = r->out->n;
-    struct json_writer w;
-    json_writer_init(&w, r->out);
-    json_begin_object(&w);
-    for (uint32_t i = 0; i < t->n; i++) {
-        if (!t->member[i].is_required)
-            continue;
-        json_name_slice(&w, t->member[i].name[0]);
-        json_put_null(&w);
-        r->out->n -= strlen("null");
-        if (put_first_valid(r, t->member[i].type, depth + 1) == MASK_IMPOSSIBLE) {
-            r->out->n = start;
-            return false;
-        }
-    }
-    json_end_object(&w);
-    return keep_if_valid(r, t->source, start, under_all);
-}
-
-static enum mask_replacement put_first_valid(struct replacer *r, const struct outline *t, int depth)
-{
-    static const struct {
-        uint8_t types;
-        char json[6];
-    } zeros[] = {
-        {TYPE_INTEGER | TYPE_NUMBER, "0"}, /* first: a string may then have to be numeric */
-        {TYPE_STRING, "\"\""},
-        {TYPE_BOOLEAN, "false"},
-        {TYPE_ARRAY, "[]"}};
-    const struct subschemas *of = t->source;
-    if (depth > MASK_ZERO_DEPTH_MAX || --r->steps < 0)
-        return MASK_IMPOSSIBLE;
-    for (int under_all = 1; under_all >= 0; under_all--) {
-        if (try_text(r, of, SLICE_LIT("null"), under_all))
-            return MASK_NULL;
-        if (try_text(r, of, of->fallback, under_all))
-            return MASK_DEFAULT;
-        if (of->types & TYPE_STRING && try_text(r, of, of->neutral, under_all))
-            return MASK_ZERO;
-        for (size_t i = 0; i < sizeof zeros / sizeof *zeros; i++)
-            if (of->types & zeros[i].types && try_text(r, of, slice_str(zeros[i].json), under_all))
-                return MASK_ZERO;
-        if (of->types & TYPE_OBJECT && try_object(r, t, under_all, depth))
-            return MASK_ZERO;
-    }
-    return MASK_IMPOSSIBLE;
-}
-
-enum mask_replacement json_mask_replace(const void *context, const struct mask_target *target,
-                                        struct bytes *out)
-{
-    if (target->is_item && ((const struct subschemas *)target->parent->source)->has_unique_items)
-        return MASK_IMPOSSIBLE; /* all items would be equal */
-    struct replacer r = {.program = *(const struct json_program *)context,
-                         .scratch = json_scratch_new(),
-                         .out = out,
-                         .steps = MASK_ZERO_STEPS};
-    enum mask_replacement found = MASK_IMPOSSIBLE;
-    if (!target->given.p)
-        found = put_first_valid(&r, target->type, 0);
-    else if (try_text(&r, target->type->source, target->given, false))
-        found = MASK_GIVEN;
-    *target->is_partial = found != MASK_IMPOSSIBLE && r.is_partial;
-    json_scratch_free(r.scratch);
-    return found;
+    json_program_free(((struct json_mask_context *)context)->program);
 }

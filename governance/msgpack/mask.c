@@ -35,7 +35,7 @@ static const struct mask_edge *edge_of_key(const struct mask_place *place, const
             return e;
         const struct mask_edge *converted =
             edge_of_converted(place, slice_of(p, (size_t)(after_item(key) - p)));
-        if (e == &place->other || !e->into)
+        if (e == &place->other || !e->into || (converted == &place->other && converted->is_hidden))
             return converted;
         return converted && (converted->is_hidden || converted->into) ? NULL : e;
     }
@@ -43,11 +43,19 @@ static const struct mask_edge *edge_of_key(const struct mask_place *place, const
                            : &place->other;
 }
 
-/* The count only shrinks, so it fits the same head. */
+/* The count only shrinks, so it fits the same head. A closed mask uses the shortest one. */
 static void patch_count(struct mask_splice *s, size_t position, size_t head_bytes, uint32_t count)
 {
+    enum { FIXED_MAP = 0x80, FIXED_ARRAY = 0x90, ARRAY_16 = 0xdc, MAP_16 = 0xde };
     uint8_t *head = s->out->p + position;
-    if (head_bytes == 1)
+    if (s->is_closed && head_bytes > 1 && count <= UINT16_MAX) {
+        bool is_map = *head >= MAP_16;
+        uint8_t shortest[3] = {is_map ? MAP_16 : ARRAY_16};
+        be16_put(shortest + 1, (uint16_t)count);
+        if (count < 16)
+            shortest[0] = (uint8_t)((is_map ? FIXED_MAP : FIXED_ARRAY) | count);
+        mask_patch(s, position, head_bytes, slice_of(shortest, count < 16 ? 1 : 3));
+    } else if (head_bytes == 1)
         *head = (uint8_t)((*head & 0xf0U) | count);
     else if (head_bytes == 3)
         be16_put(head + 1, (uint16_t)count);
@@ -55,16 +63,62 @@ static void patch_count(struct mask_splice *s, size_t position, size_t head_byte
         be32_put(head + 1, count);
 }
 
-/* A schema sees an extension as an object, whose members cannot be edited. */
-static bool hides_in_extension(const struct mask_place *place, struct item item)
+/* A schema sees an extension as an object, unless it is a timestamp. */
+static bool is_object_extension(struct item item)
 {
     int64_t seconds;
     uint32_t nanos;
     return item.kind == ITEM_EXT &&
            !(*item.p == 0xff &&
-             reader_timestamp(slice_of(item.p + 1, item.n - 1), &seconds, &nanos)) &&
-           (mask_edge_named(place, SLICE_LIT("type"))->is_hidden ||
-            mask_edge_named(place, SLICE_LIT("data"))->is_hidden);
+             reader_timestamp(slice_of(item.p + 1, item.n - 1), &seconds, &nanos));
+}
+
+/* The members of an extension cannot be edited. */
+static bool hides_in_extension(const struct mask_place *place, struct item item)
+{
+    return is_object_extension(item) && (mask_edge_named(place, SLICE_LIT("type"))->is_hidden ||
+                                         mask_edge_named(place, SLICE_LIT("data"))->is_hidden);
+}
+
+static inline bool hides_packed(const struct mask_edge *e, const uint8_t *value)
+{
+    if (e->is_hidden || (!e->hides_scalar && !e->hides_container))
+        return e->is_hidden;
+    struct item item = item_at(value);
+    return is_object_extension(item) ||
+           mask_hides_shape(e, item.kind == ITEM_MAP || item.kind == ITEM_ARRAY);
+}
+
+/* Returns false if the value needs the edge's replacement instead. */
+static bool put_packed_pseudonym(struct mask_splice *s, const struct mask_edge *e,
+                                 const uint8_t *value)
+{
+    enum { BINARY_8 = 0xc4, UINT_64 = 0xcf, STRING_8 = 0xd9 };
+    uint8_t room[MASK_ID_TEXT_SIZE];
+    struct item item = item_at(value);
+    struct mask_id id = {e->kind, SLICE_NULL, MASK_STORED_AS_NUMBER, e->fit.pseudonyms};
+    struct mask_pseudonym made;
+    if (item.kind == ITEM_UINT || item.kind == ITEM_INT) {
+        id.id = mask_id_digits(item.n, item.kind == ITEM_INT, room);
+    } else if (item.kind == ITEM_STRING || item.kind == ITEM_BINARY) {
+        id.id = slice_of(item.p, item.n);
+        id.storage = item.kind == ITEM_STRING ? MASK_STORED_AS_TEXT : MASK_STORED_AS_BYTES;
+    } else {
+        return item.kind == ITEM_NIL;
+    }
+    enum mask_id_action action = mask_id_convert(s->ids, id, &made);
+    if (action != MASK_ID_WRITE)
+        return action == MASK_ID_KEEP;
+    mask_cut(s, e->kind_digest, value, after_item(item));
+    if (id.storage == MASK_STORED_AS_NUMBER) {
+        bytes_add_u8(s->out, UINT_64);
+        bytes_add_be64(s->out, made.number);
+        return true;
+    }
+    const uint8_t head[] = {item.kind == ITEM_STRING ? STRING_8 : BINARY_8, (uint8_t)made.text_n};
+    mask_append(s->out, head, sizeof head);
+    mask_append(s->out, made.text, made.text_n);
+    return true;
 }
 
 /* Returns the end of the value. Validation has limited the depth. */
@@ -91,9 +145,12 @@ static const uint8_t *mask_packed(struct mask_splice *s, const struct mask_place
             s->has_failed = true;
             break;
         }
-        p = e->into ? mask_packed(s, e->into, value) : after_value(value, &skipped);
-        bool is_removed = e->is_hidden && e->replacement == MASK_ABSENT;
-        if (e->is_hidden)
+        bool is_hidden = hides_packed(e, value);
+        p = e->into && !is_hidden ? mask_packed(s, e->into, value) : after_value(value, &skipped);
+        if (e->kind.p)
+            is_hidden = !put_packed_pseudonym(s, e, value);
+        bool is_removed = is_hidden && e->replacement == MASK_ABSENT;
+        if (is_hidden)
             mask_hide(s, e, is_removed ? entry : value, p);
         kept += !is_removed;
     }
@@ -102,12 +159,40 @@ static const uint8_t *mask_packed(struct mask_splice *s, const struct mask_place
     return p;
 }
 
-static void mask_message(const void *context, const struct outline *type,
-                         const struct mask_place *place, struct mask_splice *s)
+static void mask_message(const void *context, const struct mask_edge *root, struct mask_splice *s)
 {
-    (void)context, (void)type;
-    if (place)
-        (void)mask_packed(s, place, s->begin);
+    (void)context;
+    if (!hides_packed(root, s->begin)) {
+        if (root->into)
+            (void)mask_packed(s, root->into, s->begin);
+    } else if (!root->kind.p || !put_packed_pseudonym(s, root, s->begin)) {
+        mask_hide(s, root, s->begin, s->end);
+    }
+}
+
+/* Would the value lose the type of a part as JSON? */
+static bool has_binary_items(struct slice value)
+{
+    for (const uint8_t *p = value.p; p < slice_end(value); p = after_item(item_at(p)))
+        if (item_at(p).kind > ITEM_STRING)
+            return true;
+    return false;
+}
+
+static bool complete_packed(const void *context, const struct mask_edge *root, struct slice masked,
+                            struct bytes *out)
+{
+    struct bytes json = {0}, completed = {0};
+    void *scratch = msgpack_record_format.scratch_new();
+    bool is_complete = !has_binary_items(masked) &&
+                       msgpack_record_format.print(NULL, masked, scratch, &json) &&
+                       json_mask_complete(context, root, bytes_slice(&json), &completed) &&
+                       msgpack_from_json(NULL, &(struct conversion){.json = bytes_slice(&completed),
+                                                                    .out = out}) == SCHEMA_VALID;
+    msgpack_record_format.scratch_free(scratch);
+    bytes_free(&json);
+    bytes_free(&completed);
+    return is_complete;
 }
 
 static enum mask_replacement replace_packed(const void *context, const struct mask_target *target,
@@ -126,4 +211,6 @@ static enum mask_replacement replace_packed(const void *context, const struct ma
 const struct mask_format msgpack_mask_format = {.outline = json_mask_outline,
                                                 .release = json_mask_release,
                                                 .replace = replace_packed,
-                                                .apply = mask_message};
+                                                .fit_ids = json_mask_fit_ids,
+                                                .apply = mask_message,
+                                                .complete = complete_packed};

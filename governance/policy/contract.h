@@ -100,8 +100,10 @@ enum personal_mode { PERSONAL_UNSTATED, PERSONAL_NONE, PERSONAL_LABEL, PERSONAL_
 /* Where records have personal data (personal.h). */
 struct personal {
     enum personal_mode mode;
-    struct name_list fields;          /* personal_item_parse */
-    struct name_list tags;            /* of the schema's fields */
+    struct name_list show; /* its item is NULL if it is unset (shown.h) */
+    struct name_list pseudonym_places, pseudonym_kinds; /* parallel */
+    struct name_list fields;                            /* personal_item_parse */
+    struct name_list tags;                              /* of the schema's fields */
     struct slice subject;             /* an item of the contract's index; empty: none */
     struct name_list former_subjects; /* such items, for records without the subject */
     struct name_list subject_places, subject_kinds;    /* parallel (subjects.h) */
@@ -248,6 +250,7 @@ struct policy {
     int32_t deletion_approval; /* a second person agrees to what loses records; -1 unset, 0, 1 */
     struct destination_rules webhooks;
     struct name_list personal_modes; /* if there are any, a contract must state one of them */
+    int32_t personal_closed;         /* contracts need personal.show; -1 unset, 0, 1 */
     struct rule_list rules;          /* these accumulate, so policy_resolve leaves them out */
 };
 

@@ -40,3 +40,14 @@ bool derived_name_parse(struct slice name, struct ladder_name *out)
     struct ladder_name usual = {.topic = out->topic, .group = derived_name_group(out, group)};
     return slice_eq(dead_letters_fallback_name(&usual, again), name) && ladder_topic_ok(out->topic);
 }
+
+bool dead_letters_is_own_header(struct slice name)
+{
+    static const char names[][16] = {"topic", "partition",      "offset",
+                                     "group", "delivery.count", "message"};
+    bool has_prefix = slice_take(&name, DEAD_LETTER_PREFIX);
+    for (size_t i = 0; has_prefix && i < sizeof names / sizeof *names; i++)
+        if (slice_eq_str(name, names[i]))
+            return true;
+    return false;
+}

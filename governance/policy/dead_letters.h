@@ -14,5 +14,7 @@ struct slice dead_letters_fallback_name(const struct ladder_name *l, char room[L
 bool derived_name_parse(struct slice name, struct ladder_name *out);
 /* The group of such a topic, escaped as in the usual name. */
 struct slice derived_name_group(const struct ladder_name *l, char room[LADDER_NAME_SIZE]);
+/* Is it one of the headers that a queue adds to a dead letter (KIP-1191)? */
+bool dead_letters_is_own_header(struct slice name);
 
 #endif

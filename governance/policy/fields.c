@@ -407,12 +407,23 @@ static const struct field topic_fields[] = {
      .standard = "null", .later = true, .feature = "PERSONAL",
      .about = "Whether the records have [personal data](../how-to/personal-data.md), and whether "
               "it is hidden. Masks apply in every `mode`, and also where governance is off."},
+    {"personal.show", FIELD_LIST, AT(contract, personal.show), .most = PERSONAL_SHOW_MAX,
+     .item_most = PERSONAL_ITEM_MAX_BYTES, .standard = "null", .later = true, .feature = "SHOW",
+     .keeps_empty = true, .form = "^(header:.|(attachments|value|key|(key)?(/([^~/]|~[01])*)+)$)",
+     .about = "[What readers without clearance see](masks.md#show): JSON Pointers into the value, "
+              "`key`, `key/POINTER`, `header:NAME` or `attachments`. Everything else is hidden, so "
+              "an empty list hides everything."},
+    {"personal.pseudonyms", FIELD_TAGS, AT(contract, personal.pseudonym_places),
+     AT2(contract, personal.pseudonym_kinds), .most = PERSONAL_FIELDS_MAX,
+     .item_most = PERSONAL_ITEM_MAX_BYTES, .standard = "", .later = true, .feature = "SHOW",
+     .about = "The places whose IDs are replaced by [pseudonyms](masks.md#pseudonyms), each with "
+              "the kind of its ID, such as `key: email`."},
     {"personal.fields", FIELD_LIST, AT(contract, personal.fields), .most = PERSONAL_FIELDS_MAX,
      .item_most = PERSONAL_ITEM_MAX_BYTES, .standard = "", .later = true,
      .form = "^(header:.|(attachments|value|key|(key)?(/([^~/]|~[01])*)+)$)",
-     .about = "Where the data is: JSON Pointers into the value, in which `*` stands for every item "
+     .about = "What to hide or label: JSON Pointers into the value, in which `*` is every item "
               "of an array or map, `value` for all of it, `header:NAME`, `attachments`, or, with "
-              "`label`, `key`."},
+              "`label` or `show`, `key`."},
     {"personal.tags", FIELD_LIST, AT(contract, personal.tags), .most = PERSONAL_TAGS_MAX,
      .item_most = PERSONAL_ITEM_MAX_BYTES, .standard = "", .later = true,
      .about = "Also marks the fields that have one of these tags in the schema's `confluent:tags` "
@@ -432,9 +443,9 @@ static const struct field topic_fields[] = {
               "`personal.subject`, the first of these that it has counts."},
     {"personal.replace", FIELD_VALUES, AT(contract, personal.replace_pointers),
      AT2(contract, personal.replace_values), .most = PERSONAL_FIELDS_MAX,
-     .item_most = PERSONAL_ITEM_MAX_BYTES, .standard = "", .later = true,
-     .about = "The value that stands for a masked field, by the field's pointer. It is needed "
-              "where the schema allows neither absence, null, a default nor the type's zero."},
+     .item_most = PERSONAL_REPLACEMENT_MAX_BYTES, .standard = "", .later = true,
+     .about = "The value that stands for a masked field or a required part of one, by its pointer, "
+              "in place of the [one that Writ chooses](masks.md#replacements)."},
 #define BEHAVIOUR                  BEHAVIOUR_FIELD
 #define BEHAVIOUR_FIELD_TOPIC(...) BEHAVIOUR_FIELD_ROW(contract, __VA_ARGS__)
 #define BEHAVIOUR_FIELD_WEBHOOK(...)
@@ -624,6 +635,10 @@ static const struct field policy_fields[] = {
     {"personal.modes", FIELD_CHOICES, AT(policy, personal_modes), .choices = personal_modes,
      .most = POLICY_LIST_MAX, .standard = "", .later = true, .feature = "PERSONAL",
      .about = "Allowed values of `personal.mode`. If any are listed, a contract must state one."},
+    {"personal.closed", FIELD_TRISTATE, AT(policy, personal_closed), .standard = "null",
+     .later = true, .feature = "SHOW",
+     .about = "A contract needs `personal.show`, unless it states `personal.mode: none`. Adopted "
+              "topics get an empty list."},
     {"rules", FIELD_RULES, AT(policy, rules), .most = POLICY_RULES_MAX, .standard = "",
      .later = true, .feature = "RULES",
      .about = "[Conditions](#rule) on the records of every contract with this prefix. The rules of "

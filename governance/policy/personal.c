@@ -1,6 +1,7 @@
 #include "policy/personal.h"
 
 #include "base/field_path.h"
+#include "policy/attachments.h"
 #include "policy/index.h"
 #include "policy/parse.h"
 
@@ -19,31 +20,45 @@ enum personal_place personal_item_parse(struct slice item, struct slice *detail)
 
 /* name: of a header, which producers spell in different ways; SLICE_NULL: any item in that place.
  */
-static bool marks(const struct personal *p, enum personal_place place, struct slice name)
+static bool has_item(const struct name_list *list, enum personal_place place, struct slice name)
 {
-    for (size_t i = 0; i < p->fields.n; i++) {
+    for (size_t i = 0; i < list->n; i++) {
         struct slice detail;
-        if (p->fields.item[i].p[0] != '/' &&
-            personal_item_parse(p->fields.item[i], &detail) == place &&
+        if (list->item[i].p[0] != '/' && personal_item_parse(list->item[i], &detail) == place &&
             (!name.p || field_names_alike(detail, name)))
             return true;
     }
     return false;
 }
 
-bool personal_marks_header(const struct personal *p, struct slice name)
+static bool marks(const struct personal *p, enum personal_place place, struct slice name)
+{
+    return has_item(&p->fields, place, name) || has_item(&p->pseudonym_places, place, name);
+}
+
+bool personal_names_header(const struct personal *p, struct slice name)
 {
     return name.n > 0 && marks(p, PERSONAL_IN_HEADER, name);
 }
 
+bool personal_marks_header(const struct personal *p, struct slice name)
+{
+    if (personal_is_closed(p) && !personal_lists_header(p, name) &&
+        (!slice_eq_str(name, ATTACHMENT_HEADER) || personal_marks_attachments(p)))
+        return true;
+    return personal_names_header(p, name);
+}
+
 bool personal_marks_key(const struct personal *p)
 {
-    return marks(p, PERSONAL_IN_KEY, SLICE_NULL);
+    return marks(p, PERSONAL_IN_KEY, SLICE_NULL) ||
+           (personal_is_closed(p) && !personal_lists(p, SLICE_LIT("key")));
 }
 
 bool personal_marks_attachments(const struct personal *p)
 {
-    return marks(p, PERSONAL_IN_ATTACHMENTS, SLICE_NULL);
+    return marks(p, PERSONAL_IN_ATTACHMENTS, SLICE_NULL) ||
+           (personal_is_closed(p) && !has_item(&p->show, PERSONAL_IN_ATTACHMENTS, SLICE_NULL));
 }
 
 /* Without these, a consumer cannot decode a record or recognize it as masked. */
@@ -80,10 +95,65 @@ static void check_fields(struct document_errors *errors, const struct contract *
             document_errors_add(errors, VIOLATION_PERSONAL_KEY, at,
                                 "the ID of once cannot be masked, because a writer could test a "
                                 "guess by sending it: use an ID that is not personal data");
-        else if (place == PERSONAL_IN_KEY && contract_masks(c))
+        else if (place == PERSONAL_IN_KEY && contract_masks(c) && !personal_masks_key(&c->personal))
             document_errors_add(errors, VIOLATION_PERSONAL_KEY, at,
-                                "keys cannot be masked, because partitioning and compaction depend "
-                                "on them: use a key that is not personal data, or mode: label");
+                                "keys cannot be masked by personal.fields alone: give the key a "
+                                "pseudonym, as in pseudonyms: {key: customer}, or use show");
+    }
+}
+
+static bool has_inner_subtree(struct slice pointer)
+{
+    return pointer.n > 0 && memmem(pointer.p, pointer.n, "/**/", strlen("/**/"));
+}
+
+static void check_shown(struct document_errors *errors, const struct personal *p)
+{
+    if (personal_is_closed(p) && p->mode != PERSONAL_MASK)
+        document_errors_add(errors, VIOLATION_VALUE_INVALID, "/personal/show",
+                            "hides nothing unless personal.mode is mask");
+    for (size_t i = 0; i < p->show.n; i++) {
+        char at[POINTER_MAX];
+        struct slice detail;
+        enum personal_place place = personal_item_parse(p->show.item[i], &detail);
+        pointer_item(at, "/personal/show", (uint32_t)i);
+        if (place == PERSONAL_INVALID)
+            document_errors_add(errors, VIOLATION_VALUE_INVALID, at,
+                                "must be a JSON Pointer into the value, such as /plan or "
+                                "/lines/*/sku, or key, key/POINTER, header:NAME, value or "
+                                "attachments");
+        else if (place != PERSONAL_IN_HEADER && has_inner_subtree(detail))
+            document_errors_add(errors, VIOLATION_VALUE_INVALID, at,
+                                "** can only be the last step");
+    }
+}
+
+static void check_pseudonyms(struct document_errors *errors, const struct contract *c)
+{
+    const struct personal *p = &c->personal;
+    if (p->pseudonym_places.n > 0 && p->mode != PERSONAL_MASK)
+        document_errors_add(errors, VIOLATION_VALUE_INVALID, "/personal/pseudonyms",
+                            "hides nothing unless personal.mode is mask");
+    for (size_t i = 0; i < p->pseudonym_places.n; i++) {
+        char at[POINTER_MAX];
+        struct slice item = p->pseudonym_places.item[i], detail;
+        enum personal_place place = personal_item_parse(item, &detail);
+        pointer_child(at, "/personal/pseudonyms", item);
+        if (place == PERSONAL_INVALID || place == PERSONAL_IN_ATTACHMENTS ||
+            memmem(item.p, item.n, "/**", strlen("/**")))
+            document_errors_add(errors, VIOLATION_VALUE_INVALID, at,
+                                "the place must be key, header:NAME, or a JSON Pointer to an ID in "
+                                "the value or the key, such as /customer/id or key/id");
+        else if (!subject_kind_is_valid(p->pseudonym_kinds.item[i]))
+            document_errors_add(errors, VIOLATION_VALUE_INVALID, at,
+                                "must be the kind of the ID: " SUBJECT_KIND_RULE);
+        else if (place == PERSONAL_IN_HEADER && is_structural_header(detail))
+            document_errors_add(errors, VIOLATION_VALUE_INVALID, at,
+                                "consumers need this header, and it has no personal data");
+        else if (place == PERSONAL_IN_HEADER && is_once_header(c, detail))
+            document_errors_add(errors, VIOLATION_PERSONAL_KEY, at,
+                                "the ID of once cannot be masked, because a writer could test a "
+                                "guess by sending it: use an ID that is not personal data");
     }
 }
 
@@ -130,7 +200,7 @@ static void check_subjects(struct document_errors *errors, const struct contract
 void personal_check(struct document_errors *errors, const struct contract *c)
 {
     const struct personal *p = &c->personal;
-    size_t marked = p->fields.n + p->tags.n;
+    size_t marked = p->fields.n + p->tags.n + personal_has_lists(p);
     bool has_details = marked + personal_subjects(p).n + p->replace_pointers.n > 0;
     if (p->mode == PERSONAL_UNSTATED && has_details) {
         document_errors_add(errors, VIOLATION_FIELD_MISSING, "/personal/mode",
@@ -141,8 +211,11 @@ void personal_check(struct document_errors *errors, const struct contract *c)
                             "leave out the other fields of personal");
     } else if (p->mode == PERSONAL_MASK && marked == 0) {
         document_errors_add(errors, VIOLATION_FIELD_MISSING, "/personal/fields",
-                            "mode mask needs personal.fields or personal.tags");
+                            "mode mask needs personal.show, which lists what stays visible, or "
+                            "personal.fields or personal.tags");
     } else {
+        check_shown(errors, p);
+        check_pseudonyms(errors, c);
         check_fields(errors, c);
         check_replacements(errors, p);
         check_subjects(errors, c);

@@ -5,6 +5,7 @@
 
 #include "policy/contract.h"
 #include "policy/index.h"
+#include "policy/shown.h"
 #include "policy/subjects.h"
 #include "policy/verdict.h"
 
@@ -14,7 +15,8 @@
 enum {
     PERSONAL_FIELDS_MAX = 200,
     PERSONAL_TAGS_MAX = 32,
-    PERSONAL_ITEM_MAX_BYTES = 256, /* of a field, a tag, or the JSON of a replacement */
+    PERSONAL_ITEM_MAX_BYTES = 256, /* of a field or a tag; before 0.5.0 also of a replacement */
+    PERSONAL_REPLACEMENT_MAX_BYTES = 16384,
 };
 
 enum personal_place {
@@ -35,10 +37,13 @@ static inline struct slice personal_field_name(struct slice pointer)
     return pointer.n > 0 ? pointer : SLICE_LIT("value");
 }
 
-/* These three do not depend on the mode: a label marks too. */
+/* Is it marked, not listed in `show`, or replaced by a pseudonym? These three do not depend on the
+ * mode: a label marks too. */
 bool personal_marks_header(const struct personal *p, struct slice name);
 bool personal_marks_key(const struct personal *p); /* also a part of it */
 bool personal_marks_attachments(const struct personal *p);
+/* Does `fields` or `pseudonyms` name the header, in any spelling? */
+bool personal_names_header(const struct personal *p, struct slice name);
 
 const char *personal_mode_name(enum personal_mode mode); /* "mask"; NULL if it is unstated */
 

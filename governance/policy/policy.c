@@ -27,9 +27,10 @@ struct policy policy_resolve(const struct policy *const *policies, size_t n, str
                        .signing_required = -1,
                        .record_limit_max_bytes = -1,
                        .deletion_grace_ms = -1,
-                       .deletion_approval = -1};
+                       .deletion_approval = -1,
+                       .personal_closed = -1};
     /* Per field, the policy that set it. */
-    const struct policy *of[19] = {NULL};
+    const struct policy *of[20] = {NULL};
 #define LAY(slot, is_set, assign)                                                                  \
     do {                                                                                           \
         if ((is_set) && better(p, of[slot])) {                                                     \
@@ -61,6 +62,7 @@ struct policy policy_resolve(const struct policy *const *policies, size_t n, str
         LAY(16, p->webhooks.hosts.n > 0, r.webhooks.hosts = p->webhooks.hosts);
         LAY(17, p->personal_modes.n > 0, r.personal_modes = p->personal_modes);
         LAY(18, p->flush_allowed.n > 0, r.flush_allowed = p->flush_allowed);
+        LAY(19, p->personal_closed >= 0, r.personal_closed = p->personal_closed);
     }
 #undef LAY
     r.stale = policy_stale(policies, n, topic);
@@ -194,6 +196,12 @@ static void check_values(const struct policy *r, const struct contract *c,
         document_errors_add(out, VIOLATION_POLICY_PERSONAL, "/personal/mode", "is %s; allowed: %s",
                             personal ? personal : "not stated", allowed);
     }
+    bool is_exempt = c->personal.mode == PERSONAL_NONE ||
+                     (c->personal.mode == PERSONAL_LABEL && r->personal_modes.n > 0);
+    if (r->personal_closed == 1 && !is_exempt && !personal_is_closed(&c->personal))
+        document_errors_add(out, VIOLATION_POLICY_PERSONAL, "/personal/show",
+                            "is required by personal.closed: list what readers without clearance "
+                            "may see, with mode: mask, or state mode: none");
     if (r->signing_required == 1 && !c->signing.required)
         document_errors_add(out, VIOLATION_POLICY_SIGNING, "/signing/required",
                             "must be true: a policy requires signatures");

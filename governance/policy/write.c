@@ -161,7 +161,10 @@ static void write_value(struct json_writer *w, const struct field *f, const void
     case FIELD_LIST:
     case FIELD_CHOICES:
     case FIELD_SOURCES:
-        write_list(w, GET(struct name_list, base, f->offset));
+        if (f->keeps_empty && !GET(struct name_list, base, f->offset).item)
+            json_put_null(w);
+        else
+            write_list(w, GET(struct name_list, base, f->offset));
         return;
     case FIELD_TAGS:
     case FIELD_VALUES:
@@ -198,6 +201,8 @@ static bool is_unwritten(const struct field *f, const void *base)
         return GET(int, base, f->offset) == 0;
     case FIELD_INT:
         return GET(int32_t, base, f->offset) == -1;
+    case FIELD_TRISTATE: /* deletion.approval, which has a third value, is always written */
+        return !f->third && GET(int32_t, base, f->offset) == -1;
     case FIELD_NAME:
     case FIELD_TEXT:
     case FIELD_SOURCE:
@@ -208,7 +213,8 @@ static bool is_unwritten(const struct field *f, const void *base)
     case FIELD_CHOICES:
     case FIELD_TAGS:
     case FIELD_VALUES:
-        return GET(struct name_list, base, f->offset).n == 0;
+        return f->keeps_empty ? !GET(struct name_list, base, f->offset).item
+                              : GET(struct name_list, base, f->offset).n == 0;
     case FIELD_RULES:
         return GET(struct rule_list, base, f->offset).n == 0;
     default:

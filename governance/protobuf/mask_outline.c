@@ -92,6 +92,7 @@ static struct outline *outline_of_message(struct message_walk *w, const struct p
                      m->known == KNOWN_LIST;
     t = outline_add(w->o, is_opaque ? OUTLINE_OPAQUE : OUTLINE_RECORD, m);
     t->name = m->name;
+    t->is_one_value = m->known != KNOWN_NONE && !is_opaque;
     t->has_numbers = true;
     t->is_tagged = m->known == KNOWN_ANY ? w->has_tags : options_have_tag(w->o, m->options, false);
     map_put(&w->types, m->name, t);
@@ -104,7 +105,7 @@ static struct outline *outline_of_field(struct message_walk *w, const struct pro
         return outline_of_message(w, f->message);
     const struct proto_field *value =
         f->message && f->message->entry ? proto_field_at(f->message, 2) : NULL;
-    struct outline *t = outline_add(w->o, value ? OUTLINE_MAP : OUTLINE_ARRAY, NULL);
+    struct outline *t = outline_add(w->o, value ? OUTLINE_MAP : OUTLINE_ARRAY, f);
     t->has_numbers = true;
     if (value)
         t->other = outline_of_message(w, value->message);
@@ -193,7 +194,7 @@ static bool put_zero_field(const struct proto_field *f, struct bytes *out, int d
 {
     static const uint8_t zeros[sizeof(uint64_t)];
     struct bytes body = {0};
-    bool is_possible = depth <= MASK_ZERO_DEPTH_MAX && --*steps >= 0 &&
+    bool is_possible = depth <= MASK_DEEP_ZERO_DEPTH_MAX && --*steps >= 0 &&
                        (!f->message || put_zero_message(f->message, NULL, &body, depth, steps));
     bytes_add_varint(out, (uint64_t)f->number << 3 | f->wire);
     if (f->wire == WIRE_SIZED)
@@ -216,7 +217,7 @@ static bool put_json(const struct proto_message *m, const struct proto_field *f,
     struct bytes text = {0}, whole = {0};
     struct proto_scratch *scratch = proto_scratch_new();
     struct json_writer w;
-    int steps = MASK_ZERO_STEPS;
+    int steps = MASK_DEEP_ZERO_STEPS;
     json_writer_init(&w, &text);
     if (f) {
         json_begin_object(&w);
@@ -256,7 +257,7 @@ static bool put_declared_default(const struct proto_message *m, const struct pro
 enum mask_replacement proto_mask_replace(const void *context, const struct mask_target *target,
                                          struct bytes *out)
 {
-    int steps = MASK_ZERO_STEPS;
+    int steps = MASK_DEEP_ZERO_STEPS;
     (void)context;
     if ((target->parent && !target->member) ||
         (target->given.p && target->ordinal >= PROTO_MASK_GIVEN_MAX))

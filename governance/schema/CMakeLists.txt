@@ -1,1 +1,1 @@
-writ_room(NAME schema PURE SOURCES schema.c bundle.c bundle_avro.c canonical_key.c compatible.c converter.c cursor.c difference.c files.c frame.c mask.c mask_compare.c mask_compile.c mask_links.c mask_query.c mask_step.c USES base cel json msgpack avro protobuf)
+writ_room(NAME schema PURE SOURCES schema.c bundle.c bundle_avro.c canonical_key.c compatible.c converter.c cursor.c difference.c files.c frame.c mask.c mask_compare.c mask_compile.c mask_exposure.c mask_links.c mask_listed.c mask_query.c mask_step.c USES base cel json msgpack avro protobuf)

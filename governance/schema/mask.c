@@ -35,6 +35,36 @@ static void add_pointer(struct schema_mask *m, struct slice pointer, struct slic
     m->step[m->steps_n++] = (struct mask_step){.is_end = true, .replacement = replacement};
 }
 
+static void add_listed_pointer(struct schema_mask *m, struct slice pointer, struct slice kind)
+{
+    if (pointer.n == 0 && !kind.p)
+        pointer = SLICE_LIT("/**");
+    while (pointer.n)
+        m->listed[m->listed_n++] = mask_take_listed(&pointer, &m->arena);
+    m->listed[m->listed_n++] = (struct listed_step){
+        .is_end = true, .kind = kind.p ? arena_copy(&m->arena, kind) : SLICE_NULL};
+}
+
+static void add_listed_pointers(struct schema_mask *m, const struct schema_marks *marks)
+{
+    size_t most = 1;
+    bool shows_all = !marks->is_closed;
+    for (size_t i = 0; i < marks->pseudonyms_n; i++)
+        most += marks->pseudonym_pointer[i].n + 1;
+    for (size_t i = 0; i < marks->shown_n; i++)
+        most += marks->shown[i].n + 2;
+    m->listed = arena_zalloc(&m->arena, most, sizeof *m->listed);
+    for (size_t i = 0; i < marks->pseudonyms_n; i++)
+        add_listed_pointer(m, marks->pseudonym_pointer[i], marks->pseudonym_kind[i]);
+    for (size_t i = 0; i < marks->shown_n; i++) {
+        add_listed_pointer(m, marks->shown[i], SLICE_NULL);
+        shows_all |= marks->shown[i].n == 0 || slice_eq_str(marks->shown[i], "/**");
+    }
+    m->has_marks |= !shows_all || marks->pseudonyms_n > 0;
+}
+
+/* The pointer of a pseudonym is also a mark, so that other spellings and names of its field are
+ * hidden. */
 static void add_pointers(struct schema_mask *m, const struct schema_marks *marks)
 {
     size_t most = 1;
@@ -42,7 +72,13 @@ static void add_pointers(struct schema_mask *m, const struct schema_marks *marks
         most += marks->pointer[i].n + 1;
     for (size_t i = 0; i < marks->replacements_n; i++)
         most += marks->replace_pointer[i].n + 1;
+    for (size_t i = 0; i < marks->pseudonyms_n; i++)
+        most += marks->pseudonym_pointer[i].n + 1;
     m->step = arena_zalloc(&m->arena, most, sizeof *m->step);
+    for (size_t i = 0; i < marks->pseudonyms_n; i++) {
+        add_pointer(m, marks->pseudonym_pointer[i], SLICE_NULL);
+        m->marks_parts |= marks->pseudonym_pointer[i].n > 0;
+    }
     for (size_t i = 0; i < marks->pointers_n; i++) {
         add_pointer(m, marks->pointer[i], SLICE_NULL);
         m->marks_parts |= marks->pointer[i].n > 0;
@@ -60,7 +96,8 @@ static void add_version(struct schema_mask *m, struct schema *s, const struct sc
                                    .tag = marks->tag,
                                    .tags_n = marks->tags_n,
                                    .type = m->type,
-                                   .is_framed = m->is_framed};
+                                   .is_framed = m->is_framed,
+                                   .is_closed = m->is_closed};
     if (s && schema_compiled(s)) {
         v->schema = schema_ref(s);
         v->format = mask_formats[schema_format_of(s)];
@@ -82,7 +119,10 @@ struct schema_mask *schema_mask_new(struct schema *const *version, size_t n,
     m->type = marks->type.n ? arena_copy(&m->arena, marks->type) : SLICE_NULL;
     m->is_framed = marks->is_framed;
     m->has_marks = marks->pointers_n > 0 || marks->tags_n > 0;
+    m->is_closed = marks->is_closed;
+    m->is_text = marks->is_text;
     add_pointers(m, marks);
+    add_listed_pointers(m, marks);
     for (size_t i = 0; i < n; i++)
         add_version(m, version[i], marks);
     m->marks_parts |= mask_link_versions(m);
@@ -127,6 +167,8 @@ struct reading {
     const struct mask_version *version;
     uint32_t root;
     struct schema_scratch *scratch;
+    const struct mask_ids *ids;
+    uint32_t oldest; /* as in mask_splice */
 };
 
 static bool has_format(const struct mask_version *v, enum schema_format format)
@@ -147,25 +189,66 @@ static struct slice output_since(const struct bytes *out, size_t start)
     return out->n > start ? slice_from(bytes_slice(out), start) : SLICE_LIT("");
 }
 
+static void mask_plain_id(const struct schema_mask *m, const struct mask_edge *root,
+                          struct mask_splice *s)
+{
+    struct mask_id id = {root->kind, slice_of(s->begin, (size_t)(s->end - s->begin)),
+                         m->is_text ? MASK_STORED_AS_TEXT : MASK_STORED_UNTYPED, MASK_ID_STRINGS};
+    struct mask_pseudonym made;
+    enum mask_id_action action = mask_id_convert(s->ids, id, &made);
+    if (action == MASK_ID_HIDE)
+        mask_hide(s, root, s->begin, s->end);
+    if (action == MASK_ID_WRITE) {
+        mask_cut(s, root->kind_digest, s->begin, s->end);
+        mask_append(s->out, made.text, made.text_n);
+    }
+}
+
+/* `out` has an invalid masked value from `start` on. The alternatives of a schema can need
+ * different replacements, which only the value's visible parts decide between. */
+static bool complete_output(const struct reading *r, const struct mask_plan *plan,
+                            struct bytes *out, size_t start)
+{
+    const struct mask_version *v = r->version;
+    struct bytes completed = {0};
+    bool is_complete = v->format->complete &&
+                       v->format->complete(v->outline.context, &plan->root,
+                                           output_since(out, start), &completed) &&
+                       reading_accepts(r, bytes_slice(&completed));
+    out->n = start;
+    if (is_complete)
+        bytes_add_slice(out, bytes_slice(&completed));
+    bytes_free(&completed);
+    return is_complete;
+}
+
 /* The payload is valid. */
 static enum mask_outcome splice_payload(const struct reading *r, struct slice payload,
                                         struct bytes *out, uint64_t *hidden_digest)
 {
     const struct mask_version *v = r->version;
     const struct mask_plan *plan = mask_plan_of(r->mask, v, r->root);
-    struct mask_splice s = {
-        .begin = payload.p, .end = slice_end(payload), .copied = payload.p, .out = out};
+    struct mask_splice s = {.begin = payload.p,
+                            .end = slice_end(payload),
+                            .copied = payload.p,
+                            .out = out,
+                            .ids = r->ids,
+                            .oldest = r->oldest,
+                            .is_closed = r->mask->is_closed};
     size_t start = out->n;
     if (plan->is_too_complex)
         return MASK_TOO_COMPLEX;
-    if (plan->root.is_hidden)
+    if (plan->root.is_hidden && !plan->root.kind.p)
         mask_hide(&s, &plan->root, s.begin, s.end);
     else if (v->format)
-        v->format->apply(v->outline.context, plan->root.type, plan->root.into, &s);
+        v->format->apply(v->outline.context, &plan->root, &s);
+    else if (plan->root.is_hidden)
+        mask_plain_id(r->mask, &plan->root, &s);
     mask_copy_to(&s, s.end);
     *hidden_digest = s.hidden_digest;
     if (!s.has_failed &&
-        (!s.edits || !v->outline.needs_validation || reading_accepts(r, output_since(out, start))))
+        (!s.edits || !plan->needs_validation || reading_accepts(r, output_since(out, start)) ||
+         complete_output(r, plan, out, start)))
         return MASK_DONE;
     out->n = start;
     return MASK_NO_REPLACEMENT;
@@ -200,7 +283,8 @@ static uint32_t root_of_index(const struct mask_version *v, struct slice index)
 
 enum mask_outcome schema_mask_framed(const struct schema_mask *m, size_t version,
                                      struct slice *index, struct slice *payload,
-                                     struct schema_scratch *scratch, struct bytes *out)
+                                     const struct mask_ids *ids, struct schema_scratch *scratch,
+                                     struct bytes *out)
 {
     ASSERT(version < m->versions_n && m->version[version].schema && index && payload->p);
     const struct mask_version *v = &m->version[version];
@@ -213,7 +297,7 @@ enum mask_outcome schema_mask_framed(const struct schema_mask *m, size_t version
     }
     if (m->is_too_complex)
         return MASK_TOO_COMPLEX;
-    struct reading r = {m, v, root_of_index(v, *index), scratch};
+    struct reading r = {m, v, root_of_index(v, *index), scratch, ids, (uint32_t)version};
     if (has_format(v, SCHEMA_AVRO) &&
         avro_record_format.unencoded(schema_compiled(v->schema), whole, NULL))
         return mask_unencoded(&r, whole, out);
@@ -251,7 +335,8 @@ static enum mask_outcome compare_older(struct reading r, size_t oldest, struct s
 }
 
 enum mask_outcome schema_mask_bare(const struct schema_mask *m, size_t oldest, struct slice payload,
-                                   struct schema_scratch *scratch, struct bytes *out)
+                                   const struct mask_ids *ids, struct schema_scratch *scratch,
+                                   struct bytes *out)
 {
     ASSERT(oldest < m->versions_n && payload.p);
     size_t start = out->n;
@@ -262,7 +347,7 @@ enum mask_outcome schema_mask_bare(const struct schema_mask *m, size_t oldest, s
     if (m->is_too_complex)
         return MASK_TOO_COMPLEX;
     for (size_t i = m->versions_n; i-- > 0;) {
-        struct reading r = {m, &m->version[i], 0, scratch};
+        struct reading r = {m, &m->version[i], 0, scratch, ids, i < oldest ? 0 : (uint32_t)oldest};
         uint64_t digest;
         /* Bytes are a possible reading only if no part of them would have to be found. */
         if (r.version->schema ? !reading_accepts(&r, payload)

@@ -18,6 +18,14 @@ struct schema_marks {
     size_t replacements_n;
     struct slice type; /* the contract's */
     bool is_framed;    /* values name their version */
+    /* If it is closed, only `shown` and the pseudonyms are visible. Their pointers match exact
+     * names. A last step of two asterisks, or a shown "", stands for everything inside. */
+    bool is_closed;
+    const struct slice *shown;
+    size_t shown_n;
+    const struct slice *pseudonym_pointer, *pseudonym_kind; /* parallel */
+    size_t pseudonyms_n;
+    bool is_text; /* values without a schema are strings */
 };
 
 struct schema_mask;
@@ -30,8 +38,10 @@ void schema_mask_free(struct schema_mask *m); /* NULL is allowed */
 
 /* ---- questions ---- */
 
-/* Is there a pointer or a tag? Otherwise values are copied without being validated. */
+/* Can it hide anything? Otherwise values are copied without being validated. */
 bool schema_mask_has_marks(const struct schema_mask *m);
+/* The index of the contract's own version, to compare with schema_mask_field.version. */
+size_t schema_mask_newest(const struct schema_mask *m);
 /* Does any version describe a field at this pointer, which need not be marked? */
 bool schema_mask_matches(const struct schema_mask *m, struct slice pointer);
 /* A step that no schema lists. It matches only where members can have any name. */
@@ -56,6 +66,27 @@ bool schema_mask_find_moved(const struct schema_mask *was, const struct schema_m
 /* The same for entries that `was` removes with their keys, and whose values `now` replaces. */
 bool schema_mask_find_shown_keys(const struct schema_mask *was, const struct schema_mask *now,
                                  struct arena *a, struct slice *pointer);
+/* The same for any part that `now` shows, or gives a pseudonym, in a version in which `was` hid it.
+ * The versions of `now` must begin with those of `was`. */
+bool schema_mask_find_exposed(const struct schema_mask *was, const struct schema_mask *now,
+                              struct arena *a, struct slice *pointer);
+/* The same for a visible field that the newest version of `now` declares, and that of `was` lacks.
+ */
+bool schema_mask_find_added(const struct schema_mask *was, const struct schema_mask *now,
+                            struct arena *a, struct slice *pointer);
+
+/* What a pointer finds by exact names in all versions, as bits. 0: none has such a field. */
+enum {
+    LISTED_SHOWN = 1,      /* a scalar that is visible, or has the pseudonym */
+    LISTED_CONTAINER = 2,  /* an object, a record, an array or a map */
+    LISTED_OVERRIDDEN = 4, /* a scalar that is hidden nevertheless */
+    LISTED_TOO_NARROW = 8, /* in the newest version, a type that cannot hold the pseudonym */
+    LISTED_FUTURE = 16,    /* it will also show fields that are added later */
+};
+/* `kind` is that of a pseudonym, or SLICE_NULL. */
+unsigned schema_mask_follow_listed(const struct schema_mask *m, struct slice pointer,
+                                   struct slice kind);
+
 /* Does a record that can be the newest version's whole value have a tag that hides nothing? */
 bool schema_mask_ignores_root_tag(const struct schema_mask *m);
 
@@ -100,16 +131,18 @@ enum mask_outcome {
 const char *mask_outcome_text(enum mask_outcome outcome);
 
 /* These append the masked payload to `out`, or nothing unless they return MASK_DONE. The payload
- * may be any bytes, but not null. */
+ * may be any bytes, but not null. If `ids` is NULL, IDs are replaced like other hidden fields. */
 
 /* For a value whose frame names its version. `index` and `payload` are those of
  * schema_validate_indexed. A message index in front of the payload is copied. */
 enum mask_outcome schema_mask_framed(const struct schema_mask *m, size_t version,
                                      struct slice *index, struct slice *payload,
-                                     struct schema_scratch *scratch, struct bytes *out);
+                                     const struct mask_ids *ids, struct schema_scratch *scratch,
+                                     struct bytes *out);
 /* For a value without a frame. It is masked under the newest version that accepts it. Avro values
  * must also have the same hidden bytes under all versions from `oldest` on that accept them. */
 enum mask_outcome schema_mask_bare(const struct schema_mask *m, size_t oldest, struct slice payload,
-                                   struct schema_scratch *scratch, struct bytes *out);
+                                   const struct mask_ids *ids, struct schema_scratch *scratch,
+                                   struct bytes *out);
 
 #endif

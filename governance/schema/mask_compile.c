@@ -22,6 +22,7 @@ struct planner {
     struct map places; /* by their states */
     struct planned_place *first, *last;
     struct bytes text;
+    bool needs_validation;
 };
 
 static void *copy_list(struct arena *a, const void *list, size_t bytes)
@@ -34,9 +35,12 @@ static const struct mask_place *place_of_state(struct planner *p, const struct m
 {
     size_t types_bytes = s->types_n * sizeof(struct outline *);
     size_t cursors_bytes = s->cursors_n * sizeof *s->cursor;
+    size_t listed_bytes = s->listed_n * sizeof *s->listed;
     bytes_clear(&p->text);
     bytes_add_be32(&p->text, s->own->links->id);
     bytes_add_be32(&p->text, (uint32_t)s->types_n);
+    bytes_add_be32(&p->text, (uint32_t)s->listed_n << 1 | s->shows_all);
+    bytes_add(&p->text, s->listed, listed_bytes);
     bytes_add(&p->text, s->type, types_bytes);
     bytes_add(&p->text, s->cursor, cursors_bytes);
     struct planned_place *at = map_get(&p->places, bytes_slice(&p->text));
@@ -46,6 +50,7 @@ static const struct mask_place *place_of_state(struct planner *p, const struct m
     *at = (struct planned_place){.place.type = s->own, .state = *s, .older = p->last};
     at->state.type = copy_list(&p->states, s->type, types_bytes);
     at->state.cursor = copy_list(&p->states, s->cursor, cursors_bytes);
+    at->state.listed = copy_list(&p->states, s->listed, listed_bytes);
     *(p->last ? &p->last->newer : &p->first) = at;
     p->last = at;
     map_put(&p->places, bytes_slice(&p->text), at);
@@ -61,41 +66,107 @@ static bool may_be_absent(const struct mask_target *t)
                           : t->parent->needs_others);
 }
 
+/* Whether an unlisted part was present must not show. So it is removed even if some values need it,
+ * and those are completed afterwards. */
+static bool removes_needed_part(struct planner *p, const struct mask_edge *e,
+                                const struct mask_target *t)
+{
+    bool removes = (e->is_unlisted || e->hides_scalar || e->hides_container) && t->parent &&
+                   p->version->format->complete && (!t->member || t->member->is_conditional);
+    p->needs_validation |= removes;
+    return removes;
+}
+
+static enum mask_replacement encode_replacement(struct planner *p, const struct mask_target *t,
+                                                struct slice given)
+{
+    struct mask_target with = *t;
+    with.given = given;
+    bytes_clear(&p->text);
+    return p->version->format->replace(p->version->outline.context, &with, &p->text);
+}
+
+static enum mask_replacement neutral_replacement(struct planner *p, const struct mask_edge *e,
+                                                 const struct mask_target *t)
+{
+    /* An object that is null stays so, and no other scalar may be told from that. */
+    if (e->hides_scalar && encode_replacement(p, t, SLICE_LIT("null")) == MASK_GIVEN)
+        return MASK_NULL;
+    bytes_clear(&p->text);
+    if (may_be_absent(t) || removes_needed_part(p, e, t))
+        return MASK_ABSENT;
+    /* Replacing the value of an unknown key would leave that key, which may be the data. */
+    bool keeps_key = t->parent && !t->member && !t->is_item && !e->name.p;
+    return keeps_key ? MASK_IMPOSSIBLE : encode_replacement(p, t, SLICE_NULL);
+}
+
 /* A given replacement that an older version rejects does not keep its values from being masked. */
 static void choose_replacement(struct planner *p, struct mask_edge *e, struct mask_target t)
 {
-    const struct mask_version *v = p->version;
-    t.is_partial = &e->is_partial;
-    bytes_clear(&p->text);
-    e->replacement = t.given.p ? v->format->replace(v->outline.context, &t, &p->text) : MASK_ABSENT;
+    struct mask_findings findings = {0};
+    t.findings = &findings;
+    e->replacement = t.given.p ? encode_replacement(p, &t, t.given) : MASK_ABSENT;
     e->rejects_given = e->replacement == MASK_IMPOSSIBLE;
-    if (e->replacement != MASK_GIVEN) {
-        bytes_clear(&p->text);
-        t.given = SLICE_NULL;
-        /* Replacing the value of an unknown key would leave that key, which may be the data. */
-        bool keeps_key = t.parent && !t.member && !t.is_item && !e->name.p;
-        e->replacement = may_be_absent(&t) ? MASK_ABSENT
-                         : keeps_key       ? MASK_IMPOSSIBLE
-                                           : v->format->replace(v->outline.context, &t, &p->text);
-    }
+    if (e->replacement != MASK_GIVEN)
+        e->replacement = neutral_replacement(p, e, &t);
     if (e->replacement != MASK_IMPOSSIBLE && p->text.n)
         e->bytes = arena_copy(p->arena, bytes_slice(&p->text));
+    e->is_partial = findings.is_partial;
+    e->is_searched = findings.is_searched;
+    e->uses_inner = t.inner_n > 0 && __builtin_popcountll(findings.inner_used) == (int)t.inner_n;
     p->k.steps -= MASK_EDGE_STEPS + (int64_t)p->text.n;
+}
+
+/* The replacements whose pointers lead on into a hidden part. */
+static void find_inner_values(struct planner *p, const struct mask_state *s, struct mask_target *t)
+{
+    struct mask_given *inner = NULL;
+    for (size_t c = 0; c < s->cursors_n && t->inner_n < MASK_INNER_MAX; c++) {
+        const struct mask_step *step = &p->k.mask->step[s->cursor[c]];
+        if (!step->replacement.p)
+            continue;
+        bytes_clear(&p->text);
+        for (; !step->is_end; step++)
+            mask_add_step(&p->text, step->name);
+        if (!inner)
+            t->inner = inner = arena_zalloc(&p->k.temporary, MASK_INNER_MAX, sizeof *inner);
+        inner[t->inner_n++] = (struct mask_given){
+            arena_copy(&p->k.temporary, bytes_slice(&p->text)), step->replacement};
+    }
+}
+
+static void set_pseudonym(struct mask_edge *e, struct slice kind, struct mask_id_fit fit)
+{
+    e->is_hidden = true;
+    e->kind = kind;
+    e->kind_digest = (uint32_t)hash_bytes(kind, 0) | 1;
+    e->fit = fit;
 }
 
 /* Consumes the state. */
 static void plan_edge(struct planner *p, struct mask_edge *e, struct mask_state s,
                       struct mask_target t)
 {
+    const struct mask_version *v = p->version;
     e->type = t.type = s.own;
     e->is_hidden = s.is_hidden;
     e->is_tagged = s.is_tagged;
+    e->is_unlisted = s.is_unlisted;
+    e->hides_scalar = s.hides_scalar;
+    e->hides_container = s.hides_container;
+    e->listed_since = s.listed_since;
     e->ordinal = t.ordinal;
     t.given = s.given;
+    if (s.kind.p)
+        set_pseudonym(e, s.kind, v->format->fit_ids(v->outline.context, &t));
+    if (s.is_unlisted && t.parent && t.parent->kind == OUTLINE_UNION)
+        t = (struct mask_target){.type = t.parent}; /* the index of the branch is replaced too */
     if (s.is_hidden)
+        find_inner_values(p, &s, &t);
+    if (s.is_hidden || s.hides_scalar || s.hides_container || s.listed_since > 0)
         choose_replacement(p, e, t);
-    else if (s.own->kind != OUTLINE_SCALAR && s.own->kind != OUTLINE_OPAQUE &&
-             mask_state_is_live(p->k.mask, &s))
+    if (!s.is_hidden && !s.hides_container && s.own->kind != OUTLINE_SCALAR &&
+        s.own->kind != OUTLINE_OPAQUE && mask_state_is_live(p->k.mask, &s))
         e->into = place_of_state(p, &s);
     p->k.steps -= MASK_EDGE_STEPS;
     arena_reset(&p->k.temporary);
@@ -121,6 +192,11 @@ static void find_keys(struct planner *p, const struct mask_state *s, struct key_
     for (size_t c = 0; c < s->cursors_n; c++)
         if (!p->k.mask->step[s->cursor[c]].is_wildcard)
             note_key(keys, s->own, p->k.mask->step[s->cursor[c]].name);
+    for (size_t c = 0; c < s->listed_n; c++) {
+        const struct listed_step *step = &p->k.mask->listed[s->listed[c]];
+        if (!step->is_end && !step->is_wildcard)
+            note_key(keys, s->own, step->name);
+    }
     for (size_t i = 0; i < s->types_n; i++) {
         const struct outline *t = s->type[i];
         for (uint32_t m = 0; t->kind == OUTLINE_RECORD && m < t->n; m++, p->k.steps--)
@@ -167,7 +243,8 @@ static void plan_place(struct planner *p, struct planned_place *at)
 
 static bool edge_hides(const struct mask_edge *e)
 {
-    return e->is_hidden || (e->into && ((const struct planned_place *)e->into)->hides);
+    return e->is_hidden || e->hides_scalar || e->hides_container || e->listed_since > 0 ||
+           (e->into && ((const struct planned_place *)e->into)->hides);
 }
 
 static void find_hiding_places(struct planner *p)
@@ -215,6 +292,13 @@ static void plan_variants(struct mask_place *place, struct mask_edge **sorted)
     }
 }
 
+/* Spares most members of a closed mask the search for their names. */
+static bool is_like_other(const struct mask_place *place, const struct mask_edge *e)
+{
+    return e->is_unlisted && e->replacement == MASK_ABSENT && place->other.is_unlisted &&
+           place->other.replacement == MASK_ABSENT;
+}
+
 static void finish_place(struct planner *p, struct mask_place *place)
 {
     struct mask_edge **sorted = arena_zalloc(p->arena, place->n + 1, sizeof(struct mask_edge *));
@@ -223,14 +307,15 @@ static void finish_place(struct planner *p, struct mask_place *place)
     for (uint32_t i = 0; i < place->n; i++) {
         sorted[i] = &place->member[i];
         prune_edge(sorted[i]);
-        place->hides_alternative |=
-            sorted[i]->is_hidden && i < place->type->n && place->type->member[i].is_alternative;
+        place->hides_alternative |= (sorted[i]->is_hidden || sorted[i]->listed_since > 0) &&
+                                    i < place->type->n && place->type->member[i].is_alternative;
     }
     qsort(sorted, place->n, sizeof(struct mask_edge *), compare_edges);
     if (place->type->other && !place->other.is_hidden)
         plan_variants(place, sorted);
     for (uint32_t i = 0; i < place->n; i++)
-        if (edge_hides(sorted[i]) || sorted[i]->hides_variants || edge_hides(&place->other))
+        if ((edge_hides(sorted[i]) || sorted[i]->hides_variants || edge_hides(&place->other)) &&
+            !is_like_other(place, sorted[i]))
             sorted[place->sorted_n++] = sorted[i];
     for (uint32_t i = 0; i < place->sorted_n; i++)
         place->initials |= mask_initial_bit(sorted[i]->name);
@@ -239,12 +324,12 @@ static void finish_place(struct planner *p, struct mask_place *place)
 
 /* ---- plans ---- */
 
-/* An Avro union is replaced whole, so it is hidden if one of its branches is. */
+/* An Avro union is replaced whole, so it is hidden if one of its branches is marked. */
 static void lift_hidden_branches(struct planner *p, struct mask_edge *e, struct mask_target t)
 {
     const struct mask_place *u = e->into;
     for (uint32_t i = 0; u && u->type->kind == OUTLINE_UNION && i < u->n; i++) {
-        e->is_hidden |= u->member[i].is_hidden;
+        e->is_hidden |= u->member[i].is_hidden && !u->member[i].is_unlisted;
         e->is_tagged |= u->member[i].is_tagged;
     }
     if (!u || !e->is_hidden)
@@ -277,6 +362,7 @@ static void plan_version(const struct schema_mask *m, const struct mask_version 
     for (struct planned_place *at = p.first; at && p.k.steps >= 0; at = at->newer)
         lift_in_place(&p, &at->place);
     plan->is_too_complex = p.k.steps < 0;
+    plan->needs_validation = p.needs_validation || v->outline.needs_validation;
     if (plan->is_too_complex) {
         plan->root = (struct mask_edge){0};
         arena_free(&plan->arena);
@@ -313,6 +399,17 @@ static void plan_bytes(const struct schema_mask *m, struct mask_plan *plan)
         }
         json_free(&doc);
     }
+    bool is_listed = !m->is_closed;
+    for (uint32_t i = 0; i < m->listed_n; i++) {
+        const struct listed_step *step = &m->listed[i];
+        if (i > 0 && !step[-1].is_end)
+            continue;
+        is_listed |= step->is_subtree;
+        if (step->kind.p)
+            set_pseudonym(e, step->kind, (struct mask_id_fit){MASK_ID_STRINGS, MASK_ID_STRINGS});
+    }
+    e->is_unlisted = !is_listed && !e->is_hidden;
+    e->is_hidden |= !is_listed;
 }
 
 void mask_plan_free(struct mask_plan *p)

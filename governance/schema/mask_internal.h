@@ -20,6 +20,13 @@ struct mask_step {
     struct slice replacement; /* JSON, if the pointer is a replacement's; else p is NULL */
 };
 
+/* The same for the pointers that match exact names. */
+struct listed_step {
+    struct slice name;
+    bool is_end, is_wildcard, is_subtree;
+    struct slice kind; /* at the end of a pseudonym's pointer; else p is NULL */
+};
+
 struct member_key {
     struct slice name;
     uint32_t member;
@@ -43,6 +50,7 @@ struct outline_relations {
 struct mask_plan {
     struct arena arena;
     bool is_too_complex;
+    bool needs_validation; /* it removes parts that some values need */
     struct mask_edge root;
 };
 
@@ -59,8 +67,10 @@ struct schema_mask {
     size_t versions_n;
     struct mask_step *step;
     uint32_t steps_n;
+    struct listed_step *listed;
+    uint32_t listed_n;
     struct slice type;
-    bool is_framed;
+    bool is_framed, is_closed, is_text;
     bool is_too_complex; /* an outline is incomplete, so no version can be masked */
     bool has_marks;
     bool marks_parts; /* a pointer or a tag selects something inside a value */
@@ -86,6 +96,13 @@ struct mask_state {
     bool is_hidden, is_tagged;
     bool is_null_branch; /* of a union, so it holds no data */
     struct slice given;
+    /* mask_listed.c sets the rest, and may set is_hidden. */
+    uint32_t *listed; /* the next steps of the exact pointers that lead here, sorted */
+    size_t listed_n;
+    bool shows_all;                                  /* only marks and pseudonyms hide its parts */
+    bool is_unlisted, hides_scalar, hides_container; /* as in mask_edge, and so are: */
+    uint32_t listed_since;
+    struct slice kind;
 };
 
 struct mask_stepper {
@@ -105,6 +122,16 @@ struct mask_state mask_state_of_branch(struct mask_stepper *k, const struct mask
                                        const struct outline_member *branch);
 /* Might something inside be hidden? */
 bool mask_state_is_live(const struct schema_mask *m, const struct mask_state *s);
+
+/* mask_listed.c: these complete a state `s` that the marks have been applied to. */
+void mask_list_root(struct mask_stepper *k, struct mask_state *s);
+void mask_list_member(struct mask_stepper *k, const struct mask_state *from,
+                      const struct outline_member *member, struct slice key, struct mask_state *s);
+void mask_list_item(struct mask_stepper *k, const struct mask_state *from, struct mask_state *s);
+void mask_list_branch(struct mask_stepper *k, const struct mask_state *from,
+                      const struct outline_member *branch, struct mask_state *s);
+/* Like mask_take_step. */
+struct listed_step mask_take_listed(struct slice *pointer, struct arena *a);
 
 /* mask_query.c: a type with its edge, or without one if nothing in it is hidden. */
 struct walk_position {

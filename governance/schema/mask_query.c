@@ -71,8 +71,11 @@ static unsigned follow_pointer(struct pointer_walk *w, struct walk_position at,
     const struct mask_place *place = at.edge ? at.edge->into : NULL;
     if (at.edge && at.edge->is_hidden)
         return FINDS_HIDDEN;
+    bool hides_container = at.edge && at.edge->hides_container;
     if (!pointer.n)
-        return FINDS_VISIBLE | (place ? FINDS_HIDDEN_PART : 0);
+        return FINDS_VISIBLE | (place || hides_container ? FINDS_HIDDEN_PART : 0);
+    if (hides_container)
+        return FINDS_HIDDEN;
     if (!t || t->kind == OUTLINE_SCALAR)
         return 0;
     if (t->kind == OUTLINE_OPAQUE || (t->is_open && !place))
@@ -91,6 +94,8 @@ static unsigned follow_pointer(struct pointer_walk *w, struct walk_position at,
     if (!repeats &&
         (has_described_items(t) || (t->item && is_selected && w->question == IS_ANY_HIDDEN)))
         found |= follow_pointer(w, item, in_item);
+    else if (place && place->item.is_unlisted && w->question == IS_ANY_HIDDEN)
+        found |= FINDS_HIDDEN; /* `index` passes through an array that the schema merely allows */
     w->depth--;
     return found;
 }
@@ -124,6 +129,11 @@ static unsigned ask_versions(const struct schema_mask *m, enum question question
 bool schema_mask_has_marks(const struct schema_mask *m)
 {
     return m->has_marks;
+}
+
+size_t schema_mask_newest(const struct schema_mask *m)
+{
+    return m->versions_n - 1;
 }
 
 bool schema_mask_matches(const struct schema_mask *m, struct slice pointer)

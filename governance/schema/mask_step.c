@@ -184,7 +184,7 @@ bool mask_state_is_live(const struct schema_mask *m, const struct mask_state *s)
     for (size_t i = 0; i < s->types_n; i++)
         if (s->type[i]->links->leads_to_tag)
             return true;
-    return has_marking_cursor(m, s);
+    return !s->shows_all || has_marking_cursor(m, s);
 }
 
 /* Protobuf's bytes, messages and maps are encoded alike, and a version may change one into another.
@@ -269,7 +269,9 @@ struct mask_state mask_state_of_root(struct mask_stepper *k, const struct mask_v
     for (uint32_t i = 0; i < m->steps_n; i++)
         if (i == 0 || m->step[i - 1].is_end)
             add_cursor(k, &s, i);
-    return complete_state(k, s, &list, root < v->outline.main_roots_n);
+    s = complete_state(k, s, &list, root < v->outline.main_roots_n);
+    mask_list_root(k, &s);
+    return s;
 }
 
 /* The names of a member in all versions. */
@@ -359,7 +361,9 @@ struct mask_state mask_state_of_member(struct mask_stepper *k, const struct mask
         if (matches)
             add_cursor(k, &s, from->cursor[c] + 1);
     }
-    return complete_state(k, s, &list, false);
+    s = complete_state(k, s, &list, false);
+    mask_list_member(k, from, member, key, &s);
+    return s;
 }
 
 /* A pointer passes through an array, with or without a step for its items. A version that has no
@@ -378,7 +382,9 @@ struct mask_state mask_state_of_item(struct mask_stepper *k, const struct mask_s
     }
     for (size_t c = 0; c < from->cursors_n; c++)
         add_cursor(k, &s, from->cursor[c] + k->mask->step[from->cursor[c]].selects_items);
-    return complete_state(k, s, &list, false);
+    s = complete_state(k, s, &list, false);
+    mask_list_item(k, from, &s);
+    return s;
 }
 
 static bool has_branch(const struct outline *t, struct slice name)
@@ -408,5 +414,7 @@ struct mask_state mask_state_of_branch(struct mask_stepper *k, const struct mask
         add_cursor(k, &s, from->cursor[c]);
     if (!s.is_null_branch && !s.own->item && has_branch(from->own, SLICE_LIT("array")))
         enter_single_item(k, &s);
-    return complete_state(k, s, &(struct counterparts){0}, false);
+    s = complete_state(k, s, &(struct counterparts){0}, false);
+    mask_list_branch(k, from, branch, &s);
+    return s;
 }

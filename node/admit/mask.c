@@ -1,28 +1,42 @@
 #include "admit/mask.h"
 
 #include "admit/scratch.h"
+#include "admit/written_back.h"
 #include "base/ascii_space.h"
 #include "base/check.h"
 #include "base/codec.h"
 #include "base/field_path.h"
 #include "base/json.h"
 #include "base/mem.h"
+#include "catalogue/masks/pseudonym_secret.h"
+#include "catalogue/schemas/subjects.h"
 #include "events/versions.h"
+#include "policy/dead_letters.h"
+#include "policy/frameworks.h"
 #include "policy/hidden_headers.h"
 #include "policy/personal.h"
 #include "wire/batch_filter.h"
 
 #define MASKED_TEXT "masked" /* the value of a header that must stay */
 
+enum { FRAME_INDEX_MAX_BYTES = 16 }; /* Protobuf's, in a header that `show` does not list */
+
 struct batch_masker {
     struct admit_masking *m;
     struct admit_scratch *scratch;
     struct view_mask *mask; /* NULL: records are only dropped */
-    bool withholds_all;
+    const struct contract *contract;
+    bool withholds_all, masks_key, drops_key;
     bool has_seen_event, can_mask_events; /* CloudEvents in structured mode */
-    struct bytes value;
+    struct bytes value, key;
     struct wire_record_header *header; /* owned */
+    struct mask_pseudonym *header_id;  /* owned; parallel to `header` */
     size_t headers_cap;
+    struct mask_ids own_ids; /* without a secret if the contract has no pseudonyms */
+    uint8_t stamp[PSEUDONYM_STAMP_BYTES];
+    /* Of the current record. */
+    const struct mask_ids *ids;
+    struct slice frame[2]; /* the first headers that name the schemas of its value and its key */
 };
 
 /* ---- headers ---- */
@@ -35,69 +49,149 @@ static bool is_required_header(const struct contract *c, struct slice name)
     return false;
 }
 
-/* Returns whether the header remains. A required one does, so that the record can be retried. */
-static bool mask_header(const struct contract *c, struct wire_record_header *h)
+/* Does it name a schema of the cluster, and hold nothing else? */
+static bool is_frame_header(const struct view *v, const struct wire_record_header *h)
 {
-    bool is_marked = personal_marks_header(&c->personal, h->key);
-    if (header_confirms_guess(c, h->key) || (is_marked && !is_required_header(c, h->key)))
+    struct frame f = {0};
+    char why[1];
+    if ((!slice_eq_str(h->key, FRAME_VALUE_HEADER) && !slice_eq_str(h->key, FRAME_KEY_HEADER)) ||
+        !frame_read(FRAMING_HEADER, false, h->value, SLICE_LIT(""), &f, why, sizeof why))
         return false;
-    if (is_marked || header_may_quote_record(h->key))
+    const struct view_schema *s = f.name.id ? view_schema_by_id(v, SLICE_LIT(""), f.name.id)
+                                            : view_schema_by_guid(v, f.name.guid, 0);
+    return s && f.index.n <= (s->format == SCHEMA_PROTOBUF ? FRAME_INDEX_MAX_BYTES : 0);
+}
+
+static bool is_retry_header(struct slice name)
+{
+    for (int i = 0; i < LADDER_HEADERS; i++)
+        if (slice_eq_str(name, ladder_header_name[i]))
+            return true;
+    return false;
+}
+
+/* `show` need not list the headers that a reader needs to decode a record or to retry it. */
+static bool is_hidden_header(const struct batch_masker *k, const struct wire_record_header *h)
+{
+    const struct personal *p = &k->contract->personal;
+    if (!personal_marks_header(p, h->key))
+        return false;
+    bool is_own = personal_is_closed(p) && !personal_names_header(p, h->key) &&
+                  (is_frame_header(k->m->view, h) ||
+                   (view_is_ladder(k->m->topic) &&
+                    (is_retry_header(h->key) || dead_letters_is_own_header(h->key))));
+    return !is_own;
+}
+
+/* Returns whether the header remains. A required one does, so that the record can be retried. */
+static bool mask_header(const struct batch_masker *k, struct wire_record_header *h,
+                        struct mask_pseudonym *made)
+{
+    const struct contract *c = k->contract;
+    if (header_confirms_guess(c, h->key))
+        return false;
+    struct mask_id id = {personal_header_kind(&c->personal, h->key), h->value, MASK_STORED_UNTYPED,
+                         MASK_ID_STRINGS};
+    enum mask_id_action action = id.kind.p ? mask_id_convert(k->ids, id, made) : MASK_ID_HIDE;
+    if (action == MASK_ID_WRITE)
+        h->value = mask_pseudonym_text(made);
+    if (action != MASK_ID_HIDE)
+        return true;
+    bool is_hidden = is_hidden_header(k, h);
+    if (is_hidden && !is_required_header(c, h->key))
+        return false;
+    if (is_hidden || header_may_quote_record(h->key))
         h->value = SLICE_LIT(MASKED_TEXT);
     return true;
 }
 
-/* Sets the replacement's headers, and returns the value of the first that names the schema. */
-static struct slice mask_headers(struct batch_masker *k, const struct wire_record *record,
-                                 struct wire_replacement *to)
+/* A reader without clearance sends masked records to its retry topics. Their pseudonyms stay if
+ * they are those of the present contract and secret. Otherwise it is unknown which places hold real
+ * IDs, and all are hidden. */
+static const struct mask_ids *ids_of_record(struct batch_masker *k,
+                                            const struct wire_record *record)
+{
+    struct slice stamp;
+    k->own_ids.are_pseudonyms = k->own_ids.secret && view_is_ladder(k->m->topic) &&
+                                admit_is_masked_by(k->m->origin, record);
+    if (!k->own_ids.are_pseudonyms)
+        return &k->own_ids;
+    return wire_record_header_find(record, HEADER_PSEUDONYMS, &stamp) &&
+                   slice_eq(stamp, slice_of(k->stamp, sizeof k->stamp))
+               ? &k->own_ids
+               : NULL;
+}
+
+/* Sets the replacement's headers, and k->frame. */
+static void mask_headers(struct batch_masker *k, const struct wire_record *record,
+                         struct wire_replacement *to)
 {
     const struct wire_record_header mark = {SLICE_LIT(HEADER_MASKED),
                                             view_topic_name(k->m->origin)};
-    struct slice frame = SLICE_NULL;
     struct wire_header_iter it;
     struct wire_record_header h;
-    size_t n = 0, room = (size_t)record->headers_count + 1;
+    size_t n = 0, room = (size_t)record->headers_count + 2;
     if (room > k->headers_cap) {
         k->headers_cap = room;
         k->header = mem_realloc(k->header, room * sizeof *k->header);
+        k->header_id = mem_realloc(k->header_id, room * sizeof *k->header_id);
     }
+    k->frame[0] = k->frame[1] = SLICE_NULL;
     wire_header_iter_init(&it, record);
     while (wire_header_next(&it, &h)) {
-        if (!frame.p && slice_eq_str(h.key, FRAME_VALUE_HEADER))
-            frame = h.value;
+        if (!k->frame[0].p && slice_eq_str(h.key, FRAME_VALUE_HEADER))
+            k->frame[0] = h.value;
+        if (!k->frame[1].p && slice_eq_str(h.key, FRAME_KEY_HEADER))
+            k->frame[1] = h.value;
         if (!(slice_eq(h.key, mark.key) && slice_eq(h.value, mark.value)) &&
-            mask_header(k->m->origin->contract, &h))
+            !(k->own_ids.secret && slice_eq_str(h.key, HEADER_PSEUDONYMS)) &&
+            mask_header(k, &h, &k->header_id[n]))
             k->header[n++] = h;
     }
+    if (k->own_ids.secret)
+        k->header[n++] = (struct wire_record_header){SLICE_LIT(HEADER_PSEUDONYMS),
+                                                     slice_of(k->stamp, sizeof k->stamp)};
     k->header[n++] = mark;
     to->header = k->header;
     to->headers_n = n;
-    return frame;
 }
 
 /* ---- CloudEvents in structured mode ---- */
 
-/* Such a value has the attributes that are otherwise ce_ headers, and the usual value in `data`.
- * An open schema for that data accepts it too, and the marks would then match nothing. */
-static bool marks_fit_events(const struct view_mask *mask, const struct personal *p)
+/* Does the value hide the attributes whose ce_ headers the list hides? */
+static bool hides_attributes(const struct schema_mask *m, const struct name_list *items)
 {
-    const struct schema_mask *m = view_mask_schema(mask);
     struct arena a = {0};
-    /* An object that lists no members matches every name, so there only the marks can tell. */
-    bool is_for_events = schema_mask_matches(m, SLICE_LIT("/specversion")) &&
-                         (schema_mask_hides(m, SLICE_LIT("/data")) ||
-                          !schema_mask_matches(m, SLICE_LIT(MASK_ANY_KEY)));
-    bool fits =
-        !schema_mask_has_marks(m) || is_for_events || schema_mask_covers(m, SLICE_LIT("/data"));
-    for (size_t i = 0; i < p->fields.n && fits; i++) {
+    bool hides = true;
+    for (size_t i = 0; i < items->n && hides; i++) {
         struct slice name, prefix = SLICE_LIT("ce_");
-        if (personal_item_parse(p->fields.item[i], &name) == PERSONAL_IN_HEADER &&
-            name.n > prefix.n && field_names_alike(slice_of(name.p, prefix.n), prefix)) {
+        if (personal_item_parse(items->item[i], &name) == PERSONAL_IN_HEADER && name.n > prefix.n &&
+            field_names_alike(slice_of(name.p, prefix.n), prefix)) {
             struct slice attribute = slice_from(name, prefix.n);
-            fits = schema_mask_hides(m, slice_str(arena_printf(&a, "/%.*s", SLICE_FMT(attribute))));
+            hides =
+                schema_mask_hides(m, slice_str(arena_printf(&a, "/%.*s", SLICE_FMT(attribute))));
         }
     }
     arena_free(&a);
-    return fits;
+    return hides;
+}
+
+/* Such a value has the attributes that are otherwise ce_ headers, and the usual value in `data`.
+ * An open schema for that data accepts it too. Marks would then match nothing, and `show` would
+ * match the attributes. */
+static bool marks_fit_events(const struct view_mask *mask, const struct personal *p)
+{
+    const struct schema_mask *m = view_mask_schema(mask);
+    const struct slice data = SLICE_LIT("/data"), version = SLICE_LIT("/specversion");
+    bool is_closed = personal_is_closed(p);
+    /* An object that lists no members matches every name, so there only the marks can tell. */
+    bool names_event = is_closed ? !schema_mask_covers(m, data) || !schema_mask_covers(m, version)
+                                 : schema_mask_hides(m, data);
+    bool is_for_events = schema_mask_matches(m, version) &&
+                         (names_event || !schema_mask_matches(m, SLICE_LIT(MASK_ANY_KEY)));
+    return (!schema_mask_has_marks(m) || is_for_events ||
+            schema_mask_covers(m, is_closed ? SLICE_LIT("") : data)) &&
+           hides_attributes(m, &p->fields) && hides_attributes(m, &p->pseudonym_places);
 }
 
 /* A quick test, so that most values need not be parsed. */
@@ -146,33 +240,62 @@ static int withhold_record(struct admit_masking *m, int64_t offset, enum mask_ou
 }
 
 /* Of several headers that name the schema, validation and some deserializers read the first, and
- * others the last. Both must therefore give the masked value that k->value has. */
-static bool last_frame_agrees(struct batch_masker *k, const struct wire_record *record,
-                              struct view_mask_position at, struct slice first)
+ * others the last. Both must therefore give the same masked data. */
+static enum mask_outcome mask_data(struct batch_masker *k, const struct wire_record *record,
+                                   struct view_mask_input in, struct bytes *out)
 {
     struct slice last;
-    if (!wire_record_header_find(record, FRAME_VALUE_HEADER, &last) || slice_eq(last, first))
-        return true;
+    in.frame_header = k->frame[in.is_key];
+    bytes_clear(out);
+    enum mask_outcome outcome = view_mask_apply(k->mask, &in, k->scratch->masking, out);
+    if (outcome != MASK_DONE || !in.frame_header.p ||
+        !wire_record_header_find(record, in.is_key ? FRAME_KEY_HEADER : FRAME_VALUE_HEADER,
+                                 &last) ||
+        slice_eq(last, in.frame_header))
+        return outcome;
     struct bytes other = {0};
-    bool agrees = view_mask_value(k->mask, at, last, record->value, k->scratch->masking, &other) ==
-                      MASK_DONE &&
-                  slice_eq(bytes_slice(&other), bytes_slice(&k->value));
+    in.frame_header = last;
+    bool agrees = view_mask_apply(k->mask, &in, k->scratch->masking, &other) == MASK_DONE &&
+                  slice_eq(bytes_slice(&other), bytes_slice(out));
     bytes_free(&other);
-    return agrees;
+    return agrees ? MASK_DONE : MASK_AMBIGUOUS;
 }
 
-static enum mask_outcome mask_record_value(struct batch_masker *k, const struct wire_record *record,
-                                           struct record_place place, struct slice frame,
-                                           struct wire_replacement *to)
+/* The window of Kafka Streams stays after the masked key. */
+static enum mask_outcome mask_record_key(struct batch_masker *k, const struct wire_record *record,
+                                         struct view_mask_position at, struct wire_replacement *to)
+{
+    struct view_mask_input in = {.is_key = true, .data = record->key, .at = at, .ids = k->ids};
+    if (k->drops_key) {
+        to->key = SLICE_NULL;
+        return MASK_DONE;
+    }
+    (void)frameworks_strip_window(k->contract->key.window, record->key, &in.data);
+    enum mask_outcome outcome = mask_data(k, record, in, &k->key);
+    bytes_add_slice(&k->key, slice_from(record->key, in.data.n));
+    to->key = k->key.n ? bytes_slice(&k->key) : SLICE_LIT("");
+    return outcome;
+}
+
+static enum mask_outcome mask_record(struct batch_masker *k, const struct wire_record *record,
+                                     struct record_place place, struct wire_replacement *to)
 {
     struct view_mask_position at = {place.offset < 0 ? -1 : place.partition, place.offset,
                                     place.time_ms};
-    bytes_clear(&k->value);
+    k->ids = ids_of_record(k, record);
+    mask_headers(k, record, to);
+    if (to->headers_n > WIRE_RECORD_HEADERS_MAX)
+        return MASK_NO_REPLACEMENT;
     enum mask_outcome outcome =
-        view_mask_value(k->mask, at, frame, record->value, k->scratch->masking, &k->value);
-    if (outcome == MASK_DONE && frame.p && !last_frame_agrees(k, record, at, frame))
-        return MASK_AMBIGUOUS;
-    to->value = k->value.n ? bytes_slice(&k->value) : SLICE_LIT(""); /* null is a tombstone */
+        k->masks_key && record->key.p ? mask_record_key(k, record, at, to) : MASK_DONE;
+    if (outcome != MASK_DONE || !record->value.p) /* null is a tombstone */
+        return outcome;
+    if (is_unmaskable_event(k, record))
+        return MASK_ENVELOPE;
+    outcome = mask_data(k, record,
+                        (struct view_mask_input){.data = record->value, .at = at, .ids = k->ids},
+                        &k->value);
+    to->value = k->value.n ? bytes_slice(&k->value) : SLICE_LIT("");
     return outcome;
 }
 
@@ -190,18 +313,11 @@ static int decide_record(void *ctx, const struct wire_batch *b, const struct wir
         return withhold_record(m, offset, MASK_NO_REPLACEMENT);
     if (!k->mask)
         return WIRE_FILTER_KEEP;
-    struct slice frame = mask_headers(k, record, to);
-    enum mask_outcome outcome = MASK_DONE;
-    if (to->headers_n > WIRE_RECORD_HEADERS_MAX)
-        outcome = MASK_NO_REPLACEMENT;
-    else if (record->value.p && is_unmaskable_event(k, record))
-        outcome = MASK_ENVELOPE;
-    else if (record->value.p)
-        outcome =
-            mask_record_value(k, record,
-                              record_place_of(m->topic->kind, view_topic_name(m->origin), record,
-                                              m->partition, offset, identity.timestamp),
-                              frame, to);
+    enum mask_outcome outcome =
+        mask_record(k, record,
+                    record_place_of(m->topic->kind, view_topic_name(m->origin), record,
+                                    m->partition, offset, identity.timestamp),
+                    to);
     if (outcome != MASK_DONE)
         return withhold_record(m, offset, outcome);
     return WIRE_FILTER_REPLACE;
@@ -209,14 +325,23 @@ static int decide_record(void *ctx, const struct wire_batch *b, const struct wir
 
 /* ---- batches ---- */
 
-/* Keys cannot be hidden, and the records of an object store are pieces of attachments. */
+/* The records of an object store are pieces of attachments. */
 static void begin_masking(struct batch_masker *k)
 {
-    const struct personal *p = &k->m->origin->contract->personal;
-    bool is_store = view_is_object_store(k->m->topic);
-    k->withholds_all = is_store ? personal_marks_attachments(p) : personal_marks_key(p);
-    if (is_store)
+    k->contract = k->m->origin->contract;
+    const struct personal *p = &k->contract->personal;
+    if (view_is_object_store(k->m->topic)) {
+        k->withholds_all = personal_marks_attachments(p);
         return;
+    }
+    k->masks_key = personal_masks_key(p);
+    k->drops_key = personal_drops_key(p);
+    k->own_ids.make = pseudonym_make;
+    k->own_ids.secret = p->pseudonym_places.n > 0 ? view_pseudonym_secret(k->m->view) : NULL;
+    if (k->own_ids.secret)
+        pseudonym_stamp(k->own_ids.secret, p, k->stamp);
+    k->withholds_all = (!k->masks_key && personal_marks_key(p)) ||
+                       (p->pseudonym_places.n > 0 && !k->own_ids.secret);
     k->mask = view_mask_open(k->m->view, k->m->origin);
     if (!k->scratch->masking)
         k->scratch->masking = schema_scratch_new();
@@ -256,6 +381,8 @@ int admit_mask_batches(struct admit_masking *m, struct slice batches, struct adm
     wire_filter_free(&filter);
     view_mask_close(k.mask);
     bytes_free(&k.value);
+    bytes_free(&k.key);
     mem_free(k.header);
+    mem_free(k.header_id);
     return code;
 }

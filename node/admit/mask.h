@@ -1,10 +1,10 @@
 /* Rebuilds stored batches for a reader without clearance (docs/internals/masking.md). Pure, and
  * meant for the validation pool.
  *
- * A batch keeps its header and codec, and its records keep their offsets, times and keys. Each
- * record gets its masked value and HEADER_MASKED, and loses the headers that hold personal data or
- * could confirm a guess. A record that cannot be masked is withheld. A batch of which no record is
- * left becomes an empty one. Control batches are copied. */
+ * A batch keeps its header and codec, and its records keep their offsets and times. Each record
+ * gets its masked value and key, and HEADER_MASKED, and loses the headers that hold personal data
+ * or could confirm a guess. A record that cannot be masked is withheld. A batch of which no record
+ * is left becomes an empty one. Control batches are copied. */
 #ifndef ADMIT_MASK_H
 #define ADMIT_MASK_H
 

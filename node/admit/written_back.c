@@ -22,6 +22,10 @@ void admit_masked_terms(const struct judge_context *of, struct masked_terms *out
     const struct contract *c = of->contract;
     out->contract = *c;
     out->contract.signing.required = false;
+    if (personal_drops_key(&c->personal)) {
+        out->contract.key.required = false;
+        out->contract.retention.cleanup = CLEANUP_DELETE;
+    }
     out->contract.record_limit_bytes = INT64_MAX; /* a mask can enlarge it; the batch is limited */
     out->contract.headers_required = (struct name_list){out->header, 0};
     for (size_t i = 0; i < c->headers_required.n; i++)

@@ -8,8 +8,8 @@
 /* Does a header say that the contract of this topic has masked the record? */
 bool admit_is_masked_by(const struct view_topic *t, const struct wire_record *record);
 
-/* The contract without what a mask breaks: signatures, rules, marked headers and the size. It
- * points into itself, so it must not be moved. */
+/* The contract without what a mask breaks: signatures, rules, hidden headers and keys, and the
+ * size. It points into itself, so it must not be moved. */
 struct masked_terms {
     struct judge_context ctx;
     struct contract contract;

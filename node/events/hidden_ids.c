@@ -21,7 +21,8 @@ static bool is_marked_attribute(const struct contract *c, struct slice item)
     for (size_t i = 0; (pointer = record_ids_attribute(i)).p; i++)
         if (slice_eq(item, pointer)) {
             struct slice name = slice_from(pointer, 1);
-            is_marked = hides_header(c, slice_str(arena_printf(&a, "ce_%.*s", SLICE_FMT(name))));
+            is_marked = personal_names_header(
+                &c->personal, slice_str(arena_printf(&a, "ce_%.*s", SLICE_FMT(name))));
         }
     arena_free(&a);
     return is_marked;
@@ -35,16 +36,50 @@ static bool hides_item(const struct view_mask *m, const struct contract *c, stru
     return view_mask_hides_item(m, item) || is_marked_attribute(c, item);
 }
 
+/* `index` ignores the case of a header's name, but `show` does not. */
+static bool has_hidden_spelling(const struct contract *c, const struct wire_record *record,
+                                struct slice item)
+{
+    struct wire_header_iter it;
+    struct wire_record_header h;
+    struct slice name;
+    if (personal_item_parse(item, &name) != PERSONAL_IN_HEADER)
+        return false;
+    for (wire_header_iter_init(&it, record); wire_header_next(&it, &h);)
+        if (slice_eq_nocase(h.key, name) && hides_header(c, h.key))
+            return true;
+    return false;
+}
+
 bool hidden_ids_contain(const struct view *v, const struct view_topic *origin,
-                        const struct record_id *id)
+                        const struct wire_record *record, const struct record_id *id)
 {
     ASSERT(origin && origin->contract);
     if (!id->is_content)
         return hides_header(origin->contract, id->source);
     struct view_mask *m = view_mask_open(v, origin);
-    bool is_hidden = hides_item(m, origin->contract, id->source);
+    bool is_hidden = hides_item(m, origin->contract, id->source) ||
+                     has_hidden_spelling(origin->contract, record, id->source);
     view_mask_close(m);
     return is_hidden;
+}
+
+bool hidden_ids_contain_key(const struct view *v, const struct view_topic *origin)
+{
+    struct view_mask *m = view_mask_open(v, origin);
+    bool is_hidden = view_mask_hides_item(m, SLICE_LIT("key"));
+    view_mask_close(m);
+    return is_hidden;
+}
+
+static bool names_id_header(const struct name_list *items)
+{
+    struct slice name;
+    for (size_t i = 0; i < items->n; i++)
+        if (personal_item_parse(items->item[i], &name) == PERSONAL_IN_HEADER &&
+            record_ids_is_id_header(name))
+            return true;
+    return false;
 }
 
 unsigned hidden_ids_kinds(const struct view *v, const struct view_topic *origin)
@@ -60,10 +95,9 @@ unsigned hidden_ids_kinds(const struct view *v, const struct view_topic *origin)
     for (size_t i = 0; (name = record_ids_attribute(i)).p; i++)
         if (hides_item(m, c, name))
             kinds |= HIDDEN_IDS_IN_CONTENT;
-    for (size_t i = 0; i < c->personal.fields.n; i++)
-        if (personal_item_parse(c->personal.fields.item[i], &name) == PERSONAL_IN_HEADER &&
-            record_ids_is_id_header(name))
-            kinds |= HIDDEN_IDS_IN_HEADERS;
+    if (personal_is_closed(&c->personal) || names_id_header(&c->personal.fields) ||
+        names_id_header(&c->personal.pseudonym_places))
+        kinds |= HIDDEN_IDS_IN_HEADERS;
     view_mask_close(m);
     return kinds;
 }

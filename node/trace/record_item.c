@@ -125,9 +125,9 @@ struct timeline_item *record_item_add(struct timeline *t, const struct record_hi
         disclosed = view_disclose(hit->view, &to, hit->topic, PURPOSE_QUOTE, VIEW_LEASE_VALID);
     }
     bool is_cleared = disclosed == DISCLOSURE_REAL;
-    if (!is_cleared &&
-        (disclosed != DISCLOSURE_MASKED ||
-         hidden_ids_contain(hit->view, view_mask_origin(hit->view, hit->topic), hit->id)))
+    if (!is_cleared && (disclosed != DISCLOSURE_MASKED ||
+                        hidden_ids_contain(hit->view, view_mask_origin(hit->view, hit->topic),
+                                           hit->record, hit->id)))
         return NULL;
     const struct wire_batch *b = hit->batch;
     int64_t offset = wire_record_offset(b, hit->record);
@@ -153,7 +153,8 @@ struct timeline_item *record_item_add(struct timeline *t, const struct record_hi
     json_member_text(&w, "matched", hit->id->source);
     if (hit->id->is_ambiguous)
         json_member_bool(&w, "ambiguous", true);
-    if (hit->record->key.n <= SHOWN_MAX_BYTES)
+    if (hit->record->key.n <= SHOWN_MAX_BYTES &&
+        (is_cleared || !hidden_ids_contain_key(hit->view, view_mask_origin(hit->view, hit->topic))))
         values_put(&w, "key", values_kind(hit->record->key), hit->record->key);
     if (!hit->record->value.p)
         json_member_bool(&w, "tombstone", true);

@@ -93,4 +93,4 @@ writ_link(bench_rules USES policy schema base)
 
 # Masks in each format; tests/bench/run_mask.
 add_executable(bench_mask EXCLUDE_FROM_ALL bench_mask.c)
-writ_link(bench_mask USES schema base)
+writ_link(bench_mask USES policy schema base)

@@ -3,6 +3,7 @@
 #include "measure.h"
 
 #include "base/check.h"
+#include "policy/pseudonym.h"
 #include "schema/from_json.h"
 #include "schema/mask.h"
 
@@ -38,7 +39,7 @@ static const char json_schema[] =
                                                                                          "phone") "}}";
 
 enum { BATCH = 20, VALUE_BYTES = 1000, FORMATS = 4, ROUNDS = 10 };
-enum { VALIDATION, THREE_FIELDS, EVERY_LINE, MEASURES };
+enum { VALIDATION, THREE_FIELDS, EVERY_LINE, SHOWN, PSEUDONYMS, MEASURES };
 
 struct subject {
     struct schema *schema;
@@ -82,6 +83,21 @@ static void open_format(struct subject s[MEASURES], enum schema_format format, s
 {
     const struct slice pointer[] = {SLICE_LIT("/email"), SLICE_LIT("/name"), SLICE_LIT("/phone"),
                                     SLICE_LIT("/lines/*/title")};
+    /* The same fields are hidden as with all four pointers. */
+    const struct slice shown[] = {SLICE_LIT("/lines/*/sku"), SLICE_LIT("/lines/*/count"),
+                                  SLICE_LIT("/id")};
+    const struct slice id[] = {SLICE_LIT("/id"), SLICE_LIT("/email")},
+                       kind[] = {SLICE_LIT("order"), SLICE_LIT("email")};
+    const struct schema_marks marks[MEASURES] = {
+        [THREE_FIELDS] = {.pointer = pointer, .pointers_n = 3},
+        [EVERY_LINE] = {.pointer = pointer, .pointers_n = 4},
+        [SHOWN] = {.is_closed = true, .shown = shown, .shown_n = 3},
+        [PSEUDONYMS] = {.is_closed = true,
+                        .shown = shown,
+                        .shown_n = 2,
+                        .pseudonym_pointer = id,
+                        .pseudonym_kind = kind,
+                        .pseudonyms_n = 2}};
     struct bytes text = {0};
     bytes_add_str(&text, format == SCHEMA_AVRO       ? avro_schema
                          : format == SCHEMA_PROTOBUF ? protobuf_schema
@@ -91,22 +107,24 @@ static void open_format(struct subject s[MEASURES], enum schema_format format, s
                           &s->schema, NULL, NULL) == 0);
     s->value = make_order(s->schema, a);
     for (int i = THREE_FIELDS; i < MEASURES; i++) {
-        struct schema_marks marks = {.pointer = pointer, .pointers_n = i == EVERY_LINE ? 4 : 3};
         s[i] = *s;
-        s[i].mask = schema_mask_new(&s->schema, 1, &marks);
+        s[i].mask = schema_mask_new(&s->schema, 1, &marks[i]);
     }
     bytes_free(&text);
 }
 
 static bool run_batch(void *arg)
 {
+    static const uint8_t secret[PSEUDONYM_SECRET_BYTES];
+    static const struct mask_ids ids = {.make = pseudonym_make, .secret = secret};
     struct subject *s = arg;
     bool ok = true;
     for (int i = 0; i < BATCH && ok; i++) {
         bytes_clear(&s->out);
-        ok = s->mask ? schema_mask_bare(s->mask, 0, s->value, s->scratch, &s->out) == MASK_DONE &&
-                           s->out.n < s->value.n
-                     : schema_validate(s->schema, s->value, s->scratch, NULL) == SCHEMA_VALID;
+        ok = s->mask
+                 ? schema_mask_bare(s->mask, 0, s->value, &ids, s->scratch, &s->out) == MASK_DONE &&
+                       s->out.n < s->value.n
+                 : schema_validate(s->schema, s->value, s->scratch, NULL) == SCHEMA_VALID;
     }
     return ok;
 }
@@ -138,8 +156,9 @@ int main(int argc, char **argv)
         double us = measure(run_batch, s, seconds / ROUNDS) / BATCH;
         s->best_us = us < s->best_us ? us : s->best_us;
     }
-    puts("| Format | Bytes | Validation | Three fields | And one in each line "
-         "|\n|---|---|---|---|---|");
+    puts("| Format | Bytes | Validation | Three fields | And one in each line | The same with "
+         "`show` | "
+         "And two pseudonyms |\n|---|---|---|---|---|---|---|");
     for (unsigned i = 0; i < FORMATS; i++)
         close_format(all[i]);
     arena_free(&a);

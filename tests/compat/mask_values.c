@@ -48,7 +48,7 @@ static void answer_line(struct slice line, struct schema_scratch *scratch, struc
     while (line.n) {
         bytes_clear(&masked);
         enum mask_outcome outcome =
-            schema_mask_bare(mask, 0, take_hex(&line, &a), scratch, &masked);
+            schema_mask_bare(mask, 0, take_hex(&line, &a), NULL, scratch, &masked);
         bytes_printf(out, outcome == MASK_DONE ? " =" : " !%d", (int)outcome);
         hex_add(out, bytes_slice(&masked));
     }

@@ -59,7 +59,7 @@ def test_marks_must_fit_the_schema(n: Node) -> None:
     assert "/emial" in plan(n, topic("fit.a", "/emial"))["personal.unknown"]
     assert '"value"' in plan(n, topic("fit.a", value={"format": "bytes"}))["personal.unknown"]
     apply(n, None, topic("fit.bytes", "value", value={"format": "bytes"}))
-    strict = topic("fit.a", value=schema(email={**TEXT, "minLength": 3}))
+    strict = topic("fit.a", value=schema(email={**TEXT, "pattern": r"^hi(.)\1en$"}))
     strict["value"]["schema"]["required"] = ["email"]
     assert "personal.replace" in plan(n, strict)["personal.no-mask"]
     strict["personal"]["replace"] = {"/email": "x"}
@@ -193,7 +193,7 @@ def test_the_plan_warns_of_marks_with_surprising_effects(n: Node) -> None:
     assert not warnings(value=beside, personal=by_tag | {"replace": {"/user": {}}})
     assert "whole value" in warnings(value=tagged | {"schema": tagged["schema"] | pii}, personal=by_tag)["personal.visible"]
 
-    strict = schema(email={**TEXT, "minLength": 3})
+    strict = schema(email={**TEXT, "pattern": r"^(.)\1$"})
     strict["schema"]["required"] = ["email"]
     apply(n, None, topic("warn.a", value=strict, personal=None))
     assert "older version" in warnings(value=schema())["personal.withholds"]

@@ -83,7 +83,7 @@ OTHER_ROUTES = names("""
     deleteSubject registerSchema deleteVersion changeTags checkCompatibilityWith checkCompatibility putRegistryConfig
     deleteRegistryConfig putSubjectConfig deleteSubjectConfig putRegistryMode deleteRegistryMode putSubjectMode deleteSubjectMode
     sendRecords proxyProduce proxyProduceToPartition proxyProduceV3 proxyProduceKafkaV3 commitCursor acknowledgeRecords
-    releaseRecords rejectRecords renewRecords putObject getErasure importErasures erase
+    releaseRecords rejectRecords renewRecords putObject getErasure importErasures erase exportPseudonymSecret importPseudonymSecret
 """)
 # The value of a parameter in a path, by the segment before it, and the query that a route needs.
 PATH_VALUES = {"groups": "jobs", "queues": "jobs", "teams": "shop", "producers": "web", "keys": "k1", "policies": "hooks",

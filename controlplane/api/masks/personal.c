@@ -39,8 +39,28 @@ static void put_value_field(void *arg, const struct schema_mask_field *f)
         [MASK_ABSENT] = "absent", [MASK_NULL] = "null",   [MASK_DEFAULT] = "default",
         [MASK_ZERO] = "zero",     [MASK_GIVEN] = "given", [MASK_IMPOSSIBLE] = "withheld"};
     const struct field_list *list = arg;
-    put_field(list->w, personal_field_name(f->pointer), f->is_tagged,
-              list->masks ? names[f->replacement] : NULL);
+    if (!f->edge->is_unlisted)
+        put_field(list->w, personal_field_name(f->pointer), f->is_tagged,
+                  !list->masks      ? NULL
+                  : f->edge->kind.p ? "pseudonym"
+                                    : names[f->replacement]);
+}
+
+static void put_lists(struct json_writer *w, const struct personal *p)
+{
+    if (personal_is_closed(p)) {
+        put_names(w, "show", &p->show);
+    } else {
+        json_name(w, "show");
+        json_put_null(w);
+    }
+    json_name(w, "pseudonyms");
+    json_begin_object(w);
+    for (size_t i = 0; i < p->pseudonym_places.n; i++) {
+        json_name_slice(w, p->pseudonym_places.item[i]);
+        json_put_string(w, p->pseudonym_kinds.item[i]);
+    }
+    json_end_object(w);
 }
 
 static void put_fields(const struct view *v, struct json_writer *w, const struct view_topic *t)
@@ -57,8 +77,14 @@ static void put_fields(const struct view *v, struct json_writer *w, const struct
         if (personal_item_parse(p->fields.item[i], &detail) != PERSONAL_IN_VALUE)
             put_field(w, p->fields.item[i], false, list.masks ? "absent" : NULL);
     }
+    for (size_t i = 0; i < p->pseudonym_places.n; i++) {
+        struct slice detail;
+        if (personal_item_parse(p->pseudonym_places.item[i], &detail) != PERSONAL_IN_VALUE)
+            put_field(w, p->pseudonym_places.item[i], false, "pseudonym");
+    }
     json_end_array(w);
     json_member_bool(w, "fields_complete", is_complete);
+    put_lists(w, p);
     put_names(w, "tags", &p->tags);
     json_member_text(w, "subject", p->subject);
 }

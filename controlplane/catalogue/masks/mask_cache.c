@@ -40,7 +40,8 @@ void view_mask_close(struct view_mask *m)
 {
     if (!m || atomic_fetch_sub_explicit(&m->refs, 1, memory_order_acq_rel) != 1)
         return;
-    schema_mask_free(m->mask);
+    schema_mask_free(m->value.mask);
+    schema_mask_free(m->key.mask);
     arena_free(&m->arena);
     mem_free(m);
 }

@@ -11,17 +11,25 @@ struct masked_version {
     int32_t number;         /* in the topic's subject; 0: it is not there */
 };
 
-struct view_mask {
-    _Atomic uint32_t refs;
-    int64_t revision; /* view_schemas_revision */
-    const struct contract *contract;
+/* The values or the keys. */
+struct masked_part {
+    struct schema_mask *mask; /* owned; NULL: the keys are copied */
+    bool is_key;
     bool is_broken; /* the contract's schema does not compile here */
-    struct arena arena;
-    struct schema_mask *mask;
+    enum schema_format format;
+    enum framing framing;
     struct schema **schema; /* parallel to `version`; the mask holds the references */
     struct masked_version *version;
     size_t versions_n, writers_n; /* the writers' schemas come first */
     struct schema_history history;
+};
+
+struct view_mask {
+    _Atomic uint32_t refs;
+    int64_t revision; /* view_schemas_revision */
+    const struct contract *contract;
+    struct arena arena;
+    struct masked_part value, key;
 };
 
 /* A reference for the caller, or NULL if the cached mask has another revision. */

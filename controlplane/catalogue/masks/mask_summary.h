@@ -12,7 +12,8 @@ bool mask_summary_precedes(struct slice summary, int64_t created_ms, int64_t upd
 
 /* Returns the first summarized field that this mask would show, or SLICE_NULL.
  * `mask` is NULL for a topic that does not mask. `declared_only`: the records cannot have fields
- * that the mask's schemas lack. The result is static, or borrowed from the summary. */
+ * that the mask's schemas lack. The result is static, or borrowed from the summary or the contract.
+ */
 struct slice mask_summary_revealed(struct slice summary, const struct view_mask *mask,
                                    bool declared_only);
 

@@ -4,6 +4,7 @@
 #include "base/mem.h"
 #include "catalogue/masks/mask_cache.h"
 #include "catalogue/schemas/subject.h"
+#include "policy/parse.h"
 #include "policy/personal.h"
 
 #include <stdatomic.h>
@@ -21,74 +22,95 @@ static struct masked_version version_named(const struct view_schema *s, int32_t 
 }
 
 /* Leaves out `except`, and the deleted versions of an earlier topic with this name. */
-static void add_subject(struct view_mask *m, const struct view *v, const struct view_topic *t,
-                        const struct view_subject *s, const struct view_version *except)
+static void add_subject(struct masked_part *m, const struct contract *c, const struct view *v,
+                        const struct view_topic *t, const struct view_subject *s,
+                        const struct view_version *except)
 {
     for (size_t i = 0; s && i < s->versions_n; i++) {
         const struct view_version *x = &s->version[i];
         if (x != except && !(x->deleted && x->time_ms < t->created_ms) &&
             schema_leaf_compiled(v, (const struct leaf_schema *)x->schema,
-                                 contract_variant(m->contract, x->schema),
-                                 &m->schema[m->versions_n]))
+                                 contract_variant(c, x->schema), &m->schema[m->versions_n]))
             m->version[m->versions_n++] = version_named(x->schema, x->version);
     }
 }
 
-/* The items of a list of `personal` that lie in the value, as pointers. `values` is parallel to it,
- * or NULL. */
-static size_t value_pointers(const struct name_list *items, const struct slice *values,
-                             struct slice *pointer, struct slice *value)
+struct pointer_list {
+    struct slice *pointer, *value;
+    size_t n;
+};
+
+/* The items of a list of `personal` that lie in one part. `values` is parallel to it, or NULL. */
+static struct pointer_list pointers_in(enum personal_place place, const struct name_list *items,
+                                       const struct slice *values, struct arena *a)
 {
-    size_t n = 0;
-    for (size_t i = 0; i < items->n; i++) {
-        if (personal_item_parse(items->item[i], &pointer[n]) != PERSONAL_IN_VALUE)
-            continue;
-        if (values)
-            value[n] = values[i];
-        n++;
-    }
-    return n;
+    struct pointer_list l = {arena_zalloc(a, items->n + 1, sizeof *l.pointer),
+                             arena_zalloc(a, items->n + 1, sizeof *l.value), 0};
+    for (size_t i = 0; i < items->n; i++)
+        if (personal_item_parse(items->item[i], &l.pointer[l.n]) == place)
+            l.value[l.n++] = values ? values[i] : SLICE_NULL;
+    return l;
 }
 
-static struct schema_marks marks_of_contract(const struct contract *c, struct arena *a)
+static struct schema_marks marks_of_contract(const struct contract *c, bool is_key, struct arena *a)
 {
     const struct personal *p = &c->personal;
-    struct slice *pointer = arena_zalloc(a, p->fields.n + 1, sizeof *pointer);
-    struct slice *replaced = arena_zalloc(a, p->replace_pointers.n + 1, sizeof *replaced);
-    struct slice *json = arena_zalloc(a, p->replace_pointers.n + 1, sizeof *json);
-    return (struct schema_marks){.pointer = pointer,
-                                 .pointers_n = value_pointers(&p->fields, NULL, pointer, NULL),
+    enum personal_place place = is_key ? PERSONAL_IN_KEY : PERSONAL_IN_VALUE;
+    struct pointer_list marked = pointers_in(place, &p->fields, NULL, a);
+    struct pointer_list shown = pointers_in(place, &p->show, NULL, a);
+    struct pointer_list replaced =
+        pointers_in(place, &p->replace_pointers, p->replace_values.item, a);
+    struct pointer_list ids = pointers_in(place, &p->pseudonym_places, p->pseudonym_kinds.item, a);
+    return (struct schema_marks){.pointer = marked.pointer,
+                                 .pointers_n = marked.n,
                                  .tag = p->tags.item,
-                                 .tags_n = p->tags.n,
-                                 .replace_pointer = replaced,
-                                 .replace_json = json,
-                                 .replacements_n = value_pointers(
-                                     &p->replace_pointers, p->replace_values.item, replaced, json),
-                                 .type = c->type,
-                                 .is_framed = c->value.framing != FRAMING_NONE};
+                                 .tags_n = is_key && c->key.schema_text.n == 0 ? 0 : p->tags.n,
+                                 .replace_pointer = replaced.pointer,
+                                 .replace_json = replaced.value,
+                                 .replacements_n = replaced.n,
+                                 .type = is_key ? SLICE_NULL : c->type,
+                                 .is_framed =
+                                     (is_key ? c->key.framing : c->value.framing) != FRAMING_NONE,
+                                 .is_closed = personal_is_closed(p),
+                                 .shown = shown.pointer,
+                                 .shown_n = shown.n,
+                                 .pseudonym_pointer = ids.pointer,
+                                 .pseudonym_kind = ids.value,
+                                 .pseudonyms_n = ids.n,
+                                 .is_text = is_key && c->key.format == KEY_STRING};
 }
 
 /* `own` is the version of the topic's subject that `schema` stands for, or NULL. */
-static struct view_mask *mask_make(const struct view *v, const struct view_topic *t,
-                                   const struct contract *c, struct schema *schema,
-                                   const struct view_version *own)
+static void make_part(struct view_mask *m, bool is_key, const struct view *v,
+                      const struct view_topic *t, struct schema *schema,
+                      const struct view_version *own)
 {
-    const struct view_subject *subject = t ? view_topic_subject(v, t, false) : NULL;
-    const struct view_subject *writers = t ? view_topic_writers(v, t, false) : NULL;
+    const struct contract *c = m->contract;
+    struct masked_part *part = is_key ? &m->key : &m->value;
+    bool has_versions = t && (schema || !is_key);
+    const struct view_subject *subject = has_versions ? view_topic_subject(v, t, is_key) : NULL;
+    const struct view_subject *writers = has_versions ? view_topic_writers(v, t, is_key) : NULL;
     size_t most = (subject ? subject->versions_n : 0) + (writers ? writers->versions_n : 0) + 1;
+    part->is_key = is_key;
+    part->format = is_key ? contract_key_schema(c) : c->value.format;
+    part->framing = is_key ? c->key.framing : c->value.framing;
+    part->schema = arena_zalloc(&m->arena, most, sizeof(struct schema *));
+    part->version = arena_zalloc(&m->arena, most, sizeof *part->version);
+    add_subject(part, c, v, t, writers, NULL);
+    part->writers_n = part->versions_n;
+    add_subject(part, c, v, t, subject, own);
+    if (own)
+        part->version[part->versions_n] = version_named(own->schema, own->version);
+    part->schema[part->versions_n++] = schema;
+    struct schema_marks marks = marks_of_contract(c, is_key, &m->arena);
+    part->mask = schema_mask_new(part->schema, part->versions_n, &marks);
+}
+
+static struct view_mask *mask_new(const struct contract *c)
+{
     struct view_mask *m = MEM_NEW(struct view_mask);
     atomic_init(&m->refs, 1);
     m->contract = c;
-    m->schema = arena_zalloc(&m->arena, most, sizeof(struct schema *));
-    m->version = arena_zalloc(&m->arena, most, sizeof *m->version);
-    add_subject(m, v, t, writers, NULL);
-    m->writers_n = m->versions_n;
-    add_subject(m, v, t, subject, own);
-    if (own)
-        m->version[m->versions_n] = version_named(own->schema, own->version);
-    m->schema[m->versions_n++] = schema;
-    struct schema_marks marks = marks_of_contract(c, &m->arena);
-    m->mask = schema_mask_new(m->schema, m->versions_n, &marks);
     return m;
 }
 
@@ -96,28 +118,48 @@ struct view_mask *view_mask_proposed(const struct view *v, const struct view_top
                                      const struct contract *c, struct schema *schema)
 {
     ASSERT(c);
-    return mask_make(v, topic, c, schema, NULL);
+    struct view_mask *m = mask_new(c);
+    make_part(m, false, v, topic, schema, NULL);
+    if (!personal_masks_key(&c->personal))
+        return m;
+    struct document d = {.kind = DOCUMENT_TOPIC, .name = c->name, .topic = *c};
+    struct document_errors reported = {0};
+    struct schema *key = NULL;
+    m->key.is_broken = document_compile_key(&d, &key, &reported) != 0;
+    make_part(m, true, v, topic, key, NULL);
+    schema_unref(key);
+    document_errors_free(&reported);
+    return m;
 }
 
-struct schema_mask *view_mask_of_versions(const struct contract *c, struct schema *const *version,
-                                          size_t n)
+struct schema_mask *view_mask_of_versions(const struct contract *c, bool is_key,
+                                          struct schema *const *version, size_t n)
 {
     struct arena a = {0};
-    struct schema_marks marks = marks_of_contract(c, &a);
+    struct schema_marks marks = marks_of_contract(c, is_key, &a);
     struct schema_mask *m = schema_mask_new(version, n, &marks);
     arena_free(&a);
     return m;
 }
 
+static void make_part_of_topic(struct view_mask *m, bool is_key, const struct view *v,
+                               const struct view_topic *t)
+{
+    struct masked_part *part = is_key ? &m->key : &m->value;
+    struct schema *schema = NULL;
+    part->is_broken = !(is_key ? view_topic_key_schema : view_topic_schema)(t, &schema);
+    const struct view_version *own = view_contract_version(view_topic_subject(v, t, is_key));
+    bool is_own = schema && own && (is_key || own->schema->id == t->schema_id);
+    make_part(m, is_key, v, t, schema, is_own ? own : NULL);
+    part->history = view_schema_history(v, t, is_key, &m->arena);
+}
+
 static struct view_mask *mask_of_topic(const struct view *v, const struct view_topic *t)
 {
-    struct schema *schema;
-    bool compiles = view_topic_schema(t, &schema);
-    const struct view_version *own = view_contract_version(view_topic_subject(v, t, false));
-    bool is_own = schema && own && own->schema->id == t->schema_id;
-    struct view_mask *m = mask_make(v, t, t->contract, schema, is_own ? own : NULL);
-    m->is_broken = !compiles;
-    m->history = view_schema_history(v, t, false, &m->arena);
+    struct view_mask *m = mask_new(t->contract);
+    make_part_of_topic(m, false, v, t);
+    if (personal_masks_key(&t->contract->personal))
+        make_part_of_topic(m, true, v, t);
     return m;
 }
 
@@ -140,12 +182,22 @@ struct view_mask *view_mask_open(const struct view *v, const struct view_topic *
 
 const struct schema_mask *view_mask_schema(const struct view_mask *m)
 {
-    return m->mask;
+    return m->value.mask;
+}
+
+const struct schema_mask *view_mask_key_schema(const struct view_mask *m)
+{
+    return m->key.mask;
+}
+
+const struct contract *view_mask_contract(const struct view_mask *m)
+{
+    return m->contract;
 }
 
 size_t view_mask_newest(const struct view_mask *m)
 {
-    return m->versions_n - 1;
+    return m->value.versions_n - 1;
 }
 
 bool view_mask_hides_item(const struct view_mask *m, struct slice item)
@@ -154,9 +206,11 @@ bool view_mask_hides_item(const struct view_mask *m, struct slice item)
     struct slice detail;
     switch (personal_item_parse(item, &detail)) {
     case PERSONAL_IN_VALUE:
-        return m->is_broken || schema_mask_hides(m->mask, detail);
+        return m->value.is_broken || schema_mask_hides(m->value.mask, detail);
     case PERSONAL_IN_KEY:
-        return personal_marks_key(p);
+        if (!m->key.mask)
+            return personal_marks_key(p);
+        return m->key.is_broken || personal_drops_key(p) || schema_mask_hides(m->key.mask, detail);
     case PERSONAL_IN_HEADER:
         return personal_marks_header(p, detail);
     case PERSONAL_IN_ATTACHMENTS:
@@ -165,6 +219,14 @@ bool view_mask_hides_item(const struct view_mask *m, struct slice item)
         break;
     }
     return false;
+}
+
+/* A filter sees only the masked record, so it is enough that the field is visible as a scalar. */
+bool view_mask_hides_from_filter(const struct view_mask *m, struct slice pointer)
+{
+    return view_mask_hides_item(m, pointer) &&
+           (m->value.is_broken || !personal_is_closed(&m->contract->personal) ||
+            schema_mask_follow_listed(m->value.mask, pointer, SLICE_NULL) != LISTED_SHOWN);
 }
 
 /* ---- values ---- */
@@ -178,7 +240,7 @@ static bool is_certainly_after(const struct schema_period *p, struct view_mask_p
 }
 
 /* The index of the oldest version that a value without a frame may have. */
-static size_t oldest_possible(const struct view_mask *m, struct view_mask_position at)
+static size_t oldest_possible(const struct masked_part *m, struct view_mask_position at)
 {
     int32_t oldest = INT32_MAX;
     size_t period = m->history.n, index = m->writers_n;
@@ -200,17 +262,17 @@ static bool has_name(const struct masked_version *v, const struct frame_name *na
                     : v->name.id && memcmp(name->guid, v->name.guid, sizeof name->guid) == 0;
 }
 
-static enum mask_outcome mask_with_frame(const struct view_mask *m, struct frame *frame,
-                                         struct slice value, struct schema_scratch *scratch,
-                                         struct bytes *out)
+static enum mask_outcome mask_with_frame(const struct masked_part *m, struct frame frame,
+                                         const struct view_mask_input *in,
+                                         struct schema_scratch *scratch, struct bytes *out)
 {
     size_t i = m->versions_n, start = out->n;
     while (i-- > 0) {
-        if (!has_name(&m->version[i], &frame->name))
+        if (!has_name(&m->version[i], &frame.name))
             continue;
-        bytes_add(out, value.p, value.n - frame->payload.n);
-        enum mask_outcome outcome =
-            schema_mask_framed(m->mask, i, frame_index(frame), &frame->payload, scratch, out);
+        bytes_add(out, in->data.p, in->data.n - frame.payload.n);
+        enum mask_outcome outcome = schema_mask_framed(m->mask, i, frame_index(&frame),
+                                                       &frame.payload, in->ids, scratch, out);
         if (outcome != MASK_DONE)
             out->n = start;
         return outcome;
@@ -219,44 +281,44 @@ static enum mask_outcome mask_with_frame(const struct view_mask *m, struct frame
 }
 
 /* A topic may have records from the time before its framing changed. */
-static bool find_frame(const struct view_mask *m, struct slice header, struct slice value,
+static bool find_frame(const struct masked_part *m, struct slice header, struct slice data,
                        struct frame *frame)
 {
     char why[1];
     int32_t id;
-    bool has_prefix = frame_has_prefix(value, &id);
-    if (header.p && (m->contract->value.framing == FRAMING_HEADER || !has_prefix))
-        return frame_read(FRAMING_HEADER, false, header, value, frame, why, sizeof why);
+    bool has_prefix = frame_has_prefix(data, &id);
+    if (header.p && (m->framing == FRAMING_HEADER || !has_prefix))
+        return frame_read(FRAMING_HEADER, m->is_key, header, data, frame, why, sizeof why);
     return has_prefix &&
-           frame_read(FRAMING_CONFLUENT, false, header, value, frame, why, sizeof why);
+           frame_read(FRAMING_CONFLUENT, m->is_key, header, data, frame, why, sizeof why);
 }
 
-enum mask_outcome view_mask_value(const struct view_mask *m, struct view_mask_position at,
-                                  struct slice frame_header, struct slice value,
+enum mask_outcome view_mask_apply(const struct view_mask *mask, const struct view_mask_input *in,
                                   struct schema_scratch *scratch, struct bytes *out)
 {
-    ASSERT(value.p);
+    ASSERT(in->data.p);
+    const struct masked_part *m = in->is_key ? &mask->key : &mask->value;
     struct frame frame = {0};
     size_t start = out->n;
-    if (!schema_mask_has_marks(m->mask)) {
-        bytes_add_slice(out, value);
+    if (!m->mask || !schema_mask_has_marks(m->mask)) {
+        bytes_add_slice(out, in->data);
         return MASK_DONE;
     }
     if (m->is_broken)
         return MASK_UNREADABLE;
-    bool has_frame = find_frame(m, frame_header, value, &frame);
-    if (has_frame && m->contract->value.framing != FRAMING_NONE)
-        return mask_with_frame(m, &frame, value, scratch, out);
+    bool has_frame = find_frame(m, in->frame_header, in->data, &frame);
+    if (has_frame && m->framing != FRAMING_NONE)
+        return mask_with_frame(m, frame, in, scratch, out);
     enum mask_outcome outcome =
-        schema_mask_bare(m->mask, oldest_possible(m, at), value, scratch, out);
+        schema_mask_bare(m->mask, oldest_possible(m, in->at), in->data, in->ids, scratch, out);
     if (has_frame && outcome == MASK_UNREADABLE)
-        return mask_with_frame(m, &frame, value, scratch, out);
-    if (!has_frame || outcome != MASK_DONE || m->contract->value.format != SCHEMA_AVRO)
+        return mask_with_frame(m, frame, in, scratch, out);
+    if (!has_frame || outcome != MASK_DONE || m->format != SCHEMA_AVRO)
         return outcome;
     /* Bare Avro can look like a frame, and the other way round. */
     size_t n = out->n - start;
     bool agrees =
-        mask_with_frame(m, &frame, value, scratch, out) == MASK_UNREADABLE ||
+        mask_with_frame(m, frame, in, scratch, out) == MASK_UNREADABLE ||
         (out->n - start == 2 * n && (!n || !memcmp(out->p + start, out->p + start + n, n)));
     out->n = agrees ? start + n : start;
     return agrees ? MASK_DONE : MASK_AMBIGUOUS;

@@ -17,27 +17,37 @@ struct view_mask *view_mask_open(const struct view *v, const struct view_topic *
 struct view_mask *view_mask_proposed(const struct view *v, const struct view_topic *topic,
                                      const struct contract *c, struct schema *schema);
 /* The mask of a topic that the view lacks. The arguments are those of schema_mask_new. */
-struct schema_mask *view_mask_of_versions(const struct contract *c, struct schema *const *version,
-                                          size_t n);
+struct schema_mask *view_mask_of_versions(const struct contract *c, bool is_key,
+                                          struct schema *const *version, size_t n);
 void view_mask_close(struct view_mask *m); /* NULL is allowed */
 
 /* For the questions of schema/mask.h. It lives as long as `m`. */
 const struct schema_mask *view_mask_schema(const struct view_mask *m);
+/* Likewise for the keys. NULL: they are copied (personal_masks_key). */
+const struct schema_mask *view_mask_key_schema(const struct view_mask *m);
+const struct contract *view_mask_contract(const struct view_mask *m);
 /* The index of the contract's own version, to compare with schema_mask_field.version. */
 size_t view_mask_newest(const struct view_mask *m);
 /* Could this item of `index` ("/POINTER", "header:NAME", "key" or "key/POINTER") yield marked
  * data? */
 bool view_mask_hides_item(const struct view_mask *m, struct slice item);
+/* Would a filter on this field of the value select other records than it does with clearance? */
+bool view_mask_hides_from_filter(const struct view_mask *m, struct slice pointer);
 
 /* Where a record is stored in the origin. It excludes versions that were no longer accepted. */
 struct view_mask_position {
     int32_t partition; /* -1: unknown, as in a derived topic */
     int64_t offset, time_ms;
 };
-/* Appends a value that is not null, masked and with its frame, or nothing unless the result is
- * MASK_DONE. `frame_header` is the record's FRAME_VALUE_HEADER, or SLICE_NULL. */
-enum mask_outcome view_mask_value(const struct view_mask *m, struct view_mask_position at,
-                                  struct slice frame_header, struct slice value,
+struct view_mask_input {
+    bool is_key;
+    struct slice data;         /* not null; a key is without its window */
+    struct slice frame_header; /* the record's header that names the schema, or SLICE_NULL */
+    struct view_mask_position at;
+    const struct mask_ids *ids; /* may be NULL */
+};
+/* Appends the data, masked and with its frame, or nothing unless the result is MASK_DONE. */
+enum mask_outcome view_mask_apply(const struct view_mask *m, const struct view_mask_input *in,
                                   struct schema_scratch *scratch, struct bytes *out);
 
 #endif

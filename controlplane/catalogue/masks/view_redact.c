@@ -5,6 +5,7 @@
 #include "schema/cursor.h"
 
 #include <stdatomic.h>
+#include <stdio.h>
 
 /* Built on first use, and kept with the contract. NULL: the values have no schema. */
 static const struct cel_type *value_type(const struct view_topic *t)
@@ -25,9 +26,14 @@ static const struct cel_type *value_type(const struct view_topic *t)
 
 void view_redact_verdict(const struct view_topic *origin, struct verdict *v)
 {
-    if (origin)
-        verdict_redact(v, origin->contract->value.format,
-                       v->path[0] == '/' ? value_type(origin) : NULL);
+    if (!origin)
+        return;
+    verdict_redact(v, origin->contract->value.format,
+                   v->path[0] == '/' ? value_type(origin) : NULL);
+    if (v->code == VERDICT_KEY_INVALID && personal_masks_key(&origin->contract->personal)) {
+        v->path[0] = '\0';
+        (void)snprintf(v->detail, sizeof v->detail, "%s", verdict_cause(v->code));
+    }
 }
 
 bool view_hides_correlation(const struct view_topic *origin)
@@ -36,4 +42,11 @@ bool view_hides_correlation(const struct view_topic *origin)
     return p && (personal_marks_header(p, SLICE_LIT("correlation-id")) ||
                  personal_marks_header(p, SLICE_LIT("x-correlation-id")) ||
                  personal_marks_header(p, SLICE_LIT("traceparent")));
+}
+
+bool view_hides_traceparent(const struct view_topic *origin)
+{
+    return origin && personal_is_closed(&origin->contract->personal)
+               ? personal_marks_header(&origin->contract->personal, SLICE_LIT("traceparent"))
+               : view_hides_correlation(origin);
 }

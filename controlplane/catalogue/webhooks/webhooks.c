@@ -132,28 +132,32 @@ bool view_team_may_read(const struct view *v, struct slice team, struct slice to
  * explains a failure loses only its value. */
 static bool tests_masked_header(const struct contract *k, struct slice condition)
 {
+    bool is_closed = personal_is_closed(&k->personal), is_listed = false;
     for (size_t n = 1; n <= condition.n; n++) {
         struct slice name = slice_of(condition.p, n);
         bool has_text = n < condition.n;
         if (has_text && condition.p[n] != '=' && condition.p[n] != ':')
             continue;
+        if (is_closed && !personal_lists_header(&k->personal, name))
+            continue;
+        is_listed = true;
         if (personal_marks_header(&k->personal, name) || header_confirms_guess(k, name) ||
             (has_text && header_may_quote_record(name)))
             return true;
     }
-    return false;
+    return is_closed && !is_listed;
 }
 
 bool webhook_filter_is_masked(const struct webhook *w, const struct contract *k,
                               const struct view_mask *mask)
 {
-    bool is_masked = false;
+    bool is_masked = w->filter.keys.n > 0 && view_mask_hides_item(mask, SLICE_LIT("key"));
     for (size_t i = 0; i < w->filter.headers.n; i++)
         is_masked |= tests_masked_header(k, w->filter.headers.item[i]);
     for (size_t i = 0; i < w->filter.values.n; i++) {
         struct webhook_condition c;
         is_masked |= webhook_condition_split(w->filter.values.item[i], &c) &&
-                     view_mask_hides_item(mask, c.pointer);
+                     view_mask_hides_from_filter(mask, c.pointer);
     }
     return is_masked;
 }
@@ -170,7 +174,7 @@ static bool filter_needs_clearance(const struct view *v, const struct webhook *w
                                    const struct view_topic *t)
 {
     const struct view_topic *origin = view_mask_origin(v, t);
-    if (!origin || w->filter.headers.n + w->filter.values.n == 0 ||
+    if (!origin || w->filter.keys.n + w->filter.headers.n + w->filter.values.n == 0 ||
         disclose_to_webhook(v, w, t, PURPOSE_COMPARE) == DISCLOSURE_REAL)
         return false;
     struct view_mask *mask = view_mask_open(v, origin);

@@ -15,7 +15,7 @@ struct field_warnings {
     const struct view_mask *mask;
     const struct schema_mask *key; /* of the key's schema, without marks; NULL: it has none */
     size_t withholding_n, visible_n, open_n, unions_n;
-    bool has_visible_update;
+    bool has_visible_update, is_closed;
 };
 
 static bool lists_visible(struct field_warnings *w)
@@ -130,11 +130,13 @@ static void warn_of_field(void *arg, const struct schema_mask_field *f)
     struct field_warnings *w = arg;
     struct slice name = personal_field_name(f->pointer);
     struct slice other = personal_pointer_in_other_row(&w->p->arena, f->pointer);
+    if (f->edge->is_unlisted || (w->is_closed && f->edge->kind.p))
+        return;
     if (f->is_compared &&
         plan_lists(w->p, WARNING_PERSONAL_WITHHOLDS, w->topic, &w->withholding_n, WARNINGS_MAX))
         plan_impact(
             w->p, WARNING_PERSONAL_WITHHOLDS, DOCUMENT_TOPIC, w->topic, -1,
-            "valid records are withheld if hiding %.*s violates uniqueItems, contains, anyOf, "
+            "valid records may be withheld if hiding %.*s violates uniqueItems, contains, anyOf, "
             "oneOf, not, if, enum, const or a tuple's types around it: mark what has that "
             "keyword, or remove the keyword",
             SLICE_FMT(name));
@@ -151,8 +153,8 @@ static void warn_of_field(void *arg, const struct schema_mask_field *f)
                     SLICE_FMT(name), SLICE_FMT(link));
     if (is_also_in_key(w, f->pointer, other.p != NULL) && lists_visible(w))
         plan_impact(w->p, WARNING_PERSONAL_VISIBLE, DOCUMENT_TOPIC, w->topic, -1,
-                    "%.*s is masked, but the key has a field of that name, and keys cannot be "
-                    "masked: use a key that is not personal data",
+                    "%.*s is masked, but the key has a field of that name, which is not: give it "
+                    "a pseudonym, or use personal.show",
                     SLICE_FMT(name));
 }
 
@@ -231,7 +233,7 @@ static void warn_of_older_version(void *arg, const struct schema_mask_field *f)
 {
     struct field_warnings *w = arg;
     struct slice name = personal_field_name(f->pointer);
-    if (f->version != view_mask_newest(w->mask) &&
+    if (f->version != view_mask_newest(w->mask) && !f->edge->kind.p &&
         plan_lists(w->p, WARNING_PERSONAL_WITHHOLDS, w->topic, &w->withholding_n, WARNINGS_MAX))
         plan_impact(w->p, WARNING_PERSONAL_WITHHOLDS, DOCUMENT_TOPIC, w->topic, -1,
                     "records that only an older version accepts are withheld, because it allows no "
@@ -281,27 +283,31 @@ static void warn_of_marks(struct plan *p, const struct contract *k, struct schem
     if (!contract_masks(k))
         return;
     const struct contract of_key = {0};
-    struct schema *key = compile_key_schema(k);
+    bool masks_key = personal_masks_key(&k->personal);
+    struct schema *key = masks_key ? NULL : compile_key_schema(k);
     struct view_mask *key_mask = key ? view_mask_proposed(p->v, NULL, &of_key, key) : NULL;
-    struct field_warnings w = {
-        .p = p, .topic = k->name, .mask = mask, .key = key ? view_mask_schema(key_mask) : NULL};
+    struct field_warnings w = {.p = p,
+                               .topic = k->name,
+                               .mask = mask,
+                               .key = key ? view_mask_schema(key_mask) : NULL,
+                               .is_closed = personal_is_closed(&k->personal)};
     for (size_t i = 0; i < k->personal.fields.n; i++)
         warn_of_item(&w, k->personal.fields.item[i], k->value.format == SCHEMA_PROTOBUF);
     schema_mask_impossible_fields(view_mask_schema(mask), warn_of_older_version, &w);
     (void)schema_mask_fields(view_mask_schema(mask), warn_of_field, &w);
-    if (schema_mask_ignores_root_tag(view_mask_schema(mask)) &&
+    if (!w.is_closed && schema_mask_ignores_root_tag(view_mask_schema(mask)) &&
         !schema_mask_covers(view_mask_schema(mask), SLICE_LIT("")))
         plan_impact(p, WARNING_PERSONAL_VISIBLE, DOCUMENT_TOPIC, k->name, -1,
                     "the tag on the whole value hides nothing: tag its fields, or add \"value\" to "
                     "personal.fields");
     if (key && tags->n > 0 && tags_select_field(p, &of_key, *tags, key))
         plan_impact(p, WARNING_PERSONAL_VISIBLE, DOCUMENT_TOPIC, k->name, -1,
-                    "the key's schema has a tagged field, but keys cannot be masked: use a key "
-                    "that is not personal data");
-    if (personal_marks_header(&k->personal, SLICE_LIT("ce_partitionkey")))
+                    "the key's schema has a tagged field, but the key is not masked: give it a "
+                    "pseudonym, or use personal.show");
+    if (!masks_key && personal_marks_header(&k->personal, SLICE_LIT("ce_partitionkey")))
         plan_impact(p, WARNING_PERSONAL_VISIBLE, DOCUMENT_TOPIC, k->name, -1,
-                    "a CloudEvent's partitionkey is also its key, and keys cannot be masked: use a "
-                    "key that is not personal data");
+                    "a CloudEvent's partitionkey is also its key, which is not masked: give it a "
+                    "pseudonym, or use personal.show");
     view_mask_close(key_mask);
     schema_unref(key);
 }

@@ -135,6 +135,9 @@ static bool masks_more(const struct plan *p, const struct contract *k)
 {
     const struct view_topic *old = view_topic_live(p->v, k->name);
     return !old || !contract_masks(old->contract) ||
+           personal_find_widening(&k->personal, &old->contract->personal).how != WIDENS_NOTHING ||
+           has_other_item(&k->personal.pseudonym_places,
+                          &old->contract->personal.pseudonym_places) ||
            has_other_item(&k->personal.fields, &old->contract->personal.fields) ||
            has_other_item(&k->personal.tags, &old->contract->personal.tags) ||
            (k->personal.tags.n > 0 &&

@@ -6,11 +6,25 @@
 
 struct view_mask;
 
-/* ---- plan_personal.c: marks, and the guard reveals-data ---- */
+/* ---- plan_personal.c ---- */
 
 /* A contract is new or changes. `schema` is its compiled schema, or NULL; so may `old` be. */
 void personal_check_contract(struct plan *p, int index, const struct contract *k,
                              const struct schema *schema, const struct view_topic *old);
+
+/* ---- plan_shown.c ---- */
+
+void shown_check_contract(struct plan *p, int index, const struct contract *k,
+                          const struct view_mask *mask);
+
+/* ---- plan_reveals.c: the guard reveals-data ---- */
+
+/* As personal_check_contract. `mask` is that of the new contract, or NULL if it has none. */
+void reveals_check_contract(struct plan *p, int index, const struct contract *k,
+                            struct schema *schema, const struct view_topic *old,
+                            const struct view_mask *mask);
+/* May a topic without a contract get this name? If not, the result says why. */
+bool personal_allows_creation(struct plan *p, struct slice name);
 /* A derived topic must not outlive the contract that masks it. */
 void personal_check_delete(struct plan *p, int index, const struct view_topic *t);
 void personal_check_access_off(struct plan *p);

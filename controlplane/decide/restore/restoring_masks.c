@@ -3,6 +3,7 @@
 #include "base/codec.h"
 #include "catalogue/masks/mask_summary.h"
 #include "catalogue/masks/view_personal.h"
+#include "decide/masks/decide_pseudonyms.h"
 #include "policy/personal.h"
 
 static const char *deleted_mask_name(struct plan *p, struct slice topic_id)
@@ -43,8 +44,7 @@ void deleted_mask_forget(struct plan *p, struct slice topic_id)
         facts_delete_any(&p->facts, &r);
 }
 
-/* The summary of the mask with which this name was last deleted, or SLICE_NULL. */
-static struct slice deleted_mask_of(struct plan *p, struct slice name)
+struct slice deleted_mask_of(struct plan *p, struct slice name)
 {
     const struct view_topic *t = view_topic_by_name(p->v, name);
     struct row r;
@@ -125,7 +125,7 @@ static struct slice shown_by_contract(struct arena *a, const struct saved_schema
     bool is_framed = k->value.framing != FRAMING_NONE;
     bool may_move = format == s->newest->topic.value.format && (s->has_unframed || !is_framed) &&
                     (format == SCHEMA_AVRO || format == SCHEMA_PROTOBUF);
-    struct schema_mask *was = view_mask_of_versions(&s->newest->topic, s->version, s->n);
+    struct schema_mask *was = view_mask_of_versions(&s->newest->topic, false, s->version, s->n);
     struct slice field = SLICE_NULL;
     /* Avro would read a frame as its first fields. */
     bool is_shifted = may_move && format == SCHEMA_AVRO && s->has_framed && !is_framed &&
@@ -228,7 +228,11 @@ const char *restoring_mask_new(struct restoring *x, const struct row *saved,
     if (derived.topic.p)
         return check_derived(x, derived.topic);
     struct slice summary = deleted_mask_of(x->p, c[TOPIC_NAME].b);
-    return !summary.p || mask_summary_precedes(summary, c[TOPIC_CREATED].i, c[TOPIC_UPDATED].i)
-               ? NULL
-               : compare_with_deleted(x->p, summary, c[TOPIC_NAME].b, d);
+    const char *why =
+        !summary.p || mask_summary_precedes(summary, c[TOPIC_CREATED].i, c[TOPIC_UPDATED].i)
+            ? NULL
+            : compare_with_deleted(x->p, summary, c[TOPIC_NAME].b, d);
+    if (!why && d)
+        pseudonyms_provide_secret(x->p, &d->topic);
+    return why;
 }

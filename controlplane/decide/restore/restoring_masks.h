@@ -7,6 +7,8 @@
 
 /* The summary of a deleted topic's mask is kept as long as its tombstone. */
 void deleted_mask_put(struct plan *p, const struct view_topic *t);
+/* The summary of the mask with which this name was last deleted, or SLICE_NULL. */
+struct slice deleted_mask_of(struct plan *p, struct slice name);
 void deleted_mask_forget(struct plan *p, struct slice topic_id);
 /* The key of the row that has the summary. Its name is in the plan's arena. */
 struct row deleted_mask_key(struct plan *p, const struct view_topic *t);

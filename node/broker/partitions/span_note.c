@@ -22,7 +22,7 @@ void span_begin(struct broker *b, struct produce_part *part, struct slice record
     if (!b->config.spans || part->append->origin != APPEND_CLIENT || !may_be_traced(records))
         return;
     const struct view_topic *t = part->partition->topic->view;
-    if (view_hides_correlation(view_mask_origin(b->view, t))) /* a span repeats the traceparent */
+    if (view_hides_traceparent(view_mask_origin(b->view, t))) /* a span repeats it */
         return;
     part->span = arena_alloc(part->append->arena, sizeof *part->span);
     *part->span = (struct batch_span){.batch = records,

@@ -63,9 +63,17 @@ bool records_are_same(const struct wire_batch *a, const struct wire_batch *b, in
 int records_compare(struct kafka *k, struct place *place, const struct manifest_partition *p,
                     const struct bound *now, enum likeness *out, struct err *err);
 
-/* secrets.c: the admin token, encrypted with a passphrase from a file or the terminal. */
+/* secrets.c: the admin token and the secret of pseudonyms, encrypted with a passphrase from a file
+ * or the terminal. */
 int secrets_save(struct place *p, struct manifest *m, const struct cli *c);
 int secrets_restore(struct place *p, const struct manifest *m, const struct cli *c);
+/* Warns if a contract of the saved catalogue has pseudonyms, and the backup lacks their secret. */
+void secrets_warn_unsaved(struct place *p, const struct manifest *m,
+                          const struct json_doc *catalogue);
+/* With --secrets, gives the cluster the saved secret of pseudonyms. `is_needed`: saved contracts
+ * have pseudonyms, and the backup is that of another cluster. Returns an exit code. */
+int secrets_restore_pseudonyms(struct place *p, const struct manifest *m, const struct cli *c,
+                               bool is_needed);
 
 /* verify.c: reads and validates every file. Returns an exit code. */
 int verify_run(struct place *p, const struct cli *c);

@@ -326,6 +326,8 @@ static int save_run(struct save *s, const char *where)
         return parts_fail(&err);
     if (cli_flag(s->c, "secrets"))
         exit = secrets_save(s->place, &s->m, s->c);
+    else if (s->only == NULL && s->surplus == NULL)
+        secrets_warn_unsaved(s->place, &s->m, &s->doc);
     if (exit == 0)
         exit = save_all(s, where);
     return exit != 0 || s->only != NULL || s->surplus != NULL ? exit

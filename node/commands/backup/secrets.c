@@ -1,6 +1,7 @@
-/* Saves and restores the cluster's admin token, so that a new cluster can use the same one. No
- * other file of a backup contains it. It is encrypted with XSalsa20-Poly1305, under a key that
- * Argon2id derives from a passphrase. */
+/* Saves and restores the cluster's admin token and its secret of pseudonyms, so that a new cluster
+ * can use the same ones. No other file of a backup contains them. They are encrypted with
+ * XSalsa20-Poly1305, under a key that Argon2id derives from a passphrase. The node itself encrypts
+ * and decrypts the secret of pseudonyms. */
 #include "commands/backup/parts.h"
 
 #include "base/codec.h"
@@ -21,6 +22,8 @@ struct sealed {
     uint8_t salt[crypto_pwhash_SALTBYTES], nonce[crypto_secretbox_NONCEBYTES];
     uint8_t box[TOKEN_BYTES + crypto_secretbox_MACBYTES];
     size_t box_n;
+    uint8_t pseudonyms[TOKEN_BYTES]; /* as the node has sealed it */
+    size_t pseudonyms_n;             /* 0: the cluster had none */
 };
 
 /* ---- the passphrase ---- */
@@ -119,6 +122,8 @@ static int write_sealed(struct place *p, struct manifest *m, const struct sealed
     json_member_hex(&w, "salt", s->salt, sizeof s->salt);
     json_member_hex(&w, "nonce", s->nonce, sizeof s->nonce);
     json_member_hex(&w, "box", s->box, s->box_n);
+    if (s->pseudonyms_n > 0)
+        json_member_hex(&w, "pseudonyms", s->pseudonyms, s->pseudonyms_n);
     json_end_object(&w);
     hex_add(&hex, slice_of(s->salt, 8));
     (void)snprintf(f.name, sizeof f.name, "secrets-%s.json", bytes_cstr(&hex));
@@ -132,9 +137,46 @@ static int write_sealed(struct place *p, struct manifest *m, const struct sealed
     return rc == 0 ? 0 : parts_fail(&err);
 }
 
+/* The node gets a key of its own, which does not open the admin token. `s` is NULL for an export.
+ */
+static int post_with_key(const struct cli *c, const char *path, const uint8_t *key,
+                         const struct sealed *s, struct answer *a)
+{
+    static const char purpose[] = "pseudonyms";
+    uint8_t own_key[crypto_secretbox_KEYBYTES];
+    struct bytes body = {0};
+    struct json_writer w;
+    crypto_generichash(own_key, sizeof own_key, (const uint8_t *)purpose, strlen(purpose), key,
+                       crypto_secretbox_KEYBYTES);
+    json_writer_init(&w, &body);
+    json_begin_object(&w);
+    json_member_hex(&w, "key", own_key, sizeof own_key);
+    if (s != NULL)
+        json_member_hex(&w, "sealed", s->pseudonyms, s->pseudonyms_n);
+    json_end_object(&w);
+    int rc = answer_any(c, "POST", path, &body, a);
+    sodium_memzero(own_key, sizeof own_key);
+    sodium_memzero(body.p, body.n);
+    bytes_free(&body);
+    return rc;
+}
+
+static int fetch_pseudonym_secret(const struct cli *c, const uint8_t *key, struct sealed *s)
+{
+    struct answer a = {0};
+    int rc = post_with_key(c, "/v1/personal/secret/export", key, NULL, &a);
+    if (rc == 0 && a.status != 200 && a.status != 404) /* earlier releases have no pseudonyms */
+        rc = answer_tell(&a);
+    else if (rc == 0 && !hex_get(slice_str(answer_text(a.json, "sealed")), s->pseudonyms,
+                                 sizeof s->pseudonyms, &s->pseudonyms_n))
+        rc = cli_fail(CLI_UNREACHABLE, "the server did not return the secret of pseudonyms");
+    answer_free(&a);
+    return rc;
+}
+
 int secrets_save(struct place *p, struct manifest *m, const struct cli *c)
 {
-    struct sealed s;
+    struct sealed s = {0};
     uint8_t key[crypto_secretbox_KEYBYTES];
     char text[PASSPHRASE_BYTES];
     const char *token = c->target->token;
@@ -149,6 +191,8 @@ int secrets_save(struct place *p, struct manifest *m, const struct cli *c)
     s.box_n = strlen(token) + crypto_secretbox_MACBYTES;
     if (rc == 0)
         rc = derive(text, s.salt, key);
+    if (rc == 0)
+        rc = fetch_pseudonym_secret(c, key, &s);
     if (rc == 0) {
         (void)crypto_secretbox_easy(s.box, (const uint8_t *)token, strlen(token), s.nonce, key);
         rc = write_sealed(p, m, &s);
@@ -165,24 +209,26 @@ static bool get_hex(const struct json_doc *doc, const char *name, uint8_t *out, 
     return json_type(doc, i) == JSON_STRING && hex_get(json_raw(doc, i), out, cap, n);
 }
 
-static int read_sealed(struct place *p, const struct manifest *m, struct sealed *s)
+static int read_sealed(struct place *p, const struct manifest *m, struct sealed *s, struct err *err)
 {
     struct bytes text = {0};
     struct json_doc doc = {0};
-    struct err err;
     size_t salt_n = 0, nonce_n = 0;
-    int rc = manifest_get(p, &m->secrets, &text, &err);
+    *s = (struct sealed){0};
+    int rc = manifest_get(p, &m->secrets, &text, err);
     if (rc == 0)
-        rc = json_parse(&doc, bytes_slice(&text), NULL, &err);
+        rc = json_parse(&doc, bytes_slice(&text), NULL, err);
     if (rc == 0 &&
         (!get_hex(&doc, "salt", s->salt, sizeof s->salt, &salt_n) ||
          !get_hex(&doc, "nonce", s->nonce, sizeof s->nonce, &nonce_n) ||
          !get_hex(&doc, "box", s->box, sizeof s->box, &s->box_n) || salt_n != sizeof s->salt ||
-         nonce_n != sizeof s->nonce || s->box_n <= crypto_secretbox_MACBYTES))
-        rc = err_set(&err, ERR_CORRUPT, "%s is damaged", m->secrets.name);
+         nonce_n != sizeof s->nonce || s->box_n <= crypto_secretbox_MACBYTES ||
+         (json_get(&doc, 0, "pseudonyms") != JSON_NONE &&
+          !get_hex(&doc, "pseudonyms", s->pseudonyms, sizeof s->pseudonyms, &s->pseudonyms_n))))
+        rc = err_set(err, ERR_CORRUPT, "%s is damaged", m->secrets.name);
     json_free(&doc);
     bytes_free(&text);
-    return rc == 0 ? 0 : parts_fail(&err);
+    return rc;
 }
 
 static int write_token(const char *path, const char *token)
@@ -203,31 +249,112 @@ static bool unseal(const struct sealed *s, const uint8_t *key, char *token)
     return crypto_secretbox_open_easy((uint8_t *)token, s->box, s->box_n, s->nonce, key) == 0;
 }
 
-int secrets_restore(struct place *p, const struct manifest *m, const struct cli *c)
-{
-    struct sealed s;
+struct opened {
+    struct sealed sealed;
     uint8_t key[crypto_secretbox_KEYBYTES];
-    char text[PASSPHRASE_BYTES], undecoded[PASSPHRASE_BYTES] = "", token[TOKEN_BYTES + 1] = "";
+    char token[TOKEN_BYTES + 1];
+};
+
+/* The caller wipes *out. Returns an exit code. */
+static int open_secrets(struct place *p, const struct manifest *m, const struct cli *c,
+                        struct opened *out)
+{
+    const struct sealed *s = &out->sealed;
+    char text[PASSPHRASE_BYTES], undecoded[PASSPHRASE_BYTES] = "";
+    struct err err;
     if (m->secrets.name[0] == '\0')
         return cli_fail(CLI_REFUSED,
                         "this backup has no secrets: they are saved only with --secrets");
-    int rc = read_sealed(p, m, &s);
+    int rc = read_sealed(p, m, &out->sealed, &err) == 0 ? passphrase(c, false, text, undecoded)
+                                                        : parts_fail(&err);
     if (rc == 0)
-        rc = passphrase(c, false, text, undecoded);
-    if (rc == 0)
-        rc = derive(text, s.salt, key);
-    bool opened = rc == 0 && unseal(&s, key, token);
+        rc = derive(text, s->salt, out->key);
+    bool opened = rc == 0 && unseal(s, out->key, out->token);
     if (rc == 0 && !opened && undecoded[0] != '\0' && strcmp(undecoded, text) != 0) {
-        rc = derive(undecoded, s.salt, key);
-        opened = rc == 0 && unseal(&s, key, token);
+        rc = derive(undecoded, s->salt, out->key);
+        opened = rc == 0 && unseal(s, out->key, out->token);
     }
     if (rc == 0 && !opened)
         rc = cli_fail(CLI_REFUSED, "the passphrase is wrong for this backup");
-    if (rc == 0)
-        rc = write_token(cli_value(c, "token-out"), token);
-    sodium_memzero(key, sizeof key);
     sodium_memzero(text, sizeof text);
     sodium_memzero(undecoded, sizeof undecoded);
-    sodium_memzero(token, sizeof token);
+    return rc;
+}
+
+int secrets_restore(struct place *p, const struct manifest *m, const struct cli *c)
+{
+    struct opened o = {0};
+    int rc = open_secrets(p, m, c, &o);
+    if (rc == 0)
+        rc = write_token(cli_value(c, "token-out"), o.token);
+    sodium_memzero(&o, sizeof o);
+    return rc;
+}
+
+/* ---- the secret of pseudonyms ---- */
+
+static bool has_pseudonym_secret(struct place *p, const struct manifest *m)
+{
+    struct sealed s;
+    struct err ignored;
+    return m->secrets.name[0] != '\0' && read_sealed(p, m, &s, &ignored) == 0 && s.pseudonyms_n > 0;
+}
+
+void secrets_warn_unsaved(struct place *p, const struct manifest *m,
+                          const struct json_doc *catalogue)
+{
+    bool is_needed = false;
+    for (uint32_t i = 0; i + 1 < catalogue->n && !is_needed; i++)
+        is_needed = catalogue->node[i].is_name &&
+                    json_string_is(catalogue, i, SLICE_LIT("personal")) &&
+                    json_get(catalogue, i + 1, "pseudonyms") != JSON_NONE;
+    if (is_needed && !has_pseudonym_secret(p, m))
+        (void)fprintf(stderr, "Warning: this backup lacks the secret of pseudonyms, so all of them "
+                              "would change after a restore. Run it once with --secrets.\n");
+}
+
+static int import_pseudonym_secret(const struct cli *c, const struct opened *o)
+{
+    struct answer a = {0};
+    int rc = post_with_key(c,
+                           cli_flag(c, "replace-secret")
+                               ? "/v1/personal/secret/import?accept=changes-pseudonyms"
+                               : "/v1/personal/secret/import",
+                           o->key, &o->sealed, &a);
+    if (rc == 0 && a.status / 100 != 2 && strstr(bytes_cstr(&a.body), "changes-pseudonyms") != NULL)
+        rc = cli_fail(CLI_REFUSED, "the cluster has another secret of pseudonyms, so all of its "
+                                   "pseudonyms would change: add --replace-secret if that is "
+                                   "intended, or leave out --secrets");
+    else if (rc == 0 && a.status / 100 != 2)
+        rc = answer_tell(&a);
+    else if (rc == 0)
+        (void)printf("The cluster has the backup's secret of pseudonyms.\n");
+    answer_free(&a);
+    return rc;
+}
+
+int secrets_restore_pseudonyms(struct place *p, const struct manifest *m, const struct cli *c,
+                               bool is_needed)
+{
+    struct opened o = {0};
+    if (!cli_flag(c, "secrets")) {
+        if (is_needed)
+            (void)fprintf(
+                stderr,
+                "Warning: pseudonyms will differ from those of the saved cluster. "
+                "%s\n",
+                has_pseudonym_secret(p, m)
+                    ? "To keep them, add --secrets, or afterwards run the command with "
+                      "--beside --secrets --replace-secret."
+                    : "This backup lacks their secret, which writ backup --secrets saves.");
+        return cli_flag(c, "replace-secret") ? cli_usage(c, "--replace-secret needs --secrets") : 0;
+    }
+    int rc = open_secrets(p, m, c, &o);
+    if (rc == 0 && o.sealed.pseudonyms_n == 0 && is_needed)
+        rc = cli_fail(CLI_REFUSED, "the secrets of this backup were saved before the first "
+                                   "pseudonym, and lack its secret: leave out --secrets");
+    if (rc == 0 && o.sealed.pseudonyms_n > 0 && !cli_flag(c, "dry-run"))
+        rc = import_pseudonym_secret(c, &o);
+    sodium_memzero(&o, sizeof o);
     return rc;
 }

@@ -50,6 +50,8 @@ static int print_sample(struct cli *c, struct document *contract)
         json_member_cstr(&w, "topic", c->argument[0]);
         json_member_int(&w, "refused", report.refused);
         json_member_text(&w, "detail", bytes_slice(&report.summary));
+        if (report.shown.n)
+            json_member_text(&w, "personal", slice_of(report.shown.p, report.shown.n - 1));
         if (report.rules_n)
             put_sampled_rules(&report, &w);
         json_end_object(&w);

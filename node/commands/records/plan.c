@@ -5,6 +5,7 @@
 #include "cli/omitted.h"
 #include "commands/records/sample.h"
 #include "policy/plan_code.h"
+#include "policy/shown.h"
 
 #include <stdlib.h>
 
@@ -155,6 +156,10 @@ static int tell_sample(struct planning *p, struct document *now)
         add_impact(p, IMPACT_SAMPLE_RULE, topic, bytes_cstr(&rule->summary),
                    rule->tried ? rule->failed : -1);
     }
+    for (const char *line = bytes_cstr(&report.shown), *end; (end = strchr(line, '\n'));
+         line = end + 1)
+        add_impact(p, IMPACT_SAMPLE_PERSONAL, topic,
+                   arena_printf(&p->names, "%.*s", (int)(end - line), line), -1);
     sample_report_free(&report);
     document_free(now);
     return rc;
@@ -233,13 +238,29 @@ static bool changes_rules(const cJSON *change)
     return cJSON_GetArraySize(fields) == 0;
 }
 
+/* New records can put hidden values into shown places while the contract stays the same. */
+static void sample_unchanged(struct planning *p, const char *topic, const struct json_doc *request)
+{
+    struct document *d = document_named(request, "Topic", slice_str(topic));
+    if (!d || !personal_has_lists(&d->topic.personal) || !settle(p, d->name)) {
+        document_free(d);
+        return;
+    }
+    int rc = tell_sample(p, d);
+    p->missed = rc ? rc : p->missed;
+}
+
 static void look_at(struct planning *p, const cJSON *change, const struct json_doc *request)
 {
     const char *topic = answer_text(change, "name"), *action = answer_text(change, "action");
     bool gone = strcmp(action, "delete") == 0;
-    if (strcmp(answer_text(change, "kind"), "Topic") != 0 || strcmp(action, "unchanged") == 0 ||
-        strcmp(action, "create") == 0)
+    if (strcmp(answer_text(change, "kind"), "Topic") != 0 || strcmp(action, "create") == 0)
         return;
+    if (strcmp(action, "unchanged") == 0) {
+        if (p->sample > 0)
+            sample_unchanged(p, topic, request);
+        return;
+    }
     bool rules = !gone && changes_rules(change);
     int rc = 0;
     if (rules || gone || changes(change, "/retention/time") || changes(change, "/retention/bytes"))

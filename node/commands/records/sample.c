@@ -3,6 +3,7 @@
 #include "base/mem.h"
 #include "commands/records/accepted_schemas.h"
 #include "commands/records/last.h"
+#include "commands/records/sample_shown.h"
 #include "policy/personal.h"
 
 enum { WHO_MAX = 20, WAIT_MS = 2000, TROUBLE_MS = 20000 /* enough for an election */ };
@@ -20,6 +21,7 @@ struct sample {
     size_t headers_cap;
     struct judge_step *step; /* JUDGE_STEPS_MAX */
     struct sample_report *report;
+    struct shown_sample *shown; /* NULL: the contract does not mask */
     uint64_t judged, refused;
     struct who who[WHO_MAX]; /* on overflow, the last entry counts the rest */
     size_t who_n;
@@ -234,6 +236,8 @@ static int judge_last(struct sample *s, struct kafka *k, uint64_t most)
     progress_start(&progress, "validating records");
     while (more && (rc = reader_next(&r, WAIT_MS, &rec, &err)) == 1) {
         judge(s, rec);
+        if (s->shown)
+            shown_sample_add(s->shown, rec);
         progress_step(&progress, s->judged, 0);
     }
     progress_end(&progress);
@@ -268,6 +272,7 @@ int sample_topic(struct cli *c, struct document *now, const struct policy_list *
                                    .writer_unknown = true,
                                    .now_is_time = true};
     if (rc == 0) {
+        s.shown = shown_sample_new(&now->topic, &takens);
         rc = kafka_open(&k, cli_nodes(c));
         k.trouble_max_ms = TROUBLE_MS;
         if (rc == 0)
@@ -280,6 +285,9 @@ int sample_topic(struct cli *c, struct document *now, const struct policy_list *
     out->refused = (int64_t)s.refused;
     if (rc == 0)
         tell(&s, refuses, &out->summary);
+    if (rc == 0 && s.shown)
+        shown_sample_tell(s.shown, &out->shown);
+    shown_sample_free(s.shown);
     for (size_t i = 0; i < out->rules_n; i++)
         summarize_rule(&out->rule[i]);
     rule_set_unref(s.ctx.rules);
@@ -299,4 +307,5 @@ void sample_report_free(struct sample_report *report)
     }
     mem_free(report->rule);
     bytes_free(&report->summary);
+    bytes_free(&report->shown);
 }

@@ -22,6 +22,7 @@ struct sample_rule {
 struct sample_report {
     int64_t refused;
     struct bytes summary; /* one sentence */
+    struct bytes shown;   /* lines about visible places that contain hidden values */
     struct sample_rule *rule;
     size_t rules_n, rules_cap;
 };

@@ -3,6 +3,7 @@
 #include "commands/backup/backup.h"
 
 #include "base/mem.h"
+#include "catalogue/masks/pseudonym_secret.h"
 #include "commands/backup/kept.h"
 #include "commands/restore/restore.h"
 #include "commands/restore/restore_hold.h"
@@ -187,6 +188,11 @@ static int restore_all(struct restore *r)
         exit = restore_check(r);
     if (exit == 0)
         exit = restore_find_erasures(r);
+    if (exit == 0)
+        exit = secrets_restore_pseudonyms(
+            r->l.place, &r->m, r->c,
+            view_topic_with_pseudonyms(r->saved.view) != NULL &&
+                !slice_eq_str(r->l.k.metadata->cluster_id, r->m.cluster_id));
     if (exit == 0 && r->beside)
         exit = refill_find_held(r);
     if (exit == 0 && !r->dry_run)

@@ -181,6 +181,7 @@ static void fill_access(struct request *r)
         r->token.config_n = 2;
         break;
     case REQUEST_ADMIN_TOKEN:
+    case REQUEST_PSEUDONYM_SECRET:
         r->admin_token.secrets = SLICE_LIT("secrets");
         r->admin_token.keep_ms = 60000;
         break;

@@ -9,12 +9,13 @@
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdint.h>
+#include <stdio.h>
 
 #include <cmocka.h>
 
 #define MARKER "SECRET"
 
-enum { CASE_VERSIONS_MAX = 4, CASE_ITEMS_MAX = 8 };
+enum { CASE_VERSIONS_MAX = 4, CASE_ITEMS_MAX = 64 };
 
 struct mask_case {
     enum schema_format format;
@@ -22,12 +23,15 @@ struct mask_case {
     const char *fields, *tags; /* separated by spaces; "value" is the empty pointer */
     const char *replaced, *replacement;
     bool is_framed, accepts_unknown;
+    const char *show;       /* NULL: the mask is not closed */
+    const char *pseudonyms; /* their kind is "person" */
 
     struct arena arena;
     struct schema *schema[CASE_VERSIONS_MAX];
     size_t n;
     struct schema_mask *mask;
     struct schema_scratch *scratch;
+    struct mask_ids ids;
     struct bytes out;
 };
 
@@ -52,9 +56,25 @@ static inline size_t split_items(const char *text, struct slice out[CASE_ITEMS_M
     return n;
 }
 
+/* A number N becomes 1000 + N, and another ID "p-" and its length. */
+static inline void make_test_pseudonym(const uint8_t *secret, struct slice kind, struct slice id,
+                                       struct mask_pseudonym *out)
+{
+    int64_t number = slice_to_int(id, INT32_MAX);
+    (void)secret, (void)kind;
+    out->form = number < 0 ? MASK_ID_TEXT : MASK_ID_DIGITS;
+    out->number = number < 0 ? id.n : 1000 + (uint64_t)number;
+    out->text_n = (size_t)snprintf((char *)out->text, sizeof out->text, "%s%d",
+                                   number < 0 ? "p-" : "", (int)out->number);
+}
+
 static inline void case_open(struct mask_case *c)
 {
     struct slice pointer[CASE_ITEMS_MAX], tag[CASE_ITEMS_MAX], replaced[CASE_ITEMS_MAX];
+    struct slice shown[CASE_ITEMS_MAX], place[CASE_ITEMS_MAX], kind[CASE_ITEMS_MAX];
+    for (size_t i = 0; i < CASE_ITEMS_MAX; i++)
+        kind[i] = SLICE_LIT("person");
+    c->ids.make = make_test_pseudonym;
     struct slice json = requoted(c, c->replacement ? c->replacement : "");
     for (; c->n < CASE_VERSIONS_MAX && c->version[c->n]; c->n++) {
         struct schema_problem problem;
@@ -73,7 +93,13 @@ static inline void case_open(struct mask_case *c)
                                                .replace_pointer = replaced,
                                                .replace_json = &json,
                                                .replacements_n = split_items(c->replaced, replaced),
-                                               .is_framed = c->is_framed});
+                                               .is_framed = c->is_framed,
+                                               .is_closed = c->show != NULL,
+                                               .shown = shown,
+                                               .shown_n = split_items(c->show, shown),
+                                               .pseudonym_pointer = place,
+                                               .pseudonym_kind = kind,
+                                               .pseudonyms_n = split_items(c->pseudonyms, place)});
     c->scratch = schema_scratch_new();
 }
 
@@ -103,8 +129,9 @@ static inline enum mask_outcome case_mask(struct mask_case *c, size_t version, s
     struct slice index = SLICE_LIT("\0");
     bytes_clear(&c->out);
     enum mask_outcome outcome =
-        c->is_framed ? schema_mask_framed(c->mask, version, &index, &payload, c->scratch, &c->out)
-                     : schema_mask_bare(c->mask, 0, payload, c->scratch, &c->out);
+        c->is_framed
+            ? schema_mask_framed(c->mask, version, &index, &payload, &c->ids, c->scratch, &c->out)
+            : schema_mask_bare(c->mask, 0, payload, &c->ids, c->scratch, &c->out);
     if (outcome != MASK_DONE)
         assert_int_equal(c->out.n, 0);
     return outcome;

@@ -128,7 +128,8 @@ static void test_json_without_replacement(void **state)
     struct mask_case c = {
         .format = SCHEMA_JSON,
         {"{'type':'object','properties':{'e':{'type':'string'},'id':{'type':'string'},"
-         "'c':{'type':'object','required':['p'],'properties':{'p':{'enum':['a','b']}}}},"
+         "'c':{'type':'object','required':['p'],'properties':{'p':{'type':'string',"
+         "'pattern':'^(.)\\\\1$'}}}},"
          "'if':{'required':['id']},'else':{'not':{'maxProperties':0}}}"},
         "/e /c/p",
         .replaced = "/c/p",
@@ -136,7 +137,7 @@ static void test_json_without_replacement(void **state)
     case_open(&c);
     expect_fields(&c, "/e=absent /c/p=impossible! ");
     expect_masked(&c, 0, "{'id':'1','e':'SECRET'}", "{'id':'1'}");
-    assert_int_equal(case_mask(&c, 0, requoted(&c, "{'c':{'p':'a'}}")), MASK_NO_REPLACEMENT);
+    assert_int_equal(case_mask(&c, 0, requoted(&c, "{'c':{'p':'aa'}}")), MASK_NO_REPLACEMENT);
     assert_int_equal(case_mask(&c, 0, requoted(&c, "{'e':'SECRET'}")), MASK_NO_REPLACEMENT);
     expect_answers(&c, schema_mask_matches, "+ +/e +/c +/c/p +/*/p -/c/q -/E -/e/x -/mail");
     case_close(&c);
@@ -425,7 +426,7 @@ static void test_avro_without_frames(void **state)
     expect_masked(&c, 0, "{'email':'SECRET'}", "{'email':''}");
     struct slice both = case_encode(&c, 2, "{'id':'1','email':'SECRET'}");
     assert_int_equal(case_mask(&c, 2, both), MASK_AMBIGUOUS);
-    assert_int_equal(schema_mask_bare(c.mask, 2, both, c.scratch, &c.out), MASK_DONE);
+    assert_int_equal(schema_mask_bare(c.mask, 2, both, NULL, c.scratch, &c.out), MASK_DONE);
     assert_true(slice_eq(case_output(&c), case_encode(&c, 2, "{'id':'1','email':''}")));
     case_close(&c);
 }
@@ -531,11 +532,11 @@ static void test_protobuf_versions(void **state)
     /* The index in front of the payload selects the second message, and is kept. */
     struct slice payload = SLICE_LIT("\x02\x02\x0a\x06SECRET\x12\x01k");
     bytes_clear(&c.out);
-    assert_int_equal(schema_mask_framed(c.mask, 1, &payload, &payload, c.scratch, &c.out),
+    assert_int_equal(schema_mask_framed(c.mask, 1, &payload, &payload, NULL, c.scratch, &c.out),
                      MASK_DONE);
     assert_true(slice_eq(case_output(&c), SLICE_LIT("\x02\x02\x12\x01k")));
     payload = SLICE_LIT("\x02\x08\x0a\x06SECRET");
-    assert_int_equal(schema_mask_framed(c.mask, 1, &payload, &payload, c.scratch, &c.out),
+    assert_int_equal(schema_mask_framed(c.mask, 1, &payload, &payload, NULL, c.scratch, &c.out),
                      MASK_UNREADABLE);
     case_close(&c);
 }

@@ -292,7 +292,8 @@ static void test_tagged_messages_that_are_not_the_first(void **state)
         .format = SCHEMA_PROTOBUF, {TAGGED_SECOND("B b = 2;")}, .tags = "PII", .is_framed = true};
     struct slice index = SLICE_LIT("\2\2"), payload = SLICE_LIT("\12\6SECRET");
     case_open(&c);
-    assert_int_equal(schema_mask_framed(c.mask, 0, &index, &payload, c.scratch, &c.out), MASK_DONE);
+    assert_int_equal(schema_mask_framed(c.mask, 0, &index, &payload, NULL, c.scratch, &c.out),
+                     MASK_DONE);
     assert_int_equal(c.out.n, 0);
     assert_true(schema_mask_hides(c.mask, SLICE_LIT("/e")));
     assert_false(schema_mask_hides(c.mask, SLICE_LIT("/id")));

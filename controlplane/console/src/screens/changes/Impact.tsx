@@ -29,6 +29,8 @@ function Item({ tone, text, code }: { tone: Tone; text: string; code?: string })
 interface Sampled {
   refused: number;
   detail: string | null;
+  /** A line for each visible place that contains a hidden value. */
+  personal?: string;
   /** `failed` is null for a rule that cannot be tried on stored records. */
   rules?: { rule: string; failed: number | null; detail: string }[];
 }
@@ -53,6 +55,9 @@ function Sample({ document }: { document: JsonObject }) {
         tone={data.refused ? "warning" : "good"}
         text={sentence(data.detail || "the new contract would reject none of the newest records")}
       />
+      {data.personal?.split("\n").map((line) => (
+        <Item key={line} tone="warning" text={sentence(line)} />
+      ))}
       {data.rules?.map(({ rule, failed, detail }) => (
         <Item key={rule} tone={failed === null ? "neutral" : failed ? "warning" : "good"} text={sentence(detail)} />
       ))}

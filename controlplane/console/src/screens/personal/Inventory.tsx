@@ -4,7 +4,7 @@ import { withQuery } from "../../lib/urls";
 import { Badge, Card, Empty, Facts, Text, Time, type Column } from "../../ui";
 import { Names, TopicLink } from "../shared/Names";
 import { PagedTable } from "../shared/PagedTable";
-import { readerNames, retentionText, type PersonalTopic } from "./marks";
+import { pseudonymTexts, readerNames, retentionText, shownText, type PersonalTopic } from "./marks";
 
 function Mode({ topic }: { topic: PersonalTopic }) {
   if (topic.mode === "label") return <Badge>labelled</Badge>;
@@ -32,6 +32,8 @@ function Details({ topic }: { topic: PersonalTopic }) {
   return (
     <Facts
       rows={[
+        ["Shown", topic.show && <Text mono>{shownText(topic.show)}</Text>],
+        ["Pseudonyms", lines(pseudonymTexts(topic.pseudonyms))],
         [
           "Fields",
           lines(
@@ -78,7 +80,9 @@ const MARKED: Column<PersonalTopic>[] = [
     id: "fields",
     label: "Fields",
     optional: true,
-    cell: ({ fields = [] }) => <Text mono>{fields.map(({ field }) => field).join(", ") || null}</Text>,
+    cell: ({ show, fields = [] }) => (
+      <Text mono>{show ? `shows ${shownText(show) ?? ""}` : fields.map(({ field }) => field).join(", ") || null}</Text>
+    ),
   },
   RETENTION,
   { id: "readers", label: "Seen by", cell: (topic) => <Names names={seenBy(topic)} /> },
@@ -100,12 +104,13 @@ export function Inventory() {
           detail={(topic) => <Details topic={topic} />}
           empty={
             <Empty icon="user" title="No contract marks personal data">
-              Add <code>personal</code> to a contract, with a mode and the fields.
+              List what everyone may see in a contract, as in <code>{"personal: { mode: mask, show: [/plan] }"}</code>.
+              Everything else is then hidden from readers without clearance.
             </Empty>
           }
         />
       </Card>
-      <Card flush title="Topics that do not say" subtitle="A Policy can demand an answer with personal.modes.">
+      <Card flush title="Topics that do not say" subtitle="A Policy can demand an answer with personal.closed.">
         <PagedTable
           label="Topics that do not say"
           path={withQuery("/v1/personal", { mode: "unstated" })}

@@ -26,6 +26,9 @@ export interface PersonalTopic extends Retention {
   team: string | null;
   mode: "mask" | "label" | "none" | "unstated";
   access?: "on" | "off";
+  /** Everything else is hidden. Null: everything is visible except `fields`. */
+  show?: string[] | null;
+  pseudonyms?: Record<string, string>;
   fields?: { field: string; tagged: boolean; replacement: string | null }[];
   subject?: string | null;
   derived?: (Retention & { topic: string | null; kind: string })[];
@@ -38,6 +41,16 @@ export function retentionText({ retention_ms, compacted, tiered, kept_until }: R
   const time =
     retention_ms === null ? (compacted ? "until replaced" : "forever") : duration(Number(retention_ms) / 1000);
   return [time, tiered && "also in the object store", kept_until && "deleted but kept"].filter(Boolean).join(", ");
+}
+
+/** What readers without clearance see of a topic that lists it; null for other topics. */
+export function shownText(show: readonly string[] | null | undefined): string | null {
+  if (!show) return null;
+  return show.length > 0 ? `only ${show.join(", ")}` : "nothing";
+}
+
+export function pseudonymTexts(pseudonyms: Record<string, string> = {}): string[] {
+  return Object.entries(pseudonyms).map(([place, kind]) => `${place} (${kind})`);
 }
 
 export function readerNames({ readers = [] }: PersonalTopic, effect: Reader["effect"]): string[] {

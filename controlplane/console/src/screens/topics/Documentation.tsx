@@ -7,7 +7,7 @@ import { plural, sizeSetting } from "../../lib/format";
 import { webUrl } from "../../lib/text";
 import { urls } from "../../lib/urls";
 import { Badge, Card, Code, Command, Empty, Facts, LinkButton, SchemaTable, Segmented, Text, Time } from "../../ui";
-import { useMarkedFields } from "../personal/marks";
+import { pseudonymTexts, shownText, useMarkedFields } from "../personal/marks";
 import { Rules } from "./Rules";
 
 /** Text whose http and https addresses are links. */
@@ -141,6 +141,8 @@ function Terms({ topic, contract }: { topic: Topic; contract: Contract }) {
           ["Retries after", list(contract.retry)],
           ["Indexed by", list(contract.index)],
           ["Personal data", personal && <Link to={urls.personal()}>{PERSONAL_MODES[personal.mode]}</Link>],
+          ["Shown", shownText(personal?.show)],
+          ["Pseudonyms", list(pseudonymTexts(personal?.pseudonyms))],
           ["Marked", list([...(personal?.fields ?? []), ...(personal?.tags ?? []).map((tag) => `the tag ${tag}`)])],
         ]}
       />
