@@ -68,9 +68,11 @@ static bool decide_answered(struct catalogue *c, const struct request *r, struct
     return !version_holds(c, r, out);
 }
 
-static void decide_kind(struct plan *p)
+typedef void kind_decider(struct plan *p);
+
+static kind_decider *decider_of(enum request_kind kind)
 {
-    static void (*const decide[])(struct plan * p) = {
+    static kind_decider *const decide[] = {
         [REQUEST_DELETE] = decide_delete,
         [REQUEST_KEY_ADD] = decide_key_add,
         [REQUEST_KEY_REVOKE] = decide_key_revoke,
@@ -141,8 +143,14 @@ static void decide_kind(struct plan *p)
         [REQUEST_SITE_LEASE] = NULL, /* the member responds */
     };
     _Static_assert(sizeof decide / sizeof *decide == REQUEST_KINDS, "a new kind needs a function");
-    if (decide[p->r->kind])
-        decide[p->r->kind](p);
+    return decide[kind];
+}
+
+static void decide_kind(struct plan *p)
+{
+    kind_decider *decide = decider_of(p->r->kind);
+    if (decide)
+        decide(p);
     else
         outcome_set(p->out, ERR_UNSUPPORTED, "request.unknown",
                     "this version does not support the request");
