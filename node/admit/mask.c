@@ -8,13 +8,12 @@
 #include "base/field_path.h"
 #include "base/json.h"
 #include "base/mem.h"
-#include "catalogue/masks/pseudonym_secret.h"
-#include "catalogue/schemas/subjects.h"
 #include "events/versions.h"
 #include "policy/dead_letters.h"
 #include "policy/frameworks.h"
 #include "policy/hidden_headers.h"
 #include "policy/personal.h"
+#include "policy/pseudonym.h"
 #include "wire/batch_filter.h"
 
 #define MASKED_TEXT "masked" /* the value of a header that must stay */
@@ -57,9 +56,9 @@ static bool is_frame_header(const struct view *v, const struct wire_record_heade
     if ((!slice_eq_str(h->key, FRAME_VALUE_HEADER) && !slice_eq_str(h->key, FRAME_KEY_HEADER)) ||
         !frame_read(FRAMING_HEADER, false, h->value, SLICE_LIT(""), &f, why, sizeof why))
         return false;
-    const struct view_schema *s = f.name.id ? view_schema_by_id(v, SLICE_LIT(""), f.name.id)
-                                            : view_schema_by_guid(v, f.name.guid, 0);
-    return s && f.index.n <= (s->format == SCHEMA_PROTOBUF ? FRAME_INDEX_MAX_BYTES : 0);
+    enum schema_format format;
+    return view_mask_knows_schema(v, f.name.id, f.name.guid, &format) &&
+           f.index.n <= (format == SCHEMA_PROTOBUF ? FRAME_INDEX_MAX_BYTES : 0);
 }
 
 static bool is_retry_header(struct slice name)

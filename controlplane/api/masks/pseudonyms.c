@@ -110,7 +110,7 @@ void api_import_pseudonym_secret(struct api_ctx *x)
     if (crypto_secretbox_open_easy(secret, s.sealed + SEALED_NONCE_BYTES,
                                    sizeof s.sealed - SEALED_NONCE_BYTES, s.sealed, s.key) != 0)
         api_problem(x, 422, "value.invalid", "the key does not decrypt the secret");
-    else if (own && sodium_memcmp(own, secret, sizeof secret) == 0)
+    else if (own && crypto_verify_16(own, secret) == 0)
         x->resp->status = 204; /* also while a restore is open */
     else
         submit_secret(x, slice_of(secret, sizeof secret), SLICE_NULL);

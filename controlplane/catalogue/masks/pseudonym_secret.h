@@ -3,11 +3,9 @@
 #ifndef CATALOGUE_PSEUDONYM_SECRET_H
 #define CATALOGUE_PSEUDONYM_SECRET_H
 
-#include "catalogue/view.h"
+#include "catalogue/masks/view_mask.h"
 #include "policy/pseudonym.h"
 
-/* PSEUDONYM_SECRET_BYTES, or NULL if there is none yet. */
-const uint8_t *view_pseudonym_secret(const struct view *v);
 /* The first topic that has pseudonyms, also a deleted one that is kept; NULL: there is none. */
 const struct view_topic *view_topic_with_pseudonyms(const struct view *v);
 

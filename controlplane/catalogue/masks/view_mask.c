@@ -4,6 +4,7 @@
 #include "base/mem.h"
 #include "catalogue/masks/mask_cache.h"
 #include "catalogue/schemas/subject.h"
+#include "catalogue/schemas/subjects.h"
 #include "policy/parse.h"
 #include "policy/personal.h"
 
@@ -322,4 +323,14 @@ enum mask_outcome view_mask_apply(const struct view_mask *mask, const struct vie
         (out->n - start == 2 * n && (!n || !memcmp(out->p + start, out->p + start + n, n)));
     out->n = agrees ? start + n : start;
     return agrees ? MASK_DONE : MASK_AMBIGUOUS;
+}
+
+bool view_mask_knows_schema(const struct view *v, int32_t id, const uint8_t guid[16],
+                            enum schema_format *format)
+{
+    const struct view_schema *s =
+        id ? view_schema_by_id(v, SLICE_LIT(""), id) : view_schema_by_guid(v, guid, 0);
+    if (s)
+        *format = s->format;
+    return s != NULL;
 }

@@ -34,6 +34,12 @@ bool view_mask_hides_item(const struct view_mask *m, struct slice item);
 /* Would a filter on this field of the value select other records than it does with clearance? */
 bool view_mask_hides_from_filter(const struct view_mask *m, struct slice pointer);
 
+/* The secret for `mask_ids`: PSEUDONYM_SECRET_BYTES, or NULL if there is none yet. */
+const uint8_t *view_pseudonym_secret(const struct view *v);
+/* Does the cluster have the schema with this ID or, if that is 0, this GUID? */
+bool view_mask_knows_schema(const struct view *v, int32_t id, const uint8_t guid[16],
+                            enum schema_format *format);
+
 /* Where a record is stored in the origin. It excludes versions that were no longer accepted. */
 struct view_mask_position {
     int32_t partition; /* -1: unknown, as in a derived topic */

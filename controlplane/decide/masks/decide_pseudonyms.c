@@ -38,7 +38,7 @@ void decide_pseudonym_secret(struct plan *p)
         facts_put(&p->facts, &row, rows_rev(&p->c->rows, &row));
     } else if (secret.n != PSEUDONYM_SECRET_BYTES) {
         outcome_set(p->out, ERR_INVALID, "value.invalid", "the request contains no secret");
-    } else if (own && sodium_memcmp(own, secret.p, secret.n) == 0) {
+    } else if (own && crypto_verify_16(own, secret.p) == 0) {
         return;
     } else if (!own || !user ||
                plan_guard(p, -1, GUARD_CHANGES_PSEUDONYMS, "",

@@ -27,7 +27,14 @@ export interface Contract {
   min_insync_replicas?: number;
   retry?: string[];
   index?: string[];
-  personal?: { mode: string; show?: string[]; pseudonyms?: Record<string, string>; fields?: string[]; tags?: string[]; subject?: string };
+  personal?: {
+    mode: string;
+    show?: string[];
+    pseudonyms?: Record<string, string>;
+    fields?: string[];
+    tags?: string[];
+    subject?: string;
+  };
   tags?: Record<string, string>;
 }
 
