@@ -27,6 +27,7 @@
 #include "broker/partitions/sequence.h"
 #include "broker/partitions/standby/positions_ask.h"
 #include "broker/partitions/start.h"
+#include "broker/partitions/tier/space.h"
 #include "broker/partitions/tier/tiering.h"
 #include "broker/partitions/topics.h"
 #include "broker/partitions/waiters.h"
@@ -330,7 +331,9 @@ static void broker_route(struct broker *b, const struct event *ev)
     case EVENT_SPACE:
         b->free_bytes = (int64_t)ev->free_bytes;
         b->total_bytes = (int64_t)ev->total_bytes;
-        store_set_free_bytes(b->store, ev->free_bytes, ev->watermark_bytes);
+        store_set_free_bytes(
+            b->store, ev->free_bytes + tier_space_observe(b, ev->free_bytes, ev->watermark_bytes),
+            ev->watermark_bytes);
         store_set_sync_ns(b->store, ev->sync_ns);
         groups_room(b);
         produce_room(b);

@@ -5,6 +5,7 @@
 #include "broker/partitions/standby/standby.h"
 #include "broker/partitions/start.h"
 #include "broker/partitions/tier/read.h"
+#include "broker/partitions/tier/space.h"
 #include "broker/partitions/tier/state.h"
 #include "kafka/fetch.h"
 
@@ -152,6 +153,7 @@ int16_t fetch_progress(struct broker *b, struct fetch_part *part,
     if (in->log_start_offset <= p->high_watermark && !standby_holds_copies(b) &&
         missed == MISSED_RESYNC_NONE)
         start_wish(b, p, in->log_start_offset);
+    tier_space_request(b, p, in->drop_offset);
     start_moved(b, p);
     return 0;
 }

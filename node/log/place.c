@@ -31,3 +31,16 @@ uint64_t plog_bytes_from(const struct plog *p, const struct plog_place *place)
     }
     return n;
 }
+
+bool plog_span_at(const struct plog *p, uint32_t i, struct plog_span *out)
+{
+    if (i >= p->segments_n)
+        return false;
+    const struct log_segment *g = &p->segment[i];
+    *out = (struct plog_span){.first = g->base,
+                              .end = i + 1 < p->segments_n ? g[1].base : p->end.offset,
+                              .size_bytes = g->size,
+                              .appended_ms = g->appended_ms,
+                              .newest_ms = g->max_timestamp};
+    return true;
+}

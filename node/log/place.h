@@ -17,4 +17,15 @@ struct plog_place {
 void plog_place_find(struct store *s, struct plog *p, int64_t offset, struct plog_place *place);
 uint64_t plog_bytes_from(const struct plog *p, const struct plog_place *place);
 
+/* What one segment holds, including records below the start. */
+struct plog_span {
+    int64_t first, end;
+    uint64_t size_bytes;
+    int64_t appended_ms; /* the time of its last append on this node */
+    int64_t newest_ms;   /* the largest timestamp; -1: none */
+};
+
+/* The i-th segment from the oldest. False: there is none. */
+bool plog_span_at(const struct plog *p, uint32_t i, struct plog_span *out);
+
 #endif

@@ -80,7 +80,7 @@ struct tier_entry tier_entry_over(const struct tier_entry *entry, size_t n, uint
                                   struct slice block);
 struct tier_entry tier_entry_of_row(const struct partition_tier *row);  /* of its root */
 struct tier_entry tier_entry_cut(struct tier_entry entry, int64_t end); /* to the offsets below */
-/* An entry for offsets in a gap, which names no file. */
+/* An entry for offsets that are in a gap or lost. Its file does not exist. */
 struct tier_entry tier_placeholder(int64_t first, int64_t end, int64_t newest_ms);
 bool tier_entry_is_placeholder(const struct tier_entry *entry);
 

@@ -52,7 +52,19 @@ static void gap_add(struct draft *d, struct tier_gap gap)
         tier_gap_write(&d->gaps, gap);
 }
 
-/* Begins with the current root or an adopted one, and sets the new end. */
+/* The store may have got back files that an erasure had deleted, so it is swept again. */
+static void rebuilt_add(struct draft *d, const struct tier_rebuilt *rebuilt,
+                        struct tier_block *root)
+{
+    for (size_t i = 0; i < rebuilt->parts->n; i++)
+        entry_add(d, rebuilt->parts->part[i].entry);
+    (void)tier_block_open(rebuilt->root, root);
+    d->m.row.erased = rebuilt->erased;
+    d->m.row.swept = 0;
+    d->m.leaves_orphans = d->differs = true;
+}
+
+/* Begins with the current root, an adopted one or a rebuilt manifest, and sets the new end. */
 static enum tier_result load(struct draft *d, const struct partition_tier *row)
 {
     const struct tier_change *c = d->change;
@@ -62,24 +74,26 @@ static enum tier_result load(struct draft *d, const struct partition_tier *row)
     int64_t covered = next->start;
     root.end = next->end = c->attach_end ? c->attach_end : row->end;
     enum tier_result result =
-        root.block_bytes && !c->ignores_root ? entries_add(d, &root, &block) : TIER_FOUND;
+        root.block_bytes && !c->rebuilt ? entries_add(d, &root, &block) : TIER_FOUND;
     if (result != TIER_FOUND)
         return result;
+    if (c->rebuilt)
+        rebuilt_add(d, c->rebuilt, &block);
     if (c->adopted) /* only its objects' versions tell which erasures it reflects */
         next->erased = next->swept = 0;
     if (c->adopted && d->n > 0)
         next->start = max_i64(next->start, d->entry->first);
     tier_lineage_write(&d->lineage, tier_block_section(&block, TIER_SECTION_LINEAGE),
                        c->leader_epoch, next->version);
-    struct slice gaps = tier_block_section(&block, TIER_SECTION_GAPS);
+    struct slice gaps =
+        c->rebuilt ? c->rebuilt->gaps : tier_block_section(&block, TIER_SECTION_GAPS);
     for (struct tier_gap gap; tier_gap_take(&gaps, &gap);)
         gap_add(d, gap);
-    if (c->attach_end || c->ignores_root)
+    if (c->attach_end)
         gap_add(d, (struct tier_gap){d->n ? d->entry[d->n - 1].end : covered, next->end});
     gap_add(d, c->skip);
     if (d->n == 0 && d->gaps.n > 0) /* a manifest needs an entry */
-        entry_add(d, tier_placeholder(next->start, next->end,
-                                      c->ignores_root ? row->newest_ms : c->time_ms));
+        entry_add(d, tier_placeholder(next->start, next->end, c->time_ms));
     return TIER_FOUND;
 }
 
@@ -182,21 +196,28 @@ static struct tier_entry file_add(struct draft *d, const struct tier_entry *entr
     return over;
 }
 
+static bool is_full_run(const struct tier_entry *entry, size_t n)
+{
+    for (size_t i = 1; i < n; i++)
+        if (entry[i].level != entry->level)
+            return false;
+    return entry->level + 1 < TIER_LEVEL_ROOT;
+}
+
 /* Moves runs of entries of one level into pages. The first entry stays, because retention looks
  * at it. So do the rest of a page that prune has expanded, which are fewer than a page. */
 static void fold(struct draft *d)
 {
-    size_t page = d->change->page_entries, run = 0;
+    size_t page = d->change->page_entries, n = 1;
     for (size_t i = 1; i < d->n; i++) {
-        run = run > 0 && d->entry[i].level == d->entry[i - 1].level ? run + 1 : 1;
-        if (run < page || d->entry[i].level + 1 >= TIER_LEVEL_ROOT)
-            continue;
-        struct tier_entry *from = &d->entry[i + 1 - page];
-        *from = file_add(d, from, page, (uint8_t)(from->level + 1));
-        memmove(from + 1, from + page, (d->n - i - 1) * sizeof *from);
-        d->n -= page - 1;
-        i = run = 0; /* the new page may complete a run of pages */
+        d->entry[n++] = d->entry[i];
+        while (n > page && is_full_run(&d->entry[n - page], page)) { /* a page may complete a run */
+            struct tier_entry *from = &d->entry[n - page];
+            *from = file_add(d, from, page, (uint8_t)(from->level + 1));
+            n -= page - 1;
+        }
     }
+    d->n = n;
 }
 
 static void row_without_manifest(struct partition_tier *row)
@@ -256,7 +277,7 @@ static enum tier_result draw_up(struct draft *d, const struct partition_tier *ro
         return TIER_NONE;
     if (row->root.size_bytes)
         drop(&d->m, tier_entry_of_row(row));
-    d->m.leaves_orphans |= c->adopted != NULL || c->ignores_root || next->end < row->end;
+    d->m.leaves_orphans |= c->adopted != NULL || next->end < row->end;
     finish(d);
     return TIER_FOUND;
 }
@@ -265,7 +286,8 @@ enum tier_result tier_manifest_next(const struct tier_source *source,
                                     const struct partition_tier *row,
                                     const struct tier_change *change, struct tier_manifest *out)
 {
-    ASSERT(change->page_entries >= 2 && (change->attach_end || !change->adopted));
+    ASSERT(change->page_entries >= 2 &&
+           (change->attach_end || (!change->adopted && !change->rebuilt)));
     ASSERT(!change->attach_end || (change->attach_end >= row->start && change->objects_n == 0));
     struct draft d = {.source = source, .change = change, .m.row = *row};
     d.m.row.version++;

@@ -2,6 +2,7 @@
 #ifndef TIER_MANIFEST_H
 #define TIER_MANIFEST_H
 
+#include "tier/cover.h"
 #include "tier/find.h"
 
 struct tier_retention {
@@ -13,6 +14,14 @@ struct tier_retention {
 /* `with` has the offsets of `old`, except for those below the log start. */
 struct tier_replacement {
     struct tier_entry old, with;
+};
+
+/* A whole manifest in place of the row's, which is not read. */
+struct tier_rebuilt {
+    const struct tier_parts *parts;
+    struct slice gaps; /* as TIER_SECTION_GAPS */
+    struct slice root; /* the row's, for its lineage; empty: it is lost */
+    int64_t erased;    /* for the row: its objects reflect all steps up to this one */
 };
 
 struct tier_change {
@@ -28,10 +37,10 @@ struct tier_change {
     /* Without objects: the new end, for an outdated row or a standby's cut. It is not below the
      * row's start. What the manifest lacks below it becomes a gap. 0: unused. */
     int64_t attach_end;
-    const struct tier_entry *adopted; /* with attach_end: a root in place of the row's, or NULL */
-    bool ignores_root;                /* it is lost, and all of the row's offsets become a gap */
-    bool renews_root;                 /* a root is written even if nothing changes */
-    int64_t time_ms;                  /* from which a manifest of only a gap ages */
+    const struct tier_entry *adopted;   /* with attach_end: a root in place of the row's, or NULL */
+    const struct tier_rebuilt *rebuilt; /* likewise, or NULL */
+    bool renews_root;                   /* a root is written even if nothing changes */
+    int64_t time_ms;                    /* from which a manifest of only a gap ages */
     /* One whose old entry is no longer in the manifest is ignored. */
     const struct tier_replacement *replacement;
     size_t replacements_n;

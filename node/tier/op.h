@@ -86,8 +86,9 @@ struct tier_op {
     enum tier_status status;
     char message[TIER_MESSAGE_MAX]; /* after a failure: the cause, for an operator; no secrets */
     struct tier_cause cause;
-    bool has_more;      /* LIST */
-    bool was_read_back; /* PUT: the shell has read the whole object again, and compared it */
+    uint64_t object_bytes; /* GET with a size of 0: the size of the object */
+    bool has_more;         /* LIST */
+    bool was_read_back;    /* PUT: the shell has read the whole object again, and compared it */
 };
 
 struct tier_op *tier_op_new(enum tier_op_kind kind, const char *name);

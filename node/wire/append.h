@@ -4,6 +4,9 @@
 
 enum { WIRE_APPEND_VERSION = 9 };
 
+/* The message of NOT_ENOUGH_REPLICAS by which a restore knows that it only has to wait. */
+#define WIRE_APPEND_AWAITS_UPLOADS "the disk is nearly full; waiting for uploads to the tier store"
+
 enum wire_append_purpose {
     WIRE_PURPOSE_REDRIVE = 1,
     WIRE_PURPOSE_REDRIVE_DRY_RUN = 2,

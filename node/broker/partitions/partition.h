@@ -206,7 +206,11 @@ struct partition {
     bool is_local_only; /* of a borrowed directory without a store: the tier is ignored */
     bool awaits_tier;   /* it is in the list of those whose readers wait for a block */
     LIST_ENTRY(partition) tier_link;
-    unsigned changed; /* partition_change bits; not 0: on b->partitions.changed */
+    struct {
+        int64_t end;             /* this node needs the space of the records below it; 0: none */
+        int64_t start, moved_ms; /* the local start, and since when it has not moved towards it */
+    } drop;                      /* tier/space.c */
+    unsigned changed;            /* partition_change bits; not 0: on b->partitions.changed */
     struct partition *changed_next;
     bool waits_room; /* on the broker's list of partitions that wait for the store */
     struct partition *room_next;

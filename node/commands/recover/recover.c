@@ -278,12 +278,14 @@ static int search_tier(struct job *j, bool *is_unread)
                       "offsets, and their objects are deleted from the store.\n",
                       err.msg);
     if (j->tier.missing.n > 0)
-        (void)fprintf(stderr,
-                      "Warning: these tiered records are lost, because the store has no manifest "
-                      "for them:\n%sThe lost nodes may have deleted them. After the recovery, "
-                      "consumers wait there until you repeat the deletion, put the files back, or "
-                      "run writ scrub --tier and then writ topic skip.\n",
-                      bytes_cstr(&j->tier.missing));
+        (void)fprintf(
+            stderr,
+            "Warning: these tiered records may be lost, because the store has no manifest "
+            "for them:\n%sThe lost nodes may have deleted them. The recovered cluster serves "
+            "those whose objects it finds. At the others, "
+            "consumers wait until you repeat the deletion, put the files back, or "
+            "run writ scrub --tier and then writ topic skip.\n",
+            bytes_cstr(&j->tier.missing));
     if (j->tier.unknown.n > 0)
         (void)fprintf(stderr,
                       "Warning: the tier store has records of partitions that this catalogue does "

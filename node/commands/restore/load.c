@@ -3,6 +3,9 @@
 #include "commands/restore/load.h"
 
 #include "base/check.h"
+#include "wire/append.h"
+
+#include <stdio.h>
 
 enum { SEND_BYTES = 4 << 20, TIMEOUT_MS = 30000 };
 
@@ -22,6 +25,20 @@ static struct slice next_run(const struct load *l, struct slice records, uint64_
         ++*batches;
     }
     return slice_of(records.p, n);
+}
+
+/* A node that waits for its uploads has not failed, so that wait has no limit. */
+static bool may_repeat(struct load *l, int rc, const struct wire_append_response *response,
+                       int64_t *since_ms)
+{
+    if (response != NULL && slice_eq_str(response->error_message, WIRE_APPEND_AWAITS_UPLOADS)) {
+        if (!l->has_waited)
+            (void)fprintf(stderr, "A disk is nearly full, so the restore waits for uploads to the "
+                                  "tier store. If it stalls, see writ status.\n");
+        l->has_waited = true;
+        *since_ms = 0;
+    }
+    return kafka_again(&l->k, rc, since_ms);
 }
 
 static int send_batches(struct load *l, const struct bound *at, struct slice records,
@@ -48,7 +65,7 @@ static int send_batches(struct load *l, const struct bound *at, struct slice rec
                            "%.*s/%d: a batch of %zu bytes does not fit into the node's journal; "
                            "raise the setting journal-file",
                            SLICE_FMT(at->topic), at->partition, run.n);
-        } else if (!kafka_again(&l->k, rc, &since_ms)) {
+        } else if (!may_repeat(l, rc, response, &since_ms)) {
             return rc;
         }
     }

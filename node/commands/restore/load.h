@@ -14,6 +14,7 @@ struct load {
     struct kafka k;
     struct bytes data; /* of one file */
     size_t send_bytes; /* in one request; lowered when a node's journal is smaller. 0: default */
+    bool has_waited;   /* for uploads to the tier store */
     struct salvage *salvage; /* NULL: a damaged file is an error */
     struct erasing erasing;
     struct progress progress;

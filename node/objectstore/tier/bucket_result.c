@@ -201,6 +201,8 @@ static void check_range(const struct s3_address *a, const struct outgoing_respon
 {
     struct slice range = outgoing_field(response->fields, "Content-Range");
     int64_t first = slice_take(&range, "bytes ") ? slice_take_int(&range, INT64_MAX) : 0;
+    int64_t size_bytes = slice_take(&range, "-0/") ? slice_take_int(&range, INT64_MAX) : 0;
+    op->object_bytes = size_bytes > 0 ? (uint64_t)size_bytes : 0;
     if (op->size_bytes > 0 && (first < 0 || (uint64_t)first != op->position))
         fail(a, op, TIER_UNAVAILABLE,
              "the server, or a proxy before it, ignores the header Range, which Writ requires");

@@ -102,6 +102,7 @@ static int get(const struct directory *d, int root, struct tier_op *op, struct p
     struct stat st;
     int fd = openat(root, op->name, O_RDONLY | O_CLOEXEC);
     int error = fd < 0 || fstat(fd, &st) != 0 ? errno : S_ISREG(st.st_mode) ? 0 : ENOENT;
+    op->object_bytes = error == 0 ? (uint64_t)st.st_size : 0;
     if (error == 0 && op->is_whole && st.st_size > op->size_bytes)
         tier_op_fail_with(op, TIER_DAMAGED, ERR_LIMIT, "the file is larger than expected");
     else if (error == 0 && (op->is_whole || op->size_bytes > 0))

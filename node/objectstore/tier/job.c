@@ -38,6 +38,7 @@ void tier_job_finish(struct job *j)
     struct tier_op *op = j->original;
     op->status = j->op.status;
     op->has_more = j->op.has_more;
+    op->object_bytes = j->op.object_bytes;
     op->was_read_back = j->op.was_read_back;
     op->cause = j->op.cause;
     memcpy(op->etag, j->op.etag, sizeof op->etag);

@@ -7,10 +7,12 @@
 #include "broker/partitions/restore/restore.h"
 #include "broker/partitions/sequence.h"
 #include "broker/partitions/start.h"
+#include "broker/partitions/tier/space.h"
 #include "broker/partitions/tier/tiering.h"
 #include "broker/partitions/transactions/stable.h"
 
 #include "base/minmax.h"
+#include "wire/append.h"
 
 static bool is_copied(const struct broker *b, const struct produce_part *part)
 {
@@ -117,6 +119,11 @@ bool linked_decide(struct broker *b, struct produce_part *part)
         p->link_session = part->append->link.session;
     if (!error) /* also on a full disk, which it can relieve */
         linked_raise_start(b, p, part->append->link.start_offset);
+    if (!error && part->batch.bytes.n > 0 && part->append->origin != APPEND_STANDBY &&
+        tier_space_holds_import(b, p)) {
+        error = WIRE_E_NOT_ENOUGH_REPLICAS;
+        why = WIRE_APPEND_AWAITS_UPLOADS;
+    }
     while (!error && part->batch.bytes.n > 0) {
         if ((error = linked_check_batch(b, part, &batch, &why)))
             break;

@@ -222,7 +222,7 @@ void broker_damage_json(struct broker *b, struct bytes *out)
     const struct tier_leader *l = TAILQ_FIRST(&b->partitions.tiering->leaders);
     for (; l; l = TAILQ_NEXT(l, link))
         for (size_t i = 0; i < l->damages_n; i++)
-            if (ranges++ < BROKER_DAMAGE_LISTED)
+            if (l->damages[i].is_lost && ranges++ < BROKER_DAMAGE_LISTED)
                 put_tiered_range(b, &w, l, &l->damages[i]);
     json_end_array(&w);
     json_member_int(&w, "ranges_total", ranges);

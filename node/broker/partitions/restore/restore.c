@@ -16,9 +16,11 @@
 #include "broker/partitions/partition.h"
 #include "broker/partitions/rebuild.h"
 #include "broker/partitions/start.h"
+#include "broker/partitions/tier/space.h"
 
 #include "base/log.h"
 #include "txn/marker.h"
+#include "wire/append.h"
 
 #include <stdio.h>
 
@@ -157,6 +159,8 @@ bool restore_decide(struct broker *b, struct produce_part *part)
                        "too few replicas are in sync, or the disk is full; try again");
     } else if (store_room(b->store) < size_bytes) {
         return false;
+    } else if (tier_space_holds_import(b, p)) {
+        produce_refuse(b, part, WIRE_E_NOT_ENOUGH_REPLICAS, WIRE_APPEND_AWAITS_UPLOADS);
     } else {
         if (first != next)
             begin_at(b, p, first);

@@ -24,7 +24,8 @@ void tier_attach_look(struct broker *b, struct tier_leader *l)
     if (l->row.version == 0)
         l->is_detached = p->start_wish > 0 && !l->attach.is_done && was_recovered(p);
     else
-        l->is_detached = p->start_wish > l->row.end || l->damage.is_root;
+        l->is_detached = p->start_wish > l->row.end || l->root_loss != TIER_OK;
+    l->attach.finds_none &= l->is_detached;
     if (!l->is_detached && l->attach.listing.prefix[0])
         tier_attach_reset(b, l);
 }
@@ -35,6 +36,7 @@ void tier_attach_reset(struct broker *b, struct tier_leader *l)
     mem_free(l->attach.root);
     l->attach.root = NULL;
     l->attach.roots_n = l->attach.roots_cap = l->attach.unfit_n = 0;
+    l->attach.finds_none = false;
 }
 
 static void root_add(struct tier_attach *a, const struct tier_entry *root)
@@ -79,8 +81,11 @@ static enum tier_result check_candidates(struct broker *b, struct tier_leader *l
     struct tier_block block;
     tier_asker_init(&asker, b, l->partition);
     for (const struct tier_entry *root; (root = tier_attach_candidate(l)); l->attach.unfit_n++) {
-        enum tier_result result = tier_source_open(&asker.source, root, &block);
-        if (result != TIER_FOUND ||
+        struct tier_cached *c;
+        enum tier_result result = tier_cache_get(&asker, root, root, &c);
+        if (result != TIER_FOUND && !(c && c->damaged_n >= TIER_DAMAGE_FAILURES))
+            return result;
+        if (result == TIER_FOUND && tier_block_open(buf_bytes(c->bytes), &block) &&
             (block.entries_n > 0 && tier_lineage_includes(&block, &l->row) &&
              tier_block_entry(&block, block.entries_n - 1).end >= l->row.end))
             return result;
@@ -88,41 +93,32 @@ static enum tier_result check_candidates(struct broker *b, struct tier_leader *l
     return TIER_NONE;
 }
 
-/* Only a later commit deletes both copies of a root. Any other failure says nothing about the row,
- * and a newer root may then be an orphan whose pages are being swept. Asking for the root keeps its
- * download going, which ends the damage if it succeeds. */
-static bool root_may_return(struct broker *b, struct tier_leader *l)
+/* Only a later commit deletes both copies of a root. Damage says nothing about the row, and a newer
+ * root may then be an orphan whose pages are being swept. */
+static bool may_be_outdated(const struct tier_leader *l)
 {
-    struct tier_entry root = tier_entry_of_row(&l->row);
-    struct tier_asker asker;
-    struct tier_cached *c;
-    if (!l->damage.is_root)
-        return false;
-    tier_asker_init(&asker, b, l->partition);
-    (void)tier_cache_get(&asker, &root, &root, &c);
-    return !l->damage.is_missing && l->partition->start_wish <= l->row.end;
+    return l->root_loss != TIER_DAMAGED || l->partition->start_wish > l->row.end;
 }
 
 enum tier_result tier_attach_search(struct broker *b, struct tier_leader *l,
                                     struct tier_change *change)
 {
     const struct partition *p = l->partition;
-    if (!tier_is_usable(b) || root_may_return(b, l) || b->now_ms < l->attach.again_ms)
+    if (!tier_is_usable(b) || l->attach.finds_none || b->now_ms < l->attach.again_ms)
         return TIER_WAIT;
-    enum tier_result result = list_roots(b, l);
-    if (result == TIER_NONE)
+    enum tier_result result = may_be_outdated(l) ? list_roots(b, l) : TIER_NONE;
+    if (result == TIER_NONE && may_be_outdated(l))
         result = check_candidates(b, l);
-    if (result == TIER_WAIT) {
+    if (result != TIER_FOUND && result != TIER_FAILED)
         tier_cache_await(b, l->partition);
-        return result;
-    }
-    bool has_hole = l->row.version > 0 && p->start_wish > l->row.end && !l->damage.is_root;
-    if (result == TIER_FAILED || (result == TIER_NONE && !has_hole)) {
+    if (result == TIER_FAILED || result == TIER_NONE) {
         tier_attach_reset(b, l);
         l->attach.is_done = result == TIER_NONE;
-        l->attach.again_ms = b->now_ms + TIER_READ_ERROR_MS;
-        return result;
+        l->attach.finds_none = result == TIER_NONE && l->row.version > 0;
+        l->attach.again_ms = result == TIER_FAILED ? b->now_ms + TIER_READ_ERROR_MS : 0;
     }
+    if (result != TIER_FOUND)
+        return result;
     change->attach_end = max_i64(l->row.end, p->start_wish);
     change->adopted = tier_attach_candidate(l);
     change->last_epoch = -1;

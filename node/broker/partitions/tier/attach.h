@@ -8,7 +8,7 @@
 /* Sets l->is_detached. */
 void tier_attach_look(struct broker *b, struct tier_leader *l);
 /* For a detached partition: searches the store for its newest manifest. TIER_FOUND: the change
- * brings the row up to date. TIER_NONE: there is nothing to change. */
+ * brings the row up to date. TIER_NONE: there is none, and a row is then left to a rebuild. */
 enum tier_result tier_attach_search(struct broker *b, struct tier_leader *l,
                                     struct tier_change *change);
 /* The newest root that was listed and has not been ruled out; NULL: none. */

@@ -11,6 +11,7 @@ struct tier_build {
     /* Who waits for it; NULL: it is no longer wanted. Only for the broker's thread. */
     struct tier_upload *upload;
     struct tier_rewrite *rewrite;
+    struct tier_reindex *reindex;
 
     struct plog_range range[TIER_UPLOAD_RANGES];
     bool is_timed[TIER_UPLOAD_RANGES]; /* plog_range_is_timed */

@@ -306,13 +306,10 @@ static bool is_overdue(const struct broker *b, const struct tier_cached *c)
     return c && b->now_ms - c->call.begun_ms >= TIER_READ_ERROR_MS;
 }
 
-/* The same content may be stored again under another name, while the earlier file is gone. */
-static bool fails_at_earlier_name(const struct tier_cached *c, const struct tier_entry *object)
+/* The same content may be stored under another name, while the file that was asked for is gone. */
+static bool fails_at_other_name(const struct tier_cached *c, const struct tier_entry *object)
 {
-    return !c->bytes && c->call.failures > 0 &&
-           (c->object.leader_epoch != object->leader_epoch
-                ? c->object.leader_epoch < object->leader_epoch
-                : c->object.version < object->version);
+    return !c->bytes && c->call.failures > 0 && !tier_name_eq(&c->object, object);
 }
 
 enum tier_result tier_cache_get(const struct tier_asker *a, const struct tier_entry *entry,
@@ -321,7 +318,7 @@ enum tier_result tier_cache_get(const struct tier_asker *a, const struct tier_en
     struct broker *b = a->b;
     struct tiering *all = b->partitions.tiering;
     struct tier_cached *c = *out = block_find(all, a->partition, entry);
-    if (c && fails_at_earlier_name(c, object))
+    if (c && fails_at_other_name(c, object))
         c->is_misnamed = true; /* not freed here, because its own callback may be the caller */
     if (!c && !all->config.has_store)
         return TIER_FAILED;

@@ -16,7 +16,10 @@ static void attempt(struct broker *b, struct broker_timer *timer)
     }
     struct tier_op *op = memcpy(mem_alloc(sizeof *op), call->request, sizeof *op);
     op->id = call->id = ++all->last_id;
-    op->body = op->body ? buf_ref(op->body) : NULL;
+    op->kind = tier_call_kind(call);
+    op->body = op->kind == TIER_OP_PUT ? buf_ref(op->body) : NULL;
+    if (op->kind == TIER_OP_PUT)
+        op->position = op->size_bytes = 0;
     op->status = TIER_OK;
     op->message[0] = 0;
     idmap_put(&all->attempts, call->id, call);
@@ -30,6 +33,7 @@ void tier_call_begin(struct broker *b, struct tier_call *call, struct tier_op *r
     ASSERT(request->kind == TIER_OP_GET || !b->config.borrowed);
     call->request = request;
     call->failures = 0;
+    call->is_reading_back = false;
     call->begun_ms = b->now_ms;
     call->timer.fire = attempt;
     TAILQ_INSERT_TAIL(&b->partitions.tiering->calls, call, link);
@@ -58,7 +62,7 @@ void tier_call_cancel(struct broker *b, struct tier_call *call)
         return;
     if (call->id)
         idmap_remove(&all->attempts, call->id);
-    all->cancelled_puts_n += call->id && puts_object(call->request);
+    all->cancelled_puts_n += call->id && !call->is_reading_back && puts_object(call->request);
     note_late_put(b, call->request);
     broker_timer_stop(b, &call->timer);
     TAILQ_REMOVE(&all->calls, call, link);
@@ -86,6 +90,16 @@ static void call_failed(struct broker *b, struct tier_call *call, const struct t
         call->failed(b, call, op);
 }
 
+/* The PUT is repeated, and counts as one that has failed. */
+static void read_back_failed(struct tier_call *call, struct tier_op *op)
+{
+    char why[TIER_MESSAGE_MAX];
+    memcpy(why, op->message, sizeof why);
+    tier_op_fail(op, TIER_UNAVAILABLE, "it confirms an upload, but does not return it: %.300s",
+                 why);
+    call->is_reading_back = false;
+}
+
 void tier_call_returned(struct broker *b, struct tier_op *op)
 {
     struct tiering *all = b->partitions.tiering;
@@ -103,8 +117,13 @@ void tier_call_returned(struct broker *b, struct tier_op *op)
     c->downloaded_bytes += op->kind == TIER_OP_GET ? size_bytes : 0;
     if (call)
         call->id = 0;
+    if (call && call->is_reading_back && (op->status == TIER_MISSING || op->status == TIER_DAMAGED))
+        read_back_failed(call, op);
     if (call && op->status != TIER_OK) {
         call_failed(b, call, op);
+    } else if (call && op->kind == TIER_OP_PUT && call->request->size_bytes > 0) {
+        call->is_reading_back = true;
+        attempt(b, &call->timer);
     } else if (call) {
         tier_call_cancel(b, call);
         call->done(b, call, op);
@@ -118,16 +137,31 @@ bool tier_has_stray_uploads(const struct broker *b)
     for (const struct tier_leader *l = TAILQ_FIRST(&all->leaders); l; l = TAILQ_NEXT(l, link)) {
         const struct partition_erasures *erasures =
             view_erased(l->partition->topic->view, l->partition->index);
-        if (erasures && erasures->sequence > l->erase.seen && l->uploads_n > 0)
+        if (erasures && erasures->sequence > l->erase.seen && (l->uploads_n > 0 || l->reindex))
             return true;
     }
     return all->cancelled_puts_n > 0 || b->now_ms < all->late_puts_until_ms;
 }
 
-struct tier_op *tier_put_request(const char *name, struct buf *body)
+bool tier_store_keeps_failing(const struct broker *b)
 {
-    struct tier_op *op = tier_op_new(TIER_OP_PUT, name);
+    const struct tier_call *call = TAILQ_FIRST(&b->partitions.tiering->calls);
+    for (; call && b->now_ms - call->begun_ms >= TIER_READ_ERROR_MS; call = TAILQ_NEXT(call, link))
+        if (call->failures > 0 && call->request->status != TIER_MISSING &&
+            call->request->status != TIER_DAMAGED)
+            return true;
+    return false;
+}
+
+struct tier_op *tier_put_file(const char *prefix, const struct tier_entry *entry, bool is_copy,
+                              struct buf *body)
+{
+    struct tier_op *op = tier_op_new(TIER_OP_PUT, "");
+    tier_name(prefix, entry, is_copy, op->name);
     op->body = buf_ref(body);
+    op->position = entry->position;
+    op->size_bytes = entry->block_bytes;
+    memcpy(op->digest, entry->digest, sizeof op->digest);
     return op;
 }
 
@@ -140,6 +174,8 @@ static void page_arrived(struct broker *b, struct tier_call *call, struct tier_o
     l->has_more = op->has_more && op->body && op->body->n > 0;
     op->body = NULL;
     b->partitions.tiering->is_due = true;
+    if (l->leader)
+        tier_wake(b, l->leader);
 }
 
 void tier_listing_begin(struct broker *b, struct tier_listing *l, const char *prefix)

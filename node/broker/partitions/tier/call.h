@@ -15,11 +15,23 @@ static inline bool tier_call_is_pending(const struct tier_call *call)
     return call->request != NULL;
 }
 
+/* Of its current attempt. */
+static inline enum tier_op_kind tier_call_kind(const struct tier_call *call)
+{
+    return call->is_reading_back ? TIER_OP_GET : call->request->kind;
+}
+
 /* May an upload that this node has given up, or has not checked for erased records, still arrive in
  * the store? */
 bool tier_has_stray_uploads(const struct broker *b);
 
-struct tier_op *tier_put_request(const char *name, struct buf *body); /* takes a new reference */
+/* Has an operation kept failing for some time, for another reason than a lost file? */
+bool tier_store_keeps_failing(const struct broker *b);
+
+/* A PUT whose request has a range and its digest succeeds only when that range has been read back.
+ * This makes one for the file of an entry, with the entry's block. It takes a new reference. */
+struct tier_op *tier_put_file(const char *prefix, const struct tier_entry *entry, bool is_copy,
+                              struct buf *body);
 
 void tier_listing_begin(struct broker *b, struct tier_listing *l, const char *prefix);
 /* The current name without the prefix, valid until tier_listing_pass. TIER_NONE: there are no more.

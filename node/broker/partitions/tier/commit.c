@@ -3,8 +3,11 @@
 #include "broker/partitions/tier/attach.h"
 #include "broker/partitions/tier/cache.h"
 #include "broker/partitions/tier/damage.h"
+#include "broker/partitions/tier/erase.h"
 #include "broker/partitions/tier/marker.h"
 #include "broker/partitions/tier/propose.h"
+#include "broker/partitions/tier/read_back.h"
+#include "broker/partitions/tier/reindex.h"
 #include "broker/partitions/tier/sweep.h"
 #include "broker/partitions/tier/upload.h"
 
@@ -56,8 +59,15 @@ static void committed(struct broker *b, struct tier_leader *l)
     if (proposal->attaches)
         log_event(LOG_WARN, "tier", "an outdated manifest was brought up to date",
                   LOG_S("topic", p->topic->name), LOG_I("partition", p->index),
-                  LOG_I("from", l->row.end), LOG_I("to", m->row.end),
-                  LOG_T("by", tier_attach_candidate(l) ? "a newer manifest" : "a gap"));
+                  LOG_I("from", l->row.end), LOG_I("to", m->row.end));
+    if (proposal->attaches || proposal->is_rebuilt)
+        tier_read_back_reset(b, l);
+    else
+        tier_read_back_uploaded(l, l->row.end, m->row.end);
+    if (proposal->is_rebuilt) {
+        tier_erase_reset(b, l);
+        tier_reindex_committed(b, l);
+    }
     if (proposal->replacements_n > 0)
         replacements_committed(b, l, proposal->replacements_n);
     if (proposal->skip.end > 0) {
@@ -79,7 +89,12 @@ void tier_commit_observe(struct broker *b, struct tier_leader *l)
         partition_note(b, l->partition, CHANGED_START);
     partition_note(b, l->partition, CHANGED_TIER);
     l->renews_root &= row.root.size_bytes > 0 && row.root.version == l->row.root.version;
+    if (row.root.version != l->row.root.version || row.end != l->row.end) {
+        tier_reindex_cancel(b, l);
+        l->root_loss = TIER_OK;
+    }
     l->row = row;
+    l->needs_reindex &= row.root.size_bytes > 0;
     l->is_swept = false;
     if (l->skip.end <= row.start)
         l->skip = (struct tier_gap){0};

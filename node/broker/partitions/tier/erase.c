@@ -1,7 +1,7 @@
 #include "broker/partitions/tier/erase.h"
 #include "broker/partitions/standby/standby.h"
 #include "broker/partitions/tier/cache.h"
-#include "broker/partitions/tier/reupload.h"
+#include "broker/partitions/tier/reindex.h"
 #include "broker/partitions/tier/rewrite.h"
 #include "broker/partitions/tier/upload.h"
 
@@ -110,12 +110,14 @@ void tier_erase_look(struct broker *b, struct tier_leader *l)
     if (erasures && erasures->sequence > x->seen) {
         x->seen = erasures->sequence;
         tier_uploads_cancel_erased(b, l, erasures);
-        tier_reupload_cancel(b, l);
+        tier_reindex_cancel_upload(b, l);
     }
     if (!erasures || l->row.version == 0 || l->is_detached || l->is_cutting) {
         tier_erase_reset(b, l);
         return;
     }
+    if (l->reindex || l->needs_reindex)
+        return;
     if (l->row.erased < erasures->sequence && tier_is_usable(b) &&
         !standby_lacks_erasure_start(b, l->partition, erasures))
         pass_look(b, l, erasures);

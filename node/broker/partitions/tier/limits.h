@@ -45,6 +45,18 @@ enum {
     TIER_RECHECK_MS = 5000,  /* between two looks at them */
     TIER_VERIFY_DOWNLOADS = 8,
 
+    TIER_REINDEXES_MAX = 16,             /* partitions whose manifests are being rebuilt */
+    TIER_REINDEX_READS = 4,              /* footers that each of them downloads at a time */
+    TIER_REINDEX_UPLOADS_MAX = 4,        /* objects in memory for all of them */
+    TIER_REINDEX_NAMES_MAX = 1 << 22,    /* files of one partition */
+    TIER_REINDEX_PAUSE_MOST_MS = 300000, /* between two searches for lost records */
+
+    TIER_READ_BACKS_MAX = 32, /* partitions that read their objects back at a time */
+    /* Local copies go early below the watermark plus as much again, but at least this much. */
+    TIER_RESERVE_LEAST_BYTES = 16 << 20,
+    TIER_DROP_MS = 2500,       /* until the space of dropped copies is free */
+    TIER_DROP_STUCK_MS = 5000, /* until other copies go in place of those that stay */
+
     TIER_REWRITES_MAX = 2,      /* objects in memory for erasures */
     TIER_REWRITE_AHEAD = 8,     /* pieces of one of them that are downloaded at a time */
     TIER_REPLACEMENTS_DUE = 16, /* of a partition, which are then committed */
@@ -53,6 +65,7 @@ enum {
     TIER_DELETES_MAX = 8,        /* in flight */
     TIER_GARBAGE_MAX = 4096,     /* names that wait for their deletion */
     TIER_DELETE_TURN_MS = 20000, /* until one that keeps failing lets the others go first */
+    TIER_ORPHANS_MAX = 1024,     /* that a sweep keeps until it has seen all needed files */
     TIER_SWEEP_STEP = 200,       /* names that are examined in one step */
 };
 

@@ -15,15 +15,19 @@ void tier_marker_name(const struct broker *b, uint64_t id, char out[TIER_NAME_MA
     tier_store_marker_name(b->view->cluster_id, id, out);
 }
 
+static void expect_marker_text(struct tier_op *op)
+{
+    op->size_bytes = sizeof MARKER_TEXT - 1;
+    SHA256((const uint8_t *)MARKER_TEXT, op->size_bytes, op->digest);
+}
+
 struct tier_op *tier_marker_request(enum tier_op_kind kind, const char *name)
 {
     struct tier_op *op = tier_op_new(kind, name);
     if (kind == TIER_OP_PUT)
         op->body = buf_from(MARKER_TEXT, sizeof MARKER_TEXT - 1);
-    if (kind == TIER_OP_GET) {
-        op->size_bytes = sizeof MARKER_TEXT - 1;
-        SHA256((const uint8_t *)MARKER_TEXT, op->size_bytes, op->digest);
-    }
+    if (kind == TIER_OP_GET)
+        expect_marker_text(op);
     return op;
 }
 
@@ -63,10 +67,9 @@ static void marker_done(struct broker *b, struct tier_call *call, struct tier_op
 {
     struct tiering *all = b->partitions.tiering;
     struct tier_marker *m = &all->marker;
-    (void)call;
     all->is_due = true;
-    if (op->kind != TIER_OP_GET) {
-        m->is_written = op->kind == TIER_OP_PUT;
+    if (op->kind == TIER_OP_DELETE || call->is_reading_back) {
+        m->is_written = op->kind != TIER_OP_DELETE;
         all->has_ready |= m->is_written;
         return;
     }
@@ -119,6 +122,8 @@ void tier_marker_step(struct broker *b)
     } else if (!id && m->is_probed && !m->is_written) {
         m->id = broker_random(b) >> 1 | 1;
         tier_marker_name(b, m->id, name);
-        tier_call_begin(b, &m->check, tier_marker_request(TIER_OP_PUT, name));
+        struct tier_op *op = tier_marker_request(TIER_OP_PUT, name);
+        expect_marker_text(op); /* so it is read back */
+        tier_call_begin(b, &m->check, op);
     }
 }

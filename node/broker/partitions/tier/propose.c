@@ -4,6 +4,7 @@
 #include "broker/partitions/tier/attach.h"
 #include "broker/partitions/tier/cache.h"
 #include "broker/partitions/tier/call.h"
+#include "broker/partitions/tier/reindex.h"
 #include "broker/partitions/tier/sweep.h"
 #include "broker/partitions/tier/upload.h"
 
@@ -66,10 +67,9 @@ static void file_store(struct broker *b, struct tier_leader *l)
 {
     struct tier_proposal *proposal = &l->proposal;
     const struct tier_file *file = &proposal->manifest.file[proposal->written / 2];
-    char name[TIER_NAME_MAX];
-    tier_name(l->prefix, &file->entry, proposal->written % 2, name);
     proposal->put.done = file_stored;
-    tier_call_begin(b, &proposal->put, tier_put_request(name, file->body));
+    tier_call_begin(b, &proposal->put,
+                    tier_put_file(l->prefix, &file->entry, proposal->written % 2, file->body));
 }
 
 static void file_stored(struct broker *b, struct tier_call *call, struct tier_op *op)
@@ -113,7 +113,8 @@ static enum tier_result propose_manifest(struct broker *b, struct tier_leader *l
         return result;
     proposal->skip = change->skip;
     proposal->replacements_n = change->replacements_n;
-    proposal->attaches = change->attach_end > 0 && !l->is_cutting;
+    proposal->attaches = change->adopted != NULL;
+    proposal->is_rebuilt = change->rebuilt != NULL;
     if (proposal->manifest.files_n == 0) {
         make_ready(b, l);
         return TIER_FOUND;
@@ -157,17 +158,17 @@ static void propose_cut(struct broker *b, struct tier_leader *l)
     if (l->cut_end <= l->row.start) {
         tier_manifest_raise_start(&empty, l->cut_end, -1, &l->proposal.manifest);
         make_ready(b, l);
-    } else if (tier_is_usable(b)) {
+    } else if (tier_is_usable(b) && !l->reindex) {
         (void)propose_manifest(b, l, &l->row, &change);
     }
 }
 
-/* The log start stays, so that local records remain readable, and a backup keeps its copy. */
-static enum tier_result propose_without_root(struct broker *b, struct tier_leader *l)
+static enum tier_result propose_rebuilt(struct broker *b, struct tier_leader *l)
 {
-    struct tier_change change = {.retention = {.expired_ms = INT64_MIN, .keep_bytes = -1},
-                                 .skip = l->skip,
-                                 .ignores_root = true};
+    struct tier_rebuilt rebuilt;
+    struct tier_change change;
+    if (!tier_is_usable(b) || !tier_reindex_change(l, &rebuilt, &change))
+        return TIER_WAIT;
     return propose_manifest(b, l, &l->row, &change);
 }
 
@@ -236,8 +237,9 @@ static bool wants_manifest(const struct broker *b, struct tier_leader *l)
     bool is_due = has_objects || tier_retention_is_due(&l->row, &l->retention);
     l->is_routine = is_due && (l->is_routine || b->partitions.tiering->is_routine);
     return l->is_routine || l->skip.end > 0 || l->renews_root ||
-           (has_objects && (l->wanted_end > tier_upload_base(l) || l->row.version == 1 ||
-                            l->erase.awaits_uploads || l->uploads_n >= TIER_STAGED_MAX / 2));
+           (has_objects &&
+            (max_i64(l->wanted_end, l->expired_end) > tier_upload_base(l) || l->row.version == 1 ||
+             l->erase.awaits_uploads || l->uploads_n >= TIER_STAGED_MAX / 2));
 }
 
 /* Tiering is off and has left nothing, and the replicas keep the log start by themselves again. */
@@ -268,6 +270,8 @@ void tier_propose(struct broker *b, struct tier_leader *l)
     bool deletes = start > partition_start(l->partition) &&
                    (!l->is_detached || start >= l->partition->start_wish);
     if (l->is_cutting) {
+        if (l->reindex && l->proposal.state == PROPOSAL_NONE)
+            (void)propose_rebuilt(b, l);
         propose_cut(b, l);
         return;
     }
@@ -278,10 +282,12 @@ void tier_propose(struct broker *b, struct tier_leader *l)
     enum tier_result result = TIER_NONE;
     if (deletes && (start >= base || l->is_detached))
         result = TIER_NONE;
-    else if (l->damage.is_root && l->skip.end >= base)
-        result = propose_without_root(b, l);
+    else if (l->reindex)
+        result = propose_rebuilt(b, l);
     else if (l->is_detached)
         result = propose_attach(b, l);
+    else if (l->needs_reindex && l->row.version > 0)
+        result = TIER_WAIT;
     else if (propose_erasure(b, l) == TIER_FOUND)
         return;
     else if (wants_manifest(b, l))

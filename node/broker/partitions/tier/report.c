@@ -1,5 +1,6 @@
 #include "broker/partitions/tier/report.h"
 #include "alarm/table.h"
+#include "broker/partitions/tier/call.h"
 #include "broker/partitions/tier/marker.h"
 
 #include <inttypes.h>
@@ -88,7 +89,7 @@ void tier_store_alarm(const struct broker *b, struct alarms *out)
         ALARM_RAISE(TIER_SHARED, out, all->census.twin);
     } else if (call && b->now_ms - call->begun_ms >= TIER_ALARM_MS) {
         ALARM_RAISE(TIER_FAILS, out, cause_of(call->request->status),
-                    tier_op_kind_name(call->request->kind), call->request->message);
+                    tier_op_kind_name(tier_call_kind(call)), call->request->message);
     } else if (sum.lag_ms / 1000 >= ALARM_TIER_BEHIND_S) {
         ALARM_RAISE(TIER_BEHIND, out,
                     SLICE_FMT(view_topic_name(sum.latest->partition->topic->view)));
@@ -143,7 +144,7 @@ static void add_failing(const struct broker *b, struct metric_set *out)
     const struct tier_call *call = failing_call(b);
     if (call)
         METRIC_ADD(out, (double)(b->now_ms - call->begun_ms) / 1e3,
-                   slice_str(tier_op_kind_name(call->request->kind)),
+                   slice_str(tier_op_kind_name(tier_call_kind(call))),
                    slice_str(tier_status_name(call->request->status)));
 }
 

@@ -2,11 +2,12 @@
 #include "broker/partitions/once/once_memory.h"
 #include "broker/partitions/start.h"
 #include "broker/partitions/tier/damage.h"
-#include "broker/partitions/tier/reupload.h"
+#include "broker/partitions/tier/read_back.h"
 #include "broker/partitions/tier/upload.h"
 #include "broker/partitions/transactions/stable.h"
 
 #include "base/minmax.h"
+#include "policy/contract.h"
 
 void tier_retain(struct broker *b, struct tier_leader *l)
 {
@@ -35,6 +36,28 @@ void tier_retain(struct broker *b, struct tier_leader *l)
         l->start_wish = max_i64(l->start_wish, offset);
 }
 
+/* The end of the first segments whose last append was before that time. */
+static int64_t appended_before(const struct partition *p, int64_t time_ms)
+{
+    struct plog_span span;
+    int64_t end = 0;
+    for (uint32_t i = 0; plog_span_at(p->log, i, &span); i++) {
+        if (span.size_bytes > 0 && (span.appended_ms <= 0 || span.appended_ms >= time_ms))
+            break;
+        end = span.end;
+    }
+    return end;
+}
+
+/* A window is found by timestamps, and one in the future would hold it open. Its records cannot
+ * have been appended long before it began. The margin is for the clocks of other nodes. */
+static int64_t window_first(const struct broker *b, const struct partition *p,
+                            int64_t by_timestamps, int64_t window_ms)
+{
+    int64_t margin_ms = 2 * (int64_t)CONTRACT_ONCE_SLACK_MS;
+    return max_i64(by_timestamps, appended_before(p, b->early_ms - window_ms - margin_ms));
+}
+
 /* Any topic may have idempotency keys, and a leader loads them only when a request brings one. It
  * therefore looks for those of earlier leaders before it removes records of their window. */
 static int64_t keys_start(struct broker *b, struct tier_leader *l, int64_t offset)
@@ -47,7 +70,9 @@ static int64_t keys_start(struct broker *b, struct tier_leader *l, int64_t offse
             return first;
         l->inherited_end = 0;
     }
-    return p->keys && txn_once_count(p->keys->ids) > 0 ? once_memory_keys_start(b, p) : INT64_MAX;
+    if (!p->keys || txn_once_count(p->keys->ids) == 0)
+        return INT64_MAX;
+    return window_first(b, p, once_memory_keys_start(b, p), p->keys->window_ms);
 }
 
 /* IDs and signatures are reloaded from the local log, so their windows stay there. */
@@ -56,21 +81,52 @@ static int64_t windows_start(struct broker *b, struct tier_leader *l, int64_t of
     struct partition *p = l->partition;
     int64_t first = keys_start(b, l, offset), signed_from;
     if (p->once)
-        first = min_i64(first, once_memory_window_start(b, p->once));
+        first = min_i64(
+            first, window_first(b, p, once_memory_window_start(b, p->once), p->once->window_ms));
     if (p->signed_until_ms <= b->early_ms)
         return first;
     if (plog_find_batch_time(b->store, p->log, b->early_ms - 2 * p->replay_window_ms, &signed_from,
                              NULL))
         return 0;
-    return signed_from >= 0 ? min_i64(first, signed_from) : first;
+    return signed_from >= 0
+               ? min_i64(first, window_first(b, p, signed_from, 2 * p->replay_window_ms))
+               : first;
 }
 
+/* The log keeps records for some minutes whatever their timestamps, because it may have their only
+ * copy. That is needless for tiered ones, unless they would then expire from the tier too. */
+static int64_t expired_end(const struct broker *b, const struct tier_leader *l, int64_t local_ms)
+{
+    const struct tier_upload *last = TAILQ_LAST(&l->uploads, tier_uploads);
+    struct plog_span span;
+    int64_t end = 0;
+    for (uint32_t i = 0; plog_span_at(l->partition->log, i, &span); i++) {
+        if (span.end <= l->partition->start_wish)
+            continue;
+        if (span.newest_ms < 0 || span.newest_ms >= b->early_ms - local_ms ||
+            span.newest_ms < l->retention.expired_ms)
+            break;
+        end = span.end;
+    }
+    return min_i64(end, last ? last->entry.end : l->row.end);
+}
+
+/* A record counts as no younger than its append, so no producer's clock keeps it on the disk. */
 void tier_retain_locally(struct broker *b, struct tier_leader *l)
 {
     struct partition *p = l->partition;
-    int64_t offset = plog_retention_look(b->store, p->log, b->now_ms);
-    offset = min_i64(offset, partition_stable_offset(p));
-    l->wanted_end = offset > p->start_wish ? min_i64(offset, windows_start(b, l, offset)) : 0;
+    const struct view_topic *t = p->topic->view;
+    int64_t local_ms = t->tiering.local_ms >= 0 ? t->tiering.local_ms : once_memory_retention_ms(t);
+    int64_t offset = plog_retention_look(b->store, p->log, b->now_ms), expired = 0;
+    offset = max_i64(offset, t->tiering.on ? l->space_end : min_i64(l->space_end, l->row.end));
+    if (t->tiering.on && local_ms >= 0) {
+        offset = max_i64(offset, appended_before(p, b->early_ms - local_ms));
+        expired = expired_end(b, l, local_ms);
+    }
+    int64_t most = min_i64(max_i64(offset, expired), partition_stable_offset(p));
+    most = most > p->start_wish ? min_i64(most, windows_start(b, l, most)) : 0;
+    l->wanted_end = offset > p->start_wish ? min_i64(offset, most) : 0;
+    l->expired_end = min_i64(expired, most);
 }
 
 /* The end of the tiered records that no replica has intact on its disk. */
@@ -88,13 +144,15 @@ static int64_t lost_end(struct broker *b, const struct tier_leader *l)
 static int64_t trim_limit(const struct tier_leader *l)
 {
     const struct tier_damage *d = tier_damage_from(l, l->partition->start_wish);
-    return !d ? l->row.end : tier_reupload_is_possible(l, d) ? d->object.first : d->first;
+    return d ? d->first : l->row.end;
 }
 
 void tier_trim(struct broker *b, struct tier_leader *l)
 {
     struct partition *p = l->partition;
-    int64_t wanted = max_i64(max_i64(l->wanted_end, l->drop_end), lost_end(b, l));
-    int64_t offset = tier_is_usable(b) && !l->damage.is_root ? min_i64(wanted, trim_limit(l)) : 0;
+    int64_t wanted =
+        max_i64(max_i64(l->wanted_end, l->expired_end), max_i64(l->drop_end, lost_end(b, l)));
+    wanted = min_i64(wanted, trim_limit(l));
+    int64_t offset = min_i64(wanted, tier_read_back(b, l, wanted));
     start_wish(b, p, min_i64(max_i64(offset, l->row.start), p->high_watermark));
 }

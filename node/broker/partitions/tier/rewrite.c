@@ -51,7 +51,6 @@ static void copy_built(struct broker *b, struct work *work)
 {
     struct tier_build *job = (struct tier_build *)work;
     struct tier_rewrite *r = job->rewrite;
-    char name[TIER_NAME_MAX];
     if (r)
         r->job = NULL;
     if (!r) {
@@ -64,8 +63,7 @@ static void copy_built(struct broker *b, struct work *work)
     } else {
         r->with = job->entry;
         r->with.newest_ms = max_i64(r->with.newest_ms, r->old.newest_ms); /* for retention */
-        tier_name(r->leader->prefix, &r->with, false, name);
-        tier_call_begin(b, &r->put, tier_put_request(name, job->body));
+        tier_call_begin(b, &r->put, tier_put_file(r->leader->prefix, &r->with, false, job->body));
     }
     tier_build_free(work);
 }
@@ -77,21 +75,6 @@ static void copy_build(struct broker *b, struct tier_rewrite *r, struct tier_bui
     job->time_ms = r->old.newest_ms; /* in case no timestamp is left */
     job->work.done = copy_built;
     broker_effect(b, EFFECT_WORK)->work = &job->work;
-}
-
-/* Returns false unless the local log has all the records. */
-static bool build_from_log(struct broker *b, struct tier_rewrite *r)
-{
-    struct partition *p = r->leader->partition;
-    if (r->first < p->start_wish || p->incomplete)
-        return false;
-    struct tier_build *job = tier_build_new(b, p, r->first, r->old.end, TIER_BLOCK_MAX_BYTES);
-    bool is_whole = job && job->end == r->old.end;
-    if (is_whole)
-        copy_build(b, r, job);
-    else if (job)
-        tier_build_free(&job->work);
-    return is_whole;
 }
 
 static void add_empty_batches(struct bytes *out, int64_t first, int64_t end)
@@ -137,8 +120,7 @@ static void download(struct broker *b, struct tier_rewrite *r, struct slice gaps
     struct tier_asker a;
     struct tier_block footer;
     if (d && d->first < r->old.end) { /* other partitions go first until it is back or skipped */
-        if (!build_from_log(b, r))
-            postpone(b, l);
+        postpone(b, l);
         return;
     }
     tier_asker_init(&a, b, l->partition);

@@ -9,8 +9,9 @@ uint64_t tier_skip_request(struct broker *b, struct tier_leader *l, int64_t firs
 {
     uint64_t n = 0;
     for (struct tier_damage *d = l->damages; d && d < l->damages + l->damages_n; d++) {
-        if (d->first < first || d->end - 1 > last)
+        if (!d->is_lost || d->first < first || d->end - 1 > last)
             continue;
+        l->needs_reindex |= d->skip == TIER_SKIP_NO;
         d->skip = d->skip == TIER_SKIP_NO ? TIER_SKIP_WANTED : d->skip;
         d->look_ms = 0;
         n++;
@@ -49,7 +50,7 @@ static void rechecked(struct broker *b, struct tier_probe *probe, const struct t
         d = tier_damage_of(l, &probe->entry);
         if (d && skip != TIER_SKIP_NO)
             d->skip = TIER_SKIP_WANTED;
-    } else if (d->skip == TIER_SKIP_WANTED && d->look_ms > 0) {
+    } else if (d->skip == TIER_SKIP_SEARCHED && d->look_ms > 0) {
         d->skip = TIER_SKIP_CONFIRMED;
     }
 }
@@ -71,16 +72,16 @@ void tier_skip_look(struct broker *b, struct tier_leader *l)
 {
     struct tier_probe *probe = &b->partitions.tiering->recheck;
     struct tier_damage *next = NULL;
-    if (l->damages_n == 0 || !tier_is_usable(b))
+    if (l->damages_n == 0 || !tier_is_usable(b) || l->reindex)
         return;
     for (size_t i = l->damages_n; i-- > 0;)
         if (l->damages[i].skip != TIER_SKIP_PROPOSED &&
             tier_cache_is_replaced(b, l->partition, &l->damages[i].object))
             tier_damage_remove(l, &l->damages[i]);
-    if (l->skip.end == 0)
+    if (l->skip.end == 0 && !l->needs_reindex)
         propose_skip(l);
     for (struct tier_damage *d = l->damages; d < l->damages + l->damages_n; d++)
-        if (d->skip <= TIER_SKIP_WANTED && (!next || d->look_ms < next->look_ms))
+        if (d->skip <= TIER_SKIP_SEARCHED && (!next || d->look_ms < next->look_ms))
             next = d;
     if (!next || next->look_ms > b->now_ms || !tier_probe_is_idle(probe))
         return;

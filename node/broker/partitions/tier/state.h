@@ -18,6 +18,7 @@ struct tier_call {
     struct tier_op *request; /* owned; NULL: not pending. Has the result of the last attempt. */
     uint64_t id;             /* of the attempt in flight */
     uint32_t failures;
+    bool is_reading_back; /* the store has confirmed the PUT (tier_put_file) */
     int64_t begun_ms;
     struct broker_timer timer;
     TAILQ_ENTRY(tier_call) link;
@@ -31,6 +32,7 @@ struct tier_listing {
     struct buf *names;
     size_t at;
     bool has_more;
+    struct tier_leader *leader; /* if not NULL, it is woken for each page */
 };
 
 /* A block that is in memory or on its way there (cache.c). */
@@ -84,7 +86,7 @@ enum tier_proposal_state {
 struct tier_proposal {
     enum tier_proposal_state state;
     struct tier_manifest manifest;
-    bool removes_row, attaches;
+    bool removes_row, attaches, is_rebuilt;
     struct tier_gap skip;
     size_t replacements_n; /* the first so many of tier_erase.staged */
     uint64_t topic_version;
@@ -96,23 +98,23 @@ struct tier_proposal {
 enum tier_skip {
     TIER_SKIP_NO,
     TIER_SKIP_WANTED,    /* by an operator */
-    TIER_SKIP_CONFIRMED, /* and it was still lost after that */
+    TIER_SKIP_SEARCHING, /* and a rebuild has begun since */
+    TIER_SKIP_SEARCHED,  /* which has found no other copy */
+    TIER_SKIP_CONFIRMED, /* and its file was still lost after that */
     TIER_SKIP_PROPOSED,  /* it is part of the leader's `skip` */
 };
 
 /* Offsets that the store cannot return intact (damage.c, skip.c). */
 struct tier_damage {
-    int64_t first, end; /* end 0: none */
-    bool is_root;
-    bool is_missing;                 /* the store has no copy of the file */
+    int64_t first, end;   /* end 0: none */
+    bool is_lost;         /* a rebuild has found no other copy; only then is it reported */
+    bool is_searched_for; /* it was known when the last rebuild began */
     struct tier_entry entry, object; /* the block that showed it, and the entry with its name */
     enum tier_status status;
     char message[TIER_MESSAGE_MAX];
     enum tier_skip skip;
     int64_t found_ms;
-    int64_t look_ms;      /* of the next probe */
-    int64_t reupload_ms;  /* of the next attempt (reupload.h) */
-    bool differs_locally; /* the local records make another object than the lost one */
+    int64_t look_ms; /* of the next probe */
 };
 
 /* A download that only tests a block (probe.h). */
@@ -144,9 +146,21 @@ struct tier_attach {
     struct tier_listing listing;
     struct tier_entry *root; /* owned; the newer ones, oldest first; deleted after the commit */
     size_t roots_n, roots_cap;
-    size_t unfit_n; /* of the last ones */
-    bool is_done;   /* it has found nothing */
+    size_t unfit_n;  /* of the last ones */
+    bool is_done;    /* it has found nothing for a partition without a row */
+    bool finds_none; /* likewise for the current row, whose manifest is therefore rebuilt */
     int64_t again_ms;
+};
+
+/* Which local records the store is known to have (read_back.c). */
+struct tier_read_back {
+    struct tier_probe probe;
+    int64_t seen_end;    /* those below it were read back by this leader at some time */
+    int64_t checked_end; /* and those below it when they were about to go */
+    int64_t awaited_ms;  /* since when records have waited for it to advance; 0: none do */
+    int64_t again_ms;
+    bool has_turn;
+    bool is_awaited; /* the probe is at checked_end */
 };
 
 /* The leader's part in erasures (erase.c). The numbers are sequences, as in the row. */
@@ -183,7 +197,11 @@ struct tier_leader {
     int64_t upload_again_ms;
     /* Records below waiting_end that no upload has were first seen then; 0: there are none. */
     int64_t waiting_since_ms, waiting_end;
-    int64_t wanted_end;    /* the local limits would remove the records below it */
+    int64_t wanted_end;  /* the local limits would remove the records below it */
+    int64_t expired_end; /* those below it go once they are tiered, but ask for no upload */
+    int64_t space_end;   /* a replica needs the space of those below it (space.h) */
+    bool has_imported;   /* a restore or a link has appended some */
+    struct tier_read_back read_back;
     int64_t inherited_end; /* the records below it may have idempotency keys that are not loaded */
     struct plog_place end_place, next_place;
     /* The upload of the records below due_end has been due since due_ms; 0: none is. */
@@ -196,7 +214,11 @@ struct tier_leader {
     bool is_detached; /* the row may be outdated, so nothing is uploaded or deleted (attach.h) */
     struct tier_damage *damages; /* owned; ascending */
     size_t damages_n, damages_cap;
-    struct tier_damage damage; /* a copy of the first */
+    struct tier_damage damage;    /* a copy of the first that is lost */
+    enum tier_status root_loss;   /* TIER_MISSING or TIER_DAMAGED if the row's root is */
+    bool needs_reindex;           /* the store lacks a file, and other copies are to be sought */
+    struct tier_reindex *reindex; /* owned; NULL: none is under way (reindex.h) */
+    int64_t reindex_ms, reindex_pause_ms; /* of the next search for lost records, and before it */
     int64_t drop_end; /* an operator lets the local records below it go, because some are damaged */
     /* A standby gives up the tiered records from cut_end on (tiering_cut). */
     bool is_cutting;
@@ -237,11 +259,14 @@ struct tier_census {
     char twin[TIER_NAME_MAX];     /* the beacon that shows a twin; "": none is known */
 };
 
-struct tier_reupload {
-    struct tier_leader *leader; /* NULL: none is wanted */
-    struct tier_entry object;
-    bool is_building;
-    struct tier_call put;
+/* As of the last EVENT_SPACE (space.c). */
+struct tier_space {
+    uint64_t free_bytes;
+    uint64_t reserve_bytes;     /* that restores and links leave free */
+    uint64_t written_bytes;     /* by the log */
+    uint64_t dropping_bytes;    /* of the copies that were chosen to go */
+    int64_t choose_ms, warn_ms; /* the earliest times of the next choice, and of the next warning */
+    bool is_short, holds_imports;
 };
 
 struct tier_garbage {
@@ -252,9 +277,16 @@ struct tier_garbage {
 
 struct tier_sweep {
     struct tier_leader *leader; /* NULL: none is under way */
-    uint64_t version;           /* of the row at its beginning */
     int64_t settled;            /* tier_erase.settled then */
     bool has_undecided;         /* it has left a file that may yet be committed */
+    struct partition_tier row;  /* at its beginning */
+    int64_t seen_end;           /* the listing has had the manifest's objects below this offset */
+    struct tier_entry seen;     /* the last of them */
+    bool has_root;              /* and the root of that row */
+    int64_t lost_end;           /* orphans that begin below it may have records that are lost */
+    bool keeps_orphans;         /* it has left such a one */
+    struct bytes orphans;       /* their names without the prefix; each ends with a NUL */
+    size_t orphans_n;
     struct tier_listing listing;
 };
 
@@ -268,7 +300,7 @@ struct tier_purge {
 
 struct tier_counters {
     uint64_t operations[TIER_OP_KINDS], failures[TIER_OP_KINDS][TIER_STATUSES];
-    uint64_t uploaded_bytes, downloaded_bytes, commits, orphans, read_errors;
+    uint64_t uploaded_bytes, downloaded_bytes, commits, orphans, read_errors, rebuilds;
 };
 
 TAILQ_HEAD(tier_writers, tier_leader);
@@ -295,7 +327,7 @@ struct tiering {
 
     TAILQ_HEAD(, tier_leader) leaders, woken, uploaders;
     struct tier_writers writers; /* they wait until fewer manifests are being written */
-    uint32_t uploading_n, manifests_n, rewrites_n;
+    uint32_t uploading_n, manifests_n, rewrites_n, read_backs_n, reindexes_n, reindex_uploads_n;
     int64_t routine_ms;      /* of the next commit that nothing waits for */
     bool is_routine;         /* this tick proposes such commits */
     bool has_ready, is_sent; /* proposals for the catalogue; a request is with it */
@@ -305,7 +337,7 @@ struct tiering {
 
     struct tier_marker marker;
     struct tier_census census;
-    struct tier_reupload reupload;
+    struct tier_space space;
     struct tier_garbage garbage;
     struct tier_sweep sweep;
     struct tier_purge purge;

@@ -1,6 +1,7 @@
 #include "broker/partitions/tier/sweep.h"
 #include "broker/partitions/tier/cache.h"
 #include "broker/partitions/tier/call.h"
+#include "broker/partitions/tier/damage.h"
 
 #include "base/minmax.h"
 
@@ -24,6 +25,28 @@ bool tier_garbage_add(struct broker *b, const char *prefix, const struct tier_en
         garbage_add(g, prefix, slice_str(name));
     }
     return true;
+}
+
+void tier_garbage_spare(struct broker *b, struct tier_leader *l)
+{
+    struct tier_garbage *g = &b->partitions.tiering->garbage;
+    struct bytes queued = g->names;
+    size_t at = g->at, n = g->n;
+    g->names = (struct bytes){0};
+    g->at = g->n = 0;
+    for (; n > 0; n--) {
+        struct slice name = slice_str((const char *)queued.p + at);
+        at += name.n + 1;
+        if (!slice_starts(name, slice_str(l->prefix)))
+            garbage_add(g, "", name);
+    }
+    bytes_free(&queued);
+    for (struct tier_call *call = g->call; call < g->call + TIER_DELETES_MAX; call++)
+        if (call->request && slice_starts(slice_str(call->request->name), slice_str(l->prefix)))
+            tier_call_cancel(b, call);
+    l->is_swept = false;
+    l->erase.listed = 0;
+    l->sweep_ms = min_i64(l->sweep_ms, b->now_ms);
 }
 
 static void deleted(struct broker *b, struct tier_call *call, struct tier_op *op)
@@ -117,7 +140,8 @@ void tier_sweep_cancel(struct broker *b, const struct tier_leader *l)
     if (s->leader != l)
         return;
     tier_listing_end(b, &s->listing);
-    s->leader = NULL;
+    bytes_free(&s->orphans);
+    *s = (struct tier_sweep){0};
 }
 
 /* An outdated row would make needed objects look like orphans. Its root is then missing, or the
@@ -127,37 +151,134 @@ static enum tier_result row_is_current(struct broker *b, struct tier_leader *l)
     struct tier_entry root = tier_entry_of_row(&l->row);
     struct tier_asker a;
     struct tier_cached *c;
-    if (l->is_detached)
+    if (l->is_detached || l->needs_reindex)
         return TIER_FAILED;
     tier_asker_init(&a, b, l->partition);
     return root.block_bytes ? tier_cache_get(&a, &root, &root, &c) : TIER_FOUND;
 }
 
+static void orphans_release(struct tiering *all, struct tier_sweep *s)
+{
+    for (size_t at = 0; s->orphans_n > 0; s->orphans_n--) {
+        struct slice name = slice_str((const char *)s->orphans.p + at);
+        garbage_add(&all->garbage, s->listing.prefix, name);
+        all->counters.orphans++;
+        at += name.n + 1;
+    }
+    s->orphans.n = 0;
+}
+
+/* An orphan may be the last copy of records whose object is missing, such as the object that an
+ * erasure had replaced before the store went back in time. So orphans wait until the listing has
+ * shown the needed files. */
+static void orphan_add(struct tiering *all, struct tier_sweep *s, const struct tier_entry *entry,
+                       struct slice name)
+{
+    if (entry->level == TIER_LEVEL_OBJECT && entry->first < s->lost_end) {
+        s->keeps_orphans = true;
+        return;
+    }
+    if (s->orphans_n == TIER_ORPHANS_MAX)
+        orphans_release(all, s);
+    bytes_add_slice(&s->orphans, name);
+    bytes_add_u8(&s->orphans, 0);
+    s->orphans_n++;
+}
+
+static enum tier_result sweep_needs_reindex(struct broker *b, struct tier_sweep *s)
+{
+    s->leader->needs_reindex = true;
+    tier_cache_await(b, s->leader->partition);
+    return TIER_FAILED;
+}
+
+/* The listing has passed the place of this object without it. */
+static enum tier_result object_is_unlisted(struct broker *b, struct tier_sweep *s,
+                                           const struct tier_entry *object)
+{
+    const struct tier_leader *l = s->leader;
+    const struct tier_damage *d = tier_damage_from(l, s->seen_end);
+    if (object->version > (uint64_t)s->row.erased && l->row.root.version != s->row.root.version)
+        return TIER_FOUND; /* an erasure may have stored it since */
+    if (!d || d->first >= object->end)
+        return sweep_needs_reindex(b, s);
+    s->keeps_orphans |= s->orphans_n > 0;
+    s->orphans.n = s->orphans_n = 0;
+    s->lost_end = object->end;
+    return TIER_FOUND;
+}
+
+/* Follows the manifest up to this name of an object, or to its end if `name` is NULL. Both ascend
+ * by offset. */
+static enum tier_result follow_manifest(struct broker *b, struct tier_sweep *s,
+                                        const struct tier_entry *name)
+{
+    const struct tier_leader *l = s->leader;
+    struct tier_place place;
+    struct tier_asker a;
+    tier_asker_init(&a, b, l->partition);
+    while ((s->seen_end = max_i64(s->seen_end, l->row.start)) < min_i64(s->row.end, l->row.end)) {
+        struct tier_query query = {
+            .offset = s->seen_end, .least_ms = INT64_MIN, .level = TIER_LEVEL_OBJECT};
+        enum tier_result result = tier_find(&a.source, &l->row, query, &place);
+        if (result != TIER_FOUND)
+            return result;
+        if (name && !place.is_gap && tier_name_eq(&place.entry, name))
+            s->seen = *name;
+        bool is_seen = place.is_gap || tier_name_eq(&place.entry, &s->seen);
+        if (!is_seen && name && place.entry.first >= name->first)
+            break;
+        if (!is_seen && object_is_unlisted(b, s, &place.entry) == TIER_FAILED)
+            return TIER_FAILED;
+        s->seen_end = place.entry.end;
+    }
+    return TIER_FOUND;
+}
+
+static enum tier_result sweep_name(struct broker *b, struct tier_sweep *s, struct slice name)
+{
+    struct tier_entry entry, root = tier_entry_of_row(&s->row);
+    if (!tier_name_parse(name, &entry))
+        return TIER_FOUND;
+    enum tier_result result =
+        follow_manifest(b, s, entry.level == TIER_LEVEL_OBJECT ? &entry : NULL);
+    if (result == TIER_FOUND)
+        result = tier_sweep_keeps(b, s->leader, &entry);
+    s->has_undecided |= may_be_committed(s->leader, &entry);
+    s->has_root |= tier_name_eq(&entry, &root);
+    if (result == TIER_NONE)
+        orphan_add(b->partitions.tiering, s, &entry, name);
+    return result == TIER_NONE ? TIER_FOUND : result;
+}
+
+/* Returns TIER_NONE if the orphans can go. */
+static enum tier_result sweep_finish(struct broker *b, struct tier_sweep *s)
+{
+    const struct tier_root *root = &s->leader->row.root;
+    enum tier_result result = follow_manifest(b, s, NULL);
+    if (result != TIER_FOUND)
+        return result;
+    if (root->size_bytes > 0 && root->version == s->row.root.version && !s->has_root)
+        return sweep_needs_reindex(b, s);
+    orphans_release(b->partitions.tiering, s);
+    return TIER_NONE;
+}
+
 /* Returns TIER_NONE when all names have been examined. */
 static enum tier_result sweep_names(struct broker *b, struct tier_sweep *s)
 {
-    struct tiering *all = b->partitions.tiering;
-    for (int i = 0; garbage_has_room(all); i++) {
-        struct tier_entry entry;
+    for (int i = 0; garbage_has_room(b->partitions.tiering); i++) {
         struct slice name;
         if (i == TIER_SWEEP_STEP) {
             tier_cache_await(b, s->leader->partition);
             break;
         }
-        enum tier_result result = tier_listing_peek(b, &s->listing, &name);
+        enum tier_result listed = tier_listing_peek(b, &s->listing, &name);
+        enum tier_result result = listed == TIER_WAIT ? listed : row_is_current(b, s->leader);
         if (result == TIER_FOUND)
-            result = row_is_current(b, s->leader);
+            result = listed == TIER_FOUND ? sweep_name(b, s, name) : sweep_finish(b, s);
         if (result != TIER_FOUND)
             return result;
-        if (tier_name_parse(name, &entry)) {
-            result = tier_sweep_keeps(b, s->leader, &entry);
-            s->has_undecided |= may_be_committed(s->leader, &entry);
-        }
-        if (result == TIER_WAIT || result == TIER_FAILED)
-            return result;
-        if (result == TIER_NONE)
-            garbage_add(&all->garbage, s->listing.prefix, name);
-        all->counters.orphans += result == TIER_NONE;
         tier_listing_pass(&s->listing);
     }
     return TIER_WAIT;
@@ -167,17 +288,14 @@ static void sweep_begin(struct broker *b, struct tier_sweep *s)
 {
     struct tiering *all = b->partitions.tiering;
     struct tier_leader *l = TAILQ_FIRST(&all->leaders);
-    while (l && (l->sweep_ms > b->now_ms || l->is_detached))
+    while (l && (l->sweep_ms > b->now_ms || l->is_detached || l->needs_reindex || l->reindex))
         l = TAILQ_NEXT(l, link);
     if (!l)
         return;
     TAILQ_REMOVE(&all->leaders, l, link); /* the others come first next time */
     TAILQ_INSERT_TAIL(&all->leaders, l, link);
     l->sweep_ms = b->now_ms + all->config.sweep_ms;
-    s->leader = l;
-    s->version = l->row.version;
-    s->settled = l->erase.settled;
-    s->has_undecided = false;
+    *s = (struct tier_sweep){.leader = l, .row = l->row, .settled = l->erase.settled};
     tier_listing_begin(b, &s->listing, l->prefix);
 }
 
@@ -189,8 +307,9 @@ static void sweep_step(struct broker *b, bool is_tick)
     /* Ends at the latest with the next sweep, which waits for its first page. */
     for (enum tier_result result; s->leader && (result = sweep_names(b, s)) != TIER_WAIT;) {
         struct tier_leader *l = s->leader;
-        l->is_swept = result == TIER_NONE && l->row.version == s->version && !s->has_undecided;
-        if (result == TIER_NONE && s->settled > l->erase.listed && s->settled <= l->erase.settled) {
+        bool is_complete = result == TIER_NONE && !s->keeps_orphans;
+        l->is_swept = is_complete && l->row.version == s->row.version && !s->has_undecided;
+        if (is_complete && s->settled > l->erase.listed && s->settled <= l->erase.settled) {
             l->erase.listed = s->settled;
             tier_wake(b, l);
         }

@@ -7,6 +7,8 @@
 
 /* Queues the deletion of an entry's file and its copy. False: the queue is full. */
 bool tier_garbage_add(struct broker *b, const char *prefix, const struct tier_entry *entry);
+/* Gives up the deletions of a partition's files, which a rebuild may need. A sweep repeats them. */
+void tier_garbage_spare(struct broker *b, struct tier_leader *l);
 bool tier_garbage_is_gone(const struct tiering *all); /* every deletion has succeeded */
 /* Continues all three. `is_tick` also looks for the next sweep or purge. */
 void tier_sweep_step(struct broker *b, bool is_tick);

@@ -8,9 +8,10 @@
 #include "broker/partitions/tier/erase.h"
 #include "broker/partitions/tier/marker.h"
 #include "broker/partitions/tier/propose.h"
+#include "broker/partitions/tier/read_back.h"
+#include "broker/partitions/tier/reindex.h"
 #include "broker/partitions/tier/report.h"
 #include "broker/partitions/tier/retain.h"
-#include "broker/partitions/tier/reupload.h"
 #include "broker/partitions/tier/skip.h"
 #include "broker/partitions/tier/sweep.h"
 #include "broker/partitions/tier/upload.h"
@@ -101,7 +102,8 @@ void tiering_resign(struct broker *b, struct partition *p)
     tier_proposal_end(b, l);
     tier_attach_reset(b, l);
     tier_sweep_cancel(b, l);
-    tier_reupload_cancel(b, l);
+    tier_reindex_cancel(b, l);
+    tier_read_back_reset(b, l);
     tier_erase_reset(b, l);
     tier_writers_leave(b, l);
     if (l->is_woken)
@@ -162,9 +164,9 @@ int64_t tiering_local_start_consent(const struct broker *b, const struct partiti
 
 static void leader_step(struct broker *b, struct tier_leader *l)
 {
-    tier_reupload_look(b, l);
-    tier_skip_look(b, l);
     tier_attach_look(b, l);
+    tier_reindex_look(b, l);
+    tier_skip_look(b, l);
     tier_erase_look(b, l);
     tier_retain(b, l);
     tier_trim(b, l);

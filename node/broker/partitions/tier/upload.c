@@ -106,7 +106,6 @@ static void built(struct broker *b, struct work *work)
 {
     struct tier_build *job = (struct tier_build *)work;
     struct tier_upload *u = job->upload;
-    char name[TIER_NAME_MAX];
     if (u)
         u->build = NULL;
     if (!u) {
@@ -118,8 +117,7 @@ static void built(struct broker *b, struct work *work)
         ASSERT(job->entry.first == u->entry.first && job->entry.end == u->entry.end);
         u->entry = job->entry;
         u->last_crc = job->last_crc;
-        tier_name(u->leader->prefix, &u->entry, false, name);
-        tier_call_begin(b, &u->put, tier_put_request(name, job->body));
+        tier_call_begin(b, &u->put, tier_put_file(u->leader->prefix, &u->entry, false, job->body));
     }
     tier_build_free(work);
 }

@@ -105,6 +105,18 @@ static void part_end(struct broker *b, struct tier_leader *l)
     v->at++;
 }
 
+/* Which records are lost is known only after the rebuild that a damaged file causes. */
+static bool awaits_result(const struct broker *b, const struct tier_leader *l)
+{
+    const struct tier_verify *v = &b->partitions.tiering->verify;
+    if (l->needs_reindex)
+        return tier_is_usable(b) && !tier_store_keeps_failing(b);
+    for (size_t i = 0; i < TIER_VERIFY_DOWNLOADS; i++)
+        if (v->part[v->at].offset >= v->part[v->at].end && !tier_probe_is_idle(&v->probe[i]))
+            return true;
+    return false;
+}
+
 /* Its downloads, and the cache's, have it called again. So does every tick. */
 void tier_verify_step(struct broker *b)
 {
@@ -114,7 +126,11 @@ void tier_verify_step(struct broker *b)
         struct tier_leader *l = tier_leader_by_id(b, &v->part[v->at].id);
         while (probe < v->probe + TIER_VERIFY_DOWNLOADS && !tier_probe_is_idle(probe))
             probe++;
-        if (v->part[v->at].offset >= v->part[v->at].end)
+        if (l && awaits_result(b, l))
+            return;
+        if (l && l->needs_reindex && v->part[v->at].offset != INT64_MAX)
+            give_up(v, l, "the store fails while its manifest is rebuilt");
+        else if (v->part[v->at].offset >= v->part[v->at].end)
             part_end(b, l);
         else if (!l || !tier_is_usable(b))
             give_up(v, l, l ? "this node has not found the store" : "its leader has changed");

@@ -1,0 +1,110 @@
+#include "broker/partitions/tier/read_back.h"
+#include "broker/partitions/tier/cache.h"
+#include "broker/partitions/tier/call.h"
+#include "broker/partitions/tier/damage.h"
+#include "broker/partitions/tier/probe.h"
+
+#include "base/minmax.h"
+
+static void turn_end(struct broker *b, struct tier_read_back *r)
+{
+    b->partitions.tiering->read_backs_n -= r->has_turn;
+    r->has_turn = false;
+}
+
+/* Partitions whose records are not waiting to go leave most turns to the others. */
+static bool turn_begin(struct broker *b, struct tier_leader *l, bool is_awaited)
+{
+    struct tiering *all = b->partitions.tiering;
+    if (l->read_back.has_turn)
+        return true;
+    if (all->read_backs_n >= (is_awaited ? TIER_READ_BACKS_MAX : TIER_READ_BACKS_MAX / 4)) {
+        if (is_awaited)
+            tier_cache_await(b, l->partition);
+        return false;
+    }
+    all->read_backs_n++;
+    return l->read_back.has_turn = true;
+}
+
+void tier_read_back_reset(struct broker *b, struct tier_leader *l)
+{
+    tier_call_cancel(b, &l->read_back.probe.call);
+    turn_end(b, &l->read_back);
+    l->read_back = (struct tier_read_back){0};
+}
+
+void tier_read_back_uploaded(struct tier_leader *l, int64_t first, int64_t end)
+{
+    struct tier_read_back *r = &l->read_back;
+    if (max_i64(r->seen_end, max_i64(l->partition->start_wish, l->row.start)) >= first)
+        r->seen_end = max_i64(r->seen_end, end);
+}
+
+static void offsets_found(const struct broker *b, struct tier_read_back *r, int64_t end)
+{
+    r->seen_end = max_i64(r->seen_end, end);
+    if (!r->is_awaited)
+        return;
+    r->checked_end = end;
+    r->awaited_ms = b->now_ms;
+}
+
+static void footer_read_back(struct broker *b, struct tier_probe *probe, const struct tier_op *op)
+{
+    struct tier_leader *l = OWNER_OF(probe, struct tier_leader, read_back.probe);
+    if (op->status == TIER_OK)
+        offsets_found(b, &l->read_back, probe->object.end);
+    else
+        l->read_back.again_ms = b->now_ms + TIER_TICK_MS;
+    tier_wake(b, l);
+}
+
+/* Reads the object at the first offset that is due. Returns false if it needs no turn for now. */
+static bool read_next(struct broker *b, struct tier_leader *l, int64_t local, int64_t wanted)
+{
+    struct tier_read_back *r = &l->read_back;
+    struct tier_place place;
+    struct tier_asker a;
+    tier_asker_init(&a, b, l->partition);
+    do { /* each round passes a gap */
+        r->is_awaited = max_i64(r->checked_end, local) < wanted;
+        struct tier_query query = {.offset =
+                                       max_i64(r->is_awaited ? r->checked_end : r->seen_end, local),
+                                   .least_ms = INT64_MIN,
+                                   .level = TIER_LEVEL_OBJECT};
+        const struct tier_damage *d = tier_damage_from(l, query.offset);
+        if (query.offset >= l->row.end || (d && d->first <= query.offset) ||
+            !turn_begin(b, l, r->is_awaited))
+            return false;
+        enum tier_result result = tier_find(&a.source, &l->row, query, &place);
+        if (result != TIER_FOUND)
+            return result == TIER_WAIT;
+        if (place.is_gap)
+            offsets_found(b, r, place.entry.end);
+    } while (place.is_gap);
+    r->probe.done = footer_read_back;
+    tier_probe_begin(b, &r->probe, l, &place.entry, &place.entry);
+    return true;
+}
+
+/* If the disk is filling up while the store does not respond, an earlier reading has to do. */
+int64_t tier_read_back(struct broker *b, struct tier_leader *l, int64_t wanted)
+{
+    struct tier_read_back *r = &l->read_back;
+    int64_t local = max_i64(l->partition->start_wish, l->row.start);
+    bool may_trim = tier_is_usable(b) && !l->needs_reindex && !l->is_detached;
+    wanted = min_i64(wanted, l->row.end);
+    if (max_i64(r->checked_end, local) >= wanted)
+        r->awaited_ms = 0;
+    else if (!r->awaited_ms)
+        r->awaited_ms = b->now_ms;
+    if (tier_probe_is_idle(&r->probe) &&
+        (!may_trim || b->now_ms < r->again_ms || !read_next(b, l, local, wanted)))
+        turn_end(b, r);
+    if (!may_trim)
+        return 0;
+    bool is_stalled = r->awaited_ms && b->now_ms - r->awaited_ms >= TIER_TICK_MS &&
+                      (tier_probe_is_idle(&r->probe) || r->probe.lost_n == 0);
+    return max_i64(r->checked_end, is_stalled ? min_i64(r->seen_end, l->space_end) : 0);
+}

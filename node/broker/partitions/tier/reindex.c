@@ -1,0 +1,236 @@
+#include "broker/partitions/tier/reindex.h"
+#include "broker/partitions/tier/cache.h"
+#include "broker/partitions/tier/call.h"
+#include "broker/partitions/tier/damage.h"
+#include "broker/partitions/tier/reindex_state.h"
+#include "broker/partitions/tier/sweep.h"
+
+#include "base/backoff.h"
+#include "base/log.h"
+#include "base/minmax.h"
+
+void tier_reindex_cancel_upload(struct broker *b, struct tier_leader *l)
+{
+    if (l->reindex)
+        reindex_cancel_upload(b, l->reindex);
+}
+
+void tier_reindex_cancel(struct broker *b, struct tier_leader *l)
+{
+    struct tier_reindex *r = l->reindex;
+    if (!r)
+        return;
+    reindex_cancel_upload(b, r);
+    for (size_t i = 0; i < TIER_REINDEX_READS; i++)
+        tier_call_cancel(b, &r->read[i].call);
+    tier_listing_end(b, &r->listing);
+    tier_names_free(&r->objects);
+    tier_names_free(&r->pages);
+    tier_names_free(&r->roots);
+    tier_parts_free(&r->known);
+    tier_parts_free(&r->covered);
+    tier_parts_free(&r->parts);
+    bytes_free(&r->root);
+    bytes_free(&r->gaps);
+    mem_free(r->unvisited);
+    mem_free(r);
+    l->reindex = NULL;
+    b->partitions.tiering->reindexes_n--;
+}
+
+/* ---- the beginning ---- */
+
+/* Lost files may be put back under names that the manifest no longer has, and local damage may be
+ * repaired. A range that is being skipped has its own search. */
+static bool search_is_repeated(const struct broker *b, const struct tier_leader *l)
+{
+    bool is_worthwhile = false;
+    for (size_t i = 0; i < l->damages_n && b->now_ms >= l->reindex_ms; i++) {
+        const struct tier_damage *d = &l->damages[i];
+        if (d->skip != TIER_SKIP_NO)
+            return false;
+        is_worthwhile |= d->entry.level == TIER_LEVEL_OBJECT || d->end > l->partition->start_wish;
+    }
+    return is_worthwhile;
+}
+
+/* An outdated row is first compared with the newer roots (attach.h). */
+static bool reindex_is_due(const struct broker *b, const struct tier_leader *l)
+{
+    if (l->row.version == 0 || l->proposal.state != PROPOSAL_NONE)
+        return false;
+    if (l->is_detached)
+        return l->attach.finds_none || (l->is_cutting && l->needs_reindex);
+    return l->needs_reindex || search_is_repeated(b, l);
+}
+
+static void reindex_begin(struct broker *b, struct tier_leader *l)
+{
+    struct tier_reindex *r = l->reindex = MEM_NEW(struct tier_reindex);
+    r->leader = l;
+    r->row = l->row;
+    r->end = l->is_cutting ? l->row.end : max_i64(l->row.end, l->partition->start_wish);
+    r->newest_ms = r->end > l->row.end || l->row.newest_ms < 0 ? b->time_ms : l->row.newest_ms;
+    r->known.start = r->covered.start = r->parts.start = l->row.start;
+    r->differs = r->end > l->row.end;
+    b->partitions.tiering->reindexes_n++;
+    tier_listing_begin(b, &r->listing, l->prefix);
+    r->listing.leader = l;
+    if (b->partitions.tiering->sweep.leader == l) /* it is begun again afterwards */
+        l->sweep_ms = b->now_ms;
+    tier_sweep_cancel(b, l);
+    if (l->needs_reindex)
+        tier_garbage_spare(b, l);
+    tier_damage_search_begins(l);
+}
+
+/* ---- the listing ---- */
+
+static void mark_damaged(struct tier_reindex *r)
+{
+    const struct tier_leader *l = r->leader;
+    for (size_t i = 0; i < l->damages_n; i++) {
+        struct tier_listed *o = tier_names_find(&r->objects, &l->damages[i].object);
+        if (o && l->damages[i].entry.level == TIER_LEVEL_OBJECT)
+            o->is_damaged = true;
+    }
+}
+
+static bool reindex_list(struct broker *b, struct tier_reindex *r)
+{
+    struct tier_entry entry;
+    struct slice name;
+    enum tier_result result = TIER_WAIT;
+    while (r->objects.n + r->pages.n + r->roots.n < TIER_REINDEX_NAMES_MAX &&
+           (result = tier_listing_peek(b, &r->listing, &name)) == TIER_FOUND) {
+        if (tier_name_parse(name, &entry))
+            tier_names_add(entry.level == TIER_LEVEL_OBJECT ? &r->objects
+                           : entry.level == TIER_LEVEL_ROOT ? &r->roots
+                                                            : &r->pages,
+                           &entry);
+        tier_listing_pass(&r->listing);
+    }
+    if (result == TIER_FOUND)
+        log_event(LOG_ERROR, "tier", "the partition has too many files to rebuild its manifest",
+                  LOG_S("topic", r->leader->partition->topic->name),
+                  LOG_I("partition", r->leader->partition->index));
+    if (result != TIER_NONE)
+        return false;
+    r->listed_ms = b->now_ms;
+    b->partitions.tiering->marker.check_ms = 0;
+    mark_damaged(r);
+    return true;
+}
+
+/* ---- the end ---- */
+
+static void reindex_finish(struct broker *b, struct tier_leader *l)
+{
+    struct tier_reindex *r = l->reindex;
+    int64_t most_ms = min_i64(TIER_REINDEX_PAUSE_MOST_MS, b->partitions.tiering->config.sweep_ms);
+    l->reindex_pause_ms = backoff_next_ms(l->needs_reindex ? 0 : l->reindex_pause_ms,
+                                          min_i64(TIER_RECHECK_MS, most_ms), most_ms);
+    l->reindex_ms = b->now_ms + l->reindex_pause_ms;
+    l->needs_reindex = tier_damage_search_ends(b, l, &r->parts, bytes_slice(&r->gaps));
+    l->root_loss = TIER_OK;
+    tier_reindex_cancel(b, l);
+    if (l->needs_reindex)
+        tier_cache_await(b, l->partition);
+}
+
+bool tier_reindex_change(const struct tier_leader *l, struct tier_rebuilt *rebuilt,
+                         struct tier_change *change)
+{
+    const struct tier_reindex *r = l->reindex;
+    if (r->stage != REINDEX_READY)
+        return false;
+    /* A version above all steps is of a catalogue that was lost (tier/stale.h). */
+    const struct partition_erasures *erasures =
+        view_erased(l->partition->topic->view, l->partition->index);
+    *rebuilt = (struct tier_rebuilt){
+        .parts = &r->parts,
+        .gaps = bytes_slice(&r->gaps),
+        .root = bytes_slice(&r->root),
+        .erased = erasures && r->end == r->row.end
+                      ? (int64_t)min_u64(r->least_version, (uint64_t)l->row.erased)
+                      : 0};
+    *change = (struct tier_change){.retention = {.expired_ms = INT64_MIN, .keep_bytes = -1},
+                                   .attach_end = r->end,
+                                   .last_epoch = -1,
+                                   .rebuilt = rebuilt};
+    return true;
+}
+
+void tier_reindex_committed(struct broker *b, struct tier_leader *l)
+{
+    const struct tier_reindex *r = l->reindex;
+    int64_t uploaded_n = 0;
+    for (size_t i = 0; i < r->parts.n; i++)
+        uploaded_n += r->parts.part[i].is_new;
+    log_event(LOG_WARN, "tier", "a manifest was rebuilt, because the store lacked some files",
+              LOG_S("topic", l->partition->topic->name), LOG_I("partition", l->partition->index),
+              LOG_I("first", r->parts.start), LOG_I("last", r->end - 1),
+              LOG_I("objects_uploaded", uploaded_n));
+    b->partitions.tiering->counters.rebuilds++;
+    tier_cache_cancel(b, l->partition, (struct tier_gap){-1, INT64_MAX});
+    reindex_finish(b, l);
+}
+
+/* ---- the stages ---- */
+
+/* Beyond an outdated row, records may have been deleted by a commit that nobody remembers. */
+static void give_up_unknown(struct tier_reindex *r)
+{
+    for (size_t i = 0; i < r->covered.n; i++) {
+        const struct tier_part *part = &r->covered.part[i];
+        if (part->is_missing && part->entry.end > r->row.end)
+            tier_gap_write(&r->gaps, (struct tier_gap){max_i64(part->entry.first, r->row.end),
+                                                       part->entry.end});
+    }
+}
+
+/* A wrong bucket or a missing mount lacks every file, so only a marker that is found after the
+ * listing shows that files are lost. */
+static bool reindex_cover(struct broker *b, struct tier_reindex *r)
+{
+    const struct partition *p = r->leader->partition;
+    if (b->partitions.tiering->marker.found_ms < r->listed_ms ||
+        history_is_pending(view_history(p->topic->view, p->index))) {
+        tier_cache_await(b, r->leader->partition);
+        return false;
+    }
+    if (!reindex_read_footers(b, r))
+        return false;
+    r->least_version = tier_cover(&r->known, &r->objects, bytes_slice(&r->gaps), &r->covered);
+    r->differs |= r->least_version != UINT64_MAX;
+    give_up_unknown(r);
+    tier_parts_free(&r->known);
+    tier_names_free(&r->objects);
+    return true;
+}
+
+void tier_reindex_look(struct broker *b, struct tier_leader *l)
+{
+    static bool (*const stage[REINDEX_READY])(struct broker *, struct tier_reindex *) = {
+        [REINDEX_LISTING] = reindex_list,
+        [REINDEX_MANIFEST] = reindex_read_manifest,
+        [REINDEX_OLDER_ROOT] = reindex_read_older_root,
+        [REINDEX_FOOTERS] = reindex_cover,
+        [REINDEX_LOCAL] = reindex_upload_local};
+    if (!tier_is_usable(b)) {
+        if (l->proposal.state == PROPOSAL_NONE)
+            tier_reindex_cancel(b, l);
+        return;
+    }
+    if (!l->reindex && reindex_is_due(b, l)) {
+        if (b->partitions.tiering->reindexes_n < TIER_REINDEXES_MAX)
+            reindex_begin(b, l);
+        else
+            tier_cache_await(b, l->partition);
+    }
+    struct tier_reindex *r = l->reindex;
+    while (r && r->stage < REINDEX_READY && stage[r->stage](b, r))
+        r->stage++;
+    if (r && r->stage == REINDEX_READY && !r->differs)
+        reindex_finish(b, l);
+}

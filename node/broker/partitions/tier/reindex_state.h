@@ -1,0 +1,79 @@
+/* The state of a rebuild of a manifest, for the files reindex*.c. */
+#ifndef BROKER_PARTITIONS_TIER_REINDEX_STATE_H
+#define BROKER_PARTITIONS_TIER_REINDEX_STATE_H
+
+#include "broker/partitions/tier/state.h"
+#include "tier/cover.h"
+
+enum tier_reindex_stage {
+    REINDEX_LISTING,
+    REINDEX_MANIFEST,   /* the committed one, as far as it can be read */
+    REINDEX_OLDER_ROOT, /* for what the committed one does not tell */
+    REINDEX_FOOTERS,    /* for what neither tells */
+    REINDEX_LOCAL,      /* uploads what no object has */
+    REINDEX_READY,      /* for its commit */
+};
+
+/* The downloads that describe one listed object. */
+struct tier_footer_read {
+    struct tier_call call;
+    struct tier_reindex *reindex;
+    struct tier_listed *object;
+    uint32_t lost_n; /* attempts that found it missing or damaged */
+    /* Of the whole object, while its entry is cut to the offsets that no history has changed. */
+    int64_t end;
+    bool has_excess;
+};
+
+struct tier_reindex {
+    struct tier_leader *leader;
+    enum tier_reindex_stage stage;
+    struct partition_tier row; /* at its beginning; only the start can change meanwhile */
+    int64_t end;               /* the row's, or the local start if the row is outdated */
+    int64_t newest_ms;         /* for records whose time is unknown */
+
+    struct tier_listing listing;
+    struct tier_names objects, pages, roots;
+    int64_t listed_ms;
+
+    struct tier_entry *unvisited; /* owned; a stack of the entries of the manifest being read */
+    size_t unvisited_n, unvisited_cap;
+    bool lacks_entries; /* the committed root or one of its pages cannot be read */
+    size_t older_n;     /* the listed roots that have not been tried */
+    struct bytes root;  /* the committed one; empty: it cannot be read */
+    struct bytes gaps;  /* as TIER_SECTION_GAPS */
+
+    struct tier_footer_read read[TIER_REINDEX_READS];
+    size_t next_object;
+
+    /* What the manifest lists; the same with other objects; and then with the uploads. */
+    struct tier_parts known, covered, parts;
+    uint64_t least_version; /* of those other objects */
+    bool differs;           /* `parts` needs a new manifest */
+
+    size_t next_part; /* of `covered` */
+    bool has_part;    /* it has been appended to `parts` */
+    int64_t offset;   /* from which it is still to be uploaded */
+    bool is_uploading;
+    struct tier_build *job; /* on another thread; else NULL */
+    struct tier_call put;
+    struct tier_entry upload;
+    uint32_t build_failures;
+    int64_t build_again_ms;
+};
+
+/* Each of these continues a stage, and returns true when it is complete. Until then, the leader is
+ * woken when it can go on. */
+
+/* ---- reindex_survey.c ---- */
+
+bool reindex_read_manifest(struct broker *b, struct tier_reindex *r);
+bool reindex_read_older_root(struct broker *b, struct tier_reindex *r);
+bool reindex_read_footers(struct broker *b, struct tier_reindex *r);
+
+/* ---- reindex_local.c ---- */
+
+bool reindex_upload_local(struct broker *b, struct tier_reindex *r);
+void reindex_cancel_upload(struct broker *b, struct tier_reindex *r); /* it is begun again */
+
+#endif

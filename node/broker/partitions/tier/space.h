@@ -1,0 +1,16 @@
+/* When a node's disk is nearly full, the local copies of tiered records go early, and restores and
+ * links wait for that (docs/internals/tier.md). */
+#ifndef BROKER_PARTITIONS_TIER_SPACE_H
+#define BROKER_PARTITIONS_TIER_SPACE_H
+
+#include "broker/partitions/partition.h"
+
+/* For each EVENT_SPACE. Chooses the copies that go, and returns the bytes that may already be
+ * counted as free. */
+uint64_t tier_space_observe(struct broker *b, uint64_t free_bytes, uint64_t watermark_bytes);
+/* On the leader: a replica needs the space of the records below the offset. */
+void tier_space_request(struct broker *b, struct partition *p, int64_t offset);
+/* Asked before each append of a restore or a link. True: it has to be tried again later. */
+bool tier_space_holds_import(struct broker *b, struct partition *p);
+
+#endif
