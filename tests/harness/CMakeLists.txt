@@ -83,10 +83,11 @@ foreach(name IN ITEMS standing_look replica_compare history_changed_since histor
 endforeach()
 
 # Tiered storage, beside the clients of any mode.
-target_sources(cluster_sim PRIVATE tiered.c tiered_audit.c tiered_check.c tiered_erase.c tiered_plant.c tiered_bucket.c tiered_topics.c)
+target_sources(cluster_sim PRIVATE tiered.c tiered_audit.c tiered_check.c tiered_erase.c tiered_plant.c tiered_bucket.c tiered_topics.c
+               tiered_rewind.c tiered_space.c)
 writ_link(cluster_sim USES sim_store)
 foreach(name IN ITEMS tier_trim decide_tier tier_name_parse tier_needs tier_op_verify txn_encode_before tier_manifest_next
-        tier_sweep_step partition_find_time tier_section_write tier_log_is_misaligned)
+        tier_sweep_step partition_find_time tier_section_write tier_log_is_misaligned tier_put_file tier_read_back tier_cover)
   target_link_options(cluster_sim PRIVATE "LINKER:--wrap=${name}")
 endforeach()
 

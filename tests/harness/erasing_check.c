@@ -351,7 +351,7 @@ static void scan_store(struct cluster *c, const struct sim_node *n)
     erasing->store.wiped = confirmed;
     erasing->store.again_us = c->now_us + LOOK_US;
     for (size_t i = 0; confirmed && i < store->n; i++)
-        if (store->object[i]->body)
+        if (!store->object[i]->is_lost && !store->object[i]->has_returned)
             scan_bytes(&(struct disk_scan){.c = c, .n = n, .when = ""},
                        strrchr(store->object[i]->name, '/'), buf_bytes(store->object[i]->body),
                        confirmed);

@@ -139,6 +139,9 @@ static void tiered_open(struct cluster *c)
     all->config.purge_ms = c->options.duration_ms + PURGE_MARGIN_MS;
     all->segment_bytes = (uint64_t)ONE_OF(c, 1024, 4096);
     all->turns_off = cluster_random(c, 2);
+    all->goes_back = cluster_random(c, 2);
+    bool is_short = cluster_random(c, 4) == 0 && !(c->options.modes & MODE_BIT(link));
+    all->short_node = is_short ? (int)cluster_random(c, (uint64_t)c->nodes) : -1;
     own_topics_open(c);
     all->rest_from_us = c->now_us + (int64_t)(c->options.seed % 5) * 1000000;
     all->rest_until_us = c->faults_end_us - (int64_t)(c->options.seed % 3) * 2000000;
@@ -159,6 +162,8 @@ static void tiered_tick(struct cluster *c)
     bucket_faults_tick(c);
     if (!is_allowed)
         return;
+    tiered_rewind_tick(c);
+    tiered_space_tick(c);
     operator_play(c);
     own_topics_tick(c);
     auditors_tick(c);
@@ -168,12 +173,13 @@ static void tiered_stepped(struct cluster *c, struct sim_node *n)
 {
     tiered_check_replicas(c, n);
     own_topics_check(c, n);
+    tiered_skip_lost(c, n);
 }
 
 static bool tiered_is_done(struct cluster *c, char *why, size_t size)
 {
     return auditors_are_done(c, why, size) && own_topics_are_done(c, why, size) &&
-           tiered_is_tidy(c, why, size);
+           tiered_is_tidy(c, why, size) && tiered_space_is_free(c, why, size);
 }
 
 static void tiered_close(struct cluster *c)
@@ -188,9 +194,14 @@ static void tiered_close(struct cluster *c)
         all->commits, all->reads, all->lookups, all->repeats, all->switches, all->removals);
     if (all->reads > 0)
         workload_took_effect(c, MODE_tier);
+    workload_report(c, "rewinds of the store: %u, lost ranges skipped %u", all->rewinds,
+                    all->skips);
     bucket_close(c);
-    for (size_t i = 0; i < all->partitions_n; i++)
+    sim_store_free(&all->snapshot);
+    for (size_t i = 0; i < all->partitions_n; i++) {
         mem_free(all->partition[i].batch);
+        mem_free(all->partition[i].doomed);
+    }
     mem_free(all->stamp_ms);
     arena_free(&all->arena);
     mem_free(all);

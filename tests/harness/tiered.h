@@ -1,5 +1,5 @@
 /* `--tier`: an object store with faults, an operator who makes the topics of all workloads tiered,
- * and the checks of invariants 87 to 94, which hold for any topic. */
+ * and the checks of invariants 87 to 94 and 134 to 136, which hold for any topic. */
 #ifndef HARNESS_TIERED_H
 #define HARNESS_TIERED_H
 
@@ -19,6 +19,7 @@ enum {
 struct tiered_batch {
     int64_t first, end;
     struct slice bytes; /* in the arena of struct tiered */
+    bool is_given_up;   /* it is in a gap */
 };
 
 /* A partition that is tiered or has been. */
@@ -38,6 +39,15 @@ struct tiered_partition {
     int64_t deleted;    /* the highest local start of a replica while there was no row */
     int64_t told_start; /* the highest log start that an auditor has heard */
     int64_t audited;    /* after the faults, the archive has been read back up to here */
+    int64_t swept;      /* the highest that a row has had */
+    /* For a store that goes back in time (tiered_rewind.c). */
+    int64_t released; /* the local records below it may go without another look at the store */
+    struct tier_gap *doomed; /* owned; the offsets that may be in no copy */
+    size_t doomed_n, doomed_cap;
+    int64_t rebuilt_us; /* when the store last went back, or a leader searched it; 0: never */
+    int64_t misreported_us;
+    bool is_broken; /* the manifest may need a file that the store lacks */
+    bool had_placeholder;
     struct tiered_replica {
         uint64_t life;
         bool was_seen;    /* in this life */
@@ -56,6 +66,7 @@ enum store_fault {
     STORE_DENIES,  /* one kind of operation */
     STORE_FLAKY,   /* loses responses, and executes after it has reported a failure */
     STORE_DAMAGES, /* the bytes of responses */
+    STORE_DROPS,   /* confirms uploads that it does not keep */
     STORE_FAULTS,
 };
 
@@ -74,7 +85,7 @@ struct auditor {
     struct line line; /* the first member */
     struct tiered_partition *of;
     int32_t leader_epoch;
-    int64_t offset, time_ms, told_start;
+    int64_t offset, time_ms, told_start, swept;
     size_t archived; /* batches, when it asked */
 };
 
@@ -99,6 +110,14 @@ struct tiered {
     struct arena arena;
     struct auditor auditor[TIERED_AUDITORS];
     unsigned commits, reads, lookups;
+
+    bool goes_back;
+    struct sim_store snapshot;
+    int64_t snapshot_us, rewind_us;
+    unsigned rewinds, skips;
+
+    int short_node; /* whose disk is nearly full; -1: none */
+    int64_t space_us;
 
     /* The operator. */
     const char *document[TIERED_DOCUMENTS_MAX]; /* of topics, as JSON */
@@ -158,7 +177,26 @@ bool tiered_is_tidy(struct cluster *c, char *why, size_t size);
 bool tiered_batches_match(const struct cluster *c, const struct tiered_partition *t, struct slice a,
                           struct slice b);
 bool tiered_is_erased(const struct cluster *c, const struct tiered_partition *t, int64_t offset);
+/* The first record of the batch that a step up to this one has erased; -1: none. */
+int64_t tiered_first_erased(const struct cluster *c, const struct tiered_partition *t,
+                            const struct wire_batch *batch, int64_t sequence);
 void tiered_erase_archive(struct cluster *c, struct tiered_partition *t);
+
+/* ---- tiered_rewind.c ---- */
+
+void tiered_rewind_tick(struct cluster *c);
+void tiered_note_replica(const struct cluster *c, struct tiered_partition *t,
+                         const struct partition *p);
+bool tiered_is_doomed(const struct tiered_partition *t, int64_t offset);
+/* Does the store ignore this node's DELETE of the file? -1: the node has given it up. */
+bool tiered_withholds_deletion(const struct cluster *c, const struct sim_object *o, int node);
+void tiered_check_gaps(struct cluster *c, struct tiered_partition *t, struct slice gaps);
+void tiered_skip_lost(struct cluster *c, struct sim_node *n);
+
+/* ---- tiered_space.c ---- */
+
+void tiered_space_tick(struct cluster *c);
+bool tiered_space_is_free(const struct cluster *c, char *why, size_t size);
 
 /* ---- tiered_audit.c ---- */
 

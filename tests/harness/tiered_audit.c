@@ -43,7 +43,12 @@ static int64_t check_records(struct cluster *c, const struct auditor *a, struct 
             break;
         }
         next = wire_batch_last_offset(&b) + 1;
-        while (at < a->archived && !has_records(t->batch[at].bytes, a->offset))
+        int64_t erased = tiered_first_erased(c, t, &b, a->swept);
+        if (erased >= 0) /* 135 */
+            cluster_violation(c, "%s: the erased offset %" PRId64 " has returned", t->label,
+                              erased);
+        while (at < a->archived &&
+               (t->batch[at].is_given_up || !has_records(t->batch[at].bytes, a->offset)))
             at++;
         if (at >= a->archived || (b.records_count == 0 && next <= t->batch[at].first))
             continue;
@@ -90,6 +95,8 @@ static void lookup_heard(struct cluster *c, const struct auditor *a,
         check_start_told(c, a, p->offset);
         return;
     }
+    if (t->had_placeholder || t->doomed_n > 0) /* the times of lost records are unknown */
+        return;
     size_t at = tiered_seek(t, p->offset >= 0 ? min_i64(p->offset, t->row.start) : t->row.start);
     int64_t from = p->offset >= 0 ? min_i64(p->offset, t->row.start) : t->row.start;
     while (at < a->archived &&
@@ -190,6 +197,7 @@ static void auditor_tick(struct cluster *c, struct auditor *a)
     int leader = topic->partition[t->id.partition].leader - 1;
     a->leader_epoch = t->leader_epoch;
     a->told_start = t->told_start;
+    a->swept = t->swept;
     a->archived = t->batches_n;
     a->offset = c->ending ? max_i64(t->audited, t->row.start)
                           : cluster_between(c, t->row.start, t->row.end - 1);

@@ -16,7 +16,7 @@ struct bucket_request {
     struct tier_op *op; /* owned */
     int node;           /* -1: nobody waits for it */
     uint64_t life;
-    bool damages;
+    bool damages, drops;
 };
 
 static void request_after(struct cluster *c, struct bucket_request request, int64_t delay_us,
@@ -70,12 +70,17 @@ static void execute(struct cluster *c, uint64_t id)
 {
     struct bucket_request r = request_take(c, id);
     struct bucket *s = &c->tiered->store;
-    check_request(c, r.op);
+    const struct sim_object *o = sim_store_find(&s->objects, r.op->name);
+    bool is_withheld = o && r.op->kind == TIER_OP_DELETE && tiered_withholds_deletion(c, o, r.node);
+    if (!is_withheld)
+        check_request(c, r.op);
     if (r.op->kind == TIER_OP_PUT || r.op->kind == TIER_OP_DELETE)
         cluster_trace(c, "the store executes %s %.*s", tier_op_kind_name(r.op->kind), 140,
                       r.op->name);
     s->objects.page_names = cluster_random(c, 3) ? 100 : 1 + cluster_random(c, 20);
-    sim_store_execute(&s->objects, r.op);
+    s->objects.drops_puts = r.drops;
+    if (!is_withheld)
+        sim_store_execute(&s->objects, r.op);
     if (r.damages && r.op->body && cluster_random(c, 8) == 0)
         r.op->body->n--;
     else if (r.damages && r.op->body)
@@ -123,7 +128,7 @@ static enum tier_status failure_of(struct cluster *c, enum store_fault fault,
 void bucket_submit(struct cluster *c, const struct sim_node *n, struct tier_op *op)
 {
     struct bucket *s = &c->tiered->store;
-    struct bucket_request r = {op, n->at, n->life, false};
+    struct bucket_request r = {op, n->at, n->life, false, false};
     bool is_hit = c->now_us < c->faults_end_us && (s->only_node < 0 || s->only_node == n->at);
     enum store_fault fault = is_hit ? s->fault : STORE_WELL;
     enum tier_status failure = failure_of(c, fault, op->kind);
@@ -131,6 +136,7 @@ void bucket_submit(struct cluster *c, const struct sim_node *n, struct tier_op *
     s->operations++;
     if (failure == TIER_OK) {
         r.damages = fault == STORE_DAMAGES && op->kind == TIER_OP_GET && cluster_random(c, 4);
+        r.drops = fault == STORE_DROPS && cluster_random(c, 2);
         request_after(c, r, cluster_between(c, 200, fault == STORE_SLOW ? 900000 : 8000), execute);
         return;
     }
@@ -162,8 +168,8 @@ static void hurt_a_copy(struct cluster *c, struct bucket *s)
 void bucket_faults_tick(struct cluster *c)
 {
     static const char *const text[STORE_FAULTS] = {
-        "is well", "is slow",           "hangs",    "is down",
-        "is full", "denies operations", "is flaky", "damages responses"};
+        "is well",  "is slow",           "hangs",        "is down", "is full", "denies operations",
+        "is flaky", "damages responses", "drops uploads"};
     struct bucket *s = &c->tiered->store;
     if (c->now_us >= c->faults_end_us)
         return;

@@ -102,7 +102,7 @@ static void archive_piece(struct walk *w, struct slice piece)
         MEM_ROOM(t->batch, t->batches_n, t->batches_cap, 64);
         t->batch[t->batches_n++] =
             (struct tiered_batch){b.base_offset, b.base_offset + b.last_delta + 1,
-                                  arena_copy(&w->c->tiered->arena, bytes)};
+                                  arena_copy(&w->c->tiered->arena, bytes), false};
     }
 }
 
@@ -116,11 +116,15 @@ static const struct sim_object *need_file(struct walk *w, const struct tier_entr
         if (copy)
             memcpy(name + strlen(name), TIER_COPY_SUFFIX, sizeof TIER_COPY_SUFFIX);
         if (!(o = sim_store_find(&w->c->tiered->store.objects, name))) {
-            cluster_violation(w->c, "%s: a file that the manifest needs is missing: %s",
-                              w->t->label, name + strlen(w->t->prefix));
+            w->t->is_broken = true;
+            w->next = max_i64(w->next, e->end);
+            if (!w->t->rebuilt_us) /* else an earlier deletion may have taken effect since */
+                cluster_violation(w->c, "%s: a file that the manifest needs is missing: %s",
+                                  w->t->label, name + strlen(w->t->prefix));
             return NULL;
         }
         o->is_needed = true;
+        w->t->is_broken |= o->is_lost && e->level == TIER_LEVEL_OBJECT;
     }
     return o;
 }
@@ -137,6 +141,11 @@ static void walk_block(struct walk *w, const struct tier_entry *of)
         e.end = min_i64(e.end, of->end);
         if (e.end <= max_i64(e.first, w->t->row.start))
             continue;
+        if (tier_entry_is_placeholder(&e) && w->t->rebuilt_us) {
+            w->t->is_broken = w->t->had_placeholder = true;
+            w->next = e.first <= w->next ? e.end : w->next;
+            continue;
+        }
         if (e.level != TIER_LEVEL_PIECE) {
             walk_block(w, &e);
             continue;
@@ -145,6 +154,7 @@ static void walk_block(struct walk *w, const struct tier_entry *of)
         if (w->t->batches_n == 0 || of->version > 0 || e.end > w->t->batch[w->t->batches_n - 1].end)
             archive_piece(w, slice_of(o->body->data + e.position, e.block_bytes));
     }
+    tiered_check_gaps(w->c, w->t, tier_block_section(&block, TIER_SECTION_GAPS));
 }
 
 static void forget_needs(struct cluster *c, const struct tiered_partition *t)
@@ -171,6 +181,8 @@ static void follow_row(struct cluster *c, struct tiered_partition *t, struct par
     t->row = row;
     t->had_row = true;
     t->start = max_i64(t->start, row.start);
+    t->swept = max_i64(t->swept, row.swept);
+    t->is_broken = false;
     forget_needs(c, t);
     if (root.block_bytes)
         walk_block(&w, &root);
@@ -309,6 +321,7 @@ void tiered_check_replicas(struct cluster *c, struct sim_node *n)
             continue;
         int64_t start = plog_start_wanted(log);
         check_new_replica(c, n, t, log);
+        tiered_note_replica(c, t, plog_user(log));
         if (!t->row.version)
             t->deleted = max_i64(t->deleted, start);
         else if (start > max_i64(t->row.end, t->deleted)) /* 88 */
@@ -393,6 +406,12 @@ bool tiered_is_tidy(struct cluster *c, char *why, size_t size)
     for (int i = 0; i < c->nodes; i++)
         if (!c->node[i].serving || !node_is_tidy(c, &c->node[i], why, size))
             return false;
+    for (size_t i = 0; i < c->tiered->partitions_n; i++) {
+        const struct tiered_partition *t = &c->tiered->partition[i];
+        (void)snprintf(why, size, "%s: the store may still have erased records", t->label);
+        if (t->row.version && t->row.swept < t->swept)
+            return false;
+    }
     for (size_t i = 0; i < s->n; i++) {
         const struct sim_object *o = s->object[i];
         if (o->is_needed || o->is_foreign || o->is_lost || may_remain(c, o))

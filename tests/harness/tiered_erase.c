@@ -3,6 +3,7 @@
 #include "harness/tiered.h"
 
 #include "broker/partitions/erasure/erase_rule.h"
+#include "log/batch.h"
 
 static const struct partition_erasures *erasures_of(const struct cluster *c,
                                                     const struct tiered_partition *t)
@@ -44,6 +45,20 @@ bool tiered_is_erased(const struct cluster *c, const struct tiered_partition *t,
     const struct partition_erasures *e = erasures_of(c, t);
     size_t i = e ? erasures_find(e, offset) : 0;
     return e && i < e->range_n && e->range[i].first <= offset;
+}
+
+int64_t tiered_first_erased(const struct cluster *c, const struct tiered_partition *t,
+                            const struct wire_batch *batch, int64_t sequence)
+{
+    const struct partition_erasures *e = erasures_of(c, t);
+    int64_t offset = -1, time_ms;
+    while (e && log_batch_find_time(batch->bytes, offset + 1, INT64_MIN, &offset, &time_ms))
+        for (size_t i = erasures_find(e, offset); i < e->range_n && e->range[i].first <= offset;
+             i++)
+            if (offset <= e->range[i].last && e->range[i].sequence <= sequence &&
+                e->range[i].leader_epoch == batch->partition_leader_epoch)
+                return offset;
+    return -1;
 }
 
 void tiered_erase_archive(struct cluster *c, struct tiered_partition *t)

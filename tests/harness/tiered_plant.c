@@ -18,6 +18,10 @@ const struct cluster_plant tier_plants[] = {
     {PLANT_TIME_LOOKUP_IS_LOCAL, "87", "a time is looked up only in the local log"},
     {PLANT_NO_ABORTED_LIST, "23", "objects do not list their aborted transactions"},
     {PLANT_NOT_ALIGNED, "87", "a replica that is elected uncleanly keeps its shorter log"},
+    {PLANT_UPLOAD_NOT_READ_BACK, "89", "an upload is committed without being read back"},
+    {PLANT_TRIM_WITHOUT_READ_BACK, "134", "local records go without a look at their object"},
+    {PLANT_REBUILD_IGNORES_LISTING, "134", "a rebuild does not use the objects of the listing"},
+    {PLANT_REBUILD_FORGETS_ERASURES, "135", "a rebuild takes replaced objects for erased ones"},
     {0},
 };
 
@@ -84,6 +88,11 @@ WRAPPED(enum tier_result, tier_manifest_next, const struct tier_source *source,
     struct tier_change made = *change;
     if (tier_planted(PLANT_RETENTION_TAKES_TOO_MUCH) && made.retention.keep_bytes > 0)
         made.retention.keep_bytes /= 2;
+    struct tier_rebuilt rebuilt = change->rebuilt ? *change->rebuilt : (struct tier_rebuilt){0};
+    if (tier_planted(PLANT_REBUILD_FORGETS_ERASURES) && change->rebuilt) {
+        rebuilt.erased = row->erased;
+        made.rebuilt = &rebuilt;
+    }
     return __real_tier_manifest_next(source, row, &made, out);
 }
 
@@ -115,4 +124,27 @@ WRAPPED(void, tier_section_write, struct bytes *out, uint32_t tag, struct slice 
 WRAPPED(bool, tier_log_is_misaligned, const struct partition *p)
 {
     return !tier_planted(PLANT_NOT_ALIGNED) && __real_tier_log_is_misaligned(p);
+}
+
+WRAPPED(struct tier_op *, tier_put_file, const char *prefix, const struct tier_entry *entry,
+        bool is_copy, struct buf *body)
+{
+    struct tier_op *op = __real_tier_put_file(prefix, entry, is_copy, body);
+    op->size_bytes = tier_planted(PLANT_UPLOAD_NOT_READ_BACK) ? 0 : op->size_bytes;
+    return op;
+}
+
+WRAPPED(int64_t, tier_read_back, struct broker *b, struct tier_leader *l, int64_t wanted)
+{
+    return tier_planted(PLANT_TRIM_WITHOUT_READ_BACK) && tier_is_usable(b)
+               ? l->row.end
+               : __real_tier_read_back(b, l, wanted);
+}
+
+WRAPPED(uint64_t, tier_cover, const struct tier_parts *known, const struct tier_names *objects,
+        struct slice gaps, struct tier_parts *out)
+{
+    const struct tier_names none = {0};
+    return __real_tier_cover(known, tier_planted(PLANT_REBUILD_IGNORES_LISTING) ? &none : objects,
+                             gaps, out);
 }

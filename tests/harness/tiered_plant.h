@@ -15,6 +15,10 @@ enum tier_plant {
     PLANT_TIME_LOOKUP_IS_LOCAL,
     PLANT_NO_ABORTED_LIST, /* with --exact */
     PLANT_NOT_ALIGNED,     /* with --losses */
+    PLANT_UPLOAD_NOT_READ_BACK,
+    PLANT_TRIM_WITHOUT_READ_BACK,
+    PLANT_REBUILD_IGNORES_LISTING,
+    PLANT_REBUILD_FORGETS_ERASURES, /* with --erase */
     PLANT_TIER_END,
 };
 

@@ -167,6 +167,12 @@ static bool may_delete(const struct cluster *c, int64_t offset)
            all->stamp_ms[offset] + all->retention_ms <= c->now_us / 1000 + CLOCK_SLACK_MS;
 }
 
+static bool is_doomed(const struct cluster *c, const struct plog *log, int64_t offset)
+{
+    const struct tiered_partition *t = tiered_find(c, plog_id(log));
+    return t && tiered_is_doomed(t, offset);
+}
+
 /* 92 */
 void own_topics_check(struct cluster *c, struct sim_node *n)
 {
@@ -177,7 +183,7 @@ void own_topics_check(struct cluster *c, struct sim_node *n)
     const struct plog *log = t->partition[0]->log;
     all->appended = max_i64(all->appended, plog_end_offset(log));
     for (int64_t start = tiered_log_start(c, log); all->retained < start; all->retained++)
-        if (!may_delete(c, all->retained))
+        if (!may_delete(c, all->retained) && !is_doomed(c, log, all->retained))
             cluster_violation(
                 c,
                 TIERED_KEPT ": offset %" PRId64 " of %" PRId64 " is deleted at the age of %" PRId64

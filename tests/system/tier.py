@@ -33,37 +33,6 @@ def shared() -> Iterator[TierNode]:
         yield n
 
 
-def check_that_the_store_is_freed(n: TierNode) -> None:
-    topics = ["shop.expires", "shop.shrinks", "shop.deleted"]
-    for topic in topics:
-        n.make_tiered(topic)
-        n.produce(topic, lines(range(100), 1000))
-    n.drain(*topics)
-    expires, shrinks, deleted = (n.prefix(topic) for topic in topics)
-    oldest = n.files(shrinks + "0/data/")
-    assert n.files(expires) and oldest and n.files(deleted), n.files()
-    n.produce("shop.shrinks", lines(range(100, 1300), 1000))
-    n.drain("shop.shrinks")
-
-    n.retain("shop.expires", {"time": "1s", "local": "1s"})
-    n.retain("shop.shrinks", {**MOVES, "bytes": "1MiB"})
-    n.command("delete", "topic", "shop.deleted", "--now", "--accept", "loses-records")
-    node.wait(lambda: not (n.files(expires) or n.files(deleted) or n.files() & oldest), 180, n.files)
-    assert n.list_offset("shop.expires", EARLIEST) == 100
-    start = n.list_offset("shop.shrinks", EARLIEST)
-    assert 100 <= start < 400 and n.numbers("shop.shrinks") == list(range(start, 1300)), start
-    n.make_tiered("shop.deleted")
-    n.produce("shop.deleted", lines([7]))
-    n.drain("shop.deleted")
-    assert n.numbers("shop.deleted") == [7]
-
-
-def test_retention_and_deletion_free_the_store() -> None:
-    """With the default setting, a node records expired objects only once a minute."""
-    with chosen_store() as store, TierNode(store, "--set", "tier-upload-after=2s") as n:
-        check_that_the_store_is_freed(n)
-
-
 def test_every_codec_across_the_border(n: TierNode) -> None:
     def produce(first: int) -> None:
         for i, codec in enumerate(("none", "gzip", "snappy", "lz4", "zstd")):

@@ -1,4 +1,6 @@
 """Backups of tiered topics, and clusters that share a store."""
+import concurrent.futures
+import shutil
 import sys
 
 from object_stores import SmallStore
@@ -58,6 +60,26 @@ def test_local_records_are_saved_while_the_store_fails() -> None:
         store.server.mode = "up"
         plain.command("restore", place, "--topic", TOPIC, code=None)
         assert plain.numbers(TOPIC) == list(range(20))
+
+
+def test_a_restore_waits_for_uploads_on_a_nearly_full_disk() -> None:
+    """The disk has more than free-space-min, but less than twice as much."""
+    with SmallStore() as store, TierNode(store) as first, concurrent.futures.ThreadPoolExecutor(1) as pool:
+        place, least = f"{first.base}/backup", shutil.disk_usage(first.base).free * 2 // 3
+        first.make_tiered(TOPIC, retention=STAYS)
+        first.produce(TOPIC, lines(range(100), 100000))
+        first.command("backup", place)
+        with TierNode(store, "--set", f"free-space-min={least >> 20}MiB") as second:
+            second.make_topic("shop.live")
+            node.wait(lambda: second.metric("writ_tier_store_ready"), 120)
+            store.server.denied.add("put")
+            restore = pool.submit(second.command, "restore", place, "--beside", "--topic", TOPIC)
+            node.wait(lambda: "denies the operation put" in second.alarms() or restore.done(), 120, second.alarms)
+            assert not restore.done() and second.offsets(TOPIC)["end"] < 100, restore.done() and restore.result()
+            second.produce("shop.live", lines([1]))
+            store.server.denied.clear()
+            assert "waits for uploads" in restore.result().stderr
+            assert second.offsets(TOPIC)["tier"]["local_start"] > 0 and second.numbers(TOPIC) == list(range(100))
 
 
 def test_restore_without_a_store() -> None:

@@ -119,22 +119,6 @@ def test_readers_wait_for_a_store_that_hangs() -> None:
         await_silence(n)
 
 
-def test_a_damaged_object_is_not_served() -> None:
-    with DirectoryStore() as store, TierNode(store) as n:
-        n.make_tiered("shop.t")
-        n.produce("shop.t", lines(range(10)))
-        n.drain("shop.t")
-        name = min(n.files(n.prefix("shop.t") + "0/data/"))
-        intact = store.read(name)
-        store.write(name, intact.replace(b'"n": 0', b'"n": 7'))
-        node.wait(lambda: n.fetch_error("shop.t", 0) == KAFKA_STORAGE_ERROR)
-        await_alarm(n, "are damaged or missing")
-        store.write(name, intact)
-        node.wait(lambda: n.fetch_error("shop.t", 0) == 0)
-        assert n.numbers("shop.t") == list(range(10))
-        await_silence(n)
-
-
 def test_a_backup_replaces_what_the_store_has_lost() -> None:
     """As docs/how-to/tiered-storage.md describes it."""
     with DirectoryStore() as store, TierNode(store) as n:

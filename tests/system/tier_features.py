@@ -195,7 +195,7 @@ def release(n: Node, group: str) -> bool:
     return bool(receipts) and n.http("POST", f"{queue}/release", {"receipts": receipts})[0] == 200
 
 
-def test_a_lost_manifest() -> None:
+def test_a_lost_tier() -> None:
     with tiered() as (n, store):
         apply(n, topic("t.a", queue={"dead_letters": "keep"}))
         n.produce("t.a", ["{}"])
@@ -204,7 +204,7 @@ def test_a_lost_manifest() -> None:
         for group in "retries", "rejects":
             wait(partial(release, n, group))
         n.call("term", "1")
-        for path in store.path.glob("*/*/*/root/*"):
+        for path in store.path.glob("*/*/0/*/*"):
             path.unlink()
         n.start()
         wait(lambda: n.http("POST", "/v1/scrub?tier=true") and damage(n) == [(0, 0, "lost")])

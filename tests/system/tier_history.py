@@ -1,4 +1,4 @@
-"""Tiered records survive an unclean election, and a recovery from an outdated catalogue."""
+"""Tiered records survive an unclean election, a recovery from an outdated catalogue, and a store that is behind."""
 import json
 import shutil
 import sys
@@ -6,7 +6,7 @@ from pathlib import Path
 
 from backup_kept import elect, lose_volume
 from kafka.admin import KafkaAdminClient, NewTopic
-from tier_node import MOVES, STAYS, TierCluster, chosen_store, lines
+from tier_node import MOVES, STAYS, TierCluster, TierNode, chosen_store, lines
 
 import node
 
@@ -31,6 +31,28 @@ def test_an_unclean_election() -> None:
         c.retain(TOPIC, MOVES)
         c.drain(TOPIC)
         assert c.numbers(TOPIC) == [*range(10), *range(20, 30)] and c.offsets(TOPIC)["end"] == 20
+
+
+def test_a_bucket_without_its_latest_files() -> None:
+    """The first records are only in the bucket, which has no manifest. The last are only on the disk."""
+    with chosen_store("small") as store, TierNode(store, "--set", "tier-upload-after=200ms") as n:
+        n.make_tiered(TOPIC)
+        n.produce(TOPIC, lines(range(10)))
+        n.drain(TOPIC)
+        n.retain(TOPIC, STAYS)
+        prefix = n.prefix(TOPIC)
+        kept = n.files(prefix + "0/data/")
+        n.produce(TOPIC, lines(range(10, 20)))
+        node.wait(lambda: n.offsets(TOPIC)["tier"]["end"] == 20, 120)
+        n.call("term", "all")
+        for name in n.files(prefix) - kept:
+            store.delete(name)
+        n.call("start", "all", "--wait")
+        assert n.numbers(TOPIC) == list(range(20))
+        assert n.metric("writ_tier_rebuilds_total") == 1 and not n.alarms()
+        n.retain(TOPIC, MOVES)
+        n.drain(TOPIC)
+        assert n.numbers(TOPIC) == list(range(20))
 
 
 def recover(c: TierCluster, *options: str) -> None:

@@ -5,7 +5,7 @@
         n.produce("shop.t", lines(range(100)))
         n.drain("shop.t")       # its records are only in the store now
 
-WRIT_TEST_STORE selects the store: directory, slow, moto or seaweedfs."""
+WRIT_TEST_STORE selects the store: directory, small, slow, moto or seaweedfs."""
 import json
 import os
 import struct
@@ -38,7 +38,7 @@ class SlowStore(SmallStore):
 
 
 def chosen_store(default: str = "directory") -> Store:
-    stores = {"directory": DirectoryStore, "slow": SlowStore, "moto": MotoStore, "seaweedfs": SeaweedStore}
+    stores = {"directory": DirectoryStore, "small": SmallStore, "slow": SlowStore, "moto": MotoStore, "seaweedfs": SeaweedStore}
     return stores[os.environ.get("WRIT_TEST_STORE", default)]()
 
 

@@ -177,12 +177,10 @@ static void test_a_damaged_root_is_not_replaced_by_an_orphan(void **state)
     restart(s);
     damage_files(s, "/root/", true);
     sim_store_put(&s->store, name, root->body);
-    expect_storage_error(s);
-    assert_true(has_alarm(s));
-    damage_files(s, "/root/", false);
     world_run_ms(s->w, 2 * SETTLE_MS);
-    assert_false(has_alarm(s));
     expect_all(s);
+    assert_false(has_alarm(s));
+    assert_int_equal(world_broker(s->w)->partitions.tiering->counters.rebuilds, 1);
 }
 
 static void lose_files(const struct scene *s, const char *part)
@@ -223,11 +221,11 @@ static void test_a_scrub_writes_the_root_again(void **state)
 }
 
 /* A backup would delete its copy of the records below a raised start. */
-static void test_skipping_a_lost_root_leaves_the_log_start(void **state)
+static void test_skipping_a_lost_tier_leaves_the_log_start(void **state)
 {
     struct scene *s = *state;
     fill(s);
-    lose_files(s, "/root/");
+    lose_files(s, "/0/");
     restart(s);
     expect_storage_error(s);
     struct broker *b = world_broker(s->w);
@@ -636,7 +634,7 @@ int main(void)
         SCENE(test_a_damaged_root_is_not_replaced_by_an_orphan),
         SCENE(test_a_lost_object_is_uploaded_again_from_the_disk),
         SCENE(test_a_scrub_writes_the_root_again),
-        SCENE(test_skipping_a_lost_root_leaves_the_log_start),
+        SCENE(test_skipping_a_lost_tier_leaves_the_log_start),
         SCENE(test_a_store_that_is_gone_is_no_damage),
         SCENE(test_known_damage_outlasts_a_missing_marker),
         SCENE(test_nothing_is_deleted_from_a_store_that_a_twin_uses),
