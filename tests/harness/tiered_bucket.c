@@ -165,6 +165,28 @@ static void hurt_a_copy(struct cluster *c, struct bucket *s)
     }
 }
 
+/* A second change of history may understate how many records it has kept. */
+static bool histories_are_exact(const struct cluster *c)
+{
+    const struct view *v = catalogue_view(c->truth);
+    bool is_exact = true;
+    for (size_t i = 0; i < v->topics_n; i++)
+        for (int32_t k = 0; k < view_topic_at(v, i)->partitions_n; k++)
+            is_exact &= view_history(view_topic_at(v, i), k).n < 2;
+    view_unref(v);
+    return is_exact;
+}
+
+/* In a pair of sites, this takes the place of going back in time. It loses no record. */
+static void lose_roots(struct cluster *c, struct sim_store *all)
+{
+    if (!histories_are_exact(c))
+        return;
+    cluster_trace(c, "the store loses all roots");
+    for (size_t at = 0; at < all->n; at++)
+        all->object[at]->is_lost |= strstr(all->object[at]->name, "/" TIER_ROOTS) != NULL;
+}
+
 void bucket_faults_tick(struct cluster *c)
 {
     static const char *const text[STORE_FAULTS] = {
@@ -175,6 +197,8 @@ void bucket_faults_tick(struct cluster *c)
         return;
     if (cluster_random(c, HURT_ONE_IN) == 0)
         hurt_a_copy(c, s);
+    if (c->other && c->tiered->goes_back && cluster_random(c, 8 * (uint64_t)HURT_ONE_IN) == 0)
+        lose_roots(c, &s->objects);
     if (c->now_us < s->until_us)
         return;
     s->fault = cluster_random(c, 2) ? STORE_WELL
