@@ -70,6 +70,8 @@ static void reindex_begin(struct broker *b, struct tier_leader *l)
     r->leader = l;
     r->row = l->row;
     r->end = l->is_cutting ? l->row.end : max_i64(l->row.end, l->partition->start_wish);
+    r->last_epoch =
+        r->end == l->row.end ? l->row.last_epoch : plog_epoch_at(l->partition->log, r->end);
     r->newest_ms = r->end > l->row.end || l->row.newest_ms < 0 ? b->time_ms : l->row.newest_ms;
     r->known.start = r->covered.start = r->parts.start = l->row.start;
     r->differs = r->end > l->row.end;

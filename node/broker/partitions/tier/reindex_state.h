@@ -30,6 +30,7 @@ struct tier_reindex {
     enum tier_reindex_stage stage;
     struct partition_tier row; /* at its beginning; only the start can change meanwhile */
     int64_t end;               /* the row's, or the local start if the row is outdated */
+    int32_t last_epoch;        /* at least that of the batch before `end`; -1: unknown */
     int64_t newest_ms;         /* for records whose time is unknown */
 
     struct tier_listing listing;

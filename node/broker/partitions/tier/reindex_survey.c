@@ -24,13 +24,13 @@ static bool names_tell_history(const struct broker *b)
 }
 
 /* Up to where the offsets below `end`, as they were in that epoch, are of the current history. A
- * change after the row's last batch has replaced nothing below it, whatever its offset says. */
+ * change after the last batch of the rebuild has replaced nothing below it, whatever its offset
+ * says. */
 static int64_t valid_end(const struct tier_reindex *r, int64_t end, int32_t leader_epoch)
 {
     struct partition_history h = reindex_history(r);
     int64_t resume;
-    while (h.n > 0 && r->end == r->row.end && r->row.last_epoch >= 0 &&
-           h.change[h.n - 1].leader_epoch > r->row.last_epoch)
+    while (h.n > 0 && r->last_epoch >= 0 && h.change[h.n - 1].leader_epoch > r->last_epoch)
         h.n--;
     (void)history_locate(h, end, leader_epoch, &resume);
     return resume;
