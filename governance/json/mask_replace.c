@@ -139,6 +139,16 @@ static void replacer_open(struct replacer *r, const void *context, struct bytes 
     trial_open(&r->trial, context, out, INT64_MAX);
 }
 
+/* Where no rule applies, nothing else would parse it. */
+static bool is_json(struct slice text)
+{
+    static const struct json_limits limits = {.max_depth = JSON_PAYLOAD_DEPTH_MAX};
+    struct json_doc doc = {0};
+    int rc = json_parse(&doc, text, &limits, NULL);
+    json_free(&doc);
+    return rc == 0;
+}
+
 enum mask_replacement json_mask_replace(const void *context, const struct mask_target *target,
                                         struct bytes *out)
 {
@@ -150,7 +160,7 @@ enum mask_replacement json_mask_replace(const void *context, const struct mask_t
     replacer_open(&r, context, out);
     if (!target->given.p)
         found = put_first_valid(&r, target->type, 0);
-    else if (try_text(&r, target->type->source, target->given, false))
+    else if (is_json(target->given) && try_text(&r, target->type->source, target->given, false))
         found = MASK_GIVEN;
     bool has_inner = target->inner_n > 0 && target->type->kind != OUTLINE_SCALAR;
     if (!target->given.p && (found == MASK_IMPOSSIBLE || (found == MASK_ZERO && has_inner))) {
