@@ -38,3 +38,12 @@ bool tier_lineage_includes(const struct tier_block *root, const struct partition
         items_until(tier_block_section(root, TIER_SECTION_LINEAGE), row->root.version);
     return row->root.size_bytes == 0 || items.n == 0 || ends_with(items, row->root.leader_epoch);
 }
+
+int64_t tier_root_kept_end(const struct tier_block *root, const struct history_chain *now)
+{
+    struct history_chain known;
+    history_chain_read(tier_block_section(root, TIER_SECTION_HISTORY), &known);
+    while (known.n > 0 && !history_includes(now, known.link[known.n - 1].id))
+        known.n--;
+    return known.n > 0 ? history_agreement(&known, now) : INT64_MAX;
+}

@@ -185,6 +185,7 @@ static struct tier_entry file_add(struct draft *d, const struct tier_entry *entr
     if (level == TIER_LEVEL_ROOT) {
         tier_section_write(&block, TIER_SECTION_GAPS, bytes_slice(&d->gaps));
         tier_section_write(&block, TIER_SECTION_LINEAGE, bytes_slice(&d->lineage));
+        tier_section_write(&block, TIER_SECTION_HISTORY, d->change->history);
     }
     struct tier_entry over = tier_entry_over(entry, n, level, bytes_slice(&block));
     over.first = level == TIER_LEVEL_ROOT ? 0 : over.first;

@@ -26,6 +26,7 @@ struct tier_rebuilt {
 
 struct tier_change {
     int32_t leader_epoch;
+    struct slice history;            /* for TIER_SECTION_HISTORY; may be empty */
     uint32_t page_entries;           /* at least 2 */
     int64_t start;                   /* the least log start; at most the new end */
     const struct tier_entry *object; /* appended; the first begins at the row's end */

@@ -6,6 +6,7 @@
 #include "os/clock.h"
 #include "tier/adopt.h"
 #include "tier/find.h"
+#include "tier/lineage.h"
 #include "tier/piece.h"
 
 #include <stdio.h>
@@ -22,9 +23,10 @@ struct roots {
     struct tierstore *store;
     char prefix[TIER_PREFIX_MAX];
     struct partition_tier row;
-    int32_t least_epoch;      /* earlier roots may be of an abandoned history */
-    bool has_own;             /* the row's root is among them */
-    struct tier_entry *newer; /* owned; than the row's */
+    int32_t least_epoch;          /* earlier roots may be of an abandoned history */
+    struct history_chain history; /* in the catalogue */
+    bool has_own;                 /* the row's root is among them */
+    struct tier_entry *newer;     /* owned; than the row's */
     size_t n, cap;
     struct block *read; /* owned; the blocks of the root that is being examined */
     size_t read_n, read_cap;
@@ -207,6 +209,13 @@ static bool may_be_orphan(const struct roots *r, size_t i)
            (r->row.root.size_bytes == 0 && r->newer[i].version <= first_version);
 }
 
+/* A disk from a snapshot repeats epochs, so a root of an abandoned history can have a later one. */
+static bool is_kept(const struct roots *r, struct slice root, int64_t end)
+{
+    struct tier_block block;
+    return tier_block_open(root, &block) && tier_root_kept_end(&block, &r->history) >= end;
+}
+
 /* Leaves *out alone if r->newer[i] is of no use, like an orphan whose objects a sweep has begun to
  * delete. ERR_CORRUPT: neither copy is intact. */
 static int adopt(struct roots *r, size_t i, struct partition_tier *out, struct err *err)
@@ -215,7 +224,7 @@ static int adopt(struct roots *r, size_t i, struct partition_tier *out, struct e
     struct partition_tier row;
     struct slice bytes = SLICE_NULL;
     int rc = read_block(r, root, root, &bytes, err);
-    bool fits = rc == 0 && tier_adopt(&r->row, root, bytes, &row) &&
+    bool fits = rc == 0 && tier_adopt(&r->row, root, bytes, &row) && is_kept(r, bytes, row.end) &&
                 (!may_be_orphan(r, i) || has_new_objects(r, &row));
     if (fits && row.last_epoch < 0)
         row.last_epoch = read_last_epoch(r, &row);
@@ -254,6 +263,7 @@ static int search_partition(struct tier_search *s, struct roots *r, const struct
     struct partition_tier row = {0};
     struct partition_history history = view_history(t, number);
     r->least_epoch = history.n > 0 ? history.change[history.n - 1].leader_epoch : 0;
+    view_history_chain(t, number, &r->history);
     int rc = list_roots(r, err);
     for (size_t i = r->n; i-- > 0 && row.version == 0 && (rc == 0 || rc == ERR_CORRUPT);) {
         int failure = adopt(r, i, &row, err);

@@ -100,6 +100,32 @@ static void test_ranges_and_times_in_a_piece(void **state)
     tier_writer_free(&w);
 }
 
+static void test_a_root_is_kept_as_far_as_histories_agree(void **state)
+{
+    static const struct {
+        const char *root, *now;
+        int64_t end;
+    } cases[] = {
+        {"", "00000000000000a0:0!,00000000000000b0:60", INT64_MAX}, /* of release 0.4.0 */
+        {"00000000000000a0:0!", "00000000000000a0:0!,00000000000000b0:60", 60},
+        {"00000000000000a0:0!,00000000000000c0:40", "00000000000000a0:0!", INT64_MAX},
+        {"00000000000000a0:0!,00000000000000c0:40", "00000000000000a0:0!,00000000000000b0:60", 60},
+    };
+    struct tier_entry e = {.level = TIER_LEVEL_OBJECT, .end = 1, .block_bytes = 1};
+    (void)state;
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        struct bytes bytes = {0};
+        struct tier_block root;
+        struct history_chain now;
+        tier_block_write(&bytes, &e, 1);
+        tier_section_write(&bytes, TIER_SECTION_HISTORY, slice_str(cases[i].root));
+        history_chain_read(slice_str(cases[i].now), &now);
+        assert_true(tier_block_open(bytes_slice(&bytes), &root));
+        assert_true(tier_root_kept_end(&root, &now) == cases[i].end);
+        bytes_free(&bytes);
+    }
+}
+
 static void test_a_root_of_an_abandoned_history_is_told_apart(void **state)
 {
     struct bytes common = {0}, abandoned = {0}, bytes = {0};
@@ -197,6 +223,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_every_byte_is_under_a_digest),
         cmocka_unit_test(test_ranges_and_times_in_a_piece),
+        cmocka_unit_test(test_a_root_is_kept_as_far_as_histories_agree),
         cmocka_unit_test(test_a_root_of_an_abandoned_history_is_told_apart),
         cmocka_unit_test(test_the_stored_form),
         cmocka_unit_test(test_a_new_replica_knows_the_producers_before_its_start),
