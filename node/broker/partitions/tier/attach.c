@@ -36,7 +36,7 @@ void tier_attach_reset(struct broker *b, struct tier_leader *l)
     mem_free(l->attach.root);
     l->attach.root = NULL;
     l->attach.roots_n = l->attach.roots_cap = l->attach.unfit_n = 0;
-    l->attach.finds_none = false;
+    l->attach.finds_none = l->attach.takes_any_history = false;
 }
 
 static void root_add(struct tier_attach *a, const struct tier_entry *root)
@@ -73,9 +73,28 @@ const struct tier_entry *tier_attach_candidate(const struct tier_leader *l)
     return a->unfit_n < a->roots_n ? &a->root[a->roots_n - a->unfit_n - 1] : NULL;
 }
 
+/* Has the partition's history kept the records that it would take from this root? */
+static bool is_of_this_history(const struct tier_leader *l, const struct tier_block *root,
+                               int64_t end)
+{
+    const struct partition *p = l->partition;
+    struct history_chain now;
+    view_history_chain(p->topic->view, p->index, &now);
+    end = min_i64(end, p->start_wish);
+    return end <= l->row.end || tier_root_kept_end(root, &now) >= end;
+}
+
+static bool is_fit(const struct tier_leader *l, const struct tier_block *root)
+{
+    if (root->entries_n == 0 || !tier_lineage_includes(root, &l->row))
+        return false;
+    int64_t end = tier_block_entry(root, root->entries_n - 1).end;
+    return end >= l->row.end && (l->attach.takes_any_history || is_of_this_history(l, root, end));
+}
+
 /* A root that was never committed is as good as one that was: it lists only stable records, and its
  * files were stored before it. TIER_NONE: there is none that has all that the row has. */
-static enum tier_result check_candidates(struct broker *b, struct tier_leader *l)
+static enum tier_result find_fit(struct broker *b, struct tier_leader *l)
 {
     struct tier_asker asker;
     struct tier_block block;
@@ -86,11 +105,21 @@ static enum tier_result check_candidates(struct broker *b, struct tier_leader *l
         if (result != TIER_FOUND && !(c && c->damaged_n >= TIER_DAMAGE_FAILURES))
             return result;
         if (result == TIER_FOUND && tier_block_open(buf_bytes(c->bytes), &block) &&
-            (block.entries_n > 0 && tier_lineage_includes(&block, &l->row) &&
-             tier_block_entry(&block, block.entries_n - 1).end >= l->row.end))
+            is_fit(l, &block))
             return result;
     }
     return TIER_NONE;
+}
+
+/* The offset of a change can be too low, so a root that seems abandoned may have the last copy. */
+static enum tier_result check_candidates(struct broker *b, struct tier_leader *l)
+{
+    enum tier_result result = find_fit(b, l);
+    if (result != TIER_NONE || l->attach.takes_any_history)
+        return result;
+    l->attach.takes_any_history = true;
+    l->attach.unfit_n = 0;
+    return find_fit(b, l);
 }
 
 /* Only a later commit deletes both copies of a root. Damage says nothing about the row, and a newer

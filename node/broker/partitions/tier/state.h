@@ -146,9 +146,10 @@ struct tier_attach {
     struct tier_listing listing;
     struct tier_entry *root; /* owned; the newer ones, oldest first; deleted after the commit */
     size_t roots_n, roots_cap;
-    size_t unfit_n;  /* of the last ones */
-    bool is_done;    /* it has found nothing for a partition without a row */
-    bool finds_none; /* likewise for the current row, whose manifest is therefore rebuilt */
+    size_t unfit_n;         /* of the last ones */
+    bool takes_any_history; /* none agrees with the partition's */
+    bool is_done;           /* it has found nothing for a partition without a row */
+    bool finds_none;        /* likewise for the current row, whose manifest is therefore rebuilt */
     int64_t again_ms;
 };
 
