@@ -201,9 +201,9 @@ groups:
         labels: {severity: ticket}
         annotations: {summary: "compaction of {{ $value }} replicas keeps failing on {{ $labels.instance }}"}
       - alert: WritCatalogueNearlyFull
-        expr: writ_catalogue_state_bytes > 120 * 1024 * 1024
+        expr: writ_catalogue_state_bytes > 120 * 1024 * 1024 or writ_catalogue_state_bytes - writ_catalogue_erasure_bytes > 60 * 1024 * 1024
         labels: {severity: ticket}
-        annotations: {summary: "the catalogue uses {{ $value | humanize1024 }}B of 160 MiB"}
+        annotations: {summary: "the catalogue is at more than three quarters of a limit, with {{ $value | humanize1024 }}B"}
       - alert: WritBackupOld
         expr: min by (job) (writ_backup_age_seconds) > 26 * 3600
         for: 5m

@@ -4,9 +4,6 @@
 #include "base/check.h"
 #include "catalogue/limits.h"
 
-/* An erasure that waits for approval keeps its ranges, which may be ERASURE_STEP_RANGES_MAX. */
-enum { ERASURE_CALL_MAX_BYTES = 2 << 20 };
-
 /* A caller that may change policies may do everything. While access control is off, no principal
  * is denied by name. A named token is limited to its role. */
 bool api_is_administrator(const struct api_ctx *x)
@@ -35,7 +32,7 @@ static void take_call(struct api_ctx *x, struct request *r)
     r->consent.issuer_groups = arena_copy(&r->arena, x->consent.issuer_groups);
     r->consent.token = arena_copy(&r->arena, x->consent.token);
     bool erases = r->kind == REQUEST_ERASE || r->kind == REQUEST_ERASURE_IMPORT;
-    size_t max_bytes = erases ? ERASURE_CALL_MAX_BYTES : CATALOGUE_CHANGE_MAX_BYTES;
+    size_t max_bytes = erases ? CATALOGUE_ERASURE_CHANGE_MAX_BYTES : CATALOGUE_CHANGE_MAX_BYTES;
     if (x->consent.change || x->call->body.n > max_bytes || slice_eq_str(x->call->method, "GET"))
         return;
     struct bytes text = {0};

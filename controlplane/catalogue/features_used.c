@@ -2,7 +2,7 @@
 
 #include "base/check.h"
 #include "catalogue/access/tokens.h"
-#include "catalogue/erasure/erasures.h"
+#include "catalogue/erasure/erasure_view.h"
 #include "catalogue/schemas/subject.h"
 #include "policy/approval.h"
 #include "policy/field_features.h"
@@ -204,6 +204,9 @@ struct feature_use view_newest_feature(const struct view *v)
             note(&use, FEATURE_LINK, "token", v->token[i].name);
     if (view_erasures_n(v) > 0)
         note(&use, FEATURE_PERSONAL, "cluster", SLICE_LIT(""));
+    if (view_erasure_totals(v).later_n > 0)
+        note(&use, view_erasure_summary(v, 0) ? FEATURE_ERASURE_ARCHIVE : FEATURE_SUBJECT_KINDS,
+             "cluster", SLICE_LIT(""));
     arena_init(&a, 0);
     for (size_t i = 0; i < subjects->n; i++)
         note_subject(&use, sorted_at(subjects, i), &a);

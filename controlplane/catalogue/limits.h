@@ -3,13 +3,16 @@
 #define CATALOGUE_LIMITS_H
 
 enum {
-    /* The SQLite image; from three quarters on each entry logs a warning, beyond the limit whatever
-     * adds is refused (ERR_LIMIT) while deleting and revoking go on, up to the reserve. */
+    /* The SQLite image. From three quarters on, each entry logs a warning. decide/plan_size.c says
+     * what is accepted beyond it. */
     CATALOGUE_STATE_MAX_BYTES = 160 << 20,
-    /* Up to which anybody may register schemas: the rest is for contracts and topics. */
+    /* Up to which anybody may register schemas, not counting erasures: the rest is for contracts
+       and topics. */
     CATALOGUE_REGISTRY_MAX_BYTES = 80 << 20,
     CATALOGUE_STATE_OLDER_MAX_BYTES = 32 << 20, /* while a node of the first release is there */
-    CATALOGUE_STATE_RESERVE_BYTES = 2 << 20,
+    CATALOGUE_UPKEEP_RESERVE_BYTES = 16 << 20,  /* for erasures, links and the tier */
+    /* Once for the erasures that have begun, and once more for changes of permissions. */
+    CATALOGUE_FURTHER_RESERVE_BYTES = 8 << 20,
     CATALOGUE_ENTRY_MAX_BYTES = 4 << 20, /* one Raft entry, compressed */
     CATALOGUE_PART_BYTES = 1 << 20, /* of writes in a part of a staged change, before compression */
     CATALOGUE_ENTRY_RAW_MAX_BYTES = 64 << 20, /* and decompressed */
@@ -48,8 +51,9 @@ enum {
     CATALOGUE_SUBJECT_NAME_MAX_BYTES = 300,
     CATALOGUE_REFERENCES_MAX = 200, /* that one schema needs, those of the others included */
     CATALOGUE_PROPOSALS_MAX = 1000,
-    CATALOGUE_CHANGES_MAX = 100,            /* that wait for somebody's consent */
-    CATALOGUE_CHANGE_MAX_BYTES = 256 << 10, /* of one's call */
+    CATALOGUE_CHANGES_MAX = 100,                  /* that wait for somebody's consent */
+    CATALOGUE_CHANGE_MAX_BYTES = 256 << 10,       /* of one's call */
+    CATALOGUE_ERASURE_CHANGE_MAX_BYTES = 3 << 20, /* an erasure keeps its digests and ranges */
     CATALOGUE_TOPIC_PROPOSALS_MAX = 20,
     CATALOGUE_PROPOSALS_MAX_BYTES = 8 << 20, /* of all their texts */
     CATALOGUE_CREDENTIALS_MAX = 20000,

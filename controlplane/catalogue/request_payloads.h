@@ -152,6 +152,8 @@ struct request_erasure {
     struct slice reference;
     bool has_digest, all_topics;
     uint8_t salt[16], digest[32];
+    struct slice more_digests, kind; /* as in view_erasure */
+    int64_t people;
     /* Records that were found but are left to the last search, because a step has at most
      * ERASURE_STEP_RANGES_MAX ranges. They count for guards and approval. */
     int64_t more_records;

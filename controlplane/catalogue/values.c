@@ -1,6 +1,7 @@
 /* Compiles the values of state.def and messages.def, with their irregular fields. */
 #include "catalogue/values.h"
 
+#include "catalogue/erasure/erasure_receipts.h"
 #include "catalogue/erasure/erasure_rows.h"
 #include "catalogue/erasure/erasure_site.h"
 #include "catalogue/erasure/record_search.h"

@@ -12,12 +12,15 @@ static const struct cli_option list_options[] = {
 
 static const struct cli_option export_options[] = {
     {"subject", 0, "ID", "the person's ID; - reads it from standard input"},
+    {"kind", 0, "KIND", "the kind of the ID; required if personal.subjects declares several"},
     {"topic", 0, "TOPIC", "only this topic and its derived topics; may be repeated"},
     END_OF_OPTIONS,
 };
 
 static const struct cli_option erase_options[] = {
     {"subject", 0, "ID", "the person's ID; - reads it from standard input"},
+    {"subjects", 0, "FILE", "many people's IDs, one on each line; - is standard input"},
+    {"kind", 0, "KIND", "the kind of the ID; required if personal.subjects declares several"},
     {"topic", 0, "TOPIC",
      "with --subject: only this topic and its derived topics; may be repeated"},
     {"partition", 0, "N", "with TOPIC: the partition"},
@@ -51,15 +54,17 @@ static const struct cli_command commands[] = {
      "  writ personal list 'shop.*' --mode unstated\n"},
     {"personal export", "", 0, 0, export_options, true, false, cli_personal_export,
      "print all records of one person",
-     "It searches the topics whose contract has personal.subject, with their quarantine, retry and "
+     "It searches the topics whose contract has personal.subjects or personal.subject, with their "
+     "quarantine, retry and "
      "dead-letter topics, and prints each record as one line of JSON. The caller must be allowed "
      "to read them and have a Grant with personal: true. What the search did not cover is listed "
      "on standard error, and makes the command exit with 1. The audit log records the export, but "
      "not the ID.\n\n"
      "  writ personal export --subject c-42 > c-42.jsonl\n"},
     {"erase", "[TOPIC]", 0, 1, erase_options, true, true, cli_erase,
-     "erase the records of a person, or single records",
-     "With --subject, it searches the topics whose contract has personal.subject, with their "
+     "erase the records of people, or single records",
+     "With --subject or --subjects, it searches the topics whose contract has personal.subjects or "
+     "personal.subject, with their "
      "quarantine, retry and dead-letter topics. With TOPIC, it takes the records at the given "
      "offsets and their copies in retry and dead-letter topics. In a compacted topic, the earlier "
      "records of their keys go too. The records are removed from every copy that the cluster "
@@ -67,6 +72,7 @@ static const struct cli_command commands[] = {
      "writ change accept. The ID is not recorded, so the reference must not contain it.\n\n"
      "  writ erase --subject c-42 --dry-run\n"
      "  writ erase --subject - --reference DSR-17 --accept loses-records\n"
+     "  writ erase --subjects ids.txt --kind customer --reference DSR-18 --accept loses-records\n"
      "  writ erase shop.orders --partition 0 --offsets 17,40-42 --accept loses-records\n"},
     {"erase status", "[ID]", 0, 1, status_options, true, true, cli_erase_status,
      "show the progress and the report of an erasure",

@@ -4,9 +4,11 @@
 #include "base/map.h"
 #include "cli/erasure.h"
 #include "cli/internal.h"
+#include "cli/subjects_file.h"
 #include "policy/erasure_digest.h"
 
 enum { BUSY_PAUSE_MS = 1000, BUSY_MAX_MS = 60000, RESTARTS_MAX = 20 };
+enum { SUBJECTS_FILE_MAX_BYTES = 32 << 20 };
 
 /* ---- a search ---- */
 
@@ -24,6 +26,43 @@ static void searching_free(struct searching *s)
     bytes_free(&s->members);
     bytes_free(&s->token);
     bytes_free(&s->cursor);
+}
+
+/* The node checks these too, but records the reason of a request that it rejects. */
+static int check_concealed(const struct cli *c, const struct slice *id, size_t n)
+{
+    static const char *const recorded[] = {"reference", "reason"};
+    for (size_t i = 0; i < sizeof recorded / sizeof *recorded; i++) {
+        const char *text = cli_value(c, recorded[i]);
+        for (size_t k = 0; text && k < n; k++)
+            if ((n > 1 ? erasure_text_has_listed_id : erasure_text_has_id)(slice_str(text), id[k]))
+                return cli_fail(
+                    CLI_REFUSED,
+                    "the %s contains the person's ID, but is kept in the audit log: use "
+                    "another one",
+                    recorded[i]);
+    }
+    return 0;
+}
+
+static int put_subjects_file(const struct cli *c, struct json_writer *w)
+{
+    const char *path = cli_value(c, "subjects");
+    struct subjects_file f = {0};
+    struct err err;
+    int rc;
+    if (file_read(path, SUBJECTS_FILE_MAX_BYTES, &f.text, &err) != 0 ||
+        subjects_file_parse(&f, strcmp(path, "-") == 0 ? "standard input" : path, &err) != 0)
+        rc = cli_fail(CLI_USAGE, "%s", err.msg);
+    else
+        rc = check_concealed(c, f.id, f.n);
+    json_name(w, "subjects");
+    json_begin_array(w);
+    for (size_t i = 0; i < f.n; i++)
+        json_put_string(w, f.id[i]);
+    json_end_array(w);
+    subjects_file_free(&f);
+    return rc;
 }
 
 static int read_subject_option(struct searching *s)
@@ -44,17 +83,7 @@ static int read_subject_option(struct searching *s)
     }
     if (!id->n || slice_find(bytes_slice(id), '\n') || !utf8_valid(bytes_slice(id)))
         return cli_usage(s->cli, "the subject must be one ID, as one line of UTF-8");
-    /* The node checks these too, but records the reason of a request that it rejects. */
-    static const char *const recorded[] = {"reference", "reason"};
-    for (size_t i = 0; i < sizeof recorded / sizeof *recorded; i++) {
-        const char *text = cli_value(s->cli, recorded[i]);
-        if (text && erasure_text_has_id(slice_str(text), bytes_slice(id)))
-            return cli_fail(CLI_REFUSED,
-                            "the %s contains the person's ID, but is kept in the audit log: use "
-                            "another one",
-                            recorded[i]);
-    }
-    return 0;
+    return check_concealed(s->cli, &(struct slice){id->p, id->n}, 1);
 }
 
 static void put_repeated(struct json_writer *w, const struct cli *c, const char *option,
@@ -71,6 +100,22 @@ static void put_repeated(struct json_writer *w, const struct cli *c, const char 
             json_put_string(w, slice_of(value, n));
         }
     json_end_array(w);
+}
+
+/* Writes whom the request is about. Only erase has the option --subjects. */
+static int put_people(struct searching *s, struct json_writer *w)
+{
+    const struct cli *c = s->cli;
+    bool is_single = cli_value(c, "subject") != NULL;
+    if (cli_value_at(c, "kind", 1))
+        return cli_usage(c, "--kind can be given only once");
+    int rc = is_single ? read_subject_option(s) : put_subjects_file(c, w);
+    if (is_single)
+        json_member_text(w, "subject", bytes_slice(&s->subject));
+    if (cli_value(c, "kind"))
+        json_member_cstr(w, "kind", cli_value(c, "kind"));
+    put_repeated(w, c, "topic", "topics");
+    return rc;
 }
 
 static int post_search(struct searching *s, struct answer *a)
@@ -130,12 +175,17 @@ static int describe_erasure(struct searching *s)
 {
     const struct cli *c = s->cli;
     const char *partition = cli_value(c, "partition"), *offsets = cli_value(c, "offsets");
-    bool by_subject = cli_value(c, "subject") != NULL;
+    bool by_subject = cli_value(c, "subject") || cli_value(c, "subjects");
     struct json_writer w;
+    if (cli_value(c, "subjects") && (cli_value(c, "subject") || cli_value_at(c, "subjects", 1)))
+        return cli_usage(c, "give --subjects only once, and not together with --subject");
     if (by_subject ? c->arguments_n || partition || offsets
-                   : !c->arguments_n || !partition || !offsets || cli_value(c, "topic"))
-        return cli_usage(c, "give either --subject, with any --topic, or else TOPIC with "
-                            "--partition and --offsets");
+                   : !c->arguments_n || !partition || !offsets || cli_value(c, "topic") ||
+                         cli_value(c, "kind"))
+        return cli_usage(
+            c,
+            "give either --subject or --subjects, with any --kind and --topic, or else TOPIC with "
+            "--partition and --offsets");
     if (partition && !cli_is_number(partition))
         return cli_usage(c, "the partition must be a number, not \"%s\"", partition);
     if (cli_value_at(c, "subject", 1) || cli_value_at(c, "partition", 1) ||
@@ -143,12 +193,11 @@ static int describe_erasure(struct searching *s)
         return cli_usage(c, "--subject, --partition and --offsets can each be given only once");
     if (by_subject && !cli_value(c, "reference") && !cli_flag(c, "dry-run"))
         return cli_usage(c, "--reference is required, because the ID itself is not recorded");
-    int rc = by_subject ? read_subject_option(s) : 0;
+    int rc = 0;
     json_writer_init(&w, &s->members);
     json_begin_object(&w);
     if (by_subject) {
-        json_member_text(&w, "subject", bytes_slice(&s->subject));
-        put_repeated(&w, c, "topic", "topics");
+        rc = put_people(s, &w);
     } else {
         json_member_cstr(&w, "topic", c->argument[0]);
         json_member_int(&w, "partition", slice_to_int(slice_str(partition), INT32_MAX));
@@ -166,6 +215,16 @@ static void tell_out_of_reach(FILE *out, const cJSON *response)
     cJSON_ArrayForEach(item, output_member(response, "out_of_reach"))
     {
         (void)fprintf(out, "Out of reach: %s\n", answer_text(item, "detail"));
+    }
+}
+
+static void tell_without_kind(const cJSON *response)
+{
+    const cJSON *name;
+    cJSON_ArrayForEach(name, output_member(response, "topics_without_kind"))
+    {
+        (void)fprintf(stderr, "Note: %s declares no kinds, so its IDs count as the kind %s.\n",
+                      cJSON_IsString(name) ? name->valuestring : "", answer_text(response, "kind"));
     }
 }
 
@@ -217,6 +276,8 @@ int cli_erase(struct cli *c)
     int rc = describe_erasure(&s);
     if (rc == 0)
         rc = run_search(&s, &a);
+    if (rc == 0)
+        tell_without_kind(a.json);
     if (rc == 0 && !cli_flag(c, "dry-run"))
         rc = cli_erasure_follow(c, (int64_t)count_in(a.json, "id"), !cli_flag(c, "no-wait"),
                                 timeout_ms);
@@ -302,11 +363,9 @@ int cli_personal_export(struct cli *c)
     struct json_writer w;
     if (!cli_value(c, "subject") || cli_value_at(c, "subject", 1))
         return cli_usage(c, "give --subject exactly once");
-    int rc = read_subject_option(&s);
     json_writer_init(&w, &s.members);
     json_begin_object(&w);
-    json_member_text(&w, "subject", bytes_slice(&s.subject));
-    put_repeated(&w, c, "topic", "topics");
+    int rc = put_people(&s, &w);
     if (rc == 0)
         rc = export_pages(&s);
     searching_free(&s);

@@ -84,6 +84,10 @@ static void print_report(const cJSON *erasure)
     const cJSON *item;
     for (size_t i = 0; i < sizeof facts / sizeof *facts; i++)
         print_member(facts[i].title, erasure, facts[i].path);
+    if (output_member(erasure, "kind"))
+        print_member("Kind", erasure, "kind");
+    if (output_member(erasure, "subjects"))
+        print_member("People", erasure, "subjects");
     print_topics(erasure);
     if (!is_done(erasure))
         print_nodes(erasure);

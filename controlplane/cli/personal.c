@@ -138,9 +138,15 @@ static void print_topic(const cJSON *topic)
     print_lists(topic, &text);
     add_fields(topic, &text);
     print_fact("Fields", &text);
-    if (*answer_text(topic, "subject"))
+    const cJSON *place;
+    cJSON_ArrayForEach(place, output_member(topic, "subjects"))
+    {
+        bytes_printf(&text, "%s%s (%s)", text.n ? ", " : "", place->string,
+                     cJSON_IsString(place) ? place->valuestring : "");
+    }
+    if (!text.n && *answer_text(topic, "subject"))
         output_cell(topic, "subject", &text);
-    else
+    else if (!text.n)
         bytes_add_str(&text, "none, so a person's records cannot be found");
     print_fact("Subject", &text);
     add_retention(topic, &text);

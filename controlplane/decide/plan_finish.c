@@ -5,8 +5,8 @@
 #include "base/check.h"
 #include "base/codec.h"
 #include "base/mem.h"
-#include "catalogue/tier/tier_rows.h"
 #include "decide/plan_caller.h"
+#include "decide/plan_size.h"
 
 #include <stdio.h>
 
@@ -165,82 +165,6 @@ static void put_bookkeeping(struct plan *p)
     sqlite3_finalize(st);
 }
 
-/* What takes nothing more, or makes room, goes on when the state is full; and when it is larger
- * than an older node would let it become, or nobody could take the place of a dead one. */
-static size_t state_limit(const struct plan *p, size_t most)
-{
-    const struct request *r = p->r;
-    size_t tiered = p->v->tier_store_id ? (size_t)p->v->partitions_n : 0;
-    size_t with_reserve =
-        CATALOGUE_STATE_MAX_BYTES + CATALOGUE_STATE_RESERVE_BYTES + tiered * TIER_ROW_MAX_BYTES;
-    switch (r->kind) {
-    case REQUEST_SUBJECT:
-        if (r->subject->change == SUBJECT_REGISTER || r->subject->change == SUBJECT_PROPOSE)
-            return CATALOGUE_REGISTRY_MAX_BYTES;
-        if (r->subject->change != SUBJECT_DELETE && r->subject->change != SUBJECT_REFUSE)
-            return most;
-        return with_reserve;
-    case REQUEST_ERASURE_CONFIRM:
-    case REQUEST_ERASURE_FINISH:
-    case REQUEST_SITE_COMMAND:
-    case REQUEST_SITE:
-    case REQUEST_SITE_COPY: /* the primary has applied the limit */
-        return SIZE_MAX;
-    case REQUEST_LINK:
-        return r->link.action == LINK_FOLLOW ? most : with_reserve;
-    case REQUEST_LINK_COMMAND:
-    case REQUEST_DELETE:
-    case REQUEST_TOPIC_DELETE:
-    case REQUEST_EXPIRE:
-    case REQUEST_RECOVER:
-    case REQUEST_CUT:
-    case REQUEST_ERASE:
-    case REQUEST_ERASURE_EXTEND:
-    case REQUEST_ERASURE_IMPORT:
-    case REQUEST_KEY_REVOKE:
-    case REQUEST_TOKEN_REVOKE:
-    case REQUEST_SESSION_END:
-    case REQUEST_LINK_USE:
-    case REQUEST_RECORDS_READ:
-    case REQUEST_AUDIT_COPY:
-    case REQUEST_WEBHOOK:
-    case REQUEST_NODE_REGISTER:
-    case REQUEST_PRODUCER_IDS:
-    case REQUEST_LEVEL:
-    case REQUEST_GROUP_ORIGINS:
-    case REQUEST_NODE_FENCE:
-    case REQUEST_NODE_UNFENCE:
-    case REQUEST_NODE_DEMOTE:
-    case REQUEST_NODE_DRAIN:
-    case REQUEST_NODE_REMOVE:
-    case REQUEST_NODE_ROLE:
-    case REQUEST_NODE_JOIN:
-    case REQUEST_PARTITION_ALTER:
-    case REQUEST_HISTORY_START:
-    case REQUEST_YIELD:
-    case REQUEST_DEFERRAL:
-    case REQUEST_TIER:
-    case REQUEST_ELECT:
-    case REQUEST_REASSIGN:
-    case REQUEST_DAMAGE:
-        return with_reserve;
-    default:
-        return most;
-    }
-}
-
-static void check_size(struct plan *p, size_t entry_bytes)
-{
-    size_t have = catalogue_size_bytes(p->c);
-    size_t limit = state_limit(p, p->facts.part_bytes ? CATALOGUE_STATE_MAX_BYTES
-                                                      : CATALOGUE_STATE_OLDER_MAX_BYTES);
-    if (have + entry_bytes > limit)
-        outcome_set(p->out, ERR_LIMIT, "catalogue.full",
-                    "the catalogue's state is %zu bytes and this adds up to %zu, exceeding its "
-                    "limit of %zu; delete something first",
-                    have, entry_bytes, limit);
-}
-
 static void encode(struct plan *p, struct bytes *entry)
 {
     struct bytes detail = {0}, body = {0}, outcomes = {0};
@@ -285,7 +209,7 @@ static void encode(struct plan *p, struct bytes *entry)
     if (facts_encode(&head, &p->facts, entry, &err) != 0)
         outcome_set(p->out, err.code, "entry.too-large", "%s", err.msg);
     else
-        check_size(p, p->staged ? entry->n + p->facts.ops.n / 2 : entry->n);
+        plan_check_size(p, p->staged ? entry->n + p->facts.ops.n / 2 : entry->n);
     if (p->out->code != ERR_OK)
         bytes_clear(entry);
     bytes_free(&detail);

@@ -390,8 +390,10 @@ static void expire(struct member *m)
     struct leader *l = m->leader;
     if (l->expiring || !m->controller || m->now.boot_ms < l->expire_ms)
         return;
-    bool finishes = view_finished_erasure(m->view) != NULL;
-    if (!finishes && !view_expires(m->view, m->now.time_ms))
+    bool expires = view_expires(m->view, m->now.time_ms);
+    bool finishes =
+        view_finished_erasure(m->view) || (!expires && view_erasures_need_archiving(m->view));
+    if (!finishes && !expires)
         return;
     struct request *r = request_new(finishes ? REQUEST_ERASURE_FINISH : REQUEST_EXPIRE);
     r->principal = SLICE_LIT("controller");

@@ -137,6 +137,7 @@ enum member_effect_kind {
     MEMBER_DO_REMOVE,      /* id, raft_id */
     MEMBER_DO_TRANSFER,    /* id, node: the successor; 0: any voter */
     MEMBER_DO_LEADER_LOST, /* raft_id: the leader's process has exited */
+    MEMBER_DO_CAMPAIGN,    /* begin an election although there is a leader */
     MEMBER_DO_SEND,        /* node (0: all others in the view), message, body */
     MEMBER_DO_CALL,        /* id, node, call, body, within_ms */
     MEMBER_DO_RETURN,      /* to, code, body */

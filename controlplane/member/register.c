@@ -111,6 +111,11 @@ void register_answered(struct member *m, const struct result *r)
         who_end(m, r->message,
                 "to start this node with an empty directory, create a join token for its id (writ "
                 "node replace) and use --join");
+    } else if (!strcmp(r->reason, "catalogue.full") && votes(m)) {
+        /* Only a controller of an earlier release says so, and it would never accept this node. */
+        log_event(LOG_WARN, "main", "the controller's catalogue is full: this node takes over");
+        (void)do_put(m, MEMBER_DO_CAMPAIGN);
+        g->again_ms += 10 * PAUSE_MS;
     } else if (r->code != ERR_UNAVAILABLE && strcmp(r->reason, "node.behind") != 0) {
         log_event(LOG_ERROR, "main", "the node cannot be registered", LOG_T("why", r->message),
                   LOG_T("reason", r->reason));

@@ -7,7 +7,7 @@
 
 #include <sodium.h>
 
-enum { LEDGER_KEY_AT = ERASURE_DIGEST_BYTES - 8 };
+enum { LEDGER_KEY_AT = ERASURE_DIGEST_BYTES - 8, SHORT_ID_BYTES = 5 };
 
 uint32_t erasure_index_hash(struct slice id)
 {
@@ -45,12 +45,21 @@ static bool is_word_at(struct slice text, size_t at)
     return (c >= '0' && c <= '9') || ((c | 0x20) >= 'a' && (c | 0x20) <= 'z');
 }
 
-bool erasure_text_has_id(struct slice text, struct slice id)
+static bool text_has(struct slice text, struct slice id, bool as_word)
 {
-    enum { SHORT_BYTES = 5 };
     for (size_t at = 0; id.n && at + id.n <= text.n; at++)
         if (slice_eq_nocase(slice_of(text.p + at, id.n), id) &&
-            (id.n > SHORT_BYTES || (!is_word_at(text, at - 1) && !is_word_at(text, at + id.n))))
+            (!as_word || (!is_word_at(text, at - 1) && !is_word_at(text, at + id.n))))
             return true;
     return false;
+}
+
+bool erasure_text_has_id(struct slice text, struct slice id)
+{
+    return text_has(text, id, id.n <= SHORT_ID_BYTES);
+}
+
+bool erasure_text_has_listed_id(struct slice text, struct slice id)
+{
+    return id.n > SHORT_ID_BYTES && text_has(text, id, true);
 }

@@ -6,6 +6,8 @@
 #include "base/slice.h"
 
 enum { ERASURE_SALT_BYTES = 16, ERASURE_DIGEST_BYTES = 32, ERASURE_SUBJECT_MAX_BYTES = 4096 };
+/* Of one erasure. Each has one digest, or two for two spellings. */
+enum { ERASURE_PEOPLE_MAX = 50000 };
 
 /* BLAKE2b-256 of the ID, keyed by the salt, with erasure_index_hash in place of its first four
  * bytes and the ledger's key in place of its last eight. A UUID, or 32 hexadecimal digits, has the
@@ -22,5 +24,8 @@ uint64_t erasure_digest_ledger_key(const uint8_t digest[ERASURE_DIGEST_BYTES]);
 
 /* Does the text contain the ID, in any case? A short ID counts only as a word of its own. */
 bool erasure_text_has_id(struct slice text, struct slice id);
+/* For one of many IDs, of which some would occur in any text by chance: a short one never counts,
+ * and a longer one only as a word of its own. */
+bool erasure_text_has_listed_id(struct slice text, struct slice id);
 
 #endif

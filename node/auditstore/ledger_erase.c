@@ -28,10 +28,15 @@ struct erase_pass {
     int64_t since;
     struct arena arena;
     struct map starts;   /* struct plog_id -> the log start of this node's replica */
-    struct map subjects; /* the key of a person's ID, followed by a topic's name */
+    struct map subjects; /* the key of a person's ID -> struct erased_person */
     struct map covered;  /* the ID of a topic that was searched for a person */
     struct map targeted; /* the name of a topic whose records were erased by offset */
-    struct bytes key;
+};
+
+/* The erasures of one person. */
+struct erased_person {
+    const struct view_erasure *erasure;
+    const struct erased_person *next;
 };
 
 enum erased_share { ERASED_NONE, ERASED_SOME, ERASED_ALL };
@@ -72,17 +77,14 @@ static struct slice value_slice(sqlite3_value *value)
     return slice_of(p ? p : "", (size_t)sqlite3_value_bytes(value));
 }
 
-static struct slice subject_key(struct erase_pass *pass, uint64_t key, struct slice topic)
+static bool has_subject(const struct erase_pass *pass, uint64_t key, struct slice topic)
 {
-    pass->key.n = 0;
-    bytes_add_be64(&pass->key, key);
-    bytes_add_slice(&pass->key, topic);
-    return bytes_slice(&pass->key);
-}
-
-static bool has_subject(struct erase_pass *pass, uint64_t key, struct slice topic)
-{
-    return map_get(&pass->subjects, subject_key(pass, key, topic)) != NULL;
+    const struct erased_person *p = map_get(&pass->subjects, slice_of(&key, sizeof key));
+    for (; p; p = p->next)
+        for (size_t i = 0; i < p->erasure->topics_n; i++)
+            if (slice_eq(p->erasure->topic[i].name, topic))
+                return true;
+    return false;
 }
 
 /* Takes an ID or its key, and a topic's name. */
@@ -182,6 +184,12 @@ static bool functions_define(sqlite3 *db, struct erase_pass *pass)
 
 static void erasure_note(struct erase_pass *pass, const struct view_erasure *e)
 {
+    for (size_t i = 0; i < erasure_digests_n(e); i++) {
+        uint64_t key = erasure_digest_ledger_key(erasure_digest_at(e, i));
+        struct erased_person *person = arena_alloc(&pass->arena, sizeof *person);
+        person->erasure = e;
+        person->next = map_put(&pass->subjects, slice_of(&key, sizeof key), person);
+    }
     for (const struct erasure_topic *t = e->topic; t < e->topic + e->topics_n; t++) {
         const struct view_topic *origin =
             view_contract_origin(pass->view, view_topic_by_id(pass->view, &t->id));
@@ -189,8 +197,6 @@ static void erasure_note(struct erase_pass *pass, const struct view_erasure *e)
             map_put(&pass->targeted, origin ? view_topic_name(origin) : t->name, pass);
             continue;
         }
-        map_put(&pass->subjects, subject_key(pass, erasure_digest_ledger_key(e->digest), t->name),
-                pass);
         map_put(&pass->covered, slice_of(t->id.bytes, sizeof t->id.bytes), pass);
     }
 }
@@ -259,7 +265,6 @@ static void pass_free(struct erase_pass *pass)
     map_free(&pass->subjects);
     map_free(&pass->covered);
     map_free(&pass->targeted);
-    bytes_free(&pass->key);
     arena_free(&pass->arena);
     mem_free(pass);
     *is_running = false;

@@ -190,6 +190,10 @@ static void carry_one(struct control *c, struct member_effect *e)
     case MEMBER_DO_TRANSFER:
         state_ask(c, e);
         break;
+    case MEMBER_DO_CAMPAIGN:
+        if (c->raft)
+            raft_node_campaign(c->raft);
+        break;
     case MEMBER_DO_LEADER_LOST:
         if (c->raft)
             raft_node_leader_lost(c->raft, e->raft_id);

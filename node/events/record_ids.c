@@ -23,8 +23,9 @@ enum {
 struct record_ids {
     const struct view *view;
     const struct contract *contract; /* NULL: it names no IDs */
-    struct contract narrowed;        /* of record_ids_select_items, as is: */
-    struct subject_items only_items;
+    struct contract narrowed;        /* of record_ids_select_items */
+    struct subject_items subjects;
+    struct bytes canonical;
     enum topic_kind kind;
     bool expects_json, undecodable, has_too_many;
     bool is_unread[2]; /* the value, the key */
@@ -76,6 +77,7 @@ void record_ids_free(struct record_ids *x)
     values_free(&x->values);
     json_free(&x->doc);
     arena_free(&x->arena);
+    bytes_free(&x->canonical);
     mem_free(x->id);
     mem_free(x);
 }
@@ -91,6 +93,9 @@ uint64_t record_ids_digest(const struct view *v, const struct view_topic *t)
     t = record_ids_origin(v, t);
     const struct contract *c = t->contract;
     uint64_t digest = RULES_VERSION;
+    for (size_t i = 0; c && i < c->personal.subject_places.n; i++)
+        if (subject_kind_ignores_case(c->personal.subject_kinds.item[i]))
+            digest = hash_bytes(c->personal.subject_places.item[i], ~digest);
     for (size_t i = 0; c && i < c->index.n; i++) {
         struct slice detail;
         enum index_source source = index_item_parse(c->index.item[i], &detail);
@@ -117,6 +122,9 @@ void record_ids_select(struct record_ids *x, const struct view *v, const struct 
     t = t ? record_ids_origin(v, t) : NULL;
     x->view = v;
     x->contract = t && t->contract && t->contract->index.n ? t->contract : NULL;
+    x->subjects.n = 0;
+    if (x->contract && x->contract->personal.subject_places.n > 0)
+        x->subjects = personal_subjects(&x->contract->personal);
     values_use_topic(&x->values, v, x->contract ? t : NULL);
 }
 
@@ -126,9 +134,9 @@ void record_ids_select_items(struct record_ids *x, const struct view *v, const s
     x->kind = t->kind;
     t = record_ids_origin(v, t);
     x->view = v;
-    x->only_items = *items;
+    x->subjects = *items;
     x->narrowed = t->contract ? *t->contract : (struct contract){.name = t->name};
-    x->narrowed.index = (struct name_list){x->only_items.item, items->n};
+    x->narrowed.index = (struct name_list){x->subjects.item, items->n};
     x->contract = &x->narrowed;
     values_use_topic(&x->values, v, t);
 }
@@ -540,6 +548,22 @@ static void add_binary_uuids(struct record_ids *x, const struct wire_record *r)
     }
 }
 
+/* An address also has its spelling in lower case, which does not count toward RECORD_IDS_MAX. */
+static void add_canonical_ids(struct record_ids *x, struct slice item, struct slice kind)
+{
+    for (size_t i = 0, n = x->n; i < n; i++) {
+        struct record_id id = x->id[i];
+        if (!id.is_content || id.is_normal || !slice_eq(id.source, item))
+            continue;
+        struct slice canonical = subject_canonical(kind, id.text, &x->canonical);
+        if (slice_eq(canonical, id.text))
+            continue;
+        id.text = arena_copy(&x->arena, canonical);
+        id.is_alias = true;
+        push_id(x, id);
+    }
+}
+
 static size_t read_all_ids(struct record_ids *x, const struct wire_record *r,
                            const struct record_id **out)
 {
@@ -553,6 +577,9 @@ static size_t read_all_ids(struct record_ids *x, const struct wire_record *r,
         add_named(x, r, true);
         add_named(x, r, false);
         add_binary_uuids(x, r);
+        for (size_t i = 0; i < x->subjects.n; i++)
+            if (subject_kind_ignores_case(x->subjects.kind[i]))
+                add_canonical_ids(x, x->subjects.item[i], x->subjects.kind[i]);
     }
     *out = x->id;
     return x->n;

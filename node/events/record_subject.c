@@ -13,7 +13,7 @@ struct subject_items record_subject_items(const struct view *v, const struct vie
 
 void record_subjects_free(struct record_subjects *s)
 {
-    mem_free(s->id);
+    mem_free(s->item);
     *s = (struct record_subjects){0};
 }
 
@@ -25,26 +25,41 @@ static bool is_of_item(const struct record_id *id, struct slice item, struct sli
     return slice_eq_nocase(id->source, id->is_content ? item : header);
 }
 
-static void select_subjects(const struct record_ids *x, struct slice item,
-                            const struct record_id *id, size_t n, struct record_subjects *out)
+/* Adds the IDs at one place that are certain, or those that are doubtful. An ID that the record has
+ * under every schema version is certain. */
+static void select_subjects(const struct record_ids *x, struct record_subject place,
+                            const struct record_id *id, size_t n, bool doubtful,
+                            struct record_subjects *out)
 {
-    struct slice detail;
-    enum index_source source = index_item_parse(item, &detail);
+    struct slice detail, first = SLICE_NULL;
+    enum index_source source = index_item_parse(place.id, &detail);
     struct slice header = source == INDEX_HEADER ? detail : SLICE_NULL;
     bool all_equal = true;
-    out->is_unreadable = record_ids_lacks(x, source);
+    out->is_unreadable |= record_ids_lacks(x, source);
+    for (size_t i = 0; i < n; i++) {
+        if (id[i].is_alias || !is_of_item(&id[i], place.id, header))
+            continue;
+        first = first.p ? first : id[i].text;
+        all_equal &= slice_eq(id[i].text, first);
+    }
+    for (size_t i = 0; i < n; i++) {
+        if ((id[i].is_doubtful && !all_equal) != doubtful || !is_of_item(&id[i], place.id, header))
+            continue;
+        MEM_ROOM(out->item, out->n, out->cap, 4);
+        out->item[out->n++] = (struct record_subject){id[i].text, place.kind};
+    }
+}
+
+static void select_places(const struct record_ids *x, const struct subject_items *items,
+                          size_t from, size_t end, const struct record_id *id, size_t n,
+                          struct record_subjects *out)
+{
     for (int doubtful = 0; doubtful < 2; doubtful++) {
         out->certain_n = out->n;
-        for (size_t i = 0; i < n; i++) {
-            if (id[i].is_doubtful != doubtful || !is_of_item(&id[i], item, header))
-                continue;
-            MEM_ROOM(out->id, out->n, out->cap, 4);
-            out->id[out->n++] = id[i].text;
-            all_equal &= id[i].is_alias || slice_eq(id[i].text, out->id[0]);
-        }
+        for (size_t i = from; i < end; i++)
+            select_subjects(x, (struct record_subject){items->item[i], items->kind[i]}, id, n,
+                            doubtful, out);
     }
-    if (all_equal)
-        out->certain_n = out->n;
 }
 
 void record_subjects_read(struct record_ids *x, const struct subject_items *items,
@@ -54,10 +69,11 @@ void record_subjects_read(struct record_ids *x, const struct subject_items *item
     const struct record_id *id;
     bool undecodable;
     size_t n = record_ids_read_stored(x, partition, b, r, &id, &undecodable);
+    size_t together = subject_items_have_kinds(items) ? items->n : 1;
     out->n = out->certain_n = 0;
     out->is_unreadable = false;
-    for (size_t i = 0; i < items->n && out->n == 0 && !out->is_unreadable; i++)
-        select_subjects(x, items->item[i], id, n, out);
+    for (size_t i = 0; i < items->n && out->n == 0 && !out->is_unreadable; i += together)
+        select_places(x, items, i, i + together, id, n, out);
 }
 
 void subject_set_free(struct subject_set *s)
@@ -75,6 +91,14 @@ void subject_set_add(struct subject_set *s, const uint8_t salt[ERASURE_SALT_BYTE
     memcpy(d->salt, salt, sizeof d->salt);
     d->tag = tag;
     s->is_sorted = false;
+}
+
+void subject_set_add_all(struct subject_set *s, const uint8_t salt[ERASURE_SALT_BYTES],
+                         const uint8_t first[ERASURE_DIGEST_BYTES], struct slice more, size_t tag)
+{
+    subject_set_add(s, salt, first, tag);
+    for (size_t at = 0; at + ERASURE_DIGEST_BYTES <= more.n; at += ERASURE_DIGEST_BYTES)
+        subject_set_add(s, salt, more.p + at, tag);
 }
 
 /* A digest begins with its index hash, so this also orders by that. */

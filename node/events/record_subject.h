@@ -1,4 +1,4 @@
-/* The persons that a record is about: its IDs under the contract's `personal.subject`. */
+/* The persons that a record is about: its IDs at the places of policy/subjects.h. */
 #ifndef EVENTS_RECORD_SUBJECT_H
 #define EVENTS_RECORD_SUBJECT_H
 
@@ -11,11 +11,14 @@ struct subject_items record_subject_items(const struct view *v, const struct vie
 
 /* Zero-initialize it. It can be reused for any number of records. */
 struct record_subjects {
-    struct slice *id; /* valid as long as the record_id array that they come from */
+    struct record_subject {
+        struct slice id; /* valid as long as the record_id array that it comes from */
+        struct slice kind;
+    } * item;
     size_t n;
     /* The further ones are the record's only if another schema version wrote it. */
     size_t certain_n;
-    bool is_unreadable; /* the part of the record that has the subject cannot be decoded */
+    bool is_unreadable; /* a part of the record that has a subject cannot be decoded */
     size_t cap;
 };
 void record_subjects_free(struct record_subjects *s);
@@ -38,6 +41,9 @@ struct subject_set {
 void subject_set_free(struct subject_set *s);
 void subject_set_add(struct subject_set *s, const uint8_t salt[ERASURE_SALT_BYTES],
                      const uint8_t digest[ERASURE_DIGEST_BYTES], size_t tag);
+/* Adds those of an erasure, which are at its first digest and in `more`. */
+void subject_set_add_all(struct subject_set *s, const uint8_t salt[ERASURE_SALT_BYTES],
+                         const uint8_t first[ERASURE_DIGEST_BYTES], struct slice more, size_t tag);
 /* The next digest of this ID, or NULL. *at begins as 0. The first call sorts the set. */
 const struct subject_digest *subject_set_next(struct subject_set *s, struct slice id, size_t *at);
 

@@ -18,6 +18,11 @@ int64_t status_erasures_pending(const struct view *v)
     return v ? (int64_t)view_pending_erasures_n(v) : 0;
 }
 
+int64_t status_erasures_bytes(const struct view *v)
+{
+    return v ? (int64_t)view_erasures_bytes(v) : 0;
+}
+
 /* A sequence is the time at which this cluster got the step, or slightly more. */
 int64_t status_erasure_age_s(const struct view *v, int64_t now_ms)
 {

@@ -7,6 +7,7 @@
 
 void status_erasure_alarm(struct alarms *out, const struct view *v, int64_t now_ms);
 int64_t status_erasures_pending(const struct view *v);
+int64_t status_erasures_bytes(const struct view *v);
 /* The longest time that a pending erasure has been without a new step; 0: none is pending. */
 int64_t status_erasure_age_s(const struct view *v, int64_t now_ms);
 

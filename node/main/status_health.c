@@ -1,6 +1,7 @@
 #include "main/status_health.h"
 
 #include "alarm/table.h"
+#include "catalogue/erasure/erasure_progress.h"
 #include "threads/thread.h"
 
 enum { ELECTION_MS = 3000 }; /* a normal controller change takes less */
@@ -51,6 +52,10 @@ void status_health_alarms(const struct node *n, const struct control_facts *f,
     if (free_bytes / 2 < (uint64_t)n->config.free_space_min_bytes &&
         free_bytes >= (uint64_t)n->config.free_space_min_bytes) /* below that, it is not ready */
         ALARM_RAISE(DISK_NEARLY_FULL, out);
+    if (f->state_bytes > (uint64_t)ALARM_CATALOGUE_MIB << 20 ||
+        (view && f->state_bytes > ((uint64_t)ALARM_CATALOGUE_WITHOUT_ERASURES_MIB << 20) +
+                                      view_erasures_bytes(view)))
+        ALARM_RAISE(CATALOGUE_NEARLY_FULL, out);
     if (n->runtime)
         runtime_broker_alarms(n->runtime, out);
     if (view && !site_copies(&view->site))

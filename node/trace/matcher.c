@@ -32,6 +32,8 @@ struct term {
     bool has_all_contents;
     struct map keys;                /* key -> the highest offset that was found with it */
     struct search_ranges undecided; /* hits that need keys, but may never be committed */
+    struct slice kind;              /* of its IDs; empty: any */
+    bool is_only_in_key;            /* the topic has such IDs nowhere else */
     bool has_digest;                /* it is in the matcher's `digests` */
     bool names;                     /* the current record names its person */
 };
@@ -98,9 +100,12 @@ static void prepare_copies(struct matcher *m, struct term *t, const struct recor
     const struct erasure_topic *erased =
         t->erasure ? erasure_topic_by_id(t->erasure, &m->origin->id) : NULL;
     t->origins = mem_zalloc((size_t)m->origin->partitions_n, sizeof *t->origins);
-    for (size_t i = 0; erased && i < erased->partitions_n; i++)
-        add_origins(m, t, erased->partition[i].partition, erased->partition[i].range,
-                    erased->partition[i].range_n);
+    for (size_t i = 0; erased && i < erased->partitions_n; i++) {
+        const struct erasure_partition *p = &erased->partition[i];
+        for (size_t k = 0; k < p->range_n; k++)
+            if (!erased_range_is_cover(p, &p->range[k]))
+                add_origins(m, t, p->partition, &p->range[k], 1);
+    }
     for (size_t i = 0; !t->erasure && i < s->places_n; i++) {
         const struct search_place *p = &s->place[i];
         if (p->query != t->place->query || memcmp(&p->topic, &m->origin->id, sizeof p->topic) != 0)
@@ -131,11 +136,18 @@ static void prepare_term(struct matcher *m, const struct record_search *s, size_
     t->has_digest = q->has_digest && items.n && (t->origins || (t->place->wants & SEARCH_SUBJECT));
     if (!t->has_digest)
         return;
+    struct slice more = t->erasure ? t->erasure->more_digests : bytes_slice(&q->more_digests),
+                 detail;
     m->items = items;
-    subject_set_add(&m->digests, q->salt, q->digest, i);
+    t->kind = t->erasure ? t->erasure->kind : slice_str(q->kind);
+    items = subject_items_of_kind(&items, t->kind);
+    t->is_only_in_key = items.n == 1 && index_item_parse(items.item[0], &detail) == INDEX_KEY;
+    subject_set_add_all(&m->digests, q->salt, q->digest, more, i);
     if (!(t->place->wants & SEARCH_SUBJECT))
         return;
     add_hash(m, erasure_digest_index_hash(q->digest));
+    for (size_t at = 0; at < more.n; at += ERASURE_DIGEST_BYTES)
+        add_hash(m, erasure_digest_index_hash(more.p + at));
     if (t->place->wants & SEARCH_UNREADABLE)
         add_hash(m, RECORD_IDS_LACKING);
 }
@@ -386,10 +398,8 @@ static void add_text(struct matcher *m, struct search_finding *f, struct candida
 /* Records with the same key have the same subject if that is part of the key. */
 static bool needs_keys(const struct matcher *m, const struct term *t)
 {
-    struct slice detail;
     return (t->place->wants & SEARCH_KEYS) && m->topic->compaction.on &&
-           !(t->names && m->items.n == 1 &&
-             index_item_parse(m->items.item[0], &detail) == INDEX_KEY);
+           !(t->names && t->is_only_in_key);
 }
 
 static bool is_undecided(struct candidate *c)
@@ -433,11 +443,16 @@ static bool read_subjects(struct matcher *m, const struct candidate *c)
     record_subjects_read(m->ids, &m->items, m->partition, c->in->batch, &c->record, s);
     for (size_t i = 0; i < s->n; i++) {
         const struct subject_digest *d;
-        for (size_t at = 0; (d = subject_set_next(&m->digests, s->id[i], &at));)
+        struct slice kind = s->item[i].kind;
+        for (size_t at = 0; (d = subject_set_next(&m->digests, s->item[i].id, &at));) {
+            struct term *t = &m->term[d->tag];
+            if (kind.n > 0 && t->kind.n > 0 && !slice_eq(kind, t->kind))
+                continue;
             if (i < s->certain_n)
-                any = m->term[d->tag].names = true;
+                any = t->names = true;
             else
-                note_unreadable(&m->term[d->tag], c);
+                note_unreadable(t, c);
+        }
     }
     for (size_t i = 0; s->is_unreadable && i < m->terms_n; i++)
         note_unreadable(&m->term[i], c);

@@ -171,7 +171,7 @@ def await_erasures(c):
     wait(lambda: not c.call("GET", "/v1/erasures?state=pending&limit=1")["items"], PATIENCE_S)
 
 
-@operation(200 * DAYS, "ERASURE ERASURE_NODE", "erase", least=32, most=256, at_once=1, finish=await_erasures, result_bytes=300,
+@operation(200 * DAYS, "ERASURE ERASURE_PACK ERASURE_NODE", "erase", least=32, most=256, at_once=1, finish=await_erasures, result_bytes=300,
            is_scaled=False)
 def erasure(c, i):
     """It searches all of the company's topics with personal data, and finds one record."""

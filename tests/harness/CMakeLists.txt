@@ -108,9 +108,9 @@ foreach(name IN ITEMS produce_site_rejects site_ends_find broker_site_hear_term 
 endforeach()
 
 # Erasures, beside the clients of most modes.
-target_sources(cluster_sim PRIVATE erasing.c erasing_check.c erasing_operator.c erasing_plant.c)
+target_sources(cluster_sim PRIVATE erasing.c erasing_archive.c erasing_check.c erasing_operator.c erasing_plant.c)
 foreach(name IN ITEMS store_wipe_begin erase_from_replicated erase_guard_repair plog_erase_search plog_erase_begin
-        cleaner_reach erase_batch leftovers_list)
+        cleaner_reach erase_batch leftovers_list erasure_recent_weight_max erasures_summarize)
   target_link_options(cluster_sim PRIVATE "LINKER:--wrap=${name}")
 endforeach()
 

@@ -55,6 +55,7 @@ struct erasing_writer {
 struct erasing_place {
     struct map facts;             /* (offset, leader epoch) -> struct erasing_fact, in the arena */
     int64_t newest[ERASING_KEYS]; /* the highest offset of each key in any log */
+    int64_t reported_start;       /* the highest log start that a search has seen */
     struct erasing_writer writer[ERASING_WRITERS];
     struct table_txn txn;
     struct erasing_reader {
@@ -87,6 +88,9 @@ struct erasing {
         int64_t wiped, again_us;
     } disk[CLUSTER_NODES_MAX], store;
 
+    size_t archive_bytes; /* of the erasures, when they were last checked */
+    bool summarizes;      /* only the last few erasures stay in full */
+
     /* The operator. */
     int64_t leave_us, ask_us;
     unsigned elections, moved, scans;
@@ -95,6 +99,11 @@ struct erasing {
 extern struct erasing *erasing; /* the one that is being played */
 extern const struct cluster_plant erasing_plants[];
 enum { PLANT_ERASE_PURGED_STAYS = 1100, PLANT_ERASE_REPAIR_UNFILTERED, PLANT_ERASE_OTHERS };
+
+/* ---- erasing_archive.c ---- */
+
+bool erasing_summarizes(const struct cluster *c);
+void erasing_check_archive(struct cluster *c, const struct view *v);
 
 /* ---- erasing_check.c ---- */
 

@@ -142,12 +142,15 @@ void erasing_committed(struct cluster *c)
          place++) {
         const struct partition_erasures *e = view_erased(erasing_topic(c, place), 0);
         for (size_t i = 0; e && i < e->range_n; i++)
-            note_erased(place, &e->range[i]);
+            if (e->range[i].sequence > erasing->sequence)
+                note_erased(place, &e->range[i]);
     }
     erasing->sequence = view_erasure_sequence(v);
     for (size_t i = 0; i < view_erasures_n(v); i++) {
         const struct view_erasure *e = view_erasure_at(v, i);
         struct slice reference = e->reference;
+        if (erasure_is_summary(e))
+            continue;
         struct erasing_person *person =
             &erasing->person[slice_take_int(&reference, ERASING_PERSONS_MAX - 1)];
         person->state = PERSON_REQUESTED;
@@ -156,6 +159,7 @@ void erasing_committed(struct cluster *c)
         if (e->done_ms && !person->done)
             person->done = person->elections == erasing->elections ? e->sequence : INT64_MAX;
     }
+    erasing_check_archive(c, v);
     view_unref(v);
 }
 

@@ -114,6 +114,12 @@ static bool search_place(struct cluster *c, int place, int person, struct reques
                                         .records = (int64_t)s.range_n,
                                         .range = range,
                                         .range_n = s.range_n};
+    if (erasing->summarizes) {
+        found->start =
+            (struct erasure_start){.leader_epoch = p->leader_epoch, .offset = partition_start(p)};
+        erasing->place[place].reported_start =
+            max_i64(erasing->place[place].reported_start, found->start.offset);
+    }
     *out = (struct erasure_topic){.id = t->id, .partition = found, .partitions_n = 1};
     mem_free(s.range);
     return is_whole;
@@ -266,6 +272,7 @@ void erasing_operator_tick(struct cluster *c)
         !node_runs(c, &c->node[c->leader]))
         return;
     erasing->ask_us = c->now_us + ASK_US;
+    erasing->summarizes = erasing_summarizes(c);
     erase_persons(c);
     elect_and_move(c);
     if (!c->ending && cluster_random(c, c->tiered ? 4 * CUT_ONE_IN : CUT_ONE_IN) == 0)

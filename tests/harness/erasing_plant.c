@@ -4,6 +4,8 @@
 
 #include "broker/partitions/cleaner.h"
 #include "broker/partitions/erasure/erase_arrival.h"
+#include "catalogue/erasure/erasure_limits.h"
+#include "catalogue/erasure/erasure_summary.h"
 #include "log/erase.h"
 #include "log/wipe.h"
 
@@ -16,6 +18,8 @@ enum erasing_plant {
     PLANT_PRODUCER_ERASED,
     PLANT_REMOVALS_NOT_AWAITED,
     PLANT_ACTIVE_SEGMENT_WAITS,
+    PLANT_SUMMARY_LOSES_RANGE,
+    PLANT_SUMMARY_JOINS_LIVE_RANGES,
 };
 
 const struct cluster_plant erasing_plants[] = {
@@ -29,6 +33,9 @@ const struct cluster_plant erasing_plants[] = {
     {PLANT_PRODUCER_ERASED, "112", "a batch loses its producer with a record"},
     {PLANT_REMOVALS_NOT_AWAITED, "114", "a node confirms before removals are durable"},
     {PLANT_ACTIVE_SEGMENT_WAITS, "115", "an erasure waits until the segment is closed"},
+    {PLANT_SUMMARY_LOSES_RANGE, "116", "a summary leaves out a range of its members"},
+    {PLANT_SUMMARY_JOINS_LIVE_RANGES, "117",
+     "a summary joins ranges whose records have not expired"},
     {0},
 };
 
@@ -102,4 +109,30 @@ WRAPPED(void, leftovers_list, struct leftovers *l, struct disk *disk)
 {
     if (!is_planted(PLANT_REMOVALS_NOT_AWAITED))
         __real_leftovers_list(l, disk);
+}
+
+/* Not a bug: a history has too few erasures to reach the real limit. */
+WRAPPED(size_t, erasure_recent_weight_max, void)
+{
+    enum { FEW_ERASURES_WEIGHT = 100 };
+    return erasing && erasing->summarizes ? FEW_ERASURES_WEIGHT
+                                          : __real_erasure_recent_weight_max();
+}
+
+WRAPPED(struct erasure_summary, erasures_summarize, const struct view *v,
+        const struct view_erasure *const *e, size_t n, struct arena *a)
+{
+    struct erasure_summary s = __real_erasures_summarize(v, e, n, a);
+    for (size_t i = 0; i < s.step.topics_n; i++) {
+        struct erasure_partition *p = (struct erasure_partition *)s.step.topic[i].partition;
+        struct erased_range *last =
+            p->range_n > 1 ? (struct erased_range *)&p->range[p->range_n - 1] : NULL;
+        if (last && is_planted(PLANT_SUMMARY_JOINS_LIVE_RANGES)) {
+            last->first = p->range->first;
+            last->digest = 0;
+        }
+        if (last && is_planted(PLANT_SUMMARY_LOSES_RANGE))
+            p->range_n--;
+    }
+    return s;
 }

@@ -24,7 +24,7 @@ LOWERED = {
     "WritTierStoreFails": ("> 60", "> 3"),
     "WritTierUploadsBehind": ("> 300", "> 8"),
     "WritLinkBehind": ("> 60", "> 8"),
-    "WritCatalogueNearlyFull": ("120 * 1024 * 1024", "2 * 1024 * 1024"),
+    "WritCatalogueNearlyFull": ("60 * 1024 * 1024", "2 * 1024 * 1024"),
 }
 # A busy test machine causes these for a moment, so their ranges are shortened. All other ranges stay as shipped.
 SHORT_RANGES = {"WritDiskSlow", "WritFollowerAtTheEdge"}

@@ -241,7 +241,7 @@ static bool take_places_by_offsets(struct api_ctx *x, const struct search_reques
     return true;
 }
 
-static bool take_places_by_subject(struct api_ctx *x, const struct search_request *r,
+static bool take_places_by_subject(struct api_ctx *x, struct search_request *r,
                                    struct erase_call *c)
 {
     if (c->offsets.p || json_get(&r->body, 0, "topic") != JSON_NONE ||
@@ -296,13 +296,14 @@ static bool reveals_masked(const struct api_ctx *x, const struct record_search *
 
 static void begin_erasure(struct api_ctx *x, struct erase_call *c)
 {
-    static const char *const members[] = {"subject",   "topics",  "topic",  "partition", "offsets",
-                                          "reference", "dry_run", "accept", "search"};
+    static const char *const members[] = {"subject", "topics",    "topic",   "partition",
+                                          "offsets", "reference", "dry_run", "accept",
+                                          "search",  "subjects",  "kind"};
     struct search_request r;
     struct request *guards = request_new(REQUEST_ERASE);
     if (search_request_read(x, members, sizeof members / sizeof *members, &r) &&
         take_options(x, &r, guards, c) &&
-        (r.subject.n ? take_places_by_subject(x, &r, c) : take_places_by_offsets(x, &r, c))) {
+        (r.subjects.n ? take_places_by_subject(x, &r, c) : take_places_by_offsets(x, &r, c))) {
         search_request_add_query(&r, &c->search);
         if (r.is_new && c->dry_run && reveals_masked(x, &c->search))
             search_request_audit(x, &r, &c->search, "personal.searched");

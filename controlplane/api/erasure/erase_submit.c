@@ -162,6 +162,25 @@ static void put_found(struct api_ctx *x, struct json_writer *w, const struct rec
     json_member_int(w, "records", records);
 }
 
+/* The IDs in a topic without kinds may be of another kind, which a dry run should reveal. */
+static void put_kind(struct api_ctx *x, struct json_writer *w, const struct record_search *s)
+{
+    if (s->query->people > 0)
+        json_member_int(w, "subjects", s->query->people);
+    if (!s->query->kind[0])
+        return;
+    json_member_cstr(w, "kind", s->query->kind);
+    json_name(w, "topics_without_kind");
+    json_begin_array(w);
+    for (const struct search_place *p = s->place; p < s->place + s->places_n; p++) {
+        const struct view_topic *t =
+            p->partition == 0 ? view_topic_by_id(x->view, &p->topic) : NULL;
+        if (t && t->contract && t->contract->personal.subject.n > 0)
+            json_put_string(w, view_topic_name(t));
+    }
+    json_end_array(w);
+}
+
 static bool impacts_need_approval(const struct json_doc *plan)
 {
     uint32_t list = json_get(plan, 0, "impact");
@@ -191,6 +210,7 @@ static void on_erase_decided(struct api_ctx *x, struct api_pending *p, const str
     json_member_cstr(&w, "state", c.dry_run ? "planned" : "begun");
     json_member_known(&w, "id", id);
     put_found(x, &w, &c.search);
+    put_kind(x, &w, &c.search);
     search_gaps_put(&w, &c.gaps, x->arena);
     if (c.dry_run && c.search.query->has_digest)
         api_put_unsearchable(x, &w);
@@ -217,6 +237,9 @@ static void fill_erasure(const struct erase_call *c, struct request *r)
     e->has_digest = s->query->has_digest;
     memcpy(e->salt, s->query->salt, sizeof e->salt);
     memcpy(e->digest, s->query->digest, sizeof e->digest);
+    e->more_digests = arena_copy(&r->arena, bytes_slice(&s->query->more_digests));
+    e->people = s->query->people;
+    e->kind = arena_copy(&r->arena, slice_str(s->query->kind));
     for (size_t i = 0; i < s->places_n; i++) {
         place[i] = &s->place[i];
         e->more_records += s->place[i].found.more_records;

@@ -146,7 +146,7 @@ static void put_unsearchable(struct api_ctx *x, struct json_writer *w)
     for (size_t i = 0; i < x->view->topics_all_n; i++) {
         const struct view_topic *t = view_topic_at(x->view, i);
         if (!t->deleted && contract_has_personal_data(t->contract) &&
-            !t->contract->personal.subject.n)
+            !contract_has_subjects(t->contract))
             add_name(x, &names, view_topic_name(t), api_sees_topic(x, view_topic_name(t)));
     }
     put_named(x, w, "no-subject",
@@ -163,14 +163,21 @@ static bool was_for_all_topics(const struct view_erasure *e)
     return e->all_topics;
 }
 
+static bool has_kind(const struct contract *c, struct slice kind)
+{
+    const struct subject_items items =
+        c ? personal_subjects(&c->personal) : (struct subject_items){0};
+    return subject_items_of_kind(&items, kind).n > 0;
+}
+
 /* A topic may have got its subject after the search, as while the erasure awaited approval. */
 static void put_unsearched(struct api_ctx *x, struct json_writer *w, const struct view_erasure *e)
 {
     struct names names = {0};
     for (size_t i = 0; i < x->view->topics_all_n; i++) {
         const struct view_topic *t = view_topic_at(x->view, i);
-        if (!t->deleted && t->contract && t->contract->personal.subject.n &&
-            t->created_ms <= e->created_ms && !erasure_topic_by_id(e, &t->id))
+        if (!t->deleted && has_kind(t->contract, e->kind) && t->created_ms <= e->created_ms &&
+            !erasure_topic_by_id(e, &t->id))
             add_name(x, &names, view_topic_name(t), api_sees_topic(x, view_topic_name(t)));
     }
     put_named(x, w, "not-searched",

@@ -2,10 +2,14 @@
 
 #include "catalogue/erasure/erasure_list.h"
 #include "catalogue/erasure/erasure_progress.h"
+#include "catalogue/erasure/erasure_receipts.h"
 #include "catalogue/erasure/erasure_report.h"
 #include "catalogue/team_names.h"
 
 #include <inttypes.h>
+
+/* A page ends after so many erasures, also if the caller may view few of them. */
+enum { PAGE_EXAMINED_MAX = 50000 };
 
 /* Being able to describe its topics is not enough, because it says who asked, and why. */
 static bool sees_erasure(const struct api_ctx *x, const struct view_erasure *e)
@@ -91,7 +95,7 @@ static void respond_with(struct api_ctx *x, const struct view_erasure *e)
 void api_get_erasure(struct api_ctx *x)
 {
     int64_t id = slice_to_int(x->param[0], INT64_MAX / 10);
-    const struct view_erasure *e = view_erasure_by_id(x->view, id);
+    const struct view_erasure *e = view_erasure_report(x->view, id, x->arena);
     if (e && sees_erasure(x, e))
         respond_with(x, e);
     else /* The path is not repeated, in case it has a person's ID. */
@@ -126,12 +130,9 @@ void api_export_erasures(struct api_ctx *x)
     struct json_writer w;
     if (!api_may_back_up(x))
         return;
-    struct erasure_list *list = erasure_list_new();
-    erasure_list_add_view(list, x->view);
     api_json(x, 200, &w);
-    erasure_list_write(list, w.out);
+    view_erasures_write(x->view, w.out);
     api_field(x, "Catalogue-Version", "%" PRIu64, x->view->version);
-    erasure_list_free(list);
 }
 
 void api_list_erasures(struct api_ctx *x)
@@ -148,17 +149,24 @@ void api_list_erasures(struct api_ctx *x)
         return;
     }
     api_begin_list(x, &w);
-    for (size_t i = view_erasure_find(v, last + 1); i < view_erasures_n(v) && taken <= limit; i++) {
-        const struct view_erasure *e = view_erasure_at(v, i);
-        if ((state.n && slice_eq_str(state, "done") != (e->done_ms != 0)) || !sees_erasure(x, e) ||
-            taken++ == limit)
+    struct erasure_reader *reader =
+        erasure_reader_new(v, last, state.n && !slice_eq_str(state, "done"));
+    const struct view_erasure *e;
+    for (size_t i = 0; (e = erasure_reader_next(reader)) && i < PAGE_EXAMINED_MAX; i++) {
+        bool is_listed =
+            (!state.n || slice_eq_str(state, "done") == (e->done_ms != 0)) && sees_erasure(x, e);
+        if (is_listed && taken++ == limit)
+            break;
+        if (is_listed || taken < limit)
+            last = e->id;
+        if (!is_listed)
             continue;
         json_begin_object(&w);
         put_state(&w, v, e);
         json_end_object(&w);
-        last = e->id;
     }
     json_end_array(&w);
-    json_member_cstr(&w, "next", taken > limit ? arena_printf(x->arena, "%" PRId64, last) : NULL);
+    json_member_cstr(&w, "next", e ? arena_printf(x->arena, "%" PRId64, last) : NULL);
+    erasure_reader_free(reader);
     json_end_object(&w);
 }

@@ -100,20 +100,22 @@ static void on_export_searched(struct api_ctx *x, struct api_pending *p,
 static bool take_export(struct api_ctx *x, struct search_request *r, struct erase_call *c,
                         struct slice *cursor)
 {
-    static const char *const members[] = {"subject", "topics", "cursor", "search"};
+    static const char *const members[] = {"subject", "topics", "cursor", "search", "kind"};
     if (!search_request_read(x, members, sizeof members / sizeof *members, r) ||
         !search_request_text(x, r, "cursor", cursor))
         return false;
-    if (!r->subject.n) {
+    if (!r->subjects.n) {
         api_problem(x, 422, "value.invalid", "subject is required");
         return false;
     }
     c->token = r->token;
+    if (!search_request_conceals(x, r, "the reason", api_header(x->call, "x-writ-reason")) ||
+        !search_request_add_topics(x, r, export_denial,
+                                   SEARCH_SUBJECT | SEARCH_UNREADABLE | SEARCH_TEXTS, &c->search,
+                                   &c->gaps))
+        return false;
     search_request_add_query(r, &c->search);
-    return search_request_conceals(x, r, "the reason", api_header(x->call, "x-writ-reason")) &&
-           search_request_add_topics(x, r, export_denial,
-                                     SEARCH_SUBJECT | SEARCH_UNREADABLE | SEARCH_TEXTS, &c->search,
-                                     &c->gaps);
+    return true;
 }
 
 /* No record is returned without a token, and no token without an audit record. */

@@ -25,21 +25,6 @@ bool search_request_text(struct api_ctx *x, const struct search_request *r, cons
     return false;
 }
 
-static bool read_subject(struct api_ctx *x, struct search_request *r)
-{
-    uint32_t at = json_get(&r->body, 0, "subject");
-    enum json_type type = json_type(&r->body, at);
-    if (type == JSON_STRING)
-        r->subject = json_string(&r->body, at, x->arena);
-    else if (type == JSON_NUMBER && r->body.node[at].integer)
-        r->subject = json_raw(&r->body, at);
-    if (type == JSON_NULL || (r->subject.n && r->subject.n <= ERASURE_SUBJECT_MAX_BYTES))
-        return true;
-    api_problem(x, 422, "value.invalid", "subject must be an integer or a string of 1 to %d bytes",
-                ERASURE_SUBJECT_MAX_BYTES);
-    return false;
-}
-
 /* The key differs for another caller or another request. It confirms no guess, because the secret
  * is only in the token. */
 static void derive_key(struct api_ctx *x, struct search_request *r,
@@ -50,11 +35,15 @@ static void derive_key(struct api_ctx *x, struct search_request *r,
     struct bytes text = {0};
     pack_slice(&text, slice_str(x->route->operation));
     pack_slice(&text, x->principal);
-    pack_slice(&text, r->subject);
+    pack_slice(&text, r->subjects.n > 0 ? r->subjects.id[0] : SLICE_NULL);
     for (size_t i = 0; i < sizeof bound / sizeof *bound; i++) {
         uint32_t at = json_get(&r->body, 0, bound[i]);
         pack_slice(&text, at == JSON_NONE ? SLICE_NULL : json_raw(&r->body, at));
     }
+    for (size_t i = 1; i < r->subjects.n; i++)
+        pack_slice(&text, r->subjects.id[i]);
+    if (r->subjects.n > 1 || r->subjects.kind.n > 0) /* otherwise as release 0.4.0 derives it */
+        pack_slice(&text, r->subjects.kind);
     crypto_generichash(r->key, sizeof r->key, text.p, text.n, secret, SECRET_BYTES);
     if (!view_erasure_salt(x->view, r->salt))
         crypto_generichash(r->salt, sizeof r->salt, (const uint8_t *)"salt", strlen("salt"), secret,
@@ -101,7 +90,8 @@ bool search_request_read(struct api_ctx *x, const char *const *members, size_t n
 {
     *r = (struct search_request){0};
     if (!api_body(x, &r->body) || !api_known_members(x, &r->body, 0, members, n) ||
-        !read_subject(x, r) || !search_request_text(x, r, "search", &r->token))
+        !search_subjects_read(x, &r->body, &r->subjects) ||
+        !search_request_text(x, r, "search", &r->token))
         return false;
     if (!view_allows(x->view, FEATURE_PERSONAL)) {
         api_problem(x, 409, "nodes.older",
@@ -113,10 +103,10 @@ bool search_request_read(struct api_ctx *x, const char *const *members, size_t n
 
 void search_request_add_query(const struct search_request *r, struct record_search *s)
 {
-    struct search_query q = {.has_digest = r->subject.n > 0};
+    struct search_query q = {.has_digest = r->subjects.n > 0};
     if (q.has_digest) {
         memcpy(q.salt, r->salt, sizeof q.salt);
-        erasure_digest(q.salt, r->subject, q.digest);
+        search_subjects_digest(&r->subjects, &q);
     }
     memcpy(s->key, r->key, sizeof s->key);
     record_search_add_query(s, &q);
@@ -227,8 +217,7 @@ bool search_lacks_clearance(const struct api_ctx *x, const struct view_topic *t)
 
 static bool has_subject(const struct view *v, const struct view_topic *t)
 {
-    const struct contract *c = search_origin(v, t)->contract;
-    return c && c->personal.subject.n && !view_is_object_store(t);
+    return search_subject_items(v, t).n > 0;
 }
 
 /* A name stands for the topic that has it, and for a deleted one that is kept. */
@@ -281,20 +270,39 @@ static void add_topic_gap(struct api_ctx *x, struct search_gaps *gaps, struct sl
     search_gaps_add(gaps, x->arena, (struct search_gap){.gap = {name, -1, slice_str(reason), 0}});
 }
 
-bool search_request_add_topics(struct api_ctx *x, const struct search_request *r,
-                               search_denial *denial, unsigned wants, struct record_search *s,
-                               struct search_gaps *gaps)
+/* The topics with subjects that the member "topics" selects, in the order of the view. */
+static bool select_topics(struct api_ctx *x, const struct search_request *r, search_denial *denial,
+                          const struct view_topic **topic, size_t *n)
 {
     struct map named;
-    bool has_unseen = false, has_allowed = false;
     map_init(&named, 0);
     bool is_valid = select_all_named(x, &r->body, denial, &named);
     for (size_t i = 0; is_valid && i < x->view->topics_all_n; i++) {
         const struct view_topic *t = view_topic_at(x->view, i);
+        if (has_subject(x->view, t) &&
+            (!named.n || map_get(&named, view_topic_name(t)) ||
+             map_get(&named, view_topic_name(search_origin(x->view, t)))))
+            topic[(*n)++] = t;
+    }
+    map_free(&named);
+    return is_valid;
+}
+
+bool search_request_add_topics(struct api_ctx *x, struct search_request *r, search_denial *denial,
+                               unsigned wants, struct record_search *s, struct search_gaps *gaps)
+{
+    const struct view_topic **topic = (const struct view_topic **)arena_zalloc(
+        x->arena, x->view->topics_all_n + 1, sizeof(void *));
+    size_t n = 0;
+    bool has_unseen = false, has_allowed = false;
+    if (!select_topics(x, r, denial, topic, &n) ||
+        !search_subjects_choose_kind(x, &r->subjects, topic, n))
+        return false;
+    for (size_t i = 0; i < n; i++) {
+        const struct view_topic *t = topic[i];
+        const struct subject_items items = search_subject_items(x->view, t);
         struct slice name = view_topic_name(t);
-        if (!has_subject(x->view, t) ||
-            (named.n && !map_get(&named, name) &&
-             !map_get(&named, view_topic_name(search_origin(x->view, t)))))
+        if (subject_items_of_kind(&items, r->subjects.kind).n == 0)
             continue;
         bool is_denied = denial(x, t) != NULL;
         has_allowed |= !is_denied;
@@ -306,11 +314,10 @@ bool search_request_add_topics(struct api_ctx *x, const struct search_request *r
             for (int32_t k = 0; k < t->partitions_n; k++)
                 record_search_add_place(s, 0, &t->id, k)->wants = wants;
     }
-    map_free(&named);
     if (has_unseen)
         add_topic_gap(x, gaps, SLICE_LIT(SEARCH_ANY_TOPIC), "permission");
-    if (!is_valid || s->places_n)
-        return is_valid;
+    if (s->places_n)
+        return true;
     if (has_allowed)
         api_problem(x, 503, "unavailable", "the topics are being restored: try again afterwards");
     else if (gaps->n)
@@ -355,7 +362,7 @@ void search_request_audit(struct api_ctx *x, const struct search_request *r,
 bool search_request_conceals(struct api_ctx *x, const struct search_request *r, const char *what,
                              struct slice text)
 {
-    if (!erasure_text_has_id(text, r->subject))
+    if (!search_subjects_are_in(&r->subjects, text))
         return true;
     api_problem(x, 422, "erasure.reveals-subject",
                 "%s contains the person's ID, but is kept in the audit log: use another one", what);

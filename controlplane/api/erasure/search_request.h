@@ -5,13 +5,14 @@
 #define API_SEARCH_REQUEST_H
 
 #include "api/erasure/record_gather.h"
+#include "api/erasure/search_subjects.h"
 
 #define SEARCH_ANY_TOPIC "*" /* in a gap: topics that are not named */
 
 struct search_request {
     struct json_doc body;
-    struct slice subject; /* empty: none */
-    struct slice token;   /* the member "search", or a new one */
+    struct search_subjects subjects;
+    struct slice token; /* the member "search", or a new one */
     bool is_new;
     uint8_t key[SEARCH_KEY_BYTES];
     uint8_t salt[ERASURE_SALT_BYTES]; /* the cluster's, or else a random one */
@@ -25,6 +26,7 @@ bool search_request_text(struct api_ctx *x, const struct search_request *r, cons
 /* Rejects a text that will be stored if it contains the subject. */
 bool search_request_conceals(struct api_ctx *x, const struct search_request *r, const char *what,
                              struct slice text);
+/* After search_request_add_topics, if the request has subjects. */
 void search_request_add_query(const struct search_request *r, struct record_search *s);
 
 struct search_gaps {
@@ -43,11 +45,11 @@ void search_gaps_put(struct json_writer *w, const struct search_gaps *gaps, stru
 
 /* Why the caller may not search the topic, or NULL. */
 typedef const char *search_denial(struct api_ctx *x, const struct view_topic *t);
-/* Adds a place for each partition of the topics that have personal.subject, as far as the member
- * "topics" selects them, and a gap for each topic that cannot be searched. */
-bool search_request_add_topics(struct api_ctx *x, const struct search_request *r,
-                               search_denial *denial, unsigned wants, struct record_search *s,
-                               struct search_gaps *gaps);
+/* Settles the kind of the IDs. Adds a place for each partition of the topics that can have such
+ * IDs, as far as the member "topics" selects them, and a gap for each topic that cannot be
+ * searched. */
+bool search_request_add_topics(struct api_ctx *x, struct search_request *r, search_denial *denial,
+                               unsigned wants, struct record_search *s, struct search_gaps *gaps);
 /* The topic whose contract describes the records of `t`, or else `t`. */
 const struct view_topic *search_origin(const struct view *v, const struct view_topic *t);
 /* Is the topic masked for the caller? `t` may be NULL. */

@@ -86,7 +86,14 @@ static void put_fields(const struct view *v, struct json_writer *w, const struct
     json_member_bool(w, "fields_complete", is_complete);
     put_lists(w, p);
     put_names(w, "tags", &p->tags);
-    json_member_text(w, "subject", p->subject);
+    json_member_text(w, "subject", p->subject_places.n ? p->subject_places.item[0] : p->subject);
+    json_name(w, "subjects");
+    json_begin_object(w);
+    for (size_t i = 0; i < p->subject_places.n; i++) {
+        json_name_slice(w, p->subject_places.item[i]);
+        json_put_string(w, p->subject_kinds.item[i]);
+    }
+    json_end_object(w);
 }
 
 /* ---- how long it stays ---- */

@@ -5,10 +5,14 @@
 #include "base/mem.h"
 #include "base/minmax.h"
 #include "catalogue/erasure/erased_identity.h"
+#include "catalogue/erasure/erasure_members.h"
 #include "catalogue/erasure/erasure_report.h"
 #include "catalogue/erasure/erasure_view.h"
 
-enum { LIST_FORMAT = 1, RANGE_NUMBERS = 5, TEXT_MAX_BYTES = 4096 };
+/* Release 0.4.0 would miss records of erasures with kinds or several IDs, and of summaries. It
+ * rejects the format that a list with those has. */
+enum { LIST_FORMAT = 1, LIST_FORMAT_KINDS = 2 };
+enum { RANGE_NUMBERS = 5, TEXT_MAX_BYTES = 4096 };
 
 struct listed {
     struct view_erasure e;
@@ -20,6 +24,7 @@ struct erasure_list {
     struct arena arena;
     struct listed **item;
     size_t n, cap;
+    bool needs_kinds;
     struct map known; /* an erasure's key, or that and the hash of a step -> struct listed */
 };
 
@@ -52,9 +57,12 @@ static struct listed *add_head(struct erasure_list *l, const struct view_erasure
         return x;
     x = arena_zalloc(&l->arena, 1, sizeof *x);
     x->e = *e;
-    x->e.reference = arena_copy(&l->arena, e->reference);
-    x->e.requester = arena_copy(&l->arena, e->requester);
-    x->e.approver = arena_copy(&l->arena, e->approver);
+    struct slice *text[] = {&x->e.reference,    &x->e.requester,     &x->e.approver,
+                            &x->e.more_digests, &x->e.kind,          &x->e.spared,
+                            &x->e.members.keys, &x->e.members.index, &x->e.members.receipts};
+    for (size_t i = 0; i < sizeof text / sizeof text[0]; i++)
+        *text[i] = arena_copy(&l->arena, *text[i]);
+    l->needs_kinds |= erasure_needs_kinds(e);
     erasure_take_steps(&x->e, &(struct erasure_step){0}, 0);
     map_put(&l->known, slice_of(e->key, sizeof e->key), x);
     /* NOLINTNEXTLINE(bugprone-sizeof-expression): an array of pointers */
@@ -63,10 +71,24 @@ static struct listed *add_head(struct erasure_list *l, const struct view_erasure
     return x;
 }
 
+static void merge_steps(struct erasure_list *l, struct listed *x)
+{
+    if ((size_t)x->e.steps == x->steps_n)
+        return;
+    const struct erasure_step merged =
+        x->steps_n == 1 ? x->step[0] : erasure_steps_merge(x->step, x->steps_n, &l->arena);
+    erasure_take_steps(&x->e, &merged, x->steps_n);
+}
+
 static void add_step(struct erasure_list *l, const struct view_erasure *e, struct erasure_step step)
 {
     struct listed *x = add_head(l, e);
     uint8_t key[ERASURE_KEY_BYTES + ERASURE_HASH_BYTES];
+    if (erasure_is_summary(e) && x->steps_n > 0) { /* its step is shortened as records expire */
+        merge_steps(l, x);
+        if (erasure_includes(&x->e, step.topic, step.topics_n))
+            return;
+    }
     step.sequence = 0;
     step = erasure_steps_merge(&step, 1, &l->arena);
     memcpy(key, e->key, ERASURE_KEY_BYTES);
@@ -78,15 +100,6 @@ static void add_step(struct erasure_list *l, const struct view_erasure *e, struc
     MEM_ROOM(x->step, x->steps_n, x->steps_cap, 1);
     x->step[x->steps_n++] = step;
     x->e.done_ms = e->done_ms;
-}
-
-static void merge_steps(struct erasure_list *l, struct listed *x)
-{
-    if ((size_t)x->e.steps == x->steps_n)
-        return;
-    const struct erasure_step merged =
-        x->steps_n == 1 ? x->step[0] : erasure_steps_merge(x->step, x->steps_n, &l->arena);
-    erasure_take_steps(&x->e, &merged, x->steps_n);
 }
 
 static void add_stored(struct erasure_list *l, const struct view_erasure *e, size_t from, size_t to)
@@ -102,12 +115,6 @@ static void add_stored(struct erasure_list *l, const struct view_erasure *e, siz
     arena_free(&a);
 }
 
-void erasure_list_add_view(struct erasure_list *l, const struct view *v)
-{
-    for (size_t i = 0; i < view_erasures_n(v); i++)
-        add_stored(l, view_erasure_at(v, i), 0, (size_t)view_erasure_at(v, i)->steps);
-}
-
 void erasure_list_extend(struct erasure_list *l, const struct view_erasure *e,
                          const struct erasure_step *step)
 {
@@ -118,6 +125,40 @@ void erasure_list_extend(struct erasure_list *l, const struct view_erasure *e,
 void erasure_list_add_step(struct erasure_list *l, const struct view_erasure *e, size_t step)
 {
     add_stored(l, e, step, step + 1);
+}
+
+static void forget_listed(struct erasure_list *l, struct listed *x)
+{
+    uint8_t key[ERASURE_KEY_BYTES + ERASURE_HASH_BYTES];
+    memcpy(key, x->e.key, ERASURE_KEY_BYTES);
+    map_remove(&l->known, slice_of(key, ERASURE_KEY_BYTES));
+    for (size_t i = 0; i < x->steps_n; i++) {
+        erasure_step_hash(&x->step[i], key + ERASURE_KEY_BYTES);
+        map_remove(&l->known, slice_of(key, sizeof key));
+    }
+    mem_free(x->step);
+}
+
+/* Otherwise the list in a backup's location would keep every erasure in full. */
+static void drop_superseded(struct erasure_list *l)
+{
+    const struct view_erasure **summary =
+        (const struct view_erasure **)mem_zalloc(l->n + 1, sizeof(void *));
+    size_t summaries = 0, kept = 0;
+    for (size_t i = 0; i < l->n; i++)
+        if (erasure_is_summary(&l->item[i]->e))
+            summary[summaries++] = &l->item[i]->e;
+    for (size_t i = 0; i < l->n; i++) {
+        size_t k = 0;
+        while (k < summaries && !erasure_supersedes(summary[k], &l->item[i]->e))
+            k++;
+        if (k < summaries)
+            forget_listed(l, l->item[i]);
+        else
+            l->item[kept++] = l->item[i];
+    }
+    l->n = kept;
+    mem_free((void *)summary);
 }
 
 /* --- reading. The first error sticks. --- */
@@ -262,6 +303,50 @@ static struct erasure_step read_step(struct reading *r, uint32_t object)
     return s;
 }
 
+/* An optional string of any length. */
+static struct slice read_long_text(struct reading *r, uint32_t i, const char *name)
+{
+    enum json_type type = json_type(&r->d, i);
+    require(r, type == JSON_STRING || type == JSON_NULL, name);
+    return type == JSON_STRING ? json_string(&r->d, i, &r->arena) : SLICE_NULL;
+}
+
+static struct slice read_base64(struct reading *r, uint32_t i, const char *name)
+{
+    struct slice text = read_long_text(r, i, name);
+    uint8_t *data = arena_alloc(&r->arena, text.n + 1);
+    size_t n = 0;
+    require(r, text.n == 0 || base64url_get(text, data, text.n, &n), name);
+    return n > 0 && !r->invalid ? slice_of(data, n) : SLICE_NULL;
+}
+
+static void read_subjects(struct reading *r, uint32_t object, struct view_erasure *e)
+{
+    e->kind = read_text(r, object, "kind");
+    e->spared = read_long_text(r, member(r, object, "spared"), "spared");
+    e->more_digests = read_base64(r, member(r, object, "more_digests"), "more_digests");
+    if (member(r, object, "subjects") != JSON_NONE)
+        e->people = read_int(r, object, "subjects");
+    require(r, r->invalid || erasure_head_is_valid(e), "kind");
+}
+
+static void read_summary(struct erasure_list *l, struct reading *r, uint32_t string)
+{
+    struct erasure_pack pack;
+    struct erasure_head head;
+    struct erasure_step step;
+    require(r,
+            erasure_pack_read(read_base64(r, string, "summary"), &r->arena, &pack) && pack.n == 1 &&
+                packed_erasure_head(pack.item, &head) && erasure_is_summary(&head.e),
+            "summary");
+    for (size_t i = 0; !r->invalid && i < pack.item->steps_n; i++) {
+        head.e.done_ms = head.done_steps >= (int64_t)pack.item->steps_n ? head.e.done_ms : 0;
+        require(r, packed_step_read(pack.item->step[i], &r->arena, &step), "summary");
+        if (!r->invalid)
+            add_step(l, &head.e, step);
+    }
+}
+
 static void read_erasure(struct erasure_list *l, struct reading *r, uint32_t object)
 {
     struct view_erasure e = {.id = read_int(r, object, "id")};
@@ -280,6 +365,7 @@ static void read_erasure(struct erasure_list *l, struct reading *r, uint32_t obj
         read_hex(r, object, "salt", e.salt, sizeof e.salt);
         read_hex(r, object, "digest", e.digest, sizeof e.digest);
     }
+    read_subjects(r, object, &e);
     uint32_t at = read_array(r, object, "steps", &steps);
     require(r, steps > 0, "steps");
     for (size_t i = 0; i < steps && !r->invalid; i++, at = r->d.node[at].next) {
@@ -293,15 +379,18 @@ static int read_list(struct erasure_list *l, struct reading *r, struct err *err)
 {
     size_t n;
     int64_t format = read_int(r, 0, "format");
-    if (format > LIST_FORMAT)
+    if (format > LIST_FORMAT_KINDS)
         return err_set(err, ERR_UNSUPPORTED, "the list of erasures is from a newer release");
-    require(r, format == LIST_FORMAT, "format");
+    require(r, format >= LIST_FORMAT, "format");
     uint32_t at = read_array(r, 0, "erasures", &n);
     if (r->invalid)
         return err_set(err, ERR_INVALID,
                        "this is not a list of erasures: \"%s\" is missing or invalid", r->invalid);
     for (size_t i = 0; i < n; i++, at = r->d.node[at].next) {
-        read_erasure(l, r, at);
+        if (member(r, at, "summary") != JSON_NONE)
+            read_summary(l, r, member(r, at, "summary"));
+        else
+            read_erasure(l, r, at);
         if (r->invalid)
             return err_set(err, ERR_INVALID,
                            "item %zu of the list of erasures has a missing or invalid \"%s\"", i,
@@ -310,6 +399,7 @@ static int read_list(struct erasure_list *l, struct reading *r, struct err *err)
     }
     for (size_t i = 0; i < l->n; i++)
         merge_steps(l, l->item[i]);
+    drop_superseded(l);
     return 0;
 }
 
@@ -333,6 +423,18 @@ static void put_hex(struct json_writer *w, const char *name, const uint8_t *data
     struct bytes text = {0};
     hex_add(&text, slice_of(data, n));
     json_member_text(w, name, bytes_slice(&text));
+    bytes_free(&text);
+}
+
+/* The digits need no escaping. */
+static void put_base64(struct json_writer *w, const char *name, struct slice data)
+{
+    struct bytes text = {0};
+    bytes_add_u8(&text, '"');
+    base64url_add(&text, data);
+    bytes_add_u8(&text, '"');
+    json_name(w, name);
+    json_put_raw(w, bytes_slice(&text));
     bytes_free(&text);
 }
 
@@ -404,48 +506,140 @@ static void put_head(struct json_writer *w, const struct view_erasure *e)
     json_member_bool(w, "all_topics", e->all_topics);
     put_hex(w, "salt", e->salt, e->has_digest ? sizeof e->salt : 0);
     put_hex(w, "digest", e->digest, e->has_digest ? sizeof e->digest : 0);
+    if (e->kind.n > 0)
+        json_member_text(w, "kind", e->kind);
+    if (e->spared.n > 0)
+        json_member_text(w, "spared", e->spared);
+    if (e->people > 0)
+        json_member_int(w, "subjects", e->people);
+    if (e->more_digests.n > 0)
+        put_base64(w, "more_digests", e->more_digests);
 }
 
-/* Stops after the step with which `out` reaches end_bytes. */
-static void put_list(const struct erasure_list *l, struct erasure_cursor *at, size_t end_bytes,
-                     struct bytes *out)
+static void put_packed_summary(struct json_writer *w, struct packed_erasure packed)
 {
-    struct json_writer w;
-    json_writer_init(&w, out);
-    json_begin_object(&w);
-    json_member_int(&w, "format", LIST_FORMAT);
-    json_name(&w, "erasures");
-    json_begin_array(&w);
-    while (at->erasure < l->n && out->n < end_bytes) {
+    struct arena a;
+    arena_init(&a, 0);
+    struct packed_step *step = arena_zalloc(&a, packed.steps_n + 1, sizeof *step);
+    for (size_t i = 0; i < packed.steps_n; i++)
+        step[i].content = packed.step[i].content; /* sequences are local */
+    packed.step = step;
+    json_begin_object(w);
+    json_member_int(w, "id", packed.id);
+    put_base64(w, "summary", erasure_pack_write((struct erasure_pack){&packed, 1}, false, &a));
+    json_end_object(w);
+    arena_free(&a);
+}
+
+static void put_summary(struct json_writer *w, const struct listed *x)
+{
+    struct arena a;
+    const struct erasure_head head = erasure_head_of(&x->e);
+    arena_init(&a, 0);
+    put_packed_summary(w, packed_erasure_of(&head, x->step, x->steps_n, &a));
+    arena_free(&a);
+}
+
+static void begin_list(struct json_writer *w, bool needs_kinds, struct bytes *out)
+{
+    json_writer_init(w, out);
+    json_begin_object(w);
+    json_member_int(w, "format", needs_kinds ? LIST_FORMAT_KINDS : LIST_FORMAT);
+    json_name(w, "erasures");
+    json_begin_array(w);
+}
+
+static void end_list(struct json_writer *w)
+{
+    json_end_array(w);
+    json_end_object(w);
+}
+
+/* Stops after the step or summary with which the output reaches end_bytes. */
+static void put_items(struct json_writer *w, const struct erasure_list *l,
+                      struct erasure_cursor *at, size_t end_bytes)
+{
+    while (at->erasure < l->n && w->out->n < end_bytes) {
         const struct listed *x = l->item[at->erasure];
-        json_begin_object(&w);
-        put_head(&w, &x->e);
-        json_name(&w, "steps");
-        json_begin_array(&w);
+        if (erasure_is_summary(&x->e)) {
+            put_summary(w, x);
+            at->erasure++;
+            continue;
+        }
+        json_begin_object(w);
+        put_head(w, &x->e);
+        json_name(w, "steps");
+        json_begin_array(w);
         do
-            put_step(&w, &x->step[at->step++]);
-        while (at->step < x->steps_n && out->n < end_bytes);
-        json_end_array(&w);
-        json_end_object(&w);
+            put_step(w, &x->step[at->step++]);
+        while (at->step < x->steps_n && w->out->n < end_bytes);
+        json_end_array(w);
+        json_end_object(w);
         if (at->step == x->steps_n)
             *at = (struct erasure_cursor){.erasure = at->erasure + 1};
     }
-    json_end_array(&w);
-    json_end_object(&w);
 }
 
 void erasure_list_write(const struct erasure_list *l, struct bytes *out)
 {
-    put_list(l, &(struct erasure_cursor){0}, SIZE_MAX, out);
+    struct json_writer w;
+    begin_list(&w, l->needs_kinds, out);
+    put_items(&w, l, &(struct erasure_cursor){0}, SIZE_MAX);
+    end_list(&w);
 }
 
 bool erasure_list_write_piece(const struct erasure_list *l, struct erasure_cursor *at,
                               struct bytes *out)
 {
+    struct json_writer w;
+    size_t end_bytes = out->n + ERASURE_PIECE_BYTES;
     if (at->erasure >= l->n)
         return false;
-    put_list(l, at, out->n + ERASURE_PIECE_BYTES, out);
+    begin_list(&w, l->needs_kinds, out);
+    put_items(&w, l, at, end_bytes);
+    end_list(&w);
     return true;
+}
+
+/* Summaries are written as they are stored, which saves decoding them. */
+static struct erasure_list *list_without_summaries(const struct view *v)
+{
+    struct erasure_list *l = erasure_list_new();
+    for (size_t i = 0; i < view_erasures_n(v); i++)
+        if (!erasure_is_summary(view_erasure_at(v, i)))
+            add_stored(l, view_erasure_at(v, i), 0, (size_t)view_erasure_at(v, i)->steps);
+    return l;
+}
+
+void view_erasures_write(const struct view *v, struct bytes *out)
+{
+    struct erasure_list *l = list_without_summaries(v);
+    struct json_writer w;
+    begin_list(&w, view_erasure_totals(v).later_n > 0, out);
+    for (size_t i = 0; view_erasure_summary(v, i); i++)
+        put_packed_summary(&w, erasure_as_packed(view_erasure_summary(v, i)));
+    put_items(&w, l, &(struct erasure_cursor){0}, SIZE_MAX);
+    end_list(&w);
+    erasure_list_free(l);
+}
+
+void view_erasures_write_pieces(const struct view *v, struct bytes *out)
+{
+    struct erasure_list *l = list_without_summaries(v);
+    struct erasure_cursor at = {0};
+    struct json_writer w;
+    bytes_add_u8(out, '[');
+    for (size_t i = 0; view_erasure_summary(v, i); i++) {
+        begin_list(&w, true, out);
+        put_packed_summary(&w, erasure_as_packed(view_erasure_summary(v, i)));
+        end_list(&w);
+        bytes_add_u8(out, ',');
+    }
+    while (erasure_list_write_piece(l, &at, out))
+        bytes_add_u8(out, ',');
+    out->n -= out->p[out->n - 1] == ',';
+    bytes_add_u8(out, ']');
+    erasure_list_free(l);
 }
 
 /* --- looking up --- */

@@ -11,11 +11,11 @@ struct erasure_list;
 struct erasure_list *erasure_list_new(void);
 void erasure_list_free(struct erasure_list *l); /* NULL is allowed */
 
-/* Adds the erasures and steps that the list lacks. Their sequences are 0. Fails with ERR_INVALID
- * or, for a newer format, ERR_UNSUPPORTED; the list must then be freed. */
+/* Adds the erasures and steps that the list lacks. Their sequences are 0. Those that a summary
+ * supersedes are dropped. Fails with ERR_INVALID or, for a newer format, ERR_UNSUPPORTED; the list
+ * must then be freed. */
 int erasure_list_read(struct erasure_list *l, struct slice text, struct err *err);
-/* Likewise for all erasures of a view, or for one of its steps. */
-void erasure_list_add_view(struct erasure_list *l, const struct view *v);
+/* Likewise for one step of a view's erasure. */
 void erasure_list_add_step(struct erasure_list *l, const struct view_erasure *e, size_t step);
 /* Likewise for a step that the erasure does not have, which is copied. */
 void erasure_list_extend(struct erasure_list *l, const struct view_erasure *e,
@@ -30,6 +30,10 @@ struct erasure_cursor {
 };
 bool erasure_list_write_piece(const struct erasure_list *l, struct erasure_cursor *at,
                               struct bytes *out);
+
+/* All erasures of a view, as one list or as a JSON array of such parts. */
+void view_erasures_write(const struct view *v, struct bytes *out);
+void view_erasures_write_pieces(const struct view *v, struct bytes *out);
 
 /* In the order in which they were added. The results are valid until something is added. */
 size_t erasure_list_n(const struct erasure_list *l);

@@ -18,5 +18,8 @@ void erasure_describe_waiting(const struct view *v, const struct view_erasure *e
                               struct bytes *out);
 /* An erasure that waits for nothing but REQUEST_ERASURE_FINISH, or NULL. */
 const struct view_erasure *view_finished_erasure(const struct view *v);
+/* Can REQUEST_ERASURE_FINISH pack or summarize erasures that are done? */
+bool view_erasures_need_archiving(const struct view *v);
+size_t view_erasures_bytes(const struct view *v); /* of their rows */
 
 #endif

@@ -14,6 +14,10 @@ void erasure_put_summary(struct json_writer *w, const struct view_erasure *e)
     json_member_text(w, "requester", e->requester);
     json_member_text(w, "approver", e->approver);
     json_member_int(w, "records", e->records);
+    if (e->kind.n > 0)
+        json_member_text(w, "kind", e->kind);
+    if (e->people > 0)
+        json_member_int(w, "subjects", e->people);
 }
 
 void erasure_put_gaps(struct json_writer *w, const struct erasure_gap *gap, size_t n)

@@ -5,7 +5,8 @@
 #include "base/json.h"
 #include "catalogue/erasure/erasures.h"
 
-/* Writes the members id, reference, by, requester, approver and records into an open object. */
+/* Writes the members id, reference, by, requester, approver and records into an open object, and
+ * kind and subjects if it has them. */
 void erasure_put_summary(struct json_writer *w, const struct view_erasure *e);
 /* Likewise for topics and not_covered. A restored topic is listed together with its origin. */
 void erasure_put_topics(struct json_writer *w, const struct view_erasure *e);

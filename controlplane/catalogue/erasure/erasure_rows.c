@@ -1,6 +1,8 @@
 #include "catalogue/erasure/erasure_rows.h"
 
 #include "base/codec.h"
+#include "catalogue/erasure/erasure_members.h"
+#include "catalogue/erasure/erasure_pack.h"
 #include "catalogue/kinds.h"
 #include "catalogue/values.h"
 
@@ -32,13 +34,45 @@ enum erasure_row erasure_row_kind(const struct row *r, uint8_t key[ERASURE_KEY_B
     struct slice name = r->cell[META_NAME].b;
     uint8_t unused[ERASURE_KEY_BYTES];
     size_t n = 0;
-    if (r->table->id != TABLE_META || !slice_take(&name, meta_name(META_KEY_ERASURE)) ||
+    if (r->table->id != TABLE_META)
+        return ERASURE_ROW_NONE;
+    bool is_pack = slice_take(&name, meta_name(META_KEY_ERASURE_PACK));
+    if ((is_pack ? name.n != KEY_CHARS : !slice_take(&name, meta_name(META_KEY_ERASURE))) ||
         name.n < KEY_CHARS ||
         !hex_get(slice_of(name.p, KEY_CHARS), key ? key : unused, ERASURE_KEY_BYTES, &n))
         return ERASURE_ROW_NONE;
     if (name.n == KEY_CHARS)
-        return ERASURE_ROW_HEAD;
+        return is_pack ? ERASURE_ROW_PACK : ERASURE_ROW_HEAD;
     return name.n == KEY_CHARS + 1 + HASH_CHARS ? ERASURE_ROW_STEP : ERASURE_ROW_NONE;
+}
+
+bool erasure_step_name_read(const struct row *r, uint8_t key[ERASURE_KEY_BYTES],
+                            uint8_t hash[ERASURE_HASH_BYTES])
+{
+    struct slice name = r->cell[META_NAME].b;
+    size_t n = 0;
+    return (slice_take(&name, meta_name(META_KEY_ERASURE)) ||
+            slice_take(&name, meta_name(META_KEY_ERASURE_SURPLUS))) &&
+           name.n == KEY_CHARS + 1 + HASH_CHARS &&
+           hex_get(slice_of(name.p, KEY_CHARS), key, ERASURE_KEY_BYTES, &n) &&
+           hex_get(slice_from(name, KEY_CHARS + 1), hash, ERASURE_HASH_BYTES, &n);
+}
+
+struct row erasure_own_row(const uint8_t key[ERASURE_KEY_BYTES], const uint8_t *hash,
+                           int64_t number, struct slice packed, struct arena *a)
+{
+    struct bytes copy = {0};
+    bytes_add_slice(&copy, packed);
+    return meta_row_named(name_of(key, hash, a), number,
+                          packed.n > 0 ? pack_to_text(&copy, a) : SLICE_LIT(""));
+}
+
+struct row erasure_pack_row(const uint8_t name[ERASURE_KEY_BYTES], struct slice pack,
+                            struct arena *a)
+{
+    const char *digits = name_of(name, NULL, a) + strlen(meta_name(META_KEY_ERASURE));
+    return meta_row_named(arena_printf(a, "%s%s", meta_name(META_KEY_ERASURE_PACK), digits), 0,
+                          pack);
 }
 
 /* --- heads --- */
@@ -64,8 +98,7 @@ bool erasure_head_read(const struct row *r, struct arena *a, struct erasure_head
     struct unpack u = open_row(r, a);
     *out = (struct erasure_head){.e.id = r->cell[META_NUMBER].i};
     return unpack_erasure_head(&u, NULL, out) && unpack_is_done(&u) &&
-           erasure_row_kind(r, e->key) == ERASURE_ROW_HEAD && e->id > 0 &&
-           e->id <= ERASURE_ID_MAX && erasure_reference_is_valid(e->reference);
+           erasure_row_kind(r, e->key) == ERASURE_ROW_HEAD && erasure_head_is_valid(e);
 }
 
 /* --- steps --- */
@@ -95,10 +128,16 @@ bool erasure_row_is_valid(const struct row *r)
     struct arena a;
     enum erasure_row kind = erasure_row_kind(r, key);
     arena_init(&a, 0);
-    bool is_valid = kind != ERASURE_ROW_NONE &&
-                    slice_starts(r->cell[META_NAME].b, slice_str(name_of(key, NULL, &a))) &&
-                    (kind == ERASURE_ROW_HEAD ? erasure_head_read(r, &a, &head)
-                                              : erasure_step_read(r, &a, &step));
+    bool is_valid;
+    if (kind == ERASURE_ROW_PACK)
+        is_valid = slice_eq(r->cell[META_NAME].b,
+                            erasure_pack_row(key, SLICE_NULL, &a).cell[META_NAME].b) &&
+                   erasure_pack_is_valid(r->cell[META_CONTENT].b);
+    else
+        is_valid = kind != ERASURE_ROW_NONE &&
+                   slice_starts(r->cell[META_NAME].b, slice_str(name_of(key, NULL, &a))) &&
+                   (kind == ERASURE_ROW_HEAD ? erasure_head_read(r, &a, &head)
+                                             : erasure_step_read(r, &a, &step));
     arena_free(&a);
     return is_valid;
 }

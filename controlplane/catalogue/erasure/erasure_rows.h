@@ -2,10 +2,11 @@
  *
  *   erasure/KEY               the head. number: the ID
  *   erasure/KEY/HASH          a step, which never changes. number: its sequence in this cluster
+ *   erasure_pack/NAME         erasures that are done, instead of those rows (erasure_pack.h)
  *   erasure_node/NODE         its confirmations. number: its broker epoch
  *   erasure_surplus/KEY/HASH  at a standby: the primary lacks this step
  *
- * KEY and HASH are hexadecimal, and each content is packed and in base64url. */
+ * KEY, HASH and NAME are hexadecimal. Contents other than packs are packed and in base64url. */
 #ifndef CATALOGUE_ERASURE_ROWS_H
 #define CATALOGUE_ERASURE_ROWS_H
 
@@ -27,8 +28,8 @@ struct erasure_confirmation {
     int64_t sequence[ERASURE_PARTS];
 };
 
-enum erasure_row { ERASURE_ROW_NONE, ERASURE_ROW_HEAD, ERASURE_ROW_STEP };
-/* Of any row. `key` may be NULL. */
+enum erasure_row { ERASURE_ROW_NONE, ERASURE_ROW_HEAD, ERASURE_ROW_STEP, ERASURE_ROW_PACK };
+/* Of any row. `key` may be NULL; for a pack it receives the name. */
 enum erasure_row erasure_row_kind(const struct row *r, uint8_t key[ERASURE_KEY_BYTES]);
 /* For a row from another site. */
 bool erasure_row_is_valid(const struct row *r);
@@ -41,6 +42,14 @@ bool erasure_head_read(const struct row *r, struct arena *a, struct erasure_head
 struct row erasure_step_row(const uint8_t key[ERASURE_KEY_BYTES], const struct erasure_step *s,
                             enum view_level level, struct arena *a);
 bool erasure_step_read(const struct row *r, struct arena *a, struct erasure_step *out);
+/* The row of a packed head, if `hash` is NULL, or of a packed step. */
+struct row erasure_own_row(const uint8_t key[ERASURE_KEY_BYTES], const uint8_t *hash,
+                           int64_t number, struct slice packed, struct arena *a);
+struct row erasure_pack_row(const uint8_t name[ERASURE_KEY_BYTES], struct slice pack,
+                            struct arena *a);
+/* For the row of a step, or its mark as surplus. */
+bool erasure_step_name_read(const struct row *r, uint8_t key[ERASURE_KEY_BYTES],
+                            uint8_t hash[ERASURE_HASH_BYTES]);
 struct row erasure_confirmation_row(const struct erasure_confirmation *c, enum view_level level,
                                     struct arena *a);
 bool erasure_confirmation_read(const struct row *r, struct erasure_confirmation *out);

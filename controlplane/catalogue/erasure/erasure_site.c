@@ -19,16 +19,16 @@ static void offer_step(struct offer *o, const struct view_erasure *e, size_t i)
 {
     erasure_list_add_step(o->list, e, i);
     o->steps++;
-    o->size_bytes += erasure_body_of(e)->step[i].content.n;
+    o->size_bytes += erasure_body_of(e)->step[i].content.n + e->more_digests.n + e->members.keys.n;
 }
 
-/* `name` selects one step; NULL: all. */
-static void offer_steps(struct offer *o, const struct view_erasure *e, struct slice name)
+/* `hash` selects one step; NULL: all. */
+static void offer_steps(struct offer *o, const struct view_erasure *e, const uint8_t *hash)
 {
     const struct erasure_body *b = erasure_body_of(e);
     for (size_t i = 0; i < b->steps_n; i++) {
         if (o->steps >= OFFERED_STEPS_MAX || o->size_bytes >= OFFERED_BYTES_MAX ||
-            (name.p && !slice_eq(name, b->step[i].name)))
+            (hash && memcmp(hash, b->hash[i], ERASURE_HASH_BYTES) != 0))
             continue;
         offer_step(o, e, i);
     }
@@ -41,14 +41,12 @@ static void put_surplus(const struct view *v, struct bytes *out)
     const struct part_erasures *p = full_of(v)->parts.erasures;
     struct offer o = {.list = erasure_list_new()};
     for (size_t i = 0; p && site_copies(&v->site) && i < p->surplus_n; i++) {
-        struct row r = row_new(TABLE_META);
-        uint8_t key[ERASURE_KEY_BYTES];
-        r.cell[META_NAME].b = p->surplus[i];
-        if (erasure_row_kind(&r, key) == ERASURE_ROW_STEP && view_erasure_by_key(v, key))
-            offer_steps(&o, view_erasure_by_key(v, key), p->surplus[i]);
+        const struct view_erasure *e = view_erasure_by_key(v, p->surplus[i].key);
+        if (e)
+            offer_steps(&o, e, p->surplus[i].hash);
     }
     for (size_t i = 0; v->site.status.role == SITE_DEPOSED && view_pending_erasure(v, i); i++)
-        offer_steps(&o, view_pending_erasure(v, i), SLICE_NULL);
+        offer_steps(&o, view_pending_erasure(v, i), NULL);
     (void)erasure_list_write_piece(o.list, &(struct erasure_cursor){0}, out);
     erasure_list_free(o.list);
 }

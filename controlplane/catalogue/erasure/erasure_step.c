@@ -28,6 +28,33 @@ int64_t erasure_topic_records(const struct erasure_topic *t)
     return n;
 }
 
+static int compare_topic(const void *id, const void *topic)
+{
+    return memcmp(id, &((const struct erasure_topic *)topic)->id, sizeof(struct topic_id));
+}
+
+const struct erasure_topic *erasure_topic_by_id(const struct view_erasure *e,
+                                                const struct topic_id *id)
+{
+    return e->topics_n ? bsearch(id, e->topic, e->topics_n, sizeof *e->topic, compare_topic) : NULL;
+}
+
+static int compare_partition(const void *number, const void *partition)
+{
+    int32_t x = *(const int32_t *)number;
+    int32_t y = ((const struct erasure_partition *)partition)->partition;
+    return (x > y) - (x < y);
+}
+
+const struct erasure_partition *erasure_partition_of(const struct erasure_topic *t,
+                                                     int32_t partition)
+{
+    if (!t || t->partitions_n == 0)
+        return NULL;
+    return bsearch(&partition, t->partition, t->partitions_n, sizeof *t->partition,
+                   compare_partition);
+}
+
 /* --- validation --- */
 
 static bool is_text(struct slice s, size_t max_bytes)
@@ -48,7 +75,8 @@ static const char *partition_problem(const struct erasure_partition *p)
     if (p->partition < 0 || p->partition >= CATALOGUE_TOPIC_PARTITIONS_MAX || p->end < 0 ||
         p->end > offset_max || p->records < 0 || p->records > records_max)
         return "a partition's number, end or count is out of range";
-    if (p->start.term < 0 || p->start.leader_epoch < 0 || p->start.offset < 0)
+    if (p->start.term < 0 || p->start.leader_epoch < 0 || p->start.offset < 0 ||
+        p->expired_below < 0)
         return "a partition's log start is out of range";
     for (size_t i = 0; i < p->range_n; i++) {
         const struct erased_range *r = &p->range[i];
@@ -62,7 +90,7 @@ static const char *partition_problem(const struct erasure_partition *p)
 
 const char *erasure_step_problem(const struct erasure_step *s)
 {
-    if (erasure_step_ranges(s) > ERASURE_STEP_RANGES_MAX || s->gaps_n > ERASURE_STEP_GAPS_MAX ||
+    if (erasure_step_ranges(s) > ERASURE_SUMMARY_RANGES_MAX || s->gaps_n > ERASURE_STEP_GAPS_MAX ||
         s->topics_n > CATALOGUE_TOPICS_MAX)
         return "it has too many ranges, topics or parts that were not covered";
     for (size_t i = 0; i < s->topics_n; i++) {
@@ -107,6 +135,11 @@ static int compare_ranges(const void *a, const void *b)
         if (left[i] != right[i])
             return left[i] < right[i] ? -1 : 1;
     return (x->digest > y->digest) - (x->digest < y->digest);
+}
+
+bool erased_ranges_equal(const struct erased_range *a, const struct erased_range *b)
+{
+    return compare_ranges(a, b) == 0;
 }
 
 bool erased_ranges_include(const struct erasure_partition *all,
@@ -180,6 +213,7 @@ static struct erasure_partition merge_partition(const struct mention *m, size_t 
                 : from->start.leader_epoch < p.first_start.leader_epoch)
             p.first_start = from->start;
         p.end = min_i64(p.end, from->end);
+        p.expired_below = max_i64(p.expired_below, from->expired_below);
         p.records = min_i64(p.records + from->records, records_max);
         p.sequence = max_i64(p.sequence, m[i].sequence);
         for (size_t k = 0; range && k < from->range_n; k++) {

@@ -32,6 +32,7 @@ struct erasure_step erasure_steps_merge(const struct erasure_step *step, size_t 
 /* Sets the members of an erasure that follow from its merged steps, which it then borrows. */
 void erasure_take_steps(struct view_erasure *e, const struct erasure_step *merged, size_t steps);
 
+bool erased_ranges_equal(const struct erased_range *a, const struct erased_range *b);
 /* Is each range of `some` also one of `all`? Both are merged. */
 bool erased_ranges_include(const struct erasure_partition *all,
                            const struct erasure_partition *some);

@@ -63,11 +63,11 @@ static int compare_ids(const void *a, const void *b)
 
 static const struct sorted_kind kind = {compare_ids, topic_take, topic_drop};
 
-/* A partition of an erasure that has steps above the sequence `known`. */
+/* A partition of an erasure that has come, or gone. */
 struct addition {
     struct topic_id id;
     const struct erasure_partition *partition;
-    int64_t known;
+    bool is_removed;
 };
 
 static int compare_additions(const void *a, const void *b)
@@ -98,6 +98,43 @@ static void merge_ranges(struct partition_erasures *to, const struct partition_e
     *to = (struct partition_erasures){to->sequence, range, kept + added, reach, to->start};
 }
 
+static void mark_removed(const struct partition_erasures *old, const struct erased_range *r,
+                         bool *is_removed)
+{
+    size_t low = 0, high = old->range_n;
+    while (low < high) {
+        size_t middle = low + (high - low) / 2;
+        if (old->range[middle].first < r->first)
+            low = middle + 1;
+        else
+            high = middle;
+    }
+    for (size_t i = low; i < old->range_n && old->range[i].first == r->first; i++)
+        if (!is_removed[i] && old->range[i].sequence == r->sequence &&
+            erased_ranges_equal(&old->range[i], r)) {
+            is_removed[i] = true;
+            return;
+        }
+}
+
+/* The ranges of `old` without those of the erasures that are gone. The caller frees the array. */
+static struct partition_erasures without_removed(const struct partition_erasures *old,
+                                                 const struct addition *add, size_t n)
+{
+    struct erased_range *range = mem_alloc((old->range_n + 1) * sizeof *range);
+    bool *is_removed = mem_zalloc(old->range_n + 1, sizeof *is_removed);
+    struct partition_erasures kept = {.range = range};
+    for (size_t i = 0; i < n; i++)
+        for (size_t k = 0; add[i].is_removed && k < add[i].partition->range_n; k++)
+            mark_removed(old, &add[i].partition->range[k], is_removed);
+    for (size_t i = 0; i < old->range_n; i++)
+        if (!is_removed[i])
+            range[kept.range_n++] = old->range[i];
+    mem_free(is_removed);
+    return kept;
+}
+
+/* The sequence and the start never go back, because a summary has those of the erasures that go. */
 static const struct partition_erasures *merge_partition(const struct partition_erasures *old,
                                                         const struct addition *add, size_t n)
 {
@@ -113,15 +150,18 @@ static const struct partition_erasures *merge_partition(const struct partition_e
         const struct erasure_partition *from = add[i].partition;
         p->v.sequence = max_i64(p->v.sequence, from->sequence);
         p->v.start = erasure_start_later(p->v.start, from->start);
-        for (size_t k = 0; k < from->range_n; k++)
-            if (from->range[k].sequence > add[i].known)
-                fresh[added++] = from->range[k];
+        for (size_t k = 0; !add[i].is_removed && k < from->range_n; k++)
+            fresh[added++] = from->range[k];
     }
-    if (old && added == 0) {
+    erased_ranges_sort(fresh, added);
+    if (old && most == 0) {
         const struct partition_erasures *owner = ((const struct merged_partition *)old)->owner;
         p->owner = partition_ref(owner ? owner : old);
+    } else if (old && added < most) {
+        const struct partition_erasures kept = without_removed(old, add, n);
+        merge_ranges(&p->v, &kept, fresh, added);
+        mem_free((void *)kept.range);
     } else {
-        erased_ranges_sort(fresh, added);
         merge_ranges(&p->v, old, fresh, added);
     }
     mem_free(fresh);
@@ -149,21 +189,42 @@ static struct merged_topic *merge_topic(const struct merged_topic *old, const st
     return t;
 }
 
+struct additions {
+    struct addition *item;
+    size_t n, cap;
+};
+
+/* Lists the partitions of `e` that `other`, its earlier or later form, does not have alike. */
+static void list_differences(struct additions *all, const struct view_erasure *e,
+                             const struct view_erasure *other, bool is_removed)
+{
+    if (!e || (other && e->topic == other->topic))
+        return;
+    for (const struct erasure_topic *t = e->topic; t < e->topic + e->topics_n; t++) {
+        const struct erasure_topic *same = other ? erasure_topic_by_id(other, &t->id) : NULL;
+        for (size_t k = 0; k < t->partitions_n; k++) {
+            const struct erasure_partition *p = &t->partition[k];
+            const struct erasure_partition *q = erasure_partition_of(same, p->partition);
+            if ((q && q->sequence == p->sequence && q->range_n == p->range_n &&
+                 !erasure_is_summary(e)) ||
+                (is_removed && p->range_n == 0))
+                continue;
+            MEM_ROOM(all->item, all->n, all->cap, 16);
+            all->item[all->n++] = (struct addition){t->id, p, is_removed};
+        }
+    }
+}
+
 struct sorted erased_topics_change(const struct sorted *from, const struct sorted_change *change,
                                    size_t n)
 {
-    struct addition *add = NULL;
-    size_t adds = 0, cap = 0, topics = 0;
+    struct additions all = {0};
     for (size_t i = 0; i < n; i++) {
-        const struct view_erasure *old = change[i].old, *e = change[i].now;
-        int64_t known = old ? old->sequence : 0;
-        for (const struct erasure_topic *t = e->topic; t < e->topic + e->topics_n; t++)
-            for (size_t k = 0; k < t->partitions_n; k++) {
-                MEM_ROOM(add, adds, cap, 16);
-                add[adds] = (struct addition){t->id, &t->partition[k], known};
-                adds += t->partition[k].sequence > known;
-            }
+        list_differences(&all, change[i].old, change[i].now, true);
+        list_differences(&all, change[i].now, change[i].old, false);
     }
+    struct addition *add = all.item;
+    size_t adds = all.n, topics = 0;
     if (adds)
         qsort(add, adds, sizeof *add, compare_additions);
     struct sorted_change *list = mem_zalloc(adds + 1, sizeof *list);

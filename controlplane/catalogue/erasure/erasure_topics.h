@@ -6,7 +6,7 @@
 #include "catalogue/erasure/erasures.h"
 #include "catalogue/sorted.h"
 
-/* Returns `from` with the steps that the changed erasures (struct view_erasure) have gained. */
+/* Returns `from` with the ranges of the changed erasures (struct view_erasure) as they are now. */
 struct sorted erased_topics_change(const struct sorted *from, const struct sorted_change *change,
                                    size_t n);
 void erased_topics_free(struct sorted *s);

@@ -5,10 +5,10 @@
 #include "base/mem.h"
 #include "base/minmax.h"
 #include "catalogue/erasure/erased_identity.h"
+#include "catalogue/erasure/erasure_limits.h"
 #include "catalogue/erasure/erasure_view.h"
+#include "catalogue/features.h"
 #include "catalogue/links/links.h"
-
-#include <stdlib.h>
 
 /* --- ranges --- */
 
@@ -104,37 +104,34 @@ int64_t view_erasure_sequence(const struct view *v)
 
 bool view_erasure_salt(const struct view *v, uint8_t salt[16])
 {
-    const struct view_erasure *e = part_of(v)->salted;
-    if (e)
-        memcpy(salt, e->salt, sizeof e->salt);
-    return e != NULL;
+    const struct part_erasures *p = part_of(v);
+    if (p->has_salt)
+        memcpy(salt, p->salt, sizeof p->salt);
+    return p->has_salt;
 }
 
-static int compare_topic(const void *id, const void *topic)
+size_t view_erasures_bytes(const struct view *v)
 {
-    return memcmp(id, &((const struct erasure_topic *)topic)->id, sizeof(struct topic_id));
+    return part_of(v)->totals.size_bytes;
 }
 
-const struct erasure_topic *erasure_topic_by_id(const struct view_erasure *e,
-                                                const struct topic_id *id)
+bool view_erasures_need_archiving(const struct view *v)
 {
-    return e->topics_n ? bsearch(id, e->topic, e->topics_n, sizeof *e->topic, compare_topic) : NULL;
+    const struct erasure_totals *t = &part_of(v)->totals;
+    return (t->unpacked_n > 0 || t->recent_weight > erasure_recent_weight_max()) &&
+           view_allows(v, FEATURE_ERASURE_ARCHIVE) && site_accepts_writes(&v->site);
 }
 
-static int compare_partition(const void *number, const void *partition)
+bool erasure_spares(const struct view_erasure *e, struct slice topic)
 {
-    int32_t x = *(const int32_t *)number;
-    int32_t y = ((const struct erasure_partition *)partition)->partition;
-    return (x > y) - (x < y);
-}
-
-const struct erasure_partition *erasure_partition_of(const struct erasure_topic *t,
-                                                     int32_t partition)
-{
-    if (!t || t->partitions_n == 0)
-        return NULL;
-    return bsearch(&partition, t->partition, t->partitions_n, sizeof *t->partition,
-                   compare_partition);
+    for (struct slice rest = e->spared; rest.n > 0;) {
+        const uint8_t *end = slice_find(rest, '\n');
+        size_t n = end ? (size_t)(end - rest.p) : rest.n;
+        if (slice_eq(slice_of(rest.p, n), topic))
+            return true;
+        rest = slice_from(rest, end ? n + 1 : n);
+    }
+    return false;
 }
 
 /* Copies the ranges to `out` unless that is NULL. Returns their number. */
@@ -147,9 +144,11 @@ static size_t ranges_by_name(const struct view *v, struct slice name, int32_t pa
         for (const struct erasure_topic *t = e->topic; t < e->topic + e->topics_n; t++) {
             const struct erasure_partition *p =
                 slice_eq(t->name, name) ? erasure_partition_of(t, partition) : NULL;
-            for (size_t k = 0; p && out && k < p->range_n; k++)
-                out[n + k] = p->range[k];
-            n += p ? p->range_n : 0;
+            for (size_t k = 0; p && k < p->range_n; k++) {
+                if (out && !erased_range_is_cover(p, &p->range[k]))
+                    out[n] = p->range[k];
+                n += !erased_range_is_cover(p, &p->range[k]);
+            }
         }
     }
     return n;

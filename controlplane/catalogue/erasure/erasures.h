@@ -11,6 +11,7 @@
 
 enum {
     ERASURE_STEP_RANGES_MAX = 50000, /* in one ERASE or ERASURE_EXTEND */
+    ERASURE_SUMMARY_RANGES_MAX = 200000,
     ERASURE_STEP_GAPS_MAX = 1000,
     ERASURE_REFERENCE_MAX_BYTES = 200,
     ERASURE_REASON_MAX_BYTES = 200,
@@ -101,7 +102,17 @@ struct erasure_partition {
     int64_t sequence; /* of the newest step that covers it; unused in requests */
     struct erasure_start start;
     struct erasure_start first_start; /* in a view: the earliest of all steps */
+    int64_t expired_below;            /* in a summary: see erased_range_is_cover */
 };
+
+/* A summary joins the ranges of expired records. Such a range includes other people's records,
+ * which have expired too. It applies to the cluster's replicas, but not to backups or other copies,
+ * in which the digests find the records. */
+static inline bool erased_range_is_cover(const struct erasure_partition *p,
+                                         const struct erased_range *r)
+{
+    return r->last < p->expired_below && r->first < r->last;
+}
 
 struct erasure_topic {
     struct topic_id id;
@@ -122,6 +133,15 @@ struct erasure_gap {
     int64_t records;     /* 0: unknown */
 };
 
+/* Of a summary, which stands for many finished erasures (erasure_members.h). Its ID is the lowest
+ * of theirs, and its created_ms is the highest. */
+struct erasure_members {
+    struct slice keys;     /* empty: it is no summary */
+    struct slice index;    /* the ID and the number of digests of each */
+    struct slice receipts; /* erasure_receipts.h */
+    int64_t last_id, first_created_ms;
+};
+
 struct view_erasure {
     int64_t id;                     /* 1, 2, ... */
     uint8_t key[ERASURE_KEY_BYTES]; /* random: identifies it across clusters */
@@ -139,7 +159,29 @@ struct view_erasure {
     const struct erasure_gap *gap;
     size_t gaps_n;
     int64_t records;
+    struct slice more_digests; /* after `digest`, with the same salt */
+    int64_t people;            /* of a request with a list of IDs; otherwise 0 */
+    struct slice kind;         /* of the IDs (policy/subjects.h); empty: none */
+    struct slice spared;       /* the topics that had only other kinds, one name on each line */
+    struct erasure_members members;
 };
+
+static inline bool erasure_is_summary(const struct view_erasure *e)
+{
+    return e->members.keys.n > 0;
+}
+
+static inline size_t erasure_digests_n(const struct view_erasure *e)
+{
+    return e->has_digest ? 1 + e->more_digests.n / sizeof e->digest : 0;
+}
+
+static inline const uint8_t *erasure_digest_at(const struct view_erasure *e, size_t i)
+{
+    return i == 0 ? e->digest : e->more_digests.p + (i - 1) * sizeof e->digest;
+}
+
+bool erasure_spares(const struct view_erasure *e, struct slice topic);
 
 /* Each node removes each part by itself. These numbers are stored. */
 enum erasure_part {
@@ -157,10 +199,13 @@ enum erasure_state {
     ERASURE_DONE,
 };
 
+/* These count a summary as one erasure. erasure_receipts.h reads its members. */
 size_t view_erasures_n(const struct view *v);
 const struct view_erasure *view_erasure_at(const struct view *v, size_t i); /* ordered by ID */
 size_t view_erasure_find(const struct view *v, int64_t id); /* where this ID is or would be */
 const struct view_erasure *view_erasure_by_id(const struct view *v, int64_t id);
+const struct view_erasure *view_erasure_summary(const struct view *v,
+                                                size_t i); /* NULL at the end */
 /* Those that are not done, ordered by ID; NULL after the last. */
 const struct view_erasure *view_pending_erasure(const struct view *v, size_t i);
 /* Never ERASURE_CHECKING at a site that accepts no writes. */

@@ -188,6 +188,8 @@ void record_search_free(struct record_search *s)
         search_ranges_free(&s->place[i].asked);
         search_finding_free(&s->place[i].found);
     }
+    for (size_t i = 0; i < s->queries_n; i++)
+        bytes_free(&s->query[i].more_digests);
     mem_free(s->place);
     mem_free(s->query);
     *s = (struct record_search){0};

@@ -8,6 +8,7 @@
 #include "catalogue/erasure/search_digests.h"
 #include "catalogue/pack.h"
 #include "policy/erasure_digest.h"
+#include "policy/subjects.h"
 
 enum {
     SEARCH_KEY_BYTES = 16,
@@ -70,12 +71,16 @@ void search_finding_limit(struct search_finding *f, size_t *room);
 int64_t search_finding_records(const struct search_finding *f);
 void search_finding_free(struct search_finding *f);
 
-/* One person, or one request by offsets. */
+/* One request for people or by offsets. A last search takes the digests and the kind from its
+ * erasure. */
 struct search_query {
     bool has_digest;
     uint8_t salt[ERASURE_SALT_BYTES], digest[ERASURE_DIGEST_BYTES];
-    int64_t erasure;  /* in a last search, its ID; otherwise 0 */
-    int64_t sequence; /* and its sequence then, if a search that finds nothing ends it */
+    int64_t erasure;           /* in a last search, its ID; otherwise 0 */
+    int64_t sequence;          /* and its sequence then, if a search that finds nothing ends it */
+    struct bytes more_digests; /* these three as in view_erasure; the search takes it over */
+    int64_t people;
+    char kind[SUBJECT_KIND_MAX_BYTES + 1];
 };
 
 /* These numbers are sent. */

@@ -268,17 +268,10 @@ static void put_restoring(const struct view *v, struct bytes *out)
 
 static void put_erasures(const struct view *v, struct bytes *out)
 {
-    struct erasure_cursor at = {0};
     if (view_erasures_n(v) == 0)
         return;
-    struct erasure_list *list = erasure_list_new();
-    erasure_list_add_view(list, v);
-    bytes_add_str(out, ",\"erasures\":[");
-    while (erasure_list_write_piece(list, &at, out))
-        bytes_add_u8(out, ',');
-    out->n -= erasure_list_n(list) > 0;
-    bytes_add_u8(out, ']');
-    erasure_list_free(list);
+    bytes_add_str(out, ",\"erasures\":");
+    view_erasures_write_pieces(v, out);
 }
 
 static void put_units(struct catalogue *c, enum view_level reader, struct bytes *out)

@@ -139,7 +139,9 @@ bool copied_row_is_valid(const struct row *r)
     case TABLE_ACCESS_TOKEN:
         return c[ACCESS_TOKEN_SHA256].b.n == DIGEST_BYTES;
     case TABLE_META:
-        return meta_key_of(c[META_NAME].b) != META_KEY_ERASURE || erasure_row_is_valid(r);
+        return (meta_key_of(c[META_NAME].b) != META_KEY_ERASURE &&
+                meta_key_of(c[META_NAME].b) != META_KEY_ERASURE_PACK) ||
+               erasure_row_is_valid(r);
     case TABLE_SCHEMA_ID:
     case TABLE_CHANGE:
         return true;

@@ -3,13 +3,16 @@
 #include "base/codec.h"
 #include "base/minmax.h"
 #include "catalogue/erasure/erased_identity.h"
+#include "catalogue/erasure/erasure_members.h"
 #include "catalogue/erasure/erasure_progress.h"
 #include "catalogue/erasure/erasure_report.h"
 #include "catalogue/masks/view_personal.h"
 #include "catalogue/skips.h"
 #include "decide/decide_level.h"
+#include "decide/erasure/erasure_archive.h"
 #include "decide/plan_waiting.h"
 #include "policy/approval.h"
+#include "policy/erasure_digest.h"
 #include "policy/personal.h"
 
 #include <inttypes.h>
@@ -30,8 +33,10 @@ int64_t erasure_next_sequence(struct plan *p)
 int64_t erasure_next_id(struct plan *p)
 {
     size_t n = view_erasures_n(p->v);
-    return max_i64(meta_number(p->c, meta_name(META_KEY_NEXT_ERASURE_ID), 1),
-                   n ? view_erasure_at(p->v, n - 1)->id + 1 : 1);
+    int64_t last = n ? view_erasure_at(p->v, n - 1)->id : 0;
+    for (size_t i = 0; view_erasure_summary(p->v, i); i++)
+        last = max_i64(last, erasure_last_id(view_erasure_summary(p->v, i)));
+    return max_i64(meta_number(p->c, meta_name(META_KEY_NEXT_ERASURE_ID), 1), last + 1);
 }
 
 static void put_if_unchanged(struct plan *p, struct row r)
@@ -56,17 +61,21 @@ bool erasure_put_step(struct plan *p, const uint8_t key[ERASURE_KEY_BYTES],
     step.sequence = erasure_next_sequence(p);
     step = erasure_steps_merge(&step, 1, &p->arena);
     struct row r = erasure_step_row(key, &step, plan_level(p), &p->arena);
-    if (rows_rev(&p->c->rows, &r) || map_put(&p->marks, r.cell[META_NAME].b, p))
+    uint8_t hash[ERASURE_HASH_BYTES];
+    erasure_step_hash(&step, hash);
+    if (erasure_step_find(view_erasure_by_key(p->v, key), hash) != SIZE_MAX ||
+        rows_rev(&p->c->rows, &r) || map_put(&p->marks, r.cell[META_NAME].b, p))
         return false;
     facts_put(&p->facts, &r, 0);
     return true;
 }
 
-struct erasure_topic erasure_topic_of(struct plan *p, const struct view_topic *t)
+struct erasure_topic erasure_topic_of(struct plan *p, const struct view_topic *t, struct slice kind)
 {
     const struct view_topic *origin = t->deleted ? NULL : view_contract_origin(p->v, t);
     struct subject_items subjects =
         origin ? personal_subjects(&origin->contract->personal) : (struct subject_items){0};
+    subjects = subject_items_of_kind(&subjects, kind);
     return (struct erasure_topic){.id = t->id,
                                   .origin = t->deleted ? t->id : t->origin,
                                   .created_ms = t->created_ms,
@@ -105,6 +114,12 @@ static bool reject_step(struct plan *p, const char *problem)
     return false;
 }
 
+static struct slice requested_kind(const struct plan *p)
+{
+    return p->r->kind == REQUEST_ERASE ? p->r->erasure.kind
+                                       : view_erasure_by_id(p->v, p->r->erasure.id)->kind;
+}
+
 /* A topic that has been removed since the search keeps its entry, because backups and the journal
  * may still have its records. Its tombstone knows only its name. */
 static bool identify_topic(struct plan *p, struct erasure_topic *topic, size_t *room)
@@ -127,7 +142,7 @@ static bool identify_topic(struct plan *p, struct erasure_topic *topic, size_t *
             partition->records = 0;
         erased_ranges_place(t, partition, room, &p->arena);
     }
-    struct erasure_topic known = erasure_topic_of(p, t);
+    struct erasure_topic known = erasure_topic_of(p, t, requested_kind(p));
     known.partition = topic->partition;
     known.partitions_n = topic->partitions_n;
     *topic = known;
@@ -265,6 +280,38 @@ static void add_skipped_gaps(struct plan *p, struct erasure_step *step)
     step->gaps_n = n;
 }
 
+/* An older backup may have these topics with a contract that declares no kinds. */
+static struct slice spared_topics(struct plan *p, struct slice kind)
+{
+    struct bytes names = {0};
+    for (size_t i = 0; kind.n > 0 && i < p->v->topics_all_n; i++) {
+        const struct view_topic *t = view_topic_at(p->v, i);
+        const struct view_topic *origin = view_contract_origin(p->v, t);
+        if (!origin || !contract_has_subjects(origin->contract) || view_is_object_store(t))
+            continue;
+        const struct subject_items all = personal_subjects(&origin->contract->personal);
+        if (subject_items_of_kind(&all, kind).n == 0)
+            bytes_printf(&names, "%s%.*s", names.n ? "\n" : "", SLICE_FMT(view_topic_name(t)));
+    }
+    struct slice text = names.n ? arena_copy(&p->arena, bytes_slice(&names)) : SLICE_NULL;
+    bytes_free(&names);
+    return text;
+}
+
+static bool take_subjects(struct plan *p, struct view_erasure *e)
+{
+    const struct request_erasure *asked = &p->r->erasure;
+    memcpy(e->salt, asked->salt, sizeof e->salt);
+    memcpy(e->digest, asked->digest, sizeof e->digest);
+    e->more_digests = asked->more_digests;
+    e->people = asked->people;
+    e->kind = asked->kind;
+    e->spared = spared_topics(p, e->kind);
+    if (!erasure_head_is_valid(e) || erasure_digests_n(e) > (size_t)2 * ERASURE_PEOPLE_MAX)
+        return reject_step(p, "its kind or its digests are malformed");
+    return !(erasure_needs_kinds(e) || e->people > 0) || plan_needs(p, FEATURE_SUBJECT_KINDS);
+}
+
 void decide_erase(struct plan *p)
 {
     const struct request_erasure *asked = &p->r->erasure;
@@ -281,8 +328,8 @@ void decide_erase(struct plan *p)
                                       .all_topics = asked->has_digest && asked->all_topics}};
     struct view_erasure *e = &head.e;
     memcpy(e->key, p->r->random + 48, sizeof e->key);
-    memcpy(e->salt, asked->salt, sizeof e->salt);
-    memcpy(e->digest, asked->digest, sizeof e->digest);
+    if (!take_subjects(p, e))
+        return;
     erasure_take_steps(e, &step, 1);
     if (view_erasure_by_key(p->v, e->key)) {
         outcome_set(p->out, ERR_CONFLICT, "state.moved", "the erasure's key is taken: try again");
@@ -315,7 +362,7 @@ static void note_clean_search(struct plan *p, const struct view_erasure *e)
 {
     struct erasure_head head = erasure_head_of(e);
     p->action = "erasure.checked";
-    if (e->is_checked || e->sequence != p->r->erasure.sequence ||
+    if (e->is_checked || erasure_home_of(e)->is_packed || e->sequence != p->r->erasure.sequence ||
         view_erasure_nodes_confirmed(p->v) < e->sequence)
         return;
     head.checked_steps = e->steps;
@@ -371,7 +418,12 @@ void decide_erasure_extend(struct plan *p)
     if (!take_step(p, &step) || step.topics_n == 0 || !(if_sequence || adds_something(e, &step)))
         return;
     step.time_ms = max_i64(step.time_ms, e->updated_ms + 1); /* so that its hash is new */
-    (void)erasure_put_step(p, e->key, step);
+    if (erasure_put_step(p, e->key, step) && erasure_home_of(e)->is_packed) {
+        const struct erasure_head head = erasure_head_of(e);
+        erasure_unpack(p, e);
+        erasure_put_head(p, &head);
+        erasure_settle_packs(p);
+    }
     struct view_erasure added = *e;
     erasure_take_steps(&added, &step, 1);
     audit(p, &added);
@@ -411,12 +463,14 @@ void decide_erasure_confirm(struct plan *p)
 void decide_erasure_finish(struct plan *p)
 {
     const struct view_erasure *e = view_finished_erasure(p->v);
-    p->action = "erasure.done";
+    p->action = e ? "erasure.done" : "erasure.archived";
+    if (!e && view_erasures_need_archiving(p->v))
+        archive_continue(p);
     if (!e)
         return;
     struct erasure_head head = erasure_head_of(e);
     head.done_steps = e->steps;
     head.e.done_ms = max_i64(p->r->now_ms, 1);
-    erasure_put_head(p, &head);
+    archive_finished(p, e, &head);
     audit(p, e);
 }

@@ -23,14 +23,18 @@ bool erasure_put_step(struct plan *p, const uint8_t key[ERASURE_KEY_BYTES],
  * such as "3 records". */
 void erasure_ask_approval(struct plan *p, const struct erasure_topic *topic, struct slice reference,
                           const char *what);
-/* The identity of a topic, without partitions. */
-struct erasure_topic erasure_topic_of(struct plan *p, const struct view_topic *t);
+/* The identity of a topic, with the places of IDs of this kind, but without partitions. */
+struct erasure_topic erasure_topic_of(struct plan *p, const struct view_topic *t,
+                                      struct slice kind);
 
 /* erasure_import.c */
 void decide_erasure_import(struct plan *p);
 /* Adds what the cluster lacks of a list. A plan may call this once. */
 void erasure_import(struct plan *p, struct slice list);
+
+/* erasure_copy.c */
 /* At a standby: takes the place of writing or deleting a copied row. False: it is another row. */
 bool erasure_copy_row(struct plan *p, struct row *r, bool exists);
+void erasure_copy_end(struct plan *p); /* after the last row */
 
 #endif

@@ -2,8 +2,10 @@
 #include "base/minmax.h"
 #include "catalogue/erasure/erased_identity.h"
 #include "catalogue/erasure/erasure_list.h"
+#include "catalogue/erasure/erasure_receipts.h"
 #include "decide/decide_level.h"
 #include "decide/erasure/decide_erasure.h"
+#include "decide/erasure/erasure_archive.h"
 
 #include <inttypes.h>
 
@@ -13,6 +15,7 @@ struct merging {
     struct map by_origin; /* topic ID -> struct view_topic: the restored topics */
     struct map ids;       /* those that this plan assigns */
     int64_t next_id;
+    struct slice kind; /* of the erasure that is being imported */
     size_t added, extended;
 };
 
@@ -42,7 +45,7 @@ static const struct view_topic *relative_of(const struct merging *x,
     t = t ? t : view_topic_live(x->p->v, topic->name);
     if (!t || is_present(x->p->v, topic))
         return NULL;
-    const struct erasure_topic here = erasure_topic_of(x->p, t);
+    const struct erasure_topic here = erasure_topic_of(x->p, t, SLICE_NULL);
     return erasure_topics_are_related(&here, topic) ? t : NULL;
 }
 
@@ -57,6 +60,8 @@ static struct erasure_partition bind_partition(struct plan *p, const struct view
     size_t n = with_ranges ? from->range_n : 0;
     struct erased_range *range = arena_zalloc(&p->arena, n + 1, sizeof *range);
     for (size_t i = 0; i < n; i++) {
+        if (erased_range_is_cover(from, &from->range[i]))
+            continue;
         range[to.range_n] = from->range[i];
         to.range_n += erased_range_bind(&range[to.range_n], origin, t, from->partition,
                                         view_allows(p->v, FEATURE_HISTORY_CHAIN));
@@ -78,7 +83,7 @@ static struct erasure_step bind_step(struct merging *x, const struct erasure_ste
             continue;
         struct erasure_partition *partition =
             arena_zalloc(&p->arena, f->partitions_n, sizeof *partition);
-        struct erasure_topic to = erasure_topic_of(x->p, t);
+        struct erasure_topic to = erasure_topic_of(x->p, t, x->kind);
         to.partition = partition;
         for (size_t k = 0; k < f->partitions_n && f->partition[k].partition < t->partitions_n; k++)
             partition[to.partitions_n++] =
@@ -115,13 +120,58 @@ static bool admit_step(struct plan *p, const struct view_erasure *e,
 }
 
 /* An erasure keeps its ID unless another one has it. */
-static int64_t assign_id(struct merging *x, int64_t id)
+static int64_t assign_id(struct merging *x, const struct erasure_member *m, bool may_be_taken)
 {
-    if (view_erasure_by_id(x->p->v, id) || map_get(&x->ids, slice_of(&id, sizeof id)))
+    int64_t id = m->id;
+    const uint8_t *holder = map_get(&x->ids, slice_of(&id, sizeof id));
+    if ((may_be_taken && view_erasure_id_is_taken(x->p->v, id, m->key)) ||
+        (holder && memcmp(holder, m->key, ERASURE_KEY_BYTES) != 0))
         id = x->next_id;
-    map_put(&x->ids, slice_of(&id, sizeof id), x);
+    map_put(&x->ids, slice_of(&id, sizeof id), (void *)m->key);
     x->next_id = max_i64(x->next_id, id + 1);
     return id;
+}
+
+static bool overlaps_known_ids(const struct view *v, const struct view_erasure *e)
+{
+    const struct view_erasure *summary;
+    size_t next = view_erasure_find(v, e->id);
+    for (size_t i = 0; (summary = view_erasure_summary(v, i)) && summary->id < e->id; i++)
+        if (erasure_last_id(summary) >= e->id)
+            return true;
+    return next < view_erasures_n(v) && view_erasure_at(v, next)->id <= erasure_last_id(e);
+}
+
+static void assign_ids(struct merging *x, const struct view_erasure *listed,
+                       struct view_erasure *to)
+{
+    bool may_be_taken = overlaps_known_ids(x->p->v, listed);
+    struct bytes index = {0};
+    int64_t previous_id = 0, last_id = 0;
+    to->id = INT64_MAX;
+    if (erasure_is_summary(listed))
+        x->next_id = max_i64(x->next_id, erasure_last_id(listed) + 1);
+    for (struct erasure_member m = {0}; erasure_next_member(listed, &m);) {
+        int64_t id = assign_id(x, &m, may_be_taken);
+        erasure_index_add(&index, previous_id, id, m.digests_n);
+        previous_id = id;
+        to->id = min_i64(to->id, id);
+        last_id = max_i64(last_id, id);
+    }
+    if (erasure_is_summary(listed)) {
+        to->members.index = arena_copy(&x->p->arena, bytes_slice(&index));
+        to->members.last_id = last_id;
+    }
+    bytes_free(&index);
+}
+
+/* The cluster's summary may have joined ranges that the list still has apart. */
+static bool add_listed_step(struct plan *p, const struct view_erasure *listed,
+                            const struct view_erasure *known, const struct erasure_step *step)
+{
+    return !(known && erasure_is_summary(known) &&
+             erasure_includes(known, step->topic, step->topics_n)) &&
+           erasure_put_step(p, listed->key, *step);
 }
 
 /* A restore drops the records of its lists before it appends, so it leaves a finished erasure
@@ -133,9 +183,12 @@ static void import_erasure(struct merging *x, size_t i)
     const struct view_erasure *known = view_erasure_by_key(p->v, listed->key);
     bool is_applied = listed->done_ms && p->v->restore != RESTORE_NONE, adds_work = false;
     int64_t steps = 0;
+    if (!known && view_supersedes_erasure(p->v, listed))
+        return;
+    x->kind = listed->kind;
     for (size_t k = 0; k < (size_t)listed->steps; k++) {
         const struct erasure_step *step = erasure_list_step(x->list, i, k);
-        bool is_new = erasure_put_step(p, listed->key, *step);
+        bool is_new = add_listed_step(p, listed, known, step);
         const struct erasure_step bound = bind_step(x, step, is_new ? NULL : known, !is_applied);
         bool binds = bound.topics_n > 0 && erasure_put_step(p, listed->key, bound);
         adds_work |= is_new && admit_step(p, listed, step);
@@ -145,13 +198,28 @@ static void import_erasure(struct merging *x, size_t i)
     if (steps == 0)
         return;
     struct erasure_head head = {.e = known ? *known : *listed};
-    if (!known)
-        head.e.id = assign_id(x, listed->id);
+    if (known)
+        erasure_unpack(p, known);
+    else
+        assign_ids(x, listed, &head.e);
     if (head.e.done_ms && !adds_work)
         head.checked_steps = head.done_steps = steps + (known ? known->steps : 0);
     erasure_put_head(p, &head);
-    x->added += !known;
-    x->extended += known != NULL;
+    *(known ? &x->extended : &x->added) += erasure_members_n(listed);
+}
+
+static bool cluster_can_store(struct plan *p, const struct erasure_list *list)
+{
+    for (size_t i = 0; i < erasure_list_n(list); i++) {
+        const struct view_erasure *e = erasure_list_at(list, i);
+        bool is_later = erasure_is_summary(e);
+        for (size_t k = 0; k < (size_t)e->steps; k++)
+            is_later |=
+                erasure_step_ranges(erasure_list_step(list, i, k)) > ERASURE_STEP_RANGES_MAX;
+        if (is_later || erasure_needs_kinds(e))
+            return plan_needs(p, is_later ? FEATURE_ERASURE_ARCHIVE : FEATURE_SUBJECT_KINDS);
+    }
+    return erasure_list_n(list) == 0 || plan_needs(p, FEATURE_PERSONAL);
 }
 
 void erasure_import(struct plan *p, struct slice list)
@@ -162,10 +230,11 @@ void erasure_import(struct plan *p, struct slice list)
     map_init(&x.ids, 0);
     if (erasure_list_read(x.list, list, &err) != 0) {
         outcome_set(p->out, ERR_INVALID, "value.invalid", "%s", err.msg);
-    } else if (erasure_list_n(x.list) == 0 || plan_needs(p, FEATURE_PERSONAL)) {
+    } else if (cluster_can_store(p, x.list)) {
         index_restored(&x);
         for (size_t i = 0; i < erasure_list_n(x.list); i++)
             import_erasure(&x, i);
+        erasure_settle_packs(p);
         if (x.next_id > ERASURE_ID_MAX)
             outcome_set(p->out, ERR_INVALID, "erasure.invalid", "an erasure's ID is too high");
         erasure_raise_id(p, x.next_id);
@@ -188,28 +257,4 @@ void decide_erasure_import(struct plan *p)
                     "only an administrator may import erasures");
     else
         erasure_import(p, p->r->erasure.list);
-}
-
-/* --- a standby --- */
-
-/* A step that the primary lacks stays, and is marked so that the primary can fetch it. */
-static void copy_step(struct plan *p, struct row *r, bool exists)
-{
-    struct row mark = erasure_surplus_row(r, &p->c->scratch);
-    bool is_stored = rows_rev(&p->c->rows, r) != 0, is_marked = rows_rev(&p->c->rows, &mark) != 0;
-    r->cell[META_NUMBER].i = erasure_next_sequence(p);
-    if (exists && !is_stored)
-        facts_put(&p->facts, r, 0);
-    else if (exists && is_marked)
-        facts_delete_any(&p->facts, &mark);
-    else if (!exists && is_stored && !is_marked)
-        facts_put_any(&p->facts, &mark);
-}
-
-bool erasure_copy_row(struct plan *p, struct row *r, bool exists)
-{
-    enum erasure_row kind = erasure_row_kind(r, NULL);
-    if (kind == ERASURE_ROW_STEP)
-        copy_step(p, r, exists);
-    return kind == ERASURE_ROW_STEP || (kind == ERASURE_ROW_HEAD && !exists);
 }

@@ -6,7 +6,21 @@
 #include "policy/personal.h"
 #include "schema/field_path.h"
 
-#define SUBJECT_POINTER "/personal/subject"
+static bool has_kinds(const struct contract *k)
+{
+    return k->personal.subject_places.n > 0;
+}
+
+static const char *subject_pointer(const struct contract *k)
+{
+    return has_kinds(k) ? "/personal/subjects" : "/personal/subject";
+}
+
+/* Where a place is listed that only some records have. */
+static const char *other_places(const struct contract *k)
+{
+    return has_kinds(k) ? "personal.subjects" : "personal.former_subjects";
+}
 
 struct slice personal_pointer_with_step(struct arena *a, struct slice pointer, const char *from,
                                         const char *to)
@@ -52,34 +66,42 @@ static struct slice missed_json_name(const struct schema *schema, struct slice p
     return SLICE_NULL;
 }
 
-/* Returns false after a violation. */
-static bool check_subject_field(struct plan *p, int index, const struct contract *k,
-                                struct schema *schema)
+/* Can the schema have an ID at this place? *json_name receives the name that it should have used.
+ */
+static bool can_match(struct plan *p, const struct contract *k, struct schema *schema,
+                      struct slice subject, struct slice *json_name)
 {
-    struct slice subject = k->personal.subject;
-    struct slice other =
-        subject.p[0] == '/' ? personal_pointer_in_other_row(&p->arena, subject) : SLICE_NULL;
-    struct subject_items subjects = personal_subjects(&k->personal);
     struct document only = {.kind = DOCUMENT_TOPIC, .name = k->name, .topic = *k};
     only.topic.index = (struct name_list){&subject, 1};
     bool is_unmatched = index_items_unmatched(&only, schema) != 0;
-    struct slice json_name = is_unmatched ? missed_json_name(schema, subject) : SLICE_NULL;
+    *json_name = is_unmatched ? missed_json_name(schema, subject) : SLICE_NULL;
+    /* A frame may select another Protobuf message than the first, which alone is examined here. */
+    return !is_unmatched || (!json_name->p && k->value.format == SCHEMA_PROTOBUF &&
+                             declares_field(p, k, schema, subject));
+}
+
+/* Returns false after a violation. `is_former`: older records may have the place. */
+static bool check_subject_field(struct plan *p, int index, const struct contract *k,
+                                struct schema *schema, struct slice subject, bool is_former)
+{
+    struct slice other =
+        subject.p[0] == '/' ? personal_pointer_in_other_row(&p->arena, subject) : SLICE_NULL;
+    struct subject_items subjects = personal_subjects(&k->personal);
+    struct slice json_name;
+    bool matches = can_match(p, k, schema, subject, &json_name);
     if (json_name.p)
-        plan_violation(p, index, VIOLATION_PERSONAL_SUBJECT, SUBJECT_POINTER,
+        plan_violation(p, index, VIOLATION_PERSONAL_SUBJECT, subject_pointer(k),
                        "%.*s finds no records: name the field by its json_name, %.*s",
                        SLICE_FMT(subject), SLICE_FMT(json_name));
-    /* A frame may select another Protobuf message than the first, which alone is examined here. */
-    else if (is_unmatched &&
-             !(k->value.format == SCHEMA_PROTOBUF && declares_field(p, k, schema, subject)))
-        plan_violation(p, index, VIOLATION_PERSONAL_SUBJECT, SUBJECT_POINTER,
+    else if (!matches && !is_former)
+        plan_violation(p, index, VIOLATION_PERSONAL_SUBJECT, subject_pointer(k),
                        "the schema allows no string or number at %.*s: if the field was renamed, "
-                       "name the new one, and list this one in personal.former_subjects",
-                       SLICE_FMT(subject));
+                       "name the new one, and list this one in %s",
+                       SLICE_FMT(subject), other_places(k));
     else if (!subject_items_have(&subjects, other) && declares_field(p, k, schema, other))
-        plan_violation(p, index, VIOLATION_PERSONAL_SUBJECT, SUBJECT_POINTER,
-                       "some change events name the person only in %.*s: add it to index and to "
-                       "personal.former_subjects",
-                       SLICE_FMT(other));
+        plan_violation(p, index, VIOLATION_PERSONAL_SUBJECT, subject_pointer(k),
+                       "some change events name the person only in %.*s: add it to %s%s",
+                       SLICE_FMT(other), has_kinds(k) ? "" : "index and to ", other_places(k));
     else
         return true;
     return false;
@@ -87,17 +109,17 @@ static bool check_subject_field(struct plan *p, int index, const struct contract
 
 /* An open schema still allows the field, but its producers may now use another name. */
 static void guard_dropped_field(struct plan *p, int index, const struct contract *k,
-                                struct schema *schema, const struct view_topic *old)
+                                struct schema *schema, const struct view_topic *old,
+                                struct slice subject)
 {
-    struct slice subject = k->personal.subject;
     struct schema *before;
     if (view_topic_schema(old, &before) && declares_field(p, old->contract, before, subject) &&
         !declares_field(p, k, schema, subject))
         plan_guard(
-            p, index, GUARD_LOSES_SUBJECT, SUBJECT_POINTER,
+            p, index, GUARD_LOSES_SUBJECT, subject_pointer(k),
             "the new schema lacks %.*s, by which writ erase finds a person: if the field was "
-            "renamed, name the new one, and list this one in personal.former_subjects",
-            SLICE_FMT(subject));
+            "renamed, name the new one, and list this one in %s",
+            SLICE_FMT(subject), other_places(k));
 }
 
 /* The index is rebuilt from the new contract, so records are found only by its items. */
@@ -106,24 +128,69 @@ static void guard_subjects(struct plan *p, int index, const struct contract *was
 {
     struct subject_items before = personal_subjects(&was->personal);
     struct subject_items after = personal_subjects(&now->personal);
-    for (size_t i = 0; i < before.n; i++)
-        if (!subject_items_have(&after, before.item[i])) {
-            plan_guard(
-                p, index, GUARD_LOSES_SUBJECT, SUBJECT_POINTER,
-                "writ erase would no longer find the records that name a person only in "
-                "%.*s: keep it in index, and in personal.subject or personal.former_subjects",
-                SLICE_FMT(before.item[i]));
+    for (size_t i = 0; i < before.n; i++) {
+        const struct subject_items alike = subject_items_of_kind(&after, before.kind[i]);
+        if (subject_items_have(&alike, before.item[i]))
+            continue;
+        if (subject_items_have(&after, before.item[i]))
+            plan_guard(p, index, GUARD_LOSES_SUBJECT, subject_pointer(now),
+                       "writ erase --kind %.*s would no longer find the records that name a person "
+                       "in %.*s",
+                       SLICE_FMT(before.kind[i]), SLICE_FMT(before.item[i]));
+        else
+            plan_guard(p, index, GUARD_LOSES_SUBJECT, subject_pointer(has_kinds(was) ? was : now),
+                       "writ erase would no longer find the records that name a person only in "
+                       "%.*s: keep it in %s",
+                       SLICE_FMT(before.item[i]),
+                       has_kinds(was) || has_kinds(now)
+                           ? "personal.subjects"
+                           : "index, and in personal.subject or personal.former_subjects");
+        return;
+    }
+}
+
+/* Does the contract have another place of the i-th one's kind, which the schema can have? */
+static bool has_successor(struct plan *p, const struct contract *k, struct schema *schema,
+                          const struct subject_items *now, size_t i,
+                          const struct subject_items *except)
+{
+    struct slice unused;
+    for (size_t j = 0; j < now->n; j++)
+        if (j != i && slice_eq(now->kind[j], now->kind[i]) &&
+            !subject_items_have(except, now->item[j]) &&
+            can_match(p, k, schema, now->item[j], &unused))
+            return true;
+    return false;
+}
+
+/* A place of personal.subjects that the topic has had may be one that only older records have. So
+ * may any place of a new topic, which can be restored or recreated from an export, as long as the
+ * schema has another place of its kind. */
+static void check_places(struct plan *p, int index, const struct contract *k, struct schema *schema,
+                         const struct view_topic *old)
+{
+    const struct subject_items now = personal_subjects(&k->personal), none = {0};
+    const struct subject_items was = old ? personal_subjects(&old->contract->personal) : none;
+    for (size_t i = 0; i < now.n; i++) {
+        bool is_former = old ? subject_items_have(&was, now.item[i])
+                             : has_successor(p, k, schema, &now, i, &none);
+        if (!check_subject_field(p, index, k, schema, now.item[i], is_former))
             return;
-        }
+        if (old && !has_successor(p, k, schema, &now, i, &was))
+            guard_dropped_field(p, index, k, schema, old, now.item[i]);
+    }
 }
 
 void subject_check_contract(struct plan *p, int index, const struct contract *k,
                             struct schema *schema, const struct view_topic *old)
 {
-    bool had_contract = old && old->contract;
-    if (schema && k->personal.subject.n > 0 && check_subject_field(p, index, k, schema) &&
-        had_contract)
-        guard_dropped_field(p, index, k, schema, old);
-    if (had_contract)
-        guard_subjects(p, index, old->contract, k);
+    const struct view_topic *governed = old && old->contract ? old : NULL;
+    struct slice subject = k->personal.subject;
+    if (schema && has_kinds(k))
+        check_places(p, index, k, schema, governed);
+    else if (schema && subject.n > 0 && check_subject_field(p, index, k, schema, subject, false) &&
+             governed)
+        guard_dropped_field(p, index, k, schema, governed, subject);
+    if (governed)
+        guard_subjects(p, index, governed->contract, k);
 }

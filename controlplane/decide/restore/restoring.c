@@ -389,7 +389,7 @@ bool restore_token(struct restoring *x, struct row *r)
 bool restore_change(struct restoring *x, struct row *r)
 {
     if (r->cell[CHANGE_ID].i < 1 || r->cell[CHANGE_ID].i > INT32_MAX ||
-        r->cell[CHANGE_REQUEST].b.n > CATALOGUE_CHANGE_MAX_BYTES)
+        r->cell[CHANGE_REQUEST].b.n > CATALOGUE_ERASURE_CHANGE_MAX_BYTES)
         return false;
     if (x->fresh && !restoring_has(x, r) &&
         view_changes_n(x->p->v) + x->added[TABLE_CHANGE] < CATALOGUE_CHANGES_MAX)

@@ -222,6 +222,7 @@ static bool finish(struct importing *x)
     const struct site_page *page = &x->page;
     struct view_site site = p->v->site;
     struct json_writer w;
+    erasure_copy_end(p);
     if (page->term > site.status.term) {
         site.status = (struct site_status){
             .role = SITE_STANDBY, .term = page->term, .resynced_ms = site.status.resynced_ms};

@@ -17,8 +17,8 @@ void erased_free(struct erased *e)
     mem_free(e->reach);
     map_free(&e->last_by_key);
     subject_set_free(&e->subjects);
-    record_subjects_free(&e->found);
-    record_ids_free(e->ids);
+    erased_places_free(&e->places);
+    mem_free(e->place_set);
     wire_filter_free(&e->filter);
     *e = (struct erased){0};
 }
@@ -27,6 +27,7 @@ void erased_set_view(struct erased *e, const struct view *view)
 {
     struct erased next = {.erasure = e->erasure,
                           .is_completed = e->is_completed,
+                          .some_digests = e->some_digests,
                           .erasures_n = e->erasures_n,
                           .view = view,
                           .later_view = e->later_view,
@@ -82,6 +83,8 @@ static void add_ranges(struct erased *e, size_t index, const struct erasure_topi
                           ranges_have_only_subject(e, index, t);
     for (size_t i = 0; i < p->range_n; i++) {
         struct erased_range range = p->range[i];
+        if (erased_range_is_cover(p, &range))
+            continue;
         range.sequence = checks_subject && !range.digest ? (int64_t)index : -1;
         if (range.digest || !same_epochs)
             range.leader_epoch = ERASED_EPOCH_UNKNOWN;
@@ -103,12 +106,13 @@ static bool is_requested_for(const struct view_erasure *erasure, struct slice to
     for (size_t i = 0; !erasure->all_topics && i < erasure->topics_n; i++)
         if (slice_eq(erasure->topic[i].name, topic))
             return true;
-    return erasure->all_topics;
+    return erasure->all_topics && !erasure_spares(erasure, topic);
 }
 
 /* Adds what the erasure says about the source, and returns the offset below which its subject's
- * records are erased. A restored topic has an entry for each of its IDs. */
-static int64_t take_erasure(struct erased *e, size_t index)
+ * records are erased. A restored topic has an entry for each of its IDs. *searched receives the
+ * places that it has searched there, if it has recorded any. */
+static int64_t take_erasure(struct erased *e, size_t index, struct slice *searched)
 {
     const struct view_erasure *erasure = e->erasure[index];
     const struct erased_source *s = &e->source;
@@ -126,11 +130,8 @@ static int64_t take_erasure(struct erased *e, size_t index)
         const struct erasure_partition *p = erasure_partition_of(t, s->partition);
         is_listed = true;
         /* The saved contract may be older. Its subject does not describe an object's chunks. */
-        if (t->subject.n > 0 && !view_is_object_store(s->topic)) {
-            e->subjects_differ |= e->subject.n > 0 && !slice_eq(e->subject, t->subject);
-            e->subject = t->subject;
-            e->items = subject_items_split(t->subject);
-        }
+        if (t->subject.n > 0 && !view_is_object_store(s->topic))
+            *searched = t->subject;
         if (p == NULL)
             continue;
         add_ranges(e, index, t, p);
@@ -140,25 +141,34 @@ static int64_t take_erasure(struct erased *e, size_t index)
     e->is_covered |= is_covered;
     if (!erasure->has_digest || (!is_listed && !is_requested_for(erasure, saved.name)))
         return 0;
-    if (e->is_completed[index]) /* a history may have been replaced, or a topic deleted, much later
-                                 */
-        return end;
+    /* A history may have been replaced, or a topic deleted, much later. The ends of a summary are
+     * those of its last member, so they can include what the others' people have written since. */
+    if (e->is_completed[index])
+        return erasure_is_summary(erasure) ? 0 : end;
     if ((s->saved_ms > 0 && s->saved_ms <= erasure->created_ms) ||
         (is_listed ? s->is_replaced : s->is_deleted && saved.created_ms <= erasure->created_ms))
         end = INT64_MAX;
-    e->is_searched &= end == 0 || (is_covered && !has_gap(erasure, saved.name));
+    e->is_searched &=
+        end == 0 || (is_covered && !has_gap(erasure, saved.name) && !erasure_is_summary(erasure));
     return end;
 }
 
 static void begin(struct erased *e)
 {
-    e->ids = record_ids_new();
+    e->place_set = mem_zalloc(e->erasures_n + 1, sizeof *e->place_set);
     e->subject_end = mem_zalloc(e->erasures_n + 1, sizeof *e->subject_end);
     e->filter.max_bytes = RECORDS_MAX_BYTES;
     e->filter.ctx = e;
-    for (size_t i = 0; i < e->erasures_n; i++)
-        if (e->erasure[i]->has_digest)
-            subject_set_add(&e->subjects, e->erasure[i]->salt, e->erasure[i]->digest, i);
+    for (size_t i = 0; i < e->erasures_n; i++) {
+        const struct view_erasure *erasure = e->erasure[i];
+        struct slice some = bytes_slice(&e->some_digests[i]);
+        if (some.n > 0)
+            subject_set_add_all(&e->subjects, erasure->salt, some.p,
+                                slice_from(some, ERASURE_DIGEST_BYTES), i);
+        else if (erasure->has_digest)
+            subject_set_add_all(&e->subjects, erasure->salt, erasure->digest, erasure->more_digests,
+                                i);
+    }
 }
 
 /* An erasure records no subject for a deleted topic, whose contract may have declared one only
@@ -173,31 +183,38 @@ static struct subject_items declared_items(const struct erased *e, const struct 
     return items.n > 0 ? items : record_subject_items(e->view, t);
 }
 
+static void select_erasure(struct erased *e, size_t index)
+{
+    struct slice searched = SLICE_NULL;
+    e->subject_end[index] = take_erasure(e, index, &searched);
+    const struct subject_items items =
+        searched.n > 0 ? subject_items_split(searched)
+                       : subject_items_of_kind(&e->declared, e->erasure[index]->kind);
+    bool is_searched_for = e->subject_end[index] > 0 && items.n > 0;
+    e->place_set[index] = is_searched_for
+                              ? erased_places_add(&e->places, e->view, e->source.topic, &items)
+                              : SIZE_MAX;
+    e->has_subjects |= is_searched_for;
+}
+
 bool erased_select(struct erased *e, const struct erased_source *source)
 {
     ASSERT(e->view != NULL && source->topic != NULL && source->partition >= 0);
-    bool has_ends = false;
-    if (e->ids == NULL)
+    if (e->place_set == NULL)
         begin(e);
     e->source = *source;
-    e->items = declared_items(e, source->topic);
-    e->range_n = 0;
+    e->declared = declared_items(e, source->topic);
+    e->range_n = e->places.n = 0;
     e->is_searched = true;
-    e->is_covered = e->subjects_differ = false;
-    e->subject = SLICE_NULL;
+    e->is_covered = e->has_subjects = false;
     e->dropped_end = e->unreadable_end = 0;
     map_free(&e->last_by_key);
     map_init(&e->last_by_key, (uint64_t)(uintptr_t)e);
-    for (size_t i = 0; i < e->erasures_n; i++) {
-        e->subject_end[i] = take_erasure(e, i);
-        has_ends |= e->subject_end[i] > 0;
-    }
+    for (size_t i = 0; i < e->erasures_n; i++)
+        select_erasure(e, i);
     e->reach = mem_realloc(e->reach, (e->range_n + 1) * sizeof *e->reach);
     erased_ranges_sort(e->range, e->range_n);
     erased_ranges_index(e->range, e->range_n, e->reach);
-    e->has_subjects = has_ends && e->items.n > 0;
-    if (e->has_subjects)
-        record_ids_select_items(e->ids, e->view, source->topic, &e->items);
     bool removes = e->has_subjects || e->range_n > 0;
     e->needs_all_keys = view_is_object_store(source->topic)
                             ? e->is_covered
@@ -222,12 +239,18 @@ bool erased_overlaps(const struct erased *e, int64_t first, int64_t end)
 static bool has_erased_subject(struct erased *e, const struct wire_batch *b,
                                const struct wire_record *r)
 {
-    record_subjects_read(e->ids, &e->items, e->source.partition, b, r, &e->found);
-    for (size_t i = 0; i < e->found.certain_n; i++) {
-        const struct subject_digest *d;
-        for (size_t at = 0; (d = subject_set_next(&e->subjects, e->found.id[i], &at)) != NULL;)
-            if (wire_record_offset(b, r) < e->subject_end[d->tag])
-                return true;
+    for (size_t set = 0; set < e->places.n; set++) {
+        const struct record_subjects *found =
+            erased_places_read(&e->places, set, e->source.partition, b, r);
+        e->is_unreadable |= found->is_unreadable;
+        for (size_t i = 0; i < found->certain_n; i++) {
+            const struct subject_digest *d;
+            for (size_t at = 0;
+                 (d = subject_set_next(&e->subjects, found->item[i].id, &at)) != NULL;)
+                if (e->place_set[d->tag] == set &&
+                    wire_record_offset(b, r) < e->subject_end[d->tag])
+                    return true;
+        }
     }
     return false;
 }
@@ -236,16 +259,18 @@ static bool has_erased_subject(struct erased *e, const struct wire_batch *b,
 static bool has_other_subject(struct erased *e, size_t index, const struct wire_batch *b,
                               const struct wire_record *r)
 {
-    if (!e->has_subjects || e->subjects_differ)
+    if (e->place_set[index] == SIZE_MAX)
         return false;
-    record_subjects_read(e->ids, &e->items, e->source.partition, b, r, &e->found);
-    for (size_t i = 0; i < e->found.n; i++) {
+    const struct record_subjects *found =
+        erased_places_read(&e->places, e->place_set[index], e->source.partition, b, r);
+    e->is_unreadable |= found->is_unreadable;
+    for (size_t i = 0; i < found->n; i++) {
         const struct subject_digest *d;
-        for (size_t at = 0; (d = subject_set_next(&e->subjects, e->found.id[i], &at)) != NULL;)
+        for (size_t at = 0; (d = subject_set_next(&e->subjects, found->item[i].id, &at)) != NULL;)
             if (d->tag == index)
                 return false;
     }
-    return e->found.certain_n > 0 && !e->found.is_unreadable;
+    return found->certain_n > 0 && !found->is_unreadable;
 }
 
 /* A topic and its restored copy can have different records with the same offset and timestamp. */
@@ -265,7 +290,7 @@ static bool is_in_range(struct erased *e, const struct wire_batch *b, const stru
 
 static bool is_erased(struct erased *e, const struct wire_batch *b, const struct wire_record *r)
 {
-    e->found.is_unreadable = false;
+    e->is_unreadable = false;
     return is_in_range(e, b, r) || (e->matches_subjects && has_erased_subject(e, b, r));
 }
 
@@ -313,7 +338,7 @@ static int decide(void *ctx, const struct wire_batch *b, const struct wire_recor
         e->leaves_attachments |= has_attachments(e, r) && !is_in_range(e, b, r);
         return WIRE_FILTER_DROP;
     }
-    e->unreadable += e->found.is_unreadable && is_uncounted(offset, &e->unreadable_end);
+    e->unreadable += e->is_unreadable && is_uncounted(offset, &e->unreadable_end);
     return WIRE_FILTER_KEEP;
 }
 
@@ -349,7 +374,7 @@ int erased_note_keys(struct erased *e, struct slice batches, struct err *err)
 int erased_filter(struct erased *e, struct slice batches, bool matches_subjects, struct bytes *out,
                   struct err *err)
 {
-    ASSERT(e->ids != NULL);
+    ASSERT(e->place_set != NULL);
     e->matches_subjects = matches_subjects && e->has_subjects;
     return pass(e, decide, batches, out, err);
 }

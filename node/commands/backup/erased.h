@@ -7,7 +7,7 @@
 #define BACKUP_ERASED_H
 
 #include "catalogue/erasure/erasures.h"
-#include "events/record_subject.h"
+#include "commands/backup/erased_places.h"
 #include "wire/batch_filter.h"
 
 enum { SAVED_BEFORE_EVERY_ERASURE = 1 }; /* a value of saved_ms */
@@ -29,6 +29,8 @@ struct erased_source {
 struct erased {
     const struct view_erasure *const *erasure;
     const bool *is_completed; /* for each: it was applied earlier, so only its own ends count */
+    /* For each: if this is not empty, only these of its digests count (erased_keys_have). */
+    const struct bytes *some_digests;
     size_t erasures_n;
     const struct view *view;       /* the backup's catalogue */
     const struct view *later_view; /* for a fallback, that of the enclosing location; or NULL */
@@ -44,18 +46,17 @@ struct erased {
     struct erased_source source;
     bool is_covered;
     int64_t dropped_end, unreadable_end; /* the offsets below these have been counted */
-    struct subject_items items;
-    struct slice subject; /* from which `items` come, if an erasure has recorded it */
-    bool subjects_differ; /* another erasure has searched by other items */
-    int64_t *subject_end; /* for each erasure, the offset below which its digest matches */
+    struct subject_items declared;       /* by the contract */
+    struct erased_places places;
+    int64_t *subject_end; /* for each erasure, the offset below which its digests match */
+    size_t *place_set;    /* for each erasure, where they are looked for; SIZE_MAX: nowhere */
     /* Here `sequence` is the index of the erasure whose subject the records must have, or -1. */
     struct erased_range *range;
     size_t range_n, range_cap;
     int64_t *reach;
     struct map last_by_key; /* the key's records below this offset go too */
     struct subject_set subjects;
-    struct record_subjects found;
-    struct record_ids *ids;
+    bool is_unreadable; /* the subject of the current record */
     struct wire_filter filter;
     bool matches_subjects; /* in the running call */
 };

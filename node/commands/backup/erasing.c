@@ -3,16 +3,26 @@
 #include "base/check.h"
 #include "base/codec.h"
 #include "base/mem.h"
+#include "catalogue/erasure/erasure_members.h"
+#include "commands/backup/erased_keys.h"
 #include "commands/backup/kept.h"
 #include "documents/text.h"
 #include "os/files.h"
 
-void erasing_free(struct erasing *e)
+static void forget_choice(struct erasing *e)
 {
-    erased_free(&e->erased);
-    erasure_list_free(e->list);
+    erased_set_view(&e->erased, NULL);
+    for (size_t i = 0; i < e->choices_n; i++)
+        bytes_free(&e->some_digests[i]);
     mem_free((void *)e->chosen);
     mem_free(e->is_completed);
+    mem_free(e->some_digests);
+}
+
+void erasing_free(struct erasing *e)
+{
+    forget_choice(e);
+    erasure_list_free(e->list);
     bytes_free(&e->scratch);
     *e = (struct erasing){0};
 }
@@ -90,22 +100,6 @@ int erasing_store_list(const struct erasing *e, struct place *p, struct err *err
 
 /* ---- the erasures that a manifest has completed ---- */
 
-static const char *key_text(const struct view_erasure *erasure, struct bytes *out)
-{
-    bytes_clear(out);
-    hex_add(out, slice_of(erasure->key, sizeof erasure->key));
-    return bytes_cstr(out);
-}
-
-static struct map completed_keys(const struct manifest *m)
-{
-    struct map keys;
-    map_init(&keys, 0);
-    for (size_t i = 0; i < m->erased_n; i++)
-        map_put(&keys, slice_str(m->erased[i]), (void *)m);
-    return keys;
-}
-
 /* The erasures that a surplus has not completed are those of the new primary, which has never had
  * its records. */
 void erasing_note_saved(struct erasing *e, const struct manifest *m)
@@ -113,40 +107,75 @@ void erasing_note_saved(struct erasing *e, const struct manifest *m)
     e->saved_ms = manifest_is_surplus(m) ? SAVED_BEFORE_EVERY_ERASURE : m->finished_ms;
 }
 
-size_t erasing_choose(struct erasing *e, const struct manifest *m, bool all)
+enum choice { CHOOSE_ALL, CHOOSE_UNCOMPLETED, CHOOSE_SUMMARIES };
+
+static size_t choose(struct erasing *e, const struct manifest *m, enum choice choice)
 {
-    ASSERT(e->chosen == NULL);
-    struct map completed = completed_keys(m);
+    struct map completed = erased_keys_of(m);
     size_t n = 0;
-    e->chosen = (const struct view_erasure **)mem_zalloc(erasing_known(e) + 1, sizeof(void *));
-    e->is_completed = mem_zalloc(erasing_known(e) + 1, sizeof *e->is_completed);
+    forget_choice(e);
+    e->choices_n = erasing_known(e) + 1;
+    e->chosen = (const struct view_erasure **)mem_zalloc(e->choices_n, sizeof(void *));
+    e->is_completed = mem_zalloc(e->choices_n, sizeof *e->is_completed);
+    e->some_digests = mem_zalloc(e->choices_n, sizeof *e->some_digests);
     for (size_t i = 0; i < erasing_known(e); i++) {
         const struct view_erasure *erasure = erasure_list_at(e->list, i);
-        e->is_completed[n] = map_get(&completed, slice_str(key_text(erasure, &e->scratch))) != NULL;
-        if (all || !e->is_completed[n])
+        if (choice == CHOOSE_SUMMARIES && !(erasure_is_summary(erasure) && erasure->done_ms > 0))
+            continue;
+        e->is_completed[n] = erased_keys_have(&completed, erasure, &e->some_digests[n]);
+        if (choice == CHOOSE_ALL || !e->is_completed[n])
             e->chosen[n++] = erasure;
     }
     map_free(&completed);
     e->erased.erasure = e->chosen;
     e->erased.is_completed = e->is_completed;
+    e->erased.some_digests = e->some_digests;
     return e->erased.erasures_n = n;
 }
 
+size_t erasing_choose(struct erasing *e, const struct manifest *m, bool all)
+{
+    return choose(e, m, all ? CHOOSE_ALL : CHOOSE_UNCOMPLETED);
+}
+
+size_t erasing_choose_summaries(struct erasing *e, const struct manifest *m)
+{
+    return choose(e, m, CHOOSE_SUMMARIES);
+}
+
+size_t erasing_count_chosen(const struct erasing *e)
+{
+    size_t n = 0;
+    for (size_t i = 0; i < e->erased.erasures_n; i++)
+        n += erasure_members_n(e->chosen[i]);
+    return n;
+}
+
+/* A summary whose members were all completed is not chosen, but takes their place too. */
 void erasing_note_done(const struct erasing *e, struct manifest *m)
 {
-    struct bytes text = {0};
+    const struct view_erasure **done = (const struct view_erasure **)mem_zalloc(
+        e->erased.erasures_n + erasing_known(e) + 1, sizeof(void *));
+    struct map completed = erased_keys_of(m);
+    size_t n = 0;
     for (size_t i = 0; i < e->erased.erasures_n; i++)
-        if (e->chosen[i]->done_ms > 0 && !e->is_completed[i])
-            manifest_add_erased(m, key_text(e->chosen[i], &text));
-    bytes_free(&text);
+        if (e->chosen[i]->done_ms > 0)
+            done[n++] = e->chosen[i];
+    for (size_t i = 0; i < erasing_known(e); i++) {
+        const struct view_erasure *erasure = erasure_list_at(e->list, i);
+        if (erasure_is_summary(erasure) && erased_keys_have(&completed, erasure, NULL))
+            done[n++] = erasure;
+    }
+    erased_keys_add(m, done, n);
+    map_free(&completed);
+    mem_free((void *)done);
 }
 
 bool erasing_is_completed(struct erasing *e, const struct manifest *m)
 {
-    struct map completed = completed_keys(m);
+    struct map completed = erased_keys_of(m);
     size_t i = 0;
-    while (i < erasing_known(e) &&
-           map_get(&completed, slice_str(key_text(erasure_list_at(e->list, i), &e->scratch))))
+    while (i < erasing_known(e) && erased_keys_have(&completed, erasure_list_at(e->list, i), NULL))
         i++;
     map_free(&completed);
     return i == erasing_known(e);

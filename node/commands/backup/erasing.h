@@ -15,8 +15,12 @@ struct erasing {
     struct erasure_list *list;
     const struct view_erasure **chosen;
     bool *is_completed;
+    struct bytes *some_digests;
+    size_t choices_n; /* of those three arrays */
     struct erased erased;
     int64_t saved_ms; /* see erased_source */
+    int64_t
+        previous_run_ms; /* when the run before this one ended, or else began; 0: there was none */
     struct bytes scratch;
 };
 
@@ -32,9 +36,12 @@ int erasing_store_list(const struct erasing *e, struct place *p, struct err *err
 /* For a backup that is finished, before erasing_select. */
 void erasing_note_saved(struct erasing *e, const struct manifest *m);
 /* Chooses the erasures that the manifest does not list as erased, or all of them. Returns their
- * number. Afterwards the list must not change, and the caller sets e->erased.view. */
+ * number. Until the next choice the list must not change, and the caller sets e->erased.view. */
 size_t erasing_choose(struct erasing *e, const struct manifest *m, bool all);
-/* Adds those of them that are done to the manifest. The others can still get more ranges. */
+/* Likewise for the summaries among them that are done. */
+size_t erasing_choose_summaries(struct erasing *e, const struct manifest *m);
+size_t erasing_count_chosen(const struct erasing *e); /* with each member of a summary */
+/* Adds the chosen ones that are done to the manifest. The others can still get more ranges. */
 void erasing_note_done(const struct erasing *e, struct manifest *m);
 /* Whether the manifest lists every known erasure as erased. */
 bool erasing_is_completed(struct erasing *e, const struct manifest *m);

@@ -365,6 +365,7 @@ static int save_only_erase(struct save *s, const char *where)
     if (kept_tell_successors(s->place, where) > 0)
         (void)fprintf(stderr, "Warning: the list was not applied to the successors named above. "
                               "Repeat the command for each of them.\n");
+    n = erasing_count_chosen(&s->erasing);
     (void)printf("Applied %zu %s to %s.\n", n, n == 1 ? "erasure" : "erasures", where);
     return failures > 0 ? cli_fail(CLI_REFUSED, "the files named above could not be rewritten")
                         : CLI_DONE;

@@ -147,6 +147,31 @@ int save_read_erasures(struct save *s)
     return read_erasures(s, cli_flag(s->c, "repair"));
 }
 
+/* A summary does not know where each of its members ended. It is therefore applied before this run
+ * adds files, which have none of its records, but may have later ones of the same people. If the
+ * backup's catalogue is damaged, that is left to save_apply_erasures. */
+static int apply_summaries(struct save *s, struct err *err)
+{
+    struct erasing *e = &s->erasing;
+    size_t failures = 0, refused = s->refused, missing = s->m.missing_n;
+    int rc = 0;
+    if (erasing_choose_summaries(e, &s->m) > 0 && s->m.topics_n > 0) {
+        e->saved_ms = e->previous_run_ms;
+        rc = rewrite_all(s, true, &failures, err);
+        e->saved_ms = 0;
+        progress_start(&s->progress, "saving records");
+        s->done = 0;
+        s->refused = refused; /* the later pass reports them again */
+        s->m.missing_n = missing;
+    }
+    if (rc == 0 && failures == 0)
+        erasing_note_done(e, &s->m);
+    if (e->erased.erasures_n > 0 && s->m.topics_n == 0)
+        rc = erasing_store_list(e, s->place, err);
+    (void)erasing_choose(e, &s->m, cli_flag(s->c, "repair"));
+    return rc == ERR_CORRUPT || rc == ERR_INVALID || rc == ERR_NOT_FOUND ? 0 : rc;
+}
+
 /* A restored topic takes over the files from which it was restored. The restore has left their
  * erased records out, so no erasure names them under the new ID. They are removed first, as they
  * would have been by a run while the topic was deleted. */
@@ -154,9 +179,9 @@ int save_erase_former_topics(struct save *s, struct err *err)
 {
     struct rewrite w = {.s = s, .reads_all = true};
     struct saved saved = {0};
-    int rc = 0;
-    if (s->erasing.erased.erasures_n == 0 || cli_flag(s->c, "forget-deleted"))
-        return 0;
+    int rc = apply_summaries(s, err);
+    if (rc != 0 || s->erasing.erased.erasures_n == 0 || cli_flag(s->c, "forget-deleted"))
+        return rc;
     for (size_t i = 0; rc == 0 && i < s->topics_n; i++) {
         const struct manifest_topic *t = manifest_topic(&s->m, s->topic[i].name);
         if (t == NULL || t->id == NULL || strcmp(t->id, s->topic[i].id) == 0)
@@ -194,8 +219,10 @@ int save_apply_erasures(struct save *s, struct err *err)
 {
     bool reads_all = cli_flag(s->c, "repair");
     size_t failures;
-    if (s->erasing.erased.erasures_n == 0)
+    if (s->erasing.erased.erasures_n == 0) {
+        erasing_tell(&s->erasing, "Removed from the backup"); /* by summaries */
         return 0;
+    }
     /* A partition that was not saved may begin with records that the cluster has not searched. */
     int rc = rewrite_all(s, reads_all || s->m.missing_n > 0, &failures, err);
     if (rc == 0 && failures == 0)

@@ -116,6 +116,7 @@ int save_claim(struct save *s, const char *cluster_id, const char *source, struc
     }
     m->run = arena_printf(&m->arena, "%08x%08x", randombytes_random(), randombytes_random());
     if (!s->only_erases) {
+        s->erasing.previous_run_ms = m->finished_ms > 0 ? m->finished_ms : m->began_ms;
         m->began_ms = clock_now_ms();
         m->finished_ms = 0;
         m->missing_n = 0;

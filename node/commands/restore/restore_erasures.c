@@ -43,7 +43,8 @@ int restore_find_erasures(struct restore *r)
     if (exit != 0)
         return exit;
     warn_without_list(r);
-    size_t n = erasing_choose(e, &r->m, false);
+    (void)erasing_choose(e, &r->m, false);
+    size_t n = erasing_count_chosen(e);
     e->erased.view = r->saved.view;
     erasing_note_saved(e, &r->m);
     if (r->dry_run && n > 0)

@@ -26,6 +26,11 @@ if(TARGET writ_schema)
     writ_test(NAME catalogue_${name} SOURCES ${source} sites.c history.c cluster.c help.c USES decide catalogue sign base
               LIBS libsodium)
   endforeach()
+  set(finished erasure/finished.c sites.c history.c cluster.c help.c)
+  writ_test(NAME catalogue_erasure_archive SOURCES erasure/test_erasure_archive.c ${finished} USES decide catalogue sign base
+            LIBS libsodium WRAP erasure_recent_weight_max)
+  writ_test(NAME catalogue_ten_years SOURCES erasure/test_ten_years.c ${finished} USES decide catalogue sign base
+            LIBS libsodium ALONE LABELS soak TIMEOUT 1800)
   writ_test(NAME catalogue_parsed_schemas SOURCES schemas/test_parsed_schemas.c help.c USES decide catalogue sign base
             LIBS libsodium WRAP schema_normal schema_custom_options schema_same_text)
   set_property(TEST catalogue_archive catalogue_staged catalogue_subject_edges APPEND PROPERTY LABELS slow)

@@ -4,6 +4,7 @@
 #include "base/codec.h"
 #include "base/log.h"
 #include "base/mem.h"
+#include "catalogue/internal.h"
 #include "catalogue/limits.h"
 
 #include <setjmp.h>
@@ -162,6 +163,64 @@ static void test_registry_leaves_room(void **state)
     world_close(&w);
 }
 
+/* Rows that compress to nothing in an entry, but take their size in the catalogue. */
+static void fill_up_to(struct world *w, size_t size_bytes)
+{
+    enum { ROW_BYTES = 8 << 20 };
+    uint8_t *zeros = mem_zalloc(ROW_BYTES, 1);
+    while (catalogue_size_bytes(w->a) < size_bytes) {
+        char name[64];
+        struct facts facts = {0};
+        snprintf(name, sizeof name, "%sfiller%zu", meta_name(META_KEY_RESTORED_KEY), w->entries_n);
+        struct row r = meta_row_named(name, 0, slice_of(zeros, ROW_BYTES));
+        facts_put_any(&facts, &r);
+        world_commit(w, &facts);
+        facts_free(&facts);
+    }
+    mem_free(zeros);
+}
+
+static void expect_outcome(struct result r, const char *reason)
+{
+    assert_string_equal(r.reason, reason);
+    assert_int_equal(r.changed, !reason[0]);
+    result_free(&r);
+}
+
+#define READERS(name, who, more)                                                                   \
+    "[{\"kind\":\"Grant\",\"name\":\"" name "\",\"principals\":[" who                              \
+    "],\"operations\":[\"read\"],\"topics\":[\"*\"]" more "}]"
+
+static void test_a_full_catalogue_stops_no_node_revocation_or_deletion(void **state)
+{
+    (void)state;
+    struct world w;
+    world_open(&w);
+    catalogue_allow_level(w.a, NULL, 0);
+    catalogue_allow_level(w.b, NULL, 0);
+    w.check = false;
+    w.part_bytes = CATALOGUE_ENTRY_RAW_MAX_BYTES;
+    world_must(&w, "[" TEAM("t") "," BYTES_TOPIC("a", "") "]", true);
+    world_must(&w, READERS("g", "\"ann\",\"bob\"", ""), true);
+    fill_up_to(&w, CATALOGUE_STATE_MAX_BYTES + CATALOGUE_UPKEEP_RESERVE_BYTES);
+    expect_outcome(world_apply(&w, "[" TEAM("u") "]"), "catalogue.full");
+    expect_outcome(world_apply(&w, READERS("more", "\"cy\"", "")), "catalogue.full");
+    world_must(&w, READERS("denied", "\"cy\"", ",\"effect\":\"deny\""), true);
+
+    fill_up_to(&w, CATALOGUE_STATE_MAX_BYTES + CATALOGUE_UPKEEP_RESERVE_BYTES +
+                       2 * CATALOGUE_FURTHER_RESERVE_BYTES);
+    world_must(&w, READERS("g", "\"ann\"", ""), true);
+    expect_outcome(world_delete(&w, DOCUMENT_GRANT, "g", NULL), "");
+    expect_outcome(world_delete(&w, DOCUMENT_TOPIC, "a", "loses-records"), "");
+    world_node(&w, 2);
+    for (int i = 0; i < 2; i++) {
+        struct request *r = world_request(&w, i == 0 ? REQUEST_NODE_UNFENCE : REQUEST_NODE_FENCE);
+        r->node.id = 2;
+        expect_outcome(world_do(&w, r), "");
+    }
+    world_close(&w);
+}
+
 static void test_tombstones(void **state)
 {
     (void)state;
@@ -237,6 +296,7 @@ int main(void)
         cmocka_unit_test(test_entry_and_state),
         cmocka_unit_test(test_nodes_come_and_go_in_a_large_state),
         cmocka_unit_test(test_registry_leaves_room),
+        cmocka_unit_test(test_a_full_catalogue_stops_no_node_revocation_or_deletion),
         cmocka_unit_test(test_tombstones),
         cmocka_unit_test(test_idempotency_table),
     };

@@ -458,11 +458,8 @@ static void a_new_step_is_above_what_a_node_has_confirmed(void **state)
 
 static struct bytes exported(struct world *w)
 {
-    struct erasure_list *list = erasure_list_new();
     struct bytes text = {0};
-    erasure_list_add_view(list, view_of(w));
-    erasure_list_write(list, &text);
-    erasure_list_free(list);
+    view_erasures_write(view_of(w), &text);
     return text;
 }
 

@@ -117,6 +117,7 @@ static void test_every_field_is_kept(void **state)
                                  INT64_MAX - 1,
                                  INT64_MAX,
                                  -1,
+                                 0,
                                  INT64_MAX - 2,
                                  INT64_MAX - 3,
                                  INT64_MIN,

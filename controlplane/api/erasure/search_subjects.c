@@ -1,0 +1,209 @@
+#include "api/erasure/search_subjects.h"
+
+#include "api/erasure/search_request.h"
+#include "catalogue/masks/view_personal.h"
+
+#include <stdlib.h>
+
+enum { KINDS_NAMED_MAX = 20 };
+
+/* ---- the body ---- */
+
+static bool read_id(struct api_ctx *x, const struct json_doc *body, uint32_t at, struct slice *out)
+{
+    enum json_type type = json_type(body, at);
+    *out = SLICE_NULL;
+    if (type == JSON_STRING)
+        *out = json_string(body, at, x->arena);
+    else if (type == JSON_NUMBER && body->node[at].integer)
+        *out = json_raw(body, at);
+    return out->n > 0 && out->n <= ERASURE_SUBJECT_MAX_BYTES;
+}
+
+static bool read_id_list(struct api_ctx *x, const struct json_doc *body, uint32_t list,
+                         struct search_subjects *s)
+{
+    size_t n = json_type(body, list) == JSON_ARRAY ? body->node[list].count : 0;
+    if (n == 0 || n > ERASURE_PEOPLE_MAX) {
+        api_problem(x, 422, "value.invalid", "subjects must be a list of 1 to %d IDs",
+                    ERASURE_PEOPLE_MAX);
+        return false;
+    }
+    s->is_list = true;
+    s->id = arena_zalloc(x->arena, n, sizeof *s->id);
+    for (uint32_t at = json_first(body, list); s->n < n; at = json_sibling(body, list, at)) {
+        if (!read_id(x, body, at, &s->id[s->n])) {
+            api_problem(x, 422, "value.invalid",
+                        "item %zu of subjects must be an integer or a string of 1 to %d bytes",
+                        s->n, ERASURE_SUBJECT_MAX_BYTES);
+            return false;
+        }
+        s->n++;
+    }
+    return true;
+}
+
+static bool read_ids(struct api_ctx *x, const struct json_doc *body, struct search_subjects *s)
+{
+    uint32_t one = json_get(body, 0, "subject"), list = json_get(body, 0, "subjects");
+    if (json_type(body, one) == JSON_NULL)
+        return json_type(body, list) == JSON_NULL || read_id_list(x, body, list, s);
+    s->id = arena_zalloc(x->arena, 1, sizeof *s->id);
+    s->n = 1;
+    if (json_type(body, list) != JSON_NULL)
+        api_problem(x, 422, "value.invalid", "give either subject or subjects");
+    else if (!read_id(x, body, one, s->id))
+        api_problem(x, 422, "value.invalid",
+                    "subject must be an integer or a string of 1 to %d bytes",
+                    ERASURE_SUBJECT_MAX_BYTES);
+    else
+        return true;
+    return false;
+}
+
+bool search_subjects_read(struct api_ctx *x, const struct json_doc *body, struct search_subjects *s)
+{
+    uint32_t kind = json_get(body, 0, "kind");
+    bool has_kind = json_type(body, kind) != JSON_NULL;
+    if (!read_ids(x, body, s))
+        return false;
+    s->kind = json_type(body, kind) == JSON_STRING ? json_string(body, kind, x->arena) : SLICE_NULL;
+    if (has_kind && !subject_kind_is_valid(s->kind))
+        api_problem(x, 422, "value.invalid", "kind must have " SUBJECT_KIND_RULE);
+    else if (has_kind && s->n == 0)
+        api_problem(x, 422, "value.invalid", "kind needs the ID of a person");
+    else if ((has_kind || s->is_list) && !view_allows(x->view, FEATURE_SUBJECT_KINDS))
+        api_problem(x, 409, "nodes.older",
+                    "a kind or a list of IDs needs every node at release 0.5.0 or a later one");
+    else
+        return true;
+    return false;
+}
+
+/* ---- kinds ---- */
+
+struct subject_items search_subject_items(const struct view *v, const struct view_topic *t)
+{
+    const struct contract *c = view_is_object_store(t) ? NULL : search_origin(v, t)->contract;
+    return c ? personal_subjects(&c->personal) : (struct subject_items){0};
+}
+
+struct declared_kinds {
+    struct map all, named;
+    struct slice any;
+    const char *text; /* those of the topics that the caller may view */
+};
+
+static void note_kinds(struct api_ctx *x, const struct view_topic *t, struct declared_kinds *d)
+{
+    const struct subject_items items = search_subject_items(x->view, t);
+    for (size_t i = 0; subject_items_have_kinds(&items) && i < items.n; i++) {
+        d->any = items.kind[i];
+        map_put(&d->all, d->any, d);
+        if (d->named.n < KINDS_NAMED_MAX && !map_get(&d->named, d->any) &&
+            api_sees_topic(x, view_topic_name(t))) {
+            d->text = arena_printf(x->arena, "%s%s%.*s", d->text, d->named.n ? ", " : ": ",
+                                   SLICE_FMT(d->any));
+            map_put(&d->named, d->any, d);
+        }
+    }
+}
+
+/* A misspelled kind would find nothing, and the erasure would still be reported as done. Topics
+ * that declare no kinds can be named with any kind that the cluster has. */
+static bool is_known_kind(struct api_ctx *x, const struct search_subjects *s,
+                          struct declared_kinds *d)
+{
+    for (size_t i = 0; s->meets_no_kind && !map_get(&d->all, s->kind) && i < x->view->topics_all_n;
+         i++)
+        note_kinds(x, view_topic_at(x->view, i), d);
+    return map_get(&d->all, s->kind) != NULL;
+}
+
+bool search_subjects_choose_kind(struct api_ctx *x, struct search_subjects *s,
+                                 const struct view_topic *const *topic, size_t n)
+{
+    struct declared_kinds d = {.text = ""};
+    bool is_settled = false;
+    map_init(&d.all, 0);
+    map_init(&d.named, 0);
+    for (size_t i = 0; i < n; i++) {
+        const struct subject_items items = search_subject_items(x->view, topic[i]);
+        s->meets_no_kind |= !subject_items_have_kinds(&items);
+        note_kinds(x, topic[i], &d);
+    }
+    if (s->kind.n == 0 && d.all.n > 1)
+        api_problem(x, 422, "personal.kind-required",
+                    "the topics have IDs of several kinds%s; say with --kind which one is meant",
+                    d.text);
+    else if (s->kind.n > 0 && n > 0 && !is_known_kind(x, s, &d))
+        api_problem(x, 422, "personal.unknown-kind",
+                    "personal.subjects of these topics does not have that --kind%s%s",
+                    d.named.n ? "; it has" : "", d.text);
+    else
+        is_settled = true;
+    s->kind = s->kind.n > 0 ? s->kind : d.any;
+    map_free(&d.all);
+    map_free(&d.named);
+    return is_settled;
+}
+
+/* ---- digests ---- */
+
+static int compare_digests(const void *a, const void *b)
+{
+    return memcmp(a, b, ERASURE_DIGEST_BYTES);
+}
+
+static size_t sort_digests(struct bytes *all)
+{
+    size_t kept = ERASURE_DIGEST_BYTES;
+    qsort(all->p, all->n / ERASURE_DIGEST_BYTES, ERASURE_DIGEST_BYTES, compare_digests);
+    for (size_t at = kept; at < all->n; at += ERASURE_DIGEST_BYTES) {
+        if (compare_digests(all->p + at, all->p + kept - ERASURE_DIGEST_BYTES) == 0)
+            continue;
+        memmove(all->p + kept, all->p + at, ERASURE_DIGEST_BYTES);
+        kept += ERASURE_DIGEST_BYTES;
+    }
+    all->n = kept;
+    return kept / ERASURE_DIGEST_BYTES;
+}
+
+static void add_digests(const struct search_subjects *s, struct slice kind, const uint8_t *salt,
+                        struct bytes *all)
+{
+    struct bytes room = {0};
+    for (size_t i = 0; i < s->n; i++) {
+        uint8_t digest[ERASURE_DIGEST_BYTES];
+        erasure_digest(salt, subject_canonical(kind, s->id[i], &room), digest);
+        bytes_add(all, digest, sizeof digest);
+    }
+    bytes_free(&room);
+}
+
+/* A topic that declares no kinds has an address only as it was spelled. */
+void search_subjects_digest(const struct search_subjects *s, struct search_query *q)
+{
+    struct bytes all = {0};
+    add_digests(s, s->kind, q->salt, &all);
+    size_t people = sort_digests(&all);
+    if (s->meets_no_kind && subject_kind_ignores_case(s->kind)) {
+        add_digests(s, SLICE_NULL, q->salt, &all);
+        (void)sort_digests(&all);
+    }
+    q->people = s->is_list ? (int64_t)people : 0;
+    memcpy(q->digest, all.p, sizeof q->digest);
+    bytes_add_slice(&q->more_digests, slice_from(bytes_slice(&all), sizeof q->digest));
+    if (s->kind.n > 0)
+        memcpy(q->kind, s->kind.p, s->kind.n);
+    bytes_free(&all);
+}
+
+bool search_subjects_are_in(const struct search_subjects *s, struct slice text)
+{
+    for (size_t i = 0; text.n > 0 && i < s->n; i++)
+        if (s->n > 1 ? erasure_text_has_listed_id(text, s->id[i])
+                     : erasure_text_has_id(text, s->id[i]))
+            return true;
+    return false;
+}

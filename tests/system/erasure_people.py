@@ -1,0 +1,118 @@
+"""Erasing many people at once, and IDs of several kinds."""
+import contextlib
+import json
+import pathlib
+import sys
+from collections.abc import Iterator
+from typing import Any
+
+from approvals import send
+from backup import Place, backup, restore
+from erasure_subjects import LOSES, exported, offsets, post, preview, write
+from link_node import LinkNode
+
+import node
+
+OBJECT = {"format": "json", "schema": {"type": "object"}}
+ON = ("--governance", "on")
+
+
+@contextlib.contextmanager
+def shared() -> Iterator[LinkNode]:
+    with LinkNode(*ON) as n:
+        yield n
+
+
+def make(n: Any, name: str, subjects: dict[str, str], **more: Any) -> None:
+    n.make_topic(name, value=OBJECT, personal={"mode": "label", "subjects": subjects}, **more)
+
+
+def make_without_kind(n: Any, name: str, subject: str) -> None:
+    n.make_topic(name, value=OBJECT, index=[subject], personal={"mode": "label", "subject": subject})
+
+
+def erase(n: Any, *words: str, **options: Any) -> Any:
+    return json.loads(n.command("erase", *words, "--reference", "DSR-17", *LOSES, "-o", "json", **options).stdout)
+
+
+def test_every_place_of_the_kind_counts(n: LinkNode) -> None:
+    make(n, "shop.calls", {"/from": "customer", "/to/*/id": "customer", "/agent": "employee", "header:by": "employee"})
+    write(n, "shop.calls", {"from": 42}, {"from": 7, "to": [{"id": 8}, {"id": "42"}]}, {"from": 7, "agent": 42}, (None, {}, {"by": "42"}))
+    calls = ("--subject", "42", "--topic", "shop.calls")
+    for command in ("erase", "--dry-run"), ("personal", "export"):
+        assert "customer, employee" in n.command(*command, *calls, code=1).stderr.replace("employee, customer", "customer, employee")
+        assert "does not have that --kind" in n.command(*command, *calls, "--kind", "custmer", code=1).stderr
+    assert preview(n, *calls, "--kind", "employee") == {"shop.calls/0": "2-3"}
+    assert [r["offset"] for r in exported(n.command("personal", "export", *calls, "--kind", "customer"))] == [0, 1]
+    report = erase(n, *calls, "--kind", "customer")
+    assert (report["state"], report["kind"], offsets(n, "shop.calls")) == ("done", "customer", [2, 3]), report
+
+
+def test_an_address_ignores_case(n: LinkNode) -> None:
+    make(n, "shop.letters", {"key": "email", "/cc": "email"})
+    make_without_kind(n, "shop.older", "/mail")
+    write(n, "shop.letters", ("Jörg@Example.com", {}, {}), ("other@example.com", {"cc": ["x@y", "JÖRG@EXAMPLE.COM"]}, {}), ("joerg@example.com", {}, {}))
+    write(n, "shop.older", {"mail": "jörg@EXAMPLE.com"}, {"mail": "Jörg@Example.com"})
+    words = ("--subject", "jörg@EXAMPLE.com", "--topic", "shop.letters", "--topic", "shop.older")
+    for _ in "scanned", "indexed":
+        assert preview(n, *words) == {"shop.letters/0": "0-1", "shop.older/0": "0"}
+        node.wait(lambda: n.metric("writ_index_backlog_bytes") == 0)
+    assert "shop.older declares no kinds" in n.command("erase", *words, "--dry-run").stderr
+    assert erase(n, *words)["kind"] == "email" and offsets(n, "shop.letters") == [2]
+
+
+def test_contracts_with_kinds_are_checked(n: LinkNode) -> None:
+    def violations(**personal: Any) -> str:
+        value = {"format": "json", "schema": {"type": "object", "additionalProperties": False, "properties": {"id": {"type": "string"}}}}
+        topic = {"kind": "Topic", "name": "shop.checked", "team": "shop", "value": value, "personal": {"mode": "label", **personal}}
+        status, plan = send(n, None, "POST", "/v1/apply", {"documents": [{"kind": "Team", "name": "shop"}, topic]})
+        return "" if status == 200 else json.dumps(plan)
+
+    assert "kind of the ID" in violations(subjects={"/id": "Customer"})
+    assert "replaces personal.subject" in violations(subjects={"/id": "customer"}, subject="/id")
+    assert "allows no string or number" in violations(subjects={"/di": "customer"})
+    assert violations(subjects={"/id": "customer"}) == ""
+    assert "loses-subject" in violations(subjects={"/id": "employee"})
+
+
+def test_a_file_of_people_is_one_erasure(n: LinkNode) -> None:
+    make(n, "shop.many", {"/id": "member"})
+    write(n, "shop.many", *({"id": i} for i in range(6000)))
+    many = ("--topic", "shop.many")
+    with Place() as place:
+        path = pathlib.Path(place / "ids.txt")
+        path.write_bytes(("\ufeff" + "".join(f" {i}\r\n\r\n" for i in [*range(0, 6000, 2), 2, 4, 9000])).encode())
+        report = erase(n, "--subjects", str(path), *many)
+        assert (report["state"], report["subjects"], report["records"]) == ("done", 3001, 3000), report
+        listed = [e for e in json.loads(n.command("erase", "export").stdout)["erasures"] if e["id"] == report["id"]]
+        assert len(listed[0]["steps"]) == 1
+        path.write_bytes("1\r\n3".encode("utf-16"))
+        assert preview(n, "--subjects", str(path), *many) == {"shop.many/0": "1,3"}
+    assert erase(n, "--subjects", "-", *many, stdin="1\n3\n")["records"] == 2
+    assert "has no ID" in n.command("erase", "--subjects", "-", "--dry-run", stdin="\n \n", code=2).stderr
+    assert "contains the person's ID" in n.command("erase", "--subjects", "-", "--reference", "for ada@x.org", stdin="1\nada@x.org", code=1).stderr
+    status, result = post(n, None, "/v1/erasures", subjects=[5, "7"], topics=["shop.many"], reference="DSR-7", accept=["loses-records"])
+    assert (status, result["records"], result["subjects"]) == (200, 2, 2), result
+    assert post(n, None, "/v1/erasures", subjects=[], dry_run=True)[0] == post(n, None, "/v1/erasures", subjects=[1, {}], dry_run=True)[0] == 422
+    assert offsets(n, "shop.many") == list(range(9, 6000, 2))
+
+
+def test_a_restore_leaves_out_the_listed_people_of_the_kind() -> None:
+    """The backup's contracts have no kinds yet, and only the backup has the records."""
+    with Place() as place, LinkNode(*ON) as n:
+        for name in "customers", "staff":
+            make_without_kind(n, f"shop.{name}", "/id")
+            write(n, f"shop.{name}", {"id": 1}, {"id": 2}, {"id": 3})
+        backup(n, place / "old")
+        make(n, "shop.customers", {"/id": "customer"})
+        make(n, "shop.staff", {"/id": "employee"})
+        n.command("topic", "cut", "shop.customers", "--partition", "0", "--before", "3", *LOSES)
+        erase(n, "--subjects", "-", "--kind", "customer", stdin="1\n3\n")
+        pathlib.Path(place / "list").write_text(n.command("erase", "export").stdout)
+        with LinkNode(*ON) as new:
+            restore(new, place / "old", "--erasures", place / "list")
+            assert (offsets(new, "shop.customers"), offsets(new, "shop.staff")) == ([1], [0, 1, 2])
+
+
+if __name__ == "__main__":
+    node.main(sys.modules[__name__])
