@@ -6,6 +6,7 @@
 #include "commands/recover/report.h"
 #include "commands/recover/rewrite.h"
 #include "commands/recover/salvage.h"
+#include "commands/recover/survivor_plan.h"
 #include "commands/recover/tier_search.h"
 #include "identity/removal.h"
 
@@ -97,46 +98,22 @@ static int read_files(struct job *j)
                           self->id);
 }
 
-/* A total order, so every survivor makes the same choice regardless of the order of the files. */
-static bool is_newer(const struct survivor *a, const struct survivor *b)
-{
-    if (a->version != b->version)
-        return a->version > b->version;
-    return a->last_term != b->last_term ? a->last_term > b->last_term : a->id < b->id;
-}
-
-static bool is_member(const struct survivor *newest, const struct survivor *s)
-{
-    for (const struct survivor_member *m = newest->member; m < newest->member + newest->members_n;
-         m++)
-        if (m->id == s->id)
-            return !m->raft_id || m->raft_id == s->raft_id;
-    return false;
-}
-
 static int make_plan(struct job *j)
 {
-    const struct survivor *all = j->files_n ? j->file : &j->r->self, *first = all;
+    const struct survivor *all = j->files_n ? j->file : &j->r->self;
     size_t n = j->files_n ? j->files_n : 1;
-    for (size_t i = 0; i < n; i++) {
-        j->node[i] = (struct recover_node){all[i].id, all[i].replica, all[i].replicas_n};
-        first = is_newer(&all[i], first) ? &all[i] : first;
-    }
-    j->plan = (struct recovery){.survivor = j->node,
-                                .survivors_n = n,
-                                .first_voter = first->id,
-                                .awaits_restore = cli_flag(j->c, "await-restore")};
+    const struct survivor *first = survivors_plan(all, n, j->node, &j->plan);
+    j->plan.awaits_restore = cli_flag(j->c, "await-restore");
     if (!first->version && !first->damaged)
         return cli_fail(CLI_REFUSED, "no survivor has a copy of the catalogue: create a new "
                                      "cluster and restore a backup");
     j->newest = first->id == j->r->self.id ? &j->r->self : first->members_n ? first : NULL;
-    for (size_t i = 0; i < n && j->newest; i++) {
-        if (!is_member(j->newest, &all[i]))
-            return cli_fail(CLI_REFUSED,
-                            "this data directory of node %d is not a member of the cluster in the "
-                            "newest surviving catalogue: it cannot take part",
-                            all[i].id);
-    }
+    const struct survivor *stranger = j->newest ? survivors_stranger(j->newest, all, n) : NULL;
+    if (stranger)
+        return cli_fail(CLI_REFUSED,
+                        "this data directory of node %d is not a member of the cluster in the "
+                        "newest surviving catalogue: it cannot take part",
+                        stranger->id);
     return 0;
 }
 

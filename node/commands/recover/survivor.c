@@ -2,6 +2,7 @@
 
 #include "base/mem.h"
 #include "commands/recover/salvage.h"
+#include "commands/recover/survivor_plan.h"
 #include "disk/files.h"
 #include "disk/limits.h"
 #include "log/store.h"
@@ -13,7 +14,6 @@
 #include <fcntl.h>
 #include <sodium.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <sys/mman.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -106,19 +106,6 @@ static int load_catalogue(struct remains *r, int dir_fd, struct err *err)
     return 0;
 }
 
-static void list_members(struct survivor *s, const struct view *v)
-{
-    s->member = mem_zalloc(v->nodes_n + 1, sizeof *s->member);
-    for (const struct view_node *n = v->node; n < v->node + v->nodes_n; n++) {
-        if (view_node_is_gone(n))
-            continue;
-        struct survivor_member *m = &s->member[s->members_n++];
-        *m = (struct survivor_member){
-            .id = n->id, .is_voter = slice_eq_str(n->role, "voter"), .raft_id = n->raft_id};
-        (void)snprintf(m->peer_address, sizeof m->peer_address, "%.*s", SLICE_FMT(n->peer_address));
-    }
-}
-
 /* ---- the replicas ---- */
 
 static int read_store(struct survivor *s, int dir_fd, bool rejects_torn_group, struct err *err)
@@ -126,31 +113,10 @@ static int read_store(struct survivor *s, int dir_fd, bool rejects_torn_group, s
     struct files_root root = {.dir_fd = dir_fd, .borrowed = true};
     struct store_config config = store_config_default();
     struct files files;
-    struct store *store = NULL;
-    size_t cap = 0;
-    config.repairs_missing = true;
     config.rejects_torn_group = rejects_torn_group;
     randombytes_buf(&config.seed, sizeof config.seed);
     files_init(&files, &root, FDCACHE_DISK_MAX);
-    int rc = store_open(&store, &files.disk, &config, thread_wall_ms(), err);
-    for (struct plog *p = rc ? NULL : store_next(store, NULL); p; p = store_next(store, p)) {
-        int64_t start = plog_start_offset(p), end = plog_end_offset(p);
-        int64_t watermark = plog_high_watermark(p);
-        MEM_ROOM(s->replica, s->replicas_n, cap, 64);
-        struct recover_replica *x = &s->replica[s->replicas_n++];
-        *x =
-            (struct recover_replica){.partition = plog_id(p)->partition,
-                                     .epoch = end > start ? plog_epoch_at(p, end - 1) : -1,
-                                     .last_epoch = plog_last_epoch(p),
-                                     .start = start,
-                                     .end = end,
-                                     .unconfirmed = watermark >= 0 ? end - watermark : end - start};
-        memcpy(x->topic.bytes, plog_id(p)->topic, sizeof x->topic.bytes);
-    }
-    if (s->replicas_n)
-        qsort(s->replica, s->replicas_n, sizeof *s->replica, recover_replica_compare);
-    if (!rc)
-        store_close(store);
+    int rc = survivor_list_replicas(s, &files.disk, config, thread_wall_ms(), err);
     files_free(&files);
     return rc;
 }
@@ -189,7 +155,7 @@ static int load(struct remains *r, int dir_fd, struct err *err)
     rc = rc ? rc : load_replicas(r, dir_fd, err);
     rc = rc ? rc : salvage_finish(r, err);
     if (!rc)
-        list_members(&r->self, r->view);
+        survivor_list_members(&r->self, r->view);
     return rc;
 }
 
