@@ -1,5 +1,5 @@
-/* The inside of a struct place. Its files call downwards: place.c, place_overlap.c, place_write.c,
- * place_read.c, place_request.c. */
+/* The inside of a struct place. Its files call downwards: place.c, place_overlap.c,
+ * place_confirm.c, place_write.c, place_read.c, place_request.c. */
 #ifndef BACKUP_ADAPTER_H
 #define BACKUP_ADAPTER_H
 
@@ -59,6 +59,11 @@ struct place_expected {
     char name[];
 };
 
+struct place_written {
+    uint8_t first_byte;
+    char name[];
+};
+
 struct adapter {
     struct place place;
     struct tier_executor *executor;
@@ -76,6 +81,7 @@ struct adapter {
     bool has_manifest;
     struct place_guard guard[PLACE_GUARDS_MAX];
     size_t guards_n;
+    struct map written; /* since the last guarded write: name -> struct place_written, owned */
 
     /* Reading ahead. */
     struct place_expected **expected; /* owned */
@@ -130,6 +136,14 @@ struct tier_op *place_new_write(const char *name, struct buf *data);
 int place_probe(struct adapter *a, struct err *err);
 int place_write(struct adapter *a, const char *name, struct buf *data, struct err *err);
 int place_delete(struct adapter *a, const char *name, struct err *err);
+
+/* ---- place_confirm.c ---- */
+
+void place_note_written(struct adapter *a, const char *name, const struct buf *data);
+void place_forget_written(struct adapter *a, const char *name);
+void place_forget_all_written(struct adapter *a);
+/* After place_flush: fails unless the bucket still has the files that were noted. */
+int place_confirm_written(struct adapter *a, struct err *err);
 
 /* ---- place_overlap.c ---- */
 

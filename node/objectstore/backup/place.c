@@ -18,9 +18,12 @@ static int adapter_put(struct place *p, const char *name, struct slice data, str
 {
     struct adapter *a = (struct adapter *)p;
     int rc = prepare_write(a, err);
+    if (rc == 0 && place_guard_of(a, name) != NULL)
+        rc = place_confirm_written(a, err);
     if (rc != 0)
         return rc;
     struct buf *copy = buf_from(data.p, data.n);
+    place_note_written(a, name, copy);
     rc = place_write(a, name, copy, err);
     buf_unref(copy);
     return rc;
@@ -73,6 +76,7 @@ static int adapter_remove(struct place *p, const char *name, struct err *err)
 {
     struct adapter *a = (struct adapter *)p;
     int rc = prepare_write(a, err);
+    place_forget_written(a, name);
     return rc != 0 || strlen(name) >= TIER_OP_NAME_MAX ? rc : place_delete(a, name, err);
 }
 
@@ -120,6 +124,8 @@ static void adapter_close(struct place *p)
     a->executor->close(a->executor);
     for (size_t i = 0; i < PLACE_REQUESTS_MAX; i++)
         place_release(&a->request[i]);
+    place_forget_all_written(a);
+    map_free(&a->written);
     map_free(&a->expected_by_name);
     mem_free((void *)a->expected);
     mem_free(a->where);
@@ -141,6 +147,7 @@ struct place *place_over(struct tier_executor *e, enum place_kind kind, const ch
     a->executor = e;
     a->where = mem_strdup(where);
     a->writes = writes;
+    map_init(&a->written, 0);
     map_init(&a->expected_by_name, 0);
     return &a->place;
 }

@@ -130,6 +130,7 @@ int place_put_later(struct place *p, const char *name, struct slice data, struct
     int rc = make_room(a, name, false, data.n, err);
     if (rc == 0) {
         struct buf *copy = buf_from(data.p, data.n);
+        place_note_written(a, name, copy);
         start_writing(a, ROLE_WRITE, place_new_write(name, copy), copy);
     }
     return rc;
@@ -141,6 +142,7 @@ int place_remove_later(struct place *p, const char *name, struct err *err)
     if (strlen(name) >= TIER_OP_NAME_MAX) /* in a manifest's garbage; no such file was written */
         return 0;
     int rc = make_room(a, name, true, 0, err);
+    place_forget_written(a, name);
     if (rc == 0)
         (void)place_start(a, ROLE_REMOVAL, tier_op_new(TIER_OP_DELETE, name));
     return rc;

@@ -208,6 +208,20 @@ static void test_nothing_changes_after_a_lost_write(void **state)
     expect_contents("topics/0", "topics/0");
 }
 
+static void test_no_manifest_names_a_file_that_the_store_has_lost(void **state)
+{
+    struct sim_store earlier = {0};
+    (void)state;
+    assert_int_equal(put_files(100) | place_flush(place, &failure), 0);
+    sim_store_snapshot(&bucket.store, &earlier);
+    assert_int_equal(put_files(101) | place_flush(place, &failure), 0);
+    sim_store_go_back(&bucket.store, &earlier, "");
+    sim_store_free(&earlier);
+    assert_int_equal(place->put(place, MANIFEST_DONE, SLICE_LIT("second"), &failure), ERR_IO);
+    assert_non_null(strstr(failure.msg, "topics/100: the store has lost this file"));
+    expect_contents(MANIFEST_DONE, "first");
+}
+
 static void test_another_writer_is_noticed(void **state)
 {
     struct buf *other = buf_from("other", 5);
@@ -267,10 +281,14 @@ static void test_scattered_reads_fetch_nothing_else(void **state)
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
-    const struct CMUnitTest tests[] = {
-        TEST(test_writes_and_removals_overlap),        TEST(test_dropped_writes_are_repeated),
-        TEST(test_nothing_changes_after_a_lost_write), TEST(test_another_writer_is_noticed),
-        TEST(test_a_proxy_causes_no_damage),           TEST(test_reads_in_order_overlap),
-        TEST(test_scattered_reads_fetch_nothing_else)};
+    const struct CMUnitTest tests[] = {TEST(test_writes_and_removals_overlap),
+                                       TEST(test_dropped_writes_are_repeated),
+                                       TEST(test_nothing_changes_after_a_lost_write),
+                                       TEST(test_another_writer_is_noticed),
+                                       TEST(test_nothing_changes_after_a_lost_write),
+                                       TEST(test_no_manifest_names_a_file_that_the_store_has_lost),
+                                       TEST(test_a_proxy_causes_no_damage),
+                                       TEST(test_reads_in_order_overlap),
+                                       TEST(test_scattered_reads_fetch_nothing_else)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
