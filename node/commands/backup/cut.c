@@ -86,7 +86,7 @@ static int refresh(struct kafka *k, struct err *err)
 
 int cut_begin(struct cut *c, struct reach *reach, struct err *err)
 {
-    *c = (struct cut){.reach = reach};
+    *c = (struct cut){.reach = reach, .is_copy = kafka_has_other_primary(reach->k)};
     cut_log_init(&c->log);
     int rc = refresh(reach->k, err);
     if (rc == 0)

@@ -12,6 +12,7 @@ struct cut {
     struct bound *shard; /* partitions of __consumer_offsets; offset[BOUND_START] is read next */
     size_t shards_n;
     bool is_final;  /* no further markers will arrive */
+    bool is_copy;   /* the site is not the primary */
     bool overtaken; /* a rewrite moved a log's start during the read; take another cut */
 };
 

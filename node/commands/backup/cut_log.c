@@ -22,6 +22,7 @@ struct cut_waiting {
 
 struct cut_producer {
     int64_t outside;         /* its first transaction outside the cut */
+    int64_t undecided;       /* its first without a decision in any phase */
     struct bytes committing; /* its last record, if that commits the one before */
 };
 
@@ -125,6 +126,7 @@ static void read_transaction(struct cut_log *c, int32_t partition, struct slice 
     }
     if (c->phase != CUT_REST)
         p->outside = v->number;
+    p->undecided = v->number;
     bytes_clear(&p->committing);
     if (txn_state_is_committing(v))
         bytes_add_slice(&p->committing, value);
@@ -256,6 +258,13 @@ bool cut_log_has(const struct cut_log *c, int64_t producer_id, int64_t number)
     const struct cut_producer *p =
         map_get(&c->producers, slice_of(&producer_id, sizeof producer_id));
     return p == NULL || number < p->outside; /* unknown to all coordinators: ended long ago */
+}
+
+bool cut_log_has_decision(const struct cut_log *c, int64_t producer_id, int64_t number)
+{
+    const struct cut_producer *p =
+        map_get(&c->producers, slice_of(&producer_id, sizeof producer_id));
+    return p != NULL && number < p->undecided;
 }
 
 const struct wire_txn_state_value *cut_log_committing(struct cut_log *c, int64_t producer_id)

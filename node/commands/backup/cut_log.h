@@ -44,6 +44,8 @@ void cut_log_finish(struct cut_log *c);
 bool cut_log_knows(const struct cut_log *c, int64_t producer_id);
 /* Whether the producer's transaction with this number is in the cut. */
 bool cut_log_has(const struct cut_log *c, int64_t producer_id, int64_t number);
+/* Whether any phase has read the end of that transaction. */
+bool cut_log_has_decision(const struct cut_log *c, int64_t producer_id, int64_t number);
 /* The coordinator's record if the markers of a commit may not all be stored, or NULL. It is valid
  * until the next call. */
 const struct wire_txn_state_value *cut_log_committing(struct cut_log *c, int64_t producer_id);

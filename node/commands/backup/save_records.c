@@ -45,6 +45,19 @@ static void tell_waiting(const struct bound *b, int64_t offset)
                   SLICE_FMT(b->topic), b->partition, (long long)offset);
 }
 
+/* A log that has been truncated meanwhile may never reach its earlier end again. */
+static int lower_ends(struct save *s, struct bound *b, size_t n, struct err *err)
+{
+    struct bound *now = mem_alloc(n * sizeof *now);
+    memcpy(now, b, n * sizeof *now);
+    int rc = bounds_ask(&s->reach, now, n, BOUND_END, err);
+    for (size_t i = 0; rc == 0 && i < n; i++)
+        if (now[i].unreachable == NULL && now[i].offset[BOUND_END] < b[i].offset[BOUND_END])
+            b[i].offset[BOUND_END] = now[i].offset[BOUND_END];
+    mem_free(now);
+    return rc;
+}
+
 int save_await_transactions(struct save *s, struct err *err)
 {
     struct bound *b = mem_zalloc(s->bounds_n + 1, sizeof *b);
@@ -74,6 +87,8 @@ int save_await_transactions(struct save *s, struct err *err)
         told |= waited_ms >= OPEN_TOLD_MS;
         if (n > 0)
             clock_pause_ms(OPEN_PAUSE_MS);
+        if (n > 0 && told)
+            rc = lower_ends(s, b, n, err);
     }
     mem_free(b);
     return rc;
@@ -116,6 +131,20 @@ static void note_committed(struct copy *c, const struct wire_batch *b)
     c->open[c->open_n++] = (struct manifest_withheld){b->producer_id, b->base_offset};
 }
 
+/* A decision is stored before its markers, so the cut has read those of all markers below the ends.
+ * One that is missing was lost in a failover or a recovery, and its transaction is older than the
+ * cut. A standby differs: it gets the decisions after the markers. */
+static bool is_forgotten(const struct copy *c, const struct wire_batch *b,
+                         const struct txn_marker *m)
+{
+    const struct cut *cut = &c->s->cut;
+    for (size_t i = 0; i < cut->shards_n; i++)
+        if (cut->shard[i].unreachable != NULL)
+            return false;
+    return !cut->is_copy && b->base_offset < c->listed->offset[BOUND_END] &&
+           !cut_log_has_decision(&cut->log, m->producer_id, m->number);
+}
+
 static void note_marker(struct copy *c, const struct wire_batch *b)
 {
     struct manifest_partition *p = c->p;
@@ -124,7 +153,7 @@ static void note_marker(struct copy *c, const struct wire_batch *b)
         txn_marker_read(b, &m) ? find_producer(c->open, c->open_n, m.producer_id) : NULL;
     if (open == NULL)
         return;
-    if (!cut_log_has(&c->s->cut.log, m.producer_id, m.number) &&
+    if (!cut_log_has(&c->s->cut.log, m.producer_id, m.number) && !is_forgotten(c, b, &m) &&
         find_producer(p->withheld, p->withheld_n, m.producer_id) == NULL) {
         MEM_ROOM(p->withheld, p->withheld_n, p->withheld_cap, 4);
         p->withheld[p->withheld_n++] = *open;

@@ -127,6 +127,8 @@ static void late_offsets_follow_their_transaction(void **state)
         commit_offset(&c, 20);
         assert_true(cut_log_has(&c, 7, 4));
         assert_false(cut_log_has(&c, 7, 5));
+        assert_true(cut_log_has_decision(&c, 7, 5));
+        assert_false(cut_log_has_decision(&c, 7, 6));
         assert_int_equal(finish(&c), commit ? 10 : 1);
     }
 }
