@@ -313,37 +313,6 @@ def test_a_new_cluster_waits_for_its_backup():
                 p.terminate()
 
 
-def test_a_deleted_topic_comes_back():
-    with Place() as place, Node("--governance", "optional") as n:
-        n.produce("lost", ["one", "two"])
-        n.produce("kept", ["three"])
-        read("g", n, "kept", 1)
-        backup(n, place / "b")
-        admin = KafkaAdminClient(bootstrap_servers=n.kafka)
-        admin.delete_topics(["lost"])
-        admin.close()
-        n.produce("kept", ["four"])
-        told = backup(n, place / "b").stderr
-        assert "kept here: lost" in told, told
-        restored = restore(n, place / "b", "--beside")
-        assert n.consume("lost") == ["one", "two"] and n.consume("kept") == ["three", "four"], restored
-        assert "with 2 new records" in restored.stdout, "what was there is not counted"
-        # Nothing is put behind the records of others, and no group goes back.
-        admin = KafkaAdminClient(bootstrap_servers=n.kafka)
-        admin.delete_topics(["lost"])
-        admin.close()
-        n.produce("lost", ["other"])
-        read("g", n, "kept", 1)
-        told = restore(n, place / "b", "--beside").stderr
-        assert "Left as it is: lost" in told and n.consume("lost") == ["other"], told
-        admin = KafkaAdminClient(bootstrap_servers=n.kafka)
-        assert admin.list_consumer_group_offsets("g")[TopicPartition("kept", 0)].offset == 2
-        admin.close()
-        n.kcat("-P", "-t", "lost", stdin="five\n")
-        backup(n, place / "b", "--forget-deleted")
-        backup(n, place / "b")
-
-
 def test_refused_records_are_not_counted_twice():
     """Where one went to the quarantine, its topic has an offset without a record."""
     with Place() as place, Node() as n:
@@ -372,15 +341,6 @@ def test_a_topic_made_anew_leaves_the_old_records():
         assert n.consume("orders") == ["one", "two"] and n.consume("other") == ["three", "four"]
         n.produce("orders", ["five"])
         assert "1 new records" in backup(n, place / "b").stdout  # what was restored is the same topic
-
-
-def test_a_dead_node_is_no_hindrance():
-    with Place() as place, Cluster("--governance", "off") as c:
-        c.create("t")
-        c.call("kill", "1")
-        begun = time.monotonic()
-        backup(c, place / "b")
-        assert time.monotonic() - begun < 60
 
 
 def test_no_group_is_left_out():

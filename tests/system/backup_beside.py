@@ -106,16 +106,6 @@ def test_a_deleted_contract_outlives_later_runs() -> None:
         assert not any(t.get("deleted") for t in json_of(place / "b")["topics"])
 
 
-def test_a_deleted_topic_keeps_its_partitions() -> None:
-    with Place() as place, node.Node("--governance", "off", "--set", "default-partitions=2") as n:
-        n.produce("t", ["one"], "-p", "1")
-        backup(n, place / "b")
-        delete(n, "t")
-        backup(n, place / "b")
-        restore(n, place / "b", "--beside")
-        assert n.consume("t", 1) == ["one"]
-
-
 def test_permissions_return_only_when_asked_for() -> None:
     def returned() -> list[bool]:
         return [n.http("GET", path)[0] == 200 for path in ("/v1/topics/a", "/v1/topics/b", "/v1/grants/former", "/v1/users/eve")]

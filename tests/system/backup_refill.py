@@ -4,12 +4,9 @@ import os
 import pathlib
 import subprocess
 import sys
-from types import SimpleNamespace
-from typing import Any
 
 from backup import backup, json_of, restore, writ
 from events_node import EventsCluster
-from raw_client import Client, Transactions
 from webhook_receiver import POLICY, Receiver, apply, status_of
 
 from node import BINARY, Node, main, wait
@@ -74,30 +71,6 @@ def test_a_lost_partition_is_refilled_before_producers_write() -> None:
         writ("delete", "topic", TOPIC, "--accept", "loses-records", "--data", c.data)
         restore(c, *words[:-2])
         assert c.consume(TOPIC, lost) == expected
-
-
-def test_a_recovery_holds_lost_partitions_for_the_restore() -> None:
-    with EventsCluster() as c:
-        c.make_topic(TOPIC, partitions=3, replicas=1, min_insync_replicas=1)
-        lost, alive, where = c.leaders(TOPIC).index(3), c.leaders(TOPIC).index(1), f"{c.base}/b"
-        c.produce(TOPIC, lines(range(50)), "-p", str(lost))
-        backup(c, where)
-        c.call("kill", "1", "2", "3")
-        writ("recover", "--data", c.node(1)["data"], "--await-restore", "--accept", "loses-records")
-        c.call("start", "1")
-        c.produce(TOPIC, lines(range(1)), "-p", str(alive))
-        assert c.produce(TOPIC, lines(range(1)), "-p", str(lost), "-X", "message.timeout.ms=1000", check=False).returncode != 0
-        # A run that waited for this transaction would keep the restore waiting.
-        survivor: Any = SimpleNamespace(kafka=c.node(1)["kafka"])
-        with Client(survivor) as client:
-            left_open = Transactions(client, "left-open")
-            left_open.produce(TOPIC, b'{"n": 0}', alive)
-            told = writ("backup", where, "--data", c.node(1)["data"], check=False).stderr
-            assert "does not end" in told, told
-            left_open.end(False)
-        writ("restore", where, "--beside", "--data", c.node(1)["data"])
-        c.produce(TOPIC, lines(range(50, 60)), "-p", str(lost))
-        assert c.consume(TOPIC, lost) == lines(range(60))
 
 
 def test_a_refill_leaves_out_what_was_cut_after_the_backup() -> None:

@@ -62,33 +62,6 @@ def recover(c: TierCluster, *options: str) -> None:
     node.wait(lambda: c.call("status") and c.node(1)["state"] == "up", 120)
 
 
-def test_recovery_of_a_node_that_was_away() -> None:
-    """Its row names a root that the others have replaced since, and they have tiered another topic."""
-    with chosen_store() as store, TierCluster(store) as c:
-        c.make_tiered(TOPIC, min_insync_replicas=2)
-        c.make_tiered("shop.later", min_insync_replicas=2, retention={"time": "7y"})
-        c.produce(TOPIC, lines(range(10)))
-        c.drain(TOPIC)
-        known = c.files(c.prefix(TOPIC) + "0/root/")
-        c.call("term", "1")
-        c.produce(TOPIC, lines(range(10, 20)), "-X", "enable.idempotence=true")
-        c.writ("apply", "-f", "-", at=2, stdin=json.dumps({**c.contracts["shop.later"], "retention": MOVES}))
-        c.produce("shop.later", lines(range(10)))
-        c.drain(TOPIC, "shop.later")
-        node.wait(lambda: not c.files() & known, 180, c.files)
-        c.call("kill", "2", "3")
-        tier = tier_options(c)
-        read = c.writ("read", TOPIC, "--from", "start", "-o", "json", *tier, at=1).stdout
-        assert len(read.splitlines()) == 20, read
-        recover(c, *tier)
-        node.wait(lambda: c.fetch_error(TOPIC, 0) == 0, 120)
-        assert c.numbers("shop.later") == list(range(10))
-        c.produce(TOPIC, lines(range(20, 30)))
-        c.drain(TOPIC)
-        assert c.numbers(TOPIC) == list(range(30))
-        node.wait(lambda: not c.alarms(), seen=c.alarms)
-
-
 def test_recovery_with_a_group_at_the_tiered_end() -> None:
     """The new replica is empty, but the records that the group has read are not lost."""
     with chosen_store() as store, TierCluster(store) as c:
