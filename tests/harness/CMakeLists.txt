@@ -124,6 +124,20 @@ foreach(name IN ITEMS standby_leases_enforce view_disclose unpack_hold)
   target_link_options(cluster_sim PRIVATE "LINKER:--wrap=${name}")
 endforeach()
 
+# Backups, restores and recoveries. The first list connects the commands to the simulator.
+target_sources(cluster_sim PRIVATE backups.c backups_check.c backups_plant.c backups_records.c backups_recover.c
+               backups_restore.c backups_store.c sim_admin.c sim_process.c sim_stream.c)
+writ_link(cluster_sim USES backup recover api cli)
+foreach(name IN ITEMS stream_open stream_close stream_read stream_write stream_why clock_now_ms clock_monotonic_ms
+        clock_pause_ms randombytes_buf randombytes_random place_open place_open_when_free file_read tierstore_new
+        tierstore_execute tierstore_free)
+  target_link_options(cluster_sim PRIVATE "LINKER:--wrap=${name}")
+endforeach()
+foreach(name IN ITEMS cli_flag bounds_ask parts_batches place_confirm_written recover_catalogue
+        erasing_filter archive_next cut_log_has_decision)
+  target_link_options(cluster_sim PRIVATE "LINKER:--wrap=${name}")
+endforeach()
+
 # Slow and hung disks, and bad networks.
 target_sources(cluster_sim PRIVATE illness.c)
 foreach(name IN ITEMS exclusions_keep_out controller_should_resign)
@@ -160,6 +174,11 @@ add_test(NAME cluster_sim_power COMMAND cluster_sim --power --mix --count 6 --qu
 add_test(NAME cluster_sim_erase COMMAND cluster_sim --erase --count 12 --quiet)
 set_tests_properties(cluster_sim_link cluster_sim_power cluster_sim_erase
                      PROPERTIES TIMEOUT 1200 LABELS "unit;slow")
+
+# A third of the mixed seeds have a backup job. These add changes of history, which are rare there.
+add_test(NAME cluster_sim_backup_losses COMMAND cluster_sim --backup --losses --count 6 --quiet)
+add_test(NAME cluster_sim_backup_standby COMMAND cluster_sim --backup --standby --seed 19 --count 4 --quiet)
+set_tests_properties(cluster_sim_backup_losses cluster_sim_backup_standby PROPERTIES TIMEOUT 600 LABELS "unit;slow")
 
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS found_seeds.txt)
 file(STRINGS found_seeds.txt found REGEX "^-")

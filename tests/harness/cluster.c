@@ -146,6 +146,7 @@ static void item_release(struct item *item)
         item->work->free(item->work);
     ask_free(item->ask);
     letter_free(item->letter);
+    tier_op_free(item->tier_op);
     if (item->view)
         view_unref(item->view);
 }
@@ -170,6 +171,14 @@ static void disk_add(struct cluster *c, struct sim_node *n, struct disk_op *op)
     op->parts_n = 0;
     cluster_push(c, (struct item){.kind = ITEM_DISK, .node = n->at, .life = n->life},
                  syncs ? cluster_between(c, 150, 2500) : cluster_between(c, 5, 200));
+}
+
+static void plain_store_submit(struct cluster *c, const struct sim_node *n, struct tier_op *op)
+{
+    sim_store_execute(c->plain_store, op);
+    tier_op_verify(op);
+    cluster_push(c, (struct item){.kind = ITEM_TIER, .node = n->at, .life = n->life, .tier_op = op},
+                 cluster_between(c, 200, 8000));
 }
 
 static void node_effect(struct cluster *c, struct sim_node *n, struct effect *e)
@@ -229,7 +238,7 @@ static void node_effect(struct cluster *c, struct sim_node *n, struct effect *e)
         net_peer_close(c, n, e->node - 1);
         break;
     case EFFECT_TIER:
-        bucket_submit(c, n, e->tier_op);
+        (c->plain_store ? plain_store_submit : bucket_submit)(c, n, e->tier_op);
         e->tier_op = NULL;
         break;
     case EFFECT_RESUME: /* nobody has a quota */
@@ -329,6 +338,17 @@ void node_wipe(struct cluster *c, struct sim_node *n)
             (struct seen){.led_epoch = -1, .lost = n->seen[p].durable, .lost_us = c->now_us};
 }
 
+struct store_config cluster_store_config(const struct sim_node *n)
+{
+    struct store_config store = store_config_default();
+    store.journal_file_bytes = 64 << 10;
+    store.journal_total_bytes = 512 << 10;
+    store.group_max_bytes = 16 << 10;
+    store.segment_bytes = 16 << 10;
+    store.stored_from_bytes = n->at % 2 ? 0 : 1000; /* nodes of both kinds */
+    return store;
+}
+
 void node_start(struct cluster *c, struct sim_node *n)
 {
     struct err err = {0};
@@ -351,12 +371,7 @@ void node_start(struct cluster *c, struct sim_node *n)
         .seed = cluster_random(c, 0),
         .handlers = kafka_handlers,
     };
-    struct store_config store = store_config_default();
-    store.journal_file_bytes = 64 << 10;
-    store.journal_total_bytes = 512 << 10;
-    store.group_max_bytes = 16 << 10;
-    store.segment_bytes = 16 << 10;
-    store.stored_from_bytes = n->at % 2 ? 0 : 1000; /* nodes of both kinds */
+    struct store_config store = cluster_store_config(n);
     /* Not with a planted bug, whose stored seed needs its history. */
     if (cluster_planted(PLANT_NONE) && config.seed % 2)
         config.verify_in_pool_above_bytes = 100;
@@ -572,6 +587,10 @@ static void play_node(struct cluster *c, struct sim_node *n, struct item *item)
     case ITEM_READ:
         cluster_event(c, n, &(struct event){.kind = EVENT_READ_DONE, .id = item->id});
         break;
+    case ITEM_TIER:
+        cluster_event(c, n, &(struct event){.kind = EVENT_TIER_DONE, .tier_op = item->tier_op});
+        item->tier_op = NULL;
+        break;
     case ITEM_TICK:
         if (n->tick_us == c->now_us || n->tick_us < c->now_us) {
             n->tick_us = 0;
@@ -631,6 +650,7 @@ static void play(struct cluster *c, struct item *item)
             item->ask = NULL;
             item->letter = NULL;
             item->view = NULL;
+            item->tier_op = NULL;
             cluster_push(c, later, n->stalled_until_us - c->now_us + 1);
             return;
         }
@@ -675,7 +695,7 @@ static void set_time(struct cluster *c, int64_t now_us)
 }
 
 /* No queue is ever empty. */
-static void cluster_until(struct cluster *c, int64_t until_us)
+void cluster_until(struct cluster *c, int64_t until_us)
 {
     while (!c->result->violated) {
         if (c->other && c->other->heap[0].at_us < c->heap[0].at_us)
@@ -700,7 +720,8 @@ static void cluster_open(struct cluster *c, const struct cluster_options *o)
     c->options = *o;
     c->rng = o->seed;
     c->result->hash = 0xCBF29CE484222325u;
-    c->now_us = c->began_us = 1700000000000000; /* a day in November 2023 */
+    c->began_us = 1700000000000000; /* a day in November 2023 */
+    c->now_us = c->now_us ? c->now_us : c->began_us;
     c->faults_end_us = c->now_us + (int64_t)o->duration_ms * 1000;
     c->nodes = (int)o->nodes;
     c->scratch = admit_scratch_new();
@@ -772,6 +793,29 @@ static void cluster_close(struct cluster *c)
     mem_free(c->ids);
     admit_scratch_free(c->scratch);
     arena_free(&c->arena);
+}
+
+void cluster_open_apart(struct cluster *c, const struct cluster *source,
+                        const struct cluster_options *o, const struct workload *workload)
+{
+    uint64_t hash = source->result->hash;
+    c->result = source->result;
+    c->now_us = source->now_us;
+    c->next_conn = UINT32_MAX; /* cluster_calls.c may still hold frames of the source */
+    c->played[0] = (struct workload_run){.workload = workload, .is_ready = true};
+    c->setup = 2;
+    c->topics_made = true;
+    log_set_sink(o->trace ? trace_log : NULL, c, LOG_INFO);
+    cluster_open(c, o);
+    cluster_note(c, &hash, sizeof hash);
+}
+
+void cluster_close_apart(struct cluster *c)
+{
+    log_set_sink(NULL, NULL, LOG_ERROR);
+    cluster_stop(c);
+    cluster_close(c);
+    mem_free(c);
 }
 
 void cluster_run(const struct cluster_options *options, struct cluster_result *result)

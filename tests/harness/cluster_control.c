@@ -2,6 +2,7 @@
  * links, broker and disk played around it. Also the operator who lets a node in again whose folder
  * was lost. */
 #include "harness/illness.h"
+#include "harness/sim_admin.h"
 #include "harness/sim_gateway.h"
 
 #include <stdio.h>
@@ -262,11 +263,14 @@ void control_tick(struct cluster *c, struct sim_node *n)
 
 static struct view_node row_of(const struct sim_node *n)
 {
+    static const char *const admin_url[CLUSTER_NODES_MAX] = {
+        "http://node.example:9192", "http://node.example:9193", "http://node.example:9194",
+        "http://node.example:9195", "http://node.example:9196"};
     return (struct view_node){
         .id = n->at + 1,
         .kafka_host = SLICE_LIT("node.example"),
         .kafka_port = 9092 + n->at,
-        .admin_url = SLICE_LIT("http://node.example"),
+        .admin_url = slice_str(admin_url[n->at]),
         .raft_id = n->incarnation,
         .incarnation = n->incarnation,
         .peer_address = SLICE_LIT("node.example:9292"),
@@ -283,6 +287,7 @@ static struct request *bootstrap(const struct cluster *c)
     for (int i = 0; i < c->nodes; i++)
         voter[i] = row_of(&c->node[i]);
     r->bootstrap.is_standby = c->site > 0;
+    r->bootstrap.await_restore = c->awaits_restore;
     r->bootstrap.voter = voter;
     r->bootstrap.voters_n = (size_t)c->nodes;
     r->principal = SLICE_LIT("node");
@@ -299,7 +304,7 @@ void control_start(struct cluster *c, struct sim_node *n)
                                    .last_epoch = n->last_epoch,
                                    .lost_unsynced = n->lost_unsynced,
                                    .linked = true,
-                                   .has_tier_store = c->tiered != NULL,
+                                   .has_tier_store = c->tiered || c->plain_store,
                                    .liveness_ms = LIVENESS_MS,
                                    .lease_ms = LEASE_MS,
                                    .bootstrap = bootstrap(c)};
@@ -385,6 +390,11 @@ void control_call(struct cluster *c, struct sim_node *n, struct request *r, int 
     ask(c, n, r, ASK_GATEWAY, gateway_call);
 }
 
+void control_decide(struct cluster *c, struct sim_node *n, struct request *r, int admin_call)
+{
+    ask(c, n, r, ASK_ADMIN, admin_call);
+}
+
 /* ---- a data folder that was lost: the operator makes a token for its number, which it uses ----
  */
 
@@ -454,6 +464,9 @@ void control_result(struct cluster *c, struct sim_node *n, struct ask *a)
         on_joined(c, n, a);
     } else if (a->kind == ASK_GATEWAY) {
         sim_gateway_result(c, n, a->node, a->result);
+    } else if (a->kind == ASK_ADMIN) {
+        sim_admin_result(a->node, a->result);
+        a->result = NULL;
     } else if (n->serving) {
         struct result *r = a->result;
         a->result = NULL;

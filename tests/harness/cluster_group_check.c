@@ -17,7 +17,7 @@ enum {
 
 /* ---- 27: what is committed does not go back ---- */
 
-void progress_known(const struct cluster *c, struct progress *p, int64_t offset)
+void progress_known(const struct cluster *c, struct group_progress *p, int64_t offset)
 {
     if (offset >= p->cap) {
         int64_t cap = offset * 2 + 64;
@@ -31,8 +31,8 @@ void progress_known(const struct cluster *c, struct progress *p, int64_t offset)
         p->known = offset;
 }
 
-void check_shown(struct cluster *c, const struct sim_caller *at, struct progress *p, int64_t shown,
-                 int64_t least)
+void check_shown(struct cluster *c, const struct sim_caller *at, struct group_progress *p,
+                 int64_t shown, int64_t least)
 {
     int64_t next = shown + 1;
     if (shown >= least) {

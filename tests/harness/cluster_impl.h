@@ -52,6 +52,7 @@ enum item_kind {
     ITEM_JUDGE,
     ITEM_WORK,
     ITEM_READ,
+    ITEM_TIER, /* the response of a plain store */
     ITEM_TICK,
     ITEM_PUMP,    /* a connection has something to deliver, or its end to notice */
     ITEM_APPLY,   /* the next committed entry reaches a node */
@@ -73,8 +74,16 @@ enum item_kind {
 /* A request to the catalogue, with whoever waits for its answer. */
 struct ask {
     struct ask *next; /* of the same node */
-    enum ask_kind { ASK_BROKER, ASK_OPERATOR, ASK_JOIN, ASK_SCHEMA, ASK_GATEWAY, ASK_UNHEARD } kind;
-    int node;                /* JOIN: who wants to join; SCHEMA: the registrar; GATEWAY: the call */
+    enum ask_kind {
+        ASK_BROKER,
+        ASK_OPERATOR,
+        ASK_JOIN,
+        ASK_SCHEMA,
+        ASK_GATEWAY,
+        ASK_UNHEARD,
+        ASK_ADMIN,
+    } kind;
+    int node; /* JOIN: who wants to join; SCHEMA: the registrar; GATEWAY, ADMIN: the call */
     struct request *request; /* owned, as soon as it is answered */
     struct result *result;
 };
@@ -109,6 +118,7 @@ struct item {
     struct ask *ask;
     struct letter *letter;
     const struct view *view;
+    struct tier_op *tier_op;
     void (*fire)(struct cluster *c, uint64_t id);
 };
 
@@ -301,16 +311,16 @@ struct sim_caller {
     void (*lost)(struct cluster *c, struct sim_caller *at); /* the connection */
 };
 
-struct progress {      /* of a group in one partition: the offsets that it commits rise by one */
-    int64_t known;     /* the highest that was acknowledged or shown; -1: none */
-    int64_t *known_us; /* since when, by offset; 0: not */
+struct group_progress { /* of a group in one partition: the offsets that it commits rise by one */
+    int64_t known;      /* the highest that was acknowledged or shown; -1: none */
+    int64_t *known_us;  /* since when, by offset; 0: not */
     int64_t cap;
 };
 
 struct committer {
     struct sim_caller at;
     int64_t sent; /* the last offset; -1: none */
-    struct progress progress;
+    struct group_progress progress;
     int64_t least;             /* progress.known when it asked */
     bool committed_last, done; /* when all faults have ended */
 };
@@ -325,7 +335,7 @@ struct watcher {
 struct consumer_group {
     char id[16];
     int32_t told; /* the newest generation of which a member has heard its part */
-    struct progress progress[ASSIGNED];
+    struct group_progress progress[ASSIGNED];
     uint32_t (*owner)[ASSIGNED]; /* by generation; 0: nobody was told */
 };
 
@@ -412,11 +422,14 @@ struct cluster {
     struct losses *losses;         /* accident.h; NULL: that is not played */
     struct damage *damage;         /* damage.h; NULL: no bytes change */
     struct tiered *tiered;         /* tiered.h; NULL: nodes have no object store */
+    struct sim_store *plain_store; /* or else one without faults or checks; may be NULL */
+    bool awaits_restore;           /* as after writ init --restore */
 
     struct bytes *entry; /* committed */
     size_t entries_n;
     uint8_t (*digest)[32];   /* of the catalogue after each */
     struct catalogue *truth; /* with all of them applied */
+    struct bytes audit;      /* their audit records, one on each line */
     struct {
         uint64_t raft_id;
         int node;
@@ -497,6 +510,13 @@ bool everything_in_sync(struct cluster *c);
 /* Starts c->other. Its workload is not opened, and is not asked about the end. */
 void cluster_add_standby(struct cluster *c, const struct cluster_options *o,
                          const struct workload *workload);
+/* Starts a cluster without clients at the time and with the result of `source`, which stands still
+ * until it is closed. *c is zeroed, apart from its store and awaits_restore. */
+void cluster_open_apart(struct cluster *c, const struct cluster *source,
+                        const struct cluster_options *o, const struct workload *workload);
+void cluster_close_apart(struct cluster *c); /* frees it */
+void cluster_until(struct cluster *c, int64_t until_us);
+struct store_config cluster_store_config(const struct sim_node *n);
 
 /* cluster_clock.c */
 int64_t node_boot_ms(const struct cluster *c, const struct sim_node *n);
@@ -538,6 +558,8 @@ void raft_apply_later(struct cluster *c, struct sim_node *n);
 void raft_commit(struct cluster *c, struct sim_node *n);
 void raft_change(struct cluster *c, struct sim_node *n);
 void raft_start(struct cluster *c, struct sim_node *n);
+/* After a recovery: the log begins with this image, which its only voter has. */
+void raft_begin_from(struct cluster *c, struct sim_node *voter, struct slice image);
 void raft_lost(struct cluster *c, struct sim_node *n); /* the node's memory has gone */
 
 /* cluster_link.c: messages and calls between the control planes */
@@ -555,6 +577,7 @@ void control_ask(struct cluster *c, struct sim_node *n, struct request *r, enum 
 void control_make_root(struct request *r); /* its caller has the admin token */
 void control_register(struct cluster *c, struct sim_node *n, struct request *r, int registrar);
 void control_call(struct cluster *c, struct sim_node *n, struct request *r, int gateway_call);
+void control_decide(struct cluster *c, struct sim_node *n, struct request *r, int admin_call);
 void control_result(struct cluster *c, struct sim_node *n, struct ask *a);
 void control_tick(struct cluster *c, struct sim_node *n);
 void control_turn(struct cluster *c, struct sim_node *n);
@@ -629,10 +652,10 @@ void members_free_all(struct cluster *c);
 void members_tick_all(struct cluster *c);
 
 /* cluster_group_check.c */
-void progress_known(const struct cluster *c, struct progress *p, int64_t offset);
+void progress_known(const struct cluster *c, struct group_progress *p, int64_t offset);
 /* A client is shown what its group has committed; least: what was known when it asked. */
-void check_shown(struct cluster *c, const struct sim_caller *at, struct progress *p, int64_t shown,
-                 int64_t least);
+void check_shown(struct cluster *c, const struct sim_caller *at, struct group_progress *p,
+                 int64_t shown, int64_t least);
 void check_groups(struct cluster *c, struct sim_node *n); /* after each step of a node */
 void check_told(struct cluster *c, struct group_member *m, struct slice assignment);
 void check_commit_taken(struct cluster *c, struct group_member *m);

@@ -16,16 +16,16 @@ enum { ELECTION_US = ELECTION_MS * 1000 };
 static void log_append(struct cluster *c, struct slice entry)
 {
     struct result out = {0};
-    struct bytes audit = {0};
     ASSERT(c->entries_n < ENTRIES_MAX);
     bytes_add_slice(&c->entry[c->entries_n++], entry);
-    catalogue_apply(c->truth, c->entries_n, entry, NULL, &out, &audit);
+    catalogue_apply(c->truth, c->entries_n, entry, NULL, &out, &c->audit);
+    if (c->audit.n > 0 && c->audit.p[c->audit.n - 1] != '\n')
+        bytes_add_u8(&c->audit, '\n');
     catalogue_check_invariants(c->truth);
     catalogue_digest(c->truth, c->digest[c->entries_n - 1]);
     tiered_committed(c);
     workloads_committed(c);
     result_free(&out);
-    bytes_free(&audit);
 }
 
 /* ---- who belongs to it ---- */
@@ -425,6 +425,24 @@ void raft_start(struct cluster *c, struct sim_node *n)
         control_restore(c, n);
 }
 
+void raft_begin_from(struct cluster *c, struct sim_node *voter, struct slice image)
+{
+    struct slice state;
+    struct err err;
+    uint64_t index;
+    int rc = member_image_read(image, &index, &state, &err);
+    rc = rc ? rc : catalogue_restore(c->truth, state, &err);
+    ASSERT(rc == 0 && c->entries_n == 0);
+    c->entries_n = index;
+    catalogue_digest(c->truth, c->digest[index - 1]);
+    for (int i = 0; i < c->nodes; i++)
+        c->node[i].image_index = index;
+    bytes_add_slice(&voter->image, image);
+    c->server[0].raft_id = voter->incarnation;
+    c->server[0].node = voter->at;
+    c->servers_n = 1;
+}
+
 void raft_lost(struct cluster *c, struct sim_node *n)
 {
     const struct catalogue *k = n->core ? member_catalogue(n->core) : NULL;
@@ -465,6 +483,7 @@ void raft_close_all(struct cluster *c)
         bytes_free(&c->entry[i]);
     for (int i = 0; i < c->nodes; i++)
         bytes_free(&c->node[i].image);
+    bytes_free(&c->audit);
     mem_free(c->entry);
     mem_free(c->digest);
     catalogue_close(c->truth);

@@ -92,6 +92,14 @@ static bool is_wounded(const struct damage *all, int node, const struct plog_id 
     return false;
 }
 
+bool damage_is_on(const struct cluster *c, const struct sim_node *n)
+{
+    for (size_t i = 0; c->damage && i < c->damage->n; i++)
+        if (c->damage->wound[i].node == n->at)
+            return true;
+    return false;
+}
+
 bool damage_is_in(const struct cluster *c, const struct sim_node *n, struct plog *log)
 {
     return c->damage &&

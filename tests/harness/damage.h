@@ -42,6 +42,7 @@ void damage_tick(struct cluster *c, int64_t step_us);
 void damage_hide(struct cluster *c, struct sim_node *n, bool hidden);
 /* May a read of this replica by a check fail now? The check is then made later. */
 bool damage_is_in(const struct cluster *c, const struct sim_node *n, struct plog *log);
+bool damage_is_on(const struct cluster *c, const struct sim_node *n); /* any of its logs */
 void damage_check_sent(struct cluster *c, struct sim_node *n, const struct plog_range *range,
                        struct slice bytes);
 bool damage_is_healed(struct cluster *c, char *why, size_t size);

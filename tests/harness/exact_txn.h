@@ -40,7 +40,7 @@ struct name {
     int64_t producer_id; /* -1: nobody was told yet */
     int16_t epoch;       /* the highest that was told */
     bool told[INT16_MAX + 1];
-    struct progress offsets; /* of transactions that are known to have committed */
+    struct group_progress offsets; /* of transactions that are known to have committed */
     struct onlooker onlooker;
 };
 

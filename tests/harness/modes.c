@@ -1,5 +1,6 @@
 #include "harness/modes.h"
 #include "harness/accident.h"
+#include "harness/backups.h"
 #include "harness/cluster_calls.h"
 #include "harness/cluster_plant.h"
 #include "harness/damage.h"
@@ -13,6 +14,7 @@
 enum {
     ANY_WORKLOAD = (1 << WORKLOADS) - 1,
     MAIN_WORKLOADS = MODE_BIT(basic) | MODE_BIT(exact) | MODE_BIT(compact) | MODE_BIT(losses),
+    WITHOUT_RECORDS = MODE_BIT(access) | MODE_BIT(backup), /* they need those of other clients */
     /* The main workloads cost the most, so the others meet each other mostly without them. */
     WITHOUT_MAIN_ONE_IN = 3,
     AMONG_OTHERS_ONE_IN = 2,
@@ -33,7 +35,7 @@ const char *mode_option(int mode)
 
 uint32_t modes_complete(uint32_t modes)
 {
-    return !(modes & ANY_WORKLOAD & ~MODE_BIT(access)) ||
+    return !(modes & ANY_WORKLOAD & ~(uint32_t)WITHOUT_RECORDS) ||
                    modes & (MODE_BIT(ladder) | MODE_BIT(illness))
                ? modes | MODE_BIT(basic)
                : modes;
@@ -46,7 +48,7 @@ bool modes_go_together(uint32_t modes)
         if (modes & 1u << i && modes & workloads[i]->excludes)
             return false;
     if (modes & MODE_BIT(losses) &&
-        (modes & ANY_WORKLOAD & ~(MODE_BIT(tier) | MODE_BIT(access))) != MODE_BIT(losses))
+        (modes & ANY_WORKLOAD & ~(MODE_BIT(tier) | WITHOUT_RECORDS)) != MODE_BIT(losses))
         return false;
     /* The checks of damage remember the bytes of a disk, which accidents replace. */
     if (modes & MODE_BIT(damage) && modes & (MODE_BIT(snapshots) | MODE_BIT(losses)))
@@ -111,6 +113,10 @@ static uint32_t modes_of_plant(unsigned number)
         {PLANT_TIERED_BATCH_SKIPPED, PLANT_TIERED_BATCH_SKIPPED + 1, MODE_BIT(tier)},
         {PLANT_ERASED_RECORDS_STAY, PLANT_ERASED_RECORDS_STAY + 1, MODE_BIT(erase)},
         {PLANT_STANDBY_DOES_NOT_MASK, PLANT_STANDBY_DOES_NOT_MASK + 1, MODE_BIT(masks)},
+        {PLANT_BACKUP_KEEPS_ERASED, PLANT_RESTORE_WITHOUT_ACCESS, MODE_BIT(erase)},
+        {PLANT_RESTORE_WITHOUT_ACCESS, PLANT_HISTORY_FORGOTTEN, MODE_BIT(masks)},
+        {PLANT_HISTORY_FORGOTTEN, PLANT_LOST_DECISION_AWAITED, MODE_BIT(losses)},
+        {PLANT_LOST_DECISION_AWAITED, PLANT_BACKUP_END, MODE_BIT(standby)},
     };
     for (size_t i = 0; i < sizeof range / sizeof *range; i++)
         if (number >= range[i].first && number < range[i].end)

@@ -7,7 +7,8 @@
 /* The features that decide what the copies of a record hold, and who may read them. A seed chooses
  * each independently of the others. */
 #define MODES_OF_COPIES                                                                            \
-    (MODE_BIT(tier) | MODE_BIT(standby) | MODE_BIT(erase) | MODE_BIT(masks) | MODE_BIT(access))
+    (MODE_BIT(tier) | MODE_BIT(standby) | MODE_BIT(erase) | MODE_BIT(masks) | MODE_BIT(access) |   \
+     MODE_BIT(backup))
 
 const char *mode_option(int mode);
 bool modes_go_together(uint32_t modes);

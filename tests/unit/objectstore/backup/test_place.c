@@ -163,7 +163,7 @@ static void test_writes_and_removals_overlap(void **state)
     assert_int_equal(get_file(FILES - 1), 0); /* it is still in flight */
     assert_int_equal(place->put(place, MANIFEST_DONE, SLICE_LIT("second"), &failure), 0);
     assert_int_equal(bucket.store.n, FILES + 1);
-    assert_true(bucket.now_ms < FILES * LATENCY_MS / 12);
+    assert_true(bucket.now_ms < FILES * LATENCY_MS / 11); /* three requests for each file */
     bucket.now_ms = 0;
     for (int i = 0; i < FILES; i++) {
         struct manifest_file f = file_at(i);
