@@ -1,5 +1,7 @@
 #include "auditstore/ledger_crash.h"
 
+#include "threads/thread.h"
+
 #include <fcntl.h>
 #include <stdio.h>
 #include <string.h>
@@ -23,8 +25,7 @@ bool ledger_crash_open(struct ledger_crash *c, const char *ledger_path)
     if (!strchr(ledger_path, '/')) /* SQLite's :memory: */
         return false;
     (void)snprintf(c->path, sizeof c->path, "%s-open", ledger_path);
-    bool knows_boot =
-        read_beginning("/proc/sys/kernel/random/boot_id", c->text + 1, sizeof c->text - 1) > 0;
+    bool knows_boot = thread_boot_id(c->text + 1);
     return read_beginning(c->path, found, sizeof found) >= 0 &&
            (!knows_boot || memcmp(found, c->text, sizeof found) != 0);
 }

@@ -11,9 +11,8 @@
 #include <string.h>
 #include <unistd.h>
 
-#define CLOCK_FILE   "clock"
-#define BOOT_ID_FILE "/proc/sys/kernel/random/boot_id"
-#define NO_BOOT_ID   "-"
+#define CLOCK_FILE "clock"
+#define NO_BOOT_ID "-"
 
 enum {
     ASK_MS = 5000, /* between requests to the voters */
@@ -33,7 +32,7 @@ struct note {
 
 struct telling {
     int64_t ask_ms; /* when to query the voters' clocks again */
-    char boot_id[40];
+    char boot_id[THREAD_BOOT_ID_CHARS + 1];
     bool has_note;
     struct note note;
     int64_t note_again_ms;  /* 0: the last write succeeded */
@@ -130,15 +129,11 @@ void clock_answered(struct control *c, int32_t controller, int64_t time_ms)
  * That is valid until the machine reboots. */
 static void read_boot_id(struct telling *t)
 {
-    FILE *f = fopen(BOOT_ID_FILE, "re");
-    bool ok = f && fscanf(f, "%39s", t->boot_id) == 1;
-    if (f)
-        fclose(f);
-    if (ok)
+    if (thread_boot_id(t->boot_id))
         return;
     strcpy(t->boot_id, NO_BOOT_ID);
     log_event(LOG_WARN, "main", "the boot id cannot be read, which weakens the clock guard",
-              LOG_T("file", BOOT_ID_FILE),
+              LOG_T("file", THREAD_BOOT_ID_FILE),
               LOG_T("then", "a reboot can be mistaken for a jump of the clock, after which nothing "
                             "is deleted by time for an hour"),
               LOG_T("do", "remove ProcSubset=pid from the systemd unit, or mount all of /proc"));

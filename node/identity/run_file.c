@@ -1,12 +1,14 @@
 #include "identity/run_file.h"
 
+#include "threads/thread.h"
+
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>
 
-enum { RUN_CHARS = 36 }; /* as many as a boot ID has */
+enum { RUN_CHARS = THREAD_BOOT_ID_CHARS };
 
 /* Padded with spaces, and followed by a newline. */
 struct run_text {
@@ -23,10 +25,7 @@ static struct run_text run_text_of(const char *word)
 static bool read_boot(struct run_text *out)
 {
     char id[RUN_CHARS + 1] = "";
-    FILE *f = fopen("/proc/sys/kernel/random/boot_id", "re");
-    bool known = f && fread(id, 1, RUN_CHARS, f) == RUN_CHARS;
-    if (f)
-        (void)fclose(f);
+    bool known = thread_boot_id(id);
     *out = run_text_of(known ? id : "unknown");
     return known;
 }

@@ -2,6 +2,7 @@
 
 #include "threads/limits.h"
 
+#include <fcntl.h>
 #include <signal.h>
 #include <stdatomic.h>
 #include <string.h>
@@ -65,6 +66,19 @@ int64_t thread_wall_ms(void)
 int64_t thread_boot_ms(void)
 {
     return clock_ms(CLOCK_BOOTTIME);
+}
+
+bool thread_boot_id(char out[THREAD_BOOT_ID_CHARS])
+{
+    char id[THREAD_BOOT_ID_CHARS];
+    int fd = open(THREAD_BOOT_ID_FILE, O_RDONLY | O_CLOEXEC);
+    if (fd < 0)
+        return false;
+    bool is_known = read(fd, id, sizeof id) == sizeof id;
+    close(fd);
+    if (is_known)
+        memcpy(out, id, sizeof id);
+    return is_known;
 }
 
 int64_t thread_steady_ms(void)

@@ -22,6 +22,12 @@ int64_t thread_boot_ms(void);   /* CLOCK_BOOTTIME */
 /* CLOCK_MONOTONIC from the time of the day on at which it was first asked: for all that waits. */
 int64_t thread_steady_ms(void);
 
+#define THREAD_BOOT_ID_FILE "/proc/sys/kernel/random/boot_id"
+enum { THREAD_BOOT_ID_CHARS = 36 };
+/* Stores the ID that the machine has had since it started, without a terminator. Returns false and
+ * leaves `out` unchanged if the ID cannot be read. */
+bool thread_boot_id(char out[THREAD_BOOT_ID_CHARS]);
+
 /* What time of the day it is, as this node believes (placement/clock.h): for whatever is written
  * down with a time or judged by one. Until thread_set_time it is the machine's clock. */
 int64_t thread_time_ms(void);
