@@ -28,12 +28,6 @@ def mask(n: Any) -> None:
     apply(n, topic)
 
 
-def reveal(n: Any, topic: dict[str, Any]) -> None:
-    """Applies a contract that may hide less than that of a deleted topic."""
-    status, body = n.http("POST", "/v1/apply", {"documents": [topic], "accept": ["reveals-data"]})[:2]
-    assert status == 200, body
-
-
 def mask_and_fill(n: Any) -> None:
     mask(n)
     n.produce("shop.json", [encode("json", marker("copied")).decode()])
@@ -99,9 +93,9 @@ def test_repair() -> None:
 def test_a_restore_keeps_the_mask() -> None:
     with LinkNode("--governance", "optional") as n:
         def declare(*fields: str) -> None:
-            reveal(n, {"kind": "Topic", "name": "shop.t", "team": "shop", "partitions": 1, "retry": ["1h"],
-                       "value": {"format": "json", "schema": {"type": "object", "properties": {"email": {}, "phone": {}}}},
-                       "personal": {"mode": "mask", "fields": list(fields)} if fields else {"mode": "none"}})
+            apply(n, {"kind": "Topic", "name": "shop.t", "team": "shop", "partitions": 1, "retry": ["1h"],
+                      "value": {"format": "json", "schema": {"type": "object", "properties": {"email": {}, "phone": {}}}},
+                      "personal": {"mode": "mask", "fields": list(fields)} if fields else {"mode": "none"}})
 
         def delete() -> None:
             n.command("delete", "topic", "shop.t", "--now", "--accept", "loses-records")
@@ -243,8 +237,8 @@ def test_long_a_restore_compares_the_schemas() -> None:
         "extended": ("protobuf", "\x12\x06secret", by_name, [protobuf("string e = 2;")], protobuf("string n = 1; string e = 2;"), {}, None)}
     with LinkNode("--governance", "optional") as n:
         def declare(topic: str, form: str, schema: Any, marks: Any) -> None:
-            reveal(n, {"kind": "Topic", "name": topic, "team": "shop", "partitions": 1, "retry": ["1h"],
-                       "value": {"format": form, "schema": schema}, "personal": {"mode": "mask"} | marks})
+            apply(n, {"kind": "Topic", "name": topic, "team": "shop", "partitions": 1, "retry": ["1h"],
+                      "value": {"format": form, "schema": schema}, "personal": {"mode": "mask"} | marks})
 
         mask(n)
         for name, (form, record, marks, saved, new, further, shown) in cases.items():

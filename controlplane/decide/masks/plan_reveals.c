@@ -177,12 +177,15 @@ static const char *revealed_by_change(struct plan *p, const struct view_topic *o
     return p->out->violations.n ? NULL : "the new schema cannot be compared with the present one";
 }
 
-/* Its producers go on sending the same data to a topic that is deleted and created again. */
+/* Its producers go on sending the same data to a topic that is deleted and created again. Release
+ * 0.4.0 allowed that, so it stays allowed for the masks that it had. */
 static const char *revealed_by_creation(struct plan *p, struct slice name,
                                         const struct view_mask *mask)
 {
     struct slice summary = p->v->access ? deleted_mask_of(p, name) : SLICE_NULL;
-    struct slice field = summary.p ? mask_summary_revealed(summary, mask, false) : SLICE_NULL;
+    if (!summary.p || !mask_summary_has_lists(summary))
+        return NULL;
+    struct slice field = mask_summary_revealed(summary, mask, false);
     return field.p ? arena_printf(&p->arena,
                                   "%.*s was masked when %.*s was deleted, and would be visible in "
                                   "the new topic",
