@@ -1,5 +1,6 @@
 #include "catalogue/erasure/erasure_members.h"
 
+#include "base/codec.h"
 #include "catalogue/erasure/erasure_rows.h"
 #include "catalogue/internal.h"
 #include "policy/subjects.h"
