@@ -2,9 +2,9 @@
 
 #include "threads/limits.h"
 
-#include <fcntl.h>
 #include <signal.h>
 #include <stdatomic.h>
+#include <stdio.h>
 #include <string.h>
 #include <sys/resource.h>
 #include <time.h>
@@ -71,11 +71,11 @@ int64_t thread_boot_ms(void)
 bool thread_boot_id(char out[THREAD_BOOT_ID_CHARS])
 {
     char id[THREAD_BOOT_ID_CHARS];
-    int fd = open(THREAD_BOOT_ID_FILE, O_RDONLY | O_CLOEXEC);
-    if (fd < 0)
+    FILE *f = fopen(THREAD_BOOT_ID_FILE, "re");
+    if (!f)
         return false;
-    bool is_known = read(fd, id, sizeof id) == sizeof id;
-    close(fd);
+    bool is_known = fread(id, 1, sizeof id, f) == sizeof id;
+    (void)fclose(f);
     if (is_known)
         memcpy(out, id, sizeof id);
     return is_known;

@@ -103,7 +103,7 @@ class Runners(unittest.TestCase):
         tests = {name: ROOT / "tests" / directory for name, directory in (
             ("layer", "layer"), ("wire", "unit/wire"), ("queue", "unit/queue"), ("broker", "unit/broker"), ("sim", "harness"),
             ("system_backup.a", "system"), ("system_webhooks.a", "system"), ("system_serving.a", "system"))}
-        for path, expected in (("node/commands/backup/save.c", "system_backup.a system_serving.a"),
+        for path, expected in (("node/commands/backup/save.c", "sim system_backup.a system_serving.a"),
                                ("node/queue/queue.h", "queue broker sim system_backup.a system_webhooks.a system_serving.a"),
                                ("tests/unit/wire/test_message.c", "wire"),
                                ("tests/system/webhook_receiver.py", "system_webhooks.a"),

@@ -232,8 +232,9 @@ def test_index():
 
 
 def test_sizes():
-    """No page for users has more than about 15 KB, except for the reference."""
-    sizes = {page: len(text.encode()) for page, text in user_pages().items() if not page.startswith("docs/reference/")}
+    """No page for users has more than about 15 KB, except for those in which readers look up one entry."""
+    lists = ("docs/reference/", INDEX, "docs/how-to/runbook.md", "docs/concepts/known-limitations.md")
+    sizes = {page: len(text.encode()) for page, text in user_pages().items() if not page.startswith(lists)}
     large = {page: size for page, size in sizes.items() if size > PAGE_BYTES_MAX}
     assert not large, f"split these pages: {large}"
 

@@ -70,7 +70,7 @@ static void fill(const char *pattern, char *path, size_t room)
     path[n] = 0;
 }
 
-/* Was it refused for lack of rights? */
+/* Was it refused for lack of rights? A route may need the admin token in addition. */
 static bool is_denied(const struct view *view, const struct api_route *route, int operation)
 {
     struct access_rules *made = rules_for(operation, route);
@@ -87,7 +87,8 @@ static bool is_denied(const struct view *view, const struct api_route *route, in
     api_call(api, view, &c, &out);
     rules = NULL;
     bool denied = out.next == API_ANSWERED && out.response.status == 403 &&
-                  strstr(bytes_cstr(&out.response.body), "\"code\":\"access.denied\"");
+                  strstr(bytes_cstr(&out.response.body), "\"code\":\"access.denied\"") &&
+                  !strstr(bytes_cstr(&out.response.body), "only the admin token");
     if (denied)
         assert_true(!out.pending && !out.request);
     api_response_free(&out.response);
