@@ -18,7 +18,7 @@ static bool find_row(void *arg, struct row *r)
             name = r->cell[i].b;
     struct slice rest = name;
     /* Each site stores a sequence or a version of its own in these. */
-    bool has_local_parts = slice_take(&rest, "erasure/") || slice_eq_str(name, "access");
+    bool has_local_parts = slice_take(&rest, "erasure") || slice_eq_str(name, "access");
     if (rows_get(&s->other->rows, &found, s->arena) &&
         (has_local_parts || rows_are_equal(r, &found)))
         return true;
