@@ -145,7 +145,8 @@ def test_the_change_is_shown(c: Accident) -> None:
     [change] = c.partition("shop.a")["history"]
     assert (change["offset"], change["cause"]) == (10, "unclean-election"), change
     [listed] = c.http("GET", "/v1/histories?prefix=shop.a")[1]["items"]
-    assert [link.partition(":")[2] for link in listed["partitions"][0].pop("chain").split(",")] == ["0!", "10"]
+    first, second = listed["partitions"][0].pop("chain")
+    assert (first["offset"], second["offset"], second["parent"]) == (0, 10, first["id"])
     assert (listed["topic"], listed["partitions"]) == ("shop.a", [{"partition": 0, "history": [change]}])
     assert f"0 10 {change['leader_epoch']} unclean-election" in " ".join(writ(c, "describe", "topic", "shop.a").split())
 
