@@ -257,7 +257,7 @@ enum restore_step {
 
 struct request_restore {
     enum restore_step step;
-    struct slice backup_id; /* BEGIN */
+    struct slice backup_id; /* BEGIN. In SAVED, the release of the command instead. */
     bool exclusive;         /* BEGIN, and a dry run of UNITS: clients are locked out */
     bool holds;             /* BEGIN: clients stay out until OPEN */
     struct slice units;     /* UNITS: a JSON array (saved.h) */

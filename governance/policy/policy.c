@@ -196,9 +196,8 @@ static void check_values(const struct policy *r, const struct contract *c,
         document_errors_add(out, VIOLATION_POLICY_PERSONAL, "/personal/mode", "is %s; allowed: %s",
                             personal ? personal : "not stated", allowed);
     }
-    bool is_exempt = c->personal.mode == PERSONAL_NONE ||
-                     (c->personal.mode == PERSONAL_LABEL && r->personal_modes.n > 0);
-    if (r->personal_closed == 1 && !is_exempt && !personal_is_closed(&c->personal))
+    if (r->personal_closed == 1 && c->personal.mode != PERSONAL_NONE &&
+        !personal_is_closed(&c->personal))
         document_errors_add(out, VIOLATION_POLICY_PERSONAL, "/personal/show",
                             "is required by personal.closed: list what readers without clearance "
                             "may see, with mode: mask, or state mode: none");

@@ -27,26 +27,26 @@ static bool is_of_item(const struct record_id *id, struct slice item, struct sli
 
 /* Adds the IDs at one place that are certain, or those that are doubtful. An ID that the record has
  * under every schema version is certain. */
-static void select_subjects(const struct record_ids *x, struct record_subject place,
+static void select_subjects(const struct record_ids *x, struct slice place,
                             const struct record_id *id, size_t n, bool doubtful,
                             struct record_subjects *out)
 {
     struct slice detail, first = SLICE_NULL;
-    enum index_source source = index_item_parse(place.id, &detail);
+    enum index_source source = index_item_parse(place, &detail);
     struct slice header = source == INDEX_HEADER ? detail : SLICE_NULL;
     bool all_equal = true;
     out->is_unreadable |= record_ids_lacks(x, source);
     for (size_t i = 0; i < n; i++) {
-        if (id[i].is_alias || !is_of_item(&id[i], place.id, header))
+        if (id[i].is_alias || !is_of_item(&id[i], place, header))
             continue;
         first = first.p ? first : id[i].text;
         all_equal &= slice_eq(id[i].text, first);
     }
     for (size_t i = 0; i < n; i++) {
-        if ((id[i].is_doubtful && !all_equal) != doubtful || !is_of_item(&id[i], place.id, header))
+        if ((id[i].is_doubtful && !all_equal) != doubtful || !is_of_item(&id[i], place, header))
             continue;
         MEM_ROOM(out->item, out->n, out->cap, 4);
-        out->item[out->n++] = (struct record_subject){id[i].text, place.kind};
+        out->item[out->n++] = (struct record_subject){id[i].text, place};
     }
 }
 
@@ -57,8 +57,7 @@ static void select_places(const struct record_ids *x, const struct subject_items
     for (int doubtful = 0; doubtful < 2; doubtful++) {
         out->certain_n = out->n;
         for (size_t i = from; i < end; i++)
-            select_subjects(x, (struct record_subject){items->item[i], items->kind[i]}, id, n,
-                            doubtful, out);
+            select_subjects(x, items->item[i], id, n, doubtful, out);
     }
 }
 

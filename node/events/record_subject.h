@@ -12,8 +12,8 @@ struct subject_items record_subject_items(const struct view *v, const struct vie
 /* Zero-initialize it. It can be reused for any number of records. */
 struct record_subjects {
     struct record_subject {
-        struct slice id; /* valid as long as the record_id array that it comes from */
-        struct slice kind;
+        struct slice id;    /* valid as long as the record_id array that it comes from */
+        struct slice place; /* one of the items */
     } * item;
     size_t n;
     /* The further ones are the record's only if another schema version wrote it. */

@@ -3,6 +3,7 @@
 #include "base/check.h"
 #include "base/mem.h"
 #include "base/minmax.h"
+#include "catalogue/erasure/erasure_scope.h"
 #include "catalogue/partition_history.h"
 #include "events/record_subject.h"
 #include "policy/index.h"
@@ -26,16 +27,24 @@ struct term {
     const struct search_place *place;
     struct search_finding *found;
     const struct view_erasure *erasure; /* of a last search */
+    int64_t below;
     /* For SEARCH_COPIES, the originals: their offsets for each partition, and their contents. */
     struct search_ranges *origins;
     struct search_finding contents;
     bool has_all_contents;
     struct map keys;                /* key -> the highest offset that was found with it */
     struct search_ranges undecided; /* hits that need keys, but may never be committed */
-    struct slice kind;              /* of its IDs; empty: any */
+    struct subject_items places;    /* of its IDs */
     bool is_only_in_key;            /* the topic has such IDs nowhere else */
     bool has_digest;                /* it is in the matcher's `digests` */
     bool names;                     /* the current record names its person */
+    bool is_in_time;                /* and its timestamp is not after that digest's deadline */
+};
+
+/* What a tag of the matcher's `digests` stands for. */
+struct digest_owner {
+    struct term *term;
+    int64_t deadline_ms; /* see erasure_digest_deadlines */
 };
 
 struct matcher {
@@ -46,6 +55,8 @@ struct matcher {
     struct term *term;
     size_t terms_n;
     struct subject_set digests;
+    struct digest_owner *owner;
+    size_t owners_n, owners_cap;
     struct entries hashes;
     bool reads_all, is_reading_keys;
     int64_t keys_below;
@@ -123,6 +134,53 @@ static void prepare_copies(struct matcher *m, struct term *t, const struct recor
         hash_origins(m, &t->origins[i], i);
 }
 
+/* A contract may have gained places since the erasure began, which can hold IDs of other kinds. */
+static struct subject_items places_of(const struct matcher *m, const struct term *t,
+                                      const struct search_query *q)
+{
+    if (!t->erasure)
+        return subject_items_of_kind(&m->items, slice_str(q->kind));
+    const struct subject_items declared = subject_items_of_kind(&m->items, t->erasure->kind);
+    const struct subject_items searched =
+        subject_items_split(erasure_searched_places(m->view, t->erasure, m->topic));
+    struct subject_items both = {0};
+    for (size_t i = 0; i < declared.n; i++)
+        if (searched.n == 0 || subject_items_have(&searched, declared.item[i])) {
+            both.item[both.n] = declared.item[i];
+            both.kind[both.n++] = declared.kind[i];
+        }
+    return both;
+}
+
+static void add_digests(struct matcher *m, struct term *t, const struct search_query *q)
+{
+    const struct view_erasure *e = t->erasure;
+    const uint8_t *salt = e ? e->salt : q->salt, *first = e ? e->digest : q->digest;
+    struct slice more = e ? e->more_digests : bytes_slice(&q->more_digests);
+    int64_t *deadline_ms =
+        e && erasure_is_summary(e) ? erasure_digest_deadlines(m->view, e, &m->topic->id) : NULL;
+    for (size_t i = 0; i <= more.n / ERASURE_DIGEST_BYTES; i++) {
+        const uint8_t *digest = i == 0 ? first : more.p + (i - 1) * ERASURE_DIGEST_BYTES;
+        if (i == 0 || deadline_ms) {
+            MEM_ROOM(m->owner, m->owners_n, m->owners_cap, 4);
+            m->owner[m->owners_n++] =
+                (struct digest_owner){t, deadline_ms ? deadline_ms[i] : INT64_MAX};
+        }
+        subject_set_add(&m->digests, salt, digest, m->owners_n - 1);
+        if (t->place->wants & SEARCH_SUBJECT)
+            add_hash(m, erasure_digest_index_hash(digest));
+    }
+    mem_free(deadline_ms);
+}
+
+/* The ID may have meant another erasure when the search was planned (view_erasure_by_id). */
+static int64_t erased_end(const struct matcher *m, const struct view_erasure *e)
+{
+    const struct erasure_partition *p =
+        erasure_partition_of(erasure_topic_by_id(e, &m->topic->id), m->partition);
+    return p ? p->end : 0;
+}
+
 static void prepare_term(struct matcher *m, const struct record_search *s, size_t i)
 {
     struct term *t = &m->term[i];
@@ -130,25 +188,21 @@ static void prepare_term(struct matcher *m, const struct record_search *s, size_
     struct subject_items items = record_subject_items(m->view, m->topic);
     map_init(&t->keys, hash_bytes(slice_of(s->key, sizeof s->key), 0));
     t->erasure = q->erasure ? view_erasure_by_id(m->view, q->erasure) : NULL;
+    t->below = t->erasure ? min_i64(t->place->below, erased_end(m, t->erasure)) : t->place->below;
     m->reads_all |= (t->place->wants & SEARCH_OFFSETS) != 0;
     if ((t->place->wants & SEARCH_COPIES) && view_is_ladder(m->topic))
         prepare_copies(m, t, s);
-    t->has_digest = q->has_digest && items.n && (t->origins || (t->place->wants & SEARCH_SUBJECT));
+    t->has_digest = (t->erasure ? t->erasure->has_digest : q->has_digest) && items.n &&
+                    (t->origins || (t->place->wants & SEARCH_SUBJECT));
     if (!t->has_digest)
         return;
-    struct slice more = t->erasure ? t->erasure->more_digests : bytes_slice(&q->more_digests),
-                 detail;
+    struct slice detail;
     m->items = items;
-    t->kind = t->erasure ? t->erasure->kind : slice_str(q->kind);
-    items = subject_items_of_kind(&items, t->kind);
-    t->is_only_in_key = items.n == 1 && index_item_parse(items.item[0], &detail) == INDEX_KEY;
-    subject_set_add_all(&m->digests, q->salt, q->digest, more, i);
-    if (!(t->place->wants & SEARCH_SUBJECT))
-        return;
-    add_hash(m, erasure_digest_index_hash(q->digest));
-    for (size_t at = 0; at < more.n; at += ERASURE_DIGEST_BYTES)
-        add_hash(m, erasure_digest_index_hash(more.p + at));
-    if (t->place->wants & SEARCH_UNREADABLE)
+    t->places = places_of(m, t, q);
+    t->is_only_in_key =
+        t->places.n == 1 && index_item_parse(t->places.item[0], &detail) == INDEX_KEY;
+    add_digests(m, t, q);
+    if ((t->place->wants & SEARCH_SUBJECT) && (t->place->wants & SEARCH_UNREADABLE))
         add_hash(m, RECORD_IDS_LACKING);
 }
 
@@ -191,6 +245,7 @@ void matcher_free(struct matcher *m)
         search_ranges_free(&t->undecided);
     }
     mem_free(m->term);
+    mem_free(m->owner);
     subject_set_free(&m->digests);
     mem_free(m->hashes.item);
     arena_free(&m->arena);
@@ -341,8 +396,8 @@ static bool is_wanted(const struct matcher *m, const struct term *t, const struc
     }
     if (p->wants & SEARCH_OFFSETS)
         return search_ranges_overlap(&p->asked, offset, offset);
-    if ((p->wants & SEARCH_SUBJECT) && t->names && offset >= p->from &&
-        (offset < p->below || (t->erasure && (precedes_erasure(m, t, c) || is_late_copy(m, t, c)))))
+    if ((p->wants & SEARCH_SUBJECT) && t->is_in_time && offset >= p->from &&
+        (offset < t->below || (t->erasure && (precedes_erasure(m, t, c) || is_late_copy(m, t, c)))))
         return true;
     return t->origins && is_copy(m, t, c);
 }
@@ -443,15 +498,16 @@ static bool read_subjects(struct matcher *m, const struct candidate *c)
     record_subjects_read(m->ids, &m->items, m->partition, c->in->batch, &c->record, s);
     for (size_t i = 0; i < s->n; i++) {
         const struct subject_digest *d;
-        struct slice kind = s->item[i].kind;
         for (size_t at = 0; (d = subject_set_next(&m->digests, s->item[i].id, &at));) {
-            struct term *t = &m->term[d->tag];
-            if (kind.n > 0 && t->kind.n > 0 && !slice_eq(kind, t->kind))
+            struct term *t = m->owner[d->tag].term;
+            if (!subject_items_have(&t->places, s->item[i].place))
                 continue;
-            if (i < s->certain_n)
-                any = t->names = true;
-            else
+            if (i >= s->certain_n) {
                 note_unreadable(t, c);
+                continue;
+            }
+            any = t->names = true;
+            t->is_in_time |= c->at.min_timestamp <= m->owner[d->tag].deadline_ms;
         }
     }
     for (size_t i = 0; s->is_unreadable && i < m->terms_n; i++)
@@ -467,7 +523,7 @@ static void read_record(struct matcher *m, struct candidate *c)
     for (struct term *t = m->term; t < m->term + m->terms_n; t++) {
         if (is_wanted(m, t, c))
             take(m, t, c);
-        t->names = false;
+        t->names = t->is_in_time = false;
     }
 }
 

@@ -102,6 +102,7 @@ enum { PLANT_ERASE_PURGED_STAYS = 1100, PLANT_ERASE_REPAIR_UNFILTERED, PLANT_ERA
 
 /* ---- erasing_archive.c ---- */
 
+extern bool erasing_pair_summarizes; /* sites_personal.c */
 bool erasing_summarizes(const struct cluster *c);
 void erasing_check_archive(struct cluster *c, const struct view *v);
 

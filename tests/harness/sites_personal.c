@@ -13,6 +13,20 @@
 
 enum { ASK_ONE_IN = 20, ERASE_ONE_IN = 8, RECORD_ONE_IN = 25, RANGES_MAX = 16 };
 
+bool erasing_pair_summarizes;
+
+static void choose_summaries(struct cluster *c)
+{
+    if (c->site == 0)
+        erasing_pair_summarizes = erasing_summarizes(c);
+}
+
+static void end_summaries(struct cluster *c)
+{
+    (void)c;
+    erasing_pair_summarizes = false;
+}
+
 /* ---- Requests ---- */
 
 static const struct partition *leading_replica(const struct cluster *c, enum site_place place)
@@ -153,10 +167,12 @@ static void check_stores(struct cluster *c)
 }
 
 const struct workload workload_erase_in_pair = {
+    .open = choose_summaries,
     .tick = play_erasures,
     .committed = note_erased,
     .is_done = erasures_are_done,
     .check_end = check_stores,
+    .close = end_summaries,
 };
 
 /* ---- Masks. The operator of the sites adds the mask, and the readers check it. ---- */

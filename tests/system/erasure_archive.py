@@ -80,5 +80,23 @@ def test_long_summaries_in_reports_backups_and_restores() -> None:
             assert [(r["reference"], r["state"], r["topics"]) for r in reports(new)] == [(r["reference"], "done", r["topics"]) for r in before]
 
 
+def test_long_a_reopened_summary_keeps_later_records() -> None:
+    with Place() as place, LinkNode(*ON) as n:
+        for name in "shop.orders", "shop.payments":
+            make(n, name, **SUBJECT)
+            send_people(n, name, "ada", "cy")
+        n.command("erase", "--subject", "ada", "--reference", "DSR-1", *ACCEPT)
+        for name in "shop.orders", "shop.payments":
+            send_people(n, name, "ada")
+        backup(n, place / "b")
+        n.command("erase", "--subject", "cy", "--reference", "DSR-2", *ACCEPT)
+        summarize(n)
+        pathlib.Path(place / "list").write_text(n.command("erase", "export").stdout)
+        n.command("delete", "topic", "shop.orders", "--now", *ACCEPT)
+        restore(n, place / "b", "--beside", "--topic", "shop.orders", "--erasures", place / "list")
+        node.wait(lambda: not send(n, None, "GET", "/v1/erasures?state=pending")[1]["items"], 120)
+        assert people(n, "shop.orders") == people(n, "shop.payments") == [(2, "ada")]
+
+
 if __name__ == "__main__":
     node.main(sys.modules[__name__])

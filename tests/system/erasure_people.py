@@ -61,6 +61,28 @@ def test_an_address_ignores_case(n: LinkNode) -> None:
     assert erase(n, *words)["kind"] == "email" and offsets(n, "shop.letters") == [2]
 
 
+def listed(n: Any, report: Any) -> Any:
+    return next(e for e in json.loads(n.command("erase", "export").stdout)["erasures"] if e["id"] == report["id"])
+
+
+def test_an_address_is_also_erased_as_it_was_typed(n: LinkNode) -> None:
+    """A backup can have a deleted topic that declared no kinds."""
+    make(n, "shop.typed", {"key": "email"})
+    assert "more_digests" in listed(n, erase(n, "--subject", "Ann@example.com", "--topic", "shop.typed"))
+
+
+def test_a_reopened_erasure_keeps_its_places(n: LinkNode) -> None:
+    make_without_kind(n, "shop.tickets", "/customer")
+    write(n, "shop.tickets", {"customer": 42}, {"customer": 7, "agent": 42})
+    report = erase(n, "--subject", "42", "--topic", "shop.tickets")
+    make(n, "shop.tickets", {"/customer": "customer", "/agent": "employee"})
+    erasure = listed(n, report)
+    erasure["steps"][0]["time_ms"] += 1
+    assert send(n, None, "POST", "/v1/erasures/import", {"format": 1, "erasures": [erasure]})[1]["extended"] == 1
+    node.wait(lambda: not send(n, None, "GET", "/v1/erasures?state=pending")[1]["items"], 120)
+    assert offsets(n, "shop.tickets") == [1]
+
+
 def test_contracts_with_kinds_are_checked(n: LinkNode) -> None:
     def violations(**personal: Any) -> str:
         value = {"format": "json", "schema": {"type": "object", "additionalProperties": False, "properties": {"id": {"type": "string"}}}}
@@ -84,8 +106,7 @@ def test_a_file_of_people_is_one_erasure(n: LinkNode) -> None:
         path.write_bytes(("\ufeff" + "".join(f" {i}\r\n\r\n" for i in [*range(0, 6000, 2), 2, 4, 9000])).encode())
         report = erase(n, "--subjects", str(path), *many)
         assert (report["state"], report["subjects"], report["records"]) == ("done", 3001, 3000), report
-        listed = [e for e in json.loads(n.command("erase", "export").stdout)["erasures"] if e["id"] == report["id"]]
-        assert len(listed[0]["steps"]) == 1
+        assert len(listed(n, report)["steps"]) == 1
         path.write_bytes("1\r\n3".encode("utf-16"))
         assert preview(n, "--subjects", str(path), *many) == {"shop.many/0": "1,3"}
     assert erase(n, "--subjects", "-", *many, stdin="1\n3\n")["records"] == 2

@@ -199,6 +199,64 @@ def test_a_sample_names_places_that_repeat_a_hidden_value(n: EventsNode) -> None
     assert named == ["/note", "/url", "key", "header:baggage"] and MARKER not in told.lower(), told
 
 
+def test_a_sample_prints_no_key_of_a_map(n: EventsNode) -> None:
+    schema = {"type": "object", "properties": {"note": TEXT, "seats": {"type": "object", "additionalProperties": of_json("mail")["schema"]}}}
+    document = topic("keyed", {"format": "json", "compatibility": "NONE", "schema": schema}, show=["/note"])
+    marked = topic("marked", of_json("mail", "note"), fields=["/mail"])
+    apply(n, document, marked)
+    n.produce("shop.keyed", [json.dumps({"note": MAIL, "seats": {"ann.miller": {"mail": MAIL}}})])
+    told = writ(n, "plan", "-f", "-", "--sample", "10", stdin=json.dumps(document))
+    assert "that of /seats/*/mail at" in told and "miller" not in told, told
+    n.produce("shop.marked", [json.dumps({"note": MAIL, "mail": MAIL})])
+    told = writ(n, "plan", "-f", "-", "--sample", "10", stdin=json.dumps(marked | {"value": of_json("mail", "note", "new")}))
+    assert "is visible" not in told, told
+
+
+def debezium_formats() -> dict[str, tuple[Document, str]]:
+    """The value of a change event in each of Debezium's forms, and the path of its envelope."""
+    def nullable(**fields: Any) -> Document:
+        return {"type": ["object", "null"], "properties": fields}
+
+    def record(name: str, **fields: Any) -> Document:
+        return {"type": "record", "name": name, "namespace": "db.public.customers", "fields": [
+            {"name": field, "type": kind} | ({"default": None} if isinstance(kind, list) else {}) for field, kind in fields.items()]}
+
+    row = nullable(id={"type": "integer"}, email=TEXT, plan={"type": ["string", "null"]})
+    envelope = nullable(before=row, after=row, source=nullable(connector=TEXT, lsn={"type": "integer"}), op=TEXT, ts_ms={"type": "integer"})
+    envelope |= {"required": ["source", "op"]}
+    avro = record("Envelope", before=["null", record("Value", id="long", email="string", plan=["null", "string"])], after=["null", "Value"],
+                  source=record("Source", connector="string", lsn=["null", "long"]), op="string", ts_ms=["null", "long"])
+    return {"plain": ({"format": "json", "schema": envelope}, ""), "avro": ({"format": "avro", "schema": avro}, ""),
+            "wrapped": ({"format": "json", "schema": nullable(schema={"type": "object"}, payload=envelope)}, "/payload")}
+
+
+def test_change_events_are_masked_and_erased(n: EventsNode) -> None:
+    def change(op: str, number: int, mail: str) -> Document:
+        row = {"id": number, "email": mail, "plan": "gold"}
+        return {"before": None if op == "c" else row, "after": None if op == "d" else row,
+                "source": {"connector": "postgresql", "lsn": 7}, "op": op, "ts_ms": 1}
+
+    changes = [(MAIL, change(op, 42, MAIL)) for op in "cud"] + [("bo@example.org", change("c", 7, "bo@example.org"))]
+    pseudonyms, topics = set(), []
+    for name, (value, at) in debezium_formats().items():
+        apply(n, topic(f"rows.{name}", value, {"key": {"format": "string"}}, show=[f"{at}/op", f"{at}/after/plan", "header:traceparent"],
+                       pseudonyms={"key": "email", f"{at}/after/id": "customer"},
+                       subjects={f"{at}/after/id": "customer", f"{at}/before/id": "customer", "key": "email"}))
+        records = [{"key": key, "value": {"schema": {"type": "struct"}, "payload": event} if at else event} for key, event in changes]
+        reply = n.events("POST", f"/v1/topics/shop.rows.{name}/records?envelope=true", records, token=n.status["token"])
+        assert reply.status < 300, reply
+        items = all_pages(n, f"shop.rows.{name}")
+        events = [item["value"]["payload"] if at else item["value"] for item in items]
+        assert [event["op"] for event in events] == list("cudc") and events[1]["after"]["plan"] == "gold", items
+        assert MARKER not in json.dumps(items) and "postgresql" not in json.dumps(items), items
+        pseudonyms |= {(items[i]["key"], events[i]["after"]["id"]) for i in (0, 1)}
+        topics.append(f"shop.rows.{name}")
+    assert len(pseudonyms) == 1 and pseudonyms.pop()[1] != 42
+    for kind, subject, left in ("customer", "42", 1), ("email", "BO@example.org", 0):
+        writ(n, "erase", "--subject", subject, "--kind", kind, *(f"--topic={name}" for name in topics), "--reference", "DSR", "--accept", "loses-records")
+        assert [len(all_pages(n, name)) for name in topics] == [left] * len(topics)
+
+
 def fill(n: Any) -> str:
     """Returns the pseudonym of a record's key."""
     set_up(n)

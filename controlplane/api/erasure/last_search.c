@@ -3,6 +3,7 @@
 #include "api/erasure/erase.h"
 #include "api/erasure/erase_call.h"
 #include "base/mem.h"
+#include "catalogue/erasure/erasure_scope.h"
 #include "catalogue/masks/view_personal.h"
 
 #include <stdlib.h>
@@ -57,6 +58,17 @@ static void add_erased_topic(struct record_search *s, const struct view_erasure 
     }
 }
 
+/* A summary's ends are not those of its members, so it does not return to what it has finished. */
+static bool needs_topic(const struct view *v, const struct view_erasure *e,
+                        const struct view_topic *t)
+{
+    const struct view_topic *origin = view_is_ladder(t) ? view_contract_origin(v, t) : NULL;
+    if (!erasure_is_summary(e))
+        return true;
+    return (erasure_topic_by_id(e, &t->id) && !erasure_is_done_in(e, &t->id)) ||
+           (origin && erasure_topic_by_id(e, &origin->id) && !erasure_is_done_in(e, &origin->id));
+}
+
 static void add_erasure(struct record_search *s, const struct view *v, const struct view_erasure *e,
                         const struct ladders *ladders)
 {
@@ -68,11 +80,12 @@ static void add_erasure(struct record_search *s, const struct view *v, const str
     s->sequence = e->sequence > s->sequence ? e->sequence : s->sequence;
     for (size_t i = 0; i < e->topics_n; i++) {
         const struct view_topic *t = view_topic_by_id(v, &e->topic[i].id);
-        if (t && !t->deleted && !view_is_object_store(t))
+        if (t && !t->deleted && !view_is_object_store(t) && needs_topic(v, e, t))
             add_erased_topic(s, e, t);
     }
     for (const struct ladder_of *l = ladders->item; l < ladders->item + ladders->n; l++)
-        if (erasure_topic_by_id(e, &l->origin->id) && !erasure_topic_by_id(e, &l->topic->id))
+        if (erasure_topic_by_id(e, &l->origin->id) && !erasure_topic_by_id(e, &l->topic->id) &&
+            needs_topic(v, e, l->topic))
             add_erased_topic(s, e, l->topic);
 }
 
@@ -86,6 +99,8 @@ static int compare_partitions(const void *left, const void *right)
 static bool needs_search(const struct view *v, const struct view_erasure *e, int64_t now_ms,
                          int64_t early_sequence)
 {
+    if (view_erasure_by_id(v, e->id) != e) /* a search names its erasure by the ID */
+        return false;
     return !e->is_checked && (view_erasure_state(v, e) == ERASURE_CHECKING ||
                               (site_accepts_writes(&v->site) && e->sequence > early_sequence &&
                                now_ms - e->updated_ms >= EARLY_AFTER_MS));

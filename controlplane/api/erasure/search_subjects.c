@@ -181,13 +181,14 @@ static void add_digests(const struct search_subjects *s, struct slice kind, cons
     bytes_free(&room);
 }
 
-/* A topic that declares no kinds has an address only as it was spelled. */
+/* A contract that declares no kinds has an address only as it was spelled. Backups and the ledger
+ * can have records of such a contract even if no topic does. */
 void search_subjects_digest(const struct search_subjects *s, struct search_query *q)
 {
     struct bytes all = {0};
     add_digests(s, s->kind, q->salt, &all);
     size_t people = sort_digests(&all);
-    if (s->meets_no_kind && subject_kind_ignores_case(s->kind)) {
+    if (subject_kind_ignores_case(s->kind)) {
         add_digests(s, SLICE_NULL, q->salt, &all);
         (void)sort_digests(&all);
     }

@@ -217,6 +217,7 @@ void api_note_backup(struct api_ctx *x)
         return;
     struct request *r = api_request_new(x, REQUEST_RESTORE);
     r->restore.step = RESTORE_STEP_SAVED;
+    r->restore.backup_id = slice_str(level_release(api_command_level(x)));
     ask_restore(x, r);
 }
 

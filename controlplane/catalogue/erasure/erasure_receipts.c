@@ -16,8 +16,7 @@ enum {
 
 /* --- the stored form --- */
 
-/* Damaged receipts make empty reports, because the records must still be erased. */
-static struct erasure_receipts receipts_read(const struct view_erasure *summary, struct arena *a)
+struct erasure_receipts erasure_receipts_read(const struct view_erasure *summary, struct arena *a)
 {
     struct erasure_receipts all = {0};
     struct slice plain;
@@ -77,7 +76,7 @@ struct slice erasure_receipts_write(const struct view_erasure *const *e, size_t 
     struct bytes plain = {0}, packed = {0};
     size_t first = erasure_is_summary(e[0]) ? 1 : 0;
     if (first)
-        all = receipts_read(e[0], a);
+        all = erasure_receipts_read(e[0], a);
     struct erasure_receipt *item = arena_zalloc(a, all.n + n, sizeof *item);
     map_init(&table.index, 0);
     for (size_t i = 0; i < all.topics_n; i++)
@@ -107,7 +106,7 @@ struct opened_summary {
 
 static struct opened_summary summary_open(const struct view_erasure *e, struct arena *a)
 {
-    struct opened_summary s = {.e = e, .receipts = receipts_read(e, a)};
+    struct opened_summary s = {.e = e, .receipts = erasure_receipts_read(e, a)};
     s.topic =
         (const struct erasure_topic **)arena_zalloc(a, s.receipts.topics_n + 1, sizeof(void *));
     for (size_t i = 0; i < s.receipts.topics_n; i++)

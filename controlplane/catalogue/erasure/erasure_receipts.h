@@ -26,6 +26,9 @@ struct erasure_receipts {
     size_t n;
 };
 
+/* One for each member, in the arena. Damaged receipts are read as empty ones, because the records
+ * must still be erased. */
+struct erasure_receipts erasure_receipts_read(const struct view_erasure *summary, struct arena *a);
 /* Returns members.receipts, in the arena, for a summary of these erasures. Only the first of them
  * can be a summary itself. */
 struct slice erasure_receipts_write(const struct view_erasure *const *e, size_t n, struct arena *a);

@@ -81,10 +81,22 @@ const struct view_erasure *view_erasure_at(const struct view *v, size_t i)
     return sorted_at(&part_of(v)->by_id, i);
 }
 
+static bool is_searched_sooner(const struct view_erasure *a, const struct view_erasure *b)
+{
+    bool a_waits = !a->done_ms && !a->is_checked, b_waits = !b->done_ms && !b->is_checked;
+    return a_waits != b_waits ? a_waits : a->sequence < b->sequence;
+}
+
+/* An imported summary has the ID of its first member, which the cluster may also have in another
+ * form. The ID then means the one whose last search is due first. */
 const struct view_erasure *view_erasure_by_id(const struct view *v, int64_t id)
 {
-    size_t i = view_erasure_find(v, id);
-    return i < view_erasures_n(v) && view_erasure_at(v, i)->id == id ? view_erasure_at(v, i) : NULL;
+    const struct view_erasure *found = NULL;
+    for (size_t i = view_erasure_find(v, id);
+         i < view_erasures_n(v) && view_erasure_at(v, i)->id == id; i++)
+        if (!found || is_searched_sooner(view_erasure_at(v, i), found))
+            found = view_erasure_at(v, i);
+    return found;
 }
 
 const struct view_erasure *view_pending_erasure(const struct view *v, size_t i)
@@ -115,10 +127,24 @@ size_t view_erasures_bytes(const struct view *v)
     return part_of(v)->totals.size_bytes;
 }
 
+bool view_postpones_summaries(const struct view *v)
+{
+    const struct part_erasures *p = part_of(v);
+    const struct erasure_totals *t = &p->totals;
+    return !p->has_only_current_backups && t->later_n == 0 &&
+           t->list_bytes < ERASURE_POSTPONED_LIST_MAX_BYTES &&
+           (t->unpacked_n > 0 || t->size_bytes < ERASURE_POSTPONED_PACKS_MAX_BYTES);
+}
+
+bool view_erasures_need_summaries(const struct view *v)
+{
+    return part_of(v)->totals.recent_weight >
+           erasure_recent_weight_max(view_postpones_summaries(v));
+}
+
 bool view_erasures_need_archiving(const struct view *v)
 {
-    const struct erasure_totals *t = &part_of(v)->totals;
-    return (t->unpacked_n > 0 || t->recent_weight > erasure_recent_weight_max()) &&
+    return (part_of(v)->totals.unpacked_n > 0 || view_erasures_need_summaries(v)) &&
            view_allows(v, FEATURE_ERASURE_ARCHIVE) && site_accepts_writes(&v->site);
 }
 

@@ -6,6 +6,7 @@
 #include "catalogue/erasure/erasure_members.h"
 #include "catalogue/erasure/erasure_progress.h"
 #include "catalogue/erasure/erasure_report.h"
+#include "catalogue/erasure/erasure_scope.h"
 #include "catalogue/masks/view_personal.h"
 #include "catalogue/skips.h"
 #include "decide/decide_level.h"
@@ -114,10 +115,17 @@ static bool reject_step(struct plan *p, const char *problem)
     return false;
 }
 
-static struct slice requested_kind(const struct plan *p)
+/* A later step keeps the places of the earlier ones, whatever the contract says now. */
+static struct erasure_topic requested_topic(struct plan *p, const struct view_topic *t)
 {
-    return p->r->kind == REQUEST_ERASE ? p->r->erasure.kind
-                                       : view_erasure_by_id(p->v, p->r->erasure.id)->kind;
+    if (p->r->kind == REQUEST_ERASE)
+        return erasure_topic_of(p, t, p->r->erasure.kind);
+    const struct view_erasure *e = view_erasure_by_id(p->v, p->r->erasure.id);
+    struct erasure_topic topic = erasure_topic_of(p, t, e->kind);
+    struct slice searched = erasure_searched_places(p->v, e, t);
+    if (searched.n > 0)
+        topic.subject = searched;
+    return topic;
 }
 
 /* A topic that has been removed since the search keeps its entry, because backups and the journal
@@ -142,7 +150,7 @@ static bool identify_topic(struct plan *p, struct erasure_topic *topic, size_t *
             partition->records = 0;
         erased_ranges_place(t, partition, room, &p->arena);
     }
-    struct erasure_topic known = erasure_topic_of(p, t, requested_kind(p));
+    struct erasure_topic known = requested_topic(p, t);
     known.partition = topic->partition;
     known.partitions_n = topic->partitions_n;
     *topic = known;
@@ -366,6 +374,7 @@ static void note_clean_search(struct plan *p, const struct view_erasure *e)
         view_erasure_nodes_confirmed(p->v) < e->sequence)
         return;
     head.checked_steps = e->steps;
+    head.done_steps = erasure_done_steps(e);
     erasure_put_head(p, &head);
 }
 

@@ -3,6 +3,7 @@
 #include "catalogue/erasure/erased_identity.h"
 #include "catalogue/erasure/erasure_list.h"
 #include "catalogue/erasure/erasure_receipts.h"
+#include "catalogue/erasure/erasure_scope.h"
 #include "decide/decide_level.h"
 #include "decide/erasure/decide_erasure.h"
 #include "decide/erasure/erasure_archive.h"
@@ -84,6 +85,8 @@ static struct erasure_step bind_step(struct merging *x, const struct erasure_ste
         struct erasure_partition *partition =
             arena_zalloc(&p->arena, f->partitions_n, sizeof *partition);
         struct erasure_topic to = erasure_topic_of(x->p, t, x->kind);
+        if (f->subject.n > 0) /* the contract may have gained places of other kinds */
+            to.subject = f->subject;
         to.partition = partition;
         for (size_t k = 0; k < f->partitions_n && f->partition[k].partition < t->partitions_n; k++)
             partition[to.partitions_n++] =
@@ -197,7 +200,8 @@ static void import_erasure(struct merging *x, size_t i)
     }
     if (steps == 0)
         return;
-    struct erasure_head head = {.e = known ? *known : *listed};
+    struct erasure_head head = {.e = known ? *known : *listed,
+                                .done_steps = known ? erasure_done_steps(known) : 0};
     if (known)
         erasure_unpack(p, known);
     else

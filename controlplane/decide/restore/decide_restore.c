@@ -4,6 +4,8 @@
 #include "decide/restore/decide_restore.h"
 
 #include "base/codec.h"
+#include "catalogue/features_used.h"
+#include "catalogue/restore/last_backup.h"
 #include "decide/decide_history.h"
 #include "decide/decide_level.h"
 #include "decide/decide_origin.h"
@@ -59,7 +61,14 @@ static bool may_begin(struct plan *p, const struct row *now, enum view_restore s
 
 static void put_backup_time(struct plan *p)
 {
-    struct row row = meta_row(META_KEY_BACKUP_COMPLETED, p->r->now_ms, SLICE_LIT(""));
+    struct last_backup last = last_backup_read(p->c);
+    enum view_level command = VIEW_LEVEL_FIRST;
+    if (p->r->restore.step == RESTORE_STEP_SAVED)
+        (void)level_of_release(p->r->restore.backup_id, &command);
+    last.time_ms = p->r->now_ms;
+    if (command < VIEW_LEVEL_FIFTH || !view_allows(p->v, FEATURE_ERASURE_ARCHIVE))
+        last.older_ms = last.time_ms;
+    struct row row = last_backup_row(last, &p->arena);
     facts_put_any(&p->facts, &row);
 }
 

@@ -21,7 +21,7 @@ struct sample {
     size_t headers_cap;
     struct judge_step *step; /* JUDGE_STEPS_MAX */
     struct sample_report *report;
-    struct shown_sample *shown; /* NULL: the contract does not mask */
+    struct shown_sample *shown; /* NULL: the contract has no show or pseudonyms */
     uint64_t judged, refused;
     struct who who[WHO_MAX]; /* on overflow, the last entry counts the rest */
     size_t who_n;

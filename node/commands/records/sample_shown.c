@@ -10,6 +10,7 @@
 #include "policy/frameworks.h"
 #include "policy/hidden_headers.h"
 #include "policy/personal.h"
+#include "schema/mask_names.h"
 #include "schema/plain.h"
 
 enum {
@@ -20,7 +21,7 @@ enum {
 };
 
 struct sampled_text {
-    struct slice place, text;
+    struct slice place, text; /* the place can contain keys of maps, so it is never printed */
 };
 
 struct sampled_texts {
@@ -54,6 +55,7 @@ struct shown_sample {
     /* Of the current record. */
     struct arena arena;
     struct sampled_texts real, masked;
+    const struct schema_mask *mask[2]; /* of the value and the key; may be NULL */
 };
 
 /* ---- the texts of a record ---- */
@@ -69,7 +71,7 @@ static void add_text(struct shown_sample *s, struct sampled_texts *to, struct sl
 }
 
 /* The parser has limited the depth. A name that no schema would have is probably the key of a map,
- * and thus data, which must not be printed. */
+ * and thus a value itself. */
 static void add_json_texts(struct shown_sample *s, struct sampled_texts *to,
                            const struct json_doc *d, uint32_t node, struct bytes *place)
 {
@@ -83,7 +85,7 @@ static void add_json_texts(struct shown_sample *s, struct sampled_texts *to,
         const char *name = type == JSON_OBJECT ? json_cstr(d, i++, &s->arena) : "*";
         bool is_data = strpbrk(name, "@ +") || (name[0] >= '0' && name[0] <= '9');
         bytes_add_u8(place, '/');
-        json_pointer_escape(slice_str(is_data ? "*" : name), place);
+        json_pointer_escape(slice_str(name), place);
         if (is_data)
             add_text(s, to, bytes_slice(place), slice_str(name));
         add_json_texts(s, to, d, i, place);
@@ -167,11 +169,11 @@ static bool add_part_texts(struct shown_sample *s, const struct reader_record *r
     if (!find_schema(s, r, is_key, &f, &schema, &is_framed) ||
         !add_payload_texts(s, &s->real, is_key, schema, f, is_framed))
         return false;
+    const struct schema_mask *mask = s->mask[is_key] = mask_for(s, is_key, schema);
     if (is_key && personal_drops_key(p))
         return true;
     if (is_key && !personal_masks_key(p))
         return add_payload_texts(s, &s->masked, is_key, schema, f, is_framed);
-    const struct schema_mask *mask = mask_for(s, is_key, schema);
     struct frame read = f;
     bool is_masked = mask && (is_framed ? schema_mask_framed(mask, 0, frame_index(&read),
                                                              &read.payload, NULL, s->scratch, &out)
@@ -215,6 +217,25 @@ static struct slice percent_decoded(struct slice text, struct arena *a)
     return slice_of(out, n);
 }
 
+/* Has `*` in place of every name that neither the schema nor the contract declares. */
+static struct slice printed_place(struct shown_sample *s, struct slice place)
+{
+    struct slice pointer = place;
+    bool is_key = slice_take(&pointer, "key");
+    if (!slice_starts(pointer, SLICE_LIT("/")))
+        return place;
+    const char *printed = is_key ? "key" : "";
+    for (size_t from = 0, end = 1; from < pointer.n; from = end++) {
+        while (end < pointer.n && pointer.p[end] != '/')
+            end++;
+        bool is_declared =
+            s->mask[is_key] && schema_mask_declares_last(s->mask[is_key], slice_of(pointer.p, end));
+        struct slice step = is_declared ? slice_of(pointer.p + from, end - from) : SLICE_LIT("/*");
+        printed = arena_printf(&s->arena, "%s%.*s", printed, SLICE_FMT(step));
+    }
+    return slice_str(printed);
+}
+
 static void count_place(struct shown_sample *s, const struct reader_record *r, struct slice place,
                         const struct sampled_text *source)
 {
@@ -230,7 +251,7 @@ static void count_place(struct shown_sample *s, const struct reader_record *r, s
         *p = (struct shown_place){.place = arena_copy(&s->names, place)};
     }
     if (source->text.n > p->source_bytes) { /* the longest match is the least accidental */
-        p->source = arena_copy(&s->names, source->place);
+        p->source = arena_copy(&s->names, printed_place(s, source->place));
         p->source_bytes = source->text.n;
         p->partition = r->partition;
         p->offset = r->offset;
@@ -270,11 +291,14 @@ static bool compare_texts(struct shown_sample *s, const struct reader_record *r)
         const struct sampled_text *shown = &s->real.item[i];
         struct slice decoded =
             slice_find(shown->text, '%') ? percent_decoded(shown->text, &s->arena) : SLICE_NULL;
+        struct slice place = SLICE_NULL;
         compared += shown->text.n * (s->real.n - visible_n);
         for (size_t k = visible_n; k < s->real.n && compared < COMPARED_MAX_BYTES; k++)
             if (erasure_text_has_id(shown->text, s->real.item[k].text) ||
-                erasure_text_has_id(decoded, s->real.item[k].text))
-                count_place(s, r, shown->place, &s->real.item[k]);
+                erasure_text_has_id(decoded, s->real.item[k].text)) {
+                place = place.p ? place : printed_place(s, shown->place);
+                count_place(s, r, place, &s->real.item[k]);
+            }
     }
     return compared < COMPARED_MAX_BYTES;
 }
@@ -283,7 +307,7 @@ static bool compare_texts(struct shown_sample *s, const struct reader_record *r)
 
 struct shown_sample *shown_sample_new(const struct contract *k, struct takens *takens)
 {
-    if (!contract_masks(k))
+    if (!contract_masks(k) || !personal_has_lists(&k->personal))
         return NULL;
     struct shown_sample *s = MEM_NEW(struct shown_sample);
     s->contract = k;
@@ -313,7 +337,7 @@ void shown_sample_tell(const struct shown_sample *s, struct bytes *out)
                      (long long)p->offset);
     if (s->has_more_places)
         bytes_add_str(out, "further visible places contain hidden values\n");
-    if (s->skipped > 0 && personal_has_lists(&s->contract->personal))
+    if (s->skipped > 0)
         bytes_printf(out,
                      "%llu of the last %llu records were not searched for hidden values, because "
                      "they cannot be masked or are too large\n",

@@ -129,6 +129,18 @@ static void test_a_policy_demands_a_mode(void **state)
     document_free(d);
 }
 
+static void test_a_label_is_not_closed(void **state)
+{
+    struct document *d = help_document("{\"kind\":\"Policy\",\"name\":\"p\",\"personal\":"
+                                       "{\"closed\":true,\"modes\":[\"none\",\"label\"]}}");
+    (void)state;
+    expect_violation(&d->policy, PERSONAL("\"mode\":\"label\""),
+                     "is required by personal.closed: list what readers without clearance may "
+                     "see, with mode: mask, or state mode: none");
+    expect_violation(&d->policy, PERSONAL("\"mode\":\"none\""), NULL);
+    document_free(d);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -137,6 +149,7 @@ int main(void)
         cmocka_unit_test(test_invalid_marks),
         cmocka_unit_test(test_a_clearing_grant_names_its_topics),
         cmocka_unit_test(test_a_policy_demands_a_mode),
+        cmocka_unit_test(test_a_label_is_not_closed),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,10 +1,14 @@
 /* Packs and summaries of finished erasures, with a low limit for the recent ones. */
 #include "finished.h"
 
+#include "base/mem.h"
+#include "catalogue/erasure/erasure_limits.h"
 #include "catalogue/erasure/erasure_progress.h"
 #include "catalogue/erasure/erasure_receipts.h"
 #include "catalogue/erasure/erasure_report.h"
+#include "catalogue/erasure/erasure_scope.h"
 #include "catalogue/erasure/erasure_view.h"
+#include "catalogue/features_used.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -13,13 +17,13 @@
 #include <cmocka.h>
 
 enum { FEW_RECENT = 400, PEOPLE = 40 };
-static size_t recent_weight_max;
+static size_t recent_weight_max, postponed_weight_max; /* the second may be 0: the same */
 static const struct shape shape = {.topics = 2, .partitions = 2, .records = 6, .kept = 20};
 
-size_t __wrap_erasure_recent_weight_max(void);
-size_t __wrap_erasure_recent_weight_max(void)
+size_t __wrap_erasure_recent_weight_max(bool is_postponed);
+size_t __wrap_erasure_recent_weight_max(bool is_postponed)
 {
-    return recent_weight_max;
+    return is_postponed && postponed_weight_max ? postponed_weight_max : recent_weight_max;
 }
 
 static const struct view *view_of(struct world *w)
@@ -32,6 +36,7 @@ static int open_sites(void **state)
     (void)sites_open_pair(state);
     finished_add_topics(*state, shape);
     recent_weight_max = FEW_RECENT;
+    postponed_weight_max = 0;
     return 0;
 }
 
@@ -252,6 +257,94 @@ static void an_import_gives_members_other_ids_if_theirs_are_taken(void **state)
     world_close(&other);
 }
 
+/* Without lists of IDs, which release 0.4.0 did not have. */
+static void erase_singly(struct world *w, int64_t first, int64_t last)
+{
+    for (int64_t person = first; person <= last; person++) {
+        w->now_ms += 1000;
+        cluster_do(w, finished_request(w, shape, person), true);
+    }
+    finished_complete(w);
+}
+
+static void summaries_wait_for_an_older_backup_command(void **state)
+{
+    struct world *w = *state;
+    postponed_weight_max = SIZE_MAX;
+    erase_singly(w, 1, 16);
+    assert_int_equal(view_newest_feature(view_of(w)).level, VIEW_LEVEL_FOURTH);
+    finished_note_backup(w, "0.4.0");
+    for (int days = 1; days <= ERASURE_OLDER_BACKUP_DAYS; days++) {
+        assert_false(view_erasures_need_archiving(view_of(w)));
+        w->now_ms += 86400000;
+        finished_note_backup(w, "0.5.0");
+    }
+    finished_complete(w);
+    assert_non_null(view_erasure_summary(view_of(w), 0));
+}
+
+static void summaries_do_not_wait_beyond_the_limit(void **state)
+{
+    struct world *w = *state;
+    postponed_weight_max = (size_t)2 * FEW_RECENT;
+    finished_note_backup(w, "0.4.0");
+    erase_singly(w, 1, 16);
+    assert_null(view_erasure_summary(view_of(w), 0));
+    erase_singly(w, 17, 24);
+    assert_true(view_erasure_totals(view_of(w)).recent_weight <= FEW_RECENT);
+}
+
+static void a_reopened_summary_is_searched_only_where_it_has_new_steps(void **state)
+{
+    struct world *w = *state;
+    erase_singly(w, 1, 16);
+    struct request *r = finished_request(w, shape, 17);
+    r->kind = REQUEST_ERASURE_EXTEND;
+    r->erasure.id = 1;
+    r->erasure.topics_n = 1;
+    cluster_do(w, r, true);
+    const struct view *v = view_of(w);
+    const struct view_erasure *e = view_pending_erasure(v, 0);
+    for (int topic = 0; topic < shape.topics; topic++) {
+        const struct topic_id *id = &finished_topic(v, topic)->id;
+        int64_t *deadline_ms = erasure_digest_deadlines(v, e, id);
+        assert_int_equal(erasure_is_done_in(e, id), topic != 0);
+        assert_true(deadline_ms[0] == (topic == 0 ? e->members.first_created_ms : INT64_MIN));
+        mem_free(deadline_ms);
+    }
+    assert_true(e->members.first_created_ms < e->created_ms);
+}
+
+/* The cluster has the first members singly, or as a shorter summary. */
+static void a_longer_summary_finishes_and_skips_known_members(void **state)
+{
+    struct world *w = *state;
+    struct bytes image[2];
+    const size_t known[] = {3, 16};
+    for (size_t i = 0; i < 2; i++) {
+        erase_singly(w, i == 0 ? 1 : (int64_t)known[0] + 1, (int64_t)known[i]);
+        image[i] = snapshot(w);
+    }
+    erase_singly(w, 17, PEOPLE);
+    struct bytes list = exported(w);
+    for (size_t i = 0; i < 2; i++) {
+        sites_put_back(w, bytes_slice(&image[i]));
+        recent_weight_max = SIZE_MAX;
+        assert_true(finished_import(w, bytes_slice(&list)) > 0);
+        const struct view *v = view_of(w);
+        const struct view_erasure *e = view_pending_erasure(v, 0);
+        assert_true(erasure_is_summary(e) && view_erasure_at(v, 1)->id == e->id);
+        assert_ptr_equal(view_erasure_by_id(v, e->id), e);
+        int64_t *deadline_ms = erasure_digest_deadlines(v, e, &finished_topic(v, 0)->id);
+        for (size_t k = 0; k < erasure_digests_n(e); k++)
+            assert_int_equal(deadline_ms[k] == INT64_MIN, k < known[i]);
+        mem_free(deadline_ms);
+        finished_complete(w);
+        bytes_free(&image[i]);
+    }
+    bytes_free(&list);
+}
+
 static void damaged_summaries_are_rejected_or_can_be_read(void **state)
 {
     struct world *w = *state;
@@ -351,6 +444,10 @@ int main(void)
         SITES(summaries_report_and_erase_what_their_members_did),
         SITES(ranges_go_when_their_records_have_expired),
         SITES(an_import_gives_members_other_ids_if_theirs_are_taken),
+        SITES(summaries_wait_for_an_older_backup_command),
+        SITES(summaries_do_not_wait_beyond_the_limit),
+        SITES(a_reopened_summary_is_searched_only_where_it_has_new_steps),
+        SITES(a_longer_summary_finishes_and_skips_known_members),
         SITES(damaged_summaries_are_rejected_or_can_be_read),
         SITES(a_standby_follows_without_erasing_again),
         SITES(a_standby_that_was_away_erases_what_summaries_have),

@@ -1,0 +1,21 @@
+/* The row's number is time_ms. Its content is older_ms, or empty if that is the same. */
+#include "catalogue/restore/last_backup.h"
+
+#include "catalogue/kinds.h"
+
+struct last_backup last_backup_read(struct catalogue *c)
+{
+    struct row r;
+    if (!meta_get(c, meta_name(META_KEY_BACKUP_COMPLETED), &r))
+        return (struct last_backup){0};
+    int64_t time_ms = r.cell[META_NUMBER].i;
+    int64_t older_ms = slice_to_int(r.cell[META_CONTENT].b, INT64_MAX / 16);
+    return (struct last_backup){time_ms, older_ms < 0 ? time_ms : older_ms};
+}
+
+struct row last_backup_row(struct last_backup last, struct arena *a)
+{
+    const char *older =
+        last.older_ms == last.time_ms ? "" : arena_printf(a, "%lld", (long long)last.older_ms);
+    return meta_row(META_KEY_BACKUP_COMPLETED, last.time_ms, slice_str(older));
+}
