@@ -71,6 +71,7 @@ struct adapter {
     bool is_bucket, writes;
     struct place_request request[PLACE_REQUESTS_MAX]; /* by the ID of the operation */
     struct err failure;                               /* of an overlapping write; it is permanent */
+    struct err removal_failure; /* of an overlapping removal, until it is returned */
 
     /* What is known about a bucket. */
     bool is_away; /* the retries ran out, so the next request is tried only once */

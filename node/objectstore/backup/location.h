@@ -63,7 +63,8 @@ struct place *place_over(struct tier_executor *e, enum place_kind kind, const ch
 /* Like put and remove, but they return once the request is in flight, and block only while too many
  * are. The data is copied, and the name must not be guarded. A failure is returned by a later call,
  * and from then on by every call that writes. A manifest that is written with put therefore never
- * names a file that was not stored. */
+ * names a file that was not stored. A failed removal is returned only once, because a file that
+ * stays harms no manifest. */
 int place_put_later(struct place *p, const char *name, struct slice data, struct err *err);
 int place_remove_later(struct place *p, const char *name, struct err *err);
 /* Waits for all of those requests. */

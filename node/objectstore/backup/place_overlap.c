@@ -64,14 +64,16 @@ static void conclude(struct adapter *a, struct place_request *r)
 {
     struct err err;
     int rc = 0;
-    if (r->op->status != TIER_OK) {
-        rc = removes(r) ? place_delete(a, r->name, &err) : place_write(a, r->name, r->data, &err);
+    if (r->op->status != TIER_OK && removes(r)) {
+        rc = a->removal_failure.code == ERR_OK ? place_delete(a, r->name, &err) : 0;
+    } else if (r->op->status != TIER_OK) {
+        rc = place_write(a, r->name, r->data, &err);
     } else if (r->role == ROLE_WRITE && a->is_bucket && !r->op->was_read_back) {
         start_read_back(a, r);
         return;
     }
     if (rc != 0)
-        (void)err_set(&a->failure, rc, "%s", err.msg);
+        (void)err_set(removes(r) ? &a->removal_failure : &a->failure, rc, "%s", err.msg);
     place_release(r);
 }
 
@@ -96,6 +98,10 @@ int place_flush(struct place *p, struct err *err)
     struct adapter *a = (struct adapter *)p;
     while (a->failure.code == ERR_OK && usage_of(a, changes_store).n > 0)
         advance(a);
+    struct err removal = a->removal_failure;
+    a->removal_failure.code = ERR_OK;
+    if (a->failure.code == ERR_OK && removal.code != ERR_OK)
+        return err_set(err, removal.code, "%s", removal.msg);
     return earlier_failure(a, err);
 }
 
@@ -121,6 +127,8 @@ static int make_room(struct adapter *a, const char *name, bool is_removal, size_
          (u.n == PLACE_WRITES_MAX || u.bytes + size_bytes > PLACE_WRITE_BYTES);
          u = usage_of(a, changes_store))
         advance(a);
+    if (rc == 0 && a->removal_failure.code != ERR_OK)
+        return place_flush(&a->place, err);
     return rc != 0 ? rc : earlier_failure(a, err);
 }
 

@@ -24,6 +24,7 @@ static struct {
     /* Faults. */
     const char *drops; /* writes of names that begin like this */
     int drops_left;
+    const char *locked;     /* names that begin like this cannot be deleted */
     int64_t proxy_until_ms; /* a proxy responds to reads */
     int proxy_status;
 } bucket;
@@ -60,6 +61,9 @@ static struct tier_op *next(struct tier_executor *e)
     if (op->kind == TIER_OP_PUT && bucket.drops_left > 0 &&
         slice_starts(slice_str(op->name), slice_str(bucket.drops)))
         bucket.drops_left--;
+    else if (op->kind == TIER_OP_DELETE && bucket.locked != NULL &&
+             slice_starts(slice_str(op->name), slice_str(bucket.locked)))
+        tier_op_fail(op, TIER_DENIED, "locked");
     else if (op->kind == TIER_OP_GET && bucket.now_ms < bucket.proxy_until_ms)
         respond_as_proxy(op);
     else
@@ -174,6 +178,25 @@ static void test_writes_and_removals_overlap(void **state)
     assert_true(bucket.now_ms < FILES * LATENCY_MS / 25);
 }
 
+static void test_a_failed_removal_is_returned_once(void **state)
+{
+    static const int removals[] = {2, FILES}; /* it is noticed after the last one, or before */
+    (void)state;
+    assert_int_equal(put_files(FILES), 0);
+    bucket.locked = "topics/1";
+    for (int k = 0; k < 2; k++) {
+        int rc = 0;
+        for (int i = 0; i < removals[k] && rc == 0; i++) {
+            struct manifest_file f = file_at(i);
+            rc = place_remove_later(place, f.name, &failure);
+        }
+        assert_int_not_equal(rc != 0 ? rc : place->remove(place, "other", &failure), 0);
+        assert_non_null(strstr(failure.msg, "locked"));
+        assert_int_equal(place->put(place, MANIFEST_DONE, SLICE_LIT("second"), &failure), 0);
+    }
+    expect_contents(MANIFEST_DONE, "second");
+}
+
 static void test_dropped_writes_are_repeated(void **state)
 {
     (void)state;
@@ -283,7 +306,7 @@ int main(void)
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
     const struct CMUnitTest tests[] = {TEST(test_writes_and_removals_overlap),
                                        TEST(test_dropped_writes_are_repeated),
-                                       TEST(test_nothing_changes_after_a_lost_write),
+                                       TEST(test_a_failed_removal_is_returned_once),
                                        TEST(test_another_writer_is_noticed),
                                        TEST(test_nothing_changes_after_a_lost_write),
                                        TEST(test_no_manifest_names_a_file_that_the_store_has_lost),
