@@ -93,10 +93,15 @@ static void append(struct history_chain *c, struct history_link link)
     c->link[c->n++] = link;
 }
 
+static bool begins_with_restore(struct partition_history h)
+{
+    return h.n > 0 && h.change[0].cause == HISTORY_BY_RESTORE;
+}
+
 void history_chain_of(struct partition_history h, uint64_t topic, uint64_t origin,
                       struct history_chain *out)
 {
-    bool has_restore = h.n > 0 && h.change[0].cause == HISTORY_BY_RESTORE;
+    bool has_restore = begins_with_restore(h);
     history_chain_read(h.inherited, out);
     if (out->n == 0 || out->n > HISTORY_INHERITED_MAX) {
         /* The backup had no history. The restore's change has the lowest offset of all earlier
@@ -107,6 +112,9 @@ void history_chain_of(struct partition_history h, uint64_t topic, uint64_t origi
         if (has_restore)
             append(out, (struct history_link){topic, out->n ? max_i64(h.change[0].offset, 0) : 0,
                                               false});
+        else if (origin !=
+                 topic) /* added since the restore; a later one may put saved records in */
+            append(out, (struct history_link){topic, 0, false});
     }
     for (int32_t i = has_restore; i < h.n; i++)
         append(out, (struct history_link){change_id(&h.change[i], topic),
@@ -121,8 +129,10 @@ void view_history_chain(const struct view_topic *t, int32_t partition, struct hi
 
 void history_chain_within_topic(struct partition_history h, struct history_chain *out)
 {
+    const uint64_t topic = HISTORY_ID_LEAST + 1;
     h.inherited = SLICE_NULL;
-    history_chain_of(h, HISTORY_ID_LEAST + 1, HISTORY_ID_LEAST, out);
+    history_chain_of(h, topic, begins_with_restore(h) ? HISTORY_ID_LEAST : topic, out);
+    out->link[0].id = HISTORY_ID_LEAST; /* each change has one link after this one */
 }
 
 void history_chain_restore(struct history_chain *c, uint64_t topic, int64_t saved_end)

@@ -102,12 +102,21 @@ static void read_chain(const cJSON *links, struct history_chain *out)
     }
 }
 
+static bool read_topic_id(const char *text, uint64_t *out)
+{
+    struct topic_id id;
+    size_t n = 0;
+    if (!base64url_get(slice_str(text), id.bytes, sizeof id.bytes, &n) || n != sizeof id.bytes)
+        return false;
+    *out = history_topic_id(&id);
+    return true;
+}
+
 void histories_chain(const struct histories *h, struct slice topic, const char *id,
                      int32_t partition, struct history_chain *out)
 {
     const cJSON *item = find_topic(h, topic), *listed = find_partition(h, topic, partition);
-    struct topic_id own;
-    size_t n = 0;
+    uint64_t own, origin;
     out->n = 0;
     if (!h->has_chains || (item != NULL && id != NULL && strcmp(answer_text(item, "id"), id) != 0))
         return;
@@ -115,13 +124,11 @@ void histories_chain(const struct histories *h, struct slice topic, const char *
         read_chain(cJSON_GetObjectItemCaseSensitive(listed, "chain"), out);
         return;
     }
-    /* A partition that was added to a restored topic begins with the topic's origin too. */
-    const char *origin = answer_text(item, "origin");
-    if (id != NULL &&
-        base64url_get(slice_str(origin[0] != '\0' ? origin : id), own.bytes, sizeof own.bytes,
-                      &n) &&
-        n == sizeof own.bytes)
-        out->link[out->n++] = (struct history_link){history_topic_id(&own), 0, true};
+    if (id == NULL || !read_topic_id(id, &own))
+        return;
+    /* A partition that was added to a restored topic has no changes, but the topic's origin. */
+    history_chain_of((struct partition_history){0}, own,
+                     read_topic_id(answer_text(item, "origin"), &origin) ? origin : own, out);
 }
 
 /* ---- the manifest's ---- */

@@ -133,6 +133,22 @@ static void test_a_new_topic_starts_a_new_history(void **state)
     assert_int_equal(history_agreement(&a, &b), HISTORY_UNKNOWN);
 }
 
+static void test_a_partition_that_is_added_after_a_restore_has_its_own_history(void **state)
+{
+    (void)state;
+    const struct partition_history none = {0};
+    struct history_chain original, restored, other;
+    int64_t end;
+    history_chain_of(none, ORIGIN, ORIGIN, &original);
+    history_chain_of(none, ORIGIN + 1, ORIGIN, &restored);
+    history_chain_of(none, ORIGIN + 2, ORIGIN, &other);
+    assert_int_equal(history_agreement(&original, &restored), 0);
+    assert_int_equal(history_agreement(&other, &restored), 0);
+    assert_int_equal(history_match(&restored, ORIGIN, 0, &end), HISTORY_MAY_DIFFER);
+    history_chain_within_topic(none, &other);
+    assert_int_equal(other.n, 1);
+}
+
 static void test_an_earlier_level_stores_no_chain(void **state)
 {
     (void)state;
@@ -176,6 +192,7 @@ int main(void)
         cmocka_unit_test(test_agreement_is_never_too_high),
         cmocka_unit_test(test_agreement_is_exact_within_the_limits),
         cmocka_unit_test(test_a_new_topic_starts_a_new_history),
+        cmocka_unit_test(test_a_partition_that_is_added_after_a_restore_has_its_own_history),
         cmocka_unit_test(test_an_earlier_level_stores_no_chain),
         cmocka_unit_test(test_damaged_text),
     };
