@@ -45,7 +45,7 @@ static void note_surviving_log(struct cluster *c, struct disaster *d, struct sim
                                const struct partition *p)
 {
     struct record_set log = {0};
-    int64_t durable = plog_stable_offset(p->log);
+    int64_t durable = plog_durable_offset(p->log);
     records_of_replica(c, n, p, &log);
     EACH_RECORD(r, &log)
     {
@@ -146,8 +146,8 @@ struct disaster *disaster_strike(struct cluster *c)
     sim_store_snapshot(&backups->store.objects, &d->store.objects);
     d->location = backups_location(backups->location);
     d->has_one_history = !c->result->elections && !c->result->snapshots && !c->other;
-    /* After an unclean election, the survivors may disagree on which history is the current one. */
-    if (!c->result->elections && !c->losses)
+    /* After an unclean election, two copies may disagree on which history is the current one. */
+    if (!c->result->elections || (d->n == 1 && !c->tiered))
         note_surviving_records(c, d);
     return d;
 }
@@ -308,11 +308,33 @@ static void select_expected(const struct cluster *c, const struct disaster *d,
     records_sort(out);
 }
 
-static void check_recovered(struct cluster *c, const struct disaster *d,
-                            const struct record_set *saved, const struct record_set *expected)
+/* A survivor may have kept records that a later leader had replaced. A restore overwrites no
+ * record, so it reports such a partition and leaves the saved ones from there on in the backup. */
+static void select_restorable(const struct record_set *saved, const struct record_set *read,
+                              struct record_set *out)
 {
-    struct record_set read = {0};
+    const struct copied_record *conflict = NULL;
+    EACH_RECORD(r, saved)
+    {
+        const struct copied_record *kept = records_at_offset(read, r);
+        if (kept && kept->epoch < r->epoch && !records_find(saved, kept))
+            conflict = r;
+        if (!conflict || conflict->topic != r->topic || conflict->partition != r->partition)
+            records_add(out, r);
+    }
+}
+
+/* `expected` has the surviving records, and gets the saved ones too. */
+static void check_recovered(struct cluster *c, const struct disaster *d,
+                            const struct record_set *saved, bool expects_saved,
+                            struct record_set *expected)
+{
+    struct record_set read = {0}, restorable = {0};
     backups_read_all(NULL, &read);
+    if (expects_saved)
+        select_restorable(saved, &read, &restorable);
+    select_expected(c, d, &restorable, expected);
+    records_free(&restorable);
     backups_check_read(c, expected, &read,
                        "the record has survived, but cannot be read after a recovery");
     EACH_RECORD(r, &read)
@@ -380,9 +402,8 @@ static void recover_and_restore(struct sim_process *p)
     int exit = restore_beside(d, saved.n > 0);
     if (exit != CLI_DONE) /* as when a topic has been deleted and created again since */
         (void)restore_beside(d, false);
-    if (d->has_one_history && backup_is_whole(p->store, d->location))
-        select_expected(p->c, d, &saved, &expected);
-    check_recovered(p->c, d, &saved, &expected);
+    check_recovered(p->c, d, &saved, d->has_one_history && backup_is_whole(p->store, d->location),
+                    &expected);
     run_job_briefly(d);
     records_free(&expected);
     records_free(&saved);
