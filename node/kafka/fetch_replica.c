@@ -4,6 +4,7 @@
 #include "broker/partitions/offsets.h"
 #include "broker/partitions/standby/standby.h"
 #include "broker/partitions/start.h"
+#include "broker/partitions/tier/damage.h"
 #include "broker/partitions/tier/read.h"
 #include "broker/partitions/tier/space.h"
 #include "broker/partitions/tier/state.h"
@@ -27,7 +28,7 @@ int16_t fetch_who(const struct request_row *row, int32_t proven, int32_t *follow
     return 0;
 }
 
-enum tiered_match { TIERED_SAME, TIERED_OTHER, TIERED_UNKNOWN, TIERED_NOT_YET };
+enum tiered_match { TIERED_SAME, TIERED_OTHER, TIERED_UNKNOWN, TIERED_NOT_YET, TIERED_FAILED };
 
 /* Does the tier have the reader's last record in the same leader epoch? A gap claims epoch 0. */
 static enum tiered_match match_in_tier(struct broker *b, const struct fetch_part *part,
@@ -38,10 +39,13 @@ static enum tiered_match match_in_tier(struct broker *b, const struct fetch_part
     struct tier_leader *l = part->partition->tier;
     if (l->matched.end == part->offset && l->matched.epoch == part->last_epoch)
         return TIERED_SAME; /* a small cache may not hold both that piece and the next */
-    if (!tier_serves(part->partition, reading.offset))
+    const struct tier_damage *d = tier_damage_from(l, reading.offset);
+    if (!tier_serves(part->partition, reading.offset) ||
+        (d && d->is_lost && d->first <= reading.offset))
         return TIERED_UNKNOWN;
-    if (tier_read(b, part->partition, reading, &found) != TIER_FOUND)
-        return TIERED_NOT_YET;
+    enum tier_result result = tier_read(b, part->partition, reading, &found);
+    if (result != TIER_FOUND)
+        return result == TIER_FAILED ? TIERED_FAILED : TIERED_NOT_YET;
     if (wire_batch_parse(found.batches.bytes, batch, NULL) || batch->base_offset > reading.offset ||
         (batch->records_count == 0 && batch->partition_leader_epoch == 0 && part->last_epoch > 0))
         return TIERED_UNKNOWN;
@@ -64,12 +68,16 @@ static bool has_parted_in_tier(struct broker *b, struct fetch_part *part)
         return part->diverges;
     enum tiered_match match =
         fetch_is_by_standby(fetch_row(part)) ? match_in_tier(b, part, &batch) : TIERED_UNKNOWN;
-    if (match == TIERED_NOT_YET) { /* an earlier pass may have found records */
-        part->range = (struct plog_range){0};
+    /* An earlier error would make the standby repeat its Fetch without a pause. */
+    if (match == TIERED_FAILED && (part->work->expired || part->work->never_waits))
+        part->error = WIRE_E_KAFKA_STORAGE_ERROR;
+    if (match == TIERED_NOT_YET || match == TIERED_FAILED) {
+        part->range = (struct plog_range){0}; /* an earlier pass may have found records */
         part->tiered = NULL;
+        return true;
     }
-    if (match == TIERED_SAME || match == TIERED_NOT_YET)
-        return match == TIERED_NOT_YET;
+    if (match == TIERED_SAME)
+        return false;
     if (history_locate(history, part->offset, part->last_epoch, &resume) == HISTORY_REWIND &&
         resume < part->diverging_end) {
         part->diverges = true;
@@ -153,7 +161,7 @@ int16_t fetch_progress(struct broker *b, struct fetch_part *part,
     if (in->log_start_offset <= p->high_watermark && !standby_holds_copies(b) &&
         missed == MISSED_RESYNC_NONE)
         start_wish(b, p, in->log_start_offset);
-    tier_space_request(b, p, in->drop_offset);
+    tier_space_request(b, p, work->follower, in->drop_offset);
     start_moved(b, p);
     return 0;
 }

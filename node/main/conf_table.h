@@ -315,8 +315,8 @@ KEY("judge-threads", judge_threads, NUMBER, "0", 0, 64, NULL,                   
 SECTION("Disk")                                                                                    \
 KEY("free-space-min", free_space_min_bytes, SIZE, "256MiB", 0, INT64_MAX, NULL,                    \
     "If the data directory has less free space than this, writes fail with a retriable error "     \
-    "until space is freed. Reads continue. Below twice this size, local copies of tiered records " \
-    "are dropped early, and writes continue while they go.")                                       \
+    "until space is freed. Reads continue. Below twice this size, or 1 GiB above it if that is "   \
+    "less, local copies of tiered records are dropped early, and writes continue while they go.")  \
 KEY("journal-file", journal_file_bytes, SIZE, "32MiB", MIB(1), GIB(1), NULL,                       \
     "Size of one journal file. Files are reused. The maximum batch size is a third of this.")      \
 KEY("journal-total", journal_bytes, SIZE, "256MiB", MIB(4), GIB(64), NULL,                         \

@@ -60,6 +60,8 @@ static void committed(struct broker *b, struct tier_leader *l)
         log_event(LOG_WARN, "tier", "an outdated manifest was brought up to date",
                   LOG_S("topic", p->topic->name), LOG_I("partition", p->index),
                   LOG_I("from", l->row.end), LOG_I("to", m->row.end));
+    if ((proposal->attaches || proposal->is_rebuilt) && m->files_n > 0)
+        tier_damage_report_gaps(b, l, &m->row, buf_bytes(m->file[m->files_n - 1].body));
     if (proposal->attaches || proposal->is_rebuilt)
         tier_read_back_reset(b, l);
     else

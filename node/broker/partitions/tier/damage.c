@@ -241,6 +241,25 @@ static void tell_skipped(struct broker *b, const struct tier_leader *l, const st
     damage_tell_of(b, l->partition, DAMAGE_EVENT_SKIPPED, &offsets, -1, name);
 }
 
+void tier_damage_report_gaps(struct broker *b, const struct tier_leader *l,
+                             const struct partition_tier *row, struct slice root)
+{
+    struct offset_list offsets = {0};
+    struct tier_block block;
+    if (!tier_block_open(root, &block))
+        return;
+    struct slice gaps = tier_block_section(&block, TIER_SECTION_GAPS);
+    for (struct tier_gap gap; tier_gap_take(&gaps, &gap);) {
+        gap.first = max_i64(gap.first, max_i64(l->row.end, row->start));
+        if (gap.first < gap.end)
+            offset_list_add(&offsets, gap.first, gap.end);
+    }
+    if (offsets.offsets == 0)
+        return;
+    b->partitions.repairs->found++;
+    damage_tell_of(b, l->partition, DAMAGE_EVENT_LOST, &offsets, -1, l->prefix);
+}
+
 void tier_damage_settle(struct broker *b, struct tier_leader *l)
 {
     for (size_t i = l->damages_n; i-- > 0;) {

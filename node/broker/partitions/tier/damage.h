@@ -19,6 +19,10 @@ void tier_damage_search_begins(struct tier_leader *l);
  * Returns true if a range needs another search. */
 bool tier_damage_search_ends(struct broker *b, struct tier_leader *l,
                              const struct tier_parts *parts, struct slice gaps);
+/* A commit has extended an outdated row to this one, with this root. Reports the new offsets that
+ * it has given up. */
+void tier_damage_report_gaps(struct broker *b, const struct tier_leader *l,
+                             const struct partition_tier *row, struct slice root);
 /* Call when l->row has changed. Removes the ranges that were skipped, deleted or replaced. */
 void tier_damage_settle(struct broker *b, struct tier_leader *l);
 void tier_damage_remove(struct tier_leader *l, struct tier_damage *d);

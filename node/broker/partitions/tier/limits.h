@@ -52,8 +52,9 @@ enum {
     TIER_REINDEX_PAUSE_MOST_MS = 300000, /* between two searches for lost records */
 
     TIER_READ_BACKS_MAX = 32, /* partitions that read their objects back at a time */
-    /* Local copies go early below the watermark plus as much again, but at least this much. */
+    /* Local copies go early below the watermark plus as much again, within these limits. */
     TIER_RESERVE_LEAST_BYTES = 16 << 20,
+    TIER_RESERVE_MOST_BYTES = 1 << 30,
     TIER_DROP_MS = 2500,       /* until the space of dropped copies is free */
     TIER_DROP_STUCK_MS = 5000, /* until other copies go in place of those that stay */
 

@@ -53,10 +53,12 @@ static void offsets_found(const struct broker *b, struct tier_read_back *r, int6
 static void footer_read_back(struct broker *b, struct tier_probe *probe, const struct tier_op *op)
 {
     struct tier_leader *l = OWNER_OF(probe, struct tier_leader, read_back.probe);
-    if (op->status == TIER_OK)
+    if (op->status == TIER_OK) {
+        b->partitions.tiering->read_back_ms = b->now_ms;
         offsets_found(b, &l->read_back, probe->object.end);
-    else
+    } else {
         l->read_back.again_ms = b->now_ms + TIER_TICK_MS;
+    }
     tier_wake(b, l);
 }
 
@@ -88,6 +90,14 @@ static bool read_next(struct broker *b, struct tier_leader *l, int64_t local, in
     return true;
 }
 
+/* A partition that only waits for its turn knows nothing about the store, so the others count. */
+static bool store_is_silent(const struct broker *b, const struct tier_read_back *r)
+{
+    int64_t since_ms = max_i64(r->awaited_ms, b->partitions.tiering->read_back_ms);
+    bool has_found_loss = tier_probe_is_idle(&r->probe) ? r->probe.is_lost : r->probe.lost_n > 0;
+    return r->awaited_ms && b->now_ms - since_ms >= TIER_TICK_MS && !has_found_loss;
+}
+
 /* If the disk is filling up while the store does not respond, an earlier reading has to do. */
 int64_t tier_read_back(struct broker *b, struct tier_leader *l, int64_t wanted)
 {
@@ -104,7 +114,5 @@ int64_t tier_read_back(struct broker *b, struct tier_leader *l, int64_t wanted)
         turn_end(b, r);
     if (!may_trim)
         return 0;
-    bool is_stalled = r->awaited_ms && b->now_ms - r->awaited_ms >= TIER_TICK_MS &&
-                      (tier_probe_is_idle(&r->probe) || r->probe.lost_n == 0);
-    return max_i64(r->checked_end, is_stalled ? min_i64(r->seen_end, l->space_end) : 0);
+    return max_i64(r->checked_end, store_is_silent(b, r) ? min_i64(r->seen_end, l->space_end) : 0);
 }

@@ -34,15 +34,56 @@ static uint64_t written_since_event(const struct broker *b)
 
 /* ---- requests ---- */
 
-void tier_space_request(struct broker *b, struct partition *p, int64_t offset)
+static bool need_stands(const struct broker *b, const struct partition *p,
+                        const struct tier_space_need *need)
 {
-    struct tier_leader *l = p->tier;
-    offset = min_i64(offset, p->high_watermark);
-    if (!l || offset <= l->space_end)
+    const struct view_node *n = view_node_by_id(b->view, need->node);
+    return need->end > 0 && n && !n->fenced &&
+           view_ids_have(p->view->replicas, p->view->replicas_n, need->node);
+}
+
+static void needs_review(struct broker *b, struct tier_leader *l)
+{
+    int64_t end = 0;
+    for (size_t i = l->needs_n; i-- > 0;) {
+        if (need_stands(b, l->partition, &l->need[i]))
+            end = max_i64(end, l->need[i].end);
+        else
+            l->need[i] = l->need[--l->needs_n];
+    }
+    if (end == l->space_end)
         return;
-    l->space_end = offset;
+    l->space_end = end;
     tier_retain_locally(b, l);
     tier_wake(b, l);
+}
+
+void tier_space_request(struct broker *b, struct partition *p, int32_t node, int64_t offset)
+{
+    struct tier_leader *l = p->tier;
+    size_t i = 0;
+    if (!l || (offset <= 0 && l->needs_n == 0))
+        return;
+    while (i < l->needs_n && l->need[i].node != node)
+        i++;
+    if (i == l->needs_n) {
+        MEM_ROOM(l->need, l->needs_n, l->needs_cap, 2);
+        l->need[l->needs_n++] = (struct tier_space_need){.node = node};
+    }
+    l->need[i].end = offset > 0 ? max_i64(l->need[i].end, min_i64(offset, p->high_watermark)) : 0;
+    needs_review(b, l);
+}
+
+/* Otherwise imports would wait for a store that is down although every disk has room. */
+static void requests_review(struct broker *b, bool has_room)
+{
+    struct tier_leader *l = TAILQ_FIRST(&b->partitions.tiering->leaders);
+    for (; l; l = TAILQ_NEXT(l, link)) {
+        if (has_room)
+            tier_space_request(b, l->partition, b->config.node_id, 0);
+        else
+            needs_review(b, l);
+    }
 }
 
 /* Only the leader raises the local start, so a follower asks it with its next Fetch. */
@@ -51,7 +92,7 @@ static void drop_request(struct broker *b, struct partition *p, int64_t offset)
     if (p->drop.end <= plog_start_offset(p->log))
         p->drop.moved_ms = b->now_ms;
     if (p->tier)
-        tier_space_request(b, p, offset);
+        tier_space_request(b, p, b->config.node_id, offset);
     if (offset <= p->drop.end)
         return;
     p->drop.end = offset;
@@ -181,7 +222,7 @@ static bool imports_drain(struct broker *b)
     for (; l; l = TAILQ_NEXT(l, link)) {
         if (!l->has_imported || !l->partition->topic->view->tiering.on)
             continue;
-        tier_space_request(b, l->partition, l->partition->high_watermark);
+        tier_space_request(b, l->partition, b->config.node_id, l->partition->high_watermark);
         l->has_imported = is_being_freed(l) || l->space_end < plog_end_offset(l->partition->log);
         is_draining |= is_being_freed(l);
     }
@@ -210,18 +251,20 @@ uint64_t tier_space_observe(struct broker *b, uint64_t free_bytes, uint64_t wate
 {
     struct tier_space *s = &b->partitions.tiering->space;
     watermark_bytes = min_u64(watermark_bytes, UINT64_MAX / 4);
-    s->reserve_bytes = watermark_bytes + max_u64(watermark_bytes, TIER_RESERVE_LEAST_BYTES);
+    uint64_t margin_bytes = min_u64(watermark_bytes, TIER_RESERVE_MOST_BYTES);
+    s->reserve_bytes = watermark_bytes + max_u64(margin_bytes, TIER_RESERVE_LEAST_BYTES);
     uint64_t wanted_bytes =
         s->reserve_bytes + (s->free_bytes ? written_since_event(b) : 0) * TIER_DROP_MS / 1000;
     bool is_short = b->view && tier_is_usable(b) && free_bytes < wanted_bytes;
     s->free_bytes = free_bytes;
     s->written_bytes = written_bytes(b);
+    requests_review(b, free_bytes >= wanted_bytes);
     if (!is_short && s->is_short)
         tiered_replicas_visit(b, drop_forget, NULL);
     if (!is_short) {
         s->dropping_bytes = 0;
         s->choose_ms = 0;
-    } else if (b->now_ms >= s->choose_ms || free_bytes < watermark_bytes + watermark_bytes / 2) {
+    } else if (b->now_ms >= s->choose_ms || free_bytes < watermark_bytes + margin_bytes / 2) {
         s->dropping_bytes = copies_drop(b, wanted_bytes - free_bytes);
         s->choose_ms = s->dropping_bytes > 0 ? b->now_ms + TIER_DROP_MS : 0;
     }

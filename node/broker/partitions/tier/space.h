@@ -8,8 +8,9 @@
 /* For each EVENT_SPACE. Chooses the copies that go, and returns the bytes that may already be
  * counted as free. */
 uint64_t tier_space_observe(struct broker *b, uint64_t free_bytes, uint64_t watermark_bytes);
-/* On the leader: a replica needs the space of the records below the offset. */
-void tier_space_request(struct broker *b, struct partition *p, int64_t offset);
+/* On the leader: this node's replica needs the space of the records below the offset. The offset 0
+ * withdraws its requests. */
+void tier_space_request(struct broker *b, struct partition *p, int32_t node, int64_t offset);
 /* Asked before each append of a restore or a link. True: it has to be tried again later. */
 bool tier_space_holds_import(struct broker *b, struct partition *p);
 

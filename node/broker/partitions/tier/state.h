@@ -164,6 +164,12 @@ struct tier_read_back {
     bool is_awaited; /* the probe is at checked_end */
 };
 
+/* A replica needs the space of the records below `end` (space.c). */
+struct tier_space_need {
+    int32_t node;
+    int64_t end;
+};
+
 /* The leader's part in erasures (erase.c). The numbers are sequences, as in the row. */
 struct tier_erase {
     int64_t seen; /* the uploads have been checked against it */
@@ -200,8 +206,10 @@ struct tier_leader {
     int64_t waiting_since_ms, waiting_end;
     int64_t wanted_end;  /* the local limits would remove the records below it */
     int64_t expired_end; /* those below it go once they are tiered, but ask for no upload */
-    int64_t space_end;   /* a replica needs the space of those below it (space.h) */
+    int64_t space_end;   /* a replica needs the space of those below it; the highest of `need` */
     bool has_imported;   /* a restore or a link has appended some */
+    struct tier_space_need *need; /* owned; at most one for each replica */
+    size_t needs_n, needs_cap;
     struct tier_read_back read_back;
     int64_t inherited_end; /* the records below it may have idempotency keys that are not loaded */
     struct plog_place end_place, next_place;
@@ -288,6 +296,8 @@ struct tier_sweep {
     bool keeps_orphans;         /* it has left such a one */
     struct bytes orphans;       /* their names without the prefix; each ends with a NUL */
     size_t orphans_n;
+    bool has_more_orphans; /* than it can hold */
+    bool is_repeated;      /* for that reason; the first listing has shown all needed files */
     struct tier_listing listing;
 };
 
@@ -329,6 +339,7 @@ struct tiering {
     TAILQ_HEAD(, tier_leader) leaders, woken, uploaders;
     struct tier_writers writers; /* they wait until fewer manifests are being written */
     uint32_t uploading_n, manifests_n, rewrites_n, read_backs_n, reindexes_n, reindex_uploads_n;
+    int64_t read_back_ms;    /* when a read-back last succeeded */
     int64_t routine_ms;      /* of the next commit that nothing waits for */
     bool is_routine;         /* this tick proposes such commits */
     bool has_ready, is_sent; /* proposals for the catalogue; a request is with it */

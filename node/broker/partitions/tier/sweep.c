@@ -178,6 +178,10 @@ static void orphan_add(struct tiering *all, struct tier_sweep *s, const struct t
         s->keeps_orphans = true;
         return;
     }
+    if (s->orphans_n == TIER_ORPHANS_MAX && !s->is_repeated) {
+        s->has_more_orphans = true;
+        return;
+    }
     if (s->orphans_n == TIER_ORPHANS_MAX)
         orphans_release(all, s);
     bytes_add_slice(&s->orphans, name);
@@ -192,7 +196,8 @@ static enum tier_result sweep_needs_reindex(struct broker *b, struct tier_sweep 
     return TIER_FAILED;
 }
 
-/* The listing has passed the place of this object without it. */
+/* The listing has passed the place of this object without it. A full list of damage could not
+ * record the result of a rebuild, so the leader's repeated search has to do. */
 static enum tier_result object_is_unlisted(struct broker *b, struct tier_sweep *s,
                                            const struct tier_entry *object)
 {
@@ -200,11 +205,11 @@ static enum tier_result object_is_unlisted(struct broker *b, struct tier_sweep *
     const struct tier_damage *d = tier_damage_from(l, s->seen_end);
     if (object->version > (uint64_t)s->row.erased && l->row.root.version != s->row.root.version)
         return TIER_FOUND; /* an erasure may have stored it since */
-    if (!d || d->first >= object->end)
+    if ((!d || d->first >= object->end) && l->damages_n < TIER_DAMAGES_MAX)
         return sweep_needs_reindex(b, s);
     s->keeps_orphans |= s->orphans_n > 0;
     s->orphans.n = s->orphans_n = 0;
-    s->lost_end = object->end;
+    s->lost_end = max_i64(s->lost_end, object->end);
     return TIER_FOUND;
 }
 
@@ -251,6 +256,24 @@ static enum tier_result sweep_name(struct broker *b, struct tier_sweep *s, struc
     return result == TIER_NONE ? TIER_FOUND : result;
 }
 
+static void sweep_list(struct broker *b, struct tier_sweep *s, struct tier_leader *l)
+{
+    *s = (struct tier_sweep){.leader = l, .row = l->row, .settled = l->erase.settled};
+    tier_listing_begin(b, &s->listing, l->prefix);
+}
+
+/* The second listing can delete orphans as it goes, because the first has found what is lost. */
+static enum tier_result sweep_repeat(struct broker *b, struct tier_sweep *s)
+{
+    struct tier_leader *l = s->leader;
+    int64_t lost_end = s->lost_end;
+    tier_sweep_cancel(b, l);
+    sweep_list(b, s, l);
+    s->lost_end = lost_end;
+    s->is_repeated = true;
+    return TIER_WAIT;
+}
+
 /* Returns TIER_NONE if the orphans can go. */
 static enum tier_result sweep_finish(struct broker *b, struct tier_sweep *s)
 {
@@ -260,6 +283,8 @@ static enum tier_result sweep_finish(struct broker *b, struct tier_sweep *s)
         return result;
     if (root->size_bytes > 0 && root->version == s->row.root.version && !s->has_root)
         return sweep_needs_reindex(b, s);
+    if (s->has_more_orphans)
+        return sweep_repeat(b, s);
     orphans_release(b->partitions.tiering, s);
     return TIER_NONE;
 }
@@ -295,8 +320,7 @@ static void sweep_begin(struct broker *b, struct tier_sweep *s)
     TAILQ_REMOVE(&all->leaders, l, link); /* the others come first next time */
     TAILQ_INSERT_TAIL(&all->leaders, l, link);
     l->sweep_ms = b->now_ms + all->config.sweep_ms;
-    *s = (struct tier_sweep){.leader = l, .row = l->row, .settled = l->erase.settled};
-    tier_listing_begin(b, &s->listing, l->prefix);
+    sweep_list(b, s, l);
 }
 
 static void sweep_step(struct broker *b, bool is_tick)

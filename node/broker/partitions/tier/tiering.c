@@ -110,6 +110,7 @@ void tiering_resign(struct broker *b, struct partition *p)
         TAILQ_REMOVE(&all->woken, l, woken_link);
     TAILQ_REMOVE(&all->leaders, l, link);
     mem_free(l->damages);
+    mem_free(l->need);
     mem_free(l);
     p->tier = NULL;
 }

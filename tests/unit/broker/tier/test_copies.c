@@ -4,14 +4,18 @@
 #include "harness/sim_store.h"
 
 #include "base/mem.h"
+#include "broker/partitions/repair/repair_state.h"
 #include "broker/partitions/start.h"
 #include "broker/partitions/tier/report.h"
 #include "broker/partitions/tier/skip.h"
 #include "broker/partitions/tier/space.h"
 #include "broker/partitions/tier/tiering.h"
+#include "broker/partitions/tier/upload.h"
 #include "broker/partitions/tier/verify.h"
 #include "catalogue/erasure/erasures.h"
+#include "commands/recover/tier_search.h"
 #include "harness/first_alarm.h"
+#include "kafka/fetch.h"
 #include "tier/piece.h"
 
 #include <setjmp.h>
@@ -364,7 +368,189 @@ static void test_erased_records_do_not_return_with_their_objects(void **state)
         assert_int_equal(stored[i], i < 20 || i >= 27);
 }
 
+static uint64_t listings(const struct site *s)
+{
+    return world_broker(s->w)->partitions.tiering->counters.operations[TIER_OP_LIST];
+}
+
+static void test_more_lost_objects_than_a_leader_lists_cause_no_endless_search(void **state)
+{
+    struct site *s = *state;
+    struct tier_config *config = &world_broker(s->w)->partitions.tiering->config;
+    struct client_record record = {.value = SLICE_LIT("0")};
+    config->object_bytes = config->piece_bytes = 1;
+    config->page_entries = 128;
+    for (int i = 0; i < TIER_DAMAGES_MAX + 10; i++) {
+        struct client_producer producer = CLIENT_PRODUCER_NONE;
+        assert_int_equal(client_produce(s->w, s->conn, "t", 0, &producer, &record, 1).error, 0);
+    }
+    keep_locally(s, "t", BRIEFLY);
+    world_run_ms(s->w, 4 * SETTLE_MS);
+    lose(s, "/data/");
+    start_again(s);
+    world_run_ms(s->w, 150000);
+    assert_int_equal(replica(s, "t")->tier->damages_n, TIER_DAMAGES_MAX);
+    uint64_t before = listings(s);
+    world_run_ms(s->w, 60000);
+    assert_in_range(listings(s) - before, 0, 10);
+}
+
+static void test_many_orphans_wait_until_the_needed_objects_are_listed(void **state)
+{
+    enum { ORPHANS = TIER_ORPHANS_MAX + 3 * TIER_SWEEP_STEP };
+    struct site *s = *state;
+    struct buf *body = buf_from("x", 1);
+    char name[TIER_NAME_MAX];
+    keep_locally(s, "t", BRIEFLY);
+    add_objects(s, 2);
+    struct sim_object *second = object_at(s, partition_tier_row(replica(s, "t")).oldest_end);
+    size_t needed = s->store.n;
+    for (uint32_t i = 0; i < ORPHANS; i++) {
+        struct tier_entry orphan = {.level = TIER_LEVEL_OBJECT, .block_bytes = 100 + i};
+        tier_name(replica(s, "t")->tier->prefix, &orphan, false, name);
+        (void)sim_store_put(&s->store, name, body);
+    }
+    buf_unref(body);
+    second->is_lost = true;
+    world_run_ms(s->w, 2 * SETTLE_MS);
+    assert_true(replica(s, "t")->tier->damage.end > 0);
+    assert_int_equal(s->store.n, needed + ORPHANS);
+    second->is_lost = false;
+    world_run_ms(s->w, 4 * SETTLE_MS);
+    assert_int_equal(s->store.n, needed);
+}
+
+/* As on a standby that is promoted between the cuts of its tier and of its log. */
+static void test_a_gap_between_the_tier_and_the_log_is_reported(void **state)
+{
+    struct site *s = *state;
+    struct broker *b = world_broker(s->w);
+    add_objects(s, 1);
+    s->store.drops_puts = true;
+    add_objects(s, 2);
+    start_wish(b, replica(s, "t"), 2 * OBJECT_RECORDS);
+    tier_uploads_cancel(b, replica(s, "t")->tier);
+    s->store.drops_puts = false;
+    world_run_ms(s->w, 4 * SETTLE_MS);
+    expect_readable_but(s, OBJECT_RECORDS, 2 * OBJECT_RECORDS);
+    assert_int_equal(b->partitions.repairs->found, 1);
+}
+
+/* ---- changes of history ---- */
+
+static struct sim_store *searched;
+
+int __wrap_tierstore_new(struct tierstore **out, const struct tierstore_config *config,
+                         struct err *err);
+void __wrap_tierstore_execute(struct tierstore *store, struct tier_op *op);
+void __wrap_tierstore_free(struct tierstore *store);
+
+int __wrap_tierstore_new(struct tierstore **out, const struct tierstore_config *config,
+                         struct err *err)
+{
+    (void)config;
+    (void)err;
+    *out = NULL;
+    return 0;
+}
+
+void __wrap_tierstore_execute(struct tierstore *store, struct tier_op *op)
+{
+    (void)store;
+    sim_store_execute(searched, op);
+    tier_op_verify(op);
+}
+
+void __wrap_tierstore_free(struct tierstore *store)
+{
+    (void)store;
+}
+
+/* Gives the topic another history, and returns the one that it had. */
+static const struct partition_history *swap_history(const struct view_topic *t,
+                                                    const struct partition_history *h)
+{
+    const struct partition_history *own = t->history;
+    memcpy((void *)(uintptr_t)&t->history, (const void *)&h, sizeof(uintptr_t));
+    return own;
+}
+
+static void test_a_recovery_adopts_a_root_despite_a_pending_change(void **state)
+{
+    struct site *s = *state;
+    const struct history_change pending = {.offset = HISTORY_OFFSET_PENDING};
+    struct tier_search search = {0};
+    struct recovery plan = {0};
+    struct err err;
+    add_objects(s, 1);
+    const struct view *survivor = view_ref(world_broker(s->w)->view);
+    const struct view_topic *t = replica(s, "t")->topic->view;
+    add_objects(s, 2);
+    searched = &s->store;
+    const struct partition_history *own =
+        swap_history(t, &(struct partition_history){.change = &pending, .n = 1});
+    int rc = tier_search_run(&search, &(struct tierstore_config){0}, survivor, &plan, &err);
+    (void)swap_history(t, own);
+    view_unref(survivor);
+    assert_int_equal(rc, 0);
+    assert_int_equal(search.n, 1);
+    assert_int_equal(search.found->row.end, 3 * OBJECT_RECORDS);
+    tier_search_free(&search);
+}
+
+/* A standby has the first object, in an epoch that ended in a change of history at offset 3. */
+static struct fetch_part fetch_as_standby(struct site *s)
+{
+    static struct conn conn = {.is_link = true};
+    static struct request_row row = {.conn = &conn};
+    static struct fetch_work work = {.owner = &row, .follower = -1, .expired = true};
+    const struct history_change change = {.leader_epoch = 1, .offset = 3};
+    struct partition *p = replica(s, "t");
+    struct fetch_part part = {.work = &work, .partition = p, .offset = OBJECT_RECORDS};
+    const struct partition_history *own =
+        swap_history(p->topic->view, &(struct partition_history){.change = &change, .n = 1});
+    assert_true(fetch_has_parted(world_broker(s->w), &part));
+    (void)swap_history(p->topic->view, own);
+    return part;
+}
+
+static void test_a_standby_is_told_if_its_last_record_cannot_be_read(void **state)
+{
+    struct site *s = *state;
+    keep_locally(s, "t", BRIEFLY);
+    add_objects(s, 2);
+    start_again(s);
+    plog_reset(world_broker(s->w)->store, replica(s, "t")->log, 2 * OBJECT_RECORDS); /* no epochs */
+    world_broker(s->w)->partitions.tiering->config.has_store = false;
+    assert_int_equal(fetch_as_standby(s).error, WIRE_E_KAFKA_STORAGE_ERROR);
+    world_broker(s->w)->partitions.tiering->config.has_store = true;
+    lose(s, "/data/");
+    world_run_ms(s->w, 4 * SETTLE_MS);
+    struct fetch_part part = fetch_as_standby(s);
+    assert_true(part.error == 0 && part.diverges);
+    assert_int_equal(part.diverging_end, 3);
+}
+
 /* ---- reading back ---- */
+
+/* Other partitions have all turns. */
+static void test_a_partition_that_waits_for_its_turn_keeps_its_records(void **state)
+{
+    struct site *s = *state;
+    struct broker *b = world_broker(s->w);
+    struct tiering *all = b->partitions.tiering;
+    add_objects(s, 2);
+    all->read_backs_n += TIER_READ_BACKS_MAX;
+    world_set_space(s->w, WATERMARK_BYTES + 100, WATERMARK_BYTES);
+    for (int i = 0; i < 10; i++) {
+        all->read_back_ms = b->now_ms;
+        world_run_ms(s->w, TIER_TICK_MS / 2);
+    }
+    assert_int_equal(local_start(s, "t"), 0);
+    world_run_ms(s->w, SETTLE_MS); /* the store does not respond to them any more */
+    assert_int_equal(local_start(s, "t"), 2 * OBJECT_RECORDS);
+    all->read_backs_n -= TIER_READ_BACKS_MAX;
+}
 
 static void test_uploads_that_the_store_drops_stay_on_the_disk(void **state)
 {
@@ -454,6 +640,34 @@ static void test_an_import_waits_for_its_uploads_when_space_is_short(void **stat
     assert_false(tier_space_holds_import(b, replica(s, "t"))); /* waiting would free nothing */
 }
 
+static void test_an_import_continues_when_the_disk_has_room_again(void **state)
+{
+    struct site *s = *state;
+    struct broker *b = world_broker(s->w);
+    add_objects(s, 1);
+    s->store.drops_puts = true;
+    assert_false(tier_space_holds_import(b, replica(s, "t")));
+    add_objects(s, 1);
+    world_set_space(s->w, 2 * WATERMARK_BYTES - 100000, WATERMARK_BYTES);
+    world_run_ms(s->w, SETTLE_MS);
+    assert_true(tier_space_holds_import(b, replica(s, "t")));
+    world_set_space(s->w, 1 << 30, WATERMARK_BYTES);
+    assert_false(tier_space_holds_import(b, replica(s, "t")));
+}
+
+static void test_a_high_watermark_is_not_doubled(void **state)
+{
+    struct site *s = *state;
+    const uint64_t gib = 1 << 30;
+    add_objects(s, 2);
+    world_set_space(s->w, 150 * gib, 100 * gib);
+    world_run_ms(s->w, SETTLE_MS);
+    assert_int_equal(local_start(s, "t"), 0);
+    world_set_space(s->w, 100 * gib + gib / 2, 100 * gib);
+    world_run_ms(s->w, SETTLE_MS);
+    assert_int_equal(local_start(s, "t"), 2 * OBJECT_RECORDS);
+}
+
 #define SITE(test)    cmocka_unit_test_setup_teardown(test, site_open, site_close)
 #define UNSWEPT(test) cmocka_unit_test_setup_teardown(test, site_open_unswept, site_close)
 
@@ -467,12 +681,20 @@ int main(void)
         SITE(test_a_lost_object_is_found_when_it_is_put_back),
         SITE(test_a_rebuild_leaves_deleted_records_deleted),
         SITE(test_erased_records_do_not_return_with_their_objects),
+        UNSWEPT(test_more_lost_objects_than_a_leader_lists_cause_no_endless_search),
+        SITE(test_many_orphans_wait_until_the_needed_objects_are_listed),
+        SITE(test_a_gap_between_the_tier_and_the_log_is_reported),
+        SITE(test_a_recovery_adopts_a_root_despite_a_pending_change),
+        SITE(test_a_standby_is_told_if_its_last_record_cannot_be_read),
+        SITE(test_a_partition_that_waits_for_its_turn_keeps_its_records),
         SITE(test_uploads_that_the_store_drops_stay_on_the_disk),
         UNSWEPT(test_an_object_that_was_lost_since_its_upload_is_stored_before_its_records_go),
         SITE(test_timestamps_in_the_future_keep_nothing_on_the_disk),
         SITE(test_old_records_go_as_soon_as_they_are_tiered),
         SITE(test_a_disk_that_fills_up_loses_its_oldest_copies),
         SITE(test_an_import_waits_for_its_uploads_when_space_is_short),
+        SITE(test_an_import_continues_when_the_disk_has_room_again),
+        SITE(test_a_high_watermark_is_not_doubled),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
