@@ -145,6 +145,11 @@ void catalogue_set_without_history(struct catalogue *c, bool without)
     c->without_history = without;
 }
 
+void catalogue_set_topics_may_exist(struct catalogue *c, bool may_exist)
+{
+    c->topics_may_exist = may_exist;
+}
+
 void catalogue_set_tier_store(struct catalogue *c, bool configured)
 {
     c->lacks_tier_store = !configured;

@@ -47,6 +47,8 @@ bool catalogue_supports(const struct catalogue *c, enum feature feature);
 /* For a catalogue that is built from documents alone: it has no history of schemas, so contracts
  * must not get subjects that pretend to be complete. */
 void catalogue_set_without_history(struct catalogue *c, bool without);
+/* For the same catalogue: a topic that is new to it may exist in a cluster, with older schemas. */
+void catalogue_set_topics_may_exist(struct catalogue *c, bool may_exist);
 /* Whether the deciding node has an object store. Without one, tiering can be turned on only if the
  * cluster already knows a store. Before the first call, a store is assumed. */
 void catalogue_set_tier_store(struct catalogue *c, bool configured);

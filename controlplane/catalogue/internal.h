@@ -265,6 +265,7 @@ struct catalogue {
     struct json_doc json;      /* the same, to parse what is stored */
     struct schema_scratch *schema_scratch; /* for examples; made when needed */
     bool without_history;                  /* catalogue_set_without_history */
+    bool topics_may_exist;                 /* catalogue_set_topics_may_exist */
     struct site_journal *journal;          /* owned, or NULL */
     struct site_copy *copy; /* likewise: the pages that a standby's controller has so far */
     bool lacks_tier_store;  /* catalogue_set_tier_store */

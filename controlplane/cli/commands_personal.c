@@ -19,7 +19,8 @@ static const struct cli_option export_options[] = {
 
 static const struct cli_option erase_options[] = {
     {"subject", 0, "ID", "the person's ID; - reads it from standard input"},
-    {"subjects", 0, "FILE", "many people's IDs, one on each line; - is standard input"},
+    {"subjects", 0, "FILE",
+     "many people's IDs, one on each line or in one CSV column; - is standard input"},
     {"kind", 0, "KIND", "the kind of the ID; required if personal.subjects declares several"},
     {"topic", 0, "TOPIC",
      "with --subject: only this topic and its derived topics; may be repeated"},

@@ -228,6 +228,14 @@ static void tell_without_kind(const cJSON *response)
     }
 }
 
+static void tell_without_records(const cJSON *response)
+{
+    unsigned long long n = count_in(response, "subjects_without_records");
+    if (n > 0)
+        (void)fprintf(stderr, "Note: no record was found for %llu of the %llu IDs.\n", n,
+                      (unsigned long long)count_in(response, "subjects"));
+}
+
 static void tell_preview(cJSON *preview)
 {
     static const struct column columns[] = {
@@ -276,8 +284,10 @@ int cli_erase(struct cli *c)
     int rc = describe_erasure(&s);
     if (rc == 0)
         rc = run_search(&s, &a);
-    if (rc == 0)
+    if (rc == 0) {
         tell_without_kind(a.json);
+        tell_without_records(a.json);
+    }
     if (rc == 0 && !cli_flag(c, "dry-run"))
         rc = cli_erasure_follow(c, (int64_t)count_in(a.json, "id"), !cli_flag(c, "no-wait"),
                                 timeout_ms);

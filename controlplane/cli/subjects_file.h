@@ -11,8 +11,8 @@ struct subjects_file {
     size_t n, cap;
 };
 
-/* Reads one ID from each line of f->text, which it may convert to UTF-8. White space around an ID
- * and empty lines are ignored. Errors begin with `name`, and never quote an ID. */
+/* Reads f->text, which it overwrites, as CSV with one column (docs/reference/erasures.md). Errors
+ * begin with `name`, and never quote an ID. */
 int subjects_file_parse(struct subjects_file *f, const char *name, struct err *err);
 void subjects_file_free(struct subjects_file *f);
 

@@ -77,7 +77,8 @@ static void tell_unmatched(struct plan *p, const struct webhook *w, const struct
     for (size_t i = 0; schema && i < w->filter.values.n; i++) {
         struct webhook_condition c;
         if (webhook_condition_split(w->filter.values.item[i], &c) && !may_be_other_type(c.text) &&
-            !schema_path_may_match(schema, topic->topic.value.schema_text, c.pointer))
+            !schema_path_may_match(schema, topic->topic.value.schema_text, c.pointer,
+                                   FIELD_PATH_AS_INDEX))
             plan_impact(
                 p, WARNING_WEBHOOK_UNMATCHED, DOCUMENT_WEBHOOK, w->name, -1,
                 "its filter skips every valid record: the schema of %.*s allows no string or "

@@ -4,33 +4,37 @@
 #include "base/field_path.h"
 
 /* *work limits the recursion. */
-static bool type_may_match(const struct avro_type *t, struct slice pointer, int *work)
+static bool type_may_match(const struct avro_type *t, struct slice pointer, unsigned options,
+                           int *work)
 {
     struct slice step = field_path_step(pointer), name = slice_from(step, step.n > 0);
     struct slice rest = slice_from(pointer, step.n);
+    bool is_wildcard = field_path_read(pointer, options).is_wildcard;
     if (--*work < 0)
         return true;
     if (t->kind == AVRO_ARRAY)
-        return type_may_match(t->part[0], field_path_in_array(pointer), work);
+        return type_may_match(t->part[0], field_path_in_array(pointer), options, work);
     if (t->kind == AVRO_MAP)
-        return !slice_eq_str(name, "*") && type_may_match(t->part[0], rest, work);
+        return (is_wildcard || !slice_eq_str(name, "*")) &&
+               type_may_match(t->part[0], rest, options, work);
     if (t->kind != AVRO_RECORD && t->kind != AVRO_UNION)
         return !pointer.n && t->kind > AVRO_BOOLEAN;
     for (uint32_t i = 0; i < t->n; i++) {
         bool is_union = t->kind == AVRO_UNION;
-        bool is_named = slice_eq(name, is_union ? avro_branch_name(t->part[i]) : t->field[i].name);
+        bool is_named = is_union ? slice_eq(name, avro_branch_name(t->part[i]))
+                                 : is_wildcard || slice_eq(name, t->field[i].name);
         /* In JSON, a record with one field looks like a union, whose branch need not be named. */
-        if ((is_named && type_may_match(t->part[i], rest, work)) ||
-            ((is_union || t->n == 1) && type_may_match(t->part[i], pointer, work)))
+        if ((is_named && type_may_match(t->part[i], rest, options, work)) ||
+            ((is_union || t->n == 1) && type_may_match(t->part[i], pointer, options, work)))
             return true;
     }
     return false;
 }
 
-bool avro_path_may_match(const struct avro_schema *s, struct slice pointer)
+bool avro_path_may_match(const struct avro_schema *s, struct slice pointer, unsigned options)
 {
     int work = FIELD_PATH_WORK;
-    return type_may_match(s->root, pointer, &work);
+    return type_may_match(s->root, pointer, options, &work);
 }
 
 struct slice avro_field_alias(const struct avro_schema *s, struct slice name, size_t i)
@@ -46,4 +50,21 @@ struct slice avro_field_alias(const struct avro_schema *s, struct slice name, si
                 return json_raw(d, k);
     }
     return SLICE_NULL;
+}
+
+bool avro_names_container(const struct avro_schema *s, struct slice name)
+{
+    struct slice space = avro_space_of(name), last = slice_from(name, space.n + (space.n > 0));
+    if (slice_eq_str(name, "map") || slice_eq_str(name, "array"))
+        return true;
+    for (const struct json_doc *d = s->documents; d < s->documents + s->documents_n; d++) {
+        for (uint32_t node = 0; node < d->n; node++) {
+            if (json_type(d, node) != JSON_OBJECT || json_get(d, node, "fields") == JSON_NONE)
+                continue;
+            uint32_t own = json_get(d, node, "name");
+            if (json_string_is(d, own, name) || json_string_is(d, own, last))
+                return true;
+        }
+    }
+    return false;
 }

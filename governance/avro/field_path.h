@@ -4,7 +4,8 @@
 
 #include "avro/avro.h"
 
-bool avro_path_may_match(const struct avro_schema *s, struct slice pointer);
+bool avro_path_may_match(const struct avro_schema *s, struct slice pointer, unsigned options);
+bool avro_names_container(const struct avro_schema *s, struct slice name);
 struct slice avro_field_alias(const struct avro_schema *s, struct slice name, size_t i);
 
 #endif

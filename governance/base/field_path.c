@@ -73,63 +73,83 @@ struct slice field_path_in_array(struct slice pointer)
     return step.items == FIELD_ITEMS_NONE ? pointer : step.rest;
 }
 
-/* ---- Resolving. Each call descends in the document, whose depth is limited. ---- */
+/* ---- Resolving. Each call descends in the document, whose depth is limited, and returns whether
+ * it has selected anything. ---- */
 
-static void resolve_at(const struct field_resolver *r, uint32_t node, struct slice pointer);
+static bool resolve_at(const struct field_resolver *r, uint32_t node, struct slice pointer);
 
-static void resolve_in_children(const struct field_resolver *r, uint32_t node, struct slice pointer)
+static bool select_node(const struct field_resolver *r, uint32_t node)
+{
+    r->found(r->user, node);
+    return true;
+}
+
+static bool resolve_in_children(const struct field_resolver *r, uint32_t node, struct slice pointer)
 {
     const struct json_doc *doc = r->doc;
     uint32_t is_object = json_type(doc, node) == JSON_OBJECT; /* a name precedes each value */
+    bool any = false;
     for (uint32_t i = json_first(doc, node); i != JSON_NONE;
          i = json_sibling(doc, node, i + is_object))
-        resolve_at(r, i + is_object, pointer);
+        any |= resolve_at(r, i + is_object, pointer);
+    return any;
 }
 
-static void resolve_in_array(const struct field_resolver *r, uint32_t node, struct slice pointer,
+static bool resolve_in_array(const struct field_resolver *r, uint32_t node, struct slice pointer,
                              const struct field_step *step)
 {
     if (step->items == FIELD_ITEMS_ONE)
-        resolve_at(r, json_at(r->doc, node, step->raw), step->rest);
-    else if (step->items == FIELD_ITEMS_ALL)
-        resolve_in_children(r, node, step->rest);
-    else if (r->options & FIELD_PATH_THROUGH_ARRAYS)
-        resolve_in_children(r, node, pointer);
-    else if (!pointer.n)
-        r->found(r->user, node);
+        return resolve_at(r, json_at(r->doc, node, step->raw), step->rest);
+    if (step->items == FIELD_ITEMS_ALL)
+        return resolve_in_children(r, node, step->rest);
+    if (r->options & FIELD_PATH_THROUGH_ARRAYS)
+        return resolve_in_children(r, node, pointer);
+    return !pointer.n && select_node(r, node);
 }
 
-static void resolve_in_object(const struct field_resolver *r, uint32_t node, struct slice pointer,
+/* What looks like the wrapper of a union can also be a map with one entry. */
+static bool resolve_wildcard(const struct field_resolver *r, uint32_t node, struct slice rest)
+{
+    uint32_t name = json_first(r->doc, node);
+    if (r->unwraps_unions && r->names_branch && r->doc->node[node].count == 1) {
+        enum json_type type = json_type(r->doc, name + 1);
+        if ((type == JSON_OBJECT || type == JSON_ARRAY) &&
+            r->names_branch(r->user, json_raw(r->doc, name)) &&
+            resolve_in_children(r, name + 1, rest))
+            return true;
+    }
+    return resolve_in_children(r, node, rest);
+}
+
+static bool resolve_in_object(const struct field_resolver *r, uint32_t node, struct slice pointer,
                               const struct field_step *step)
 {
-    uint32_t member = !pointer.n || step->is_wildcard ? JSON_NONE
-                      : r->find_member                ? r->find_member(r->user, node, step->raw)
-                                                      : json_at(r->doc, node, step->raw);
     if (step->is_wildcard)
-        resolve_in_children(r, node, step->rest);
-    else if (member != JSON_NONE)
-        resolve_at(r, member, step->rest);
-    else if (r->unwraps_unions && r->doc->node[node].count == 1)
-        resolve_in_children(r, node, pointer);
-    else if (!pointer.n)
-        r->found(r->user, node);
+        return resolve_wildcard(r, node, step->rest);
+    uint32_t member = !pointer.n       ? JSON_NONE
+                      : r->find_member ? r->find_member(r->user, node, step->raw)
+                                       : json_at(r->doc, node, step->raw);
+    if (member != JSON_NONE)
+        return resolve_at(r, member, step->rest);
+    if (r->unwraps_unions && r->doc->node[node].count == 1)
+        return resolve_in_children(r, node, pointer);
+    return !pointer.n && select_node(r, node);
 }
 
-static void resolve_at(const struct field_resolver *r, uint32_t node, struct slice pointer)
+static bool resolve_at(const struct field_resolver *r, uint32_t node, struct slice pointer)
 {
     if (node == JSON_NONE)
-        return;
+        return false;
     struct field_step step = field_path_read(pointer, r->options);
     enum json_type type = json_type(r->doc, node);
     if (!step.is_subtree && type == JSON_ARRAY)
-        resolve_in_array(r, node, pointer, &step);
-    else if (!step.is_subtree && type == JSON_OBJECT)
-        resolve_in_object(r, node, pointer, &step);
-    else if (step.is_subtree || !pointer.n)
-        r->found(r->user, node);
+        return resolve_in_array(r, node, pointer, &step);
+    if (!step.is_subtree && type == JSON_OBJECT)
+        return resolve_in_object(r, node, pointer, &step);
+    return (step.is_subtree || !pointer.n) && select_node(r, node);
 }
 
 void field_path_resolve(const struct field_resolver *r, struct slice pointer)
 {
-    resolve_at(r, 0, pointer);
+    (void)resolve_at(r, 0, pointer);
 }

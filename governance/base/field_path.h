@@ -19,6 +19,7 @@ enum field_path_option {
     /* The meanings that releases have given to paths. They cannot change. */
     FIELD_PATH_AS_FILTER = 0,
     FIELD_PATH_AS_INDEX = FIELD_PATH_THROUGH_ARRAYS | FIELD_PATH_STAR_ITEMS,
+    FIELD_PATH_AS_SUBJECTS = FIELD_PATH_AS_INDEX | FIELD_PATH_STAR_MEMBERS,
     FIELD_PATH_AS_MASK = FIELD_PATH_AS_INDEX | FIELD_PATH_STAR_MEMBERS | FIELD_PATH_NUMBER_ALL,
 };
 
@@ -71,6 +72,8 @@ struct field_resolver {
     /* Optional. Finds a member by the spellings of the record's format. Returns JSON_NONE if the
      * object has none for the step. */
     uint32_t (*find_member)(void *user, uint32_t object, struct slice step);
+    /* Optional. Can a union have a branch of this name? An asterisk looks inside such a wrapper. */
+    bool (*names_branch)(void *user, struct slice name);
     void (*found)(void *user, uint32_t node);
     void *user;
 };

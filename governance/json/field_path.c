@@ -5,6 +5,7 @@
 
 struct path_walk {
     struct json_doc doc;
+    unsigned options;
     int work; /* limits the recursion */
 };
 
@@ -54,6 +55,17 @@ static uint32_t schema_of_member(const struct json_doc *d, uint32_t node, struct
     return json_get(d, node, "unevaluatedProperties");
 }
 
+static bool any_member_may_match(struct path_walk *w, uint32_t node, struct slice rest)
+{
+    const struct json_doc *d = &w->doc;
+    uint32_t properties = json_get(d, node, "properties");
+    uint32_t i = json_type(d, properties) == JSON_OBJECT ? json_first(d, properties) : JSON_NONE;
+    for (; i != JSON_NONE; i = json_sibling(d, properties, i + 1))
+        if (node_may_match(w, i + 1, rest))
+            return true;
+    return node_may_match(w, schema_of_member(d, node, SLICE_LIT("/*")), rest);
+}
+
 static bool node_may_match(struct path_walk *w, uint32_t node, struct slice pointer)
 {
     const struct json_doc *d = &w->doc;
@@ -77,6 +89,9 @@ static bool node_may_match(struct path_walk *w, uint32_t node, struct slice poin
         return allows_type(d, node, "string") || allows_type(d, node, "integer") ||
                allows_type(d, node, "number");
     struct slice step = field_path_step(pointer);
+    if (field_path_read(pointer, w->options).is_wildcard)
+        return allows_type(d, node, "object") &&
+               any_member_may_match(w, node, slice_from(pointer, step.n));
     if (slice_eq_str(step, "/*") && (!has_keyword(d, node, "properties") ||
                                      !has_keyword(d, json_get(d, node, "properties"), "*")))
         return false;
@@ -84,9 +99,9 @@ static bool node_may_match(struct path_walk *w, uint32_t node, struct slice poin
            node_may_match(w, schema_of_member(d, node, step), slice_from(pointer, step.n));
 }
 
-bool json_path_may_match(struct slice schema_text, struct slice pointer)
+bool json_path_may_match(struct slice schema_text, struct slice pointer, unsigned options)
 {
-    struct path_walk w = {.work = FIELD_PATH_WORK};
+    struct path_walk w = {.options = options, .work = FIELD_PATH_WORK};
     bool may = json_parse(&w.doc, schema_text, NULL, NULL) != 0 || node_may_match(&w, 0, pointer);
     json_free(&w.doc);
     return may;

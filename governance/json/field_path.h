@@ -4,6 +4,6 @@
 
 #include "base/slice.h"
 
-bool json_path_may_match(struct slice schema_text, struct slice pointer);
+bool json_path_may_match(struct slice schema_text, struct slice pointer, unsigned options);
 
 #endif

@@ -2,6 +2,7 @@
 
 #include "base/field_path.h"
 #include "policy/plan_code.h"
+#include "policy/subjects.h"
 #include "schema/field_path.h"
 
 #include <stdio.h>
@@ -38,6 +39,7 @@ unsigned index_items_unmatched(const struct document *d, const struct schema *va
 {
     const struct contract *c = &d->topic;
     struct document_errors errors = {0};
+    const struct subject_items subjects = personal_subjects(&c->personal);
     struct schema *key = NULL;
     unsigned unmatched = 0;
     for (size_t i = 0; i < c->index.n; i++) {
@@ -47,7 +49,8 @@ unsigned index_items_unmatched(const struct document *d, const struct schema *va
             key = NULL;
         const struct schema *s = source == INDEX_KEY ? key : source == INDEX_VALUE ? value : NULL;
         struct slice text = source == INDEX_KEY ? c->key.schema_text : c->value.schema_text;
-        if (s && !schema_path_may_match(s, text, pointer))
+        if (s && !schema_path_may_match(s, text, pointer,
+                                        subject_items_path_options(&subjects, c->index.item[i])))
             unmatched |= 1U << i;
     }
     schema_unref(key);

@@ -39,6 +39,9 @@ static inline bool contract_has_subjects(const struct contract *c)
 }
 
 bool subject_items_have(const struct subject_items *s, struct slice item);
+/* How the pointer of an item of `index` is read: FIELD_PATH_AS_SUBJECTS if it is one of these items
+ * and they have kinds, and otherwise FIELD_PATH_AS_INDEX. */
+unsigned subject_items_path_options(const struct subject_items *s, struct slice item);
 /* The items that can hold an ID of this kind: all of them, if they or the ID have no kind. */
 struct subject_items subject_items_of_kind(const struct subject_items *s, struct slice kind);
 /* As text, with one item on each line: "PLACE", or "KIND=PLACE". */

@@ -37,21 +37,41 @@ bool proto_path_step(const struct proto_message **m, struct slice name, struct s
     return is_field;
 }
 
-bool proto_path_may_match(const struct proto_message *m, struct slice pointer)
+static bool message_may_match(const struct proto_message *m, struct slice pointer, unsigned options,
+                              int *work);
+
+static bool field_may_match(const struct proto_field *f, struct slice pointer, unsigned options,
+                            int *work)
 {
-    while (m->known == KNOWN_NONE) {
-        struct slice step = field_path_step(pointer);
-        const struct proto_field *f = step.n ? field_of_step(m, step) : NULL;
-        if (!f)
-            return false;
-        pointer = slice_from(pointer, step.n);
-        m = f->message;
-        if (f->repeated && !(m && m->entry))
-            pointer = field_path_in_array(pointer);
-        if (!m)
-            return !pointer.n && f->type != PROTO_BOOL;
-    }
+    if (f->repeated && !(f->message && f->message->entry))
+        pointer = field_path_in_array(pointer);
+    return f->message ? message_may_match(f->message, pointer, options, work)
+                      : !pointer.n && f->type != PROTO_BOOL;
+}
+
+/* Each call takes a step off the pointer, and *work limits the branches of asterisks. */
+static bool message_may_match(const struct proto_message *m, struct slice pointer, unsigned options,
+                              int *work)
+{
+    struct field_step step = field_path_read(pointer, options);
     if (m->known == KNOWN_ANY || m->known == KNOWN_STRUCT)
         return pointer.n > 0;
-    return m->known == KNOWN_VALUE || m->known == KNOWN_LIST || !pointer.n;
+    if (m->known != KNOWN_NONE)
+        return m->known == KNOWN_VALUE || m->known == KNOWN_LIST || !pointer.n;
+    if (!step.is_wildcard) {
+        const struct proto_field *f = pointer.n ? field_of_step(m, step.raw) : NULL;
+        return f && field_may_match(f, step.rest, options, work);
+    }
+    if (m->entry)
+        return field_may_match(proto_field_at(m, 2), step.rest, options, work);
+    for (uint32_t i = 0; i < m->n; i++)
+        if (--*work < 0 || field_may_match(&m->field[i], step.rest, options, work))
+            return true;
+    return false;
+}
+
+bool proto_path_may_match(const struct proto_message *m, struct slice pointer, unsigned options)
+{
+    int work = FIELD_PATH_WORK;
+    return message_may_match(m, pointer, options, &work);
 }

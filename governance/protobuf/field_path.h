@@ -4,7 +4,7 @@
 
 #include "protobuf/protobuf.h"
 
-bool proto_path_may_match(const struct proto_message *m, struct slice pointer);
+bool proto_path_may_match(const struct proto_message *m, struct slice pointer, unsigned options);
 bool proto_path_step(const struct proto_message **m, struct slice name, struct slice *shown);
 
 #endif

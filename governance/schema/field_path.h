@@ -2,11 +2,16 @@
 #ifndef SCHEMA_FIELD_PATH_H
 #define SCHEMA_FIELD_PATH_H
 
+#include "base/field_path.h"
 #include "schema/schema.h"
 
-/* False only if no valid value has a string or a number there. `text` is the schema's. An asterisk
- * selects only in arrays, so it is taken to match no key of a map. */
-bool schema_path_may_match(const struct schema *s, struct slice text, struct slice pointer);
+/* False only if no valid value has a string or a number there. `text` is the schema's. `options` is
+ * FIELD_PATH_AS_SUBJECTS, or FIELD_PATH_AS_INDEX, with which an asterisk is taken to match no key
+ * of a map. */
+bool schema_path_may_match(const struct schema *s, struct slice text, struct slice pointer,
+                           unsigned options);
+/* Can this be the name that an Avro union gives to a record, a map or an array? s may be NULL. */
+bool schema_names_container(const struct schema *s, struct slice name);
 /* The i-th alias of the Avro fields with this name, borrowed, or SLICE_NULL. */
 struct slice schema_field_alias(const struct schema *s, struct slice name, size_t i);
 

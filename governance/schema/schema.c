@@ -448,14 +448,20 @@ bool schema_place_step(struct schema_place *at, struct slice name, struct slice 
     return proto_path_step(&at->message, name, shown);
 }
 
-bool schema_path_may_match(const struct schema *s, struct slice text, struct slice pointer)
+bool schema_path_may_match(const struct schema *s, struct slice text, struct slice pointer,
+                           unsigned options)
 {
     if (!s->compiled)
         return true;
     if (s->format == SCHEMA_AVRO)
-        return avro_path_may_match(s->compiled, pointer);
-    return s->format == SCHEMA_PROTOBUF ? proto_path_may_match(s->compiled, pointer)
-                                        : json_path_may_match(text, pointer);
+        return avro_path_may_match(s->compiled, pointer, options);
+    return s->format == SCHEMA_PROTOBUF ? proto_path_may_match(s->compiled, pointer, options)
+                                        : json_path_may_match(text, pointer, options);
+}
+
+bool schema_names_container(const struct schema *s, struct slice name)
+{
+    return s && s->format == SCHEMA_AVRO && s->compiled && avro_names_container(s->compiled, name);
 }
 
 struct slice schema_field_alias(const struct schema *s, struct slice name, size_t i)

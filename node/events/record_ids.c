@@ -34,6 +34,7 @@ struct record_ids {
     struct arena arena;
     struct record_id *id;
     size_t n, cap;
+    size_t limited_n; /* those that count toward RECORD_IDS_MAX */
     struct {
         uint8_t guid[16];
         struct schema *schema; /* owned */
@@ -94,8 +95,8 @@ uint64_t record_ids_digest(const struct view *v, const struct view_topic *t)
     const struct contract *c = t->contract;
     uint64_t digest = RULES_VERSION;
     for (size_t i = 0; c && i < c->personal.subject_places.n; i++)
-        if (subject_kind_ignores_case(c->personal.subject_kinds.item[i]))
-            digest = hash_bytes(c->personal.subject_places.item[i], ~digest);
+        digest = hash_bytes(c->personal.subject_places.item[i],
+                            ~digest + subject_kind_ignores_case(c->personal.subject_kinds.item[i]));
     for (size_t i = 0; c && i < c->index.n; i++) {
         struct slice detail;
         enum index_source source = index_item_parse(c->index.item[i], &detail);
@@ -163,11 +164,25 @@ static struct slice uuid_text(struct arena *a, const uint8_t *p)
                                   be32_get(p + 12)));
 }
 
+/* Every ID at a place of personal.subjects counts, so only the record's size limits their number.
+ */
+static bool is_limited(const struct record_ids *x, const struct record_id *id)
+{
+    for (size_t i = 0; subject_items_have_kinds(&x->subjects) && i < x->subjects.n; i++) {
+        struct slice name, item = x->subjects.item[i];
+        if (id->is_content ? slice_eq(id->source, item)
+                           : index_item_parse(item, &name) == INDEX_HEADER &&
+                                 slice_eq_nocase(id->source, name))
+            return false;
+    }
+    return !id->is_alias;
+}
+
 static void push_id(struct record_ids *x, struct record_id id)
 {
     if (!id.text.n)
         return;
-    if (!id.is_alias && x->n == RECORD_IDS_MAX) {
+    if (is_limited(x, &id) && x->limited_n++ >= RECORD_IDS_MAX) {
         x->undecodable = x->has_too_many = true;
         return;
     }
@@ -386,6 +401,13 @@ static uint32_t member_of_step(void *user, uint32_t node, struct slice step)
     return member;
 }
 
+static bool is_branch_name(void *user, struct slice name)
+{
+    const struct indexed_search *s = user;
+    const struct values *v = &s->x->values;
+    return schema_names_container(s->part->is_key ? v->key.schema : v->value.schema, name);
+}
+
 static void add_found(void *user, uint32_t node)
 {
     const struct indexed_search *s = user;
@@ -394,10 +416,12 @@ static void add_found(void *user, uint32_t node)
 
 static void add_at(struct record_ids *x, const struct indexed_part *part, struct slice pointer)
 {
+    unsigned options = subject_items_path_options(&x->subjects, part->item);
     field_path_resolve(&(struct field_resolver){.doc = &x->doc,
-                                                .options = FIELD_PATH_AS_INDEX,
+                                                .options = options,
                                                 .unwraps_unions = part->format == SCHEMA_AVRO,
                                                 .find_member = member_of_step,
+                                                .names_branch = is_branch_name,
                                                 .found = add_found,
                                                 .user = &(struct indexed_search){x, part}},
                        pointer);
@@ -569,7 +593,7 @@ static size_t read_all_ids(struct record_ids *x, const struct wire_record *r,
 {
     if (x->arena.used_bytes)
         arena_reset(&x->arena);
-    x->n = 0;
+    x->n = x->limited_n = 0;
     x->undecodable = x->has_too_many = x->is_unread[0] = x->is_unread[1] = false;
     if (add_header_ids(x, r))
         add_attributes(x, r->value);
@@ -608,7 +632,8 @@ size_t record_ids_read_stored(struct record_ids *x, int32_t partition, const str
 
 bool record_ids_lacks(const struct record_ids *x, enum index_source part)
 {
-    return x->has_too_many || (part != INDEX_HEADER && x->is_unread[part == INDEX_KEY]);
+    return (x->has_too_many && !subject_items_have_kinds(&x->subjects)) ||
+           (part != INDEX_HEADER && x->is_unread[part == INDEX_KEY]);
 }
 
 uint32_t record_ids_rehash(uint32_t index_hash, uint64_t key)

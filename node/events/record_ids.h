@@ -7,7 +7,8 @@
 #include "policy/index.h"
 #include "wire/batch.h"
 
-enum { RECORD_IDS_MAX = 1000 }; /* of one record, without their aliases */
+/* Of one record, without their aliases and those at places of personal.subjects. */
+enum { RECORD_IDS_MAX = 1000 };
 
 struct record_id {
     struct slice text;
@@ -55,8 +56,8 @@ size_t record_ids_read(struct record_ids *x, const struct wire_record *r,
 size_t record_ids_read_stored(struct record_ids *x, int32_t partition, const struct wire_batch *b,
                               const struct wire_record *r, const struct record_id **out,
                               bool *undecodable);
-/* May the last record have further IDs in this part of it? Unlike *undecodable, this is also true
- * of a key or value that is not the JSON that `index` expects. */
+/* May the last record have further subjects in this part of it? Unlike *undecodable, this is also
+ * true of a key or value that is not the JSON that `index` expects. */
 bool record_ids_lacks(const struct record_ids *x, enum index_source part);
 /* Indexes have an entry with this erasure_index_hash for each record that lacks IDs in any part. */
 #define RECORD_IDS_LACKING UINT32_C(0x6c61636b)

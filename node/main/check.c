@@ -59,6 +59,7 @@ static void begin(struct judge *j)
     ASSERT(catalogue_open(&j->catalogue, &err) == 0);
     catalogue_allow_level(j->catalogue, NULL, 0);
     catalogue_set_without_history(j->catalogue, true);
+    catalogue_set_topics_may_exist(j->catalogue, true);
     begin_request(j, request_new(REQUEST_BOOTSTRAP));
     begin_request(j, request_new(REQUEST_LEVEL));
     for (int32_t id = 1; id <= NODES; id++) {
@@ -236,6 +237,7 @@ static int put_before(struct judge *j)
     put_history(j, &r);
     if (r.status == 0)
         answer_call(j, "/v1/apply", bytes_slice(&j->before), &r);
+    catalogue_set_topics_may_exist(j->catalogue, false);
     int rc = r.status == 200 ? 0
                              : cli_fail(CLI_REFUSED, "%s is not a valid catalogue: %.*s",
                                         j->against, SLICE_FMT(bytes_slice(&r.body)));

@@ -291,6 +291,8 @@ static void walk_begin(struct finder *f, const struct finder_replica *r, size_t 
     }
     f->walk.matcher = matcher_new(&f->search, f->place, places_n, f->walk.view,
                                   report->item + report->n - places_n);
+    if (f->search.queries_n == 1 && f->search.query->people > 0)
+        matcher_note_people(f->walk.matcher, f->search.query, &report->people);
     matcher_limit_texts(f->walk.matcher, SEARCH_TEXTS_MAX_BYTES - f->texts_bytes);
 }
 
@@ -399,7 +401,7 @@ void finder_report(const struct finder *f, struct bytes *out)
     struct search_report report = f->report;
     const struct walk *w = &f->walk;
     if (!report.is_finished)
-        report.n = 0;
+        report.n = report.people.n = 0;
     if (w->next > w->first && w->until > w->first)
         report.done += (int64_t)((double)(min_i64(w->next, w->until) - w->first) /
                                  (double)(w->until - w->first) * (PROGRESS_UNITS - 1));

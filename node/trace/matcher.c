@@ -4,6 +4,7 @@
 #include "base/mem.h"
 #include "base/minmax.h"
 #include "catalogue/erasure/erasure_scope.h"
+#include "catalogue/erasure/search_people.h"
 #include "catalogue/partition_history.h"
 #include "events/record_subject.h"
 #include "policy/index.h"
@@ -66,6 +67,8 @@ struct matcher {
     struct record_ids *ids;
     struct record_subjects subjects;
     struct batch_reader reader;
+    const struct search_query *list; /* these two of matcher_note_people, or NULL */
+    struct bytes *people;
 };
 
 /* ---- preparing ---- */
@@ -253,6 +256,12 @@ void matcher_free(struct matcher *m)
     record_subjects_free(&m->subjects);
     batch_reader_free(&m->reader);
     mem_free(m);
+}
+
+void matcher_note_people(struct matcher *m, const struct search_query *q, struct bytes *set)
+{
+    m->list = q;
+    m->people = set;
 }
 
 /* ---- what must be read ---- */
@@ -506,6 +515,8 @@ static bool read_subjects(struct matcher *m, const struct candidate *c)
                 note_unreadable(t, c);
                 continue;
             }
+            if (m->list)
+                search_people_add(m->people, m->list, s->item[i].id);
             any = t->names = true;
             t->is_in_time |= c->at.min_timestamp <= m->owner[d->tag].deadline_ms;
         }

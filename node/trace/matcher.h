@@ -16,6 +16,10 @@ struct matcher *matcher_new(const struct record_search *s, size_t first, size_t 
                             const struct view *v, struct search_reported *found);
 void matcher_free(struct matcher *m); /* NULL is allowed */
 
+/* Adds those people of the query's list who have a record to *set (search_people.h). Both are
+ * borrowed. */
+void matcher_note_people(struct matcher *m, const struct search_query *q, struct bytes *set);
+
 /* Can a wanted record be at the offsets [first, end)? */
 bool matcher_wants(const struct matcher *m, int64_t first, int64_t end);
 /* Each batch with a wanted record has an index entry for one of these erasure_index_hash values,

@@ -93,8 +93,65 @@ def test_contracts_with_kinds_are_checked(n: LinkNode) -> None:
     assert "kind of the ID" in violations(subjects={"/id": "Customer"})
     assert "replaces personal.subject" in violations(subjects={"/id": "customer"}, subject="/id")
     assert "allows no string or number" in violations(subjects={"/di": "customer"})
+    assert "allows no string or number" in violations(subjects={"/id": "customer", "/di": "customer"})
     assert violations(subjects={"/id": "customer"}) == ""
     assert "loses-subject" in violations(subjects={"/id": "employee"})
+
+
+def test_a_place_may_be_that_of_an_earlier_version(n: LinkNode) -> None:
+    def topic(field: str, *places: str) -> Any:
+        schema = {"type": "record", "name": "P", "fields": [{"name": field, "type": "int", "default": 0}]}
+        return {"value": {"format": "avro", "schema": schema}, "personal": {"mode": "label", "subjects": dict.fromkeys(places, "customer")}}
+
+    n.make_topic("shop.renamed", value=topic("id")["value"])
+    n.make_topic("shop.renamed", value=topic("cid")["value"])
+    n.make_topic("shop.renamed", **topic("cid", "/cid", "/id"))
+    assert n.http("PUT", "/v1/topics/shop.renamed", {"team": "shop", **topic("cid", "/cid", "/id", "/di")})[0] == 422
+    with Place() as place:  # an export has no earlier versions
+        pathlib.Path(place / "all.yaml").write_text(n.command("export").stdout)
+        n.command("check", "-f", str(place / "all.yaml"))
+        n.command("check", "-f", str(place / "all.yaml"), "--against", str(place / "all.yaml"))
+
+
+def test_an_asterisk_selects_the_values_of_a_map(n: LinkNode) -> None:
+    guest = {"type": "record", "name": "G", "fields": [{"name": "id", "type": "string"}]}
+    seats = {"name": "seats", "type": ["null", {"type": "map", "values": guest}]}
+    schemas = {"json": {"type": "object", "properties": {"seats": {"type": "object"}}}, "msgpack": {"type": "object"},
+               "avro": {"type": "record", "name": "E", "fields": [seats]},
+               "protobuf": 'syntax = "proto3"; message E { map<string, G> seats = 1; } message G { string id = 1; }'}
+    values = [{"seats": {"1A": {"id": "c1"}, "2A": {"id": "c2"}}}, {"seats": {"1A": {"id": "c1"}}}, {"seats": {"G": {"id": "c2"}}}]
+    for form, schema in schemas.items():
+        name = f"shop.seats-{form}"
+        n.make_topic(name, value={"format": form, "schema": schema}, personal={"mode": "label", "subjects": {"/seats/*/id": "customer"}})
+        n.command("send", name, stdin="\n".join(map(json.dumps, values)))
+        words = ("--subject", "c2", "--topic", name)
+        assert [r["offset"] for r in exported(n.command("personal", "export", *words))] == [0, 2], form
+        node.wait(lambda: n.metric("writ_index_backlog_bytes") == 0)
+        assert erase(n, *words)["records"] == 2 and offsets(n, name) == [1], form
+    make_without_kind(n, "shop.seats", "/seats/*/id")
+    write(n, "shop.seats", *values)
+    assert preview(n, "--subject", "c2", "--topic", "shop.seats") == {}
+
+
+def test_a_record_may_name_any_number_of_people(n: LinkNode) -> None:
+    make(n, "shop.mailing", {"/to/*": "email", "/by": "email"}, index=["/orders"])
+    write(n, "shop.mailing", {"orders": list(range(1200)), "to": [f"U{i}@x.org" for i in range(20000)], "by": "NGUYỄN@x.vn"})
+    for _ in "scanned", "indexed":
+        for address, found in ("u19999@x.org", True), ("nguyễn@x.vn", True), ("other@x.org", False):
+            assert preview(n, "--subject", address, "--topic", "shop.mailing") == ({"shop.mailing/0": "0"} if found else {})
+        node.wait(lambda: n.metric("writ_index_backlog_bytes") == 0)
+
+
+def test_ids_without_a_record_are_counted(n: LinkNode) -> None:
+    make(n, "shop.counted", {"/to": "email"}, partitions=2)
+    make_without_kind(n, "shop.counted-older", "/to")
+    write(n, "shop.counted", {"to": "Ann@x"}, {"to": "bob@x"})
+    write(n, "shop.counted", {"to": "ann@x"}, partition=1)
+    write(n, "shop.counted-older", {"to": "Ann@x"}, {"to": "Cy@x"})
+    words = ("erase", "--subjects", "-", "--topic", "shop.counted", "--topic", "shop.counted-older")
+    listed = '"Ann@x",\r\nbob@x,\r\nCy@x,\r\nDi@x,\r\neve@x,\r\n'
+    assert json.loads(n.command(*words, "--dry-run", "-o", "json", stdin=listed).stdout)["subjects_without_records"] == 2
+    assert "no record was found for 2 of the 5 IDs" in n.command(*words, "--reference", "DSR-17", *LOSES, stdin=listed).stderr
 
 
 def test_a_file_of_people_is_one_erasure(n: LinkNode) -> None:

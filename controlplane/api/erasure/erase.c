@@ -3,6 +3,7 @@
 
 #include "api/erasure/erase_call.h"
 #include "base/codec.h"
+#include "catalogue/erasure/search_people.h"
 #include "catalogue/masks/view_personal.h"
 
 #define ONE_FORM                                                                                   \
@@ -152,6 +153,9 @@ static void on_erase_searched(struct api_ctx *x, struct api_pending *p, const st
     erase_call_resume(p, &c);
     record_gather_merge(x->view, &c.search, part, n, &g);
     if (!gathered_respond(x, &g, c.token)) {
+        struct search_query *q = c.search.query;
+        if (c.stage == ERASE_RECORDS && q->people > 0)
+            q->people_not_found = q->people - search_people_count(&g.people);
         gathered_fold(&g, &c.search);
         after_search(x, p, &c);
     }

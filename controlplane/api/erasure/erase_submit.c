@@ -165,8 +165,10 @@ static void put_found(struct api_ctx *x, struct json_writer *w, const struct rec
 /* The IDs in a topic without kinds may be of another kind, which a dry run should reveal. */
 static void put_kind(struct api_ctx *x, struct json_writer *w, const struct record_search *s)
 {
-    if (s->query->people > 0)
+    if (s->query->people > 0) {
         json_member_int(w, "subjects", s->query->people);
+        json_member_int(w, "subjects_without_records", s->query->people_not_found);
+    }
     if (!s->query->kind[0])
         return;
     json_member_cstr(w, "kind", s->query->kind);

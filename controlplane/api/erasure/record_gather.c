@@ -2,6 +2,7 @@
 
 #include "base/mem.h"
 #include "base/minmax.h"
+#include "catalogue/erasure/search_people.h"
 
 #include <stdlib.h>
 
@@ -87,6 +88,7 @@ static void merge_report(const struct view *v, const struct record_search *s, in
             (r->found.coverage == to->coverage && node == p->leader))
             prefer_replica(to, &r->found);
     }
+    search_people_unite(&g->people, &report->people);
     if (report->stop.place < g->stop.place ||
         (report->stop.place == g->stop.place && report->stop.offset < g->stop.offset))
         g->stop = report->stop;
@@ -151,6 +153,7 @@ void gathered_free(struct gathered *g)
     for (size_t i = 0; i < g->n; i++)
         search_finding_free(&g->found[i]);
     mem_free(g->found);
+    bytes_free(&g->people);
 }
 
 void gathered_fold(struct gathered *g, struct record_search *s)

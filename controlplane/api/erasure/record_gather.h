@@ -27,6 +27,7 @@ struct gathered {
     struct search_stop stop;
     struct search_finding *found; /* owned; for each place */
     size_t n;
+    struct bytes people; /* owned; see search_people.h */
 };
 void record_gather_merge(const struct view *v, const struct record_search *s,
                          const struct api_part *part, size_t n, struct gathered *out);

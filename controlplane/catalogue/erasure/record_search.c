@@ -200,6 +200,7 @@ void search_report_free(struct search_report *r)
     for (size_t i = 0; i < r->n; i++)
         search_finding_free(&r->item[i].found);
     mem_free(r->item);
+    bytes_free(&r->people);
     *r = (struct search_report){0};
 }
 

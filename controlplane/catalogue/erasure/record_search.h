@@ -81,6 +81,7 @@ struct search_query {
     struct bytes more_digests; /* these three as in view_erasure; the search takes it over */
     int64_t people;
     char kind[SUBJECT_KIND_MAX_BYTES + 1];
+    int64_t people_not_found; /* set after the first search */
 };
 
 /* These numbers are sent. */
@@ -134,6 +135,7 @@ struct search_report {
         struct search_finding found;
     } * item; /* for the node's replicas, in the order of the places */
     size_t n, cap;
+    struct bytes people; /* of a request with a list (search_people.h) */
 };
 void search_report_free(struct search_report *r);
 

@@ -3,6 +3,7 @@
 
 #include "base/field_path.h"
 #include "catalogue/masks/view_mask.h"
+#include "catalogue/schemas/subjects.h"
 #include "policy/personal.h"
 #include "schema/field_path.h"
 
@@ -44,7 +45,7 @@ struct slice personal_pointer_in_other_row(struct arena *a, struct slice pointer
 static bool declares_field(struct plan *p, const struct contract *k, struct schema *schema,
                            struct slice item)
 {
-    if (item.n == 0 || item.p[0] != '/')
+    if (!schema || item.n == 0 || item.p[0] != '/')
         return false;
     struct view_mask *alone = view_mask_proposed(p->v, NULL, k, schema);
     bool matches = schema_mask_matches(view_mask_schema(alone), item);
@@ -54,14 +55,19 @@ static bool declares_field(struct plan *p, const struct contract *k, struct sche
 
 /* The first `json_name` that the pointer should have in place of a declared name, or SLICE_NULL. A
  * mask accepts both names, but the index has only the former. */
-static struct slice missed_json_name(const struct schema *schema, struct slice pointer)
+static struct slice missed_json_name(const struct schema *schema, struct slice pointer,
+                                     bool enters_maps)
 {
     struct schema_place place = schema_place_root(schema);
     while (pointer.n > 0 && pointer.p[0] == '/') {
         struct slice step = field_path_step(pointer), name = slice_from(step, 1), shown;
         if (schema_place_step(&place, name, &shown) && !field_names_alike(name, shown))
             return shown;
-        pointer = field_path_in_array(slice_from(pointer, step.n));
+        pointer = slice_from(pointer, step.n);
+        struct schema_place value = place;
+        (void)schema_place_step(&value, SLICE_LIT("*"), &shown);
+        if (!enters_maps || !value.message)
+            pointer = field_path_in_array(pointer);
     }
     return SLICE_NULL;
 }
@@ -74,7 +80,7 @@ static bool can_match(struct plan *p, const struct contract *k, struct schema *s
     struct document only = {.kind = DOCUMENT_TOPIC, .name = k->name, .topic = *k};
     only.topic.index = (struct name_list){&subject, 1};
     bool is_unmatched = index_items_unmatched(&only, schema) != 0;
-    *json_name = is_unmatched ? missed_json_name(schema, subject) : SLICE_NULL;
+    *json_name = is_unmatched ? missed_json_name(schema, subject, has_kinds(k)) : SLICE_NULL;
     /* A frame may select another Protobuf message than the first, which alone is examined here. */
     return !is_unmatched || (!json_name->p && k->value.format == SCHEMA_PROTOBUF &&
                              declares_field(p, k, schema, subject));
@@ -93,6 +99,12 @@ static bool check_subject_field(struct plan *p, int index, const struct contract
         plan_violation(p, index, VIOLATION_PERSONAL_SUBJECT, subject_pointer(k),
                        "%.*s finds no records: name the field by its json_name, %.*s",
                        SLICE_FMT(subject), SLICE_FMT(json_name));
+    else if (!matches && !is_former && has_kinds(k))
+        plan_violation(
+            p, index, VIOLATION_PERSONAL_SUBJECT, subject_pointer(k),
+            "the schema allows no string or number at %.*s, nor does an earlier version: "
+            "correct the place, or leave it out",
+            SLICE_FMT(subject));
     else if (!matches && !is_former)
         plan_violation(p, index, VIOLATION_PERSONAL_SUBJECT, subject_pointer(k),
                        "the schema allows no string or number at %.*s: if the field was renamed, "
@@ -163,17 +175,37 @@ static bool has_successor(struct plan *p, const struct contract *k, struct schem
     return false;
 }
 
-/* A place of personal.subjects that the topic has had may be one that only older records have. So
- * may any place of a new topic, which can be restored or recreated from an export, as long as the
- * schema has another place of its kind. */
+/* Can a registered version of the topic's key or value have an ID at this place? */
+static bool is_in_earlier_version(struct plan *p, const struct contract *k, struct slice place)
+{
+    const struct view_topic named = {.name = k->name};
+    struct slice pointer;
+    bool is_key = index_item_parse(place, &pointer) == INDEX_KEY, matches = false;
+    const struct view_subject *s = view_topic_subject(p->v, &named, is_key);
+    for (size_t i = s ? s->versions_n : 0; i > 0 && !matches; i--) {
+        const struct view_schema *version = s->version[i - 1].schema;
+        struct schema *compiled = view_schema_compile(p->v, version);
+        matches = compiled && schema_path_may_match(compiled, view_schema_text(version, &p->arena),
+                                                    pointer, FIELD_PATH_AS_SUBJECTS);
+        schema_unref(compiled);
+    }
+    return matches;
+}
+
+/* A place that the schema cannot have must be one that older records may have. Where the topic's
+ * past is unknown, it is enough that the schema has another place of its kind. */
 static void check_places(struct plan *p, int index, const struct contract *k, struct schema *schema,
                          const struct view_topic *old)
 {
     const struct subject_items now = personal_subjects(&k->personal), none = {0};
     const struct subject_items was = old ? personal_subjects(&old->contract->personal) : none;
     for (size_t i = 0; i < now.n; i++) {
-        bool is_former = old ? subject_items_have(&was, now.item[i])
-                             : has_successor(p, k, schema, &now, i, &none);
+        struct slice unused;
+        bool is_former =
+            subject_items_have(&was, now.item[i]) ||
+            (!can_match(p, k, schema, now.item[i], &unused) &&
+             ((p->c->topics_may_exist && has_successor(p, k, schema, &now, i, &none)) ||
+              is_in_earlier_version(p, k, now.item[i])));
         if (!check_subject_field(p, index, k, schema, now.item[i], is_former))
             return;
         if (old && !has_successor(p, k, schema, &now, i, &was))
@@ -186,7 +218,7 @@ void subject_check_contract(struct plan *p, int index, const struct contract *k,
 {
     const struct view_topic *governed = old && old->contract ? old : NULL;
     struct slice subject = k->personal.subject;
-    if (schema && has_kinds(k))
+    if ((schema || k->value.format == SCHEMA_BYTES) && has_kinds(k))
         check_places(p, index, k, schema, governed);
     else if (schema && subject.n > 0 && check_subject_field(p, index, k, schema, subject, false) &&
              governed)

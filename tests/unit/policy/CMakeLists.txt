@@ -7,3 +7,12 @@ writ_test(NAME policy_rule_set SOURCES test_rule_set.c policy_help.c USES policy
 writ_test(NAME policy_personal SOURCES test_personal.c policy_help.c USES policy schema sign base)
 writ_test(NAME policy_pseudonym SOURCES test_pseudonym.c USES policy base)
 writ_test(NAME policy_redact SOURCES test_redact.c USES policy schema sign base)
+
+add_executable(policy_lower_address lower_address.c)
+target_link_libraries(policy_lower_address PRIVATE writ_policy)
+find_program(WRIT_PYTHON3 NAMES python3 PATHS /usr/bin NO_DEFAULT_PATH)
+if(WRIT_PYTHON3)
+  add_test(NAME policy_lower_case COMMAND ${WRIT_PYTHON3} -B ${CMAKE_CURRENT_SOURCE_DIR}/test_lower_case.py
+           $<TARGET_FILE:policy_lower_address>)
+  set_tests_properties(policy_lower_case PROPERTIES TIMEOUT 300 LABELS unit)
+endif()

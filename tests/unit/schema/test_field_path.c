@@ -8,7 +8,8 @@
 
 #include <cmocka.h>
 
-/* Each pointer follows a plus if it may match, and otherwise a minus. Quotes are single. */
+/* Each pointer follows a plus if it may match, a minus if it cannot, and a question mark if it may
+ * only as a place of personal.subjects. Quotes are single. */
 static void check_paths(enum schema_format format, const char *source, const char *pointers)
 {
     struct bytes text = {0};
@@ -20,7 +21,9 @@ static void check_paths(enum schema_format format, const char *source, const cha
                      0);
     for (const char *p = pointers; *p;) {
         size_t n = strcspn(p, " ");
-        if (schema_path_may_match(s, bytes_slice(&text), slice_of(p + 1, n - 1)) != (*p == '+'))
+        struct slice source_text = bytes_slice(&text), pointer = slice_of(p + 1, n - 1);
+        if (schema_path_may_match(s, source_text, pointer, FIELD_PATH_AS_INDEX) != (*p == '+') ||
+            schema_path_may_match(s, source_text, pointer, FIELD_PATH_AS_SUBJECTS) != (*p != '-'))
             fail_msg("%.*s", (int)n, p);
         p += n + (p[n] != 0);
     }
@@ -36,19 +39,19 @@ static void test_paths(void **state)
                 "'paid':{'type':'boolean'},'open':{'type':'object'},"
                 "'items':{'anyOf':[{'type':'null'},{'type':'array','items':{'$ref':'#'}}]}}}",
                 "+/id -/Id -/id/x -/paid -/open +/open/x -/items +/items/id +/items/*/id "
-                "+/items/0/id -/items/x -/open/* -");
+                "+/items/0/id -/items/x ?/open/* ?/* ?/items/*/* -/paid/* -");
     check_paths(SCHEMA_AVRO,
                 "{'type':'record','name':'R','fields':[{'name':'id','type':['null','string']},"
                 "{'name':'items','type':{'type':'array','items':'R'}},"
                 "{'name':'tags','type':{'type':'map','values':'long'}}]}",
                 "+/id -/Id -/id/x -/items +/items/id +/items/1/id -/items/x +/tags/a -/tags/a/b "
-                "-/tags/* +/items/*/id -");
+                "?/tags/* -/tags/*/x ?/* ?/*/a -/id/* +/items/*/id -");
     check_paths(
         SCHEMA_PROTOBUF,
         "syntax = 'proto3'; message R { string order_id = 1; repeated R items = 2; map<string, R> "
         "tags = 3; bool paid = 4; }",
         "+/order_id +/orderId -/id -/items +/items/order_id +/tags/7/order_id -/tags/a -/paid "
-        "-/tags/*/order_id +/items/*/order_id -");
+        "?/tags/*/order_id -/tags/*/id -/tags/* ?/* -/paid/* +/items/*/order_id -");
 }
 
 int main(void)
