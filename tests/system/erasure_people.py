@@ -2,6 +2,7 @@
 import contextlib
 import json
 import pathlib
+import subprocess
 import sys
 from collections.abc import Iterator
 from typing import Any
@@ -108,9 +109,10 @@ def test_a_place_may_be_that_of_an_earlier_version(n: LinkNode) -> None:
     n.make_topic("shop.renamed", **topic("cid", "/cid", "/id"))
     assert n.http("PUT", "/v1/topics/shop.renamed", {"team": "shop", **topic("cid", "/cid", "/id", "/di")})[0] == 422
     with Place() as place:  # an export has no earlier versions
-        pathlib.Path(place / "all.yaml").write_text(n.command("export").stdout)
-        n.command("check", "-f", str(place / "all.yaml"))
-        n.command("check", "-f", str(place / "all.yaml"), "--against", str(place / "all.yaml"))
+        path = pathlib.Path(place / "all.yaml")
+        path.write_text(n.command("export").stdout)
+        for more in (), ("--against", path):
+            subprocess.run([node.BINARY, "check", "-f", path, *more], check=True, stdout=subprocess.DEVNULL)
 
 
 def test_an_asterisk_selects_the_values_of_a_map(n: LinkNode) -> None:
