@@ -504,13 +504,22 @@ static inline void mask_or_skip(struct mask_splice *s, struct reader *r, const s
         mask_datum(s, r, t, place);
 }
 
+static bool takes_scalar_branch(const struct avro_type *u, struct reader r)
+{
+    int64_t branch = 0;
+    (void)read_long(&r, &branch);
+    enum avro_kind kind = u->part[branch]->kind;
+    return kind != AVRO_RECORD && kind != AVRO_ARRAY && kind != AVRO_MAP;
+}
+
 /* `entry` is where the part begins: at its key, if it has one. Returns whether it remains. */
 static inline bool mask_part(struct mask_splice *s, struct reader *r, const struct avro_type *t,
                              const struct mask_edge *e, const uint8_t *entry)
 {
     const uint8_t *value = r->p;
-    mask_or_skip(s, r, t, e->into);
-    if (!e->is_hidden || (e->kind.p && put_avro_pseudonym(s, e, t, (struct reader){value, r->p})))
+    bool is_hidden = e->is_hidden || (e->hides_scalar && takes_scalar_branch(t, *r));
+    mask_or_skip(s, r, t, is_hidden ? NULL : e->into);
+    if (!is_hidden || (e->kind.p && put_avro_pseudonym(s, e, t, (struct reader){value, r->p})))
         return true;
     mask_hide(s, e, e->replacement == MASK_ABSENT ? entry : value, r->p);
     return e->replacement != MASK_ABSENT;

@@ -44,7 +44,10 @@ struct mask_edge {
     /* Protobuf: it is hidden in values that may be older than this version, because its number
      * then belonged to a field that is not listed. */
     uint32_t listed_since;
-    /* If p is not NULL, the part is hidden by a pseudonym of this kind, where the value allows. */
+    bool is_closed;                 /* only listed parts of it are visible */
+    const struct mask_place *parts; /* as `into`, but also if nothing in it is hidden */
+    /* If p is not NULL, the part is hidden by a pseudonym of this kind, where the value allows.
+     * With `hides_scalar`, that applies only to scalars. */
     struct slice kind;
     uint32_t kind_digest;
     struct mask_id_fit fit;
@@ -61,6 +64,7 @@ struct mask_place {
     struct mask_edge other, item;
     struct mask_edge variant; /* is always hidden */
     bool hides_alternative;
+    bool hides_keys; /* the mask does not list the names that `other` stands for */
 };
 
 /* The first byte that all variants of a name share, or 0. */

@@ -18,6 +18,7 @@ struct filler {
     struct arena arena;
     struct invention open[MASK_DEEP_ZERO_DEPTH_MAX];
     int open_n, frames;
+    bool tries_conditions; /* it also chooses hidden values by which `if` holds or fails */
 };
 
 struct goal {
@@ -25,6 +26,7 @@ struct goal {
     uint32_t node;                  /* what the masked value has here, or JSON_NONE */
     const struct mask_place *place; /* if the node is a container that must stay; else NULL */
     uint32_t variant;
+    uint32_t extra; /* so many unlisted members are added, to tell it from another item */
 };
 
 /* Subschemas that have yet to be applied, beginning with one of their operators. */
@@ -77,7 +79,8 @@ static bool is_free(const struct filler *f, const struct mask_edge *e, uint32_t 
         return true;
     if (node == JSON_NONE)
         return false;
-    return is_container_node(f, node) ? e->is_hidden || e->hides_container : e->hides_scalar;
+    return is_container_node(f, node) ? e->is_hidden || e->hides_container
+                                      : e->hides_scalar && !e->kind.p;
 }
 
 /* ---- objects ---- */
@@ -124,7 +127,8 @@ static bool put_member(struct object_fill *o, struct slice name)
         return true;
     struct goal member = {.rules = rules_of_member(o, name),
                           .node = place ? json_get_slice(f->doc, o->g->node, name) : JSON_NONE,
-                          .variant = o->g->variant};
+                          .variant = o->g->variant,
+                          .extra = place ? o->g->extra : 0};
     if (out->n > o->start + 1)
         bytes_add_u8(out, ',');
     json_writer_init(&w, out);
@@ -183,8 +187,8 @@ static struct slice invent_name(struct object_fill *o, const struct rule_object 
         struct applied names = {r->names, NULL};
         struct choice strings = {NULL, TYPE_STRING};
         t->out = &text;
-        if (choose_rules(o->f, &(struct goal){&names, JSON_NONE, NULL, i}, strings,
-                         &(struct pending){r->names, 0, NULL}) &&
+        if (choose_rules(o->f, &(struct goal){.rules = &names, .node = JSON_NONE, .variant = i},
+                         strings, &(struct pending){r->names, 0, NULL}) &&
             text.p[0] == '"')
             name = slice_of(text.p + 1, text.n - 2);
         t->out = out;
@@ -204,11 +208,49 @@ static void put_further_members(struct object_fill *o, const struct rule_object 
             return;
 }
 
+/* Returns whether it has added the member. */
+static bool put_unlisted_member(struct object_fill *o, struct slice name)
+{
+    return mask_edge_named(o->g->place, name)->is_unlisted && !map_get(&o->names, name) &&
+           put_member(o, name);
+}
+
+/* Under uniqueItems, items that differed only in members that were removed need others. */
+static void put_extra_members(struct object_fill *o)
+{
+    uint32_t added = 0;
+    for (const struct applied *a = o->rules; a; a = a->next) {
+        const struct rule_object *r = rule_at(o->f, a->rule)->object;
+        for (uint32_t i = 0; r && i < r->properties_n && added < o->g->extra; i++)
+            added += put_unlisted_member(o, r->properties[i].name);
+    }
+    if (added < o->g->extra)
+        (void)put_unlisted_member(o, SLICE_LIT("masked"));
+}
+
+/* `if` usually holds for an object that lacks the members which it tests. */
+static void put_tested_members(struct object_fill *o)
+{
+    for (const struct applied *a = o->rules; a; a = a->next) {
+        const struct rule *r = rule_at(o->f, a->rule);
+        for (uint32_t i = 0; i < r->ops_n; i++) {
+            const struct rule_object *tested =
+                r->ops[i].kind == OP_IF ? rule_at(o->f, r->ops[i].rule)->object : NULL;
+            for (uint32_t k = 0; tested && k < tested->properties_n; k++)
+                (void)put_unlisted_member(o, tested->properties[k].name);
+        }
+    }
+}
+
 static bool build_object(struct filler *f, const struct goal *g, const struct applied *rules)
 {
     struct object_fill o = {.f = f, .g = g, .rules = rules, .start = f->t->out->n};
     bytes_add_u8(f->t->out, '{');
     bool is_built = !g->place || put_visible_members(&o);
+    if (is_built && g->place && g->extra > 0)
+        put_extra_members(&o);
+    if (is_built && g->place && f->tries_conditions)
+        put_tested_members(&o);
     for (size_t known = SIZE_MAX; is_built && known != o.names.n;) { /* members need others */
         known = o.names.n;
         for (const struct applied *a = rules; a && is_built; a = a->next) {
@@ -231,6 +273,7 @@ struct array_fill {
     struct map items; /* their digests, if they must differ */
     bool is_unique;
     uint32_t n, variant;
+    const struct goal *g;
 };
 
 static const struct applied *rules_of_item(struct array_fill *a, bool is_invented)
@@ -247,6 +290,19 @@ static const struct applied *rules_of_item(struct array_fill *a, bool is_invente
     return found;
 }
 
+/* Equal values have equal digests, however they are written. */
+static uint64_t digest_of_item(struct slice json)
+{
+    static const struct json_limits limits = {.max_depth = JSON_PAYLOAD_DEPTH_MAX};
+    struct bytes canonical = {0};
+    json_text_canonical(json, &limits, &canonical);
+    uint64_t digest = hash_bytes(bytes_slice(&canonical), 0);
+    bytes_free(&canonical);
+    return digest;
+}
+
+/* An item of the masked value is kept as it is if possible. Then its hidden parts are varied, and
+ * then it gets further ones. */
 static bool put_item(struct array_fill *a, uint32_t node, const struct mask_edge *e)
 {
     struct filler *f = a->f;
@@ -256,11 +312,14 @@ static bool put_item(struct array_fill *a, uint32_t node, const struct mask_edge
         bytes_add_u8(out, ',');
     size_t start = out->n;
     for (int attempt = 0; attempt < FILL_ATTEMPTS; attempt++, a->variant++) {
-        item.variant = a->variant;
+        item.variant = e && attempt == 0 ? a->g->variant : a->variant;
+        item.extra = a->g->extra + (e && attempt > 1 ? (uint32_t)attempt - 1 : 0);
         if (!fill_part(f, item, e))
             return false;
-        uint64_t digest = hash_bytes(slice_from(bytes_slice(out), start), 0);
-        if (!a->is_unique || !map_put(&a->items, slice_of(&digest, sizeof digest), a))
+        if (!a->is_unique)
+            return true;
+        uint64_t digest = digest_of_item(slice_from(bytes_slice(out), start));
+        if (!map_put(&a->items, slice_of(&digest, sizeof digest), a))
             return true;
         out->n = start;
     }
@@ -269,7 +328,7 @@ static bool put_item(struct array_fill *a, uint32_t node, const struct mask_edge
 
 static bool build_array(struct filler *f, const struct goal *g, const struct applied *rules)
 {
-    struct array_fill a = {.f = f, .rules = rules, .variant = g->variant};
+    struct array_fill a = {.f = f, .rules = rules, .variant = g->variant, .g = g};
     const struct mask_edge *e = g->place ? &g->place->item : NULL;
     size_t pointer_n = f->pointer.n;
     uint32_t least = 0;
@@ -332,6 +391,22 @@ static const struct pending *consequences_of(struct filler *f, const struct appl
     return todo;
 }
 
+/* Chooses the hidden parts so that one more `if` holds. */
+static bool put_meeting_condition(struct filler *f, const struct goal *g, struct choice c)
+{
+    for (const struct applied *a = c.rules; a; a = a->next) {
+        const struct rule *r = rule_at(f, a->rule);
+        for (uint32_t i = 0; i < r->ops_n; i++) {
+            const struct rule_op *op = &r->ops[i];
+            struct pending then = {op->then_rule, 0, NULL};
+            if (op->kind == OP_IF && !has_rule(c.rules, op->rule) &&
+                choose_rules(f, g, c, &(struct pending){op->rule, 0, &then}))
+                return true;
+        }
+    }
+    return false;
+}
+
 /* If the container is invalid as a whole, conditions may demand more of it, or other hidden values
  * may satisfy `not` and `oneOf`. */
 static bool put_container(struct filler *f, struct goal g, struct choice c, uint8_t type)
@@ -345,7 +420,9 @@ static bool put_container(struct filler *f, struct goal g, struct choice c, uint
         const struct pending *todo =
             consequences_of(f, c.rules, slice_from(bytes_slice(out), start));
         if (trial_keep(f->t, g.rules, start) ||
-            (todo && choose_rules(f, &g, (struct choice){c.rules, type}, todo)))
+            (todo && choose_rules(f, &g, (struct choice){c.rules, type}, todo)) ||
+            (attempt == 0 && g.place && f->tries_conditions &&
+             put_meeting_condition(f, &g, (struct choice){c.rules, type})))
             return true;
     }
     out->n = start;
@@ -523,9 +600,14 @@ bool json_mask_complete(const void *context, const struct mask_edge *root, struc
     struct json_doc doc = {0};
     struct value_trial t;
     struct filler f = {.t = &t, .doc = &doc};
-    trial_open(&t, c, out, FILL_RECORD_STEPS + FILL_RECORD_STEPS_PER_BYTE * (int64_t)masked.n);
-    bool is_filled = json_parse(&doc, masked, &limits, NULL) == 0 &&
-                     fill_part(&f, (struct goal){.rules = &whole}, root);
+    int64_t steps = FILL_RECORD_STEPS + FILL_RECORD_STEPS_PER_BYTE * (int64_t)masked.n;
+    trial_open(&t, c, out, steps);
+    bool is_parsed = json_parse(&doc, masked, &limits, NULL) == 0, is_filled = false;
+    for (int pass = 0; pass < 2 && is_parsed && !is_filled; pass++) {
+        t.steps = steps;
+        f.tries_conditions = pass > 0;
+        is_filled = fill_part(&f, (struct goal){.rules = &whole}, root);
+    }
     trial_close(&t);
     filler_free(&f);
     json_free(&doc);

@@ -147,7 +147,7 @@ static const uint8_t *mask_packed(struct mask_splice *s, const struct mask_place
         }
         bool is_hidden = hides_packed(e, value);
         p = e->into && !is_hidden ? mask_packed(s, e->into, value) : after_value(value, &skipped);
-        if (e->kind.p)
+        if (is_hidden && e->kind.p)
             is_hidden = !put_packed_pseudonym(s, e, value);
         bool is_removed = is_hidden && e->replacement == MASK_ABSENT;
         if (is_hidden)

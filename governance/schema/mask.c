@@ -77,6 +77,7 @@ static void add_pointers(struct schema_mask *m, const struct schema_marks *marks
     m->step = arena_zalloc(&m->arena, most, sizeof *m->step);
     for (size_t i = 0; i < marks->pseudonyms_n; i++) {
         add_pointer(m, marks->pseudonym_pointer[i], SLICE_NULL);
+        m->step[m->steps_n - 1].is_pseudonym = true;
         m->marks_parts |= marks->pseudonym_pointer[i].n > 0;
     }
     for (size_t i = 0; i < marks->pointers_n; i++) {

@@ -67,6 +67,7 @@ bool schema_mask_find_moved(const struct schema_mask *was, const struct schema_m
 bool schema_mask_find_shown_keys(const struct schema_mask *was, const struct schema_mask *now,
                                  struct arena *a, struct slice *pointer);
 /* The same for any part that `now` shows, or gives a pseudonym, in a version in which `was` hid it.
+ * A closed mask hides the parts that its schema lacks too, except below two asterisks.
  * The versions of `now` must begin with those of `was`. */
 bool schema_mask_find_exposed(const struct schema_mask *was, const struct schema_mask *now,
                               struct arena *a, struct slice *pointer);
@@ -82,6 +83,7 @@ enum {
     LISTED_OVERRIDDEN = 4, /* a scalar that is hidden nevertheless */
     LISTED_TOO_NARROW = 8, /* in the newest version, a type that cannot hold the pseudonym */
     LISTED_FUTURE = 16,    /* it will also show fields that are added later */
+    LISTED_IN_MAP = 32,    /* in the newest version, `*` meets keys that the mask does not list */
 };
 /* `kind` is that of a pseudonym, or SLICE_NULL. */
 unsigned schema_mask_follow_listed(const struct schema_mask *m, struct slice pointer,

@@ -137,7 +137,7 @@ static void find_inner_values(struct planner *p, const struct mask_state *s, str
 
 static void set_pseudonym(struct mask_edge *e, struct slice kind, struct mask_id_fit fit)
 {
-    e->is_hidden = true;
+    e->is_hidden = !e->hides_scalar;
     e->kind = kind;
     e->kind_digest = (uint32_t)hash_bytes(kind, 0) | 1;
     e->fit = fit;
@@ -154,6 +154,7 @@ static void plan_edge(struct planner *p, struct mask_edge *e, struct mask_state 
     e->is_unlisted = s.is_unlisted;
     e->hides_scalar = s.hides_scalar;
     e->hides_container = s.hides_container;
+    e->is_closed = s.is_closed;
     e->listed_since = s.listed_since;
     e->ordinal = t.ordinal;
     t.given = s.given;
@@ -167,7 +168,7 @@ static void plan_edge(struct planner *p, struct mask_edge *e, struct mask_state 
         choose_replacement(p, e, t);
     if (!s.is_hidden && !s.hides_container && s.own->kind != OUTLINE_SCALAR &&
         s.own->kind != OUTLINE_OPAQUE && mask_state_is_live(p->k.mask, &s))
-        e->into = place_of_state(p, &s);
+        e->into = e->parts = place_of_state(p, &s);
     p->k.steps -= MASK_EDGE_STEPS;
     arena_reset(&p->k.temporary);
 }
@@ -230,6 +231,7 @@ static void plan_members(struct planner *p, struct mask_place *place, const stru
 static void plan_place(struct planner *p, struct planned_place *at)
 {
     const struct outline *t = at->place.type;
+    at->place.hides_keys = mask_hides_keys(&p->k, &at->state);
     plan_members(p, &at->place, &at->state);
     if (t->other)
         plan_edge(p, &at->place.other, mask_state_of_member(&p->k, &at->state, NULL, SLICE_NULL),
@@ -334,7 +336,7 @@ static void lift_hidden_branches(struct planner *p, struct mask_edge *e, struct 
     }
     if (!u || !e->is_hidden)
         return;
-    e->into = NULL;
+    e->into = e->parts = NULL;
     t.type = e->type;
     choose_replacement(p, e, t);
 }

@@ -12,6 +12,7 @@ struct part_pair {
 
 struct pair_walk {
     bool seeks_new; /* parts that only the new schema declares; else those that were hidden */
+    bool in_closed; /* the old mask shows only listed parts of the pair that is being expanded */
     struct arena arena;
     struct map seen;
     struct part_pair *item;
@@ -21,17 +22,20 @@ struct pair_walk {
 
 static const struct mask_place *place_at(struct walk_position at)
 {
-    return at.edge ? at.edge->into : NULL;
+    return !at.edge ? NULL : at.edge->is_closed ? at.edge->parts : at.edge->into;
 }
 
 static bool hides_anything(const struct mask_edge *e)
 {
-    return e && (e->is_hidden || e->into || e->hides_scalar || e->hides_container);
+    return e && (e->is_hidden || e->into || e->hides_scalar || e->hides_container || e->is_closed);
 }
 
 static void add_pair(struct pair_walk *w, struct part_pair pair, struct slice step)
 {
+    static const struct mask_edge unlisted = {.is_hidden = true};
     const struct mask_edge *now = pair.now.edge;
+    if (w->in_closed && !pair.was.type) /* no pointer has reached a part that did not exist */
+        pair.was.edge = &unlisted;
     const void *key[] = {pair.was.type, pair.was.edge, pair.now.type, now};
     w->steps--;
     if (!pair.now.type || (now && now->is_hidden && !now->kind.p) ||
@@ -193,19 +197,21 @@ static bool shows_more_itself(struct part_pair p)
     static const struct mask_edge copied;
     const struct mask_edge *was = p.was.edge, *now = p.now.edge ? p.now.edge : &copied;
     const struct outline *t = p.now.type;
-    bool has_scalar = !t || t->kind == OUTLINE_SCALAR || t->admits_scalar;
+    bool has_scalar = !t || t->kind == OUTLINE_SCALAR || t->admits_scalar ||
+                      (t->kind == OUTLINE_UNION && was->kind.p);
+    if (now->kind.p && mask_hides_shape(was, false) && !slice_eq(was->kind, now->kind))
+        return true;
     if (now->is_hidden)
-        return now->kind.p && mask_hides_shape(was, false) && !slice_eq(was->kind, now->kind);
+        return false;
     return was->is_hidden || (was->hides_scalar && has_scalar && !now->hides_scalar) ||
            (was->hides_container && t && t->kind != OUTLINE_SCALAR && !now->hides_container);
 }
 
-/* The keys of a map are data, and the positions of an array are not. */
-static bool turns_items_into_entries(struct part_pair p)
+/* Protobuf's timestamps and wrappers have members, but are listed like scalars. */
+static bool stays_one_value(struct part_pair p)
 {
-    const struct mask_place *now = place_at(p.now);
-    return p.was.type->kind == OUTLINE_ARRAY && p.now.type->other && !p.now.type->other->is_open &&
-           now && !now->other.is_hidden && now->other.into && now->other.into->other.is_unlisted;
+    return p.now.type->is_one_value && p.was.type &&
+           (p.was.type->kind == OUTLINE_SCALAR || (p.was.type->is_one_value && !place_at(p.was)));
 }
 
 static bool is_new_and_visible(struct part_pair p)
@@ -223,6 +229,7 @@ static struct slice walk_pairs(struct pair_walk *w, const struct mask_edge *was,
     if (!now->type) /* bytes */
         return !w->seeks_new && shows_more_itself(root) ? root.pointer : SLICE_NULL;
     w->n = 0;
+    w->in_closed = false;
     add_pair(w, root, SLICE_NULL);
     for (size_t i = 0; i < w->n && w->steps >= 0; i++) {
         struct part_pair p = w->item[i];
@@ -230,14 +237,21 @@ static struct slice walk_pairs(struct pair_walk *w, const struct mask_edge *was,
             return p.pointer;
         if (p.now.edge && (p.now.edge->is_hidden || p.now.edge->hides_container))
             continue;
+        w->in_closed = !w->seeks_new && p.was.edge->is_closed && !stays_one_value(p);
         if (is_union_at(p.was) || is_union_at(p.now))
             pair_branches(w, p);
-        else if (!w->seeks_new && turns_items_into_entries(p))
-            return p.pointer;
         else
             pair_parts(w, p);
     }
     return SLICE_NULL;
+}
+
+static bool has_root_named(const struct outliner *o, struct slice name)
+{
+    for (uint32_t i = 0; i < o->roots_n; i++)
+        if (o->root[i] && slice_eq(o->root[i]->name, name))
+            return true;
+    return false;
 }
 
 /* Returns false if it is too complex to tell. Keeps a pointer that has been found before. */
@@ -250,7 +264,9 @@ static bool compare_versions(struct pair_walk *w, const struct schema_mask *was,
     w->steps = MASK_PLAN_STEPS;
     for (uint32_t x = 0; x < a->roots_n && !pointer->p; x++) {
         for (uint32_t y = 0; y < b->roots_n && !pointer->p; y++) {
-            if (x + y > 0 &&
+            /* A new Protobuf message that a frame can select is compared with the default one. */
+            bool is_new = x == 0 && y > 0 && was->is_closed && !has_root_named(a, b->root[y]->name);
+            if (x + y > 0 && !is_new &&
                 !(a->root[x] && b->root[y] && slice_eq(a->root[x]->name, b->root[y]->name)))
                 continue;
             const struct mask_plan *before = mask_plan_of(was, &was->version[i], x);

@@ -16,6 +16,7 @@ enum {
 struct mask_step {
     struct slice name; /* unescaped */
     bool is_end, is_wildcard;
+    bool is_pseudonym;        /* it ends the pointer of one */
     bool selects_items;       /* it is `*` or a number */
     struct slice replacement; /* JSON, if the pointer is a replacement's; else p is NULL */
 };
@@ -94,6 +95,7 @@ struct mask_state {
     uint32_t *cursor; /* the next steps of the pointers that lead here, sorted */
     size_t cursors_n, cursors_cap;
     bool is_hidden, is_tagged;
+    bool is_marked;      /* it is hidden, and not only by the pointer of a pseudonym */
     bool is_null_branch; /* of a union, so it holds no data */
     struct slice given;
     /* mask_listed.c sets the rest, and may set is_hidden. */
@@ -101,6 +103,7 @@ struct mask_state {
     size_t listed_n;
     bool shows_all;                                  /* only marks and pseudonyms hide its parts */
     bool is_unlisted, hides_scalar, hides_container; /* as in mask_edge, and so are: */
+    bool is_closed;
     uint32_t listed_since;
     struct slice kind;
 };
@@ -130,6 +133,8 @@ void mask_list_member(struct mask_stepper *k, const struct mask_state *from,
 void mask_list_item(struct mask_stepper *k, const struct mask_state *from, struct mask_state *s);
 void mask_list_branch(struct mask_stepper *k, const struct mask_state *from,
                       const struct outline_member *branch, struct mask_state *s);
+/* Are the names of the members that the own type does not declare hidden? */
+bool mask_hides_keys(const struct mask_stepper *k, const struct mask_state *s);
 /* Like mask_take_step. */
 struct listed_step mask_take_listed(struct slice *pointer, struct arena *a);
 

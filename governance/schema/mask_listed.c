@@ -71,6 +71,17 @@ static void hide_unlisted(struct mask_state *s)
     s->is_hidden = true;
 }
 
+/* May a value be an ID, and another one an object, an array or a map? */
+static bool has_both_shapes(const struct outline *t)
+{
+    uint32_t scalars = 0;
+    if (t->kind != OUTLINE_UNION)
+        return t->admits_scalar;
+    for (uint32_t i = 0; i < t->n; i++)
+        scalars += t->member[i].type->kind == OUTLINE_SCALAR;
+    return scalars > 0 && scalars < t->n;
+}
+
 /* Decides from its cursors what the part shows. A pseudonym takes precedence over marks. */
 static void settle_listed(struct mask_stepper *k, struct mask_state *s)
 {
@@ -82,6 +93,12 @@ static void settle_listed(struct mask_stepper *k, struct mask_state *s)
             s->kind = step->kind;
         shows_scalar |= step->is_end;
         goes_on |= !step->is_end;
+    }
+    s->is_closed = !s->shows_all;
+    if (s->kind.p && goes_on && s->is_closed && !s->is_marked && has_both_shapes(t)) {
+        s->is_hidden = false; /* a scalar gets the pseudonym, and a container is entered */
+        s->hides_scalar = true;
+        return;
     }
     s->is_hidden |= s->kind.p != NULL;
     s->shows_all |= shows_scalar && t->is_one_value;
@@ -152,17 +169,43 @@ static uint32_t find_listed_since(struct mask_stepper *k, const struct mask_stat
     return since;
 }
 
+/* Keys are data. Only a pointer of `show` that ends with `*` at the map lists them. */
+bool mask_hides_keys(const struct mask_stepper *k, const struct mask_state *s)
+{
+    for (size_t i = 0; i < s->listed_n; i++) {
+        const struct listed_step *step = listed_at(k, s, i);
+        if (step->is_wildcard && step[1].is_end && !step[1].kind.p)
+            return false;
+    }
+    return !s->shows_all;
+}
+
+static bool lists_key(const struct mask_stepper *k, const struct mask_state *s, struct slice key)
+{
+    for (size_t i = 0; key.p && i < s->listed_n; i++) {
+        const struct listed_step *step = listed_at(k, s, i);
+        if (!step->is_end && !step->is_wildcard && slice_eq(key, step->name))
+            return true;
+    }
+    return !mask_hides_keys(k, s);
+}
+
 void mask_list_member(struct mask_stepper *k, const struct mask_state *from,
                       const struct outline_member *member, struct slice key, struct mask_state *s)
 {
+    bool has_visible_name = member || lists_key(k, from, key);
     begin_listed(k, s, from->listed_n, from->shows_all);
-    for (size_t i = 0; i < from->listed_n; i++) {
+    for (size_t i = 0; i < from->listed_n && has_visible_name; i++) {
         const struct listed_step *step = listed_at(k, from, i);
         if (!step->is_end &&
             (member ? names_member(from->own, member, step) : names_key(from->own, key, step)))
             add_listed(k, s, from->listed[i] + 1);
     }
     settle_listed(k, s);
+    if (!has_visible_name && !key.p) { /* the entry is removed, as a replacement keeps its key */
+        s->given = SLICE_NULL;
+        s->is_unlisted |= from->own->needs_others;
+    }
     if (member && from->own->has_numbers && !from->shows_all && (!s->is_hidden || s->kind.p))
         s->listed_since = find_listed_since(k, from, member);
 }
@@ -196,7 +239,8 @@ void mask_list_branch(struct mask_stepper *k, const struct mask_state *from,
     begin_listed(k, s, from->listed_n, from->shows_all);
     for (size_t i = 0; i < from->listed_n; i++) {
         const struct listed_step *step = listed_at(k, from, i);
-        add_listed(k, s, from->listed[i] + (!step->is_end && names_branch(branch, step)));
+        if (!step->kind.p) /* the union has taken the pseudonym */
+            add_listed(k, s, from->listed[i] + (!step->is_end && names_branch(branch, step)));
     }
     settle_listed(k, s);
     uint32_t nulls = mask_find_key(u, SLICE_LIT("null")) < u->links->keys_n;
@@ -286,7 +330,12 @@ static unsigned follow_listed(struct listed_walk *w, struct walk_position at, st
         const struct mask_edge *e = !place             ? NULL
                                     : step.is_wildcard ? &place->other
                                                        : mask_edge_named(place, step.name);
-        found |= follow_listed(w, position_inside(at, t->other, e), rest);
+        unsigned inside = follow_listed(w, position_inside(at, t->other, e), rest);
+        bool needs_keys = inside && step.is_wildcard && w->is_newest && place && place->hides_keys;
+        /* A last `*` lists the keys of entries that other pointers lead into. */
+        if (inside == LISTED_CONTAINER && step.is_wildcard && rest.n == 0 && e && e->parts)
+            inside = LISTED_SHOWN;
+        found |= needs_keys ? LISTED_IN_MAP : inside;
     }
     if (t->item && step.is_wildcard)
         found |= follow_listed(w, position_inside(at, t->item, place ? &place->item : NULL), rest);

@@ -242,14 +242,17 @@ static struct mask_state complete_state(struct mask_stepper *k, struct mask_stat
         const struct mask_step *step = &k->mask->step[s.cursor[c]];
         if (!step->is_end)
             s.cursor[kept++] = s.cursor[c];
-        else if (!step->replacement.p)
+        else if (step->is_pseudonym)
             s.is_hidden = true;
+        else if (!step->replacement.p)
+            s.is_marked = true;
         else if (!s.given.p)
             s.given = step->replacement;
     }
     s.cursors_n = kept;
-    s.is_hidden |=
+    s.is_marked |=
         s.is_tagged || has_unreachable_marks(k->mask, &s) || stands_for_marked_parts(k->mask, &s);
+    s.is_hidden |= s.is_marked;
     return s;
 }
 

@@ -128,7 +128,13 @@ def test_a_retry_keeps_its_pseudonyms(n: EventsNode) -> None:
 
 def test_the_plan_checks_the_lists(n: EventsNode) -> None:
     nested = {"format": "json", "schema": {"type": "object", "properties": {"row": of_json("a")["schema"]}}}
+    members = {"format": "json", "schema": {"type": "object", "additionalProperties": of_json("id")["schema"]}}
+    lines = {"format": "json", "schema": {"type": "array", "uniqueItems": True, "items": of_json("sku", "to")["schema"]}}
+    assert "personal.unknown" not in plan(n, topic("x", members, show=["/*"], pseudonyms={"/*/id": "customer"}))
     for document, code, words in (
+            (topic("x", members, show=[], pseudonyms={"/*/id": "customer"}), "personal.unknown", "add /* to personal.show"),
+            (topic("x", members, show=["/*/id"]), "personal.unknown", "add /* to personal.show"),
+            (topic("x", lines, show=["/*/sku"]), "personal.withholds", "/*/to"),
             (topic("x", show=["/Plan"]), "personal.unknown", "match exactly"), (topic("x", nested, show=["/row"]), "personal.unknown", "/row/**"),
             (topic("x", nested, show=["/row/**"]), "personal.open", "added there later"), (topic("x", show=["key/id"]), "personal.unknown", "key"),
             (topic("x", of_avro("id", kind="int"), pseudonyms={"/id": "customer"}), "personal.no-mask", "63-bit"),
@@ -192,7 +198,7 @@ def test_a_policy_demands_the_list(n: EventsNode) -> None:
 def test_a_sample_names_places_that_repeat_a_hidden_value(n: EventsNode) -> None:
     document = topic("sampled", of_json("mail", "plan", "note", "url"), show=["/plan", "/note", "/url", "key", "header:baggage"])
     apply(n, document)
-    value = {"mail": MAIL, "plan": "gold", "note": f"Signup of {MAIL.upper()}", "url": "/u/" + MAIL.replace("@", "%40")}
+    value = {"mail": MAIL, "plan": "gold", "note": f"Signup of {MAIL.upper()}", "url": "/u/" + MAIL.replace("@", "%5Cu0040")}
     n.produce("shop.sampled", [json.dumps(value)], "-k", MAIL, f"-Hbaggage=user={MAIL}")
     told = writ(n, "plan", "-f", "-", "--sample", "10", stdin=json.dumps(document))
     named = [place for place in document["personal"]["show"] if f"{place} is visible" in told]

@@ -1,5 +1,6 @@
 """`stale: refuse` on a cut-off node, at a standby, and after a restore or a recovery; and `writ restore --hold`."""
 import json
+import os
 import subprocess
 import sys
 from typing import Any
@@ -68,6 +69,9 @@ def trace(n: Any, token: str) -> bytes:
 
 def assert_unconfirmed(n: Any, name: str, token: str) -> None:
     assert fetch(n, name) in (NOT_LEADER, None)
+    told = subprocess.run([node.BINARY, "read", name], env=os.environ | {"WRIT_SERVER": n.status["admin"][0], "WRIT_TOKEN": token},
+                          capture_output=True, text=True, timeout=200, check=False)
+    assert told.returncode == 1 and ("writ restore --open" in told.stderr or "stale: refuse" in told.stderr), told
     read = n.events("GET", f"/v1/topics/{name}/records?from=earliest")
     assert read.status == 503 and b"catalogue.unconfirmed" in read.body, read
     for path in f"/v1/topics/{name}/statement?partition=0&offset=0", f"/v1/topics/{name}/rejections?scope=node":

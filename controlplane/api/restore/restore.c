@@ -4,6 +4,7 @@
 #include "api/older_commands.h"
 #include "api/visible.h"
 #include "base/json_write.h"
+#include "catalogue/access/disclosure.h"
 #include "catalogue/features_used.h"
 
 /* If the shell has taken over the connection, this response is discarded. */
@@ -56,6 +57,13 @@ void api_take_kafka(struct api_ctx *x)
         api_problem(x, 426, "upgrade.required",
                     "this connection must switch to the Kafka protocol: send \"Connection: "
                     "Upgrade\" and \"Upgrade: kafka\"");
+        return;
+    }
+    /* The broker would close the connection, and could not say why. */
+    if (x->view->hold.cluster == HOLD_ALL && !is_link &&
+        !recipient_of_api(x->view, &x->caller).administers) {
+        api_problem(x, 403, "access.denied",
+                    "the cluster is held until an administrator runs writ restore --open");
         return;
     }
     int32_t node = take_broker(x);

@@ -323,6 +323,27 @@ bool kafka_has_other_primary(const struct kafka *k)
     return has;
 }
 
+/* The list of rejections is refused under the same rule as the records, and says why. */
+bool kafka_is_unconfirmed(const struct kafka *k, const char *topic, int code, struct err *err)
+{
+    enum { ASK_TIMEOUT_MS = 2000 };
+    struct client_target target = *k->cluster.target;
+    struct bytes path = {0}, body = {0};
+    struct err ignored;
+    int status = 0;
+    target.answer_timeout_ms = ASK_TIMEOUT_MS;
+    bytes_printf(&path, "/v1/topics/%s/rejections?scope=node&limit=1", topic);
+    (void)client_call(&target, "GET", bytes_cstr(&path), NULL, &status, &body, &ignored);
+    cJSON *json = status == 503 ? cJSON_ParseWithLength((const char *)body.p, body.n) : NULL;
+    bool is_unconfirmed = strcmp(answer_text(json, "code"), "catalogue.unconfirmed") == 0;
+    if (is_unconfirmed)
+        (void)err_set(err, code, "%s: %s", topic, answer_text(json, "detail"));
+    cJSON_Delete(json);
+    bytes_free(&body);
+    bytes_free(&path);
+    return is_unconfirmed;
+}
+
 bool kafka_lacks_controller(struct kafka *k)
 {
     enum { ELECTION_MS = 3000, ASK_EVERY_MS = 500 };

@@ -29,6 +29,7 @@ struct kafka {
     char client_id[32];                /* "writ-" and the command, for the nodes' logs */
     bool backs_up;                     /* read everything; for cluster administrators */
     bool accepts_masked;               /* else reading a masked topic needs clearance */
+    bool explains_refusal;             /* a reader calls kafka_is_unconfirmed */
     bool prefers_given;                /* try the given servers before a node's own address */
     int64_t trouble_max_ms;            /* retry limit of kafka_again; default 2 minutes */
     const volatile sig_atomic_t *stop; /* nonzero stops kafka_again; may be NULL */
@@ -89,6 +90,9 @@ int kafka_error_of(const char *right, int16_t code, const char *what, struct sli
                    int32_t partition, struct err *err);
 /* Is the target's site a standby or deposed? If so, its retriable errors of writes do not end. */
 bool kafka_has_other_primary(const struct kafka *k);
+/* Does the target refuse the topic's records because of a hold or `stale: refuse`? Kafka's error
+ * for that is the same as for a new leader. If so, `err` has the reason and the given code. */
+bool kafka_is_unconfirmed(const struct kafka *k, const char *topic, int code, struct err *err);
 /* Has the target node been without a controller for longer than an election takes? If so, no
  * leader can be replaced and waiting for one is pointless. Must be called repeatedly. */
 bool kafka_lacks_controller(struct kafka *k);

@@ -51,6 +51,16 @@ int reader_open(struct reader *r, struct kafka *k, struct slice topic, struct er
     return rc;
 }
 
+/* A held topic appears to have no leader. */
+static int ask_ends(struct reader *r, struct reader_partition *p, bool is_first, struct err *err)
+{
+    int rc = kafka_offsets(r->k, slice_str(r->topic), p->index, &p->next, &p->end, err);
+    return rc == ERR_UNAVAILABLE && is_first && r->k->explains_refusal &&
+                   kafka_is_unconfirmed(r->k, r->topic, ERR_DENIED, err)
+               ? ERR_DENIED
+               : rc;
+}
+
 int reader_open_some(struct reader *r, struct kafka *k, struct slice topic, int32_t only,
                      struct err *err)
 {
@@ -70,7 +80,7 @@ int reader_open_some(struct reader *r, struct kafka *k, struct slice topic, int3
         if (p->unreachable)
             continue;
         do
-            rc = kafka_offsets(k, topic, i, &p->next, &p->end, err);
+            rc = ask_ends(r, p, since_ms == 0, err);
         while (rc == ERR_UNAVAILABLE && down_n == 0 && !kafka_lacks_controller(k) &&
                kafka_again(k, rc, &since_ms));
         if (rc == ERR_UNAVAILABLE && down_n < KAFKA_NODES_MAX) {
@@ -217,6 +227,17 @@ static void take_withheld(struct reader_partition *p, const struct wire_fetch_re
     p->withheld = memcpy(mem_realloc(p->withheld, size_bytes), a->withheld, size_bytes);
 }
 
+/* Only a reader that follows new records waits for a refusal to end. */
+static int fetch_error(const struct reader *r, const struct reader_partition *p,
+                       const struct wire_fetch_response_partition *a, struct err *err)
+{
+    int code = p->end == READER_ENDLESS ? ERR_UNAVAILABLE : ERR_DENIED;
+    if (a->error_code == WIRE_E_NOT_LEADER_OR_FOLLOWER && r->k->explains_refusal &&
+        kafka_is_unconfirmed(r->k, r->topic, code, err))
+        return code;
+    return records_error(a, slice_str(r->topic), err);
+}
+
 static int take_answer(struct reader *r, const struct wire_fetch_response *answer, bool *came,
                        struct err *err)
 {
@@ -231,7 +252,7 @@ static int take_answer(struct reader *r, const struct wire_fetch_response *answe
             if (a->error_code == WIRE_E_OFFSET_OUT_OF_RANGE)
                 deleted = p;
             else
-                rc = records_error(a, slice_str(r->topic), err);
+                rc = fetch_error(r, p, a, err);
             bytes_clear(&p->batches);
             p->batches_at = 0;
             bytes_add_slice(&p->batches, a->records);

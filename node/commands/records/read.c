@@ -340,6 +340,7 @@ int read_run(struct cli *c)
         l.k.trouble_max_ms = c->audit_end ? 0 : OPEN_TROUBLE_MS;
         l.k.stop = &stopped;
         l.k.accepts_masked = true;
+        l.k.explains_refusal = !c->audit_end;
         watch_signals();
         rc = find_start(&l);
         l.k.trouble_max_ms = TOLD_AFTER_MS;

@@ -6,7 +6,7 @@
 #include "base/map.h"
 #include "base/mem.h"
 #include "catalogue/masks/view_mask.h"
-#include "policy/erasure_digest.h"
+#include "commands/records/sample_text.h"
 #include "policy/frameworks.h"
 #include "policy/hidden_headers.h"
 #include "policy/personal.h"
@@ -202,21 +202,6 @@ static void add_header_texts(struct shown_sample *s, const struct reader_record 
 
 /* ---- comparing them ---- */
 
-/* As in a URL, or in the header baggage. */
-static struct slice percent_decoded(struct slice text, struct arena *a)
-{
-    uint8_t *out = arena_alloc(a, text.n);
-    size_t n = 0;
-    for (size_t i = 0; i < text.n; i++) {
-        bool is_escape = text.p[i] == '%' && text.n - i > 2 && hex_digit(text.p[i + 1]) >= 0 &&
-                         hex_digit(text.p[i + 2]) >= 0;
-        out[n++] = is_escape ? (uint8_t)(hex_digit(text.p[i + 1]) << 4 | hex_digit(text.p[i + 2]))
-                             : text.p[i];
-        i += is_escape ? 2 : 0;
-    }
-    return slice_of(out, n);
-}
-
 /* Has `*` in place of every name that neither the schema nor the contract declares. */
 static struct slice printed_place(struct shown_sample *s, struct slice place)
 {
@@ -287,15 +272,15 @@ static size_t sort_out_visible(struct shown_sample *s)
 static bool compare_texts(struct shown_sample *s, const struct reader_record *r)
 {
     size_t visible_n = sort_out_visible(s), compared = 0;
+    for (size_t k = visible_n; k < s->real.n; k++)
+        s->real.item[k].text = sample_fold(s->real.item[k].text, &s->arena);
     for (size_t i = 0; i < visible_n && compared < COMPARED_MAX_BYTES; i++) {
         const struct sampled_text *shown = &s->real.item[i];
-        struct slice decoded =
-            slice_find(shown->text, '%') ? percent_decoded(shown->text, &s->arena) : SLICE_NULL;
+        struct sample_forms forms = sample_forms_of(shown->text, &s->arena);
         struct slice place = SLICE_NULL;
-        compared += shown->text.n * (s->real.n - visible_n);
+        compared += forms.n * shown->text.n * (s->real.n - visible_n);
         for (size_t k = visible_n; k < s->real.n && compared < COMPARED_MAX_BYTES; k++)
-            if (erasure_text_has_id(shown->text, s->real.item[k].text) ||
-                erasure_text_has_id(decoded, s->real.item[k].text)) {
+            if (sample_forms_contain(&forms, s->real.item[k].text)) {
                 place = place.p ? place : printed_place(s, shown->place);
                 count_place(s, r, place, &s->real.item[k]);
             }

@@ -4,3 +4,4 @@ writ_test(NAME backup_salvage SOURCES restore/test_salvage.c USES backup wire ba
 writ_test(NAME backup_overlap SOURCES backup/test_overlap.c USES backup wire base)
 writ_test(NAME backup_kept SOURCES backup/test_kept.c USES backup cli wire base)
 writ_test(NAME commands_send_input SOURCES records/test_send_input.c USES commands)
+writ_test(NAME commands_sample_text SOURCES records/test_sample_text.c USES commands base)

@@ -70,6 +70,8 @@ static void list_some(struct generator *g, struct shape *s, const char *pointer)
                       : arena_printf(&g->c.arena, "%s/*", pointer));
         s->is_listed |= s->part[i]->is_listed;
     }
+    if (s->kind == SHAPE_MAP && s->is_listed) /* its keys */
+        bytes_printf(&g->shown, "%s/* ", pointer);
     if (s->parts_n > 0 || draw_below(&g->of_schema, 3) > 0)
         return;
     s->is_listed = true;

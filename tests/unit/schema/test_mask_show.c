@@ -85,7 +85,143 @@ static void test_protobuf_does_not_show_a_reused_number(void **state)
     case_close(&c);
 }
 
+#define OBJECT(members) "{'type':'object','properties':{" members "}}"
+#define STRING          "{'type':'string'}"
+
+static void test_keys_of_a_map_are_visible_only_if_listed(void **state)
+{
+    (void)state;
+    static const char *const schemas[] = {
+        [SCHEMA_JSON] = OBJECT("'m':{'type':'object','additionalProperties':" OBJECT(
+            "'id':" STRING ",'plan':" STRING) "}"),
+        [SCHEMA_AVRO] = RECORD("R", FIELD("m", "{'type':'map','values':" RECORD(
+                                                   "G", TEXT("id") "," TEXT("plan")) "}")),
+        [SCHEMA_PROTOBUF] = PROTO3
+        "message R { map<string, G> m = 1; } message G { string id = 1; string plan = 2; }"};
+    const struct slice plan = SLICE_LIT("/m/*/plan"), id = SLICE_LIT("/m/*/id");
+    for (enum schema_format format = SCHEMA_JSON; format <= SCHEMA_MSGPACK; format++) {
+        const char *schema = schemas[format == SCHEMA_MSGPACK ? SCHEMA_JSON : format];
+        struct mask_case c = {
+            .format = format, {schema}, .show = "/m/*/plan /m/k/plan", .pseudonyms = "/m/*/id"};
+        struct mask_case keys = {
+            .format = format, {schema}, .show = "/m/*/plan /m/*", .pseudonyms = "/m/*/id"};
+        case_open(&c);
+        case_open(&keys);
+        expect_masked(&c, 0, "{'m':{'SECRET':{'id':'1','plan':'p'},'k':{'id':'2','plan':'q'}}}",
+                      "{'m':{'k':{'id':'1002','plan':'q'}}}");
+        assert_int_equal(schema_mask_follow_listed(c.mask, plan, SLICE_NULL), LISTED_IN_MAP);
+        assert_int_equal(schema_mask_follow_listed(c.mask, id, SLICE_LIT("person")), LISTED_IN_MAP);
+        expect_masked(&keys, 0, "{'m':{'a':{'id':'1','plan':'p'}}}",
+                      "{'m':{'a':{'id':'1001','plan':'p'}}}");
+        assert_int_equal(schema_mask_follow_listed(keys.mask, plan, SLICE_NULL), LISTED_SHOWN);
+        assert_int_equal(schema_mask_follow_listed(keys.mask, SLICE_LIT("/m/*"), SLICE_NULL),
+                         LISTED_SHOWN);
+        case_close(&c);
+        case_close(&keys);
+    }
+    struct mask_case given = {.format = SCHEMA_JSON,
+                              {"{'type':'object'}"},
+                              .show = "/k",
+                              .replaced = "/*",
+                              .replacement = "0"};
+    case_open(&given);
+    expect_masked(&given, 0, "{'k':1,'SECRET':2}", "{'k':1}");
+    case_close(&given);
+}
+
+static void test_a_pointer_that_reaches_new_names_exposes_them(void **state)
+{
+    (void)state;
+#define JSON_LIST  OBJECT("'t':{'type':'array','items':" STRING "}")
+#define AVRO_T(t)  RECORD("R", FIELD("t", t))
+#define AVRO_LIST  "{'type':'array','items':'string'}"
+#define AVRO_MAIL  RECORD("X", TEXT("mail"))
+#define PROTO_LIST PROTO3 "message R { repeated string t = 1; }"
+    static const struct {
+        enum schema_format format;
+        bool is_exposed;
+        const char *show, *was, *now;
+    } cases[] = {
+        {SCHEMA_JSON, true, "/t/*", JSON_LIST, OBJECT("'t':" OBJECT("'mail':" STRING))},
+        {SCHEMA_MSGPACK, true, "/t/*", JSON_LIST, OBJECT("'t':{'type':'object'}")},
+        {SCHEMA_JSON, false, "/t/*", JSON_LIST, OBJECT("'t':{'type':['array','null']},'u':{}")},
+        {SCHEMA_AVRO, true, "/t/*", AVRO_T(AVRO_LIST), AVRO_T(AVRO_MAIL)},
+        {SCHEMA_AVRO, true, "/t/*", AVRO_T(AVRO_LIST), AVRO_T("[" AVRO_LIST "," AVRO_MAIL "]")},
+        {SCHEMA_AVRO, true, "/t/*", AVRO_T(AVRO_LIST), AVRO_T("{'type':'map','values':'string'}")},
+        {SCHEMA_AVRO, true, "/t/*", AVRO_T(RECORD("X", TEXT("a"))),
+         AVRO_T(RECORD("X", TEXT("a") "," TEXT("mail")))},
+        {SCHEMA_AVRO, true, "/t/*/*", AVRO_T("{'type':'array','items':" AVRO_LIST "}"),
+         AVRO_T("{'type':'array','items':" AVRO_MAIL "}")},
+        {SCHEMA_AVRO, false, "/t/*", AVRO_T(AVRO_LIST), AVRO_T("['null'," AVRO_LIST "]")},
+        {SCHEMA_AVRO, false, "/t/**", AVRO_T(AVRO_LIST), AVRO_T(AVRO_MAIL)},
+        {SCHEMA_PROTOBUF, true, "/t/*", PROTO_LIST,
+         PROTO3 "message R { C t = 2; } message C { string mail = 1; }"},
+        {SCHEMA_PROTOBUF, true, "/t/*", PROTO_LIST,
+         PROTO3 "message R { map<string, string> t = 2; }"},
+        {SCHEMA_PROTOBUF, true, "/t/*", PROTO_LIST,
+         PROTO_LIST "message S { C t = 1; } message C { string mail = 1; }"},
+        {SCHEMA_PROTOBUF, false, "/t/*", PROTO_LIST, PROTO_LIST "message C { string mail = 1; }"},
+        {SCHEMA_PROTOBUF, false, "/t/*", PROTO_LIST,
+         PROTO3 "import 'google/protobuf/timestamp.proto'; message R { repeated "
+                "google.protobuf.Timestamp t = 2; }"},
+    };
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        struct mask_case was = {
+            .format = cases[i].format, {cases[i].was}, .show = cases[i].show, .is_framed = true};
+        struct mask_case now = was;
+        struct slice pointer;
+        now.version[1] = cases[i].now;
+        case_open(&was);
+        case_open(&now);
+        assert_true(schema_mask_find_exposed(was.mask, now.mask, &now.arena, &pointer));
+        if ((pointer.p != NULL) != cases[i].is_exposed)
+            fail_msg("%s", cases[i].now);
+        assert_true(schema_mask_find_exposed(now.mask, now.mask, &now.arena, &pointer));
+        assert_null(pointer.p);
+        case_close(&was);
+        case_close(&now);
+    }
+}
+
 /* ---- pseudonyms ---- */
+
+static void test_an_id_or_an_object_with_that_id(void **state)
+{
+    (void)state;
+    static const char *const values[][4] = {
+        {"{'c':'42'}", "{'c':'1042'}", "{'c':{'id':'42','mail':'SECRET'}}", "{'c':{'id':'1042'}}"},
+        {"{'c':{'string':'42'}}", "{'c':{'string':'1042'}}",
+         "{'c':{'C':{'id':'42','mail':'SECRET'}}}", "{'c':{'C':{'id':'1042','mail':''}}}"}};
+    static const enum schema_format formats[] = {SCHEMA_JSON, SCHEMA_MSGPACK, SCHEMA_AVRO};
+    for (int i = 0; i < 3; i++) {
+        bool is_avro = formats[i] == SCHEMA_AVRO;
+        struct mask_case c = {
+            .format = formats[i],
+            {is_avro ? RECORD("R", FIELD("c", "['null','string'," RECORD(
+                                                  "C", TEXT("id") "," TEXT("mail")) "]"))
+                     : OBJECT("'c':{'anyOf':[{'type':['string','null']}," OBJECT(
+                           "'id':" STRING ",'mail':" STRING) "]}")},
+            .show = "/c",
+            .pseudonyms = "/c /c/id"};
+        struct mask_case real = c;
+        struct slice pointer;
+        real.pseudonyms = "/c/id";
+        case_open(&c);
+        case_open(&real);
+        expect_masked(&c, 0, values[is_avro][0], values[is_avro][1]);
+        expect_masked(&c, 0, values[is_avro][2], values[is_avro][3]);
+        expect_masked(&c, 0, "{'c':null}", "{'c':null}");
+        assert_int_equal(schema_mask_follow_listed(c.mask, SLICE_LIT("/c"), SLICE_LIT("person")),
+                         LISTED_SHOWN);
+        assert_int_equal(schema_mask_follow_listed(c.mask, SLICE_LIT("/c/id"), SLICE_LIT("person")),
+                         LISTED_SHOWN);
+        assert_true(schema_mask_hides(c.mask, SLICE_LIT("/c")));
+        assert_true(schema_mask_find_exposed(c.mask, real.mask, &c.arena, &pointer) && pointer.p);
+        assert_true(schema_mask_find_exposed(c.mask, c.mask, &c.arena, &pointer) && !pointer.p);
+        case_close(&c);
+        case_close(&real);
+    }
+}
 
 static void test_pseudonyms_in_every_encoding(void **state)
 {
@@ -118,7 +254,9 @@ static void test_pseudonyms_in_every_encoding(void **state)
         for (int is_closed = 0; is_closed < 2; is_closed++) {
             struct mask_case c = {.format = cases[i].format,
                                   {cases[i].schema},
-                                  .show = is_closed ? "" : NULL,
+                                  .show = !is_closed                       ? NULL
+                                          : cases[i].format == SCHEMA_AVRO ? "/c/*"
+                                                                           : "/d/*",
                                   .pseudonyms = cases[i].places};
             case_open(&c);
             expect_masked(&c, 0, cases[i].value, cases[i].masked);
@@ -285,6 +423,38 @@ static void test_visible_parts_choose_the_alternative(void **state)
     }
 }
 
+static void test_hidden_values_are_chosen_to_fit_visible_ones(void **state)
+{
+    (void)state;
+#define LINES(item) OBJECT("'l':{'type':'array','uniqueItems':true,'items':" item "}")
+#define ZIP(country, pattern)                                                                      \
+    "'if':" OBJECT("'country':{'const':'" country                                                  \
+                   "'}") ",'then':" OBJECT("'zip':{'pattern':'" pattern "'}")
+#define ADDRESS(more) "{'properties':{'country':" STRING ",'zip':" STRING "}," more "}"
+#define OTHERWISE     ",'else':" OBJECT("'zip':{'pattern':'^[A-Z]'}")
+    static const char *const cases[][3] = {
+        {LINES(OBJECT("'sku':" STRING ",'to':" STRING)),
+         "{'l':[{'sku': 'a','to':'SECRET'},{'to':'SECRET2','sku':'a'},{'sku':'a'},{'sku':'b'}]}",
+         "{'l':[{'sku':'a'},{'sku':'a','to':'2'},{'sku':'a','to':'4'},{'sku':'b'}]}"},
+        {LINES("{'type':'object'}"), "{'l':[{'sku':'a','n':1,'x':'SECRET'},{'n':1,'sku':'a'}]}",
+         "{'l':[{'sku':'a','n':1},{'sku':'a','n':1,'masked':2}]}"},
+        {ADDRESS("'required':['country']," ZIP("US", "^[0-9]+$") OTHERWISE),
+         "{'country':'US','zip':'12345'}", "{'country':'US','zip':'12345'}"},
+        {ADDRESS(ZIP("US", "^[0-9]+$") OTHERWISE), "{'country':'SECRET','zip':'A1'}",
+         "{'country':'','zip':'A1'}"},
+        {ADDRESS("'allOf':[{" ZIP("US", "^[0-9]+$") "},{" ZIP("CA", "^[A-Z]") "}]"),
+         "{'country':'CA','zip':'A1'}", "{'country':'','zip':'A1'}"},
+    };
+    for (size_t i = 0; i < 2 * (sizeof cases / sizeof *cases); i++) {
+        struct mask_case c = {.format = i % 2 ? SCHEMA_MSGPACK : SCHEMA_JSON,
+                              {cases[i / 2][0]},
+                              .show = "/l/*/sku /l/*/n /zip"};
+        case_open(&c);
+        expect_masked(&c, 0, cases[i / 2][1], cases[i / 2][2]);
+        case_close(&c);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -292,6 +462,10 @@ int main(void)
         cmocka_unit_test(test_white_space_does_not_show_removed_members),
         cmocka_unit_test(test_avro_ignores_aliases_and_hides_other_branches),
         cmocka_unit_test(test_protobuf_does_not_show_a_reused_number),
+        cmocka_unit_test(test_keys_of_a_map_are_visible_only_if_listed),
+        cmocka_unit_test(test_a_pointer_that_reaches_new_names_exposes_them),
+        cmocka_unit_test(test_an_id_or_an_object_with_that_id),
+        cmocka_unit_test(test_hidden_values_are_chosen_to_fit_visible_ones),
         cmocka_unit_test(test_pseudonyms_in_every_encoding),
         cmocka_unit_test(test_what_a_listed_pointer_finds),
         cmocka_unit_test(test_any_required_part_can_be_hidden),
