@@ -60,7 +60,7 @@ def test_long_summaries_in_reports_backups_and_restores() -> None:
         before = reports(n)
 
         summarize(n)
-        assert [item["id"] for item in exported(n) if "summary" in item][0] == 1
+        assert next(item["id"] for item in exported(n) if "summary" in item) == 1
         assert reports(n) == before
         listed = json.loads(n.command("erase", "list", "-o", "json").stdout)
         assert [item["id"] for item in listed] == [1, 2, 3, *range(100, 105)] and listed[1]["reference"] == "DSR-2"
