@@ -60,7 +60,7 @@ size_t packed_erasure_bytes(const struct packed_erasure *e)
 struct slice erasure_pack_write(struct erasure_pack pack, bool compresses, struct arena *a)
 {
     struct bytes plain = {0}, out = {0};
-    for (const struct packed_erasure *e = pack.item; e < pack.item + pack.n; e++) {
+    for (const struct packed_erasure *e = pack.item; e != NULL && e < pack.item + pack.n; e++) {
         bytes_add(&plain, e->key, sizeof e->key);
         pack_i64(&plain, e->id);
         pack_slice(&plain, e->head);

@@ -134,8 +134,8 @@ static void add_restored_topics(struct view_erasure *e, struct erasure_topic *to
                                 const struct view_erasure *summary)
 {
     size_t n = e->topics_n;
-    for (const struct erasure_topic *t = summary->topic; t < summary->topic + summary->topics_n;
-         t++) {
+    for (const struct erasure_topic *t = summary->topic;
+         t != NULL && t < summary->topic + summary->topics_n; t++) {
         bool is_restored = false;
         for (size_t i = 0; i < e->topics_n && !erasure_topic_by_id(e, &t->id); i++)
             is_restored |= erasure_topics_are_related(t, &topic[i]);

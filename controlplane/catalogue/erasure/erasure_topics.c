@@ -200,7 +200,7 @@ static void list_differences(struct additions *all, const struct view_erasure *e
 {
     if (!e || (other && e->topic == other->topic))
         return;
-    for (const struct erasure_topic *t = e->topic; t < e->topic + e->topics_n; t++) {
+    for (const struct erasure_topic *t = e->topic; t != NULL && t < e->topic + e->topics_n; t++) {
         const struct erasure_topic *same = other ? erasure_topic_by_id(other, &t->id) : NULL;
         for (size_t k = 0; k < t->partitions_n; k++) {
             const struct erasure_partition *p = &t->partition[k];

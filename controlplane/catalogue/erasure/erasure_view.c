@@ -249,7 +249,7 @@ static size_t estimate_list_bytes(const struct view_erasure *e)
 {
     enum { HEAD = 400, TOPIC = 150, PARTITION = 60, START = 55, RANGE = 70 };
     size_t n = HEAD + RANGE * erasure_body_of(e)->ranges_n;
-    for (const struct erasure_topic *t = e->topic; t < e->topic + e->topics_n; t++) {
+    for (const struct erasure_topic *t = e->topic; t != NULL && t < e->topic + e->topics_n; t++) {
         n += TOPIC + t->name.n + t->subject.n + PARTITION * t->partitions_n;
         for (size_t k = 0; k < t->partitions_n; k++) {
             const struct erasure_start *s = &t->partition[k].start;

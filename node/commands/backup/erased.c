@@ -123,8 +123,8 @@ static int64_t take_erasure(struct erased *e, size_t index, struct slice *search
                                   .name = s->topic->name};
     bool is_listed = false, is_covered = false;
     int64_t end = 0;
-    for (const struct erasure_topic *t = erasure->topic; t < erasure->topic + erasure->topics_n;
-         t++) {
+    for (const struct erasure_topic *t = erasure->topic;
+         t != NULL && t < erasure->topic + erasure->topics_n; t++) {
         if (own != NULL ? t != own : !erasure_topics_are_related(t, &saved))
             continue;
         const struct erasure_partition *p = erasure_partition_of(t, s->partition);

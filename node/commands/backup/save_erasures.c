@@ -121,7 +121,7 @@ static int rewrite_all(struct save *s, bool reads_all, size_t *failures, struct 
     s->done = 0;
     progress_start(&s->progress, "removing erased records");
     parts_expect_all(s->place, &s->m);
-    for (w.t = s->m.topic; rc == 0 && w.t < s->m.topic + s->m.topics_n; w.t++)
+    for (w.t = s->m.topic; rc == 0 && w.t != NULL && w.t < s->m.topic + s->m.topics_n; w.t++)
         rc = rewrite_topic(&w, err);
     place_expect_none(s->place);
     progress_end(&s->progress);

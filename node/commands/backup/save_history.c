@@ -191,7 +191,8 @@ static int check_reachable(struct save *s, const struct manifest_topic *t, struc
 int save_check_partitions(struct save *s, struct err *err)
 {
     int rc = 0;
-    for (const struct save_topic *now = s->topic; now < s->topic + s->topics_n; now++) {
+    for (const struct save_topic *now = s->topic; now != NULL && now < s->topic + s->topics_n;
+         now++) {
         const struct manifest_topic *t = manifest_topic(&s->m, now->name);
         for (size_t k = 0; t != NULL && t->seen && k < now->partitions_n && rc == 0; k++)
             rc = check_reachable(s, t, &now->bound[k], err);

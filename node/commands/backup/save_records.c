@@ -657,7 +657,8 @@ int save_records(struct save *s, struct err *err)
 {
     int rc = 0;
     save_ahead_begin(s);
-    for (const struct save_topic *now = s->topic; now < s->topic + s->topics_n; now++) {
+    for (const struct save_topic *now = s->topic; now != NULL && now < s->topic + s->topics_n;
+         now++) {
         const struct manifest_topic *t = manifest_topic(&s->m, now->name);
         for (size_t k = 0; t != NULL && t->seen && k < now->partitions_n; k++)
             prepare(s, t, &now->bound[k]);
@@ -666,7 +667,8 @@ int save_records(struct save *s, struct err *err)
         parts_expect_all(s->place, &s->m);
         rc = check_deleted(s, err);
     }
-    for (const struct save_topic *now = s->topic; now < s->topic + s->topics_n; now++) {
+    for (const struct save_topic *now = s->topic; now != NULL && now < s->topic + s->topics_n;
+         now++) {
         const struct manifest_topic *t = manifest_topic(&s->m, now->name);
         for (size_t k = 0; t != NULL && t->seen && k < now->partitions_n && rc == 0; k++) {
             if (now->bound[k].unreachable == NULL)

@@ -317,7 +317,8 @@ static int write_groups(struct save *s, struct err *err)
     struct offsets *now = &s->cut.log.offsets, before;
     struct bytes text = {0};
     bool incomplete = false, damaged;
-    for (const struct bound *b = s->cut.shard; b < s->cut.shard + s->cut.shards_n; b++) {
+    for (const struct bound *b = s->cut.shard; b != NULL && b < s->cut.shard + s->cut.shards_n;
+         b++) {
         if (b->unreachable != NULL)
             save_missing(s, "the offsets of the groups in %.*s/%d: %s", SLICE_FMT(b->topic),
                          b->partition, save_why_unreachable(s, b));

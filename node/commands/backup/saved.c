@@ -100,7 +100,7 @@ static void note_failures(void *arg, struct slice response)
 
 static void set_ends(struct archive *a, const struct manifest *m)
 {
-    for (const struct manifest_topic *t = m->topic; t < m->topic + m->topics_n; t++) {
+    for (const struct manifest_topic *t = m->topic; t != NULL && t < m->topic + m->topics_n; t++) {
         int64_t *end = mem_zalloc(t->partitions_n + 1, sizeof *end);
         for (size_t k = 0; k < t->partitions_n; k++)
             end[k] = t->partition[k].end;

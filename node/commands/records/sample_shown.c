@@ -313,7 +313,7 @@ void shown_sample_add(struct shown_sample *s, const struct reader_record *r)
 
 void shown_sample_tell(const struct shown_sample *s, struct bytes *out)
 {
-    for (const struct shown_place *p = s->place; p < s->place + s->places_n; p++)
+    for (const struct shown_place *p = s->place; p != NULL && p < s->place + s->places_n; p++)
         bytes_printf(out,
                      "%.*s is visible, and contains a hidden value in %llu of the last %llu "
                      "records, such as that of %.*s at partition %d, offset %lld\n",

@@ -199,7 +199,7 @@ static int find_last_epoch(struct restore *r, const struct manifest_topic *t,
 static bool is_later(const struct wire_batch *b, const struct manifest_partition *p, int32_t epoch)
 {
     struct inferred_age saved = {epoch, INT64_MIN};
-    for (const struct manifest_chunk *c = p->chunk; c < p->chunk + p->chunks_n; c++)
+    for (const struct manifest_chunk *c = p->chunk; c != NULL && c < p->chunk + p->chunks_n; c++)
         saved.newest_ms =
             max_i64(saved.newest_ms, c->newest_ms > 0 || c->lost ? c->newest_ms : INT64_MAX);
     return b->records_count > 0 &&
