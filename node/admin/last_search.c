@@ -9,6 +9,8 @@
 #include <sys/random.h>
 
 enum { LOOK_MS = 500, PAUSE_MAX_MS = 15000, WARN_EVERY_MS = 60000 };
+/* The pause after a search of gaps is at least GAPS_PAUSE_FACTOR times as long as that search. */
+enum { IDLE_LOOK_MS = 5000, GAPS_PAUSE_MS = 10000, GAPS_PAUSE_FACTOR = 4 };
 
 static void look_for_erasures(void *arg);
 
@@ -59,6 +61,15 @@ static void submit_extensions(struct admin *a, struct slice rest)
     }
 }
 
+static void end_search_of_gaps(struct admin *a, const struct api_response *r)
+{
+    struct last_search *s = &a->last_search;
+    uint64_t now = uv_now(&a->loop), pause_ms = GAPS_PAUSE_FACTOR * (now - s->gaps_began_ms);
+    s->gaps_again_ms = now + (pause_ms > GAPS_PAUSE_MS ? pause_ms : GAPS_PAUSE_MS);
+    if (r->status == 200 && r->body.n == 0)
+        s->memory.closed_gaps = s->memory.planned_gaps;
+}
+
 static void on_last_search(struct admin *a, const struct api_response *r)
 {
     struct last_search *s = &a->last_search;
@@ -67,9 +78,11 @@ static void on_last_search(struct admin *a, const struct api_response *r)
         return;
     if (r->status != 202)
         bytes_free(&s->body);
+    if (r->status != 202 && s->is_for_gaps)
+        end_search_of_gaps(a, r);
     if (r->status == 200) {
         submit_extensions(a, bytes_slice(&r->body));
-    } else if (r->status != 202) {
+    } else if (r->status != 202 && !s->is_for_gaps) {
         struct slice code, detail;
         struct arena arena;
         arena_init(&arena, 0);
@@ -95,27 +108,45 @@ static void on_look(uv_timer_t *timer)
     look_for_erasures(timer->data);
 }
 
+/* Leaves the search to make in s->body, if there is one. Pending erasures go first. */
+static void choose_search(struct admin *a, const struct view *v)
+{
+    struct last_search *s = &a->last_search;
+    struct bytes body = {0};
+    uint64_t now = uv_now(&a->loop);
+    uint8_t random[16];
+    if (s->body.n && !s->is_for_gaps)
+        return;
+    ssize_t got = getrandom(random, sizeof random, 0);
+    ASSERT(got == sizeof random);
+    if (last_search_plan(v, thread_time_ms(), random, &s->memory, &body)) {
+        bytes_free(&s->body);
+        s->body = body;
+        s->is_for_gaps = false;
+    } else if (!s->body.n && now >= s->gaps_again_ms) {
+        s->is_for_gaps = last_search_plan_gaps(v, random, &s->memory, &s->body);
+        s->gaps_began_ms = now;
+        s->gaps_again_ms = now + IDLE_LOOK_MS;
+    }
+}
+
 static void look_for_erasures(void *arg)
 {
     struct admin *a = arg;
     struct last_search *s = &a->last_search;
-    uint8_t random[16];
     if (a->stopping || a->ended)
         return;
     const struct view *v = s->host.view(a);
-    bool is_pending = view_pending_erasure(v, 0) != NULL;
-    if (!is_pending)
-        uv_timer_stop(&s->timer);
-    else if (!uv_is_active((uv_handle_t *)&s->timer))
-        uv_timer_start(&s->timer, on_look, LOOK_MS, LOOK_MS);
-    if (!is_pending || s->host.controller(a) != a->config.folder->node_id) {
+    if (s->host.controller(a) != a->config.folder->node_id) {
         bytes_free(&s->body);
     } else if (!s->waiting && uv_now(&a->loop) >= s->again_ms) {
-        ssize_t got = getrandom(random, sizeof random, 0);
-        ASSERT(got == sizeof random);
-        if (s->body.n || last_search_plan(v, thread_time_ms(), random, &s->memory, &s->body))
+        choose_search(a, v);
+        if (s->body.n)
             call_nodes(a);
     }
+    uint64_t every_ms = view_pending_erasure(v, 0) || s->body.n ? LOOK_MS : IDLE_LOOK_MS;
+    if (!uv_is_active((uv_handle_t *)&s->timer) || uv_timer_get_repeat(&s->timer) != every_ms)
+        uv_timer_start(&s->timer, on_look, every_ms, every_ms);
     view_unref(v);
 }
 
@@ -128,7 +159,7 @@ void last_search_open(struct admin *a, struct last_search_host host)
 
 void last_search_notice(struct admin *a, const struct view *v)
 {
-    if (v && view_pending_erasure(v, 0))
+    if (v && view_erasures_n(v) > 0)
         a->last_search.host.post(a, look_for_erasures, a);
 }
 

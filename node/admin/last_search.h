@@ -21,12 +21,14 @@ struct last_search_host {
 
 struct last_search {
     struct last_search_host host;
-    uv_timer_t timer; /* runs while an erasure is pending */
+    uv_timer_t timer; /* runs if there is any erasure, and faster while one is pending */
     struct last_search_memory memory;
     struct bytes body; /* of the search in progress; empty: there is none */
     size_t waiting;    /* its call, or the requests that came of it */
     uint64_t again_ms, warned_ms;
     int64_t pause_ms;
+    bool is_for_gaps; /* the latest search is one of last_search_plan_gaps */
+    uint64_t gaps_began_ms, gaps_again_ms;
 };
 
 void last_search_open(struct admin *a, struct last_search_host host);

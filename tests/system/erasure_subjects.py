@@ -13,6 +13,7 @@ from approvals import accept, admins, apply, pending, send, set_up, team
 from backup import Place, backup, restore
 from kafka.record.default_records import DefaultRecordBatchBuilder
 from marker_search import files_with
+from object_stores import DirectoryStore
 from raw_client import PRODUCE, Client, Transactions, produce_request
 from rights import user, writ_as
 from tier_node import TierCluster, TierNode, chosen_store
@@ -351,6 +352,56 @@ def test_long_more_ranges_than_a_step_holds(n: TierNode) -> None:
     assert len(n.command("personal", "export", "--subject", "c-5", "--topic", "shop.many").stdout.splitlines()) == 120000
     assert erase(n, "c-5", "shop.many")["records"] == 120000
     assert sorted(offsets(n, "shop.many")) == sorted(2 * list(range(0, 120000, 2)))
+
+
+def second_of_three_objects(n: TierNode, topic: str) -> tuple[Path, bytes]:
+    """Writes them, each with a record of c-8 and another one."""
+    for i in range(3):
+        write(n, topic, {"id": "c-8", "mail": f"secret-{i}"}, {"id": "other"})
+        n.drain(topic)
+    path = n.store.path / sorted(n.files(n.prefix(topic) + "0/data/"))[1]
+    return path, path.read_bytes()
+
+
+def test_long_a_lost_object_returns_after_an_erasure() -> None:
+    with DirectoryStore() as store, TierNode(store, "--governance", "on") as n:
+        n.make_tiered("shop.a", value=OBJECT, **PERSONAL)
+        path, kept = second_of_three_objects(n, "shop.a")
+        path.unlink()
+        n.call("term", "1")
+        n.start()
+        n.command("scrub", "--tier", code=1)
+        report = erase(n, "c-8", "shop.a", "--accept", "incomplete")
+        assert (report["state"], report["records"]) == ("done", 2), report
+        path.write_bytes(kept)
+        n.command("scrub", "--tier", code=None)
+        node.wait(lambda: n.http("GET", "/v1/erasures/1")[1]["records"] == 3, 120)
+        assert offsets(n, "shop.a") == [1, 3, 5]
+        n.command("erase", "status", "1", "--wait")
+        assert not files_with("secret-1", store.path)
+
+
+def test_long_offsets_that_were_lost_or_skipped() -> None:
+    with DirectoryStore() as store, TierNode(store, "--governance", "on") as n, Place() as place:
+        n.make_tiered("shop.a", value=OBJECT, **PERSONAL)
+        path, _ = second_of_three_objects(n, "shop.a")
+        backup(n, place / "b")
+        path.unlink()
+        n.call("term", "1")
+        n.start()
+        n.command("scrub", "--tier", code=1)
+        words = ("shop.a", "--partition", "0", "--offsets")
+        found = preview(n, *words, "1-2", "--accept", "incomplete")
+        assert found == {"shop.a/0": "1,2", "shop.a: tier-store": None}, found
+        n.command("topic", "skip", "shop.a", "0", *LOSES)
+        assert "was skipped" in n.command("erase", *words, "2", *LOSES, code=1).stderr
+        report = json.loads(n.command("erase", *words, "2", *LOSES, "--accept", "incomplete", "-o", "json").stdout)
+        assert (report["state"], [g["reason"] for g in report["not_covered"]]) == ("done", ["skipped"]), report
+        backup(n, place / "b")
+        assert not files_with("secret-1", place / "b")
+        n.command("delete", "topic", "shop.a", "--now", *LOSES)
+        restore(n, place / "b", "--beside", "--topic", "shop.a")
+        assert offsets(n, "shop.a") == [0, 1, 3, 4, 5]
 
 
 def test_permissions_approval_and_the_last_search() -> None:

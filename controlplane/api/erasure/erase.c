@@ -3,8 +3,10 @@
 
 #include "api/erasure/erase_call.h"
 #include "base/codec.h"
+#include "base/minmax.h"
 #include "catalogue/erasure/search_people.h"
 #include "catalogue/masks/view_personal.h"
+#include "catalogue/skips.h"
 
 #define ONE_FORM                                                                                   \
     "give exactly one of subject (with any topics) and offsets (with topic and partition)"
@@ -24,13 +26,87 @@ static bool take_offset_range(struct slice *rest, struct erased_range *out)
            (!rest->n || (slice_take(rest, ",") && rest->n));
 }
 
+/* The offsets of `all` that are not in `some`. Both are sorted; only those of `some` may overlap.
+ */
+static struct search_ranges offsets_without(const struct search_ranges *all,
+                                            const struct search_ranges *some)
+{
+    struct search_ranges rest = {0};
+    int64_t next = 0;
+    for (size_t i = 0, k = 0; i < all->n; i++) {
+        int64_t last = all->item[i].last;
+        next = max_i64(next, all->item[i].first);
+        for (; k < some->n && some->item[k].first <= last; k++) {
+            if (some->item[k].first > next)
+                search_ranges_add(
+                    &rest, (struct erased_range){.first = next, .last = some->item[k].first - 1});
+            next = max_i64(next, some->item[k].last + 1);
+        }
+        if (next <= last)
+            search_ranges_add(&rest, (struct erased_range){.first = next, .last = last});
+    }
+    return rest;
+}
+
+/* The requested offsets at which a copy may have a record that the search could not read. */
+static struct search_ranges unread_offsets(const struct view *v, const struct search_place *p)
+{
+    const struct view_topic *t = view_topic_by_id(v, &p->topic);
+    struct search_ranges doubtful = {0};
+    struct topic_skip skip;
+    int64_t first, end;
+    for (struct slice rest = t && !t->deleted ? view_skips(t) : SLICE_NULL;
+         skips_take(&rest, &skip);)
+        while (skip.partition == p->partition && skips_take_range(&skip.offsets, &first, &end))
+            search_ranges_add(&doubtful, (struct erased_range){.first = first, .last = end - 1});
+    if (p->found.coverage == SEARCH_TIER_FAILED && p->found.start.offset < p->found.end)
+        search_ranges_add(&doubtful, (struct erased_range){.first = p->found.start.offset,
+                                                           .last = p->found.end - 1});
+    search_ranges_sort(&doubtful);
+    struct search_ranges absent = offsets_without(&p->asked, &p->found.ranges);
+    struct search_ranges certain = offsets_without(&absent, &doubtful);
+    struct search_ranges unread = offsets_without(&absent, &certain);
+    search_ranges_free(&doubtful);
+    search_ranges_free(&absent);
+    search_ranges_free(&certain);
+    return unread;
+}
+
+/* The epoch and the timestamp of such a record are unknown, so its range matches any that it can
+ * have. The catalogue adds the history, which keeps the range from other records in copies. */
+static void add_unread_offsets(struct api_ctx *x, struct erase_call *c, int64_t now_ms,
+                               const struct search_ranges *unread)
+{
+    struct search_place *p = &c->search.place[0];
+    const struct view_topic *t = view_topic_by_id(x->view, &p->topic);
+    for (size_t i = 0; i < unread->n; i++)
+        search_ranges_add(&p->found.ranges,
+                          (struct erased_range){.first = unread->item[i].first,
+                                                .last = unread->item[i].last,
+                                                .leader_epoch = ERASED_EPOCH_UNKNOWN,
+                                                .min_timestamp = -1,
+                                                .max_timestamp = now_ms});
+    search_ranges_sort(&p->found.ranges);
+    if (t && unread->n && p->found.coverage != SEARCH_TIER_FAILED)
+        search_gaps_add(&c->gaps, x->arena,
+                        (struct search_gap){
+                            .gap = {view_topic_name(t), p->partition, SLICE_LIT("skipped"), 0}});
+}
+
 /* A range may include offsets without a record, as markers and compaction leave them. Below
  * the log start, the disks may still have records that no search sees. */
-static bool offsets_exist(struct api_ctx *x, const struct erase_call *c)
+static bool offsets_exist(struct api_ctx *x, const struct erase_call *c,
+                          const struct search_ranges *unread)
 {
     const struct search_finding *f = &c->search.place[0].found;
     struct erased_range r;
-    if (f->coverage >= SEARCH_TIER_FAILED) {
+    if (f->coverage == SEARCH_TIER_FAILED && !erase_call_accepts_gaps(c)) {
+        api_problem(x, 503, "unavailable",
+                    "the partition cannot be read: see writ status; if the tier store has lost the "
+                    "records, add --accept incomplete to erase their copies");
+        return false;
+    }
+    if (f->coverage > SEARCH_TIER_FAILED) {
         api_problem(x, 503, "unavailable", "the partition cannot be read: see writ status");
         return false;
     }
@@ -45,6 +121,11 @@ static bool offsets_exist(struct api_ctx *x, const struct erase_call *c)
             api_problem(x, 422, "offset.unknown",
                         "there is no offset %lld: the partition ends before %lld",
                         (long long)r.last, (long long)f->end);
+        else if (search_ranges_overlap(unread, r.first, r.last))
+            api_problem(x, 422, "offset.unknown",
+                        "there is no record at %s: it was skipped; to erase its copies, as in "
+                        "backups, add --accept incomplete",
+                        bytes_cstr(&text));
         else
             api_problem(x, 422, "offset.unknown",
                         "there is no record at %s: it was compacted or erased, or is the "
@@ -54,6 +135,16 @@ static bool offsets_exist(struct api_ctx *x, const struct erase_call *c)
         return false;
     }
     return true;
+}
+
+static bool conclude_offsets(struct api_ctx *x, struct erase_call *c, int64_t now_ms)
+{
+    struct search_ranges unread = unread_offsets(x->view, &c->search.place[0]);
+    if (erase_call_accepts_gaps(c))
+        add_unread_offsets(x, c, now_ms, &unread);
+    bool exist = offsets_exist(x, c, &unread);
+    search_ranges_free(&unread);
+    return exist;
 }
 
 /* ---- searching ---- */
@@ -134,7 +225,8 @@ static bool is_within_limit(struct api_ctx *x, const struct record_search *s)
 static void after_search(struct api_ctx *x, struct api_pending *p, struct erase_call *c)
 {
     bool is_first = c->stage == ERASE_RECORDS;
-    if ((is_first && c->offsets.n && !offsets_exist(x, c)) || !is_within_limit(x, &c->search))
+    if ((is_first && c->offsets.n && !conclude_offsets(x, c, p->began_ms)) ||
+        !is_within_limit(x, &c->search))
         return;
     limit_ranges(&c->search);
     if (is_first && ask_for_copies(x->view, &c->search)) {

@@ -2,6 +2,7 @@
 
 #include "base/check.h"
 #include "catalogue/coder_fields.h"
+#include "policy/plan_code.h"
 
 enum { ERASE_CALL_FORM = 1, ACCEPTED_MAX = 64 };
 
@@ -66,4 +67,12 @@ void erase_call_continue(struct api_pending *p, struct erase_call *c, enum erase
                             .correlation_id = p->correlation_id};
     api_call_encode(&call, &p->caller, SLICE_NULL, &p->again);
     bytes_free(&body);
+}
+
+bool erase_call_accepts_gaps(const struct erase_call *c)
+{
+    for (size_t i = 0; i < c->accept.n; i++)
+        if (slice_eq_str(c->accept.item[i], plan_code_name(GUARD_INCOMPLETE)))
+            return true;
+    return false;
 }

@@ -38,5 +38,7 @@ struct api_pending *erase_call_keep(struct api_ctx *x, const struct erase_call *
 void erase_call_resume(struct api_pending *p, struct erase_call *out);
 /* When the nodes have responded: makes the call start again in this stage. */
 void erase_call_continue(struct api_pending *p, struct erase_call *c, enum erase_stage stage);
+/* Has the requester given --accept incomplete? */
+bool erase_call_accepts_gaps(const struct erase_call *c);
 
 #endif

@@ -38,19 +38,11 @@ static bool may_still_erase(struct api_ctx *x, const struct record_search *s)
     return true;
 }
 
-static bool has_accepted(const struct erase_call *c, const char *guard)
-{
-    for (size_t i = 0; i < c->accept.n; i++)
-        if (slice_eq_str(c->accept.item[i], guard))
-            return true;
-    return false;
-}
-
 /* The catalogue has this guard too, but could not list the gaps with their offsets. */
 static bool accepts_gaps(struct api_ctx *x, const struct erase_call *c)
 {
     struct document_errors errors = {0};
-    if (!c->gaps.n || c->dry_run || has_accepted(c, plan_code_name(GUARD_INCOMPLETE)))
+    if (!c->gaps.n || c->dry_run || erase_call_accepts_gaps(c))
         return true;
     for (size_t i = 0; i < c->gaps.n; i++)
         document_errors_add(&errors, GUARD_INCOMPLETE, "", "%s",

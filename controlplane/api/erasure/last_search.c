@@ -2,6 +2,7 @@
 
 #include "api/erasure/erase.h"
 #include "api/erasure/erase_call.h"
+#include "base/map.h"
 #include "base/mem.h"
 #include "catalogue/erasure/erasure_scope.h"
 #include "catalogue/masks/view_personal.h"
@@ -42,6 +43,16 @@ static struct ladders list_ladders(const struct view *v)
     return all;
 }
 
+static bool has_gap(const struct view_erasure *e, const struct view_topic *t, int32_t partition)
+{
+    for (const struct erasure_gap *g = e->gap; g && g < e->gap + e->gaps_n; g++)
+        if (slice_eq_str(g->reason, "more") ||
+            (slice_eq(g->topic, view_topic_name(t)) && g->partition == partition &&
+             !slice_eq_str(g->reason, "undecodable") && !slice_eq_str(g->reason, "deleted")))
+            return true;
+    return false;
+}
+
 static void add_erased_topic(struct record_search *s, const struct view_erasure *e,
                              const struct view_topic *t)
 {
@@ -50,7 +61,7 @@ static void add_erased_topic(struct record_search *s, const struct view_erasure 
                      (view_is_ladder(t) ? SEARCH_COPIES : 0);
     for (int32_t k = 0; wants && k < t->partitions_n; k++) {
         const struct erasure_partition *known = erasure_partition_of(listed, k);
-        if (!known && !view_is_ladder(t))
+        if ((!known && !view_is_ladder(t)) || (e->done_ms && !has_gap(e, t, k)))
             continue;
         struct search_place *p = record_search_add_place(s, (uint32_t)s->queries_n - 1, &t->id, k);
         p->wants = wants;
@@ -83,10 +94,12 @@ static void add_erasure(struct record_search *s, const struct view *v, const str
         if (t && !t->deleted && !view_is_object_store(t) && needs_topic(v, e, t))
             add_erased_topic(s, e, t);
     }
-    for (const struct ladder_of *l = ladders->item; l < ladders->item + ladders->n; l++)
+    for (size_t i = 0; i < ladders->n; i++) {
+        const struct ladder_of *l = &ladders->item[i];
         if (erasure_topic_by_id(e, &l->origin->id) && !erasure_topic_by_id(e, &l->topic->id) &&
             needs_topic(v, e, l->topic))
             add_erased_topic(s, e, l->topic);
+    }
 }
 
 static int compare_partitions(const void *left, const void *right)
@@ -116,6 +129,15 @@ static void note_tier_gaps(const struct view_erasure *e, int64_t now_ms,
         }
 }
 
+static void encode_last_search(struct erase_call *c, const uint8_t random[16], struct bytes *body)
+{
+    struct record_search *s = &c->search;
+    memcpy(s->key, random, sizeof s->key);
+    if (s->places_n)
+        qsort(s->place, s->places_n, sizeof *s->place, compare_partitions);
+    erase_call_encode(c, body);
+}
+
 bool last_search_plan(const struct view *v, int64_t now_ms, const uint8_t random[16],
                       struct last_search_memory *memory, struct bytes *body)
 {
@@ -142,12 +164,43 @@ bool last_search_plan(const struct view *v, int64_t now_ms, const uint8_t random
     if (now_ms >= memory->tier_until_ms)
         c.accept = (struct name_list){.item = &incomplete, .n = 1};
     bool is_needed = s->queries_n > 0;
-    memcpy(s->key, random, sizeof s->key);
-    if (s->places_n)
-        qsort(s->place, s->places_n, sizeof *s->place, compare_partitions);
     if (is_needed)
-        erase_call_encode(&c, body);
+        encode_last_search(&c, random, body);
     mem_free(ladders.item);
+    record_search_free(s);
+    return is_needed;
+}
+
+static bool has_unread_partition(const struct view_erasure *e)
+{
+    for (const struct erasure_gap *g = e->gap; g < e->gap + e->gaps_n; g++)
+        if (slice_eq_str(g->reason, "more") ||
+            (g->partition >= 0 && !slice_eq_str(g->reason, "undecodable")))
+            return true;
+    return false;
+}
+
+bool last_search_plan_gaps(const struct view *v, const uint8_t random[16],
+                           struct last_search_memory *memory, struct bytes *body)
+{
+    struct erase_call c = {.stage = ERASE_LAST};
+    struct record_search *s = &c.search;
+    const struct ladders none = {0};
+    memory->planned_gaps = 0;
+    for (size_t i = site_accepts_writes(&v->site) ? view_erasures_n(v) : 0;
+         i > 0 && s->queries_n < PASS_ERASURES_MAX && s->places_n < PASS_PLACES_MAX; i--) {
+        const struct view_erasure *e = view_erasure_at(v, i - 1);
+        if (!e->gaps_n || !e->done_ms || !e->has_digest || erasure_is_summary(e) ||
+            !has_unread_partition(e) || view_erasure_by_id(v, e->id) != e)
+            continue;
+        const int64_t identity[] = {e->id, e->sequence};
+        memory->planned_gaps =
+            hash_bytes(slice_of(identity, sizeof identity), memory->planned_gaps);
+        add_erasure(s, v, e, &none);
+    }
+    bool is_needed = s->places_n > 0 && memory->planned_gaps != memory->closed_gaps;
+    if (is_needed)
+        encode_last_search(&c, random, body);
     record_search_free(s);
     return is_needed;
 }
@@ -160,17 +213,8 @@ struct last_result {
     size_t n, cap, room;
     struct search_gaps gaps;
     bool is_unfinished;
+    bool has_open_gap; /* a finished erasure still cannot read everything */
 };
-
-static bool has_gap(const struct view_erasure *e, const struct view_topic *t, int32_t partition)
-{
-    for (const struct erasure_gap *g = e->gap; g < e->gap + e->gaps_n; g++)
-        if (slice_eq_str(g->reason, "more") ||
-            (slice_eq(g->topic, view_topic_name(t)) && g->partition == partition &&
-             !slice_eq_str(g->reason, "undecodable") && !slice_eq_str(g->reason, "deleted")))
-            return true;
-    return false;
-}
 
 /* Damage is added to the report. Any other gap must close, unless the requester has accepted it. */
 static void weigh_place(struct api_ctx *x, const struct view_erasure *e, struct search_place *p,
@@ -184,6 +228,7 @@ static void weigh_place(struct api_ctx *x, const struct view_erasure *e, struct 
     bool is_damaged = lacks && p->found.coverage == SEARCH_DAMAGED;
     search_finding_limit(&p->found, &r->room);
     r->is_unfinished |= lacks || p->found.more_records;
+    r->has_open_gap |= e->done_ms && (p->found.coverage != SEARCH_COVERED || p->found.more_records);
     if (is_damaged)
         search_gaps_add_place(&r->gaps, x->arena, x->view, p);
     if (!p->found.ranges.n && !is_damaged)
@@ -228,7 +273,7 @@ static void put_extensions(struct api_ctx *x, struct record_search *s, bool acce
             weigh_place(x, e, p, accepts_tier_gaps, &result[p->query]);
     }
     for (size_t i = 0; i < s->queries_n; i++) {
-        is_stuck |= result[i].is_unfinished && s->query[i].sequence;
+        is_stuck |= (result[i].is_unfinished && s->query[i].sequence) || result[i].has_open_gap;
         if (result[i].n || (!result[i].is_unfinished && s->query[i].sequence))
             add_extension(&s->query[i], &result[i], &out);
         mem_free((void *)result[i].place);

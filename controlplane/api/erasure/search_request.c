@@ -129,6 +129,8 @@ static const struct {
     {"copies", "there are too many records to find their copies by content"},
     {"deleted", "some offsets were cut or have expired; the erasure removes their bytes from the "
                 "nodes, but not their copies in backups, retry or dead-letter topics"},
+    {"skipped",
+     "some offsets were skipped, so their records are erased from copies by offset alone"},
     {"more", "there are more gaps than can be listed"},
 };
 

@@ -346,7 +346,8 @@ static int save_only_erase(struct save *s, const char *where)
         return exit;
     int rc = save_open(s, &err);
     if (rc == 0 && s->m.id == NULL)
-        return cli_fail(CLI_REFUSED, "%s holds no finished backup", where);
+        return cli_fail(CLI_REFUSED, "%s holds no finished backup%s", where,
+                        place_absence_note(s->place));
     if (rc == 0)
         erasing_note_saved(&s->erasing, &s->m);
     size_t n = erasing_choose(&s->erasing, &s->m, true);

@@ -108,9 +108,9 @@ int verify_run(struct place *p, const struct cli *c)
     int rc = manifest_read(p, MANIFEST_DONE, &m, &err);
     if (rc != 0) {
         manifest_free(&m);
-        return rc == ERR_NOT_FOUND
-                   ? cli_fail(CLI_REFUSED, "%s holds no finished backup", c->argument[0])
-                   : parts_fail(&err);
+        return rc == ERR_NOT_FOUND ? cli_fail(CLI_REFUSED, "%s holds no finished backup%s",
+                                              c->argument[0], place_absence_note(p))
+                                   : parts_fail(&err);
     }
     progress_start(&v.progress, "reading the backup");
     manifest_each_file(&m, add_size, &v.total);

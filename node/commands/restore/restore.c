@@ -219,7 +219,8 @@ static int read_manifest(struct restore *r, const char *where)
 {
     struct err err;
     int rc = manifest_read(r->l.place, MANIFEST_DONE, &r->m, &err);
-    return rc == ERR_NOT_FOUND ? cli_fail(CLI_REFUSED, "%s holds no finished backup", where)
+    return rc == ERR_NOT_FOUND ? cli_fail(CLI_REFUSED, "%s holds no finished backup%s", where,
+                                          place_absence_note(r->l.place))
            : rc != 0           ? parts_fail(&err)
                                : 0;
 }

@@ -33,7 +33,18 @@ struct place {
     /* Gives a file a second, durable name without copying it. Returns false if that is not possible
      * or the name exists. NULL for a bucket. */
     bool (*link)(struct place *p, const char *name, const char *second);
+    /* The last read got the status 404 without one of S3's codes, which any web server can send. */
+    bool is_absence_doubtful;
 };
+
+/* What to append to a message which says that the file of the last read does not exist. */
+static inline const char *place_absence_note(const struct place *p)
+{
+    return p->is_absence_doubtful
+               ? ", or a proxy is responding in place of the store: the response "
+                 "404 had none of S3's error codes"
+               : "";
+}
 
 /* ---- Opening ---- */
 

@@ -123,6 +123,7 @@ static int read_once(struct adapter *a, struct place_reading *r, enum doubt *dou
         rc = explain_denial(a, op, err);
     if (rc == ERR_NOT_FOUND && lacks_code(op))
         *doubt = DOUBT_MISSING;
+    a->place.is_absence_doubtful = *doubt == DOUBT_MISSING && op->cause.http_status == 404;
     a->names_missing |= rc == ERR_NOT_FOUND && op->cause.code[0] != '\0';
     tier_op_free(op);
     return rc;

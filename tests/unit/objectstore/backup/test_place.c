@@ -279,6 +279,21 @@ static void test_a_proxy_causes_no_damage(void **state)
     assert_int_equal(get_file(2), ERR_CORRUPT);
 }
 
+static void test_a_bare_404_is_doubtful(void **state)
+{
+    struct place *reader = place_over(&bucket.executor, PLACE_IN_BUCKET, "s3://b", false);
+    struct bytes text = {0};
+    (void)state;
+    bucket.proxy_status = 404;
+    bucket.proxy_until_ms = INT64_MAX;
+    assert_int_equal(reader->get(reader, MANIFEST_DONE, 100, &text, &failure), ERR_NOT_FOUND);
+    assert_non_null(strstr(place_absence_note(reader), "proxy"));
+    bucket.proxy_until_ms = 0;
+    assert_int_equal(reader->get(reader, "absent", 100, &text, &failure), ERR_NOT_FOUND);
+    assert_string_equal(place_absence_note(reader), "");
+    reader->close(reader);
+}
+
 static void test_reads_in_order_overlap(void **state)
 {
     (void)state;
@@ -311,6 +326,7 @@ int main(void)
                                        TEST(test_nothing_changes_after_a_lost_write),
                                        TEST(test_no_manifest_names_a_file_that_the_store_has_lost),
                                        TEST(test_a_proxy_causes_no_damage),
+                                       TEST(test_a_bare_404_is_doubtful),
                                        TEST(test_reads_in_order_overlap),
                                        TEST(test_scattered_reads_fetch_nothing_else)};
     return cmocka_run_group_tests(tests, NULL, NULL);
