@@ -263,6 +263,34 @@ static void print_skipped(const cJSON *ranges)
     }
 }
 
+static int64_t skips_of(const cJSON *damage, int64_t node_id)
+{
+    const cJSON *node;
+    cJSON_ArrayForEach(node, member(damage, "nodes"))
+    {
+        if (number(node, "node") == node_id)
+            return number(node, "skipped");
+    }
+    return -1;
+}
+
+/* The leader searches for tiered records once more before it gives them up. */
+static void mention_found(const cJSON *ranges, const cJSON *before, const cJSON *after)
+{
+    const cJSON *range;
+    cJSON_ArrayForEach(range, ranges)
+    {
+        int64_t node_id = number(range, "node");
+        if (cJSON_IsTrue(member(range, "skipping")) && cJSON_IsTrue(member(range, "tier")) &&
+            skips_of(before, node_id) == skips_of(after, node_id))
+            (void)fprintf(stderr,
+                          "Offsets %lld-%lld were not skipped, because their records are no "
+                          "longer missing.\n",
+                          (long long)number(range, "first_offset"),
+                          (long long)number(range, "last_offset"));
+    }
+}
+
 static void mention_other_site(struct cli *c)
 {
     struct answer a = {0};
@@ -278,7 +306,7 @@ static int wait_for_skip(struct cli *c, struct answer *a)
 {
     struct bytes why = {0};
     struct progress bar;
-    cJSON *ranges = partition_ranges(c, a);
+    cJSON *ranges = partition_ranges(c, a), *before = cJSON_Duplicate(a->json, true);
     int64_t worked_ms = clock_monotonic_ms();
     int rc = 0;
     progress_start(&bar, "Skipping");
@@ -295,6 +323,10 @@ static int wait_for_skip(struct cli *c, struct answer *a)
         print_skipped(ranges);
     else if (rc == 0)
         rc = output_value(c, bytes_slice(&a->body));
+    (void)fflush(stdout);
+    if (rc == 0)
+        mention_found(ranges, before, a->json);
+    cJSON_Delete(before);
     cJSON_Delete(ranges);
     bytes_free(&why);
     return rc;
@@ -325,7 +357,8 @@ int cli_topic_skip(struct cli *c)
     } else if (rc == 0 && count_skipping(c, &a, &why) == 0) {
         rc = refuse(c, &a,
                     "nothing was skipped: --offsets must include a whole range, and a range that "
-                    "is not in state lost may still be repaired (--force skips it anyway)");
+                    "is not in state lost, or that another node may have, may still be repaired "
+                    "(--force skips it anyway)");
     } else if (rc == 0) {
         rc = wait_for_skip(c, &a);
     }

@@ -6,6 +6,7 @@
 #include "broker/partitions/start.h"
 #include "broker/partitions/tier/damage.h"
 #include "broker/partitions/tier/read.h"
+#include "broker/partitions/tier/skip.h"
 #include "broker/partitions/tier/space.h"
 #include "broker/partitions/tier/state.h"
 #include "kafka/fetch.h"
@@ -128,6 +129,8 @@ int16_t fetch_progress(struct broker *b, struct fetch_part *part,
     part->start = in->log_start_offset;
     if (!n || n->broker_epoch != work->broker_epoch)
         return WIRE_E_STALE_BROKER_EPOCH; /* KIP-903 */
+    if (tier_replica_has_last_copy(p, work->follower, (struct tier_gap){part->start, part->offset}))
+        return WIRE_E_KAFKA_STORAGE_ERROR;
     if (fetch_has_parted(b, part) || part->offset > plog_end_offset(p->log))
         return 0;
     const struct follower_log log = {.node = work->follower,

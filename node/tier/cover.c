@@ -62,6 +62,23 @@ bool tier_describe(struct tier_entry *name, struct slice footer, uint32_t positi
     return true;
 }
 
+static bool is_within_but_older(const struct tier_entry *part, const struct tier_entry *whole)
+{
+    return !part->has_excess && whole->first <= part->first && part->end <= whole->end &&
+           part->newest_record_ms >= 0 && part->newest_ms < whole->oldest_ms;
+}
+
+bool tier_entries_contradict(const struct tier_entry *a, const struct tier_entry *b)
+{
+    if (a->version > 0 || b->version > 0) /* an erasure changes sizes and times */
+        return false;
+    bool is_same_range =
+        a->first == b->first && a->end == b->end && !a->has_excess && !b->has_excess;
+    return (a->first == b->first && a->first_ms != b->first_ms) ||
+           (is_same_range && a->size_bytes != b->size_bytes) || is_within_but_older(a, b) ||
+           is_within_but_older(b, a);
+}
+
 /* ---- a manifest as a plain list ---- */
 
 /* The cache and the list of damage tell blocks apart by their digests, so each gets its own. */

@@ -7,10 +7,20 @@
 
 /* ---- the files of a listing ---- */
 
+/* Is an object of the current history? */
+enum tier_trust {
+    TIER_TRUST_UNNEEDED, /* it can fill no hole */
+    TIER_TRUST_REFUTED,
+    TIER_TRUST_UNPROVEN,
+    TIER_TRUST_PROVEN,
+};
+
 struct tier_listed {
     struct tier_entry entry; /* until it is described, only the fields of its name */
     bool is_described;       /* `entry` is complete, and ends where its records cease to be valid */
     bool is_damaged;         /* its footer cannot be read */
+    bool is_disputed;        /* an object that is trusted as much has other records */
+    enum tier_trust trust;
 };
 
 /* Zero-initialize it. */
@@ -28,6 +38,9 @@ void tier_names_free(struct tier_names *names);
  * and time_ms is for an object without timestamps. False: the footer is not that of the name. */
 bool tier_describe(struct tier_entry *name, struct slice footer, uint32_t position,
                    int64_t log_start, int64_t time_ms);
+
+/* Do the entries of two objects show that they have different records at the same offsets? */
+bool tier_entries_contradict(const struct tier_entry *a, const struct tier_entry *b);
 
 /* ---- a manifest as a plain list ---- */
 

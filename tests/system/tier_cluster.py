@@ -1,9 +1,11 @@
 """Tiered storage on three nodes."""
 import sys
+from pathlib import Path
 
 from events_reader import all_pages, page, path_of
+from object_stores import DirectoryStore
 from racks import served_as_follower
-from tier_node import STAYS, TierCluster, chosen_store, lines
+from tier_node import MOVES, STAYS, TierCluster, chosen_store, lines
 
 import node
 
@@ -50,6 +52,39 @@ def test_failover_racks_and_a_replaced_node() -> None:
         node.wait(lambda: c.events("GET", path_of(TOPIC, cursor=cursor)).status == 200)
         assert "gaps" not in page(c, TOPIC, cursor=cursor)
         assert [item["offset"] for item in all_pages(c, TOPIC, cursor=cursor)] == list(range(10, 300))
+
+
+def test_a_replica_keeps_the_last_copy_of_lost_records() -> None:
+    with DirectoryStore() as store, TierCluster(store) as c:
+        def held() -> list[int]:
+            c.call("status", check=False)
+            return [r["tier"]["local_start"] for r in c.replicas(TOPIC) if r["node"] == absent]
+
+        c.make_tiered(TOPIC, retention=STAYS)
+        c.produce(TOPIC, lines(range(20)))
+        absent = c.leaders(TOPIC)[0] % 3 + 1
+        node.wait(lambda: all(r["log_end"] == 20 for r in c.replicas(TOPIC)))
+        c.call("term", str(absent))
+        c.retain(TOPIC, MOVES)
+        c.drain(TOPIC)
+        saved = {path: path.read_bytes() for path in store.path.glob("*/*/0/data/*")}
+        for path in saved:
+            path.unlink()
+        assert f"node {absent} is out of sync" in c.command("scrub", "--tier", code=1).stdout
+        skip = ("topic", "skip", TOPIC, "0", "--accept", "loses-records")
+        assert "--force" in c.command(*skip, code=1).stderr
+
+        c.call("start", str(absent))
+        node.wait(lambda: "KAFKA_STORAGE_ERROR" in Path(next(n["log"] for n in c.status["nodes"] if n["id"] == absent)).read_text(), 120)
+        node.wait(held)
+        assert held() == [0]
+        assert "--force" in c.command(*skip, code=1).stderr
+
+        for path, content in saved.items():
+            path.write_bytes(content)
+        c.command(*skip, "--force", code=None)  # the leader may have found them first
+        node.wait(lambda: held() == [20], 120)
+        assert c.numbers(TOPIC) == list(range(20))
 
 
 if __name__ == "__main__":

@@ -158,8 +158,11 @@ static void put_tiered_range(const struct broker *b, struct json_writer *w,
 {
     const struct tier_entry *lost = d->status == TIER_MISSING ? &d->object : &d->entry;
     bool is_file = d->status == TIER_MISSING;
-    char name[TIER_NAME_MAX];
+    int32_t absent = tier_skip_absent_replica(l->partition);
+    char name[TIER_NAME_MAX], why[TIER_MESSAGE_MAX + 80];
     tier_name(l->prefix, &d->object, false, name);
+    (void)snprintf(why, sizeof why, "%s; node %d is out of sync, and may have the records",
+                   d->message, absent);
     json_begin_object(w);
     json_member_int(w, "node", b->config.node_id);
     json_member_text(w, "topic", view_topic_name(l->partition->topic->view));
@@ -168,7 +171,10 @@ static void put_tiered_range(const struct broker *b, struct json_writer *w,
     json_member_int(w, "last_offset", d->end - 1);
     json_member_cstr(w, "state", "lost");
     json_member_bool(w, "skipping", d->skip != TIER_SKIP_NO);
-    json_member_cstr(w, "why", d->skip != TIER_SKIP_NO ? tier_skip_obstacle(b) : d->message);
+    if (d->skip != TIER_SKIP_NO)
+        json_member_cstr(w, "why", tier_skip_obstacle(b));
+    else
+        json_member_cstr(w, "why", absent >= 0 ? why : d->message);
     json_member_cstr(w, "file", name);
     json_member_int(w, "position", is_file ? 0 : lost->position);
     json_member_int(w, "size_bytes", (int64_t)lost->block_bytes + (is_file ? lost->position : 0));
@@ -278,7 +284,8 @@ uint64_t broker_skip_damage(struct broker *b, const struct damage_skip_request *
 {
     const struct topic_row *t = topic_by_name(b, request->topic);
     struct partition *p = t ? repair_partition(b, &t->id, request->partition) : NULL;
-    uint64_t n = p && p->tier ? tier_skip_request(b, p->tier, request->first, request->last) : 0;
+    bool skips_tiered = p && p->tier && (request->force || tier_skip_absent_replica(p) < 0);
+    uint64_t n = skips_tiered ? tier_skip_request(b, p->tier, request->first, request->last) : 0;
     for (const struct plog_damage *d = p ? plog_damage_from(p->log, request->first) : NULL;
          d && d->next - 1 <= request->last; d = plog_damage_from(p->log, d->next)) {
         struct damage_marks marks = d->marks;

@@ -92,6 +92,20 @@ static bool is_fit(const struct tier_leader *l, const struct tier_block *root)
     return end >= l->row.end && (l->attach.takes_any_history || is_of_this_history(l, root, end));
 }
 
+/* The log may already have other records there, so a root is adopted only up to the local start. */
+static void surplus_report(const struct tier_leader *l, const struct tier_block *root)
+{
+    const struct partition *p = l->partition;
+    int64_t first = max_i64(l->row.end, p->start_wish);
+    int64_t end = tier_block_entry(root, root->entries_n - 1).end;
+    if (end > first)
+        log_event(LOG_WARN, "tier",
+                  "the store has newer records than the catalogue; those that are not on this "
+                  "disk are given up",
+                  LOG_S("topic", p->topic->name), LOG_I("partition", p->index),
+                  LOG_I("first", first), LOG_I("last", end - 1));
+}
+
 /* A root that was never committed is as good as one that was: it lists only stable records, and its
  * files were stored before it. TIER_NONE: there is none that has all that the row has. */
 static enum tier_result find_fit(struct broker *b, struct tier_leader *l)
@@ -105,8 +119,10 @@ static enum tier_result find_fit(struct broker *b, struct tier_leader *l)
         if (result != TIER_FOUND && !(c && c->damaged_n >= TIER_DAMAGE_FAILURES))
             return result;
         if (result == TIER_FOUND && tier_block_open(buf_bytes(c->bytes), &block) &&
-            is_fit(l, &block))
+            is_fit(l, &block)) {
+            surplus_report(l, &block);
             return result;
+        }
     }
     return TIER_NONE;
 }

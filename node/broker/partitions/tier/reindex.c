@@ -23,6 +23,7 @@ void tier_reindex_cancel(struct broker *b, struct tier_leader *l)
     reindex_cancel_upload(b, r);
     for (size_t i = 0; i < TIER_REINDEX_READS; i++)
         tier_call_cancel(b, &r->read[i].call);
+    reindex_cancel_vetting(b, r);
     tier_listing_end(b, &r->listing);
     tier_names_free(&r->objects);
     tier_names_free(&r->pages);
@@ -134,6 +135,7 @@ static void reindex_finish(struct broker *b, struct tier_leader *l)
                                           min_i64(TIER_RECHECK_MS, most_ms), most_ms);
     l->reindex_ms = b->now_ms + l->reindex_pause_ms;
     l->needs_reindex = tier_damage_search_ends(b, l, &r->parts, bytes_slice(&r->gaps));
+    reindex_explain_losses(r);
     l->root_loss = TIER_OK;
     tier_reindex_cancel(b, l);
     if (l->needs_reindex)
@@ -201,7 +203,7 @@ static bool reindex_cover(struct broker *b, struct tier_reindex *r)
         tier_cache_await(b, r->leader->partition);
         return false;
     }
-    if (!reindex_read_footers(b, r))
+    if (!reindex_read_footers(b, r) || !reindex_vet_objects(b, r))
         return false;
     r->least_version = tier_cover(&r->known, &r->objects, bytes_slice(&r->gaps), &r->covered);
     r->differs |= r->least_version != UINT64_MAX;

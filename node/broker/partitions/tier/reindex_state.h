@@ -25,6 +25,37 @@ struct tier_footer_read {
     bool has_excess;
 };
 
+/* What tells a batch from another one at its offset. */
+struct tier_batch_mark {
+    uint32_t crc;
+    bool is_whole; /* it was read, and has all its records */
+};
+
+/* The downloads that find one batch of an object. */
+struct tier_sample {
+    struct tier_call call;
+    struct tier_leader *leader;
+    const struct tier_entry *object;
+    int64_t offset;
+    uint32_t lost_n; /* attempts that found it missing or damaged */
+    struct tier_batch_mark mark;
+};
+
+enum tier_vetting_pass {
+    VETTING_ALONE,
+    VETTING_UNEQUAL_PAIRS, /* by their trust */
+    VETTING_EQUAL_PAIRS,
+    VETTING_RESULT,
+    VETTING_DONE,
+};
+
+struct tier_vetting {
+    enum tier_vetting_pass pass;
+    size_t object, other; /* the current object, and with how many things it has been compared */
+    struct tier_sample sample[2];
+    struct bytes rejected; /* the offsets of the objects that are not used, as gaps */
+};
+
 struct tier_reindex {
     struct tier_leader *leader;
     enum tier_reindex_stage stage;
@@ -46,6 +77,7 @@ struct tier_reindex {
 
     struct tier_footer_read read[TIER_REINDEX_READS];
     size_t next_object;
+    struct tier_vetting vetting;
 
     /* What the manifest lists; the same with other objects; and then with the uploads. */
     struct tier_parts known, covered, parts;
@@ -71,6 +103,13 @@ struct tier_reindex {
 bool reindex_read_manifest(struct broker *b, struct tier_reindex *r);
 bool reindex_read_older_root(struct broker *b, struct tier_reindex *r);
 bool reindex_read_footers(struct broker *b, struct tier_reindex *r);
+
+/* ---- reindex_vet.c ---- */
+
+/* Afterwards, objects that are or may be of an abandoned history are no longer described. */
+bool reindex_vet_objects(struct broker *b, struct tier_reindex *r);
+void reindex_explain_losses(const struct tier_reindex *r); /* that these objects have left */
+void reindex_cancel_vetting(struct broker *b, struct tier_reindex *r);
 
 /* ---- reindex_local.c ---- */
 

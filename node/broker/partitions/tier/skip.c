@@ -20,6 +20,26 @@ uint64_t tier_skip_request(struct broker *b, struct tier_leader *l, int64_t firs
     return n;
 }
 
+static bool is_out_of_sync(const struct partition *p, int32_t node)
+{
+    return !view_ids_have(p->view->isr, p->view->isr_n, node);
+}
+
+int32_t tier_skip_absent_replica(const struct partition *p)
+{
+    for (int32_t i = 0; i < p->view->replicas_n - p->view->adding_n; i++)
+        if (is_out_of_sync(p, p->view->replicas[i]))
+            return p->view->replicas[i];
+    return -1;
+}
+
+bool tier_replica_has_last_copy(const struct partition *p, int32_t node, struct tier_gap log)
+{
+    const struct tier_damage *d = p->tier ? tier_damage_from(p->tier, log.first) : NULL;
+    return d && is_out_of_sync(p, node) &&
+           max_i64(d->first, log.first) < min_i64(log.end, plog_start_wanted(p->log));
+}
+
 const char *tier_skip_obstacle(const struct broker *b)
 {
     const struct tiering *all = b->partitions.tiering;

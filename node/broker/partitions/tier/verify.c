@@ -33,6 +33,7 @@ void tier_verify_request(struct broker *b, const struct topic_id *topic)
             continue;
         l->awaits_verify = true;
         l->renews_root = l->row.root.size_bytes > 0; /* the cache may have the last copy */
+        l->needs_reindex |= l->damage.is_lost;       /* files may have been put back */
         tier_wake(b, l);
         MEM_ROOM(v->part, v->n, v->cap, 16);
         v->part[v->n++] =

@@ -1,0 +1,211 @@
+/* A store that also has the objects of an abandoned history, with the same offsets and epoch, as it
+ * does after disks were put back from snapshots. A second broker writes those objects. */
+#include "harness/client.h"
+#include "harness/sim_store.h"
+
+#include "base/mem.h"
+#include "broker/partitions/tier/state.h"
+#include "broker/partitions/tier/verify.h"
+#include "tier/piece.h"
+
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdio.h>
+
+#include <cmocka.h>
+
+enum { RECORDS = 8, SETTLE_MS = 5000 };
+
+#define BRIEFLY "1000"
+#define LONG    "86400000"
+
+struct site {
+    struct sim_store store;
+    struct world *w;
+    uint64_t conn;
+};
+
+static struct partition *replica(const struct site *s)
+{
+    return topic_by_name(world_broker(s->w), SLICE_LIT("t"))->partition[0];
+}
+
+/* Writes records of one value, in objects of RECORDS each but for the first. */
+static struct site *site_new(const char *value, const char *local_ms, int first_n, int objects_n)
+{
+    const struct view_config config[] = {{SLICE_LIT("remote.storage.enable"), SLICE_LIT("true")},
+                                         {SLICE_LIT("retention.ms"), SLICE_LIT("-1")},
+                                         {SLICE_LIT("local.retention.ms"), slice_str(local_ms)}};
+    struct client_record record = {.value = slice_str(value)};
+    struct site *s = MEM_NEW(struct site);
+    s->w = world_new(&(struct world_options){
+        .seed = 1,
+        .governance_off = true,
+        .segment_bytes = 1024,
+        .tier_store = &s->store,
+        .tier = {
+            .piece_bytes = 200, .upload_after_ms = 1000, .commit_ms = 1000, .sweep_ms = 2000}});
+    s->conn = world_connect(s->w);
+    client_create_topic(s->w, s->conn, "t", 1);
+    struct request *r = request_new(REQUEST_CONFIG_SET);
+    r->name = SLICE_LIT("t");
+    r->topic = (struct request_topic){.config = config, .config_n = 3};
+    struct result *result = world_request(s->w, r);
+    assert_int_equal(result->code, ERR_OK);
+    result_free(result);
+    mem_free(result);
+    for (int i = 0; i < objects_n; i++) {
+        for (int j = 0; j < (i == 0 ? first_n : RECORDS); j++) {
+            struct client_producer producer = CLIENT_PRODUCER_NONE;
+            assert_int_equal(client_produce(s->w, s->conn, "t", 0, &producer, &record, 1).error, 0);
+        }
+        world_run_ms(s->w, SETTLE_MS);
+    }
+    assert_int_equal(partition_tier_row(replica(s)).objects, objects_n);
+    return s;
+}
+
+static void site_free(struct site *s)
+{
+    world_free(s->w);
+    sim_store_free(&s->store);
+    mem_free(s);
+}
+
+static void lose(const struct site *s, const char *part)
+{
+    for (size_t i = 0; i < s->store.n; i++)
+        s->store.object[i]->is_lost |= strstr(s->store.object[i]->name, part) != NULL;
+}
+
+static void scrub_tier(struct site *s)
+{
+    tier_verify_request(world_broker(s->w), NULL);
+    for (int i = 0; i < 600 && tier_verify_is_running(world_broker(s->w)); i++)
+        world_run_ms(s->w, 10);
+    assert_false(tier_verify_is_running(world_broker(s->w)));
+}
+
+/* Adds the abandoned objects, which are marked as foreign, and restarts the broker. */
+static void add_abandoned(struct site *s, const char *value, int first_n, int objects_n)
+{
+    struct site *old = site_new(value, LONG, first_n, objects_n);
+    char name[TIER_NAME_MAX];
+    for (size_t i = 0; i < old->store.n; i++) {
+        const char *rest = strstr(old->store.object[i]->name, TIER_OBJECTS);
+        if (!rest)
+            continue;
+        (void)snprintf(name, sizeof name, "%s%s", replica(s)->tier->prefix, rest);
+        sim_store_put(&s->store, name, old->store.object[i]->body)->is_foreign = true;
+    }
+    site_free(old);
+    world_crash(s->w);
+    world_start(s->w, NULL);
+    s->conn = world_connect(s->w);
+    world_run_ms(s->w, 12 * SETTLE_MS);
+}
+
+static void expect_new(struct site *s, int64_t offset)
+{
+    struct client_fetch from = {.offset = offset, .max_wait_ms = 9000, .leader_epoch = -1};
+    const struct wire_fetch_response *r = client_fetch(s->w, s->conn, "t", 0, &from);
+    struct slice rest = r->responses[0].partitions[0].records, bytes;
+    struct log_batch head;
+    assert_true(tier_batch_take(&rest, &bytes, &head));
+    assert_memory_equal(bytes.p + bytes.n - 4, "new", 3); /* before the number of headers */
+}
+
+static void expect_lost(const struct site *s, int64_t first, int64_t end)
+{
+    const struct tier_leader *l = replica(s)->tier;
+    assert_int_equal(l->damages_n, 1);
+    assert_int_equal(l->damage.first, first);
+    assert_int_equal(l->damage.end, end);
+    assert_non_null(strstr(l->damage.message, "conflicting"));
+}
+
+/* The values give the abandoned object a name before or after that of the current one. */
+static void test_the_row_decides_between_last_objects(void **state)
+{
+    static const char *const values[] = {"old", "odd", "x", "older"};
+    (void)state;
+    for (size_t i = 0; i < sizeof values / sizeof *values; i++) {
+        struct site *s = site_new("new", BRIEFLY, RECORDS, 1);
+        lose(s, "/root/");
+        add_abandoned(s, values[i], RECORDS + (int)i % 2, 1);
+        expect_new(s, 0);
+        site_free(s);
+    }
+}
+
+static void test_an_undecided_range_is_lost_until_one_object_is_removed(void **state)
+{
+    struct site *s = site_new("new", BRIEFLY, RECORDS, 2);
+    size_t kept_n = 0;
+    (void)state;
+    lose(s, "/root/");
+    add_abandoned(s, "old", RECORDS, 2);
+    expect_lost(s, 0, RECORDS);
+    expect_new(s, RECORDS);
+    for (size_t i = 0; i < s->store.n; i++) {
+        kept_n += strstr(s->store.object[i]->name, "/data/0000000000000000-") != NULL;
+        s->store.object[i]->is_lost |= s->store.object[i]->is_foreign;
+    }
+    assert_int_equal(kept_n, 2);
+    scrub_tier(s); /* it searches at once */
+    assert_int_equal(replica(s)->tier->damages_n, 0);
+    expect_new(s, 0);
+    site_free(s);
+}
+
+static void test_an_abandoned_object_does_not_replace_a_lost_one(void **state)
+{
+    struct site *s = site_new("new", BRIEFLY, RECORDS, 1);
+    (void)state;
+    lose(s, "/data/");
+    add_abandoned(s, "old", RECORDS, 1);
+    expect_lost(s, 0, RECORDS);
+    site_free(s);
+}
+
+static void test_the_manifest_refutes_an_object_of_other_size_or_overlap(void **state)
+{
+    (void)state;
+    for (int more = 0; more < 2; more++) {
+        struct site *s = site_new("new", BRIEFLY, RECORDS, 3);
+        lose(s, "/data/0000000000000000-");
+        add_abandoned(s, "older", RECORDS + more, 1);
+        expect_lost(s, 0, RECORDS);
+        site_free(s);
+    }
+}
+
+static void test_the_local_log_refutes_the_only_objects(void **state)
+{
+    struct site *s = site_new("new", LONG, RECORDS, 3);
+    int64_t uploaded_n = 0;
+    (void)state;
+    lose(s, "/root/");
+    lose(s, "/data/");
+    add_abandoned(s, "old", RECORDS, 2);
+    assert_int_equal(replica(s)->tier->damages_n, 0);
+    for (size_t i = 0; i < s->store.n; i++) {
+        assert_false(s->store.object[i]->is_foreign); /* unused, and so swept */
+        uploaded_n += !s->store.object[i]->is_lost && strstr(s->store.object[i]->name, "/data/");
+    }
+    assert_int_equal(uploaded_n, partition_tier_row(replica(s)).objects);
+    site_free(s);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_the_row_decides_between_last_objects),
+        cmocka_unit_test(test_an_undecided_range_is_lost_until_one_object_is_removed),
+        cmocka_unit_test(test_an_abandoned_object_does_not_replace_a_lost_one),
+        cmocka_unit_test(test_the_manifest_refutes_an_object_of_other_size_or_overlap),
+        cmocka_unit_test(test_the_local_log_refutes_the_only_objects),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
