@@ -526,6 +526,15 @@ static void put_packed_summary(struct json_writer *w, struct packed_erasure pack
     packed.step = step;
     json_begin_object(w);
     json_member_int(w, "id", packed.id);
+    /* Every item has these members, although the summary includes them. */
+    struct erasure_head head = {0};
+    (void)packed_erasure_head(&packed, &head);
+    put_hex(w, "key", packed.key, sizeof packed.key);
+    json_member_int(w, "created_ms", head.e.created_ms);
+    json_member_int(w, "done_ms", head.e.done_ms);
+    json_name(w, "steps");
+    json_begin_array(w);
+    json_end_array(w);
     put_base64(w, "summary", erasure_pack_write((struct erasure_pack){&packed, 1}, false, &a));
     json_end_object(w);
     arena_free(&a);

@@ -6,6 +6,7 @@
 #include "broker/partitions/tier/damage.h"
 #include "broker/partitions/tier/reindex_state.h"
 
+#include "base/log.h"
 #include "base/minmax.h"
 #include "log/repair.h"
 
@@ -25,7 +26,8 @@ void reindex_cancel_upload(struct broker *b, struct tier_reindex *r)
 static void local_stored(struct broker *b, struct tier_call *call, struct tier_op *op)
 {
     struct tier_reindex *r = OWNER_OF(call, struct tier_reindex, put);
-    (void)op;
+    log_event(LOG_WARN, "tier", "a damaged or missing object was uploaded again",
+              LOG_T("name", op->name));
     reindex_cancel_upload(b, r);
     tier_parts_append(&r->parts, (struct tier_part){.entry = r->upload, .is_new = true});
     r->offset = r->upload.end;
