@@ -98,7 +98,8 @@ static void on_restore(struct api_ctx *x, struct api_pending *p, const struct re
 static void ask_restore(struct api_ctx *x, struct request *r)
 {
     struct api_pending *p = api_pending_new(x);
-    p->name = arena_copy(&p->arena, r->restore.backup_id);
+    if (r->restore.step == RESTORE_STEP_BEGIN)
+        p->name = arena_copy(&p->arena, r->restore.backup_id);
     p->on_result = on_restore;
     api_ask_catalogue(x, r, p);
 }
