@@ -279,8 +279,6 @@ static inline const struct view *cat_view(const struct catalogue *c)
 /* legacy.c: needs full->v.level. */
 void legacy_build(struct catalogue *c, struct view_full *full, const struct view_full *old);
 
-bool cat_is_unfit(const struct catalogue *c, int32_t node);
-
 /* What an entry touched; names may repeat. */
 struct touched_name {
     enum document_kind kind; /* DOCUMENT_TOPIC: also ungoverned ones */

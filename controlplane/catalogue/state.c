@@ -48,11 +48,6 @@ void head_store(struct catalogue *c, const uint64_t digest[4])
     sqlite3_reset(c->head);
 }
 
-bool cat_is_unfit(const struct catalogue *c, int32_t node)
-{
-    return view_ids_have(c->unfit, (int32_t)c->unfit_n, node);
-}
-
 static int64_t pragma(struct catalogue *c, const char *sql)
 {
     sqlite3_stmt *st = rows_query(&c->rows, sql);

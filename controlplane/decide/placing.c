@@ -7,6 +7,11 @@
 
 enum { SKIP_LEAST = 100, SKIP_SPREAD = 1000, SKIP_BELOW_EPOCH = INT32_MAX / 4 };
 
+static bool is_unfit(const struct catalogue *c, int32_t node)
+{
+    return view_ids_have(c->unfit, (int32_t)c->unfit_n, node);
+}
+
 void placing_open(struct placing *g, struct plan *p)
 {
     g->p = p;
@@ -14,7 +19,7 @@ void placing_open(struct placing *g, struct plan *p)
     g->told = (struct bytes){0};
     partition_members(&g->members, p->v);
     for (size_t i = 0; i < g->members.n; i++)
-        g->members.m[i].unfit = cat_is_unfit(p->c, g->members.m[i].id);
+        g->members.m[i].unfit = is_unfit(p->c, g->members.m[i].id);
 }
 
 struct assign *plan_assign(struct plan *p)
@@ -23,7 +28,7 @@ struct assign *plan_assign(struct plan *p)
         p->assign = arena_alloc(&p->arena, sizeof *p->assign);
         assign_load(p->assign, p->v, be64_get(p->r->random + 8));
         for (size_t i = 0; i < p->assign->n; i++)
-            p->assign->node[i].unfit = cat_is_unfit(p->c, p->assign->node[i].id);
+            p->assign->node[i].unfit = is_unfit(p->c, p->assign->node[i].id);
     }
     return p->assign;
 }
