@@ -173,10 +173,12 @@ bool last_search_plan(const struct view *v, int64_t now_ms, const uint8_t random
 
 static bool has_unread_partition(const struct view_erasure *e)
 {
-    for (const struct erasure_gap *g = e->gap; g < e->gap + e->gaps_n; g++)
+    for (size_t i = 0; i < e->gaps_n; i++) {
+        const struct erasure_gap *g = &e->gap[i];
         if (slice_eq_str(g->reason, "more") ||
             (g->partition >= 0 && !slice_eq_str(g->reason, "undecodable")))
             return true;
+    }
     return false;
 }
 

@@ -79,7 +79,8 @@ struct recover_partition recover_partition(const struct recovery *r, const struc
     const struct recover_replica key = {.topic = t->id, .partition = number};
     struct recover_partition out = {
         .state = RECOVER_LOST, .leader = -1, .last_epoch = p->leader_epoch};
-    for (const struct recover_node *n = r->survivor; n < r->survivor + r->survivors_n; n++) {
+    for (size_t i = 0; i < r->survivors_n; i++) {
+        const struct recover_node *n = &r->survivor[i];
         const struct recover_replica *log =
             n->replicas_n
                 ? bsearch(&key, n->replica, n->replicas_n, sizeof key, recover_replica_compare)
