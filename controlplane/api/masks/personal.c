@@ -46,6 +46,18 @@ static void put_value_field(void *arg, const struct schema_mask_field *f)
                                     : names[f->replacement]);
 }
 
+static void put_kinds(struct json_writer *w, const char *name, const struct name_list *places,
+                      const struct name_list *kinds)
+{
+    json_name(w, name);
+    json_begin_object(w);
+    for (size_t i = 0; i < places->n; i++) {
+        json_name_slice(w, places->item[i]);
+        json_put_string(w, kinds->item[i]);
+    }
+    json_end_object(w);
+}
+
 static void put_lists(struct json_writer *w, const struct personal *p)
 {
     if (personal_is_closed(p)) {
@@ -54,13 +66,7 @@ static void put_lists(struct json_writer *w, const struct personal *p)
         json_name(w, "show");
         json_put_null(w);
     }
-    json_name(w, "pseudonyms");
-    json_begin_object(w);
-    for (size_t i = 0; i < p->pseudonym_places.n; i++) {
-        json_name_slice(w, p->pseudonym_places.item[i]);
-        json_put_string(w, p->pseudonym_kinds.item[i]);
-    }
-    json_end_object(w);
+    put_kinds(w, "pseudonyms", &p->pseudonym_places, &p->pseudonym_kinds);
 }
 
 static void put_fields(const struct view *v, struct json_writer *w, const struct view_topic *t)
@@ -87,13 +93,7 @@ static void put_fields(const struct view *v, struct json_writer *w, const struct
     put_lists(w, p);
     put_names(w, "tags", &p->tags);
     json_member_text(w, "subject", p->subject_places.n ? p->subject_places.item[0] : p->subject);
-    json_name(w, "subjects");
-    json_begin_object(w);
-    for (size_t i = 0; i < p->subject_places.n; i++) {
-        json_name_slice(w, p->subject_places.item[i]);
-        json_put_string(w, p->subject_kinds.item[i]);
-    }
-    json_end_object(w);
+    put_kinds(w, "subjects", &p->subject_places, &p->subject_kinds);
 }
 
 /* ---- how long it stays ---- */
