@@ -163,14 +163,21 @@ bool base64_get(struct slice in, struct bytes *out)
     return true;
 }
 
-void hex_add(struct bytes *out, struct slice in)
+void hex_put(uint8_t *out, struct slice in)
 {
     static const char digits[] = "0123456789abcdef";
-    bytes_reserve(out, in.n * 2);
     for (size_t i = 0; i < in.n; i++) {
-        out->p[out->n++] = (uint8_t)digits[in.p[i] >> 4];
-        out->p[out->n++] = (uint8_t)digits[in.p[i] & 15];
+        out[2 * i] = (uint8_t)digits[in.p[i] >> 4];
+        out[2 * i + 1] = (uint8_t)digits[in.p[i] & 15];
     }
+}
+
+void hex_add(struct bytes *out, struct slice in)
+{
+    bytes_reserve(out, in.n * 2);
+    if (in.n > 0) /* out->p may be NULL otherwise */
+        hex_put(out->p + out->n, in);
+    out->n += in.n * 2;
 }
 
 int hex_digit(uint8_t c)

@@ -60,6 +60,7 @@ bool base64_get(struct slice in, struct bytes *out);
 
 int hex_digit(uint8_t c);                         /* 0 to 15, either case; -1: not one */
 void hex_add(struct bytes *out, struct slice in); /* lower case */
+void hex_put(uint8_t *out, struct slice in);      /* likewise, into 2 * in.n bytes */
 bool hex_get(struct slice in, uint8_t *out, size_t out_cap, size_t *out_n);
 
 /* What a URL has encoded as %2F, in the arena and with a NUL behind it; `form`: a plus is a blank,

@@ -19,13 +19,12 @@ struct slice mask_id_digits(uint64_t bits, bool is_signed, uint8_t room[MASK_ID_
 struct slice mask_id_uuid_text(const uint8_t uuid[MASK_ID_UUID_BYTES],
                                uint8_t room[MASK_ID_TEXT_SIZE])
 {
-    static const char digits[] = "0123456789abcdef";
     size_t n = 0;
     for (size_t i = 0; i < MASK_ID_UUID_BYTES; i++) {
         if (i == 4 || i == 6 || i == 8 || i == 10)
             room[n++] = '-';
-        room[n++] = (uint8_t)digits[uuid[i] >> 4];
-        room[n++] = (uint8_t)digits[uuid[i] & 15];
+        hex_put(room + n, slice_of(uuid + i, 1));
+        n += 2;
     }
     return slice_of(room, n);
 }

@@ -29,15 +29,6 @@ static void hash_with_kind(const uint8_t *secret, struct slice kind, struct slic
     bytes_free(&large);
 }
 
-static void put_hex_digits(const uint8_t *bytes, size_t n, uint8_t *out)
-{
-    static const char digits[] = "0123456789abcdef";
-    for (size_t i = 0; i < n; i++) {
-        out[2 * i] = (uint8_t)digits[bytes[i] >> 4];
-        out[2 * i + 1] = (uint8_t)digits[bytes[i] & 15];
-    }
-}
-
 /* As a number is written, so not "007". */
 static bool is_integer_text(struct slice id)
 {
@@ -74,7 +65,7 @@ static void write_form(const uint8_t hash[PSEUDONYM_HASH_BYTES], struct mask_pse
         struct slice domain =
             out->form == MASK_ID_ADDRESS ? SLICE_LIT(PSEUDONYM_DOMAIN) : SLICE_LIT("");
         out->text_n = 2 * (size_t)PSEUDONYM_HASH_BYTES;
-        put_hex_digits(hash, PSEUDONYM_HASH_BYTES, out->text);
+        hex_put(out->text, slice_of(hash, PSEUDONYM_HASH_BYTES));
         memcpy(out->text + out->text_n, domain.p, domain.n);
         out->text_n += domain.n;
     }
@@ -107,6 +98,6 @@ void pseudonym_stamp(const uint8_t *secret, const struct personal *p,
         bytes_add_slice(&text, p->pseudonym_kinds.item[i]);
     }
     hash_with_kind(secret, SLICE_LIT("The stamp"), bytes_slice(&text), hash); /* not a valid kind */
-    put_hex_digits(hash, PSEUDONYM_STAMP_BYTES / 2, out);
+    hex_put(out, slice_of(hash, PSEUDONYM_STAMP_BYTES / 2));
     bytes_free(&text);
 }
