@@ -47,6 +47,10 @@ enum contract_key_format {
 };
 /* What Kafka Streams appends to the key of a windowed aggregation. */
 enum contract_window { KEY_WINDOW_NONE, KEY_WINDOW_TIME, KEY_WINDOW_SESSION };
+/* Whether subscriptions by pattern match the topic's derived topics. Unset: they do. */
+enum contract_derived { DERIVED_UNSET, DERIVED_LISTED, DERIVED_UNLISTED };
+/* Under which subjects producers register the schemas of values. Unset: the topic's. */
+enum contract_subjects { SUBJECTS_UNSET, SUBJECTS_TOPIC, SUBJECTS_RECORD };
 enum contract_flush { FLUSH_SYNC, FLUSH_REPLICATED };
 /* What happens to reads while the catalogue is not confirmed as current. */
 enum stale_rule { STALE_UNSET, STALE_SERVE, STALE_REFUSE };
@@ -125,6 +129,7 @@ struct contract {
         enum contract_unknown unknown_fields;
         enum framing framing;
         enum contract_accept accept;
+        enum contract_subjects subjects;
         enum contract_tombstones tombstones;
         enum rule_mode protovalidate;
         /* Other subjects' schemas: what the schema calls them, and "subject@version". The API puts
@@ -186,6 +191,7 @@ struct contract {
     enum contract_flush flush;
     enum stale_rule stale;
     enum contract_mode mode;
+    enum contract_derived derived_topics;
     struct name_list retry;                 /* delays, each a duration (retry.h) */
     struct name_list index;                 /* further IDs of a record (index.h) */
     struct name_list tag_names, tag_values; /* parallel */
@@ -252,6 +258,7 @@ struct policy {
     struct name_list personal_modes; /* if there are any, a contract must state one of them */
     int32_t personal_closed;         /* contracts need personal.show; -1 unset, 0, 1 */
     struct rule_list rules;          /* these accumulate, so policy_resolve leaves them out */
+    struct slice defaults;           /* a JSON object (defaults.h); policy_resolve leaves it out */
 };
 
 /* Who may do what: a role, or Kafka's operations, on names. */
