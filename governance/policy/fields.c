@@ -172,6 +172,12 @@ static const struct field_choice modes[] = {
     END_OF_CHOICES,
 };
 
+static const struct field_choice derived_topics[] = {
+    {"listed", DERIVED_LISTED, true, "subscriptions by pattern match them"},
+    {"unlisted", DERIVED_UNLISTED, true, "clients reach them by name only"},
+    END_OF_CHOICES,
+};
+
 static const struct field_choice key_states[] = {
     {"active", KEY_ACTIVE, true, "signatures are accepted between not_before and not_after"},
     {"revoked", KEY_REVOKED, true, "signatures are rejected"},
@@ -450,6 +456,10 @@ static const struct field topic_fields[] = {
 #define BEHAVIOUR_FIELD_TOPIC(...) BEHAVIOUR_FIELD_ROW(contract, __VA_ARGS__)
 #define BEHAVIOUR_FIELD_WEBHOOK(...)
 #include "policy/behaviour.def"
+    {"derived_topics", FIELD_CHOICE, AT(contract, derived_topics), .choices = derived_topics,
+     .standard = "null", .later = true, .feature = "UNLISTED",
+     .about = "Whether Kafka clients find the quarantine, retry and dead-letter topics of this "
+              "topic in lists of all topics. Default: `listed`."},
     {"stale", FIELD_CHOICE, AT(contract, stale), .choices = stale_rules, .standard = "null",
      .later = true, .feature = "STALE",
      .about =
