@@ -1,4 +1,5 @@
 /* Documents as resources: teams, producers, policies, and what topics share with them. */
+#include "api/policy_defaults.h"
 #include "api/visible.h"
 #include "api/webhooks.h"
 
@@ -39,13 +40,13 @@ static bool compile_schemas(const struct api_ctx *x, struct request_document *d,
     return rc == 0;
 }
 
-bool api_prepare_document(struct api_ctx *x, const struct json_doc *doc, uint32_t node,
-                          const char *prefix, struct request_document *out,
-                          struct document_errors *errors)
+bool api_prepare_with(struct api_ctx *x, const struct json_doc *doc, uint32_t node,
+                      const char *prefix, const struct defaults_source *defaults,
+                      struct request_document *out, struct document_errors *errors)
 {
     size_t from = errors->n;
     *out = (struct request_document){0};
-    out->document = document_parse(doc, node, errors);
+    out->document = document_parse_with_defaults(doc, node, defaults, errors);
     bool ok = out->document != NULL;
     if (ok && out->document->kind == DOCUMENT_TOPIC &&
         out->document->topic.value.reference_names.n > 0)
@@ -53,6 +54,14 @@ bool api_prepare_document(struct api_ctx *x, const struct json_doc *doc, uint32_
     ok = ok && compile_schemas(x, out, errors);
     add_prefix(errors, from, prefix);
     return ok;
+}
+
+bool api_prepare_document(struct api_ctx *x, const struct json_doc *doc, uint32_t node,
+                          const char *prefix, struct request_document *out,
+                          struct document_errors *errors)
+{
+    struct defaults_source defaults = view_defaults(x->view);
+    return api_prepare_with(x, doc, node, prefix, &defaults, out, errors);
 }
 
 /* ---- reading ---- */

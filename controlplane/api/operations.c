@@ -7,6 +7,7 @@
 #include "base/codec.h"
 #include "base/json_value.h"
 #include "catalogue/access/sessions.h"
+#include "catalogue/view_defaults.h"
 
 #include <stdlib.h>
 
@@ -226,7 +227,8 @@ static bool add_contract(struct draft *d)
     uint32_t at = json_get(&d->body, 0, "document");
     if (json_type(&d->body, at) != JSON_OBJECT)
         return reject(d, "document", "the topic's new contract");
-    struct document *contract = document_parse(&d->body, at, &errors);
+    struct defaults_source defaults = view_defaults(d->x->view);
+    struct document *contract = document_parse_with_defaults(&d->body, at, &defaults, &errors);
     bool valid =
         contract && contract->kind == DOCUMENT_TOPIC && slice_eq(contract->name, d->x->param[0]);
     if (!contract)
@@ -234,6 +236,12 @@ static bool add_contract(struct draft *d)
     else if (!valid)
         (void)reject(d, "document", "a contract of this topic");
     d->document = json_raw(&d->body, at);
+    if (valid && contract->topic.defaults.paths.n) {
+        struct bytes whole = {0};
+        document_write(contract, &whole);
+        d->document = arena_copy(d->x->arena, bytes_slice(&whole));
+        bytes_free(&whole);
+    }
     document_free(contract);
     document_errors_free(&errors);
     return valid;

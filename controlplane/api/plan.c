@@ -1,5 +1,5 @@
 /* POST /v1/plan and /v1/apply: a set of documents, judged as one change. */
-#include "api/internal.h"
+#include "api/policy_defaults.h"
 
 #include "base/check.h"
 #include "base/mem.h"
@@ -35,11 +35,13 @@ static bool take_documents(struct api_ctx *x, const struct json_doc *doc, struct
     r->apply.documents = mem_zalloc(n ? n : 1, sizeof *r->apply.documents);
     r->apply.documents_n = n;
     bool ok = true;
+    struct defaults_source defaults = api_defaults_after(x, doc, list, &r->apply);
     uint32_t i = json_first(doc, list);
     for (uint32_t k = 0; k < n; k++, i = json_sibling(doc, list, i)) {
         char prefix[32];
         snprintf(prefix, sizeof prefix, "/documents/%u", k);
-        ok &= api_prepare_document(x, doc, i, prefix, &r->apply.documents[k], errors);
+        struct request_document *d = &r->apply.documents[k];
+        ok &= d->document || api_prepare_with(x, doc, i, prefix, &defaults, d, errors);
     }
     return ok;
 }

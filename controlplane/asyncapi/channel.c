@@ -3,6 +3,7 @@
 
 #include "base/codec.h"
 #include "base/json.h"
+#include "base/json_read.h"
 #include "base/json_write.h"
 #include "policy/rule_json.h"
 
@@ -281,13 +282,6 @@ static void put_bindings(struct channel *c)
     json_end_object(w);
 }
 
-static bool is_empty(const struct json_doc *doc, uint32_t i)
-{
-    enum json_type type = json_type(doc, i);
-    return type == JSON_NULL || (type == JSON_STRING && !doc->node[i].length) ||
-           (type >= JSON_ARRAY && !doc->node[i].count);
-}
-
 static bool is_elsewhere(struct slice name)
 {
     static const char *const names[] = {"kind",    "name",       "description", "type",
@@ -328,7 +322,7 @@ static void put_members(struct json_writer *w, const struct json_doc *doc, uint3
         if (top && slice_eq_str(name, "retention"))
             put_local_retention(w, doc, value);
         bool may_be_empty = !top && slice_eq_str(name, "show"); /* which then hides everything */
-        if ((!is_empty(doc, value) || may_be_empty) && !(top && is_elsewhere(name))) {
+        if ((!json_is_empty(doc, value) || may_be_empty) && !(top && is_elsewhere(name))) {
             json_name_slice(w, name);
             if (top && json_type(doc, value) == JSON_OBJECT && !slice_eq_str(name, "tags"))
                 put_members(w, doc, value, false);
@@ -357,6 +351,7 @@ static void put_rest(struct channel *c)
         k->value.schema_text = SLICE_NULL;
     if (c->examples_exact)
         k->value.examples.n = 0;
+    k->defaults = (struct defaults){0}; /* they concern only this cluster */
     document_write(&rest, &text);
     json_name(c->w, "x-writ");
     if (!json_parse(&doc, bytes_slice(&text), NULL, NULL))

@@ -4,6 +4,7 @@
 #include "catalogue/config.h"
 #include "catalogue/internal.h"
 #include "catalogue/partition.h"
+#include "catalogue/view_defaults.h"
 #include "policy/frameworks.h"
 #include "policy/limits.h"
 #include "policy/quarantine.h"
@@ -97,15 +98,30 @@ bool adoption_is_due(const struct view *v, struct slice name, bool is_key)
     return key && !key->since && t->contract->key.format == KEY_ANY && adoption_made(t);
 }
 
+static int64_t supplied(const struct view *v, struct slice name, const char *path,
+                        int64_t otherwise)
+{
+    return defaults_number(v->policy, v->policies_n, name, path, otherwise);
+}
+
+int32_t adoption_count(const struct view *v, struct slice name, const char *path, int32_t otherwise)
+{
+    return view_adopting(v, name) ? (int32_t)supplied(v, name, path, otherwise) : otherwise;
+}
+
 void adoption_defaults(const struct view *v, struct slice name, struct view_topic *out)
 {
     struct policy rules = policy_resolve(v->policy, v->policies_n, name);
     *out = (struct view_topic){0};
     config_defaults(out);
     out->name = name;
+    out->retention_ms = supplied(v, name, "retention.time", out->retention_ms);
+    out->retention_bytes = supplied(v, name, "retention.bytes", out->retention_bytes);
+    out->min_insync_replicas =
+        (int32_t)supplied(v, name, "min_insync_replicas", out->min_insync_replicas);
     if (rules.retention_max_ms >= 0 && out->retention_ms > rules.retention_max_ms)
         out->retention_ms = rules.retention_max_ms;
-    if (out->retention_ms < rules.retention_min_ms)
+    if (out->retention_ms >= 0 && out->retention_ms < rules.retention_min_ms)
         out->retention_ms = rules.retention_min_ms;
     if (out->min_insync_replicas < rules.min_insync_min)
         out->min_insync_replicas = rules.min_insync_min;
@@ -123,7 +139,9 @@ struct adoption adoption_of(const struct view *v, struct slice name, struct aren
     adoption_defaults(v, name, settings);
     for (size_t i = 0; i < v->nodes_n && nodes < REPLICAS_DEFAULT; i++)
         nodes += !view_node_is_gone(&v->node[i]);
-    return (struct adoption){.settings = settings, .partitions = 1, .replicas = nodes};
+    return (struct adoption){.settings = settings,
+                             .partitions = (int32_t)supplied(v, name, "partitions", 1),
+                             .replicas = (int32_t)supplied(v, name, "replicas", nodes)};
 }
 
 struct slice adoption_schema(const struct view *v, const struct view_version *of, struct arena *a)
@@ -158,6 +176,15 @@ static void put_word(struct json_writer *w, const char *name, struct slice word,
     json_put_string(w, word.n ? word : slice_str(otherwise));
 }
 
+/* Omits the field if nobody has chosen a word and a Policy has a default for it. */
+static void put_choice(const struct view *v, const struct adoption *of, const char *path,
+                       struct slice word, const char *otherwise, struct json_writer *w)
+{
+    const char *dot = strchr(path, '.');
+    if (word.n || !view_has_default(v, of->settings->name, path))
+        put_word(w, dot ? dot + 1 : path, word, otherwise);
+}
+
 static void put_value(const struct view *v, const struct adoption *of, const struct policy *policy,
                       struct arena *a, struct json_writer *w)
 {
@@ -165,12 +192,12 @@ static void put_value(const struct view *v, const struct adoption *of, const str
     json_name(w, "value");
     json_begin_object(w);
     if (of->settings->cleanup == CLEANUP_DELETE && view_allows(v, FEATURE_TOMBSTONES))
-        json_member_cstr(w, "tombstones", "allow");
+        put_choice(v, of, "value.tombstones", SLICE_NULL, "allow", w);
     if (value) {
         int32_t level = view_subject_level(v, value->subject->context, value->subject->name);
-        put_word(w, "compatibility", policy->adopt.compatibility,
-                 schema_level_name(level < 0 ? LEVEL_BACKWARD : (enum schema_level)level));
-        put_word(w, "accept", policy->adopt.accept, "compatible");
+        put_choice(v, of, "value.compatibility", policy->adopt.compatibility,
+                   schema_level_name(level < 0 ? LEVEL_BACKWARD : (enum schema_level)level), w);
+        put_choice(v, of, "value.accept", policy->adopt.accept, "compatible", w);
         put_schema(v, value, of->by_policy, a, w);
     } else {
         json_member_cstr(w, "format", "bytes");
@@ -219,8 +246,20 @@ static void put_local_limits(const struct view_topic *settings, struct json_writ
         put_duration(w, "local", t.retention_ms < 0 ? century_ms : t.retention_ms, DURATION_MIN_MS);
 }
 
-static void put_settings(const struct adoption *of, const struct policy *rules,
-                         struct json_writer *w)
+/* A setting that the topic has of its own is kept. A default cannot exceed the replicas. */
+static int64_t min_insync_of(const struct view *v, const struct adoption *of)
+{
+    const struct view_topic *t = of->settings;
+    int64_t own = t->min_insync_wanted ? t->min_insync_wanted : t->min_insync_replicas;
+    for (size_t i = 0; i < t->config_n; i++)
+        if (slice_eq_str(t->config[i].name, "min.insync.replicas") && t->config[i].value.p)
+            return own;
+    int64_t wanted = supplied(v, t->name, "min_insync_replicas", -1);
+    return wanted < 0 ? own : wanted < of->replicas ? wanted : of->replicas;
+}
+
+static void put_settings(const struct view *v, const struct adoption *of,
+                         const struct policy *rules, struct json_writer *w)
 {
     static const char *const cleanups[] = {[CLEANUP_DELETE] = "delete",
                                            [CLEANUP_COMPACT] = "compact",
@@ -230,8 +269,7 @@ static void put_settings(const struct adoption *of, const struct policy *rules,
     config_defaults(&standard);
     json_member_int(w, "partitions", of->partitions);
     json_member_int(w, "replicas", of->replicas);
-    json_member_int(w, "min_insync_replicas",
-                    t->min_insync_wanted ? t->min_insync_wanted : t->min_insync_replicas);
+    json_member_int(w, "min_insync_replicas", min_insync_of(v, of));
     json_name(w, "retention");
     json_begin_object(w);
     put_duration(w, "time", t->retention_ms, DURATION_MIN_MS);
@@ -247,8 +285,9 @@ static void put_settings(const struct adoption *of, const struct policy *rules,
     }
     int64_t most =
         rules->record_limit_max_bytes > 0 ? rules->record_limit_max_bytes : POLICY_RECORD_MAX_BYTES;
-    int64_t record = t->max_message_bytes == standard.max_message_bytes ? RECORD_DEFAULT_BYTES
-                                                                        : t->max_message_bytes;
+    int64_t record = t->max_message_bytes == standard.max_message_bytes
+                         ? supplied(v, t->name, "limits.record", RECORD_DEFAULT_BYTES)
+                         : t->max_message_bytes;
     json_name(w, "limits");
     json_begin_object(w);
     put_size(w, "record", record < most ? record : most);
@@ -283,15 +322,16 @@ void adoption_write(const struct view *v, const struct adoption *of, struct aren
     json_begin_object(w);
     json_member_cstr(w, "kind", "Topic");
     put_word(w, "name", name, "");
-    put_word(w, "team", of->team.n ? of->team : policy->adopt.team, "");
-    json_member_cstr(w, "description", "Adopted from the topic's schemas and settings.");
+    put_choice(v, of, "team", of->team.n ? of->team : policy->adopt.team, "", w);
+    put_choice(v, of, "description", SLICE_NULL, "Adopted from the topic's schemas and settings.",
+               w);
     const struct view_version *value = adoption_version(v, name, false);
     if (policy->adopt.event.n || (value && frameworks_is_debezium(adoption_schema(v, value, a))))
         put_word(w, "event", policy->adopt.event, "change");
     if (list_has(rules.required_fields, "/type"))
         put_type(v, name, a, w);
-    put_word(w, "mode", of->mode.n ? of->mode : policy->adopt.mode, "enforce");
-    put_settings(of, &rules, w);
+    put_choice(v, of, "mode", of->mode.n ? of->mode : policy->adopt.mode, "enforce", w);
+    put_settings(v, of, &rules, w);
     if (of->by_policy) {
         json_name(w, "tags");
         json_begin_object(w);
@@ -305,7 +345,7 @@ void adoption_write(const struct view *v, const struct adoption *of, struct aren
         json_end_object(w);
     }
     put_value(v, of, policy, a, w);
-    if (rules.personal_closed == 1) {
+    if (rules.personal_closed == 1 && !view_has_default(v, name, "personal.mode")) {
         json_name(w, "personal");
         json_put_raw(w, SLICE_LIT("{\"mode\":\"mask\",\"show\":[]}"));
     }

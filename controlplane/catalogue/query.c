@@ -4,6 +4,7 @@
 #include "catalogue/features_used.h"
 #include "catalogue/origin_json.h"
 #include "catalogue/schemas/subject.h"
+#include "catalogue/view_defaults.h"
 
 #include <stdio.h>
 
@@ -26,9 +27,13 @@ static void put_exported(struct json_writer *w, struct exporting *x, const struc
 {
     struct document pinned = *d;
     x->unpinned += origin_pin(x->view, &pinned) && !x->pins;
+    /* Otherwise an older contract would get the exported Policies' defaults in another cluster. */
+    struct document exported = x->pins ? pinned : *d;
+    if (d->kind == DOCUMENT_TOPIC && view_has_default(x->view, d->name, NULL))
+        defaults_pin(&exported.topic);
     bool is_earlier =
         d->kind == DOCUMENT_WEBHOOK && view_comes_from_earlier(x->view, ORIGIN_WEBHOOK, d->name);
-    put_document(w, x->pins ? &pinned : d, is_earlier ? VIEW_LEVEL_THIRD : x->level);
+    put_document(w, &exported, is_earlier ? VIEW_LEVEL_THIRD : x->level);
 }
 
 static void put_kind(struct json_writer *w, struct exporting *x, enum document_kind kind)

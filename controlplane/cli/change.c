@@ -75,6 +75,12 @@ static void print_changes(const cJSON *plan)
             put_side(cJSON_GetObjectItemCaseSensitive(field, "new"));
             (void)putchar('\n');
         }
+        cJSON_ArrayForEach(field, cJSON_GetObjectItemCaseSensitive(change, "defaults"))
+        {
+            (void)printf("  %s: ", answer_text(field, "pointer"));
+            put_side(cJSON_GetObjectItemCaseSensitive(field, "value"));
+            (void)printf(" (default of the Policy %s)\n", answer_text(field, "policy"));
+        }
     }
     cJSON_ArrayForEach(change, cJSON_GetObjectItemCaseSensitive(plan, "impact"))
     {

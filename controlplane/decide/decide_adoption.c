@@ -4,6 +4,7 @@
 #include "base/log.h"
 #include "catalogue/adoption.h"
 #include "catalogue/conditions.h"
+#include "catalogue/view_defaults.h"
 #include "decide/decide_level.h"
 #include "decide/plan_quarantine.h"
 #include "decide/plan_rules.h"
@@ -33,7 +34,8 @@ static void prepare(struct plan *p, struct slice text, struct request_document *
     struct schema *key = NULL;
     int rc = json_parse(&doc, text, NULL, NULL);
     ASSERT(rc == 0);
-    struct document *d = out->document = document_parse(&doc, 0, errors);
+    struct defaults_source defaults = view_defaults(p->v);
+    struct document *d = out->document = document_parse_with_defaults(&doc, 0, &defaults, errors);
     json_free(&doc);
     if (!d)
         return;
@@ -171,6 +173,8 @@ bool adoption_at_creation(struct plan *p, struct view_config *config, size_t *co
     adoption_defaults(p->v, r->name, &settings);
     if (settings.retention_ms != standard.retention_ms)
         add_default(p, config, config_n, "retention.ms", settings.retention_ms);
+    if (settings.retention_bytes != standard.retention_bytes)
+        add_default(p, config, config_n, "retention.bytes", settings.retention_bytes);
     if (settings.min_insync_replicas != standard.min_insync_replicas &&
         settings.min_insync_replicas <= r->topic.replicas)
         add_default(p, config, config_n, "min.insync.replicas", settings.min_insync_replicas);

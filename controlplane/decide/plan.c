@@ -326,8 +326,8 @@ static bool count(struct plan *p, const char *action, enum document_kind kind, s
     return true;
 }
 
-void plan_change_fields(struct plan *p, const char *action, enum document_kind kind,
-                        struct slice name, struct slice fields)
+static void put_change(struct plan *p, const char *action, enum document_kind kind,
+                       struct slice name, struct slice fields, struct slice defaults)
 {
     struct json_writer w;
     bool same = !count(p, action, kind, name);
@@ -345,7 +345,19 @@ void plan_change_fields(struct plan *p, const char *action, enum document_kind k
     put_fields(p, &w, name, bytes_slice(&list));
     bytes_free(&list);
     json_end_array(&w);
+    enum { DEFAULTS_DOCUMENTS_MAX = 100 };
+    /* The changes are part of the audit record, which a large request must not inflate. */
+    if (defaults.n && (p->r->dry_run || p->apply->documents_n <= DEFAULTS_DOCUMENTS_MAX)) {
+        json_name(&w, "defaults");
+        json_put_raw(&w, defaults);
+    }
     json_end_object(&w);
+}
+
+void plan_change_fields(struct plan *p, const char *action, enum document_kind kind,
+                        struct slice name, struct slice fields)
+{
+    put_change(p, action, kind, name, fields, SLICE_NULL);
 }
 
 /* What has no effect is no reason to refuse, but nobody finds it alone. */
@@ -382,7 +394,8 @@ void plan_change(struct plan *p, const char *action, enum document_kind kind, st
         json_end_array(&w);
     }
     struct slice fields = diff.n >= 2 ? slice_of(diff.p + 1, diff.n - 2) : SLICE_NULL;
-    plan_change_fields(p, action, kind, name, fields);
+    put_change(p, action, kind, name, fields,
+               now && kind == DOCUMENT_TOPIC ? now->topic.supplied : SLICE_NULL);
     bytes_free(&diff);
     if (now && kind == DOCUMENT_TOPIC)
         tell_warnings(p, name);

@@ -15,6 +15,14 @@ static inline uint32_t json_find(const struct json_doc *doc, uint32_t object, co
     return json_type(doc, object) == JSON_OBJECT ? json_get(doc, object, name) : JSON_NONE;
 }
 
+/* True for an absent value, null, "", [] and {}. */
+static inline bool json_is_empty(const struct json_doc *doc, uint32_t i)
+{
+    enum json_type type = json_type(doc, i);
+    return type == JSON_NULL || (type == JSON_STRING && !doc->node[i].length) ||
+           (type >= JSON_ARRAY && !doc->node[i].count);
+}
+
 /* Returns "" unless the member is a string. */
 static inline const char *json_get_cstr(const struct json_doc *doc, uint32_t object,
                                         const char *name, struct arena *a)

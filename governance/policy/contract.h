@@ -114,6 +114,11 @@ struct personal {
     struct name_list replace_pointers, replace_values; /* parallel; the values are JSON texts */
 };
 
+/* Values for omitted fields (defaults.h): paths such as "retention.time", and JSON texts. */
+struct defaults {
+    struct name_list paths, values; /* parallel */
+};
+
 /* Defaults stand in policy/contract.c's field table, from which docs/reference/contracts.md is
  * generated. */
 struct contract {
@@ -197,6 +202,8 @@ struct contract {
     struct name_list tag_names, tag_values; /* parallel */
     struct rule_list rules;
     struct personal personal;
+    struct defaults defaults; /* those of the Policies when the first contract was applied */
+    struct slice supplied;    /* not stored: a JSON array of the values that Policies supply now */
     int behaviour[DOCUMENT_BEHAVIOURS_MAX];
 };
 
@@ -258,7 +265,8 @@ struct policy {
     struct name_list personal_modes; /* if there are any, a contract must state one of them */
     int32_t personal_closed;         /* contracts need personal.show; -1 unset, 0, 1 */
     struct rule_list rules;          /* these accumulate, so policy_resolve leaves them out */
-    struct slice defaults;           /* a JSON object (defaults.h); policy_resolve leaves it out */
+    struct name_list default_names, default_values; /* `defaults` as it was written */
+    struct defaults defaults;                       /* policy_resolve leaves these out too */
 };
 
 /* Who may do what: a role, or Kafka's operations, on names. */

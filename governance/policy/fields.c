@@ -468,6 +468,11 @@ static const struct field topic_fields[] = {
     {"tags", FIELD_TAGS, AT(contract, tag_names), AT2(contract, tag_values),
      .most = POLICY_TAGS_MAX, .item_most = POLICY_TAG_MAX, .standard = "",
      .about = "User-defined names and values."},
+    {"policy_defaults", FIELD_VALUES, AT(contract, defaults.paths), AT2(contract, defaults.values),
+     .most = POLICY_DEFAULTS_MAX, .item_most = POLICY_DEFAULTS_MAX_BYTES, .standard = "",
+     .keeps_empty = true, .later = true, .feature = "POLICY_DEFAULTS",
+     .about = "Set by the cluster: the [defaults of Policies](../how-to/policies.md#defaults) at "
+              "the time of the topic's first contract. They complete all later versions."},
 };
 
 static const struct field rule_fields[] = {
@@ -558,6 +563,11 @@ static const struct field policy_fields[] = {
     {"governance", FIELD_CHOICE, AT(policy, governance), .choices = governances, .standard = "null",
      .about = "Whether contracts are required and enforced. If unset, the policy with the next "
               "shorter prefix applies, and finally the cluster's setting."},
+    {"defaults", FIELD_VALUES, AT(policy, default_names), AT2(policy, default_values),
+     .most = FIELDS_MAX, .item_most = POLICY_DEFAULTS_MAX_BYTES, .standard = "", .later = true,
+     .feature = "POLICY_DEFAULTS",
+     .about = "Fields of a Topic, whose values [complete new "
+              "contracts](../how-to/policies.md#defaults). Existing contracts do not change."},
     {"naming.pattern", FIELD_PATTERN, AT(policy, naming_pattern), .least = 1,
      .most = POLICY_PATTERN_MAX, .standard = "null",
      .about = "A regular expression (PCRE2) that the whole topic name must match."},

@@ -25,6 +25,8 @@ enum {
     /* A key's stay in the memory of each node, unpacked. */
     POLICY_KEY_SCHEMA_MAX_BYTES = 64 * 1024,
     POLICY_KEY_EXAMPLE_MAX_BYTES = 4 * 1024,
+    POLICY_DEFAULTS_MAX = 160, /* fields and tags that Policies supply to one contract */
+    POLICY_DEFAULTS_MAX_BYTES = 64 * 1024,
     POLICY_RULES_MAX = 64,            /* in one document */
     POLICY_INHERITED_RULES_MAX = 128, /* that one contract gets from Policies */
     POLICY_RULE_NAME_MAX = 64,

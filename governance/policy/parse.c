@@ -154,6 +154,14 @@ static void pointer_of_path(char out[POINTER_MAX], const char *base, const char 
     pointer_child(out, group, slice_str(dot + 1));
 }
 
+void parse_some_fields(struct parse *p, const struct field_table *t, void *base, uint32_t node,
+                       const char *pointer)
+{
+    bool seen[FIELDS_MAX] = {0};
+    size_t next = 0;
+    parse_members(p, t, base, node, "", pointer, seen, &next);
+}
+
 void parse_fields(struct parse *p, const struct field_table *t, void *base, uint32_t node,
                   const char *pointer)
 {
@@ -174,6 +182,15 @@ void parse_fields(struct parse *p, const struct field_table *t, void *base, uint
     }
 }
 
+/* A default that is rejected in this way does not apply to the contract. */
+static void parse_meaningless(struct parse *p, const char *pointer, const char *what)
+{
+    struct meaningless *found = p->meaningless;
+    if (found && found->n < sizeof found->pointer / sizeof *found->pointer)
+        found->pointer[found->n++] = pointer;
+    parse_invalid(p, pointer, what);
+}
+
 static void check_key(struct parse *p, const struct contract *c)
 {
     enum schema_format format = contract_key_schema(c);
@@ -181,12 +198,12 @@ static void check_key(struct parse *p, const struct contract *c)
         document_errors_add(p->errors, VIOLATION_FIELD_MISSING, "/key/schema",
                             "format %s needs a schema", schema_format_name(format));
     if (format == SCHEMA_BYTES && c->key.schema_text.n > 0)
-        parse_invalid(p, "/key/schema",
-                      "needs a key.format that has schemas, such as json or avro");
+        parse_meaningless(p, "/key/schema",
+                          "needs a key.format that has schemas, such as json or avro");
     if (format == SCHEMA_BYTES && c->key.framing != FRAMING_NONE)
-        parse_invalid(p, "/key/framing", "names a schema; give key.schema, or leave it out");
+        parse_meaningless(p, "/key/framing", "names a schema; give key.schema, or leave it out");
     if (format == SCHEMA_BYTES && c->key.examples.n > 0)
-        parse_invalid(p, "/key/examples", "are validated against key.schema, which is not set");
+        parse_meaningless(p, "/key/examples", "are validated against key.schema, which is not set");
 }
 
 static void check_compaction(struct parse *p, const struct contract *c)
@@ -195,7 +212,7 @@ static void check_compaction(struct parse *p, const struct contract *c)
     if (c->retention.cleanup == CLEANUP_DELETE &&
         (min_ms >= 0 || max_ms >= 0 || c->compaction.delete_retention_ms >= 0 ||
          c->compaction.dirty_percent >= 0))
-        parse_invalid(p, "/compaction", "has no meaning unless retention.cleanup has compact");
+        parse_meaningless(p, "/compaction", "has no meaning unless retention.cleanup has compact");
     else if (max_ms >= 0 && min_ms > max_ms)
         parse_invalid(p, "/compaction", "min_lag is longer than max_lag");
 }
@@ -213,10 +230,11 @@ static void blank_comments(struct parse *p, enum schema_format format, struct sl
 static void check_topic(struct parse *p, struct contract *c)
 {
     later_read(p, c);
+    defaults_check_stored(p, c);
     blank_comments(p, c->value.format, &c->value.schema_text);
     blank_comments(p, contract_key_schema(c), &c->key.schema_text);
     if (c->timestamp.source == TIMESTAMP_APPEND && c->timestamp.past_ms >= 0)
-        parse_invalid(
+        parse_meaningless(
             p, "/timestamp/past",
             "has no meaning with source append: the records' own timestamps are not kept");
     check_key(p, c);
@@ -232,13 +250,14 @@ static void check_topic(struct parse *p, struct contract *c)
         document_errors_add(p->errors, VIOLATION_FIELD_MISSING, "/value/schema",
                             "format %s needs a schema", schema_format_name(c->value.format));
     if (c->value.format == SCHEMA_BYTES && has_schema)
-        parse_invalid(p, "/value/schema",
-                      "format bytes has no schema; leave it out or use format json");
+        parse_meaningless(p, "/value/schema",
+                          "format bytes has no schema; leave it out or use format json");
     if (c->value.format == SCHEMA_BYTES && c->value.framing != FRAMING_NONE)
-        parse_invalid(p, "/value/framing",
-                      "names a schema, and format bytes has none; leave it out");
+        parse_meaningless(p, "/value/framing",
+                          "names a schema, and format bytes has none; leave it out");
     if (c->value.format != SCHEMA_PROTOBUF && c->value.protovalidate != RULE_IGNORE)
-        parse_invalid(p, "/value/protovalidate", "has no meaning unless the format is protobuf");
+        parse_meaningless(p, "/value/protovalidate",
+                          "has no meaning unless the format is protobuf");
     if (c->min_insync_replicas > c->replicas)
         document_errors_add(p->errors, VIOLATION_VALUE_INVALID, "/min_insync_replicas",
                             "is %d, more than the %d replicas", c->min_insync_replicas,
@@ -336,7 +355,7 @@ static bool parse_kind(struct parse *p, uint32_t node, enum document_kind *kind)
     return false;
 }
 
-static void check_document(struct parse *p, struct document *d)
+static void check_document(struct parse *p, uint32_t node, struct document *d)
 {
     switch (d->kind) {
     case DOCUMENT_TOPIC:
@@ -352,6 +371,7 @@ static void check_document(struct parse *p, struct document *d)
         break;
     case DOCUMENT_POLICY:
         d->name = d->policy.name;
+        defaults_read(p, json_get(p->doc, node, "defaults"), &d->policy);
         check_policy(p, &d->policy);
         check_destinations(p, &d->policy.webhooks);
         break;
@@ -377,17 +397,18 @@ static void check_document(struct parse *p, struct document *d)
 }
 
 static struct document *parse_document(const struct json_doc *doc, uint32_t node, bool cut,
+                                       struct meaningless *meaningless,
                                        struct document_errors *errors)
 {
     /* Errors of its own, so that a full list of the caller's cannot hide one. */
     struct document_errors own = {0};
     struct document *d = MEM_NEW(struct document);
     arena_init(&d->arena, 0);
-    struct parse p = {doc, &d->arena, &own, cut};
+    struct parse p = {doc, &d->arena, &own, cut, meaningless};
     if (parse_kind(&p, node, &d->kind)) {
         parse_fields(&p, field_table_of(d->kind), &d->topic, node, "");
         if (own.n == 0)
-            check_document(&p, d);
+            check_document(&p, node, d);
     }
     if (own.n > 0) {
         document_errors_append(errors, &own);
@@ -401,13 +422,20 @@ static struct document *parse_document(const struct json_doc *doc, uint32_t node
 struct document *document_parse(const struct json_doc *doc, uint32_t node,
                                 struct document_errors *errors)
 {
-    return parse_document(doc, node, false, errors);
+    return parse_document(doc, node, false, NULL, errors);
+}
+
+struct document *document_parse_noting(const struct json_doc *doc, uint32_t node,
+                                       struct meaningless *meaningless,
+                                       struct document_errors *errors)
+{
+    return parse_document(doc, node, false, meaningless, errors);
 }
 
 struct document *document_parse_cut(const struct json_doc *doc, uint32_t node,
                                     struct document_errors *errors)
 {
-    return parse_document(doc, node, true, errors);
+    return parse_document(doc, node, true, NULL, errors);
 }
 
 /* What stands in a text that document_write made. */

@@ -5,11 +5,18 @@
 
 #include "policy/fields.h"
 
+/* The fields that were rejected only because the contract's other fields give them no meaning. */
+struct meaningless {
+    const char *pointer[16];
+    size_t n;
+};
+
 struct parse {
     const struct json_doc *doc;
     struct arena *arena; /* the document's; owns every text that is kept */
     struct document_errors *errors;
-    bool cut; /* schema and examples stand elsewhere */
+    bool cut;                        /* schema and examples stand elsewhere */
+    struct meaningless *meaningless; /* may be NULL */
 };
 
 enum { POINTER_MAX = sizeof((struct document_error *)0)->pointer };
@@ -32,6 +39,17 @@ struct slice parse_source(struct parse *p, uint32_t node);
 void parse_fields(struct parse *p, const struct field_table *t, void *base, uint32_t node,
                   const char *pointer);
 
+/* The same for only the fields that the object has. */
+void parse_some_fields(struct parse *p, const struct field_table *t, void *base, uint32_t node,
+                       const char *pointer);
+/* document_parse, which also fills *meaningless. */
+struct document *document_parse_noting(const struct json_doc *doc, uint32_t node,
+                                       struct meaningless *meaningless,
+                                       struct document_errors *errors);
+
+/* defaults.c */
+void defaults_read(struct parse *p, uint32_t node, struct policy *policy);
+void defaults_check_stored(struct parse *p, struct contract *c);
 /* grant_check.c */
 void check_grant(struct parse *p, struct grant *g); /* sets operations */
 void check_quota(struct parse *p, const struct quota *q);

@@ -1,6 +1,7 @@
 #include "policy/policy.h"
 
 #include "base/codec.h"
+#include "base/json_read.h"
 #include "policy/pattern.h"
 #include "policy/personal.h"
 #include "policy/plan_code.h"
@@ -9,13 +10,27 @@
 
 /* Is a's prefix the better (longer) one for `topic`? Prefixes of one topic are prefixes of each
  * other, so length decides; equal ones by name, so that the order of storage does not matter. */
-static bool better(const struct policy *a, const struct policy *b)
+bool policy_precedes(const struct policy *a, const struct policy *b)
 {
     if (b == NULL)
         return true;
     if (a->prefix.n != b->prefix.n)
         return a->prefix.n > b->prefix.n;
     return slice_cmp(a->name, b->name) < 0;
+}
+
+size_t policies_add_others(const struct policy **list, size_t n, const struct policy *const *others,
+                           size_t others_n)
+{
+    size_t end = n;
+    for (size_t i = 0; i < others_n; i++) {
+        size_t k = 0;
+        while (k < n && !slice_eq(list[k]->name, others[i]->name))
+            k++;
+        if (k == n)
+            list[end++] = others[i];
+    }
+    return end;
 }
 
 struct policy policy_resolve(const struct policy *const *policies, size_t n, struct slice topic)
@@ -33,7 +48,7 @@ struct policy policy_resolve(const struct policy *const *policies, size_t n, str
     const struct policy *of[20] = {NULL};
 #define LAY(slot, is_set, assign)                                                                  \
     do {                                                                                           \
-        if ((is_set) && better(p, of[slot])) {                                                     \
+        if ((is_set) && policy_precedes(p, of[slot])) {                                            \
             of[slot] = p;                                                                          \
             assign;                                                                                \
         }                                                                                          \
@@ -75,7 +90,8 @@ enum governance policy_governance(const struct policy *const *policies, size_t n
     const struct policy *of = NULL;
     for (size_t i = 0; i < n; i++) {
         const struct policy *p = policies[i];
-        if (p->governance != GOVERNANCE_UNSET && slice_starts(topic, p->prefix) && better(p, of))
+        if (p->governance != GOVERNANCE_UNSET && slice_starts(topic, p->prefix) &&
+            policy_precedes(p, of))
             of = p;
     }
     return of != NULL ? of->governance : cluster;
@@ -86,7 +102,7 @@ enum stale_rule policy_stale(const struct policy *const *policies, size_t n, str
     const struct policy *of = NULL;
     for (size_t i = 0; i < n; i++) {
         const struct policy *p = policies[i];
-        if (p->stale != STALE_UNSET && slice_starts(topic, p->prefix) && better(p, of))
+        if (p->stale != STALE_UNSET && slice_starts(topic, p->prefix) && policy_precedes(p, of))
             of = p;
     }
     return of != NULL ? of->stale : STALE_UNSET;
@@ -99,27 +115,12 @@ const struct policy *policy_adopting(const struct policy *const *policies, size_
     for (size_t i = 0; i < n; i++) {
         const struct policy *p = policies[i];
         if ((p->adopt.team.n || p->governance != GOVERNANCE_UNSET) &&
-            slice_starts(topic, p->prefix) && better(p, of))
+            slice_starts(topic, p->prefix) && policy_precedes(p, of))
             of = p;
     }
     bool adopts = of != NULL && of->adopt.team.n > 0 &&
                   policy_governance(policies, n, topic, cluster) != GOVERNANCE_OFF;
     return adopts ? of : NULL;
-}
-
-static bool empty_value(const struct json_doc *doc, uint32_t i)
-{
-    switch (json_type(doc, i)) {
-    case JSON_NULL:
-        return true;
-    case JSON_STRING:
-        return doc->node[i].length == 0;
-    case JSON_ARRAY:
-    case JSON_OBJECT:
-        return doc->node[i].count == 0;
-    default:
-        return false;
-    }
 }
 
 static bool list_has(struct name_list list, const char *name)
@@ -154,7 +155,7 @@ static void check_names(const struct policy *r, const struct contract *c,
     for (size_t i = 0; i < r->required_fields.n; i++) {
         struct slice pointer = r->required_fields.item[i];
         uint32_t at = json_at(document, 0, pointer);
-        if (at != JSON_NONE && !empty_value(document, at))
+        if (!json_is_empty(document, at))
             continue;
         char where[sizeof out->item->pointer];
         (void)snprintf(where, sizeof where, "%.*s", SLICE_FMT(pointer));

@@ -5,6 +5,12 @@
 
 #include "policy/contract.h"
 
+/* Does `a` take precedence over `b`, which may be NULL, for a topic that both cover? */
+bool policy_precedes(const struct policy *a, const struct policy *b);
+/* Appends to the first n policies of `list` those of `others` whose names are not among them.
+ * Returns the new length. */
+size_t policies_add_others(const struct policy **list, size_t n, const struct policy *const *others,
+                           size_t others_n);
 /* What a topic name gets when all policies are laid over one another. */
 struct policy policy_resolve(const struct policy *const *policies, size_t n, struct slice topic);
 /* What holds for this name. cluster: where no policy says anything; never UNSET. */

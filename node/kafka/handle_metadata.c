@@ -9,6 +9,7 @@
 #include "kafka/unknown_topics.h"
 
 #include "base/log.h"
+#include "catalogue/adoption.h"
 
 struct metadata_work {
     int16_t *error; /* per requested topic: what automatic creation said */
@@ -188,8 +189,8 @@ static struct request *metadata_create_request(const struct broker *b, struct sl
 {
     struct request *r = request_new(REQUEST_TOPIC_CREATE);
     r->name = arena_copy(&r->arena, name);
-    r->topic.partitions = b->config.default_partitions;
-    r->topic.replicas = default_replicas(b);
+    r->topic.partitions = adoption_count(b->view, name, "partitions", b->config.default_partitions);
+    r->topic.replicas = adoption_count(b->view, name, "replicas", default_replicas(b));
     return r;
 }
 

@@ -4,6 +4,7 @@
 #include "cli/link_check.h"
 #include "cli/omitted.h"
 #include "commands/records/sample.h"
+#include "policy/defaults.h"
 #include "policy/plan_code.h"
 #include "policy/shown.h"
 
@@ -119,18 +120,48 @@ static int tell_readers(struct planning *p, const char *topic)
 
 /* ---- sampling the last records ---- */
 
-static struct document *document_named(const struct json_doc *request, const char *kind,
-                                       struct slice name)
+/* Returns NULL if the topic has no contract. */
+static struct document *load_contract(struct planning *p, struct slice name)
+{
+    struct bytes path = {0};
+    struct answer a = {0};
+    struct json_doc doc = {0};
+    struct json_limits limits = {.max_depth = 128};
+    bytes_add_str(&path, "/v1/topics");
+    path_add(&path, arena_printf(&p->names, "%.*s", SLICE_FMT(name)));
+    int rc = answer_any(p->c, "GET", bytes_cstr(&path), NULL, &a);
+    bool found =
+        rc == 0 && a.status == 200 && json_parse(&doc, bytes_slice(&a.body), &limits, NULL) == 0;
+    struct document *d = found ? listed_document(&doc, 0) : NULL;
+    p->missed = rc ? rc : p->missed;
+    json_free(&doc);
+    answer_free(&a);
+    bytes_free(&path);
+    return d;
+}
+
+static const struct contract *contract_of(const void *document, struct slice topic)
+{
+    (void)topic;
+    return document ? &((const struct document *)document)->topic : NULL;
+}
+
+/* The request's document as the cluster would store it. */
+static struct document *document_named(struct planning *p, const struct json_doc *request,
+                                       const char *kind, struct slice name)
 {
     struct document_errors errors = {0};
     struct document *found = NULL;
+    struct document *stored = strcmp(kind, "Topic") == 0 ? load_contract(p, name) : NULL;
+    struct defaults_source defaults = {p->after.item, p->after.n, contract_of, stored};
     uint32_t list = json_get(request, 0, "documents");
     for (uint32_t i = json_first(request, list); i != JSON_NONE && !found;
          i = json_sibling(request, list, i)) {
         if (json_string_is(request, json_get(request, i, "kind"), slice_str(kind)) &&
             json_string_is(request, json_get(request, i, "name"), name))
-            found = document_parse(request, i, &errors);
+            found = document_parse_with_defaults(request, i, &defaults, &errors);
     }
+    document_free(stored);
     document_errors_free(&errors);
     return found;
 }
@@ -182,7 +213,7 @@ static int load_policies(struct planning *p, const cJSON *list, const struct jso
         if (!changes_policy(change))
             continue;
         policy_list_remove(&p->after, name);
-        policy_list_add(&p->after, document_named(request, "Policy", name));
+        policy_list_add(&p->after, document_named(p, request, "Policy", name));
     }
     return rc;
 }
@@ -241,7 +272,7 @@ static bool changes_rules(const cJSON *change)
 /* New records can put hidden values into shown places while the contract stays the same. */
 static void sample_unchanged(struct planning *p, const char *topic, const struct json_doc *request)
 {
-    struct document *d = document_named(request, "Topic", slice_str(topic));
+    struct document *d = document_named(p, request, "Topic", slice_str(topic));
     if (!d || !personal_has_lists(&d->topic.personal) || !settle(p, d->name)) {
         document_free(d);
         return;
@@ -266,7 +297,7 @@ static void look_at(struct planning *p, const cJSON *change, const struct json_d
     if (rules || gone || changes(change, "/retention/time") || changes(change, "/retention/bytes"))
         rc = tell_readers(p, topic);
     if (rc == 0 && rules && p->sample > 0)
-        rc = tell_sample(p, document_named(request, "Topic", slice_str(topic)));
+        rc = tell_sample(p, document_named(p, request, "Topic", slice_str(topic)));
     if (rules || gone)
         (void)settle(p, slice_str(topic));
     p->missed = rc ? rc : p->missed;
@@ -299,7 +330,7 @@ static void sample_linked(struct planning *p, const cJSON *impacts, const struct
         if (!p->sample || !plan_code_is(answer_text(impact, "code"), IMPACT_LINK_CONTRACT) ||
             !settle(p, name))
             continue;
-        int rc = tell_sample(p, document_named(request, "Topic", name));
+        int rc = tell_sample(p, document_named(p, request, "Topic", name));
         p->missed = rc ? rc : p->missed;
     }
 }

@@ -22,7 +22,7 @@ static void append_policy(struct policy_list *list, const struct policy *policy)
 
 void policy_list_add(struct policy_list *list, struct document *d)
 {
-    if (!d || d->kind != DOCUMENT_POLICY || !d->policy.rules.n) {
+    if (!d || d->kind != DOCUMENT_POLICY || !(d->policy.rules.n || d->policy.defaults.paths.n)) {
         document_free(d);
         return;
     }

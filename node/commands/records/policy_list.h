@@ -1,4 +1,5 @@
-/* The Policies that have rules, as the cluster has them or as a plan would leave them. */
+/* The Policies that have rules or defaults, as the cluster has them or as a plan would leave them.
+ */
 #ifndef COMMANDS_POLICY_LIST_H
 #define COMMANDS_POLICY_LIST_H
 

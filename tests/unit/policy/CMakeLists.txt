@@ -1,5 +1,6 @@
 writ_test(NAME policy_document SOURCES test_document.c policy_help.c USES policy schema sign base)
 writ_test(NAME policy_rules SOURCES test_policy.c policy_help.c USES policy schema sign base)
+writ_test(NAME policy_defaults SOURCES test_defaults.c policy_help.c USES policy schema sign base)
 writ_test(NAME policy_judge SOURCES test_judge.c policy_help.c USES policy schema sign base)
 writ_test(NAME policy_mapping SOURCES test_mapping.c USES policy base)
 writ_test(NAME policy_destination SOURCES test_destination.c USES policy base)

@@ -4,9 +4,11 @@ import { comparable, type DocumentChange, type FieldChange } from "./plan";
 const SHORT_MAX = 60;
 const TONES: Record<string, Tone> = { create: "good", update: "accent", delete: "bad" };
 
+const fieldName = (pointer: string) => pointer.slice(1).replace(/\//g, ".");
+
 function Field({ field }: { field: FieldChange }) {
   const [before, after] = [comparable(field.old), comparable(field.new)];
-  const name = field.pointer.slice(1).replace(/\//g, ".");
+  const name = fieldName(field.pointer);
   if (/\n/.test(before + after) || before.length > SHORT_MAX || after.length > SHORT_MAX)
     return (
       <div className="stack tight">
@@ -32,7 +34,7 @@ function Field({ field }: { field: FieldChange }) {
 export function Differences({ changes }: { changes: readonly DocumentChange[] }) {
   return (
     <div className="stack">
-      {changes.map(({ action, kind, name, fields }, i) => (
+      {changes.map(({ action, kind, name, fields, defaults }, i) => (
         <div key={i} className="stack tight">
           <div className="row">
             <Badge tone={TONES[action]}>{action}</Badge>
@@ -43,6 +45,14 @@ export function Differences({ changes }: { changes: readonly DocumentChange[] })
           </div>
           {fields?.map((field) => (
             <Field key={field.pointer} field={field} />
+          ))}
+          {defaults?.map(({ pointer, value, policy }) => (
+            <div key={pointer} className="row">
+              <Text mono>{`${fieldName(pointer)}: ${comparable(value)}`}</Text>
+              <span className="muted">
+                <Text>{`default of the Policy ${policy}`}</Text>
+              </span>
+            </div>
           ))}
         </div>
       ))}

@@ -13,6 +13,8 @@ export interface DocumentChange {
   kind: string;
   name: string;
   fields?: FieldChange[];
+  /** The values that Policies supply to a first contract. */
+  defaults?: { pointer: string; value: Json; policy: string }[];
 }
 
 export interface Finding {

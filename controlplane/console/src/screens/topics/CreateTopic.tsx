@@ -13,24 +13,9 @@ import { ContractForm, contractOf, contractText, type ContractText } from "../ch
 import { withField, type Plan } from "../changes/plan";
 import { PlanDialog, type Planned } from "../changes/PlanDialog";
 import { textAt } from "../shared/types";
+import { ANY_OBJECT, firstDraft, renamed, type Cluster } from "./draft";
 
 const VALUE_FORMATS = Object.entries(FORMAT_NAMES).filter(([format]) => format !== "string");
-const REPLICAS = 3;
-const ANY_OBJECT = '{"type": "object"}';
-
-function firstDraft(team: string, nodes: number): JsonObject {
-  return {
-    kind: "Topic",
-    name: "",
-    team,
-    mode: "enforce",
-    partitions: 1,
-    replicas: Math.min(nodes, REPLICAS),
-    min_insync_replicas: nodes < REPLICAS ? 1 : 2,
-    retention: { time: "7d" },
-    value: { format: "json", compatibility: "NONE", schema: ANY_OBJECT },
-  };
-}
 
 /** Undefined if the user may not know. */
 function exists(path: string, signal: AbortSignal): Promise<boolean | undefined> {
@@ -61,16 +46,22 @@ async function planCreation(topic: JsonObject, signal: AbortSignal): Promise<Pla
 
 export function CreateTopic({ team, teams, onClose }: { team: string; teams: string[]; onClose: () => void }) {
   const nodes = useApi<Page<unknown>>("/v1/nodes");
+  const policies = useApi<Page<{ document: JsonObject }>>("/v1/policies?limit=1000");
+  const cluster: Cluster = {
+    nodes: nodes.data?.items.length,
+    policies: policies.data?.items.map((item) => item.document) ?? [],
+  };
   const { value: edited, set: setText, forget } = useDraft<ContractText | undefined>("new topic", () => undefined);
   const close = () => {
     forget();
     onClose();
   };
   const [planning, setPlanning] = useState(false);
-  const text = edited ?? contractText(firstDraft(team, nodes.data?.items.length ?? REPLICAS));
+  const text = edited ?? contractText(firstDraft(team, cluster));
   const document = contractOf(text);
   const name = textAt(document, "name");
   const set = (field: string, value: string) => document && setText(contractText(withField(document, [field], value)));
+  const setName = (value: string) => document && setText(contractText(renamed(document, value.trim(), cluster)));
   const setFormat = (format: string) =>
     document &&
     setText({
@@ -86,11 +77,11 @@ export function CreateTopic({ team, teams, onClose }: { team: string; teams: str
       </Button>
     </>
   );
-  if (nodes.loading) return null;
+  if (nodes.loading || policies.loading) return null;
   return (
     <>
       <Dialog title="Create a topic" onClose={close} footer={footer}>
-        <Input label="Name" value={name} onChange={(value) => set("name", value.trim())} />
+        <Input label="Name" value={name} onChange={setName} />
         <div className="form-row">
           <Input
             label="Owning team"

@@ -1,0 +1,25 @@
+/* The defaults of a view's Policies and contracts (policy/defaults.h). */
+#ifndef CATALOGUE_VIEW_DEFAULTS_H
+#define CATALOGUE_VIEW_DEFAULTS_H
+
+#include "catalogue/view.h"
+#include "policy/defaults.h"
+
+static inline const struct contract *view_stored_contract(const void *view, struct slice topic)
+{
+    const struct view_topic *t = view_topic_by_name(view, topic);
+    return t && !t->deleted ? t->contract : NULL;
+}
+
+static inline struct defaults_source view_defaults(const struct view *v)
+{
+    return (struct defaults_source){v->policy, v->policies_n, view_stored_contract, v};
+}
+
+/* What the Policies supply for a field of the topic's first contract; NULL: for any field. */
+static inline bool view_has_default(const struct view *v, struct slice topic, const char *path)
+{
+    return defaults_find(v->policy, v->policies_n, topic, path).n > 0;
+}
+
+#endif

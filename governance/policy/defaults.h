@@ -1,0 +1,36 @@
+/* The values that Policies supply for the fields that a contract omits.
+ *
+ * A topic's first contract takes the defaults of the Policies, and stores them in its field
+ * `policy_defaults`. Later versions of the contract take that list instead. The same file therefore
+ * always gives the same contract, however the Policies change. */
+#ifndef POLICY_DEFAULTS_H
+#define POLICY_DEFAULTS_H
+
+#include "policy/contract.h"
+
+struct defaults_source {
+    const struct policy *const *policies;
+    size_t policies_n;
+    /* The topic's contract in force, or NULL. If the function is NULL, no topic has one. */
+    const struct contract *(*stored)(const void *arg, struct slice topic);
+    const void *arg;
+};
+
+/* Like document_parse, but completes a Topic with its defaults. */
+struct document *document_parse_with_defaults(const struct json_doc *doc, uint32_t node,
+                                              const struct defaults_source *source,
+                                              struct document_errors *errors);
+
+/* Makes document_write state `policy_defaults` even if it is empty, so that the contract gets no
+ * further defaults where it is applied as a new one. */
+void defaults_pin(struct contract *c);
+
+/* The JSON value that the first contract of `topic` would get for a field such as
+ * "retention.time". Empty: none. A NULL path selects any field. */
+struct slice defaults_find(const struct policy *const *policies, size_t n, struct slice topic,
+                           const char *path);
+/* The same for a count, a duration or a size. */
+int64_t defaults_number(const struct policy *const *policies, size_t n, struct slice topic,
+                        const char *path, int64_t otherwise);
+
+#endif

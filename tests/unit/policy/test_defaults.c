@@ -1,0 +1,228 @@
+/* The defaults of Policies: which apply, and that a contract keeps those that it began with. */
+#include "policy/defaults.h"
+#include "policy_help.h"
+
+#include <setjmp.h>
+#include <stdarg.h>
+
+#include <cmocka.h>
+
+#define POLICY(name, prefix, defaults)                                                             \
+    "{'kind':'Policy','name':'" name "','prefix':'" prefix "','defaults':" defaults "}"
+#define TOPIC(more) "{'kind':'Topic','name':'shop.a','team':'t'" more "}"
+#define BYTES       ",'value':{'format':'bytes'}"
+
+enum { POLICIES = 4 };
+struct cluster {
+    struct document *document[POLICIES], *stored;
+    const struct policy *policy[POLICIES];
+    size_t n;
+    struct document_errors errors;
+};
+
+static const char *quoted(const char *text)
+{
+    static char out[8192];
+    assert_true(strlen(text) < sizeof out);
+    for (size_t i = 0; i <= strlen(text); i++)
+        out[i] = (char)(text[i] == '\'' ? '"' : text[i]);
+    return out;
+}
+
+static void set_policy(struct cluster *c, size_t i, const char *text)
+{
+    document_free(c->document[i]);
+    c->document[i] = help_document(quoted(text));
+    c->policy[i] = &c->document[i]->policy;
+    c->n = i + 1;
+}
+
+static const struct contract *stored(const void *arg, struct slice topic)
+{
+    const struct cluster *c = arg;
+    return c->stored && slice_eq(c->stored->name, topic) ? &c->stored->topic : NULL;
+}
+
+/* Returns NULL, and keeps the stored contract, if the text is rejected. */
+static const struct contract *apply(struct cluster *c, const char *text)
+{
+    struct json_doc doc = {0};
+    struct defaults_source source = {c->policy, c->n, stored, c};
+    assert_int_equal(json_parse(&doc, slice_str(quoted(text)), NULL, NULL), 0);
+    struct document *d = document_parse_with_defaults(&doc, 0, &source, &c->errors);
+    json_free(&doc);
+    if (!d)
+        return NULL;
+    document_free(c->stored);
+    c->stored = d;
+    return &d->topic;
+}
+
+/* Neither the file nor the stored text changes the contract. */
+static void assert_stable(struct cluster *c, const char *file)
+{
+    struct bytes before = {0}, after = {0};
+    document_write(c->stored, &before);
+    for (int i = 0; i < 2; i++) {
+        assert_non_null(apply(c, i ? bytes_cstr(&before) : file));
+        bytes_clear(&after);
+        document_write(c->stored, &after);
+        assert_string_equal(bytes_cstr(&after), bytes_cstr(&before));
+        assert_int_equal(c->stored->topic.supplied.n, 0);
+    }
+    bytes_free(&before);
+    bytes_free(&after);
+}
+
+static void release(struct cluster *c)
+{
+    for (size_t i = 0; i < POLICIES; i++)
+        document_free(c->document[i]);
+    document_free(c->stored);
+    document_errors_free(&c->errors);
+}
+
+static void test_longest_prefix_wins_for_each_field_and_tag(void **state)
+{
+    struct cluster c = {0};
+    (void)state;
+    set_policy(&c, 0, POLICY("shop", "shop.", "{'replicas':5,'tags':{'a.b':'shop'}}"));
+    set_policy(&c, 1, POLICY("other", "other.", "{'partitions':9}"));
+    set_policy(&c, 2,
+               POLICY("root", "",
+                      "{'replicas':3,'team':'t','mode':'shadow','value':{'format':'bytes'},"
+                      "'retention':{'time':'1d'},'tags':{'a.b':'root','c':'root'}}"));
+    const struct contract *k = apply(&c, "{'kind':'Topic','name':'shop.a','mode':'enforce',"
+                                         "'retention':{'bytes':'1GiB'},'tags':{'d':'own'}}");
+    assert_int_equal(k->replicas, 5);
+    assert_int_equal(k->partitions, 1);
+    assert_int_equal(k->mode, MODE_ENFORCE);
+    assert_int_equal(k->retention.time_ms, 86400000);
+    assert_int_equal(k->retention.size_bytes, 1 << 30);
+    assert_int_equal(k->tag_names.n, 3);
+    assert_true(slice_eq_str(k->tag_values.item[0], "shop"));
+    const char *told = quoted("{'pointer':'/replicas','value':5,'policy':'shop'}");
+    assert_non_null(memmem(k->supplied.p, k->supplied.n, told, strlen(told)));
+    assert_null(memmem(k->supplied.p, k->supplied.n, "/mode", 5));
+    assert_int_equal(defaults_number(c.policy, c.n, SLICE_LIT("x"), "retention.time", 7), 86400000);
+    assert_int_equal(defaults_number(c.policy, c.n, SLICE_LIT("x"), "partitions", 7), 7);
+    release(&c);
+}
+
+static void test_contract_keeps_its_defaults(void **state)
+{
+    struct cluster c = {0};
+    (void)state;
+    set_policy(&c, 0, POLICY("root", "", "{'replicas':3,'mode':'quarantine'}"));
+    assert_non_null(apply(&c, TOPIC(BYTES ",'mode':'shadow'")));
+    set_policy(&c, 0, POLICY("root", "", "{'replicas':2,'partitions':4}"));
+    assert_stable(&c, TOPIC(BYTES ",'mode':'shadow'"));
+    c.n = 0;
+    assert_stable(&c, TOPIC(BYTES ",'mode':'shadow'"));
+    assert_int_equal(apply(&c, TOPIC(BYTES))->mode, MODE_QUARANTINE);
+    assert_int_equal(apply(&c, TOPIC(BYTES ",'policy_defaults':{}"))->replicas, 1);
+    assert_stable(&c, TOPIC(BYTES));
+    release(&c);
+}
+
+static void test_older_contract_gets_none(void **state)
+{
+    struct cluster c = {0};
+    (void)state;
+    assert_non_null(apply(&c, TOPIC(BYTES)));
+    set_policy(&c, 0, POLICY("root", "", "{'replicas':3}"));
+    assert_stable(&c, TOPIC(BYTES));
+    release(&c);
+}
+
+static void test_override_that_is_not_written_stays(void **state)
+{
+    static const char file[] = TOPIC(",'value':{'format':'bytes','accept':'latest'},'retry':[],"
+                                     "'timestamp':{'past':null}");
+    struct cluster c = {0};
+    (void)state;
+    set_policy(&c, 0,
+               POLICY("root", "",
+                      "{'value':{'accept':'compatible'},'retry':['1m'],"
+                      "'timestamp':{'past':'1h'},'replicas':3}"));
+    assert_int_equal(apply(&c, file)->value.accept, ACCEPT_LATEST);
+    assert_stable(&c, file);
+    release(&c);
+}
+
+static void test_default_without_meaning_is_skipped(void **state)
+{
+    static const char compacted[] = TOPIC(BYTES ",'retention':{'cleanup':'compact'}");
+    struct cluster c = {0};
+    (void)state;
+    set_policy(&c, 0,
+               POLICY("root", "",
+                      "{'compaction':{'min_lag':'1h'},'key':{'framing':'confluent'},"
+                      "'value':{'framing':'confluent','protovalidate':'enforce'}}"));
+    assert_int_equal(apply(&c, TOPIC(BYTES))->supplied.n, 0);
+    assert_stable(&c, TOPIC(BYTES));
+    assert_int_equal(apply(&c, compacted)->compaction.min_lag_ms, 3600000);
+    assert_null(apply(&c, TOPIC(BYTES ",'compaction':{'max_lag':'2h'}")));
+    release(&c);
+}
+
+static void test_conflict_names_the_policy(void **state)
+{
+    struct cluster c = {0};
+    (void)state;
+    set_policy(&c, 0, POLICY("root", "", "{'min_insync_replicas':2}"));
+    assert_null(apply(&c, TOPIC(BYTES)));
+    assert_int_equal(c.errors.n, 1);
+    assert_non_null(strstr(c.errors.item[0].detail, "comes from the Policy root"));
+    release(&c);
+}
+
+static void test_policy_is_validated(void **state)
+{
+    static const char *const cases[][3] = {
+        {POLICY("p", "", "{'replica':3}"), "/defaults/replica", "did you mean \"replicas\""},
+        {POLICY("p", "", "{'value':{'formats':'yes'}}"), "/defaults/value/formats", "assert"},
+        {POLICY("p", "", "{'name':'x'}"), "/defaults/name", "cannot have a default"},
+        {POLICY("p", "", "{'kind':'x'}"), "/defaults/kind", "cannot have a default"},
+    };
+    struct cluster c = {0};
+    (void)state;
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        assert_null(apply(&c, cases[i][0]));
+        assert_int_equal(c.errors.n, i + 1);
+        assert_string_equal(c.errors.item[i].pointer, cases[i][1]);
+        assert_non_null(strstr(c.errors.item[i].detail, cases[i][2]));
+    }
+    release(&c);
+}
+
+static void test_malformed_stored_defaults_are_rejected(void **state)
+{
+    static const char *const texts[] = {
+        TOPIC(BYTES ",'policy_defaults':{'':1}"),
+        TOPIC(BYTES ",'policy_defaults':{'nope':1}"),
+        TOPIC(BYTES ",'policy_defaults':{'.':1}"),
+        TOPIC(BYTES ",'policy_defaults':{'key':1,'key.format':'any'}"),
+        TOPIC(BYTES ",'policy_defaults':{'value.':1}"),
+    };
+    struct cluster c = {0};
+    (void)state;
+    for (size_t i = 0; i < sizeof texts / sizeof *texts; i++)
+        assert_null(apply(&c, texts[i]));
+    release(&c);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_longest_prefix_wins_for_each_field_and_tag),
+        cmocka_unit_test(test_contract_keeps_its_defaults),
+        cmocka_unit_test(test_older_contract_gets_none),
+        cmocka_unit_test(test_override_that_is_not_written_stays),
+        cmocka_unit_test(test_default_without_meaning_is_skipped),
+        cmocka_unit_test(test_conflict_names_the_policy),
+        cmocka_unit_test(test_policy_is_validated),
+        cmocka_unit_test(test_malformed_stored_defaults_are_rejected),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
