@@ -301,6 +301,10 @@ groups:
         expr: floor(sum by (job, topic) ((writ_verdicts_total{code!="accepted"} and count_over_time(writ_verdicts_total{code!="accepted"}[10m]) < on (job, instance) group_left () max by (job, instance) (count_over_time(process_start_time_seconds[10m]))) or increase(writ_verdicts_total{code!="accepted"}[10m]))) > 1
         labels: {severity: ticket}
         annotations: {summary: "{{ $value }} records for {{ $labels.topic }} were rejected in 10 minutes"}
+      - alert: ValidRecordsRejected
+        expr: floor(sum by (job, topic) ((writ_topic_neighbour_records_total and count_over_time(writ_topic_neighbour_records_total[10m]) < on (job, instance) group_left () max by (job, instance) (count_over_time(process_start_time_seconds[10m]))) or increase(writ_topic_neighbour_records_total[10m]))) > 0
+        labels: {severity: ticket}
+        annotations: {summary: "{{ $value }} valid records for {{ $labels.topic }} were rejected in 10 minutes because their batches had invalid ones; with mode: quarantine they are stored"}
       - alert: RecordsQuarantined
         expr: floor(sum by (job, topic) ((writ_quarantined_total and count_over_time(writ_quarantined_total[10m]) < on (job, instance) group_left () max by (job, instance) (count_over_time(process_start_time_seconds[10m]))) or increase(writ_quarantined_total[10m]))) > 1
         labels: {severity: ticket}

@@ -57,6 +57,10 @@ static void put_flow(struct bytes *out, const struct flow *flow, unsigned minute
         bytes_add_varint(out, flow->transaction[i].hash);
         bytes_add_varint(out, (uint64_t)flow->transaction[i].last_ms);
     }
+    if (flow->total.neighbours > 0) {
+        bytes_add_varint(out, flow->total.neighbours);
+        bytes_add_varint(out, (uint64_t)flow->neighbours_ms);
+    }
 }
 
 static void put_client(struct bytes *out, const struct telemetry_client *c)
@@ -184,6 +188,10 @@ static bool take_flow(struct reader r, struct flows *f)
         transaction[i].hash = take_number(&r, UINT64_MAX);
         transaction[i].last_ms = (int64_t)take_number(&r, TIME_MAX_MS);
         flow.transaction = transaction;
+    }
+    if (r.rest.n > 0) { /* release 0.4.0 neither writes nor reads these */
+        flow.total.neighbours = take_number(&r, UINT64_MAX);
+        flow.neighbours_ms = (int64_t)take_number(&r, TIME_MAX_MS);
     }
     if (r.failed || topic_id.n != FLOW_TOPIC_ID_BYTES)
         return false;

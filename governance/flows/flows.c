@@ -229,7 +229,8 @@ static void add_total(struct flows *f, struct flow *flow, struct flow_counts cou
     flow->total.records += counts.records;
     flow->total.bytes += counts.bytes;
     flow->total.rejected += counts.rejected;
-    f->summary.changes += counts.records || counts.rejected;
+    flow->total.neighbours += counts.neighbours;
+    f->summary.changes += counts.records || counts.rejected || counts.neighbours;
 }
 
 static bool is_kept_before(const struct flow_transaction *a, const struct flow_transaction *b)
@@ -264,6 +265,8 @@ void flows_count(struct flows *f, const struct flow_id *id, struct flow_counts c
 {
     struct flow *flow = touch(f, id, now_ms);
     add_total(f, flow, counts);
+    if (counts.neighbours > 0)
+        flow->neighbours_ms = now_ms;
     if (id->transactional_id.n > 0) /* all nodes must compute the same hash */
         add_transaction(flow,
                         (struct flow_transaction){hash_bytes(id->transactional_id, 0), now_ms});
@@ -305,6 +308,7 @@ void flows_merge(struct flows *f, const struct flow *other)
 {
     struct flow *flow = touch(f, &other->id, other->last_ms);
     add_total(f, flow, other->total);
+    flow->neighbours_ms = max_i64(flow->neighbours_ms, other->neighbours_ms);
     for (size_t i = 0; other->transaction && i < FLOW_TRANSACTIONS; i++)
         add_transaction(flow, other->transaction[i]);
     if (other->first_ms < flow->first_ms)

@@ -55,6 +55,7 @@ struct flow_transaction {
 
 struct flow_counts {
     uint64_t records, bytes, rejected;
+    uint64_t neighbours; /* valid records that were rejected with their batch; not in `rejected` */
 };
 
 struct flow_minute {
@@ -75,6 +76,7 @@ struct flow {
     struct flow_id id; /* owns its texts */
     struct flow_counts total;
     int64_t first_ms, last_ms;
+    int64_t neighbours_ms; /* when total.neighbours last rose; 0: never */
     struct flow_lag lag;
     struct flow_minute *history; /* a ring; NULL: nothing happened within the hour */
     int64_t minute;              /* the newest in the ring, counted from the epoch */

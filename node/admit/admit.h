@@ -18,7 +18,7 @@
 #include "wire/batch.h"
 
 enum {
-    /* Refused records of one batch that are described; judging stops at the last of them. */
+    /* Refused records of one batch that are described. Of the later ones, the valid are counted. */
     ADMIT_REFUSALS_MAX = 100,
     /* Kinds of faults of one batch that are described where nothing is refused for them. */
     ADMIT_SPARED_MAX = 16,
@@ -112,6 +112,7 @@ struct admit_job {
     char message[256];        /* one sentence when the batch as a whole is refused; else "" */
     struct admit_refusal *refusal; /* owned */
     size_t refusals_n;
+    uint32_t valid_n; /* records that satisfy the contract */
     struct admit_spared
         *spared; /* owned; in mode shadow. Kinds beyond the first are only counted */
     size_t spared_n;

@@ -193,6 +193,7 @@ static bool judge_accepts(struct admit_job *job, const struct wire_batch *batch,
         return false;
     }
     job->signed_n += signature->present;
+    job->valid_n++;
     if (ctx->rules)
         admit_note_shadowed(job, record, scratch->judge);
     return true;
@@ -244,6 +245,18 @@ static void judge_id(struct admit_job *job, const struct wire_record *record)
         job->signature[record->index].present = false;
 }
 
+/* The batch is rejected already, but the metrics tell how many valid records are lost with it. */
+static void count_remaining(struct admit_job *job, const struct wire_batch *batch,
+                            struct wire_record_iter *it, const struct judge_context *ctx,
+                            struct admit_scratch *scratch)
+{
+    struct admit_returned next = {0};
+    struct verdict verdict;
+    struct err err = {0};
+    while (wire_record_next(it, &next.record, &err) == 1)
+        (void)judge_accepts(job, batch, &next, ctx, scratch, &verdict);
+}
+
 static void judge_records(struct admit_job *job, const struct wire_batch *batch,
                           struct slice records, struct admit_scratch *scratch)
 {
@@ -284,8 +297,10 @@ static void judge_records(struct admit_job *job, const struct wire_batch *batch,
         if (job->redrives)
             judge_as_it_came(job, &was, &judging.ctx);
         bool accepted = judge_accepts(job, batch, &was, &judging.ctx, scratch, &verdict);
-        if (!accepted && !judge_refused(job, splits, &was, &verdict))
+        if (!accepted && !judge_refused(job, splits, &was, &verdict)) {
+            count_remaining(job, batch, &it, &judging.ctx, scratch);
             break;
+        }
         if (accepted || !splits)
             judge_id(job, &was.record);
         if (!splits && t->contract->mode == MODE_SHADOW &&

@@ -228,7 +228,7 @@ def test_queues() -> set[str]:
         return p.fired
 
 
-@fires("QuarantineRecordsAtRisk", "RecordsRejected", "RecordsQuarantined")
+@fires("QuarantineRecordsAtRisk", "RecordsRejected", "ValidRecordsRejected", "RecordsQuarantined")
 def test_quarantines() -> set[str]:
     with node.Node(*settings()) as n, watch(n) as p, contextlib.closing(KafkaAdminClient(bootstrap_servers=n.kafka)) as admin:
         declare(n, topic("keyed", mode="quarantine", key={"required": True}))
@@ -243,6 +243,17 @@ def test_quarantines() -> set[str]:
         p.fire("RecordsQuarantined", by=lambda: send(n, "keyed", [[]] * 5))
         apply(n, topic("new", key={"required": True}))
         p.fire("RecordsRejected", by=lambda: send(n, "new", [[]] * 5))  # the series begins with this burst
+        assert p.value('writ_topic_neighbour_records_total{topic="new"}') == 0
+
+        def one_without_key() -> None:
+            with contextlib.closing(KafkaProducer(bootstrap_servers=n.kafka, acks="all", linger_ms=20000)) as producer:
+                for key in (b"a", None, b"c"):
+                    producer.send("new", b"v", key=key, partition=0)
+                producer.flush()
+
+        p.fire("ValidRecordsRejected", by=one_without_key)
+        assert p.value('writ_topic_neighbour_records_total{topic="new"}') == 2
+        assert [f["neighbours"] for f in n.http("GET", "/v1/flows?topic=new")[1]["items"][0]["producers"]] == [2]
         return p.fired
 
 

@@ -119,6 +119,10 @@ static void put_flow(const struct api_ctx *x, struct json_writer *w, const struc
     json_member_int(w, "records", (int64_t)(f->total.records & INT64_MAX));
     json_member_int(w, "bytes", (int64_t)(f->total.bytes & INT64_MAX));
     json_member_int(w, "rejected", (int64_t)(f->total.rejected & INT64_MAX));
+    if (f->id.kind == FLOW_PRODUCER)
+        json_member_int(w, "neighbours", (int64_t)(f->total.neighbours & INT64_MAX));
+    if (f->total.neighbours > 0)
+        json_member_time(w, "neighbours_last_seen", f->neighbours_ms);
     put_rates(w, flow_rates(f, all->now_ms));
     if (is_group) {
         /* Measurements stop when the group is deleted or its coordinator is down. */

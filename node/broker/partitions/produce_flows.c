@@ -53,18 +53,29 @@ void produce_flow_stored(struct broker *b, const struct produce_part *part,
         broker_flows_count(b, part->partition->topic->view, producer_of(part, SLICE_NULL), left);
 }
 
-void produce_flow_rejected(struct broker *b, const struct produce_part *part, struct slice key_id,
-                           uint32_t records)
+static void count_unstored(struct broker *b, const struct produce_part *part, struct slice key_id,
+                           struct flow_counts counts)
 {
     struct flow_id id = producer_of(part, key_id);
-    if (part->append->origin != APPEND_CLIENT || records == 0)
-        return;
     /* The signature may not have been verified, so the claim counts only if this principal has
      * written with that key before. */
     if (key_id.n && !flows_find(b->flows.table, &id))
         id.name = SLICE_NULL;
-    broker_flows_count(b, part->partition->topic->view, id,
-                       (struct flow_counts){.rejected = records});
+    broker_flows_count(b, part->partition->topic->view, id, counts);
+}
+
+void produce_flow_rejected(struct broker *b, const struct produce_part *part, struct slice key_id,
+                           uint32_t records)
+{
+    if (part->append->origin == APPEND_CLIENT && records > 0)
+        count_unstored(b, part, key_id, (struct flow_counts){.rejected = records});
+}
+
+void produce_flow_neighbours(struct broker *b, const struct produce_part *part, struct slice key_id,
+                             uint32_t records)
+{
+    if (part->append->origin == APPEND_CLIENT && records > 0)
+        count_unstored(b, part, key_id, (struct flow_counts){.neighbours = records});
 }
 
 void produce_flow_repeated(struct broker *b, const struct produce_part *part)

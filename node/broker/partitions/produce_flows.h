@@ -10,6 +10,9 @@ void produce_flow_stored(struct broker *b, const struct produce_part *part,
 /* key_id is the key that the records claim to be signed with; it may be empty. */
 void produce_flow_rejected(struct broker *b, const struct produce_part *part, struct slice key_id,
                            uint32_t records);
+/* The same for the valid records of a rejected batch. */
+void produce_flow_neighbours(struct broker *b, const struct produce_part *part, struct slice key_id,
+                             uint32_t records);
 /* The batch has validated records that `once` drops, so its sender and signers may have no flow. */
 void produce_flow_repeated(struct broker *b, const struct produce_part *part);
 

@@ -311,6 +311,21 @@ static void name_neighbours(struct produce_part *part, int32_t records_n)
     part->record_errors_n = records_n;
 }
 
+/* Counts the valid ones among the batch's records that are not listed as rejected. */
+static void count_neighbours(struct broker *b, const struct produce_part *part,
+                             const struct admit_refusal *refusal, size_t n, uint32_t unlisted)
+{
+    struct topic_row *t = part->partition->topic;
+    if (!t->view->governed || unlisted == 0)
+        return;
+    /* The replay check, which follows a successful validation, stops at the limit. */
+    uint32_t valid = part->job && part->job->error ? part->job->valid_n
+                     : n < ADMIT_REFUSALS_MAX      ? unlisted
+                                                   : 0;
+    t->counters.neighbours += valid;
+    produce_flow_neighbours(b, part, slice_str(refusal->key_id), valid);
+}
+
 /* Rejects the batch and lists each rejected record. */
 void produce_refuse_records(struct broker *b, struct produce_part *part, int16_t error,
                             const struct admit_refusal *refusal, size_t n)
@@ -333,6 +348,7 @@ void produce_refuse_records(struct broker *b, struct produce_part *part, int16_t
         if (t->governed || view_is_ladder(t)) /* else Kafka's rule for compacted topics */
             part_reject_record(b, part, &refusal[i], i ? 0 : neighbours);
     }
+    count_neighbours(b, part, refusal, n, neighbours);
     unstored_records(b, part, refusal, n, t->governed || view_is_ladder(t));
     struct slice first = part->record_error[0].message;
     if (n == 1)

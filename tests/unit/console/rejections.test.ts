@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { groupByCause, histogram, type Rejection } from "../../../controlplane/console/src/lib/causes";
+import { groupByCause, histogram, neighboursByTopic, type Rejection } from "../../../controlplane/console/src/lib/causes";
 import { placeInSchema } from "../../../controlplane/console/src/lib/place";
 
 function marked(format: string, schema: object | string, path: string, keyword = ""): string {
@@ -90,4 +90,13 @@ test("rejections are grouped by rule and producer", () => {
   const late = [5, 6].map((ms) => entry({ detail: `the record's time is ${ms} ms ahead of this node's` }));
   assert.equal(groupByCause(late).length, 1);
   assert.equal(groupByCause(["lacks '1'", "lacks '2'"].map((detail) => entry({ detail }))).length, 2);
+});
+
+test("neighbours are summed for each topic that has a contract", () => {
+  const entry = (topic: string, neighbours: number, contract_version = 1) =>
+    ({ topic, neighbours, contract_version }) as Rejection;
+  assert.deepEqual(neighboursByTopic([entry("a", 2), entry("b", 999), entry("a", 3), entry("c", 0), entry("d", 7, 0)]), [
+    ["b", 999],
+    ["a", 5],
+  ]);
 });

@@ -31,7 +31,7 @@ static struct flow_id id_of(enum flow_kind kind, const char *name, const char *p
 static void produce(struct flows *f, const char *principal, const char *client, int64_t ms)
 {
     struct flow_id id = id_of(FLOW_PRODUCER, "", principal, client);
-    flows_count(f, &id, (struct flow_counts){10, 100, 1}, ms);
+    flows_count(f, &id, (struct flow_counts){10, 100, 1, 0}, ms);
 }
 
 static void test_client_ids_identify_only_anonymous_clients(void **state)
@@ -143,6 +143,27 @@ static struct flows_summary summary_after_restart(const struct bytes *file, int6
     return summary;
 }
 
+static void test_neighbours_of_several_nodes_add_up(void **state)
+{
+    struct flows *sum = flows_new(1, 100, NOW_MS);
+    struct flow_id id = id_of(FLOW_PRODUCER, "", "ada", "");
+    (void)state;
+    for (int node = 3; node-- > 0;) {
+        struct flows *f = flows_new(2, 100, NOW_MS);
+        struct bytes sent = {0};
+        flows_count(f, &id, (struct flow_counts){.neighbours = 10 * (uint64_t)node}, NOW_MS + node);
+        produce(f, "ada", "", NOW_MS + 9);
+        flows_encode(f, &(struct flows_selection){.generation = 1}, &sent);
+        assert_true(flows_decode(bytes_slice(&sent), sum, NULL));
+        bytes_free(&sent);
+        flows_free(f);
+    }
+    assert_int_equal(flows_at(sum, 0)->total.neighbours, 30);
+    assert_int_equal(flows_at(sum, 0)->total.rejected, 3);
+    assert_int_equal(flows_at(sum, 0)->neighbours_ms, NOW_MS + 2);
+    flows_free(sum);
+}
+
 static void test_what_a_stored_table_covers(void **state)
 {
     enum { HEADER_BYTES = 16, COVERAGE_BYTES = 8 };
@@ -196,6 +217,7 @@ int main(void)
         cmocka_unit_test(test_rates_history_and_expiry),
         cmocka_unit_test(test_a_group_counts_only_advances),
         cmocka_unit_test(test_tables_merge_and_damage_is_detected),
+        cmocka_unit_test(test_neighbours_of_several_nodes_add_up),
         cmocka_unit_test(test_what_a_stored_table_covers),
         cmocka_unit_test(test_telemetry_is_bounded_and_matched_by_principal),
     };

@@ -44,6 +44,14 @@ export function recordsOf(entry: Rejection): number {
   return (entry.count || 1) + (entry.neighbours ?? 0);
 }
 
+/** The topics whose rejected batches had other records, with their number, the largest first. */
+export function neighboursByTopic(entries: readonly Rejection[]): [topic: string, records: number][] {
+  const sums = new Map<string, number>();
+  for (const { topic, neighbours, contract_version } of entries)
+    if (neighbours && contract_version) sums.set(topic, (sums.get(topic) ?? 0) + neighbours);
+  return [...sums].sort((a, b) => b[1] - a[1]);
+}
+
 /** A rule such as `required` names its field only in the detail. Sizes, positions and times there are incidental. */
 function withoutNumbers(detail = ""): string {
   // An apostrophe within a word, as in "the record's time", begins no quotation.

@@ -23,6 +23,7 @@ import {
 import { Expander, TopicLink } from "../shared/Names";
 import { TopicPicker } from "../shared/TopicPicker";
 import { CauseDetail } from "./CauseDetail";
+import { NeighboursNotice } from "./NeighboursNotice";
 
 const PAGE_SIZE = 1000;
 const POLL_MS = 10_000;
@@ -165,6 +166,7 @@ export function Causes() {
   return (
     <>
       {ledger.data && <Figures ledger={ledger.data} />}
+      {ledger.data && <NeighboursNotice ledger={ledger.data} />}
       <Card flush>
         <div className="toolbar">
           <TopicPicker value={topic} onChange={setTopic} placeholder="All topics" />
