@@ -7,6 +7,7 @@
 #include "catalogue/schemas/parsed_schemas.h"
 #include "catalogue/team_names.h"
 #include "decide/plan_caller.h"
+#include "decide/plan_weakness.h"
 #include "policy/index.h"
 #include "schema/difference.h"
 
@@ -52,6 +53,7 @@ void plan_close(struct plan *p)
     bytes_free(&p->changes);
     bytes_free(&p->same);
     bytes_free(&p->impact);
+    bytes_free(&p->weaknesses);
     omissions_free(&p->omitted);
     bytes_free(&p->accepted);
     bytes_free(&p->digests);
@@ -378,6 +380,8 @@ static void tell_warnings(struct plan *p, struct slice topic)
             plan_impact(p, WARNING_INDEX_UNMATCHED, DOCUMENT_TOPIC, topic, -1,
                         "index %.*s can match nothing: the schema allows no string or number there",
                         SLICE_FMT(d->document->topic.index.item[i]));
+    if (d)
+        plan_tell_weaknesses(p, d);
 }
 
 void plan_change(struct plan *p, const char *action, enum document_kind kind, struct slice name,

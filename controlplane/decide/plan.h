@@ -20,6 +20,8 @@ struct plan {
     struct facts facts;
     struct bytes changes, same, impact; /* JSON objects, separated by commas; same: unchanged */
     size_t impacts;                     /* also those that are not told one by one */
+    struct bytes weaknesses;            /* like impact (plan_weakness.h) */
+    size_t weaknesses_n;
     struct omissions omitted;
     size_t created, updated, deleted, unchanged;
     size_t created_of[DOCUMENT_KINDS];

@@ -28,8 +28,11 @@ static void write_body(struct plan *p, bool changed, struct bytes *out)
     w.depth = 1; /* the object is already open */
     w.need_comma = true;
     /* The response to a change is stored with it. */
-    if (p->r->dry_run || !changed || view_allows(p->v, FEATURE_OMISSIONS))
+    if (p->r->dry_run || !changed || view_allows(p->v, FEATURE_OMISSIONS)) {
+        if (p->weaknesses.n)
+            bytes_printf(out, ",\"weaknesses\":[%.*s]", SLICE_FMT(bytes_slice(&p->weaknesses)));
         omissions_write(&p->omitted, &w);
+    }
     bytes_add_str(out, "}");
 }
 

@@ -297,6 +297,7 @@ static void put_change(struct plan *p)
     bytes_clear(&p->changes);
     bytes_clear(&p->same);
     bytes_clear(&p->impact);
+    bytes_clear(&p->weaknesses);
     omissions_free(&p->omitted);
     bytes_clear(&p->detail);
     bytes_clear(&p->body);

@@ -345,8 +345,10 @@ int json_program_compile(struct slice text, const struct schema_reference *refs,
               compile_all(&c) && compile_dynamic(&c) && check_loops(&c) && finish_constants(&c);
     p->root = root_rule;
     p->options = *c.options;
-    if (ok)
+    if (ok) {
         keep_sources(&c);
+        gaps_find(&c);
+    }
     if (ok && !p->options.keeps_references) {
         program_optimise(p);
         program_find_plain(p);

@@ -124,6 +124,9 @@ bool keyword_known(struct slice name, enum json_dialect d, enum json_dialect *ne
 /* lint.c: adds the program's warnings about one schema, whose rule is r. */
 void lint_schema(struct compiler *c, const struct place *at, const struct rule *r);
 
+/* gaps.c: fills in the gaps of a program whose rules are complete. */
+void gaps_find(struct compiler *c);
+
 /* keywords.c and applicators.c: fill in the rule; false when the schema is wrong. */
 bool compile_assertions(struct compiler *c, const struct place *at, struct rule *r);
 bool compile_object(struct compiler *c, const struct place *at, struct rule *r);

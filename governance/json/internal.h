@@ -8,6 +8,7 @@
 #include "base/json.h"
 #include "base/json_text.h"
 #include "base/uri.h"
+#include "json/gaps.h"
 #include "json/limits.h"
 #include "json/program.h"
 #include "json/rules.h"
@@ -83,6 +84,7 @@ struct json_program {
     uint64_t *constant_hashes; /* of constants.node */
     struct json_warning *warnings;
     uint32_t warnings_n, warnings_omitted;
+    struct json_gap gaps[JSON_GAP_KINDS];
     bool plain;       /* plain.h */
     bool metaschemas; /* some of the drafts' own are part of it */
     struct json_compile_options options;

@@ -11,6 +11,7 @@
 #include "schema/compiled.h"
 #include "schema/field_path.h"
 #include "schema/from_json.h"
+#include "schema/gaps.h"
 #include "schema/numbers.h"
 #include "schema/plain.h"
 #include "json/field_path.h"
@@ -250,6 +251,12 @@ bool schema_same_values(const struct schema *a, const struct schema *b)
 static bool is_json_schema(const struct schema *s)
 {
     return s->format == SCHEMA_JSON || s->format == SCHEMA_MSGPACK;
+}
+
+const struct json_gap *schema_gap(const struct schema *s, enum json_gap_kind kind)
+{
+    const struct json_gap *gap = is_json_schema(s) ? json_program_gap(s->compiled, kind) : NULL;
+    return gap && gap->places > 0 ? gap : NULL;
 }
 
 /* Is it an Avro or Protobuf schema whose values cannot hold any data? */

@@ -9,6 +9,8 @@ KINDS = {
     "IMPACT": "An impact describes how a change affects others. It does not block the change.",
     "WARNING": "A warning points out a probable mistake in a document. It does not block the change, "
                "and JSON output lists it among the impacts.",
+    "WEAKNESS": "A weakness is a way in which a new or changed contract checks less than it seems to. It does not block the change "
+                "or alter the exit code. Commands print it on standard error, and JSON output lists it under `weaknesses`.",
 }
 
 
@@ -16,7 +18,7 @@ def main():
     rows = [row[1:] for row in tables.rows("governance/policy/plan_codes.def")]
     tables.require_used(f"{kind}_{name}" for kind, name, *_ in rows)
     for kind, introduction in KINDS.items():
-        print(f"\n## {kind.title()}s\n{introduction}\n")
+        print(f"\n## {kind.title()}{'es' if kind.endswith('S') else 's'}\n{introduction}\n")
         tables.print_table(["Code", "Cause", "Fix"] if kind == "VIOLATION" else ["Code", "Meaning"],
                            [[f"`{code}`", *texts] for of, _, code, *texts in rows if of == kind])
 

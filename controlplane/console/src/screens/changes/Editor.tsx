@@ -26,8 +26,8 @@ import { reasonHeader } from "../shared/Confirm";
 import { textAt, type TopicItem } from "../shared/types";
 import { ContractForm, contractOf, contractText } from "./ContractForm";
 import { Differences } from "./Differences";
-import { Impact, Violations } from "./Impact";
-import { mayProceed, type Plan } from "./plan";
+import { Impact, Violations, Weaknesses } from "./Impact";
+import { mayProceed, weaknessesOf, type Plan } from "./plan";
 
 const PARENT = { label: "Changes", to: urls.changes() };
 
@@ -48,6 +48,7 @@ function PlannedChange({ plan, document, onApplied }: { plan: Plan; document: Js
       <Differences changes={plan.changes} />
       <span className="label">Impact</span>
       <Impact impact={plan.impact} documents={[document]} />
+      {plan.weaknesses && <Weaknesses weaknesses={weaknessesOf(plan)} />}
       <Violations plan={plan} accepted={accepted} onAccept={setAccepted} />
       {apply.error?.code === "change.waits" ? (
         <Notice

@@ -80,6 +80,17 @@ export function Impact({ impact, documents = [] }: { impact: readonly Finding[];
   );
 }
 
+/** How the contract checks less than it seems to. */
+export function Weaknesses({ weaknesses }: { weaknesses: readonly Finding[] }) {
+  return (
+    <ul className="plain-list impact" aria-label="Weaknesses">
+      {weaknesses.map(({ code, detail }) => (
+        <Item key={detail} tone="warning" text={sentence(`the ${detail}`)} code={code} />
+      ))}
+    </ul>
+  );
+}
+
 interface ViolationsProps {
   plan: Plan;
   accepted: readonly string[];

@@ -29,7 +29,13 @@ export interface Plan {
   changes: DocumentChange[];
   violations: Finding[];
   impact: Finding[];
+  weaknesses?: (Finding & { remedy: string })[];
   omitted?: Omission[];
+}
+
+/** How the contracts check less than they seem to, each with its remedy. */
+export function weaknessesOf(plan: Plan): Finding[] {
+  return (plan.weaknesses ?? []).map(({ code, detail, remedy }) => ({ code, detail: `${detail}; ${remedy}` }));
 }
 
 /** A guard is a violation that the user can accept by name. Controllers before 0.5.0 say so only in words. */

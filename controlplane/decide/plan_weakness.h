@@ -1,0 +1,11 @@
+/* The plan's member "weaknesses". They are not impacts, because commands print impacts on standard
+ * output, which scripts compare. */
+#ifndef DECIDE_PLAN_WEAKNESS_H
+#define DECIDE_PLAN_WEAKNESS_H
+
+#include "decide/plan.h"
+
+/* Adds the weaknesses of a contract that the plan creates or changes. */
+void plan_tell_weaknesses(struct plan *p, const struct request_document *d);
+
+#endif

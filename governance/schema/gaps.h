@@ -1,0 +1,11 @@
+/* How a compiled schema checks less than it seems to. */
+#ifndef SCHEMA_GAPS_H
+#define SCHEMA_GAPS_H
+
+#include "schema/schema.h"
+#include "json/gaps.h"
+
+/* NULL: the schema has no gap of this kind, or is not a JSON Schema. It belongs to the schema. */
+const struct json_gap *schema_gap(const struct schema *s, enum json_gap_kind kind);
+
+#endif
