@@ -91,6 +91,7 @@ struct control {
     struct peering *peering;
     uint64_t kept_version; /* catalogue_image.c */
     int64_t keep_again_ms;
+    bool is_format_marked;
     struct renewing *renewing;
     struct telling *telling;
     struct {
@@ -234,6 +235,9 @@ void usage_poll_asked(struct control *c, struct slice body, struct link_answer *
 
 /* join.c */
 void join_begin(struct control *c, struct slice body, control_done done, void *arg);
+
+/* format_mark.c */
+void format_mark_tick(struct control *c);
 
 /* renew.c */
 void renew_open(struct control *c);

@@ -17,7 +17,8 @@
 
 static const char node_name[] = "node.json", lock_name[] = "lock", token_name[] = "token";
 
-enum { FORMAT = 1, FILE_MAX = 4096 };
+/* Releases up to 0.4.0 open only the first format. */
+enum { FORMAT_FIRST = 1, FORMAT_LAST = 2, FILE_MAX = 4096 };
 
 static int io_error(struct err *err, const struct folder *f, const char *what)
 {
@@ -130,7 +131,7 @@ static int write_node(struct folder *f, struct err *err)
     json_writer_init(&w, &out);
     json_begin_object(&w);
     json_name(&w, "format");
-    json_put_int(&w, FORMAT);
+    json_put_int(&w, f->format);
     json_name(&w, "cluster_id");
     json_put_cstr(&w, f->cluster_id);
     json_name(&w, "node");
@@ -161,6 +162,7 @@ static int make_node(struct folder *f, const char *log_name, struct err *err)
     memcpy(f->incarnation, hex.p, FOLDER_INCARNATION_HEX);
     bytes_free(&hex);
     f->fresh = true;
+    f->format = FORMAT_FIRST;
     return write_node(f, err);
 }
 
@@ -192,11 +194,12 @@ static int parse_node(struct folder *f, struct slice text, int64_t *node_id, str
                      "%s/node.json is damaged: restore it from a backup (format, cluster_id, node, "
                      "incarnation), do not delete it alone",
                      f->path);
-    else if (format != FORMAT)
+    else if (format < FORMAT_FIRST || format > FORMAT_LAST)
         rc = err_set(err, ERR_UNSUPPORTED,
                      "data directory %s has format %" PRId64
                      ", but this program supports format %d: use the version of writ that wrote it",
-                     f->path, format, FORMAT);
+                     f->path, format, FORMAT_LAST);
+    f->format = (int)format;
     json_free(&doc);
     return rc;
 }
@@ -355,6 +358,24 @@ int folder_set_cluster(struct folder *f, const char *cluster_id, struct err *err
     snprintf(f->cluster_id, sizeof f->cluster_id, "%s", cluster_id);
     rc = write_node(f, err);
     return rc ? rc : sync_folder(f, err);
+}
+
+int folder_exclude_earlier_releases(int dir_fd, struct err *err)
+{
+    struct folder f = {.path = ".", .dir_fd = dir_fd};
+    char text[FILE_MAX];
+    int64_t node_id = 0;
+    size_t n;
+    int rc = get_file(&f, node_name, text, &n, err);
+    if (rc || !n)
+        return rc;
+    rc = parse_node(&f, slice_of(text, n), &node_id, err);
+    if (rc || f.format == FORMAT_LAST)
+        return rc;
+    f.node_id = (int32_t)node_id;
+    f.format = FORMAT_LAST;
+    rc = write_node(&f, err);
+    return rc ? rc : sync_folder(&f, err);
 }
 
 void folder_close(struct folder *f)

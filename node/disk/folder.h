@@ -1,7 +1,7 @@
 /* The data folder: whose it is, that nobody else uses it, and the admin token.
  *
  *   lock         held (flock) by the running process
- *   node.json    format, cluster id, node id, incarnation; written once, then only the cluster id
+ *   node.json    format, cluster id, node id, incarnation
  *   token        the admin API's bearer token, readable by the owner alone
  *
  * The incarnation is random and made with the folder: a wiped folder is another one, whatever its
@@ -22,6 +22,7 @@ struct folder {
     char path[4096]; /* absolute */
     int dir_fd;
     int lock_fd;
+    int format;
     int32_t node_id;
     bool fresh;   /* its files were made by this start, */
     bool made;    /* and the folder itself */
@@ -54,6 +55,8 @@ int folder_set_token(struct folder *f, const char *token, struct err *err);
 int folder_check_cluster(const struct folder *f, const char *cluster_id, struct err *err);
 /* The same, and notes the cluster id on first start. */
 int folder_set_cluster(struct folder *f, const char *cluster_id, struct err *err);
+/* Raises the format in node.json, so that releases up to 0.4.0 refuse to start on the directory. */
+int folder_exclude_earlier_releases(int dir_fd, struct err *err);
 void folder_close(struct folder *f);
 
 /* A number made of the incarnation, never 0: this folder's Raft server id. */

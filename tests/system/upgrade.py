@@ -501,14 +501,24 @@ def test_the_level_rises_with_the_last_node_of_0_2_0() -> None:
             assert c.http("POST", "/v1/apply", {"documents": documents})[0] == 200
 
 
+def directory_format(c: Upgraded, number: int) -> int:
+    with open(os.path.join(c.node(number)["data"], "node.json"), encoding="utf-8") as file:
+        return int(json.load(file)["format"])
+
+
 def level_rises_with_the_last_node(release: str, level: int) -> None:
     with Upgraded(3, release) as c:
         node.wait(lambda: c.levels() == [level])
         c.restart(1)
         c.restart(2)
-        assert c.levels() == [level]
+        assert c.levels() == [level] and directory_format(c, 1) == 1
         c.restart(3)
         node.wait(lambda: c.levels() == [level, 4])
+        node.wait(lambda: directory_format(c, 1) == 2)
+        c.call("term", "1")
+        earlier = subprocess.run([files_of(release)[0], "serve", "--data", c.node(1)["data"]], capture_output=True, text=True,
+                                 timeout=60, check=False)
+        assert earlier.returncode != 0 and "has format 2" in earlier.stdout + earlier.stderr, earlier
 
 
 def test_the_level_rises_with_the_last_node_of_0_3_0() -> None:

@@ -96,7 +96,7 @@ static void test_wrong_folders(void **state)
     assert_non_null(strstr(err.msg, "clusterA"));
     put("node.json", "{\"format\":1,\"cluster_id\":\"x\",\"node\":1}");
     assert_int_equal(folder_open(&a, dir, 1, "", &err), ERR_CORRUPT);
-    put("node.json", "{\"format\":2,\"cluster_id\":\"\",\"node\":1,"
+    put("node.json", "{\"format\":3,\"cluster_id\":\"\",\"node\":1,"
                      "\"incarnation\":\"00112233445566778899aabbccddeeff\"}");
     assert_int_equal(folder_open(&a, dir, 1, "", &err), ERR_UNSUPPORTED);
     assert_int_equal(folder_open(&a, "/proc/version/x", 1, "", &err), ERR_IO);
