@@ -9,15 +9,16 @@
 /* Options of every command that talks to a node, and of every one that prints an answer. */
 const struct cli_option cli_remote_options[] = {
     {"server", 0, "URL",
-     "admin URL of a node, or several separated by commas (default: WRIT_SERVER, the context file, "
+     "admin URL of a node, or several separated by commas (default: WRIT_SERVER, the context, "
      "or http://127.0.0.1:9192)"},
     {"token-file", 0, "FILE",
-     "file with a bearer token or user:password (default: WRIT_TOKEN or the context file)"},
+     "file with a bearer token or user:password (default: WRIT_TOKEN or the context)"},
     {"ca", 0, "FILE",
-     "trusted certificate authorities for HTTPS (default: WRIT_CA or the system's)"},
+     "trusted certificate authorities for HTTPS (default: WRIT_CA, the context or the system's)"},
     {"client-certificate", 0, "FILE",
      "client certificate and key for HTTPS, in PEM or PKCS#12 (default: WRIT_CLIENT_CERTIFICATE)"},
     {"data", 0, "DIR", "use the socket and the token in the data directory of a local node"},
+    {"context", 0, "NAME", "use this context instead of the chosen one (see writ context)"},
     {NULL, 0, NULL, NULL},
 };
 const struct cli_option cli_format_options[] = {

@@ -1,7 +1,9 @@
 /* From the words of a command line to the function that carries it out. */
 #include "base/codec.h"
+#include "cli/command_words.h"
 #include "cli/context.h"
 #include "cli/internal.h"
+#include "cli/kinds.h"
 #include "cli/standby_copy.h"
 #include "cli/terminal.h"
 #include "cli/tool.h"
@@ -11,25 +13,6 @@
 static size_t first_word(const char *path)
 {
     return strcspn(path, " ");
-}
-
-/* The command that argv[1] and perhaps argv[2] name; *words is how many. */
-static const struct cli_command *find(int argc, char **argv, int *words)
-{
-    size_t n;
-    const struct cli_command *list = cli_commands(&n), *found = NULL;
-    char two[64];
-    (void)snprintf(two, sizeof two, "%.30s %.30s", argv[1], argc > 2 ? argv[2] : "");
-    for (size_t i = 0; i < n; i++) {
-        if (strcmp(list[i].path, two) == 0) {
-            *words = 2;
-            return &list[i];
-        }
-        if (strcmp(list[i].path, argv[1]) == 0)
-            found = &list[i];
-    }
-    *words = 1;
-    return found;
 }
 
 /* Writ's command for a word that other brokers' tools use, or NULL. */
@@ -59,6 +42,12 @@ static const char *equivalent(const char *word)
     return NULL;
 }
 
+static void require_subcommand(int argc, char **argv)
+{
+    (void)fprintf(stderr, "writ: %s requires a subcommand%s%s\n", argv[1],
+                  argc > 2 ? "; unknown subcommand: " : "", argc > 2 ? argv[2] : "");
+}
+
 /* argv[1] is no command, or the first half of one. */
 static int unknown(int argc, char **argv)
 {
@@ -76,8 +65,7 @@ static int unknown(int argc, char **argv)
         unsigned d = text_distance(slice_str(argv[1]), slice_of(list[i].path, first));
         if (strncmp(list[i].path, argv[1], first) == 0 && argv[1][first] == '\0') {
             if (!half)
-                (void)fprintf(stderr, "writ: %s requires a subcommand%s%s\n", argv[1],
-                              argc > 2 ? "; unknown subcommand: " : "", argc > 2 ? argv[2] : "");
+                require_subcommand(argc, argv);
             (void)fprintf(stderr, "  writ %s %s\n", list[i].path, list[i].arguments);
             half = true;
         } else if (d < least) {
@@ -85,17 +73,24 @@ static int unknown(int argc, char **argv)
             nearest = list[i].path;
         }
     }
-    if (half) {
-        if (argc > 2 && strcmp(argv[1], "topic") == 0 && equivalent(argv[2]) != NULL)
+    const struct kind *kind = kind_named(argv[1]);
+    if (kind != NULL) {
+        if (!half)
+            require_subcommand(argc, argv);
+        cli_help_kind(argv[1], stderr);
+    }
+    if (half || kind != NULL) {
+        if (argc > 2 && kind != NULL && kind->document && equivalent(argv[2]) != NULL)
             (void)fprintf(stderr, "Did you mean writ %s?\n", equivalent(argv[2]));
         return CLI_USAGE;
     }
     if (strcmp(argv[1], "login") == 0 || strcmp(argv[1], "logout") == 0)
-        return cli_fail(CLI_USAGE,
-                        "unknown command %s; each command takes a token or user:password from "
-                        "--token-file FILE or WRIT_TOKEN. A node's admin token is in the file "
-                        "\"token\" of its data directory.",
-                        argv[1]);
+        return cli_fail(
+            CLI_USAGE,
+            "unknown command %s; each command takes a token or user:password from "
+            "--token-file FILE or WRIT_TOKEN, and writ context add stores one. A node's "
+            "admin token is in the file \"token\" of its data directory.",
+            argv[1]);
     if (equivalent(argv[1]) != NULL)
         nearest = equivalent(argv[1]);
     if (nearest == NULL)
@@ -131,7 +126,6 @@ int cli_main_with(int argc, char **argv, const struct cli_tool *tool, size_t too
     struct cli c = {.target = &target};
     size_t n;
     const struct cli_command *list = cli_commands(&n);
-    int words;
     terminal_guard();
     client_set_wait_hook(progress_waiting);
     if (argc < 2) {
@@ -148,7 +142,11 @@ int cli_main_with(int argc, char **argv, const struct cli_tool *tool, size_t too
         argv++;
         argc--;
     }
-    c.command = find(argc, argv, &words);
+    const struct command_match match = command_match(argv + 1, (size_t)argc - 1);
+    int words = match.words;
+    c.command = match.command;
+    if (match.kind != NULL)
+        c.argument[c.arguments_n++] = match.kind;
     if (c.command == NULL && (general || wants_help(argc - 2, argv + 2)) &&
         cli_help_group(list, n, argv[1], stdout))
         return CLI_DONE;

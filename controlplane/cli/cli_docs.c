@@ -126,20 +126,23 @@ static void put_man(void)
     put_roff_options(cli_format_options);
     (void)puts(".PP\nCommands that connect to a node accept:");
     put_roff_options(cli_remote_options);
-    (void)puts(".SH EXIT STATUS\n.TP\n.B 0\nSuccess.\n"
-               ".TP\n.B 1\nThe request was rejected, or a comparison found a difference.\n"
-               ".TP\n.B 2\nUsage error or unreadable input.\n"
-               ".TP\n.B 3\nThe node is unreachable or temporarily unavailable.\n"
-               ".TP\n.B 4\nOnly for \\fBwrit diff\\fP: the documents would be rejected.\n"
-               ".SH ENVIRONMENT\n.TP\n.B WRIT_SERVER\nAdmin URL of a node.\n"
-               ".TP\n.B WRIT_TOKEN\nBearer token.\n"
-               ".TP\n.B WRIT_CA\nDefault for \\fB\\-\\-ca\\fP.\n"
-               ".TP\n.B WRIT_CLIENT_CERTIFICATE\nDefault for \\fB\\-\\-client\\-certificate\\fP.\n"
-               ".TP\n.B WRIT_CLIENT_KEY_PASSWORD_FILE\nFile with the password of its key.\n"
-               ".TP\n.B COLUMNS\nOverrides the width of the terminal.\n"
-               ".SH FILES\n.TP\n.I /etc/writ/writ.conf\nConfiguration of the node.\n"
-               ".TP\n.I /var/lib/writ\nData directory of the node.\n"
-               ".TP\n.I ~/.config/writ/context.json\nDefault server and token for the commands.");
+    (void)puts(
+        ".SH EXIT STATUS\n.TP\n.B 0\nSuccess.\n"
+        ".TP\n.B 1\nThe request was rejected, or a comparison found a difference.\n"
+        ".TP\n.B 2\nUsage error or unreadable input.\n"
+        ".TP\n.B 3\nThe node is unreachable or temporarily unavailable.\n"
+        ".TP\n.B 4\nOnly for \\fBwrit diff\\fP: the documents would be rejected.\n"
+        ".SH ENVIRONMENT\n.TP\n.B WRIT_SERVER\nAdmin URL of a node.\n"
+        ".TP\n.B WRIT_TOKEN\nBearer token.\n"
+        ".TP\n.B WRIT_CA\nDefault for \\fB\\-\\-ca\\fP.\n"
+        ".TP\n.B WRIT_CLIENT_CERTIFICATE\nDefault for \\fB\\-\\-client\\-certificate\\fP.\n"
+        ".TP\n.B WRIT_CLIENT_KEY_PASSWORD_FILE\nFile with the password of its key.\n"
+        ".TP\n.B COLUMNS\nOverrides the width of the terminal.\n"
+        ".SH FILES\n.TP\n.I /etc/writ/writ.conf\nConfiguration of the node.\n"
+        ".TP\n.I /var/lib/writ\nData directory of the node.\n"
+        ".TP\n.I ~/.config/writ/contexts\nThe contexts that \\fBwrit context add\\fP has stored.\n"
+        ".TP\n.I ~/.config/writ/context.json\nDefault server and token while no context is "
+        "chosen.");
 }
 
 /* ---- docs/reference/cli.md ---- */

@@ -23,8 +23,8 @@ static const struct cli_command commands[] = {
 static const struct cli_section other = CLI_SECTION("Other", commands, builtin);
 
 const struct cli_section *const cli_sections[] = {
-    &cli_contracts, &cli_records, &cli_consumers, &cli_access, &cli_personal,
-    &cli_cluster,   &cli_backup,  &cli_links,     &other,      NULL};
+    &cli_contracts, &cli_records, &cli_consumers, &cli_access, &cli_personal, &cli_cluster,
+    &cli_backup,    &cli_links,   &cli_contexts,  &other,      NULL};
 
 const struct cli_command *cli_commands(size_t *n)
 {

@@ -16,7 +16,7 @@ struct cli_section {
 };
 
 extern const struct cli_section cli_contracts, cli_records, cli_consumers, cli_access, cli_cluster,
-    cli_backup, cli_links, cli_personal;
+    cli_backup, cli_links, cli_personal, cli_contexts;
 extern const struct cli_section *const cli_sections[]; /* ends with NULL */
 
 /* clang-format off */

@@ -4,7 +4,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-static int token_take(struct client_target *t, const char *text, size_t n, const char *whence)
+int context_take_token(struct client_target *t, const char *text, size_t n, const char *whence)
 {
     if (slice_starts(slice_of(text, n), SLICE_LIT("\xEF\xBB\xBF"))) { /* as from $(cat FILE) */
         text += 3;
@@ -35,7 +35,7 @@ static int token_read(struct client_target *t, const char *path)
     if (text_read_secret(path, sizeof t->token, &text, &err) != 0)
         rc = cli_fail(CLI_USAGE, "%s", err.msg);
     else
-        rc = token_take(t, bytes_cstr(&text), text.n, path);
+        rc = context_take_token(t, bytes_cstr(&text), text.n, path);
     bytes_free(&text);
     return rc;
 }
@@ -61,33 +61,99 @@ static int file_take(char out[1024], const char *path, const char *whence)
     return n < 1024 ? 0 : cli_fail(CLI_USAGE, "%s: the path is too long", whence);
 }
 
-/* What TLS needs. The command line comes first. */
-static int tls_files(const struct cli *c, struct client_target *t)
+static bool has_server(const struct client_target *list, const struct client_target *t)
 {
-    const char *ca = cli_value(c, "ca"), *own = cli_value(c, "client-certificate");
-    int rc = file_take(t->authorities, ca != NULL ? ca : getenv("WRIT_CA"), "--ca");
-    if (rc == 0)
-        rc = file_take(t->password_file, getenv("WRIT_CLIENT_KEY_PASSWORD_FILE"),
-                       "WRIT_CLIENT_KEY_PASSWORD_FILE");
-    return rc != 0
-               ? rc
-               : file_take(t->certificate, own != NULL ? own : getenv("WRIT_CLIENT_CERTIFICATE"),
-                           "--client-certificate");
+    struct client_target each = *list;
+    for (size_t left = client_target_count(list); left > 0; left--) {
+        if (each.tls == t->tls && strcmp(each.host, t->host) == 0 &&
+            strcmp(each.port, t->port) == 0)
+            return true;
+        (void)client_target_next(&each);
+    }
+    return false;
 }
 
-/* The context file into t (which holds a token only if it is not wanted); what is not there leaves
- * t alone. */
-static int context_file(struct client_target *t, bool want_server, bool want_token)
+bool context_covers(const char *servers, const char *given)
 {
-    const char *base = getenv("XDG_CONFIG_HOME"), *home = getenv("HOME");
-    char path[4096];
+    struct client_target list = {0}, each = {0};
+    struct err err;
+    if (client_target_parse(&list, servers, &err) != 0 ||
+        client_target_parse(&each, given, &err) != 0)
+        return false;
+    for (size_t left = client_target_count(&each); left > 0; left--) {
+        if (!has_server(&list, &each))
+            return false;
+        (void)client_target_next(&each);
+    }
+    return true;
+}
+
+/* The option, else the variable. An empty option hides the variable only if `empty_counts`. */
+static struct context_setting setting_of(const struct cli *c, const char *option,
+                                         const char *variable, bool empty_counts)
+{
+    const char *value = option != NULL ? cli_value(c, option + 2) : NULL, *source = option;
+    if (value == NULL || (value[0] == '\0' && !empty_counts)) {
+        value = variable != NULL ? getenv(variable) : NULL;
+        source = variable;
+    }
+    return value != NULL && value[0] != '\0' ? (struct context_setting){value, source}
+                                             : (struct context_setting){0};
+}
+
+struct context_given context_given(const struct cli *c)
+{
+    const char *data = cli_value(c, "data"), *token_file = cli_value(c, "token-file");
+    struct context_given g = {
+        .data = {data, data != NULL ? "--data" : NULL},
+        .server = setting_of(c, "--server", "WRIT_SERVER", false),
+        .token_file = {token_file, token_file != NULL ? "--token-file" : NULL},
+        .authority = setting_of(c, "--ca", "WRIT_CA", true),
+        .certificate = setting_of(c, "--client-certificate", "WRIT_CLIENT_CERTIFICATE", true),
+        .key_password = setting_of(c, NULL, "WRIT_CLIENT_KEY_PASSWORD_FILE", false),
+    };
+    if (token_file == NULL)
+        g.token = setting_of(c, NULL, "WRIT_TOKEN", false);
+    return g;
+}
+
+/* Keeps the first source of a setting, once the setting has a value. */
+static void note_source(char out[CONTEXT_SOURCE_BYTES], const char *value, const char *source)
+{
+    if (out[0] == '\0' && value[0] != '\0' && source != NULL)
+        (void)snprintf(out, CONTEXT_SOURCE_BYTES, "%s", source);
+}
+
+static void note_sources(struct context_sources *from, const struct client_target *t,
+                         const char *source)
+{
+    note_source(from->server, t->port, source);
+    note_source(from->token, t->token, source);
+    note_source(from->authority, t->authorities, source);
+    note_source(from->certificate, t->certificate, source);
+}
+
+/* What TLS needs. */
+static int tls_files(const struct context_given *g, struct client_target *t,
+                     struct context_sources *from)
+{
+    int rc = file_take(t->authorities, g->authority.value, "--ca");
+    if (rc == 0)
+        rc = file_take(t->password_file, g->key_password.value, g->key_password.source);
+    if (rc == 0)
+        rc = file_take(t->certificate, g->certificate.value, "--client-certificate");
+    note_source(from->authority, t->authorities, g->authority.source);
+    note_source(from->certificate, t->certificate, g->certificate.source);
+    return rc;
+}
+
+/* Fills in what t lacks from context.json, if that file exists. */
+static int context_file(struct client_target *t, const char *path)
+{
+    bool want_server = t->port[0] == '\0', want_token = t->token[0] == '\0';
     struct bytes text = {0};
     struct err err;
-    if (base != NULL && base[0] != '\0')
-        (void)snprintf(path, sizeof path, "%s/writ/context.json", base);
-    else
-        (void)snprintf(path, sizeof path, "%s/.config/writ/context.json", home ? home : "");
-    if (access(path, F_OK) != 0)
+    if ((!want_server && !want_token) || access(path, F_OK) != 0)
         return 0;
     if (text_read_secret(path, CLI_FILE_MAX_BYTES, &text, &err) != 0)
         return cli_fail(CLI_USAGE, "%s", err.msg);
@@ -111,7 +177,7 @@ static int context_file(struct client_target *t, bool want_server, bool want_tok
     if (rc == 0 && is_own && t->authorities[0] == '\0')
         rc = file_take(t->authorities, cJSON_GetStringValue(ca), path);
     if (rc == 0 && want_token && cJSON_IsString(token))
-        rc = token_take(t, token->valuestring, strlen(token->valuestring), path);
+        rc = context_take_token(t, token->valuestring, strlen(token->valuestring), path);
     else if (rc == 0 && want_token && cJSON_IsString(file))
         rc = token_read(t, file->valuestring);
     cJSON_Delete(json);
@@ -154,30 +220,97 @@ int context_delegate(struct client_target *t, const char *directory, struct slic
 {
     int rc = data_folder(t, directory);
     explicit_bzero(t->token, sizeof t->token);
-    return rc != 0 ? rc : token_take(t, (const char *)token.p, token.n, "the input");
+    return rc != 0 ? rc : context_take_token(t, (const char *)token.p, token.n, "the input");
 }
 
-static int find_target(const struct cli *c, struct client_target *t)
+/* Fills in what t lacks from a context that is known to be for t's server. */
+static int take_context(struct client_target *t, const struct context *x)
 {
-    const char *data = cli_value(c, "data");
-    const char *server = cli_value(c, "server"), *token_file = cli_value(c, "token-file");
-    const char *token = getenv("WRIT_TOKEN");
-    int rc = tls_files(c, t);
-    if (rc != 0 || data != NULL)
-        return rc != 0 ? rc : data_folder(t, data);
-    if (server == NULL || server[0] == '\0')
-        server = getenv("WRIT_SERVER");
-    rc = server_take(t, "127.0.0.1");
-    if (rc == 0 && server != NULL && server[0] != '\0')
-        rc = server_take(t, server);
-    else
-        server = NULL;
-    if (rc == 0 && token_file != NULL)
-        rc = token_read(t, token_file);
-    else if (rc == 0 && token != NULL && token[0] != '\0')
-        rc = token_take(t, token, strlen(token), "WRIT_TOKEN");
-    if (rc == 0 && (server == NULL || t->token[0] == '\0'))
-        rc = context_file(t, server == NULL, t->token[0] == '\0');
+    char given[sizeof t->token];
+    int rc = 0;
+    if (x->data[0] != '\0') {
+        memcpy(given, t->token, sizeof given);
+        rc = data_folder(t, x->data);
+        if (given[0] != '\0')
+            memcpy(t->token, given, sizeof given);
+        explicit_bzero(given, sizeof given);
+    } else if (t->port[0] == '\0') {
+        rc = server_take(t, x->server);
+    }
+    if (rc == 0 && t->token[0] == '\0' && x->file[CONTEXT_TOKEN][0] != '\0')
+        rc = token_read(t, x->file[CONTEXT_TOKEN]);
+    if (rc == 0 && t->authorities[0] == '\0')
+        rc = file_take(t->authorities, x->file[CONTEXT_AUTHORITY], x->name);
+    if (rc == 0 && t->certificate[0] == '\0') {
+        rc = file_take(t->certificate, x->file[CONTEXT_CERTIFICATE], x->name);
+        if (rc == 0 && t->password_file[0] == '\0')
+            rc = file_take(t->password_file, x->file[CONTEXT_KEY_PASSWORD], x->name);
+    }
+    return rc;
+}
+
+/* A command that names one cluster must not act on another. */
+static int reject_other_server(const char *source, const char *name)
+{
+    return cli_fail(CLI_USAGE,
+                    "%s takes precedence over --context, and does not name a server of the context "
+                    "%s; remove one of the two",
+                    source, name);
+}
+
+/* Fills in what t lacks from the named or chosen context, or else from context.json. A context
+ * gives nothing to a server that is not its own, and cannot stop a command that names one. */
+static int take_stored(const char *named, const struct context_given *g, struct client_target *t,
+                       struct context_sources *from)
+{
+    char chosen[CONTEXT_NAME_BYTES] = "";
+    struct bytes source = {0};
+    struct context x;
+    struct err err;
+    int rc = 0;
+    bool failed = named == NULL && context_store_current(chosen, &err) != 0;
+    if (!failed && named == NULL && chosen[0] == '\0') {
+        rc = context_file(t, context_store_path(&source, "context.json"));
+    } else if (failed || context_store_read(named != NULL ? named : chosen, &x, &err) != 0) {
+        if (named != NULL || g->server.value == NULL)
+            rc = cli_fail(CLI_USAGE, "%s", err.msg);
+    } else if (g->server.value == NULL || context_covers(x.server, g->server.value)) {
+        bytes_printf(&source, "context %s", x.name);
+        memcpy(from->context, x.name, sizeof from->context);
+        rc = take_context(t, &x);
+    } else if (named != NULL) {
+        rc = reject_other_server(g->server.source, named);
+    }
+    note_sources(from, t, bytes_cstr(&source));
+    bytes_free(&source);
+    return rc;
+}
+
+int context_find(const struct cli *c, struct client_target *t, struct context_sources *from)
+{
+    const struct context_given g = context_given(c);
+    const char *named = cli_value(c, "context");
+    *from = (struct context_sources){0};
+    int rc = tls_files(&g, t, from);
+    if (rc == 0 && g.data.value != NULL) {
+        rc = named != NULL ? reject_other_server("--data", named) : data_folder(t, g.data.value);
+        note_sources(from, t, "--data");
+        return rc;
+    }
+    if (rc == 0 && g.server.value != NULL)
+        rc = server_take(t, g.server.value);
+    if (rc == 0 && g.token_file.value != NULL)
+        rc = token_read(t, g.token_file.value);
+    else if (rc == 0 && g.token.value != NULL)
+        rc = context_take_token(t, g.token.value, strlen(g.token.value), g.token.source);
+    note_source(from->server, t->port, g.server.source);
+    note_source(from->token, t->token,
+                g.token_file.value != NULL ? g.token_file.source : g.token.source);
+    if (rc == 0)
+        rc = take_stored(named, &g, t, from);
+    if (rc == 0 && t->port[0] == '\0')
+        rc = server_take(t, "127.0.0.1");
+    note_source(from->server, t->port, "default");
     return rc;
 }
 
@@ -200,7 +333,8 @@ int context_target(const struct cli *c)
     struct client_target t = {0};
     if (c->target->port[0] != '\0')
         return 0;
-    int rc = find_target(c, &t);
+    struct context_sources from;
+    int rc = context_find(c, &t, &from);
     if (rc == 0 && cli_value(c, "reason") != NULL)
         rc = reason_take(&t, cli_value(c, "reason"));
     if (rc == 0)

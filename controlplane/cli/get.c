@@ -116,6 +116,14 @@ static const struct kind kinds[] = {
     {"group", "groups", "Group", false, COLUMNS(group_columns)},
 };
 
+const struct kind *kind_named(const char *word)
+{
+    for (size_t i = 0; i < sizeof kinds / sizeof kinds[0]; i++)
+        if (strcasecmp(word, kinds[i].one) == 0 || strcasecmp(word, kinds[i].many) == 0)
+            return &kinds[i];
+    return NULL;
+}
+
 const struct kind *kind_find(const struct cli *c, const char *word)
 {
     const struct kind *nearest = NULL;
@@ -125,10 +133,10 @@ const struct kind *kind_find(const struct cli *c, const char *word)
             c, "a schema is part of its topic's contract; use writ get topic NAME -o yaml");
         return NULL;
     }
+    if (kind_named(word) != NULL)
+        return kind_named(word);
     for (size_t i = 0; i < sizeof kinds / sizeof kinds[0]; i++) {
         const struct kind *k = &kinds[i];
-        if (strcasecmp(word, k->one) == 0 || strcasecmp(word, k->many) == 0)
-            return k;
         unsigned d = text_distance(slice_str(word), slice_str(k->many));
         if (d < least) {
             least = d;

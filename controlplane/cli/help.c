@@ -1,6 +1,8 @@
 /* What --help prints, and the completion scripts: made of the table of commands. */
+#include "cli/command_words.h"
 #include "cli/commands.h"
 #include "cli/display.h"
+#include "cli/kinds.h"
 
 #include <ctype.h>
 
@@ -76,9 +78,28 @@ void cli_help_command(const struct cli_command *command, FILE *out)
     }
 }
 
+/* The commands that a new user needs first, in the order of their use. */
+static void put_first_commands(FILE *out)
+{
+    static const char *const first[] = {"init", "serve", "context",       "whoami", "apply",
+                                        "send", "read",  "client-config", "status", "doctor"};
+    (void)fputs("\nStart here:\n", out);
+    for (size_t i = 0; i < sizeof first / sizeof *first; i++) {
+        const struct cli_command *found = command_by_path(first[i]);
+        for (const struct cli_section *const *s = cli_sections; *s != NULL; s++)
+            for (const struct cli_command *k = (*s)->builtin; k != NULL && k->path != NULL; k++)
+                found = strcmp(k->path, first[i]) == 0 ? k : found;
+        if (found != NULL)
+            put_command(out, found);
+    }
+    put_text(out, "\nTo look around, run writ topic list, writ topic describe NAME or writ group "
+                  "list. The kind and the verb can be in either order. All commands follow.\n");
+}
+
 void cli_help(FILE *out)
 {
     put_text(out, "Usage: writ COMMAND [arguments] [options]\n");
+    put_first_commands(out);
     for (const struct cli_section *const *s = cli_sections; *s != NULL; s++) {
         (void)fprintf(out, "\n%s:\n", (*s)->title);
         for (const struct cli_command *k = (*s)->builtin; k != NULL && k->path != NULL; k++)
@@ -118,12 +139,21 @@ static const struct {
             "key. Add a new key before you revoke the old one. Revocation is permanent.\n"},
 };
 
+void cli_help_kind(const char *word, FILE *out)
+{
+    for (size_t i = 0; i < COMMAND_KIND_VERBS_N; i++)
+        if (command_kind_has_verb(word, i))
+            (void)fprintf(out, "  writ %s %s%s\n", word, command_kind_verbs[i],
+                          i > 0 ? " NAME" : "");
+}
+
 bool cli_help_group(const struct cli_command *list, size_t n, const char *word, FILE *out)
 {
     size_t i = 0, length = strlen(word);
     while (i < n && (strncmp(list[i].path, word, length) != 0 || list[i].path[length] != ' '))
         i++;
-    if (i == n)
+    bool has_own = i < n;
+    if (!has_own && kind_named(word) == NULL)
         return false;
     for (size_t k = 0; k < sizeof groups / sizeof groups[0]; k++)
         if (strcmp(groups[k].word, word) == 0) {
@@ -134,6 +164,9 @@ bool cli_help_group(const struct cli_command *list, size_t n, const char *word, 
     for (i = 0; i < n; i++)
         if (strcspn(list[i].path, " ") == length && strncmp(list[i].path, word, length) == 0)
             put_command(out, &list[i]);
+    if (has_own && kind_named(word) != NULL)
+        (void)fputs("\nAs for every kind:\n", out);
+    cli_help_kind(word, out);
     (void)fprintf(out, "\nRun 'writ %s COMMAND --help' for details.\n", word);
     return true;
 }
@@ -173,6 +206,11 @@ static void put_list(const struct cli_command *list, size_t n)
     for (const struct cli_section *const *s = cli_sections; *s != NULL; s++)
         for (const struct cli_command *k = (*s)->builtin; k != NULL && k->path != NULL; k++)
             put_line("", 0, "", k->path, strlen(k->path), k->about);
+    for (size_t j = 0; j < sizeof kinds / sizeof *kinds; j++)
+        for (size_t i = 0; i < COMMAND_KIND_VERBS_N; i++)
+            if (command_kind_has_verb(kinds[j], i))
+                put_line(kinds[j], strlen(kinds[j]), "", command_kind_verbs[i],
+                         strlen(command_kind_verbs[i]), "");
     for (size_t i = 0; i < n; i++) {
         const struct cli_command *k = &list[i];
         size_t first = strcspn(k->path, " ");

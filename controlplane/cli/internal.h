@@ -93,6 +93,8 @@ void cli_help(FILE *out);
 void cli_help_command(const struct cli_command *command, FILE *out);
 /* What the commands that begin with this word are for; false: none does, or none follows. */
 bool cli_help_group(const struct cli_command *list, size_t n, const char *word, FILE *out);
+/* If the word is a kind, lists the forms of get, describe and delete that begin with it. */
+void cli_help_kind(const char *word, FILE *out);
 int cli_completion(const struct cli *c, const struct cli_command *list, size_t n);
 
 /* answer.c: one call of the admin API. */

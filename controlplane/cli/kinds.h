@@ -17,6 +17,7 @@ int group_print(const cJSON *group); /* group.c */
 void summary_topic(const cJSON *topic, const char *mode_note);
 void summary_node(const cJSON *node);
 
+const struct kind *kind_named(const char *word); /* singular or plural; NULL: there is none */
 /* Any of one, many, title; NULL after a message that names the nearest. */
 const struct kind *kind_find(const struct cli *c, const char *word);
 

@@ -85,6 +85,37 @@ def test_help_of_node_commands():
         assert done.returncode == 0 and done.stdout.startswith(f"usage: writ {name}"), (name, done)
 
 
+def test_contexts_and_whoami():
+    """A chosen context is all that a command needs, and whoami names the source of each setting."""
+    with Node("--governance", "off") as n, tempfile.TemporaryDirectory() as home:
+        def writ(*args, code=0, stdin="", **variables):
+            env = {k: v for k, v in os.environ.items() if not k.startswith(("WRIT_", "XDG_"))}
+            done = subprocess.run([BINARY, *args], input=stdin, capture_output=True, text=True, timeout=120,
+                                  env={**env, "HOME": home, **variables})
+            assert done.returncode == code, done
+            return done.stdout
+
+        writ("context", "add", "local", "--data", n.data, "--use")
+        local = json.loads(writ("whoami", "-o", "json"))
+        assert local["administrator"] and local["sources"]["server"] == "context local", local
+        writ("context", "add", "prod", "--server", local["server"], "--token-file", n.data + "/token", "--use")
+        with open(n.data + "/token", encoding="utf-8") as f:
+            text = writ("whoami")
+            assert "token (from context prod)" in text and local["cluster_id"] in text and f.read().strip() not in text, text
+        assert "(from WRIT_TOKEN)" in writ("whoami", code=1, WRIT_TOKEN="wrong")
+        writ("user", "add", "ann", "--password-file", "-", stdin="a long password\n")
+        writ("context", "add", "ann", "--server", local["server"], "--user", "ann", "--password-file", "-", stdin="a long password\n")
+        ann = json.loads(writ("whoami", "--context", "ann", "-o", "json"))
+        assert ann["principal"].endswith("ann") and not ann["administrator"], ann
+        writ("context", "add", "nobody", "--server", local["server"])
+        assert "anonymous" in writ("whoami", "--context", "nobody")
+        n.produce("notes", ["one"])
+        assert writ("topic", "get", "notes", "-o", "json") == writ("get", "topic", "notes", "-o", "json")
+        assert "Partitions" in writ("topic", "describe", "notes") and "one" in writ("topic", "read", "notes")
+        assert json.loads(writ("group", "list", "-o", "json")) == []
+        assert "Deleted Topic notes" in writ("topic", "delete", "notes", "--accept", "loses-records")
+
+
 def test_relative_data_folder():
     """--data takes a folder as the shell gives it."""
     with Node() as n:

@@ -4,6 +4,7 @@ writ_test(NAME cli_subjects_file SOURCES test_subjects_file.c USES cli base)
 writ_test(NAME cli_release SOURCES test_release.c USES cli)
 writ_test(NAME cli_documents SOURCES test_documents.c cli_help.c USES cli base)
 writ_test(NAME cli_commands SOURCES test_commands.c cli_help.c USES cli sign base)
+writ_test(NAME cli_contexts SOURCES test_contexts.c cli_help.c USES cli base)
 writ_test(NAME cli_http SOURCES test_http.c cli_help.c USES cli base)
 set_tests_properties(cli_http PROPERTIES COST 60) # it mostly waits, so it starts early
 
