@@ -1,6 +1,7 @@
 /* The catalogue as an AsyncAPI document. It is generated on a thread that can run slow work,
- * from the same view as the ETag. The flows are gathered first, and the call then begins again with
- * them as its body. */
+ * from the same view as the ETag. The nodes are first asked for their listeners, and then for the
+ * flows. After each step the call begins again, with a line for each result so far as its body. */
+#include "api/connection.h"
 #include "api/flows/flows.h"
 
 #include "asyncapi/write.h"
@@ -85,18 +86,41 @@ static void put_observed(struct api_ctx *x, struct json_writer *w, const struct 
     }
 }
 
+/* Makes the call in p->again begin again, with this body. */
+static void begin_with(struct api_ctx *x, struct api_pending *p, struct slice body)
+{
+    struct api_field field[API_PASSED_FIELDS];
+    struct api_call call;
+    struct bytes first = p->again;
+    bool decoded = api_call_decode(bytes_slice(&first), &call, field);
+    ASSERT(decoded);
+    call.body = body;
+    p->again = (struct bytes){0};
+    api_call_encode(&call, &x->caller, SLICE_NULL, &p->again);
+    bytes_free(&first);
+}
+
+static void on_listeners(struct api_ctx *x, struct api_pending *p, const struct api_part *part,
+                         size_t n)
+{
+    struct bytes body = {0};
+    api_connection_write(x, part, n, &body);
+    bytes_add_u8(&body, '\n');
+    begin_with(x, p, bytes_slice(&body));
+    bytes_free(&body);
+}
+
 static void on_flows(struct api_ctx *x, struct api_pending *p, const struct api_part *part,
                      size_t n)
 {
-    struct api_field field[API_PASSED_FIELDS];
     const bool *with_services = p->state;
-    struct api_call call;
     struct api_flows all;
-    struct bytes body = {0}, first = p->again;
+    struct bytes body = {0};
     struct json_writer w;
     api_flows_merge(x, p, &all);
     if (*with_services)
         api_flows_find_services(x, &all);
+    bytes_printf(&body, "%.*s\n", SLICE_FMT(p->question.asyncapi.connection));
     json_writer_init(&w, &body);
     json_begin_object(&w);
     api_put_missing(&w, part, n);
@@ -109,12 +133,7 @@ static void on_flows(struct api_ctx *x, struct api_pending *p, const struct api_
     }
     json_end_array(&w);
     json_end_object(&w);
-    bool decoded = api_call_decode(bytes_slice(&first), &call, field);
-    ASSERT(decoded);
-    call.body = bytes_slice(&body);
-    p->again = (struct bytes){0};
-    api_call_encode(&call, &x->caller, SLICE_NULL, &p->again);
-    bytes_free(&first);
+    begin_with(x, p, bytes_slice(&body));
     bytes_free(&body);
     api_flows_free(&all);
 }
@@ -125,19 +144,27 @@ static struct api_pending *pending_for(struct api_ctx *x, const struct asyncapi_
     p->question.asyncapi =
         (struct asyncapi_scope){.team = arena_copy(&p->arena, scope->team),
                                 .topic = arena_copy(&p->arena, scope->topic),
-                                .observed = arena_copy(&p->arena, scope->observed)};
+                                .observed = arena_copy(&p->arena, scope->observed),
+                                .connection = arena_copy(&p->arena, scope->connection)};
+    return p;
+}
+
+static struct api_pending *pending_step(struct api_ctx *x, const struct asyncapi_scope *scope,
+                                        api_gathered_fn on_gathered)
+{
+    struct api_pending *p = pending_for(x, scope);
+    struct api_call call = *x->call;
+    call.body = SLICE_NULL;
+    api_call_encode(&call, &x->caller, SLICE_NULL, &p->again);
+    p->on_gathered = on_gathered;
     return p;
 }
 
 static void gather_flows(struct api_ctx *x, const struct asyncapi_scope *scope)
 {
-    struct api_pending *p = pending_for(x, scope);
-    struct api_call call = *x->call;
+    struct api_pending *p = pending_step(x, scope, on_flows);
     bool *with_services = p->state = arena_zalloc(&p->arena, 1, sizeof *with_services);
     *with_services = api_wants_services(x);
-    call.body = SLICE_NULL;
-    api_call_encode(&call, &x->caller, SLICE_NULL, &p->again);
-    p->on_gathered = on_flows;
     api_flows_gather(x, p, SLICE_LIT(""), SLICE_LIT(""));
 }
 
@@ -147,9 +174,15 @@ static void get_document(struct api_ctx *x, enum asyncapi_form form)
     char digest[ASYNCAPI_TAG_SIZE];
     if (!may_see(x, &scope))
         return;
-    if (x->call->passed_on) { /* begun again by on_flows */
-        scope.observed = x->call->body;
-    } else if (!slice_eq_str(api_query(x, "observed"), "false")) {
+    struct slice body = x->call->passed_on ? x->call->body : SLICE_NULL;
+    const uint8_t *end = slice_find(body, '\n');
+    if (!end) {
+        api_connection_gather(x, pending_step(x, &scope, on_listeners));
+        return;
+    }
+    scope.connection = slice_of(body.p, (size_t)(end - body.p));
+    scope.observed = slice_from(body, scope.connection.n + 1);
+    if (!scope.observed.n && !slice_eq_str(api_query(x, "observed"), "false")) {
         gather_flows(x, &scope);
         return;
     }

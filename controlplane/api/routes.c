@@ -2,6 +2,7 @@
 #include "api/access/sessions.h"
 #include "api/actions.h"
 #include "api/activity.h"
+#include "api/connection.h"
 #include "api/cut.h"
 #include "api/erasure/erase.h"
 #include "api/erasure/erasures.h"
@@ -67,6 +68,9 @@ static const struct api_route routes[] = {
     ROUTE("GET", "/v1/cluster", api_get_cluster, DESCRIBE, CLUSTER,
           .operation = "getCluster", .tag = "nodes", .status = 200, .response = "Cluster",
           .summary = "Get a cluster summary: controller, nodes and replication"),
+    ROUTE("GET", "/v1/connection", api_get_connection, DESCRIBE, CLUSTER,
+          .operation = "getConnection", .tag = "nodes", .status = 200, .query = PARAMS(PARAM_SCOPE),
+          .response = "Connection", .summary = "Get the listeners, their logins and their authority"),
 
     ROUTE("GET", "/v1/session", api_get_session, DESCRIBE, CLUSTER,
           .operation = "getSession", .tag = "sessions", .status = 200, .access = API_OPEN,

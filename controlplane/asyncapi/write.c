@@ -1,6 +1,7 @@
 /* Writes the AsyncAPI document part by part, so that only the current part is in memory twice. */
 #include "asyncapi/internal.h"
 
+#include "asyncapi/servers.h"
 #include "base/codec.h"
 #include "base/version.h"
 #include "base/yaml.h"
@@ -83,11 +84,6 @@ bool asyncapi_includes(const struct asyncapi_scope *s, const struct view_topic *
     return !begin.p || (prefix ? slice_starts(t->name, begin) : slice_eq(t->name, begin));
 }
 
-static bool is_served(const struct view_node *n)
-{
-    return n->kafka_host.n && !view_node_is_gone(n) && !view_node_is_awaited(n);
-}
-
 static void put_text(struct document_writer *d, const char *name, const char *text)
 {
     struct json_writer w;
@@ -116,75 +112,22 @@ static void put_head(struct document_writer *d, const struct view *v, int64_t ch
     put_text(d, "defaultContentType", "application/json");
 }
 
-static void put_server(struct document_writer *d, const struct view_node *n)
+static void put_servers(struct document_writer *d, const struct view *v, struct slice connection)
 {
-    char name[32], text[320];
-    bool v6 = slice_find(n->kafka_host, ':') != NULL;
+    struct connect_description cluster;
     struct json_writer w;
+    struct arena a;
+    arena_init(&a, 0);
+    (void)connect_read(connection, &a, &cluster);
     json_writer_init(&w, &d->part);
-    json_begin_object(&w);
-    (void)snprintf(text, sizeof text, v6 ? "[%.*s]:%d" : "%.*s:%d", SLICE_FMT(n->kafka_host),
-                   n->kafka_port);
-    json_member_cstr(&w, "host", text);
-    json_member_cstr(&w, "protocol", "kafka");
-    if (n->admin_url.n) { /* every node is a schema registry, too */
-        json_name(&w, "bindings");
-        json_begin_object(&w);
-        json_name(&w, "kafka");
-        json_begin_object(&w);
-        json_member_text(&w, "schemaRegistryUrl", n->admin_url);
-        json_member_cstr(&w, "schemaRegistryVendor", "confluent");
-        json_member_cstr(&w, "bindingVersion", "0.5.0");
-        json_end_object(&w);
-        json_end_object(&w);
+    unsigned schemes = asyncapi_put_servers(&w, &cluster, view_allows(v, FEATURE_HTTP_FORWARDING));
+    put_part(d, 0, SLICE_LIT("servers"));
+    if (schemes) {
+        json_writer_init(&w, &d->part);
+        asyncapi_put_components(&w, &cluster, schemes);
+        put_part(d, 0, SLICE_LIT("components"));
     }
-    json_end_object(&w);
-    (void)snprintf(name, sizeof name, "node-%d", n->id);
-    put_part(d, 1, slice_str(name));
-}
-
-/* A server for events over HTTP. `base` is a URL without a path. */
-static void put_http_server(struct document_writer *d, const char *name, struct slice base,
-                            const char *description)
-{
-    struct slice scheme =
-        slice_starts(base, SLICE_LIT("https://")) ? SLICE_LIT("https") : SLICE_LIT("http");
-    size_t host_at = scheme.n + strlen("://");
-    struct json_writer w;
-    if (base.n <= host_at)
-        return;
-    json_writer_init(&w, &d->part);
-    json_begin_object(&w);
-    json_member_text(&w, "host", slice_of(base.p + host_at, base.n - host_at));
-    json_member_text(&w, "protocol", scheme);
-    json_member_cstr(&w, "pathname", "/v1/topics");
-    json_member_cstr(&w, "description", description);
-    json_end_object(&w);
-    put_part(d, 1, slice_str(name));
-}
-
-#define HTTP_USAGE                                                                                 \
-    "POST to /v1/topics/TOPIC/records sends records. GET reads them, also as Server-Sent Events "  \
-    "or over a WebSocket."
-
-static void put_http_servers(struct document_writer *d, const struct view *v,
-                             const struct view_node *n)
-{
-    const struct slice prefix = SLICE_LIT(ASYNCAPI_EVENTS_LISTENER);
-    char name[64];
-    int count = 0;
-    const uint8_t *end;
-    for (struct slice rest = n->listeners; (end = slice_find(rest, '\n'));) {
-        struct slice line = slice_of(rest.p, (size_t)(end - rest.p));
-        rest = slice_of(end + 1, rest.n - line.n - 1);
-        if (!slice_starts(line, prefix))
-            continue;
-        (void)snprintf(name, sizeof name, "node-%d-events-%d", n->id, ++count);
-        put_http_server(d, name, slice_of(line.p + prefix.n, line.n - prefix.n), HTTP_USAGE);
-    }
-    (void)snprintf(name, sizeof name, "node-%d-http", n->id);
-    if (view_allows(v, FEATURE_HTTP_FORWARDING))
-        put_http_server(d, name, n->admin_url, HTTP_USAGE " This listener requires a login.");
+    arena_free(&a);
 }
 
 /* A writer or reader that the nodes have seen. */
@@ -286,14 +229,7 @@ void asyncapi_write(const struct view *v, const struct asyncapi_scope *scope,
     struct document_writer d = {.form = form, .out = out, .first = true};
     bytes_add_str(out, form == ASYNCAPI_JSON ? "{" : "");
     put_head(&d, v, last_change(v, scope));
-    begin_group(&d, "servers");
-    for (size_t i = 0; i < v->nodes_n; i++)
-        if (is_served(&v->node[i]))
-            put_server(&d, &v->node[i]);
-    for (size_t i = 0; i < v->nodes_n; i++)
-        if (is_served(&v->node[i]))
-            put_http_servers(&d, v, &v->node[i]);
-    end_group(&d);
+    put_servers(&d, v, scope->connection);
     begin_group(&d, "channels");
     for (size_t i = 0; i < v->topics_n; i++) {
         const struct view_topic *t = view_topic_at(v, i);
@@ -365,15 +301,7 @@ void asyncapi_tag(const struct view *v, const struct asyncapi_scope *scope, enum
     hash(c, slice_of(&v->level, sizeof v->level));
     hash(c, slice_of(&form, sizeof form));
     hash_policy_rules(c, v);
-    for (size_t i = 0; i < v->nodes_n; i++) {
-        if (!is_served(&v->node[i]))
-            continue;
-        hash(c, slice_of(&v->node[i].id, sizeof v->node[i].id));
-        hash(c, v->node[i].kafka_host);
-        hash(c, v->node[i].admin_url);
-        hash(c, v->node[i].listeners);
-        hash(c, slice_of(&v->node[i].kafka_port, sizeof v->node[i].kafka_port));
-    }
+    hash(c, scope->connection);
     for (size_t i = 0; i < v->topics_n; i++) {
         const struct view_topic *t = view_topic_at(v, i);
         if (!asyncapi_includes(scope, t))

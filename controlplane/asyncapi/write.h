@@ -7,10 +7,6 @@
 
 #include "catalogue/view.h"
 
-/* In view_node.listeners, a line with this prefix has the URL of an events listener. No Kafka
- * listener can have such a name. */
-#define ASYNCAPI_EVENTS_LISTENER "/events 0 "
-
 enum asyncapi_form { ASYNCAPI_JSON, ASYNCAPI_YAML };
 
 struct asyncapi_scope {
@@ -19,6 +15,7 @@ struct asyncapi_scope {
     /* JSON: {"missing": [node, ...], "flows": [{"topic", "kind", "name"}, ...]}. Each flow becomes
      * a further operation. May be empty. */
     struct slice observed;
+    struct slice connection; /* JSON of connect/description.h, from which the servers are made */
 };
 
 bool asyncapi_includes(const struct asyncapi_scope *scope, const struct view_topic *t);

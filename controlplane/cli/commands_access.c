@@ -1,4 +1,5 @@
 /* Commands for logins, permissions and the audit log. */
+#include "cli/client_config.h"
 #include "cli/commands.h"
 #include "cli/prove.h"
 
@@ -113,6 +114,17 @@ static const struct cli_command commands[] = {
      "When the command returns, the user cannot log in on any node and the user's connections are "
      "closed.\n\n"
      "  writ user remove alice\n"},
+    {"client-config", "FORMAT", 1, 1, cli_client_config_options, true, false, cli_client_config,
+     "write the settings with which an application connects",
+     "FORMAT is java, spring, librdkafka, kcat or json. The settings have the nodes' addresses, "
+     "TLS and the login, and except for librdkafka and kcat the schema registry. The format ca is "
+     "only the authority of the nodes' certificates. Anyone who can log in may run this "
+     "command.\n\n"
+     "Your own credentials never enter the settings. Give those of the application in files, or "
+     "omit them to get placeholders.\n\n"
+     "  writ client-config java\n"
+     "  writ client-config kcat --user shop --password-file shop.password --out kcat.conf\n"
+     "  writ client-config json --certificate shop.crt --key shop.key --out client.json\n"},
     {"token add", "NAME", 1, 1, token_add_options, true, true, cli_token_add,
      "create a named token with a role",
      "The token is printed once; the cluster stores only its digest. It permits only the "

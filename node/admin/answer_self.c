@@ -11,6 +11,15 @@ int answer_status(struct ask *a, struct err *err)
     return 0;
 }
 
+int answer_connection(struct ask *a, struct ledger *l, struct err *err)
+{
+    const struct admin_hooks *hooks = &a->config->hooks;
+    (void)l;
+    (void)err;
+    hooks->connection(hooks->arg, &a->reply->body);
+    return 0;
+}
+
 int answer_readiness(struct ask *a, struct err *err)
 {
     const struct admin_hooks *hooks = &a->config->hooks;

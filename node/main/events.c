@@ -3,9 +3,9 @@
 #include "address/address.h"
 #include "address/sockets.h"
 #include "admin/admin.h"
-#include "asyncapi/write.h"
 #include "base/check.h"
 #include "base/log.h"
+#include "connect/merge.h"
 #include "main/issuer.h"
 #include "main/listeners.h"
 #include "main/node.h"
@@ -86,7 +86,7 @@ static void set_url(struct node *n, size_t i)
                        set->tls ? "https" : "http", address);
     char *told = n->doors->others_told;
     size_t at = strlen(told);
-    (void)snprintf(told + at, sizeof n->doors->others_told - at, ASYNCAPI_EVENTS_LISTENER "%s\n",
+    (void)snprintf(told + at, sizeof n->doors->others_told - at, CONNECT_EVENTS_LINE "%s\n",
                    e->listener[i].url);
 }
 

@@ -219,6 +219,8 @@ void doors_free(struct node *n)
     if (n->doors) {
         tlsproxy_free(n->doors->proxy);
         mem_free(n->doors->certificate_path);
+        bytes_free(&n->doors->checked_chain);
+        bytes_free(&n->doors->system_root);
     }
     mem_free(n->doors);
 }

@@ -26,6 +26,7 @@ struct doors {
     size_t tls_n;           /* all of them; the events listeners come last */
     int admin_port;         /* port of the admin API's TLS listener; 0: none */
     char *certificate_path; /* owned; tls-certificate if the admin API uses it, else NULL */
+    struct bytes checked_chain, system_root; /* owned; the cache of connection.c */
     struct tls_door entrance[CONF_LISTENERS_MAX];
     struct conf_listener set[CONF_LISTENERS_MAX];
     struct runtime_listener listen[CONF_LISTENERS_MAX]; /* listeners without TLS */

@@ -24,6 +24,7 @@
 #include "main/conf_host.h"
 #include "main/conf_parts.h"
 #include "main/conf_tier.h"
+#include "main/connection.h"
 #include "main/issuer.h"
 #include "main/listeners.h"
 #include "main/log_file.h"
@@ -624,6 +625,7 @@ static int start_admin(struct node *n, struct err *err)
                   .rollout = on_rollout,
                   .note = on_note,
                   .metrics = on_metrics,
+                  .connection = connection_describe,
                   .bearer = on_bearer,
                   .issuer = *n->config.oauth_console_client_id ? issuer_sign_in : NULL,
                   .inspect_source = on_inspect_source,

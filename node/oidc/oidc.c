@@ -51,8 +51,9 @@ static void tell(const struct oidc *o, const struct oidc_facts *before, const st
 
 static void fetch(struct oidc *o)
 {
-    struct source source = {o->issuer, o->keys, o->authorities, o->token_file, is_stopping, o};
-    struct bytes text = {0};
+    struct bytes text = {0}, endpoint = {0};
+    struct source source = {o->issuer,   o->keys, o->authorities, o->token_file,
+                            is_stopping, o,       &endpoint};
     struct jwt_keys *keys = NULL;
     struct err err = {0};
     int rc = source_read(&source, &text, &err);
@@ -67,12 +68,15 @@ static void fetch(struct oidc *o)
         old = o->rules;
         o->rules = made;
         o->facts.keys = n;
+        if (endpoint.n < sizeof o->facts.token_endpoint)
+            memcpy(o->facts.token_endpoint, bytes_cstr(&endpoint), endpoint.n + 1);
         o->facts.fetched_ms = thread_wall_ms();
     }
     pthread_mutex_unlock(&o->worker.lock);
     if (!o->worker.stopping) /* no lock: only this thread writes the logged fields */
         tell(o, &before, &err);
     jwt_rules_drop(old);
+    bytes_free(&endpoint);
     bytes_free(&text);
 }
 

@@ -36,6 +36,7 @@ struct oidc_facts {
     int64_t fetched_ms; /* wall clock of the last successful fetch; 0: never */
     char problem[256];  /* why the last fetch failed; "" if it did not */
     uint64_t accepted, refused;
+    char token_endpoint[1024]; /* from the discovery document; "" if it is not known */
 };
 void oidc_facts(struct oidc *o, struct oidc_facts *out);
 void oidc_metrics(struct oidc *o, struct metric_set *out);

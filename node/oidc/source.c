@@ -1,6 +1,6 @@
 #include "oidc/source.h"
 
-#include "base/json.h"
+#include "base/json_read.h"
 #include "httpclient/https.h"
 #include "httpclient/keyfile.h"
 #include "httpclient/url.h"
@@ -157,6 +157,8 @@ int source_discover(const struct source *s, const char *member, char found[SOURC
             rc = err_set(err, ERR_UNSUPPORTED, "%s has no %s", url, member);
         else
             (void)snprintf(found, URL_MAX, "%s", json_cstr(&d, at, &a));
+        if (!rc && s->token_endpoint)
+            bytes_add_str(s->token_endpoint, json_get_cstr(&d, 0, "token_endpoint", &a));
     }
     if (!rc && !is_url(found))
         rc = err_set(err, ERR_INVALID, "%s: its %s is not a URL", url, member);

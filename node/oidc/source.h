@@ -12,6 +12,8 @@ struct source {
     const char *authorities, *token_file; /* "": none */
     bool (*stopped)(void *arg);           /* returns true to cancel a wait */
     void *arg;
+    /* Receives the token endpoint whenever the discovery document is read. May be NULL. */
+    struct bytes *token_endpoint;
 };
 
 bool source_is_file(const char *source);

@@ -22,7 +22,7 @@ EXEMPT_COMMANDS = {
     "They change nothing in a cluster.": """check, plan, diff, adopt, get, describe, export, generate python, topic list, change list, change show,
         proposal list, proposal show, explain, rejections, sign, verify, key new, key list, flows, transaction list, access status, access preview,
         can, user list, token list, audit, audit verify, audit key, verify-proof, personal list, erase status, erase list, erase export, init,
-        check-config, status, logs, node list, node wait, link list, link status, version, completion bash""",
+        check-config, client-config, status, logs, node list, node wait, link list, link status, version, completion bash""",
     "They change only the user's own settings.": "context, context add, context list, context use, context unset, context remove, whoami",
     "They add at most an audit record.": "read, trace, key signed, prove, personal export, webhook test, scrub",
     "They do what apply or delete does.": "change accept, proposal accept",

@@ -35,13 +35,14 @@ ROOMS = {
     "apiclient": ("controlplane", False, ["base", "os", "httpclient"]),
     "console": ("controlplane", True, ["base"]),
     "generate": ("controlplane", True, ["base"]),
-    "asyncapi": ("controlplane", True, ["base", "schema", "policy", "catalogue"]),
+    "connect": ("controlplane", True, ["base", "catalogue"]),
+    "asyncapi": ("controlplane", True, ["base", "schema", "policy", "catalogue", "connect"]),
     "registry": ("controlplane", True, ["base", "protobuf", "protovalidate", "schema", "policy", "catalogue"]),
     "routes": ("controlplane", True, ["base", "policy"]),
-    "api": ("controlplane", True, ["alarm", "routes", "base", "proof", "flows", "access", "schema", "sign", "policy", "audit", "catalogue", "asyncapi", "registry"]),
+    "api": ("controlplane", True, ["alarm", "routes", "base", "proof", "flows", "access", "schema", "sign", "policy", "audit", "catalogue", "connect", "asyncapi", "registry"]),
     "documents": ("controlplane", False, ["base", "protobuf", "schema", "policy", "asyncapi", "os"]),
     "cli": ("controlplane", False, ["alarm", "base", "proof", "protobuf", "schema", "sign", "policy", "audit", "asyncapi", "generate", "httpclient",
-                                    "os", "apiclient", "documents"]),
+                                    "os", "apiclient", "documents", "connect"]),
     "wire": ("node", True, ["base"]),
     "log": ("node", True, ["base", "wire"]),
     "tier": ("node", True, ["base", "catalogue", "wire", "log"]),
@@ -96,7 +97,7 @@ ROOMS = {
     "main": ("node", False, ["alarm", "base", "otlp", "logstore", "decide", "schema", "sign", "policy", "audit", "catalogue", "placement",
                              "raft", "address", "link", "http", "api", "os", "apiclient", "documents", "cli", "wire", "log", "broker",
                              "threads", "disk", "runtime", "tlsproxy", "oidc", "backup", "commands", "recover", "identity", "auditstore", "control", "admin",
-                             "asyncapi", "events", "formation", "gateway", "tracer", "tier", "tierstore"]),
+                             "connect", "httpclient", "events", "formation", "gateway", "tracer", "tier", "tierstore"]),
 }
 
 # The directories, within their layer, of the modules that are not in one directory of their own name.

@@ -5,7 +5,7 @@ set(slow_cases # too long for tests/run
     "^(activity|cluster|compaction|completeness|console_files|consumer_admin|credentials|daily_work|decoding)[.]"
     "^(deleting|events_queue|flows|formation|frameworks|group_pages|history_readers|key_files|logins|oauth)[.]"
     "^(pages_kubernetes|proofs|queues|relay|removal|rescue|rescue_faults|retries|rights|sessions|sign_on)[.]"
-    "^(fitness|signed_groups|stalls|tls|tracing|tracing_failures|webhooks)[.]"
+    "^client_config[.]" "^(fitness|signed_groups|stalls|tls|tracing|tracing_failures|webhooks)[.]"
     "^(personal|erasure)_" "^placement[.]"
     "^approvals[.](joins|nobody)" "^asyncapi[.]large"
     "^backup_(beside|damage|faults|history|idle|outdated|refill|transactions)[.]"
@@ -29,7 +29,7 @@ set(release_cases # need the programs of earlier releases
     "^upgrade[.]" "_upgrade[.]" "^large[.].*release")
 set(previous_release_cases "0_3_0" "0_4_0" "^compare_upgrade[.]") # of those, the gate runs these, and the soak the others
 set(confluent_cases # need packages from PyPI
-    "^webhook_libraries[.]" "^pending_offsets[.]" "^flows_services[.]" "^tier_confluent[.]"
+    "^client_config_librdkafka[.]" "^webhook_libraries[.]" "^pending_offsets[.]" "^flows_services[.]" "^tier_confluent[.]"
     "^otlp(_collector)?[.]" "^events_read_clients[.]" "^flows_telemetry[.]" "^(new|share)_groups[.]" "^pages_application[.]")
 set(tool_cases # need Prometheus or Chromium, which tests/run does not install
     "^console_tour[.]" "^alarms[.](a_healthy|an_erasure|disks)" "^dashboard[.]")
@@ -60,6 +60,7 @@ set(soak_cases
     "^upgrade[.](one_node_after|writ_upgrade_from|the_level_rises_with_the_last_node_of)_0_3_0"
     "^upgrading[.]upgrade_goes" "^versions[.]upgrade_replaces" "^webhooks[.]records_behind"
     # They install further programs.
+    "^client_config_programs[.]"
     "^(application_logs|graphql_example|otlp_collector)[.]" "^tier_store[.]operations_with" "^webhook_libraries[.]javascript")
 set(quiet_cases # also in the suite soak; no other test runs beside them
     "^events_queue[.]the_first" "^queue_nodes[.]" # no leader may change meanwhile

@@ -57,7 +57,7 @@ OTHER_REQUESTS = names("""
 # Each of these must succeed for the reader.
 QUERIES = names("""
     getHealth getReadiness getSync getMetrics getOpenApi getStatus listAffectedPartitions getCluster getSession getActivity
-    listTopicActivity listGroupActivity listTopics getTopic listPartitions listPartitionHistories listOffsets listTopicRejections
+    getConnection listTopicActivity listGroupActivity listTopics getTopic listPartitions listPartitionHistories listOffsets listTopicRejections
     listTopicHistory listTopicRules listTopicRights listAdoptions listDeletedTopics listGroups getGroup listTeams getTeam listProducers
     getProducer listKeys getKey getJwks listPolicies getPolicy listGrants getGrant listQuotas listWebhooks getWebhook getWebhookStatus
     getWebhookSecret getAccess explainAccess checkAction previewAccess listUsers listProposals listChanges listNodes getNode

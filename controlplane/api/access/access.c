@@ -2,6 +2,7 @@
  * (policy/access.h). */
 #include "access/rules.h"
 #include "api/actions.h"
+#include "api/connection.h"
 #include "policy/plan_code.h"
 
 #include <stdio.h>
@@ -130,9 +131,12 @@ static bool may_call_as_standby(struct api_ctx *x)
 
 bool api_may_call(struct api_ctx *x, struct slice subject)
 {
+    bool is_standby = x->token && x->token->bounds.role == ACCESS_ROLE_STANDBY;
+    if (x->route->handle == api_get_connection && caller_has_entered(&x->caller) && !is_standby)
+        return true; /* whoever can log in may learn how to connect */
     if (!has_rights(x))
         return false;
-    if (x->token && x->token->bounds.role == ACCESS_ROLE_STANDBY && !api_route_is_open(x))
+    if (is_standby && !api_route_is_open(x))
         return may_call_as_standby(x);
     if (asks_about_itself(x) || (x->route->access == API_OPEN && !api_route_is_open(x)))
         return true; /* the handler checks what the response contains */

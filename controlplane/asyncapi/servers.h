@@ -1,0 +1,16 @@
+/* The servers of an AsyncAPI document and their security schemes. Internal to the module. */
+#ifndef ASYNCAPI_SERVERS_H
+#define ASYNCAPI_SERVERS_H
+
+#include "connect/description.h"
+
+/* Writes the value of "servers". A listener that no node has described is omitted, because its
+ * protocol is not known. `admin_serves_events`: the admin listeners are servers too. Returns the
+ * set of security schemes that the servers refer to. */
+unsigned asyncapi_put_servers(struct json_writer *w, const struct connect_description *d,
+                              bool admin_serves_events);
+/* Writes the value of "components", with these schemes. */
+void asyncapi_put_components(struct json_writer *w, const struct connect_description *d,
+                             unsigned schemes);
+
+#endif
