@@ -182,8 +182,8 @@ static void fetch_send(struct broker *b, struct request_row *row, const struct w
         part[n++] = fetch_text(text, at, cut[i].at);
         n += fetch_put_ranges(from, &part[n]);
         if (fetch_has_filler(from)) {
-            part[n++] = fetch_text(text, filler_at, filler_at + WIRE_BATCH_HEADER_BYTES);
-            filler_at += WIRE_BATCH_HEADER_BYTES;
+            part[n++] = fetch_text(text, filler_at, filler_at + fetch_filler_bytes(from->work));
+            filler_at += fetch_filler_bytes(from->work);
         }
         at = cut[i].at;
     }

@@ -19,6 +19,7 @@
 #include "kafka/fetch.h"
 #include "kafka/handlers.h"
 #include "kafka/restoring.h"
+#include "kafka/software.h"
 
 /* ---- permissions ---- */
 
@@ -510,6 +511,7 @@ static void fetch_begin(struct broker *b, struct request_row *row)
     work->reader = row->conn->id;
     work->committed = follower < 0 && req->isolation_level != 0;
     work->hides_gaps = conn_is_application(row->conn);
+    work->marks_gaps = work->hides_gaps && software_is_librdkafka(row->conn);
     work->reports_withheld = conn_has_private_apis(row->conn);
     /* Only the search for a key's records (events/keys) fetches like this. */
     bool searches = row->conn->by_gateway && req->reports_state && !work->committed;

@@ -51,6 +51,11 @@ bool plog_range_may_have_gaps(const struct plog *p, const struct plog_range *r)
            (r->position < g->empty_hi && r->position + r->size_bytes > g->empty_lo);
 }
 
+bool plog_range_may_end_sparse(const struct plog *p, const struct plog_range *r)
+{
+    return p->segment[log_segment_at(p, r->first_offset)].sparse_hi >= r->position + r->size_bytes;
+}
+
 struct sifting {
     const struct plog_sieve *sieve;
     struct plog_sifted *out;
@@ -78,6 +83,7 @@ static bool sift_batch(void *arg, uint32_t position, const struct log_batch *b)
     out->piece[out->pieces_n - 1].size_bytes += more;
     out->size_bytes += more;
     out->gap_first = b->base_offset + b->last_delta + 1;
+    out->is_last_sparse = b->records_n <= b->last_delta;
     k->passed = 0;
     return true;
 }

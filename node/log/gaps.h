@@ -22,12 +22,16 @@ struct plog_sieve {
 struct plog_sifted {
     struct plog_piece *piece; /* caller's array of max_pieces entries */
     uint32_t pieces_n;        /* 0: no record at or after the offset */
+    bool is_last_sparse;      /* the last batch of the last piece lacks some records */
     uint64_t size_bytes;
     int64_t gap_first, gap_next; /* the gap between the last piece and the range's end, if any */
 };
 
 /* Returns false if the range, which must be verified, can be served whole. Does no I/O. */
 bool plog_range_may_have_gaps(const struct plog *p, const struct plog_range *r);
+/* Returns false if the last batch of the range, which must be verified, has a record at every
+ * offset or none at all. Does no I/O. */
+bool plog_range_may_end_sparse(const struct plog *p, const struct plog_range *r);
 /* Finds the pieces of a verified range from its batch headers. A first batch whose records all lie
  * before the offset is left out, unless it is the last one below the limit: some clients can pass
  * the rest of that batch only if they receive it. Errors as in plog_read. */

@@ -58,6 +58,7 @@ struct log_segment {
     struct plog_damage *damage;       /* owned; sorted */
     int64_t suspect_from, suspect_to; /* offsets that are to be surveyed; to 0: none */
     uint32_t empty_lo, empty_hi;      /* of the verified bytes, only these hold empty batches */
+    uint32_t sparse_hi;               /* likewise, no sparse batch (batch.h) ends behind this */
     int64_t erased, erased_below; /* erase_need.sequence and .below that it is known to satisfy */
     uint32_t damage_n;
     uint8_t verified_n;
@@ -437,6 +438,7 @@ void log_index_forget(struct store *s, struct plog *p, int64_t segment);
 
 /* ---- verified.c: what may be served without another check ---- */
 void log_empty_note(struct log_segment *g, uint32_t lo, uint32_t hi);
+void log_sparse_note(struct log_segment *g, uint32_t hi);
 void log_verified_add(const struct store *s, struct log_segment *g, uint32_t lo, uint32_t hi);
 /* *checked_ms: the time of the oldest check within the range. */
 bool log_verified_has(const struct store *s, const struct log_segment *g, uint32_t lo, uint32_t hi,

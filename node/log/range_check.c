@@ -12,7 +12,7 @@ struct range_check {
     bool is_loaded;
 
     bool is_intact;
-    uint32_t empty_lo, empty_hi; /* as in a segment */
+    uint32_t empty_lo, empty_hi, sparse_hi; /* as in a segment */
 };
 
 /* NULL: a part of the range was truncated, punched, replaced or removed. */
@@ -64,6 +64,8 @@ void range_check_run(struct range_check *c, struct disk *disk)
     struct slice batch;
     int rc;
     while ((rc = log_reader_next(&r, &batch, NULL)) == 1) {
+        if (log_batch_is_sparse(batch.p))
+            c->sparse_hi = (uint32_t)r.position;
         if (batch.n != LOG_BATCH_HEADER_BYTES)
             continue;
         c->empty_lo = c->empty_hi ? c->empty_lo : (uint32_t)(r.position - batch.n);
@@ -86,6 +88,7 @@ bool range_check_end(struct store *s, const struct range_check *c)
     if (c->is_intact && c->invalidations == s->invalidations) {
         if (c->empty_hi)
             log_empty_note(g, c->empty_lo, c->empty_hi);
+        log_sparse_note(g, c->sparse_hi);
         plog_range_verified(p, &c->range);
     }
     return false;

@@ -230,7 +230,7 @@ static struct log_reader reader_in(const struct plog *p, const struct plog_range
     return r;
 }
 
-/* g: the segment in which empty batches are noted, or NULL. */
+/* g: the segment in which empty and sparse batches are noted, or NULL. */
 static int check_all(struct log_reader *r, struct log_segment *g, struct err *err)
 {
     struct slice batch;
@@ -239,6 +239,8 @@ static int check_all(struct log_reader *r, struct log_segment *g, struct err *er
         if (g && batch.n == LOG_BATCH_HEADER_BYTES) {
             log_empty_note(g, (uint32_t)(r->position - batch.n), (uint32_t)r->position);
         }
+        if (g && log_batch_is_sparse(batch.p))
+            log_sparse_note(g, (uint32_t)r->position);
     }
     mem_free(r->bytes);
     return e;

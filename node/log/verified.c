@@ -46,6 +46,11 @@ static void drop_oldest(struct log_interval *v, uint8_t *n)
     memmove(&v[oldest], &v[oldest + 1], (size_t)(--*n - oldest) * sizeof *v);
 }
 
+void log_sparse_note(struct log_segment *g, uint32_t hi)
+{
+    g->sparse_hi = g->sparse_hi > hi ? g->sparse_hi : hi;
+}
+
 void log_empty_note(struct log_segment *g, uint32_t lo, uint32_t hi)
 {
     g->empty_lo = g->empty_hi && g->empty_lo < lo ? g->empty_lo : lo;

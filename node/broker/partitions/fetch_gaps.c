@@ -2,10 +2,16 @@
  * damage leave empty batches in the log, which Kafka's clients rarely meet and do not all handle.
  * A consumer therefore gets the batches that have records, wherever the next one is. A gap at the
  * end of a response becomes one empty batch, the filler, so that the consumer's position reaches
- * the end of the log. The filler does not end a wait. */
+ * the end of the log. The filler does not end a wait.
+ *
+ * librdkafka passes an empty batch, but commits only the offsets of records and of transaction
+ * markers. Its filler is therefore a commit marker of no producer, at the last offset of the gap.
+ * It also gets one after the last visible batch if that may end in a gap. */
 #include "broker/partitions/fetch_read.h"
 
 #include "base/log.h"
+
+enum { MARKER_BYTES = WIRE_BATCH_HEADER_BYTES + 17 };
 
 void fetch_pass_known_gap(struct fetch_part *part, int64_t limit)
 {
@@ -104,31 +110,76 @@ static uint64_t records_bytes(const struct fetch_part *part)
     return in_pieces ? part->sifted.size_bytes : part->range.size_bytes;
 }
 
+uint32_t fetch_filler_bytes(const struct fetch_work *work)
+{
+    return work->marks_gaps ? MARKER_BYTES : WIRE_BATCH_HEADER_BYTES;
+}
+
+/* Is a marker needed for the offsets behind the last record of the last batch? Only the header is
+ * examined, so the marker may repeat the offset of that record, which does no harm. No later Fetch
+ * returns to the batch, so the marker is sent even if it exceeds the part's room. */
+static bool ends_in_sparse_batch(const struct fetch_part *part)
+{
+    if (!part->work->marks_gaps || !part->reaches_limit)
+        return false;
+    if (part->sifted.pieces_n > 0)
+        return part->sifted.is_last_sparse && part->sifted.gap_first == part->range.next_offset;
+    return !part->tiered && plog_range_may_end_sparse(part->partition->log, &part->range);
+}
+
 bool fetch_has_filler(const struct fetch_part *part)
 {
     if (!part->partition || part->error || part->diverges || part->sent_on)
         return false;
+    uint32_t filler_bytes = fetch_filler_bytes(part->work);
     if (part->range.size_bytes == 0)
-        return part->from > part->offset &&
-               (part->is_first || part->room >= WIRE_BATCH_HEADER_BYTES);
-    return part->sifted.pieces_n > 0 && part->sifted.gap_next > part->sifted.gap_first &&
-           part->sifted.size_bytes + WIRE_BATCH_HEADER_BYTES <= part->room;
+        return part->from > part->offset && (part->is_first || part->room >= filler_bytes);
+    if (part->sifted.pieces_n > 0 && part->sifted.gap_next > part->sifted.gap_first)
+        return part->sifted.size_bytes + filler_bytes <= part->room;
+    return ends_in_sparse_batch(part);
 }
 
+static void put_marker(int64_t offset, int32_t epoch, struct bytes *out)
+{
+    static const uint8_t key[] = {0, 0, 0, 1}; /* version 0, COMMIT (KIP-98) */
+    static const uint8_t value[6] = {0};       /* version 0, and the coordinator's epoch */
+    struct wire_batch_builder builder;
+    size_t at = out->n;
+    wire_batch_builder_init(&builder, WIRE_CODEC_NONE);
+    builder.attributes = WIRE_BATCH_TRANSACTIONAL | WIRE_BATCH_CONTROL;
+    wire_batch_builder_add(&builder, 0, slice_of(key, sizeof key), slice_of(value, sizeof value),
+                           NULL, 0);
+    int rc = wire_batch_builder_finish(&builder, out, NULL);
+    ASSERT(rc == 0 && out->n - at == MARKER_BYTES);
+    wire_batch_builder_free(&builder);
+    wire_batch_set_base_offset(out->p + at, offset);
+    wire_batch_set_leader_epoch(out->p + at, epoch);
+}
+
+static int64_t filler_end(const struct fetch_part *part)
+{
+    if (part->range.size_bytes == 0)
+        return part->from;
+    return part->sifted.pieces_n > 0 ? part->sifted.gap_next : part->range.next_offset;
+}
+
+/* Consumers use the batch's epoch as the epoch of their position (KIP-320). */
 void fetch_put_filler(const struct fetch_part *part, struct bytes *out)
 {
     uint8_t batch[WIRE_BATCH_HEADER_BYTES];
-    bool alone = part->range.size_bytes == 0;
-    int64_t first = alone ? part->offset : part->sifted.gap_first;
-    int64_t last = (alone ? part->from : part->sifted.gap_next) - 1;
+    int64_t last = filler_end(part) - 1;
+    if (part->work->marks_gaps) {
+        put_marker(last, plog_epoch_at(part->partition->log, last), out);
+        return;
+    }
+    int64_t first = part->range.size_bytes == 0 ? part->offset : part->sifted.gap_first;
     if (last - first >= INT32_MAX)
         last = first + INT32_MAX - 1;
-    /* Consumers use the batch's epoch as the epoch of their position (KIP-320). */
     wire_batch_put_empty(batch, first, last, plog_epoch_at(part->partition->log, last));
     bytes_add(out, batch, sizeof batch);
 }
 
 uint64_t fetch_size_bytes(const struct fetch_part *part)
 {
-    return records_bytes(part) + (fetch_has_filler(part) ? WIRE_BATCH_HEADER_BYTES : 0);
+    return records_bytes(part) + (fetch_has_filler(part) ? fetch_filler_bytes(part->work) : 0);
 }

@@ -53,6 +53,7 @@ static void fetch_find(struct broker *b, struct fetch_part *part, int64_t limit)
         fetch_find_local(b, part, limit, max);
     if (part->error || (part->range.first_batch_bytes > part->room && !part->is_first))
         part->range.size_bytes = 0;
+    part->reaches_limit = part->range.next_offset >= limit;
     part->is_sifted = false;
     part->sifted.pieces_n = 0;
 }

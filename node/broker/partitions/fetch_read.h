@@ -42,8 +42,9 @@ bool fetch_needs_sifting(const struct fetch_part *part);
 /* Selects what to send from part->range, once that is verified. Returns true if there is nothing
  * to send, in which case part->from has moved past the range. */
 bool fetch_sift(struct broker *b, struct fetch_part *part, int64_t limit);
-/* Does the part's response end with an empty batch that takes the consumer over a gap? */
+/* Does the part's response end with a batch that takes the consumer over a gap? */
 bool fetch_has_filler(const struct fetch_part *part);
+uint32_t fetch_filler_bytes(const struct fetch_work *work);
 void fetch_put_filler(const struct fetch_part *part, struct bytes *out);
 /* Size of the part's records in the response, including the filler batch. */
 uint64_t fetch_size_bytes(const struct fetch_part *part);

@@ -39,6 +39,7 @@ struct fetch_part {
     /* If not NULL, the range is in this buffer of the tier's cache or of a redaction. Borrowed
      * during the step. */
     struct buf *tiered;
+    bool reaches_limit;        /* the range ends with the last visible offset */
     bool is_sifted;            /* the range has been searched for gaps */
     struct plog_sifted sifted; /* pieces of range to send (none: all); in the work's arena */
     uint32_t pieces_cap;
@@ -79,6 +80,7 @@ struct fetch_work {
     bool expired, never_waits;
     bool is_full; /* waiting adds no records: they are from the tier, or enough for a redaction */
     bool hides_gaps; /* for Kafka clients; replicas and Writ's commands get the stored log */
+    bool marks_gaps; /* the filler is a transaction marker (fetch_gaps.c) */
     bool reports_withheld;
     uint32_t pieces, searches;     /* since all parts were last checked */
     uint32_t tiered_n, tier_waits; /* likewise: parts that the tier serves, and those that wait */

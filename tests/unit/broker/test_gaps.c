@@ -359,6 +359,81 @@ static void test_damage_in_a_gap_is_not_passed(void **state)
     scene_close(s);
 }
 
+static uint64_t connect_librdkafka(struct scene *s)
+{
+    struct wire_api_versions_request req = wire_api_versions_request_default;
+    uint64_t conn = world_connect(s->shop.w);
+    req.client_software_name = SLICE_LIT("librdkafka");
+    req.client_software_version = SLICE_LIT("2.0.2");
+    world_call(s->shop.w, conn, WIRE_API_VERSIONS, 3, &req);
+    return conn;
+}
+
+/* Reads to the end as librdkafka does, and returns what it would commit: the offset behind the last
+ * record or marker. */
+static int64_t read_as_librdkafka(struct scene *s, int64_t offset, int32_t max_bytes,
+                                  size_t *markers)
+{
+    uint64_t conn = connect_librdkafka(s);
+    int64_t stored = offset;
+    *markers = 0;
+    for (int round = 0; round < OFFSETS_MAX && offset < s->end; round++) {
+        struct client_fetch f = {.offset = offset,
+                                 .max_wait_ms = WAIT_MS,
+                                 .partition_max_bytes = max_bytes,
+                                 .leader_epoch = -1};
+        struct slice left =
+            client_fetch(s->shop.w, conn, TOPIC, 0, &f)->responses->partitions->records;
+        for (struct wire_batch b; left.n > 0; left = slice_from(left, b.bytes.n)) {
+            assert_int_equal(wire_batch_parse(left, &b, NULL), 0);
+            assert_true(wire_batch_crc_ok(&b) && b.partition_leader_epoch >= 0);
+            bool is_marker = b.attributes & WIRE_BATCH_CONTROL;
+            for (int64_t at = stored; at <= wire_batch_last_offset(&b); at++) {
+                assert_false(s->has_record[at] && (is_marker || at < b.base_offset));
+                stored = s->has_record[at] ? at + 1 : stored;
+            }
+            offset = wire_batch_last_offset(&b) + 1;
+            stored = is_marker ? offset : stored;
+            *markers += is_marker;
+        }
+        world_forget(s->shop.w);
+    }
+    return stored;
+}
+
+static void test_librdkafka_commits_the_end(void **state)
+{
+    (void)state;
+    static const char *const logs[] = {"x . .", "x x..",     "x x. . .", "x . . x.",
+                                       "x x.x", "x x. x.x.", "x . . x"};
+    for (size_t i = 0; i < sizeof logs / sizeof *logs; i++) {
+        struct scene *s = scene_open(i + 1, 0);
+        size_t markers;
+        append(s, logs[i]);
+        for (int round = 0; round < 4; round++) {
+            if (round == 3)
+                fill_page_cache(s);
+            if (round >= 1)
+                restart(s);
+            for (int64_t from = 0; from < s->end; from++)
+                assert_int_equal(read_as_librdkafka(s, from, round == 2 ? 1 : 1 << 20, &markers),
+                                 s->end);
+        }
+        scene_close(s);
+    }
+}
+
+static void test_no_marker_follows_a_whole_batch(void **state)
+{
+    (void)state;
+    struct scene *s = scene_open(1, 0);
+    size_t markers;
+    append(s, "x x.. xx");
+    assert_int_equal(read_as_librdkafka(s, 0, 1 << 20, &markers), s->end);
+    assert_int_equal(markers, 0);
+    scene_close(s);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -371,6 +446,8 @@ int main(void)
         cmocka_unit_test(test_more_pieces_than_one_response_takes),
         cmocka_unit_test(test_earlier_gaps_cost_nothing),
         cmocka_unit_test(test_damage_in_a_gap_is_not_passed),
+        cmocka_unit_test(test_librdkafka_commits_the_end),
+        cmocka_unit_test(test_no_marker_follows_a_whole_batch),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
