@@ -5,6 +5,7 @@
 #include "decide/links/plan_link.h"
 #include "decide/masks/plan_personal.h"
 #include "decide/plan_caller.h"
+#include "decide/plan_listing.h"
 #include "decide/plan_objects.h"
 #include "decide/plan_quarantine.h"
 #include "decide/plan_retry.h"
@@ -151,6 +152,7 @@ static void plan_one(struct plan *p, size_t i)
         plan_quarantine(p, (int)i, &d->document->topic);
         plan_objects(p, (int)i, &d->document->topic);
         plan_ladders(p, (int)i, &d->document->topic);
+        plan_listing(p, &d->document->topic);
         break;
     }
 }

@@ -458,8 +458,8 @@ static const struct field topic_fields[] = {
 #include "policy/behaviour.def"
     {"derived_topics", FIELD_CHOICE, AT(contract, derived_topics), .choices = derived_topics,
      .standard = "null", .later = true, .feature = "UNLISTED",
-     .about = "Whether Kafka clients find the quarantine, retry and dead-letter topics of this "
-              "topic in lists of all topics. Default: `listed`."},
+     .about = "How Kafka clients find the topic's quarantine, retry and dead-letter topics "
+              "([derived topics](../concepts/derived-topics.md)). Default: `listed`."},
     {"stale", FIELD_CHOICE, AT(contract, stale), .choices = stale_rules, .standard = "null",
      .later = true, .feature = "STALE",
      .about =

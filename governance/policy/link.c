@@ -19,6 +19,14 @@ bool link_selects_topic(const struct link_document *l, struct slice topic)
     return any_fits(&l->topics, topic);
 }
 
+bool link_selects_listed(const struct link_document *l, struct slice topic, bool is_internal)
+{
+    bool is_named = false;
+    for (size_t i = 0; is_internal && i < l->topics.n; i++)
+        is_named |= slice_eq(l->topics.item[i], topic);
+    return (is_named || !is_internal) && link_selects_topic(l, topic);
+}
+
 bool link_selects_group(const struct link_document *l, struct slice group)
 {
     return any_fits(&l->groups, group);

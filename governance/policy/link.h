@@ -6,6 +6,9 @@
 
 /* Kafka's internal topics are never selected. */
 bool link_selects_topic(const struct link_document *l, struct slice topic);
+/* The same for a topic in the source's list. One that is marked as internal there, as unlisted
+ * derived topics are, is selected only by its exact name. */
+bool link_selects_listed(const struct link_document *l, struct slice topic, bool is_internal);
 bool link_selects_group(const struct link_document *l, struct slice group);
 bool link_needs_secret(const struct link_source *s);
 bool link_sources_are_equal(const struct link_source *a, const struct link_source *b);

@@ -289,6 +289,15 @@ static bool would_allow(void *arg, struct access_need need, struct slice name)
     return rights_allow(a->b, c, &q);
 }
 
+bool access_would_read(const struct broker *b, const struct request_row *row, struct slice topic)
+{
+    struct asker a = {b, row};
+    struct permit_rules rules = rules_of(&a);
+    rules.allows = would_allow;
+    return view_permits(b->view, PERMIT_CLIENT, &rules,
+                        (struct access_need){ACCESS_READ, ACCESS_TOPIC}, topic);
+}
+
 bool access_only_hands_back(const struct broker *b, const struct request_row *row)
 {
     struct asker a = {b, row};

@@ -39,6 +39,9 @@ bool access_lists_all(const struct broker *b, const struct request_row *row,
 /* May the name appear in such a response? all: the result of access_lists_all. */
 bool access_may_list(const struct broker *b, const struct request_row *row, bool all,
                      enum access_resource resource, struct slice name);
+/* Would the permissions allow a Fetch of the topic? Any request may ask, and it is not counted as
+ * an attempt. */
+bool access_would_read(const struct broker *b, const struct request_row *row, struct slice topic);
 /* True if the client may write to no topic but may hand records back, which needs a producer ID. */
 bool access_only_hands_back(const struct broker *b, const struct request_row *row);
 /* May the client change any permission, not only those on resources that its teams own? */

@@ -35,15 +35,6 @@ static void api_versions_list(const struct broker *b, struct request_row *row,
     }
 }
 
-static void api_versions_answer_unknown(struct broker *b, struct request_row *row)
-{
-    struct wire_api_versions_response resp = wire_api_versions_response_default;
-    resp.error_code = WIRE_E_UNSUPPORTED_VERSION;
-    api_versions_list(b, row, &resp);
-    row->header.api_version = 0;
-    row_answer(b, row, &resp);
-}
-
 static void api_versions_remember(struct conn *c, const struct wire_api_versions_request *req)
 {
     enum { MAX = BROKER_SOFTWARE_NAME_MAX };
@@ -53,6 +44,43 @@ static void api_versions_remember(struct conn *c, const struct wire_api_versions
         snprintf(c->software, sizeof c->software, "%.*s/%.*s", name,
                  (const char *)req->client_software_name.p, version,
                  (const char *)req->client_software_version.p);
+}
+
+/* A compact string of up to 126 bytes, whose length is one byte. SLICE_NULL: anything else. */
+static struct slice take_short_string(struct slice *in)
+{
+    if (in->n == 0 || in->p[0] == 0 || in->p[0] > INT8_MAX || in->p[0] > in->n)
+        return SLICE_NULL;
+    struct slice text = slice_of(in->p + 1, in->p[0] - 1U);
+    *in = slice_from(*in, text.n + 1);
+    return text;
+}
+
+/* franz-go takes the list from the error response and does not ask again, so this is the only time
+ * that it gives its name. Newer versions are expected to begin as version 3 does. */
+static void remember_from_newer(struct conn *c, const struct request_row *row)
+{
+    struct wire_api_versions_request req = wire_api_versions_request_default;
+    struct slice rest =
+        slice_from(buf_bytes(row->frame), WIRE_REQUEST_MIN_BYTES + row->header.client_id.n);
+    if (rest.n == 0 || rest.p[0] != 0) /* the header's tagged fields */
+        return;
+    rest = slice_from(rest, 1);
+    req.client_software_name = take_short_string(&rest);
+    req.client_software_version = take_short_string(&rest);
+    if (req.client_software_name.p && req.client_software_version.p)
+        api_versions_remember(c, &req);
+}
+
+static void api_versions_answer_unknown(struct broker *b, struct request_row *row)
+{
+    struct wire_api_versions_response resp = wire_api_versions_response_default;
+    if (row->conn)
+        remember_from_newer(row->conn, row);
+    resp.error_code = WIRE_E_UNSUPPORTED_VERSION;
+    api_versions_list(b, row, &resp);
+    row->header.api_version = 0;
+    row_answer(b, row, &resp);
 }
 
 static void api_versions_features(const struct broker *b, struct request_row *row,

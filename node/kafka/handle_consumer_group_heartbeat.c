@@ -1,6 +1,7 @@
 /* ConsumerGroupHeartbeat (68), the new consumer group protocol (KIP-848). The response is sent
  * once the state that it reports is on all in-sync replicas. */
 #include "kafka/group_requests.h"
+#include "kafka/listing.h"
 #include "kafka/metadata.h"
 
 struct beat_work {
@@ -19,10 +20,11 @@ static void beat_refuse(struct broker *b, struct request_row *row, int16_t error
     row_answer(b, row, &resp);
 }
 
-static bool may_describe(const void *rights, struct slice topic)
+static bool may_match(const void *rights, struct slice topic)
 {
     const struct beat_work *work = rights;
-    return access_refused(work->b, work->row, ACCESS_DESCRIBE, ACCESS_TOPIC, topic) == 0;
+    return access_refused(work->b, work->row, ACCESS_DESCRIBE, ACCESS_TOPIC, topic) == 0 &&
+           listing_may_match(work->b, work->row, view_topic_by_name(work->b->view, topic));
 }
 
 static int16_t beat_refused(struct broker *b, struct request_row *row, const char **why)
@@ -62,7 +64,7 @@ static void beat_begin(struct broker *b, struct request_row *row)
     work->may_be_old = groups_may_be_old(b, c);
     if (row->conn)
         call.principal = conn_principal(row->conn);
-    call.may_describe = may_describe;
+    call.may_describe = may_match;
     call.rights = work;
     group_consumer_heartbeat(c->shard, &call, req, b->now_ms, &row->arena, &work->resp,
                              &b->coordinators.replies);

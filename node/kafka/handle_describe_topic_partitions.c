@@ -2,6 +2,7 @@
 #include "base/compare.h"
 #include "broker/sessions/nodes.h"
 #include "kafka/handlers.h"
+#include "kafka/listing.h"
 #include "kafka/permits.h"
 
 #include <stdlib.h>
@@ -106,7 +107,8 @@ static void describe_all(const struct broker *b, struct request_row *row,
     page->resp.topics = arena_alloc(&row->arena, most * sizeof *page->resp.topics);
     for (; i < end; i++) {
         const struct view_topic *t = view_topic_at(b->view, i);
-        if (t->deleted || access_refused(b, row, ACCESS_DESCRIBE, ACCESS_TOPIC, t->name))
+        if (t->deleted || access_refused(b, row, ACCESS_DESCRIBE, ACCESS_TOPIC, t->name) ||
+            listing_of(b, row, t) != LISTING_SHOWN)
             continue;
         const struct topic_row *here = topic_by_name(b, t->name);
         if (here && !describe_topic(b, row, page, t->name, here, describe_from(req, t->name)))

@@ -3,6 +3,7 @@
 #include "broker/catalogue_wait.h"
 #include "broker/sessions/nodes.h"
 #include "kafka/handlers.h"
+#include "kafka/listing.h"
 #include "kafka/metadata.h"
 #include "kafka/metadata_all.h"
 #include "kafka/permits.h"
@@ -116,9 +117,13 @@ static void metadata_all(struct broker *b, struct request_row *row,
         const struct view_topic *t = view_topic_at(b->view, i);
         if (t->deleted || metadata_refused(b, row, t->name))
             continue;
+        enum listing listing = listing_of(b, row, t);
+        if (listing == LISTING_OMITTED)
+            continue;
         struct wire_metadata_response_topic *o = &resp->topics[resp->topics_n++];
         *o = wire_metadata_response_topic_default;
         metadata_topic(b, t, row, m, o);
+        o->is_internal |= listing == LISTING_AS_INTERNAL;
     }
 }
 

@@ -65,7 +65,7 @@ class Topic:
     def document(self):
         value = {"format": self.format, **({"schema": SCHEMAS[self.format]} if self.format in SCHEMAS else {})}
         return {"kind": "Topic", "name": self.name, "team": self.team, "partitions": self.partitions, "replicas": 3,
-                "min_insync_replicas": 2, "value": value, **self.fields}
+                "min_insync_replicas": 2, "value": value, "derived_topics": "unlisted", **self.fields}
 
 
 @dataclasses.dataclass

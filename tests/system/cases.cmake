@@ -29,7 +29,7 @@ set(release_cases # need the programs of earlier releases
     "^upgrade[.]" "_upgrade[.]" "^large[.].*release")
 set(previous_release_cases "0_3_0" "0_4_0" "^compare_upgrade[.]") # of those, the gate runs these, and the soak the others
 set(confluent_cases # need packages from PyPI
-    "^client_config_librdkafka[.]" "^webhook_libraries[.]" "^pending_offsets[.]" "^flows_services[.]" "^tier_confluent[.]"
+    "^client_config_librdkafka[.]" "^webhook_libraries[.]" "^pending_offsets[.]" "^derived_topics[.]" "^flows_services[.]" "^tier_confluent[.]"
     "^otlp(_collector)?[.]" "^events_read_clients[.]" "^flows_telemetry[.]" "^(new|share)_groups[.]" "^pages_application[.]")
 set(tool_cases # need Prometheus or Chromium, which tests/run does not install
     "^console_tour[.]" "^alarms[.](a_healthy|an_erasure|disks)" "^dashboard[.]")

@@ -7,6 +7,7 @@ kind: Topic
 name: activemq.orders
 team: integration
 mode: quarantine
+derived_topics: unlisted
 value: { format: json, schema: ./amount.schema.json }
 key: { format: string }
 once: { header: message-id, window: 24h }
@@ -19,6 +20,7 @@ kind: Topic
 name: activemq.invoices
 team: integration
 mode: quarantine
+derived_topics: unlisted
 value: { format: json, schema: ./amount.schema.json }
 key: { format: string }
 partitions: 3

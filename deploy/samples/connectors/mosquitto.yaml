@@ -7,6 +7,7 @@ kind: Topic
 name: mosquitto.orders
 team: integration
 mode: quarantine
+derived_topics: unlisted
 value: { format: json, schema: ./amount.schema.json }
 key: { format: string }
 partitions: 3
@@ -18,6 +19,7 @@ kind: Topic
 name: mosquitto.invoices
 team: integration
 mode: quarantine
+derived_topics: unlisted
 value: { format: json, schema: ./amount.schema.json }
 key: { format: string }
 partitions: 3

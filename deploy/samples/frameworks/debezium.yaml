@@ -20,6 +20,7 @@ name: cdc
 prefix: cdc.
 governance: on
 adopt: { team: data, compatibility: BACKWARD, mode: quarantine, accept: compatible, event: change }
+defaults: { derived_topics: unlisted }
 proposals: compatible
 ---
 kind: Producer

@@ -8,6 +8,7 @@ name: reports
 prefix: reports.
 governance: on
 adopt: { team: reporting, compatibility: BACKWARD, mode: quarantine, accept: compatible }
+defaults: { derived_topics: unlisted }
 proposals: compatible
 ---
 kind: Producer

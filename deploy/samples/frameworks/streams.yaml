@@ -14,6 +14,7 @@ name: totals
 prefix: totals.
 governance: on
 adopt: { team: analytics, compatibility: BACKWARD, mode: quarantine, accept: compatible }
+defaults: { derived_topics: unlisted }
 proposals: compatible
 ---
 kind: Producer

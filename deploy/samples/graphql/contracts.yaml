@@ -21,6 +21,7 @@ partitions: 3
 replicas: 3
 min_insync_replicas: 2
 retry: [1s, 10s]
+derived_topics: unlisted
 index: [key]
 value:
   format: json
@@ -37,6 +38,7 @@ value:
 kind: Topic
 name: cafe.bills
 team: cafe
+derived_topics: unlisted
 description: The price of an order.
 partitions: 3
 replicas: 3

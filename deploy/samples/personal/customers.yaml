@@ -12,6 +12,7 @@ personal: { closed: true }
 kind: Topic
 name: crm.customers
 team: crm
+derived_topics: unlisted
 event: change
 value:
   format: json

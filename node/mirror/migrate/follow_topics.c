@@ -126,7 +126,10 @@ static void consider(struct follow_topics *f, const struct wire_metadata_respons
     struct job *j = &f->job;
     const struct view_topic *local = view_topic_by_name(j->view, m->name);
     local = local && !local->deleted ? local : NULL;
-    if (m->error_code || m->is_internal || !link_selects_topic(j->run->document, m->name))
+    /* A topic that became unlisted while it was being copied is still followed. */
+    bool is_copied = local && local->link && run_owns(j->run, local);
+    if (m->error_code ||
+        !link_selects_listed(j->run->document, m->name, m->is_internal && !is_copied))
         return;
     if (local && local->link) { /* the copier reports one that was created again */
         if (!run_owns(j->run, local) && local->link->link.n > 0)

@@ -227,7 +227,7 @@ void inspect_ask_topics(struct inspection *x, const struct wire_metadata_respons
     x->topics_n = 0;
     for (int32_t i = 0; i < metadata->topics_n; i++) {
         const struct wire_metadata_response_topic *t = &metadata->topics[i];
-        if (t->is_internal || !link_selects_topic(x->link, t->name))
+        if (!link_selects_listed(x->link, t->name, t->is_internal))
             continue;
         selected[x->topics_n++] = (struct wire_describe_configs_request_resource){
             .resource_type = ACCESS_TOPIC, .resource_name = t->name, .configuration_keys_n = -1};

@@ -3,6 +3,7 @@
 #include "base/check.h"
 #include "base/codec.h"
 #include "base/minmax.h"
+#include "wire/client_ids.h"
 #include "wire/error.h"
 
 enum { API_VERSIONS_VERSION = 2, QUOTED_MAX_BYTES = 160 };
@@ -55,7 +56,7 @@ bool handshake_encode(struct handshake *h, int16_t api_key, int16_t max_version,
         (struct wire_request_header){.api_key = api_key,
                                      .api_version = version,
                                      .correlation_id = h->request.correlation_id % INT32_MAX + 1,
-                                     .client_id = SLICE_LIT("writ-link")};
+                                     .client_id = SLICE_LIT(WIRE_CLIENT_LINK)};
     size_t start = wire_begin_request(out, &h->request);
     if (wire_encode_request(api_key, version, body, out) != 0) {
         mirror_problem_set(&h->problem, "link.protocol", "a name is too long for %s", name);

@@ -30,7 +30,7 @@ min_insync_replicas: 2
 BYTES = "value: { format: bytes }\n"
 ONCE = BYTES + "once: { header: id }"
 TOPICS = {"once": ONCE, "cut": ONCE, "aborted": BYTES, "restored": BYTES, "skipped": BYTES,
-          "quarantined": "mode: quarantine\nvalue: { format: json, schema: { type: number } }"}
+          "quarantined": "mode: quarantine\nderived_topics: unlisted\nvalue: { format: json, schema: { type: number } }"}
 COMPACTED = "free.gaps.compacted"
 COMPACTION = {"cleanup.policy": "compact", "max.compaction.lag.ms": "1000", "segment.bytes": "1048576",
               "max.message.bytes": "2000000"}
@@ -225,7 +225,8 @@ class Visit:
         aborted = "XX.ab.XXXX.X.c" if client.get("shows_transactions") else "abc"
         self.reads = [Read(topic, offset, values) for topic, offset, values in (
             (COMPACTED, 0, "abcz"), (COMPACTED, 1000, "bcz"), ("gaps.once", 0, "abcde"), ("gaps.once", 5, "cde"),
-            ("gaps.quarantined", 0, "1234"), ("gaps.cut", 4, "e"), ("gaps.aborted", 0, aborted),
+            ("gaps.quarantined", 0, "1234"), ("gaps.quarantined.quarantine", 0, "x" * 10),  # unlisted
+            ("gaps.cut", 4, "e"), ("gaps.aborted", 0, aborted),
             ("gaps.restored", 0, "abc"), ("gaps.skipped", 0, "abcde"), (self.last, 0, "abcd"))]
         self.thread = threading.Thread(target=self.end_the_gap, daemon=True)
         self.thread.start()

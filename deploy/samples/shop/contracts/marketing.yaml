@@ -1,6 +1,7 @@
 kind: Topic
 name: marketing.emails
 team: marketing
+derived_topics: unlisted
 description: Send this message to a customer.
 event: command
 type: com.example.marketing.SendEmail
@@ -22,6 +23,7 @@ team: marketing
 description: A customer rated an article. Invalid reviews are kept in the quarantine.
 type: com.example.marketing.ArticleRated
 mode: quarantine
+derived_topics: unlisted
 value:
   format: json
   schema:

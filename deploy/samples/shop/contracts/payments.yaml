@@ -1,6 +1,7 @@
 kind: Topic
 name: payments.captured
 team: payments
+derived_topics: unlisted
 description: The money for an order has arrived.
 type: com.example.payments.PaymentCaptured
 value:

@@ -27,6 +27,7 @@ headers: { required: [traceparent] }
 signing: { required: true, window: 5m }
 index: [key]
 retry: [2s]
+derived_topics: unlisted
 retention: { time: 30d }
 partitions: 3
 replicas: 3
@@ -36,6 +37,7 @@ tags: { domain: sales, personal-data: "yes" }
 kind: Topic
 name: sales.page-views
 team: sales
+derived_topics: unlisted
 description: A visitor opened a page of the shop.
 type: com.example.sales.PageViewed
 value:
@@ -56,6 +58,7 @@ tags: { domain: sales }
 kind: Topic
 name: logs.shop
 team: sales
+derived_topics: unlisted
 description: Log lines of the shop's services.
 type: com.example.LogLine
 value: { format: json, schema: { type: object } }

@@ -1,6 +1,7 @@
 kind: Topic
 name: warehouse.shipments
 team: warehouse
+derived_topics: unlisted
 description: A parcel has left the warehouse.
 type: com.example.warehouse.ParcelShipped
 value:
@@ -24,6 +25,7 @@ tags: { domain: logistics }
 kind: Topic
 name: warehouse.stock
 team: warehouse
+derived_topics: unlisted
 description: How many units of an article are on the shelves.
 event: change
 type: com.example.warehouse.StockLevel
