@@ -104,11 +104,6 @@ static int64_t supplied(const struct view *v, struct slice name, const char *pat
     return defaults_number(v->policy, v->policies_n, name, path, otherwise);
 }
 
-int32_t adoption_count(const struct view *v, struct slice name, const char *path, int32_t otherwise)
-{
-    return view_adopting(v, name) ? (int32_t)supplied(v, name, path, otherwise) : otherwise;
-}
-
 void adoption_defaults(const struct view *v, struct slice name, struct view_topic *out)
 {
     struct policy rules = policy_resolve(v->policy, v->policies_n, name);

@@ -25,9 +25,6 @@ bool adoption_is_allowed(const struct view *v, struct slice name);
 /* A schema was registered for the topic's values or keys. Must a policy now give the topic a
  * contract, or add the key schema to the contract that it created? */
 bool adoption_is_due(const struct view *v, struct slice name, bool is_key);
-/* The "partitions" or "replicas" of a topic whose creator leaves them to the cluster. */
-int32_t adoption_count(const struct view *v, struct slice name, const char *path,
-                       int32_t otherwise);
 /* The settings of a new topic of this name: the defaults of the policies or else Kafka's, clamped
  * to the policies' limits. */
 void adoption_defaults(const struct view *v, struct slice name, struct view_topic *out);

@@ -22,4 +22,14 @@ static inline bool view_has_default(const struct view *v, struct slice topic, co
     return defaults_find(v->policy, v->policies_n, topic, path).n > 0;
 }
 
+/* The "partitions" or "replicas" of a topic whose creator leaves them to the cluster. A Policy's
+ * default counts if the topic will be adopted. */
+static inline int32_t view_default_count(const struct view *v, struct slice topic, const char *path,
+                                         int32_t otherwise)
+{
+    return view_adopting(v, topic)
+               ? (int32_t)defaults_number(v->policy, v->policies_n, topic, path, otherwise)
+               : otherwise;
+}
+
 #endif

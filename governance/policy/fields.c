@@ -178,12 +178,6 @@ static const struct field_choice derived_topics[] = {
     END_OF_CHOICES,
 };
 
-static const struct field_choice key_states[] = {
-    {"active", KEY_ACTIVE, true, "signatures are accepted between not_before and not_after"},
-    {"revoked", KEY_REVOKED, true, "signatures are rejected"},
-    END_OF_CHOICES,
-};
-
 static const struct field_choice governances[] = {
     {"on", GOVERNANCE_ON, true,
      "a topic needs a contract before it accepts records, and the contract is enforced"},
@@ -489,59 +483,6 @@ static const struct field rule_fields[] = {
      .standard = "cel", .later = true, .about = "How the expression is read."},
 };
 
-static const struct field team_fields[] = {
-    {"name", FIELD_NAME, AT(team, name), .least = 1, .most = POLICY_NAME_MAX,
-     .about = "The name by which topics and producers refer to the team."},
-    {"description", FIELD_TEXT, AT(team, description), .most = POLICY_TEXT_MAX, .standard = "",
-     .about = "What the team does."},
-    {"contact", FIELD_TEXT, AT(team, contact), .most = POLICY_TYPE_MAX, .standard = "",
-     .about = "How to contact the team: an address, channel or page."},
-    {"members", FIELD_LIST, AT(team, members), .most = POLICY_LIST_MAX,
-     .item_most = POLICY_PRINCIPAL_MAX, .standard = "",
-     .about = "The principals that belong to the team."},
-};
-
-static const struct field producer_fields[] = {
-    {"name", FIELD_NAME, AT(producer, name), .least = 1, .most = POLICY_PRODUCER_NAME_MAX,
-     .about = "The application's name, which is the first part of its key ids."},
-    {"team", FIELD_NAME, AT(producer, team), .least = 1, .most = POLICY_NAME_MAX,
-     .about = "The team that owns the application. It must exist."},
-    {"description", FIELD_TEXT, AT(producer, description), .most = POLICY_TEXT_MAX, .standard = "",
-     .about = "What the application does."},
-    {"keys", FIELD_KEYS, AT(producer, key), AT2(producer, keys_n), .most = POLICY_KEYS_MAX,
-     .standard = "", .about = "Its Ed25519 public keys; see below."},
-    {"topics", FIELD_LIST, AT(producer, topics), .most = POLICY_LIST_MAX,
-     .item_most = POLICY_TOPIC_NAME_MAX, .standard = "",
-     .form = "^(?!\\.{1,2}\\*?$)[A-Za-z0-9._-]*\\*?$",
-     .about = "The topics it may write: exact names, or prefixes that end in `*`."},
-    {"principals", FIELD_LIST, AT(producer, principals), .most = POLICY_LIST_MAX,
-     .item_most = POLICY_PRINCIPAL_MAX, .standard = "",
-     .about = "The principals that may write unsigned records as this producer. `anonymous` "
-              "matches every connection on a listener without authentication."},
-    {"groups", FIELD_LIST, AT(producer, groups), .most = POLICY_LIST_MAX,
-     .item_most = POLICY_TOPIC_NAME_MAX + 1, .standard = "", .later = true,
-     .feature = "PRODUCER_GROUPS", .form = "^[^*]*\\*?$",
-     .about = "The groups by which this [service](../how-to/see-who-writes-and-reads.md#services) "
-              "reads: exact names, or prefixes that end in `*`. This grants no permission."},
-};
-
-static const struct field key_fields[] = {
-    {"id", FIELD_NAME, AT(producer_key, id), .least = 1, .most = POLICY_KEY_ID_MAX,
-     .about = "The key's name; a signature's `kid` is `<producer>/<id>`."},
-    {"public_key", FIELD_PUBLIC_KEY, AT(producer_key, public_key),
-     .about = "The public key, 32 bytes as 43 characters of base64url."},
-    {"not_before", FIELD_TIME, AT(producer_key, not_before_ms), .standard = "null",
-     .about = "Not valid before this time (RFC 3339)."},
-    {"not_after", FIELD_TIME, AT(producer_key, not_after_ms), .standard = "null",
-     .about = "Not valid after this time (RFC 3339)."},
-    {"state", FIELD_CHOICE, AT(producer_key, state), .choices = key_states, .standard = "active",
-     .about = "Set by `writ key revoke`. Revocation is permanent."},
-    {"revoked_at", FIELD_TIME, AT(producer_key, revoked_at_ms), .standard = "null",
-     .about = "When it was revoked."},
-    {"reason", FIELD_TEXT, AT(producer_key, reason), .most = POLICY_TYPE_MAX, .standard = "",
-     .about = "Why it was revoked."},
-};
-
 static const struct field_choice proposals[] = {
     {"review", PROPOSALS_REVIEW, true, "the topic's team decides"},
     {"compatible", PROPOSALS_COMPATIBLE, true, "a compatible schema is applied immediately"},
@@ -665,36 +606,25 @@ static const struct field policy_fields[] = {
               "all matching policies apply; a longer prefix replaces a rule of the same name."},
 };
 
-static const struct field_table tables[] = {
-    [DOCUMENT_TOPIC] = {"Topic", "The contract of one topic.", topic_fields, COUNT(topic_fields)},
-    [DOCUMENT_TEAM] = {"Team", "The owner of topics and producers.", team_fields,
-                       COUNT(team_fields)},
-    [DOCUMENT_PRODUCER] = {"Producer", "An application that writes records.", producer_fields,
-                           COUNT(producer_fields)},
-    [DOCUMENT_POLICY] = {"Policy",
-                         "Rules for contracts, selected by topic name prefix. For each field, the "
-                         "policy with the longest prefix that sets it applies.",
-                         policy_fields, COUNT(policy_fields)},
-};
-
-static const struct field_table keys_table = {"Key of a Producer", "An Ed25519 public key.",
-                                              key_fields, COUNT(key_fields)};
+static const struct field_table topic_table = {"Topic", "The contract of one topic.", topic_fields,
+                                               COUNT(topic_fields)};
+static const struct field_table policy_table = {
+    "Policy",
+    "Rules for contracts, selected by topic name prefix. For each field, the "
+    "policy with the longest prefix that sets it applies.",
+    policy_fields, COUNT(policy_fields)};
 
 _Static_assert(COUNT(topic_fields) <= FIELDS_MAX, "the parser has a flag for each field");
 
 const struct field_table *field_table_of(enum document_kind kind)
 {
+    static const struct field_table *const tables[DOCUMENT_KINDS] = {
+        [DOCUMENT_TOPIC] = &topic_table,       [DOCUMENT_TEAM] = &team_table,
+        [DOCUMENT_PRODUCER] = &producer_table, [DOCUMENT_POLICY] = &policy_table,
+        [DOCUMENT_GRANT] = &grant_table,       [DOCUMENT_QUOTA] = &quota_table,
+        [DOCUMENT_WEBHOOK] = &webhook_table,   [DOCUMENT_LINK] = &link_table};
     ASSERT((unsigned)kind < DOCUMENT_KINDS);
-    return kind == DOCUMENT_GRANT     ? &grant_table
-           : kind == DOCUMENT_QUOTA   ? &quota_table
-           : kind == DOCUMENT_WEBHOOK ? &webhook_table
-           : kind == DOCUMENT_LINK    ? &link_table
-                                      : &tables[kind];
-}
-
-const struct field_table *field_table_keys(void)
-{
-    return &keys_table;
+    return tables[kind];
 }
 
 const struct field_table *field_table_rules(void)

@@ -73,6 +73,7 @@ struct field_table {
 enum { FIELDS_MAX = 96, DOCUMENT_ERRORS_MAX = 100 };
 
 const struct field_table *field_table_of(enum document_kind kind);
+extern const struct field_table team_table, producer_table;
 extern const struct field_table grant_table, quota_table, webhook_table, link_table;
 extern const struct field_table link_tls_table, link_login_table;
 const struct field_table *field_table_keys(void); /* an element of a Producer's keys */

@@ -1,7 +1,7 @@
 /* CreateTopics (19): topics without contract, where governance is off. Elsewhere the answer is 44
  * with the command that registers a contract. */
 #include "broker/sessions/nodes.h"
-#include "catalogue/adoption.h"
+#include "catalogue/view_defaults.h"
 #include "kafka/admin.h"
 #include "kafka/configs.h"
 #include "kafka/handlers.h"
@@ -87,7 +87,7 @@ static int32_t create_partitions_wanted(const struct broker *b,
         return t->assignments_n;
     return t->num_partitions > 0
                ? t->num_partitions
-               : adoption_count(b->view, t->name, "partitions", b->config.default_partitions);
+               : view_default_count(b->view, t->name, "partitions", b->config.default_partitions);
 }
 
 static int32_t create_replicas_wanted(const struct broker *b,
@@ -97,7 +97,7 @@ static int32_t create_replicas_wanted(const struct broker *b,
         return t->assignments[0].broker_ids_n;
     return t->replication_factor > 0
                ? t->replication_factor
-               : adoption_count(b->view, t->name, "replicas", default_replicas(b));
+               : view_default_count(b->view, t->name, "replicas", default_replicas(b));
 }
 
 /* What the catalogue is asked for partition `index`. */

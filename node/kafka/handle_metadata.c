@@ -10,7 +10,7 @@
 #include "kafka/unknown_topics.h"
 
 #include "base/log.h"
-#include "catalogue/adoption.h"
+#include "catalogue/view_defaults.h"
 
 struct metadata_work {
     int16_t *error; /* per requested topic: what automatic creation said */
@@ -194,8 +194,9 @@ static struct request *metadata_create_request(const struct broker *b, struct sl
 {
     struct request *r = request_new(REQUEST_TOPIC_CREATE);
     r->name = arena_copy(&r->arena, name);
-    r->topic.partitions = adoption_count(b->view, name, "partitions", b->config.default_partitions);
-    r->topic.replicas = adoption_count(b->view, name, "replicas", default_replicas(b));
+    r->topic.partitions =
+        view_default_count(b->view, name, "partitions", b->config.default_partitions);
+    r->topic.replicas = view_default_count(b->view, name, "replicas", default_replicas(b));
     return r;
 }
 

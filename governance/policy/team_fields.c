@@ -1,0 +1,78 @@
+/* The field tables of Team and Producer. */
+#include "policy/fields.h"
+#include "policy/limits.h"
+
+#define COUNT(a)          (sizeof(a) / sizeof((a)[0]))
+#define AT(type, member)  .offset = (uint16_t)offsetof(struct type, member)
+#define AT2(type, member) .offset2 = (uint16_t)offsetof(struct type, member)
+
+static const struct field_choice key_states[] = {
+    {"active", KEY_ACTIVE, true, "signatures are accepted between not_before and not_after"},
+    {"revoked", KEY_REVOKED, true, "signatures are rejected"},
+    {0},
+};
+
+static const struct field team_fields[] = {
+    {"name", FIELD_NAME, AT(team, name), .least = 1, .most = POLICY_NAME_MAX,
+     .about = "The name by which topics and producers refer to the team."},
+    {"description", FIELD_TEXT, AT(team, description), .most = POLICY_TEXT_MAX, .standard = "",
+     .about = "What the team does."},
+    {"contact", FIELD_TEXT, AT(team, contact), .most = POLICY_TYPE_MAX, .standard = "",
+     .about = "How to contact the team: an address, channel or page."},
+    {"members", FIELD_LIST, AT(team, members), .most = POLICY_LIST_MAX,
+     .item_most = POLICY_PRINCIPAL_MAX, .standard = "",
+     .about = "The principals that belong to the team."},
+};
+
+static const struct field producer_fields[] = {
+    {"name", FIELD_NAME, AT(producer, name), .least = 1, .most = POLICY_PRODUCER_NAME_MAX,
+     .about = "The application's name, which is the first part of its key ids."},
+    {"team", FIELD_NAME, AT(producer, team), .least = 1, .most = POLICY_NAME_MAX,
+     .about = "The team that owns the application. It must exist."},
+    {"description", FIELD_TEXT, AT(producer, description), .most = POLICY_TEXT_MAX, .standard = "",
+     .about = "What the application does."},
+    {"keys", FIELD_KEYS, AT(producer, key), AT2(producer, keys_n), .most = POLICY_KEYS_MAX,
+     .standard = "", .about = "Its Ed25519 public keys; see below."},
+    {"topics", FIELD_LIST, AT(producer, topics), .most = POLICY_LIST_MAX,
+     .item_most = POLICY_TOPIC_NAME_MAX, .standard = "",
+     .form = "^(?!\\.{1,2}\\*?$)[A-Za-z0-9._-]*\\*?$",
+     .about = "The topics it may write: exact names, or prefixes that end in `*`."},
+    {"principals", FIELD_LIST, AT(producer, principals), .most = POLICY_LIST_MAX,
+     .item_most = POLICY_PRINCIPAL_MAX, .standard = "",
+     .about = "The principals that may write unsigned records as this producer. `anonymous` "
+              "matches every connection on a listener without authentication."},
+    {"groups", FIELD_LIST, AT(producer, groups), .most = POLICY_LIST_MAX,
+     .item_most = POLICY_TOPIC_NAME_MAX + 1, .standard = "", .later = true,
+     .feature = "PRODUCER_GROUPS", .form = "^[^*]*\\*?$",
+     .about = "The groups by which this [service](../how-to/see-who-writes-and-reads.md#services) "
+              "reads: exact names, or prefixes that end in `*`. This grants no permission."},
+};
+
+static const struct field key_fields[] = {
+    {"id", FIELD_NAME, AT(producer_key, id), .least = 1, .most = POLICY_KEY_ID_MAX,
+     .about = "The key's name; a signature's `kid` is `<producer>/<id>`."},
+    {"public_key", FIELD_PUBLIC_KEY, AT(producer_key, public_key),
+     .about = "The public key, 32 bytes as 43 characters of base64url."},
+    {"not_before", FIELD_TIME, AT(producer_key, not_before_ms), .standard = "null",
+     .about = "Not valid before this time (RFC 3339)."},
+    {"not_after", FIELD_TIME, AT(producer_key, not_after_ms), .standard = "null",
+     .about = "Not valid after this time (RFC 3339)."},
+    {"state", FIELD_CHOICE, AT(producer_key, state), .choices = key_states, .standard = "active",
+     .about = "Set by `writ key revoke`. Revocation is permanent."},
+    {"revoked_at", FIELD_TIME, AT(producer_key, revoked_at_ms), .standard = "null",
+     .about = "When it was revoked."},
+    {"reason", FIELD_TEXT, AT(producer_key, reason), .most = POLICY_TYPE_MAX, .standard = "",
+     .about = "Why it was revoked."},
+};
+
+const struct field_table team_table = {"Team", "The owner of topics and producers.", team_fields,
+                                       COUNT(team_fields)};
+const struct field_table producer_table = {"Producer", "An application that writes records.",
+                                           producer_fields, COUNT(producer_fields)};
+
+const struct field_table *field_table_keys(void)
+{
+    static const struct field_table table = {"Key of a Producer", "An Ed25519 public key.",
+                                             key_fields, COUNT(key_fields)};
+    return &table;
+}
