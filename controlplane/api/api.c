@@ -7,6 +7,7 @@
 #include "base/codec.h"
 #include "base/mem.h"
 #include "catalogue/access/view_permits.h"
+#include "doctor/examine.h"
 #include "policy/judge.h"
 #include "registry/registry.h"
 
@@ -20,6 +21,7 @@ struct api *api_new(const struct api_config *config)
         a->config.allows = view_permits_api;
     a->schema_scratch = schema_scratch_new();
     a->judge_scratch = judge_scratch_new();
+    a->examination_memory = MEM_NEW(struct examination_memory);
     return a;
 }
 
@@ -29,6 +31,8 @@ void api_free(struct api *a)
         return;
     schema_scratch_free(a->schema_scratch);
     judge_scratch_free(a->judge_scratch);
+    examination_memory_free(a->examination_memory);
+    mem_free(a->examination_memory);
     mem_free(a);
 }
 

@@ -32,6 +32,7 @@ struct api {
     int64_t nodes_ready_ms; /* when all were found ready for the next step (rotate.c) */
     struct schema_scratch *schema_scratch;
     struct judge_scratch *judge_scratch;
+    struct examination_memory *examination_memory;
 };
 
 struct api_ctx;

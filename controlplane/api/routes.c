@@ -6,6 +6,7 @@
 #include "api/cut.h"
 #include "api/erasure/erase.h"
 #include "api/erasure/erasures.h"
+#include "api/findings/findings.h"
 #include "api/health/health.h"
 #include "api/internal.h"
 #include "api/links/link_check.h"
@@ -333,6 +334,7 @@ static const struct api_route routes[] = {
           .operation = "deleteQuota", .tag = "access", .status = 204, .where = API_CONTROLLER,
           .conditional = true, .query = PARAMS(PARAM_ACCEPT), .summary = "Delete a quota"),
 
+#include "api/findings/routes.def"
 #include "api/links/link_routes.def"
 #include "api/personal_routes.def"
 

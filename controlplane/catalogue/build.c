@@ -2,6 +2,7 @@
  * before: a changed topic costs one new leaf and its place in two sorted lists. */
 #include "base/check.h"
 #include "base/mem.h"
+#include "catalogue/acceptances.h"
 #include "catalogue/document_row.h"
 #include "catalogue/erasure/erasure_topics.h"
 #include "catalogue/erasure/erasure_view.h"
@@ -492,6 +493,8 @@ static struct view_full *build(struct catalogue *c, const struct view_full *old,
                                                : part_webhooks_ref(old->parts.webhooks);
     p->origins =
         t->origins || t->everything ? part_origins_make(c) : part_origins_ref(old->parts.origins);
+    p->acceptances = t->acceptances || t->everything ? part_acceptances_make(c)
+                                                     : part_acceptances_ref(old->parts.acceptances);
     v->node = p->nodes->node;
     v->nodes_n = p->nodes->n;
     return full;

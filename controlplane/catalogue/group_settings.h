@@ -9,6 +9,8 @@
  * consumer settings, and its content has a line "name=value" for each share setting. */
 #define META_GROUP "group/"
 
+enum { GROUPS_MAX = 10000 }; /* that have settings */
+
 struct catalogue;
 struct part_groups;
 

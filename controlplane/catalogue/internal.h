@@ -127,6 +127,7 @@ struct view_parts {
     struct part_purges *purges;     /* tier_rows.c */
     struct part_links *links;       /* link_meta.c */
     struct part_erasures *erasures; /* erasure_view.h; NULL: there are none */
+    struct part_acceptances *acceptances;
 };
 
 /* The first key cells of the rows that an entry wrote to one table; after touched_settle, sorted
@@ -307,7 +308,7 @@ struct touched {
     size_t tombstones_n, tombstones_cap;
     struct touched_keys users, tokens, retired;
     struct touched_keys erasures; /* whole names of rows */
-    bool nodes, meta, changes, groups, webhooks, origins, links, tier_meta;
+    bool nodes, meta, changes, groups, webhooks, origins, links, tier_meta, acceptances;
     bool definitions; /* a row that is not a partition */
     bool everything;
     bool settled; /* touched_settle was there */

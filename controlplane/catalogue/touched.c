@@ -103,6 +103,7 @@ void touched_add(struct touched *t, const struct row *r, bool written)
         t->meta |= slice_eq_str(name, "governance_off");
         t->everything |= slice_eq_str(name, meta_name(META_KEY_REWOUND));
         t->groups |= slice_starts(name, SLICE_LIT(META_GROUP));
+        t->acceptances |= slice_starts(name, slice_str(meta_name(META_KEY_ACCEPTED)));
         t->webhooks |= slice_starts(name, SLICE_LIT(META_WEBHOOK));
         t->origins |= slice_starts(name, slice_str(meta_name(META_KEY_EARLIER))) ||
                       slice_eq_str(name, meta_name(META_KEY_CLUSTER_ID));

@@ -1,6 +1,7 @@
 #include "access/rules.h"
 #include "base/check.h"
 #include "base/mem.h"
+#include "catalogue/acceptances.h"
 #include "catalogue/erasure/erasure_view.h"
 #include "catalogue/group_settings.h"
 #include "catalogue/limits.h"
@@ -155,6 +156,7 @@ void view_unref(const struct view *v)
     access_unref(full->parts.access);
     users_unref(full->parts.users);
     part_groups_unref(full->parts.groups);
+    part_acceptances_unref(full->parts.acceptances);
     part_webhooks_unref(full->parts.webhooks);
     part_origins_unref(full->parts.origins);
     retired_unref(full->parts.retired);

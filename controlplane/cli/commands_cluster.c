@@ -1,6 +1,7 @@
 /* Commands that operate nodes and the cluster. */
 #include "cli/commands.h"
 #include "cli/console.h"
+#include "cli/doctor.h"
 
 #include "cli/logs.h"
 
@@ -13,6 +14,20 @@ static const struct cli_option elect_options[] = {
 static const struct cli_option status_options[] = {
     {"health", 0, NULL, "list problems and affected partitions, as the console does"},
     {"check", 0, NULL, "exit with code 1 if there is an alarm, or a node is missing or not ready"},
+    END_OF_OPTIONS,
+};
+static const struct cli_option doctor_options[] = {
+    {"check", 0, NULL,
+     "exit with code 1 if there is a finding, or something could not be examined"},
+    {"finding", 0, "CODE", "list only this finding, with all its objects"},
+    {"accepted", 0, NULL, "also list the accepted findings, with their reasons"},
+    {"bundle", 0, "FILE", "write the findings, logs, settings and metrics to a new file"},
+    END_OF_OPTIONS,
+};
+static const struct cli_option doctor_accept_options[] = {
+    {"reason", 0, "TEXT", "why the risk is acceptable (required)"},
+    {"all", 0, NULL, "accept it for each object that has it now"},
+    {"any-cause", 0, NULL, "also accept the causes that the object gets later"},
     END_OF_OPTIONS,
 };
 static const struct cli_option logs_options[] = {
@@ -124,6 +139,25 @@ static const struct cli_command commands[] = {
      "  writ status\n"
      "  writ status --check >/dev/null || echo unhealthy\n"
      "  writ status --data /var/lib/writ\n"},
+    {"doctor", "", 0, 0, doctor_options, true, true, cli_doctor,
+     "list what is unsafe in the cluster, and how to fix it",
+     "Examines topics, listeners, settings, backups, certificates, clients and limits. Each "
+     "finding "
+     "has a code, a severity, its objects and the command that fixes it. Findings do not affect "
+     "the exit code unless you pass --check. writ status reports what is failing now.\n\n"
+     "--bundle writes a file for a bug report. It has no secrets and no records.\n\n"
+     "  writ doctor\n"
+     "  writ doctor --finding policy.violated\n"
+     "  writ doctor --bundle report.json\n"},
+    {"doctor accept", "CODE [NAME]", 1, 2, doctor_accept_options, true, false, cli_doctor_accept,
+     "accept a finding for one object, with a reason",
+     "The finding is no longer listed or counted for the causes that this object has now. The name "
+     "can be left out if the finding has one object.\n\n"
+     "  writ doctor accept replicas.one shop.cache --reason 'rebuilt from the database'\n"},
+    {"doctor revoke", "CODE [NAME]", 1, 2, NULL, true, false, cli_doctor_revoke,
+     "revoke the acceptance of a finding",
+     "The name can be left out for a finding about the cluster.\n\n"
+     "  writ doctor revoke replicas.one shop.cache\n"},
     {"logs", "", 0, 0, logs_options, true, true, cli_logs,
      "show the logs of all nodes, merged by time",
      "Includes the last lines of a node that is down, which its peers keep. Requires the role "

@@ -5,6 +5,7 @@
 #include "base/codec.h"
 #include "base/mem.h"
 #include "decide/access/decide_sessions.h"
+#include "decide/decide_acceptance.h"
 #include "decide/decide_cut.h"
 #include "decide/decide_groups.h"
 #include "decide/decide_level.h"
@@ -140,6 +141,8 @@ static kind_decider *decider_of(enum request_kind kind)
         [REQUEST_PERSONAL_READ] = decide_personal_read,
         [REQUEST_GROUP_ORIGINS] = decide_group_origins,
         [REQUEST_DEFERRAL] = decide_deferral,
+        [REQUEST_FINDING_ACCEPT] = decide_finding_accept,
+        [REQUEST_FINDING_REVOKE] = decide_finding_revoke,
         [REQUEST_SITE_LEASE] = NULL, /* the member responds */
     };
     _Static_assert(sizeof decide / sizeof *decide == REQUEST_KINDS, "a new kind needs a function");
@@ -194,6 +197,7 @@ bool decision_more(struct decision *d, size_t work)
     consent_ask_policies(p);
     plan_tell_blocked_webhooks(p);
     plan_tell_denied_webhooks(p);
+    acceptances_follow_deletions(p);
     site_guard(p);
     site_note_restart(p);
     plan_finish(p, &d->last);

@@ -3,7 +3,7 @@
 #include "catalogue/internal.h"
 #include "decide/decide_level.h"
 
-enum { GROUPS_MAX = 10000, ID_MAX_BYTES = 1024, MS_MAX = 3600000 };
+enum { ID_MAX_BYTES = 1024, MS_MAX = 3600000 };
 
 static bool change_share(struct plan *p, enum view_share_setting s, struct slice value,
                          struct view_group *g)

@@ -1,8 +1,8 @@
 /* Teams, policies, grants and quotas. */
 #include "access/rules.h"
-#include "base/check.h"
 #include "catalogue/document_row.h"
 #include "catalogue/features_used.h"
+#include "catalogue/risks.h"
 #include "decide/decide_adoption.h"
 #include "decide/decide_level.h"
 #include "decide/masks/plan_personal.h"
@@ -74,7 +74,7 @@ void plan_policy_topic(struct plan *p, const struct policy *policy, const struct
         return;
     enum governance now = policy_governance(p->policy, p->policies_n, t->name, p->v->governance);
     if (!t->contract) {
-        if (now == GOVERNANCE_ON && t->kind == TOPIC_PLAIN)
+        if (risk_lacks_contract(t, now))
             plan_impact(p, IMPACT_TOPIC_UNGOVERNED, DOCUMENT_TOPIC, t->name, -1,
                         "has no contract: writes to it are rejected until it has one (writ adopt "
                         "prints one)");
@@ -88,24 +88,13 @@ void plan_policy_topic(struct plan *p, const struct policy *policy, const struct
                     "its contract was not enforced, and is enforced from now on");
         topic_tell_nobody(p, t->contract);
     }
-    struct policy resolved = policy_resolve(p->policy, p->policies_n, t->name);
     struct document_errors errors = {0};
-    struct bytes text = {0};
-    struct json_doc json = {0};
-    struct arena whole;
-    arena_init(&whole, 0);
-    document_write(view_topic_document(t, &whole), &text);
-    arena_free(&whole);
-    int rc = json_parse(&json, bytes_slice(&text), NULL, NULL);
-    ASSERT(rc == 0);
-    policy_check(&resolved, t->contract, &json, &errors);
+    risk_check_policies(p->policy, p->policies_n, t, &errors);
     for (size_t k = 0; k < errors.n; k++)
         plan_impact(p, IMPACT_POLICY_EXISTING, DOCUMENT_TOPIC, t->name, -1,
                     "would not be accepted now: %s %s (%s)", errors.item[k].pointer,
                     errors.item[k].detail, errors.item[k].code);
     document_errors_free(&errors);
-    json_free(&json);
-    bytes_free(&text);
 }
 
 static void note_moved(struct plan *p, const struct policy *policy)

@@ -2,6 +2,7 @@
 #include "base/check.h"
 #include "base/codec.h"
 #include "catalogue/conditions.h"
+#include "catalogue/risks.h"
 #include "decide/assign.h"
 #include "decide/decide_deferral.h"
 #include "decide/decide_level.h"
@@ -368,7 +369,7 @@ void topic_tell_nobody(struct plan *p, const struct contract *k)
 static void tell_replicas(struct plan *p, const struct contract *k, const struct view_topic *old)
 {
     int32_t serving, nodes = assign_eligible(plan_assign(p), &serving);
-    if (k->replicas == 1 && nodes > 1 &&
+    if (risk_has_one_replica(k->replicas, nodes) &&
         (!old || partition_replicas_wanted(&old->partition[0]) > 1))
         plan_impact(p, IMPACT_REPLICAS_ONE, DOCUMENT_TOPIC, k->name, -1,
                     "has one replica in a cluster of %d nodes: it cannot be read or written while "

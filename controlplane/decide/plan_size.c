@@ -65,6 +65,7 @@ static enum room_class request_class(const struct request *r)
     case REQUEST_GROUPS_DELETED:
     case REQUEST_KEY_REVOKE:
     case REQUEST_TOKEN_REVOKE:
+    case REQUEST_FINDING_REVOKE:
     case REQUEST_ADMIN_TOKEN:
     case REQUEST_SESSION_END:
     case REQUEST_ACCESS:

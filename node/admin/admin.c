@@ -590,6 +590,7 @@ int admin_open(struct admin **out, const struct admin_config *config, struct err
     relay_open(a);
     last_search_open(
         a, (struct last_search_host){admin_view, relay_controller, admin_call, call_itself});
+    findings_watch_open(a, call_itself);
     const struct folder *folder = config->folder;
     struct api_config api = {.token_required = true,
                              .node_id = folder->node_id,
@@ -665,8 +666,10 @@ void admin_free(struct admin *a)
     inbox_drain(&a->inbox);
     relay_close(a);
     last_search_close(a);
+    findings_watch_close(a);
     operations_close(a);
     inbox_end(&a->inbox);
+    mem_free(a->findings);
     passwords_free(a->passwords);
     api_free(a->api);
     if (a->view)
@@ -681,6 +684,11 @@ static void add_responses(const struct admin *a, struct metric_set *out)
     static const char *const name[ADMIN_STATUS_CLASSES] = {"1xx", "2xx", "3xx", "4xx", "5xx"};
     for (int i = 0; i < ADMIN_STATUS_CLASSES; i++)
         METRIC_ADD(out, a->answers[i], slice_str(name[i]));
+}
+
+void admin_refresh_findings(struct admin *a)
+{
+    findings_watch_refresh(a);
 }
 
 void admin_metrics(const struct admin *a, struct metric_set *out)

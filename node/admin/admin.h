@@ -21,6 +21,7 @@ struct admin;
 struct inspect_request;
 struct api_issuer_step;
 struct http_client;
+struct usage;
 
 /* Callbacks that report the node's state. They run on the API thread. */
 struct admin_hooks {
@@ -34,6 +35,10 @@ struct admin_hooks {
     void (*connection)(void *arg, struct bytes *out);
     bool (*lacks_lease)(void *arg);    /* see struct api_call; may be NULL */
     bool (*has_site_lease)(void *arg); /* likewise */
+    /* For writ doctor: members of the node's report, and its use of all limits (doctor/usage.h).
+     * Both may be NULL. */
+    void (*report)(void *arg, struct json_writer *w);
+    void (*usage)(void *arg, struct usage *out);
     /* Checks for a bearer token from an external issuer, and sets *c to its owner. */
     void (*bearer)(void *arg, struct slice token, struct caller *c);
     /* Performs a step of signing in at the issuer. Unlike the others, it blocks and runs on a pool
@@ -97,6 +102,8 @@ void admin_stop(struct admin *a, unsigned grace_ms);
 void admin_free(struct admin *a);
 
 enum { ADMIN_STATUS_CLASSES = 5 };
+/* Evaluates the findings for later calls of admin_metrics, if they are out of date. */
+void admin_refresh_findings(struct admin *a);
 void admin_metrics(const struct admin *a, struct metric_set *out);
 
 #endif

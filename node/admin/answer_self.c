@@ -45,7 +45,7 @@ static void with_metrics(void *arg, struct metric_set *set)
     ask_done(a, NULL);
 }
 
-void answer_metrics(struct ask *a)
+static void write_metrics(struct ask *a)
 {
     const struct admin_hooks *hooks = &a->config->hooks;
     struct metric_set set = {0};
@@ -55,6 +55,11 @@ void answer_metrics(struct ask *a)
         runtime_ask_metrics(a->config->runtime, with_metrics, a);
     else
         ask_done(a, NULL); /* a node that waits for others has metrics too */
+}
+
+void answer_metrics(struct ask *a)
+{
+    findings_watch_await(a, write_metrics);
 }
 
 /* Hands the client's socket to the data thread, or to the gateway if it is meant for another node.

@@ -5,6 +5,7 @@
 #include "admin/admin.h"
 
 #include "admin/ask.h"
+#include "admin/findings_watch.h"
 #include "admin/last_search.h"
 #include "admin/passwords.h"
 #include "admin/proxies.h"
@@ -100,6 +101,7 @@ struct admin {
     uint64_t relay_id;
     uv_timer_t relay_timer; /* runs while there are relays */
     struct last_search last_search;
+    struct findings_watch *findings;
     uint64_t answers[ADMIN_STATUS_CLASSES], logins_failed;
     struct histogram latency;
 };

@@ -40,15 +40,20 @@ static bool find_system_root(struct doors *d, const struct keyfile *own, struct 
     return d->system_root.n > 0;
 }
 
+const char *connection_authority_path(const struct config *c, struct arena *a)
+{
+    const char *slash = strrchr(c->tls_certificate, '/');
+    return arena_printf(a, "%.*sca.crt", slash ? (int)(slash + 1 - c->tls_certificate) : 0,
+                        c->tls_certificate);
+}
+
 /* cert-manager and many scripts put ca.crt beside the certificate. Whichever file has the root,
  * only the one certificate that verifies the node's own is disclosed. */
 static enum connect_trust find_authority(struct node *n, struct arena *a, struct bytes *pem)
 {
     const struct config *c = &n->config;
     const struct keyfile_password password = {c->tls_key_password_file, "tls-key-password-file"};
-    const char *slash = strrchr(c->tls_certificate, '/');
-    const char *beside = arena_printf(
-        a, "%.*sca.crt", slash ? (int)(slash + 1 - c->tls_certificate) : 0, c->tls_certificate);
+    const char *beside = connection_authority_path(c, a);
     enum connect_trust trust = CONNECT_TRUST_UNKNOWN;
     struct keyfile own = {0};
     struct err unused;
@@ -101,7 +106,7 @@ static void describe_listener(const struct node *n, struct connect_listener l, c
     d->listener[d->listeners_n++] = l;
 }
 
-static void describe_kafka(const struct node *n, struct arena *a, struct connect_description *d)
+void connection_describe_kafka(const struct node *n, struct arena *a, struct connect_description *d)
 {
     const struct doors *doors = n->doors;
     char address[ADVERTISED_BYTES];
@@ -152,7 +157,7 @@ void connection_describe(void *node, struct bytes *out)
     struct bytes root = {0};
     struct arena a;
     arena_init(&a, 0);
-    describe_kafka(n, &a, &d);
+    connection_describe_kafka(n, &a, &d);
     describe_http(n, &a, &d);
     if (n->doors->proxy)
         d.trust = find_authority(n, &a, &root);

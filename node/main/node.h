@@ -9,6 +9,7 @@
 #include "identity/identity.h"
 #include "main/conf.h"
 #include "main/events.h"
+#include "main/expiries.h"
 #include "main/status_waiting.h"
 #include "runtime/runtime.h"
 #include "trace/thread/tracer.h"
@@ -57,7 +58,9 @@ struct node {
     char kafka_host[256], kafka_address[300], admin_url[300], admin_local[300], peer_address[300];
     char replica_host[256], replica_address[300];
     int kafka_port, replica_port;
-    bool linked; /* it has listeners for other nodes */
+    uint32_t max_connections;     /* of Kafka clients; fewer than the setting if files are scarce */
+    struct expiry_cache expiries; /* API thread */
+    bool linked;                  /* it has listeners for other nodes */
 
     int event_fd; /* readable when `events` has a new bit */
     _Atomic unsigned events;

@@ -40,6 +40,7 @@ static void with_broker_metrics(void *arg, struct metric_set *set)
 static void collect_metrics(void *arg)
 {
     struct node *n = arg;
+    admin_refresh_findings(n->admin);
     status_metrics(n, &n->otlp_metrics);
     if (runtime_runs(n->runtime))
         runtime_ask_metrics(n->runtime, with_broker_metrics, n);

@@ -29,6 +29,7 @@
 #include "main/listeners.h"
 #include "main/log_file.h"
 #include "main/observe.h"
+#include "main/report.h"
 #include "main/rollout.h"
 #include "main/start_damage.h"
 #include "os/resources.h"
@@ -325,6 +326,7 @@ static uint32_t connections(struct node *n)
                   LOG_I("accepted", share.clients),
                   LOG_T("do", "raise the limit (LimitNOFILE= of the unit, ulimit -n) to "
                               "max-connections (with TLS: three times that) plus 4096"));
+    n->max_connections = share.clients < wanted ? share.clients : wanted;
     return share.clients;
 }
 
@@ -623,6 +625,8 @@ static int start_admin(struct node *n, struct err *err)
                   .status = on_status,
                   .reasons = on_reasons,
                   .rollout = on_rollout,
+                  .report = report_node,
+                  .usage = report_usage,
                   .note = on_note,
                   .metrics = on_metrics,
                   .connection = connection_describe,

@@ -15,6 +15,7 @@ EXEMPT_KINDS = {
     "They are added only when a new standby cluster is built.": "LINK_AUDIT",
     "Each is one row that drops its oldest content.": "LINEAGE AUDIT_PAGE",
     "It is one row, which writ restore --open removes.": "HOLD",
+    "Operators add them one at a time, and they end with their objects.": "ACCEPTED",
     "There is at most one for each node ID.": "CHOSEN_ROLE",
     "They exist only while a standby or the store has work to do.": "ERASURE_SURPLUS TIER_PURGE",
 }
@@ -29,6 +30,7 @@ EXEMPT_COMMANDS = {
     "They replace or remove state, and add only audit records.": """topic undelete, topic compact, redrive, group records, transaction abort,
         webhook headers, webhook resume, access on, access off, token revoke, rotate token, rotate authority, node drain, node undrain, node promote,
         node demote, node replace, node turn, upgrade, link secret, link switchover, topic cut""",
+    "They list or accept findings, of which at most 2,000 are kept.": "doctor, doctor accept, doctor revoke",
     "They belong to a migration.": "registry import, link import, link promote, link revert",
     "They follow an accident.": "topic skip, topic elect, topic repair, recover, restore, link failover, link resync",
 }

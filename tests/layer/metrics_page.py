@@ -7,6 +7,7 @@ import sys
 SECTIONS = {  # in the page's order, with their introductions
     "Process": "",
     "Controller, clocks and certificates": "",
+    "Findings": "[Review a cluster](../how-to/doctor.md#alerting) explains how to alert on these.",
     "Catalogue and Raft": "",
     "Partitions and replication": "",
     "Connections between nodes": "",

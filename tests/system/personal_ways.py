@@ -57,6 +57,7 @@ OTHER_REQUESTS = names("""
 # Each of these must succeed for the reader.
 QUERIES = names("""
     getHealth getReadiness getSync getMetrics getOpenApi getStatus listAffectedPartitions getCluster getSession getActivity
+    listFindings getDiagnostics
     getConnection listTopicActivity listGroupActivity listTopics getTopic listPartitions listPartitionHistories listOffsets listTopicRejections
     listTopicHistory listTopicRules listTopicRights listAdoptions listDeletedTopics listGroups getGroup listTeams getTeam listProducers
     getProducer listKeys getKey getJwks listPolicies getPolicy listGrants getGrant listQuotas listWebhooks getWebhook getWebhookStatus
@@ -71,6 +72,7 @@ QUERIES = names("""
 OTHER_ROUTES = names("""
     getOperation getQuota getUser getProposal getChange getJob getLink getLinkStatus getLinkHistories listLinkAcls getSchemaByGuid
     listIdsByGuid getLatestWithMetadata getSubjectConfig getSubjectMode listAssociations listSubjectAssociations
+    acceptFinding revokeFinding
     beginSession endSession createSignInLink beginIssuerSignIn startRedrive startSample startReset cancelOperation putTopic deleteTopic
     electLeader explainRecord beginRedrive compactTopic cutTopic planCut planDeletion undeleteTopic deleteGroup putTeam deleteTeam
     putProducer deleteProducer addKey revokeKey putPolicy deletePolicy putGrant deleteGrant putQuota deleteQuota putWebhook

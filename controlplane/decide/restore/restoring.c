@@ -11,6 +11,7 @@
 #include "catalogue/restore/archive.h"
 #include "catalogue/retired_keys.h"
 #include "catalogue/webhooks/webhooks.h"
+#include "decide/decide_level.h"
 #include "decide/decide_origin.h"
 #include "decide/plan_rules.h"
 #include "policy/caller.h"
@@ -149,11 +150,13 @@ bool restore_meta(struct restoring *x, struct row *r)
         if (key == META_KEY_LINK_SOURCE && !x->fresh &&
             view_document_by_name(x->p->v, DOCUMENT_LINK, slice_from(name, strlen(meta_name(key)))))
             return true; /* the cluster's own Link may have another source */
+        if (key == META_KEY_ACCEPTED && (!x->fresh || !plan_needs(x->p, FEATURE_FINDINGS)))
+            return true; /* in a cluster that is in use, it would hide another object's finding */
         if (r->cell[META_NUMBER].i < 0)
             return false;
         restoring_put(x, r);
-        /* Not reported: part of a user, token, team, key, Policy or Link. */
-        if (key == META_KEY_SPONSORS || key == META_KEY_RESTORED_KEY ||
+        /* Not reported: part of a user, token, team, key, Policy, Link or finding. */
+        if (key == META_KEY_ACCEPTED || key == META_KEY_SPONSORS || key == META_KEY_RESTORED_KEY ||
             key == META_KEY_DELETED_PRODUCER || key == META_KEY_POLICY_RULES ||
             key == META_KEY_LINK_SOURCE || key == META_KEY_LINK_SKIP)
             return true;

@@ -7,6 +7,7 @@ import { urls } from "../../lib/urls";
 import { Card, LinkButton, Loaded, MissingNodes, Notice, Sparkline, Stat, View } from "../../ui";
 import { measured, type GroupSummary } from "../groups/group";
 import { ThroughputChart } from "../topics/activity";
+import { Findings } from "./Findings";
 import { Health } from "./Health";
 import "./overview.css";
 import { BusiestTopics, FurthestBehind, MostRejected, type Ranking } from "./Rankings";
@@ -111,6 +112,7 @@ export function Overview() {
         <FurthestBehind groups={groups} />
         <MostRejected topics={rejected} />
       </div>
+      <Findings />
     </View>
   );
 }

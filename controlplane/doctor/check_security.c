@@ -1,0 +1,88 @@
+/* Checks of access control, listeners and backups. */
+#include "doctor/checks.h"
+
+#include "access/rules.h"
+#include "alarm/table.h"
+#include "base/codec.h"
+
+void check_access(struct examination *e)
+{
+    if (!e->view->access)
+        entry_add(e, THE_CLUSTER, SLICE_NULL, "Grants are not enforced");
+}
+
+static void add_listeners(struct examination *e, const char *property, const char *lacks)
+{
+    for (struct reported r = {.list = "listeners"}; reported_next(e, &r);)
+        if (reported_is(&r, property))
+            entry_add(e, slice_str(reported_text(e, &r, "name")), entry_node_cause(e, r.node),
+                      "node %d serves %s without %s", r.node, reported_text(e, &r, "address"),
+                      lacks);
+}
+
+void check_anonymous_listeners(struct examination *e)
+{
+    add_listeners(e, "is_anonymous", "requiring a login");
+}
+
+void check_plaintext_listeners(struct examination *e)
+{
+    add_listeners(e, "is_plaintext", "requiring TLS");
+}
+
+static bool names_principal(struct name_list principals, const char *principal)
+{
+    for (size_t i = 0; i < principals.n; i++)
+        if (slice_eq_str(principals.item[i], principal))
+            return true;
+    return false;
+}
+
+void check_anonymous_producers(struct examination *e)
+{
+    size_t from = 0, n = view_documents_of(e->view, DOCUMENT_PRODUCER, &from);
+    for (size_t i = from; i < from + n; i++) {
+        const struct producer *p = &view_document_at(e->view, i)->document->producer;
+        if (p->topics.n > 0 && names_principal(p->principals, "anonymous"))
+            entry_add(e, p->name, SLICE_NULL, "its principals include anonymous");
+    }
+}
+
+static bool grant_allows_writes(const struct grant *g)
+{
+    /* A pattern matches itself, and all patterns of a Grant have the same operations. */
+    struct slice topic = g->topics.n > 0 ? g->topics.item[0] : SLICE_LIT("any");
+    return !g->deny && (access_granted(g, topic) & 1U << ACCESS_WRITE) != 0;
+}
+
+void check_anonymous_grants(struct examination *e)
+{
+    size_t from = 0, n = view_documents_of(e->view, DOCUMENT_GRANT, &from);
+    bool has_anonymous_listener = false;
+    for (struct reported r = {.list = "listeners"}; reported_next(e, &r);)
+        has_anonymous_listener |= reported_is(&r, "is_anonymous");
+    for (size_t i = from; i < from + n; i++) {
+        const struct grant *g = &view_document_at(e->view, i)->document->grant;
+        if (names_principal(g->principals, "anonymous") && grant_allows_writes(g))
+            entry_add(e, g->name, SLICE_NULL, "its principals include anonymous");
+        else if (has_anonymous_listener && names_principal(g->principals, "*") &&
+                 grant_allows_writes(g))
+            entry_add(e, g->name, SLICE_NULL,
+                      "its principals include *, and a listener requires no login");
+    }
+}
+
+/* A standby need not be backed up, because its primary is. */
+void check_backup_missing(struct examination *e)
+{
+    if (e->view->backup_ms == 0 && !site_copies(&e->view->site))
+        entry_add(e, THE_CLUSTER, SLICE_NULL, "no run of writ backup has completed");
+}
+
+void check_backup_age(struct examination *e)
+{
+    int64_t backup_ms = site_copies(&e->view->site) ? 0 : e->view->backup_ms;
+    if (backup_ms != 0 && e->now_ms - backup_ms > ALARM_BACKUP_OLD_HOURS * INT64_C(3600000))
+        entry_add(e, THE_CLUSTER, SLICE_NULL, "the last one finished at %s, %s ago",
+                  TIME_TEXT(backup_ms), entry_duration(e, e->now_ms - backup_ms));
+}

@@ -1,0 +1,80 @@
+/* Checks of what the nodes have seen clients do. */
+#include "doctor/checks.h"
+
+/* NULL if the topic has been deleted since. */
+static const struct view_topic *topic_of_flow(const struct examination *e, const struct flow *f)
+{
+    const struct view_topic *t = view_topic_by_name(e->view, f->id.topic);
+    return t && !t->deleted && memcmp(t->id.bytes, f->id.topic_id, sizeof t->id.bytes) == 0 ? t
+                                                                                            : NULL;
+}
+
+void check_anonymous_writes(struct examination *e)
+{
+    for (size_t i = 0; i < flows_size(e->flows); i++) {
+        const struct flow *f = flows_at(e->flows, i);
+        if (flow_is_anonymous_writer(f, e->now_ms) && topic_of_flow(e, f))
+            entry_add(e, f->id.topic, SLICE_NULL, "one such client has the ID \"%.*s\"",
+                      SLICE_FMT(f->id.client_id));
+    }
+}
+
+/* The cause is the signing key or the principal. Anonymous clients have one entry together, because
+ * their client IDs are often random. */
+void check_lost_records(struct examination *e)
+{
+    for (size_t i = 0, next; i < flows_size(e->flows); i = next) {
+        const struct flow *f = flows_at(e->flows, i);
+        uint64_t lost = 0;
+        for (next = i; next < flows_size(e->flows); next++) {
+            const struct flow *g = flows_at(e->flows, next);
+            if (g->id.kind != f->id.kind || !slice_eq(g->id.topic, f->id.topic) ||
+                !slice_eq(g->id.name, f->id.name) ||
+                (f->id.name.n == 0 && !slice_eq(g->id.principal, f->id.principal)))
+                break;
+            const struct view_topic *t =
+                flow_loses_records(g, e->now_ms) ? topic_of_flow(e, g) : NULL;
+            if (t && t->governed && t->contract->mode == MODE_ENFORCE)
+                lost += g->total.neighbours;
+        }
+        struct slice writer = f->id.name.n > 0 ? f->id.name : f->id.principal;
+        if (lost > 0)
+            entry_add(e, f->id.topic, writer, "%llu valid record%s from %.*s rejected so far",
+                      (unsigned long long)lost, lost == 1 ? "" : "s", SLICE_FMT(writer));
+    }
+}
+
+/* The derived topic that the flow's group reads; NULL if it is another kind of flow. */
+static const struct view_topic *derived_topic_read(const struct examination *e,
+                                                   const struct flow *f)
+{
+    const struct view_topic *t = flow_is_current_group(f, e->now_ms) ? topic_of_flow(e, f) : NULL;
+    return t && view_is_derived(t) ? t : NULL;
+}
+
+void check_quarantine_readers(struct examination *e)
+{
+    for (size_t i = 0; i < flows_size(e->flows); i++) {
+        const struct flow *f = flows_at(e->flows, i);
+        const struct view_topic *t = derived_topic_read(e, f);
+        if (t && view_is_quarantine(t) && flow_of_parent(e->flows, e->view, f, t, e->now_ms))
+            entry_add(e, f->id.name, t->name, "reads both %.*s and %.*s",
+                      SLICE_FMT(t->parent.topic), SLICE_FMT(t->name))
+                ->topic = t->name;
+    }
+}
+
+/* A group that reads only dead letters is presumably meant to. */
+void check_retry_readers(struct examination *e)
+{
+    for (size_t i = 0; i < flows_size(e->flows); i++) {
+        const struct flow *f = flows_at(e->flows, i);
+        const struct view_topic *t = derived_topic_read(e, f);
+        char room[LADDER_NAME_SIZE];
+        if (!t || !view_is_ladder(t) || slice_eq(ladder_group(&t->parent, room), f->id.name))
+            continue;
+        if (view_is_rung(t) || (t != view_dead_letters(e->view, t->parent.topic, f->id.name) &&
+                                flow_of_parent(e->flows, e->view, f, t, e->now_ms)))
+            entry_add(e, f->id.name, t->name, "reads %.*s", SLICE_FMT(t->name))->topic = t->name;
+    }
+}
