@@ -67,6 +67,17 @@ bool api_condition(struct api_ctx *x, struct request *r)
     return true;
 }
 
+bool api_condition_holds(struct api_ctx *x, uint64_t version)
+{
+    struct slice match = api_header(x->call, "if-match");
+    bool holds = match.p ? slice_eq_str(match, "*") || etag_version(match) == version
+                         : !api_header(x->call, "if-none-match").p;
+    if (!holds)
+        api_problem(x, 412, "if-match", "it exists and has version %llu",
+                    (unsigned long long)version);
+    return holds;
+}
+
 bool api_client_has(const struct api_ctx *x, const char *tag)
 {
     struct slice known = api_header(x->call, "if-none-match");

@@ -113,8 +113,27 @@ void api_list_documents(struct api_ctx *x, enum document_kind kind)
 
 /* ---- writing ---- */
 
-/* The body with kind and name put in front, so that PUT /v1/teams/orders needs neither. */
-static bool complete_document(struct api_ctx *x, const struct json_doc *doc,
+/* Checks the kind and the name of an object in the body, if it has them. */
+static bool agrees_with_path(struct api_ctx *x, const struct json_doc *doc, uint32_t object,
+                             enum document_kind kind)
+{
+    for (uint32_t i = json_first(doc, object); i != JSON_NONE;
+         i = json_sibling(doc, object, i + 1)) {
+        bool is_kind = json_string_is(doc, i, SLICE_LIT("kind"));
+        struct slice expected = is_kind ? slice_str(document_kind_name(kind)) : x->param[0];
+        if ((is_kind || json_string_is(doc, i, SLICE_LIT("name"))) &&
+            !json_string_is(doc, i + 1, expected)) {
+            api_problem(x, 422, "name.mismatch",
+                        "the %s in the body differs from the path; omit it or make them equal",
+                        is_kind ? "kind" : "name");
+            return false;
+        }
+    }
+    return true;
+}
+
+/* The document with kind and name put in front, so that PUT /v1/teams/orders needs neither. */
+static void complete_document(struct api_ctx *x, const struct json_doc *doc, uint32_t object,
                               enum document_kind kind, struct bytes *out)
 {
     struct json_writer w;
@@ -124,30 +143,15 @@ static bool complete_document(struct api_ctx *x, const struct json_doc *doc,
     json_put_cstr(&w, document_kind_name(kind));
     json_name(&w, "name");
     json_put_string(&w, x->param[0]);
-    for (uint32_t i = json_first(doc, 0); i != JSON_NONE;) {
+    for (uint32_t i = json_first(doc, object); i != JSON_NONE;
+         i = json_sibling(doc, object, i + 1)) {
         struct slice member = json_string(doc, i, x->arena);
-        uint32_t value = json_sibling(doc, 0, i);
-        struct slice text =
-            json_type(doc, value) == JSON_STRING ? json_string(doc, value, x->arena) : SLICE_NULL;
-        bool is_kind = slice_eq_str(member, "kind"), is_name = slice_eq_str(member, "name");
-        if ((is_kind && !slice_eq_str(text, document_kind_name(kind))) ||
-            (is_name && !slice_eq(text, x->param[0]))) {
-            api_problem(x, 422, "name.mismatch",
-                        "the %s in the body differs from the path; omit it or make them equal",
-                        is_kind ? "kind" : "name");
-            return false;
-        }
-        if (!is_kind && !is_name) {
+        if (!slice_eq_str(member, "kind") && !slice_eq_str(member, "name")) {
             json_name_slice(&w, member);
-            if (json_type(doc, value) == JSON_STRING)
-                json_put_string(&w, text);
-            else
-                json_put_raw(&w, json_raw(doc, value));
+            json_put_raw(&w, json_verbatim(doc, i + 1));
         }
-        i = json_sibling(doc, 0, value);
     }
     json_end_object(&w);
-    return true;
 }
 
 static void on_put_result(struct api_ctx *x, struct api_pending *p, const struct result *r)
@@ -194,11 +198,15 @@ void api_put_document(struct api_ctx *x, enum document_kind kind)
     struct document_errors errors = {0};
     struct request_document prepared = {0};
     struct err err = {0};
-    if (!api_body(x, &body) || !complete_document(x, &body, kind, &text))
+    if (!api_body(x, &body) || !agrees_with_path(x, &body, 0, kind))
         goto out;
+    uint32_t node = api_document_in_body(x, kind, &body);
+    if (node == JSON_NONE || (node != 0 && !agrees_with_path(x, &body, node, kind)))
+        goto out;
+    complete_document(x, &body, node, kind, &text);
     if (json_parse(&whole, bytes_slice(&text), NULL, &err)) {
         api_problem(x, 400, "body.malformed", "the body is not valid JSON: %s", err.msg);
-    } else if (!api_prepare_document(x, &whole, 0, "", &prepared, &errors)) {
+    } else if (!api_prepare_document(x, &whole, 0, node ? "/document" : "", &prepared, &errors)) {
         api_problem_list(x, 422, "document.refused", "the document violates the listed rules",
                          &errors);
         document_free(prepared.document);

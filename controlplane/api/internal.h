@@ -170,6 +170,8 @@ bool api_client_has(const struct api_ctx *x, const char *tag);
 bool api_conditions_ok(struct api_ctx *x); /* false: answered 400, they have no sense */
 /* If-Match / If-None-Match -> request->if_resource_version; false: answered 412. */
 bool api_condition(struct api_ctx *x, struct request *r);
+/* The same for a request that changes nothing, about a resource that has this version. */
+bool api_condition_holds(struct api_ctx *x, uint64_t version);
 
 /* ---- caller.c ---- */
 /* Sets x->caller and x->principal: by the call's token, else by what the connection is known for.
@@ -256,6 +258,13 @@ void api_put_topic_id(struct json_writer *w, const struct topic_id *id);
 const char *api_topic_mode(const struct view_topic *t);
 /* The resource as it now stands in the view, with its ETag; 404 when it does not. */
 void api_answer_resource(struct api_ctx *x, enum document_kind kind, struct slice name, int status);
+/* Writes what GET returns. false: there is no such resource that the caller may see. */
+bool api_write_resource(struct api_ctx *x, enum document_kind kind, struct slice name,
+                        struct json_writer *w);
+/* The node of the document in the body of a PUT, which may be the response to a GET
+ * (resource_body.c). JSON_NONE: the request has been answered. */
+uint32_t api_document_in_body(struct api_ctx *x, enum document_kind kind,
+                              const struct json_doc *body);
 
 /* ---- document.c ---- */
 /* Parses, compiles the schema and checks the examples of one document; errors' pointers get
@@ -440,6 +449,8 @@ void api_get_document(struct api_ctx *x, enum document_kind kind);
 
 /* ---- openapi.c ---- */
 void api_openapi(struct api_ctx *x, const struct api_route *routes, size_t n);
+/* Copies the document, with schemas that client generators can use (openapi_spelling.c). */
+void api_openapi_spell(struct json_writer *w, struct slice document);
 
 /* ---- routes.c ---- */
 const struct api_route *api_routes(size_t *n);

@@ -122,6 +122,8 @@ static void put_parameter(struct json_writer *w, enum parameter_id id)
     json_member_cstr(w, "description", p->about);
     if (required || id < PARAM_ADMIN_END)
         json_member_bool(w, "required", required);
+    if (id == PARAM_SEND_IDEMPOTENCY_KEY) /* in Go, it would have the name of the header */
+        json_member_cstr(w, "x-go-name", "IdempotencyKeyInQuery");
     if (p->example)
         json_member_cstr(w, "example", p->example);
     json_name(w, "schema");
@@ -235,10 +237,16 @@ static void put_admin_operation(struct api_ctx *x, struct json_writer *w, const 
     bool optional = !r->request || !strcmp(r->request, "JoinTokenRequest") ||
                     !strcmp(r->request, "ReplaceRequest") ||
                     !strcmp(r->request, "ProposalDecision");
+    const char *about =
+        strcmp(r->method, "PUT") == 0 && r->request && strstr(r->request, "Document")
+            ? "The body can also be the response to a GET of this path, with the "
+              "document in its member `document`."
+            : NULL;
     struct route route = {.method = r->method,
                           .path = r->path,
                           .operation = r->operation,
                           .summary = r->summary,
+                          .about = about,
                           .parameters = r->query,
                           .body =
                               r->request ? ROUTE_CONTENT({"application/json", r->request}) : NULL,
@@ -278,19 +286,22 @@ static void put_paths(struct api_ctx *x, struct json_writer *w, const struct api
     json_end_object(w);
 }
 
-/* TopicDocument and its like, as PUT takes them; AnyDocument, as a set of documents does. */
+/* TopicDocument and its like, as PUT takes them. NamedTopic and its like, which require kind and
+ * name, as a set of documents takes them; AnyDocument is one of those. */
 static void put_documents(struct api_ctx *x, struct json_writer *w)
 {
     for (enum document_kind kind = 0; kind < DOCUMENT_KINDS; kind++) {
         json_name(w, arena_printf(x->arena, "%sDocument", document_kind_name(kind)));
         document_describe(kind, true, w);
+        json_name(w, arena_printf(x->arena, "Named%s", document_kind_name(kind)));
+        document_describe(kind, false, w);
     }
     json_name(w, "AnyDocument");
     json_begin_object(w);
     json_name(w, "oneOf");
     json_begin_array(w);
     for (enum document_kind kind = 0; kind < DOCUMENT_KINDS; kind++)
-        document_describe(kind, false, w);
+        put_reference(x, w, "schemas", arena_printf(x->arena, "Named%s", document_kind_name(kind)));
     json_end_array(w);
     json_end_object(w);
 }
@@ -341,8 +352,9 @@ static void put_components(struct api_ctx *x, struct json_writer *w)
 
 void api_openapi(struct api_ctx *x, const struct api_route *routes, size_t n)
 {
+    struct bytes text = {0};
     struct json_writer w;
-    api_json(x, 200, &w);
+    json_writer_init(&w, &text);
     json_begin_object(&w);
     json_name(&w, "openapi");
     json_put_cstr(&w, "3.1.0");
@@ -389,4 +401,7 @@ void api_openapi(struct api_ctx *x, const struct api_route *routes, size_t n)
     put_paths(x, &w, routes, n);
     put_components(x, &w);
     json_end_object(&w);
+    api_json(x, 200, &w);
+    api_openapi_spell(&w, bytes_slice(&text));
+    bytes_free(&text);
 }

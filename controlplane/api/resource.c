@@ -121,34 +121,46 @@ void api_write_visible(struct json_writer *w, struct viewer *s, const struct vie
     bytes_free(&text);
 }
 
-void api_answer_resource(struct api_ctx *x, enum document_kind kind, struct slice name, int status)
+bool api_write_resource(struct api_ctx *x, enum document_kind kind, struct slice name,
+                        struct json_writer *w)
 {
-    struct json_writer w;
     if (kind == DOCUMENT_TOPIC) {
         const struct view_topic *t = view_topic_by_name(x->view, name);
-        if (t && !t->deleted) {
-            api_json(x, status, &w);
-            json_begin_object(&w);
-            put_topic_members(&w, t);
-            schema_history_write(&w, x->view, t);
-            origin_put_topic(&w, x->view, t);
-            json_end_object(&w);
-            api_field(x, "ETag", "\"%llu\"", (unsigned long long)t->version);
-            return;
-        }
-    } else {
-        const struct view_document *d = view_document_by_name(x->view, kind, name);
-        /* The caller of a change has just written the document. */
-        struct viewer viewer = x->call
-                                   ? api_viewer(x)
-                                   : (struct viewer){.caller.view = x->view, .all_documents = true};
-        if (d && viewer_sees_document(&viewer, d->document) != VISIBLE_NOT) {
-            api_json(x, status, &w);
-            api_write_visible(&w, &viewer, d);
-            api_field(x, "ETag", "\"%llu\"", (unsigned long long)d->version);
-            return;
-        }
+        if (!t || t->deleted)
+            return false;
+        json_begin_object(w);
+        put_topic_members(w, t);
+        schema_history_write(w, x->view, t);
+        origin_put_topic(w, x->view, t);
+        json_end_object(w);
+        return true;
     }
-    api_problem(x, 404, "resource.unknown", "there is no %s named %.*s", document_kind_name(kind),
-                (int)(name.n > 250 ? 250 : name.n), (const char *)name.p);
+    const struct view_document *d = view_document_by_name(x->view, kind, name);
+    /* The caller of a change has just written the document. */
+    struct viewer viewer =
+        x->call ? api_viewer(x) : (struct viewer){.caller.view = x->view, .all_documents = true};
+    if (!d || viewer_sees_document(&viewer, d->document) == VISIBLE_NOT)
+        return false;
+    api_write_visible(w, &viewer, d);
+    return true;
+}
+
+void api_answer_resource(struct api_ctx *x, enum document_kind kind, struct slice name, int status)
+{
+    struct bytes text = {0};
+    struct json_writer w;
+    json_writer_init(&w, &text);
+    if (api_write_resource(x, kind, name, &w)) {
+        uint64_t version = kind == DOCUMENT_TOPIC
+                               ? view_topic_by_name(x->view, name)->version
+                               : view_document_by_name(x->view, kind, name)->version;
+        api_json(x, status, &w);
+        json_put_raw(&w, bytes_slice(&text));
+        api_field(x, "ETag", "\"%llu\"", (unsigned long long)version);
+    } else {
+        api_problem(x, 404, "resource.unknown", "there is no %s named %.*s",
+                    document_kind_name(kind), (int)(name.n > 250 ? 250 : name.n),
+                    (const char *)name.p);
+    }
+    bytes_free(&text);
 }

@@ -166,11 +166,9 @@ static void put_map(struct json_writer *w, const struct field *f)
     json_end_array(w);
 }
 
-static void put_field(struct json_writer *w, const struct field *f, bool in_path)
+static void put_field(struct json_writer *w, const struct field *f)
 {
     json_begin_object(w);
-    if (in_path)
-        json_member_bool(w, "readOnly", true);
     switch (f->type) {
     case FIELD_NAME:
         put_text(w, f, "^(?!\\.{1,2}$)[A-Za-z0-9._-]+$");
@@ -326,7 +324,7 @@ static size_t put_group(struct json_writer *w, const struct field_table *t, size
         if (t->field[i].type == FIELD_NOT_BUILT)
             continue;
         json_name(w, t->field[i].path + group.n + 1);
-        put_field(w, &t->field[i], false);
+        put_field(w, &t->field[i]);
     }
     json_end_object(w);
     put_required(w, t, group, false);
@@ -348,8 +346,6 @@ static void put_fields(struct json_writer *w, const struct field_table *t, bool 
     if (field_table_has_kind(t)) {
         json_name(w, "kind");
         json_begin_object(w);
-        if (in_path)
-            json_member_bool(w, "readOnly", true);
         json_member_cstr(w, "const", t->title);
         json_end_object(w);
     }
@@ -361,7 +357,7 @@ static void put_fields(struct json_writer *w, const struct field_table *t, bool 
         }
         if (f->type != FIELD_NOT_BUILT) {
             json_name(w, f->path);
-            put_field(w, f, in_path && strcmp(f->path, "name") == 0);
+            put_field(w, f);
         }
         i++;
     }

@@ -19,7 +19,7 @@ SYSTEM_TESTS = {
     r"tier_store": "tierstore backup admin",
     r"rescue\w*": "recover admin",
     r"events_\w+|objects|webhook\w+": "gateway",
-    r"console_\w+|sessions|activity|openapi|probes|registry": "admin",
+    r"console_\w+|sessions|activity|openapi|openapi_clients|probes|registry": "admin",
     r"reading|readable|redrive\w*|retries": "commands admin",
     r"tracing\w*|flows\w*|proofs|logs|public_keys": "admin cli",
     r"approvals|asyncapi|checking|deleting|evolution|framing|governing|importing|modes|team_files|tier_plan": "admin cli",

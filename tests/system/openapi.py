@@ -173,7 +173,7 @@ def try_body(judge: Judge, method: str, path: str, schema: dict[str, Any], start
     more = put(start, ("unknown",), 1)
     judge.ask(judge.api.allows(schema, more), method, path, more)
     for place in judge.api.places(schema, start):
-        if judge.api.pick(schema).get("properties", {}).get(place[0], {}).get("readOnly"):
+        if schema["$ref"].endswith("Document") and place[0] in ("kind", "name"):
             continue  # stands in the path
         without = put(start, place, None, leave_out=True)
         judge.ask(judge.api.allows(schema, without), method, path, without)

@@ -116,9 +116,12 @@ static void on_switched(struct api_ctx *x, struct api_pending *p, const struct r
 
 void api_put_access(struct api_ctx *x)
 {
-    static const char *const members[] = {"access", "accept"};
+    /* The members after "accept" are ignored, so that the response to a GET can be put back. */
+    static const char *const members[] = {"access",        "accept",         "grants",
+                                          "administrator", "administrators", "unchecked"};
     struct json_doc doc = {0};
-    if (api_body(x, &doc) && api_known_members(x, &doc, 0, members, 2)) {
+    if (api_body(x, &doc) &&
+        api_known_members(x, &doc, 0, members, sizeof members / sizeof *members)) {
         uint32_t value = json_get(&doc, 0, "access");
         bool on = json_string_is(&doc, value, SLICE_LIT("on"));
         if (!on && !json_string_is(&doc, value, SLICE_LIT("off"))) {
