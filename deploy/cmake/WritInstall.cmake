@@ -48,6 +48,7 @@ install(DIRECTORY ${made}/manual/ DESTINATION ${docs} COMPONENT server)
 # After an installation by root, the owner of the build directory could not remove the copy.
 install(CODE "file(REMOVE_RECURSE [[${made}/manual]])" COMPONENT server)
 install(DIRECTORY deploy/samples/connectors deploy/samples/contracts deploy/samples/frameworks
+        deploy/samples/iceberg
         DESTINATION ${docs}/examples COMPONENT server)
 
 # The packages' program: all libraries linked in but libc and OpenSSL, whose repairs come from the

@@ -61,6 +61,16 @@ foreach(framework pytest junit)
   set_tests_properties(fixture_${framework} PROPERTIES TIMEOUT 900 LABELS soak SKIP_RETURN_CODE 77)
 endforeach()
 
+# The programs of docs/how-to/generate-an-admin-client.md and docs/how-to/iceberg.md.
+foreach(tool python go opentofu)
+  add_test(NAME admin_client_${tool}
+           COMMAND ${WRIT_PYTHON} -B ${CMAKE_CURRENT_SOURCE_DIR}/generated/run $<TARGET_FILE:writ> ${CMAKE_BINARY_DIR}/clients ${tool})
+  set_tests_properties(admin_client_${tool} PROPERTIES TIMEOUT 900 LABELS soak SKIP_RETURN_CODE 77)
+endforeach()
+add_test(NAME iceberg_sink
+         COMMAND ${WRIT_PYTHON} -B ${CMAKE_CURRENT_SOURCE_DIR}/iceberg/run $<TARGET_FILE:writ> ${CMAKE_BINARY_DIR}/clients)
+set_tests_properties(iceberg_sink PROPERTIES TIMEOUT 1200 LABELS soak SKIP_RETURN_CODE 77)
+
 # The signing helpers, installed as their users do it: needs the languages' registries.
 foreach(language python javascript c java go rust)
   add_test(NAME installed_${language}

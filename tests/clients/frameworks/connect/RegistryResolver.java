@@ -1,4 +1,5 @@
 import io.apicurio.registry.resolver.ParsedSchema;
+import io.apicurio.registry.resolver.ParsedSchemaImpl;
 import io.apicurio.registry.resolver.SchemaLookupResult;
 import io.apicurio.registry.resolver.SchemaParser;
 import io.apicurio.registry.resolver.SchemaResolver;
@@ -16,7 +17,7 @@ import org.apache.flink.avro.registry.confluent.shaded.io.confluent.kafka.schema
 import org.apache.flink.avro.registry.confluent.shaded.io.confluent.kafka.schemaregistry.client.rest.exceptions.RestClientException;
 import org.apache.kafka.common.errors.SerializationException;
 
-/** Lets Apicurio's Avro serializer and converter register their schemas as Confluent's do: under the topic's subject,
+/** Lets Apicurio's Avro serializer and converter register and get schemas as Confluent's do: under the topic's subject,
  * through Confluent's own REST client (the copy in Flink's format). Apicurio's resolver needs Apicurio's API. */
 public final class RegistryResolver<S, T> implements SchemaResolver<S, T> {
     private final Map<List<String>, SchemaLookupResult<S>> known = new HashMap<>();
@@ -46,8 +47,18 @@ public final class RegistryResolver<S, T> implements SchemaResolver<S, T> {
     }
 
     @Override
-    public SchemaLookupResult<S> resolveSchemaByArtifactReference(ArtifactReference reference) {
-        throw new UnsupportedOperationException("this resolver is for serializers only");
+    public synchronized SchemaLookupResult<S> resolveSchemaByArtifactReference(ArtifactReference reference) {
+        int id = (reference.getGlobalId() != null ? reference.getGlobalId() : reference.getContentId()).intValue();
+        return known.computeIfAbsent(List.of(String.valueOf(id)), unused -> {
+            try {
+                byte[] text = registry.getId(id).getSchemaString().getBytes(StandardCharsets.UTF_8);
+                ParsedSchema<S> schema = new ParsedSchemaImpl<S>().setParsedSchema(parser.parseSchema(text, Map.of()))
+                    .setRawSchema(text);
+                return SchemaLookupResult.<S>builder().parsedSchema(schema).globalId(id).contentId(id).build();
+            } catch (IOException | RestClientException e) {
+                throw new SerializationException("cannot get the schema " + id, e);
+            }
+        });
     }
 
     @Override
