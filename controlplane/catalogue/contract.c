@@ -6,6 +6,9 @@
 #include "base/codec.h"
 #include "base/log.h"
 #include "base/mem.h"
+#include "catalogue/newer_schemas.h"
+#include "policy/limits.h"
+#include "schema/newer.h"
 
 #include <stdatomic.h>
 
@@ -182,4 +185,21 @@ bool view_topic_check(const struct view_topic *t)
 bool view_topic_is_broken(const struct view_topic *t)
 {
     return atomic_load_explicit(&leaf_of(t)->body->broken, memory_order_relaxed);
+}
+
+bool view_topic_has_newer_schema(const struct view_topic *t)
+{
+    struct leaf_body *b = leaf_of(t)->body;
+    if (b->document && atomic_load(&b->schema_age) == SCHEMA_AGE_UNKNOWN) {
+        const struct contract *k = &b->document->topic;
+        struct arena a;
+        arena_init(&a, 0);
+        struct slice text = contract_schema_text(b, &a);
+        bool is_newer = text.n > POLICY_SMALL_SCHEMA_MAX_BYTES ||
+                        schema_text_is_newer(k->value.format, text, NULL, 0) ||
+                        schema_text_is_newer(contract_key_schema(k), k->key.schema_text, NULL, 0);
+        atomic_store(&b->schema_age, is_newer ? SCHEMA_AGE_NEWER : SCHEMA_AGE_OLDER);
+        arena_free(&a);
+    }
+    return atomic_load(&b->schema_age) == SCHEMA_AGE_NEWER;
 }

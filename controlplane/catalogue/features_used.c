@@ -3,6 +3,7 @@
 #include "base/check.h"
 #include "catalogue/access/tokens.h"
 #include "catalogue/erasure/erasure_view.h"
+#include "catalogue/newer_schemas.h"
 #include "catalogue/schemas/subject.h"
 #include "policy/approval.h"
 #include "policy/field_features.h"
@@ -58,6 +59,7 @@ static void add_contract(struct feature_list *l, const struct contract *k)
     bool framed = k->value.framing != FRAMING_NONE || k->key.framing != FRAMING_NONE ||
                   k->value.accept != ACCEPT_LATEST;
     add_if(l, k->key.schema_text.n > 0, FEATURE_KEY_SCHEMA);
+    add_if(l, k->value.schema_text.n > POLICY_SMALL_SCHEMA_MAX_BYTES, FEATURE_PUBLISHED_SCHEMAS);
     add_if(l, k->mode == MODE_SHADOW, FEATURE_SHADOW);
     add_if(l, k->mode == MODE_QUARANTINE, FEATURE_QUARANTINE);
     add_if(l, k->once.id == ONCE_CLOUDEVENT, FEATURE_ONCE_CLOUDEVENT);
@@ -188,6 +190,22 @@ static void note_subject(struct feature_use *use, const struct view_subject *s, 
     }
 }
 
+/* This may compile schemas, so it comes last, and is skipped if it cannot change the result. */
+static void note_newer_schemas(struct feature_use *use, const struct view *v)
+{
+    const struct sorted *subjects = &subjects_of(v)->subjects;
+    enum view_level level = feature_row(FEATURE_PUBLISHED_SCHEMAS)->level;
+    for (size_t i = 0; v->level >= level && use->level < level && i < v->topics_n; i++)
+        if (view_topic_has_newer_schema(view_topic_at(v, i)))
+            note(use, FEATURE_PUBLISHED_SCHEMAS, "topic", view_topic_at(v, i)->name);
+    for (size_t i = 0; v->level >= level && use->level < level && i < subjects->n; i++) {
+        const struct view_subject *s = sorted_at(subjects, i);
+        for (size_t k = 0; k < s->versions_n; k++)
+            if (view_schema_is_newer(v, s->version[k].schema))
+                note(use, FEATURE_PUBLISHED_SCHEMAS, "subject", s->name);
+    }
+}
+
 struct feature_use view_newest_feature(const struct view *v)
 {
     const struct sorted *subjects = &subjects_of(v)->subjects;
@@ -211,5 +229,6 @@ struct feature_use view_newest_feature(const struct view *v)
     for (size_t i = 0; i < subjects->n; i++)
         note_subject(&use, sorted_at(subjects, i), &a);
     arena_free(&a);
+    note_newer_schemas(&use, v);
     return use;
 }

@@ -45,6 +45,7 @@ struct packed_text {
 struct leaf_body {
     _Atomic uint32_t refs;
     atomic_bool broken;                  /* the schema does not compile */
+    _Atomic uint8_t schema_age;          /* enum schema_age (newer_schemas.h) */
     _Atomic(struct schema *) schema;     /* a reference; NULL: nobody has needed it yet */
     _Atomic(struct schema *) key_schema; /* the same */
     struct view_mask *mask;              /* a reference, or NULL (view_mask.c) */

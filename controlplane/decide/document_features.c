@@ -3,6 +3,7 @@
 #include "decide/decide_level.h"
 
 #include "catalogue/features_used.h"
+#include "decide/schemas/newer_schemas.h"
 
 static bool allows_schema(struct plan *p, const struct schema *schema)
 {
@@ -14,7 +15,8 @@ static bool allows_schema(struct plan *p, const struct schema *schema)
 bool plan_allows_document(struct plan *p, const struct request_document *d)
 {
     struct feature_list used = document_features(d->document);
-    bool ok = d->document->kind != DOCUMENT_TOPIC || allows_schema(p, d->schema);
+    bool ok = d->document->kind != DOCUMENT_TOPIC ||
+              (allows_schema(p, d->schema) && plan_takes_contract_schemas(p, d));
     for (size_t i = 0; ok && i < used.n; i++)
         ok = plan_needs(p, used.item[i]);
     return ok;

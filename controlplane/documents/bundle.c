@@ -1,12 +1,14 @@
 #include "documents/bundle.h"
 
 #include "base/json.h"
+#include "base/map.h"
 #include "base/mem.h"
 #include "documents/limits.h"
 #include "documents/text.h"
 #include "documents/yaml_read.h"
 #include "os/files.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
@@ -72,6 +74,42 @@ static int convert_yaml(const char *file, struct bytes *text, uint32_t **line, s
     return rc;
 }
 
+/* Overwrites a member and its comma with spaces. Lines keep their numbers. */
+static void blank_member(struct bytes *text, const struct json_doc *doc, uint32_t name)
+{
+    uint32_t next_name = doc->node[name + 1].next;
+    for (size_t i = doc->node[name].start - 1; i < doc->node[next_name].start - 1; i++)
+        text->p[i] = text->p[i] == '\n' ? '\n' : ' ';
+}
+
+/* The usual JSON parsers keep the last of the members that have one name. */
+static void drop_repeated_members(const char *file, struct bytes *text)
+{
+    static const struct json_limits limits = {.max_depth = 256, .allow_duplicates = true};
+    struct json_doc doc = {0};
+    struct bytes original = {0};
+    bytes_add_slice(&original, bytes_slice(text));
+    bool is_json = json_parse(&doc, bytes_slice(&original), &limits, NULL) == 0;
+    for (uint32_t object = 0; is_json && object < doc.n; object++) {
+        struct map seen = {0};
+        uint32_t i = json_type(&doc, object) == JSON_OBJECT ? json_first(&doc, object) : JSON_NONE;
+        for (; i != JSON_NONE; i = json_sibling(&doc, object, i + 1)) {
+            const struct json_node *earlier = map_put(&seen, json_raw(&doc, i), &doc.node[i]);
+            if (earlier == NULL)
+                continue;
+            blank_member(text, &doc, (uint32_t)(earlier - doc.node));
+            (void)fprintf(stderr,
+                          "writ: warning: %s:%zu: the member \"%.*s\" is ignored, because line %zu "
+                          "has the same name\n",
+                          file, text_line(doc.text, earlier->start), SLICE_FMT(json_raw(&doc, i)),
+                          text_line(doc.text, doc.node[i].start));
+        }
+        map_free(&seen);
+    }
+    json_free(&doc);
+    bytes_free(&original);
+}
+
 int bundle_read(const char *file, enum bundle_syntax syntax, struct bytes *text, uint32_t **line,
                 struct err *err)
 {
@@ -85,7 +123,12 @@ int bundle_read(const char *file, enum bundle_syntax syntax, struct bytes *text,
     bool yaml = path_ends_with(file, ".yaml") || path_ends_with(file, ".yml");
     if (syntax == BUNDLE_AVRO && !yaml)
         avro_blank_comments(text->p, text->n);
-    if (json_parse(&doc, bytes_slice(text), &limits, NULL) != ERR_INVALID)
+    rc = json_parse(&doc, bytes_slice(text), &limits, NULL);
+    if (rc == ERR_INVALID && syntax == BUNDLE_JSON_SCHEMA && !yaml) {
+        drop_repeated_members(file, text);
+        rc = json_parse(&doc, bytes_slice(text), &limits, NULL);
+    }
+    if (rc != ERR_INVALID)
         rc = 0; /* the node reports exceeded limits */
     else if (path_ends_with(file, ".avdl"))
         rc =

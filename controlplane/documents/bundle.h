@@ -20,10 +20,11 @@ struct bundles {
     size_t n, cap;
 };
 
-enum bundle_syntax { BUNDLE_TEXT, BUNDLE_JSON, BUNDLE_AVRO };
+enum bundle_syntax { BUNDLE_TEXT, BUNDLE_JSON, BUNDLE_JSON_SCHEMA, BUNDLE_AVRO };
 /* Reads a schema or an example as UTF-8. Except for BUNDLE_TEXT the result is JSON: a YAML file is
  * converted, and Avro's comments become spaces. *line (may be NULL; the caller frees it) receives
- * the line of each node if the file was YAML. Messages begin with the file's name. */
+ * the line of each node if the file was YAML. Of members with one name in a JSON Schema, the last
+ * is kept, with a warning on standard error. Messages begin with the file's name. */
 int bundle_read(const char *file, enum bundle_syntax syntax, struct bytes *text, uint32_t **line,
                 struct err *err);
 
@@ -31,8 +32,9 @@ int bundle_read(const char *file, enum bundle_syntax syntax, struct bytes *text,
 struct nearby bundle_json_ids(const char *file);
 /* JSON Schema: for each `$ref` to a local file, by path or `$id`, adds the file's text under
  * `$defs`. `file` is where the text came from. A text without such references is left unchanged,
- * byte for byte. */
-int bundle_json(const char *file, struct bytes *text, struct bundles *made, struct err *err);
+ * byte for byte. `has_references`: the contract takes further schemas from the registry. */
+int bundle_json(const char *file, bool has_references, struct bytes *text, struct bundles *made,
+                struct err *err);
 /* What the contract says about its schema. */
 struct bundle_contract {
     const struct json_doc *doc; /* NULL: there is no contract */

@@ -8,6 +8,7 @@
 #include "base/uri.h"
 #include "documents/bundle.h"
 #include "documents/text.h"
+#include "schema/newer.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -27,6 +28,7 @@ struct reference {
     uint32_t node;     /* the text of $ref */
     struct slice base; /* base URI at the $ref; NULL: none */
     struct slice place, fragment;
+    bool is_guess; /* `to` was found by follow_path, so the reference is always rewritten */
 };
 
 struct bundle {
@@ -38,11 +40,13 @@ struct bundle {
     struct slice *id; /* URIs of all resources in the parts */
     size_t ids_n, ids_cap;
     const char *id_word; /* "$id", or "id" of draft 4 */
-    struct nearby nearby;
+    bool published;      /* the second attempt of bundle_json */
+    bool has_moved_id;   /* embedding changes what the relative $id of a file means */
+    struct nearby *nearby;
     struct err *err;
 };
 
-enum { PARTS_MAX = 200 };
+enum { PARTS_MAX = 2000, ANCESTORS_MAX = 8 };
 static const struct json_limits limits = {.max_depth = 256};
 #define REF_STAYS SIZE_MAX
 
@@ -91,8 +95,14 @@ static void look_through(struct bundle *b, size_t part, uint32_t at, struct slic
         return;
     uint32_t id = object && !names ? json_get(doc, at, b->id_word) : JSON_NONE;
     if (json_type(doc, id) == JSON_STRING) {
-        struct slice rest;
-        uri_split(uri_resolve(base, json_string(doc, id, &b->arena), &b->arena), &base, &rest);
+        struct slice rest, text = json_string(doc, id, &b->arena);
+        struct slice uri = uri_resolve(base, text, &b->arena);
+        if (at == 0 && part > 0) { /* in the bundle, its base is the root's URI */
+            struct slice embedded = uri_resolve(b->part[0].uri, text, &b->arena);
+            b->has_moved_id |= !slice_eq(uri, embedded);
+            uri = b->published ? embedded : uri;
+        }
+        uri_split(uri, &base, &rest);
         MEM_ROOM(b->id, b->ids_n, b->ids_cap, 8);
         b->id[b->ids_n++] = base;
         if (at == 0)
@@ -128,7 +138,7 @@ static struct slice key_of(struct bundle *b, struct slice path)
 
 static int read_part(struct bundle *b, const char *name, struct part *p)
 {
-    int rc = bundle_read(name, BUNDLE_JSON, &p->text, NULL, b->err);
+    int rc = bundle_read(name, BUNDLE_JSON_SCHEMA, &p->text, NULL, b->err);
     if (!rc && json_parse(&p->doc, bytes_slice(&p->text), &limits, NULL) != 0)
         rc = text_refuse_json(name, &p->doc, b->err);
     return rc;
@@ -238,6 +248,34 @@ static int follow_layout(struct bundle *b, struct reference *r, struct slice uri
     return rc;
 }
 
+/* Finds the file for a URI such as file://other.json, iglu:vendor/name/jsonschema/1-0-0 or
+ * https://host/schemas/other.json, whose whole path begins in a directory above the referring file.
+ * A URL that is only a host and a name is too likely to match an unrelated file. */
+static int follow_path(struct bundle *b, struct reference *r)
+{
+    struct slice path = r->place;
+    bool is_file = slice_take(&path, "file://") || slice_take(&path, "file:");
+    if (slice_take(&path, "https://") || slice_take(&path, "http://")) {
+        const uint8_t *slash = slice_find(path, '/');
+        path = slice_from(path, slash ? (size_t)(slash - path.p) + 1 : path.n);
+    } else if (!is_file && !slice_take(&path, "iglu:") && !slice_take(&path, "/")) {
+        return 0;
+    }
+    if (path.n == 0 || path.p[0] == '/' || (!is_file && !slice_find(path, '/')) ||
+        slice_find(path, '\0') || memmem(path.p, path.n, "..", 2))
+        return 0;
+    int rc = 0;
+    struct slice up = path;
+    for (int i = 0; i <= ANCESTORS_MAX && rc == 0 && r->to == REF_STAYS; i++) {
+        rc = part_of(b, b->part[r->from].file, up, path, &r->to);
+        up = slice_str(arena_printf(&b->arena, "../%.*s", SLICE_FMT(up)));
+    }
+    r->is_guess = r->to != REF_STAYS;
+    if (r->is_guess && r->to > 0 && r->base.n && !b->part[r->to].uri.n)
+        b->part[r->to].uri = uri_resolve(r->base, r->place, &b->arena);
+    return rc;
+}
+
 static bool is_open(struct bundle *b, const struct reference *r)
 {
     return r->to == REF_STAYS && r->place.n > 0 &&
@@ -250,9 +288,9 @@ static int follow_id(struct bundle *b, struct reference *r)
 {
     struct nearby_item item;
     struct slice uri = uri_resolve(r->base, r->place, &b->arena);
-    int rc = nearby_find(&b->nearby, uri, &item, b->err);
+    int rc = nearby_find(b->nearby, uri, &item, b->err);
     if (rc == 0 && item.file == NULL) /* files may have relative IDs */
-        rc = nearby_find(&b->nearby, r->place, &item, b->err);
+        rc = nearby_find(b->nearby, r->place, &item, b->err);
     if (rc != 0 || item.file == NULL)
         return rc != 0 ? rc : follow_layout(b, r, uri);
     struct slice path = arena_copy(&b->arena, slice_str(item.file));
@@ -273,6 +311,8 @@ static int gather(struct bundle *b)
             part++;
         } else if (is_open(b, &b->ref[by_id++])) {
             rc = follow_id(b, &b->ref[by_id - 1]);
+            if (rc == 0 && b->published && b->ref[by_id - 1].to == REF_STAYS)
+                rc = follow_path(b, &b->ref[by_id - 1]);
         }
     }
     return rc;
@@ -340,7 +380,8 @@ static void put_part(struct bundle *b, size_t i, const char *defs, struct slice 
     size_t n = 0;
     for (size_t k = 0; k < b->refs_n; k++) {
         const struct reference *r = &b->ref[k];
-        if (r->from != i || r->to == REF_STAYS || (r->to == i && (i == 0 || p->uri.n)))
+        if (r->from != i || r->to == REF_STAYS ||
+            (r->to == i && !r->is_guess && (i == 0 || p->uri.n)))
             continue;
         const struct part *to = &b->part[r->to];
         if (to->uri.n && slice_eq(uri_resolve(r->base, r->place, &b->arena), to->uri))
@@ -387,6 +428,10 @@ static void put_bundle(struct bundle *b, struct bundles *made, struct bytes *out
     const char *defs = has_dialect(doc, "/draft-0") ? "definitions" : "$defs";
     uint32_t has = json_get(doc, 0, defs);
     struct bytes others = {0}, more = {0};
+    if (b->parts_n == 1) {
+        put_part(b, 0, defs, SLICE_NULL, out);
+        return;
+    }
     put_others(b, defs, made, &others);
     if (json_type(doc, has) == JSON_OBJECT) { /* add to the existing definitions */
         struct bytes first = {0};
@@ -410,35 +455,80 @@ static void put_bundle(struct bundle *b, struct bundles *made, struct bytes *out
     bytes_free(&more);
 }
 
-int bundle_json(const char *file, struct bytes *text, struct bundles *made, struct err *err)
+static void bundle_free(struct bundle *b)
 {
-    struct bundle b = {.id_word = "$id", .nearby = bundle_json_ids(file), .err = err};
-    struct bytes out = {0};
+    for (size_t i = 0; i < b->parts_n; i++) {
+        mem_free(b->part[i].file);
+        mem_free(b->part[i].real);
+        bytes_free(&b->part[i].text);
+        json_free(&b->part[i].doc);
+    }
+    mem_free(b->part);
+    mem_free(b->ref);
+    mem_free(b->id);
+    arena_free(&b->arena);
+}
+
+/* Writes nothing if the text needs no change. *is_doubtful: the result may not compile. */
+static int bundle_attempt(struct bundle *b, const char *file, struct slice text,
+                          struct bundles *made, struct bytes *out, bool *is_doubtful)
+{
     char *real = realpath(file, NULL);
-    arena_init(&b.arena, 0);
-    MEM_ROOM(b.part, b.parts_n, b.parts_cap, 4);
-    b.part[b.parts_n++] =
+    bool has_guess = false;
+    arena_init(&b->arena, 0);
+    MEM_ROOM(b->part, b->parts_n, b->parts_cap, 4);
+    b->part[b->parts_n++] =
         (struct part){.file = mem_strdup(file), .real = mem_strdup(real ? real : file)};
     free(real);
     int rc = 0;
-    if (json_parse(&b.part[0].doc, bytes_slice(text), &limits, NULL) == 0)
-        rc = gather_in_dialect(&b); /* invalid JSON is reported elsewhere */
-    if (rc == 0 && b.parts_n > 1) {
-        put_bundle(&b, made, &out);
+    if (json_parse(&b->part[0].doc, text, &limits, NULL) == 0)
+        rc = gather_in_dialect(b); /* invalid JSON is reported elsewhere */
+    *is_doubtful = b->has_moved_id;
+    for (size_t i = 0; rc == 0 && i < b->refs_n; i++) {
+        *is_doubtful |= is_open(b, &b->ref[i]);
+        has_guess |= b->ref[i].is_guess;
+    }
+    if (rc == 0 && (b->parts_n > 1 || has_guess))
+        put_bundle(b, made, out);
+    bundle_free(b);
+    return rc;
+}
+
+static bool compiles_in_every_release(struct slice text)
+{
+    struct schema *s = NULL;
+    bool compiles = schema_compile(SCHEMA_JSON, text, NULL, 0, NULL, &s, NULL, NULL) == 0 &&
+                    !schema_is_newer(s);
+    schema_unref(s);
+    return compiles;
+}
+
+/* The first attempt gives the text that earlier releases give, so that a stored contract does not
+ * seem to change. The second is made only if they would reject that text. */
+int bundle_json(const char *file, bool has_references, struct bytes *text, struct bundles *made,
+                struct err *err)
+{
+    struct nearby nearby = bundle_json_ids(file);
+    struct bundles parts = {0};
+    struct bytes out = {0};
+    bool is_doubtful = false;
+    struct bundle b = {.id_word = "$id", .nearby = &nearby, .err = err};
+    int rc = bundle_attempt(&b, file, bytes_slice(text), &parts, &out, &is_doubtful);
+    if (rc == 0 && is_doubtful && !has_references &&
+        !compiles_in_every_release(bytes_slice(out.n > 0 ? &out : text))) {
+        bundles_free(&parts);
+        bytes_clear(&out);
+        b = (struct bundle){.id_word = "$id", .published = true, .nearby = &nearby, .err = err};
+        rc = bundle_attempt(&b, file, bytes_slice(text), &parts, &out, &is_doubtful);
+    }
+    if (out.n > 0) {
         bytes_clear(text);
         bytes_add_slice(text, bytes_slice(&out));
     }
-    for (size_t i = 0; i < b.parts_n; i++) {
-        mem_free(b.part[i].file);
-        mem_free(b.part[i].real);
-        bytes_free(&b.part[i].text);
-        json_free(&b.part[i].doc);
-    }
-    mem_free(b.part);
-    mem_free(b.ref);
-    mem_free(b.id);
-    nearby_free(&b.nearby);
+    for (size_t i = 0; i < parts.n; i++)
+        bundles_add(made, parts.item[i].pointer, parts.item[i].file);
+    bundles_free(&parts);
+    nearby_free(&nearby);
     bytes_free(&out);
-    arena_free(&b.arena);
     return rc;
 }

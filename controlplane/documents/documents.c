@@ -71,7 +71,7 @@ static int bundle(struct loading *l, const char *file, struct bytes *schema, str
     if (!l->json_values)
         return 0;
     if (!l->avro)
-        return bundle_json(file, schema, &l->bundled, err);
+        return bundle_json(file, l->contract.references != JSON_NONE, schema, &l->bundled, err);
     return bundle_avro(file, l->contract, schema, &l->bundled, err);
 }
 
@@ -80,9 +80,10 @@ static int put_file(struct loading *l, size_t line, struct slice path, bool is_s
                     struct json_writer *w, struct err *err)
 {
     struct bytes name = {0}, text = {0};
-    enum bundle_syntax syntax = !l->json_values        ? BUNDLE_TEXT
-                                : l->avro && is_schema ? BUNDLE_AVRO
-                                                       : BUNDLE_JSON;
+    enum bundle_syntax syntax = !l->json_values ? BUNDLE_TEXT
+                                : !is_schema    ? BUNDLE_JSON
+                                : l->avro       ? BUNDLE_AVRO
+                                                : BUNDLE_JSON_SCHEMA;
     const char *slash = strrchr(l->path, '/');
     if (path.p[0] != '/' && slash != NULL)
         bytes_add(&name, l->path, (size_t)(slash - l->path) + 1);
@@ -100,7 +101,7 @@ static int put_file(struct loading *l, size_t line, struct slice path, bool is_s
         rc = err_set(err, ERR_INVALID, "%s is not UTF-8 text", bytes_cstr(&name));
     if (rc == 0 && is_schema)
         rc = bundle(l, bytes_cstr(&name), &text, err);
-    if (rc == 0 && is_schema && l->json_values && text.n > POLICY_SCHEMA_MAX_BYTES) {
+    if (rc == 0 && is_schema && l->json_values && text.n > POLICY_SMALL_SCHEMA_MAX_BYTES) {
         struct bytes indented = text;
         text = (struct bytes){0};
         json_squeeze(bytes_slice(&indented), &text);

@@ -1,6 +1,8 @@
 /* matches(). The limit and the price of a pattern are calculated from its text, because the size of
- * RE2's program depends on the library's version, and nodes must agree. */
+ * RE2's program depends on the library's version, and nodes must agree. That price assumes the
+ * worst text. If it is high, an automaton searches instead and only its actual work is charged. */
 #include "base/minmax.h"
+#include "cel/automaton.h"
 #include "cel/cel.h"
 #include "cel/library.h"
 #include "cel/regex.h"
@@ -19,6 +21,8 @@ enum {
     PATTERN_FLOATING_CACHED_MAX = 12,
     PATTERN_VISITS_PER_FLOATING_ITEM = 8,
     PATTERN_FLOATING_ANCHORED_MAX = 64, /* half of the budget that a byte brings */
+    PATTERN_VISITS_COUNTED_MIN = 96,    /* per byte; a cheaper pattern has no automaton */
+    PATTERN_CLASS_MEMORY_BYTES = 1 << 20,
 };
 
 /* With counted repetitions written out. */
@@ -27,7 +31,8 @@ struct pattern_size {
 };
 
 struct prepared_pattern {
-    struct cel_regex *regex; /* NULL: deferred */
+    struct cel_regex *regex;     /* NULL: deferred */
+    struct automaton *automaton; /* NULL: RE2 searches */
     struct slice text;
     size_t visits_per_byte, weight;
 };
@@ -319,18 +324,41 @@ static const char *prepare_pattern(const struct cel_value *const *constants, str
     return NULL;
 }
 
+static void *compile_re2_class(struct slice pattern)
+{
+    const char *why = NULL;
+    return cel_regex_compile((const char *)pattern.p, pattern.n, PATTERN_CLASS_MEMORY_BYTES, &why);
+}
+
+static bool re2_class_matches(void *regex, struct slice character)
+{
+    return cel_regex_search(regex, (const char *)character.p, character.n);
+}
+
+static void release_re2_class(void *regex)
+{
+    cel_regex_free(regex);
+}
+
+const struct automaton_library automaton_re2 = {false, compile_re2_class, re2_class_matches,
+                                                release_re2_class};
+
 static const char *finish_pattern(void *prepared, struct arena *a)
 {
     struct prepared_pattern *p = prepared;
     const char *why = NULL;
     size_t memory_bytes = p->weight * PATTERN_MEMORY_BYTES_PER_WEIGHT;
     p->regex = cel_regex_compile((const char *)p->text.p, p->text.n, (int)memory_bytes, &why);
+    if (p->regex != NULL && p->visits_per_byte >= PATTERN_VISITS_COUNTED_MIN)
+        p->automaton = automaton_new(p->text, &automaton_re2, NULL);
     return p->regex ? NULL : arena_printf(a, "invalid pattern: %s", why);
 }
 
 static void release_pattern(void *prepared)
 {
-    cel_regex_free(((struct prepared_pattern *)prepared)->regex);
+    struct prepared_pattern *p = prepared;
+    cel_regex_free(p->regex);
+    automaton_free(p->automaton);
 }
 
 static size_t weigh_pattern(const void *prepared)
@@ -343,14 +371,25 @@ static size_t pattern_effort(const void *prepared)
     return weigh_pattern(prepared) - PATTERN_WEIGHT_BASE + PATTERN_EFFORT_BASE;
 }
 
+/* The automaton gives up at RE2's price, so no search costs more than that. */
 static struct cel_value string_matches(const struct cel_call *c)
 {
     const struct prepared_pattern *p = c->prepared;
     struct slice s = c->args[0].s;
-    if (!cel_charge(c->run, s.n * p->visits_per_byte / PATTERN_VISITS_PER_STEP))
-        return cel_over_budget();
+    size_t price = s.n * p->visits_per_byte / PATTERN_VISITS_PER_STEP;
     if (p->regex == NULL && finish_pattern((void *)(uintptr_t)p, c->run->scratch) != NULL)
         return cel_error("invalid pattern");
+    if (p->automaton != NULL) {
+        int64_t allowed = min_i64((int64_t)price, c->run->steps) * AUTOMATON_VISITS_PER_STEP;
+        int64_t left = allowed;
+        enum automaton_result found = automaton_search(p->automaton, s, &left);
+        if (found != AUTOMATON_LIMIT && left >= 0) {
+            (void)cel_charge(c->run, (size_t)(allowed - left) / AUTOMATON_VISITS_PER_STEP);
+            return cel_bool(found == AUTOMATON_YES);
+        }
+    }
+    if (!cel_charge(c->run, price))
+        return cel_over_budget();
     return cel_bool(cel_regex_search(p->regex, (const char *)s.p, s.n));
 }
 

@@ -306,6 +306,7 @@ static void free_compiler(struct compiler *c)
         mem_free(c->documents[i].resource_of);
     }
     map_free(&c->by_uri);
+    map_free(&c->by_text);
     map_free(&c->by_anchor);
     map_free(&c->dynamic_names);
     map_free(&c->dynamic_at);
@@ -322,19 +323,13 @@ static void free_compiler(struct compiler *c)
     arena_free(&c->arena);
 }
 
-int json_program_compile(struct slice text, const struct schema_reference *refs, size_t refs_n,
-                         const struct json_compile_options *options, struct json_program **out,
-                         struct schema_problem *problem, struct err *err)
+/* `c` has its options and the places for errors. */
+static int compile_attempt(struct compiler c, struct slice text,
+                           const struct schema_reference *refs, size_t refs_n,
+                           struct json_program **out)
 {
-    static const struct json_compile_options defaults;
     enum { METASCHEMAS_MAX = 20 }; /* there are 18 */
-    struct compiler c = {
-        .program = MEM_NEW(struct json_program),
-        .options = options ? options : &defaults,
-        .problem = problem,
-        .err = err,
-    };
-    struct json_program *p = c.program;
+    struct json_program *p = c.program = MEM_NEW(struct json_program);
     uint32_t root_rule = 0;
     arena_init(&p->arena, 0);
     arena_init(&c.arena, 0);
@@ -345,6 +340,7 @@ int json_program_compile(struct slice text, const struct schema_reference *refs,
               compile_all(&c) && compile_dynamic(&c) && check_loops(&c) && finish_constants(&c);
     p->root = root_rule;
     p->options = *c.options;
+    p->is_newer = c.published;
     if (ok) {
         keep_sources(&c);
         gaps_find(&c);
@@ -360,6 +356,79 @@ int json_program_compile(struct slice text, const struct schema_reference *refs,
     }
     *out = p;
     return 0;
+}
+
+/* Would the draft ignore a keyword that the text has? Names of properties count too, to be safe. */
+static bool has_newer_keyword(const struct json_doc *doc, enum json_dialect draft)
+{
+    for (uint32_t i = 0; i < doc->n; i++) {
+        enum json_dialect newer = JSON_DIALECT_DEFAULT;
+        if (doc->node[i].is_name && keyword_known(json_raw(doc, i), draft, &newer) &&
+            newer != JSON_DIALECT_DEFAULT)
+            return true;
+    }
+    return false;
+}
+
+/* Is the problem in a keyword whose form differs between the drafts? */
+static bool is_draft_problem(const struct schema_problem *problem)
+{
+    static const char *const keywords[] = {"items", "additionalItems", "$id", "exclusiveMinimum",
+                                           "exclusiveMaximum"};
+    for (size_t i = 0; i < sizeof keywords / sizeof *keywords; i++)
+        if (strcmp(problem->rule, keywords[i]) == 0)
+            return true;
+    return false;
+}
+
+/* A schema without $schema that is invalid in 2020-12 may have been written for an older draft. */
+static bool compile_older_draft(const struct json_compile_options *options, struct slice text,
+                                const struct schema_reference *refs, size_t refs_n,
+                                struct json_program **out)
+{
+    static const enum json_dialect drafts[] = {JSON_DRAFT_7, JSON_DRAFT_4};
+    static const struct json_limits limits = {.max_depth = JSON_SCHEMA_DEPTH_MAX};
+    struct json_compile_options older = *options;
+    struct json_doc doc = {0};
+    bool compiled = false;
+    bool is_guessed =
+        options->dialect == JSON_DIALECT_DEFAULT && json_parse(&doc, text, &limits, NULL) == 0 &&
+        json_type(&doc, 0) == JSON_OBJECT && json_get(&doc, 0, "$schema") == JSON_NONE;
+    for (size_t i = 0; is_guessed && !compiled && i < sizeof drafts / sizeof *drafts; i++) {
+        older.dialect = drafts[i];
+        compiled = !has_newer_keyword(&doc, drafts[i]) &&
+                   compile_attempt((struct compiler){.options = &older, .published = true}, text,
+                                   refs, refs_n, out) == 0;
+    }
+    json_free(&doc);
+    return compiled;
+}
+
+/* The first attempt follows the specification, as all releases do. Only what it rejects is read
+ * more tolerantly, so a schema that an earlier release accepted keeps its meaning. */
+int json_program_compile(struct slice text, const struct schema_reference *refs, size_t refs_n,
+                         const struct json_compile_options *options, struct json_program **out,
+                         struct schema_problem *problem, struct err *err)
+{
+    static const struct json_compile_options defaults;
+    struct schema_problem why = {0};
+    struct err error = {0};
+    struct compiler c = {.options = options ? options : &defaults, .problem = &why, .err = &error};
+    int rc = compile_attempt(c, text, refs, refs_n, out);
+    c.published = true;
+    if (rc == ERR_INVALID)
+        rc = compile_attempt(c, text, refs, refs_n, out);
+    if (rc == 0 || (rc == ERR_INVALID && is_draft_problem(&why) &&
+                    compile_older_draft(c.options, text, refs, refs_n, out)))
+        return 0;
+    if (problem)
+        *problem = why;
+    return err_set(err, error.code, "%s", error.msg);
+}
+
+bool json_program_is_newer(const struct json_program *p)
+{
+    return p->is_newer;
 }
 
 void json_program_free(struct json_program *program)

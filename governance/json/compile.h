@@ -19,9 +19,10 @@ struct resource {
     uint32_t node;
     struct slice uri; /* without fragment */
     enum json_dialect dialect;
-    bool guessed;    /* no $schema said the dialect */
-    bool validation; /* the vocabulary of assertions is in force */
-    bool formats;    /* "format" asserts */
+    bool guessed;      /* no $schema said the dialect */
+    bool validation;   /* the vocabulary of assertions is in force */
+    bool formats;      /* "format" asserts */
+    bool is_ambiguous; /* a different subschema has the same URI */
 };
 
 struct anchor {
@@ -29,6 +30,7 @@ struct anchor {
     uint32_t node;
     uint32_t name; /* number of the name, for dynamic ones */
     bool dynamic;
+    bool is_ambiguous; /* a different subschema has the same anchor */
 };
 
 /* A subschema that waits to be compiled. */
@@ -41,12 +43,14 @@ struct work {
 struct compiler {
     struct json_program *program;
     const struct json_compile_options *options;
+    bool published;     /* accept what usual validators accept beyond the specification */
     struct arena arena; /* of the compilation */
     struct document *documents;
     uint32_t documents_n, documents_cap;
     struct resource **resources; /* in the arena, so that they do not move */
     uint32_t resources_n, resources_cap;
     struct map by_uri;        /* URI or name -> index of a resource + 1 */
+    struct map by_text;       /* with `published`: an $id as it is written -> the same */
     struct map by_anchor;     /* resource, name -> struct anchor */
     struct map dynamic_names; /* name -> number + 1 */
     struct map dynamic_at;    /* document, node -> its dynamic struct anchor */

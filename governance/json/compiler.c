@@ -114,7 +114,7 @@ bool pattern_for(struct compiler *c, const struct place *at, uint32_t node, stru
         if (p->patterns_n == JSON_PATTERNS_MAX)
             return compile_fail(c, ERR_LIMIT, at->document, node, "pattern",
                                 "more than %d patterns", JSON_PATTERNS_MAX);
-        pcre2_code *code = regex_compile(source, &err);
+        pcre2_code *code = (c->published ? regex_compile_published : regex_compile)(source, &err);
         if (code == NULL)
             return compile_fail(c, err.code, at->document, node, "pattern", "%s", err.msg);
         size_t bytes = 0;
@@ -128,6 +128,9 @@ bool pattern_for(struct compiler *c, const struct place *at, uint32_t node, stru
         pattern = arena_zalloc(&p->arena, 1, sizeof *pattern);
         pattern->source = source.n ? arena_copy(&p->arena, source) : SLICE_LIT("");
         pattern->code = code;
+        uint32_t options = 0;
+        (void)pcre2_pattern_info(code, PCRE2_INFO_ALLOPTIONS, &options);
+        pattern->is_anchored = (options & PCRE2_ANCHORED) != 0;
         p->patterns = compile_grow(p->patterns, p->patterns_n, &c->patterns_cap, sizeof(void *));
         p->patterns[p->patterns_n++] = pattern;
         map_put(&c->patterns, source, pattern);

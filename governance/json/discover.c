@@ -126,6 +126,31 @@ enum json_dialect dialect_of(struct slice uri)
     return JSON_DIALECT_DEFAULT;
 }
 
+/* Metaschemas that are not those of a draft, but validate as one. */
+static enum json_dialect derived_dialect_of(struct slice uri)
+{
+    static const struct {
+        const char *start;
+        enum json_dialect dialect;
+    } known[] = {
+        {"iglucentral.com/schemas/com.snowplowanalytics.self-desc/schema/", JSON_DRAFT_4},
+        {"iglu:com.snowplowanalytics.self-desc/schema/", JSON_DRAFT_4},
+        {"json-schema.org/draft-04/", JSON_DRAFT_4},
+        {"json-schema.org/draft-06/", JSON_DRAFT_6},
+        {"json-schema.org/draft-07/", JSON_DRAFT_7},
+        {"json-schema.org/schema", JSON_DRAFT_7}, /* the latest draft, when this was in use */
+        {"json-schema.org/draft/2019-09/", JSON_DRAFT_2019},
+        {"json-schema.org/draft/2020-12/", JSON_DRAFT_2020},
+        {"spec.openapis.org/oas/3.1/dialect/", JSON_DRAFT_2020},
+    };
+    if (!slice_take(&uri, "https://"))
+        (void)slice_take(&uri, "http://");
+    for (size_t i = 0; i < sizeof known / sizeof *known; i++)
+        if (slice_starts(uri, slice_str(known[i].start)))
+            return known[i].dialect;
+    return JSON_DIALECT_DEFAULT;
+}
+
 /* Whether the vocabulary of that name, of whichever draft, is listed. */
 static bool has_vocabulary(const struct json_doc *doc, uint32_t list, const char *name)
 {
@@ -175,6 +200,8 @@ static bool choose_dialect(struct compiler *c, const struct document *d, uint32_
         return true;
     struct slice uri = json_string(&d->doc, schema, &c->arena);
     enum json_dialect dialect = dialect_of(uri);
+    if (dialect == JSON_DIALECT_DEFAULT && c->published)
+        dialect = derived_dialect_of(uri);
     r->guessed = false;
     r->validation = true;
     if (dialect != JSON_DIALECT_DEFAULT)
@@ -185,16 +212,28 @@ static bool choose_dialect(struct compiler *c, const struct document *d, uint32_
     return compile_charge(c, 0);
 }
 
+/* Tools that inline a file at each use also repeat its $id and anchors. That matters only if the
+ * copies differ and a reference names them. */
+static bool copies_differ(struct compiler *c, uint32_t document, uint32_t a, uint32_t b)
+{
+    const struct json_doc *doc = &c->documents[document].doc;
+    c->steps += doc->node[b].length;
+    return !slice_eq(json_raw(doc, a), json_raw(doc, b)) && !json_equal(doc, a, doc, b);
+}
+
 static bool register_uri(struct compiler *c, struct slice uri, uint32_t resource)
 {
     uintptr_t number = (uintptr_t)map_get(&c->by_uri, uri);
     if (number != 0) {
-        const struct resource *old = c->resources[number - 1];
+        struct resource *old = c->resources[number - 1];
         const struct resource *r = c->resources[resource];
-        if (old->document == r->document && old->node != r->node)
+        if (old->document != r->document || old->node == r->node)
+            return true; /* the schema's own come first, then references in their order */
+        if (!c->published)
             return compile_fail(c, ERR_INVALID, r->document, r->node, "$id",
                                 "two subschemas have the same $id");
-        return true; /* the schema's own come first, then references in their order */
+        old->is_ambiguous = old->is_ambiguous || copies_differ(c, r->document, old->node, r->node);
+        return compile_charge(c, 0);
     }
     map_put(&c->by_uri, uri, (void *)(uintptr_t)(resource + 1));
     return true;
@@ -233,9 +272,14 @@ static bool add_anchor(struct compiler *c, uint32_t resource, uint32_t node, str
 {
     struct slice key = anchor_key(c, resource, name);
     struct anchor *a = map_get(&c->by_anchor, key);
-    if (a != NULL && a->node != node)
-        return compile_fail(c, ERR_INVALID, c->resources[resource]->document, node, "$anchor",
-                            "two subschemas have the same anchor");
+    uint32_t document = c->resources[resource]->document;
+    if (a != NULL && a->node != node) {
+        if (!c->published || dynamic || a->dynamic)
+            return compile_fail(c, ERR_INVALID, document, node, "$anchor",
+                                "two subschemas have the same anchor");
+        a->is_ambiguous = a->is_ambiguous || copies_differ(c, document, a->node, node);
+        return compile_charge(c, 0);
+    }
     if (a == NULL) {
         a = arena_zalloc(&c->arena, 1, sizeof *a);
         *a = (struct anchor){.resource = resource, .node = node};
@@ -246,7 +290,7 @@ static bool add_anchor(struct compiler *c, uint32_t resource, uint32_t node, str
         a->name = dynamic_name(c, name);
         c->dynamic = compile_grow(c->dynamic, c->dynamic_n, &c->dynamic_cap, sizeof(void *));
         c->dynamic[c->dynamic_n++] = a;
-        const uint32_t place[2] = {c->resources[resource]->document, node};
+        const uint32_t place[2] = {document, node};
         map_put(&c->dynamic_at, slice_of(place, sizeof place), a);
     }
     return true;
@@ -271,6 +315,38 @@ static bool read_anchor(struct compiler *c, uint32_t document, uint32_t node, ui
     return add_anchor(c, resource, node, text, dynamic);
 }
 
+/* A bundle of files from several drafts may have the other draft's keyword. */
+static const char *id_keyword(const struct compiler *c, const struct json_doc *doc, uint32_t node,
+                              enum json_dialect dialect)
+{
+    bool is_file = json_get(doc, node, "$schema") != JSON_NONE;
+    if (c->published && json_type(doc, json_get(doc, node, "$id")) == JSON_STRING)
+        return "$id";
+    if (c->published && is_file && json_type(doc, json_get(doc, node, "id")) == JSON_STRING)
+        return "id";
+    return dialect == JSON_DRAFT_4 ? "id" : "$id";
+}
+
+/* Collections give their files IDs that are relative to the collection's root, such as
+ * common/user.json. Validators then know a file under its ID as written. */
+static bool place_id(struct compiler *c, struct resource *r, uint32_t node, struct slice id,
+                     uint32_t *resource)
+{
+    bool is_root = r->node == node;
+    if (!compile_uri(c, c->published && is_root && slice_eq(r->uri, id) ? SLICE_LIT("") : r->uri,
+                     id, &r->uri))
+        return false;
+    r->node = node;
+    r->is_ambiguous = false;
+    if (is_root) /* of a document: its name stays valid too */
+        c->resources[*resource]->uri = r->uri;
+    if (is_root ? !register_uri(c, r->uri, *resource) : !new_resource(c, *r, resource))
+        return false;
+    if (c->published && map_get(&c->by_text, id) == NULL)
+        map_put(&c->by_text, id, map_get(&c->by_uri, r->uri));
+    return true;
+}
+
 /* The schema's $id; *resource becomes its own when it has one. */
 static bool read_id(struct compiler *c, uint32_t document, uint32_t node, uint32_t *resource)
 {
@@ -278,12 +354,16 @@ static bool read_id(struct compiler *c, uint32_t document, uint32_t node, uint32
     struct resource r = *c->resources[*resource];
     if (r.node != node && !choose_dialect(c, d, node, &r))
         return false;
-    const char *name = r.dialect == JSON_DRAFT_4 ? "id" : "$id";
+    const char *name = id_keyword(c, &d->doc, node, r.dialect);
     uint32_t id = json_get(&d->doc, node, name);
     if (id == JSON_NONE)
         return true;
-    if (r.dialect <= JSON_DRAFT_7 && json_get(&d->doc, node, "$ref") != JSON_NONE)
-        return true; /* siblings of $ref are ignored */
+    /* Siblings of $ref are ignored, but validators do read the $id of a file. */
+    bool is_file = r.node == node || json_get(&d->doc, node, "$schema") != JSON_NONE ||
+                   json_get(&d->doc, node, "definitions") != JSON_NONE;
+    if (r.dialect <= JSON_DRAFT_7 && json_get(&d->doc, node, "$ref") != JSON_NONE &&
+        !(c->published && is_file))
+        return true;
     if (json_type(&d->doc, id) != JSON_STRING)
         return compile_fail(c, ERR_INVALID, document, id, name, "must be a string");
     struct slice text = json_string(&d->doc, id, &c->arena);
@@ -291,22 +371,8 @@ static bool read_id(struct compiler *c, uint32_t document, uint32_t node, uint32
     uri_split(text, &without, &fragment);
     if (fragment.n > 0 && r.dialect > JSON_DRAFT_7)
         return compile_fail(c, ERR_INVALID, document, id, name, "must not have a fragment");
-    if (without.n > 0) {
-        struct slice uri;
-        if (!compile_uri(c, r.uri, without, &uri))
-            return false;
-        if (r.node == node) { /* a document's root: its name stays valid beside */
-            c->resources[*resource]->uri = uri;
-            if (!register_uri(c, uri, *resource))
-                return false;
-        } else {
-            r.node = node;
-            r.document = document;
-            r.uri = uri;
-            if (!new_resource(c, r, resource))
-                return false;
-        }
-    }
+    if (without.n > 0 && !place_id(c, &r, node, without, resource))
+        return false;
     if (fragment.n > 0 && fragment.p[0] != '/')
         return add_anchor(c, *resource, node, fragment, false);
     return true;
@@ -438,6 +504,12 @@ static bool find_resource(struct compiler *c, const struct place *at, struct sli
     uintptr_t number = (uintptr_t)map_get(&c->by_uri, uri);
     if (number == 0) /* a reference's name as it was registered */
         number = (uintptr_t)map_get(&c->by_uri, without);
+    if (!slice_starts(without, SLICE_LIT("/"))) /* "../b" against "a/x" has become "/b" */
+        (void)slice_take(&uri, "/");
+    if (number == 0)
+        number = (uintptr_t)map_get(&c->by_text, uri);
+    if (number == 0)
+        number = (uintptr_t)map_get(&c->by_text, without);
     *resource = (uint32_t)number - 1;
     return number != 0;
 }
@@ -472,6 +544,9 @@ bool resolve_reference(struct compiler *c, const struct place *at, uint32_t valu
     if (*node == JSON_NONE)
         return compile_fail(c, ERR_INVALID, at->document, value, "$ref", "'%.*s' does not resolve",
                             SLICE_FMT(text));
+    if ((without.n > 0 && r->is_ambiguous) || (*anchor != NULL && (*anchor)->is_ambiguous))
+        return compile_fail(c, ERR_INVALID, at->document, value, "$ref",
+                            "'%.*s' names several subschemas, which differ", SLICE_FMT(text));
     /* A pointer may lead into an unknown keyword: then what it means is a schema all the same. */
     return c->documents[*document].resource_of[*node] != RULE_NONE ||
            discover(c, *document, *node, resource);

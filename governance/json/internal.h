@@ -8,6 +8,7 @@
 #include "base/json.h"
 #include "base/json_text.h"
 #include "base/uri.h"
+#include "cel/automaton.h"
 #include "json/gaps.h"
 #include "json/limits.h"
 #include "json/program.h"
@@ -55,6 +56,7 @@ enum kind {
 struct pattern {
     struct slice source;
     pcre2_code *code;
+    bool is_anchored; /* a match can start only at the beginning of a text */
 };
 
 /* A place that $dynamicRef and $recursiveRef look for among the resources being evaluated. */
@@ -86,6 +88,7 @@ struct json_program {
     uint32_t warnings_n, warnings_omitted;
     struct json_gap gaps[JSON_GAP_KINDS];
     bool plain;       /* plain.h */
+    bool is_newer;    /* json_program_is_newer */
     bool metaschemas; /* some of the drafts' own are part of it */
     struct json_compile_options options;
     struct source *sources;
@@ -94,6 +97,9 @@ struct json_program {
 
 /* regex.c: ECMA-262 patterns as PCRE2 understands them. */
 pcre2_code *regex_compile(struct slice source, struct err *err);
+/* Also accepts the habits of Python and Java that ECMA-262 rejects and that have one meaning. */
+pcre2_code *regex_compile_published(struct slice source, struct err *err);
+extern const struct automaton_library regex_library;
 bool regex_is_ecma(struct slice source);
 enum regex_result { REGEX_NO, REGEX_YES, REGEX_LIMIT };
 /* One match of at most `limit` of PCRE2's steps. */
@@ -105,6 +111,10 @@ enum regex_result regex_match(const pcre2_code *code, struct slice subject, uint
 enum { REGEX_STATES_MAX = 160 };
 enum regex_result regex_linear(struct slice source, struct slice subject, size_t states,
                                pcre2_match_data *data, pcre2_match_context *context);
+/* A search that counts its work at all positions. It reduces *steps, and stops if that is negative.
+ */
+enum regex_result regex_metered(struct slice source, struct slice subject, int64_t *steps,
+                                pcre2_match_data *data, pcre2_match_context *context);
 
 /* format.c: NULL for a format that is not known, which is an annotation then. */
 format_check format_find(struct slice name, const char **known_name);
@@ -125,7 +135,8 @@ uint64_t hash_scalar(const struct json_doc *doc, uint32_t i, struct bytes *text)
 bool values_have_text(const struct rule_values *values, struct slice text);
 /* KIND_MIN_LENGTH, KIND_MAX_LENGTH, or KIND_COUNT: neither is broken. */
 enum kind string_length_kind(const struct rule_string *r, struct slice text);
-/* Does the first and cheapest try find the pattern? */
+
+/* pattern_match.c: does the first and cheapest try find the pattern? */
 bool pattern_found_soon(struct json_scratch_run *s, const struct pattern *pattern,
                         struct slice subject);
 

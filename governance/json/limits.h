@@ -20,7 +20,17 @@ enum {
     JSON_PATTERN_STEPS_MAX = 4 * 1000 * 1000, /* ... up to this */
     JSON_PATTERN_STEPS_PRICE = 4,      /* so many of them cost one step of the budget below */
     JSON_PATTERN_HEAP_KIB = 16 * 1024, /* PCRE2: memory of one match */
-    JSON_DIVISOR_DIGITS_MAX = 18,      /* significant digits of multipleOf */
+    JSON_PATTERN_SEARCH_BYTES = 1024,  /* in a longer text, a search counts all its work, ... */
+    JSON_PATTERN_STARTS_FIRST = 64,    /* ... except for a first try at so many positions */
+    JSON_PATTERN_METERED_STEPS =
+        100 * 1000 * 1000,                /* of PCRE2 in such searches, per payload, ... */
+    JSON_PATTERN_METERED_PER_BYTE = 5000, /* ... but at most so many for each of its bytes */
+    JSON_VISITS_BASE = 400 * 1000,        /* work of automata for one payload: this much ... */
+    JSON_VISITS_PER_NODE = 4000,          /* ... and this much for each value ... */
+    JSON_VISITS_PER_BYTE = 64,            /* ... and for each byte, ... */
+    JSON_VISITS_MAX = 80 * 1000 * 1000,   /* ... up to this */
+    JSON_AUTOMATA_KEPT = 8,               /* in a scratch */
+    JSON_DIVISOR_DIGITS_MAX = 18,         /* significant digits of multipleOf */
 
     JSON_PAYLOAD_DEPTH_MAX = 128,        /* nesting of a payload */
     JSON_SCRATCH_NODES_KEEP = 64 * 1024, /* memory for so many values stays in a scratch */

@@ -5,7 +5,9 @@
 #include "json/internal.h"
 
 #include "base/bytes.h"
+#include "base/check.h"
 #include "base/codec.h"
+#include "base/mem.h"
 
 #define SPACES                                                                                     \
     "\\s\\x{a0}\\x{1680}\\x{2000}-\\x{200a}\\x{2028}\\x{2029}\\x{202f}\\x{205f}\\x{3000}\\x{feff}"
@@ -19,6 +21,7 @@ struct translation {
     const uint8_t *end;
     struct bytes out;
     bool in_class;
+    bool published;       /* for regex_compile_published */
     bool linear;          /* for regex_linear */
     const uint8_t *count; /* the end of the {n,m} at hand */
     size_t atom; /* with linear: where the last single character or class begins in out, ... */
@@ -221,7 +224,10 @@ static bool letter_escape(struct translation *t, uint8_t c)
         bytes_add_str(&t->out, "\\k");
         return true;
     default:
-        return refuse(t, "an escape that ECMA-262 does not define");
+        if (!t->published || t->in_class || (c != 'A' && c != 'Z' && c != 'z'))
+            return refuse(t, "an escape that ECMA-262 does not define");
+        bytes_add_u8(&t->out, c == 'A' ? '^' : '$');
+        return true;
     }
 }
 
@@ -246,10 +252,27 @@ static bool escape(struct translation *t)
     return true;
 }
 
+static bool is_class_escape(const struct translation *t, const uint8_t *p)
+{
+    return t->end - p > 1 && p[0] == '\\' && memchr("dDwWs", p[1], 5) != NULL;
+}
+
+/* A hyphen beside a class, as in [\w-.], cannot form a range, so it stands for itself. */
 static bool class_char(struct translation *t, uint8_t c)
 {
-    if (c == '\\')
-        return escape(t);
+    if (c == '\\') {
+        bool ends_no_range = t->published && is_class_escape(t, t->p - 1) && t->end - t->p > 2 &&
+                             t->p[1] == '-' && t->p[2] < 0x80;
+        if (!escape(t))
+            return false;
+        if (ends_no_range) {
+            bytes_add_str(&t->out, "\\-");
+            t->p++;
+        }
+        return true;
+    }
+    if (c == '-' && t->published && is_class_escape(t, t->p))
+        bytes_add_u8(&t->out, '\\');
     if (c == '[') /* PCRE2 would look for [:alpha:] */
         bytes_add_u8(&t->out, '\\');
     if (c == ']')
@@ -275,6 +298,12 @@ static bool group(struct translation *t)
         return true;
     if (c == '<' && left > 2 &&
         (t->p[2] == '=' || t->p[2] == '!' || t->p[2] == '_' || is_letter(t->p[2])))
+        return true;
+    struct slice rest = slice_of(t->p, left);
+    if (t->published && slice_starts(rest, SLICE_LIT("?P<")))
+        return true;
+    if (t->published &&
+        (slice_starts(rest, SLICE_LIT("?i)")) || slice_starts(rest, SLICE_LIT("?i:"))))
         return true;
     return refuse(t, "a group that ECMA-262 does not define");
 }
@@ -396,13 +425,14 @@ static bool translate(struct translation *t)
     return true;
 }
 
-pcre2_code *regex_compile(struct slice source, struct err *err)
+static pcre2_code *compile_pattern(struct slice source, bool published, uint32_t options,
+                                   struct err *err)
 {
     if (source.n > JSON_PATTERN_SIZE_MAX) {
         err_set(err, ERR_LIMIT, "the pattern is longer than %d bytes", JSON_PATTERN_SIZE_MAX);
         return NULL;
     }
-    struct translation t = {.p = source.p, .end = slice_end(source)};
+    struct translation t = {.p = source.p, .end = slice_end(source), .published = published};
     pcre2_code *code = NULL;
     if (!translate(&t)) {
         err_set(err, ERR_INVALID, "the pattern has %s", t.error);
@@ -412,7 +442,7 @@ pcre2_code *regex_compile(struct slice source, struct err *err)
         bytes_reserve(&t.out, 1);
         code =
             pcre2_compile(t.out.p, t.out.n,
-                          PCRE2_UTF | PCRE2_DOLLAR_ENDONLY | PCRE2_ALLOW_EMPTY_CLASS |
+                          options | PCRE2_UTF | PCRE2_DOLLAR_ENDONLY | PCRE2_ALLOW_EMPTY_CLASS |
                               PCRE2_MATCH_UNSET_BACKREF | PCRE2_NEVER_BACKSLASH_C | PCRE2_NEVER_UCP,
                           &error, &offset, NULL);
         if (code == NULL) {
@@ -423,6 +453,16 @@ pcre2_code *regex_compile(struct slice source, struct err *err)
     }
     bytes_free(&t.out);
     return code;
+}
+
+pcre2_code *regex_compile(struct slice source, struct err *err)
+{
+    return compile_pattern(source, false, PCRE2_USE_OFFSET_LIMIT, err);
+}
+
+pcre2_code *regex_compile_published(struct slice source, struct err *err)
+{
+    return compile_pattern(source, true, PCRE2_USE_OFFSET_LIMIT, err);
 }
 
 bool regex_is_ecma(struct slice source)
@@ -450,7 +490,8 @@ enum regex_result regex_linear(struct slice source, struct slice subject, size_t
     enum { INTS_PER_STATE = 6 }; /* each in the present list and the next one */
     static const uint8_t empty[1];
     int work[REGEX_STATES_MAX * INTS_PER_STATE];
-    struct translation t = {.p = source.p, .end = slice_end(source), .linear = true};
+    struct translation t = {
+        .p = source.p, .end = slice_end(source), .published = true, .linear = true};
     enum regex_result result = REGEX_LIMIT;
     /* It looks for a match from one place only, so what may stand before one is in the pattern. */
     bytes_add_str(&t.out, "(?s:.*)(?:");
@@ -476,3 +517,72 @@ enum regex_result regex_linear(struct slice source, struct slice subject, size_t
     bytes_free(&t.out);
     return result;
 }
+
+struct regex_meter {
+    int64_t steps;
+    size_t position;
+};
+
+/* PCRE2 calls this before each item of the pattern. One item can pass over many characters. */
+static int meter_item(pcre2_callout_block *at, void *context)
+{
+    enum { BYTES_PER_STEP = 8 };
+    struct regex_meter *m = context;
+    size_t now = at->current_position;
+    m->steps -=
+        1 + (int64_t)(now > m->position ? now - m->position : m->position - now) / BYTES_PER_STEP;
+    m->position = now;
+    return m->steps < 0 ? PCRE2_ERROR_CALLOUT : 0;
+}
+
+enum regex_result regex_metered(struct slice source, struct slice subject, int64_t *steps,
+                                pcre2_match_data *data, pcre2_match_context *context)
+{
+    enum { STEPS_PER_CODE_BYTE = 2 };
+    pcre2_code *code = compile_pattern(source, true, PCRE2_AUTO_CALLOUT, NULL);
+    size_t code_bytes = UINT16_MAX;
+    if (code != NULL)
+        (void)pcre2_pattern_info(code, PCRE2_INFO_SIZE, &code_bytes);
+    struct regex_meter meter = {.steps = *steps - (int64_t)code_bytes * STEPS_PER_CODE_BYTE};
+    pcre2_set_callout(context, meter_item, &meter);
+    enum regex_result result =
+        code ? regex_match(code, subject, JSON_PATTERN_STEPS_MAX, data, context) : REGEX_LIMIT;
+    pcre2_set_callout(context, NULL, NULL);
+    pcre2_code_free(code);
+    *steps = meter.steps;
+    return result;
+}
+
+/* A class of an automaton. Each scratch has its own, so it may hold the memory of a match. */
+struct regex_class {
+    pcre2_code *code;
+    pcre2_match_data *data;
+};
+
+static void *compile_regex_class(struct slice pattern)
+{
+    pcre2_code *code = regex_compile_published(pattern, NULL);
+    if (code == NULL)
+        return NULL;
+    struct regex_class *c = MEM_NEW(struct regex_class);
+    *c = (struct regex_class){code, pcre2_match_data_create(1, NULL)};
+    ASSERT(c->data != NULL);
+    return c;
+}
+
+static bool regex_class_matches(void *compiled, struct slice character)
+{
+    const struct regex_class *c = compiled;
+    return pcre2_match(c->code, character.p, character.n, 0, 0, c->data, NULL) >= 0;
+}
+
+static void release_regex_class(void *compiled)
+{
+    struct regex_class *c = compiled;
+    pcre2_code_free(c->code);
+    pcre2_match_data_free(c->data);
+    mem_free(c);
+}
+
+const struct automaton_library regex_library = {true, compile_regex_class, regex_class_matches,
+                                                release_regex_class};

@@ -120,6 +120,12 @@ static void set_budget(struct run *v)
     int64_t steps = JSON_STEPS_BASE + (int64_t)v->doc->n * JSON_STEPS_PER_NODE;
     v->steps = steps < JSON_STEPS_MAX ? steps : JSON_STEPS_MAX;
     v->steps += (int64_t)v->doc->text.n * JSON_STEPS_PER_BYTE;
+    int64_t visits = JSON_VISITS_BASE + (int64_t)v->doc->n * JSON_VISITS_PER_NODE +
+                     (int64_t)v->doc->text.n * JSON_VISITS_PER_BYTE;
+    v->visits = visits < JSON_VISITS_MAX ? visits : JSON_VISITS_MAX;
+    int64_t metered = (int64_t)v->doc->text.n * JSON_PATTERN_METERED_PER_BYTE;
+    v->metered_steps = metered < JSON_PATTERN_METERED_STEPS ? metered : JSON_PATTERN_METERED_STEPS;
+    v->counted = NULL;
     v->limit = false;
 }
 

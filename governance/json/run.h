@@ -67,6 +67,13 @@ struct fault {
     struct slice detail; /* borrowed from the program */
 };
 
+struct kept_automaton {
+    bool is_built;
+    struct bytes source;
+    struct automaton *automaton; /* owned; NULL: the pattern has none */
+    int64_t charge;              /* negative: the visits that building it costs */
+};
+
 struct json_scratch_run {
     struct json_doc doc;
     struct frame *frames;
@@ -87,6 +94,8 @@ struct json_scratch_run {
     struct bytes text;
     pcre2_match_data *match;
     pcre2_match_context *context;
+    struct kept_automaton automata[JSON_AUTOMATA_KEPT];
+    size_t automata_built;
 };
 
 struct run {
@@ -95,8 +104,10 @@ struct run {
     struct json_scratch_run *s;
     const struct json_doc *doc;
     const struct json_node *nodes;
-    int64_t steps; /* that are left */
-    bool limit;    /* they ran out, or a pattern did */
+    int64_t steps;                 /* that are left */
+    bool limit;                    /* they ran out, or a pattern did */
+    int64_t visits, metered_steps; /* what is left for automata, and for regex_metered */
+    const struct pattern *counted; /* the last whose automaton was charged */
     bool hashed;
     bool child_ok; /* the result of the frame that was closed last */
 };
@@ -127,6 +138,8 @@ void scratch_new_match(struct json_scratch_run *s);
 /* leaf.c */
 bool leaf_check(struct run *v, const struct rule *r, uint32_t node, bool explain);
 bool leaf_unique(struct run *v, uint32_t array, uint32_t *first, uint32_t *second);
+
+/* pattern_match.c */
 bool leaf_pattern(struct run *v, const struct pattern *pattern, struct slice subject);
 
 /* object.c, array.c */

@@ -35,6 +35,10 @@ void json_scratch_free(struct json_scratch_run *s)
         return;
     pcre2_match_data_free(s->match);
     pcre2_match_context_free(s->context);
+    for (size_t i = 0; i < JSON_AUTOMATA_KEPT; i++) {
+        automaton_free(s->automata[i].automaton);
+        bytes_free(&s->automata[i].source);
+    }
     json_free(&s->doc);
     mem_free(s->frames);
     mem_free(s->words);

@@ -19,7 +19,8 @@ enum {
     POLICY_KEYS_MAX = 64,
     POLICY_TAGS_MAX = 64,
     POLICY_TAG_MAX = 200,
-    POLICY_SCHEMA_MAX_BYTES = 1024 * 1024,
+    POLICY_SCHEMA_MAX_BYTES = 4 * 1024 * 1024,
+    POLICY_SMALL_SCHEMA_MAX_BYTES = 1024 * 1024, /* a larger one needs VIEW_LEVEL_FIFTH */
     POLICY_EXAMPLES_MAX = 16,
     POLICY_EXAMPLE_MAX_BYTES = 256 * 1024,
     /* A key's stay in the memory of each node, unpacked. */

@@ -12,6 +12,7 @@
 #include "schema/field_path.h"
 #include "schema/from_json.h"
 #include "schema/gaps.h"
+#include "schema/newer.h"
 #include "schema/numbers.h"
 #include "schema/plain.h"
 #include "json/field_path.h"
@@ -257,6 +258,27 @@ const struct json_gap *schema_gap(const struct schema *s, enum json_gap_kind kin
 {
     const struct json_gap *gap = is_json_schema(s) ? json_program_gap(s->compiled, kind) : NULL;
     return gap && gap->places > 0 ? gap : NULL;
+}
+
+bool schema_format_has_newer(enum schema_format format)
+{
+    return format == SCHEMA_JSON || format == SCHEMA_MSGPACK;
+}
+
+bool schema_is_newer(const struct schema *s)
+{
+    return is_json_schema(s) && json_program_is_newer(s->compiled);
+}
+
+bool schema_text_is_newer(enum schema_format format, struct slice text,
+                          const struct schema_reference *refs, size_t refs_n)
+{
+    struct schema *s = NULL;
+    bool is_newer = schema_format_has_newer(format) &&
+                    schema_compile(format, text, refs, refs_n, NULL, &s, NULL, NULL) == 0 &&
+                    schema_is_newer(s);
+    schema_unref(s);
+    return is_newer;
 }
 
 /* Is it an Avro or Protobuf schema whose values cannot hold any data? */

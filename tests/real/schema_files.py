@@ -33,7 +33,6 @@ REJECTED = {
     "/adeo-kafka-request-reply-asyncapi.yml": "is not fetched; save that file next to the document",
     "/drone-ci.json": "kubernetes-definitions.json",
     "/mercure-asyncapi.yml": "/name: must consist of",  # its address is a URL
-    "/renovate.json": "at most 1048576",
 }
 TEAM = {"kind": "Team", "name": "t"}
 

@@ -3,6 +3,7 @@
 #include "decide/decide.h"
 #include "decide/decide_adoption.h"
 #include "decide/decide_level.h"
+#include "decide/schemas/newer_schemas.h"
 #include "decide/schemas/subject_plan.h"
 #include "decide/soft_delete.h"
 
@@ -251,6 +252,13 @@ void decide_subject(struct plan *p)
     if (!is_ready(p) || (named && !may_change(p)))
         return;
     if (r->lenient && !plan_needs(p, FEATURE_LENIENT_AVRO))
+        return;
+    const struct arriving_schema schema = {.format = r->format,
+                                           .context = r->context,
+                                           .text = r->text,
+                                           .reference = r->reference,
+                                           .references_n = r->references_n};
+    if (!plan_takes_schemas(p, &schema, 1))
         return;
     p->schema_context = r->context;
     p->action = changes[r->change].action;

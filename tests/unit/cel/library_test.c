@@ -11,7 +11,9 @@
 
 #include <cmocka.h>
 
-#define NINES "99999999999999999999999999999999999999"
+/* An empty quotation, which leaves a pattern to RE2 and its fixed price. */
+#define BY_RE2 "\\Q\\E"
+#define NINES  "99999999999999999999999999999999999999"
 
 /* `wanted` is "true", or a part of the error. `key` is 80 bytes long. Returns the steps used. */
 static int64_t evaluates_to(const char *source, const char *wanted)
@@ -187,7 +189,7 @@ static void separators_that_end_no_repetition(void **state)
     (void)state;
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
         char source[64];
-        (void)snprintf(source, sizeof source, "!key.matches(r'%s')", cases[i].pattern);
+        (void)snprintf(source, sizeof source, "!key.matches(r'%s" BY_RE2 "')", cases[i].pattern);
         if ((holds(source) > 300) != cases[i].floats)
             fail_msg("%s", source);
     }
@@ -208,7 +210,8 @@ static void patterns_are_bounded(void **state)
     evaluates_to("key.matches('(a[)]cdefghijk){1000}')", "too large");
     evaluates_to("key.matches('(abcdefghijk)(?i){1000}')", "too large");
     evaluates_to("key.matches(r'\\p{Greek}{200}') || key.matches(r'\\p{Greek}{200}')", "together");
-    evaluates_to("key.matches('(abcde){1000}')", "limit");
+    evaluates_to("key.matches(r'(abcde){1000}" BY_RE2 "')", "limit");
+    holds("!key.matches('(abcde){1000}')");
 }
 
 /* A higher price would reject records that a node of an earlier release accepts. */
@@ -246,9 +249,12 @@ static void prices_are_fixed(void **state)
         {"key.replace('ab', '').upperAscii().reverse().trim() != ''", 60},
         {"int(key.substring(70)) > 0", 27},
         {"key.matches('^[0-9]{38},')", 122},
-        {"key.matches('[0-9]{38},')", 879},
-        {"key.matches('^.*[0-9]{37},')", 862},
-        {"key.matches('^[0-9]+.{0,253}$')", 1942},
+        {"key.matches('[0-9]{38},')", 33},
+        {"key.matches(r'[0-9]{38}," BY_RE2 "')", 879},
+        {"key.matches('^.*[0-9]{37},')", 53},
+        {"key.matches(r'^.*[0-9]{37}," BY_RE2 "')", 862},
+        {"key.matches('^[0-9]+.{0,253}$')", 101},
+        {"key.matches(r'^[0-9]+.{0,253}$" BY_RE2 "')", 1942},
         {"key.matches('^[0-9]+,.{37}')", 122},
         {"'%s %.1f'.format([headers, value.weight]) != ''", 124},
         {"timestamp(string(value.at)).getHours() == 0", 68},

@@ -321,6 +321,33 @@ static void test_json_bundle(void **state)
     refused("c/a.yaml", "c/bad.json:1: not JSON");
 }
 
+static void test_published_json_bundle(void **state)
+{
+    (void)state;
+    assert_int_equal(mkdir("c", 0700), 0);
+    assert_int_equal(mkdir("c/common", 0700), 0);
+    /* An $id that is relative to the collection's root is not resolved against its own directory.
+     */
+    help_file("c/common/a.json", "{\"$id\":\"common/a.json\",\"items\":{\"$ref\":\"b.json\"}}");
+    help_file("c/common/b.json", "{\"$id\":\"common/b.json\"}");
+    help_file("c/push.json", "{\"$id\":\"push\",\"items\":{\"$ref\":\"common/a.json\"}}");
+    bundled(
+        "push.json",
+        "{\"$defs\":{\"common/a.json\":{\"$id\":\"common/a.json\",\"items\":{\"$ref\":\"b.json\"}},"
+        "\"b.json\":{\"$id\":\"common/b.json\"}},\"$id\":\"push\",\"items\":{\"$ref\":\"common/"
+        "a.json\"}}");
+    help_file("c/self.json",
+              "{\"items\":{\"$ref\":\"file://self.json#/$defs/a\"},\"$defs\":{\"a\":{}}}");
+    bundled("self.json", "{\"items\":{\"$ref\":\"#/$defs/a\"},\"$defs\":{\"a\":{}}}");
+    help_file("c/common/c", "{}");
+    help_file("c/url.json", "{\"$ref\":\"https://example.com/c/common/c\"}");
+    bundled("url.json", "{\"$defs\":{\"c/common/c\":{}},\"$ref\":\"#/$defs/c~1common~1c\"}");
+    help_file("c/url.json", "{\"$ref\":\"https://example.com/self.json\"}");
+    bundled("url.json", "{\"$ref\":\"https://example.com/self.json\"}");
+    help_file("c/twice.json", "{\"a\":[1],\n\"b\":2,\"a\":3}");
+    bundled("twice.json", "{        \n\"b\":2,\"a\":3}");
+}
+
 /* Imports are written from a folder above; those of Protobuf itself stay out. */
 static void test_protobuf_bundle(void **state)
 {
@@ -441,6 +468,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(test_places, enter, leave),
         cmocka_unit_test_setup_teardown(test_links, enter, leave),
         cmocka_unit_test_setup_teardown(test_json_bundle, enter, leave),
+        cmocka_unit_test_setup_teardown(test_published_json_bundle, enter, leave),
         cmocka_unit_test_setup_teardown(test_avro_bundle, enter, leave),
         cmocka_unit_test_setup_teardown(test_avro_references_before_files, enter, leave),
         cmocka_unit_test_setup_teardown(test_avro_tag_on_embedded_type, enter, leave),

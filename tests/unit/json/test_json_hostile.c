@@ -109,7 +109,7 @@ static void regular_expressions(void **state)
     /* Ended valijson with a stack overflow. */
     assert_string_equal(judge(SLICE_LIT("{\"pattern\":\"^[a-z0-9-]+$\"}"), bytes_slice(&b)), "");
     assert_string_equal(judge(SLICE_LIT("{\"pattern\":\"(.*a){12}[bc]\"}"), bytes_slice(&b)),
-                        "limit");
+                        "pattern");
     assert_string_equal(
         judge(SLICE_LIT("{\"pattern\":\"^(?:[A-Za-z0-9+/]{4})*(?:==)?$\"}"), bytes_slice(&b)), "");
     bytes_free(&b);

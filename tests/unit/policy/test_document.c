@@ -342,7 +342,7 @@ static void test_limits(void **state)
         {"{\"kind\":\"Team\",\"name\":\"t\",\"members\":[\"", "\"]}", "/members/0", 512, false},
         {"{\"kind\":\"Topic\",\"name\":\"a\",\"team\":\"t\",\"value\":{\"format\":\"json\","
          "\"schema\":\"",
-         "\"}}", "/value/schema", 1048576, false},
+         "\"}}", "/value/schema", 4194304, false},
         {"{\"kind\":\"Team\",\"name\":\"t\",\"members\":[", "]}", "/members", 200, true},
     };
     (void)state;

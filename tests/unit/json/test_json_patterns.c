@@ -1,0 +1,197 @@
+/* The automaton agrees with both libraries, and everyday patterns stay within the budgets. */
+#include "base/bytes.h"
+#include "cel/cel.h"
+#include "json/internal.h"
+
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdio.h>
+
+#include <cmocka.h>
+
+static uint32_t pattern_random(uint32_t *seed, size_t below)
+{
+    *seed = *seed * 1664525 + 1013904223;
+    return *seed / 65536 % (uint32_t)below;
+}
+
+#define PATTERN_PICK(seed, list) (list)[pattern_random(seed, sizeof(list) / sizeof *(list))]
+
+static void add_random_pattern(uint32_t *seed, struct bytes *out)
+{
+    static const char *const atoms[] = {
+        "a",   "a",    "b",    "k",      "[ab]",        "[^a]", ".",   "\\w", "\\s",    "\\.",
+        "é",   "[é1]", "[]a]", "\\p{L}", "\\x61",       "^",    "$",   "\\b", "|",      "|",
+        "\\n", "\\D",  "(?i)", "(?m)",   "[[:alpha:]]", "(?s)", "\\z", "}",   "[\\w-a]"};
+    static const char *const counts[] = {"",    "",      "",      "",     "*",      "+",   "?",
+                                         "{2}", "{1,3}", "{0,2}", "{2,}", "{3,4}?", "{0}", "{0,}"};
+    static const char *const groups[] = {"(", "(?:", "(?i:"};
+    int depth = 0;
+    for (uint32_t n = 1 + pattern_random(seed, 7); n > 0 || depth > 0; n -= n > 0) {
+        uint32_t choice = pattern_random(seed, 5);
+        if (choice == 0 && n > 0) {
+            bytes_add_str(out, PATTERN_PICK(seed, groups));
+            depth++;
+            continue;
+        }
+        bool closes = depth > 0 && (choice == 1 || n == 0);
+        depth -= closes;
+        bytes_add_str(out, closes ? ")" : PATTERN_PICK(seed, atoms));
+        bytes_add_str(out, PATTERN_PICK(seed, counts));
+    }
+}
+
+static unsigned compare_with_library(const struct automaton_library *library, uint32_t *seed)
+{
+    static const char *const characters[] = {"a", "a", "a", "a", "b", "b",  "A",      "1",
+                                             " ", "é", "É", ".", "k", "\n", "\u212a", "\u2028"};
+    struct bytes pattern = {0}, text = {0};
+    unsigned compared = 0;
+    add_random_pattern(seed, &pattern);
+    void *whole = library->compile(bytes_slice(&pattern));
+    struct automaton *a = whole ? automaton_new(bytes_slice(&pattern), library, NULL) : NULL;
+    for (; a != NULL && compared < 20; compared++) {
+        int64_t visits = INT32_MAX;
+        bytes_clear(&text);
+        for (uint32_t n = pattern_random(seed, 11); n > 0; n--)
+            bytes_add_str(&text, PATTERN_PICK(seed, characters));
+        struct slice subject = slice_str(bytes_cstr(&text));
+        if (automaton_search(a, subject, &visits) !=
+            (library->matches(whole, subject) ? AUTOMATON_YES : AUTOMATON_NO))
+            fail_msg("%s on \"%s\"", bytes_cstr(&pattern), bytes_cstr(&text));
+    }
+    automaton_free(a);
+    if (whole != NULL)
+        library->release(whole);
+    bytes_free(&pattern);
+    bytes_free(&text);
+    return compared;
+}
+
+static void automaton_agrees_with_libraries(void **state)
+{
+    uint32_t seed = 1;
+    unsigned re2 = 0, ecma = 0;
+    (void)state;
+    for (int i = 0; i < 2000; i++) {
+        re2 += compare_with_library(&automaton_re2, &seed);
+        ecma += compare_with_library(&regex_library, &seed);
+    }
+    assert_true(re2 > 10000 && ecma > 10000);
+}
+
+static void add_filled(struct bytes *out, const char *start, const char *fill, size_t n,
+                       const char *end)
+{
+    size_t from = out->n;
+    bytes_add_str(out, start);
+    while (out->n - from < n)
+        bytes_add_str(out, fill);
+    bytes_add_str(out, end);
+}
+
+/* "", or the rule that an array of copies of the text violates. */
+static const char *schema_verdict_of(const char *pattern, struct slice text, size_t copies)
+{
+    static struct schema_problem problem;
+    struct bytes schema = {0}, payload = {0};
+    struct json_program *program = NULL;
+    struct json_writer w;
+    json_writer_init(&w, &schema);
+    bytes_add_str(&schema, "{\"items\":{\"pattern\":");
+    json_put_cstr(&w, pattern);
+    bytes_add_str(&schema, "}}");
+    for (size_t i = 0; i < copies; i++)
+        bytes_printf(&payload, "%c\"%.*s\"", i ? ',' : '[', SLICE_FMT(text));
+    bytes_add_str(&payload, "]");
+    assert_int_equal(
+        json_program_compile(bytes_slice(&schema), NULL, 0, NULL, &program, NULL, NULL), 0);
+    struct json_scratch_run *scratch = json_scratch_new();
+    problem = (struct schema_problem){0};
+    (void)json_program_run(program, bytes_slice(&payload), scratch, &problem, 1, NULL);
+    json_scratch_free(scratch);
+    json_program_free(program);
+    bytes_free(&schema);
+    bytes_free(&payload);
+    return problem.rule;
+}
+
+/* The same for a rule that is evaluated for each copy. */
+static const char *rule_verdict_of(const char *pattern, struct slice text, size_t copies)
+{
+    const struct cel_variable s = {"s", CEL_T(STRING), NULL};
+    const struct cel_env env = {.variables = &s, .n_variables = 1};
+    struct cel_problem problem;
+    struct arena a = {0};
+    struct cel_run run = cel_run_for(text.n * copies, &a, NULL);
+    struct cel_value in = cel_string(text), out = {0};
+    enum cel_status status = CEL_EVAL_OK;
+    struct cel_program *p =
+        cel_compile(&env, slice_str(arena_printf(&a, "s.matches(r'%s')", pattern)), &problem);
+    assert_non_null(p);
+    for (size_t i = 0; i < copies && status == CEL_EVAL_OK; i++)
+        status = cel_eval(p, &in, &run, &out);
+    cel_program_free(p);
+    arena_free(&a);
+    return status != CEL_EVAL_OK ? "limit" : out.b ? "" : "pattern";
+}
+
+static void everyday_patterns_reach_a_verdict(void **state)
+{
+    static const struct {
+        const char *pattern, *start, *fill, *end, *verdict;
+    } cases[] = {
+        {"https?://[a-z0-9.-]{1,256}\\.[a-z]{2,6}", "https://example.com/?q=", "0", "", ""},
+        {"https?://[a-z0-9.-]{1,256}\\.[a-z]{2,6}", "https://", "x", "", "pattern"},
+        {"[-\\w@:%.+~#=]{1,256}\\.[a-zA-Z0-9()]{1,6}\\b([-\\w()@:%+.~#?&/=]*)$", "", "Ab3", ".io/a",
+         ""},
+        {"[\\w.%+-]{1,64}@([a-z0-9-]{1,63}\\.){1,8}[a-z]{2,63}", "", "write to ", "a@b.org", ""},
+        {"(?i)\\b[a-z0-9._%+-]{1,64}@[a-z0-9.-]{1,255}\\.[a-z]{2,24}\\b", "", "Grüße ", "A@B.DE",
+         ""},
+        {"^(?:[a-z0-9](?:[a-z0-9-]{0,61}[a-z0-9])?\\.)+[a-z]{2,63}$", "", "shop-1.", "com", ""},
+        {"^[^<>]{0,1000}[^<>]{0,1000}<|done$", "", "текст ", "done", ""},
+        {"[\\p{L} ]{1,200}!", "", "Ünïcode ", "!", ""},
+        {"^(\\w{1,100}\\s?)+$", "", "some words ", "!", "pattern"},
+    };
+    static const size_t sizes[][2] = {{60, 500}, {400, 1}, {2000, 30}, {100000, 1}};
+    struct bytes text = {0};
+    (void)state;
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        for (size_t k = 0; k < sizeof sizes / sizeof *sizes; k++) {
+            bytes_clear(&text);
+            add_filled(&text, cases[i].start, cases[i].fill, sizes[k][0], cases[i].end);
+            const char *of_rule =
+                rule_verdict_of(cases[i].pattern, bytes_slice(&text), sizes[k][1]);
+            const char *of_schema =
+                schema_verdict_of(cases[i].pattern, bytes_slice(&text), sizes[k][1]);
+            if (strcmp(of_rule, cases[i].verdict) != 0 || strcmp(of_schema, cases[i].verdict) != 0)
+                fail_msg("%s, %zu bytes: '%s' and '%s'", cases[i].pattern, text.n, of_rule,
+                         of_schema);
+        }
+    }
+    bytes_free(&text);
+}
+
+/* PCRE2's own limit begins anew at each position, so the first two would take many minutes. */
+static void hostile_searches_end(void **state)
+{
+    struct bytes text = {0};
+    (void)state;
+    add_filled(&text, "", "a", 1000000, "@yx");
+    assert_string_equal(schema_verdict_of("[a-z]+@x", bytes_slice(&text), 1), "pattern");
+    assert_string_equal(schema_verdict_of("(?=[a-z]*\\d)", bytes_slice(&text), 1), "limit");
+    assert_string_equal(schema_verdict_of("(?<=@)y", bytes_slice(&text), 1), "");
+    assert_string_equal(rule_verdict_of("(a|aa){900}b", slice_of(text.p, 5000), 1), "limit");
+    bytes_free(&text);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(automaton_agrees_with_libraries),
+        cmocka_unit_test(everyday_patterns_reach_a_verdict),
+        cmocka_unit_test(hostile_searches_end),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
