@@ -195,14 +195,26 @@ static void note_newer_schemas(struct feature_use *use, const struct view *v)
 {
     const struct sorted *subjects = &subjects_of(v)->subjects;
     enum view_level level = feature_row(FEATURE_PUBLISHED_SCHEMAS)->level;
-    for (size_t i = 0; v->level >= level && use->level < level && i < v->topics_n; i++)
-        if (view_topic_has_newer_schema(view_topic_at(v, i)))
+    for (size_t i = 0; use->level < level && i < v->topics_n; i++)
+        if (view_topic_has_newer_schema(v, view_topic_at(v, i)))
             note(use, FEATURE_PUBLISHED_SCHEMAS, "topic", view_topic_at(v, i)->name);
-    for (size_t i = 0; v->level >= level && use->level < level && i < subjects->n; i++) {
+    for (size_t i = 0; use->level < level && i < subjects->n; i++) {
         const struct view_subject *s = sorted_at(subjects, i);
         for (size_t k = 0; k < s->versions_n; k++)
             if (view_schema_is_newer(v, s->version[k].schema))
                 note(use, FEATURE_PUBLISHED_SCHEMAS, "subject", s->name);
+    }
+}
+
+void view_learn_schema_ages(const struct view *v, const atomic_bool *stop)
+{
+    const struct sorted *subjects = &subjects_of(v)->subjects;
+    for (size_t i = 0; i < v->topics_n && !atomic_load(stop); i++)
+        (void)view_topic_has_newer_schema(v, view_topic_at(v, i));
+    for (size_t i = 0; i < subjects->n; i++) {
+        const struct view_subject *s = sorted_at(subjects, i);
+        for (size_t k = 0; k < s->versions_n && !atomic_load(stop); k++)
+            (void)view_schema_is_newer(v, s->version[k].schema);
     }
 }
 

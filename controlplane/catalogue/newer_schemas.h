@@ -5,10 +5,15 @@
 
 #include "catalogue/schemas/subjects.h"
 
+#include <stdatomic.h>
+
 enum schema_age { SCHEMA_AGE_UNKNOWN, SCHEMA_AGE_OLDER, SCHEMA_AGE_NEWER };
 
 /* Also true if the schema of its values is larger than those releases allow. */
-bool view_topic_has_newer_schema(const struct view_topic *t);
+bool view_topic_has_newer_schema(const struct view *v, const struct view_topic *t);
 bool view_schema_is_newer(const struct view *v, const struct view_schema *s);
+/* Asks about every schema until *stop is set. A background thread calls this after a start, so that
+ * the first backup does not compile them all on the thread that decides changes. */
+void view_learn_schema_ages(const struct view *v, const atomic_bool *stop);
 
 #endif

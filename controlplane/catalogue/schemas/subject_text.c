@@ -323,7 +323,8 @@ bool view_schema_is_newer(const struct view *v, const struct view_schema *s)
 {
     struct leaf_schema *leaf = (struct leaf_schema *)(uintptr_t)s;
     if (schema_format_has_newer(s->format) && atomic_load(&leaf->age) == SCHEMA_AGE_UNKNOWN) {
-        struct schema *compiled = view_schema_compile(v, s);
+        struct schema *compiled =
+            view_allows(v, FEATURE_PUBLISHED_SCHEMAS) ? view_schema_compile(v, s) : NULL;
         bool is_newer = compiled && schema_is_newer(compiled);
         atomic_store(&leaf->age, is_newer ? SCHEMA_AGE_NEWER : SCHEMA_AGE_OLDER);
         schema_unref(compiled);
