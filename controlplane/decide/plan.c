@@ -380,7 +380,7 @@ static void tell_warnings(struct plan *p, struct slice topic)
             plan_impact(p, WARNING_INDEX_UNMATCHED, DOCUMENT_TOPIC, topic, -1,
                         "index %.*s can match nothing: the schema allows no string or number there",
                         SLICE_FMT(d->document->topic.index.item[i]));
-    if (d)
+    if (d && plan_shows_topic(p, topic))
         plan_tell_weaknesses(p, d);
 }
 

@@ -1,6 +1,5 @@
 #include "decide/plan_weakness.h"
 
-#include "decide/plan_caller.h"
 #include "policy/weakness.h"
 
 enum { PLAN_WEAKNESSES_MAX = 100 };
@@ -27,15 +26,16 @@ void plan_tell_weaknesses(struct plan *p, const struct request_document *d)
     struct document_errors errors = {0};
     struct schema *key = NULL;
     struct slice topic = d->document->name;
-    if (!plan_shows_topic(p, topic))
-        return;
     (void)document_compile_key(d->document, &key, &errors);
     size_t n = contract_weaknesses(&d->document->topic, d->schema, key, list);
     for (size_t i = 0; i < n; i++) {
-        bool is_impact = list[i].code == WARNING_SCHEMA_WARNING && !list[i].is_key;
-        if (!is_impact &&
-            plan_lists(p, list[i].code, SLICE_NULL, &p->weaknesses_n, PLAN_WEAKNESSES_MAX))
+        if (list[i].code == WARNING_SCHEMA_WARNING && !list[i].is_key)
+            continue; /* the plan has it as an impact */
+        if (p->weaknesses_n++ < PLAN_WEAKNESSES_MAX)
             put_weakness(p, topic, &list[i]);
+        else
+            omissions_add(&p->omitted, OMITTED_EXACTLY, plan_code_name(list[i].code), SLICE_NULL,
+                          1);
     }
     schema_unref(key);
     document_errors_free(&errors);

@@ -5,7 +5,8 @@
 
 #include "decide/plan.h"
 
-/* Adds the weaknesses of a contract that the plan creates or changes. */
+/* Adds the weaknesses of a contract that the plan creates or changes. The caller checks that
+ * the topic may be shown. */
 void plan_tell_weaknesses(struct plan *p, const struct request_document *d);
 
 #endif

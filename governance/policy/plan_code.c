@@ -44,5 +44,6 @@ bool plan_code_is_guard(struct slice name)
 bool plan_code_is_warning(struct slice name)
 {
     enum plan_code code = plan_code_find(name);
-    return code < PLAN_CODES && plan_codes[code].kind == PLAN_WARNING;
+    return code < PLAN_CODES &&
+           (plan_codes[code].kind == PLAN_WARNING || plan_codes[code].kind == PLAN_WEAKNESS);
 }
