@@ -10,7 +10,20 @@ import sys
 import tempfile
 import urllib.request
 
-from client_config_cluster import CERTIFICATE, LISTENERS, OAUTH, PASSWORD, USER, WAYS, Scene, kcat_round_trip, make_keys, secured, settings, topic_of
+from client_config_cluster import (
+    CERTIFICATE,
+    LISTENERS,
+    OAUTH,
+    PASSWORD,
+    USER,
+    WAYS,
+    Scene,
+    kcat_round_trip,
+    make_keys,
+    secured,
+    settings,
+    topic_of,
+)
 
 from node import Node, main, wait
 
@@ -121,7 +134,8 @@ def test_each_source_of_the_authority():
         with Node("--governance", "off", *flags, env=system) as n:
             s, root = Scene(n, directory), (directory / "keys/ca.crt").read_text()
             assert "--authority FILE" in s.writ("client-config", "kcat", code=1).stderr
-            assert "ssl" not in s.writ("client-config", "java", "--listener", "kafka").stdout
+            user = "bob:" + s.writ("user", "add", "bob").stdout.strip()  # although access control is off
+            assert "ssl" not in s.writ("client-config", "java", "--listener", "kafka", token=user).stdout
             kcat_round_trip(s.config("kcat", "--authority", "keys/ca.crt"), "t", "named")
             assert f"ssl.ca.location={directory}/keys/ca.crt\n" in s.writ("client-config", "kcat", "--ca", "keys/ca.crt").stdout
             (own / "ca.crt").write_text((own / "ca.crt").read_text() + root)

@@ -86,15 +86,8 @@ class Company:
         return done.stdout
 
     def kcat(self, user: str | None, *words: str, stdin: str = "") -> subprocess.CompletedProcess[str]:
-        door, how = "kafka", []
-        if user:
-            door = "company"
-            settings = dict(re.findall(r"^(s[\w.]+)=(.*)$", guide("3. Move the clients", "properties"), re.MULTILINE))
-            settings["sasl.username"] = user
-            settings["sasl.password"] = (self.folder / f"{user}.password").read_text().strip()
-            how = [word for key, value in settings.items() for word in ("-X", f"{key}={value}")]
-        at = ",".join(f"localhost:{p}" for p in self.port[door].values())
-        return subprocess.run(["kcat", "-b", at, *how, "-X", "enable.idempotence=true", *words], input=stdin, text=True,
+        how = ["-F", f"{user}.properties"] if user else ["-b", ",".join(f"localhost:{p}" for p in self.port["kafka"].values())]
+        return subprocess.run(["kcat", *how, "-X", "enable.idempotence=true", *words], input=stdin, text=True,
                               cwd=self.folder, capture_output=True, timeout=60, check=False)
 
 
@@ -170,7 +163,9 @@ def main() -> int:
         told = company.typed(guide("2. Create users and permissions", "sh", 1))
         assert "create Grant administrators" in told, told
 
-        told = company.typed(guide("3. Move the clients", "sh"))
+        for user in "shop", "reports":
+            company.typed(guide("3. Move the clients", "sh").replace("shop", user))
+        told = company.typed(guide("3. Move the clients", "sh", 1))
         assert "anonymous" in told and "shop.orders" in told, (told, len(writer.written), writer.failed)
         writer.user = "shop"
         before = len(writer.written)

@@ -142,6 +142,8 @@ static const char *asked_by(struct api *api, const struct view *view, const stru
         call.path = SLICE_LIT("/v1/links/site/histories");
     if (!strcmp(r->path, "/v1/audit/statement"))
         call.query = SLICE_LIT("topic=t");
+    if (strstr(r->path, "/v1/asyncapi")) /* the listeners and the flows have been gathered */
+        call.body = SLICE_LIT("{}\n{}");
     /* These ask the node only as a step of gathering. */
     call.passed_on = strstr(r->path, "/v1/flows") || strstr(r->path, "/v1/asyncapi") ||
                      strstr(r->path, "/v1/activity") || strstr(r->path, "/v1/operations") ||

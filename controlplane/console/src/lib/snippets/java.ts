@@ -1,8 +1,36 @@
-import { contentType, KEY_FILE, lines, receiveUrl, sendUrl, VALUE_FILE, type Sample, type Snippets } from "./sample";
+import { isOpen, type KafkaListener } from "../connection";
+import {
+  AUTHORITY_FILE,
+  contentType,
+  KEY_FILE,
+  lines,
+  receiveUrl,
+  sendUrl,
+  servers,
+  SETTINGS,
+  VALUE_FILE,
+  type Sample,
+  type Snippets,
+} from "./sample";
 
 const AUTHORIZATION = '    .header("Authorization", "Bearer " + System.getenv("WRIT_TOKEN"))';
-const HTTP = ["java.net.URI", "java.net.http.*"];
-const SERVERS = '"bootstrap.servers", System.getenv("BOOTSTRAP")';
+const TLS_IMPORTS = [
+  "java.io.FileInputStream",
+  "java.security.KeyStore",
+  "java.security.cert.CertificateFactory",
+  "javax.net.ssl.*",
+];
+const TLS_CLIENT = lines(
+  'var trusted = KeyStore.getInstance("PKCS12");',
+  "trusted.load(null, null);",
+  `for (var one : CertificateFactory.getInstance("X.509").generateCertificates(new FileInputStream("${AUTHORITY_FILE}")))`,
+  '    trusted.setCertificateEntry("ca" + trusted.size(), one);',
+  'var managers = TrustManagerFactory.getInstance("PKIX");',
+  "managers.init(trusted);",
+  'var tls = SSLContext.getInstance("TLS");',
+  "tls.init(null, managers.getTrustManagers(), null);",
+  "var client = HttpClient.newBuilder().sslContext(tls).build();",
+);
 
 function program(name: string, imports: unknown[], ...body: unknown[]): string {
   return lines(
@@ -43,53 +71,65 @@ function recordLines({ topic, key, headers, signed }: Sample): string {
   );
 }
 
-export function javaHttp(sample: Sample): Snippets {
+export function javaHttp(sample: Sample, needsAuthority: boolean): Snippets {
+  const imports = ["java.net.URI", "java.net.http.*", ...(needsAuthority ? TLS_IMPORTS : [])];
+  const client = needsAuthority ? TLS_CLIENT : "var client = HttpClient.newHttpClient();";
   return {
     send: program(
       "Send",
-      [...HTTP, sample.signed && "java.util.List", ...sendImports(sample)],
+      [...imports, sample.signed && "java.util.List", ...sendImports(sample)],
       valueLine(sample),
       sample.signed && recordLines(sample),
+      client,
       `var request = HttpRequest.newBuilder(URI.create("${sendUrl(sample)}"))`,
       AUTHORIZATION,
       `    .header("Content-Type", "${contentType(sample)}")`,
       sample.signed && '    .header(WritSign.HEADER, new String(signature, "UTF-8"))',
       "    .POST(HttpRequest.BodyPublishers.ofByteArray(value)).build();",
-      "System.out.println(HttpClient.newHttpClient().send(request, HttpResponse.BodyHandlers.ofString()).body());",
+      "System.out.println(client.send(request, HttpResponse.BodyHandlers.ofString()).body());",
     ),
     receive: program(
       "Receive",
-      HTTP,
+      imports,
+      client,
       `var request = HttpRequest.newBuilder(URI.create("${receiveUrl(sample)}"))`,
       AUTHORIZATION,
       '    .header("Accept", "text/event-stream").build();',
-      "HttpClient.newHttpClient().send(request, HttpResponse.BodyHandlers.ofLines()).body()",
+      "client.send(request, HttpResponse.BodyHandlers.ofLines()).body()",
       "    .forEach(System.out::println);",
     ),
   };
 }
 
-export function javaKafka(sample: Sample): Snippets {
+export function javaKafka(sample: Sample, listener: KafkaListener): Snippets {
+  const input = !isOpen(listener) && "java.io.FileInputStream";
+  const settings = lines(
+    "var settings = new Properties();",
+    input
+      ? `settings.load(new FileInputStream("${SETTINGS.java.file}"));`
+      : `settings.put("bootstrap.servers", ${JSON.stringify(servers(listener).join(","))});`,
+  );
   const serialization = "org.apache.kafka.common.serialization.*";
   return {
     send: program(
       "Send",
-      ["java.util.*", "org.apache.kafka.clients.producer.*", serialization, ...sendImports(sample)],
+      [input, "java.util.*", "org.apache.kafka.clients.producer.*", serialization, ...sendImports(sample)],
       valueLine(sample),
       recordLines(sample),
       `var record = new ProducerRecord<>("${sample.topic}", key, value);`,
       ...sample.headers.map(([name, value]) => `record.headers().add(${JSON.stringify(name)}, ${bytes(value)});`),
       sample.signed && "record.headers().add(WritSign.HEADER, signature);",
-      `Map<String, Object> settings = Map.of(${SERVERS});`,
+      settings,
       "try (var producer = new KafkaProducer<>(settings, new ByteArraySerializer(), new ByteArraySerializer())) {",
       "    System.out.println(producer.send(record).get());",
       "}",
     ),
     receive: program(
       "Receive",
-      ["java.time.Duration", "java.util.*", "org.apache.kafka.clients.consumer.*", serialization],
-      `Map<String, Object> settings = Map.of(${SERVERS},`,
-      '    "group.id", "my-group", "auto.offset.reset", "earliest");',
+      [input, "java.time.Duration", "java.util.*", "org.apache.kafka.clients.consumer.*", serialization],
+      settings,
+      'settings.put("group.id", "my-group");',
+      'settings.put("auto.offset.reset", "earliest");',
       "try (var consumer = new KafkaConsumer<>(settings, new StringDeserializer(), new StringDeserializer())) {",
       `    consumer.subscribe(List.of("${sample.topic}"));`,
       "    while (true) consumer.poll(Duration.ofSeconds(1)).forEach(record -> System.out.println(record.value()));",

@@ -1,3 +1,4 @@
+import { isOpen, usesOauth, type KafkaListener } from "../connection";
 import {
   contentType,
   KEY_FILE,
@@ -5,16 +6,19 @@ import {
   literal,
   receiveUrl,
   sendUrl,
+  servers,
+  SETTINGS,
   VALUE_FILE,
   type Sample,
   type Snippets,
 } from "./sample";
 
 const AUTHORIZATION = 'Authorization: "Bearer " + process.env.WRIT_TOKEN';
+const READ_FILE = 'import { readFileSync } from "node:fs";';
 
-function imports({ value, signed }: Sample): unknown[] {
+function imports({ value, signed }: Sample, readsSettings = false): unknown[] {
   return [
-    value === undefined && 'import { readFileSync } from "node:fs";',
+    (value === undefined || readsSettings) && READ_FILE,
     signed && 'import { SIGNATURE_HEADER, Signer } from "writ-sign";',
   ];
 }
@@ -66,13 +70,36 @@ export function javascriptHttp(sample: Sample): Snippets {
   };
 }
 
-export function javascriptKafka(sample: Sample): Snippets {
+const TOKEN_PROVIDER = lines(
+  "async function oauthBearerProvider() {",
+  "  const { token_endpoint, client_id, client_secret, scope } = sasl;",
+  '  const form = { grant_type: "client_credentials", client_id, client_secret, ...(scope && { scope }) };',
+  '  const response = await fetch(token_endpoint, { method: "POST", body: new URLSearchParams(form) });',
+  "  return { value: (await response.json()).access_token };",
+  "}",
+);
+
+function clientLines(listener: KafkaListener): string {
+  if (isOpen(listener)) return `const kafka = new Kafka({ brokers: [${servers(listener).map(literal).join(", ")}] });`;
+  return lines(
+    `const { bootstrap_servers, tls, sasl } = JSON.parse(readFileSync("${SETTINGS.json.file}"));`,
+    listener.tls && "const read = (file) => file && readFileSync(file);",
+    usesOauth(listener) && TOKEN_PROVIDER,
+    "const kafka = new Kafka({",
+    "  brokers: bootstrap_servers,",
+    listener.tls && "  ssl: { ca: tls.ca_pem, cert: read(tls.certificate_file), key: read(tls.key_file) },",
+    usesOauth(listener) ? '  sasl: { mechanism: "oauthbearer", oauthBearerProvider },' : "  sasl,",
+    "});",
+  );
+}
+
+export function javascriptKafka(sample: Sample, listener: KafkaListener): Snippets {
   const library = 'import { Kafka } from "kafkajs";';
-  const client = 'const kafka = new Kafka({ brokers: process.env.BOOTSTRAP.split(",") });';
+  const client = clientLines(listener);
   return {
     send: lines(
       library,
-      ...imports(sample),
+      ...imports(sample, !isOpen(listener)),
       "",
       valueLine(sample),
       recordLines(sample),
@@ -85,6 +112,7 @@ export function javascriptKafka(sample: Sample): Snippets {
     ),
     receive: lines(
       library,
+      !isOpen(listener) && READ_FILE,
       "",
       client,
       'const consumer = kafka.consumer({ groupId: "my-group" });',

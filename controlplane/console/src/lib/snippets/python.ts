@@ -1,10 +1,14 @@
+import { isOpen, type KafkaListener } from "../connection";
 import {
+  AUTHORITY_FILE,
   contentType,
   KEY_FILE,
   lines,
   literal,
   receiveUrl,
   sendUrl,
+  servers,
+  SETTINGS,
   VALUE_FILE,
   type Sample,
   type Snippets,
@@ -26,8 +30,9 @@ function recordLines({ topic, key, headers, signed }: Sample): string {
   );
 }
 
-export function pythonHttp(sample: Sample): Snippets {
-  const imports = "import os\nfrom urllib.request import Request, urlopen";
+export function pythonHttp(sample: Sample, needsAuthority: boolean): Snippets {
+  const imports = lines("import os", needsAuthority && "import ssl", "from urllib.request import Request, urlopen");
+  const open = `urlopen(request${needsAuthority ? `, context=ssl.create_default_context(cafile="${AUTHORITY_FILE}")` : ""})`;
   return {
     send: lines(
       imports,
@@ -41,7 +46,7 @@ export function pythonHttp(sample: Sample): Snippets {
       `    "Content-Type": "${contentType(sample)}",`,
       sample.signed && "    SIGNATURE_HEADER: signature,",
       "})",
-      "print(urlopen(request).read().decode())",
+      `print(${open}.read().decode())`,
     ),
     receive: lines(
       `import json\n${imports}`,
@@ -50,33 +55,41 @@ export function pythonHttp(sample: Sample): Snippets {
       `    ${AUTHORIZATION},`,
       '    "Accept": "text/event-stream",',
       "})",
-      "for line in urlopen(request):",
+      `for line in ${open}:`,
       `    if line.startswith(b'data: {"topic"'):`,
       "        print(json.loads(line[6:]), flush=True)",
     ),
   };
 }
 
-export function pythonKafka(sample: Sample): Snippets {
-  const servers = 'bootstrap_servers=os.environ["BOOTSTRAP"]';
+export function pythonKafka(sample: Sample, listener: KafkaListener): Snippets {
+  const imports = (name: string) => lines(!isOpen(listener) && "import json", `from confluent_kafka import ${name}`);
+  const settings = isOpen(listener)
+    ? `settings = {"bootstrap.servers": ${literal(servers(listener).join(","))}}`
+    : `settings = json.load(open("${SETTINGS.json.file}"))["librdkafka"]`;
   return {
     send: lines(
-      "import os\nfrom kafka import KafkaProducer  # kafka-python",
+      imports("Producer"),
       sample.signed && SIGNER,
       "",
       valueLine(sample),
       recordLines(sample),
       sample.signed && "headers.append((SIGNATURE_HEADER, signature))",
-      `producer = KafkaProducer(${servers}, acks="all")`,
-      `print(producer.send("${sample.topic}", key=key, value=value, headers=headers).get())`,
+      settings,
+      'producer = Producer({**settings, "partitioner": "murmur2_random"})  # as in Java',
+      `producer.produce("${sample.topic}", key=key, value=value, headers=headers,`,
+      "                 on_delivery=lambda error, record: print(error or record.offset()))",
+      "producer.flush()",
     ),
     receive: lines(
-      "import os\nfrom kafka import KafkaConsumer  # kafka-python",
+      imports("Consumer"),
       "",
-      `consumer = KafkaConsumer("${sample.topic}", ${servers},`,
-      '                         group_id="my-group", auto_offset_reset="earliest")',
-      "for record in consumer:",
-      "    print(record.key, record.value, flush=True)",
+      settings,
+      'consumer = Consumer({**settings, "group.id": "my-group", "auto.offset.reset": "earliest"})',
+      `consumer.subscribe(["${sample.topic}"])`,
+      "while True:",
+      "    if (record := consumer.poll(1)) is not None:",
+      "        print(record.error() or (record.key(), record.value()), flush=True)",
     ),
   };
 }

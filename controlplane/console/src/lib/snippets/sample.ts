@@ -1,4 +1,5 @@
 // A record that a contract accepts, from which the snippets are made.
+import type { KafkaListener } from "../connection";
 import type { Contract } from "../contract";
 import { tokenize } from "../json";
 import { withQuery } from "../urls";
@@ -24,6 +25,13 @@ export interface Snippets {
 
 export const VALUE_FILE = "value.bin";
 export const KEY_FILE = "producer.key";
+export const AUTHORITY_FILE = "ca.crt";
+/** The output of `writ client-config` that a program reads, unless its listener is open. */
+export const SETTINGS = {
+  kcat: { format: "kcat", file: "kcat.conf" },
+  java: { format: "java", file: "client.properties" },
+  json: { format: "json", file: "client.json" },
+} as const;
 const TRACEPARENT = "00-4bf92f3577b34da6a3ce929d0e0e4736-00f067aa0ba902b7-01";
 
 function oneLine(example: string): string {
@@ -67,6 +75,10 @@ export function receiveUrl({ url }: Sample): string {
 
 export function contentType({ value, signed }: Sample): string {
   return value === undefined || signed ? "application/octet-stream" : "application/json";
+}
+
+export function servers({ addresses }: KafkaListener): string[] {
+  return addresses.map(({ address }) => address);
 }
 
 /** Joins the lines that are strings. */

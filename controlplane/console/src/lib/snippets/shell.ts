@@ -1,5 +1,18 @@
+import { isOpen, type KafkaListener } from "../connection";
 import { shellWord as word } from "../text";
-import { contentType, KEY_FILE, lines, receiveUrl, sendUrl, VALUE_FILE, type Sample, type Snippets } from "./sample";
+import {
+  AUTHORITY_FILE,
+  contentType,
+  KEY_FILE,
+  lines,
+  receiveUrl,
+  sendUrl,
+  servers,
+  SETTINGS,
+  VALUE_FILE,
+  type Sample,
+  type Snippets,
+} from "./sample";
 
 function command(...parts: unknown[]): string {
   return parts.filter((part) => typeof part === "string").join(" \\\n  ");
@@ -23,11 +36,14 @@ function input({ value }: Sample): string {
   return value === undefined ? `cat ${VALUE_FILE}` : `printf %s "$value"`;
 }
 
-const AUTHORIZATION = '-H "Authorization: Bearer $WRIT_TOKEN"';
+// echo is part of the shell, so other users cannot see the token in the list of processes.
+const AUTHORIZATION = '-H @<(echo "Authorization: Bearer $WRIT_TOKEN")';
 
-export function curl(sample: Sample): Snippets {
+export function curl(sample: Sample, needsAuthority: boolean): Snippets {
+  const authority = needsAuthority && `--cacert ${AUTHORITY_FILE}`;
   const send = command(
     `curl ${word(sendUrl(sample))}`,
+    authority,
     AUTHORIZATION,
     sample.signed && '-H "${signature/=/: }"',
     `-H 'Content-Type: ${contentType(sample)}'`,
@@ -35,13 +51,19 @@ export function curl(sample: Sample): Snippets {
   );
   return {
     send: lines(prelude(sample), send).trim(),
-    receive: command(`curl --no-buffer ${word(receiveUrl(sample))}`, AUTHORIZATION, "-H 'Accept: text/event-stream'"),
+    receive: command(
+      `curl --no-buffer ${word(receiveUrl(sample))}`,
+      authority,
+      AUTHORIZATION,
+      "-H 'Accept: text/event-stream'",
+    ),
   };
 }
 
-export function kcat(sample: Sample): Snippets {
+export function kcat(sample: Sample, listener: KafkaListener): Snippets {
+  const cluster = isOpen(listener) ? `-b ${word(servers(listener).join(","))}` : `-F ${SETTINGS.kcat.file}`;
   const { topic, key, value, signed } = sample;
-  const produce = `kcat -P -b "$BOOTSTRAP" -t ${word(topic)}${key === undefined ? "" : ` -k ${word(key)}`}`;
+  const produce = `kcat -P ${cluster} -t ${word(topic)}${key === undefined ? "" : ` -k ${word(key)}`}`;
   // kcat sends a named file as one record, and standard input as one record for each line.
   const send = command(
     value === undefined ? produce : `${input(sample)} | ${produce}`,
@@ -51,6 +73,6 @@ export function kcat(sample: Sample): Snippets {
   );
   return {
     send: lines(prelude(sample), send).trim(),
-    receive: `kcat -b "$BOOTSTRAP" -G my-group -X auto.offset.reset=earliest -u ${word(topic)}`,
+    receive: `kcat ${cluster} -G my-group -X auto.offset.reset=earliest -u ${word(topic)}`,
   };
 }
