@@ -506,6 +506,8 @@ static bool find_resource(struct compiler *c, const struct place *at, struct sli
         number = (uintptr_t)map_get(&c->by_uri, without);
     if (!slice_starts(without, SLICE_LIT("/"))) /* "../b" against "a/x" has become "/b" */
         (void)slice_take(&uri, "/");
+    if (number == 0 && c->published)
+        number = (uintptr_t)map_get(&c->by_uri, uri);
     if (number == 0)
         number = (uintptr_t)map_get(&c->by_text, uri);
     if (number == 0)

@@ -12,8 +12,8 @@ LARGE = {"type": "object", "description": "x" * (2 << 20)}
 WAITS = "a schema that earlier releases reject"
 
 
-def saved_subject(name: str, number: int, schema: object) -> dict[str, object]:
-    version = {"version": 1, "id": number, "guid": f"{number:032x}", "format": "json", "schema": json.dumps(schema)}
+def saved_subject(name: str, number: int, schema: object, **more: object) -> dict[str, object]:
+    version = {"version": 1, "id": number, "guid": f"{number:032x}", "format": "json", "schema": json.dumps(schema), **more}
     return {"subject": name, "last": 1, "versions": [version]}
 
 
@@ -22,11 +22,15 @@ def test_schemas_wait_for_the_last_node_of_0_4_0() -> None:
 
     def apply(name: str, **parts: object) -> tuple[str, object]:
         return "/v1/apply", {"documents": [team, {"kind": "Topic", "name": name, "team": "t", **parts}]}
+    # Only with its reference, which comes later in the same request, does this schema compile at all.
+    referring = saved_subject("a", 901, {"items": {"$ref": "d/b"}, "pattern": "(?i)a"},
+                              references=[{"name": "d/b", "subject": "b", "version": 1}])
     changes = [apply("value", value={"format": "json", "schema": IGLU}),
                apply("key", value={"format": "bytes"}, key={"format": "json", "schema": IGLU}),
                apply("large", value={"format": "json", "schema": LARGE}),
                ("/subjects/s/versions", {"schemaType": "JSON", "schema": json.dumps(IGLU)}),
-               ("/v1/restore/registry", {"subjects": [saved_subject("restored", 900, IGLU)]})]
+               ("/v1/restore/registry", {"subjects": [saved_subject("restored", 900, IGLU)]}),
+               ("/v1/restore/registry", {"subjects": [referring, saved_subject("b", 902, {"type": "null"})]})]
     with Upgraded(3, "0.4.0") as c:
         told: list[object] = []
 

@@ -76,7 +76,7 @@ static void references_have_relative_ids(void **state)
     static const char *const row[] = {"{'items':{'$ref':'c/a'}}", "[[null]]", "[[1]]"};
     const struct schema_reference refs[] = {
         {SLICE_LIT("c/a"), SLICE_LIT("{\"$id\":\"c/a\",\"items\":{\"$ref\":\"../d/b\"}}")},
-        {SLICE_LIT("d/b"), SLICE_LIT("{\"$id\":\"d/b\",\"type\":\"null\"}")}};
+        {SLICE_LIT("d/b"), SLICE_LIT("{\"type\":\"null\"}")}};
     (void)state;
     check_published(row, refs, 2, true);
 }
