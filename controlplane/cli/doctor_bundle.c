@@ -188,7 +188,7 @@ static void fill_bundle(const struct bundle *b, const cJSON *findings)
     cJSON *status = fetch_for_bundle(b, "/v1/status"), *members = fetch_for_bundle(b, "/v1/nodes");
     if (!findings)
         note_missing(b, "the findings", "they could not be evaluated");
-    clean_json(copy, "|reason|"); /* of an acceptance, which is free text */
+    clean_json(cJSON_GetObjectItemCaseSensitive(copy, "accepted"), "|reason|"); /* free text */
     clean_json(status, status_messages);
     cJSON_ArrayForEach(member, output_member(members, "items"))
     {

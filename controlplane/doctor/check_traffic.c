@@ -19,6 +19,12 @@ void check_anonymous_writes(struct examination *e)
     }
 }
 
+/* The contract has been changed since the last loss, and no longer rejects invalid records. */
+static bool is_loss_remedied(const struct view_topic *t, const struct flow *f)
+{
+    return t->updated_ms >= f->neighbours_ms && (!t->contract || t->contract->mode != MODE_ENFORCE);
+}
+
 /* The cause is the signing key or the principal. Anonymous clients have one entry together, because
  * their client IDs are often random. */
 void check_lost_records(struct examination *e)
@@ -34,7 +40,7 @@ void check_lost_records(struct examination *e)
                 break;
             const struct view_topic *t =
                 flow_loses_records(g, e->now_ms) ? topic_of_flow(e, g) : NULL;
-            if (t && t->governed && t->contract->mode == MODE_ENFORCE)
+            if (t && !is_loss_remedied(t, g))
                 lost += g->total.neighbours;
         }
         struct slice writer = f->id.name.n > 0 ? f->id.name : f->id.principal;

@@ -159,6 +159,8 @@ static void acceptances_end_with_their_objects(void **state)
     struct fixture *c = *state;
     assert_int_equal(accept_finding(c, "contract.weak Topic/a", NULL), ERR_NOT_FOUND);
     for (int round = 0; round < 2; round++) {
+        if (round == 1) /* the topic is then kept under another name */
+            world_must(&c->world, POLICY("\"deletion\":{\"grace\":\"1h\"}"), true);
         world_must(&c->world, documents, true);
         assert_non_null(strstr(examine_for(c, "contract.weak", true), "accepts any value"));
         assert_entries(c, "producer.anonymous", "p ");
@@ -169,6 +171,9 @@ static void acceptances_end_with_their_objects(void **state)
         assert_int_equal(finish(world_delete(&c->world, DOCUMENT_PRODUCER, "p", "")), ERR_OK);
         assert_int_equal(finish(world_delete(&c->world, DOCUMENT_TOPIC, "a", "loses-records")),
                          ERR_OK);
+        const struct view *v = catalogue_view(c->world.a);
+        assert_null(view_acceptance_of(v, SLICE_LIT("contract.weak Topic/a")));
+        view_unref(v);
     }
 }
 
@@ -294,6 +299,10 @@ static void traffic_is_reported_while_it_is_recent(void **state)
     assert_entries(c, "writes.anonymous", "b ");
     assert_details(c, "producer.loses-records",
                    "999 valid records from anonymous rejected so far ");
+    count_flow(c, writer, "a", (struct flow_counts){.neighbours = 1});
+    assert_entries(c, "producer.loses-records", "a(anonymous) b(anonymous) ");
+    world_must(&c->world, "[" BYTES_TOPIC("b", ",\"mode\":\"quarantine\"") "]", true);
+    assert_entries(c, "producer.loses-records", "a(anonymous) ");
     c->world.now_ms += 2 * DAY_MS;
     assert_entries(c, "group.reads-quarantine", "");
     assert_entries(c, "writes.anonymous", "");
