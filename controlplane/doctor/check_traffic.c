@@ -22,7 +22,7 @@ void check_anonymous_writes(struct examination *e)
 /* The contract has been changed since the last loss, and no longer rejects invalid records. */
 static bool is_loss_remedied(const struct view_topic *t, const struct flow *f)
 {
-    return t->updated_ms >= f->neighbours_ms && (!t->contract || t->contract->mode != MODE_ENFORCE);
+    return t->updated_ms > f->neighbours_ms && (!t->contract || t->contract->mode != MODE_ENFORCE);
 }
 
 /* The cause is the signing key or the principal. Anonymous clients have one entry together, because
