@@ -590,7 +590,7 @@ int admin_open(struct admin **out, const struct admin_config *config, struct err
     relay_open(a);
     last_search_open(
         a, (struct last_search_host){admin_view, relay_controller, admin_call, call_itself});
-    findings_watch_open(a, call_itself);
+    findings_watch_open(a, (struct findings_host){admin_view, call_itself});
     const struct folder *folder = config->folder;
     struct api_config api = {.token_required = true,
                              .node_id = folder->node_id,

@@ -20,7 +20,7 @@ enum { SCRAPE_WAIT_MS = 500, SCRAPES_WAITING_MAX = 16 };
 
 struct findings_watch {
     struct admin *admin;
-    findings_caller *call;
+    struct findings_host host;
     uv_timer_t sample_timer, wait_timer;
     struct trend trend[USAGE_LIMITS];
     _Atomic int64_t of_broker[USAGE_LIMITS]; /* the last sample, from the data thread */
@@ -205,13 +205,13 @@ void findings_watch_refresh(struct admin *a)
     if (w->is_evaluating || a->stopping || a->ended || !a->config.hooks.report ||
         !runtime_runs(a->config.runtime))
         return;
-    const struct view *v = admin_view(a);
+    const struct view *v = w->host.view(a);
     if (are_counts_due(w, v, thread_boot_ms())) {
         w->is_evaluating = true;
         w->version = v->version;
         w->began_ms = thread_boot_ms();
         (void)caller_enter(&call.caller, CALLER_SOCKET, SLICE_LIT("admin"));
-        w->call(a, &call, on_findings);
+        w->host.call(a, &call, on_findings);
     }
     view_unref(v);
 }
@@ -247,11 +247,11 @@ void findings_watch_add_unknown(const struct findings_watch *w, struct metric_se
 
 /* ---- Startup and shutdown ---- */
 
-void findings_watch_open(struct admin *a, findings_caller *call)
+void findings_watch_open(struct admin *a, struct findings_host host)
 {
     struct findings_watch *w = a->findings = MEM_NEW(struct findings_watch);
     w->admin = a;
-    w->call = call;
+    w->host = host;
     uv_timer_init(&a->loop, &w->sample_timer);
     uv_timer_init(&a->loop, &w->wait_timer);
     w->sample_timer.data = w->wait_timer.data = w;

@@ -10,11 +10,15 @@ struct admin;
 struct ask;
 struct findings_watch;
 
-/* Makes a call of the API. The response is borrowed. */
-typedef void findings_caller(struct admin *a, const struct api_call *call,
-                             void (*on_response)(struct admin *a, const struct api_response *r));
+/* What it needs of the API thread, which calls it in turn. */
+struct findings_host {
+    const struct view *(*view)(struct admin *a);
+    /* Makes a call of the API. The response is borrowed. */
+    void (*call)(struct admin *a, const struct api_call *call,
+                 void (*on_response)(struct admin *a, const struct api_response *r));
+};
 
-void findings_watch_open(struct admin *a, findings_caller *call);
+void findings_watch_open(struct admin *a, struct findings_host host);
 /* Call it before the loop runs for the last time. Afterwards, free a->findings with mem_free. */
 void findings_watch_close(struct admin *a);
 

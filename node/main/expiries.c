@@ -188,7 +188,8 @@ void expiries_visit(struct node *n, expiry_visitor *visit, void *arg)
 
 static void add_expiry_sample(void *set, const struct expiry *e)
 {
-    METRIC_ADD(set, e->end_ms / 1000, slice_str(expiry_kind_name(e->kind)), e->name);
+    int64_t end_s = e->end_ms / 1000;
+    METRIC_ADD(set, end_s, slice_str(expiry_kind_name(e->kind)), e->name);
 }
 
 void expiries_add_samples(struct node *n, struct metric_set *out)

@@ -244,8 +244,8 @@ static void reports_of_nodes_are_compared(void **state)
             "\"limits\":[{\"name\":\"topics\",\"used\":17000,\"most\":20000,\"is_near\":true,"
             "\"left_ms\":%lld,\"observed_ms\":%lld},{\"name\":\"disk\",\"used\":1024,"
             "\"most\":2097152,\"is_soon\":%s,\"left_ms\":7200000,\"observed_ms\":600000}]}",
-            i == 1 ? 64 : 128, i, (long long)(c->world.now_ms + (i == 2 ? 3 : 300) * DAY_MS),
-            (long long)(c->world.now_ms + 60 * DAY_MS), i == 1 ? 9LL * DAY_MS : -1LL,
+            i == 1 ? 64 : 128, i, (long long)c->world.now_ms + (i == 2 ? 3 : 300) * DAY_MS,
+            (long long)c->world.now_ms + 60 * DAY_MS, i == 1 ? 9LL * DAY_MS : -1LL,
             i == 1 ? 2LL * DAY_MS : 1000LL, i == 0 ? "true" : "false");
     assert_details(c, "settings.differ", "128MiB on nodes 1, 3; 64MiB on node 2 ");
     assert_entries(c, "node-certificate.expires", "3 ");
