@@ -205,6 +205,9 @@ struct request_bootstrap {
     bool governance_optional; /* with governance_off: contracts still apply. Not forwarded. */
     bool await_restore;       /* clients are locked out until a backup has been restored */
     bool is_standby;
+    /* For decide/decide_production.h. Not forwarded. */
+    bool is_production;
+    struct slice administrator, verifiers;
     struct slice ca_cert_pem, ca_key_pem;
     /* The first voters (id, raft_id, peer_address and link_key). Each gets a row at once, so that
      * one that has not started yet is counted, and can be removed or replaced. */

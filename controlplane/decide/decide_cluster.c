@@ -1,6 +1,7 @@
 /* The cluster itself: its id and authority, and the ids that it gives to producers. */
 #include "base/codec.h"
 #include "catalogue/standby/site_rows.h"
+#include "decide/decide_production.h"
 #include "decide/plan.h"
 
 static struct slice number(struct plan *p, int64_t v)
@@ -58,6 +59,8 @@ void decide_bootstrap(struct plan *p)
     }
     for (size_t i = 0; i < r->bootstrap.voters_n; i++)
         node_awaited(p, &r->bootstrap.voter[i]);
+    if (r->bootstrap.is_production)
+        production_begin(p);
     p->target = slice_str(arena_printf(&p->arena, "Cluster/%.*s", SLICE_FMT(name)));
 }
 

@@ -215,6 +215,7 @@ size_t tokens_sweep(struct plan *p, int32_t node);
 void decide_bootstrap(struct plan *p);
 void decide_subject(struct plan *p);
 void decide_credentials(struct plan *p);
+void plan_put_credential(struct plan *p, const struct request_credential *k); /* without checks */
 void decide_group_settings(struct plan *p);
 void decide_token_add(struct plan *p);
 void decide_token_revoke(struct plan *p);

@@ -1,12 +1,13 @@
 /* The bundle as a JSON text (identity.h). */
 #include "base/codec.h"
 #include "base/json.h"
+#include "base/json_write.h"
 #include "link/identity.h"
 
 #include <sodium.h>
 #include <stdio.h>
 
-enum { BUNDLE_MEMBERS = 12, VOTER_MEMBERS = 4 };
+enum { BUNDLE_MEMBERS = 12, VOTER_MEMBERS = 4, PRODUCTION_MEMBERS = 2 };
 
 static void put_key(struct json_writer *w, const char *name, const uint8_t key[32])
 {
@@ -16,6 +17,16 @@ static void put_key(struct json_writer *w, const char *name, const uint8_t key[3
     json_put_string(w, bytes_slice(&text));
     sodium_memzero(text.p, text.n);
     bytes_free(&text);
+}
+
+/* Releases before 0.5.0 reject a bundle with this member, and so cannot start the cluster open. */
+static void put_production(struct json_writer *w, const struct link_production *p)
+{
+    json_name(w, "production");
+    json_begin_object(w);
+    json_member_cstr(w, "administrator", p->administrator);
+    json_member_base64url(w, "verifiers", p->verifiers, sizeof p->verifiers);
+    json_end_object(w);
 }
 
 void link_bundle_write(const struct link_bundle *b, struct bytes *out)
@@ -50,6 +61,8 @@ void link_bundle_write(const struct link_bundle *b, struct bytes *out)
         json_member_bool(&w, "await_restore", true);
     if (b->is_standby)
         json_member_bool(&w, "standby", true);
+    if (b->production.is_on)
+        put_production(&w, &b->production);
     json_end_object(&w);
     bytes_add_u8(out, '\n');
 }
@@ -125,6 +138,20 @@ static int read_voters(struct reader *r, struct link_bundle *b)
     return e;
 }
 
+static int read_production(struct reader *r, struct link_production *p)
+{
+    uint32_t obj = json_get(r->doc, 0, "production");
+    if (json_type(r->doc, obj) != JSON_OBJECT || r->doc->node[obj].count != PRODUCTION_MEMBERS)
+        return wrong(r, "production");
+    uint32_t at = json_get(r->doc, obj, "verifiers");
+    size_t n;
+    if (at == JSON_NONE || json_type(r->doc, at) != JSON_STRING ||
+        !base64url_get(json_string(r->doc, at, r->arena), p->verifiers, sizeof p->verifiers, &n) ||
+        n != sizeof p->verifiers)
+        return wrong(r, "verifiers");
+    return get_text(r, obj, "administrator", p->administrator, sizeof p->administrator);
+}
+
 static int read_bundle(struct reader *r, struct link_bundle *b)
 {
     struct link_identity *id = &b->identity;
@@ -133,8 +160,11 @@ static int read_bundle(struct reader *r, struct link_bundle *b)
                        json_type(r->doc, json_get(r->doc, 0, "await_restore")) == JSON_TRUE;
     b->is_standby = json_type(r->doc, 0) == JSON_OBJECT &&
                     json_type(r->doc, json_get(r->doc, 0, "standby")) == JSON_TRUE;
-    if (json_type(r->doc, 0) != JSON_OBJECT ||
-        r->doc->node[0].count != BUNDLE_MEMBERS + (b->await_restore || b->is_standby ? 1u : 0u))
+    b->production.is_on =
+        json_type(r->doc, 0) == JSON_OBJECT && json_get(r->doc, 0, "production") != JSON_NONE;
+    unsigned optional =
+        (b->await_restore || b->is_standby ? 1u : 0u) + (b->production.is_on ? 1u : 0u);
+    if (json_type(r->doc, 0) != JSON_OBJECT || r->doc->node[0].count != BUNDLE_MEMBERS + optional)
         return err_set(r->err, ERR_INVALID, "bundle: not an object of %d members", BUNDLE_MEMBERS);
     int e = get_int(r, 0, "writ_bundle", 1, 1, &version);
     e = e ? e : get_text(r, 0, "cluster_id", id->cluster_id, sizeof id->cluster_id);
@@ -148,6 +178,7 @@ static int read_bundle(struct reader *r, struct link_bundle *b)
     e = e ? e : get_key(r, 0, "link_secret", id->link_secret);
     e = e ? e : get_key(r, 0, "secret", b->secret);
     e = e ? e : read_voters(r, b);
+    e = e || !b->production.is_on ? e : read_production(r, &b->production);
     id->node_id = (int32_t)node;
     b->raft_id = (uint64_t)raft;
     return e;

@@ -34,6 +34,15 @@ struct link_voter {
     uint8_t link_public[LINK_KEY_BYTES];
 };
 
+enum { LINK_ADMINISTRATOR_MAX = 63, LINK_VERIFIERS_BYTES = 240 };
+
+/* How a production cluster begins (decide/decide_production.h). */
+struct link_production {
+    bool is_on;
+    char administrator[LINK_ADMINISTRATOR_MAX + 1]; /* "": none, for a restore or a standby */
+    uint8_t verifiers[LINK_VERIFIERS_BYTES];        /* of the administrator's first password */
+};
+
 /* What a node starts with. A single node makes itself one. */
 struct link_bundle {
     struct link_identity identity; /* incarnation 0 */
@@ -46,6 +55,7 @@ struct link_bundle {
     /* The cluster keeps clients out from its first moment until a backup has been restored. */
     bool await_restore;
     bool is_standby;
+    struct link_production production;
 };
 
 /* Bundles for `voters` (node_id and address filled in), out[i] for voters[i]. Makes the cluster id,

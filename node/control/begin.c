@@ -32,6 +32,14 @@ static void name_voters(const struct link_bundle *b, struct request *r)
     r->bootstrap.voters_n = b->voters_n;
 }
 
+static void name_administrator(const struct link_production *p, struct request *r)
+{
+    r->caller.via = CALLER_NODE; /* or its Grant and password would count as unchecked changes */
+    r->bootstrap.is_production = true;
+    r->bootstrap.administrator = arena_copy(&r->arena, slice_str(p->administrator));
+    r->bootstrap.verifiers = arena_copy(&r->arena, slice_of(p->verifiers, sizeof p->verifiers));
+}
+
 static struct request *bootstrap(const struct control_config *k)
 {
     const struct link_bundle *b = k->bundle;
@@ -46,6 +54,8 @@ static struct request *bootstrap(const struct control_config *k)
     r->bootstrap.ca_cert_pem = arena_copy(&r->arena, slice_str(b->identity.ca_cert_pem));
     r->bootstrap.ca_key_pem = arena_copy(&r->arena, slice_str(b->ca_key_pem));
     name_voters(b, r);
+    if (b->production.is_on)
+        name_administrator(&b->production, r);
     get_random(r->random, sizeof r->random);
     /* The cluster ID is derived from these bytes, and must match the one in the certificates. */
     if (base64url_get(slice_str(b->identity.cluster_id), id, sizeof id, &n) && n == sizeof id)

@@ -43,7 +43,7 @@ static void note(struct plan *p, const char *action, enum scram_hash hash)
                  hash == SCRAM_SHA_512 ? "512" : "256");
 }
 
-static void set(struct plan *p, const struct request_credential *k)
+void plan_put_credential(struct plan *p, const struct request_credential *k)
 {
     const struct scram_keys *keys = &k->keys;
     size_t n = scram_key_bytes(keys->hash);
@@ -57,7 +57,12 @@ static void set(struct plan *p, const struct request_credential *k)
     r.cell[CREDENTIAL_UPDATED].i = p->r->now_ms;
     r.cell[CREDENTIAL_UNCHECKED].b = plan_unchecked(p);
     facts_put_any(&p->facts, &r);
-    note(p, "set", keys->hash);
+}
+
+static void set(struct plan *p, const struct request_credential *k)
+{
+    plan_put_credential(p, k);
+    note(p, "set", k->keys.hash);
     sponsors_note_password(p, k->user);
 }
 

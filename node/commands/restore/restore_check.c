@@ -44,7 +44,9 @@ static int ask_cluster(struct restore *r, enum governance *governance)
         exit = answer_tell(&a);
     if (strcmp(answer_text(a.json, "code"), "cluster.not-empty") == 0)
         (void)fprintf(stderr,
-                      "  --beside adds what the cluster lacks while its clients continue\n");
+                      "  --beside adds what the cluster lacks while its clients continue\n"
+                      "  For the backup's own Policies and users, restore into a cluster from writ "
+                      "init --restore\n");
     *governance = governance_of(answer_text(a.json, "governance"));
     answer_free(&a);
     return exit;

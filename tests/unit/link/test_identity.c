@@ -244,6 +244,18 @@ static void test_bundle_text(void **state)
         assert_int_equal(link_bundle_read(bytes_slice(&again), back, &err), ERR_INVALID);
     }
     assert_int_equal(link_bundle_read(SLICE_LIT("[]"), back, &err), ERR_INVALID);
+
+    *back = bundle[2];
+    back->await_restore = true;
+    back->production = (struct link_production){true, "ada", {[LINK_VERIFIERS_BYTES - 1] = 7}};
+    const struct link_production written = back->production;
+    bytes_clear(&text);
+    link_bundle_write(back, &text);
+    assert_int_equal(link_bundle_read(bytes_slice(&text), back, &err), 0);
+    assert_memory_equal(&back->production, &written, sizeof written);
+    (void)bytes_cstr(&text);
+    *strstr((char *)text.p, "verifiers") = 'X';
+    assert_int_equal(link_bundle_read(bytes_slice(&text), back, &err), ERR_INVALID);
     bytes_free(&text);
     bytes_free(&again);
     mem_free(back);
