@@ -1,4 +1,5 @@
 """What the Helm chart renders from the values that it accepts, and which values it rejects."""
+import base64
 import json
 
 import yaml
@@ -29,6 +30,12 @@ BUCKET = {
     "webIdentity": {"roleArn": "arn:aws:iam::1:role/writ", "endpoint": "https://sts.test"}, "backup": EVERYTHING["backup"]}
 VOLUME = {"tier": {"existingClaim": "shared"}}
 STANDBY = {"formCluster": "standby", "otherSite": {"servers": ["https://east.test:9192"], "ca": "a\nb\n", "tokenSecret": "1"}}
+PRODUCTION = {"production": True, "external": {"enabled": True, "domain": "example.com", "addresses": ["192.0.2.1:9094"]},
+              "backup": {"location": "s3://b/p"}}
+NOT_FOR_PRODUCTION = (
+    {"replicas": 2}, {"initialVoters": 1}, {"tls": {"plaintext": True}}, {"existingSecret": "s"}, {"metrics": {"serviceMonitor": True}},
+    {"settings": {"kafka-listen": "*:9092"}}, {"settings": {"listener": "open=*:9095 tls=on"}}, {"settings": {"events-listen": ["*:9492"]}},
+    {"external": {"enabled": True, "domain": "example.com", "options": "login=plain"}})
 NAMES = "1st", "a.b", "x" * 52 + "a", "x" * 52 + "b"
 REJECTED = (
     {"external": {"enabled": True}}, {"backup": {"enabled": True}}, {"settings": {"data": "/d"}}, {"replicas": 0},
@@ -166,6 +173,32 @@ def check_standby(chart):
     assert ("Job", "a-writ-site") not in render(chart, {})
 
 
+def check_production(chart, scratch):
+    objects = render(chart, PRODUCTION)
+    files = objects["ConfigMap", "a-writ"]["data"]
+    settings = yaml.safe_load(files["writ.conf"]) | yaml.safe_load(files["formation.conf"])
+    assert [settings[key] for key in ("kafka-listen", "admin-tls", "metrics-login", "form-production")] == ["off", "on", "on", "on"]
+    assert (settings["listener"], settings["replace-after"]) == (["tls=*:9093 tls=on login=scram-sha-512"], "10m")
+    pod = objects["StatefulSet", "a-writ"]["spec"]["template"]["spec"]
+    directory, _, key = settings["first-password-file"].rpartition("/")
+    assert key in objects["Secret", volume_at(pod, directory)["secret"]["secretName"]]["data"]
+    assert ("CronJob", "a-writ-backup") in objects and ("CronJob", "a-writ-backup") not in render(chart, {"production": True})
+
+    data = objects["Secret", volume_at(pod, "/etc/writ/tls")["secret"]["secretName"]]["data"]
+    for name, text in data.items():
+        (scratch / name).write_bytes(base64.b64decode(text))
+    for option, name in (("-verify_hostname", "a-writ.shop.svc.cluster.local"), ("-verify_hostname", "a-writ-1.example.com"),
+                         ("-verify_hostname", "a-writ-7.a-writ-nodes.shop.svc.cluster.local"), ("-verify_ip", "192.0.2.1")):
+        run("openssl", "verify", "-x509_strict", "-CAfile", scratch / "ca.crt", option, name, scratch / "tls.crt")
+    secret = objects.pop(("Secret", "a-writ-authority"))["data"]["ca.key"]
+    assert secret not in str(objects) and "a-writ-authority" not in str(objects)
+
+    own = {"production": True, "existingSecret": "s", "tls": {"secretName": "tls"}}
+    assert render(chart, own) == render(chart, own) and "Secret" not in {kind for kind, _ in render(chart, own)}
+    for values in NOT_FOR_PRODUCTION:
+        assert "production" in template(chart, {"production": True, **values}, check=False).stderr, values
+
+
 def check_empty_sections(chart):
     """A section whose entries are all commented out is null, which removes its defaults."""
     for name, default in yaml.safe_load((chart / "values.yaml").read_text()).items():
@@ -176,7 +209,7 @@ def check_empty_sections(chart):
 
 
 def check(chart, scratch):
-    for values in ({"replicas": 1}, EVERYTHING):
+    for values in ({"replicas": 1}, EVERYTHING, PRODUCTION):
         (scratch / "values.json").write_text(json.dumps(values))
         run("helm", "lint", "--strict", chart, "-f", scratch / "values.json")
     check_monitoring(chart, scratch)
@@ -186,6 +219,7 @@ def check(chart, scratch):
     check_customization(chart)
     check_tier(chart)
     check_standby(chart)
+    check_production(chart, scratch)
     check_empty_sections(chart)
     assert render(chart, EVERYTHING) == render(chart, EVERYTHING)  # as GitOps tools require
     assert not set(render(chart, {}, NAMES[-1])) & set(render(chart, {}, NAMES[-2]))
@@ -196,7 +230,7 @@ def check(chart, scratch):
 
 def validate(chart, k8s):
     """The API server must accept the variants that are not run."""
-    for values, name in [(EVERYTHING, "a"), (CUSTOM, "a"), (BUCKET, "a"), (VOLUME, "a"), (STANDBY, "a"),
+    for values, name in [(EVERYTHING, "a"), (CUSTOM, "a"), (BUCKET, "a"), (VOLUME, "a"), (STANDBY, "a"), (PRODUCTION, "a"),
                          *((UNUSUAL, name) for name in NAMES)]:
         for (kind, _), o in render(chart, values, name).items():
             if "coreos" not in o["apiVersion"]:

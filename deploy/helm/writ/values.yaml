@@ -8,6 +8,11 @@ image:
   pullPolicy: IfNotPresent
   pullSecrets: [] # names
 
+# true: a new cluster is closed from its first start, with TLS, logins, access control, the user
+# administrator and a Policy with safe defaults (docs/how-to/production.md). The chart generates the
+# certificates unless tls.secretName is set, and makes backups if backup.location is set.
+production: false
+
 # The name of the StatefulSet, and the prefix of the other objects. By default it is derived from the release's name.
 fullnameOverride: ""
 # For all objects and pods, but not for the volume claims, whose template cannot change.
@@ -22,8 +27,9 @@ initialVoters: 3
 formCluster: "on"
 clusterDomain: cluster.local
 
-# A Secret with the keys cluster-secret and admin-token. By default the chart generates one. Set this
-# if the chart is rendered without access to the cluster, as by Argo CD or helm template.
+# A Secret with the keys cluster-secret and admin-token, and for production also administrator-password.
+# By default the chart generates one. Set this if the chart is rendered without access to the cluster,
+# as by Argo CD or helm template.
 existingSecret: ""
 
 # Any setting of docs/reference/configuration.md, such as "governance: optional".

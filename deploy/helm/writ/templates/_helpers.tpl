@@ -50,6 +50,13 @@ app.kubernetes.io/managed-by: {{ .Release.Service }}
 {{ .Values.existingSecret | default (include "writ.name" .) | quote }}
 {{- end }}
 
+{{/* The Secret with the nodes' certificate. Empty: there is no TLS. */}}
+{{- define "writ.tlsSecret" -}}
+{{- if .Values.tls.secretName }}{{ .Values.tls.secretName }}
+{{- else if .Values.production }}{{ include "writ.name" . }}-tls
+{{- end -}}
+{{- end }}
+
 {{/* What all containers have in common. */}}
 {{- define "writ.container" -}}
 image: "{{ .Values.image.repository }}:{{ .Values.image.tag | default .Chart.AppVersion }}{{ with .Values.image.digest }}@{{ . }}{{ end }}"
@@ -91,14 +98,20 @@ node
 
 {{- define "writ.settings" -}}
 {{- $settings := dict "join-role" "administrator" }}
+{{- $options := .Values.tls.options | default "" }}
+{{- if .Values.production }}
+{{- $_ := set $settings "metrics-login" "on" }}
+{{- $_ := set $settings "replace-after" "10m" }}
+{{- if not (regexMatch "login=|certificates=" $options) }}{{ $options = print $options " login=scram-sha-512" | trim }}{{ end }}
+{{- end }}
 {{- $listeners := list }}
 {{- with (.Values.settings).listener }}{{ $listeners = kindIs "slice" . | ternary . (list .) }}{{ end }}
-{{- if .Values.tls.secretName }}
+{{- if include "writ.tlsSecret" . }}
 {{- $_ := set $settings "tls-certificate" "/etc/writ/tls/tls.crt" }}
 {{- $_ := set $settings "tls-key" "/etc/writ/tls/tls.key" }}
 {{- $_ := set $settings "admin-tls" (ternary "optional" "on" .Values.tls.plaintext) }}
 {{- if not .Values.tls.plaintext }}{{ $_ := set $settings "kafka-listen" "off" }}{{ end }}
-{{- $listeners = prepend $listeners (printf "tls=*:9093 tls=on %s" .Values.tls.options | trim) }}
+{{- $listeners = prepend $listeners (printf "tls=*:9093 tls=on %s" $options | trim) }}
 {{- end }}
 {{- with .Values.tier }}
 {{- with .bucket }}{{ $_ := set $settings "tier-store" . }}{{ end }}
@@ -137,10 +150,10 @@ node
 {{- end }}
 
 {{- define "writ.kafkaPorts" -}}
-{{- if or (not .Values.tls.secretName) .Values.tls.plaintext }}
+{{- if or (not (include "writ.tlsSecret" .)) .Values.tls.plaintext }}
 - {name: kafka, port: 9092}
 {{- end }}
-{{- if .Values.tls.secretName }}
+{{- if include "writ.tlsSecret" . }}
 - {name: kafka-tls, port: 9093}
 {{- end }}
 {{- end }}
@@ -150,7 +163,7 @@ node
      and optional if the pod must start without the Secrets. */}}
 {{- define "writ.jobPod" -}}
 {{- $values := .root.Values }}
-{{- $trusts := and $values.tls.secretName $values.tls.caKey -}}
+{{- $trusts := and (include "writ.tlsSecret" .root) $values.tls.caKey -}}
 metadata:
   labels:
     {{- include "writ.chartLabels" .root | nindent 4 }}
@@ -173,7 +186,7 @@ spec:
       resources: {{ toJson $values.jobs.resources }}
       env:
         - name: WRIT_SERVER
-          value: {{ if $values.tls.secretName }}https{{ else }}http{{ end }}://{{ include "writ.service" .root }}:9192
+          value: {{ if include "writ.tlsSecret" .root }}https{{ else }}http{{ end }}://{{ include "writ.service" .root }}:9192
         - name: WRIT_TOKEN
           valueFrom:
             secretKeyRef: {name: {{ include "writ.secret" .root }}, key: admin-token, optional: {{ not (empty .optional) }}}
@@ -201,7 +214,7 @@ spec:
     {{- if $trusts }}
     - name: authority
       secret:
-        secretName: {{ quote $values.tls.secretName }}
+        secretName: {{ quote (include "writ.tlsSecret" .root) }}
         optional: {{ not (empty .optional) }}
         items: [{key: {{ $values.tls.caKey }}, path: ca.crt}]
     {{- end }}

@@ -1,5 +1,5 @@
 {{- with .Values.backup }}
-{{- if .enabled }}
+{{- if or .enabled (and $.Values.production .location) }}
 {{- if not (or (hasPrefix "s3://" .location) (and .existingClaim (hasPrefix "/backup/" .location))) }}
 {{- fail "backup.location must be s3://BUCKET/PREFIX, or a directory below /backup with backup.existingClaim" }}
 {{- end }}

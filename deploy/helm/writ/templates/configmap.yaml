@@ -12,7 +12,7 @@
 {{- end }}
 {{- end }}
 {{- if $external.enabled }}
-{{- if and (contains "tls=on" $external.options) (not .Values.tls.secretName) }}
+{{- if and (contains "tls=on" $external.options) (not (include "writ.tlsSecret" .)) }}
 {{- fail "external.options has tls=on, which needs tls.secretName" }}
 {{- end }}
 {{- if and $external.loadBalancerSourceRanges (ne $external.type "LoadBalancer") }}
@@ -35,6 +35,10 @@ data:
   formation.conf: |
     form-cluster: {{ include "writ.value" .Values.formCluster }}
     initial-voters: {{ int .Values.initialVoters }}
+    {{- if .Values.production }}
+    form-production: "on"
+    first-password-file: /etc/writ/secret/administrator-password
+    {{- end }}
     cluster-nodes:
       {{- range until $replicas }}
       - {{ $name }}-{{ . }}.{{ include "writ.domain" $ }}

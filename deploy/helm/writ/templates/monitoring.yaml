@@ -14,12 +14,12 @@ spec:
   endpoints:
     - port: admin
       interval: {{ .Values.metrics.interval }}
-      {{- if .Values.tls.secretName }}
+      {{- if include "writ.tlsSecret" . }}
       scheme: https
       tlsConfig:
         serverName: {{ include "writ.service" . }}
         {{- with .Values.tls.caKey }}
-        ca: {secret: {name: {{ $.Values.tls.secretName }}, key: {{ . }}}}
+        ca: {secret: {name: {{ include "writ.tlsSecret" $ }}, key: {{ . }}}}
         {{- end }}
       {{- end }}
       {{- with .Values.metrics.tokenSecret }}

@@ -2,7 +2,7 @@
 {{- $rack := include "writ.rackSource" . }}
 {{- $tier := .Values.tier | default dict }}
 {{- $identity := ternary dict .Values.webIdentity (empty (.Values.webIdentity).roleArn) }}
-{{- $scheme := ternary "HTTP" "HTTPS" (empty .Values.tls.secretName) }}
+{{- $scheme := ternary "HTTP" "HTTPS" (empty (include "writ.tlsSecret" .)) }}
 {{- $listener := ternary (omit .Values.external "annotations" "loadBalancerSourceRanges") dict .Values.external.enabled }}
 apiVersion: apps/v1
 kind: StatefulSet
@@ -146,7 +146,7 @@ spec:
             {{- if eq $rack "node" }}
             - {name: rack, mountPath: /etc/writ/rack, readOnly: true}
             {{- end }}
-            {{- if .Values.tls.secretName }}
+            {{- if include "writ.tlsSecret" . }}
             - {name: tls, mountPath: /etc/writ/tls, readOnly: true}
             {{- end }}
             {{- if $tier.credentialsSecret }}
@@ -172,7 +172,7 @@ spec:
               - serviceAccountToken: {path: token}
               - configMap: {name: kube-root-ca.crt}
         {{- end }}
-        {{- with .Values.tls.secretName }}
+        {{- with include "writ.tlsSecret" . }}
         - {name: tls, secret: {secretName: {{ quote . }}, defaultMode: 288}}
         {{- end }}
         {{- with $tier.credentialsSecret }}
