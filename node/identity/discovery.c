@@ -93,6 +93,7 @@ static int plan(struct rounds *r, struct err *err)
     for (size_t i = 0; i < n && rc == 0; i++) {
         bundles[i].await_restore = d->config.await_restore;
         bundles[i].is_standby = d->config.is_standby;
+        bundles[i].production = d->config.production;
         if (*r->search->admin_token_file != '\0')
             rc = secret_file_admin_token(r->search->admin_token_file, bundles[i].secret, err);
     }

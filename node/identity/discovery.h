@@ -22,6 +22,7 @@ struct discovery_config {
     const char *data, *secret_file, *peer_address;
     const char *cluster_id; /* "": any */
     bool may_form, await_restore, is_standby;
+    struct link_production production;
 };
 
 /* Reads the secret and starts to listen. The node does not report until discovery_find or

@@ -104,6 +104,7 @@ static int join(const struct identity_wants *c, struct folder *f, struct link_bu
     bool from_file = c->join_token_file && *c->join_token_file;
     struct join_target to = {.urls = c->join,
                              .token = from_file ? token : c->join_token,
+                             .ca_file = c->join_ca,
                              .node_id = (int32_t)c->node,
                              .peer_address =
                                  *c->peer_advertise ? c->peer_advertise : c->peer_listen,

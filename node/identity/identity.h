@@ -20,8 +20,8 @@ struct identity_wants {
     const char *log_name; /* name of the log file or its directory, if in the data directory */
     int64_t node;         /* 0: accept any node ID */
     bool new_cluster;
-    const char *join_token_file, *admin_token_file; /* may be NULL */
-    struct discovery *discovery;                    /* NULL: there are no named nodes */
+    const char *join_token_file, *join_ca, *admin_token_file; /* may be NULL */
+    struct discovery *discovery;                              /* NULL: there are no named nodes */
 };
 
 /* Fills in folder, bundle and peers. The caller must close folder, even on error. stopped(arg)

@@ -107,8 +107,9 @@ int join_cluster(const struct join_target *to, uint64_t incarnation, struct link
     if (!rc && !to->relay)
         rc = client_target_parse(&target, to->urls, err);
     /* The answer proves by the token whose it is; TLS is checked nevertheless. */
-    if (!rc && getenv("WRIT_CA"))
-        (void)snprintf(target.authorities, sizeof target.authorities, "%s", getenv("WRIT_CA"));
+    const char *ca_file = to->ca_file && *to->ca_file ? to->ca_file : getenv("WRIT_CA");
+    if (!rc && ca_file)
+        (void)snprintf(target.authorities, sizeof target.authorities, "%s", ca_file);
     if (!rc)
         rc = link_identity_request(&bundle->identity, &csr, err);
     if (rc || csr.n >= LINK_PEM_MAX) {

@@ -52,7 +52,8 @@ int join_answer_read(const struct link_token *t, struct slice text, struct join_
 struct join_target {
     const char *urls; /* of nodes, with commas: the next is asked when one does not answer */
     const char *token;
-    int32_t node_id; /* as in the question */
+    const char *ca_file; /* for https://; NULL or "": WRIT_CA, or the system's authorities */
+    int32_t node_id;     /* as in the question */
     const char *peer_address;
     bool (*stopped)(void *arg); /* true ends it with ERR_UNAVAILABLE */
     void *arg;

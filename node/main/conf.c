@@ -9,6 +9,7 @@
 #include "main/conf_key.h"
 #include "main/conf_keys.h"
 #include "main/conf_listener.h"
+#include "main/conf_production.h"
 #include "main/conf_table.h"
 #include "main/conf_tier.h"
 #include "main/conf_variables.h"
@@ -500,6 +501,8 @@ static const struct {
     {check_replica, "replica-listen replica-advertise"},
     {check_join, "join join-token join-token-file bundle new-cluster peer-listen peer-advertise"},
     {conf_check_formation, "cluster-nodes cluster-secret-file node peer-listen peer-advertise"},
+    {conf_check_production,
+     "form-production first-administrator first-password-file cluster-nodes"},
     {conf_check_tier, "tier-store tier-endpoint tier-region tier-rate data"},
 };
 

@@ -20,6 +20,9 @@ struct config {
         cluster_secret_file[CONFIG_TEXT_MAX]; /* conf_host.h */
     char form_cluster[16], formation_listen[256], advertise_host[256];
     int64_t initial_voters;
+    bool form_production; /* conf_production.h */
+    char first_administrator[64], first_password_file[CONFIG_TEXT_MAX];
+    char join_ca[CONFIG_TEXT_MAX];
     bool node_from_hostname, memory_from_cgroup;
     bool new_cluster;
     bool governance;

@@ -5,6 +5,7 @@
 #include "base/minmax.h"
 #include "identity/secret_file.h"
 #include "main/conf_key.h"
+#include "main/conf_production.h"
 #include "os/resources.h"
 
 #include <ctype.h>
@@ -278,6 +279,7 @@ void conf_discovery(const struct config *c, struct discovery_config *out)
     out->may_form = *c->cluster_id == '\0' && strcmp(c->form_cluster, "off") != 0;
     out->await_restore = strcmp(c->form_cluster, "restore") == 0;
     out->is_standby = strcmp(c->form_cluster, "standby") == 0;
+    conf_production(c, out);
 }
 
 void conf_secret_warnings(const struct config *c, struct bytes *out)

@@ -33,8 +33,10 @@ JOINS("bundle", bundle, TEXT, "", 0, 1000, "/etc/writ/node-1.bundle",           
     "bundle or join, the node starts a new single-node cluster (see new-cluster).")                \
 JOINS("join", join, TEXT, "", 0, 1000, "http://10.0.0.1:9192",                                     \
     "Admin address of any node of the cluster to join at the first start. Several "                \
-    "comma-separated addresses are tried in order. The cluster assigns the node id. With "         \
-    "https://, the environment variable WRIT_CA can name a CA certificate file.")                  \
+    "comma-separated addresses are tried in order. The cluster assigns the node id.")              \
+JOINS("join-ca", join_ca, TEXT, "", 0, 1000, "/etc/writ/ca.crt",                                   \
+    "File with the authorities trusted for an https:// address in join. Empty: the file that "     \
+    "the environment variable WRIT_CA names, or the system's.")                                    \
 JOINS("join-token", join_token, TEXT, "", 0, 255, NULL,                                            \
     "Single-use join token, as printed by writ node add.")                                         \
 JOINS("join-token-file", join_token_file, TEXT, "", 0, 1000, "/run/secrets/join-token",            \
@@ -70,6 +72,15 @@ JOINS("form-cluster", form_cluster, TEXT, "on", 1, 15, NULL,                    
 JOINS("initial-voters", initial_voters, NUMBER, "3", 1, 7, NULL,                                   \
     "How many of the first named nodes are voters of a new cluster: 1, 3, 5 or 7. With fewer "     \
     "names, the largest odd number of them.")                                                      \
+GUARD("form-production", form_production, BOOL, "off", 0, 0, NULL,                                 \
+    "A cluster that the named nodes form begins with access control, first-administrator and "     \
+    "the production Policy. An existing cluster is not changed. Set it on all nodes. It does "     \
+    "not configure the listeners.")                                                                \
+GUARD("first-administrator", first_administrator, TEXT, "administrator", 1, 63, NULL,              \
+    "With form-production, the name of the user that administers a new cluster.")                  \
+GUARD("first-password-file", first_password_file, TEXT, "", 0, 1000, "/run/secrets/password",      \
+    "File whose first line is that user's initial password. While it cannot be read, no new "      \
+    "cluster is formed.")                                                                          \
 KEY("formation-listen", formation_listen, ADDRESS, "", 0, 255, "10.0.0.1:9592",                    \
     "Address at which empty nodes reach this node. Empty: the host of peer-listen, with the "      \
     "port of the node's entry in cluster-nodes or 9592.")                                          \

@@ -17,7 +17,7 @@
 
 enum {
     TEXT_MAX = 1000,
-    HOST_MAX = 256,
+    HOST_MAX = INIT_HOST_BYTES,
     TRIES_MAX = 5,
     PEER_PORT = 9292,
     EXIT_REFUSED = 1,
@@ -25,7 +25,8 @@ enum {
 };
 
 static const char help[] =
-    "usage: writ init                                       interactive, on a terminal\n"
+    "usage: writ init --production --hosts HOSTS --out DIR  with TLS, logins and safe defaults\n"
+    "       writ init                                       interactive, on a terminal\n"
     "       writ init --hosts HOST[,HOST,HOST] --out DIR    a configuration for each node\n"
     "       writ init --voters ID@HOST:PORT,... --out DIR   only bundles, with custom ports\n\n"
     "Creates the files for the first nodes of a new cluster. For each node, DIR/node-ID.bundle "
@@ -344,6 +345,17 @@ static int take_hosts(struct wish *w, const char *list, struct err *err)
         rc = add_host(w, host, err);
     if (!rc && !w->hosts_n)
         return err_set(err, ERR_INVALID, "--hosts is empty");
+    return rc;
+}
+
+int init_hosts(const char *list, char host[LINK_VOTERS_MAX][INIT_HOST_BYTES], size_t *n,
+               struct err *err)
+{
+    struct wish w = {.hosts_n = 0};
+    int rc = strlen(list) < TEXT_MAX ? take_hosts(&w, list, err)
+                                     : err_set(err, ERR_INVALID, "the list of hosts is too long");
+    memcpy(host, w.host, sizeof w.host);
+    *n = w.hosts_n;
     return rc;
 }
 

@@ -17,6 +17,7 @@
 #include "main/conf_variables.h"
 #include "main/init.h"
 #include "main/offline.h"
+#include "main/production/command.h"
 #include "main/serve.h"
 
 #include <stdio.h>
@@ -59,6 +60,18 @@ static int run_serve(int argc, char **argv)
     if (conf_args(&config, argc, argv, &err) || conf_settle(&config, &host, &err))
         return complain("serve", &err, EXIT_USAGE);
     return serve(&config);
+}
+
+static int run_init(int argc, char **argv)
+{
+    bool is_help = wants_help(argc, argv);
+    for (int i = 0; i < argc && !is_help; i++)
+        if (!strcmp(argv[i], "--production"))
+            return production_run(argc, argv);
+    int status = init_run(argc, argv);
+    if (is_help)
+        fputs(production_help, stdout);
+    return status;
 }
 
 static int print_config(const char *what)
@@ -175,7 +188,7 @@ int main(int argc, char **argv)
     if (!strcmp(command, "run-operation"))
         return operation_main(argc, argv);
     if (!strcmp(command, "init"))
-        return init_run(argc - 2, argv + 2);
+        return run_init(argc - 2, argv + 2);
     if (!strcmp(command, "check-config"))
         return run_check_config(argc - 2, argv + 2);
     if (!strcmp(command, "status") && argc == 4 && !strcmp(argv[2], "--data"))

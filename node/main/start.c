@@ -582,6 +582,7 @@ static int find_identity(struct node *n, struct err *err)
                                    .join = c->join,
                                    .join_token = c->join_token,
                                    .join_token_file = c->join_token_file,
+                                   .join_ca = c->join_ca,
                                    .admin_token_file = c->admin_token_file,
                                    .discovery = n->discovery,
                                    .cluster_id = c->cluster_id,
