@@ -40,7 +40,9 @@ class Client:
         self.apply({"kind": "Team", "name": TEAM},
                    {"kind": "Producer", "name": TEAM, "team": TEAM, "topics": ["age.*"], "principals": ["admin"]},
                    {"kind": "Policy", "name": "age-approval", "prefix": LOG, "deletion": {"approval": True}},
-                   {"kind": "Policy", "name": "age-webhooks", "prefix": "age.", "webhooks": {"networks": ["127.0.0.1/32"]}},
+                   # What a deleted topic leaves is measured after its grace period. The generated schemas need not be compatible.
+                   {"kind": "Policy", "name": "age", "prefix": "age.", "webhooks": {"networks": ["127.0.0.1/32"]},
+                    "deletion": {"grace": "0s"}, "defaults": {"value": {"compatibility": "NONE"}}},
                    contract(LOG), contract(TIERED, retention={"time": "3y", "local_bytes": 1}),
                    contract(PEOPLE, index=["/customer"], personal={"mode": "label", "fields": ["/customer"], "subject": "/customer"}))
         self.send(LOG, {})

@@ -2,13 +2,11 @@
 import contextlib
 import os
 import shutil
-import ssl
 import threading
 import time
 from pathlib import Path
 
 from bucket import Bucket
-from paths import ROOT
 from sites import Site
 from supervisor import Supervisor
 
@@ -23,7 +21,7 @@ def say(text):
 
 
 class Company(Site):
-    """with Company(seed, scale) as company: six running nodes with access control, and the administrator `operator`."""
+    """with Company(seed, scale) as company: six running nodes from writ init --production, with the administrator `operator`."""
     say = staticmethod(say)
 
     def __init__(self, seed, scale, settings=None):
@@ -38,15 +36,13 @@ class Company(Site):
         with contextlib.ExitStack() as stack:
             self.supervisor = stack.enter_context(contextlib.closing(Supervisor()))
             self.dir = self.supervisor.dir
-            self.supervisor.run(["/usr/bin/python3", ROOT / "tests/harness/certificates.py", self.dir / "tls"]).check_returncode()
-            self.ca = str(self.dir / "tls/ca.crt")
-            self.tls = ssl.create_default_context(cafile=self.ca)
+            self.ca = str(self.dir / "node-init/ca.crt")
             self.bucket = stack.enter_context(Bucket(self.dir / "bucket"))
             super().__init__(self, "node", {**self.bucket.settings, **self.settings})
             self.plan(RACKS)
             self.disk[SMALL_NODE].capacity_bytes = int((1 + 2 * self.scale) * (1 << 30))
-            self.form()
-            self.secure()
+            self.form("--administrator", "operator", "--backup", BACKUP)
+            self.passwords["operator"] = (self.files / "administrator.login").read_text().strip().removeprefix("operator:")
             self.stack = stack.pop_all()
         return self
 

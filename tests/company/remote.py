@@ -9,9 +9,9 @@ from pathlib import Path
 from confluent_kafka import Producer
 from probes import PULSE, SILENT, read
 from site_proxy import Balancer
-from sites import PATIENCE_S, Site
+from sites import PATIENCE_S, Site, settings_text
 
-from node import wait
+from node import port_stem, wait
 
 ROUND_TRIP_S, PIECES_IN_FLIGHT_MAX = 0.1, 256
 LEGACY = "legacy.events"
@@ -38,8 +38,8 @@ def carry_late(source, sink):
 
 class LongLine(Balancer):
     def _serve(self, client, _turn):
-        port = int(self.targets[0].rpartition(":")[2])
-        with client, contextlib.suppress(OSError), socket.create_connection(("127.0.0.1", port)) as server:
+        host, port = self.targets[0].removeprefix("https://").split(":")
+        with client, contextlib.suppress(OSError), socket.create_connection((host, int(port))) as server:
             for end in client, server:
                 end.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
             requests = threading.Thread(target=carry_late, args=(client, server), daemon=True)
@@ -79,10 +79,18 @@ class Source(Site):
         super().__init__(company, "source", {"governance": "off", "default-partitions": 6})
         self.passwords, self.acknowledged, self.ended = {}, set(), threading.Event()
         node = self.nodes[self.plan("a")[0]]
-        address = from_afar(company, node.kafka)
-        node.settings["listener"] += f" advertise={address}"
-        self.form()
-        self.secure()
+        node.kafka, admin = (f"127.0.0.1:{port_stem()}{n}" for n in (1, 2))  # the company's certificates have this address too
+        node.admin, address = f"https://{admin}", from_afar(company, node.kafka)
+        keys = company.nodes[1].data.with_suffix(".root") / "etc/writ"
+        (token_file := self.dir / "source.token").write_text(self.token)
+        node.config.write_text(settings_text({
+            "data": node.data, "admin-token-file": token_file, "kafka-listen": "off", "admin-listen": admin, "admin-tls": "on",
+            "listener": f"company={node.kafka} tls=on login=scram-sha-512 advertise={address}",
+            "tls-certificate": keys / "tls.crt", "tls-key": keys / "tls.key", **self.settings}))
+        self.start(node.id)
+        self.add_user("operator")
+        self.apply([{"kind": "Grant", "name": "operators", "principals": ["operator"], "role": "administrator"}])
+        self.writ("access", "on")
         threading.Thread(target=self._write, daemon=True).start()
         wait(lambda: self.acknowledged, PATIENCE_S)
         login = {"mechanism": "scram-sha-512", "user": "operator"}

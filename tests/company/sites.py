@@ -1,34 +1,36 @@
 """A cluster of real nodes on modelled disks, with TLS and logins, and the ways to reach it."""
 import contextlib
+import functools
 import http.client
 import json
 import os
 import secrets
 import signal
+import ssl
 import time
+from pathlib import Path
 
 import disks
 
-from node import BINARY, ELECTION_CODES, parse, port_stem, wait
+from node import BINARY, ELECTION_CODES, parse, wait
 
 DISK_BYTES, VOTERS, PATIENCE_S = 64 << 30, 3, 180
+# writ init assigns fixed ports, so each node has its own loopback address.
+HOSTS = (f"127.{100 + os.getpid() // 250 % 100}.{os.getpid() % 250}.{number}" for number in range(1, 255))
+
+
+def settings_text(settings):
+    return "".join(f"{key}: {json.dumps(str(value))}\n" for key, value in settings.items())
 
 
 class Node:
     def __init__(self, site, number, rack):
-        self.id, self.rack, self.process = number, rack, None
+        self.id, self.rack, self.process, self.host = number, rack, None, next(HOSTS)
         self.data = site.dir / f"{site.name}-{number}"
         self.log, self.config = self.data.with_suffix(".log"), self.data.with_suffix(".conf")
         self.disk, self.env = disks.create(self.data, DISK_BYTES)
-        self.kafka, admin, events, self.peer, replica, _ = (f"127.0.0.1:{stem}{n}" for stem in (port_stem(), port_stem()) for n in (1, 2, 3))
-        self.admin, self.events = f"https://{admin}", f"https://{events}"
+        self.kafka, self.admin, self.events = f"{self.host}:9093", f"https://{self.host}:9192", f"https://{self.host}:9492"
         self.command = [BINARY, "serve", "--config", self.config]
-        self.settings = {"data": self.data, "node": number, "rack": rack, "kafka-listen": "off",
-                         "listener": f"company={self.kafka} tls=on login=scram-sha-512,plain",
-                         "admin-listen": admin, "admin-tls": "on", "events-listen": f"{events} tls=on",
-                         "peer-listen": self.peer, "replica-listen": replica,
-                         "tls-certificate": site.dir / "tls/server.crt", "tls-key": site.dir / "tls/server.key", **site.settings}
-        self.env["WRIT_CA"] = site.ca
 
     @property
     def pid(self):
@@ -42,7 +44,7 @@ class Site:
     """`at` is a node's ID. The default is a running node with a healthy disk."""
 
     def __init__(self, company, name, settings):
-        self.supervisor, self.dir, self.ca, self.tls = company.supervisor, company.dir, company.ca, company.tls
+        self.supervisor, self.dir, self.ca, self.files = company.supervisor, company.dir, company.ca, company.dir / f"{name}-init"
         self.bucket, self.passwords, self.spawn = company.bucket, company.passwords, company.supervisor.spawn
         self.name, self.settings, self.nodes, self.disk, self.serving = name, settings, {}, {}, set()
         self.token = secrets.token_urlsafe(32)
@@ -55,27 +57,40 @@ class Site:
             self.disk[number] = self.nodes[number].disk
         return numbers
 
+    @functools.cached_property
+    def tls(self):
+        return ssl.create_default_context(cafile=self.ca)
+
+    def init(self, numbers, *options, stdin=""):
+        """Runs writ init --production, and unpacks each node's script. The company's own cluster creates the authority of all sites."""
+        nodes = [self.nodes[number] for number in numbers]
+        authority = ("--certificates", Path(self.ca).parent) if Path(self.ca).parent != self.files else ()
+        self.writ("init", "--production", "--hosts", ",".join(n.host for n in nodes), "--racks", ",".join(n.rack for n in nodes),
+                  "--out", self.files, *authority, *options, stdin=stdin)
+        for n in nodes:
+            root = n.data.with_suffix(".root")
+            self.supervisor.run(["sh", self.files / f"{n.host}.sh"], {"DESTDIR": str(root)}).check_returncode()
+            text = (root / "etc/writ/writ.conf").read_text().replace("/etc/writ", f"{root}/etc/writ").replace('"/var/lib/writ"', f'"{n.data}"')
+            n.config.write_text(f"{text}events-listen: {n.host}:9492 tls=on\n")
+
     def form(self, *init_options):
         """Starts the planned nodes. The first three vote, whatever their racks."""
-        voters, bundles = list(self.nodes)[:VOTERS], self.dir / f"{self.name}-bundles"
+        voters = list(self.nodes)[:VOTERS]
         (token_file := self.dir / f"{self.name}.token").write_text(self.token)
-        self.writ("init", *init_options, "--token-file", token_file, "--out", bundles,
-                  "--voters", ",".join(f"{i}@{self.nodes[i].peer}" for i in voters))
-        for number in voters:
-            self.nodes[number].settings["bundle"] = bundles / f"node-{number}.bundle"
+        (settings := self.dir / f"{self.name}.settings").write_text(settings_text(self.settings))
+        self.init(voters, *init_options, "--token-file", token_file, "--settings", settings, "--names", "127.0.0.1")  # for the long lines
         self.start(*voters)
         self.join(*list(self.nodes)[VOTERS:])
 
     def join(self, *numbers):
         for number in numbers:
             token = self.change("POST", "/v1/join-tokens", {"node": number})["token"]
-            self.nodes[number].settings |= {"join": self.node().admin, "join-token": token}
+            self.init([number], "--join", self.node().admin, "--join-token-file", "-", stdin=token)
         self.start(*numbers)
 
     def start(self, *numbers):
         """Returns when the nodes are ready."""
         for n in map(self.nodes.get, numbers):
-            n.config.write_text("".join(f"{key}: {json.dumps(str(value))}\n" for key, value in n.settings.items()))
             self.supervisor.start(n)
         for n in map(self.nodes.get, numbers):
             wait(lambda n=n: self.has_started(n.id), PATIENCE_S, n.log_tail)
@@ -147,8 +162,3 @@ class Site:
             self.add_user(user)
         return {"bootstrap.servers": self.bootstrap, "security.protocol": "sasl_ssl", "ssl.ca.location": self.ca,
                 "sasl.mechanism": "SCRAM-SHA-512", "sasl.username": user, "sasl.password": self.passwords[user]}
-
-    def secure(self):
-        self.add_user("operator")
-        self.apply([{"kind": "Grant", "name": "operators", "principals": ["operator"], "role": "administrator"}])
-        self.writ("access", "on")
