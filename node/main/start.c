@@ -33,6 +33,7 @@
 #include "main/report.h"
 #include "main/rollout.h"
 #include "main/start_damage.h"
+#include "main/start_identity.h"
 #include "os/resources.h"
 #include "otlp/otlp.h"
 #include "policy/limits.h"
@@ -42,7 +43,6 @@
 #include "wire/error.h"
 
 #include <fcntl.h>
-#include <signal.h>
 #include <stdio.h>
 #include <sys/random.h>
 #include <sys/resource.h>
@@ -558,42 +558,6 @@ void node_check(struct node *n)
     control_call(n->control, call_check_audit, n);
 }
 
-static bool stop_is_wanted(void *arg)
-{
-    sigset_t set;
-    (void)arg;
-    return sigpending(&set) == 0 && (sigismember(&set, SIGTERM) || sigismember(&set, SIGINT));
-}
-
-static int find_identity(struct node *n, struct err *err)
-{
-    const struct config *c = &n->config;
-    char log_name[256];
-    log_place_name(c, log_name);
-    if (*c->cluster_nodes) {
-        struct discovery_config discovery;
-        conf_discovery(c, &discovery);
-        int rc = discovery_start(&n->discovery, &discovery, err);
-        if (rc)
-            return rc;
-    }
-    struct identity_wants wants = {.data = c->data,
-                                   .bundle = c->bundle,
-                                   .join = c->join,
-                                   .join_token = c->join_token,
-                                   .join_token_file = c->join_token_file,
-                                   .join_ca = c->join_ca,
-                                   .admin_token_file = c->admin_token_file,
-                                   .discovery = n->discovery,
-                                   .cluster_id = c->cluster_id,
-                                   .peer_listen = c->peer_listen,
-                                   .peer_advertise = c->peer_advertise,
-                                   .log_name = log_name,
-                                   .node = c->node,
-                                   .new_cluster = c->new_cluster};
-    return identity_open(&wants, &n->folder, n->bundle, n->peers, stop_is_wanted, NULL, err);
-}
-
 static int start_tracer(struct node *n, struct err *err)
 {
     n->ledger_eraser = ledger_eraser_new(n->ledger);
@@ -652,7 +616,7 @@ int node_start(struct node *n, struct err *err)
     n->started_ns = thread_clock_ns();
     int rc = install_resume(n->config.data, err);
     if (!rc)
-        rc = find_identity(n, err);
+        rc = start_identity(n, err);
     if (rc)
         return rc;
     n->root.dir_fd = n->folder.dir_fd;
