@@ -162,6 +162,7 @@ def test_the_page():
 
         m.follow("Add or replace a node")
         assert m.get(4, "/healthz") == 200 and not (m.of(4) / "etc/writ/join-token").exists()
+        wait(lambda: json.loads(m.type("writ doctor -o json 2>/dev/null || true"))["items"] == [], PATIENCE_S, lambda: m.type("writ doctor || true"))
 
         old = m.presented(2)
         m.follow("Renew the certificates")
