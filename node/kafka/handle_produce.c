@@ -1,6 +1,7 @@
 /* Produce (0): a client's write. Checks its permissions, hands its batches to an append
  * (broker/partitions/append.h), and gathers the results into one response. */
 #include "broker/old_forms.h"
+#include "broker/partitions/rejected.h"
 #include "broker/sessions/misdirected.h"
 #include "broker/sessions/nodes.h"
 #include "catalogue/access/view_permits.h"
@@ -11,7 +12,10 @@
 #include "kafka/writes.h"
 #include "wire/outcome.h"
 
-enum { PRODUCE_ZSTD = 7, PRODUCE_BY_ID = 13 };
+enum { PRODUCE_ZSTD = 7, PRODUCE_RECORD_ERRORS = 8, PRODUCE_BY_ID = 13 };
+enum {
+    KAFKA_PYTHON_LAST_PATCH = 13
+}; /* of 3.0, the last version that tell_to_renew was tested with */
 
 struct produce_work {
     struct append append; /* its parts are in the order of the request */
@@ -95,6 +99,35 @@ static void hide_checksums(const struct broker *b, const struct request_row *row
             o->outcomes[i].detail = SLICE_LIT("");
 }
 
+/* kafka-python 3.0 never sends again after INVALID_RECORD, but takes a new producer ID after
+ * OUT_OF_ORDER_SEQUENCE_NUMBER. If several records are listed, it raises InvalidRecordError for
+ * them whatever the code, so the application sees the same errors as with INVALID_RECORD. */
+static void tell_to_renew(struct arena *arena, struct wire_produce_response_partition *o)
+{
+    o->error_code = WIRE_E_OUT_OF_ORDER_SEQUENCE_NUMBER;
+    if (o->record_errors_n > 1)
+        return;
+    struct wire_produce_response_record_error *twice = arena_alloc(arena, 2 * sizeof *twice);
+    twice[0] = twice[1] = o->record_errors[0];
+    o->record_errors = twice;
+    o->record_errors_n = 2;
+}
+
+/* By the name and version that the client has sent in ApiVersions (KIP-511). */
+static enum append_library library_of(const struct request_row *row, const struct conn *c)
+{
+    static const char python[] = "kafka-python/3.0.";
+    struct slice software = slice_str(c ? c->software : "");
+    if (row->header.api_version < PRODUCE_RECORD_ERRORS)
+        return APPEND_LIBRARY_OTHER;
+    if (slice_starts(software, SLICE_LIT("apache-kafka-java/")))
+        return APPEND_LIBRARY_JAVA;
+    bool stops =
+        slice_starts(software, slice_str(python)) &&
+        slice_to_int(slice_str(c->software + sizeof python - 1), KAFKA_PYTHON_LAST_PATCH) >= 0;
+    return stops ? APPEND_LIBRARY_STOPS : APPEND_LIBRARY_OTHER;
+}
+
 static void produce_finish(struct broker *b, struct append *a)
 {
     struct request_row *row = OWNER_OF(a, struct produce_work, append)->row;
@@ -132,6 +165,8 @@ static void produce_finish(struct broker *b, struct append *a)
             o->log_append_time_ms = part->append_time_ms;
             o->record_errors = writes_record_errors(&row->arena, part);
             o->record_errors_n = part->record_errors_n;
+            if (rejected_needs_new_id(part))
+                tell_to_renew(&row->arena, o);
             o->repeats = part->repeats;
             o->outcomes = part->outcome;
             o->outcomes_n = part->outcomes_n;
@@ -176,6 +211,7 @@ static struct append *produce_new_append(struct broker *b, struct request_row *r
     a->transactional_id = req->transactional_id;
     a->acks = req->acks;
     a->forbids_zstd = row->header.api_version < PRODUCE_ZSTD;
+    a->library = library_of(row, c);
     a->timeout_ms = req->timeout_ms;
     a->lists_outcomes = req->lists_outcomes;
     a->catalogue_version = (uint64_t)req->catalogue_version;

@@ -14,6 +14,13 @@ enum {
     TXN_REPLAY_SWEEP = 8,   /* entries looked at for expiry with each insert */
 };
 
+/* Of one producer whose batches are rejected (unstored.h). */
+enum {
+    TXN_UNSTORED_MAX = 2 * TXN_BATCHES,
+    TXN_REASONS_MAX = 4, /* that are sent for its client's log within: */
+    TXN_REASON_MS = 60000,
+};
+
 enum {
     TXN_PARTITIONS_MAX = 20000, /* of one transaction */
     /* In one partition, so that its note fits: transactions that readers wait for, and markers that

@@ -1,5 +1,6 @@
 #include "txn/producer.h"
 #include "txn/last_offset.h"
+#include "txn/skips.h"
 
 #include "base/check.h"
 #include "base/codec.h"
@@ -30,6 +31,10 @@ struct producer {
         int32_t first, next; /* equal: none */
         int16_t epoch;
     } rejected;
+    /* The cause applies until so many more batches are stored, for those that were in flight. */
+    uint8_t gap_batches;
+    enum txn_gap_cause gap_cause;
+    struct txn_unstored *unstored; /* owned; NULL: this leader has rejected nothing */
     /* All producers, the longest silent first. */
     struct producer *older, *younger;
 };
@@ -84,6 +89,7 @@ static void drop(struct txn_producers *t, struct producer *p)
 {
     list_remove(t, p);
     map_remove(&t->by_id, id_key(&p->id));
+    mem_free(p->unstored);
     mem_free(p);
 }
 
@@ -139,6 +145,11 @@ void txn_lead(struct txn_producers *t)
     for (struct producer *p = t->oldest; p; p = p->younger) {
         p->refused = false;
         p->rejected = (struct rejected){0};
+        p->gap_cause = TXN_GAP_FORMER_LEADER;
+        p->gap_batches = TXN_BATCHES;
+        p->ahead = false;
+        mem_free(p->unstored);
+        p->unstored = NULL;
     }
 }
 
@@ -157,6 +168,13 @@ static struct producer *make(struct txn_producers *t, int64_t id, int64_t now_ms
     map_put(&t->by_id, id_key(&p->id), p);
     list_push(t, p);
     return p;
+}
+
+/* NULL if there is no room for another producer. */
+static struct producer *find_or_make(struct txn_producers *t, int64_t id, int64_t now_ms)
+{
+    struct producer *p = find(t, id);
+    return p || !has_room(t, now_ms) ? p : make(t, id, now_ms);
 }
 
 /* ---- sequences ---- */
@@ -252,13 +270,6 @@ enum txn_answer txn_check(struct txn_producers *t, const struct txn_batch *b, in
     return TXN_NEXT;
 }
 
-/* Numbers go round, so half of them lie ahead. */
-static bool is_behind(int32_t sequence, int32_t other)
-{
-    int32_t distance = (int32_t)(((int64_t)other - sequence) & INT32_MAX);
-    return distance > 0 && distance < INT32_MAX / 2;
-}
-
 bool txn_is_ahead(const struct txn_producers *t, const struct txn_batch *b)
 {
     const struct producer *p = find(t, b->producer_id);
@@ -273,7 +284,8 @@ bool txn_is_ahead(const struct txn_producers *t, const struct txn_batch *b)
     if (b->epoch != epoch || next < 0) {
         next = 0;
     }
-    return b->epoch >= epoch && is_behind(next, b->base_sequence) && !(p && p->refused);
+    return b->epoch >= epoch && txn_sequence_is_behind(next, b->base_sequence) &&
+           !(p && p->refused);
 }
 
 void txn_refused(struct txn_producers *t, int64_t producer_id, int16_t epoch)
@@ -293,14 +305,21 @@ void txn_put_off(struct txn_producers *t, int64_t producer_id)
     }
 }
 
+static void note_rejection(struct producer *p)
+{
+    p->gap_cause = TXN_GAP_REJECTION;
+    p->gap_batches = TXN_BATCHES;
+    p->ahead = false;
+}
+
 void txn_rejected_in(struct txn_producers *t, const struct txn_batch *b, int64_t transaction,
                      int64_t now_ms)
 {
-    struct producer *p = find(t, b->producer_id);
-    if (!p && !has_room(t, now_ms)) {
+    struct producer *p = find_or_make(t, b->producer_id, now_ms);
+    if (!p) {
         return;
     }
-    p = p ? p : make(t, b->producer_id, now_ms);
+    note_rejection(p);
     int32_t first = txn_follows_rejected(t, b, INT64_MAX) ? p->rejected.first : b->base_sequence;
     p->rejected = (struct rejected){transaction, first,
                                     sequence_add(b->base_sequence, b->records_n), b->epoch};
@@ -331,7 +350,7 @@ int64_t txn_ahead_since(struct txn_producers *t, const struct txn_batch *b, int6
         p = make(t, b->producer_id, now_ms);
     }
     bool again = p->ahead && now_ms - p->ahead_last_ms < pause_ms;
-    if (again && is_behind(p->ahead_sequence, b->base_sequence)) {
+    if (again && txn_sequence_is_behind(p->ahead_sequence, b->base_sequence)) {
         return now_ms;
     }
     if (!again || b->base_sequence != p->ahead_sequence) {
@@ -341,6 +360,70 @@ int64_t txn_ahead_since(struct txn_producers *t, const struct txn_batch *b, int6
     p->ahead_sequence = b->base_sequence;
     p->ahead_last_ms = now_ms;
     return p->ahead_first_ms;
+}
+
+/* ---- skips.h ---- */
+
+static struct txn_attempt attempt_of(const struct txn_sending *s)
+{
+    const struct txn_batch *b = &s->batch;
+    return (struct txn_attempt){s->conn, b->epoch, b->base_sequence,
+                                sequence_add(b->base_sequence, b->records_n), s->crc};
+}
+
+static struct txn_unstored *unstored_of(struct producer *p)
+{
+    if (!p->unstored) {
+        p->unstored = MEM_NEW(struct txn_unstored);
+    }
+    return p->unstored;
+}
+
+void txn_note_unstored(struct txn_producers *t, const struct txn_sending *s, enum txn_fate fate,
+                       int64_t now_ms)
+{
+    bool is_rejected = fate != TXN_FATE_FAILED;
+    int64_t id = s->batch.producer_id;
+    struct producer *p = is_rejected ? find_or_make(t, id, now_ms) : find(t, id);
+    if (!p || s->batch.epoch < p->epoch || !(is_rejected || p->unstored)) {
+        return;
+    }
+    if (is_rejected) {
+        note_rejection(p);
+    }
+    struct txn_attempt a = attempt_of(s);
+    txn_unstored_add(unstored_of(p), &a, fate);
+}
+
+bool txn_has_skipped(const struct txn_producers *t, const struct txn_sending *s)
+{
+    const struct producer *p = find(t, s->batch.producer_id);
+    if (!p || !p->unstored) {
+        return false;
+    }
+    struct txn_attempt a = attempt_of(s);
+    int32_t expected = expected_sequence(p, a.epoch);
+    return txn_sequence_is_behind(expected, a.first) &&
+           txn_unstored_explains(p->unstored, &a, expected);
+}
+
+enum txn_gap_cause txn_gap_cause(const struct txn_producers *t, const struct txn_batch *b,
+                                 int64_t transaction)
+{
+    const struct producer *p = find(t, b->producer_id);
+    if (!p || p->gap_batches == 0 || b->epoch < p->epoch ||
+        !txn_sequence_is_behind(expected_sequence(p, b->epoch), b->base_sequence)) {
+        return TXN_GAP_UNEXPLAINED;
+    }
+    const struct rejected *r = &p->rejected;
+    bool in_this_one = r->first != r->next && r->epoch == b->epoch && r->transaction >= transaction;
+    return in_this_one ? TXN_GAP_UNEXPLAINED : p->gap_cause;
+}
+
+bool txn_reason_is_new(struct txn_producers *t, int64_t producer_id, uint64_t hash, int64_t now_ms)
+{
+    struct producer *p = find_or_make(t, producer_id, now_ms);
+    return p && txn_unstored_reason_is_new(unstored_of(p), hash, now_ms);
 }
 
 /* ---- what is stored ---- */
@@ -362,6 +445,13 @@ static void store(struct txn_producers *t, struct producer *p, const struct txn_
     *s = (struct stored){b->base_sequence, b->records_n, base_offset, append_time_ms};
     p->last_ms = list_time(t, now_ms);
     p->ahead = p->refused = p->early = false;
+    if (p->gap_batches > 0) {
+        p->gap_batches--;
+    }
+    if (p->unstored) {
+        txn_unstored_advance(p->unstored, b->base_sequence,
+                             sequence_add(b->base_sequence, b->records_n));
+    }
     list_remove(t, p);
     list_push(t, p);
 }

@@ -3,8 +3,8 @@
  * old epoch is fenced. Pure state; nothing here does I/O.
  *
  * txn_check says what a batch is; one that is TXN_NEXT is taken into the memory by txn_record when
- * it has been stored. A refused batch leaves no trace; what the same producer had sent behind it is
- * not next, and is answered 45 (docs/internals/txn.md).
+ * it has been stored. A refused batch uses no sequence numbers; what the same producer had sent
+ * behind it is not next, unless it skips them (skips.h, docs/internals/txn.md).
  *
  * The memory is kept with the log: txn_encode gives the note for plog_set_note, txn_decode and
  * txn_record over the batches behind it rebuild the memory after a start. */

@@ -153,6 +153,14 @@ foreach(name IN ITEMS deferral_after_event standing_is_best replica_is_better de
   target_link_options(cluster_sim PRIVATE "LINKER:--wrap=${name}")
 endforeach()
 
+# Idempotent producers whose batches are rejected.
+target_sources(cluster_sim PRIVATE rejections.c)
+foreach(name IN ITEMS txn_note_unstored txn_gap_cause)
+  target_link_options(cluster_sim PRIVATE "LINKER:--wrap=${name}")
+endforeach()
+add_test(NAME cluster_sim_rejections COMMAND cluster_sim --rejections --count 8 --quiet)
+set_tests_properties(cluster_sim_rejections PROPERTIES TIMEOUT 600 LABELS "unit;slow")
+
 # Each seed chooses its own features. The first ones are played twice, which checks determinism, and
 # some of them once more with sanitizers. The others are divided so that they run side by side.
 set(first_seeds --count 4 --twice)

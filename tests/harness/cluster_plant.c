@@ -238,15 +238,15 @@ WRAPPED(bool, quarantine_decide, struct broker *b, struct produce_part *part)
     return __real_quarantine_decide(b, part);
 }
 
-WRAPPED(int16_t, sequence_check, struct broker *b, struct partition *p,
-        const struct wire_batch *batch, struct txn_stored *stored, const char **message)
+WRAPPED(int16_t, sequence_check, struct broker *b, const struct produce_part *part,
+        struct txn_stored *stored, const char **message)
 {
     if (plant == PLANT_NO_DUPLICATES)
         return 0;
-    int16_t answer = __real_sequence_check(b, p, batch, stored, message);
-    struct txn_batch t = sequence_batch(batch);
+    int16_t answer = __real_sequence_check(b, part, stored, message);
+    struct txn_batch t = sequence_batch(&part->batch);
     bool gap = answer > 0 && answer != WIRE_E_INVALID_PRODUCER_EPOCH;
-    if (plant == PLANT_GAP_ACCEPTED && gap && txn_is_ahead(p->producers, &t))
+    if (plant == PLANT_GAP_ACCEPTED && gap && txn_is_ahead(part->partition->producers, &t))
         return 0;
     return plant == PLANT_NOT_FENCED && answer == WIRE_E_INVALID_PRODUCER_EPOCH ? 0 : answer;
 }

@@ -200,6 +200,8 @@ static void probe_refusal(struct cluster *c, struct writer *w, enum probe_kind k
     probe_begin(c, w, kind, leader);
     if (kind == PROBE_GAP) {
         int32_t ahead = FAR_AHEAD + (int32_t)cluster_random(c, 3);
+        if (w->partition >= GOVERNED) /* there, a batch that is repeated may skip a gap */
+            ahead += (int32_t)(c->now_us / 1000 % FAR_AHEAD) * 3;
         send_batch(c, w, w->probe.conn, w->epoch, w->next - w->base + ahead, "ahead");
         return;
     }

@@ -31,6 +31,13 @@ struct append_link {
     int64_t term;
 };
 
+/* Client libraries that need a rejection in a form of their own (rejected.h). */
+enum append_library {
+    APPEND_LIBRARY_OTHER,
+    APPEND_LIBRARY_JAVA,  /* gives a batch's valid records no reason, but logs retriable errors */
+    APPEND_LIBRARY_STOPS, /* its idempotent producer treats INVALID_RECORD as fatal */
+};
+
 /* Everything here is borrowed, and must remain valid until `done`. */
 struct append {
     enum append_origin origin;
@@ -38,7 +45,7 @@ struct append {
     struct arena *arena; /* for the parts and their results */
     struct slice principal, client_id;
     struct slice transactional_id; /* NULL: none */
-    uint64_t payer;                /* the connection charged for validation time; 0: none */
+    uint64_t payer;                /* the sender's connection, which pays for validation; 0: none */
     int16_t acks;                  /* 0, 1 or -1 (all) */
     bool forbids_zstd;             /* the sender predates KIP-110 */
     int32_t timeout_ms;            /* how long an appended batch waits for other replicas */
@@ -46,6 +53,7 @@ struct append {
     bool lists_outcomes;           /* the result describes each record (outcomes.h) */
     const struct wire_produce_outcome *unconverted; /* records that the sender has found invalid */
     int32_t unconverted_n;
+    enum append_library library;
     struct append_source source;
     struct append_link link;
     void (*done)(struct broker *b, struct append *a);

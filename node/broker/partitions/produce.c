@@ -338,7 +338,7 @@ static int16_t part_sequence(struct broker *b, struct produce_part *part, struct
                              const char **message)
 {
     if (!part_is_redrive(part)) {
-        int16_t error = sequence_check(b, part->partition, &part->batch, stored, message);
+        int16_t error = sequence_check(b, part, stored, message);
         if (error < 0)
             stored->base_offset = once_offset_again(b, part, stored->base_offset);
         return error > 0 && once_is_stored_rest(b, part, stored) ? -1 : error;

@@ -1,6 +1,7 @@
 /* Records the outcome of a batch in the response and, for a rejection, also in the ledger. */
 #include "broker/partitions/outcomes.h"
 #include "broker/partitions/produce.h"
+#include "broker/partitions/rejected.h"
 #include "broker/partitions/sequence.h"
 #include "broker/partitions/span_note.h"
 #include "broker/partitions/start.h"
@@ -15,6 +16,7 @@
 #include <stdio.h>
 
 enum { NAMED_RECORDS_MAX = 20000 }; /* in the response to one batch */
+enum { VERDICT_TEXT_BYTES = 768 };
 
 /* Does this outcome permanently reject part of the transaction? A batch that is only too large
  * does not, because clients split it. */
@@ -39,6 +41,8 @@ void produce_answer(struct broker *b, struct produce_part *part, int16_t error)
         b->metrics.produce_error[error]++;
     if (dooms(part) || error == WIRE_E_MESSAGE_TOO_LARGE || error == WIRE_E_INVALID_TIMESTAMP)
         sequence_rejected_in_transaction(b, p, &part->batch);
+    if (error)
+        rejected_note(b, p, part);
     if (part->gate.question)
         gate_leave(b, &part->gate);
     if (part->gate.id.p && !part->gate.joins && dooms(part))
@@ -311,6 +315,27 @@ static void name_neighbours(struct produce_part *part, int32_t records_n)
     part->record_errors_n = records_n;
 }
 
+/* Any other program that uses Java's producer may also show only the first record's error, as Spark
+ * does, and cannot be told from an application that depends on the errors' types. The producer
+ * itself logs the message of a retriable error, so the verdict is sent in one before the batch is
+ * rejected. True: that was done. */
+static bool warn_first(struct broker *b, struct produce_part *part, const struct verdict *verdict)
+{
+    const struct view_topic *t = part->partition->topic->view;
+    struct slice client_id = part->append->client_id;
+    char text[VERDICT_TEXT_BYTES];
+    if (is_framework(client_id) || is_streams(client_id) ||
+        !rejected_needs_warning(b, part, verdict))
+        return false;
+    verdict_text(verdict, t->name, t->version, text, sizeof text);
+    produce_refuse(b, part, WIRE_E_CORRUPT_MESSAGE,
+                   arena_printf(part->append->arena,
+                                "all %d records of this batch will be rejected: %s; with mode: "
+                                "quarantine, the valid ones are stored",
+                                part->batch.records_count, text));
+    return true;
+}
+
 /* Counts the valid ones among the batch's records that are not listed as rejected. */
 static void count_neighbours(struct broker *b, const struct produce_part *part,
                              const struct admit_refusal *refusal, size_t n, uint32_t unlisted)
@@ -336,12 +361,14 @@ void produce_refuse_records(struct broker *b, struct produce_part *part, int16_t
     uint32_t neighbours = (size_t)records_n > n ? (uint32_t)((size_t)records_n - n) : 0;
     if (outcomes_are_wanted(part)) /* its producer sends the other records again */
         neighbours = 0;
+    if (neighbours && warn_first(b, part, &refusal->verdict))
+        return;
     span_reject_records(b, part, refusal, n);
     outcomes_list_refusals(part, WIRE_OUTCOME_REJECTED, refusal, n);
     part->record_error = arena_alloc(a, n * sizeof *part->record_error);
     part->record_errors_n = (int32_t)n;
     for (size_t i = 0; i < n; i++) {
-        char text[768];
+        char text[VERDICT_TEXT_BYTES];
         verdict_text(&refusal[i].verdict, t->name, t->governed ? t->version : 0, text, sizeof text);
         part->record_error[i].batch_index = refusal[i].batch_index;
         part->record_error[i].message = arena_copy(a, slice_str(text));

@@ -1,6 +1,6 @@
 /* Idempotent producers (KIP-98, KIP-360): the partition's memory of sequences, asked in the order
  * of the admission queue. A refused batch leaves it untouched, so what the producer had sent behind
- * it is out of order.
+ * it is out of order, unless the producer has skipped its numbers (rejected.h).
  *
  * Kafka always answers that with 45, and clients pay for it: librdkafka raises its epoch and sends
  * again what it has no answer for, which may be stored already (confluentinc/librdkafka #4953), or
@@ -12,6 +12,7 @@
 #include "broker/partitions/sequence.h"
 #include "broker/failover.h"
 #include "broker/lease.h"
+#include "broker/partitions/rejected.h"
 #include "broker/partitions/transactions/stable.h"
 
 #include "base/log.h"
@@ -142,18 +143,31 @@ bool sequence_is_stored(const struct broker *b, struct partition *p, const struc
     return classify_batch(b, p, &t, stored) == TXN_DUPLICATE;
 }
 
-int16_t sequence_check(struct broker *b, struct partition *p, const struct wire_batch *batch,
-                       struct txn_stored *stored, const char **message)
+int16_t sequence_check(struct broker *b, const struct produce_part *part, struct txn_stored *stored,
+                       const char **message)
 {
+    struct partition *p = part->partition;
+    const struct wire_batch *batch = &part->batch;
     if (batch->producer_id < 0)
         return 0;
     static const char early[] =
         "earlier batches of this producer have not arrived yet; send this one again after them";
     struct txn_batch t = sequence_batch(batch);
     enum txn_answer answer = classify_batch(b, p, &t, stored);
-    if ((answer == TXN_OUT_OF_ORDER || answer == TXN_UNKNOWN_PRODUCER) &&
-        txn_follows_rejected(p->producers, &t, transaction_of(p, batch)))
-        return 0;
+    if (answer == TXN_OUT_OF_ORDER || answer == TXN_UNKNOWN_PRODUCER) {
+        int64_t transaction = transaction_of(p, batch);
+        if (txn_follows_rejected(p->producers, &t, transaction))
+            return 0;
+        enum rejected_gap gap = rejected_check_gap(b, part, transaction);
+        if (gap == REJECTED_GAP_SKIPPED)
+            return 0;
+        if (gap == REJECTED_GAP_UNSURE) {
+            *message = "an earlier batch of this producer is missing, and may have been rejected; "
+                       "send this one again";
+            return b->now_ms - p->put_off_ms < BROKER_GAP_MS ? p->put_off_error
+                                                             : WIRE_E_NOT_LEADER_OR_FOLLOWER;
+        }
+    }
     if (answer == TXN_OUT_OF_ORDER && gap_spans_failover(p, &t))
         answer = TXN_UNKNOWN_PRODUCER;
     switch (answer) {

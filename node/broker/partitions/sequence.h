@@ -4,6 +4,8 @@
 
 #include "broker/partitions/partition.h"
 
+struct produce_part;
+
 struct txn_batch sequence_batch(const struct wire_batch *batch);
 /* Is the batch a duplicate, regardless of its place in the queue? *stored describes the
  * original. Gaps are evaluated later, when the batch reaches the head of the queue. */
@@ -11,8 +13,8 @@ bool sequence_is_stored(const struct broker *b, struct partition *p, const struc
                         struct txn_stored *stored);
 /* Checks the batch at the head of the queue. Returns 0 if it is next in sequence or not
  * idempotent, -1 if it is a duplicate of *stored, or else the Kafka error. */
-int16_t sequence_check(struct broker *b, struct partition *p, const struct wire_batch *batch,
-                       struct txn_stored *stored, const char **message);
+int16_t sequence_check(struct broker *b, const struct produce_part *part, struct txn_stored *stored,
+                       const char **message);
 /* Like sequence_check, for a batch redriven from the quarantine. Gaps are allowed, and no batch
  * is stored twice. */
 int16_t sequence_returned(struct broker *b, struct partition *p, const struct wire_batch *batch,
@@ -24,7 +26,8 @@ void sequence_tick(struct broker *b);
  * get the same error until it has been resent. */
 void sequence_put_off(const struct broker *b, struct partition *p, const struct wire_batch *batch,
                       int16_t error); /* batch may be NULL */
-/* Records a permanent rejection. Later batches get OUT_OF_ORDER_SEQUENCE_NUMBER. */
+/* Records a permanent rejection. Later batches get OUT_OF_ORDER_SEQUENCE_NUMBER, unless they may
+ * skip its numbers (rejected.h). */
 void sequence_refused(struct partition *p, const struct wire_batch *batch);
 /* Records a permanent rejection in a transaction. A later transaction may continue after the
  * batch's sequence numbers. */

@@ -11,8 +11,8 @@ from kafka import KafkaProducer
 from writ_sign import SIGNATURE_HEADER, Signer
 
 signer = Signer.from_file(os.path.join(FOLDER, "k1.key"))
-# Idempotence is off because this client's idempotent producer stops after a rejection. The broker recognizes
-# a retry by its signature, so nothing is stored twice. One request in flight preserves the order.
+# Idempotence is off because this client's idempotent producer stops after a record that is too large. The broker
+# recognizes a retry by its signature, so nothing is stored twice. One request in flight preserves the order.
 producer = KafkaProducer(bootstrap_servers=SERVERS, acks="all", enable_idempotence=False,
                          max_in_flight_requests_per_connection=1)
 

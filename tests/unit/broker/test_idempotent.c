@@ -209,14 +209,14 @@ static void test_duplicate_waits_for_the_disk(void **state)
     world_free(w);
 }
 
-/* Pipelined batches of which the second is refused: the first is stored, the third is out of order,
- * and the sequence that the refused one had is still free. */
+/* Pipelined batches of which the second is refused: the first is stored, the third must be sent
+ * again, and the sequence that the refused one had is still free. */
 static void test_refused_batch_leaves_the_sequence(void **state)
 {
     (void)state;
     struct shop s = shop_open_seed(40);
     struct client_producer p = client_init_producer(s.w, s.conn);
-    /* Also when this node has begun to lead a moment ago: the gap is the producer's own. */
+    /* This node has begun to lead a moment ago. */
     int16_t error = 0;
     sequence_put_off(
         s.w->broker,
@@ -232,8 +232,8 @@ static void test_refused_batch_leaves_the_sequence(void **state)
         client_send_batch(s.w, s.conn, ORDERS, 0, bytes_slice(&batch), -1, 8);
         bytes_free(&batch);
     }
-    const int16_t expected[4] = {0, WIRE_E_INVALID_RECORD, WIRE_E_OUT_OF_ORDER_SEQUENCE_NUMBER,
-                                 WIRE_E_OUT_OF_ORDER_SEQUENCE_NUMBER};
+    const int16_t expected[4] = {0, WIRE_E_INVALID_RECORD, WIRE_E_NOT_LEADER_OR_FOLLOWER,
+                                 WIRE_E_NOT_LEADER_OR_FOLLOWER};
     for (int i = 0; i < 4; i++)
         assert_int_equal(client_outcome(world_receive(s.w, s.conn)).error, expected[i]);
     p.sequence = 1; /* as kafkajs does */

@@ -1,6 +1,11 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { groupByCause, histogram, neighboursByTopic, type Rejection } from "../../../controlplane/console/src/lib/causes";
+import {
+  groupByCause,
+  histogram,
+  neighboursByTopic,
+  type Rejection,
+} from "../../../controlplane/console/src/lib/causes";
 import { placeInSchema } from "../../../controlplane/console/src/lib/place";
 
 function marked(format: string, schema: object | string, path: string, keyword = ""): string {
@@ -95,8 +100,11 @@ test("rejections are grouped by rule and producer", () => {
 test("neighbours are summed for each topic that has a contract", () => {
   const entry = (topic: string, neighbours: number, contract_version = 1) =>
     ({ topic, neighbours, contract_version }) as Rejection;
-  assert.deepEqual(neighboursByTopic([entry("a", 2), entry("b", 999), entry("a", 3), entry("c", 0), entry("d", 7, 0)]), [
-    ["b", 999],
-    ["a", 5],
-  ]);
+  assert.deepEqual(
+    neighboursByTopic([entry("a", 2), entry("b", 999), entry("a", 3), entry("c", 0), entry("d", 7, 0)]),
+    [
+      ["b", 999],
+      ["a", 5],
+    ],
+  );
 });

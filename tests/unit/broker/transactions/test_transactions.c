@@ -2,6 +2,8 @@
  * and a time-out leave behind. */
 #include "../transactional.h"
 
+#include "broker/limits.h"
+
 static void test_all_or_nothing(void **state)
 {
     (void)state;
@@ -368,7 +370,7 @@ static void test_only_the_rejected_sequences_may_be_missing(void **state)
     assert_int_equal(end(&a, false), 0);
     assert_int_equal(add(&a, T, 0), 0);
     a.sequence[0] = 3;
-    assert_int_equal(put(&a, T, 0, "3"), WIRE_E_OUT_OF_ORDER_SEQUENCE_NUMBER);
+    assert_int_equal(put(&a, T, 0, "3"), WIRE_E_NOT_LEADER_OR_FOLLOWER);
     /* The client does use them again, and its first batch is told to come again. */
     a.sequence[0] = 1;
     world_set_space(w, 0, 1 << 20);
@@ -381,6 +383,30 @@ static void test_only_the_rejected_sequences_may_be_missing(void **state)
     assert_int_equal(put(&a, T, 0, "5"), 0);
     assert_int_equal(end(&a, true), 0);
     assert_string_equal(seen(w, T, 0), "45");
+    world_free(w);
+}
+
+/* aiokafka skips the numbers of all batches that have failed. */
+static void test_the_next_transaction_follows_after_a_restart(void **state)
+{
+    (void)state;
+    struct world *w = governed_world("enforce");
+    struct app a = producer(w, "a");
+    write_to(&a, 0, "1");
+    reject_and_count_on(&a);
+    assert_int_equal(put(&a, T, 0, "2"), WIRE_E_OUT_OF_ORDER_SEQUENCE_NUMBER);
+    a.sequence[0]++;
+    assert_int_equal(end(&a, false), 0);
+    restart(&a);
+    world_run_ms(w, BROKER_GAP_MS);
+    assert_int_equal(add(&a, T, 0), 0);
+    assert_int_equal(put(&a, T, 0, "3"), WIRE_E_NOT_LEADER_OR_FOLLOWER);
+    world_run_ms(w, BROKER_GAP_UNKNOWN_MS);
+    assert_int_equal(put(&a, T, 0, "3"), 0);
+    a.sequence[0]++; /* within a transaction, nothing may be missing */
+    assert_int_equal(put(&a, T, 0, "4"), WIRE_E_OUT_OF_ORDER_SEQUENCE_NUMBER);
+    assert_int_equal(end(&a, true), 0);
+    assert_string_equal(seen(w, T, 0), "3");
     world_free(w);
 }
 
@@ -561,6 +587,7 @@ int main(void)
         cmocka_unit_test(test_a_refused_record_dooms),
         cmocka_unit_test(test_the_next_transaction_follows_a_rejected_batch),
         cmocka_unit_test(test_only_the_rejected_sequences_may_be_missing),
+        cmocka_unit_test(test_the_next_transaction_follows_after_a_restart),
         cmocka_unit_test(test_a_batch_is_no_duplicate_of_an_aborted_one),
         cmocka_unit_test(test_quarantined_records_share_its_fate),
         cmocka_unit_test(test_an_operator_aborts),

@@ -13,7 +13,10 @@ export function NeighboursNotice({ ledger: { items, next, missing } }: { ledger:
   const total = topics.reduce((sum, [, records]) => sum + records, 0);
   const atLeast = next || missing?.length ? "At least " : "";
   return (
-    <Notice tone="warning" title={`${atLeast}${plural(total, "record")} rejected for sharing a batch with an invalid one`}>
+    <Notice
+      tone="warning"
+      title={`${atLeast}${plural(total, "record")} rejected for sharing a batch with an invalid one`}
+    >
       They are lost unless their producers send them again. With <code>mode: quarantine</code> in the contract, the
       valid records of a batch are stored. Affected:{" "}
       {topics.slice(0, TOPICS_MAX).map(([topic, records], i) => (

@@ -1,0 +1,288 @@
+/* What a rejected batch costs: its valid records, the batches after it, and the reason. */
+#include "governed.h"
+#include "harness/inside.h"
+
+#include "broker/partitions/partition.h"
+#include "catalogue/partition_history.h"
+
+#define STRICT "shop.strict"
+
+enum { AGAIN = WIRE_E_NOT_LEADER_OR_FOLLOWER, BAD = WIRE_E_INVALID_RECORD };
+enum { GAP = WIRE_E_OUT_OF_ORDER_SEQUENCE_NUMBER, PID = 7, RECORDS_MAX = 1000, PAUSE_MS = 500 };
+
+static void set_contract(struct shop *s, const char *mode)
+{
+    char document[400];
+    (void)snprintf(document, sizeof document,
+                   ",{\"kind\":\"Topic\",\"name\":\"" STRICT "\",\"team\":\"orders\",\"mode\":"
+                   "\"%s\",\"value\":{\"format\":\"json\",\"schema\":{\"type\":\"number\"}}}",
+                   mode);
+    shop_apply(s, document);
+}
+
+static struct shop open_strict(void)
+{
+    struct shop s = shop_open_seed(1);
+    set_contract(&s, "enforce");
+    return s;
+}
+
+/* One record for each character: a digit is valid, and `x` is not. The same arguments give the same
+ * bytes. */
+static struct client_outcome send_as(struct shop *s, int64_t id, int32_t sequence, const char *text)
+{
+    struct wire_batch_builder builder;
+    struct bytes batch = {0};
+    wire_batch_builder_init(&builder, WIRE_CODEC_NONE);
+    builder.producer_id = id;
+    builder.producer_epoch = id < 0 ? -1 : 0;
+    builder.base_sequence = sequence;
+    for (const char *at = text; *at; at++)
+        wire_batch_builder_add(&builder, 1, SLICE_NULL,
+                               *at == 'x' ? SLICE_LIT("true") : slice_of(at, 1), NULL, 0);
+    assert_int_equal(wire_batch_builder_finish(&builder, &batch, NULL), 0);
+    wire_batch_builder_free(&builder);
+    struct client_outcome o = client_produce_batch(s->w, s->conn, STRICT, 0, bytes_slice(&batch));
+    bytes_free(&batch);
+    return o;
+}
+
+#define EXPECT(s, sequence, text, expected)                                                        \
+    assert_int_equal(send_as(s, PID, sequence, text).error, expected)
+
+/* Repeats the batch while it gets a retriable error. Returns the final error. */
+static int16_t insist(struct shop *s, int32_t sequence, const char *text)
+{
+    for (int ms = 0; ms < 2 * BROKER_GAP_MS; ms += PAUSE_MS) {
+        int16_t error = send_as(s, PID, sequence, text).error;
+        if (error != AGAIN)
+            return error;
+        world_run_ms(s->w, PAUSE_MS);
+    }
+    return AGAIN;
+}
+
+static int64_t stored(struct shop *s)
+{
+    return client_list_offset(s->w, s->conn, STRICT, 0, -1);
+}
+
+static void restart(struct shop *s)
+{
+    world_crash(s->w);
+    world_start(s->w, NULL);
+    s->conn = world_connect(s->w);
+}
+
+static void connect_as(struct shop *s, const char *name, const char *version)
+{
+    struct wire_api_versions_request request = wire_api_versions_request_default;
+    request.client_software_name = slice_str(name);
+    request.client_software_version = slice_str(version);
+    s->conn = world_connect(s->w);
+    assert_non_null(world_call(s->w, s->conn, WIRE_API_VERSIONS, 3, &request));
+}
+
+static const struct topic_row *row_of(struct shop *s)
+{
+    return topic_by_name(world_broker(s->w), SLICE_LIT(STRICT));
+}
+
+static void test_valid_records_of_a_rejected_batch_are_counted(void **state)
+{
+    static const struct {
+        size_t first, invalid;
+    } cases[] = {{500, 1}, {0, 150}, {0, RECORDS_MAX}};
+    char text[RECORDS_MAX + 1] = {0};
+    struct shop s = open_strict();
+    uint64_t valid = 0;
+    (void)state;
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        memset(text, '1', RECORDS_MAX);
+        memset(text + cases[i].first, 'x', cases[i].invalid);
+        assert_int_equal(send_as(&s, -1, -1, text).error, BAD);
+        valid += RECORDS_MAX - cases[i].invalid;
+        assert_int_equal(row_of(&s)->counters.neighbours, valid);
+    }
+    assert_int_equal(row_of(&s)->counters.verdict[VERDICT_PAYLOAD_INVALID],
+                     1 + 2 * ADMIT_REFUSALS_MAX);
+    set_contract(&s, "quarantine");
+    assert_int_equal(send_as(&s, -1, -1, "1x1").error, 0);
+    assert_int_equal(row_of(&s)->counters.neighbours, valid);
+    world_free(s.w);
+}
+
+static void test_a_repeated_batch_may_skip_rejected_numbers(void **state)
+{
+    struct shop s = open_strict();
+    (void)state;
+    EXPECT(&s, 0, "x", BAD); /* the partition does not know the producer yet */
+    EXPECT(&s, 1, "1", AGAIN);
+    EXPECT(&s, 1, "1", 0);
+    for (int32_t i = 2; i < 62; i += 2)
+        EXPECT(&s, i, "1x", BAD);
+    EXPECT(&s, 62, "2", AGAIN);
+    EXPECT(&s, 62, "2", 0);
+    /* Five batches in flight. */
+    EXPECT(&s, 63, "x", BAD);
+    EXPECT(&s, 64, "3", AGAIN);
+    EXPECT(&s, 65, "x", BAD);
+    EXPECT(&s, 66, "4", AGAIN);
+    EXPECT(&s, 67, "5", AGAIN);
+    EXPECT(&s, 66, "4", AGAIN); /* it must not overtake */
+    EXPECT(&s, 64, "3", 0);
+    EXPECT(&s, 66, "4", 0);
+    EXPECT(&s, 67, "5", 0);
+    restart(&s); /* the log has gaps now */
+    assert_int_equal(send_as(&s, PID, 64, "3").base_offset, 2);
+    EXPECT(&s, 68, "6", 0);
+    assert_int_equal(stored(&s), 6);
+    world_free(s.w);
+}
+
+static void test_a_client_that_reuses_the_numbers_skips_nothing(void **state)
+{
+    struct shop s = open_strict();
+    (void)state;
+    EXPECT(&s, 0, "1", 0);
+    EXPECT(&s, 1, "x", BAD);
+    EXPECT(&s, 2, "2", AGAIN);
+    EXPECT(&s, 2, "3", AGAIN); /* another batch with this number is no repetition */
+    /* The first batch with a reused number must be sent again, and is not overtaken. */
+    world_set_space(s.w, 0, 1 << 20);
+    EXPECT(&s, 1, "2", WIRE_E_NOT_ENOUGH_REPLICAS);
+    world_set_space(s.w, 1U << 30, 1 << 20);
+    EXPECT(&s, 2, "3", WIRE_E_NOT_ENOUGH_REPLICAS);
+    EXPECT(&s, 2, "3", WIRE_E_NOT_ENOUGH_REPLICAS);
+    EXPECT(&s, 1, "2", 0);
+    EXPECT(&s, 2, "3", 0);
+    assert_int_equal(stored(&s), 3);
+    world_free(s.w);
+}
+
+/* The responses are lost, so the client does not know of the rejection, and sends both again. */
+static void test_a_rejected_batch_is_sent_again(void **state)
+{
+    struct shop s = open_strict();
+    (void)state;
+    EXPECT(&s, 0, "1", 0);
+    for (int ms = 0; ms < 2 * BROKER_GAP_UNKNOWN_MS; ms += PAUSE_MS) {
+        s.conn = world_connect(s.w);
+        EXPECT(&s, 1, "x", BAD);
+        EXPECT(&s, 2, "2", AGAIN);
+        world_run_ms(s.w, PAUSE_MS);
+    }
+    set_contract(&s, "shadow");
+    s.conn = world_connect(s.w);
+    EXPECT(&s, 2, "2", AGAIN); /* on another connection it proves nothing */
+    EXPECT(&s, 1, "x", 0);
+    EXPECT(&s, 2, "2", 0);
+    assert_int_equal(stored(&s), 3);
+    world_free(s.w);
+}
+
+static void test_a_skipped_batch_is_never_acknowledged(void **state)
+{
+    struct shop s = open_strict();
+    (void)state;
+    EXPECT(&s, 0, "x", BAD);
+    assert_int_equal(insist(&s, 1, "1"), 0);
+    set_contract(&s, "shadow");
+    EXPECT(&s, 0, "x", GAP);
+    assert_int_equal(stored(&s), 1);
+    world_free(s.w);
+}
+
+static void test_a_rejection_that_this_leader_has_not_seen(void **state)
+{
+    struct shop s = open_strict();
+    (void)state;
+    EXPECT(&s, 0, "1", 0);
+    EXPECT(&s, 2, "2", GAP); /* this leader has seen all batches, and rejected none */
+    EXPECT(&s, 1, "x", BAD);
+    restart(&s);
+    int64_t began_ms = world_now_ms(s.w);
+    assert_int_equal(insist(&s, 2, "2"), 0);
+    assert_true(world_now_ms(s.w) - began_ms >= BROKER_GAP_UNKNOWN_MS);
+    for (int32_t i = 3; i < 3 + TXN_BATCHES; i++)
+        EXPECT(&s, i, "3", 0);
+    assert_int_equal(insist(&s, 20, "4"), GAP);
+    world_free(s.w);
+}
+
+static void test_a_gap_that_may_be_a_loss_is_reported(void **state)
+{
+    struct shop s = open_strict();
+    (void)state;
+    EXPECT(&s, 0, "1", 0);
+    restart(&s);
+    /* A single node has no unclean election, so the view is changed in place. */
+    const struct partition *p = row_of(&s)->partition[0];
+    struct history_change change = {p->leader_epoch + 1, HISTORY_BY_ELECTION, 1, 0};
+    struct partition_history history = {.change = &change, .n = 1};
+    struct view_topic *topic = (struct view_topic *)(uintptr_t)p->topic->view;
+    topic->history = &history;
+    assert_int_equal(insist(&s, 2, "2"), GAP);
+    change = (struct history_change){0, HISTORY_BY_RESTORE, 1, 0};
+    assert_int_equal(insist(&s, 2, "2"), GAP);
+    change.offset = 0; /* the producer has written since */
+    assert_int_equal(insist(&s, 2, "2"), 0);
+    topic->history = NULL;
+    world_free(s.w);
+}
+
+static void test_java_gets_the_reason_in_a_retriable_error_first(void **state)
+{
+    const struct world_rejection *entry;
+    struct shop s = open_strict();
+    (void)state;
+    connect_as(&s, "apache-kafka-java", "3.9.0");
+    EXPECT(&s, 0, "x", BAD);                                /* its own error has the reason */
+    assert_int_equal(send_as(&s, -1, -1, "1x").error, BAD); /* it may have no retries */
+    struct client_outcome o = send_as(&s, PID, 0, "1x1");
+    assert_int_equal(o.error, WIRE_E_CORRUPT_MESSAGE);
+    assert_non_null(strstr(o.message, "payload.invalid"));
+    o = send_as(&s, PID, 0, "1x1");
+    assert_int_equal(o.error, BAD);
+    assert_int_equal(o.record_errors_n, 1);
+    assert_int_equal(world_rejections(s.w, &entry), 3);
+    assert_int_equal(row_of(&s)->counters.neighbours, 3);
+    EXPECT(&s, 0, "2x", BAD); /* the reason is in the log already */
+    world_sleep_ms(s.w, 61000);
+    EXPECT(&s, 0, "2x", WIRE_E_CORRUPT_MESSAGE);
+    world_free(s.w);
+}
+
+static void test_kafka_python_is_made_to_take_a_new_id(void **state)
+{
+    struct shop s = open_strict();
+    (void)state;
+    connect_as(&s, "kafka-python", "3.0.12");
+    assert_int_equal(send_as(&s, -1, -1, "x").error, BAD);
+    struct client_outcome o = send_as(&s, PID, 0, "1x");
+    assert_int_equal(o.error, GAP);
+    assert_int_equal(o.record_errors_n, 2);
+    assert_int_equal(o.record_error_index[0], 1);
+    assert_int_equal(o.record_error_index[1], 1);
+    EXPECT(&s, 2, "2", 0); /* it was in flight, and would not be sent again */
+    connect_as(&s, "kafka-python", "3.1.0");
+    EXPECT(&s, 3, "x", BAD);
+    EXPECT(&s, 4, "2", AGAIN);
+    world_free(s.w);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_valid_records_of_a_rejected_batch_are_counted),
+        cmocka_unit_test(test_a_repeated_batch_may_skip_rejected_numbers),
+        cmocka_unit_test(test_a_client_that_reuses_the_numbers_skips_nothing),
+        cmocka_unit_test(test_a_rejected_batch_is_sent_again),
+        cmocka_unit_test(test_a_skipped_batch_is_never_acknowledged),
+        cmocka_unit_test(test_a_rejection_that_this_leader_has_not_seen),
+        cmocka_unit_test(test_a_gap_that_may_be_a_loss_is_reported),
+        cmocka_unit_test(test_java_gets_the_reason_in_a_retriable_error_first),
+        cmocka_unit_test(test_kafka_python_is_made_to_take_a_new_id),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
