@@ -49,6 +49,11 @@ add_test(NAME once_flink
          COMMAND ${WRIT_PYTHON} -B ${CMAKE_CURRENT_SOURCE_DIR}/once/run $<TARGET_FILE:writ> ${CMAKE_BINARY_DIR}/clients flink)
 set_tests_properties(once_clients once_flink PROPERTIES RESOURCE_LOCK once TIMEOUT 900 LABELS soak SKIP_RETURN_CODE 77)
 
+# The reason for a rejection in Spark's log.
+add_test(NAME clients_spark
+         COMMAND ${WRIT_PYTHON} -B ${CMAKE_CURRENT_SOURCE_DIR}/spark/run $<TARGET_FILE:writ> ${CMAKE_BINARY_DIR}/clients)
+set_tests_properties(clients_spark PROPERTIES TIMEOUT 900 LABELS soak SKIP_RETURN_CODE 77)
+
 # The share consumers of three clients, and kafka-share-groups, while nodes are killed.
 add_test(NAME share_clients
          COMMAND ${WRIT_PYTHON} -B ${CMAKE_CURRENT_SOURCE_DIR}/share/run $<TARGET_FILE:writ> ${CMAKE_BINARY_DIR}/clients)
