@@ -208,6 +208,19 @@ class Client:
     def by_time(self, topic, partition, timestamp_ms):
         return run(self.find_time(TopicPartition(topic, partition), timestamp_ms))
 
+    def relay(self, topic):
+        async def start():
+            producer = AIOKafkaProducer(**SERVERS, enable_idempotence=True, max_batch_size=1)
+            await producer.start()
+            return producer
+
+        async def send(values):
+            said = await asyncio.gather(*[await producer.send(topic, value) for value in values], return_exceptions=True)
+            return [s if isinstance(s, Exception) else None for s in said]
+
+        producer = run(start())
+        return lambda values: run(send(values))
+
     def outcomes(self, topic, values):
         said = run(self.send(topic, [(b"k", v, [], None) for v in values], 0, linger_ms=500, acks="all"))
         return [e and f"{type(e).__name__}: {e}" for e in said]

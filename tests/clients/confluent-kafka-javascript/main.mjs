@@ -64,6 +64,12 @@ const client = {
     return Number((await admin.fetchTopicOffsetsByTimestamp(topic, ms)).find((o) => o.partition === partition).offset);
   },
 
+  async relay(topic) {
+    const producer = kafka.producer({'batch.num.messages': 1, kafkaJS: {idempotent: true, acks: -1}});
+    await producer.connect();
+    return (value) => producer.send({topic, messages: [{value}]});
+  },
+
   // One promise for all that is sent in a call, so each record is a call of its own; librdkafka puts them
   // into one batch.
   outcomes: async (topic, values) => {

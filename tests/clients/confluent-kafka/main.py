@@ -154,6 +154,18 @@ class Client:
         consumer.close()
         return found[0].offset
 
+    def relay(self, topic):
+        producer = Producer({**SERVERS, "enable.idempotence": True, "batch.num.messages": 1})
+
+        def send(values):
+            said = {}
+            for value in values:
+                producer.produce(topic, value, on_delivery=lambda error, message: said.update({message.value(): error}))
+            producer.flush(60)
+            return [said[value] for value in values]
+
+        return send
+
     def outcomes(self, topic, values):
         return self.send(topic, [(b"k", v, [], None) for v in values], 0, {"linger.ms": 500})
 

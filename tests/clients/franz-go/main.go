@@ -237,7 +237,25 @@ func (c client) Offsets(id, topic string) map[int32]int64 {
 
 func (c client) DeleteGroup(id string) { Check(Must(c.admin.DeleteGroup(ctx, id)).Err) }
 
+func relay() {
+	producer := open(kgo.ProducerBatchCompression(kgo.NoCompression()), kgo.ProducerLinger(0))
+	defer producer.Close()
+	Relay(func(values [][]byte) []error {
+		said := make([]error, len(values))
+		for i, value := range values {
+			producer.Produce(ctx, &kgo.Record{Topic: RelayTopic, Value: value}, func(_ *kgo.Record, err error) { said[i] = err })
+			time.Sleep(100 * time.Microsecond) // so that it begins another batch
+		}
+		Check(producer.Flush(ctx))
+		return said
+	})
+}
+
 func main() {
+	if RelayTopic != "" {
+		relay()
+		return
+	}
 	if Enter(client{}) {
 		return
 	}

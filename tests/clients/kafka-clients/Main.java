@@ -251,6 +251,10 @@ public final class Main {
             enter();
             return;
         }
+        if ("relay".equals(System.getenv("CLIENTS_STEPS"))) {
+            Relay.run(System.getenv("CLIENTS_RELAY_TOPIC"));
+            return;
+        }
         admin = Admin.create(settings());
         Steps.step("gaps", null, null, Main::gaps);
         Steps.step("admin-topics", null, null, Main::adminTopics);

@@ -257,6 +257,19 @@ func (c client) DeleteGroup(id string) {
 	Check(Must(c.DeleteGroups(ctx, &kafka.DeleteGroupsRequest{GroupIDs: []string{id}})).Errors[id])
 }
 
+// It has no idempotent producer.
+func (c client) relay() {
+	writer := &kafka.Writer{MaxAttempts: 20, Addr: c.address, Transport: c.transport, Topic: RelayTopic,
+		RequiredAcks: kafka.RequireAll, BatchSize: 1}
+	defer writer.Close()
+	Relay(func(values [][]byte) (said []error) {
+		for _, value := range values {
+			said = append(said, writer.WriteMessages(ctx, kafka.Message{Value: value}))
+		}
+		return said
+	})
+}
+
 func main() {
 	address := kafka.TCP(Bootstrap...)
 	switch Login.Mechanism {
@@ -269,7 +282,9 @@ func main() {
 	}
 	transport := &kafka.Transport{TLS: TLS(), SASL: secure}
 	c := client{&kafka.Client{Addr: address, Timeout: 15 * time.Second, Transport: transport}, address, transport}
-	if !Enter(c) {
+	if RelayTopic != "" {
+		c.relay()
+	} else if !Enter(c) {
 		Play(c)
 	}
 }

@@ -140,6 +140,18 @@ class Client:
         consumer.close()
         return found
 
+    def relay(self, topic):
+        producer = KafkaProducer(**SERVERS, enable_idempotence=True, batch_size=0)
+
+        def send(values):
+            sent = [producer.send(topic, value) for value in values]
+            for future in sent:
+                with contextlib.suppress(KafkaError):
+                    future.get(60)
+            return [None if future.succeeded() else future.exception or "no outcome" for future in sent]
+
+        return send
+
     def outcomes(self, topic, values):
         producer = KafkaProducer(**SERVERS, acks="all", linger_ms=500)
         sent = [producer.send(topic, key=b"k", value=v, partition=0) for v in values]

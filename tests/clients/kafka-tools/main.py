@@ -440,6 +440,10 @@ def enter():
 
 
 def main():
+    if steps.WANTED == ["relay"]:
+        words = command("console-producer", "--topic", os.environ["CLIENTS_RELAY_TOPIC"], "--batch-size", "1",
+                        "--command-property", "enable.idempotence=true")
+        return os.execvp(words[0], words)
     if steps.WANTED == ["enter"]:
         return enter()
     if steps.WANTED == ["rights"]:

@@ -102,6 +102,13 @@ const client = {
     return Number((await admin.fetchTopicOffsetsByTimestamp(topic, ms)).find((o) => o.partition === partition).offset);
   },
 
+  // It has one batch in flight, and concurrent sends take their turns in any order.
+  async relay(topic) {
+    const producer = await producerFor(true);
+    let last = Promise.resolve();
+    return (value) => last = last.catch(() => {}).then(() => producer.send({topic, messages: [{value}], acks: -1}));
+  },
+
   async outcomes(topic, values) {
     const producer = kafka.producer({createPartitioner: Partitioners.DefaultPartitioner, retry: {retries: 2}});
     await producer.connect();

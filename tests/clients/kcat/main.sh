@@ -209,6 +209,10 @@ enter() { # one record, or what it says of why it is not let in
     [ -z "$detail" ]
 }
 
+if [ "$CLIENTS_STEPS" = relay ]; then
+    rmdir "$work"
+    exec kcat -P -b "$B" -t "$CLIENTS_RELAY_TOPIC" -X enable.idempotence=true -X batch.num.messages=1
+fi
 if [ "$CLIENTS_STEPS" = enter ]; then
     step enter enter
     exit

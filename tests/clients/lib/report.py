@@ -16,6 +16,8 @@ COLUMNS = (
     ("Idempotence", ["idempotent"], "An idempotent producer stores each record once and in order."),
     ("Signing", ["signed"], "Records signed with the helper are accepted and verify, and an unsigned one is rejected."),
     ("Rejection shows", ["refusal"], "An invalid record is rejected, and the others of its batch are accepted when resent."),
+    ("After a rejection", ["after-rejection"],
+     "The same producer, idempotent if the client has that, stores later records once and in order, also across a change of leader."),
     ("Quarantine", ["quarantine"], "An invalid record is quarantined without an error, and the others are read in order."),
     ("Gaps", ["gaps"], "All records are read once across [every kind of offset without a record](#offsets-without-a-record)."),
     ("Seek by time", ["seek-time"], "An offset is found by timestamp."),
@@ -40,7 +42,7 @@ REGISTRY_COLUMNS = (
     ("Failover", ["node-killed"], "One of three nodes is killed, and schemas are read and registered through the others."),
 )
 # The steps in the order in which a program performs them.
-STEPS = ("gaps", "admin-topics", *("codec-" + c for c in CODECS), "idempotent", "seek-time", "signed", "refusal",
+STEPS = ("after-rejection", "gaps", "admin-topics", *("codec-" + c for c in CODECS), "idempotent", "seek-time", "signed", "refusal",
          "quarantine", "transactions", "group-join", "group-rebalance", "group-consume", "group-node-killed", "group-leave",
          "group-commits", "admin-groups", "new-protocol")
 KINDS = {"kafka": STEPS, "registry": tuple(step for _, steps, _ in REGISTRY_COLUMNS for step in steps)}

@@ -10,6 +10,7 @@
 //   end(topic, partition) -> the offset behind the last record
 //   byTime(topic, partition, ms) -> the offset that the client found
 //   outcomes(topic, values) -> for each value, sent as one batch: null or what the client says of it
+//   relay(topic) -> a function that sends a value with one idempotent producer, and throws if it fails
 //   member(topic, group, onRecord) -> an object with partitions(), close(); calls
 //                      onRecord(partition, offset, value) and commits as it goes
 //                      With a fourth argument, true, it speaks KIP-848.
@@ -20,6 +21,7 @@
 //   groups() -> ids   group(id) -> [state, members]   offsets(id, topic) -> {partition: offset}
 //   removeGroup(id)    close()
 import assert from 'node:assert';
+import {createInterface} from 'node:readline';
 import * as steps from './steps.mjs';
 import {PREFIX, RECORDS, Skip, check, order, record, step, until} from './steps.mjs';
 
@@ -311,7 +313,18 @@ async function enter(client) {
   process.exit(0);
 }
 
+async function relay(client) {
+  const send = await client.relay(process.env.CLIENTS_RELAY_TOPIC);
+  for await (const line of createInterface({input: process.stdin})) {
+    const sent = await Promise.allSettled(line.split(' ').map((value) => send(Buffer.from(value))));
+    console.error(line, sent.map(({reason}) => reason && steps.told(reason)));
+    console.log('relayed', ...sent.map(({status}) => status === 'fulfilled' ? 'stored' : 'failed'));
+  }
+  process.exit(0);
+}
+
 export async function play(client) {
+  if (process.env.CLIENTS_STEPS === 'relay') await relay(client);
   if (steps.ENTERING) await enter(client);
   await step('gaps', () => gaps(client));
   await step('admin-topics', () => adminTopics(client));

@@ -10,6 +10,7 @@ A program's class has:
   read(topic, partition, count, offset=0) -> [(offset, timestamp_ms, key, value, headers)]
   by_time(topic, partition, timestamp_ms) -> the offset that the client found
   outcomes(topic, values) -> for each value, sent as one batch: None or what the client says of it
+  relay(topic) -> a function that sends values with one idempotent producer, and returns None or the error for each
   member(topic, group, on_record) -> an object with partitions(), close(); calls on_record(partition,
                     offset, value) from a thread of its own and commits as it goes
                     With new_protocol=True it speaks KIP-848.
@@ -23,6 +24,7 @@ A program's class has:
 import base64
 import logging
 import os
+import sys
 import threading
 import time
 
@@ -293,7 +295,17 @@ def enter(client):
     say("enter", ok=not said[0], detail=" | ".join(dict.fromkeys(told)))
 
 
+def relay(client):
+    send = client.relay(os.environ["CLIENTS_RELAY_TOPIC"])
+    for line in sys.stdin.buffer:
+        errors = send(line.split())
+        print(line, errors, file=sys.stderr)
+        print("relayed", *("failed" if error else "stored" for error in errors), flush=True)
+
+
 def play(client):
+    if steps.WANTED == ["relay"]:
+        return relay(client)
     if steps.WANTED == ["enter"]:
         return enter(client)
     step("gaps")(lambda: gaps(lambda topic, offset, count: [r[3] for r in client.read(topic, 0, count, offset)],

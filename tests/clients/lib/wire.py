@@ -108,9 +108,15 @@ def is_settled(bootstrap, topic):
     return len(ends) == 1
 
 
-def first_batch(bootstrap, topic, partition=0):
-    """{codec, producer_id, records} of the first batch of a partition as stored, or None when it is
-    empty, by Fetch 4."""
+def reassign(bootstrap, topic, replicas):
+    """Sets the replicas of partition 0, by AlterPartitionReassignments 0, whose lengths are compact."""
+    body = struct.pack(">bibb", 0, 30000, 2, len(topic) + 1) + topic.encode()
+    body += struct.pack(f">bib{len(replicas)}i3x", 2, 0, len(replicas) + 1, *replicas)
+    anyone(bootstrap, 45, 0, body, 60)
+
+
+def records(bootstrap, topic, partition=0):
+    """The first megabyte of a partition's batches, by Fetch 4."""
     nodes, leaders = metadata(bootstrap, topic)
     if leaders.get(partition) not in nodes:
         raise NotThere(f"{topic}-{partition} has no leader")
@@ -122,7 +128,14 @@ def first_batch(bootstrap, topic, partition=0):
     if error:
         raise NotThere(f"{topic}-{partition} cannot be read: error {error}")
     r.many(lambda: r.take("qq"))
-    if r.take("i") < 61:
+    size = r.take("i")
+    return r.data[r.at:r.at + max(size, 0)]
+
+
+def first_batch(bootstrap, topic, partition=0):
+    """{codec, producer_id, records} of the first batch of a partition as stored, or None when it is empty."""
+    r = Reader(records(bootstrap, topic, partition))
+    if len(r.data) < 61:
         return None
     _, _, _, magic, _, attributes, _, _, _, producer, _, _, count = r.take("qiibIhiqqqhii")
     if magic != 2:

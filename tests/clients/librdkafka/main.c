@@ -63,6 +63,10 @@ int main(void)
         step("enter", step_enter, "");
         return 0;
     }
+    if (!strcmp(getenv("CLIENTS_STEPS"), "relay")) {
+        relay(getenv("CLIENTS_RELAY_TOPIC"));
+        return 0;
+    }
     step("gaps", step_gaps, "");
     step("admin-topics", step_admin_topics, "");
     for (size_t i = 0; i < sizeof(codecs) / sizeof(codecs[0]); i++)

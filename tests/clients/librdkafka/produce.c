@@ -64,6 +64,32 @@ bool send_all(struct told *t, const char *topic, int partition, const struct rec
     return good;
 }
 
+void relay(const char *topic)
+{
+    enum { VALUES_MAX = 16 };
+    const char *pairs[] = {"enable.idempotence", "true", "batch.num.messages", "1", NULL};
+    rd_kafka_conf_t *conf = settings(pairs);
+    rd_kafka_conf_set_dr_msg_cb(conf, on_report);
+    rd_kafka_t *rk = client(RD_KAFKA_PRODUCER, conf);
+    char line[1024];
+    while (fgets(line, sizeof(line), stdin)) {
+        struct outcome said[VALUES_MAX];
+        struct told t;
+        int n = 0;
+        for (char *v = strtok(line, " \n"); v && n < VALUES_MAX; v = strtok(NULL, " \n"), n++) {
+            said[n].err = RD_KAFKA_RESP_ERR__FAIL; /* until its report comes */
+            send_one(&t, rk, topic, 0, &(struct record){.value = v}, &said[n]);
+        }
+        rd_kafka_flush(rk, -1);
+        printf("relayed");
+        for (int i = 0; i < n; i++)
+            printf(said[i].err ? " failed" : " stored");
+        printf("\n");
+        fflush(stdout);
+    }
+    rd_kafka_destroy(rk);
+}
+
 bool read_all(struct told *t, const char *topic, int partition, int64_t offset, int n,
               bool (*each)(struct told *, const rd_kafka_message_t *, int, void *), void *arg)
 {

@@ -60,6 +60,7 @@ bool send_all(struct told *t, const char *topic, int partition, const struct rec
 bool read_all(struct told *t, const char *topic, int partition, int64_t offset, int n,
               bool (*each)(struct told *, const rd_kafka_message_t *, int, void *), void *arg);
 int64_t end_of(const char *topic, int partition);
+void relay(const char *topic);
 bool step_codec(struct told *t, const char *codec);
 bool step_idempotent(struct told *t);
 bool step_time(struct told *t);

@@ -66,6 +66,13 @@ const client = {
   end: (topic, partition) => offsetAt(topic, partition, ListOffsetTimestamps.LATEST),
   byTime: (topic, partition, ms) => offsetAt(topic, partition, BigInt(ms)),
 
+  // It gives concurrent sends the same sequence number, so each must wait for the one before it.
+  relay(topic) {
+    const producer = new Producer({...base, idempotent: true});
+    let last = Promise.resolve();
+    return (value) => last = last.catch(() => {}).then(() => producer.send({messages: [{topic, partition: 0, value}]}));
+  },
+
   async outcomes(topic, values) {
     const said = await withProducer({retries: 2}, (producer) => producer.send({acks: -1,
       messages: values.map((value) => ({topic, partition: 0, key: Buffer.from('k'), value}))}).then(() => null, told));

@@ -172,6 +172,10 @@ func (c client) Outcomes(topic string, values [][]byte) []error {
 	conf.Producer.Flush.Messages = len(values)
 	producer := Must(sarama.NewSyncProducer(Bootstrap, conf))
 	defer producer.Close()
+	return sendAll(producer, topic, values)
+}
+
+func sendAll(producer sarama.SyncProducer, topic string, values [][]byte) []error {
 	var sent []*sarama.ProducerMessage
 	for _, value := range values {
 		sent = append(sent, message(topic, Record{Key: []byte("k"), Value: value}, 0))
@@ -285,8 +289,24 @@ func (c client) Offsets(id, topic string) map[int32]int64 {
 
 func (c client) DeleteGroup(id string) { Check(c.admin.DeleteConsumerGroup(id)) }
 
+func relay() {
+	conf := config()
+	conf.Producer.Idempotent, conf.Net.MaxOpenRequests = true, 1
+	conf.Producer.Retry.Max = 100
+	conf.Producer.Flush.MaxMessages = 1
+	producer := Must(sarama.NewSyncProducer(Bootstrap, conf))
+	defer producer.Close()
+	Relay(func(values [][]byte) []error {
+		return sendAll(producer, RelayTopic, values)
+	})
+}
+
 func main() {
 	sarama.Logger = log.New(os.Stderr, "sarama: ", log.LstdFlags)
+	if RelayTopic != "" {
+		relay()
+		return
+	}
 	if Enter(client{}) {
 		return
 	}

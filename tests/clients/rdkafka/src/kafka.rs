@@ -127,6 +127,25 @@ impl Kafka {
         Ok(said)
     }
 
+    /// Sends the values of each line of the input with one idempotent producer.
+    pub fn relay(&self, topic: &str) -> Outcome<()> {
+        let words = [("enable.idempotence", "true"), ("batch.num.messages", "1")];
+        let producer: FutureProducer<Login> = config(&words).create_with_context(Login)?;
+        for line in std::io::stdin().lines() {
+            let mut sent = Vec::new();
+            for value in line?.split(' ') {
+                let one: FutureRecord<str, str> = FutureRecord::to(topic).payload(value);
+                sent.push(producer.send_result(one).map_err(|(e, _)| e)?);
+            }
+            let mut outcomes = String::from("relayed");
+            for future in sent {
+                outcomes += if self.wait(future)?.is_ok() { " stored" } else { " failed" };
+            }
+            println!("{outcomes}");
+        }
+        Ok(())
+    }
+
     pub fn produce(&self, topic: &str, partition: i32, records: &[Record], words: &[(&str, &str)]) -> Outcome<()> {
         for said in self.outcomes(topic, partition, records, words)? {
             said?;

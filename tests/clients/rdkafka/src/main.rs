@@ -161,6 +161,9 @@ fn main() -> Outcome<()> {
         step("enter", json!({}), || enter(&kafka));
         return Ok(());
     }
+    if var("CLIENTS_STEPS") == "relay" {
+        return kafka.relay(&var("CLIENTS_RELAY_TOPIC"));
+    }
     if var("CLIENTS_GAPS").is_empty() {
         skip("gaps", "no contracts here");
     } else {
