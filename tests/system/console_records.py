@@ -152,6 +152,16 @@ def sign_in_without_permissions(c, page):
     expect(page.get_by_text(re.compile("^bob has no permissions"))).to_be_visible()
 
 
+def see_records_lost_with_their_batch(c, page):
+    c.make_topic("shop.strict", 1, value={"format": "json", "schema": {"type": "number"}})
+    c.produce("shop.strict", ["1", "true", "3"], "-X", "linger.ms=5000", "-X", "batch.num.messages=3", check=False)
+    wait(lambda: c.http("GET", "/v1/rejections?topic=shop.strict")[1].get("items"))
+    page.open("rejections?topic=shop.strict")
+    page.shows("2 records rejected for sharing a batch with an invalid one")
+    page.shows("mode: quarantine")
+    page.check("neighbours")
+
+
 def test_daily_work_with_records():
     with EventsCluster() as c, browser(c) as page:
         search_and_download(c, page)
@@ -162,6 +172,7 @@ def test_daily_work_with_records():
         choose_utc(c, page)
         open_a_large_record(c, page)
         download_tables(page)
+        see_records_lost_with_their_batch(c, page)
         sign_in_without_permissions(c, page)
 
 
