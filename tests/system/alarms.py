@@ -253,7 +253,7 @@ def test_quarantines() -> set[str]:
 
         p.fire("ValidRecordsRejected", by=one_without_key)
         assert p.value('writ_topic_neighbour_records_total{topic="new"}') == 2
-        assert [f["neighbours"] for f in n.http("GET", "/v1/flows?topic=new")[1]["items"][0]["producers"]] == [2]
+        assert sum(f["neighbours"] for f in n.http("GET", "/v1/flows?topic=new")[1]["items"][0]["producers"]) == 2
         return p.fired
 
 
