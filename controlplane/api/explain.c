@@ -3,7 +3,9 @@
 #include "api/internal.h"
 
 #include "base/codec.h"
+#include "catalogue/schemas/record_subjects.h"
 #include "catalogue/view_converter.h"
+#include "schema/plain.h"
 
 #include <stdio.h>
 
@@ -133,6 +135,17 @@ static void put_verdict(struct json_writer *w, const struct verdict *v, const st
     json_end_object(w);
 }
 
+/* The value without its frame, and a reference to the schema of its type. */
+static bool take_judged_value(struct explaining *e, struct slice *value, struct schema **schema)
+{
+    struct slice type = SLICE_NULL;
+    if (!view_judging_payload(&e->judging, false, &e->rec, value, schema) &&
+        !view_judging_listed_value(&e->judging, &e->rec, value, schema, &type))
+        return false;
+    *schema = schema_select_type(*schema, type);
+    return true;
+}
+
 /* The judge stops at the value's first fault; who asks why wants to know them all. */
 static void put_problems(struct api_ctx *x, struct explaining *e, const struct judge_step *step,
                          struct json_writer *w)
@@ -140,11 +153,12 @@ static void put_problems(struct api_ctx *x, struct explaining *e, const struct j
     struct schema *schema;
     struct slice value;
     if (step->outcome != JUDGE_FAIL || step->verdict.code != VERDICT_PAYLOAD_INVALID ||
-        !view_judging_payload(&e->judging, false, &e->rec, &value, &schema))
+        !take_judged_value(e, &value, &schema))
         return;
     struct schema_problem *problem = arena_zalloc(x->arena, API_PROBLEMS_MAX, sizeof *problem);
     size_t found = 0;
     schema_validate_all(schema, value, x->api->schema_scratch, problem, API_PROBLEMS_MAX, &found);
+    schema_unref(schema);
     json_name(w, "problems");
     json_begin_array(w);
     for (size_t i = 0; i < found; i++) {
@@ -163,7 +177,7 @@ static void put_value(struct api_ctx *x, struct explaining *e, struct json_write
     struct schema *schema;
     struct slice value;
     struct bytes text = {0};
-    if (!view_judging_payload(&e->judging, false, &e->rec, &value, &schema))
+    if (!take_judged_value(e, &value, &schema))
         return;
     if (value.n < e->rec.value.n && schema_format_of(schema) == SCHEMA_JSON &&
         schema_validate(schema, value, x->api->schema_scratch, NULL) != SCHEMA_MALFORMED)
@@ -172,6 +186,7 @@ static void put_value(struct api_ctx *x, struct explaining *e, struct json_write
         json_name(w, "value");
         json_put_raw(w, bytes_slice(&text));
     }
+    schema_unref(schema);
     bytes_free(&text);
 }
 

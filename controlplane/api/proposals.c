@@ -220,6 +220,8 @@ void api_accept_proposal(struct api_ctx *x)
     struct request *r = api_request_new(x, REQUEST_APPLY);
     struct slice schema = api_whole_schema(x, p->format, view_proposal_text(p, x->arena),
                                            p->reference, p->references_n);
+    if (!p->is_key)
+        schema = registry_with_type(x->view, t, schema, x->arena);
     bool good = api_may_write(x, d) && take_options(x, r);
     if (good && !api_put_schema(x, r, d, p->is_key, schema, &errors)) {
         add_conflicts(x, p, schema, &errors);

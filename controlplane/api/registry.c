@@ -3,6 +3,7 @@
  * clients expect. */
 #include "api/internal.h"
 
+#include "api/actions.h"
 #include "base/check.h"
 #include "base/codec.h"
 #include "base/json_value.h"
@@ -18,7 +19,8 @@ struct api_registry_wait {
     struct request_subject change; /* strings are in the pending call's arena */
     struct slice done;
     const char *type;
-    int32_t replaces; /* the version that a policy replaces with the schema */
+    int32_t replaces;   /* the version that a policy replaces with the schema */
+    struct slice owner; /* for a record type that a policy accepts: the contract's subject */
 };
 
 /* /contexts/dev/subjects is /subjects in the context "dev". */
@@ -42,6 +44,11 @@ static bool sees(void *arg, struct slice subject)
     return api_sees(arg, (struct access_need){ACCESS_DESCRIBE, ACCESS_SUBJECT}, subject);
 }
 
+static bool may_register_under(void *arg, struct slice subject)
+{
+    return api_denial(arg, (struct access_need){ACCESS_WRITE, ACCESS_SUBJECT}, subject) == NULL;
+}
+
 static struct registry_call call_of(struct api_ctx *x)
 {
     struct registry_call call = {.operation = (enum registry_operation)x->registry_row,
@@ -51,7 +58,8 @@ static struct registry_call call_of(struct api_ctx *x)
                                  .client = api_header(x->call, "user-agent"),
                                  .now_ms = x->call->now_ms,
                                  .sees = api_sees_all_topics(x) ? NULL : sees,
-                                 .sees_arg = x};
+                                 .sees_arg = x,
+                                 .may_write = may_register_under};
     for (size_t i = 0; i < REGISTRY_PARAMS_MAX && i < API_PARAMS_MAX; i++)
         if (x->param[i].p)
             call.param[i] = percent_decode(x->param[i], false, x->arena);
@@ -191,6 +199,25 @@ static void on_accepted(struct api_ctx *x, struct api_pending *p, const struct r
     respond(x, p->registry->type, &answer);
 }
 
+/* After the contract has got a new version of a record type, the schema is registered. If the
+ * contract could not be applied, it is proposed instead. */
+static void on_type_accepted(struct api_ctx *x, struct api_pending *p, const struct result *r)
+{
+    struct request_subject *next = p->otherwise->subject, *change = &p->registry->change;
+    if (r->code == ERR_UNAVAILABLE || (r->code && strcmp(r->reason, "subject.moved") == 0)) {
+        on_result(x, p, r);
+        return;
+    }
+    if (r->code) {
+        next->change = change->change = SUBJECT_PROPOSE;
+        change->subject = p->registry->owner;
+        next->subject = keep(&p->otherwise->arena, p->registry->owner);
+    }
+    p->next = p->otherwise;
+    p->otherwise = NULL;
+    p->on_result = on_result;
+}
+
 static struct request *change_request(struct api_ctx *x, const struct registry_answer *answer)
 {
     struct request *r = api_request_new(x, REQUEST_SUBJECT);
@@ -203,6 +230,11 @@ static struct request *change_request(struct api_ctx *x, const struct registry_a
         r->idempotency_key = SLICE_NULL;
     request_prepare(r); /* keep this off the thread that handles heartbeats */
     return r;
+}
+
+static struct slice value_subject(struct arena *a, const struct view_topic *t)
+{
+    return slice_str(arena_printf(a, "%.*s-value", SLICE_FMT(t->name)));
 }
 
 /* Accepts the schema automatically, as a policy allows, by an ordinary apply of the contract.
@@ -219,14 +251,18 @@ static bool accept_at_once(struct api_ctx *x, const struct registry_answer *answ
         d.topic.value.accept = ACCEPT_COMPATIBLE;
     const struct request_subject *of = answer->change;
     struct slice schema =
-        api_whole_schema(x, of->format, of->text, of->reference, of->references_n);
+        answer->accept_schema.p
+            ? answer->accept_schema
+            : api_whole_schema(x, of->format, of->text, of->reference, of->references_n);
     bool good = api_put_schema(x, r, &d, answer->is_key, schema, &errors);
     document_errors_free(&errors);
     if (!good) {
         request_free(r);
         return false;
     }
-    struct api_pending *p = wait_for(x, answer, on_accepted);
+    struct api_pending *p =
+        wait_for(x, answer, answer->accept_schema.p ? on_type_accepted : on_accepted);
+    p->registry->owner = value_subject(&p->arena, answer->accept);
     const struct view_version *now =
         view_contract_version(view_topic_subject(x->view, answer->accept, answer->is_key));
     p->registry->replaces = now ? now->version : INT32_MAX;
@@ -292,6 +328,10 @@ static void ask(struct api_ctx *x, const struct registry_answer *answer)
     }
     if (answer->accept && accept_at_once(x, answer))
         return;
+    if (answer->accept && answer->accept_schema.p) {
+        answer->change->change = SUBJECT_PROPOSE;
+        answer->change->subject = value_subject(x->arena, answer->accept);
+    }
     bool adopts = answer->change->change == SUBJECT_REGISTER && registers_for_policy(x);
     struct api_pending *p = wait_for(x, answer, adopts ? on_registered : on_result);
     if (adopts)

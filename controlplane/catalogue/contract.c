@@ -24,7 +24,8 @@ static bool same_use(const struct contract *a, const struct contract *b)
 {
     return a->value.format == b->value.format && a->value.check_formats == b->value.check_formats &&
            (a->value.format != SCHEMA_PROTOBUF ||
-            (a->value.unknown_fields == b->value.unknown_fields && slice_eq(a->type, b->type)));
+            (a->value.unknown_fields == b->value.unknown_fields && slice_eq(a->type, b->type) &&
+             a->value.subjects == b->value.subjects));
 }
 
 static struct schema *schema_in_view(struct catalogue *c, const struct leaf_body *b)

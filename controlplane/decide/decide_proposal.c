@@ -49,16 +49,23 @@ static const struct leaf_proposal *find(struct plan *p, const struct view_topic 
     return NULL;
 }
 
-static void put_new(struct plan *p, const struct view_topic *t, bool is_key)
+/* Returns the first of n new IDs. */
+static int64_t take_ids(struct plan *p, size_t n)
 {
-    const struct request_subject *r = p->r->subject;
-    struct row next, row = row_new(TABLE_PROPOSAL);
-    struct bytes refs = {0};
+    struct row next;
     bool found = meta_get(p->c, "next_proposal_id", &next);
     int64_t id = found ? next.cell[META_NUMBER].i : 1;
     uint64_t rev = found ? next.rev : 0;
-    next = meta_row(META_KEY_NEXT_PROPOSAL_ID, id + 1, SLICE_LIT(""));
+    next = meta_row(META_KEY_NEXT_PROPOSAL_ID, id + (int64_t)n, SLICE_LIT(""));
     facts_put(&p->facts, &next, rev);
+    return id;
+}
+
+static void put_new(struct plan *p, const struct view_topic *t, bool is_key, int64_t id)
+{
+    const struct request_subject *r = p->r->subject;
+    struct row row = row_new(TABLE_PROPOSAL);
+    struct bytes refs = {0};
     references_pack(r->reference, r->references_n, &refs);
     row.cell[PROPOSAL_ID].i = id;
     row.cell[PROPOSAL_TOPIC].b = t->name;
@@ -75,8 +82,27 @@ static void put_new(struct plan *p, const struct view_topic *t, bool is_key)
     row.cell[PROPOSAL_TIMES].i = 1;
     facts_put(&p->facts, &row, 0);
     plan_text(p, &r->prepared->schema);
-    answer(p, (int32_t)id);
     bytes_free(&refs);
+}
+
+static void propose_new(struct plan *p, const struct view_topic *t, bool is_key)
+{
+    int64_t id = take_ids(p, 1);
+    put_new(p, t, is_key, id);
+    answer(p, (int32_t)id);
+}
+
+void proposals_add_for_values(struct plan *p, const struct view_topic *const *topic, size_t n)
+{
+    size_t *chosen = arena_zalloc(&p->arena, n + 1, sizeof *chosen), chosen_n = 0;
+    for (size_t i = 0; i < n && view_proposals_n(p->v) + chosen_n < CATALOGUE_PROPOSALS_MAX; i++) {
+        bool full = false;
+        if (!find(p, topic[i], false, &full) && !full)
+            chosen[chosen_n++] = i;
+    }
+    int64_t id = chosen_n > 0 ? take_ids(p, chosen_n) : 0;
+    for (size_t i = 0; i < chosen_n; i++)
+        put_new(p, topic[chosen[i]], false, id++);
 }
 
 void subject_propose(struct plan *p)
@@ -100,12 +126,15 @@ void subject_propose(struct plan *p)
                     CATALOGUE_PROPOSALS_MAX, CATALOGUE_TOPIC_PROPOSALS_MAX,
                     CATALOGUE_PROPOSALS_MAX_BYTES);
     else
-        put_new(p, t, is_key);
+        propose_new(p, t, is_key);
 }
 
-static void take_away(struct plan *p, const struct view_proposal *v)
+void proposal_remove(struct plan *p, const struct view_proposal *v)
 {
     struct row r = row_new(TABLE_PROPOSAL);
+    /* A contract's schema can settle one proposal both as a whole and as a record type. */
+    if (map_put(&p->schemas, slice_str(arena_printf(&p->arena, "proposal %d", v->id)), p))
+        return;
     r.cell[PROPOSAL_ID].i = v->id;
     facts_delete(&p->facts, &r, ((const struct leaf_proposal *)v)->rev);
 }
@@ -126,7 +155,7 @@ void subject_refuse(struct plan *p)
     const struct view_topic *t = view_topic_live(p->v, v->topic);
     p->target = slice_str(arena_printf(&p->arena, "Topic/%.*s", SLICE_FMT(v->topic)));
     plan_owner(p, -1, t && t->contract ? t->contract->team : SLICE_NULL);
-    take_away(p, v);
+    proposal_remove(p, v);
     answer(p, v->id);
 }
 
@@ -168,7 +197,7 @@ void proposal_accepted(struct plan *p)
     const struct view_proposal *v = p->apply->proposal ? asked(p, p->apply->proposal) : NULL;
     if (!v)
         return;
-    take_away(p, v);
+    proposal_remove(p, v);
     bytes_printf(&p->detail, ",\"proposal\":%d", v->id);
 }
 
@@ -179,6 +208,6 @@ void proposals_settle(struct plan *p, struct slice topic, bool is_key, const uin
         if (slice_eq(l->v.topic, topic) && l->v.id != p->apply->proposal &&
             (!identity ||
              (l->v.is_key == is_key && memcmp(l->identity, identity, DIGEST_BYTES) == 0)))
-            take_away(p, &l->v);
+            proposal_remove(p, &l->v);
     }
 }

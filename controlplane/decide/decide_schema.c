@@ -3,7 +3,7 @@
 #include "base/log.h"
 #include "decide/decide_level.h"
 #include "decide/plan_producers.h"
-#include "decide/schemas/subject_plan.h"
+#include "decide/schemas/record_types.h"
 #include "schema/from_json.h"
 #include "schema/numbers.h"
 
@@ -193,9 +193,16 @@ static bool breaks(schema_comparison fits, const struct schema *a, const struct 
     return true;
 }
 
+static bool is_by_types(const struct change *of)
+{
+    return !of->is_key && contract_lists_types(of->k);
+}
+
 /* "the schema of version 3" */
 static const char *old_name(const struct change *of)
 {
+    if (is_by_types(of))
+        return arena_printf(&of->p->arena, "the whole list of types of %s", of->was.name);
     return arena_printf(&of->p->arena, "the %sschema of %s", of->is_key ? "key " : "",
                         of->was.name);
 }
@@ -415,7 +422,7 @@ static void plan_change_of(struct change *of, const struct view_topic *old)
     if (old && v && old->contract->value.accept != ACCEPT_LATEST &&
         of->k->value.accept != ACCEPT_LATEST)
         tell_older(of, v);
-    if (old && of->k->value.accept == ACCEPT_RESOLVABLE)
+    if (old && of->k->value.accept == ACCEPT_RESOLVABLE && !is_by_types(of))
         tell_writers(of, old);
 }
 
@@ -472,6 +479,7 @@ void plan_schemas(struct plan *p, int index, const struct document *d, const str
         plan_producers(p, old->contract, &d->topic);
     if (now)
         plan_values(values, id, old);
+    record_types_plan(p, index, &d->topic, now, old);
     if (contract_key_schema(&d->topic) != SCHEMA_BYTES)
         plan_keys(keys, old);
 }

@@ -199,10 +199,26 @@ bool registry_adds_tags(struct registry_ctx *x, const struct view_subject *s,
 bool registry_check_metadata_tags(struct registry_ctx *x, struct registry_name name,
                                   const struct registration *r);
 
-/* ---- register.c ---- */
+/* ---- change.c ---- */
 /* Sets out->change to a catalogue request that the caller may complete. r and s may be NULL. */
 void registry_change(struct registry_ctx *x, enum subject_change change, struct registry_name name,
                      const struct view_subject *s, const struct registration *r);
+
+/* ---- register.c ---- */
+/* Registers a new version of a subject that has no contract, or responds with an error. */
+void registry_register(struct registry_ctx *x, struct registry_name name,
+                       const struct view_subject *s, struct registration *r,
+                       const struct schema *newer);
+
+/* ---- record_types.c: each returns false if the ordinary rules decide ---- */
+/* A registration, and a lookup, of a schema that the subject does not have. */
+bool registry_add_type(struct registry_ctx *x, struct registry_name name, struct registration *r,
+                       struct schema *compiled);
+bool registry_find_type(struct registry_ctx *x, struct registry_name name, struct registration *r,
+                        struct schema *compiled);
+/* Registers a known version again if a topic should keep it and does not, as after it was
+ * registered while the topic was deleted. */
+bool registry_keep_again(struct registry_ctx *x, const struct view_version *known);
 
 /* ---- proposal.c ---- */
 void registry_tell_proposal(struct registry_ctx *x, struct registry_name name, int32_t id);

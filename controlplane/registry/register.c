@@ -3,25 +3,40 @@
 
 #include "base/check.h"
 #include "catalogue/adoption.h"
+#include "catalogue/schemas/record_subjects.h"
 #include "policy/policy.h"
+
+static bool is_record_subject(const struct registry_ctx *x, struct registry_name name)
+{
+    struct type_users u = {.view = x->view, .subject = name.name};
+    return name.context.n == 0 && type_users_next(&u);
+}
 
 void registry_find_schema(struct registry_ctx *x)
 {
     struct registry_name name;
     struct registration r;
     bool deleted = registry_flag(x, "deleted");
-    const struct view_subject *s = registry_find_subject(x, &name, deleted);
-    if (!s || !registry_read(x, name.context, &r))
+    if (!registry_subject(x, &name))
+        return;
+    bool of_type = is_record_subject(x, name); /* a contract can answer instead of the subject */
+    const struct view_subject *s = of_type ? view_subject_by_name(x->view, name.context, name.name)
+                                           : registry_find_subject(x, &name, deleted);
+    if ((!s && !of_type) || !registry_read(x, name.context, &r))
         return;
     struct schema *compiled = NULL;
     if (!registry_compile(x, name.context, &r, &compiled))
         return;
     const struct registry_search search = {.schema = &r, .compiled = compiled, .deleted = deleted};
-    const struct view_version *v = registry_known(x, s, &search);
+    const struct view_version *v = s ? registry_known(x, s, &search) : NULL;
+    bool responded =
+        of_type && (v ? registry_keep_again(x, v) : registry_find_type(x, name, &r, compiled));
     schema_unref(compiled);
+    if (responded)
+        return;
     if (v)
         registry_put_version(x, v->subject, v);
-    else if (registry_is_valid(x, name, s, &r))
+    else if (registry_find_subject(x, &name, deleted) && registry_is_valid(x, name, s, &r))
         registry_fail(x, SCHEMA_UNKNOWN, "Schema not found");
 }
 
@@ -146,34 +161,6 @@ static void fill_from(struct registry_ctx *x, const struct view_subject *s, stru
         r->rules = latest->schema->rules;
 }
 
-void registry_change(struct registry_ctx *x, enum subject_change change, struct registry_name name,
-                     const struct view_subject *s, const struct registration *r)
-{
-    struct request_subject *q = arena_zalloc(x->arena, 1, sizeof *q);
-    *q = (struct request_subject){.change = change,
-                                  .context = name.context,
-                                  .subject = name.name,
-                                  .level = -1,
-                                  .client = x->call->client,
-                                  .would_resolve = x->would_resolve,
-                                  .judged = s ? s->rev : 0};
-    if (r) {
-        q->version = r->version;
-        q->id = r->id;
-        if (r->id)
-            memcpy(q->guid, r->guid, sizeof q->guid);
-        q->format = r->format;
-        q->text = r->text;
-        q->lenient = r->lenient;
-        q->options = registry_options(x, name.context, r);
-        q->reference = r->reference;
-        q->references_n = r->references_n;
-        q->metadata = r->metadata;
-        q->rules = r->rules;
-    }
-    x->out->change = q;
-}
-
 /* With normalize=true, stores the text in normal form, where equal schemas have equal bytes.
  * Skipped for a schema with custom options, which that form would lose. */
 static void normalise(struct registry_ctx *x, struct slice context, struct registration *r)
@@ -220,12 +207,36 @@ static void add_writer(struct registry_ctx *x, struct registry_name name,
                         view_subject_by_name(x->view, name.context, name.name), r);
 }
 
+void registry_register(struct registry_ctx *x, struct registry_name name,
+                       const struct view_subject *s, struct registration *r,
+                       const struct schema *newer)
+{
+    bool import = view_subject_mode(x->view, name.context, name.name) == SUBJECT_IMPORT;
+    struct bytes reasons = {0};
+    if (!may_register(x, name, r))
+        return;
+    if (!r->id) /* an imported version inherits nothing */
+        fill_from(x, s, r);
+    if (!r->id && is_next(s, r->version))
+        r->version = 0;
+    if (!import && !registry_compatible(x, name, s, NULL, newer, r->metadata, &reasons, NULL)) {
+        registry_fail(x, INCOMPATIBLE,
+                      "Schema being registered is incompatible with an earlier schema for "
+                      "subject \"%.*s\", details: [%.*s]",
+                      SLICE_FMT(registry_name_text(name.context, name.name, x->arena)),
+                      SLICE_FMT(bytes_slice(&reasons)));
+    } else {
+        normalise(x, name.context, r);
+        registry_change(x, SUBJECT_REGISTER, name, s, r);
+    }
+    bytes_free(&reasons);
+}
+
 static void add_new(struct registry_ctx *x, struct registry_name name, const struct view_subject *s,
                     struct registration *r, const struct schema *newer)
 {
-    bool is_key, import = view_subject_mode(x->view, name.context, name.name) == SUBJECT_IMPORT;
+    bool is_key;
     const struct view_topic *t = view_subject_topic(x->view, name.context, name.name, &is_key);
-    struct bytes reasons = {0};
     if (!registry_check_metadata_tags(x, name, r))
         return;
     bool resolves = t && registry_resolves(t, is_key, newer) &&
@@ -235,23 +246,9 @@ static void add_new(struct registry_ctx *x, struct registry_name name, const str
     } else if (t) {
         x->would_resolve = resolves;
         propose(x, name, s, r, newer);
-    } else if (may_register(x, name, r)) {
-        if (!r->id) /* an imported version inherits nothing */
-            fill_from(x, s, r);
-        if (!r->id && is_next(s, r->version))
-            r->version = 0;
-        if (!import && !registry_compatible(x, name, s, NULL, newer, r->metadata, &reasons, NULL)) {
-            registry_fail(x, INCOMPATIBLE,
-                          "Schema being registered is incompatible with an earlier schema for "
-                          "subject \"%.*s\", details: [%.*s]",
-                          SLICE_FMT(registry_name_text(name.context, name.name, x->arena)),
-                          SLICE_FMT(bytes_slice(&reasons)));
-        } else {
-            normalise(x, name.context, r);
-            registry_change(x, SUBJECT_REGISTER, name, s, r);
-        }
+    } else {
+        registry_register(x, name, s, r, newer);
     }
-    bytes_free(&reasons);
 }
 
 /* An adopted contract follows its application even back to a retired schema, as when a column is
@@ -299,9 +296,9 @@ void registry_add_version(struct registry_ctx *x)
         s && !r.version && !r.id ? registry_known(x, s, &search) : NULL;
     if (same && returns_to(x, name, same))
         propose(x, name, s, &r, newer);
-    else if (same)
+    else if (same && !registry_keep_again(x, same))
         registry_put_version(x, same->subject, same);
-    else if (registry_is_valid(x, name, s, &r))
+    else if (!same && registry_is_valid(x, name, s, &r) && !registry_add_type(x, name, &r, newer))
         add_new(x, name, s, &r, newer);
     schema_unref(newer);
 }

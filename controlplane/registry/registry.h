@@ -32,6 +32,9 @@ struct registry_call {
     /* Filters lists: may the caller see this subject? NULL: all are visible. */
     bool (*sees)(void *sees_arg, struct slice subject);
     void *sees_arg;
+    /* Do the caller's own permissions allow registering under this subject? NULL: they allow all.
+     */
+    bool (*may_write)(void *sees_arg, struct slice subject);
 };
 
 struct registry_answer {
@@ -46,7 +49,15 @@ struct registry_answer {
     /* Set for a compatible proposal that this topic's policy accepts immediately. */
     const struct view_topic *accept;
     bool is_key;
+    /* With `accept`, for a new version of a record type: the contract's next schema. `change` is
+     * then the registration that follows. */
+    struct slice accept_schema;
 };
+
+/* The schema that the topic's values get if a proposal with this self-contained text is accepted.
+ * For a record type, that is the contract's list with the type replaced. */
+struct slice registry_with_type(const struct view *v, const struct view_topic *t,
+                                struct slice proposed, struct arena *a);
 
 void registry_call(const struct view *v, const struct registry_call *call, struct arena *a,
                    struct registry_answer *out);

@@ -1,6 +1,7 @@
 /* Writes a schema and its references as one text. Each named type is defined, with all its
  * attributes, where it is first used. */
 #include "avro/internal.h"
+#include "avro/record_types.h"
 
 #include "base/json_write.h"
 #include "base/map.h"
@@ -10,7 +11,8 @@ enum { DEPTH_MAX = 512 };
 struct inliner {
     const struct avro_schema *schema;
     struct json_writer w;
-    struct map defined;
+    struct map defined;          /* the named types so far, by name */
+    const struct inliner *newer; /* its named types replace those of `schema`; may be NULL */
     bool too_deep;
 };
 
@@ -84,9 +86,19 @@ static void put_object(struct inliner *n, const struct avro_type *t, uint32_t de
 static void put_type(struct inliner *n, const struct avro_type *t, uint32_t depth)
 {
     const struct json_doc *doc = &n->schema->documents[t->document];
+    const struct avro_type *other = n->newer && n->schema != n->newer->schema && t->name.n
+                                        ? map_get(&n->newer->defined, t->name)
+                                        : NULL;
+    if (other) {
+        const struct avro_schema *own = n->schema;
+        n->schema = n->newer->schema;
+        put_type(n, other, depth);
+        n->schema = own;
+        return;
+    }
     n->too_deep |= depth == DEPTH_MAX;
     if (n->too_deep || json_type(doc, t->node) == JSON_STRING ||
-        (t->name.n && map_put(&n->defined, t->name, n) != NULL)) {
+        (t->name.n && map_put(&n->defined, t->name, (void *)(uintptr_t)t) != NULL)) {
         json_put_string(&n->w, avro_branch_name(t));
     } else if (t->kind == AVRO_UNION) {
         json_begin_array(&n->w);
@@ -105,4 +117,19 @@ bool avro_inline(const struct avro_schema *s, struct bytes *out)
     put_type(&n, s->root, 0);
     map_free(&n.defined);
     return !n.too_deep;
+}
+
+bool avro_inline_replacing(const struct avro_schema *s, const struct avro_schema *newer,
+                           struct bytes *out)
+{
+    struct bytes unused = {0};
+    struct inliner first = {.schema = newer}, n = {.schema = s, .newer = &first};
+    json_writer_init(&first.w, &unused);
+    put_type(&first, newer->root, 0);
+    json_writer_init(&n.w, out);
+    put_type(&n, s->root, 0);
+    map_free(&n.defined);
+    map_free(&first.defined);
+    bytes_free(&unused);
+    return !first.too_deep && !n.too_deep;
 }

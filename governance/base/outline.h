@@ -58,6 +58,7 @@ struct outliner {
     struct slice type; /* the contract's */
     bool is_framed;    /* values may select one of several roots */
     bool is_closed;    /* the mask lists what to show */
+    bool lists_types;  /* the types that the schema lists are roots too */
 
     struct outline *first, *last;
     struct outline **root; /* the first is the default */

@@ -25,8 +25,9 @@ struct schema_options {
     /* For a new schema: limit work that grows faster than the text (ERR_LIMIT). Do not set it
      * for a stored schema, which an earlier release may have accepted without that limit. */
     bool bounded;
-    bool no_values; /* only used as a reference; Protobuf needs no message */
-    bool lenient;   /* Avro: accept the invalid names and defaults that other registries hold */
+    bool no_values;   /* only used as a reference; Protobuf needs no message */
+    bool lists_types; /* Protobuf: values are the listed types (schema/record_types.h) */
+    bool lenient;     /* Avro: accept the invalid names and defaults that other registries hold */
 };
 
 /* Forms of a schema text that some registries' clients ask for. */

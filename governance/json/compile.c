@@ -1,4 +1,5 @@
 #include "json/compile.h"
+#include "json/record_types.h"
 
 #include "base/check.h"
 #include "base/mem.h"
@@ -439,6 +440,7 @@ void json_program_free(struct json_program *program)
         pcre2_code_free(program->patterns[i]->code);
     mem_free(program->patterns);
     mem_free(program->rules);
+    json_titles_free(program->titles);
     json_free(&program->constants);
     arena_free(&program->arena);
     mem_free(program);

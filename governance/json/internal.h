@@ -93,6 +93,7 @@ struct json_program {
     struct json_compile_options options;
     struct source *sources;
     uint32_t sources_n;
+    _Atomic(struct json_titles *) titles; /* owned; record_types.c makes it on first use */
 };
 
 /* regex.c: ECMA-262 patterns as PCRE2 understands them. */

@@ -435,6 +435,7 @@ static inline struct schema_options contract_schema_options(const struct contrac
 {
     return (struct schema_options){.check_formats = c->value.check_formats,
                                    .type = is_key ? SLICE_NULL : c->type,
+                                   .lists_types = !is_key && c->value.subjects == SUBJECTS_RECORD,
                                    .unknown_fields = c->value.unknown_fields == UNKNOWN_ACCEPT};
 }
 /* The same for its key: errors at /key/schema or /key/examples/<i>. */

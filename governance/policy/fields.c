@@ -63,6 +63,13 @@ static const struct field_choice accepts[] = {
     END_OF_CHOICES,
 };
 
+static const struct field_choice subject_strategies[] = {
+    {"topic", SUBJECTS_TOPIC, true, "the subject `TOPIC-value`"},
+    {"record", SUBJECTS_RECORD, true,
+     "also `TYPE` and `TOPIC-TYPE`, for each type that the schema lists"},
+    END_OF_CHOICES,
+};
+
 static const struct field_choice tombstones[] = {
     {"allow", TOMBSTONES_ALLOW, true, "a null value is stored"},
     {"refuse", TOMBSTONES_REFUSE, true, "a null value is rejected"},
@@ -256,6 +263,10 @@ static const struct field topic_fields[] = {
               "Examples are JSON for every format."},
     {"value.accept", FIELD_CHOICE, AT(contract, value.accept), .choices = accepts,
      .standard = "latest", .later = true, .about = "Which schema versions a value or key may use."},
+    {"value.subjects", FIELD_CHOICE, AT(contract, value.subjects), .choices = subject_strategies,
+     .standard = "null", .later = true, .feature = "RECORD_SUBJECTS",
+     .about = "Where producers register the schemas of values; see [record "
+              "types](record-types.md). Default: `topic`."},
     {"value.tombstones", FIELD_CHOICE, AT(contract, value.tombstones), .choices = tombstones,
      .standard = "null", .later = true, .feature = "TOMBSTONES",
      .about = "Whether a record may have a null value, as Debezium sends after a delete. Default: "

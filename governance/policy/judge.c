@@ -9,6 +9,7 @@
 #include "policy/attachments.h"
 #include "policy/frameworks.h"
 #include "policy/judge_rules.h"
+#include "policy/judge_seen.h"
 #include "policy/personal.h"
 #include "policy/policy.h"
 #include "sign/cache.h"
@@ -166,16 +167,14 @@ static enum outcome named_schema(struct judge *j, bool is_key, enum framing fram
     if (!frame_read(framing, is_key, judge_frame_header(j->rec, is_key), data, frame, named.detail,
                     sizeof named.detail))
         return fail(j, VERDICT_SCHEMA_MISSING, rule, SLICE_NULL, "%s", named.detail);
-    struct judge_seen *seen = ctx->seen;
-    if (seen->schema[is_key] == NULL ||
-        memcmp(&seen->name[is_key], &frame->name, sizeof frame->name) != 0) {
+    named.index = *frame_index(frame);
+    if (!judge_has_seen(ctx, is_key, &frame->name, named.index)) {
         ctx->find_schema(ctx->find_schema_arg, is_key, &frame->name, &named);
         if (named.code != VERDICT_ACCEPTED)
             return fail(j, named.code, rule, SLICE_NULL, "%s", named.detail);
-        seen->name[is_key] = frame->name;
-        seen->schema[is_key] = named.schema;
+        judge_note_seen(ctx, is_key, &frame->name, &named);
     }
-    *schema = seen->schema[is_key];
+    *schema = ctx->seen->schema[is_key];
     return PASS;
 }
 

@@ -32,6 +32,7 @@ struct judge_named {
     enum verdict_code code; /* ACCEPTED, or the SCHEMA_* that says why not */
     struct schema *schema;  /* when accepted; lives as long as the context */
     char detail[224];       /* when not */
+    struct slice index;     /* input: it begins with Protobuf's message index */
 };
 
 /* What the last frame of a value, and of a key, named: records of a batch mostly name the same.
@@ -39,6 +40,7 @@ struct judge_named {
 struct judge_seen {
     struct frame_name name[2];
     struct schema *schema[2];
+    const void *type; /* with value.subjects: record, the address of the name of the value's type */
 };
 
 struct judge_context {

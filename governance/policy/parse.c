@@ -255,6 +255,10 @@ static void check_topic(struct parse *p, struct contract *c)
     if (c->value.format == SCHEMA_BYTES && c->value.framing != FRAMING_NONE)
         parse_meaningless(p, "/value/framing",
                           "names a schema, and format bytes has none; leave it out");
+    if (c->value.subjects == SUBJECTS_RECORD &&
+        (c->value.framing == FRAMING_NONE || c->value.format == SCHEMA_MSGPACK))
+        parse_invalid(p, "/value/subjects",
+                      "record needs a value.framing, and the format avro, protobuf or json");
     if (c->value.format != SCHEMA_PROTOBUF && c->value.protovalidate != RULE_IGNORE)
         parse_meaningless(p, "/value/protovalidate",
                           "has no meaning unless the format is protobuf");

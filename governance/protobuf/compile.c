@@ -74,6 +74,14 @@ static void choose_root(struct proto_schema *s, struct slice type)
                                             SLICE_FMT(last_part(type)), SLICE_FMT(s->root->name)));
 }
 
+static bool is_oneof_of_messages(const struct proto_message *m)
+{
+    for (uint32_t i = 0; i < m->n; i++)
+        if (m->field[i].oneof != 1 || !m->field[i].message)
+            return false;
+    return m->n > 0;
+}
+
 int proto_compile(struct slice text, const struct schema_reference *refs, size_t refs_n,
                   const struct schema_options *options, struct proto_message **out,
                   struct schema_problem *problem, struct err *err)
@@ -95,6 +103,8 @@ int proto_compile(struct slice text, const struct schema_reference *refs, size_t
         return refuse(&why, problem, err);
     s->unknown = options && options->unknown_fields;
     choose_root(s, options ? options->type : SLICE_NULL);
+    s->lists_types = options && options->lists_types;
+    s->is_type_list = !s->named && is_oneof_of_messages(s->root);
     *out = (struct proto_message *)(uintptr_t)s->root;
     return 0;
 }

@@ -2,6 +2,7 @@
 
 #include "base/field_path.h"
 #include "protobuf/internal.h"
+#include "protobuf/record_types.h"
 
 static const struct proto_field *field_of_step(const struct proto_message *m, struct slice step)
 {
@@ -73,5 +74,11 @@ static bool message_may_match(const struct proto_message *m, struct slice pointe
 bool proto_path_may_match(const struct proto_message *m, struct slice pointer, unsigned options)
 {
     int work = FIELD_PATH_WORK;
-    return message_may_match(m, pointer, options, &work);
+    if (!proto_has_other_types(m))
+        return message_may_match(m, pointer, options, &work);
+    const struct proto_message *listed;
+    for (size_t i = 0; (listed = proto_listed_type(m, i)) != NULL; i++)
+        if (message_may_match(listed, pointer, options, &work))
+            return true;
+    return false;
 }

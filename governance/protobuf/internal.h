@@ -127,8 +127,10 @@ struct proto_schema {
     uint32_t messages_n;
     struct proto_enum *enums; /* the first of all */
     const struct proto_message *root;
-    bool named;   /* the contract's type names the root */
-    bool unknown; /* unknown fields and enum values are accepted */
+    bool named;        /* the contract's type names the root */
+    bool unknown;      /* unknown fields and enum values are accepted */
+    bool lists_types;  /* as in schema_options */
+    bool is_type_list; /* the root is not named, and is only a oneof of messages */
     struct slice warning;
     uint64_t digest, custom_options; /* of all declarations; of custom options only */
     struct slice package;            /* of the main file */

@@ -1,6 +1,7 @@
 /* Checks whether a serializer's schema matches a known one, regardless of field order, and
  * computes digests of what the tables leave out, such as options. */
 #include "protobuf/internal.h"
+#include "protobuf/record_types.h"
 #include "protobuf/wire.h"
 
 #include "base/map.h"
@@ -183,6 +184,18 @@ static bool same_fields(struct walk *w, const struct proto_message *a,
             return false;
     }
     return a->n == b->n;
+}
+
+bool proto_same_message(const struct proto_message *a, const struct proto_message *b)
+{
+    struct walk w = {0};
+    bool same = add_message(&w, a, b);
+    for (size_t i = 0; same && i < w.n; i++)
+        same = same_fields(&w, w.item[i].message,
+                           proto_find_message(b->schema, w.item[i].message->name));
+    map_free(&w.seen);
+    mem_free(w.item);
+    return same;
 }
 
 enum schema_likeness proto_likeness(const struct proto_message *writer,

@@ -2,6 +2,7 @@
 #include "base/map.h"
 #include "protobuf/internal.h"
 #include "protobuf/mask.h"
+#include "protobuf/record_types.h"
 #include "protobuf/wire.h"
 
 /* Field numbers in descriptor.proto and confluent/meta.proto. */
@@ -136,13 +137,22 @@ static void outline_message(struct message_walk *w, struct outline *t)
     }
 }
 
+static void add_root_once(struct message_walk *w, const struct proto_message *m)
+{
+    struct outline *t = outline_of_message(w, m);
+    for (uint32_t i = 0; w->o->lists_types && i < w->o->roots_n; i++)
+        if (w->o->root[i] == t)
+            return;
+    w->o->root[w->o->roots_n++] = t;
+}
+
 static void add_roots(struct message_walk *w, const struct proto_message *root, bool held)
 {
     const struct proto_schema *s = root->schema;
     for (uint32_t i = 0; i < s->messages_n; i++) {
         const struct proto_message *m = s->message[i];
         if (m != root && !m->imported && !m->entry && m->held == held)
-            w->o->root[w->o->roots_n++] = outline_of_message(w, m);
+            add_root_once(w, m);
     }
 }
 
@@ -160,6 +170,8 @@ bool proto_mask_outline(const void *root, struct outliner *o)
     o->root = arena_zalloc(o->arena, s->messages_n + 1, sizeof(struct outline *));
     o->root[o->roots_n++] = outline_of_message(&w, first);
     bool has_choice = o->is_framed && !typed && !s->named;
+    for (size_t i = 0; has_choice && o->lists_types && proto_listed_type(first, i); i++)
+        add_root_once(&w, proto_listed_type(first, i));
     if (has_choice)
         add_roots(&w, first, false);
     o->main_roots_n = o->roots_n;

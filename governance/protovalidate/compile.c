@@ -2,6 +2,7 @@
 #include "protovalidate/compiler.h"
 
 #include "base/mem.h"
+#include "protobuf/record_types.h"
 
 static struct pv_message *enqueue(struct pv_compiler *c, const struct proto_message *declared)
 {
@@ -204,6 +205,8 @@ struct protovalidate *protovalidate_compile(const struct schema *schema,
     for (uint32_t i = 0; i < s->messages_n; i++)
         if (!s->named && pv_is_selectable(s->message[i]))
             enqueue(&c, s->message[i]);
+    for (size_t i = 0; s->lists_types && proto_listed_type(v->root, i); i++)
+        enqueue(&c, proto_listed_type(v->root, i));
     for (struct pv_message *m = v->first; m; m = m->next)
         compile_message(&c, m);
     mark_messages_with_rules(v);

@@ -4,6 +4,7 @@
 #include "base/mem.h"
 #include "msgpack/cursor.h"
 #include "protobuf/cursor.h"
+#include "protobuf/record_types.h"
 #include "schema/compiled.h"
 
 struct schema_types {
@@ -13,6 +14,7 @@ struct schema_types {
     struct avro_types avro;
     const struct proto_types *protobuf;
     const struct proto_message *message; /* the one that `root` describes */
+    bool is_any_message; /* a value is any of the listed types instead, and `root` is dynamic */
     const struct json_shape *shape;
 };
 
@@ -44,7 +46,8 @@ static struct schema_types *build_types(struct schema *s, const struct proto_mes
     case SCHEMA_PROTOBUF:
         t->message = like ? proto_counterpart(like, compiled) : compiled;
         t->protobuf = proto_types_new(t->message, standard, &t->arena);
-        t->root = proto_value_type(t->protobuf, t->message);
+        t->is_any_message = proto_has_other_types(like ? like : t->message);
+        t->root = t->is_any_message ? CEL_T(DYN) : proto_value_type(t->protobuf, t->message);
         break;
     case SCHEMA_JSON:
     case SCHEMA_MSGPACK:
@@ -143,6 +146,19 @@ void schema_cursor_free(struct schema_cursor *c)
     mem_free(c);
 }
 
+/* Reads the value as the contract's message of the name that the writer has given it. */
+static void open_listed_message(const struct schema_cursor *c, struct slice *index,
+                                struct slice *payload, struct cel_run *run, struct cel_value *out)
+{
+    const struct proto_message *written = proto_indexed(schema_compiled(c->writer), index, NULL);
+    const struct proto_message *m =
+        proto_named_type(c->types->message, proto_name_of_type(written));
+    if (m)
+        proto_cursor_read(proto_value_type(c->types->protobuf, m), *payload, run, out);
+    else
+        *out = cel_error("the value is not a type that the contract lists");
+}
+
 void schema_cursor_open(const struct schema_cursor *c, struct slice *index, struct slice *payload,
                         struct cel_run *run, struct cel_value *out)
 {
@@ -154,6 +170,11 @@ void schema_cursor_open(const struct schema_cursor *c, struct slice *index, stru
         c->syntax->value(run, c->types->shape, *payload, out);
     } else if (!c->message) {
         *out = schema_compiled(c->types->schema) ? cel_unreadable() : cel_bytes(*payload);
+    } else if (index && c->types->is_any_message) {
+        open_listed_message(c, index, payload, run, out);
+    } else if (c->types->is_any_message) {
+        proto_cursor_read(proto_value_type(c->types->protobuf, c->types->message), *payload, run,
+                          out);
     } else if (index && proto_indexed(schema_compiled(c->writer), index, NULL) != c->message) {
         *out = cel_error("the value is not the message that the contract's rules describe");
     } else {

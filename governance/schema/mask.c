@@ -98,6 +98,7 @@ static void add_version(struct schema_mask *m, struct schema *s, const struct sc
                                    .tags_n = marks->tags_n,
                                    .type = m->type,
                                    .is_framed = m->is_framed,
+                                   .lists_types = m->lists_types,
                                    .is_closed = m->is_closed};
     if (s && schema_compiled(s)) {
         v->schema = schema_ref(s);
@@ -122,6 +123,7 @@ struct schema_mask *schema_mask_new(struct schema *const *version, size_t n,
     m->has_marks = marks->pointers_n > 0 || marks->tags_n > 0;
     m->is_closed = marks->is_closed;
     m->is_text = marks->is_text;
+    m->lists_types = marks->lists_types;
     add_pointers(m, marks);
     add_listed_pointers(m, marks);
     for (size_t i = 0; i < n; i++)

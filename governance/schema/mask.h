@@ -25,7 +25,8 @@ struct schema_marks {
     size_t shown_n;
     const struct slice *pseudonym_pointer, *pseudonym_kind; /* parallel */
     size_t pseudonyms_n;
-    bool is_text; /* values without a schema are strings */
+    bool is_text;     /* values without a schema are strings */
+    bool lists_types; /* a version may be one of the types that the newest lists (record_types.h) */
 };
 
 struct schema_mask;

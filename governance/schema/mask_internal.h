@@ -71,7 +71,7 @@ struct schema_mask {
     struct listed_step *listed;
     uint32_t listed_n;
     struct slice type;
-    bool is_framed, is_closed, is_text;
+    bool is_framed, is_closed, is_text, lists_types;
     bool is_too_complex; /* an outline is incomplete, so no version can be masked */
     bool has_marks;
     bool marks_parts; /* a pointer or a tag selects something inside a value */

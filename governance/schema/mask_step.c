@@ -258,6 +258,26 @@ static struct mask_state complete_state(struct mask_stepper *k, struct mask_stat
 
 /* ---- steps ---- */
 
+/* Is the root one of several types, which the newest version has under the same name? */
+static bool is_listed_type(const struct schema_mask *m, const struct outline *own)
+{
+    const struct type_group *g = m->lists_types ? own->links->group : NULL;
+    const struct outline *newest = m->version[m->versions_n - 1].outline.root[0];
+    for (const struct outline *t = g ? g->first : NULL; t; t = t->links->next_in_group)
+        if (t->links->version == m->versions_n - 1)
+            return newest->kind == OUTLINE_UNION || own->has_numbers;
+    return false;
+}
+
+/* Such a tag hides the whole union, and so it hides the values of each listed type. */
+static bool has_tagged_branch(const struct outline *t)
+{
+    for (uint32_t i = 0; t->kind == OUTLINE_UNION && i < t->n; i++)
+        if (t->member[i].is_tagged || t->member[i].type->is_tagged)
+            return true;
+    return false;
+}
+
 /* Another message than the default is related only to its namesakes. If it is also the type of a
  * field, its tag hides it here as it does there. */
 struct mask_state mask_state_of_root(struct mask_stepper *k, const struct mask_version *v,
@@ -266,13 +286,16 @@ struct mask_state mask_state_of_root(struct mask_stepper *k, const struct mask_v
     const struct schema_mask *m = k->mask;
     struct mask_state s = {.own = v->outline.root[root]};
     struct counterparts list = {0};
-    for (size_t i = 0; i < m->versions_n && root == 0; i++)
+    bool is_listed = is_listed_type(m, s.own); /* the others are not versions of it */
+    for (size_t i = 0; i < m->versions_n && root == 0 && !is_listed; i++)
         if (m->version[i].format)
             add_counterpart(k, &list, (struct counterpart){.type = m->version[i].outline.root[0]});
     for (uint32_t i = 0; i < m->steps_n; i++)
         if (i == 0 || m->step[i - 1].is_end)
             add_cursor(k, &s, i);
     s = complete_state(k, s, &list, root < v->outline.main_roots_n);
+    if (is_listed && has_tagged_branch(m->version[m->versions_n - 1].outline.root[0]))
+        s.is_hidden = s.is_marked = s.is_tagged = true;
     mask_list_root(k, &s);
     return s;
 }

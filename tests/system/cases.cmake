@@ -6,7 +6,7 @@ set(slow_cases # too long for tests/run
     "^(deleting|events_queue|flows|formation|frameworks|group_pages|history_readers|key_files|logins|oauth)[.]"
     "^(pages_kubernetes|proofs|queues|relay|removal|rescue|rescue_faults|retries|rights|sessions|sign_on)[.]"
     "^client_config[.]" "^(fitness|signed_groups|stalls|tls|tracing|tracing_failures|webhooks)[.]"
-    "^doctor[.]"
+    "^doctor[.]" "^record_types[.]"
     "^(personal|erasure)_" "^placement[.]" "^production[.](the_page|named)"
     "^approvals[.](joins|nobody)" "^asyncapi[.]large"
     "^backup_(beside|damage|faults|history|idle|outdated|refill|transactions)[.]"
@@ -52,7 +52,7 @@ set(soak_cases
     "^importing[.]too_many" "^key_files[.](a_certificate_that|an_unreadable_key|limits_name|several_lists)" "^large[.]the_controller_dies"
     "^link_copy[.](a_revert_needs|a_revert_names_a_topic|nodes_fail)" "^link_status[.]cluster" "^logs[.]unread" "^openapi[.]requests" "^new_groups[.]a_subscription"
     "^(placement|production)[.]long_" "^proofs[.]without_a_majority"
-    "^quickstart[.]"
+    "^quickstart[.]" "^record_types[.]long_" "^record_types_confluent[.]"
     "^queues[.]status_reports" "^rescue_faults[.]killed" "^retries[.]delays_outlive" "^rule_tools[.]a_sample_gives_up"
     "^standby_(audit_losses|stalls)[.]" "^standby_commands[.]a_switchover_" "^standby_records[.]three_nodes" "^standby_unfinished[.](open|tiered|writes)"
     "^tier_(backup|confluent|endurance|faults)[.]" "^tier_history[.](an_unclean|recovery_with)" "^tier_readers[.]redrive"
@@ -91,6 +91,9 @@ function(add_case file case selector)
   if(file MATCHES "^otlp")
     set(command sh -c "mkdir -p $0 && $1 $0 ${otlp_packages} && exec $0/venv/bin/python $2 $3"
                 ${CMAKE_BINARY_DIR}/clients/otlp ${CMAKE_SOURCE_DIR}/tests/clients/lib/prepare-python)
+  elseif(file STREQUAL record_types_confluent)
+    set(command sh -c "mkdir -p $0 && $1 $0 'confluent-kafka[avro,json,protobuf,schemaregistry]==2.16.2' cryptography==51.0.1 && exec $0/venv/bin/python $2 $3"
+                ${CMAKE_BINARY_DIR}/clients/serializers ${CMAKE_SOURCE_DIR}/tests/clients/lib/prepare-python)
   elseif(confluent)
     set(command sh -c "mkdir -p $0 && $1 $0 confluent-kafka==2.16.1 httpx==0.29.0 httpx-sse==0.4.3 standardwebhooks==1.4.2 && exec $0/venv/bin/python $2 $3"
                 ${CMAKE_BINARY_DIR}/clients/python ${CMAKE_SOURCE_DIR}/tests/clients/lib/prepare-python)

@@ -1,6 +1,7 @@
 /* Authorization. Each route declares the permission it needs, and a single function checks it
  * (policy/access.h). */
 #include "access/rules.h"
+#include "api/access/record_subjects.h"
 #include "api/actions.h"
 #include "api/connection.h"
 #include "policy/plan_code.h"
@@ -151,6 +152,8 @@ bool api_may_call(struct api_ctx *x, struct slice subject)
     else if (need.resource != ACCESS_CLUSTER && !x->route->all_names)
         name = x->param[0];
     const char *why = api_denial(x, need, name);
+    if (why && need.resource == ACCESS_SUBJECT)
+        why = api_type_denial(x, need, name, why);
     if (why)
         api_problem(x, 403, "access.denied", "%s", why);
     return !why;

@@ -78,6 +78,7 @@ static struct schema_marks marks_of_contract(const struct contract *c, bool is_k
                                  .pseudonym_pointer = ids.pointer,
                                  .pseudonym_kind = ids.value,
                                  .pseudonyms_n = ids.n,
+                                 .lists_types = !is_key && c->value.subjects == SUBJECTS_RECORD,
                                  .is_text = is_key && c->key.format == KEY_STRING};
 }
 

@@ -1,5 +1,6 @@
 /* Determines, for the data path, which schemas a topic's records may use. */
 #include "catalogue/retired_keys.h"
+#include "catalogue/schemas/record_subjects.h"
 #include "catalogue/schemas/subject.h"
 
 #include <stdatomic.h>
@@ -105,7 +106,8 @@ enum view_taken view_topic_takes(const struct view *v, const struct view_topic *
     if (!now || its->deleted)
         return VIEW_RETIRED;
     /* since == 0 means that it was never a version of the contract. */
-    if (accept != ACCEPT_LATEST && its->since && its->version >= now->since)
+    if (accept != ACCEPT_LATEST && its->subject == subject && its->since &&
+        its->version >= now->since)
         return VIEW_TAKEN;
     /* Nodes of release 0.2.0 would decide otherwise. */
     if (!view_allows(v, FEATURE_INTERCHANGEABLE_SCHEMAS) ||
@@ -151,6 +153,12 @@ static void tell_other(const struct view_judging *j, bool is_key, const struct v
     const struct view_version *use = view_schema_use(j->view, s, 0);
     struct slice subject = use ? use->subject->name : SLICE_LIT("no subject");
     out->code = VERDICT_SCHEMA_WRONG_SUBJECT;
+    if (!is_key && contract_lists_types(j->topic->contract)) {
+        (void)snprintf(out->detail, sizeof out->detail,
+                       "the schema %s of the subject %.*s is not a type that the contract lists",
+                       name, (int)(subject.n < 80 ? subject.n : 80), (const char *)subject.p);
+        return;
+    }
     (void)snprintf(out->detail, sizeof out->detail,
                    "the schema %s belongs to %.*s, not to this topic's %s: send the record to its "
                    "own topic, or with the contract's schema",
@@ -189,6 +197,8 @@ static void find_schema(void *arg, bool is_key, const struct frame_name *name,
                                            : view_schema_by_guid(j->view, name->guid, 0);
     char text[24];
     name_text(name, text);
+    if (s && !is_key && view_judge_record_type(j, s, text, out->index, out))
+        return;
     out->code = VERDICT_SCHEMA_UNKNOWN;
     switch (s ? view_topic_takes(j->view, j->topic, is_key, s, &out->schema) : VIEW_UNKNOWN) {
     case VIEW_TAKEN:
@@ -265,6 +275,7 @@ bool view_judging_payload(struct view_judging *j, bool is_key, const struct judg
     if (!frame_read(framing, is_key, judge_frame_header(rec, is_key), *payload, &frame,
                     named.detail, sizeof named.detail))
         return false;
+    named.index = *frame_index(&frame);
     find_schema(j, is_key, &frame.name, &named);
     *payload = frame.payload;
     *schema = named.schema;

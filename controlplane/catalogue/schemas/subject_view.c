@@ -87,6 +87,16 @@ const struct view_topic *view_subject_file_topic(const struct view *v, struct sl
                : NULL;
 }
 
+bool view_subject_is_kept_types(const struct view *v, struct slice context, struct slice name)
+{
+    struct slice topic;
+    const struct view_topic *t =
+        !context.n && ends(name, SLICE_LIT("-value" SUBJECT_WRITERS_SUFFIX), &topic)
+            ? view_topic_live(v, topic)
+            : NULL;
+    return t && t->contract && t->contract->value.subjects == SUBJECTS_RECORD;
+}
+
 bool view_subject_is_writers(const struct view *v, struct slice context, struct slice name)
 {
     struct slice subject;
@@ -94,8 +104,9 @@ bool view_subject_is_writers(const struct view *v, struct slice context, struct 
     const struct view_topic *t = ends(name, SLICE_LIT(SUBJECT_WRITERS_SUFFIX), &subject)
                                      ? view_subject_topic(v, context, subject, &is_key)
                                      : NULL;
-    return t &&
-           (is_key ? contract_key_schema(t->contract) : t->contract->value.format) == SCHEMA_AVRO;
+    return t && ((is_key ? contract_key_schema(t->contract) : t->contract->value.format) ==
+                     SCHEMA_AVRO ||
+                 view_subject_is_kept_types(v, context, name));
 }
 
 const struct view_version *view_contract_version(const struct view_subject *s)

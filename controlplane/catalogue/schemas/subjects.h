@@ -88,8 +88,9 @@ const struct view_topic *view_subject_topic(const struct view *v, struct slice c
  * if there is none. */
 const struct view_subject *view_topic_subject(const struct view *v, const struct view_topic *t,
                                               bool is_key);
-/* The subject that holds the schemas which resolve to the contract's (`accept: resolvable`).
- * They need IDs, but are not versions of the contract. NULL: there is none. */
+/* The subject that holds the schemas which resolve to the contract's (`accept: resolvable`),
+ * and those of the record types that it lists. They need IDs, but are not versions of the contract.
+ * NULL: there is none. */
 #define SUBJECT_WRITERS_SUFFIX "/writers"
 const struct view_subject *view_topic_writers(const struct view *v, const struct view_topic *t,
                                               bool is_key);
@@ -97,6 +98,8 @@ const struct view_subject *view_topic_writers(const struct view *v, const struct
  * than the leader's may be unable to decode the newest records. */
 int64_t view_schemas_revision(const struct view *v, const struct view_topic *t);
 bool view_subject_is_writers(const struct view *v, struct slice context, struct slice name);
+/* Is it that subject of a topic with value.subjects: record (record_subjects.h)? */
+bool view_subject_is_kept_types(const struct view *v, struct slice context, struct slice name);
 /* Returns the version that is the contract's current schema, or NULL if no version belongs to a
  * contract. */
 const struct view_version *view_contract_version(const struct view_subject *s);

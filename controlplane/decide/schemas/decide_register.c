@@ -2,7 +2,7 @@
  * one. */
 #include "base/codec.h"
 #include "decide/decide_level.h"
-#include "decide/schemas/subject_plan.h"
+#include "decide/schemas/record_types.h"
 
 #include <stdio.h>
 
@@ -219,6 +219,7 @@ void subject_register(struct plan *p)
     subject_prepare(r);
     const struct view_version *same = same_version(p, s.is, r);
     if (same) {
+        record_types_register(p, same->schema->id, false);
         answer(p, same->schema->id, same->version, same->schema->guid);
         return;
     }
@@ -239,5 +240,6 @@ void subject_register(struct plan *p)
     row.cell[VERSION_TIME].i = p->r->now_ms;
     facts_put(&p->facts, &row, 0);
     subject_close(p, &s, 1);
+    record_types_register(p, id, true);
     answer(p, id, version, guid);
 }

@@ -213,6 +213,12 @@ static bool may_change(struct plan *p)
     }
     if (is_kept(p))
         return false;
+    if (r->change == SUBJECT_DELETE && view_subject_is_kept_types(p->v, r->context, r->subject)) {
+        outcome_set(p->out, ERR_DENIED, "subject.contract",
+                    "the topic needs these schemas to read and mask its stored records; to reject "
+                    "a type or a version, change the contract");
+        return false;
+    }
     if (!settings && view_subject_is_writers(p->v, r->context, r->subject))
         return true;
     const struct view_topic *t = view_subject_file_topic(p->v, r->context, r->subject);

@@ -87,6 +87,10 @@ bool registry_is_on(struct plan *p);
 void subjects_adopt(struct plan *p);
 void subjects_import(struct plan *p);
 void subject_propose(struct plan *p);
+/* Proposes the schema of the plan's registration for the values of these topics, as far as the
+ * limits allow. */
+void proposals_add_for_values(struct plan *p, const struct view_topic *const *topic, size_t n);
+void proposal_remove(struct plan *p, const struct view_proposal *v); /* may be repeated */
 void subject_refuse(struct plan *p);
 /* `since` of the subject's next version: as given, unless the request keeps the accepted ones. */
 int32_t proposal_keeps_since(struct plan *p, const struct view_subject *s, int32_t since);

@@ -1,6 +1,7 @@
 #include "commands/records/accepted_schemas.h"
 
 #include "base/mem.h"
+#include "schema/record_types.h"
 
 /* The same limits as in the node: how many versions a first contract adopts, and how many are
  * tried on a value that names no schema. */
@@ -157,6 +158,8 @@ int takens_open(struct takens *t, const struct cli *c, struct document *now)
                                    : "the registry did not return the references of its schema");
     document_errors_free(&errors);
     bool older = k->value.accept != ACCEPT_LATEST;
+    t->part[0].lists_types = k->value.subjects == SUBJECTS_RECORD;
+    t->part[0].accepts_older = older;
     t->part[0].resolvable = t->part[1].resolvable = k->value.accept == ACCEPT_RESOLVABLE;
     if (ok && t->part[1].schema && (older || k->key.framing != FRAMING_NONE))
         find_own(t, k, true);
@@ -176,6 +179,16 @@ void takens_close(struct takens *t)
 
 /* ---- validator callbacks ---- */
 
+/* The registry's order of versions is not consulted, so any readable one counts as older. */
+static bool takes_type(const struct taken *part, const struct schema *writer, struct slice type)
+{
+    return schema_lists_type(part->schema, type) &&
+           (schema_type_relates(part->schema, writer, type, TYPE_IS_SAME) ||
+            (part->accepts_older &&
+             schema_type_relates(part->schema, writer, type, TYPE_IS_READ)) ||
+            (part->resolvable && schema_type_relates(part->schema, writer, type, TYPE_RESOLVES)));
+}
+
 void takens_find(void *arg, bool is_key, const struct frame_name *name, struct judge_named *out)
 {
     struct takens *t = arg;
@@ -189,6 +202,10 @@ void takens_find(void *arg, bool is_key, const struct frame_name *name, struct j
     if (!taken && its.schema)
         taken = schema_interchangeable(its.schema, part->schema) ||
                 (part->resolvable && schema_resolves(part->schema, its.schema));
+    struct slice type =
+        part->lists_types && its.schema ? schema_value_type(its.schema, out->index) : SLICE_NULL;
+    if (type.p && !(own && schema_format_of(its.schema) == SCHEMA_JSON))
+        taken = takes_type(part, its.schema, type);
     out->schema = own ? part->schema : its.schema;
     out->code = !its.schema ? VERDICT_SCHEMA_UNKNOWN
                 : taken     ? VERDICT_ACCEPTED

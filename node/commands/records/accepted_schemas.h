@@ -14,7 +14,8 @@ struct taken {
     uint64_t identity, registered;
     struct named_schema *older; /* for accept: compatible; latest first; owned */
     size_t older_n, older_cap;
-    bool resolvable; /* accept: resolvable */
+    bool resolvable;                 /* accept: resolvable */
+    bool lists_types, accepts_older; /* value.subjects: record; accept is not latest */
 };
 
 /* The accepted schemas for a contract's values (part[0]) and keys (part[1]). */

@@ -144,7 +144,7 @@ static bool find_schema(struct shown_sample *s, const struct reader_record *r, b
     *is_framed = *schema && framing != FRAMING_NONE &&
                  frame_read(framing, is_key, header, data, f, why, sizeof why);
     if (*is_framed) {
-        struct judge_named named = {0};
+        struct judge_named named = {.index = *frame_index(f)};
         takens_find(s->takens, is_key, &f->name, &named);
         return (*schema = named.schema) != NULL;
     }

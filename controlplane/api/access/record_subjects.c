@@ -1,0 +1,35 @@
+/* The permission on a topic extends to the subjects of the record types that its contract lists, as
+ * far as its serializers need them. registry/record_types.c limits what a registration changes. */
+#include "api/access/record_subjects.h"
+
+#include "api/actions.h"
+#include "catalogue/schemas/record_subjects.h"
+
+static bool is_allowed_on_values(struct api_ctx *x, struct access_need need,
+                                 const struct view_topic *t)
+{
+    const char *subject = arena_printf(x->arena, "%.*s-value", SLICE_FMT(t->name));
+    return api_denial(x, need, slice_str(subject)) == NULL;
+}
+
+const char *api_type_denial(struct api_ctx *x, struct access_need need, struct slice subject,
+                            const char *why)
+{
+    struct type_users u = {.view = x->view, .subject = subject};
+    if ((need.operation != ACCESS_WRITE && need.operation != ACCESS_DESCRIBE) ||
+        !record_type_name_is_valid(subject))
+        return why;
+    struct access_question q = api_access_question(x, need, subject);
+    if (q.rules != NULL && access_denies(&q))
+        return why;
+    while (type_users_next(&u))
+        if (is_allowed_on_values(x, need, u.topic))
+            return NULL;
+    for (size_t i = 0; i < x->view->topics_n; i++) {
+        const struct view_topic *t = view_topic_at(x->view, i);
+        if (contract_lists_types(t->contract) && !t->deleted && is_allowed_on_values(x, need, t))
+            return arena_printf(x->arena, "%s, and the contract of %.*s does not list this type",
+                                why, SLICE_FMT(t->name));
+    }
+    return why;
+}
