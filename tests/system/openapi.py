@@ -43,6 +43,7 @@ BODIES: dict[str, dict[str, Any]] = {
     "RegistryRequest": {"schema": '"int"'}, "RegistryConfigRequest": {"compatibility": "FULL"}, "RegistryMode": {"mode": "READWRITE"},
     "GroupRecordsRequest": {"topic": "t"}, "EraseRequest": {"subject": "c-1", "reference": "r", "dry_run": True},
     "PersonalExportRequest": {"subject": "c-1"},
+    "PseudonymSecretExport": {"key": "0" * 64}, "PseudonymSecretImport": {"key": "0" * 64, "sealed": "0" * 112},
     "ResetRequest": {"to": "latest"}, "SampleRequest": {"document": WORLD[-1]},
     "ValidateRequest": {"format": "json", "schema": {}, "payload": 1}}
 # Refusals of a request's form; every other one is about what is there, or what it would do.
@@ -53,7 +54,8 @@ FORM = {"query.invalid", "body.malformed", "body.missing", "field.unknown", "fie
 BEYOND = re.compile(r"must be at (least|most)|more than the \d|min is longer|later than not_before|same id|"
                     r"but not both|name both|list the topics|names nobody|only with op|needs a resource|"
                     r"to the whole cluster|exactly one of|up to 24h|must be an IP address|must be a host name|"
-                    r"needs topics|is required: label or mask|"
+                    r"needs topics|is required: label or mask|either subject or subjects|"
+                    r"does not decrypt|no finding with this code|the code of a finding|"
                     r"limits nothing|needs a subject|not a safe|regular expression|leave it out|valid Ed25519|up to 7d|twice|is not valid under")
 VALUES = [None, True, 0, 1, 1.5, 10 ** 12, "", "x", "..", "off", "1h", "forever", "2026-12-01T00:00:00Z", "eA==", KEY,
           "x" * 5000, [], ["a", "a"], [1], [{}], ["/x"], {"a": 1}, {"a": "b"}]
