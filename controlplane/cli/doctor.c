@@ -35,7 +35,7 @@ static int get_findings(const struct cli *c, const char *code, int objects, stru
     bytes_printf(&path, "/v1/findings?objects=%d", objects);
     query_add(&path, "finding", code);
     int rc = answer_any(c, "GET", bytes_cstr(&path), NULL, a);
-    if (rc == 0 && a->status == 404)
+    if (rc == 0 && a->status == 404 && strcmp(answer_text(a->json, "code"), "finding.unknown") != 0)
         rc = cli_fail(CLI_REFUSED, "writ doctor needs a node of release 0.5.0 or later");
     else if (rc == 0 && a->status != 200)
         rc = answer_tell(a);
@@ -120,7 +120,8 @@ int cli_doctor(struct cli *c)
     else if (rc == 0 && !bundle)
         print_doctor_list(c, a.json);
     /* A report is needed most when something fails, so it is also written without the findings. */
-    if (bundle && rc != CLI_UNREACHABLE && a.status != 400 && a.status != 401 && a.status != 403)
+    if (bundle && rc != CLI_UNREACHABLE && !(code && a.status != 200) && a.status != 401 &&
+        a.status != 403)
         rc = doctor_write_bundle(c, bundle, a.status == 200 ? a.json : NULL);
     if (rc == 0 && cli_flag(c, "check") &&
         (a.status != 200 || doctor_count(a.json, "items") > 0 ||

@@ -74,6 +74,7 @@ def test_a_cluster_is_reviewed():
             finally:
                 sink.terminate()
 
+        writ(c, "doctor", "--finding", "replicas.none", code=1)
         writ(c, "doctor", "accept", "replicas.one", "shop.cache", code=2)
         writ(c, "doctor", "accept", "replicas.one", "--reason", "a cache", code=2)
         writ(c, "doctor", "accept", "replicas.one", "shop.orders", "--reason", "a cache", code=1)

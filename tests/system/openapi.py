@@ -28,6 +28,8 @@ NAMES = {"topics": "shop.orders", "teams": "orders", "producers": "shop", "polic
          "webhooks": "mail", "links": "old", "queues": "workers", "users": "alice", "tokens": "ci", "trace": "r-1", "operations": "1-0", "erasures": "1"}
 # Bodies that do something, to start from.
 BODIES: dict[str, dict[str, Any]] = {
+    "FindingAcceptRequest": {"code": "listener.plaintext", "name": "kafka", "reason": "loopback", "causes": ["node 1"]},
+    "FindingRevokeRequest": {"code": "listener.plaintext", "name": "kafka"},
     "TopicDocument": {"team": "orders", "value": {"format": "json", "schema": {"type": "object"}}},
     "TeamDocument": {}, "ProducerDocument": {"team": "orders"}, "PolicyDocument": {"prefix": "shop."},
     "GrantDocument": {"principals": ["a"], "role": "viewer"}, "QuotaDocument": {"client_id": "a", "requests": 50},

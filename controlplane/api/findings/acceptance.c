@@ -17,18 +17,17 @@ static struct slice acceptance_text(struct api_ctx *x, const struct json_doc *do
 /* Returns SLICE_NULL after responding with the problem. */
 static struct slice read_acceptance_key(struct api_ctx *x, const struct json_doc *doc)
 {
-    const struct finding_row *row =
-        finding_by_code(acceptance_text(x, doc, json_get(doc, 0, "code")));
+    struct slice code = acceptance_text(x, doc, json_get(doc, 0, "code"));
     struct slice name = acceptance_text(x, doc, json_get(doc, 0, "name"));
+    const struct finding_row *row = finding_by_code(code);
     struct viewer viewer = api_viewer(x);
-    if (!row)
-        api_problem(x, 422, "value.invalid", "code must be the code of a finding, such as %s",
-                    finding_at(0)->code);
-    else if (name.n == 0 || name.n > ACCEPTANCE_NAME_MAX_BYTES)
-        api_problem(x, 422, "value.invalid", "name must be a text of 1 to %d bytes",
+    if (code.n == 0 || name.n == 0 || name.n > ACCEPTANCE_NAME_MAX_BYTES)
+        api_problem(x, 422, "value.invalid", "code must be a text, and name one of 1 to %d bytes",
                     ACCEPTANCE_NAME_MAX_BYTES);
+    else if (!row)
+        api_problem(x, 404, "finding.unknown", "there is no finding with this code");
     else if (row->object == FINDING_OF_CLUSTER && !slice_eq_str(name, FINDING_CLUSTER_NAME))
-        api_problem(x, 422, "value.invalid", "the name for %s is \"" FINDING_CLUSTER_NAME "\"",
+        api_problem(x, 404, "not-found", "the only object of %s is \"" FINDING_CLUSTER_NAME "\"",
                     row->code);
     else if (!api_sees_finding_object(&viewer, row->object, name))
         api_problem(x, 403, "access.denied", "%.*s may not see the findings of this object",

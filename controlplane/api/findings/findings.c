@@ -221,7 +221,7 @@ void api_list_findings(struct api_ctx *x)
         return;
     }
     if (code.p && !q.only) {
-        api_problem(x, 400, "query.invalid", "there is no finding with this code");
+        api_problem(x, 404, "finding.unknown", "there is no finding with this code");
         return;
     }
     if (!api_query_value(x, PARAM_FINDING_OBJECTS, &q.objects_max))
