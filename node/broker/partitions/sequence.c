@@ -18,16 +18,6 @@
 #include "base/log.h"
 #include "txn/last_offset.h"
 
-struct txn_batch sequence_batch(const struct wire_batch *batch)
-{
-    return (struct txn_batch){
-        .producer_id = batch->producer_id,
-        .epoch = batch->producer_epoch,
-        .base_sequence = batch->base_sequence,
-        .records_n = wire_batch_offsets(batch),
-    };
-}
-
 void sequence_put_off(const struct broker *b, struct partition *p, const struct wire_batch *batch,
                       int16_t error)
 {

@@ -6,7 +6,16 @@
 
 struct produce_part;
 
-struct txn_batch sequence_batch(const struct wire_batch *batch);
+static inline struct txn_batch sequence_batch(const struct wire_batch *batch)
+{
+    return (struct txn_batch){
+        .producer_id = batch->producer_id,
+        .epoch = batch->producer_epoch,
+        .base_sequence = batch->base_sequence,
+        .records_n = wire_batch_offsets(batch),
+    };
+}
+
 /* Is the batch a duplicate, regardless of its place in the queue? *stored describes the
  * original. Gaps are evaluated later, when the batch reaches the head of the queue. */
 bool sequence_is_stored(const struct broker *b, struct partition *p, const struct wire_batch *batch,
