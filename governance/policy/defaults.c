@@ -56,6 +56,12 @@ static uint32_t path_value(const struct json_doc *doc, uint32_t node, struct sli
                                                             : group;
 }
 
+/* Generated clients send null for the fields that their caller has not set. */
+static bool is_omitted(const struct json_doc *doc, uint32_t value)
+{
+    return json_type(doc, value) == JSON_NULL;
+}
+
 static void path_pointer(struct slice path, char out[POINTER_MAX])
 {
     char group[POINTER_MAX];
@@ -189,7 +195,8 @@ struct slice defaults_find(const struct policy *const *policies, size_t n, struc
     list.n = 0;
     resolve(policies, n, topic, &list);
     for (size_t i = 0; i < list.n; i++)
-        if (!path || slice_eq_str(list.item[i].path, path))
+        if (!path ||
+            (slice_eq_str(list.item[i].path, path) && !slice_eq_str(list.item[i].json, "null")))
             return list.item[i].json;
     return SLICE_NULL;
 }
@@ -234,7 +241,7 @@ static void collect(const struct json_doc *doc, uint32_t node, const struct defa
         resolve(source->policies, source->policies_n, topic, out);
     }
     for (struct entry *e = out->item; e < out->item + out->n; e++)
-        e->use = path_value(doc, node, e->path) == JSON_NONE ? ENTRY_SUPPLIED : ENTRY_STATED;
+        e->use = is_omitted(doc, path_value(doc, node, e->path)) ? ENTRY_SUPPLIED : ENTRY_STATED;
 }
 
 /* ---- Completing a contract ---- */
@@ -255,7 +262,7 @@ static void put_stated(struct json_writer *w, const struct json_doc *doc, uint32
 {
     for (uint32_t i = json_first(doc, node); i != JSON_NONE; i = json_sibling(doc, node, i + 1)) {
         struct slice name = json_string(doc, i, a);
-        if (list && slice_eq_str(name, STORED_FIELD))
+        if (is_omitted(doc, i + 1) || (list && slice_eq_str(name, STORED_FIELD)))
             continue;
         json_name_slice(w, name);
         if (!list || json_type(doc, i + 1) != JSON_OBJECT) {
@@ -279,7 +286,7 @@ static void complete(const struct json_doc *doc, uint32_t node, const struct ent
     put_stated(&w, doc, node, list, a);
     for (const struct entry *e = list->item; e < list->item + list->n; e++) {
         struct slice group = path_group(e->path);
-        if (e->use != ENTRY_SUPPLIED || json_get_slice(doc, node, group) != JSON_NONE ||
+        if (e->use != ENTRY_SUPPLIED || !is_omitted(doc, json_get_slice(doc, node, group)) ||
             (path_member(e->path).n && written.p && slice_eq(group, written)))
             continue;
         json_name_slice(&w, group);

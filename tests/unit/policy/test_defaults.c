@@ -137,8 +137,7 @@ static void test_older_contract_gets_none(void **state)
 
 static void test_override_that_is_not_written_stays(void **state)
 {
-    static const char file[] = TOPIC(",'value':{'format':'bytes','accept':'latest'},'retry':[],"
-                                     "'timestamp':{'past':null}");
+    static const char file[] = TOPIC(",'value':{'format':'bytes','accept':'latest'},'retry':[]");
     struct cluster c = {0};
     (void)state;
     set_policy(&c, 0,
@@ -146,6 +145,24 @@ static void test_override_that_is_not_written_stays(void **state)
                       "{'value':{'accept':'compatible'},'retry':['1m'],"
                       "'timestamp':{'past':'1h'},'replicas':3}"));
     assert_int_equal(apply(&c, file)->value.accept, ACCEPT_LATEST);
+    assert_stable(&c, file);
+    release(&c);
+}
+
+static void test_null_counts_as_omitted(void **state)
+{
+    static const char file[] = TOPIC(",'value':{'format':'bytes','formats':null},'replicas':null,"
+                                     "'retention':null,'policy_defaults':null");
+    struct cluster c = {0};
+    (void)state;
+    set_policy(&c, 0,
+               POLICY("root", "",
+                      "{'value':{'formats':'assert'},'replicas':3,"
+                      "'retention':{'time':'1d'},'timestamp':{'past':'1h'}}"));
+    set_policy(&c, 1, POLICY("shop", "shop.", "{'timestamp':{'past':null}}"));
+    const struct contract *k = apply(&c, file);
+    assert_true(k->value.check_formats && k->replicas == 3 && k->retention.time_ms == 86400000);
+    assert_int_equal(k->timestamp.past_ms, -1);
     assert_stable(&c, file);
     release(&c);
 }
@@ -219,6 +236,7 @@ int main(void)
         cmocka_unit_test(test_contract_keeps_its_defaults),
         cmocka_unit_test(test_older_contract_gets_none),
         cmocka_unit_test(test_override_that_is_not_written_stays),
+        cmocka_unit_test(test_null_counts_as_omitted),
         cmocka_unit_test(test_default_without_meaning_is_skipped),
         cmocka_unit_test(test_conflict_names_the_policy),
         cmocka_unit_test(test_policy_is_validated),
