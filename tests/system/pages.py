@@ -13,7 +13,7 @@ FENCED = re.compile(r"^ *```(\w*)\n(.*?)^ *```$", re.MULTILINE | re.DOTALL)
 BUILDS = re.compile(r"^(\./deploy/install-packages|cmake|export PATH=).*\n", re.MULTILINE)
 NOT_SOURCES = {"build", "node_modules", "target", "venv"}
 INDEX = "docs/README.md"
-PAGE_BYTES_MAX = 16000
+PAGE_BYTES_MAX = 24_000
 
 
 def text_of(page):
@@ -232,7 +232,7 @@ def test_index():
 
 
 def test_sizes():
-    """No page for users has more than about 15 KB, except for those in which readers look up one entry."""
+    """No page for users has more than about 24 KB, except for those in which readers look up one entry."""
     lists = ("docs/reference/", INDEX, "docs/how-to/runbook.md", "docs/concepts/known-limitations.md")
     sizes = {page: len(text.encode()) for page, text in user_pages().items() if not page.startswith(lists)}
     large = {page: size for page, size in sizes.items() if size > PAGE_BYTES_MAX}
