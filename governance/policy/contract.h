@@ -51,6 +51,8 @@ enum contract_window { KEY_WINDOW_NONE, KEY_WINDOW_TIME, KEY_WINDOW_SESSION };
 enum contract_derived { DERIVED_UNSET, DERIVED_LISTED, DERIVED_UNLISTED };
 /* Under which subjects producers register the schemas of values. Unset: the topic's. */
 enum contract_subjects { SUBJECTS_UNSET, SUBJECTS_TOPIC, SUBJECTS_RECORD };
+/* The hash by which senders choose a key's partition. Unset: each has its own. */
+enum contract_partitioner { PARTITIONER_UNSET, PARTITIONER_MURMUR2, PARTITIONER_CRC32 };
 enum contract_flush { FLUSH_SYNC, FLUSH_REPLICATED };
 /* What happens to reads while the catalogue is not confirmed as current. */
 enum stale_rule { STALE_UNSET, STALE_SERVE, STALE_REFUSE };
@@ -151,6 +153,7 @@ struct contract {
         enum framing framing;
         enum contract_window window;
         bool canonical;
+        enum contract_partitioner partitioner;
     } key;
     struct name_list headers_required;
     struct {
@@ -202,6 +205,10 @@ struct contract {
     struct name_list tag_names, tag_values; /* parallel */
     struct rule_list rules;
     struct personal personal;
+    struct {
+        struct slice successor; /* a topic's name; may be empty */
+        int64_t sunset_ms;      /* 0: none */
+    } deprecated;
     struct defaults defaults; /* those of the Policies when the first contract was applied */
     struct slice supplied;    /* not stored: a JSON array of the values that Policies supply now */
     int behaviour[DOCUMENT_BEHAVIOURS_MAX];
@@ -224,6 +231,17 @@ struct producer_key {
     struct slice reason;
 };
 
+/* What a service relies on in a topic that it reads. */
+struct producer_read {
+    struct slice topic;
+    struct name_list fields; /* JSON Pointers, in which * stands for any item */
+};
+
+struct producer_reads {
+    struct producer_read *item;
+    size_t n;
+};
+
 struct producer {
     struct slice name, team, description;
     struct producer_key *key;
@@ -231,7 +249,8 @@ struct producer {
     struct name_list topics;     /* exact names, or prefixes ending in '*' */
     struct name_list principals; /* who may write unsigned as this producer */
     struct name_list groups;     /* by which the service reads: names or prefixes */
-    bool deleted;                /* only its name, team and topics are left, for its retired keys */
+    struct producer_reads reads;
+    bool deleted; /* only its name, team and topics are left, for its retired keys */
 };
 
 /* Where webhooks may connect (destination.h). */
@@ -244,6 +263,9 @@ struct policy {
     struct slice prefix; /* of topic names; "" is the root */
     enum governance governance;
     /* Unset: NULL slice, empty list, or -1, and the next shorter prefix decides. */
+    struct slice owner;   /* the only team that creates topics here, besides administrators */
+    int32_t discoverable; /* all who are signed in may read the contracts; -1 unset, 0, 1 */
+    int32_t team_logins;  /* the owner may create logins for its services; -1 unset, 0, 1 */
     struct slice naming_pattern;
     struct name_list required_fields; /* JSON pointers into the contract document */
     struct name_list allowed_formats;
