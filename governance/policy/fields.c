@@ -6,6 +6,7 @@
 #include "policy/index.h"
 #include "policy/limits.h"
 #include "policy/personal.h"
+#include "policy/policy_fields.h"
 #include "policy/retry.h"
 #include "sign/sign.h"
 
@@ -15,7 +16,7 @@
         NULL, 0, false, NULL                                                                       \
     }
 
-static const struct field_choice events[] = {
+const struct field_choice field_events[] = {
     {"event", CONTRACT_EVENT, true, "reports that something happened"},
     {"command", CONTRACT_COMMAND, true, "requests an action"},
     {"change", CONTRACT_CHANGE, true,
@@ -23,7 +24,7 @@ static const struct field_choice events[] = {
     END_OF_CHOICES,
 };
 
-static const struct field_choice formats[] = {
+const struct field_choice field_formats[] = {
     {"json", SCHEMA_JSON, true, "JSON text (RFC 8259) under a JSON Schema, draft 7 or 2020-12"},
     {"avro", SCHEMA_AVRO, true, "one value in Avro's binary encoding, under an Avro schema"},
     {"protobuf", SCHEMA_PROTOBUF, true, "one message of a `.proto` file, proto2 or proto3"},
@@ -54,7 +55,7 @@ static const struct field_choice framings[] = {
     END_OF_CHOICES,
 };
 
-static const struct field_choice accepts[] = {
+const struct field_choice field_accepts[] = {
     {"latest", ACCEPT_LATEST, true, "only the latest version"},
     {"compatible", ACCEPT_COMPATIBLE, true,
      "also older versions, back to the last incompatible change"},
@@ -76,7 +77,7 @@ static const struct field_choice tombstones[] = {
     END_OF_CHOICES,
 };
 
-static const struct field_choice compatibilities[] = {
+const struct field_choice field_compatibilities[] = {
     {"NONE", 0, true, "a new schema version may differ in any way"},
     {"BACKWARD", 0, true, "it accepts everything that was valid under the previous version"},
     {"BACKWARD_TRANSITIVE", 0, true, "the same, for all earlier versions"},
@@ -153,13 +154,13 @@ static const struct field_choice dead_letters[] = {
     END_OF_CHOICES,
 };
 
-static const struct field_choice stale_rules[] = {
+const struct field_choice field_stale_rules[] = {
     {"serve", STALE_SERVE, true, NULL},
     {"refuse", STALE_REFUSE, true, NULL},
     END_OF_CHOICES,
 };
 
-static const struct field_choice flushes[] = {
+const struct field_choice field_flushes[] = {
     {"sync", FLUSH_SYNC, true, "acknowledged after it is synced to disk"},
     {"replicated", FLUSH_REPLICATED, true,
      "acknowledged after it is written, and synced shortly afterwards; requires "
@@ -168,7 +169,7 @@ static const struct field_choice flushes[] = {
     END_OF_CHOICES,
 };
 
-static const struct field_choice modes[] = {
+const struct field_choice field_modes[] = {
     {"enforce", MODE_ENFORCE, true, "a record that violates the contract is rejected"},
     {"shadow", MODE_SHADOW, true,
      "all records are stored; violations are counted and recorded in the ledger"},
@@ -185,26 +186,9 @@ static const struct field_choice derived_topics[] = {
     END_OF_CHOICES,
 };
 
-static const struct field_choice governances[] = {
-    {"on", GOVERNANCE_ON, true,
-     "a topic needs a contract before it accepts records, and the contract is enforced"},
-    {"optional", GOVERNANCE_OPTIONAL, true,
-     "topics may exist without a contract; existing contracts are enforced"},
-    {"off", GOVERNANCE_OFF, true,
-     "topics may exist without a contract; contracts are not enforced"},
-    END_OF_CHOICES,
-};
-
 static const struct field_choice rule_modes[] = {
     {"enforce", RULE_ENFORCE, true, "a violation is handled as the contract's `mode` says"},
     {"shadow", RULE_SHADOW, true, "a violation is only counted and recorded in the ledger"},
-    END_OF_CHOICES,
-};
-
-static const struct field_choice schema_rule_modes[] = {
-    {"ignore", RULE_IGNORE, true, NULL},
-    {"shadow", RULE_SHADOW, true, NULL},
-    {"enforce", RULE_ENFORCE, true, NULL},
     END_OF_CHOICES,
 };
 
@@ -215,7 +199,7 @@ static const struct field_choice rule_dialects[] = {
     END_OF_CHOICES,
 };
 
-static const struct field_choice personal_modes[] = {
+const struct field_choice field_personal_modes[] = {
     {"none", PERSONAL_NONE, true, "the records have no personal data"},
     {"label", PERSONAL_LABEL, true, "they have some, and every reader sees it"},
     {"mask", PERSONAL_MASK, true,
@@ -233,12 +217,12 @@ static const struct field topic_fields[] = {
      .about = "The team that owns the topic. It must exist."},
     {"description", FIELD_TEXT, AT(contract, description), .most = POLICY_TEXT_MAX, .standard = "",
      .about = "What the records mean, for readers outside the team."},
-    {"event", FIELD_CHOICE, AT(contract, event), .choices = events, .standard = "event",
+    {"event", FIELD_CHOICE, AT(contract, event), .choices = field_events, .standard = "event",
      .about = "The kind of message."},
     {"type", FIELD_TEXT, AT(contract, type), .most = POLICY_TYPE_MAX, .standard = "",
      .about = "The topic's single message type, e.g. `com.example.shop.OrderPlaced`. With a "
               "Protobuf schema, it selects the message used for values."},
-    {"value.format", FIELD_CHOICE, AT(contract, value.format), .choices = formats,
+    {"value.format", FIELD_CHOICE, AT(contract, value.format), .choices = field_formats,
      .about = "The format of record values."},
     {"value.schema", FIELD_SOURCE, AT(contract, value.schema_text), .most = POLICY_SCHEMA_MAX_BYTES,
      .standard = "null",
@@ -254,14 +238,14 @@ static const struct field topic_fields[] = {
     {"value.framing", FIELD_CHOICE, AT(contract, value.framing), .choices = framings,
      .standard = "none", .about = "How a value identifies its schema."},
     {"value.compatibility", FIELD_CHOICE_TEXT, AT(contract, value.compatibility),
-     .choices = compatibilities, .standard = "NONE",
+     .choices = field_compatibilities, .standard = "NONE",
      .about = "The compatibility required of a new schema version. An incompatible version is "
               "rejected unless `breaks-schema` is accepted."},
     {"value.examples", FIELD_SOURCES, AT(contract, value.examples), .most = POLICY_EXAMPLES_MAX,
      .item_most = POLICY_EXAMPLE_MAX_BYTES, .standard = "",
      .about = "Payloads that must be valid: text, inline JSON, or paths as for the schema. "
               "Examples are JSON for every format."},
-    {"value.accept", FIELD_CHOICE, AT(contract, value.accept), .choices = accepts,
+    {"value.accept", FIELD_CHOICE, AT(contract, value.accept), .choices = field_accepts,
      .standard = "latest", .later = true, .about = "Which schema versions a value or key may use."},
     {"value.subjects", FIELD_CHOICE, AT(contract, value.subjects), .choices = subject_strategies,
      .standard = "null", .later = true, .feature = "RECORD_SUBJECTS",
@@ -392,9 +376,9 @@ static const struct field topic_fields[] = {
     {"min_insync_replicas", FIELD_INT, AT(contract, min_insync_replicas), .least = 1,
      .most = POLICY_REPLICAS_MAX, .standard = "1",
      .about = "How many replicas must have a record before it is acknowledged (`acks=all`)."},
-    {"flush", FIELD_CHOICE, AT(contract, flush), .choices = flushes, .standard = "sync",
+    {"flush", FIELD_CHOICE, AT(contract, flush), .choices = field_flushes, .standard = "sync",
      .about = "When a record is acknowledged."},
-    {"mode", FIELD_CHOICE, AT(contract, mode), .choices = modes, .standard = "enforce",
+    {"mode", FIELD_CHOICE, AT(contract, mode), .choices = field_modes, .standard = "enforce",
      .about = "How the contract is enforced. (YAML 1.1 reads `off` as false; both mean off.)"},
     {"retry", FIELD_LIST, AT(contract, retry), .most = LADDER_RUNGS_MAX, .item_most = 32,
      .repeats = true, .standard = "", .later = true, .form = "^[0-9]+(ms|s|m|h|d)",
@@ -414,7 +398,7 @@ static const struct field topic_fields[] = {
               "`key`, `header:NAME`, or a JSON Pointer such as `/order/id`."},
     {"rules", FIELD_RULES, AT(contract, rules), .most = POLICY_RULES_MAX, .standard = "",
      .later = true, .feature = "RULES", .about = "[Conditions](#rule) that each record must meet."},
-    {"personal.mode", FIELD_CHOICE, AT(contract, personal.mode), .choices = personal_modes,
+    {"personal.mode", FIELD_CHOICE, AT(contract, personal.mode), .choices = field_personal_modes,
      .standard = "null", .later = true, .feature = "PERSONAL",
      .about = "Whether the records have [personal data](../how-to/personal-data.md), and whether "
               "it is hidden. Masks apply in every `mode`, and also where governance is off."},
@@ -465,7 +449,7 @@ static const struct field topic_fields[] = {
      .standard = "null", .later = true, .feature = "UNLISTED",
      .about = "How Kafka clients find the topic's quarantine, retry and dead-letter topics "
               "([derived topics](../concepts/derived-topics.md)). Default: `listed`."},
-    {"stale", FIELD_CHOICE, AT(contract, stale), .choices = stale_rules, .standard = "null",
+    {"stale", FIELD_CHOICE, AT(contract, stale), .choices = field_stale_rules, .standard = "null",
      .later = true, .feature = "STALE",
      .about =
          "Whether records can be read while masks and permissions [may be "
@@ -494,136 +478,8 @@ static const struct field rule_fields[] = {
      .standard = "cel", .later = true, .about = "How the expression is read."},
 };
 
-static const struct field_choice proposals[] = {
-    {"review", PROPOSALS_REVIEW, true, "the topic's team decides"},
-    {"compatible", PROPOSALS_COMPATIBLE, true, "a compatible schema is applied immediately"},
-    END_OF_CHOICES,
-};
-static const struct field_choice adopted_modes[] = {
-    {"enforce", 0, true, "invalid records are rejected"},
-    {"shadow", 0, true, "they are stored and counted"},
-    {"quarantine", 0, true, "they go to the quarantine"},
-    END_OF_CHOICES,
-};
-static const struct field policy_fields[] = {
-    {"name", FIELD_NAME, AT(policy, name), .least = 1, .most = POLICY_NAME_MAX,
-     .about = "The policy's name."},
-    {"prefix", FIELD_TEXT, AT(policy, prefix), .most = POLICY_TOPIC_NAME_MAX, .standard = "",
-     .form = "^(?!\\.{1,2}$)[A-Za-z0-9._-]*$",
-     .about =
-         "The policy applies to topics whose names begin with this prefix. Empty: all topics."},
-    {"governance", FIELD_CHOICE, AT(policy, governance), .choices = governances, .standard = "null",
-     .about = "Whether contracts are required and enforced. If unset, the policy with the next "
-              "shorter prefix applies, and finally the cluster's setting."},
-    {"defaults", FIELD_VALUES, AT(policy, default_names), AT2(policy, default_values),
-     .most = FIELDS_MAX, .item_most = POLICY_DEFAULTS_MAX_BYTES, .standard = "", .later = true,
-     .feature = "POLICY_DEFAULTS",
-     .about = "Fields of a Topic, whose values [complete new "
-              "contracts](../how-to/policies.md#defaults). Existing contracts do not change."},
-    {"naming.pattern", FIELD_PATTERN, AT(policy, naming_pattern), .least = 1,
-     .most = POLICY_PATTERN_MAX, .standard = "null",
-     .about = "A regular expression (PCRE2) that the whole topic name must match."},
-    {"required", FIELD_LIST, AT(policy, required_fields), .most = POLICY_LIST_MAX,
-     .item_most = POLICY_TYPE_MAX, .standard = "", .form = "^/",
-     .about = "JSON Pointers into the contract, e.g. `/description` or `/tags/domain`, that must "
-              "not be empty."},
-    {"formats", FIELD_CHOICES, AT(policy, allowed_formats), .choices = formats,
-     .most = POLICY_LIST_MAX, .standard = "", .about = "Allowed values of `value.format`."},
-    {"compatibility", FIELD_CHOICE_TEXT, AT(policy, compatibility), .choices = compatibilities,
-     .standard = "null", .later = true,
-     .about =
-         "The minimum compatibility of new schema versions, regardless of `value.compatibility`."},
-    {"retention.min", FIELD_DURATION, AT(policy, retention_min_ms), .least = 0, .most = INT64_MAX,
-     .standard = "null",
-     .about = "Minimum `retention.time`, and minimum `compaction.min_lag` of a compacted topic."},
-    {"retention.max", FIELD_DURATION, AT(policy, retention_max_ms), .least = 0, .most = INT64_MAX,
-     .standard = "null", .about = "Longest `retention.time`."},
-    {"replicas.min", FIELD_INT, AT(policy, replicas_min), .least = 1, .most = POLICY_REPLICAS_MAX,
-     .standard = "null", .about = "Fewest `replicas`."},
-    {"min_insync_replicas.min", FIELD_INT, AT(policy, min_insync_min), .least = 1,
-     .most = POLICY_REPLICAS_MAX, .standard = "null",
-     .about = "Minimum `min_insync_replicas`. If 2 or more, a contract also needs at least that "
-              "many `replicas`."},
-    {"flush", FIELD_CHOICES, AT(policy, flush_allowed), .choices = flushes, .most = POLICY_LIST_MAX,
-     .standard = "", .later = true, .feature = "FLUSH_POLICY",
-     .about = "Allowed values of `flush`."},
-    {"stale", FIELD_CHOICE, AT(policy, stale), .choices = stale_rules, .standard = "null",
-     .later = true, .feature = "STALE",
-     .about = "`refuse` applies at once to all topics with the prefix, also those without a "
-              "contract, and no contract may then say `serve`."},
-    {"signing.required", FIELD_TRISTATE, AT(policy, signing_required), .standard = "null",
-     .about = "If true, `signing.required` must be true."},
-    {"modes", FIELD_CHOICES, AT(policy, modes_allowed), .choices = modes, .most = POLICY_LIST_MAX,
-     .standard = "", .about = "Allowed values of `mode`."},
-    {"limits.record", FIELD_SIZE, AT(policy, record_limit_max_bytes), .least = 1,
-     .most = POLICY_RECORD_MAX_BYTES, .standard = "null",
-     .about = "Maximum `limits.record` that a contract may set."},
-    {"adopt.team", FIELD_NAME, AT(policy, adopt.team), .least = 1, .most = POLICY_NAME_MAX,
-     .standard = "null", .later = true,
-     .about = "If set, applications may create topics with this prefix, and each gets a contract "
-              "of this team from its registered schemas ([adopting "
-              "topics](../how-to/adopt-topics.md))."},
-    {"adopt.compatibility", FIELD_CHOICE_TEXT, AT(policy, adopt.compatibility),
-     .choices = compatibilities, .standard = "null", .later = true,
-     .about = "`value.compatibility` of these contracts. Default: the subject's level."},
-    {"adopt.mode", FIELD_CHOICE_TEXT, AT(policy, adopt.mode), .choices = adopted_modes,
-     .standard = "null", .later = true, .about = "`mode` of these contracts. Default: `enforce`."},
-    {"adopt.accept", FIELD_CHOICE_TEXT, AT(policy, adopt.accept), .choices = accepts,
-     .standard = "null", .later = true,
-     .about = "`value.accept` of these contracts. Default: `compatible`."},
-    {"adopt.event", FIELD_CHOICE_TEXT, AT(policy, adopt.event), .choices = events,
-     .standard = "null", .later = true, .feature = "ADOPT_EVENT",
-     .about = "`event` of these contracts. Default: `change` for a schema of Debezium's, otherwise "
-              "`event`."},
-    {"adopt.rules", FIELD_CHOICE_TEXT, AT(policy, adopt.rules), .choices = schema_rule_modes,
-     .standard = "null", .later = true, .feature = "RULES",
-     .about = "Whether these contracts get the CEL conditions of the schema's `ruleSet` as rules, "
-              "and in which mode. Default: `ignore`."},
-    {"proposals", FIELD_CHOICE, AT(policy, proposals), .choices = proposals, .standard = "null",
-     .later = true,
-     .about = "What happens when a serializer registers a new schema for a topic with a contract. "
-              "`review` (the default): the team decides. `compatible`: a compatible schema is "
-              "applied immediately ([schema registry](registry.md))."},
-    {"deletion.grace", FIELD_DURATION, AT(policy, deletion_grace_ms), .least = 0,
-
-     .most = INT64_C(365) * 86400000, .standard = "null", .later = true,
-     .about =
-         "How long a deleted topic can be restored with its records ([deleting a "
-         "topic](../how-to/delete-a-topic.md)). With `0s` (the default), deletion is immediate."},
-    {"deletion.approval", FIELD_TRISTATE, AT(policy, deletion_approval), .standard = "null",
-     .later = true, .feature = "DELETION_POLICY", .third = "independent",
-     .about = "If true, changes that can lose records wait for approval by a second person. "
-              "`independent`: for an administrator's change too, that person must not be one that "
-              "the requester created or added "
-              "([approvals](../how-to/approve-changes.md))."},
-    {"webhooks.networks", FIELD_LIST, AT(policy, webhooks.networks), .most = POLICY_LIST_MAX,
-     .item_most = POLICY_HOST_MAX, .standard = "", .later = true, .feature = "WEBHOOKS",
-     .about = "Addresses and CIDR ranges to which [webhooks](../how-to/webhooks.md) of these "
-              "topics may connect."},
-    {"webhooks.hosts", FIELD_LIST, AT(policy, webhooks.hosts), .most = POLICY_LIST_MAX,
-     .item_most = POLICY_TOPIC_NAME_MAX, .standard = "", .later = true, .feature = "WEBHOOKS",
-     .about = "Host names, such as `*.example.com`, to which they may connect if the name "
-              "resolves to a public address."},
-    {"personal.modes", FIELD_CHOICES, AT(policy, personal_modes), .choices = personal_modes,
-     .most = POLICY_LIST_MAX, .standard = "", .later = true, .feature = "PERSONAL",
-     .about = "Allowed values of `personal.mode`. If any are listed, a contract must state one."},
-    {"personal.closed", FIELD_TRISTATE, AT(policy, personal_closed), .standard = "null",
-     .later = true, .feature = "SHOW",
-     .about = "A contract needs `personal.show`, unless it states `personal.mode: none`. Adopted "
-              "topics get an empty list."},
-    {"rules", FIELD_RULES, AT(policy, rules), .most = POLICY_RULES_MAX, .standard = "",
-     .later = true, .feature = "RULES",
-     .about = "[Conditions](#rule) on the records of every contract with this prefix. The rules of "
-              "all matching policies apply; a longer prefix replaces a rule of the same name."},
-};
-
 static const struct field_table topic_table = {"Topic", "The contract of one topic.", topic_fields,
                                                COUNT(topic_fields)};
-static const struct field_table policy_table = {
-    "Policy",
-    "Rules for contracts, selected by topic name prefix. For each field, the "
-    "policy with the longest prefix that sets it applies.",
-    policy_fields, COUNT(policy_fields)};
 
 _Static_assert(COUNT(topic_fields) <= FIELDS_MAX, "the parser has a flag for each field");
 

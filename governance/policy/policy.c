@@ -35,7 +35,9 @@ size_t policies_add_others(const struct policy **list, size_t n, const struct po
 
 struct policy policy_resolve(const struct policy *const *policies, size_t n, struct slice topic)
 {
-    struct policy r = {.retention_min_ms = -1,
+    struct policy r = {.discoverable = -1,
+                       .team_logins = -1,
+                       .retention_min_ms = -1,
                        .retention_max_ms = -1,
                        .replicas_min = -1,
                        .min_insync_min = -1,
@@ -45,7 +47,7 @@ struct policy policy_resolve(const struct policy *const *policies, size_t n, str
                        .deletion_approval = -1,
                        .personal_closed = -1};
     /* Per field, the policy that set it. */
-    const struct policy *of[20] = {NULL};
+    const struct policy *of[22] = {NULL};
 #define LAY(slot, is_set, assign)                                                                  \
     do {                                                                                           \
         if ((is_set) && policy_precedes(p, of[slot])) {                                            \
@@ -78,6 +80,8 @@ struct policy policy_resolve(const struct policy *const *policies, size_t n, str
         LAY(17, p->personal_modes.n > 0, r.personal_modes = p->personal_modes);
         LAY(18, p->flush_allowed.n > 0, r.flush_allowed = p->flush_allowed);
         LAY(19, p->personal_closed >= 0, r.personal_closed = p->personal_closed);
+        LAY(20, p->owner.n > 0, r.owner = p->owner);
+        LAY(21, p->discoverable >= 0, r.discoverable = p->discoverable);
     }
 #undef LAY
     r.stale = policy_stale(policies, n, topic);
