@@ -106,6 +106,12 @@ static const struct field_choice key_windows[] = {
     END_OF_CHOICES,
 };
 
+static const struct field_choice partitioners[] = {
+    {"murmur2", PARTITIONER_MURMUR2, true, "the default of Kafka's Java client"},
+    {"crc32", PARTITIONER_CRC32, true, "the default of librdkafka"},
+    END_OF_CHOICES,
+};
+
 static const struct field_choice groups[] = {
     {"allow", GROUPS_ALLOW, true, "a record may have a single signature or a group signature"},
     {"refuse", GROUPS_REFUSE, true, "a record with a group signature is rejected"},
@@ -284,6 +290,10 @@ static const struct field topic_fields[] = {
      .feature = "CANONICAL_KEYS",
      .about = "Whether HTTP routes write JSON keys in [one spelling](rest-proxy.md#json-keys), as "
               "Confluent's REST Proxy does."},
+    {"key.partitioner", FIELD_CHOICE, AT(contract, key.partitioner), .choices = partitioners,
+     .standard = "null", .later = true, .feature = "PARTITIONER",
+     .about = "The hash that [maps a key to its partition](../how-to/partition-by-key.md). Records "
+              "in other partitions are stored and counted. Default: each sender uses its own."},
     {"headers.required", FIELD_LIST, AT(contract, headers_required), .most = POLICY_HEADERS_MAX,
      .item_most = POLICY_HEADER_NAME_MAX, .standard = "",
      .about = "Header names that each record must carry, with a value."},
