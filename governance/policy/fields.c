@@ -198,6 +198,13 @@ static const struct field_choice rule_modes[] = {
     END_OF_CHOICES,
 };
 
+const struct field_choice field_rule_imports[] = {
+    {"ignore", RULE_IGNORE, true, NULL},
+    {"shadow", RULE_SHADOW, true, NULL},
+    {"enforce", RULE_ENFORCE, true, NULL},
+    END_OF_CHOICES,
+};
+
 static const struct field_choice rule_dialects[] = {
     {"cel", RULE_DIALECT_CEL, true, NULL},
     {"confluent", RULE_DIALECT_CONFLUENT, true,
@@ -262,7 +269,7 @@ static const struct field topic_fields[] = {
      .about = "Whether a record may have a null value, as Debezium sends after a delete. Default: "
               "`allow` if `retention.cleanup` includes compaction, otherwise `refuse`."},
     {"value.protovalidate", FIELD_CHOICE, AT(contract, value.protovalidate),
-     .choices = schema_rule_modes, .standard = "ignore", .later = true, .feature = "RULES",
+     .choices = field_rule_imports, .standard = "ignore", .later = true, .feature = "RULES",
      .about = "Protobuf only: whether the schema's `buf.validate` options apply as rules."},
     {"value.references", FIELD_TAGS, AT(contract, value.reference_names),
      AT2(contract, value.references), .most = POLICY_HEADERS_MAX,

@@ -17,13 +17,6 @@ static const struct field_choice governances[] = {
     {0},
 };
 
-static const struct field_choice schema_rule_modes[] = {
-    {"ignore", RULE_IGNORE, true, NULL},
-    {"shadow", RULE_SHADOW, true, NULL},
-    {"enforce", RULE_ENFORCE, true, NULL},
-    {0},
-};
-
 static const struct field_choice proposals[] = {
     {"review", PROPOSALS_REVIEW, true, "the topic's team decides"},
     {"compatible", PROPOSALS_COMPATIBLE, true, "a compatible schema is applied immediately"},
@@ -121,7 +114,7 @@ static const struct field policy_fields[] = {
      .standard = "null", .later = true, .feature = "ADOPT_EVENT",
      .about = "`event` of these contracts. Default: `change` for a schema of Debezium's, otherwise "
               "`event`."},
-    {"adopt.rules", FIELD_CHOICE_TEXT, AT(policy, adopt.rules), .choices = schema_rule_modes,
+    {"adopt.rules", FIELD_CHOICE_TEXT, AT(policy, adopt.rules), .choices = field_rule_imports,
      .standard = "null", .later = true, .feature = "RULES",
      .about = "Whether these contracts get the CEL conditions of the schema's `ruleSet` as rules, "
               "and in which mode. Default: `ignore`."},

@@ -13,5 +13,6 @@ extern const struct field_choice field_stale_rules[];
 extern const struct field_choice field_flushes[];
 extern const struct field_choice field_modes[];
 extern const struct field_choice field_personal_modes[];
+extern const struct field_choice field_rule_imports[];
 
 #endif
