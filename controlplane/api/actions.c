@@ -1,5 +1,6 @@
 #include "api/actions.h"
 
+#include "api/access/self_service.h"
 #include "api/masks/clearance.h"
 #include "base/check.h"
 #include "catalogue/access/view_permits.h"
@@ -114,7 +115,9 @@ static const char *approval_denial(struct check c)
 static const char *refusal_denial(struct check c)
 {
     const char *why = api_denial(c.x, c.need, SLICE_NULL);
-    return why ? why : api_decision_denial(c.x, c.name, false);
+    const char *of_change = api_decision_denial(c.x, c.name, false);
+    /* A requester can withdraw an access request without that permission. */
+    return why && (of_change || !api_is_signed_in(c.x)) ? why : of_change;
 }
 
 /* One row for each choice of PARAM_CHECKED_ACTION. The first is the default. */

@@ -1,5 +1,6 @@
 /* GET /v1/activity/topics. Each node sends one row for each of its active flows, and the node that
  * responds adds them to the topics that match. */
+#include "api/access/self_service.h"
 #include "api/activity.h"
 #include "api/health/health.h"
 
@@ -114,6 +115,7 @@ struct item {
     const struct view_topic *topic;
     struct slice team;
     int64_t value[VALUES], groups;
+    bool is_discovered; /* the caller may see its contract, but not its activity */
 };
 
 /* NAME, NAME=VALUE, or "NAME: VALUE" as in a document. */
@@ -161,7 +163,10 @@ static size_t find_topics(struct api_ctx *x, const struct query *q, struct item 
         const struct view_topic *t = view_topic_at(x->view, i);
         item[n] = (struct item){
             .topic = t, .team = view_topic_team(x->view, t), .value = {[LAG] = -1, [LAG_MS] = -1}};
-        n += matches(q, &item[n]) && (sees_all || api_sees_topic(x, t->name));
+        if (!matches(q, &item[n]))
+            continue;
+        item[n].is_discovered = !sees_all && !api_sees_topic(x, t->name);
+        n += !item[n].is_discovered || api_discovers_topic(x, t->name);
     }
     return n;
 }
@@ -199,13 +204,15 @@ static struct slot *table_slot(const struct table *t, const uint8_t *key)
 static void add_row(const struct table *topics, const struct table *groups, const uint8_t *row)
 {
     struct item *item = table_slot(topics, row)->item;
-    if (item && number_at(row, 0) == 0) {
+    if (!item || item->is_discovered)
+        return;
+    if (number_at(row, 0) == 0) {
         for (size_t i = 0; i <= REJECTED_HOUR; i++)
             item->value[i] = activity_sum(item->value[i], number_at(row, 1 + i));
-    } else if (item && number_at(row, 0) == ROW_SIZES) {
+    } else if (number_at(row, 0) == ROW_SIZES) {
         for (size_t i = STORED; i <= PARTITIONS; i++)
             item->value[i] = activity_sum(item->value[i], number_at(row, 1 + i - STORED));
-    } else if (item) {
+    } else {
         struct slot *s = table_slot(groups, row);
         if (!s->key || number_at(s->key, 1) < number_at(row, 1))
             *s = (struct slot){row, item};

@@ -213,7 +213,7 @@ struct request *api_result(struct api *a, const struct view *view, struct api_pe
                            const struct result *result, struct api_response *out)
 {
     struct api_ctx x = pending_ctx(a, view, p, out);
-    if (!result->code && result->waiting_change > 0)
+    if (!result->code && result->waiting_change > 0 && !p->reports_waiting)
         api_problem(&x, 409, "change.waits", "%s", result->message);
     else
         p->on_result(&x, p, result);

@@ -1,6 +1,7 @@
 /* The catalogue as an AsyncAPI document. It is generated on a thread that can run slow work,
  * from the same view as the ETag. The nodes are first asked for their listeners, and then for the
  * flows. After each step the call begins again, with a line for each result so far as its body. */
+#include "api/access/self_service.h"
 #include "api/connection.h"
 #include "api/flows/flows.h"
 
@@ -25,7 +26,7 @@ static bool may_see(struct api_ctx *x, const struct asyncapi_scope *scope)
         const struct view_topic *t = view_topic_at(x->view, i);
         bool wanted = t->contract && (!scope->team.p || slice_eq(t->contract->team, scope->team)) &&
                       (!scope->topic.p || access_pattern_fits(scope->topic, t->name));
-        if (!wanted || api_sees_topic(x, t->name))
+        if (!wanted || api_sees_contract(x, t->name))
             continue;
         api_problem(
             x, 403, "access.denied",
@@ -128,7 +129,8 @@ static void on_flows(struct api_ctx *x, struct api_pending *p, const struct api_
     json_begin_array(&w);
     for (size_t i = 0; i < x->view->topics_n; i++) {
         struct api_topic_flows of = api_flows_of(x, &all, view_topic_at(x->view, i));
-        if (of.n > 0 && asyncapi_includes(&p->question.asyncapi, of.topic))
+        if (of.n > 0 && asyncapi_includes(&p->question.asyncapi, of.topic) &&
+            api_sees_topic(x, of.topic->name))
             put_observed(x, &w, &all, &of);
     }
     json_end_array(&w);

@@ -96,6 +96,7 @@ struct api_pending {
     struct slice correlation_id, name, item;
     enum document_kind kind;
     bool created_expected;
+    bool reports_waiting; /* on_result also gets a change that waits for approval */
     api_result_fn on_result;
     api_reply_fn on_reply; /* NULL: the reply is the response, as JSON or (takes_body) as bytes */
     bool takes_body;       /* the reply's body is the answer's as it is: long ones are not copied */

@@ -3,6 +3,7 @@
  * clients expect. */
 #include "api/internal.h"
 
+#include "api/access/self_service.h"
 #include "api/actions.h"
 #include "base/check.h"
 #include "base/codec.h"
@@ -41,7 +42,8 @@ void api_registry_path(struct api_ctx *x)
 
 static bool sees(void *arg, struct slice subject)
 {
-    return api_sees(arg, (struct access_need){ACCESS_DESCRIBE, ACCESS_SUBJECT}, subject);
+    return api_sees(arg, (struct access_need){ACCESS_DESCRIBE, ACCESS_SUBJECT}, subject) ||
+           api_discovers_subject(arg, subject);
 }
 
 static bool may_register_under(void *arg, struct slice subject)

@@ -1,6 +1,7 @@
 /* Writes a resource from the view as JSON. */
 #include "api/visible.h"
 
+#include "api/access/self_service.h"
 #include "base/codec.h"
 #include "base/json_write.h"
 #include "catalogue/links/links.h"
@@ -130,6 +131,8 @@ bool api_write_resource(struct api_ctx *x, enum document_kind kind, struct slice
             return false;
         json_begin_object(w);
         put_topic_members(w, t);
+        if (x->call && api_discovers_topic(x, name) && !api_sees_topic(x, name))
+            json_member_bool(w, "discovered", true);
         schema_history_write(w, x->view, t);
         origin_put_topic(w, x->view, t);
         json_end_object(w);

@@ -1,4 +1,5 @@
 /* The route table, from which requests are dispatched and /openapi.json is generated. */
+#include "api/access/self_service.h"
 #include "api/access/sessions.h"
 #include "api/actions.h"
 #include "api/activity.h"
@@ -334,6 +335,7 @@ static const struct api_route routes[] = {
           .operation = "deleteQuota", .tag = "access", .status = 204, .where = API_CONTROLLER,
           .conditional = true, .query = PARAMS(PARAM_ACCEPT), .summary = "Delete a quota"),
 
+#include "api/access/routes.def"
 #include "api/findings/routes.def"
 #include "api/links/link_routes.def"
 #include "api/personal_routes.def"

@@ -1,6 +1,7 @@
 /* Topics: lists, one topic, its earlier contracts. */
 #include "api/internal.h"
 
+#include "api/access/self_service.h"
 #include "base/codec.h"
 #include "catalogue/history_chain.h"
 
@@ -10,7 +11,8 @@ static struct slice topic_name_at(const struct view *v, size_t i)
 }
 
 /* A page of the topics that the query selects and that `wanted` accepts, if it is not NULL. */
-static void list_topics(struct api_ctx *x, bool (*wanted)(const struct view_topic *t),
+static void list_topics(struct api_ctx *x, bool (*sees)(const struct api_ctx *x, struct slice name),
+                        bool (*wanted)(const struct view_topic *t),
                         void (*write)(struct json_writer *w, const struct view_topic *t))
 {
     int32_t limit;
@@ -29,7 +31,7 @@ static void list_topics(struct api_ctx *x, bool (*wanted)(const struct view_topi
             break;
         if (t->deleted || (team.p && !(t->contract && slice_eq(t->contract->team, team))) ||
             (mode.p && !slice_eq_str(mode, api_topic_mode(t))) || (wanted && !wanted(t)) ||
-            (!all && !api_sees_topic(x, t->name)))
+            (!all && !sees(x, t->name)))
             continue;
         more = limit-- == 0;
         if (!more) {
@@ -48,7 +50,7 @@ static void list_topics(struct api_ctx *x, bool (*wanted)(const struct view_topi
 
 void api_list_topics(struct api_ctx *x)
 {
-    list_topics(x, NULL, api_write_topic);
+    list_topics(x, api_sees_contract, NULL, api_write_topic);
 }
 
 static bool has_history(const struct view_topic *t)
@@ -107,7 +109,7 @@ static void write_histories(struct json_writer *w, const struct view_topic *t)
 
 void api_list_histories(struct api_ctx *x)
 {
-    list_topics(x, has_history, write_histories);
+    list_topics(x, api_sees_topic, has_history, write_histories);
 }
 
 void api_get_topic(struct api_ctx *x)

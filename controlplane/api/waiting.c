@@ -89,7 +89,11 @@ static bool sees(const struct api_ctx *x, const struct view_change *c)
 {
     if (is_for_some(x)) /* the token's principal may have more topics */
         return has_asked_by_token(x, c);
-    if (slice_eq(c->principal, x->principal) || api_is_administrator(x) || api_sees_every_topic(x))
+    if (slice_eq(c->principal, x->principal))
+        return true;
+    if (!api_sees(x, (struct access_need){ACCESS_DESCRIBE, ACCESS_CLUSTER}, SLICE_NULL))
+        return false; /* the route is open to it only for its own access requests */
+    if (api_is_administrator(x) || api_sees_every_topic(x))
         return true;
     return view_team_has_member(x->view, c->team, x->principal);
 }

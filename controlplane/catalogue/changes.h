@@ -15,6 +15,7 @@ struct view;
 struct view_token;
 
 enum { CHANGE_DIGEST_CHARS = 32 };
+#define CHANGE_ACCESS_REQUEST "access.request" /* the action of such a change */
 
 struct view_change {
     int32_t id;
@@ -27,6 +28,7 @@ struct view_change {
     /* The terms, which are lines after the action in the cell CHANGE_KIND. Release 0.2.0 keeps that
      * cell without reading it, and its own changes have no terms. */
     bool has_terms;
+    bool requests_access;
     struct slice credential;     /* the credential used to request it */
     struct slice effects, needs; /* hex digests of its effects and needed approvals */
     struct slice changes;        /* JSON array, as in a plan */
@@ -35,6 +37,9 @@ struct view_change {
 size_t view_changes_n(const struct view *v);
 const struct view_change *view_change_at(const struct view *v, size_t i); /* ordered by ID */
 const struct view_change *view_change_by_id(const struct view *v, int32_t id);
+size_t view_access_requests_n(const struct view *v);
+/* Access requests have a limit of their own, so that they leave room for other changes. */
+bool view_changes_are_full(const struct view *v, bool requests_access);
 
 void change_write_credential(const struct view *v, const struct caller *c, struct bytes *out);
 bool view_change_is_by_password(const struct view_change *c);

@@ -51,7 +51,12 @@ enum {
     CATALOGUE_SUBJECT_NAME_MAX_BYTES = 300,
     CATALOGUE_REFERENCES_MAX = 200, /* that one schema needs, those of the others included */
     CATALOGUE_PROPOSALS_MAX = 1000,
-    CATALOGUE_CHANGES_MAX = 100,                  /* that wait for somebody's consent */
+    CATALOGUE_CHANGES_MAX = 100,         /* that wait for somebody's consent */
+    CATALOGUE_ACCESS_REQUESTS_MAX = 500, /* that wait besides those */
+    CATALOGUE_PENDING_MAX = CATALOGUE_CHANGES_MAX + CATALOGUE_ACCESS_REQUESTS_MAX,
+    CATALOGUE_OWN_ACCESS_REQUESTS_MAX = 20,       /* of one principal */
+    CATALOGUE_ACCESS_REQUEST_MAX_BYTES = 8 << 10, /* of one's call */
+    CATALOGUE_TEAM_LOGINS_MAX = 100,              /* of one team */
     CATALOGUE_CHANGE_MAX_BYTES = 256 << 10,       /* of one's call */
     CATALOGUE_ERASURE_CHANGE_MAX_BYTES = 3 << 20, /* an erasure keeps its digests and ranges */
     CATALOGUE_TOPIC_PROPOSALS_MAX = 20,

@@ -28,9 +28,10 @@ struct request_apply {
     /* If not 0, the only document is this version of a contract with another schema. If the
      * contract has changed since, the result is "subject.moved" and the API call starts again. */
     uint64_t made_of;
-    int32_t proposal;    /* the proposal that this accepts and removes; 0: none */
-    bool keeps_versions; /* with made_of: the versions that are accepted now stay accepted */
-    bool prune;          /* deletes what starts with prune_scope and is not among the documents */
+    int32_t proposal;     /* the proposal that this accepts and removes; 0: none */
+    bool keeps_versions;  /* with made_of: the versions that are accepted now stay accepted */
+    bool prune;           /* deletes what starts with prune_scope and is not among the documents */
+    bool requests_access; /* the only document is the Grant of an access request */
     struct slice prune_scope;
     struct parsed_schemas *parsed; /* owned; set by request_parse_schemas, or NULL */
 };
@@ -272,9 +273,16 @@ struct request_access {
     bool enforce;
 };
 
+enum credentials_authority {
+    CREDENTIALS_BY_PERMISSION, /* the caller may change every user */
+    CREDENTIALS_BY_USER,       /* the user has shown the old password */
+    CREDENTIALS_BY_TEAM,       /* the caller may change only the logins of its teams */
+};
+
 struct request_credentials {
     const struct request_credential *item;
     size_t n;
+    enum credentials_authority authority; /* not forwarded */
 };
 
 struct request_token {

@@ -159,6 +159,8 @@ bool request_can_be_forwarded(const struct request *r)
         return !r->apply.documents_n && !r->apply.prune_scope.n;
     case REQUEST_RESTORE:
         return r->restore.step != RESTORE_STEP_UNITS;
+    case REQUEST_CREDENTIALS:
+        return r->credentials.authority == CREDENTIALS_BY_PERMISSION;
     case REQUEST_SUBJECT:
     case REQUEST_RECOVER:
     case REQUEST_CUT:

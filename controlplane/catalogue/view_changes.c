@@ -34,6 +34,7 @@ static void read_terms(struct view_change *c, struct slice text)
     }
     c->changes = text;
     c->has_terms = true;
+    c->requests_access = slice_eq_str(action, CHANGE_ACCESS_REQUEST);
 }
 
 static struct part_changes *changes_all(struct catalogue *c)
@@ -41,9 +42,9 @@ static struct part_changes *changes_all(struct catalogue *c)
     struct part_changes *p = MEM_NEW(struct part_changes);
     atomic_init(&p->refs, 1);
     arena_init(&p->arena, 0);
-    p->item = arena_zalloc(&p->arena, CATALOGUE_CHANGES_MAX, sizeof *p->item);
+    p->item = arena_zalloc(&p->arena, CATALOGUE_PENDING_MAX, sizeof *p->item);
     sqlite3_stmt *st = rows_query(&c->rows, "SELECT * FROM change ORDER BY id");
-    while (rows_step(st) && p->n < CATALOGUE_CHANGES_MAX) {
+    while (rows_step(st) && p->n < CATALOGUE_PENDING_MAX) {
         struct row r;
         rows_column_row(st, TABLE_CHANGE, &r);
         p->item[p->n++] = (struct view_change){
@@ -103,6 +104,22 @@ static bool is_token(const struct view_change *c, const uint8_t *sha256)
     size_t n = 0;
     return hex_get(c->credential, begins, sizeof begins, &n) && n == sizeof begins &&
            memcmp(begins, sha256, n) == 0;
+}
+
+size_t view_access_requests_n(const struct view *v)
+{
+    size_t n = 0;
+    for (size_t i = 0; i < view_changes_n(v); i++)
+        n += view_change_at(v, i)->requests_access;
+    return n;
+}
+
+bool view_changes_are_full(const struct view *v, bool requests_access)
+{
+    size_t all = view_changes_n(v), requests = view_access_requests_n(v);
+    return all >= CATALOGUE_PENDING_MAX ||
+           (requests_access ? requests >= CATALOGUE_ACCESS_REQUESTS_MAX
+                            : all - requests >= CATALOGUE_CHANGES_MAX);
 }
 
 void change_write_credential(const struct view *v, const struct caller *c, struct bytes *out)

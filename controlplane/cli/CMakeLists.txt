@@ -1,7 +1,7 @@
 writ_room(NAME cli
           SOURCES
                   commands_access.c commands_backup.c commands_cluster.c commands_consumers.c commands_contracts.c commands_records.c
-                  access.c display.c fields.c fields_avro.c fields_json.c fields_protobuf.c summary.c table.c group.c
+                  access.c access_request.c display.c fields.c fields_avro.c fields_json.c fields_protobuf.c summary.c table.c group.c
                   command_words.c commands_context.c context_add.c context_list.c context_store.c whoami.c
                   doctor.c doctor_bundle.c
                   adopt.c client_config.c client_files.c console.c prove.c trace.c webhook.c

@@ -1,4 +1,5 @@
 /* Commands for logins, permissions and the audit log. */
+#include "cli/access_request.h"
 #include "cli/client_config.h"
 #include "cli/commands.h"
 #include "cli/prove.h"
@@ -9,6 +10,11 @@ static const struct cli_option access_options[] = {
 };
 static const struct cli_option access_off_options[] = {
     {"accept", 0, "GUARD", "override the named guard: reveals-data"},
+    END_OF_OPTIONS,
+};
+static const struct cli_option access_request_options[] = {
+    {"reason", 0, "TEXT", "why you need access; the topic's team sees it (required)"},
+    {"team", 0, "NAME", "your team that gets access (default: your only team, or else you alone)"},
     END_OF_OPTIONS,
 };
 static const struct cli_option user_remove_options[] = {
@@ -90,6 +96,12 @@ static const struct cli_command commands[] = {
      "If everyone is locked out, run the command with --data on the machine of a node. "
      "If a contract masks personal data, it needs --accept reveals-data.\n\n"
      "  writ access off --data /var/lib/writ\n"},
+    {"access request", "TOPIC", 1, 1, access_request_options, true, true, cli_access_request,
+     "ask a topic's team for permission to read it",
+     "Creates a Grant that waits until a member of the topic's team runs writ change accept. The "
+     "Grant covers the topic and the consumer groups that are named after your team. Repeating the "
+     "command creates no second request, and shows whether access has been granted.\n\n"
+     "  writ access request shop.orders --reason 'Invoices need the totals'\n"},
     {"can", "PRINCIPAL OPERATION RESOURCE", 3, 3, can_options, true, true, cli_can,
      "check a permission and show the rule",
      "OPERATION is read, write, create, delete, alter, describe and so on. RESOURCE is a topic, "
@@ -101,11 +113,15 @@ static const struct cli_command commands[] = {
      "add a user who logs in with a password",
      "Without --password-file, a password is generated and printed once. Clients log in with PLAIN "
      "or SCRAM on the listeners that offer these mechanisms.\n\n"
+     "Where a Policy has team_logins: true, the members of its owner can add, list and remove "
+     "users "
+     "named team/TEAM/SERVICE, and change their passwords.\n\n"
      "  writ user add alice > alice.password\n"
      "  writ user add alice --password-file alice.password\n"},
     {"user passwd", "USER", 1, 1, password_options, true, false, cli_user_passwd,
      "change the password of a user",
-     "Connections that logged in with the old password are closed.\n\n"
+     "Connections and console sessions that logged in with the old password are closed. To change "
+     "your own password you need no permission, but must be logged in with the old one.\n\n"
      "  writ user passwd alice > alice.password\n"},
     {"user list", "", 0, 0, NULL, true, true, cli_user_list, "list users that have a password",
      "  writ user list\n"},

@@ -2,6 +2,7 @@
 #include "cli/kinds.h"
 
 #include "base/codec.h"
+#include "cli/access_request.h"
 #include "cli/behaviour.h"
 #include "cli/display.h"
 #include "cli/link.h"
@@ -491,6 +492,8 @@ int cli_describe(struct cli *c)
     if (rc != 0 || c->format != CLI_TABLE || strcmp(k->one, "topic") != 0)
         return rc;
     rc = describe_rules(c, name);
+    if (rc == 0 && cli_tell_discovered(c, name))
+        return 0;
     if (rc == 0)
         rc = describe_list(
             c, "Partitions (LAG: records that each replica is missing, in replica order)", name,

@@ -2,6 +2,7 @@
  * could read it. It is read from a file or standard input, or is generated here and shown once. */
 #include "cli/internal.h"
 
+#include "apiclient/client.h"
 #include "base/codec.h"
 #include "base/json.h"
 #include "base/json_write.h"
@@ -85,26 +86,59 @@ static void add_user_path(struct bytes *path, const char *name)
     query_add(path, "user", dots ? name : NULL);
 }
 
+/* old: the caller's own password, or NULL to write the member "new" instead. */
+static void write_password(const struct cli *c, struct slice password, const char *old, bool is_new,
+                           struct bytes *body)
+{
+    const char *iterations = cli_value(c, "iterations");
+    struct json_writer w;
+    json_writer_init(&w, body);
+    json_begin_object(&w);
+    json_member_string(&w, "password", password);
+    if (old)
+        json_member_cstr(&w, "old_password", old);
+    else
+        json_member_bool(&w, "new", is_new);
+    if (iterations) {
+        json_name(&w, "iterations");
+        json_put_raw(&w, slice_str(iterations));
+    }
+    json_end_object(&w);
+}
+
+/* Returns false if the command is not logged in with this user's password, or if the node's release
+ * lacks the route. */
+static bool change_own_password(struct cli *c, struct slice password, int *rc)
+{
+    const char *login = c->target->token, *colon = strchr(login, ':');
+    struct bytes body = {0};
+    struct answer a;
+    if (!colon || !slice_eq_str(slice_of(login, (size_t)(colon - login)), c->argument[0]))
+        return false;
+    write_password(c, password, colon + 1, false, &body);
+    *rc = answer_any(c, "POST", "/v1/session/password", &body, &a);
+    /* With a token as the password, the name before the colon means nothing. */
+    bool is_done = *rc != 0 || (a.status != 404 && a.status != 403);
+    if (*rc == 0 && is_done && a.status >= 300)
+        *rc = answer_tell(&a);
+    if (*rc == 0 && is_done)
+        (void)fprintf(stderr, "the old password no longer works: replace it where you keep it\n");
+    answer_free(&a);
+    wipe(&body);
+    return is_done;
+}
+
 static int put_password(struct cli *c, bool is_new)
 {
     struct bytes path = {0}, body = {0}, password = {0};
     const char *iterations = cli_value(c, "iterations");
-    struct json_writer w;
     struct answer a = {0};
     bool made;
     if (iterations && !cli_is_number(iterations))
         return cli_usage(c, "--iterations must be a number from 4096 to 16384");
     int rc = take_password(c, &password, &made);
-    if (rc == 0) {
-        json_writer_init(&w, &body);
-        json_begin_object(&w);
-        json_member_string(&w, "password", bytes_slice(&password));
-        json_member_bool(&w, "new", is_new);
-        if (iterations) {
-            json_name(&w, "iterations");
-            json_put_raw(&w, slice_str(iterations));
-        }
-        json_end_object(&w);
+    if (rc == 0 && (is_new || !change_own_password(c, bytes_slice(&password), &rc))) {
+        write_password(c, bytes_slice(&password), NULL, is_new, &body);
         add_user_path(&path, c->argument[0]);
         rc = answer_get(c, "PUT", bytes_cstr(&path), &body, &a);
         const char *stored = answer_text(a.json, "name");

@@ -4,6 +4,7 @@
 #include "base/check.h"
 #include "base/codec.h"
 #include "base/mem.h"
+#include "decide/access/access_request.h"
 #include "decide/access/decide_sessions.h"
 #include "decide/decide_acceptance.h"
 #include "decide/decide_cut.h"
@@ -195,6 +196,7 @@ bool decision_more(struct decision *d, size_t work)
         decide_kind(p);
     grants_settle(p);
     consent_ask_policies(p);
+    access_request_settle(p);
     plan_tell_blocked_webhooks(p);
     plan_tell_denied_webhooks(p);
     acceptances_follow_deletions(p);

@@ -1,5 +1,7 @@
 #include "access/rules.h"
 #include "catalogue/document_row.h"
+#include "decide/access/plan_logins.h"
+#include "decide/access/prefix_owner.h"
 #include "decide/links/plan_link.h"
 #include "decide/masks/plan_personal.h"
 #include "decide/plan_caller.h"
@@ -113,6 +115,8 @@ void plan_document_delete(struct plan *p, int index, const struct view_document 
         p->grants_moved = true;
         plan_owner(p, index, d->name);
         check_team_free(p, index, d->name);
+        prefix_check_team_deletion(p, index, d->name);
+        logins_check_team_deletion(p, index, d->name);
         clearance_check_team(p, &d->document->team, NULL);
         sponsors_note_team(p, &d->document->team, NULL);
         p->strict = true; /* nobody may come to refer to it meanwhile */

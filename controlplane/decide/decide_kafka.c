@@ -4,6 +4,7 @@
 #include "decide/decide_kafka.h"
 #include "base/check.h"
 #include "catalogue/config.h"
+#include "decide/access/prefix_owner.h"
 #include "decide/assign.h"
 #include "decide/decide_adoption.h"
 #include "decide/links/plan_link.h"
@@ -156,6 +157,9 @@ static bool check_new_topic(struct plan *p, bool is_linked)
                         : "");
         return false;
     }
+    if (!is_linked && !quarantine_returns(p->v, r->name) &&
+        !prefix_allows_topic(p, r->name, SLICE_NULL))
+        return false;
     if (!is_linked && !view_name_ungoverned(p->v, r->name) && !view_adopting(p->v, r->name) &&
         !quarantine_returns(p->v, r->name)) {
         outcome_set(out, ERR_DENIED, "topic.governed", "%.*s is in a governed namespace: %s",

@@ -3,6 +3,7 @@
 #include "catalogue/document_row.h"
 #include "catalogue/features_used.h"
 #include "catalogue/risks.h"
+#include "decide/access/prefix_owner.h"
 #include "decide/decide_adoption.h"
 #include "decide/decide_level.h"
 #include "decide/masks/plan_personal.h"
@@ -139,6 +140,7 @@ void plan_policy(struct plan *p, int index, const struct document *d)
     plan_rules_end(p, previous);
     plan_rules_policy(p, &d->policy, previous);
     tell_derived_prefix(p, &d->policy);
+    prefix_check_policy(p, index, &d->policy);
     if (d->policy.adopt.team.n)
         adoption_check_policy(p, index, &d->policy);
     if (plan_count(p, DOCUMENT_POLICY) > CATALOGUE_POLICIES_MAX)

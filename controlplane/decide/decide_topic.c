@@ -3,6 +3,7 @@
 #include "base/codec.h"
 #include "catalogue/conditions.h"
 #include "catalogue/risks.h"
+#include "decide/access/prefix_owner.h"
 #include "decide/assign.h"
 #include "decide/decide_deferral.h"
 #include "decide/decide_level.h"
@@ -396,6 +397,7 @@ static void plan_changed(struct plan *p, int index, const struct request_documen
         plan_owner(p, index, old->contract->team);
     if (!old || !old->contract || !slice_eq(old->contract->team, d->topic.team))
         plan_owner(p, index, d->topic.team);
+    prefix_check_contract(p, index, &d->topic, old);
     int32_t schema_id = put_topic(p, rd, old, pre);
     plan_change(p, old ? "update" : "create", DOCUMENT_TOPIC, d->name,
                 old ? view_topic_document(old, &p->arena) : NULL, d);

@@ -6,6 +6,7 @@
 #include "catalogue/config.h"
 #include "catalogue/document_row.h"
 #include "catalogue/team_names.h"
+#include "decide/access/prefix_owner.h"
 #include "decide/plan_caller.h"
 #include "decide/plan_quarantine.h"
 #include "decide/plan_waiting.h"
@@ -225,7 +226,8 @@ static void opens_later(const struct opening *o, struct slice pattern, bool own)
     struct plan *p = o->p;
     struct slice begin = pattern_stem(pattern);
     if (covered(o->was, pattern) ||
-        ((own || brings_own(o, pattern)) && !reaches_other_team(o, begin)))
+        ((own || brings_own(o, pattern)) && !reaches_other_team(o, begin) &&
+         !prefix_reaches_other_owner(p, begin)))
         return;
     plan_impact(p, o->denies ? IMPACT_CLOSES_LATER : IMPACT_OPENS_LATER, o->kind, o->name, -1,
                 "%s every future topic%s", o->verb,
@@ -432,7 +434,8 @@ void consent_ask_grant(struct plan *p, int index, const struct grant *now, const
     if (!checked)
         return;
     ask_for_subjects(&o, now, was);
-    ask_name_owners(&o, "groups", &now->groups);
+    if (!p->apply->requests_access) /* the API has chosen groups that are the requester's */
+        ask_name_owners(&o, "groups", &now->groups);
     ask_name_owners(&o, "transactional ids", &now->transactional_ids);
 }
 

@@ -236,7 +236,7 @@ static bool may_wait(struct plan *p)
             "this change needs approval, but it is too large or was sent in a way that cannot "
             "wait: use writ apply or writ delete, with fewer documents at once. %.*s",
             SLICE_FMT(bytes_slice(&p->waits)));
-    else if (view_changes_n(p->v) >= CATALOGUE_CHANGES_MAX)
+    else if (view_changes_are_full(p->v, p->apply->requests_access))
         outcome_set(p->out, ERR_LIMIT, "limit.changes",
                     "%d changes are already pending: accept or reject some", CATALOGUE_CHANGES_MAX);
     return p->out->code == ERR_OK;

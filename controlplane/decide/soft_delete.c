@@ -9,6 +9,7 @@
 #include "base/check.h"
 #include "base/codec.h"
 #include "catalogue/masks/view_personal.h"
+#include "decide/access/prefix_owner.h"
 #include "decide/decide_history.h"
 #include "decide/decide_origin.h"
 #include "decide/links/plan_link.h"
@@ -251,6 +252,9 @@ void decide_undelete(struct plan *p)
         return;
     }
     if (!object_store_is_not(p, t) || !stays_masked(p, t) || !stays_denied(p, t))
+        return;
+    if (!view_is_derived(t) &&
+        !prefix_allows_topic(p, p->r->name, t->contract ? t->contract->team : SLICE_NULL))
         return;
     if (t->contract || t->is_retained)
         plan_owner(p, -1, t->contract ? t->contract->team : SLICE_NULL);

@@ -70,7 +70,8 @@ void usage_of_catalogue(const struct view *v, uint64_t state_bytes, int64_t now_
     out[USAGE_TOKENS] = usage_counted(tokens, CATALOGUE_ACCESS_TOKENS_MAX);
     out[USAGE_GROUP_SETTINGS] = usage_counted(v->groups_n, GROUPS_MAX);
     out[USAGE_PROPOSALS] = usage_counted(view_proposals_n(v), CATALOGUE_PROPOSALS_MAX);
-    out[USAGE_CHANGES] = usage_counted(view_changes_n(v), CATALOGUE_CHANGES_MAX);
+    out[USAGE_CHANGES] =
+        usage_counted(view_changes_n(v) - view_access_requests_n(v), CATALOGUE_CHANGES_MAX);
     out[USAGE_ACCEPTANCES] = usage_counted(acceptances, ACCEPTANCES_MAX);
 }
 

@@ -3,6 +3,7 @@
 
 #include "base/check.h"
 #include "base/mem.h"
+#include "policy/ownership.h"
 
 #include <stdlib.h>
 
@@ -185,12 +186,25 @@ static void add_grant_to_groups(struct access_builder *b, const struct grant *g)
     }
 }
 
+static bool lists_own_login(const struct producer *p)
+{
+    for (size_t i = 0; i < p->principals.n; i++)
+        if (slice_eq(team_login_team(p->principals.item[i]), p->team))
+            return true;
+    return false;
+}
+
 static void add_producer(struct access_builder *b, const struct producer *p)
 {
     struct item item = {.why = ACCESS_BY_PRODUCER,
                         .rule = p->name,
                         .operations = access_role_operations(ACCESS_ROLE_PRODUCER, ACCESS_TOPIC)};
     put_names(b, &p->principals, ACCESS_TOPIC, &p->topics, false, item);
+    if (lists_own_login(p)) {
+        struct slice key = slice_str(
+            arena_printf(&b->rules->arena, "team:%.*s" TEAM_PRODUCERS_MARK, SLICE_FMT(p->team)));
+        put_names(b, &(struct name_list){&key, 1}, ACCESS_TOPIC, &p->topics, false, item);
+    }
     item.operations = access_role_operations(ACCESS_ROLE_PRODUCER, ACCESS_CLUSTER);
     put(b, &p->principals, ACCESS_CLUSTER, SLICE_LIT("*"), item);
 }
@@ -210,6 +224,7 @@ static void add_team(struct access_builder *b, const struct team *t)
     struct access_rules *set = b->rules;
     struct slice key = slice_str(arena_printf(&set->arena, "team:%.*s", SLICE_FMT(t->name)));
     struct subject *team = subject_of(set, key);
+    team->is_team = true;
     for (size_t i = 0; i < t->members.n; i++) {
         struct subject *s = subject_of(set, t->members.item[i]);
         if (s->teams_n == s->teams_cap) {

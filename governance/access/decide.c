@@ -2,6 +2,10 @@
 #include "access/internal.h"
 
 #include "policy/host.h"
+#include "policy/limits.h"
+#include "policy/ownership.h"
+
+#include <stdio.h>
 
 #define BIT(operation) (UINT32_C(1) << (operation))
 
@@ -89,8 +93,31 @@ static const struct item *search(const struct part *p, const struct access_quest
     return found;
 }
 
-/* The parts that apply to a principal are its own, those of "*", its teams and its groups. */
-enum { TEAMS_MAX = 65, SOURCES_MAX = 2 * (2 + TEAMS_MAX + ISSUER_GROUPS_MAX) };
+enum { TEAM_KEY_BYTES = sizeof "team:" TEAM_PRODUCERS_MARK + POLICY_NAME_MAX };
+
+/* The key of a team among the subjects. The name has at most POLICY_NAME_MAX bytes. */
+static struct slice team_key(struct slice team, const char *mark, char room[TEAM_KEY_BYTES])
+{
+    (void)snprintf(room, TEAM_KEY_BYTES, "team:%.*s%s", SLICE_FMT(team), mark);
+    return slice_str(room);
+}
+
+static bool team_exists(const struct access_rules *r, struct slice team)
+{
+    char room[TEAM_KEY_BYTES];
+    const struct subject *s = map_get(&with_teams(r)->subjects, team_key(team, "", room));
+    return s && s->is_team;
+}
+
+struct slice access_login_team(const struct access_rules *r, struct slice principal)
+{
+    struct slice team = team_login_team(principal);
+    return r && team.n && team_exists(r, team) ? team : SLICE_NULL;
+}
+
+/* The parts that apply to a principal are its own, those of "*", its teams and its groups. Those
+ * of a team also apply to its logins. */
+enum { TEAMS_MAX = 65, SOURCES_MAX = 2 * (3 + TEAMS_MAX + ISSUER_GROUPS_MAX) };
 
 static size_t sources(const struct access_question *q, const struct part *out[SOURCES_MAX])
 {
@@ -112,6 +139,15 @@ static size_t sources(const struct access_question *q, const struct part *out[SO
         struct slice name = own->team_name[i]; /* points into "team:name" */
         out[n++] = &own->team[i]->part[part];
         if (added && (more = map_get(&added->subjects, slice_of(name.p - team.n, name.n + team.n))))
+            out[n++] = &more->part[part];
+    }
+    struct slice of_login = access_login_team(q->rules, q->principal);
+    if (of_login.n) {
+        char room[TEAM_KEY_BYTES];
+        struct slice key = team_key(of_login, "", room);
+        if ((more = map_get(&set->subjects, key)))
+            out[n++] = &more->part[part];
+        if (added && (more = map_get(&added->subjects, key)))
             out[n++] = &more->part[part];
     }
     for (size_t at = 0; at < q->issuer_groups.n; at += ISSUER_GROUP_BYTES) {
@@ -229,6 +265,58 @@ static void by_rules(const struct access_question *q, enum access_resource asked
         *out = (struct access_answer){.why = ACCESS_BY_NOTHING};
 }
 
+/* ---- the limits of a team's login ---- */
+
+/* A login is for a service: it sends and receives records, and manages nothing. */
+static bool is_for_services(struct access_need need)
+{
+    uint32_t operations = access_role_operations(ACCESS_ROLE_PRODUCER, need.resource) |
+                          access_role_operations(ACCESS_ROLE_CONSUMER, need.resource) |
+                          (need.resource == ACCESS_TOPIC ? BIT(ACCESS_CREATE) : 0);
+    return operations & BIT(need.operation);
+}
+
+/* A group or transactional ID belongs to the team with the longest name that it begins with. */
+static bool is_named_after(const struct access_rules *r, struct slice name, struct slice team)
+{
+    if (!slice_starts(name, team))
+        return false;
+    for (size_t n = team.n + 1; n <= name.n && n <= POLICY_NAME_MAX; n++)
+        if (team_exists(r, slice_of(name.p, n)))
+            return false;
+    return true;
+}
+
+static bool is_given_to(struct access_question q, struct slice team, const char *mark)
+{
+    const struct part *source[SOURCES_MAX];
+    char room[TEAM_KEY_BYTES];
+    q.principal = team_key(team, mark, room);
+    q.issuer_groups = SLICE_NULL;
+    const struct item *it = search_named(&q, source, sources(&q, source));
+    return it && !it->deny;
+}
+
+/* The members know the login's password, so no rule may give it more than the team has. */
+static bool is_within_team(const struct access_question *q, enum access_resource asked,
+                           struct slice team)
+{
+    enum access_resource resource = q->need.resource;
+    bool known;
+    if (!is_for_services(q->need))
+        return false;
+    if (!q->name.p || resource == ACCESS_CLUSTER || resource >= ACCESS_TEAM ||
+        is_given_to(*q, team, ""))
+        return true;
+    if (resource != ACCESS_TOPIC)
+        return is_named_after(q->rules, q->name, team);
+    return is_given_to(*q, team, TEAM_PRODUCERS_MARK) ||
+           (q->rules->team_of &&
+            slice_eq(q->rules->team_of(q->view, q->name, asked == ACCESS_SUBJECT, &known), team));
+}
+
+/* ---- the limits of a named token ---- */
+
 static bool fits_bounds(const struct access_bounds *b, struct slice name)
 {
     for (size_t i = 0; i < b->topics_n; i++)
@@ -297,6 +385,9 @@ void access_decide(const struct access_question *question, struct access_answer 
         return;
     if (q.rules)
         by_rules(&q, question->need.resource, out);
+    struct slice team = access_login_team(q.rules, q.principal);
+    if (team.n && out->allowed && !is_within_team(&q, question->need.resource, team))
+        *out = (struct access_answer){.why = ACCESS_BY_NOTHING};
     if (!q.bounds || (!out->allowed && out->why == ACCESS_BY_GRANT))
         return;
     *out = (struct access_answer){.allowed = true, .why = ACCESS_BY_TOKEN};
@@ -322,7 +413,8 @@ void access_decide_clearance(const struct access_question *question, struct acce
     q.need = (struct access_need){(enum access_operation)OPERATION_PERSONAL, ACCESS_TOPIC};
     *out = (struct access_answer){.allowed = q.root,
                                   .why = q.root ? ACCESS_BY_ROOT : ACCESS_BY_NOTHING};
-    if (q.root || !q.rules)
+    /* Only administrators decide who is cleared, and a team decides who knows its logins. */
+    if (q.root || !q.rules || access_login_team(q.rules, q.principal).n)
         return;
     const struct item *it = search_all(&q, source, sources(&q, source), 0);
     if (q.bounds && !fits_bounds(q.bounds, q.name))
@@ -343,7 +435,9 @@ bool access_denies(const struct access_question *q)
 bool access_has_cluster_acl(const struct access_question *q)
 {
     const struct part *source[SOURCES_MAX];
-    size_t n = q->rules && q->need.resource == ACCESS_CLUSTER ? sources(q, source) : 0;
+    bool applies = q->rules && q->need.resource == ACCESS_CLUSTER &&
+                   !access_login_team(q->rules, q->principal).n;
+    size_t n = applies ? sources(q, source) : 0;
     for (size_t i = 0; i < n; i++)
         for (size_t k = 0; k < source[i]->n; k++) {
             const struct item *it = &source[i]->item[k];

@@ -52,12 +52,17 @@ static inline struct slice issuer_group_key(const uint8_t *digest, uint8_t key[G
     return slice_of(key, GROUP_KEY_BYTES);
 }
 
+/* Ends the key "team:name" of the subject that holds what the team's Producers let its logins
+ * write. No principal contains this character. */
+#define TEAM_PRODUCERS_MARK "\n"
+
 /* The rules of a principal, of "*", of "team:name" or of an issuer's group. */
 struct subject {
     struct part part[PARTS];
     struct subject **team; /* its teams, which may have no rules of their own */
     struct slice *team_name;
     size_t teams_n, teams_cap;
+    bool is_team; /* a Team of this name exists */
 };
 
 struct access_rules {

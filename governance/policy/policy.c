@@ -2,6 +2,7 @@
 
 #include "base/codec.h"
 #include "base/json_read.h"
+#include "policy/ownership.h"
 #include "policy/pattern.h"
 #include "policy/personal.h"
 #include "policy/plan_code.h"
@@ -47,7 +48,7 @@ struct policy policy_resolve(const struct policy *const *policies, size_t n, str
                        .deletion_approval = -1,
                        .personal_closed = -1};
     /* Per field, the policy that set it. */
-    const struct policy *of[22] = {NULL};
+    const struct policy *of[23] = {NULL};
 #define LAY(slot, is_set, assign)                                                                  \
     do {                                                                                           \
         if ((is_set) && policy_precedes(p, of[slot])) {                                            \
@@ -82,6 +83,7 @@ struct policy policy_resolve(const struct policy *const *policies, size_t n, str
         LAY(19, p->personal_closed >= 0, r.personal_closed = p->personal_closed);
         LAY(20, p->owner.n > 0, r.owner = p->owner);
         LAY(21, p->discoverable >= 0, r.discoverable = p->discoverable);
+        LAY(22, p->team_logins >= 0, r.team_logins = p->team_logins);
     }
 #undef LAY
     r.stale = policy_stale(policies, n, topic);
@@ -124,7 +126,8 @@ const struct policy *policy_adopting(const struct policy *const *policies, size_
     }
     bool adopts = of != NULL && of->adopt.team.n > 0 &&
                   policy_governance(policies, n, topic, cluster) != GOVERNANCE_OFF;
-    return adopts ? of : NULL;
+    const struct policy *owning = adopts ? policy_owning(policies, n, topic) : NULL;
+    return adopts && (owning == NULL || slice_eq(owning->owner, of->adopt.team)) ? of : NULL;
 }
 
 static bool list_has(struct name_list list, const char *name)

@@ -19,7 +19,8 @@ enum governance policy_governance(const struct policy *const *policies, size_t n
 /* The same for `stale`, which may be unset. */
 enum stale_rule policy_stale(const struct policy *const *policies, size_t n, struct slice topic);
 /* The policy under which applications create this topic and its contract is made from its schemas;
- * NULL: none. A longer prefix that sets `governance` is exempt, and so is governance off. */
+ * NULL: none. A longer prefix that sets `governance` is exempt, and so are governance off and a
+ * prefix that another team owns. */
 const struct policy *policy_adopting(const struct policy *const *policies, size_t n,
                                      struct slice topic, enum governance cluster);
 /* What to do about a topic that needs a contract and has none, as a clause for a message. Static.

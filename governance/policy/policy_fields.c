@@ -51,7 +51,7 @@ static const struct field policy_fields[] = {
               "and may request access."},
     {"team_logins", FIELD_TRISTATE, AT(policy, team_logins), .standard = "null", .later = true,
      .feature = "SELF_SERVICE",
-     .about = "If true, the members of this policy's `owner` may [create and remove "
+     .about = "If true, the members of the prefix's `owner` may [create and remove "
               "logins](../how-to/self-service.md#create-logins-for-services) for the team's "
               "services."},
     {"defaults", FIELD_VALUES, AT(policy, default_names), AT2(policy, default_values),

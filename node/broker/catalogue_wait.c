@@ -2,6 +2,7 @@
  * to the view that shows the change, so that a client that was told "created" finds the topic. */
 #include "broker/catalogue_wait.h"
 #include "broker/sessions/conn.h"
+#include "broker/sessions/permissions.h"
 
 static void wait_finish(struct broker *b, struct catalogue_wait *w)
 {
@@ -41,6 +42,8 @@ static bool ask(struct broker *b, struct request *r, struct request_row *row, co
         caller_set_address(&r->caller, c->peer);
     if (c && view_allows(b->view, FEATURE_ISSUER_GROUPS))
         r->caller.groups = c->caller.groups;
+    if (c && b->view->access && r->kind == REQUEST_TOPIC_CREATE) /* a prefix may have an owner */
+        r->owner_checked = !rights_administers(b, c);
     idmap_put(&b->catalogue, w->id, w);
     broker_effect(b, EFFECT_CATALOGUE)->request = r;
     return true;

@@ -2,6 +2,7 @@
  * (policy/access.h). */
 #include "access/rules.h"
 #include "api/access/record_subjects.h"
+#include "api/access/self_service.h"
 #include "api/actions.h"
 #include "api/connection.h"
 #include "policy/plan_code.h"
@@ -154,9 +155,10 @@ bool api_may_call(struct api_ctx *x, struct slice subject)
     const char *why = api_denial(x, need, name);
     if (why && need.resource == ACCESS_SUBJECT)
         why = api_type_denial(x, need, name, why);
-    if (why)
-        api_problem(x, 403, "access.denied", "%s", why);
-    return !why;
+    if (!why || api_serves_itself(x, name))
+        return true;
+    api_problem(x, 403, "access.denied", "%s%s", why, api_self_service_advice(x, name));
+    return false;
 }
 
 /* Is d identical to the current document? Always false if the caller may not see that. */

@@ -2,6 +2,7 @@
 #include "api/access/sessions.h"
 
 #include "api/access/cookie.h"
+#include "api/access/self_service.h"
 #include "base/codec.h"
 #include "catalogue/access/sessions.h"
 #include "catalogue/access/view_permits.h"
@@ -32,6 +33,8 @@ static void put_whom_to_ask(struct api_ctx *x, bool by_issuer, struct json_write
     const char *contact = x->api->config.access_contact;
     json_name(w, "no_permissions");
     json_begin_object(w);
+    if (api_discovers_any(x))
+        json_member_bool(w, "discovers", true);
     if (contact && *contact) {
         json_member_cstr(w, "contact", contact);
     } else if (by_issuer) {

@@ -1,6 +1,7 @@
 /* Users who log in with a password. Only the backup export returns the stored credentials. */
 #include "api/internal.h"
 
+#include "api/access/self_service.h"
 #include "base/codec.h"
 #include "base/json_value.h"
 #include "base/json_write.h"
@@ -86,8 +87,16 @@ void api_list_users(struct api_ctx *x)
     json_begin_object(&w);
     json_name(&w, "items");
     json_begin_array(&w);
-    for (; i < n && limit > 0; limit--) {
-        last = view_credential_at(x->view, i)->user;
+    bool sees_all = api_sees(x, x->route->need, SLICE_NULL);
+    while (i < n) {
+        struct slice user = view_credential_at(x->view, i)->user;
+        if (!sees_all && !api_manages_login(x, user)) {
+            i++;
+            continue;
+        }
+        if (limit-- == 0)
+            break;
+        last = user;
         i += put_user(&w, x->view, i);
     }
     json_end_array(&w);
@@ -126,6 +135,8 @@ static void on_set(struct api_ctx *x, struct api_pending *p, const struct result
 
 static void ask(struct api_ctx *x, struct request *r, api_result_fn on_result)
 {
+    if (!api_sees(x, x->route->need, SLICE_NULL))
+        r->credentials.authority = CREDENTIALS_BY_TEAM;
     struct api_pending *p = api_pending_new(x);
     p->name = arena_copy(&p->arena, r->credentials.item[0].user);
     p->on_result = on_result;
@@ -176,35 +187,98 @@ static bool take_new(struct api_ctx *x, const struct json_doc *doc, struct slice
     return true;
 }
 
+/* Reads the members "password" and "iterations". Returns false after responding. */
+static bool read_password(struct api_ctx *x, const struct json_doc *doc, struct slice *password,
+                          int64_t *iterations)
+{
+    uint32_t number = json_get(doc, 0, "iterations");
+    *password = json_get_string(doc, 0, "password", x->arena);
+    *iterations = SCRAM_ITERATIONS_MIN;
+    size_t n = utf8_length(*password);
+    if (n < PASSWORD_LEAST || n > PASSWORD_MOST || memchr(password->p, 0, password->n))
+        api_problem(x, 422, "password.invalid",
+                    "a password must have %d to %d characters and no NUL", PASSWORD_LEAST,
+                    PASSWORD_MOST);
+    else if (number != JSON_NONE &&
+             (!json_int64(doc, number, iterations) || *iterations < SCRAM_ITERATIONS_MIN ||
+              *iterations > SCRAM_ITERATIONS_MAX))
+        api_problem(x, 422, "iterations.invalid",
+                    "the number of iterations must be from 4096 to 16384");
+    else
+        return true;
+    return false;
+}
+
 void api_put_user(struct api_ctx *x)
 {
     static const char *const members[] = {"password", "iterations", "new"};
     struct json_doc doc = {0};
-    if (api_body(x, &doc) && api_known_members(x, &doc, 0, members, 3)) {
-        uint32_t text = json_get(&doc, 0, "password"), number = json_get(&doc, 0, "iterations");
-        int64_t iterations = SCRAM_ITERATIONS_MIN;
-        struct slice password = json_string_or_null(&doc, text, x->arena);
+    struct slice password;
+    int64_t iterations;
+    if (api_body(x, &doc) && api_known_members(x, &doc, 0, members, 3) &&
+        read_password(x, &doc, &password, &iterations)) {
         bool must_exist = json_type(&doc, json_get(&doc, 0, "new")) == JSON_FALSE;
         struct slice name = must_exist ? existing_name(x) : api_user_name(x);
         struct request *r = api_request_new(x, REQUEST_CREDENTIALS);
-        size_t n = utf8_length(password);
-        if (n < PASSWORD_LEAST || n > PASSWORD_MOST || memchr(password.p, 0, password.n)) {
-            api_problem(x, 422, "password.invalid",
-                        "a password must have %d to %d characters and no NUL", PASSWORD_LEAST,
-                        PASSWORD_MOST);
-            request_free(r);
-        } else if (number != JSON_NONE &&
-                   (!json_int64(&doc, number, &iterations) || iterations < SCRAM_ITERATIONS_MIN ||
-                    iterations > SCRAM_ITERATIONS_MAX)) {
-            api_problem(x, 422, "iterations.invalid",
-                        "the number of iterations must be from 4096 to 16384");
-            request_free(r);
-        } else if (!take_new(x, &doc, name, r)) {
-            request_free(r);
-        } else {
+        if (take_new(x, &doc, name, r)) {
             set_password(x, r, name, password, iterations);
             ask(x, r, on_set);
+        } else {
+            request_free(r);
         }
+    }
+    json_free(&doc);
+}
+
+/* A session is not enough: only guesses in the Authorization header are throttled. A call that is
+ * passed on has been checked by the node that received it. Returns false after responding. */
+static bool has_shown_password(struct api_ctx *x)
+{
+    enum caller_via via = x->caller.via;
+    if ((via == CALLER_PLAIN || via == CALLER_SCRAM_SHA_256 || via == CALLER_SCRAM_SHA_512) &&
+        !x->caller.credential.session)
+        return true;
+    api_problem(x, 403, "access.denied",
+                "to change your own password, send your name and the old password in "
+                "Authorization");
+    return false;
+}
+
+/* The controller checks the old password again, because another node may not know yet that an
+ * administrator has replaced it. */
+static void replace_own_password(struct api_ctx *x, struct slice old, struct slice password,
+                                 int64_t iterations)
+{
+    const struct view_credential *k = view_credential(x->view, x->principal, SCRAM_SHA_512);
+    const struct view_credential *other = view_credential(x->view, x->principal, SCRAM_SHA_256);
+    if (!k || (other && other->rev > k->rev))
+        k = other;
+    if (!k || !scram_password_is(&k->keys, old)) {
+        api_problem(x, 403, "password.wrong", "\"old_password\" is not the current password");
+        return;
+    }
+    struct request *r = api_request_new(x, REQUEST_CREDENTIALS);
+    struct api_pending *p = api_pending_new(x);
+    set_password(x, r, x->principal, password, iterations);
+    r->credentials.authority = CREDENTIALS_BY_USER;
+    r->if_resource_version = k->rev;
+    p->on_result = api_no_content_with_version;
+    api_ask_catalogue(x, r, p);
+}
+
+void api_change_own_password(struct api_ctx *x)
+{
+    static const char *const members[] = {"old_password", "password", "iterations"};
+    struct json_doc doc = {0};
+    struct slice password;
+    int64_t iterations;
+    if (api_body(x, &doc) && api_known_members(x, &doc, 0, members, 3) &&
+        read_password(x, &doc, &password, &iterations) && has_shown_password(x)) {
+        if (api_is_controller(x))
+            replace_own_password(x, json_get_text(&doc, 0, "old_password", x->arena), password,
+                                 iterations);
+        else
+            api_pass_on(x);
     }
     json_free(&doc);
 }

@@ -3,6 +3,7 @@
 #include "decide/plan_waiting.h"
 
 #include "access/rules.h"
+#include "decide/access/plan_logins.h"
 #include "decide/sponsors.h"
 #include "policy/caller.h"
 
@@ -43,6 +44,19 @@ static void note(struct plan *p, const char *action, enum scram_hash hash)
                  hash == SCRAM_SHA_512 ? "512" : "256");
 }
 
+/* Whoever has set a password while access control was off must not hide that by changing it. */
+static struct slice unchecked_of(struct plan *p, struct slice user)
+{
+    if (p->r->kind != REQUEST_CREDENTIALS || p->r->credentials.authority != CREDENTIALS_BY_USER)
+        return plan_unchecked(p);
+    for (int hash = SCRAM_SHA_256; hash <= SCRAM_SHA_512; hash++) {
+        const struct view_credential *old = view_credential(p->v, user, (enum scram_hash)hash);
+        if (old && old->unchecked.n && old->rev > p->v->access_version)
+            return old->unchecked;
+    }
+    return SLICE_LIT("");
+}
+
 void plan_put_credential(struct plan *p, const struct request_credential *k)
 {
     const struct scram_keys *keys = &k->keys;
@@ -55,7 +69,7 @@ void plan_put_credential(struct plan *p, const struct request_credential *k)
     r.cell[CREDENTIAL_STORED_KEY].b = slice_of(keys->stored_key, n);
     r.cell[CREDENTIAL_SERVER_KEY].b = slice_of(keys->server_key, n);
     r.cell[CREDENTIAL_UPDATED].i = p->r->now_ms;
-    r.cell[CREDENTIAL_UNCHECKED].b = plan_unchecked(p);
+    r.cell[CREDENTIAL_UNCHECKED].b = unchecked_of(p, k->user);
     facts_put_any(&p->facts, &r);
 }
 
@@ -63,7 +77,8 @@ static void set(struct plan *p, const struct request_credential *k)
 {
     plan_put_credential(p, k);
     note(p, "set", k->keys.hash);
-    sponsors_note_password(p, k->user);
+    if (p->r->credentials.authority != CREDENTIALS_BY_USER)
+        sponsors_note_password(p, k->user);
 }
 
 static void drop(struct plan *p, const struct request_credential *k)
@@ -158,6 +173,9 @@ void decide_credentials(struct plan *p)
         removes &= r->credentials.item[i].remove;
         one &= slice_eq(r->credentials.item[i].user, r->credentials.item[0].user);
         if (!r->credentials.item[i].remove && !set_ok(p, &r->credentials.item[i]))
+            return;
+        if (r->credentials.authority == CREDENTIALS_BY_TEAM &&
+            !logins_allow_change(p, &r->credentials.item[i]))
             return;
     }
     if (one && !plan_condition(p, version_of(p->v, r->credentials.item[0].user)))

@@ -395,7 +395,7 @@ bool restore_change(struct restoring *x, struct row *r)
         r->cell[CHANGE_REQUEST].b.n > CATALOGUE_ERASURE_CHANGE_MAX_BYTES)
         return false;
     if (x->fresh && !restoring_has(x, r) &&
-        view_changes_n(x->p->v) + x->added[TABLE_CHANGE] < CATALOGUE_CHANGES_MAX)
+        view_changes_n(x->p->v) + x->added[TABLE_CHANGE] < CATALOGUE_PENDING_MAX)
         restoring_put(x, r);
     return true;
 }

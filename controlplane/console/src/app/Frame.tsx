@@ -6,6 +6,7 @@ import { Button, Empty, Icon, LinkButton, Text, View } from "../ui";
 import { Boundary } from "./Boundary";
 import { Brand, ClusterName } from "./Brand";
 import { Newcomer } from "./Newcomer";
+import { PasswordButton } from "./Password";
 import { Link, useLocation } from "./router";
 import { Search } from "./Search";
 import { SECTIONS } from "./sections";
@@ -58,6 +59,7 @@ function TopBar({ signOut }: { signOut?: () => void }) {
           <Text clip>{session.name ?? session.principal}</Text>
         </span>
       )}
+      <PasswordButton />
       {signOut && <Button kind="quiet" icon="signOut" aria-label="Sign out" onClick={signOut} />}
     </header>
   );
@@ -80,7 +82,9 @@ export function Frame({ signOut }: { signOut?: () => void }) {
   const { path } = useLocation();
   const current = path[0] ?? "";
   const Screen = SECTIONS.find((section) => section.id === current)?.screen ?? NotFound;
-  const isNewcomer = useSession()?.no_permissions !== undefined;
+  const lacks = useSession()?.no_permissions;
+  const isNewcomer = lacks !== undefined;
+  const isClosed = isNewcomer && !(lacks.discovers && ["topics", "changes"].includes(current));
   const main = useRef<HTMLElement>(null);
   const shown = useRef(current);
   // As after loading a page, the keyboard and screen readers continue at the new content.
@@ -98,7 +102,7 @@ export function Frame({ signOut }: { signOut?: () => void }) {
       <TopBar signOut={signOut} />
       <main id="content" ref={main} tabIndex={-1}>
         {!isNewcomer && <Outage />}
-        <Boundary key={current}>{isNewcomer ? <Newcomer /> : <Screen />}</Boundary>
+        <Boundary key={current}>{isClosed ? <Newcomer /> : <Screen />}</Boundary>
       </main>
     </div>
   );

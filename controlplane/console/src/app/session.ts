@@ -19,7 +19,7 @@ export interface Session {
   name?: string;
   /** Absent if the session cannot be renewed. */
   renew_in_ms?: number;
-  no_permissions?: { contact?: string; administrators?: string[] };
+  no_permissions?: { discovers?: boolean; contact?: string; administrators?: string[] };
 }
 
 export const SessionContext = createContext<Session | undefined>(undefined);
@@ -37,9 +37,18 @@ export function signInWithToken(token: string): Promise<Session> {
   return post("/v1/session", {}, { headers: { Authorization: `Bearer ${token.trim()}` } });
 }
 
+function basicHeaders(user: string, password: string): Record<string, string> {
+  return { Authorization: `Basic ${btoa(String.fromCharCode(...new TextEncoder().encode(`${user}:${password}`)))}` };
+}
+
 export function signInWithPassword(user: string, password: string): Promise<Session> {
-  const credentials = btoa(String.fromCharCode(...new TextEncoder().encode(`${user}:${password}`)));
-  return post("/v1/session", {}, { headers: { Authorization: `Basic ${credentials}` } });
+  return post("/v1/session", {}, { headers: basicHeaders(user, password) });
+}
+
+/** The change ends all of the user's sessions, so this browser signs in again. */
+export async function changePassword(user: string, old: string, password: string): Promise<Session> {
+  await post("/v1/session/password", { old_password: old, password }, { headers: basicHeaders(user, old) });
+  return signInWithPassword(user, password);
 }
 
 export async function signInAtIssuer(): Promise<void> {

@@ -39,6 +39,8 @@ export interface Contract {
 }
 
 export interface Topic {
+  /** The user may read only the contract. */
+  discovered?: boolean;
   name: string;
   version: number;
   updated_at: string;

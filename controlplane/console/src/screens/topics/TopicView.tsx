@@ -9,6 +9,7 @@ import { Documentation } from "./Documentation";
 import { History } from "./History";
 import { ModeBadge } from "./ModeBadge";
 import { Partitions } from "./Partitions";
+import { RequestAccess } from "./RequestAccess";
 import { TopicDeletions } from "./TopicDeletions";
 import { Usage } from "./Usage";
 
@@ -22,8 +23,9 @@ const TABS = [
 
 export function TopicView({ name, tab }: { name: string; tab: string }) {
   const resource = useApi<Topic>(topicPath(name), { pollMs: 30_000 });
-  const current = TABS.find(({ id }) => id === tab) ?? TABS[0];
   const topic = resource.data;
+  const tabs = topic?.discovered ? TABS.slice(0, 1) : TABS;
+  const current = tabs.find(({ id }) => id === tab) ?? TABS[0];
   const badges = topic && (
     <>
       <ModeBadge mode={topic.mode} />
@@ -39,7 +41,7 @@ export function TopicView({ name, tab }: { name: string; tab: string }) {
       title={name}
       parent={{ label: "Topics", to: urls.topics() }}
       badges={badges}
-      actions={topic && <TopicDeletions name={name} />}
+      actions={topic && (<>{topic.document && <RequestAccess topic={name} />}{!topic.discovered && <TopicDeletions name={name} />}</>)}
       command={[...current.command, current.id === "history" ? `Topic/${name}` : name]}
     >
       <Loaded resource={resource} what="the topic">
@@ -49,9 +51,9 @@ export function TopicView({ name, tab }: { name: string; tab: string }) {
               <Tabs
                 label="Aspects of the topic"
                 current={current.id}
-                tabs={TABS.map(({ id, label }) => ({ id, label, to: urls.topic(name, id) }))}
+                tabs={tabs.map(({ id, label }) => ({ id, label, to: urls.topic(name, id) }))}
               />
-              <div className="row">
+              {!loaded.discovered && <div className="row">
                 <LinkButton small icon="map" to={urls.map({ topic: name })}>
                   Map
                 </LinkButton>
@@ -66,7 +68,7 @@ export function TopicView({ name, tab }: { name: string; tab: string }) {
                     Edit
                   </ActionLink>
                 )}
-              </div>
+              </div>}
             </div>
             <current.content topic={loaded} />
           </>

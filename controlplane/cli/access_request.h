@@ -1,0 +1,11 @@
+/* writ access request. */
+#ifndef CLI_ACCESS_REQUEST_H
+#define CLI_ACCESS_REQUEST_H
+
+#include "cli/internal.h"
+
+int cli_access_request(struct cli *c);
+/* If the caller may read only the topic's contract, says so and returns true. */
+bool cli_tell_discovered(const struct cli *c, const char *topic);
+
+#endif
