@@ -6,6 +6,7 @@
 #include "base/codec.h"
 #include "base/json.h"
 #include "base/json_write.h"
+#include "cli/context.h"
 #include "documents/text.h"
 
 #include <sodium.h>
@@ -137,6 +138,8 @@ static int put_password(struct cli *c, bool is_new)
     if (iterations && !cli_is_number(iterations))
         return cli_usage(c, "--iterations must be a number from 4096 to 16384");
     int rc = take_password(c, &password, &made);
+    if (rc == 0)
+        rc = context_target(c);
     if (rc == 0 && (is_new || !change_own_password(c, bytes_slice(&password), &rc))) {
         write_password(c, bytes_slice(&password), NULL, is_new, &body);
         add_user_path(&path, c->argument[0]);

@@ -38,6 +38,7 @@ BODIES: dict[str, dict[str, Any]] = {
     "LinkSecret": {"secret": "x"}, "LinkCommand": {"topics": ["none"]}, "LinkResync": {"topics": ["none"]},
     "SiteCommand": {}, "ErasureExport": {"format": 1, "erasures": []},
     "AccessRequest": {"access": "off"}, "TokenRequest": {"name": "ci", "role": "viewer"},
+    "TopicAccessRequest": {"reason": "for invoices"}, "PasswordChange": {"old_password": "correct horse", "password": "battery staple"},
     "UserRequest": {"password": "correct horse"}, "UserExport": {"users": []},
     "KeyRequest": {"id": "k2", "public_key": KEY}, "RevokeRequest": {"reason": "lost"},
     "RestoreUnits": {"units": [], "dry_run": True, "clients_stay": True},

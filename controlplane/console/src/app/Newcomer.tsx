@@ -12,7 +12,14 @@ export function Newcomer() {
   return (
     <View title="You have no permissions yet" command={["can", principal, "describe", "cluster"]}>
       {discovers && (
-        <Card title="Find a topic" actions={<LinkButton kind="primary" to={urls.topics()}>Browse the topics</LinkButton>}>
+        <Card
+          title="Find a topic"
+          actions={
+            <LinkButton kind="primary" to={urls.topics()}>
+              Browse the topics
+            </LinkButton>
+          }
+        >
           <p>You may read the contracts of some topics. To read a topic's records, request access on its page.</p>
         </Card>
       )}

@@ -41,7 +41,14 @@ export function TopicView({ name, tab }: { name: string; tab: string }) {
       title={name}
       parent={{ label: "Topics", to: urls.topics() }}
       badges={badges}
-      actions={topic && (<>{topic.document && <RequestAccess topic={name} />}{!topic.discovered && <TopicDeletions name={name} />}</>)}
+      actions={
+        topic && (
+          <>
+            {topic.document && <RequestAccess topic={name} />}
+            {!topic.discovered && <TopicDeletions name={name} />}
+          </>
+        )
+      }
       command={[...current.command, current.id === "history" ? `Topic/${name}` : name]}
     >
       <Loaded resource={resource} what="the topic">
@@ -53,22 +60,29 @@ export function TopicView({ name, tab }: { name: string; tab: string }) {
                 current={current.id}
                 tabs={tabs.map(({ id, label }) => ({ id, label, to: urls.topic(name, id) }))}
               />
-              {!loaded.discovered && <div className="row">
-                <LinkButton small icon="map" to={urls.map({ topic: name })}>
-                  Map
-                </LinkButton>
-                <ActionLink need={["topic.read", name]} small icon="records" to={urls.records({ topic: name })}>
-                  Records
-                </ActionLink>
-                <LinkButton small icon="rejection" to={urls.rejections({ topic: name })}>
-                  Rejections
-                </LinkButton>
-                {loaded.document && (
-                  <ActionLink need={["topic.edit", name]} small icon="edit" to={urls.changes({ topic: name }, "edit")}>
-                    Edit
+              {!loaded.discovered && (
+                <div className="row">
+                  <LinkButton small icon="map" to={urls.map({ topic: name })}>
+                    Map
+                  </LinkButton>
+                  <ActionLink need={["topic.read", name]} small icon="records" to={urls.records({ topic: name })}>
+                    Records
                   </ActionLink>
-                )}
-              </div>}
+                  <LinkButton small icon="rejection" to={urls.rejections({ topic: name })}>
+                    Rejections
+                  </LinkButton>
+                  {loaded.document && (
+                    <ActionLink
+                      need={["topic.edit", name]}
+                      small
+                      icon="edit"
+                      to={urls.changes({ topic: name }, "edit")}
+                    >
+                      Edit
+                    </ActionLink>
+                  )}
+                </div>
+              )}
             </div>
             <current.content topic={loaded} />
           </>
