@@ -1,5 +1,6 @@
 /* Commands that read and change the catalogue. */
 #include "cli/commands.h"
+#include "cli/new.h"
 
 /* clang-format off */
 #define FILE_OPTION {"file", 'f', "PATH", "a directory, a file, or - for standard input; can be repeated"}
@@ -94,6 +95,19 @@ static const struct cli_option adopt_options[] = {
      "copy the CEL conditions of the schema's ruleSet as rules, also into existing contracts"},
     END_OF_OPTIONS,
 };
+static const struct cli_option new_topic_options[] = {
+    {"from", 0, "FILE", "sample records or a schema; - for standard input"},
+    {"as", 0, "KIND",
+     "what FILE contains: records, csv, json-schema, avro or protobuf (default: by its name and "
+     "contents)"},
+    {"team", 0, "TEAM", "owner of the topic (default: as the Policies say, or your only team)"},
+    {"description", 0, "TEXT", "what the records mean"},
+    {"type", 0, "NAME", "message type of the topic; selects a message of a Protobuf schema"},
+    {"separator", 0, "CHAR",
+     "what separates the columns of CSV, or tab (default: as in its first row)"},
+    {"offline", 0, NULL, "do not ask a cluster for its Policies"},
+    END_OF_OPTIONS,
+};
 static const struct cli_option proposal_list_options[] = {
     {"topic", 0, "TOPIC", "only proposals for this topic"},
     END_OF_OPTIONS,
@@ -106,6 +120,24 @@ static const struct cli_option proposal_accept_options[] = {ACCEPT_OPTION, READA
                                                             END_OF_OPTIONS};
 
 static const struct cli_command commands[] = {
+    {"new topic", "NAME", 1, 1, new_topic_options, true, false, cli_new_topic,
+     "print a first contract from samples or a schema",
+     "FILE contains sample records (JSON lines, a JSON array, one JSON value, or CSV) or a schema "
+     "(JSON Schema, Avro or Protobuf). Only the names and types of fields are taken from samples, "
+     "never their values.\n\n"
+     "The contract meets the cluster's Policies where that needs no decision of yours. What "
+     "remains is marked with TODO, and listed on standard error. Without a cluster, the contract "
+     "is made without Policies, and says so. Nothing is changed.\n\n"
+     "  writ new topic shop.orders --from orders.jsonl --team orders > orders.yaml\n"
+     "  writ plan -f orders.yaml\n"},
+    {"new schema", "", 0, 0, NULL, false, false, cli_new_schema,
+     "print a JSON Schema of the documents, for editors",
+     "With this schema, an editor completes and validates the fields of all kinds of documents. It "
+     "does not require the fields that a Policy's defaults can supply. Use writ check for what "
+     "depends on several fields or documents.\n\n"
+     "  writ new schema > writ.schema.json\n\n"
+     "Editors that use yaml-language-server find it by this first line of a YAML file:\n\n"
+     "  # yaml-language-server: $schema=./writ.schema.json\n"},
     {"check", "", 0, 0, check_options, false, true, NULL, "validate documents without a cluster",
      "Validates documents, schemas and examples with the same rules, messages and exit codes as "
      "writ plan. Use it in the CI job of a pull request.\n\n"

@@ -86,6 +86,12 @@ static const struct cli_option read_options[] = {
 static const struct cli_option send_options[] = {
     {"file", 'f', "FILE", "read the values from this file (default: standard input)"},
     {"whole", 0, NULL, "the whole input is one value, not one value per line"},
+    {"csv", 0, NULL, "the input is CSV, whose first row names a field for each column"},
+    {"separator", 0, "CHAR",
+     "with --csv: what separates the columns, or tab (default: as in the first row)"},
+    {"decimal", 0, "MARK", "with --csv: point or comma, for numbers such as 1,234"},
+    {"dates", 0, "ORDER", "with --csv: dmy or mdy, for dates such as 01/02/2026"},
+    {"utc-offset", 0, "OFFSET", "with --csv: Z or an offset such as +01:00, for times without one"},
     {"raw", 0, NULL, "send the bytes as they are, without converting them from JSON"},
     {"envelope", 0, NULL,
      "each value is a whole record, as writ read -o json prints it; it keeps its partition number"},
@@ -156,6 +162,10 @@ static const struct cli_command records[] = {
      "  writ send shop.orders --sign shop.key < order.json\n"
      "  writ read shop.orders --from start --raw -o json |\n"
      "    writ send shop.copy --envelope\n\n"
+     "With --csv, each row becomes a record, and its cells are converted by the contract's schema. "
+     "All rows are checked first. If a cell is invalid or ambiguous, its row and column are named, "
+     "and nothing is sent.\n\n"
+     "  writ send shop.orders --csv --file orders.csv --key-field /id\n\n"
      "Without --raw in writ read, keys and values are converted again, which can change their "
      "bytes. "
      "--envelope keeps partition numbers. If the topics have different numbers of partitions, add "

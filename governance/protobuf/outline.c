@@ -53,3 +53,13 @@ bool proto_outline(const struct proto_message *m, uint32_t i, struct arena *a,
     };
     return true;
 }
+
+const struct proto_message *proto_outermost(const struct proto_message *root, size_t *candidates)
+{
+    const struct proto_schema *schema = root->schema;
+    *candidates = 0;
+    for (uint32_t i = 0; i < schema->top_n; i++)
+        if (!schema->top[i]->held && (*candidates)++ == 0)
+            root = schema->top[i];
+    return root;
+}

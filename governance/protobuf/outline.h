@@ -22,5 +22,8 @@ struct slice proto_message_name(const struct proto_message *m);
  * past the last field. */
 bool proto_outline(const struct proto_message *m, uint32_t i, struct arena *a,
                    struct proto_outline *out);
+/* The first top-level message of the main file that is not the type of a field, or else `root`.
+ * *candidates receives the number of such messages. */
+const struct proto_message *proto_outermost(const struct proto_message *root, size_t *candidates);
 
 #endif

@@ -3,6 +3,7 @@
 
 #include "base/codec.h"
 #include "cli/context.h"
+#include "commands/records/send_csv.h"
 #include "commands/records/send_input.h"
 
 #include <errno.h>
@@ -25,13 +26,15 @@ enum {
 struct sending {
     struct cli *cli;
     struct send_writer writer;
-    const char *unit; /* what the numbers of records count: "line" or "value" */
+    const char *unit; /* what the numbers of records count: "line", "value" or "row" */
+    struct send_csv csv;
     struct bytes body;
     uint64_t number[REQUEST_RECORDS]; /* of each record in the body */
     size_t records_n;
     uint8_t fingerprint[crypto_generichash_BYTES]; /* of the body's records before signing */
     bool maybe_stored; /* by an attempt whose outcomes are not reported */
     uint64_t requests, seen, stored, duplicates, quarantined, failed, in_doubt;
+    uint64_t last_reported;    /* the number of the last record that was sent and has an outcome */
     int64_t partition, offset; /* of the last stored record */
     struct progress progress;
     struct json_doc doc;
@@ -55,9 +58,13 @@ static void tell_verdict(struct sending *s, uint64_t number, const char *what, u
     struct slice code = json_string(&s->doc, json_get(&s->doc, verdict, "code"), &a);
     struct slice path = json_string(&s->doc, json_get(&s->doc, verdict, "path"), &a);
     struct slice detail = json_string(&s->doc, json_get(&s->doc, verdict, "detail"), &a);
+    struct bytes column = {0};
+    if (sheet_name_column(&s->csv.sheet, path, &column))
+        path = bytes_slice(&column);
     progress_end(&s->progress);
     (void)fprintf(stderr, "writ: %s %" PRIu64 " %s: %.*s%s%.*s: %.*s\n", s->unit, number, what,
                   SLICE_FMT(code), path.n ? " at " : "", SLICE_FMT(path), SLICE_FMT(detail));
+    bytes_free(&column);
     arena_free(&a);
 }
 
@@ -83,6 +90,7 @@ static void take_lost_outcomes(struct sending *s)
     for (size_t i = 0; i < s->records_n; i++)
         print_outcome(s, LOST_OUTCOME);
     s->in_doubt += s->records_n;
+    s->last_reported = s->number[s->records_n - 1];
     cli_fail(CLI_UNREACHABLE,
              "%zu record%s may or may not be stored: %s %" PRIu64 " to %" PRIu64 "\n%s",
              s->records_n, s->records_n == 1 ? "" : "s", s->unit, s->number[0],
@@ -264,6 +272,7 @@ static int flush(struct sending *s)
         uint32_t node = json_first(&s->doc, list);
         for (size_t i = 0; i < s->records_n; i++, node = json_sibling(&s->doc, list, node))
             take_outcome(s, s->number[i], node);
+        s->last_reported = s->number[s->records_n - 1];
         if (a.status > 202 && a.status != 422)
             rc = a.status >= 500 ? CLI_UNREACHABLE : CLI_REFUSED;
     } else if (s->maybe_stored) {
@@ -401,12 +410,38 @@ static int add_input(struct sending *s, int fd, const char *name)
     return rc;
 }
 
+static int add_rows(struct sending *s)
+{
+    struct sheet *sheet = &s->csv.sheet;
+    struct bytes value = {0};
+    int rc = send_csv_open(&s->csv, &s->writer);
+    if (rc != 0)
+        return rc;
+    s->unit = "row";
+    while (rc == 0 && sheet_next(sheet, &value) == CSV_ROW) {
+        s->seen = sheet->reader.row;
+        rc = add(s, bytes_slice(&value));
+    }
+    rc = rc ? rc : flush(s);
+    progress_end(&s->progress);
+    if (rc != 0 && s->last_reported == 0)
+        cli_fail(CLI_REFUSED, "no row was stored");
+    else if (rc != 0 && s->last_reported < s->csv.last_row)
+        cli_fail(CLI_REFUSED, "no row after row %" PRIu64 " was stored", s->last_reported);
+    else if (s->failed + s->quarantined > 0 && s->stored + s->duplicates > 0 && s->in_doubt == 0)
+        cli_fail(CLI_REFUSED, "all other rows are stored, so do not send the whole file again");
+    bytes_free(&value);
+    return rc;
+}
+
 static int add_all(struct sending *s)
 {
     const struct cli *c = s->cli;
     const char *path = cli_value(c, "file");
     int rc = 0;
     s->unit = "value";
+    if (cli_flag(c, "csv"))
+        return add_rows(s);
     if (cli_flag(c, "tombstone")) {
         s->seen++;
         return add(s, SLICE_NULL);
@@ -467,7 +502,7 @@ static int check_options(const struct cli *c)
         return cli_usage(c, "--kid requires --sign");
     if (partition && !cli_is_number(partition))
         return cli_usage(c, "--partition must be a number, not %s", partition);
-    return 0;
+    return send_csv_check_options(c);
 }
 
 int send_run(struct cli *c)
@@ -487,6 +522,7 @@ int send_run(struct cli *c)
         if (rc == 0 || s.stored + s.in_doubt > 0)
             print_summary(&s);
     }
+    send_csv_close(&s.csv);
     send_writer_close(&s.writer);
     bytes_free(&s.body);
     json_free(&s.doc);

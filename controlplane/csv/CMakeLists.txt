@@ -1,0 +1,1 @@
+writ_room(NAME csv PURE SOURCES cell.c cell_number.c cell_time.c reader.c sheet.c USES base)

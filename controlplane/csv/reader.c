@@ -1,0 +1,149 @@
+#include "csv/reader.h"
+
+#include "base/mem.h"
+
+static bool is_line_end(uint8_t c)
+{
+    return c == '\n' || c == '\r';
+}
+
+static bool take_line_end(struct slice *s)
+{
+    return slice_take(s, "\r\n") || slice_take(s, "\n") || slice_take(s, "\r");
+}
+
+static bool is_separator(uint8_t c)
+{
+    return c == ',' || c == ';' || c == '\t';
+}
+
+/* A spreadsheet that saves the line again may quote it, or fill it with separators. */
+static char take_declaration(struct slice *text)
+{
+    struct slice s = *text;
+    bool is_quoted = slice_take(&s, "\"");
+    if (s.n < 5 || !slice_eq_nocase(slice_of(s.p, 4), SLICE_LIT("sep=")))
+        return 0;
+    uint8_t separator = s.p[4];
+    s = slice_from(s, 5);
+    if (!separator || separator > '~' || separator == '"' || is_line_end(separator) ||
+        (is_quoted && !slice_take(&s, "\"")))
+        return 0;
+    while (s.n > 0 && s.p[0] == separator)
+        s = slice_from(s, 1);
+    if (s.n > 0 && !take_line_end(&s))
+        return 0;
+    *text = s;
+    return (char)separator;
+}
+
+/* Finds the separator outside quotes in the first row. Returns false if there are several. */
+static bool find_separator(struct slice s, char *out)
+{
+    bool in_quotes = false, may_open = true;
+    while (take_line_end(&s))
+        continue;
+    for (size_t i = 0; i < s.n && (in_quotes || !is_line_end(s.p[i])); i++) {
+        uint8_t c = s.p[i];
+        if (c == '"' && (in_quotes || may_open)) {
+            in_quotes = !in_quotes;
+            may_open = true; /* a doubled quote closes and opens */
+        } else if (!in_quotes) {
+            may_open = is_separator(c);
+            if (may_open && *out && *out != (char)c)
+                return false;
+            if (may_open)
+                *out = (char)c;
+        }
+    }
+    return true;
+}
+
+int csv_reader_open(struct csv_reader *r, struct slice text, char separator, struct err *err)
+{
+    *r = (struct csv_reader){.rest = text, .cell = mem_zalloc(CSV_COLUMNS_MAX, sizeof *r->cell)};
+    r->separator = take_declaration(&r->rest);
+    if (separator)
+        r->separator = separator;
+    if (r->separator || find_separator(r->rest, &r->separator))
+        return 0;
+    return err_set(err, ERR_INVALID,
+                   "the first row has more than one of comma, semicolon and tab; state which "
+                   "separates the columns with --separator");
+}
+
+void csv_reader_close(struct csv_reader *r)
+{
+    mem_free(r->cell);
+    r->cell = NULL;
+}
+
+static bool ends_cell(const struct csv_reader *r, uint8_t c)
+{
+    return is_line_end(c) || (r->separator && (char)c == r->separator);
+}
+
+static struct slice undouble_quotes(struct slice s, struct arena *a)
+{
+    uint8_t *out = arena_alloc(a, s.n);
+    size_t n = 0;
+    for (size_t i = 0; i < s.n; i += s.p[i] == '"' ? 2 : 1)
+        out[n++] = s.p[i];
+    return slice_of(out, n);
+}
+
+/* Returns NULL, or why the cell is malformed. */
+static const char *take_cell(struct csv_reader *r, struct arena *a, struct slice *cell)
+{
+    struct slice s = r->rest;
+    size_t n = 0;
+    if (!slice_take(&s, "\"")) {
+        while (n < s.n && !ends_cell(r, s.p[n]))
+            n++;
+        *cell = slice_of(s.p, n);
+        r->rest = slice_from(s, n);
+        return NULL;
+    }
+    while (n < s.n && (s.p[n] != '"' || (n + 1 < s.n && s.p[n + 1] == '"')))
+        n += s.p[n] == '"' ? 2 : 1;
+    if (n == s.n)
+        return "begins with a quote that is never closed";
+    if (n + 1 < s.n && !ends_cell(r, s.p[n + 1]))
+        return "has text after its closing quote; a quote inside a cell must be doubled";
+    *cell = slice_of(s.p, n);
+    if (slice_find(*cell, '"'))
+        *cell = undouble_quotes(*cell, a);
+    r->rest = slice_from(s, n + 1);
+    return NULL;
+}
+
+static const char *take_row(struct csv_reader *r, struct arena *a, bool *is_empty)
+{
+    r->row++;
+    r->cells_n = 0;
+    while (r->cells_n < CSV_COLUMNS_MAX) {
+        const char *why = take_cell(r, a, &r->cell[r->cells_n]);
+        if (why)
+            return why;
+        *is_empty &= r->cell[r->cells_n++].n == 0;
+        if (r->rest.n == 0 || take_line_end(&r->rest))
+            return NULL;
+        r->rest = slice_from(r->rest, 1);
+    }
+    return "exceeds the limit of 4096 columns";
+}
+
+enum csv_step csv_reader_next(struct csv_reader *r, struct arena *a, const char **why)
+{
+    while (r->rest.n > 0) {
+        bool is_empty = true;
+        *why = take_row(r, a, &is_empty);
+        if (*why) {
+            r->rest = SLICE_NULL;
+            return CSV_MALFORMED;
+        }
+        if (!is_empty)
+            return CSV_ROW;
+    }
+    return CSV_END;
+}

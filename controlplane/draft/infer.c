@@ -1,0 +1,276 @@
+#include "draft/infer.h"
+
+#include "base/check.h"
+#include "base/json_read.h"
+#include "base/map.h"
+#include "base/mem.h"
+#include "schema/schema.h"
+
+enum {
+    INFER_DEPTH_MAX = 24,    /* deeper values get only their type, so that the YAML can be read */
+    INFER_MEMBERS_MAX = 500, /* an object with more names is a map */
+    INFER_NAME_MAX_BYTES = 200,
+    INFER_ID_DIGITS_MIN = 5,   /* so many digits make a name an ID */
+    INFER_MAP_OBJECTS_MIN = 3, /* so many objects that share no name are a map */
+    INFER_PERSONAL_MAX_BYTES = 600,
+};
+
+static const char *const inferred_formats[] = {"date-time", "date", "uuid", "email"};
+enum { INFERRED_FORMATS_N = sizeof inferred_formats / sizeof *inferred_formats };
+
+/* The values that the samples have at one place. */
+struct nodes {
+    uint32_t *item;
+    size_t n, cap;
+};
+
+struct sample_member {
+    struct slice name;
+    struct nodes values;
+    struct sample_member *next; /* in the order of first appearance */
+};
+
+struct inference {
+    const struct json_doc *doc;
+    bool is_table;
+    struct json_writer w;
+    struct bytes pointer, *personal;
+    struct schema *format[INFERRED_FORMATS_N];
+    struct schema_scratch *scratch;
+    struct arena arena;
+};
+
+static void describe_values(struct inference *x, const struct nodes *values, unsigned depth);
+
+static void nodes_add(struct nodes *list, uint32_t node)
+{
+    MEM_ROOM(list->item, list->n, list->cap, 4);
+    list->item[list->n++] = node;
+}
+
+bool infer_name_is_data(struct slice name)
+{
+    size_t digits = 0, letters = 0;
+    for (size_t i = 0; i < name.n; i++) {
+        digits += name.p[i] >= '0' && name.p[i] <= '9';
+        letters += name.p[i] >= 'A';
+    }
+    bool is_address = name.n > 1 && slice_find(slice_from(name, 1), '@') && slice_find(name, '.');
+    return is_address || name.n > INFER_NAME_MAX_BYTES || digits >= INFER_ID_DIGITS_MIN ||
+           (digits > 0 && letters == 0);
+}
+
+static bool name_looks_personal(struct slice pointer, struct arena *a)
+{
+    static const char *const words[] = {"email",        "phone",         "mobile",     "firstname",
+                                        "lastname",     "fullname",      "surname",    "username",
+                                        "birth",        "address",       "street",     "iban",
+                                        "customername", "customer/name", "passport",   "password",
+                                        "/ssn",         "postalcode",    "cardnumber", "user/name"};
+    char *plain = arena_alloc(a, pointer.n + 1);
+    size_t n = 0;
+    for (size_t i = 0; i < pointer.n; i++)
+        if (pointer.p[i] >= '/' && pointer.p[i] != '_')
+            plain[n++] = (char)(pointer.p[i] | 0x20);
+    plain[n] = '\0';
+    for (size_t i = 0; i < sizeof words / sizeof *words; i++)
+        if (strstr(plain, words[i]))
+            return true;
+    return false;
+}
+
+/* The validator decides, so that no sample fails its format later. */
+static const char *common_format(struct inference *x, const struct nodes *values)
+{
+    for (size_t f = 0; f < INFERRED_FORMATS_N; f++) {
+        size_t i = 0;
+        while (i < values->n &&
+               schema_validate(x->format[f], json_verbatim(x->doc, values->item[i]), x->scratch,
+                               NULL) == SCHEMA_VALID)
+            i++;
+        if (i == values->n)
+            return inferred_formats[f];
+    }
+    return NULL;
+}
+
+static void describe_strings(struct inference *x, const struct nodes *strings)
+{
+    const char *format = common_format(x, strings);
+    if (format)
+        json_member_cstr(&x->w, "format", format);
+    bool is_personal = (format && strcmp(format, "email") == 0) ||
+                       name_looks_personal(bytes_slice(&x->pointer), &x->arena);
+    if (is_personal && x->pointer.n > 0 && x->personal->n < INFER_PERSONAL_MAX_BYTES)
+        bytes_printf(x->personal, "%s%s", x->personal->n ? ", " : "", bytes_cstr(&x->pointer));
+}
+
+static void describe_part(struct inference *x, struct slice step, const struct nodes *values,
+                          unsigned depth)
+{
+    size_t before = x->pointer.n;
+    bytes_add_u8(&x->pointer, '/');
+    json_pointer_escape(step, &x->pointer);
+    describe_values(x, values, depth + 1);
+    x->pointer.n = before;
+}
+
+/* Describes all items of arrays, or the values of all members of objects. */
+static void describe_contents(struct inference *x, const char *keyword,
+                              const struct nodes *containers, unsigned depth)
+{
+    struct nodes all = {0};
+    for (size_t k = 0; k < containers->n; k++) {
+        uint32_t parent = containers->item[k];
+        for (uint32_t i = json_first(x->doc, parent); i != JSON_NONE;
+             i = json_sibling(x->doc, parent, i))
+            if (!x->doc->node[i].is_name)
+                nodes_add(&all, i);
+    }
+    if (all.n > 0) {
+        json_name(&x->w, keyword);
+        describe_part(x, SLICE_LIT("*"), &all, depth);
+    }
+    mem_free(all.item);
+}
+
+/* Returns false if the objects are maps. The caller frees the members' values in either case. */
+static bool collect_members(struct inference *x, const struct nodes *objects,
+                            struct sample_member **first)
+{
+    struct sample_member **end = first;
+    struct map by_name;
+    size_t filled = 0;
+    bool is_record = true, shares_name = false;
+    map_init(&by_name, 0);
+    for (size_t k = 0; k < objects->n && is_record; k++) {
+        uint32_t object = objects->item[k];
+        filled += x->doc->node[object].count > 0;
+        for (uint32_t i = json_first(x->doc, object); i != JSON_NONE && is_record;
+             i = json_sibling(x->doc, object, i + 1)) {
+            struct slice name = json_string(x->doc, i, &x->arena);
+            struct sample_member *m = map_get(&by_name, name);
+            shares_name |= m != NULL;
+            if (!m) {
+                m = *end = arena_zalloc(&x->arena, 1, sizeof *m);
+                end = &m->next;
+                m->name = name;
+                map_put(&by_name, name, m);
+                is_record =
+                    x->is_table || (!infer_name_is_data(name) && by_name.n <= INFER_MEMBERS_MAX);
+            }
+            nodes_add(&m->values, i + 1);
+        }
+    }
+    map_free(&by_name);
+    return is_record &&
+           (x->is_table || shares_name || filled < INFER_MAP_OBJECTS_MIN || x->pointer.n == 0);
+}
+
+static void put_required_members(struct inference *x, const struct sample_member *m,
+                                 size_t objects_n)
+{
+    bool is_first = true;
+    for (; m; m = m->next) {
+        if (m->values.n < objects_n)
+            continue;
+        if (is_first) {
+            json_name(&x->w, "required");
+            json_begin_array(&x->w);
+        }
+        is_first = false;
+        json_put_string(&x->w, m->name);
+    }
+    if (!is_first)
+        json_end_array(&x->w);
+}
+
+static void describe_objects(struct inference *x, const struct nodes *objects, unsigned depth)
+{
+    struct sample_member *first = NULL;
+    if (!collect_members(x, objects, &first)) {
+        describe_contents(x, "additionalProperties", objects, depth);
+    } else if (first) {
+        put_required_members(x, first, objects->n);
+        json_name(&x->w, "properties");
+        json_begin_object(&x->w);
+        for (const struct sample_member *m = first; m; m = m->next) {
+            json_name_slice(&x->w, m->name);
+            describe_part(x, m->name, &m->values, depth);
+        }
+        json_end_object(&x->w);
+    }
+    for (struct sample_member *m = first; m; m = m->next)
+        mem_free(m->values.item);
+}
+
+static void put_types(struct inference *x, const struct nodes *by_type)
+{
+    const char *name[JSON_OBJECT + 1], *number = "integer";
+    size_t n = 0;
+    for (size_t i = 0; i < by_type[JSON_NUMBER].n; i++)
+        if (!x->doc->node[by_type[JSON_NUMBER].item[i]].integer)
+            number = "number";
+    const char *const names[] = {
+        [JSON_NULL] = "null",     [JSON_TRUE] = "boolean", [JSON_NUMBER] = number,
+        [JSON_STRING] = "string", [JSON_ARRAY] = "array",  [JSON_OBJECT] = "object"};
+    for (int type = JSON_OBJECT; type >= 0; type--)
+        if (by_type[type].n > 0)
+            name[n++] = names[type];
+    if (n == 1 && by_type[JSON_NULL].n > 0 && x->pointer.n > 0) {
+        json_member_cstr(&x->w, "$comment", "Always null in the samples, so any type is accepted.");
+        return;
+    }
+    json_name(&x->w, "type");
+    if (n > 1)
+        json_begin_array(&x->w);
+    for (size_t i = 0; i < n; i++)
+        json_put_cstr(&x->w, name[i]);
+    if (n > 1)
+        json_end_array(&x->w);
+}
+
+static void describe_values(struct inference *x, const struct nodes *values, unsigned depth)
+{
+    struct nodes by_type[JSON_OBJECT + 1] = {0};
+    for (size_t i = 0; i < values->n; i++) {
+        enum json_type type = json_type(x->doc, values->item[i]);
+        nodes_add(&by_type[type == JSON_FALSE ? JSON_TRUE : type], values->item[i]);
+    }
+    json_begin_object(&x->w);
+    put_types(x, by_type);
+    if (by_type[JSON_STRING].n > 0)
+        describe_strings(x, &by_type[JSON_STRING]);
+    if (depth < INFER_DEPTH_MAX) {
+        describe_contents(x, "items", &by_type[JSON_ARRAY], depth);
+        describe_objects(x, &by_type[JSON_OBJECT], depth);
+    }
+    json_end_object(&x->w);
+    for (size_t type = 0; type <= JSON_OBJECT; type++)
+        mem_free(by_type[type].item);
+}
+
+void infer_schema(const struct json_doc *samples, bool is_table, struct bytes *schema,
+                  struct bytes *personal)
+{
+    struct inference x = {.doc = samples, .is_table = is_table, .personal = personal};
+    struct nodes all = {0};
+    x.scratch = schema_scratch_new();
+    for (size_t f = 0; f < INFERRED_FORMATS_N; f++) {
+        const char *text = arena_printf(&x.arena, "{\"format\":\"%s\"}", inferred_formats[f]);
+        int rc = schema_compile(SCHEMA_JSON, slice_str(text), NULL, 0,
+                                &(struct schema_options){.check_formats = true}, &x.format[f],
+                                &(struct schema_problem){0}, &(struct err){0});
+        ASSERT(rc == 0);
+    }
+    JSON_EACH (sample, samples, 0)
+        nodes_add(&all, sample);
+    json_writer_init(&x.w, schema);
+    describe_values(&x, &all, 0);
+    for (size_t f = 0; f < INFERRED_FORMATS_N; f++)
+        schema_unref(x.format[f]);
+    mem_free(all.item);
+    schema_scratch_free(x.scratch);
+    bytes_free(&x.pointer);
+    arena_free(&x.arena);
+}
