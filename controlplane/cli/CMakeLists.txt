@@ -4,7 +4,7 @@ writ_room(NAME cli
                   access.c access_request.c display.c fields.c fields_avro.c fields_json.c fields_protobuf.c summary.c table.c group.c
                   command_words.c commands_context.c context_add.c context_list.c context_store.c whoami.c
                   doctor.c doctor_bundle.c
-                  adopt.c client_config.c client_files.c console.c prove.c trace.c webhook.c
+                  adopt.c client_config.c client_files.c client_partitioner.c console.c prove.c trace.c webhook.c
                   commands_personal.c erase.c erasure.c subjects_file.c personal.c
                   commands_links.c link.c link_move.c link_site.c link_switch.c standby_copy.c
                   answer.c args.c asyncapi.c audit.c behaviour.c change.c cli.c commands.c compact.c context.c csv_options.c damage.c diff.c explain.c export_history.c

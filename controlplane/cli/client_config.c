@@ -4,6 +4,7 @@
 
 #include "base/codec.h"
 #include "cli/client_files.h"
+#include "cli/client_partitioner.h"
 #include "cli/commands.h"
 #include "connect/formats.h"
 
@@ -12,6 +13,7 @@
 const struct cli_option cli_client_config_options[] = {
     {"out", 0, "FILE", "write a file that only you can read (default: standard output)"},
     {"listener", 0, "NAME", "the Kafka listener (default: the safest that fits the credentials)"},
+    {"topic", 0, "NAME", "a topic that it writes, whose key.partitioner it gets; can be repeated"},
     {"user", 0, "NAME", "the application's user, for SCRAM or PLAIN"},
     {"password-file", 0, "FILE", "file with its password, or - for standard input"},
     {"mechanism", 0, "NAME",
@@ -91,6 +93,8 @@ static int check_client_options(const struct client_job *j)
             return cli_usage(c, "--%s needs --%s", needs[i][0], needs[i][1]);
     if (cli_flag(c, "http-token-file") && !has_registry(j))
         return cli_usage(c, "--http-token-file is for the formats java, spring and json");
+    if (cli_flag(c, "topic") && j->format == CLIENT_FORMAT_CA)
+        return cli_usage(c, "--topic is not for the format ca");
     for (size_t i = 0; i < sizeof secrets / sizeof *secrets; i++)
         if (cli_flag(c, secrets[i]) && !j->out && !cli_flag(c, "show-secrets"))
             return cli_usage(c,
@@ -190,6 +194,11 @@ static int choose_listener(struct client_job *j)
                     "settings and the authority of the others",
                     d->missing[i]);
     return 0;
+}
+
+static int take_partitioner(struct client_job *j)
+{
+    return client_partitioner_find(j->cli, is_for_jvm(j), &j->client.partitioner);
 }
 
 /* ---- Credentials ---- */
@@ -394,8 +403,9 @@ static int deliver_authorities(struct client_job *j)
 
 static int deliver_settings(struct client_job *j)
 {
-    static int (*const steps[])(struct client_job *) = {
-        choose_listener, take_login, take_certificate, take_registry_login, take_authorities};
+    static int (*const steps[])(struct client_job *) = {take_partitioner,    choose_listener,
+                                                        take_login,          take_certificate,
+                                                        take_registry_login, take_authorities};
     struct bytes text = {0};
     struct err err = {0};
     int rc = 0;

@@ -138,7 +138,9 @@ static const struct cli_command commands[] = {
      "command.\n\n"
      "Your own credentials never enter the settings. Give those of the application in files, or "
      "omit them to get placeholders.\n\n"
+     "With --topic, the settings also have the partitioner that the topic's contract states.\n\n"
      "  writ client-config java\n"
+     "  writ client-config librdkafka --topic shop.customers\n"
      "  writ client-config kcat --user shop --password-file shop.password --out kcat.conf\n"
      "  writ client-config json --certificate shop.crt --key shop.key --out client.json\n"},
     {"token add", "NAME", 1, 1, token_add_options, true, true, cli_token_add,

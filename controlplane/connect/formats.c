@@ -1,6 +1,7 @@
 #include "connect/formats.h"
 
 #include "base/codec.h"
+#include "policy/partitioner.h"
 
 enum {
     KCAT_LINE_MAX_BYTES = 510, /* it reads lines into 512 bytes, with the newline and a NUL */
@@ -191,6 +192,7 @@ static void add_json(const struct connect_client *c, struct arena *a, struct byt
     json_end_object(&w);
     put_sasl(&w, c);
     put_http(&w, c, a);
+    json_member_cstr(&w, "partitioner", partitioner_name(c->partitioner));
     put_settings(&w, "librdkafka", &librdkafka);
     put_settings(&w, "schema_registry", &registry);
     json_end_object(&w);

@@ -177,6 +177,8 @@ void connect_java_settings(const struct connect_client *c, struct arena *a,
                            struct connect_settings *out)
 {
     set_listener(c, a, out);
+    if (c->partitioner == PARTITIONER_MURMUR2) /* the default, which hashes keys by murmur2 */
+        set(out, "partitioner.ignore.keys", "false");
     if (c->logs_in)
         set(out, "sasl.jaas.config", jaas_config(c, a));
     if (connect_uses_oauth(c)) {
@@ -197,7 +199,10 @@ void connect_java_settings(const struct connect_client *c, struct arena *a,
 void connect_librdkafka_settings(const struct connect_client *c, struct arena *a,
                                  struct connect_settings *out)
 {
+    static const char *const partitioners[] = {
+        [PARTITIONER_MURMUR2] = "murmur2_random", [PARTITIONER_CRC32] = "consistent_random"};
     set_listener(c, a, out);
+    set(out, "partitioner", partitioners[c->partitioner]);
     if (connect_uses_oauth(c)) {
         set(out, "sasl.oauthbearer.method", "oidc");
         set(out, "sasl.oauthbearer.token.endpoint.url", c->token_endpoint);

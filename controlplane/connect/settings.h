@@ -3,6 +3,7 @@
 #define CONNECT_SETTINGS_H
 
 #include "connect/description.h"
+#include "policy/contract.h"
 
 /* One application's way into the cluster. All is borrowed, and a text that is absent is NULL. */
 struct connect_client {
@@ -17,6 +18,7 @@ struct connect_client {
      * too for the formats that need a file. */
     const char *authorities, *authorities_file;
     const char *certificate_file, *key_file; /* in PEM; for Java they are the same file */
+    enum contract_partitioner partitioner;   /* Java has no setting for crc32 */
 };
 
 enum { CONNECT_SETTINGS_MAX = 24 };

@@ -2,6 +2,7 @@
  * the contract and the policies allow it. */
 #include "base/log.h"
 #include "decide/decide_level.h"
+#include "decide/plan_partitioner.h"
 #include "decide/plan_producers.h"
 #include "decide/schemas/record_types.h"
 #include "schema/from_json.h"
@@ -472,6 +473,7 @@ void plan_schemas(struct plan *p, int index, const struct document *d, const str
     values.subject = view_topic_subject(p->v, &named, false);
     keys.subject = view_topic_subject(p->v, &named, true);
     keys.is_key = true;
+    plan_partitioner(p, &d->topic, old);
     if (old && !old->contract)
         old = NULL;
     plan_signed_headers(p, &d->topic);

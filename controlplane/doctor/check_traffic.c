@@ -1,6 +1,8 @@
 /* Checks of what the nodes have seen clients do. */
 #include "doctor/checks.h"
 
+#include "policy/partitioner.h"
+
 /* NULL if the topic has been deleted since. */
 static const struct view_topic *topic_of_flow(const struct examination *e, const struct flow *f)
 {
@@ -25,8 +27,19 @@ static bool is_loss_remedied(const struct view_topic *t, const struct flow *f)
     return t->updated_ms > f->neighbours_ms && (!t->contract || t->contract->mode != MODE_ENFORCE);
 }
 
-/* The cause is the signing key or the principal. Anonymous clients have one entry together, because
- * their client IDs are often random. */
+/* The cause of an entry is the signing key or the principal. Anonymous clients have one entry
+ * together, because their client IDs are often random. */
+static struct slice writer_of(const struct flow *f)
+{
+    return f->id.name.n > 0 ? f->id.name : f->id.principal;
+}
+
+static bool is_same_writer(const struct flow *f, const struct flow *g)
+{
+    return g->id.kind == f->id.kind && slice_eq(g->id.topic, f->id.topic) &&
+           slice_eq(g->id.name, f->id.name) && slice_eq(writer_of(g), writer_of(f));
+}
+
 void check_lost_records(struct examination *e)
 {
     for (size_t i = 0, next; i < flows_size(e->flows); i = next) {
@@ -34,19 +47,40 @@ void check_lost_records(struct examination *e)
         uint64_t lost = 0;
         for (next = i; next < flows_size(e->flows); next++) {
             const struct flow *g = flows_at(e->flows, next);
-            if (g->id.kind != f->id.kind || !slice_eq(g->id.topic, f->id.topic) ||
-                !slice_eq(g->id.name, f->id.name) ||
-                (f->id.name.n == 0 && !slice_eq(g->id.principal, f->id.principal)))
+            if (!is_same_writer(f, g))
                 break;
             const struct view_topic *t =
                 flow_loses_records(g, e->now_ms) ? topic_of_flow(e, g) : NULL;
             if (t && !is_loss_remedied(t, g))
                 lost += g->total.neighbours;
         }
-        struct slice writer = f->id.name.n > 0 ? f->id.name : f->id.principal;
+        struct slice writer = writer_of(f);
         if (lost > 0)
             entry_add(e, f->id.topic, writer, "%llu valid record%s from %.*s rejected so far",
                       (unsigned long long)lost, lost == 1 ? "" : "s", SLICE_FMT(writer));
+    }
+}
+
+void check_misplaced_keys(struct examination *e)
+{
+    for (size_t i = 0, next; i < flows_size(e->flows); i = next) {
+        const struct flow *f = flows_at(e->flows, i), *latest = NULL;
+        uint64_t n = 0;
+        for (next = i; next < flows_size(e->flows); next++) {
+            const struct flow *g = flows_at(e->flows, next);
+            if (!is_same_writer(f, g))
+                break;
+            if (!flow_misplaces_keys(g, e->view, e->now_ms) || !topic_of_flow(e, g))
+                continue;
+            n += g->total.misplaced;
+            latest = !latest || g->misplaced_ms > latest->misplaced_ms ? g : latest;
+        }
+        if (latest)
+            entry_add(e, f->id.topic, writer_of(f),
+                      "%llu record%s from %.*s (client ID \"%.*s\") not partitioned by %s",
+                      (unsigned long long)n, n == 1 ? "" : "s", SLICE_FMT(writer_of(f)),
+                      SLICE_FMT(latest->id.client_id),
+                      partitioner_name(topic_of_flow(e, latest)->contract->key.partitioner));
     }
 }
 

@@ -2,6 +2,7 @@
 
 #include "base/json_write.h"
 #include "flows/encoding.h"
+#include "policy/partitioner.h"
 
 bool flow_is_current_group(const struct flow *f, int64_t now_ms)
 {
@@ -29,6 +30,15 @@ bool flow_is_current_signer(const struct flow *f, int64_t now_ms)
 bool flow_loses_records(const struct flow *f, int64_t now_ms)
 {
     return f->total.neighbours > 0 && now_ms - f->neighbours_ms <= FLOW_LOSSES_MS;
+}
+
+bool flow_misplaces_keys(const struct flow *f, const struct view *v, int64_t now_ms)
+{
+    if (f->total.misplaced == 0 || now_ms - f->misplaced_ms > FLOW_LOSSES_MS)
+        return false;
+    const struct view_topic *t = view_topic_by_name(v, f->id.topic);
+    return t && t->contract && t->contract->key.partitioner != PARTITIONER_UNSET &&
+           f->total.layout == key_layout_id(key_layout_of(t->contract, t->partitions_n));
 }
 
 const struct flow *flow_of_parent(struct flows *table, const struct view *v, const struct flow *f,
@@ -124,7 +134,7 @@ void node_report_flows(struct json_writer *w, struct flows *table, const struct 
             const struct flow *of_parent = flow_of_parent(table, v, f, t, now_ms);
             has_room = select_flow(selected, f) && (!of_parent || select_flow(selected, of_parent));
         } else if (flow_is_anonymous_writer(f, now_ms) || flow_loses_records(f, now_ms) ||
-                   signs_with_expiring_key(f, v, now_ms)) {
+                   flow_misplaces_keys(f, v, now_ms) || signs_with_expiring_key(f, v, now_ms)) {
             has_room = select_flow(selected, f);
         }
     }

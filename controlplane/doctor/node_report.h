@@ -26,6 +26,8 @@ enum { FLOW_GROUP_MS = 60000, FLOW_GROUP_WITH_OFFSETS_MS = 86400000 };
 bool flow_is_current_group(const struct flow *f, int64_t now_ms);
 bool flow_is_anonymous_writer(const struct flow *f, int64_t now_ms);
 bool flow_loses_records(const struct flow *f, int64_t now_ms);
+/* Counts only under the topic's present partitioner and number of partitions. */
+bool flow_misplaces_keys(const struct flow *f, const struct view *v, int64_t now_ms);
 bool flow_is_current_signer(const struct flow *f, int64_t now_ms);
 /* The flow of the same group on a derived topic's parent, if that is current; otherwise NULL. */
 const struct flow *flow_of_parent(struct flows *table, const struct view *v, const struct flow *f,

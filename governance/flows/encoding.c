@@ -57,9 +57,14 @@ static void put_flow(struct bytes *out, const struct flow *flow, unsigned minute
         bytes_add_varint(out, flow->transaction[i].hash);
         bytes_add_varint(out, (uint64_t)flow->transaction[i].last_ms);
     }
-    if (flow->total.neighbours > 0) {
+    if (flow->total.neighbours > 0 || flow->total.misplaced > 0) {
         bytes_add_varint(out, flow->total.neighbours);
         bytes_add_varint(out, (uint64_t)flow->neighbours_ms);
+    }
+    if (flow->total.misplaced > 0) {
+        bytes_add_varint(out, flow->total.misplaced);
+        bytes_add_varint(out, flow->total.layout);
+        bytes_add_varint(out, (uint64_t)flow->misplaced_ms);
     }
 }
 
@@ -192,6 +197,11 @@ static bool take_flow(struct reader r, struct flows *f)
     if (r.rest.n > 0) { /* release 0.4.0 neither writes nor reads these */
         flow.total.neighbours = take_number(&r, UINT64_MAX);
         flow.neighbours_ms = (int64_t)take_number(&r, TIME_MAX_MS);
+    }
+    if (r.rest.n > 0) {
+        flow.total.misplaced = take_number(&r, UINT64_MAX);
+        flow.total.layout = take_number(&r, UINT64_MAX);
+        flow.misplaced_ms = (int64_t)take_number(&r, TIME_MAX_MS);
     }
     if (r.failed || topic_id.n != FLOW_TOPIC_ID_BYTES)
         return false;

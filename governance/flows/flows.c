@@ -233,6 +233,19 @@ static void add_total(struct flows *f, struct flow *flow, struct flow_counts cou
     f->summary.changes += counts.records || counts.rejected || counts.neighbours;
 }
 
+static void add_misplaced(struct flows *f, struct flow *flow, struct flow_counts counts,
+                          int64_t time_ms)
+{
+    if (counts.misplaced == 0)
+        return;
+    if (counts.layout != flow->total.layout)
+        flow->total.misplaced = 0;
+    flow->total.misplaced += counts.misplaced;
+    flow->total.layout = counts.layout;
+    flow->misplaced_ms = max_i64(flow->misplaced_ms, time_ms);
+    f->summary.changes++;
+}
+
 static bool is_kept_before(const struct flow_transaction *a, const struct flow_transaction *b)
 {
     if (!a->hash || !b->hash)
@@ -267,6 +280,7 @@ void flows_count(struct flows *f, const struct flow_id *id, struct flow_counts c
     add_total(f, flow, counts);
     if (counts.neighbours > 0)
         flow->neighbours_ms = now_ms;
+    add_misplaced(f, flow, counts, now_ms);
     if (id->transactional_id.n > 0) /* all nodes must compute the same hash */
         add_transaction(flow,
                         (struct flow_transaction){hash_bytes(id->transactional_id, 0), now_ms});
@@ -309,6 +323,8 @@ void flows_merge(struct flows *f, const struct flow *other)
     struct flow *flow = touch(f, &other->id, other->last_ms);
     add_total(f, flow, other->total);
     flow->neighbours_ms = max_i64(flow->neighbours_ms, other->neighbours_ms);
+    if (other->total.layout == flow->total.layout || other->misplaced_ms >= flow->misplaced_ms)
+        add_misplaced(f, flow, other->total, other->misplaced_ms);
     for (size_t i = 0; other->transaction && i < FLOW_TRANSACTIONS; i++)
         add_transaction(flow, other->transaction[i]);
     if (other->first_ms < flow->first_ms)

@@ -56,6 +56,9 @@ struct flow_transaction {
 struct flow_counts {
     uint64_t records, bytes, rejected;
     uint64_t neighbours; /* valid records that were rejected with their batch; not in `rejected` */
+    /* Stored records whose key belongs in another partition, and the key_layout_id by which it
+     * does. A flow keeps only the count for its latest layout. */
+    uint64_t misplaced, layout;
 };
 
 struct flow_minute {
@@ -77,6 +80,7 @@ struct flow {
     struct flow_counts total;
     int64_t first_ms, last_ms;
     int64_t neighbours_ms; /* when total.neighbours last rose; 0: never */
+    int64_t misplaced_ms;  /* the same for total.misplaced */
     struct flow_lag lag;
     struct flow_minute *history; /* a ring; NULL: nothing happened within the hour */
     int64_t minute;              /* the newest in the ring, counted from the epoch */

@@ -15,6 +15,7 @@
 #include "policy/caller.h"
 #include "policy/correlation.h"
 #include "policy/judge.h"
+#include "policy/partitioner.h"
 #include "wire/batch.h"
 
 enum {
@@ -103,7 +104,9 @@ struct admit_job {
      * Owned; NULL: none. */
     bool *repeats;
     int32_t *place; /* of what was left: where it stood in the batch as it came. Owned; NULL: all */
-    struct bytes missing; /* sorted digests of objects that the topic does not have */
+    struct bytes missing;     /* sorted digests of objects that the topic does not have */
+    struct key_layout layout; /* by which records count as misplaced; zero: none does */
+    struct layout_history earlier_layouts;
 
     /* Results of admit_judge. */
     struct bytes objects; /* sorted digests of the stored objects that the records name */
@@ -134,6 +137,10 @@ struct admit_job {
     size_t signatures_n;
     struct admit_id *id_of; /* as many, when the contract has `once`; owned */
     size_t signed_n;        /* records whose signature was found good */
+    /* One for each record: it is to be stored, but its key belongs in another partition. Owned;
+     * NULL: none does. */
+    bool *misplaced;
+    size_t misplaced_n; /* its length */
 };
 
 struct admit_job *admit_job_new(void);

@@ -15,6 +15,9 @@ void admit_job_again(struct admit_job *job)
     mem_free(job->signature);
     mem_free(job->id_of);
     mem_free(job->spared);
+    mem_free(job->misplaced);
+    job->misplaced = NULL;
+    job->misplaced_n = 0;
     mem_free(job->traced);
     job->traced = NULL;
     job->traced_n = 0;

@@ -245,6 +245,20 @@ static void judge_id(struct admit_job *job, const struct wire_record *record)
         job->signature[record->index].present = false;
 }
 
+static void judge_partition(struct admit_job *job, const struct wire_batch *batch,
+                            const struct wire_record *record)
+{
+    if (job->layout.partitioner == PARTITIONER_UNSET ||
+        (job->repeats && job->repeats[record->index]) ||
+        !key_is_misplaced(job->layout, &job->earlier_layouts, record->key, job->partition))
+        return;
+    if (!job->misplaced) {
+        job->misplaced_n = (size_t)batch->records_count;
+        job->misplaced = mem_zalloc(job->misplaced_n, sizeof *job->misplaced);
+    }
+    job->misplaced[record->index] = true;
+}
+
 /* The batch is rejected already, but the metrics tell how many valid records are lost with it. */
 static void count_remaining(struct admit_job *job, const struct wire_batch *batch,
                             struct wire_record_iter *it, const struct judge_context *ctx,
@@ -301,8 +315,10 @@ static void judge_records(struct admit_job *job, const struct wire_batch *batch,
             count_remaining(job, batch, &it, &judging.ctx, scratch);
             break;
         }
-        if (accepted || !splits)
+        if (accepted || !splits) {
             judge_id(job, &was.record);
+            judge_partition(job, batch, &was.record);
+        }
         if (!splits && t->contract->mode == MODE_SHADOW &&
             verdict.code == VERDICT_WRITE_NOT_GRANTED)
             judge_as_granted(job, batch, &was.record, &judging.ctx, scratch);
@@ -348,6 +364,7 @@ static void judge_structure(struct admit_job *job, const struct wire_batch *batc
     wire_record_iter_init(&it, records, batch, true);
     while ((more = wire_record_next(&it, &record, &err)) == 1) {
         judge_time(job, wire_record_timestamp(batch, &record));
+        judge_partition(job, batch, &record);
         if (job->refusals_n < ADMIT_REFUSALS_MAX &&
             (judge_is_masked(job, &record, &verdict) || judge_no_key(job, &record, &verdict) ||
              judge_is_ahead(job, batch, &record, &verdict)))

@@ -29,12 +29,12 @@ void admit_split_begin(struct admit_split *s, struct admit_job *job, const struc
     s->away.base_timestamp = s->away.max_timestamp = job->now_ms;
 }
 
-/* A record that is quarantined again keeps its original location, time and sender. */
+/* A record that is quarantined again keeps its original topic, time and sender. Its partition is
+ * the one to which it was redriven, because its offset refers to that. */
 static void keep_said(struct slice value[QUARANTINE_HEADERS], const struct admit_returned *r)
 {
-    static const enum quarantine_header kept[] = {QUARANTINE_TOPIC, QUARANTINE_PARTITION,
-                                                  QUARANTINE_TIME, QUARANTINE_PRINCIPAL,
-                                                  QUARANTINE_CLIENT};
+    static const enum quarantine_header kept[] = {QUARANTINE_TOPIC, QUARANTINE_TIME,
+                                                  QUARANTINE_PRINCIPAL, QUARANTINE_CLIENT};
     for (size_t i = 0; r && i < sizeof kept / sizeof *kept; i++)
         value[kept[i]] = r->said[kept[i]];
 }

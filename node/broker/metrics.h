@@ -31,6 +31,7 @@ struct topic_counters {
     uint64_t duplicates; /* batches answered from memory */
     uint64_t repeats;    /* records whose id was stored already */
     uint64_t neighbours; /* valid records that were rejected with their batch */
+    uint64_t misplaced;  /* records stored in another partition than that of their key */
     uint64_t verdict[VERDICT_CODE_COUNT]; /* records; accepted ones included */
     uint64_t shadow[VERDICT_CODE_COUNT];  /* records that were stored although they broke it */
     uint64_t quarantined[VERDICT_CODE_COUNT];

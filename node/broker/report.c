@@ -153,6 +153,15 @@ static void add_topics(const struct broker *b, size_t at, struct metric_set *out
     }
 }
 
+static void add_misplaced(const struct broker *b, struct metric_set *out)
+{
+    for (struct map_iter it = {0}; map_next(&b->partitions.topics_by_id, &it);) {
+        const struct topic_row *t = it.value;
+        if (t->layout.partitioner != PARTITIONER_UNSET)
+            METRIC_ADD(out, t->counters.misplaced, t->name);
+    }
+}
+
 static void add_verdicts(const struct broker *b, size_t at, struct metric_set *out)
 {
     for (struct map_iter it = {0}; map_next(&b->partitions.topics_by_id, &it);) {

@@ -37,7 +37,7 @@ ROOMS = {
     "generate": ("controlplane", True, ["base"]),
     "csv": ("controlplane", True, ["base"]),
     "draft": ("controlplane", True, ["base", "protobuf", "schema", "policy", "csv"]),
-    "connect": ("controlplane", True, ["base", "catalogue"]),
+    "connect": ("controlplane", True, ["base", "policy", "catalogue"]),
     "asyncapi": ("controlplane", True, ["base", "schema", "policy", "catalogue", "connect"]),
     "registry": ("controlplane", True, ["base", "protobuf", "protovalidate", "schema", "policy", "catalogue"]),
     "routes": ("controlplane", True, ["base", "policy"]),
@@ -165,7 +165,7 @@ ROOM_CALLS = {
     "schema": r"proto_text_read proto_standard_file",  # and a table in the same library
     "sign": r"crypto_\w+ sodium_\w+ SHA256\w* EVP_\w+ CRYPTO_\w+",
     "sasl": r"EVP_\w+ HMAC SHA256_\w+ SHA512_\w+ CRYPTO_memcmp OPENSSL_cleanse",
-    "policy": r"pcre2_\w+_8 crypto_\w+ SHA256\w* EVP_\w+",
+    "policy": r"pcre2_\w+_8 crypto_\w+ SHA256\w* EVP_\w+ crc32",
     "group": r"pcre2_\w+_8",
     "jwt": r"EVP_\w+ OSSL_PARAM_\w+ BN_\w+ ECDSA_SIG_\w+ i2d_ECDSA_SIG ERR_clear_error",
     "proof": r"crypto_\w+ sodium_\w+",

@@ -6,7 +6,7 @@ set(slow_cases # too long for tests/run
     "^(deleting|events_queue|flows|formation|frameworks|group_pages|history_readers|key_files|logins|oauth)[.]"
     "^(pages_kubernetes|proofs|queues|relay|removal|rescue|rescue_faults|retries|rights|sessions|sign_on)[.]"
     "^client_config[.]" "^(fitness|signed_groups|stalls|tls|tracing|tracing_failures|webhooks)[.]"
-    "^doctor[.]" "^record_types[.]" "^self_service[.](a_request|passwords)"
+    "^doctor[.]" "^partitioner[.]" "^record_types[.]" "^self_service[.](a_request|passwords)"
     "^(personal|erasure)_" "^placement[.]" "^production[.](the_page|named)"
     "^approvals[.](joins|nobody)" "^asyncapi[.]large"
     "^backup_(beside|damage|faults|history|idle|outdated|refill|transactions)[.]"

@@ -20,7 +20,7 @@ EXAMPLE = {"text": AWKWARD, "n": 9223372036854775807}
 AVRO = {"type": "record", "name": "R", "fields": [{"name": "text", "type": "string"}, {"name": "n", "type": "long"}]}
 CONTRACTS = {
     "shop.signed": {"value": {"format": "json", "schema": {"type": "object"}, "examples": [EXAMPLE]},
-                    "key": {"format": "json", "schema": {"type": "object"}, "required": True, "examples": [{"k": "&'é"}]},
+                    "key": {"format": "json", "schema": {"type": "object"}, "required": True, "partitioner": "crc32", "examples": [{"k": "&'é"}]},
                     "headers": {"required": ["tenant"]}, "signing": {"required": True, "headers": ["traceparent"]}},
     "shop.avro": {"value": {"format": "avro", "schema": AVRO, "framing": "confluent", "examples": [EXAMPLE]}}}
 PROGRAMS = {"shell": ("bash", "main.sh"), "python": (WORK / "snippets/venv/bin/python", "main.py"), "java": ("java", "Main.java"),

@@ -3,6 +3,7 @@
 #define BROKER_PARTITIONS_PARTITION_H
 
 #include "broker/state.h"
+#include "policy/partitioner.h"
 
 #include <sys/queue.h>
 
@@ -14,6 +15,8 @@ struct topic_row {
     struct partition **partition; /* owned array of owned rows, by partition number */
     int32_t partitions_n;
     struct topic_counters counters;
+    struct key_layout layout; /* of `view` */
+    struct layout_history earlier_layouts;
     int64_t spared_from_ms; /* start of spared_told's minute (BROKER_SPARED_A_MINUTE) */
     uint32_t spared_told;
     struct rule_counts *rule_counts;      /* owned; NULL: no rule has been violated */

@@ -623,6 +623,7 @@ void produce_admit(struct broker *b, struct produce_part *part, struct slice rec
     error = malformed;
     bool plain = !t->governed && !view_is_ladder(t) && !part_is_redrive(part) &&
                  !contract_has_personal_data(t->contract) && !attachments_are_stored(t->contract) &&
+                 p->topic->layout.partitioner == PARTITIONER_UNSET &&
                  t->cleanup == CLEANUP_DELETE && wire_batch_codec(&part->batch) == WIRE_CODEC_NONE;
     if (!error && plain)
         error = admit_walk(&part->batch, note, t, b->late_ms, &why);

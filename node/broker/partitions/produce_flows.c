@@ -40,6 +40,31 @@ static void count_signed(struct broker *b, const struct produce_part *part,
     }
 }
 
+/* Returns 0 if the record has no verified signature. */
+static uint64_t signer_of(const struct admit_job *job, size_t i)
+{
+    return i < job->signatures_n && job->signature[i].present ? job->signature[i].kid_hash : 0;
+}
+
+/* Counts each run of records with the same signer once. */
+static void count_misplaced(struct broker *b, const struct produce_part *part)
+{
+    const struct admit_job *job = part->job;
+    struct topic_row *t = part->partition->topic;
+    for (size_t i = 0; i < job->misplaced_n;) {
+        uint64_t signer = signer_of(job, i);
+        struct flow_counts run = {.layout = key_layout_id(job->layout)};
+        for (; i < job->misplaced_n && signer_of(job, i) == signer; i++)
+            run.misplaced += job->misplaced[i];
+        if (run.misplaced == 0)
+            continue;
+        t->counters.misplaced += run.misplaced;
+        broker_flows_count(b, t->view,
+                           producer_of(part, signer ? broker_flows_key_id(b, signer) : SLICE_NULL),
+                           run);
+    }
+}
+
 void produce_flow_stored(struct broker *b, const struct produce_part *part,
                          const struct wire_batch *stored)
 {
@@ -51,6 +76,8 @@ void produce_flow_stored(struct broker *b, const struct produce_part *part,
         count_signed(b, part, &left);
     if (left.records > 0)
         broker_flows_count(b, part->partition->topic->view, producer_of(part, SLICE_NULL), left);
+    if (part->job)
+        count_misplaced(b, part);
 }
 
 static void count_unstored(struct broker *b, const struct produce_part *part, struct slice key_id,

@@ -2,6 +2,7 @@
 #include "broker/partitions/outcomes.h"
 #include "broker/partitions/quarantine.h"
 #include "broker/partitions/span_note.h"
+#include "wire/client_ids.h"
 
 #include <stdio.h>
 
@@ -17,6 +18,21 @@ static void part_send_to_pool(struct broker *b, struct produce_part *part)
     idmap_put(&b->partitions.judging, job->id, part);
     b->metrics.judged_batches++;
     broker_effect(b, EFFECT_JUDGE)->job = job;
+}
+
+/* Copies keep the partitions of their originals. A Link writes as a client when it reverts a
+ * migration. Only the gateway states a catalogue version. */
+static void part_set_layout(const struct broker *b, struct produce_part *part)
+{
+    const struct append *a = part->append;
+    const struct topic_row *t = part->partition->topic;
+    bool is_counted = t->layout.partitioner != PARTITIONER_UNSET && a->origin == APPEND_CLIENT &&
+                      a->catalogue_version <= b->view->version &&
+                      !slice_eq_str(a->client_id, WIRE_CLIENT_LINK);
+    part->job->layout = is_counted ? t->layout : (struct key_layout){0};
+    if (is_counted)
+        part->job->earlier_layouts =
+            layout_history_at(&t->earlier_layouts, a->catalogue_version > 0, b->time_ms);
 }
 
 void produce_judge(struct broker *b, struct produce_part *part)
@@ -43,6 +59,7 @@ void produce_judge(struct broker *b, struct produce_part *part)
     }
     part->job->view = view_ref(b->view);
     part->job->topic = p->topic->view;
+    part_set_layout(b, part);
     const struct contract *k = p->topic->view->contract;
     part->job->tells_offsets =
         k && (k->retention.cleanup != CLEANUP_DELETE || k->event == CONTRACT_CHANGE) &&

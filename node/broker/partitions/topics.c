@@ -130,8 +130,21 @@ static void topic_shrink(struct broker *b, struct topic_row *t, int32_t partitio
     }
 }
 
+/* A node that has just started does not know what the last change of a topic was. */
+static void topic_note_layout(const struct broker *b, struct topic_row *t,
+                              const struct view_topic *v)
+{
+    struct key_layout now = key_layout_of(v->contract, v->partitions_n);
+    if (t->layout.partitions_n > 0)
+        layout_history_note(&t->earlier_layouts, t->layout, now, b->time_ms);
+    else if (v->updated_ms > v->created_ms)
+        layout_history_assume(&t->earlier_layouts, v->updated_ms);
+    t->layout = now;
+}
+
 static void topic_apply(struct broker *b, struct topic_row *t, const struct view_topic *v)
 {
+    topic_note_layout(b, t, v);
     topic_shrink(b, t, v->partitions_n);
     t->view = v;
     topic_check_record_limit(b, t);

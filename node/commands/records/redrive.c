@@ -14,6 +14,7 @@
 #include "base/map.h"
 #include "base/mem.h"
 #include "commands/client/records.h"
+#include "commands/records/redrive_parts.h"
 #include "commands/records/redrive_queue.h"
 #include "commands/records/superseded.h"
 #include "policy/dead_letter_reasons.h"
@@ -43,6 +44,7 @@ struct redrive {
     const char *group;  /* NULL: redrive the topic's quarantine */
     char rung[LADDER_NAME_SIZE];
     enum redrive_route route;
+    struct key_layout layout; /* of the destination; zero for dead letters */
     bool to_queue; /* the group reads no retry topics, or a queue got some of the letters */
     bool asks;     /* --dry-run */
     uint64_t seen, refused, total;
@@ -95,30 +97,6 @@ static int64_t producer_of(const struct redrive *r, int32_t partition)
     const struct wire_metadata_response_topic *t = kafka_topic(&r->k, slice_str(r->quarantine));
     uint64_t id = t != NULL ? hash_bytes(slice_of(t->topic_id, 16), (uint64_t)partition) : 0;
     return (int64_t)(id >> 2) | QUARANTINE_PRODUCER_ID;
-}
-
-/* Finds the batch's original partition, which is the same for all its records. */
-static int partition_of(const struct wire_batch *b, int32_t *out, struct err *err)
-{
-    struct bytes plain = {0};
-    struct slice text = SLICE_NULL;
-    struct wire_record_iter it;
-    struct wire_record record;
-    int rc = wire_record_iter_open(&it, b, 64 << 20, NULL, &plain, err);
-    if (rc == 0) {
-        if (wire_record_next(&it, &record, err) == 1)
-            (void)wire_record_header_find(&record, quarantine_header_name[QUARANTINE_PARTITION],
-                                          &text);
-        char number[16];
-        (void)snprintf(number, sizeof number, "%.*s", SLICE_FMT(text));
-        *out = (int32_t)strtol(number, NULL, 10);
-        if (!cli_is_number(number))
-            rc = err_set(err, ERR_CORRUPT,
-                         "offset %" PRId64 " of the quarantine does not name its source partition",
-                         b->base_offset);
-    }
-    bytes_free(&plain);
-    return rc;
 }
 
 static int no_retry_topic(const struct redrive *r, struct err *err)
@@ -233,31 +211,21 @@ static int hand_on_foreign(struct redrive *r, int32_t partition, const struct wi
                : rc;
 }
 
-/* Submits one batch. Sets *waits and does nothing if an open transaction in the topic may have
- * written its keys. */
-static int hand_over(struct redrive *r, int32_t from, const struct wire_batch *b, bool *waits,
-                     struct err *err)
+/* Submits records of the quarantine's partition `from` to one partition of the destination. */
+static int submit(struct redrive *r, int32_t from, const struct wire_batch *b, int32_t partition,
+                  struct err *err)
 {
     const struct wire_append_response *answer = NULL;
     int64_t since_ms = 0;
-    int32_t partition = from, left_out = 0;
+    int32_t left_out = 0;
     bool keeps = r->superseded.of_changes && !r->asks;
-    if (r->route == REDRIVE_TO_QUEUE ||
-        (r->route == REDRIVE_BY_WRITER && r->group != NULL &&
-         redrive_is_of_queue(b, slice_str(r->c->argument[0]), slice_str(r->group))))
-        return hand_to_queue(r, from, b, waits, err);
-    if (r->group != NULL && kafka_topic(&r->k, r->topic) == NULL)
-        return hand_on_foreign(r, from, b, waits, err);
-    /* A group's retry and dead-letter topics all have the same number of partitions. */
-    int rc = r->group != NULL ? 0 : partition_of(b, &partition, err);
-    if (rc == 0 && superseded_applies(&r->superseded))
-        rc = superseded_catch_up(&r->superseded, partition, waits, err);
+    int rc = 0;
     bytes_clear(&r->batch);
-    if (rc == 0 && superseded_applies(&r->superseded))
+    if (superseded_applies(&r->superseded))
         rc = superseded_filter(&r->superseded, b, keeps, &r->batch, &left_out, err);
     else
         bytes_add_slice(&r->batch, b->bytes);
-    if (rc != 0 || *waits)
+    if (rc != 0)
         return rc;
     if (r->batch.n > 0) {
         wire_batch_clear_attributes(r->batch.p,
@@ -289,6 +257,43 @@ static int hand_over(struct redrive *r, int32_t from, const struct wire_batch *b
     r->left_out += (uint64_t)left_out;
     r->seen += (uint64_t)b->records_count;
     return 0;
+}
+
+/* Reads what has been written since to the partitions that have rejected the records, and to those
+ * to which they go. */
+static int catch_up(struct redrive *r, const struct redrive_parts *parts, bool *waits,
+                    struct err *err)
+{
+    int rc = 0;
+    for (size_t i = 0; i < parts->n && rc == 0 && !*waits; i++)
+        rc = superseded_catch_up(&r->superseded, parts->part[i].partition, waits, err);
+    if (rc == 0 && !*waits && parts->left >= 0)
+        rc = superseded_catch_up(&r->superseded, parts->left, waits, err);
+    return rc;
+}
+
+/* Submits one batch. Sets *waits and does nothing if an open transaction in the topic may have
+ * written its keys. */
+static int hand_over(struct redrive *r, int32_t from, const struct wire_batch *b, bool *waits,
+                     struct err *err)
+{
+    struct redrive_parts parts = {0};
+    if (r->route == REDRIVE_TO_QUEUE ||
+        (r->route == REDRIVE_BY_WRITER && r->group != NULL &&
+         redrive_is_of_queue(b, slice_str(r->c->argument[0]), slice_str(r->group))))
+        return hand_to_queue(r, from, b, waits, err);
+    if (r->group != NULL && kafka_topic(&r->k, r->topic) == NULL)
+        return hand_on_foreign(r, from, b, waits, err);
+    /* A group's retry and dead-letter topics all have the same number of partitions. */
+    if (r->group != NULL)
+        return submit(r, from, b, from, err);
+    int rc = redrive_parts_of(b, r->layout, &parts, err);
+    if (rc == 0 && superseded_applies(&r->superseded))
+        rc = catch_up(r, &parts, waits, err);
+    for (size_t i = 0; i < parts.n && rc == 0 && !*waits; i++)
+        rc = submit(r, from, &parts.part[i].batch, parts.part[i].partition, err);
+    redrive_parts_free(&parts);
+    return rc;
 }
 
 /* ---- one partition of the quarantine ---- */
@@ -461,6 +466,9 @@ static int redrive_all(struct redrive *r, struct err *err)
                        SLICE_FMT(r->topic));
     int32_t n = t->partitions_n;
     int rc = 0;
+    t = kafka_topic(&r->k, r->topic);
+    r->layout.partitions_n = t != NULL ? t->partitions_n : 0;
+    r->superseded.layout = r->layout;
     r->to_queue = r->group != NULL && kafka_topic(&r->k, r->topic) == NULL;
     if (r->group != NULL) {
         int64_t since_ms = 0;
@@ -624,6 +632,8 @@ int redrive_run(struct cli *c)
         rc = cli_usage(c, "the only guard of a redrive is " DELETED_KEYS_GUARD);
     if (rc == 0 && !r.asks)
         rc = tell_audit(&r);
+    if (rc == 0 && r.group == NULL)
+        rc = redrive_read_layout(c, c->argument[0], &r.layout);
     if (rc == 0 && r.group == NULL && !cli_flag(c, "overwrite"))
         rc = superseded_init(&r.superseded, c, c->argument[0]);
     if (rc == 0)

@@ -3,6 +3,7 @@
 #include "base/codec.h"
 #include "base/mem.h"
 #include "commands/client/records.h"
+#include "commands/records/redrive_parts.h"
 #include "policy/frameworks.h"
 #include "policy/quarantine.h"
 #include "policy/retry.h"
@@ -22,17 +23,18 @@ struct write {
     int64_t offset, time_ms;
 };
 
-/* Under ANY_PARTITION, `produced` is the write with the latest timestamp. */
-struct writes {
-    struct write produced, redriven; /* the last of each */
-    uint64_t old;                    /* quarantined records whose successors may be gone */
-};
-
 /* A record's origin, according to its quarantine headers. */
 struct origin {
     int32_t partition;
     int64_t offset; /* -1: not known */
     int64_t came_ms;
+};
+
+/* Under ANY_PARTITION, `produced` is the write with the latest timestamp. */
+struct writes {
+    struct write produced, redriven; /* the last of each */
+    uint64_t old;                    /* quarantined records whose successors may be gone */
+    struct origin submitted, stored; /* the last such record of this redrive; zero: none */
 };
 
 static int64_t duration_at(const cJSON *document, const char *group, const char *name,
@@ -160,6 +162,12 @@ static struct slice key_of(struct superseded *s, int32_t partition, struct slice
     return bytes_slice(&s->key);
 }
 
+static int32_t destination_of(const struct superseded *s, const struct wire_record *record,
+                              const struct origin *o)
+{
+    return redrive_partition_of(s->layout, record->key, o->partition);
+}
+
 static struct writes *track_key(struct superseded *s, int32_t partition, struct slice key)
 {
     struct writes *w = map_get(&s->keys, key_of(s, partition, key));
@@ -190,6 +198,8 @@ static void note_write(struct superseded *s, const struct reader_record *r, bool
     struct writes *w = map_get(&s->keys, key_of(s, r->partition, r->wire.key));
     if (w != NULL)
         *(redriven ? &w->redriven : &w->produced) = write;
+    if (w != NULL && redriven && !early)
+        w->stored = w->submitted;
     /* The time of a redrive does not tell when its record was sent. */
     if (!compares_partitions(s) || (redriven && write.stamped))
         return;
@@ -248,7 +258,11 @@ static int read_quarantine(struct superseded *s, struct slice quarantine, int64_
         struct origin o = origin_of(s, &r->wire);
         if (r->wire.key.p == NULL || o.partition < 0 || o.partition >= s->topic.partitions_n)
             continue;
-        track_key(s, o.partition, r->wire.key)->old += may_be_forgotten(s, &o, now_ms);
+        int32_t to = destination_of(s, &r->wire, &o);
+        (void)track_key(s, o.partition, r->wire.key);
+        track_key(s, to, r->wire.key)->old += may_be_forgotten(s, &o, now_ms);
+        if (s->compacted && to < s->topic.partitions_n)
+            from[to] = 0;
         if (compares_partitions(s)) {
             int64_t time_ms = r->time_ms < o.came_ms ? r->time_ms : o.came_ms;
             oldest_ms = time_ms < oldest_ms ? time_ms : oldest_ms;
@@ -270,6 +284,7 @@ int superseded_scan(struct superseded *s, struct kafka *k, struct slice topic,
                                .of_changes = s->of_changes,
                                .of_queue = s->of_queue,
                                .memory_ms = s->memory_ms,
+                               .layout = s->layout,
                                .history = s->history,
                                .histories_n = s->histories_n};
     s->history = NULL;
@@ -338,13 +353,39 @@ static bool has_overtaken(const struct write *w, const struct origin *o, int64_t
 }
 
 /* The offsets of two partitions cannot be compared. */
-static bool is_later_elsewhere(struct superseded *s, struct slice key, struct origin o,
-                               int64_t time_ms)
+static bool is_later_elsewhere(struct superseded *s, const struct wire_record *record,
+                               struct origin o, int64_t time_ms)
 {
-    const struct writes *w = map_get(&s->keys, key_of(s, ANY_PARTITION, key));
+    const struct writes *w = map_get(&s->keys, key_of(s, ANY_PARTITION, record->key));
     o.offset = -1;
     return w != NULL && w->produced.present && w->produced.partition != o.partition &&
+           w->produced.partition != destination_of(s, record, &o) &&
            is_later(&w->produced, &o, time_ms);
+}
+
+/* With a partitioner, records that several partitions have rejected meet in that of their key, and
+ * the redrive does not submit them in the order in which they arrived. */
+static bool is_later_at_destination(struct superseded *s, const struct wire_record *record,
+                                    struct origin o, int64_t time_ms)
+{
+    int32_t to = destination_of(s, record, &o);
+    const struct writes *w = map_get(&s->keys, key_of(s, to, record->key));
+    o.offset = -1;
+    if (w == NULL || s->layout.partitioner == PARTITIONER_UNSET)
+        return false;
+    if (to != o.partition && w->produced.present && is_later(&w->produced, &o, time_ms))
+        return true;
+    return (w->stored.partition != o.partition && w->stored.came_ms > o.came_ms) ||
+           (w->redriven.early && !w->redriven.stamped && w->redriven.time_ms > o.came_ms &&
+            w->redriven.time_ms > time_ms);
+}
+
+static void note_submitted(struct superseded *s, const struct wire_record *record)
+{
+    struct origin o = origin_of(s, record);
+    struct writes *w = map_get(&s->keys, key_of(s, destination_of(s, record, &o), record->key));
+    if (w != NULL)
+        w->submitted = o;
 }
 
 bool superseded_has(struct superseded *s, const struct wire_batch *b,
@@ -360,7 +401,8 @@ bool superseded_has(struct superseded *s, const struct wire_batch *b,
     return w != NULL &&
            ((w->produced.present && is_later(&w->produced, &o, time_ms)) ||
             (w->redriven.present && rejected_again && has_overtaken(&w->redriven, &o, time_ms)) ||
-            is_later_elsewhere(s, record->key, o, time_ms));
+            is_later_elsewhere(s, record, o, time_ms) ||
+            is_later_at_destination(s, record, o, time_ms));
 }
 
 int superseded_filter(struct superseded *s, const struct wire_batch *b, bool marks,
@@ -377,6 +419,8 @@ int superseded_filter(struct superseded *s, const struct wire_batch *b, bool mar
     while (rc >= 0 && (rc = wire_record_next(&it, &record, err)) == 1) {
         bool superseded = superseded_has(s, b, &record);
         *left_out += superseded;
+        if (!superseded && record.key.p != NULL)
+            note_submitted(s, &record);
         if (!superseded || marks)
             wire_batch_builder_copy(&rest, b, &record, &keep, superseded ? 1 : 0);
     }

@@ -9,12 +9,14 @@
 #include "catalogue/partition_history.h"
 #include "cli/tool.h"
 #include "commands/client/reader.h"
+#include "policy/partitioner.h"
 
 struct superseded {
     bool compacted;
-    bool of_changes;   /* event: change, or a schema of Debezium's */
-    bool of_queue;     /* the records are a queue's dead letters; set before the scan */
-    int64_t memory_ms; /* minimum retention of a key's last write */
+    bool of_changes;          /* event: change, or a schema of Debezium's */
+    bool of_queue;            /* the records are a queue's dead letters; set before the scan */
+    int64_t memory_ms;        /* minimum retention of a key's last write */
+    struct key_layout layout; /* by which the records return; set before the scan */
     /* The number of records whose key is not in the topic, which may have forgotten its deletion.
      */
     uint64_t doubtful;

@@ -3,6 +3,7 @@
 
 #include "base/codec.h"
 #include "base/mem.h"
+#include "policy/partitioner.h"
 #include "routes/parameter.h"
 #include "wire/deflate.h"
 
@@ -14,27 +15,6 @@ void send_request_free(struct send_request *r)
 }
 
 /* ---- Partitions ---- */
-
-/* MurmurHash2 with Kafka's seed. */
-int32_t send_partition_of(struct slice key, int32_t partitions_n)
-{
-    const uint32_t m = 0x5bd1e995;
-    uint32_t h = 0x9747b28c ^ (uint32_t)key.n;
-    for (size_t at = 0; at < key.n; at += 4) {
-        size_t n = key.n - at < 4 ? key.n - at : 4;
-        uint32_t word = 0;
-        for (size_t i = 0; i < n; i++)
-            word |= (uint32_t)key.p[at + i] << 8 * i;
-        if (n < 4) {
-            h = (h ^ word) * m;
-            break;
-        }
-        word *= m;
-        h = h * m ^ (word ^ word >> 24) * m;
-    }
-    h = (h ^ h >> 13) * m;
-    return (int32_t)((h ^ h >> 15) & INT32_MAX) % partitions_n;
-}
 
 /* The `once` ID of the first record without a key, less its position in the request. Returns
  * SLICE_NULL if there is none, or if any partition would find it. */
@@ -64,7 +44,7 @@ static int32_t keyless_partition(const struct send_parser *p)
         return (int32_t)(be32_get(p->request->idempotency + 4) % n);
     struct slice id = keyless_once_id(p);
     if (id.p)
-        first = (uint32_t)send_partition_of(id, t->partitions_n);
+        first = (uint32_t)key_partition(key_layout_of(NULL, t->partitions_n), id);
     for (uint32_t i = 0; i < n; i++)
         if (t->partition[(first + i) % n].leader >= 0)
             return (int32_t)((first + i) % n);
@@ -75,6 +55,7 @@ static void assign_partitions(struct send_parser *p)
 {
     struct send_request *q = p->request;
     int32_t n = p->in->topic->partitions_n, keyless = keyless_partition(p);
+    struct key_layout layout = key_layout_of(p->in->topic->contract, n);
     for (size_t i = 0; i < q->records_n; i++) {
         struct send_record *r = &q->record[i];
         if (r->partition >= n && r->state == SEND_UNCONVERTED)
@@ -86,7 +67,7 @@ static void assign_partitions(struct send_parser *p)
         if (r->state == SEND_FAILED)
             continue;
         if (r->partition < 0)
-            r->partition = r->key.bytes.p ? send_partition_of(r->key.bytes, n) : keyless;
+            r->partition = r->key.bytes.p ? key_partition(layout, r->key.bytes) : keyless;
         q->open_n++;
     }
 }

@@ -136,9 +136,6 @@ bool send_reject(struct send_request *r, int status, const char *code, const cha
 /* The problem of an idempotency key that was used for a different request. */
 struct send_problem send_key_reused(void);
 
-/* The partition that Java's client chooses for a key. */
-int32_t send_partition_of(struct slice key, int32_t partitions_n);
-
 struct send_response {
     int status;
     const char *content_type;

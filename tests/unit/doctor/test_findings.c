@@ -6,6 +6,7 @@
 #include "catalogue/facts.h"
 #include "doctor/examine.h"
 #include "doctor/node_report.h"
+#include "policy/partitioner.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -309,6 +310,33 @@ static void traffic_is_reported_while_it_is_recent(void **state)
     assert_entries(c, "producer.loses-records", "");
 }
 
+static struct flow_counts misplaced_among(int32_t partitions_n, uint64_t records)
+{
+    struct key_layout layout = {.partitioner = PARTITIONER_CRC32, .partitions_n = partitions_n};
+    return (struct flow_counts){.misplaced = records, .layout = key_layout_id(layout)};
+}
+
+static void misplaced_keys_count_under_the_present_layout(void **state)
+{
+#define KEYED_TOPIC(n)                                                                             \
+    "[" BYTES_TOPIC("a", ",\"partitions\":" #n ",\"key\":{\"partitioner\":\"crc32\"}") "]"
+    struct fixture *c = *state;
+    struct flow_id writer = {
+        .kind = FLOW_PRODUCER, .principal = SLICE_LIT("ada"), .client_id = SLICE_LIT("shop")};
+    world_must(&c->world, KEYED_TOPIC(2), true);
+    count_flow(c, writer, "a", misplaced_among(2, 7));
+    assert_entries(c, "producer.misplaces-keys", "a(ada) ");
+    world_must(&c->world, KEYED_TOPIC(3), true);
+    assert_entries(c, "producer.misplaces-keys", "");
+    count_flow(c, writer, "a", misplaced_among(3, 1));
+    count_flow(c, writer, "a", misplaced_among(3, 1));
+    assert_details(c, "producer.misplaces-keys",
+                   "2 records from ada (client ID \"shop\") not partitioned by crc32 ");
+    c->world.now_ms += 2 * DAY_MS;
+    count_flow(c, writer, "a", (struct flow_counts){.records = 1});
+    assert_entries(c, "producer.misplaces-keys", "");
+}
+
 static void add_key(struct fixture *c, const char *id, unsigned number, int64_t days)
 {
     struct request *r = world_request(&c->world, REQUEST_KEY_ADD);
@@ -377,6 +405,7 @@ int main(void)
         WITH_FIXTURE(racks_and_replicas),
         WITH_FIXTURE(reports_of_nodes_are_compared),
         WITH_FIXTURE(traffic_is_reported_while_it_is_recent),
+        WITH_FIXTURE(misplaced_keys_count_under_the_present_layout),
         WITH_FIXTURE(a_key_with_a_successor_counts_only_while_it_signs),
         cmocka_unit_test(commands_quote_names),
         cmocka_unit_test(urls_lose_their_secrets),

@@ -1,5 +1,6 @@
 /* Parsing requests that send records, and their queue, against a broker that the test plays. */
 #include "events/send/batcher.h"
+#include "policy/partitioner.h"
 #include "wire/error.h"
 
 #include <setjmp.h>
@@ -283,7 +284,7 @@ static void a_copied_page_can_be_partitioned_by_key(void **state)
     (void)state;
     const struct wire_record_header query[] = {{SLICE_LIT("partition_by_key"), SLICE_LIT("true")},
                                                {SLICE_LIT("partition"), SLICE_LIT("0")}};
-    const int32_t expected[] = {7, send_partition_of(SLICE_LIT("k"), 3)};
+    const int32_t expected[] = {7, key_partition(key_layout_of(NULL, 3), SLICE_LIT("k"))};
     for (size_t n = 0; n <= 2; n++) {
         struct send_request r = {0};
         send_prepare(

@@ -31,7 +31,7 @@ static struct flow_id id_of(enum flow_kind kind, const char *name, const char *p
 static void produce(struct flows *f, const char *principal, const char *client, int64_t ms)
 {
     struct flow_id id = id_of(FLOW_PRODUCER, "", principal, client);
-    flows_count(f, &id, (struct flow_counts){10, 100, 1, 0}, ms);
+    flows_count(f, &id, (struct flow_counts){.records = 10, .bytes = 100, .rejected = 1}, ms);
 }
 
 static void test_client_ids_identify_only_anonymous_clients(void **state)

@@ -7,6 +7,7 @@ writ_test(NAME policy_destination SOURCES test_destination.c USES policy base)
 writ_test(NAME policy_rule_set SOURCES test_rule_set.c policy_help.c USES policy schema sign base)
 writ_test(NAME policy_personal SOURCES test_personal.c policy_help.c USES policy schema sign base)
 writ_test(NAME policy_pseudonym SOURCES test_pseudonym.c USES policy base)
+writ_test(NAME policy_partitioner SOURCES test_partitioner.c USES policy base)
 writ_test(NAME policy_weakness SOURCES test_weakness.c USES policy schema sign base)
 writ_test(NAME policy_redact SOURCES test_redact.c USES policy schema sign base)
 

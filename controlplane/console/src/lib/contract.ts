@@ -8,6 +8,7 @@ export interface Payload {
   compatibility?: string;
   protovalidate?: string;
   required?: boolean;
+  partitioner?: "murmur2" | "crc32";
   examples?: string[];
 }
 

@@ -101,6 +101,18 @@ export function javaHttp(sample: Sample, needsAuthority: boolean): Snippets {
   };
 }
 
+/** Java's client has no partitioner for CRC32, so the program chooses the partition. */
+function crc32Lines({ topic }: Sample): string {
+  return lines(
+    "    if (key != null) { // the contract partitions keys by CRC32",
+    "        var crc = new java.util.zip.CRC32();",
+    "        crc.update(key);",
+    `        int partition = (int) (crc.getValue() % producer.partitionsFor("${topic}").size());`,
+    "        record = new ProducerRecord<>(record.topic(), partition, key, value, record.headers());",
+    "    }",
+  );
+}
+
 export function javaKafka(sample: Sample, listener: KafkaListener): Snippets {
   const input = !isOpen(listener) && "java.io.FileInputStream";
   const settings = lines(
@@ -121,6 +133,7 @@ export function javaKafka(sample: Sample, listener: KafkaListener): Snippets {
       sample.signed && "record.headers().add(WritSign.HEADER, signature);",
       settings,
       "try (var producer = new KafkaProducer<>(settings, new ByteArraySerializer(), new ByteArraySerializer())) {",
+      sample.partitioner === "crc32" && crc32Lines(sample),
       "    System.out.println(producer.send(record).get());",
       "}",
     ),

@@ -79,6 +79,13 @@ const TOKEN_PROVIDER = lines(
   "}",
 );
 
+const CRC32_PRODUCER = lines(
+  "// The contract partitions keys by CRC32.",
+  "const createPartitioner = () => ({ message, partitionMetadata: { length } }) =>",
+  "  message.key == null ? Math.floor(Math.random() * length) : crc32(message.key) % length;",
+  "const producer = kafka.producer({ createPartitioner });",
+);
+
 function clientLines(listener: KafkaListener): string {
   if (isOpen(listener)) return `const kafka = new Kafka({ brokers: [${servers(listener).map(literal).join(", ")}] });`;
   return lines(
@@ -99,13 +106,14 @@ export function javascriptKafka(sample: Sample, listener: KafkaListener): Snippe
   return {
     send: lines(
       library,
+      sample.partitioner === "crc32" && 'import { crc32 } from "node:zlib";',
       ...imports(sample, !isOpen(listener)),
       "",
       valueLine(sample),
       recordLines(sample),
       sample.signed && "headers[SIGNATURE_HEADER] = signature;",
       client,
-      "const producer = kafka.producer();",
+      sample.partitioner === "crc32" ? CRC32_PRODUCER : "const producer = kafka.producer();",
       "await producer.connect();",
       `console.log(await producer.send({ topic: "${sample.topic}", messages: [{ key, value, headers }] }));`,
       "await producer.disconnect();",

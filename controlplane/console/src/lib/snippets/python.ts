@@ -3,6 +3,7 @@ import {
   AUTHORITY_FILE,
   contentType,
   KEY_FILE,
+  LIBRDKAFKA_PARTITIONERS,
   lines,
   literal,
   receiveUrl,
@@ -76,7 +77,8 @@ export function pythonKafka(sample: Sample, listener: KafkaListener): Snippets {
       recordLines(sample),
       sample.signed && "headers.append((SIGNATURE_HEADER, signature))",
       settings,
-      'producer = Producer({**settings, "partitioner": "murmur2_random"})  # as in Java',
+      `producer = Producer({**settings, "partitioner": "${LIBRDKAFKA_PARTITIONERS[sample.partitioner ?? "murmur2"]}"})` +
+        (sample.partitioner ? "  # as the contract says" : "  # as in Java"),
       `producer.produce("${sample.topic}", key=key, value=value, headers=headers,`,
       "                 on_delivery=lambda error, record: print(error or record.offset()))",
       "producer.flush()",

@@ -11,6 +11,7 @@ export interface Sample {
   /** The URL of the topic's records. */
   url: string;
   key?: string;
+  partitioner?: "murmur2" | "crc32";
   headers: [string, string][];
   /** JSON text. It is undefined where the bytes must be encoded first; they are then read from VALUE_FILE. */
   value?: string;
@@ -32,6 +33,7 @@ export const SETTINGS = {
   java: { format: "java", file: "client.properties" },
   json: { format: "json", file: "client.json" },
 } as const;
+export const LIBRDKAFKA_PARTITIONERS = { murmur2: "murmur2_random", crc32: "consistent_random" } as const;
 const TRACEPARENT = "00-4bf92f3577b34da6a3ce929d0e0e4736-00f067aa0ba902b7-01";
 
 function oneLine(example: string): string {
@@ -56,6 +58,7 @@ export function sampleOf(topic: string, contract: Contract | null, origin: strin
     topic,
     url: `${origin}/v1/topics/${topic}/records`,
     key: key?.examples?.[0] ?? (key?.required ? "key-1" : undefined),
+    partitioner: key?.partitioner,
     headers: [...names].map((name) => [name, name === "traceparent" ? TRACEPARENT : "example"]),
     value: sentAsJson ? oneLine(value?.examples?.[0] ?? "{}") : undefined,
     signed,

@@ -4,6 +4,7 @@ import {
   AUTHORITY_FILE,
   contentType,
   KEY_FILE,
+  LIBRDKAFKA_PARTITIONERS,
   lines,
   receiveUrl,
   sendUrl,
@@ -67,6 +68,7 @@ export function kcat(sample: Sample, listener: KafkaListener): Snippets {
   // kcat sends a named file as one record, and standard input as one record for each line.
   const send = command(
     value === undefined ? produce : `${input(sample)} | ${produce}`,
+    sample.partitioner && `-X partitioner=${LIBRDKAFKA_PARTITIONERS[sample.partitioner]}`,
     ...headerOptions(sample),
     signed && '-H "$signature"',
     value === undefined && VALUE_FILE,
