@@ -34,6 +34,12 @@ struct slice api_group_name(struct api_ctx *x)
     return name.p ? name : percent_decode(x->param[0], false, x->arena);
 }
 
+struct slice api_user_name(struct api_ctx *x)
+{
+    struct slice name = api_query(x, "user"); /* for names no path can hold: "." or ".." */
+    return name.p ? name : percent_decode(x->param[0], false, x->arena);
+}
+
 /* Rejects an unknown value, which would otherwise match nothing or be ignored. */
 static bool choice_ok(struct api_ctx *x, const struct parameter *p)
 {

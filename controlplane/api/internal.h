@@ -158,7 +158,7 @@ size_t api_page_start(const struct view *v, size_t from, size_t to,
                       struct slice prefix);
 /* The consumer group that a call is about, in x->arena. */
 struct slice api_group_name(struct api_ctx *x);
-struct slice api_user_name(struct api_ctx *x); /* users.c */
+struct slice api_user_name(struct api_ctx *x);
 /* Parses the body as one JSON object; answers 400 and returns false otherwise. */
 bool api_body(struct api_ctx *x, struct json_doc *doc);
 /* Refuses members that the operation does not know, naming the nearest one. */

@@ -131,7 +131,7 @@ bool api_write_resource(struct api_ctx *x, enum document_kind kind, struct slice
             return false;
         json_begin_object(w);
         put_topic_members(w, t);
-        if (x->call && api_discovers_topic(x, name) && !api_sees_topic(x, name))
+        if (x->call && api_only_discovers(x, name))
             json_member_bool(w, "discovered", true);
         schema_history_write(w, x->view, t);
         origin_put_topic(w, x->view, t);

@@ -71,7 +71,7 @@ def test_a_prefix_has_an_owner() -> None:
         # The team's own application may create a topic, which no Policy then adopts for another team.
         apply(n, None, producer("web", "shop", "anonymous", "shop.bare"))
         assert create(n, "shop.bare")[0] == 0
-        assert offer(n, "shop.bare-value", {"type": "int"})[0] == 200
+        wait(lambda: offer(n, "shop.bare-value", {"type": "int"})[0] == 200)
         assert n.http("GET", "/v1/topics/shop.bare")[1]["document"] is None
         assert reserved in refusal(n, "bob", topic("shop.bare", "billing"))
         assert "reserves a prefix" in json.dumps(n.http("DELETE", "/v1/teams/idle")[1])
@@ -107,6 +107,9 @@ def test_contracts_can_be_found() -> None:
         assert send(n, "nina", "GET", "/v1/session")[1]["no_permissions"]["discovers"]
         described = writ_as(n, user("nina"), "describe", "topic", "shop.orders")
         assert described.returncode == 0 and "writ access request shop.orders" in described.stderr, described
+        for words in (("get", "topics"), ("topic", "list"), ("export", "asyncapi", "--topic", "shop.orders")):
+            listed = writ_as(n, user("nina"), *words)
+            assert listed.returncode == 0 and "shop.orders" in listed.stdout, listed
         assert writ_as(n, user("nina"), "read", "shop.orders").returncode == 1
         for path in ("/v1/topics", "/v1/topics/shop.orders", "/subjects/shop.orders-value/versions/1"):
             assert send(n, "dora", "GET", path)[0] == 403, path

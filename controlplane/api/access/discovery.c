@@ -60,7 +60,19 @@ bool api_discovers_any(const struct api_ctx *x)
     return false;
 }
 
+static bool may_describe_topic(const struct api_ctx *x, struct slice name)
+{
+    const struct access_question q =
+        api_access_question(x, (struct access_need){ACCESS_DESCRIBE, ACCESS_TOPIC}, name);
+    return x->api->config.allows(&q);
+}
+
 bool api_sees_contract(const struct api_ctx *x, struct slice name)
 {
-    return api_sees_topic(x, name) || api_discovers_topic(x, name);
+    return may_describe_topic(x, name) || api_discovers_topic(x, name);
+}
+
+bool api_only_discovers(const struct api_ctx *x, struct slice name)
+{
+    return api_discovers_topic(x, name) && !may_describe_topic(x, name);
 }

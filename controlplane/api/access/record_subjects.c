@@ -2,6 +2,7 @@
  * far as its serializers need them. registry/record_types.c limits what a registration changes. */
 #include "api/access/record_subjects.h"
 
+#include "access/rules.h"
 #include "api/actions.h"
 #include "catalogue/schemas/record_subjects.h"
 

@@ -138,11 +138,11 @@ const char *api_self_service_advice(struct api_ctx *x, struct slice name)
 {
     if (!api_is_signed_in(x))
         return "";
-    if (x->route->need.resource == ACCESS_TOPIC && name.n > 0 && !api_sees_topic(x, name) &&
-        api_discovers_topic(x, name))
+    if (x->route->need.resource == ACCESS_TOPIC && name.n > 0 && api_only_discovers(x, name))
         return arena_printf(x->arena, "; to ask for access, run writ access request %.*s",
                             SLICE_FMT(name));
-    struct slice team = x->route->handle == api_put_user ? team_with_logins(x) : SLICE_NULL;
+    bool sets_password = strcmp(x->route->operation, "putUser") == 0;
+    struct slice team = sets_password ? team_with_logins(x) : SLICE_NULL;
     return team.n ? arena_printf(x->arena,
                                  "; the logins of your team are named " TEAM_LOGIN_PREFIX
                                  "%.*s/SERVICE",

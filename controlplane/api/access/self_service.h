@@ -15,6 +15,7 @@ bool api_discovers_subject(const struct api_ctx *x, struct slice subject);
 bool api_discovers_any(const struct api_ctx *x);
 /* May the caller describe the topic, or discover it? */
 bool api_sees_contract(const struct api_ctx *x, struct slice name);
+bool api_only_discovers(const struct api_ctx *x, struct slice name);
 
 /* self_service.c. May the caller use this route although it lacks the route's permission? The
  * handler then limits the response. name: the resource of that permission. */

@@ -55,12 +55,6 @@ static size_t find_user(const struct view *v, struct slice name, bool *found)
     return from;
 }
 
-struct slice api_user_name(struct api_ctx *x)
-{
-    struct slice name = api_query(x, "user"); /* for names no path can hold: "." or ".." */
-    return name.p ? name : percent_decode(x->param[0], false, x->arena);
-}
-
 /* Releases before 0.3.0 stored the name as http_path_clean leaves it, with "%2F", "%5C" and "%25".
  * Such a user is still found by the name it was added with, unless that name exists too. */
 static struct slice existing_name(struct api_ctx *x)
