@@ -5,14 +5,14 @@ from approvals import admins, set_up, team, topic
 from console_browser import browser, expect
 from events_node import EventsCluster
 from rights import PASSWORD, ask, user
-from self_service import SCHEMA, policy
 
 from node import main
 
 
 def test_a_newcomer() -> None:
     with EventsCluster() as c:
-        set_up(c, "ada nina", admins("ada"), team("hr"), topic("hr.news", "hr", value=SCHEMA), policy("hr.", discoverable=True))
+        set_up(c, "ada nina", admins("ada"), team("hr"), topic("hr.news", "hr", value={"format": "json", "schema": {"type": "object"}}),
+               {"kind": "Policy", "name": "hr", "prefix": "hr.", "discoverable": True})
         with browser(c, user("nina")) as page:
             page.open("")
             page.link("Browse the topics").click()

@@ -107,7 +107,7 @@ def test_contracts_can_be_found() -> None:
         assert send(n, "nina", "GET", "/v1/session")[1]["no_permissions"]["discovers"]
         described = writ_as(n, user("nina"), "describe", "topic", "shop.orders")
         assert described.returncode == 0 and "writ access request shop.orders" in described.stderr, described
-        for words in (("get", "topics"), ("topic", "list"), ("export", "asyncapi", "--topic", "shop.orders")):
+        for words in (("get", "topics"), ("topic", "list"), ("export", "--asyncapi", "--topic", "shop.orders")):
             listed = writ_as(n, user("nina"), *words)
             assert listed.returncode == 0 and "shop.orders" in listed.stdout, listed
         assert writ_as(n, user("nina"), "read", "shop.orders").returncode == 1

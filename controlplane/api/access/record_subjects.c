@@ -3,14 +3,14 @@
 #include "api/access/record_subjects.h"
 
 #include "access/rules.h"
-#include "api/actions.h"
 #include "catalogue/schemas/record_subjects.h"
 
 static bool is_allowed_on_values(struct api_ctx *x, struct access_need need,
                                  const struct view_topic *t)
 {
     const char *subject = arena_printf(x->arena, "%.*s-value", SLICE_FMT(t->name));
-    return api_denial(x, need, slice_str(subject)) == NULL;
+    const struct access_question q = api_access_question(x, need, slice_str(subject));
+    return x->api->config.allows(&q);
 }
 
 const char *api_type_denial(struct api_ctx *x, struct access_need need, struct slice subject,
