@@ -14,6 +14,7 @@
 #include "base/codec.h"
 #include "base/json.h"
 #include "base/version.h"
+#include "catalogue/changes.h"
 #include "oidc/oidc.h"
 #include "otlp/otlp.h"
 #include "policy/personal.h"
