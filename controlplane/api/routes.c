@@ -20,6 +20,7 @@
 #include "api/proofs.h"
 #include "api/restore/restore_hold.h"
 #include "api/standby/site_status.h"
+#include "api/topic_readers.h"
 #include "api/topic_rules.h"
 #include "api/trace/trace.h"
 #include "api/webhooks.h"
@@ -339,6 +340,7 @@ static const struct api_route routes[] = {
 #include "api/findings/routes.def"
 #include "api/links/link_routes.def"
 #include "api/personal_routes.def"
+#include "api/topic_readers.def"
 
     ROUTE("GET", "/v1/webhooks", api_list_webhooks, DESCRIBE, WEBHOOK,
           .operation = "listWebhooks", .tag = "webhooks", .status = 200,

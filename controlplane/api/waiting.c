@@ -5,7 +5,6 @@
 
 #include "base/codec.h"
 #include "base/json_write.h"
-#include "catalogue/team_names.h"
 
 /* Writes the effect as in a plan. A document's former values are shown only to callers who may
  * see it. */
@@ -40,6 +39,18 @@ static void put_effect(struct api_ctx *x, struct json_writer *w, const struct vi
     json_free(&doc);
 }
 
+static void put_approving_teams(struct json_writer *w, struct slice teams)
+{
+    json_name(w, "teams");
+    json_begin_array(w);
+    for (size_t from = 1, to = 1; from < teams.n; from = ++to) {
+        while (to < teams.n && teams.p[to] != ' ')
+            to++;
+        json_put_string(w, slice_of(teams.p + from, to - from));
+    }
+    json_end_array(w);
+}
+
 /* With `whole`, for showing a single change, also writes its effect and the request body. */
 static void put_change(struct api_ctx *x, struct json_writer *w, const struct view_change *c,
                        bool whole)
@@ -52,6 +63,8 @@ static void put_change(struct api_ctx *x, struct json_writer *w, const struct vi
     json_member_int(w, "id", c->id);
     json_member_string(w, "principal", c->principal);
     json_member_text(w, "team", c->team);
+    if (c->teams.n > 0)
+        put_approving_teams(w, c->teams);
     json_member_string(w, "summary", c->summary);
     json_member_time(w, "created_at", c->created_ms);
     json_member_time(w, "expires_at", c->expires_ms);
@@ -95,7 +108,7 @@ static bool sees(const struct api_ctx *x, const struct view_change *c)
         return false; /* the route is open to it only for its own access requests */
     if (api_is_administrator(x) || api_sees_every_topic(x))
         return true;
-    return view_team_has_member(x->view, c->team, x->principal);
+    return view_change_asks(x->view, c, x->principal);
 }
 
 void api_list_changes(struct api_ctx *x)
@@ -171,7 +184,7 @@ const char *api_decision_denial(struct api_ctx *x, struct slice id, bool accepts
         return "there is no such pending change";
     if (!accepts && slice_eq(c->principal, x->principal))
         return NULL;
-    if (view_team_has_member(x->view, c->team, x->principal) ||
+    if (view_change_asks(x->view, c, x->principal) ||
         (accepts ? api_is_administrator(x) : !api_checks_owner(x)))
         return NULL;
     return arena_printf(x->arena, "%.*s is not an approver of this change",

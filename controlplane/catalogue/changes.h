@@ -29,7 +29,8 @@ struct view_change {
      * cell without reading it, and its own changes have no terms. */
     bool has_terms;
     bool requests_access;
-    struct slice credential;     /* the credential used to request it */
+    struct slice credential; /* the credential used to request it */
+    struct slice teams;      /* after the action: all that must still approve, each after a space */
     struct slice effects, needs; /* hex digests of its effects and needed approvals */
     struct slice changes;        /* JSON array, as in a plan */
 };
@@ -40,6 +41,8 @@ const struct view_change *view_change_by_id(const struct view *v, int32_t id);
 size_t view_access_requests_n(const struct view *v);
 /* Access requests have a limit of their own, so that they leave room for other changes. */
 bool view_changes_are_full(const struct view *v, bool requests_access);
+/* Is the principal a member of a team that must still approve? */
+bool view_change_asks(const struct view *v, const struct view_change *c, struct slice principal);
 
 void change_write_credential(const struct view *v, const struct caller *c, struct bytes *out);
 bool view_change_is_by_password(const struct view_change *c);

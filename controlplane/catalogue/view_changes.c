@@ -3,6 +3,7 @@
 #include "base/mem.h"
 #include "catalogue/access/tokens.h"
 #include "catalogue/internal.h"
+#include "catalogue/team_names.h"
 
 #include <stdatomic.h>
 
@@ -32,6 +33,8 @@ static void read_terms(struct view_change *c, struct slice text)
         *line[i] = slice_of(text.p, (size_t)(end - text.p));
         text = slice_of(end + 1, text.n - line[i]->n - 1);
     }
+    const uint8_t *space = slice_find(action, ' ');
+    c->teams = space ? slice_from(action, (size_t)(space - action.p)) : SLICE_NULL;
     c->changes = text;
     c->has_terms = true;
     c->requests_access = slice_eq_str(action, CHANGE_ACCESS_REQUEST);
@@ -94,6 +97,17 @@ const struct view_change *view_change_by_id(const struct view *v, int32_t id)
         if (view_change_at(v, i)->id == id)
             return view_change_at(v, i);
     return NULL;
+}
+
+bool view_change_asks(const struct view *v, const struct view_change *c, struct slice principal)
+{
+    for (size_t from = 1, to = 1; from < c->teams.n; from = ++to) {
+        while (to < c->teams.n && c->teams.p[to] != ' ')
+            to++;
+        if (view_team_has_member(v, slice_of(c->teams.p + from, to - from), principal))
+            return true;
+    }
+    return view_team_has_member(v, c->team, principal);
 }
 
 /* --- the requester's credential: "password", or the beginning of a token's SHA-256 in hex --- */

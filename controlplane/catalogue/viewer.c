@@ -135,15 +135,27 @@ static bool is_member(const struct viewer *s, struct slice team)
     return view_team_has_member(s->caller.view, team, s->caller.principal);
 }
 
+/* The owners of a topic see the services that declare to read it. */
+static size_t count_visible_reads(const struct viewer *s, const struct producer *p)
+{
+    size_t n = 0;
+    for (size_t i = 0; i < p->reads.n; i++)
+        n += viewer_sees_topic(s, p->reads.item[i].topic);
+    return n;
+}
+
 static enum visibility sees_producer(struct viewer *s, const struct producer *p)
 {
     if (is_member(s, p->team) && (!has_prefixes(s) || !p->topics.n))
         return VISIBLE_WHOLLY;
     size_t hidden_groups =
         is_member(s, p->team) ? 0 : p->groups.n - count_visible(s, ACCESS_GROUP, &p->groups);
-    if (!p->topics.n)
-        return visibility_of(viewer_sees_topic(s, p->name), 1 + hidden_groups);
-    return visibility_of(count_visible(s, ACCESS_TOPIC, &p->topics), p->topics.n + hidden_groups);
+    size_t reads = count_visible_reads(s, p), others = p->reads.n + hidden_groups;
+    if (!p->topics.n) {
+        bool is_seen = reads > 0 || viewer_sees_topic(s, p->name);
+        return visibility_of(is_seen + reads, 1 + others);
+    }
+    return visibility_of(count_visible(s, ACCESS_TOPIC, &p->topics) + reads, p->topics.n + others);
 }
 
 static bool is_given_to_caller(const struct viewer *s, const struct grant *g)
@@ -222,11 +234,22 @@ static void keep_visible(struct viewer *s, enum access_resource resource, struct
     *list = kept;
 }
 
+static void keep_visible_reads(struct viewer *s, struct producer_reads *reads)
+{
+    struct producer_reads kept = {arena_zalloc(s->arena, reads->n + 1, sizeof *kept.item), 0};
+    for (size_t i = 0; i < reads->n; i++)
+        if (viewer_sees_topic(s, reads->item[i].topic))
+            kept.item[kept.n++] = reads->item[i];
+    *reads = kept;
+}
+
 struct document viewer_visible_part(struct viewer *s, const struct document *d)
 {
     struct document part = *d;
-    if (d->kind == DOCUMENT_PRODUCER)
+    if (d->kind == DOCUMENT_PRODUCER) {
         keep_visible(s, ACCESS_TOPIC, &part.producer.topics);
+        keep_visible_reads(s, &part.producer.reads);
+    }
     if (d->kind == DOCUMENT_PRODUCER && !is_member(s, d->producer.team))
         keep_visible(s, ACCESS_GROUP, &part.producer.groups);
     if (d->kind == DOCUMENT_GRANT) {

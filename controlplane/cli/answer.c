@@ -62,11 +62,14 @@ int answer_get(const struct cli *c, const char *method, const char *path, const 
                struct answer *out)
 {
     int rc = answer_any(c, method, path, body, out);
-    if (rc != 0)
-        return rc;
-    if (out->status < 200 || out->status > 299)
-        return answer_tell(out);
-    if (out->status != 204 && out->json == NULL)
+    return rc != 0 ? rc : answer_check(out);
+}
+
+int answer_check(const struct answer *a)
+{
+    if (a->status < 200 || a->status > 299)
+        return answer_tell(a);
+    if (a->status != 204 && a->json == NULL)
         return cli_fail(
             CLI_UNREACHABLE,
             "the response is not JSON; check that this is the admin address of a Writ node");

@@ -106,6 +106,7 @@ int answer_get(const struct cli *c, const char *method, const char *path, const 
 int answer_any(const struct cli *c, const char *method, const char *path, const struct bytes *body,
                struct answer *out);
 int answer_tell(const struct answer *a);
+int answer_check(const struct answer *a); /* what answer_get adds to answer_any */
 /* All pages of a list; *items is a JSON array text with every item as the node wrote it. Nodes that
  * did not answer are told on standard error. */
 int answer_list(const struct cli *c, const char *path, struct bytes *items);

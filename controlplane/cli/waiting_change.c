@@ -67,9 +67,16 @@ static int decide(struct cli *c, const char *how, const char *said)
     struct bytes path = {0};
     struct answer a;
     make_path(c, how, &path);
-    int rc = answer_get(c, "POST", bytes_cstr(&path), NULL, &a);
+    int rc = answer_any(c, "POST", bytes_cstr(&path), NULL, &a);
+    /* The approval has succeeded, although the change needs further ones. */
+    bool waits =
+        rc == 0 && a.status == 409 && strcmp(answer_text(a.json, "code"), "change.waits") == 0;
+    if (rc == 0 && !waits)
+        rc = answer_check(&a);
     if (rc == 0 && c->format != CLI_TABLE && a.body.n > 0)
         rc = output_value(c, bytes_slice(&a.body));
+    else if (waits)
+        (void)printf("Accepted: %s.\n", answer_text(a.json, "detail"));
     else if (rc == 0)
         (void)printf(said, c->argument[0]);
     answer_free(&a);

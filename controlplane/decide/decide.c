@@ -18,6 +18,7 @@
 #include "decide/plan_consent.h"
 #include "decide/plan_quarantine.h"
 #include "decide/plan_waiting.h"
+#include "decide/readers/plan_readers.h"
 #include "decide/recovery/decide_damage.h"
 #include "decide/recovery/decide_recover.h"
 #include "decide/restore/decide_restore.h"
@@ -195,6 +196,7 @@ bool decision_more(struct decision *d, size_t work)
     else if (p->r->kind != REQUEST_SITE_COPY)
         decide_kind(p);
     grants_settle(p);
+    readers_settle(p);
     consent_ask_policies(p);
     access_request_settle(p);
     plan_tell_blocked_webhooks(p);

@@ -10,6 +10,7 @@
 #include "decide/plan_quarantine.h"
 #include "decide/plan_retry.h"
 #include "decide/plan_rules.h"
+#include "decide/readers/plan_readers.h"
 #include "decide/soft_delete.h"
 #include "decide/sponsors.h"
 #include "decide/webhooks/decide_webhook.h"
@@ -43,6 +44,7 @@ void plan_topic_delete(struct plan *p, int index, const struct view_topic *t, bo
     if (team.n)
         plan_owner(p, index, team);
     personal_check_delete(p, index, t);
+    readers_check_delete(p, index, t);
     contract_versions_end(p, t);
     plan_tell_webhooks_of(p, t->name);
     link_topic_deleted(p, t);

@@ -15,6 +15,7 @@
 #include "decide/plan_consent.h"
 #include "decide/plan_queue.h"
 #include "decide/plan_rules.h"
+#include "decide/readers/plan_readers.h"
 #include "decide/soft_delete.h"
 #include "decide/tier/plan_tiering.h"
 
@@ -404,6 +405,7 @@ static void plan_changed(struct plan *p, int index, const struct request_documen
     if (old && !old->contract)
         adopted(p, old);
     plan_schemas(p, index, d, schema, schema_id, old);
+    readers_check_contract(p, index, &d->topic, schema, old);
     plan_rules_contract(p, index, rd, old);
     personal_check_contract(p, index, &d->topic, schema, old);
     if (!old || !old->contract)

@@ -11,11 +11,18 @@
 
 #include <inttypes.h>
 
-enum { LIFETIME_MS = 7 * 24 * 3600 * 1000, OTHERS_NAMED_MAX = 20 };
+enum { LIFETIME_MS = 7 * 24 * 3600 * 1000, OTHERS_NAMED_MAX = 20, TEAMS_LISTED_MAX_BYTES = 4096 };
 
 /* --- plan.marks --- */
 
-enum mark { MARK_SHOWN = 's', MARK_NAMED = 'n', MARK_LINE = 'l' };
+enum mark {
+    MARK_SHOWN = 's',
+    MARK_NAMED = 'n',
+    MARK_LINE = 'l',
+    MARK_COLLECTS = 'C', /* need.is_collected */
+    MARK_ADVANCES = 'A', /* the approver has approved something that was still open */
+    MARK_TEAM = 'T',     /* it must still approve; without a name, the list of them */
+};
 
 static struct slice mark_key(struct plan *p, enum mark mark, struct slice text)
 {
@@ -101,6 +108,41 @@ static bool has_line(struct slice text, const char *line)
     return false;
 }
 
+/* An approval is stored among the needs, as a second digest. Returns whether there is one. */
+static bool keep_approval(struct plan *p, const struct view_change *v, const struct need *n,
+                          struct slice digest)
+{
+    struct bytes text = {0};
+    bytes_printf(&text, "approved %.*s", SLICE_FMT(digest));
+    bytes_add_slice(&text, n->team);
+    struct slice approval = digest_text(p, &text);
+    if (!(v && v->has_terms && was_shown(p, v, approval))) {
+        if (!is_approved(p, n))
+            return false;
+        set_mark(p, MARK_ADVANCES, SLICE_LIT(""));
+    }
+    bytes_add_slice(&p->needs, approval);
+    return true;
+}
+
+/* The teams that must still approve, each after a space. */
+static const char *open_teams(struct plan *p)
+{
+    const char *list = map_get(&p->marks, mark_key(p, MARK_TEAM, SLICE_LIT("")));
+    return list && has_mark(p, MARK_COLLECTS, SLICE_LIT("")) ? list : "";
+}
+
+/* Teams beyond the limit are listed once others have approved. */
+static void note_open_team(struct plan *p, struct slice team)
+{
+    struct slice key = mark_key(p, MARK_TEAM, SLICE_LIT(""));
+    const char *list = map_get(&p->marks, key);
+    if (team.n && (!list || strlen(list) < TEAMS_LISTED_MAX_BYTES) && set_mark(p, MARK_TEAM, team))
+        map_put(&p->marks, key,
+                (void *)(uintptr_t)arena_printf(&p->arena, "%s %.*s", list ? list : "",
+                                                SLICE_FMT(team)));
+}
+
 void waiting_need(struct plan *p, const struct need *n)
 {
     const struct view_change *v = view_change_by_id(p->v, p->r->consent.change);
@@ -115,7 +157,12 @@ void waiting_need(struct plan *p, const struct need *n)
     if (v && !p->not_shown &&
         (v->has_terms ? !was_shown(p, v, digest) : n->topic && !has_line(v->summary, n->what)))
         p->not_shown = shown;
-    if (is_approved(p, n) || !set_mark(p, MARK_LINE, slice_str(shown)))
+    if (n->is_collected)
+        set_mark(p, MARK_COLLECTS, SLICE_LIT(""));
+    if (keep_approval(p, v, n, digest))
+        return;
+    note_open_team(p, n->team);
+    if (!set_mark(p, MARK_LINE, slice_str(shown)))
         return;
     bytes_printf(&p->waits, "%s%s", p->waits.n ? "\n" : "", shown);
     if (!p->waits_team.n)
@@ -255,12 +302,16 @@ static void name_others(struct plan *p, const struct effect_list *effect)
         bytes_printf(&p->waits, "\nalso: %zu more changes", others - OTHERS_NAMED_MAX);
 }
 
-/* The cell CHANGE_KIND, as changes.h describes it. */
-static struct slice terms_of(struct plan *p, const struct effect_list *effect)
+/* The cell CHANGE_KIND, as changes.h describes it. `stored` is NULL for a new change. */
+static struct slice terms_of(struct plan *p, const struct effect_list *effect,
+                             const struct view_change *stored)
 {
     struct bytes text = {0};
-    bytes_printf(&text, "%s\n", p->action);
-    change_write_credential(p->v, &p->r->caller, &text);
+    bytes_printf(&text, "%s%s\n", p->action, open_teams(p));
+    if (stored)
+        bytes_add_slice(&text, stored->credential);
+    else
+        change_write_credential(p->v, &p->r->caller, &text);
     bytes_add_u8(&text, '\n');
     for (size_t i = 0; i < effect->n; i++)
         bytes_add_slice(&text, effect->item[i].digest);
@@ -271,29 +322,29 @@ static struct slice terms_of(struct plan *p, const struct effect_list *effect)
     return terms;
 }
 
-/* Discards the plan's facts and stores only the pending change. */
-static void put_change(struct plan *p)
+static const char *approvers_text(struct plan *p)
 {
-    struct effect_list effect = effect_of(p);
-    name_others(p, &effect);
-    struct row next, row = row_new(TABLE_CHANGE);
-    bool found = meta_get(p->c, "next_change_id", &next);
-    int64_t id = found ? next.cell[META_NUMBER].i : 1;
-    uint64_t rev = found ? next.rev : 0;
+    enum { NAMED_MAX_BYTES = 100 };
+    const char *teams = open_teams(p);
+    if (teams[0] == '\0')
+        return "someone else";
+    if (!strchr(teams + 1, ' '))
+        return arena_printf(&p->arena, "the team%s", teams);
+    return strlen(teams) > NAMED_MAX_BYTES
+               ? "each affected team"
+               : arena_printf(&p->arena, "each affected team (%s)", teams + 1);
+}
+
+/* Replaces the plan's facts and response with the row of a pending change. `rev` is 0 for a new
+ * one.
+ */
+static void store_change(struct plan *p, struct row *row, uint64_t rev)
+{
     size_t part_bytes = p->facts.part_bytes;
     facts_free(&p->facts);
     p->facts = (struct facts){.part_bytes = part_bytes};
-    next = meta_row(META_KEY_NEXT_CHANGE_ID, id + 1, SLICE_LIT(""));
-    facts_put(&p->facts, &next, rev);
-    row.cell[CHANGE_ID].i = id;
-    row.cell[CHANGE_KIND].b = terms_of(p, &effect);
-    row.cell[CHANGE_PRINCIPAL].b = p->r->principal;
-    row.cell[CHANGE_TEAM].b = p->waits_team.n ? p->waits_team : SLICE_LIT("");
-    row.cell[CHANGE_CREATED].i = p->r->now_ms;
-    row.cell[CHANGE_EXPIRES].i = p->r->now_ms + LIFETIME_MS;
-    row.cell[CHANGE_REQUEST].b = p->r->call;
-    row.cell[CHANGE_SUMMARY].b = bytes_slice(&p->waits);
-    facts_put(&p->facts, &row, 0);
+    row->cell[CHANGE_TEAM].b = p->waits_team.n ? p->waits_team : SLICE_LIT("");
+    facts_put(&p->facts, row, rev);
     bytes_clear(&p->changes);
     bytes_clear(&p->same);
     bytes_clear(&p->impact);
@@ -310,13 +361,34 @@ static void put_change(struct plan *p)
     p->policies_moved = p->policies_checked = p->strict = false;
     p->raised_to = VIEW_LEVEL_FIRST;
     bytes_clear(&p->accepted);
+    p->waiting_change = row->cell[CHANGE_ID].i;
+    p->target = slice_str(arena_printf(&p->arena, "Change/%" PRId64, p->waiting_change));
+}
+
+/* Discards the plan's facts and stores only the pending change. */
+static void put_change(struct plan *p)
+{
+    struct effect_list effect = effect_of(p);
+    name_others(p, &effect);
+    struct row next, row = row_new(TABLE_CHANGE);
+    bool found = meta_get(p->c, "next_change_id", &next);
+    int64_t id = found ? next.cell[META_NUMBER].i : 1;
+    uint64_t rev = found ? next.rev : 0;
+    row.cell[CHANGE_ID].i = id;
+    row.cell[CHANGE_KIND].b = terms_of(p, &effect, NULL);
+    row.cell[CHANGE_PRINCIPAL].b = p->r->principal;
+    row.cell[CHANGE_CREATED].i = p->r->now_ms;
+    row.cell[CHANGE_EXPIRES].i = p->r->now_ms + LIFETIME_MS;
+    row.cell[CHANGE_REQUEST].b = p->r->call;
+    row.cell[CHANGE_SUMMARY].b = bytes_slice(&p->waits);
+    store_change(p, &row, 0);
+    next = meta_row(META_KEY_NEXT_CHANGE_ID, id + 1, SLICE_LIT(""));
+    facts_put(&p->facts, &next, rev);
     p->action = "change.ask";
-    p->target = slice_str(arena_printf(&p->arena, "Change/%" PRId64, id));
-    p->waiting_change = id;
     p->message = arena_printf(&p->arena,
                               "nothing has changed yet: this is pending as change %" PRId64
-                              " until someone else approves it (writ change accept %" PRId64 ")",
-                              id, id);
+                              " until %s approves it (writ change accept %" PRId64 ")",
+                              id, approvers_text(p), id);
 }
 
 static void take_away(struct plan *p, const struct view_change *v)
@@ -326,22 +398,22 @@ static void take_away(struct plan *p, const struct view_change *v)
     facts_delete(&p->facts, &row, v->rev);
 }
 
-/* Completes an approved change and removes it from the pending list. The audit record has both
- * names. */
-static void end_change(struct plan *p)
+/* The change that is being approved, if it still has the effect that was shown. Otherwise NULL,
+ * with the reason in the result. */
+static const struct view_change *approved_change(struct plan *p)
 {
     const struct consent *c = &p->r->consent;
     const struct view_change *v = view_change_by_id(p->v, c->change);
-    struct json_writer w;
     if (!v) {
         outcome_set(p->out, ERR_NOT_FOUND, "change.unknown", "change %d no longer exists",
                     c->change);
-        return;
+        return NULL;
     }
-    if (!is_approver(p, v->team)) { /* even if it no longer needs approval */
+    /* This holds even if it no longer needs approval. */
+    if (!c->may_all && !view_change_asks(p->v, v, c->principal)) {
         outcome_set(p->out, ERR_DENIED, "change.other-person",
                     "%.*s is not an approver of change %d", SLICE_FMT(c->principal), c->change);
-        return;
+        return NULL;
     }
     const char *differs = difference(p, v);
     if (differs) {
@@ -349,19 +421,64 @@ static void end_change(struct plan *p)
                     "change %d no longer has the effect that was shown, so nothing was changed. "
                     "Reject it (writ change refuse %d) and have it requested again; %s",
                     c->change, c->change, differs);
-        return;
+        return NULL;
     }
-    take_away(p, v);
-    bytes_printf(&p->detail, ",\"change\":%d,\"accepted_by\":", c->change);
+    return v;
+}
+
+/* The audit record has the names of the requester and the approver. */
+static void audit_approver(struct plan *p)
+{
+    struct json_writer w;
+    bytes_printf(&p->detail, ",\"change\":%d,\"accepted_by\":", p->r->consent.change);
     json_writer_init(&w, &p->detail);
-    json_put_string(&w, c->principal);
+    json_put_string(&w, p->r->consent.principal);
+}
+
+/* Completes an approved change and removes it from the pending list. */
+static void end_change(struct plan *p)
+{
+    const struct view_change *v = approved_change(p);
+    if (!v)
+        return;
+    take_away(p, v);
+    audit_approver(p);
+}
+
+/* Stores one team's approval. The change stays pending for the others. */
+static void advance_change(struct plan *p)
+{
+    const struct view_change *v = approved_change(p);
+    if (!v)
+        return;
+    struct effect_list effect = effect_of(p);
+    struct row row = row_new(TABLE_CHANGE);
+    row.cell[CHANGE_ID].i = v->id;
+    row.cell[CHANGE_KIND].b = terms_of(p, &effect, v);
+    row.cell[CHANGE_PRINCIPAL].b = v->principal;
+    row.cell[CHANGE_CREATED].i = v->created_ms;
+    row.cell[CHANGE_EXPIRES].i = v->expires_ms;
+    row.cell[CHANGE_REQUEST].b = v->call;
+    row.cell[CHANGE_SUMMARY].b =
+        slice_str(arena_printf(&p->arena, "%.*s\napproved by %.*s", SLICE_FMT(v->summary),
+                               SLICE_FMT(p->r->consent.principal)));
+    store_change(p, &row, v->rev);
+    audit_approver(p);
+    p->action = "change.approve";
+    p->message = arena_printf(&p->arena,
+                              "your approval is recorded: change %d stays pending until %s "
+                              "approves it",
+                              v->id, approvers_text(p));
 }
 
 bool waiting_settle(struct plan *p)
 {
     if (p->r->dry_run || p->out->violations.n)
         return true;
-    if (p->waits.n && may_wait(p))
+    if (p->waits.n && has_mark(p, MARK_COLLECTS, SLICE_LIT("")) &&
+        has_mark(p, MARK_ADVANCES, SLICE_LIT("")))
+        advance_change(p);
+    else if (p->waits.n && may_wait(p))
         put_change(p);
     else if (!p->waits.n && p->r->consent.change)
         end_change(p);
@@ -390,7 +507,7 @@ void decide_change_refuse(struct plan *p)
                     p->r->change.id);
         return;
     }
-    if (!slice_eq(v->principal, p->r->principal))
+    if (!slice_eq(v->principal, p->r->principal) && !view_change_asks(p->v, v, p->r->principal))
         plan_owner(p, -1, v->team);
     take_away(p, v);
     p->target = slice_str(arena_printf(&p->arena, "Change/%d", v->id));

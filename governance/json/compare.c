@@ -489,7 +489,7 @@ static bool fits_all(struct compare *v, const struct facts *f, struct part root)
     return ok && !v->over;
 }
 
-static void end(struct compare *v)
+void compare_end(struct compare *v)
 {
     for (int k = 0; k < 2; k++) {
         for (uint32_t i = 0; v->side[k].doc && i < v->side[k].program->sources_n; i++)
@@ -528,7 +528,7 @@ static bool takes(const struct json_program *reader, const struct json_program *
         conflict(&v, &f, root, NULL, "cannot be shown to accept everything that the writer allows");
     }
     *untyped = v.untyped;
-    end(&v);
+    compare_end(&v);
     return ok;
 }
 

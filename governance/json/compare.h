@@ -127,6 +127,8 @@ bool text_is_valid(struct compare *v, struct part p, struct schema_problem *prob
  * `keyword` is a keyword of r, or NULL for r itself. */
 bool conflict(struct compare *v, const struct facts *f, struct part r, const char *keyword,
               const char *fmt, ...) __attribute__((cold, format(printf, 5, 6)));
+/* The text that has the rule, parsed on first use. */
+const struct json_doc *compare_source(struct compare *v, struct part p);
 
 /* The keywords for scalars, members and items: compare_leaf.c, compare_object.c, compare_array.c */
 bool leaf_meets(struct compare *v, const struct facts *f, struct part r);
@@ -139,5 +141,6 @@ bool fits(struct compare *v, const struct facts *f, struct part r);
 bool child_fits(struct compare *v, const struct facts *f, struct part r);
 /* Can it be proved that no value has these facts? */
 bool is_impossible(struct compare *v, const struct facts *f);
+void compare_end(struct compare *v); /* frees what it holds */
 
 #endif

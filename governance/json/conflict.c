@@ -7,7 +7,7 @@
 #include <stdarg.h>
 #include <stdio.h>
 
-static const struct json_doc *source_of(struct compare *v, struct part p)
+const struct json_doc *compare_source(struct compare *v, struct part p)
 {
     static const struct json_limits limits = {.max_depth = JSON_SCHEMA_DEPTH_MAX};
     struct side *side = &v->side[p.side];
@@ -36,7 +36,7 @@ static void place(struct compare *v, struct part p, const char *keyword, char pa
                   char text[160])
 {
     const struct rule *r = rule_at(v, p);
-    const struct json_doc *doc = source_of(v, p);
+    const struct json_doc *doc = compare_source(v, p);
     struct slice name = v->side[p.side].program->sources[r->document].name;
     struct bytes out = {0};
     uint32_t node = r->node, value = JSON_NONE;

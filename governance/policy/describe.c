@@ -150,7 +150,11 @@ static void put_objects(struct json_writer *w, const struct field *f)
     json_member_int(w, "maxItems", f->most);
     json_name(w, "items");
     json_begin_object(w);
-    put_fields(w, f->type == FIELD_KEYS ? field_table_keys() : field_table_rules(), false);
+    put_fields(w,
+               f->type == FIELD_KEYS    ? field_table_keys()
+               : f->type == FIELD_READS ? field_table_reads()
+                                        : field_table_rules(),
+               false);
     json_end_object(w);
 }
 
@@ -214,6 +218,7 @@ static void put_field(struct json_writer *w, const struct field *f)
         break;
     case FIELD_KEYS:
     case FIELD_RULES:
+    case FIELD_READS:
         put_objects(w, f);
         break;
     case FIELD_MAP:

@@ -29,6 +29,7 @@ enum field_type {
     FIELD_PUBLIC_KEY,  /* 32 bytes, base64url */
     FIELD_KEYS,        /* struct producer_key *, count at offset2 */
     FIELD_RULES,       /* struct rule_list */
+    FIELD_READS,       /* struct producer_reads */
     FIELD_MAP,         /* the fields of `members`, whose offsets are in the same struct */
     FIELD_NOT_BUILT,   /* has a name already, refused by it */
 };
@@ -78,12 +79,13 @@ extern const struct field_table grant_table, quota_table, webhook_table, link_ta
 extern const struct field_table link_tls_table, link_login_table;
 const struct field_table *field_table_keys(void); /* an element of a Producer's keys */
 const struct field_table *field_table_rules(void);
+const struct field_table *field_table_reads(void); /* an element of a Producer's reads */
 
 /* Is it the table of a whole document, which has a `kind`? */
 static inline bool field_table_has_kind(const struct field_table *t)
 {
-    return t != field_table_keys() && t != field_table_rules() && t != &link_tls_table &&
-           t != &link_login_table;
+    return t != field_table_keys() && t != field_table_rules() && t != field_table_reads() &&
+           t != &link_tls_table && t != &link_login_table;
 }
 
 #endif

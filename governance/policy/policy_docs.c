@@ -47,6 +47,8 @@ static const char *type_text(const struct field *f)
         return "list of keys";
     case FIELD_RULES:
         return "list of rules";
+    case FIELD_READS:
+        return "list of reads";
     case FIELD_MAP:
         return f->may_be_off ? "map, `on`, `off`" : "map";
     default:
@@ -88,6 +90,7 @@ static void put_limit(struct bytes *out, const struct field *f)
     case FIELD_VALUES:
     case FIELD_KEYS:
     case FIELD_RULES:
+    case FIELD_READS:
         bytes_printf(out, " At most %lld", (long long)f->most);
         if (f->item_most > 0)
             bytes_printf(out, ", each up to %u bytes", f->item_most);
@@ -153,8 +156,10 @@ static void put_contracts(struct bytes *out)
         put_table(out, field_table_of((enum document_kind)k));
         if (k == DOCUMENT_TOPIC)
             put_table(out, field_table_rules());
-        if (k == DOCUMENT_PRODUCER)
+        if (k == DOCUMENT_PRODUCER) {
             put_table(out, field_table_keys());
+            put_table(out, field_table_reads());
+        }
         if (k == DOCUMENT_LINK) {
             put_table(out, &link_tls_table);
             put_table(out, &link_login_table);

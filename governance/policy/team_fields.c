@@ -6,6 +6,8 @@
 #define AT(type, member)  .offset = (uint16_t)offsetof(struct type, member)
 #define AT2(type, member) .offset2 = (uint16_t)offsetof(struct type, member)
 
+enum { READ_POINTER_MAX_BYTES = 256 };
+
 static const struct field_choice key_states[] = {
     {"active", KEY_ACTIVE, true, "signatures are accepted between not_before and not_after"},
     {"revoked", KEY_REVOKED, true, "signatures are rejected"},
@@ -46,6 +48,19 @@ static const struct field producer_fields[] = {
      .feature = "PRODUCER_GROUPS", .form = "^[^*]*\\*?$",
      .about = "The groups by which this [service](../how-to/see-who-writes-and-reads.md#services) "
               "reads: exact names, or prefixes that end in `*`. This grants no permission."},
+    {"reads", FIELD_READS, AT(producer, reads), .most = POLICY_LIST_MAX, .standard = "",
+     .later = true, .feature = "DECLARED_READS",
+     .about = "The topics and fields on which the service [relies](../how-to/declare-reads.md); "
+              "see below. This grants no permission."},
+};
+
+static const struct field read_fields[] = {
+    {"topic", FIELD_NAME, AT(producer_read, topic), .least = 1, .most = POLICY_TOPIC_NAME_MAX,
+     .about = "The exact name of a topic that the service's team may read."},
+    {"fields", FIELD_LIST, AT(producer_read, fields), .most = POLICY_LIST_MAX,
+     .item_most = READ_POINTER_MAX_BYTES, .standard = "", .form = "^/([^~]|~[01])*$",
+     .about = "JSON Pointers into the value, in which `*` stands for every item or member. "
+              "Without fields, only the topic's deletion is guarded."},
 };
 
 static const struct field key_fields[] = {
@@ -69,6 +84,14 @@ const struct field_table team_table = {"Team", "The owner of topics and producer
                                        COUNT(team_fields)};
 const struct field_table producer_table = {"Producer", "An application that writes records.",
                                            producer_fields, COUNT(producer_fields)};
+
+const struct field_table *field_table_reads(void)
+{
+    static const struct field_table table = {"Read of a Producer",
+                                             "What a service relies on in one topic.", read_fields,
+                                             COUNT(read_fields)};
+    return &table;
+}
 
 const struct field_table *field_table_keys(void)
 {

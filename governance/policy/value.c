@@ -3,6 +3,7 @@
 
 #include "base/check.h"
 #include "base/codec.h"
+#include "base/field_path.h"
 #include "policy/pattern.h"
 #include "sign/sign.h"
 
@@ -207,6 +208,7 @@ void parse_set_default(struct parse *p, const struct field *f, void *base)
     case FIELD_VALUES:
     case FIELD_KEYS:
     case FIELD_RULES:
+    case FIELD_READS:
     case FIELD_MAP:
         return; /* zero is empty */
     case FIELD_BOOL:
@@ -404,6 +406,39 @@ static void set_rules(struct parse *p, const struct field *f, void *base, const 
     PUT(struct rule_list, base, f->offset) = list;
 }
 
+static void set_reads(struct parse *p, const struct field *f, void *base, const char *pointer,
+                      uint32_t node)
+{
+    if (json_type(p->doc, node) != JSON_ARRAY) {
+        parse_invalid(p, pointer, "must be a list of maps with topic and fields");
+        return;
+    }
+    uint32_t count = p->doc->node[node].count;
+    if (count > f->most) {
+        document_errors_add(p->errors, VIOLATION_LIMIT, pointer, "has %u entries; at most %lld",
+                            count, (long long)f->most);
+        return;
+    }
+    struct producer_reads list = {arena_zalloc(p->arena, count + 1, sizeof *list.item), 0};
+    for (uint32_t i = json_first(p->doc, node); i != JSON_NONE; i = json_sibling(p->doc, node, i)) {
+        char at[POINTER_MAX], fields[POINTER_MAX];
+        pointer_item(at, pointer, (uint32_t)list.n);
+        if (json_type(p->doc, i) != JSON_OBJECT) {
+            parse_invalid(p, at, "must be a map with topic and fields");
+            return;
+        }
+        struct producer_read *read = &list.item[list.n++];
+        parse_fields(p, field_table_reads(), read, i, at);
+        pointer_child(fields, at, SLICE_LIT("fields"));
+        check_each(p, fields, &read->fields, field_path_is_valid,
+                   "must be a JSON Pointer such as /total or /lines/*/sku");
+        for (size_t k = 0; k + 1 < list.n; k++)
+            if (read->topic.n > 0 && slice_eq(list.item[k].topic, read->topic))
+                parse_invalid(p, at, "another entry has the same topic");
+    }
+    PUT(struct producer_reads, base, f->offset) = list;
+}
+
 static void set_map(struct parse *p, const struct field *f, void *base, const char *pointer,
                     uint32_t node)
 {
@@ -484,6 +519,9 @@ void parse_set_field(struct parse *p, const struct field *f, void *base, const c
         return;
     case FIELD_RULES:
         set_rules(p, f, base, pointer, node);
+        return;
+    case FIELD_READS:
+        set_reads(p, f, base, pointer, node);
         return;
     case FIELD_MAP:
         set_map(p, f, base, pointer, node);

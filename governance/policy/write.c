@@ -101,6 +101,17 @@ static void write_rules(struct json_writer *w, struct rule_list rules)
     json_end_array(w);
 }
 
+static void write_reads(struct json_writer *w, struct producer_reads reads)
+{
+    json_begin_array(w);
+    for (size_t i = 0; i < reads.n; i++) {
+        json_begin_object(w);
+        write_fields(w, field_table_reads(), &reads.item[i]);
+        json_end_object(w);
+    }
+    json_end_array(w);
+}
+
 /* A map that may be unset begins with a required choice. */
 static void write_map(struct json_writer *w, const struct field *f, const void *base)
 {
@@ -113,6 +124,16 @@ static void write_map(struct json_writer *w, const struct field *f, const void *
         write_fields(w, f->members, base);
         json_end_object(w);
     }
+}
+
+static void write_tristate(struct json_writer *w, const struct field *f, int32_t number)
+{
+    if (number < 0)
+        json_put_null(w);
+    else if (number > 1)
+        json_put_cstr(w, f->third);
+    else
+        json_put_bool(w, number != 0);
 }
 
 static void write_value(struct json_writer *w, const struct field *f, const void *base)
@@ -130,13 +151,7 @@ static void write_value(struct json_writer *w, const struct field *f, const void
         json_put_bool(w, GET(bool, base, f->offset));
         return;
     case FIELD_TRISTATE:
-        number = GET(int32_t, base, f->offset);
-        if (number < 0)
-            json_put_null(w);
-        else if (number > 1)
-            json_put_cstr(w, f->third);
-        else
-            json_put_bool(w, number != 0);
+        write_tristate(w, f, GET(int32_t, base, f->offset));
         return;
     case FIELD_CHOICE:
         write_choice(w, f, GET(int, base, f->offset));
@@ -180,6 +195,9 @@ static void write_value(struct json_writer *w, const struct field *f, const void
     case FIELD_RULES:
         write_rules(w, GET(struct rule_list, base, f->offset));
         return;
+    case FIELD_READS:
+        write_reads(w, GET(struct producer_reads, base, f->offset));
+        return;
     case FIELD_MAP:
         write_map(w, f, base);
         return;
@@ -217,6 +235,8 @@ static bool is_unwritten(const struct field *f, const void *base)
                               : GET(struct name_list, base, f->offset).n == 0;
     case FIELD_RULES:
         return GET(struct rule_list, base, f->offset).n == 0;
+    case FIELD_READS:
+        return GET(struct producer_reads, base, f->offset).n == 0;
     default:
         return GET(int64_t, base, f->offset) == -1;
     }

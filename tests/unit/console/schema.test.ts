@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
 import { test } from "node:test";
 import { parseJson, stringifyJson } from "../../../controlplane/console/src/lib/json";
-import { fieldAt, isMarked, schemaFields } from "../../../controlplane/console/src/lib/schema";
+import { fieldAt, isMarked, isReadBy, schemaFields } from "../../../controlplane/console/src/lib/schema";
 import { toYaml } from "../../../controlplane/console/src/lib/yaml";
 
 function rows(format: string, schema: unknown, type?: string): string[] {
@@ -176,4 +176,16 @@ test("personal marks cover fields in arrays, and what is inside a marked field",
   assert.deepEqual(marked("/contacts/*/phone", "/notes/*"), ["notes", "contacts/*/phone"]);
   assert.deepEqual(marked("/home"), ["home", "home/phone", "home/kind"]);
   assert.equal(marked("").length, fields.length);
+});
+
+test("a declared pointer covers its field and what is inside, with or without a step for arrays", () => {
+  const line = { properties: { sku: {}, count: {} } };
+  const schema = { properties: { sku: {}, notes: { type: "array" }, lines: { items: line } } };
+  const { fields } = schemaFields("json", stringifyJson(schema));
+  const read = (pointer: string) =>
+    fields.filter((field) => isReadBy(field, pointer)).map((field) => field.path.join("/"));
+  for (const pointer of ["/lines/*/sku", "/lines/sku", "/lines/0/sku"])
+    assert.deepEqual(read(pointer), ["lines/*/sku"]);
+  assert.deepEqual(read("/lines"), ["lines", "lines/*/sku", "lines/*/count"]);
+  assert.deepEqual([read("/sku"), read("/notes/*"), read("/other")], [["sku"], ["notes"], []]);
 });

@@ -1,5 +1,5 @@
 import { useMemo } from "react";
-import { fieldAt, isMarked, schemaFields, type Field } from "../lib/schema";
+import { fieldAt, isMarked, isReadBy, schemaFields, type Field } from "../lib/schema";
 import { Badge } from "./Layout";
 import { Empty, Notice } from "./States";
 import { Table, type Column } from "./Table";
@@ -14,9 +14,11 @@ interface SchemaTableProps {
   marked?: string;
   /** JSON Pointers to the fields that have personal data. */
   personal?: readonly string[];
+  /** The services that declare fields. */
+  readers?: readonly { service: string; fields: readonly { pointer: string }[] }[];
 }
 
-export function SchemaTable({ format, schema, type, marked, personal = [] }: SchemaTableProps) {
+export function SchemaTable({ format, schema, type, marked, personal = [], readers = [] }: SchemaTableProps) {
   const { fields, truncated } = useMemo(() => schemaFields(format, schema, type), [format, schema, type]);
   const rejected = marked ? fieldAt(fields, marked) : undefined;
   const columns: Column<Field>[] = [
@@ -65,6 +67,22 @@ export function SchemaTable({ format, schema, type, marked, personal = [] }: Sch
       ),
     },
   ];
+  if (readers.some((reader) => reader.fields.length))
+    columns.push({
+      id: "readers",
+      label: "Relied on by",
+      cell: (field) => (
+        <div className="row schema-rules">
+          {readers
+            .filter((reader) => reader.fields.some(({ pointer }) => isReadBy(field, pointer)))
+            .map(({ service }) => (
+              <Badge key={service} tone="accent">
+                <Text>{service}</Text>
+              </Badge>
+            ))}
+        </div>
+      ),
+    });
   const empty = (
     <Empty title="The schema names no fields.">
       Describe the fields in the schema, so that other teams can use the topic.

@@ -4,7 +4,7 @@ import { jsonSchemaFields } from "./jsonSchema";
 import { protobufFields } from "./protobuf";
 import { Rows } from "./rows";
 
-export { fieldAt, isMarked, type Field } from "./rows";
+export { fieldAt, isMarked, isReadBy, type Field } from "./rows";
 
 /** `format`, `schema` and `type` are those of a contract. */
 export function schemaFields(format: string, schema: string, type?: string): Pick<Rows, "fields" | "truncated"> {

@@ -69,6 +69,22 @@ export function isMarked({ path }: Field, pointers: readonly string[]): boolean 
   );
 }
 
+/** Is the field at or inside a declared pointer? There, an array needs no step, and a number stands for every item. */
+export function isReadBy({ path }: Field, pointer: string): boolean {
+  const segments = pointerSegments(pointer);
+  const isItem = (segment: string) => segment === ANY || /^\d+$/.test(segment);
+  // The numbers of segments that the names so far can stand for.
+  let taken = [0];
+  for (const name of path) {
+    if (taken.includes(segments.length)) return true;
+    const named = (segment = "") => (name === ANY ? isItem(segment) : segment === ANY || matches(name, segment));
+    const next = taken.filter((n) => named(segments[n])).map((n) => n + 1);
+    taken = [...new Set(name === ANY ? [...taken, ...next] : next)];
+  }
+  // The items of an array of scalars have no row of their own.
+  return taken.some((n) => n === segments.length || (n > 0 && segments.slice(n).every(isItem)));
+}
+
 /** The innermost field that contains the place that a JSON Pointer names in a value. */
 export function fieldAt(fields: readonly Field[], pointer: string): Field | undefined {
   const segments = pointerSegments(pointer);

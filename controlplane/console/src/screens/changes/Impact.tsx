@@ -117,6 +117,11 @@ export function Violations({ plan, accepted, onAccept }: ViolationsProps) {
       {guardsOf(plan).map((guard) => (
         <Notice key={guard} tone="warning">
           {lines(plan.violations.filter((violation) => violation.code === guard))}
+          {guard === "breaks-reader" && (
+            <p>
+              Unless you are an administrator or a member of the reader's team, the change then waits for that team.
+            </p>
+          )}
           <Checkbox
             checked={accepted.includes(guard)}
             onChange={(on) => onAccept(on ? [...accepted, guard] : accepted.filter((other) => other !== guard))}

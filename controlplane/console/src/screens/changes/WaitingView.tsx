@@ -23,6 +23,8 @@ export interface WaitingChange {
   id: number;
   principal: string;
   team: string | null;
+  /** All teams that must still approve, if the change breaks declared readers. */
+  teams?: string[];
   summary: string;
   created_at: string;
   expires_at: string;
@@ -65,6 +67,11 @@ function WaitingImpact({ change, request }: { change: WaitingChange; request: Js
   );
 }
 
+function approverOf({ team, teams = [] }: WaitingChange): string {
+  if (teams.length > 1) return `A member of each of the teams ${teams.join(", ")}`;
+  return team ? `A member of the team ${team}` : "Another person with the permission";
+}
+
 function Review({ change, decision }: { change: WaitingChange; decision: Decision }) {
   const request = planRequest(change);
   return (
@@ -84,7 +91,7 @@ function Review({ change, decision }: { change: WaitingChange; decision: Decisio
           rows={[
             ["Requested by", <Text>{change.principal}</Text>],
             ["Requested", <Time value={change.created_at} />],
-            ["Approver", change.team ? `A member of the team ${change.team}` : "Another person with the permission"],
+            ["Approver", approverOf(change)],
             ["Expires", <Time value={change.expires_at} />],
           ]}
         />

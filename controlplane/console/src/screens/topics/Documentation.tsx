@@ -8,6 +8,7 @@ import { webUrl } from "../../lib/text";
 import { urls } from "../../lib/urls";
 import { Badge, Card, Code, Command, Empty, Facts, LinkButton, SchemaTable, Segmented, Text, Time } from "../../ui";
 import { pseudonymTexts, shownText, useMarkedFields } from "../personal/marks";
+import { Readers, useReaders, type Reader } from "./Readers";
 import { Rules } from "./Rules";
 
 /** Text whose http and https addresses are links. */
@@ -41,9 +42,10 @@ interface SchemaProps {
   type?: string;
   /** As in personal.fields. */
   personal: readonly string[];
+  readers?: readonly Reader[];
 }
 
-function Schema({ part, payload, type, personal }: SchemaProps) {
+function Schema({ part, payload, type, personal, readers }: SchemaProps) {
   const place = part === "Key" ? /^key(?=\/|$)/ : /^(value$|(?=\/))/;
   const pointers = personal.filter((item) => place.test(item)).map((item) => item.replace(place, ""));
   const [form, setForm] = useState("fields");
@@ -58,7 +60,7 @@ function Schema({ part, payload, type, personal }: SchemaProps) {
           actions={<Segmented label={`${part} schema as`} value={form} onChange={setForm} options={FORMS} />}
         >
           {form === "fields" ? (
-            <SchemaTable format={format} schema={schema} type={type} personal={pointers} />
+            <SchemaTable format={format} schema={schema} type={type} personal={pointers} readers={readers} />
           ) : (
             <Code text={readable(schema)} json={format !== "protobuf"} label={`the ${part.toLowerCase()} schema`} />
           )}
@@ -174,11 +176,15 @@ function WithoutContract({ topic: { name, ladder } }: { topic: Topic }) {
 export function Documentation({ topic }: { topic: Topic }) {
   const contract = topic.document;
   const personal = useMarkedFields(contract?.personal ? topic.name : null);
+  const declared = useReaders(topic.name);
   if (!contract)
     return (
-      <Card flush>
-        <WithoutContract topic={topic} />
-      </Card>
+      <div className="stack">
+        <Card flush>
+          <WithoutContract topic={topic} />
+        </Card>
+        <Readers {...declared} />
+      </div>
     );
   return (
     <div className="columns with-aside">
@@ -204,7 +210,14 @@ export function Documentation({ topic }: { topic: Topic }) {
             ))}
           </div>
         </Card>
-        <Schema part="Value" payload={contract.value} type={contract.type} personal={personal} />
+        <Schema
+          part="Value"
+          payload={contract.value}
+          type={contract.type}
+          personal={personal}
+          readers={declared.readers}
+        />
+        <Readers {...declared} />
         <Rules topic={topic.name} />
         {contract.key && <Schema part="Key" payload={contract.key} personal={personal} />}
       </div>

@@ -1,0 +1,64 @@
+/* The guard breaks-reader, and the `reads` of Producers (docs/how-to/declare-reads.md). Internal to
+ * the module. */
+#ifndef DECIDE_PLAN_READERS_H
+#define DECIDE_PLAN_READERS_H
+
+#include "base/field_change.h"
+#include "catalogue/declared_reads.h"
+#include "decide/plan.h"
+
+/* ---- plan_readers.c ---- */
+
+/* A contract changes. `schema` is its compiled schema, or NULL; so may `old` be. */
+void readers_check_contract(struct plan *p, int index, const struct contract *k,
+                            const struct schema *schema, const struct view_topic *old);
+void readers_check_delete(struct plan *p, int index, const struct view_topic *t);
+/* After the whole request: what depends on the Grants, Teams and Policies as they will be. */
+void readers_settle(struct plan *p);
+
+/* ---- reader_guard.c ---- */
+
+/* A service that is protected, with the fields that it declares before and after the request. */
+struct protected_reader {
+    const struct producer *service;
+    struct slice topic;
+    struct field_change *field;
+    size_t n;
+};
+
+struct protected_readers {
+    struct protected_reader *item; /* in the plan's arena */
+    size_t n;
+    struct field_change *field; /* those of all items, one after another */
+    size_t fields_n;
+};
+
+/* The declarations and the permissions before the request. Computed once for each plan. */
+struct declared_reads readers_declared(struct plan *p);
+const struct reader_access *readers_access(struct plan *p);
+struct protected_readers readers_protected(struct plan *p, struct slice topic);
+/* "billing of the team payments (payments@example.com)" */
+const char *readers_label(struct plan *p, const struct producer *service);
+/* Raises the guard for each reader that has a field with a reason. */
+void readers_guard_fields(struct plan *p, int index, const char *pointer,
+                          struct protected_readers readers);
+/* `what` continues the reader's label, as in "reads shop.orders, which is deleted". */
+void readers_guard(struct plan *p, int index, const char *pointer,
+                   const struct protected_reader *reader, const char *what);
+
+/* ---- reader_masks.c ---- */
+
+/* `rd` is the topic's new contract, or NULL if it stays. `before` and `after` have rules also while
+ * access control is off. */
+void readers_check_masks(struct plan *p, const struct view_topic *t,
+                         const struct request_document *rd, const struct reader_access *before,
+                         const struct reader_access *after);
+
+/* ---- reader_declarations.c ---- */
+
+/* Checks the `reads` of the request's Producers under the permissions after it. */
+void readers_check_declarations(struct plan *p, const struct reader_access *after);
+/* The topic's team after the request; it may be empty. */
+struct slice readers_owner(struct plan *p, struct slice topic);
+
+#endif
