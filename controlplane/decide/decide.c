@@ -6,6 +6,7 @@
 #include "base/mem.h"
 #include "decide/access/access_request.h"
 #include "decide/access/decide_sessions.h"
+#include "decide/access/plan_logins.h"
 #include "decide/decide_acceptance.h"
 #include "decide/decide_cut.h"
 #include "decide/decide_groups.h"
@@ -197,6 +198,7 @@ bool decision_more(struct decision *d, size_t work)
         decide_kind(p);
     grants_settle(p);
     readers_settle(p);
+    logins_check_policies(p);
     consent_ask_policies(p);
     access_request_settle(p);
     plan_tell_blocked_webhooks(p);

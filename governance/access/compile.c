@@ -253,6 +253,8 @@ void access_add(struct access_builder *b, const struct document *d)
         add_producer(b, &d->producer);
     } else if (d->kind == DOCUMENT_TEAM) {
         add_team(b, &d->team);
+    } else if (d->kind == DOCUMENT_POLICY) {
+        b->rules->has_team_logins |= d->policy.team_logins >= 0;
     }
 }
 

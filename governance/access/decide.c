@@ -112,7 +112,8 @@ static bool team_exists(const struct access_rules *r, struct slice team)
 struct slice access_login_team(const struct access_rules *r, struct slice principal)
 {
     struct slice team = team_login_team(principal);
-    return r && team.n && team_exists(r, team) ? team : SLICE_NULL;
+    return r && team.n && with_teams(r)->has_team_logins && team_exists(r, team) ? team
+                                                                                 : SLICE_NULL;
 }
 
 /* The parts that apply to a principal are its own, those of "*", its teams and its groups. Those

@@ -188,10 +188,21 @@ def test_a_team_has_logins() -> None:
         apply(n, "bob", grant("direct", web, operations=["read"], topics=["hr.a"]))
         assert send(n, "bob", "DELETE", "/v1/grants/" + asked["grant"])[0] == 204 and not can(n, web, "read", "hr.a")
 
-        apply(n, None, policy("shop.", owner="shop"))
+        assert "has logins" in json.dumps(n.http("POST", "/v1/apply", {"documents": [policy("shop.", owner="shop")]})[1])
+        apply(n, None, policy("shop.", owner="shop", team_logins=False))
         assert send(n, "sam", "PUT", path, secret)[0] == 403 and send(n, "sam", "DELETE", path)[0] == 204
         assert n.http("PUT", "/v1/users/team%2Fgone%2Fx", secret)[0] == 200
         assert "has logins" in json.dumps(n.http("DELETE", "/v1/teams/gone")[1])
+
+
+def test_names_of_logins_mean_nothing_without_a_policy() -> None:
+    web = "team/shop/web"
+    with Node() as n:
+        set_up(n, "ada sam", admins("ada"), team("shop", "sam"), team("hr"), topic("hr.a", "hr"), topic("hr.b", "hr"),
+               grant("own", web, operations=["read"], topics=["hr.a"]), grant("team", "team:shop", operations=["read"], topics=["hr.b"]))
+        assert can(n, web, "read", "hr.a") and not can(n, web, "read", "hr.b")
+        apply(n, None, policy("shop.", owner="shop", team_logins=True))
+        assert can(n, web, "read", "hr.b") and not can(n, web, "read", "hr.a")
 
 
 def test_passwords_and_requests_on_every_node() -> None:

@@ -4,11 +4,20 @@
 #include "catalogue/team_names.h"
 #include "policy/ownership.h"
 
+bool view_has_team_logins(const struct view *v)
+{
+    for (size_t i = 0; i < v->policies_n; i++)
+        if (v->policy[i]->team_logins >= 0)
+            return true;
+    return false;
+}
+
 size_t view_team_logins_n(const struct view *v, struct slice team)
 {
     struct slice last = SLICE_NULL;
     size_t n = 0;
-    for (size_t i = 0; i < view_credentials_n(v); i++) {
+    size_t credentials_n = view_has_team_logins(v) ? view_credentials_n(v) : 0;
+    for (size_t i = 0; i < credentials_n; i++) {
         struct slice user = view_credential_at(v, i)->user;
         n += !slice_eq(user, last) && slice_eq(team_login_team(user), team);
         last = user;
@@ -18,6 +27,6 @@ size_t view_team_logins_n(const struct view *v, struct slice team)
 
 bool view_is_own_login(const struct view *v, struct slice name, struct slice principal)
 {
-    return team_login_team(principal).n == 0 &&
+    return view_has_team_logins(v) && team_login_team(principal).n == 0 &&
            view_team_has_member(v, team_login_team(name), principal);
 }

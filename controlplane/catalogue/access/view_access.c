@@ -81,7 +81,8 @@ bool view_next_unchecked(const struct view *v, size_t *at, struct view_unchecked
 
 static bool is_about_rights(enum document_kind kind)
 {
-    return kind == DOCUMENT_TEAM || kind == DOCUMENT_PRODUCER || kind == DOCUMENT_GRANT;
+    return kind == DOCUMENT_TEAM || kind == DOCUMENT_PRODUCER || kind == DOCUMENT_GRANT ||
+           kind == DOCUMENT_POLICY;
 }
 
 /* Updates full->recent for one changed document. Returns false if the base rules must be rebuilt
@@ -94,7 +95,8 @@ static bool note_recent(struct view_full *full, const struct view *old,
     size_t at = 0;
     while (at < full->recent_n && full->recent[at] != was)
         at++;
-    if (name->kind == DOCUMENT_TEAM || (was && at == full->recent_n) || at == VIEW_RECENT_MAX)
+    if (name->kind == DOCUMENT_TEAM || name->kind == DOCUMENT_POLICY ||
+        (was && at == full->recent_n) || at == VIEW_RECENT_MAX)
         return false;
     if (was)
         full->recent[at] = full->recent[--full->recent_n];

@@ -101,6 +101,8 @@ static struct access_rules *rules_after(struct plan *p, struct access_builder *b
         if (names_administrators(d->kind) && stays(p, d)) /* its deny was accepted earlier */
             add_assuming(p, b, d->document, assumptions & ASSUME_NOBODY_ALLOWED);
     }
+    for (size_t i = 0; i < p->policies_n; i++)
+        access_add(b, &(struct document){.kind = DOCUMENT_POLICY, .policy = *p->policy[i]});
     struct access_rules *rules = access_end(b);
     for (size_t i = 0; i < acls_n; i++)
         document_free(acl[i]);

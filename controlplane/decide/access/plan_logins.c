@@ -88,3 +88,22 @@ void logins_check_team_deletion(struct plan *p, int index, struct slice team)
                        "the team %.*s has logins: see writ user list, and remove them first",
                        SLICE_FMT(team));
 }
+
+/* Without the field, the logins would become ordinary users whose passwords the team knows. */
+void logins_check_policies(struct plan *p)
+{
+    size_t from = 0, teams_n = view_documents_of(p->v, DOCUMENT_TEAM, &from);
+    if (!p->policies_moved || !view_has_team_logins(p->v))
+        return;
+    for (size_t i = 0; i < p->policies_n; i++)
+        if (p->policy[i]->team_logins >= 0)
+            return;
+    for (size_t i = from; i < from + teams_n; i++) {
+        struct slice team = view_document_at(p->v, i)->name;
+        if (view_team_logins_n(p->v, team) > 0)
+            plan_violation(p, -1, VIOLATION_TEAM_IN_USE, "",
+                           "the team %.*s has logins, so a Policy must state team_logins: set it "
+                           "to false, or remove the logins first",
+                           SLICE_FMT(team));
+    }
+}

@@ -1,5 +1,6 @@
 #include "decide/access/prefix_owner.h"
 
+#include "access/rules.h"
 #include "policy/attachments.h"
 #include "policy/ownership.h"
 #include "policy/quarantine.h"
@@ -54,7 +55,7 @@ static bool acts_for_team(struct plan *p, struct slice team, struct slice topic)
 {
     struct slice who = p->r->principal;
     size_t from = 0, n = view_documents_of(p->v, DOCUMENT_PRODUCER, &from);
-    if (plan_is_member(p, team, who) || slice_eq(team_login_team(who), team))
+    if (plan_is_member(p, team, who) || slice_eq(access_login_team(p->v->access, who), team))
         return true;
     for (size_t i = from; i < from + n; i++) {
         const struct producer *producer = &view_document_at(p->v, i)->document->producer;
