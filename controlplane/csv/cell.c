@@ -79,7 +79,7 @@ enum cell_status cell_convert(struct slice text, unsigned kinds,
     return cell_is_shortened(trimmed) ? CELL_SHORTENED : CELL_OK;
 }
 
-static void explain_mismatch(unsigned kinds, struct bytes *out)
+static void explain_mismatch(unsigned kinds, const struct csv_notation *notation, struct bytes *out)
 {
     static const struct {
         unsigned kinds;
@@ -101,9 +101,14 @@ static void explain_mismatch(unsigned kinds, struct bytes *out)
             bytes_printf(out, "%s%s", out->n == before ? "must be " : ", or ", forms[i].what);
     if (out->n == before)
         bytes_add_str(out, "must be empty");
+    if ((kinds & (PLACE_DECIMAL | PLACE_NUMBER)) && notation->decimal_mark == ',')
+        bytes_add_str(out, ", but written with a decimal comma");
+    if ((kinds & (PLACE_DATE | PLACE_LOCAL_TIMESTAMP | PLACE_TIMESTAMP)) && notation->dates)
+        bytes_add_str(out, ", or in the order that --dates gives");
 }
 
-void cell_explain(enum cell_status status, unsigned kinds, struct bytes *out)
+void cell_explain(enum cell_status status, unsigned kinds, const struct csv_notation *notation,
+                  struct bytes *out)
 {
     static const char *const reasons[] = {
         [CELL_OK] = "",
@@ -119,7 +124,7 @@ void cell_explain(enum cell_status status, unsigned kinds, struct bytes *out)
                                "that fits; give the field one type, or send JSON",
     };
     if (status == CELL_MISMATCH)
-        explain_mismatch(kinds, out);
+        explain_mismatch(kinds, notation, out);
     else
         bytes_add_str(out, reasons[status]);
 }

@@ -32,7 +32,8 @@ enum cell_status {
 enum cell_status cell_convert(struct slice text, unsigned kinds,
                               const struct csv_notation *notation, struct bytes *out);
 /* Appends why a cell was not converted and what to do, as the rest of a sentence about it. */
-void cell_explain(enum cell_status status, unsigned kinds, struct bytes *out);
+void cell_explain(enum cell_status status, unsigned kinds, const struct csv_notation *notation,
+                  struct bytes *out);
 /* The kinds other than text that a cell suggests, for a column without a schema. */
 unsigned cell_suggest_kinds(struct slice text);
 
@@ -42,7 +43,7 @@ enum cell_status cell_read_number(struct slice text, unsigned kinds,
 /* `kind` is one of PLACE_TIMES. */
 enum cell_status cell_read_time(struct slice text, enum place_kind kind,
                                 const struct csv_notation *notation, struct bytes *out);
-/* Is it what a spreadsheet makes of a number of 12 or more digits, such as 4.00638E+12? */
+/* Is it what a spreadsheet makes of a number of 12 to 20 digits, such as 4.00638E+12? */
 bool cell_is_shortened(struct slice text);
 /* Is it a number only if the decimal mark is a comma? */
 bool cell_has_decimal_comma(struct slice text);

@@ -8,6 +8,7 @@ enum {
     EXPONENT_MAX = 400,
     GROUP_DIGITS = 3,
     SHORTENED_EXPONENT_MIN = 11, /* spreadsheets show smaller numbers in full */
+    ID_EXPONENT_MAX = 19, /* a larger number is a measurement, which needs no further digits */
 };
 
 struct number {
@@ -112,7 +113,8 @@ bool cell_is_shortened(struct slice text)
     struct number n;
     return count_digits(text) == 1 && memmem(text.p, text.n, "E+", 2) &&
            (parse_number(text, '.', &n) || parse_number(text, ',', &n)) &&
-           n.exponent >= SHORTENED_EXPONENT_MIN && lacks_digits(&n);
+           n.exponent >= SHORTENED_EXPONENT_MIN && n.exponent <= ID_EXPONENT_MAX &&
+           lacks_digits(&n);
 }
 
 bool cell_has_decimal_comma(struct slice text)
@@ -131,7 +133,8 @@ static void put_all_digits(const struct decimal *d, struct bytes *out)
         bytes_add_u8(out, (uint8_t)('0' + (i < d->n ? decimal_digit(d, i) : 0)));
 }
 
-static enum cell_status put_number(const struct number *n, unsigned kinds, struct bytes *out)
+static enum cell_status put_number(const struct number *n, struct slice text, unsigned kinds,
+                                   struct bytes *out)
 {
     struct decimal d = decimal_of(number_json(n));
     if (kinds & (PLACE_NUMBER | PLACE_DECIMAL))
@@ -140,7 +143,8 @@ static enum cell_status put_number(const struct number *n, unsigned kinds, struc
         put_all_digits(&d, out);
     else
         return CELL_MISMATCH;
-    return lacks_digits(n) && !(kinds & PLACE_NUMBER) ? CELL_SHORTENED : CELL_OK;
+    bool needs_all_digits = !(kinds & PLACE_NUMBER) || cell_is_shortened(text);
+    return lacks_digits(n) && needs_all_digits ? CELL_SHORTENED : CELL_OK;
 }
 
 enum cell_status cell_read_number(struct slice text, unsigned kinds,
@@ -152,12 +156,13 @@ enum cell_status cell_read_number(struct slice text, unsigned kinds,
     if (!by_point && !by_comma)
         return CELL_MISMATCH;
     if (!by_point || !by_comma || slice_eq(number_json(&point), number_json(&comma)))
-        return put_number(by_point ? &point : &comma, kinds, out);
-    /* Scientific notation has no groups of thousands. */
-    if (slice_find(number_json(&point), 'e'))
-        return put_number(point.fraction_digits > 0 ? &point : &comma, kinds, out);
-    if (notation->expects_points && point.fraction_digits > 0)
-        return put_number(&point, kinds, out);
-    bytes_add_slice(out, number_json(&point));
+        return put_number(by_point ? &point : &comma, text, kinds, out);
+    /* One reading has a fraction, and the other has thousands, which no exponent follows. */
+    const struct number *fractional = point.fraction_digits > 0 ? &point : &comma;
+    bool may_have_fraction = kinds & (PLACE_NUMBER | PLACE_DECIMAL);
+    if (slice_find(number_json(fractional), 'e') ||
+        (notation->expects_points && fractional == &point && may_have_fraction))
+        return put_number(fractional, text, kinds, out);
+    bytes_add_slice(out, number_json(fractional));
     return CELL_NEEDS_DECIMAL;
 }

@@ -3,6 +3,7 @@
 #include "base/ascii_space.h"
 #include "base/field_path.h"
 #include "base/json.h"
+#include "base/map.h"
 
 #include <inttypes.h>
 
@@ -17,6 +18,13 @@ struct sheet_field {
     size_t column; /* for a field with parts, that of the first */
     bool is_array;
     struct sheet_field *parts, *next; /* items are in the order of their numbers */
+    struct sheet_findings *findings;  /* of a column, if there is no schema */
+};
+
+/* What the cells of a field show. The columns of a field in all items of a list share them. */
+struct sheet_findings {
+    unsigned kinds;
+    struct slice example; /* a cell that is not empty, if there is one */
 };
 
 struct title_path {
@@ -241,36 +249,68 @@ static bool is_plain_integer(struct slice text)
     return slice_to_int(text, INT64_MAX) >= 0;
 }
 
-static void narrow_kinds(struct slice cell, unsigned *kinds)
+static void share_findings(struct sheet *s, struct sheet_field *f, struct bytes *key,
+                           struct map *by_key)
 {
+    size_t n = key->n;
+    for (struct sheet_field *part = f->parts; part; part = part->next) {
+        key->n = n;
+        bytes_add_u8(key, '/');
+        if (!f->is_array)
+            json_pointer_escape(part->name, key);
+        share_findings(s, part, key, by_key);
+    }
+    if (f->parts || f == s->root)
+        return;
+    f->findings = map_get(by_key, bytes_slice(key));
+    if (!f->findings) {
+        f->findings = arena_zalloc(&s->arena, 1, sizeof *f->findings);
+        map_put(by_key, bytes_slice(key), f->findings);
+    }
+}
+
+static void note_cell(struct sheet *s, struct sheet_findings *found, struct slice cell)
+{
+    if (found->example.n > 0 && !found->kinds)
+        return;
     unsigned own = cell_suggest_kinds(cell);
     if (own == PLACE_NUMBER && is_plain_integer(cell))
         own |= PLACE_INTEGER;
-    *kinds &= own;
+    found->kinds = found->example.n > 0 ? found->kinds & own : own;
+    if (found->example.n == 0)
+        found->example = arena_copy(&s->arena, cell);
 }
 
 /* Reads all rows for what single cells cannot show: the decimal mark, and the kinds of columns. */
 static void survey(struct sheet *s)
 {
-    unsigned *kinds = arena_alloc(&s->arena, s->columns_n * sizeof *kinds);
+    struct bytes key = {0};
+    struct map by_key;
     const char *why = NULL;
-    memset(kinds, 0xff, s->columns_n * sizeof *kinds);
+    map_init(&by_key, 0);
+    if (!s->schema.find)
+        share_findings(s, s->root, &key, &by_key);
+    map_free(&by_key);
+    bytes_free(&key);
     s->notation.expects_points = s->reader.separator == ',';
     while (csv_reader_next(&s->reader, &s->row_arena, &why) == CSV_ROW) {
         for (size_t i = 0; i < s->columns_n && i < s->reader.cells_n; i++) {
+            const struct sheet_field *f = s->leaf[i];
             struct slice cell = ascii_trim(s->reader.cell[i]);
-            if (!s->leaf[i] || cell.n == 0)
+            if (!f || cell.n == 0)
                 continue;
-            if (!s->schema.find && kinds[i])
-                narrow_kinds(cell, &kinds[i]);
-            if ((s->leaf[i]->place.kinds & PLACE_NUMBERS) || (!s->schema.find && kinds[i]))
+            if (f->findings)
+                note_cell(s, f->findings, cell);
+            if ((f->findings ? f->findings->kinds : f->place.kinds) & PLACE_NUMBERS)
                 s->notation.expects_points &= !cell_has_decimal_comma(cell);
         }
         arena_reset(&s->row_arena);
     }
-    for (size_t i = 0; i < s->columns_n && !s->schema.find; i++)
-        if (s->leaf[i] && kinds[i] && !(kinds[i] & PLACE_TEXT))
-            s->leaf[i]->place.kinds = kinds[i] & PLACE_INTEGER ? PLACE_INTEGER : kinds[i];
+    for (size_t i = 0; i < s->columns_n; i++) {
+        const struct sheet_findings *found = s->leaf[i] ? s->leaf[i]->findings : NULL;
+        if (found && found->kinds)
+            s->leaf[i]->place.kinds = found->kinds & PLACE_INTEGER ? PLACE_INTEGER : found->kinds;
+    }
     sheet_rewind(s);
 }
 
@@ -345,7 +385,7 @@ static void put_cell(struct sheet *s, const struct sheet_field *f, struct json_w
         bytes_add_u8(&text, '"');
         put_excerpt(cell, &text);
         bytes_add_str(&text, "\" ");
-        cell_explain(status, f->place.kinds, &text);
+        cell_explain(status, f->place.kinds, &s->notation, &text);
         add_problem(s, f->column, bytes_cstr(&text));
     }
     bytes_free(&text);
@@ -422,4 +462,15 @@ enum csv_step sheet_next(struct sheet *s, struct bytes *json)
     json_writer_init(&w, json);
     put_members(s, s->root, &w);
     return s->problems_n == before ? CSV_ROW : CSV_MALFORMED;
+}
+
+void sheet_full_row(struct sheet *s, struct bytes *json)
+{
+    struct json_writer w;
+    for (size_t i = 0; i < s->columns_n; i++) {
+        struct slice example = s->leaf[i] ? s->leaf[i]->findings->example : SLICE_NULL;
+        s->reader.cell[i] = example.n > 0 ? example : SLICE_LIT("text");
+    }
+    json_writer_init(&w, json);
+    put_members(s, s->root, &w);
 }

@@ -40,6 +40,9 @@ bool sheet_open(struct sheet *s, struct slice text, struct csv_notation notation
  * and reading may continue. */
 enum csv_step sheet_next(struct sheet *s, struct bytes *json);
 void sheet_rewind(struct sheet *s);
+/* Only without a schema: appends an object with a value of the right kind for every column, also
+ * for one that is empty in all rows. */
+void sheet_full_row(struct sheet *s, struct bytes *json);
 /* Adds a problem of the current row, at the column that a JSON Pointer into its object names. */
 void sheet_reject(struct sheet *s, const char *pointer, const char *why);
 /* "column C (total)" for a JSON Pointer into the rows' objects. False if no column has it. */

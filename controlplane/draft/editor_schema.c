@@ -50,6 +50,15 @@ static void put_with_null(struct editing *e, uint32_t node, struct slice null)
     json_end_array(&e->w);
 }
 
+/* In a file, a path can stand for a certificate. */
+static void put_pattern(struct editing *e, uint32_t node)
+{
+    const char *pattern = json_cstr(&e->doc, node, &e->arena);
+    json_put_cstr(&e->w, strstr(pattern, "-----BEGIN")
+                             ? arena_printf(&e->arena, "^[.]{0,2}/|%s", pattern)
+                             : pattern);
+}
+
 static void edit_properties(struct editing *e, uint32_t node, enum edition edition)
 {
     bool is_of_topic = edition >= EDITION_TOPIC;
@@ -77,6 +86,8 @@ static void edit_keyword(struct editing *e, struct slice name, uint32_t value, e
                     slice_eq_str(name, "dependentRequired") ? SLICE_LIT("dependencies") : name);
     if (slice_eq_str(name, "properties")) {
         edit_properties(e, value, edition);
+    } else if (slice_eq_str(name, "pattern")) {
+        put_pattern(e, value);
     } else if (slice_eq_str(name, "items")) {
         edit_subschema(e, value, EDITION_SAME);
     } else if (slice_eq_str(name, "anyOf")) {

@@ -171,8 +171,6 @@ static void choose_enforcement(struct draft *d, const struct policy *limits)
         set_text(d, "mode", strictest_first[i], REQUIRED_BY_POLICY);
     if (limits->signing_required == 1 && !default_is(d, "signing.required", "true"))
         draft_set(d, "signing.required", "true", REQUIRED_BY_POLICY);
-    if (limits->stale == STALE_REFUSE && default_is(d, "stale", "serve"))
-        set_text(d, "stale", "refuse", REQUIRED_BY_POLICY);
     if (!default_word(d, "derived_topics"))
         set_text(d, "derived_topics", "unlisted",
                  "Subscriptions by pattern do not match its quarantine and retry topics.");

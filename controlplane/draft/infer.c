@@ -10,7 +10,8 @@ enum {
     INFER_DEPTH_MAX = 24,    /* deeper values get only their type, so that the YAML can be read */
     INFER_MEMBERS_MAX = 500, /* an object with more names is a map */
     INFER_NAME_MAX_BYTES = 200,
-    INFER_ID_DIGITS_MIN = 5,   /* so many digits make a name an ID */
+    INFER_ID_DIGITS_MIN = 8,   /* so many digits make a name an ID */
+    INFER_ID_RUN_MIN = 5,      /* or so many in a row */
     INFER_MAP_OBJECTS_MIN = 3, /* so many objects that share no name are a map */
     INFER_PERSONAL_MAX_BYTES = 600,
 };
@@ -50,14 +51,15 @@ static void nodes_add(struct nodes *list, uint32_t node)
 
 bool infer_name_is_data(struct slice name)
 {
-    size_t digits = 0, letters = 0;
-    for (size_t i = 0; i < name.n; i++) {
-        digits += name.p[i] >= '0' && name.p[i] <= '9';
+    size_t digits = 0, letters = 0, run = 0;
+    for (size_t i = 0; i < name.n && run < INFER_ID_RUN_MIN; i++) {
+        run = name.p[i] >= '0' && name.p[i] <= '9' ? run + 1 : 0;
+        digits += run > 0;
         letters += name.p[i] >= 'A';
     }
     bool is_address = name.n > 1 && slice_find(slice_from(name, 1), '@') && slice_find(name, '.');
     return is_address || name.n > INFER_NAME_MAX_BYTES || digits >= INFER_ID_DIGITS_MIN ||
-           (digits > 0 && letters == 0);
+           run == INFER_ID_RUN_MIN || (digits > 0 && letters == 0);
 }
 
 static bool name_looks_personal(struct slice pointer, struct arena *a)
@@ -134,37 +136,41 @@ static void describe_contents(struct inference *x, const char *keyword,
     mem_free(all.item);
 }
 
-/* Returns false if the objects are maps. The caller frees the members' values in either case. */
+/* Returns false if the objects are maps. Names that look like data are left out. The caller frees
+ * the members' values in either case. */
 static bool collect_members(struct inference *x, const struct nodes *objects,
                             struct sample_member **first)
 {
     struct sample_member **end = first;
     struct map by_name;
-    size_t filled = 0;
-    bool is_record = true, shares_name = false;
+    size_t filled = 0, total = 0, with_data = 0;
     map_init(&by_name, 0);
-    for (size_t k = 0; k < objects->n && is_record; k++) {
+    for (size_t k = 0; k < objects->n; k++) {
         uint32_t object = objects->item[k];
         filled += x->doc->node[object].count > 0;
-        for (uint32_t i = json_first(x->doc, object); i != JSON_NONE && is_record;
+        total += x->doc->node[object].count;
+        for (uint32_t i = json_first(x->doc, object); i != JSON_NONE;
              i = json_sibling(x->doc, object, i + 1)) {
             struct slice name = json_string(x->doc, i, &x->arena);
             struct sample_member *m = map_get(&by_name, name);
-            shares_name |= m != NULL;
+            if (!m && !x->is_table && (infer_name_is_data(name) || by_name.n > INFER_MEMBERS_MAX)) {
+                with_data++;
+                continue;
+            }
             if (!m) {
                 m = *end = arena_zalloc(&x->arena, 1, sizeof *m);
                 end = &m->next;
                 m->name = name;
                 map_put(&by_name, name, m);
-                is_record =
-                    x->is_table || (!infer_name_is_data(name) && by_name.n <= INFER_MEMBERS_MAX);
             }
             nodes_add(&m->values, i + 1);
         }
     }
+    bool shares_no_name = by_name.n + with_data == total && filled >= INFER_MAP_OBJECTS_MIN;
+    bool is_map = with_data * 2 >= total || by_name.n > INFER_MEMBERS_MAX ||
+                  (shares_no_name && x->pointer.n > 0);
     map_free(&by_name);
-    return is_record &&
-           (x->is_table || shares_name || filled < INFER_MAP_OBJECTS_MIN || x->pointer.n == 0);
+    return x->is_table || !is_map;
 }
 
 static void put_required_members(struct inference *x, const struct sample_member *m,

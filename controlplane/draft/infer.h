@@ -1,7 +1,7 @@
 /* Describes sample records by a JSON Schema under which each of them is valid.
  *
  * Samples may be real, and contracts are widely read. The schema therefore has no value of a
- * sample: no enum, bound or example. An object whose member names look like data becomes a map. */
+ * sample: no enum, bound or example. Member names that look like data are left out too. */
 #ifndef DRAFT_INFER_H
 #define DRAFT_INFER_H
 

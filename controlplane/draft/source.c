@@ -188,7 +188,8 @@ static bool has_titles(const struct sheet *sheet, struct bytes *why)
     return true;
 }
 
-static bool read_rows(struct draft_source *s, struct slice text, char separator, struct bytes *why)
+static bool read_rows(struct draft_source *s, struct slice text, char separator,
+                      struct bytes *full_row, struct bytes *why)
 {
     struct sheet sheet;
     struct bytes row = {0};
@@ -199,6 +200,8 @@ static bool read_rows(struct draft_source *s, struct slice text, char separator,
         if (step == CSV_ROW)
             add_sample(s, bytes_slice(&row));
     ok = ok && sheet.problems_n == 0;
+    if (ok)
+        sheet_full_row(&sheet, full_row);
     s->doubts = sheet.doubts;
     bytes_add_slice(why, bytes_slice(&sheet.problems));
     bytes_free(&row);
@@ -206,19 +209,30 @@ static bool read_rows(struct draft_source *s, struct slice text, char separator,
     return ok;
 }
 
-static bool describe_samples(struct draft_source *s, struct bytes *why)
+static bool parse_samples(struct draft_source *s, struct bytes *why)
 {
-    if (s->samples.n == 0) {
+    bytes_add_u8(&s->samples, ']');
+    if (json_parse(&s->doc, bytes_slice(&s->samples), &source_limits, NULL) == 0)
+        return true;
+    bytes_printf(why, "its records cannot be read: %s\n", s->doc.error);
+    return false;
+}
+
+/* The full row makes the schema describe columns that are always empty. It is not a sample. */
+static bool describe_samples(struct draft_source *s, struct slice full_row, struct bytes *why)
+{
+    size_t n = s->samples.n;
+    if (n == 0) {
         bytes_add_str(why, "it has no records\n");
         return false;
     }
-    bytes_add_u8(&s->samples, ']');
-    if (json_parse(&s->doc, bytes_slice(&s->samples), &source_limits, NULL) != 0) {
-        bytes_printf(why, "its records cannot be read: %s\n", s->doc.error);
+    if (full_row.n > 0)
+        add_sample(s, full_row);
+    if (!parse_samples(s, why))
         return false;
-    }
     infer_schema(&s->doc, s->kind == SOURCE_CSV, &s->schema, &s->personal);
-    return true;
+    s->samples.n = n;
+    return parse_samples(s, why);
 }
 
 /* ---- Schemas ---- */
@@ -348,11 +362,14 @@ bool draft_source_read(struct draft_source *s, enum source_kind kind, struct sli
     s->format = kind == SOURCE_PROTOBUF ? SCHEMA_PROTOBUF : SCHEMA_JSON;
     if (kind == SOURCE_AVRO)
         s->format = SCHEMA_AVRO;
-    if (kind == SOURCE_RECORDS)
-        return read_records(s, text, why) && describe_samples(s, why);
-    if (kind == SOURCE_CSV)
-        return read_rows(s, text, separator, why) && describe_samples(s, why);
-    return read_schema(s, text, why);
+    if (kind != SOURCE_RECORDS && kind != SOURCE_CSV)
+        return read_schema(s, text, why);
+    struct bytes full_row = {0};
+    bool ok = kind == SOURCE_CSV ? read_rows(s, text, separator, &full_row, why)
+                                 : read_records(s, text, why);
+    ok = ok && describe_samples(s, bytes_slice(&full_row), why);
+    bytes_free(&full_row);
+    return ok;
 }
 
 void draft_source_free(struct draft_source *s)

@@ -1,5 +1,6 @@
 """writ new topic: from samples and schemas to a first record."""
 import json
+import os
 import pathlib
 import re
 import socket
@@ -8,15 +9,17 @@ import sys
 import tempfile
 
 from frameworks import GOVERNED, TEAM, document, writ
+from proto_options import schema
 
 import node
 
 WRITER = {"kind": "Producer", "name": "all", "team": "data", "topics": ["*"], "principals": ["admin"]}
+PASSWORD = "a long enough password"
 SAMPLES = [
     {"id": "6fa459ea-ee8a-3ca4-894e-db77e160355e", "total": 12, "at": "2026-01-31T09:30:00Z", "gone": None, "on": True,
      "customer": {"email": "ada@example.org"}, "lines": [{"sku": "Lovelace"}], "seen": {"ada@example.org": 1}, "no": [1, "x", [], {}]},
     {"id": "6fa459ea-ee8a-3ca4-894e-db77e160355f", "total": 4711.5, "at": "2026-02-30T09:30:00Z", "gone": None, "on": None,
-     "lines": [], "seen": {}, "a: b\n#": "Babbage", "": 1},
+     "lines": [], "seen": {}, "user4711000": 1, "a: b\n#": "Babbage", "": 1},
 ]
 LINES = "".join(json.dumps(each) + "\n" for each in SAMPLES)
 AVRO = {"type": "record", "name": "Order", "fields": [{"name": "line", "type": "Line"}]}
@@ -93,6 +96,30 @@ def test_policies_are_met_or_marked():
                      "replicas.too-many", "sample 2 would be rejected"):
             assert what in marked.stderr and what in marked.stdout.replace("\n#", ""), (what, marked.stdout, marked.stderr)
         assert "policy.required" in writ(n, "plan", "-f", "-", stdin=marked.stdout, code=1).stderr
+
+
+def test_a_member_of_a_team_needs_no_options():
+    owned = {"kind": "Policy", "name": "bank", "prefix": "bank.", "owner": "bank", "defaults": {"partitions": 2}}
+    options = schema("this != ''")
+    with node.Node(*GOVERNED) as n:
+        put(n, {**TEAM, "members": ["sam"]}, {"kind": "Team", "name": "bank"}, owned)
+        for name in "sam", "eve":
+            n.change("PUT", f"/v1/users/{name}", {"password": PASSWORD})
+        writ(n, "access", "on", "--accept", "no-administrator")
+
+        def as_user(user, name, *flags):
+            env = {**os.environ, "WRIT_SERVER": n.me["admin"], "WRIT_TOKEN": f"{user}:{PASSWORD}"}
+            return subprocess.run([node.BINARY, "new", "topic", name, "--from", "-", "--type", "M", *flags], input=options, env=env, capture_output=True,
+                                  text=True, timeout=120, check=True)
+
+        own = as_user("sam", "data.a").stdout
+        assert "team: data" in own and "It meets the cluster's Policies" in own and '["sam"]' in own, own
+        create(n, own)
+        assert document(n, "data.a")["value"]["protovalidate"] == "enforce"
+        assert "team: bank" in new(n, "bank.a", LINES).stdout
+        assert "reserves this name for the team bank" in as_user("sam", "bank.a", "--team", "data").stderr
+        assert "TODO" in as_user("sam", "bank.a").stderr
+        assert "without the cluster's Policies" in as_user("eve", "bank.a").stderr
 
 
 def test_it_works_without_a_cluster():

@@ -76,7 +76,8 @@ def test_first_contract():
     assert "kcat" not in lines and "BOOTSTRAP" not in lines
     with tempfile.TemporaryDirectory() as folder:
         told = typed(lines, folder)
-        assert_in_order(("Applied: 3 created", '{"records":[{"partition":0,"offset":0}]}', '"status":422', "must be >= 0",
+        assert_in_order(("Applied: 2 created", code("docs/start/first-contract.md", "## 2. Write the contract", "yaml").split("\n", 1)[1],
+                         "Applied: 1 created", '{"records":[{"partition":0,"offset":0}]}', '"status":422', "must be >= 0",
                          "\ndata: {", "9.8}", "stored in partition 0 at offset 1", "payload.invalid",
                          "must be >= 0", "must be number", "1 updated", "breaks-schema", "fails for 0 of 2 records",
                          "1 updated", "rule.failed", "must not exceed the total", "admin  apply", '"removed":true'), told)

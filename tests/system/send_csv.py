@@ -17,7 +17,7 @@ JSON_SCHEMA = {
                    "lines": {"type": "array", "items": {"type": "object", "required": ["sku"], "properties": {"sku": {"type": "string"}}}}}}
 AVRO = record(
     {"name": "id", "type": "long"}, {"name": "zip", "type": "string"},
-    {"name": "total", "type": {"type": "bytes", "logicalType": "decimal", "precision": 9, "scale": 2}},
+    {"name": "total", "type": ["null", {"type": "bytes", "logicalType": "decimal", "precision": 9, "scale": 2}]},
     {"name": "paid", "type": "boolean"}, {"name": "note", "type": "string"},
     {"name": "day", "type": ["null", {"type": "int", "logicalType": "date"}]},
     {"name": "at", "type": {"type": "long", "logicalType": "timestamp-millis"}},
@@ -70,6 +70,10 @@ def test_cells_are_converted_in_every_format():
         writ(n, "apply", "-f", "-", stdin=writ(n, "new", "topic", "made", "--from", str(path), "--team", "data").stdout)
         writ(n, "send", "made", "--csv", "--file", str(path), "--utc-offset", "+01:00")
         assert values(n, "made")[0] == {**values(n, "json")[0], "id": str(2**53 + 1)}
+        sparse = "id,empty,to[0].zip,to[0].n,to[1].zip,to[1].n\n1,,01234,1,99999,\n"
+        writ(n, "apply", "-f", "-", stdin=writ(n, "new", "topic", "sparse", "--from", "-", "--team", "data", stdin=sparse).stdout)
+        writ(n, "send", "sparse", "--csv", stdin=sparse)
+        assert values(n, "sparse") == [{"id": 1, "to": [{"zip": "01234", "n": 1}, {"zip": "99999"}]}]
 
 
 def test_the_user_learns_what_was_sent():
@@ -88,6 +92,10 @@ def test_the_user_learns_what_was_sent():
         assert done.stdout == "1999 stored, 1 failed\n", done
         assert "row 1500 was not stored" in done.stderr and "all other rows are stored" in done.stderr, done.stderr
         assert "no row was stored" in writ(n, "send", "t", "--csv", "-p", "7", stdin=good, code=1).stderr
+        key = f"{n.base}/key"
+        writ(n, "key", "new", "--out", key)
+        writ(n, "key", "add", "all", "k", "--public", key)
+        assert "stored in" in writ(n, "send", "t", "--csv", "--sign", key, "--kid", "all/k", stdin="id,note\n1,x\n").stdout
         assert "has none" in writ(n, "send", "raw", "--csv", stdin=good, code=1).stderr
         assert "requires --csv" in writ(n, "send", "t", "--dates", "dmy", code=2).stderr
 

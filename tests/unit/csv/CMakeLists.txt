@@ -1,0 +1,1 @@
+writ_test(NAME csv_sheet SOURCES test_sheet.c USES csv schema base)

@@ -1,0 +1,202 @@
+/* The readings of cells, and rows under schemas of each format. tests/system/send_csv.py sends
+ * them. */
+#include "csv/sheet.h"
+#include "schema/place.h"
+
+#include <setjmp.h>
+#include <stdarg.h>
+
+#include <cmocka.h>
+
+static const struct csv_notation unknown,
+    points = {.expects_points = true},
+    german = {.decimal_mark = ',', .dates = CSV_DATES_DMY, .utc_offset = "+01:00"},
+    american = {.decimal_mark = '.', .dates = CSV_DATES_MDY};
+
+static void test_cells_with_one_reading(void **state)
+{
+    static const struct {
+        const char *text;
+        unsigned kinds;
+        const struct csv_notation *notation;
+        const char *json;
+    } cases[] = {
+        {" 007 ", PLACE_TEXT, &unknown, "\" 007 \""},
+        {" 007 ", PLACE_INTEGER, &unknown, "7"},
+        {"-12,00", PLACE_INTEGER, &unknown, "-12"},
+        {"1.234.567", PLACE_INTEGER, &unknown, "1234567"},
+        {"1.25E+02", PLACE_INTEGER, &unknown, "125"},
+        {"0,123", PLACE_DECIMAL, &unknown, "0.123"},
+        {"1234,567", PLACE_DECIMAL, &unknown, "1234.567"},
+        {"1,234.50", PLACE_DECIMAL, &unknown, "1234.50"},
+        {"1\xc2\xa0"
+         "234,5",
+         PLACE_NUMBER, &unknown, "1234.5"},
+        {"-.5", PLACE_NUMBER, &unknown, "-0.5"},
+        {"6,022E+23", PLACE_NUMBER, &unknown, "6.022e23"},
+        {"1.234", PLACE_NUMBER, &points, "1.234"},
+        {"1.234", PLACE_NUMBER, &german, "1234"},
+        {"1,234", PLACE_NUMBER, &german, "1.234"},
+        {"1,234", PLACE_INTEGER, &american, "1234"},
+        {"Faux", PLACE_BOOLEAN, &unknown, "false"},
+        {"1", PLACE_BOOLEAN | PLACE_TEXT, &unknown, "\"1\""},
+        {"2/29/2024", PLACE_DATE, &unknown, "\"2024-02-29\""},
+        {"3.3.2026", PLACE_DATE, &unknown, "\"2026-03-03\""},
+        {"1/2/2026", PLACE_DATE, &american, "\"2026-01-02\""},
+        {"2026-01-02", PLACE_DATE | PLACE_TEXT, &german, "\"2026-01-02\""},
+        {"12:05 AM", PLACE_TIME, &unknown, "\"00:05:00\""},
+        {"1/31/2026 12:05:01.5 PM", PLACE_LOCAL_TIMESTAMP, &unknown, "\"2026-01-31T12:05:01.5\""},
+        {"1.2.2026 9:30", PLACE_TIMESTAMP, &german, "\"2026-02-01T09:30:00+01:00\""},
+        {"2026-02-01 09:30 -0500", PLACE_TIMESTAMP, &german, "\"2026-02-01T09:30:00-05:00\""},
+        {"[1, 2]", PLACE_ARRAY, &unknown, "[1,2]"},
+    };
+    (void)state;
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        struct bytes json = {0};
+        if (cell_convert(slice_str(cases[i].text), cases[i].kinds, cases[i].notation, &json) !=
+            CELL_OK)
+            fail_msg("%s is rejected", cases[i].text);
+        assert_string_equal(bytes_cstr(&json), cases[i].json);
+        bytes_free(&json);
+    }
+}
+
+static void test_cells_that_are_rejected(void **state)
+{
+    static const struct {
+        const char *text;
+        const struct csv_notation *notation;
+        unsigned kinds;
+        enum cell_status status;
+    } cases[] = {
+        {"1,234", &points, PLACE_NUMBER, CELL_NEEDS_DECIMAL},
+        {"1.234", &unknown, PLACE_DECIMAL, CELL_NEEDS_DECIMAL},
+        {"1.000", &points, PLACE_INTEGER, CELL_NEEDS_DECIMAL},
+        {"1.5", &german, PLACE_NUMBER, CELL_MISMATCH},
+        {"1.5", &unknown, PLACE_INTEGER, CELL_MISMATCH},
+        {"1,23,456", &unknown, PLACE_NUMBER, CELL_MISMATCH},
+        {"12%", &unknown, PLACE_NUMBER, CELL_MISMATCH},
+        {"#N/A", &unknown, PLACE_NUMBER, CELL_MISMATCH},
+        {"-", &unknown, PLACE_NUMBER, CELL_MISMATCH},
+        {"4,00638E+12", &unknown, PLACE_TEXT, CELL_SHORTENED},
+        {"4.00638E+12", &unknown, PLACE_NUMBER, CELL_SHORTENED},
+        {"1.2E+05", &unknown, PLACE_INTEGER, CELL_SHORTENED},
+        {"12", &unknown, PLACE_TEXT | PLACE_INTEGER, CELL_SEVERAL_KINDS},
+        {"01/02/2026", &unknown, PLACE_DATE, CELL_NEEDS_DATES},
+        {"31/01/2026", &american, PLACE_DATE, CELL_MISMATCH},
+        {"31/01/26", &german, PLACE_DATE, CELL_MISMATCH},
+        {"2026-02-29", &unknown, PLACE_DATE, CELL_MISMATCH},
+        {"46053", &unknown, PLACE_DATE, CELL_MISMATCH},
+        {"2026-01-31", &german, PLACE_TIMESTAMP, CELL_MISMATCH},
+        {"2026-01-31 09:30", &unknown, PLACE_TIMESTAMP, CELL_NEEDS_OFFSET},
+        {"2026-01-31 09:30Z", &unknown, PLACE_LOCAL_TIMESTAMP, CELL_MISMATCH},
+        {"13:00 PM", &unknown, PLACE_TIME, CELL_MISMATCH},
+    };
+    (void)state;
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        struct bytes json = {0};
+        enum cell_status status =
+            cell_convert(slice_str(cases[i].text), cases[i].kinds, cases[i].notation, &json);
+        if (status != cases[i].status)
+            fail_msg("%s has the status %d", cases[i].text, status);
+        bytes_free(&json);
+    }
+}
+
+/* The rows and then the problems must contain `expected`. */
+static void expect_rows(enum schema_format format, const char *schema_text, const char *csv,
+                        const char *expected)
+{
+    struct schema *schema = NULL;
+    struct schema_places places;
+    struct sheet sheet;
+    struct bytes row = {0}, all = {0};
+    struct err err = {0};
+    if (schema_compile(format, slice_str(schema_text), NULL, 0, &(struct schema_options){0},
+                       &schema, &(struct schema_problem){0}, &err) != 0)
+        fail_msg("%s", err.msg);
+    schema_places_open(&places, schema, slice_str(schema_text));
+    bool is_open = sheet_open(&sheet, slice_str(csv), unknown,
+                              (struct sheet_schema){schema_places_find, &places});
+    for (enum csv_step step; is_open && (step = sheet_next(&sheet, &row)) != CSV_END;)
+        if (step == CSV_ROW)
+            bytes_add_slice(&all, bytes_slice(&row));
+    bytes_add_slice(&all, bytes_slice(&sheet.problems));
+    if (!strstr(bytes_cstr(&all), expected))
+        fail_msg("%s gives %s", csv, bytes_cstr(&all));
+    bytes_free(&row);
+    bytes_free(&all);
+    sheet_close(&sheet);
+    schema_places_close(&places);
+    schema_unref(schema);
+}
+
+static void test_the_structure_of_a_file(void **state)
+{
+    static const char *const cases[][2] = {
+        {"a\tn\rx,y\t1\r", "{\"a\":\"x,y\",\"n\":1}"},
+        {"sep=|\r\na|n\r\n5\" disk|z\r\n", "row 2, column B (n)"},
+        {"\"sep=;\"\na;n\n;1", "{\"n\":1}"},
+        {"n\n1,5\n", "{\"n\":1.5}"},
+        {"\"a\";n\n\"1\r\n2\";1\n\n;\nx;y\n", "{\"a\":\"1\\r\\n2\",\"n\":1}row 5, column B"},
+        {"a,n\nx,1.234\n", "{\"a\":\"x\",\"n\":1.234}"},
+        {"a,n\nx,1.234\nx,\"1,5\"\n", "row 2, column B (n): \"1.234\" is ambiguous"},
+        {"a,n;l\n", "--separator"},
+        {"a,n\n\"x,1\ny,2\n", "row 2, column A (a): begins with a quote"},
+        {"a,n\nx,\"1\"2\n", "row 2, column B (n): has text after"},
+        {"a,n\nx,1,5\n", "row 2: has 3 cells"},
+        {"a,\nx,1\n", "row 2, column B: has a value"},
+        {"a,a\n", "column B (a): another column"},
+        {"l,l[0]\n", "column B (l[0]): another column"},
+        {"l[0],l[2]\n", "without gaps"},
+        {"l.2,/l/1,a.b\n2,1,x\n", "{\"l\":[1,2],\"a.b\":\"x\"}"},
+        {"l[0],l[1]\n,1\n", "row 2, column A (l[0]): is empty, but a later"},
+        {"\r\n", "is empty"},
+    };
+    (void)state;
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++)
+        expect_rows(SCHEMA_JSON,
+                    "{\"properties\":{\"a\":{\"type\":\"string\"},\"n\":{\"type\":\"number\"},"
+                    "\"a.b\":{\"enum\":[\"x\"]},\"l\":{\"type\":\"array\",\"items\":{\"type\":"
+                    "\"integer\"}}}}",
+                    cases[i][0], cases[i][1]);
+}
+
+static void test_the_places_of_each_format(void **state)
+{
+    (void)state;
+    expect_rows(SCHEMA_JSON,
+                "{\"$id\":\"https://example.com/a\",\"$ref\":\"b#/$defs/"
+                "x%20y\",\"$defs\":{\"b\":{\"$id\":\"b\","
+                "\"$defs\":{\"x y\":{\"patternProperties\":{\"^n\":{\"$ref\":\"#/$defs/n\"}},"
+                "\"additionalProperties\":{\"type\":\"boolean\"}},\"n\":{\"type\":\"integer\"}}}}}",
+                "n1,other\n1,1\n", "{\"n1\":1,\"other\":true}");
+    expect_rows(SCHEMA_JSON,
+                "{\"oneOf\":[{\"required\":[\"a\"],\"properties\":{\"a\":{\"type\":\"string\"}}},"
+                "{\"required\":[\"b\"],\"properties\":{\"b\":{\"const\":2}}}]}",
+                "a,b\n,2\nx,\n", "{\"b\":2}{\"a\":\"x\"}");
+    expect_rows(SCHEMA_AVRO,
+                "{\"type\":\"record\",\"name\":\"R\",\"fields\":[{\"name\":\"next\",\"type\":["
+                "\"null\",\"R\"]},"
+                "{\"name\":\"s\",\"type\":\"string\"},{\"name\":\"m\",\"type\":{\"type\":\"map\","
+                "\"values\":\"int\"}},"
+                "{\"name\":\"d\",\"type\":\"int\",\"default\":5}]}",
+                "next.s,s,m.x,m.y,d\n,,1,,\n", "{\"next\":null,\"s\":\"\",\"m\":{\"x\":1}}");
+    expect_rows(
+        SCHEMA_PROTOBUF,
+        "syntax = \"proto3\"; import \"google/protobuf/wrappers.proto\"; message M { "
+        "google.protobuf.BoolValue is_on = 1; map<string, M> m = 2; repeated uint64 r = 3; }",
+        "isOn,m.k.is_on,r\n1,FALSE,[1]\n",
+        "{\"isOn\":true,\"m\":{\"k\":{\"is_on\":false}},\"r\":[1]}");
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_cells_with_one_reading),
+        cmocka_unit_test(test_cells_that_are_rejected),
+        cmocka_unit_test(test_the_structure_of_a_file),
+        cmocka_unit_test(test_the_places_of_each_format),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
