@@ -120,24 +120,6 @@ static const struct cli_option proposal_accept_options[] = {ACCEPT_OPTION, READA
                                                             END_OF_OPTIONS};
 
 static const struct cli_command commands[] = {
-    {"new topic", "NAME", 1, 1, new_topic_options, true, false, cli_new_topic,
-     "print a first contract from samples or a schema",
-     "FILE contains sample records (JSON lines, a JSON array, one JSON value, or CSV) or a schema "
-     "(JSON Schema, Avro or Protobuf). Only the names and types of fields are taken from samples, "
-     "never their values.\n\n"
-     "The contract meets the cluster's Policies where that needs no decision of yours. What "
-     "remains is marked with TODO, and listed on standard error. Without a cluster, the contract "
-     "is made without Policies, and says so. Nothing is changed.\n\n"
-     "  writ new topic shop.orders --from orders.jsonl --team orders > orders.yaml\n"
-     "  writ plan -f orders.yaml\n"},
-    {"new schema", "", 0, 0, NULL, false, false, cli_new_schema,
-     "print a JSON Schema of the documents, for editors",
-     "With this schema, an editor completes and validates the fields of all kinds of documents. It "
-     "does not require the fields that a Policy's defaults can supply. Use writ check for what "
-     "depends on several fields or documents.\n\n"
-     "  writ new schema > writ.schema.json\n\n"
-     "Editors that use yaml-language-server find it by this first line of a YAML file:\n\n"
-     "  # yaml-language-server: $schema=./writ.schema.json\n"},
     {"check", "", 0, 0, check_options, false, true, NULL, "validate documents without a cluster",
      "Validates documents, schemas and examples with the same rules, messages and exit codes as "
      "writ plan. Use it in the CI job of a pull request.\n\n"
@@ -168,6 +150,24 @@ static const struct cli_command commands[] = {
      "count as differences too: topics and producers of the teams in the input, and policies if "
      "the input contains any.\n\n"
      "  writ diff -f contracts/ || echo 'the cluster differs'\n"},
+    {"new topic", "NAME", 1, 1, new_topic_options, true, false, cli_new_topic,
+     "print a first contract from samples or a schema",
+     "FILE contains sample records (JSON lines, a JSON array, one JSON value, or CSV) or a schema "
+     "(JSON Schema, Avro or Protobuf). Only the names and types of fields are taken from samples, "
+     "never their values.\n\n"
+     "The contract meets the cluster's Policies where that needs no decision of yours. What "
+     "remains is marked with TODO, and listed on standard error. Without a cluster, the contract "
+     "is made without Policies, and says so. Nothing is changed.\n\n"
+     "  writ new topic shop.orders --from orders.jsonl --team orders > orders.yaml\n"
+     "  writ plan -f orders.yaml\n"},
+    {"new schema", "", 0, 0, NULL, false, false, cli_new_schema,
+     "print a JSON Schema of the documents, for editors",
+     "With this schema, an editor completes and validates the fields of all kinds of documents. It "
+     "does not require the fields that a Policy's defaults can supply. Use writ check for what "
+     "depends on several fields or documents.\n\n"
+     "  writ new schema > writ.schema.json\n\n"
+     "Editors that use yaml-language-server find it by this first line of a YAML file:\n\n"
+     "  # yaml-language-server: $schema=./writ.schema.json\n"},
     {"adopt", "TOPIC|PREFIX", 1, 1, adopt_options, true, true, cli_adopt,
      "print contracts for topics that have none",
      "Prints a contract for the topic, or for each topic with the prefix. The schemas are the "
