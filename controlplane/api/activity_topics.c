@@ -7,6 +7,7 @@
 #include "base/codec.h"
 #include "base/json_write.h"
 #include "base/map.h"
+#include "policy/deprecation.h"
 
 #include <stdlib.h>
 
@@ -304,6 +305,12 @@ static void put_item(struct json_writer *w, const struct health_reach *reach,
         json_end_object(w);
     }
     json_end_array(w);
+    if (contract_is_deprecated(c)) {
+        json_name(w, "deprecated");
+        json_begin_object(w);
+        deprecation_put_members(w, c);
+        json_end_object(w);
+    }
     json_member_known(w, "stored_records", item->value[STORED]);
     json_member_known(w, "size_bytes", item->value[SIZE]);
     json_member_cstr(w, "mode", api_topic_mode(t));

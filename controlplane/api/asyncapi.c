@@ -7,6 +7,7 @@
 
 #include "asyncapi/write.h"
 #include "base/check.h"
+#include "policy/deprecation.h"
 
 static void on_document(struct api_ctx *x, struct api_pending *p, const struct api_reply *r)
 {
@@ -147,6 +148,7 @@ static struct api_pending *pending_for(struct api_ctx *x, const struct asyncapi_
         (struct asyncapi_scope){.team = arena_copy(&p->arena, scope->team),
                                 .topic = arena_copy(&p->arena, scope->topic),
                                 .observed = arena_copy(&p->arena, scope->observed),
+                                .deprecations = arena_copy(&p->arena, scope->deprecations),
                                 .connection = arena_copy(&p->arena, scope->connection)};
     return p;
 }
@@ -170,6 +172,29 @@ static void gather_flows(struct api_ctx *x, const struct asyncapi_scope *scope)
     api_flows_gather(x, p, SLICE_LIT(""), SLICE_LIT(""));
 }
 
+static struct slice visible_deprecations(struct api_ctx *x, const struct asyncapi_scope *scope)
+{
+    struct viewer *viewer = NULL;
+    struct bytes text = {0};
+    struct json_writer w;
+    json_writer_init(&w, &text);
+    json_begin_array(&w);
+    for (size_t i = 0; i < x->view->topics_n; i++) {
+        const struct view_topic *t = view_topic_at(x->view, i);
+        if (!contract_is_deprecated(t->contract) || !asyncapi_includes(scope, t) ||
+            !api_sees_topic(x, t->name))
+            continue;
+        json_begin_object(&w);
+        json_member_text(&w, "topic", t->name);
+        api_put_deprecation(x, &w, &viewer, t);
+        json_end_object(&w);
+    }
+    json_end_array(&w);
+    struct slice result = arena_copy(x->arena, bytes_slice(&text));
+    bytes_free(&text);
+    return result;
+}
+
 static void get_document(struct api_ctx *x, enum asyncapi_form form)
 {
     struct asyncapi_scope scope = {.team = api_query(x, "team"), .topic = api_query(x, "topic")};
@@ -188,6 +213,7 @@ static void get_document(struct api_ctx *x, enum asyncapi_form form)
         gather_flows(x, &scope);
         return;
     }
+    scope.deprecations = visible_deprecations(x, &scope);
     asyncapi_tag(x->view, &scope, form, digest);
     const char *tag = arena_printf(x->arena, "\"%s\"", digest);
     if (api_client_has(x, tag)) {

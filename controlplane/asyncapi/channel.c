@@ -383,7 +383,8 @@ void asyncapi_put_tags(struct json_writer *w, const struct view *v, const struct
     arena_free(&c.arena);
 }
 
-void asyncapi_put_channel(struct json_writer *w, const struct view *v, const struct view_topic *t)
+void asyncapi_put_channel(struct json_writer *w, const struct view *v, const struct view_topic *t,
+                          const struct json_doc *deprecations)
 {
     struct channel c = {.view = v, .topic = t, .w = w};
     arena_init(&c.arena, 0);
@@ -396,6 +397,7 @@ void asyncapi_put_channel(struct json_writer *w, const struct view *v, const str
     }
     put_message(&c);
     put_tags(&c);
+    asyncapi_put_deprecation(w, c.contract, deprecations);
     put_bindings(&c);
     put_rest(&c);
     put_inherited_rules(&c);

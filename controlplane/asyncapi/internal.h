@@ -9,11 +9,18 @@
 
 enum { ASYNCAPI_DEPTH_MAX = 512 }; /* more than any schema or example may have */
 
-/* channel.c: one topic's channel. */
-void asyncapi_put_channel(struct json_writer *w, const struct view *v, const struct view_topic *t);
+/* channel.c: one topic's channel. `deprecations` is that of the scope, and may be NULL. */
+void asyncapi_put_channel(struct json_writer *w, const struct view *v, const struct view_topic *t,
+                          const struct json_doc *deprecations);
 
 /* Writes the "tags" of a topic's channel or operation, which generated documentation displays. */
 void asyncapi_put_tags(struct json_writer *w, const struct view *v, const struct contract *k);
+
+/* deprecation.c. These write nothing unless the topic is deprecated: the channel's member
+ * "x-writ-deprecated", and an operation's "summary", which generated documentation displays. */
+void asyncapi_put_deprecation(struct json_writer *w, const struct contract *k,
+                              const struct json_doc *deprecations);
+void asyncapi_put_deprecation_summary(struct json_writer *w, const struct contract *k);
 
 /* embed.c: embeds a JSON text in the document at `place` (a JSON Pointer). JSON Schema
  * references that resolve within the text are rewritten to resolve within the document. Others,

@@ -178,6 +178,7 @@ static void put_operation(struct document_writer *d, const struct view *v,
     json_writer_init(&w, &d->part);
     json_begin_object(&w);
     json_member_cstr(&w, "action", action);
+    asyncapi_put_deprecation_summary(&w, t->contract);
     json_name(&w, "channel");
     json_begin_object(&w);
     bytes_printf(&to, "#/channels/%.*s", SLICE_FMT(topic));
@@ -275,6 +276,9 @@ void asyncapi_write(const struct view *v, const struct asyncapi_scope *scope,
     bytes_add_str(out, form == ASYNCAPI_JSON ? "{" : "");
     put_head(&d, v, last_change(v, scope));
     put_servers(&d, v, scope->connection);
+    struct json_doc deprecations = {0};
+    bool has_users =
+        scope->deprecations.n && !json_parse(&deprecations, scope->deprecations, NULL, NULL);
     begin_group(&d, "channels");
     for (size_t i = 0; i < v->topics_n; i++) {
         const struct view_topic *t = view_topic_at(v, i);
@@ -282,9 +286,10 @@ void asyncapi_write(const struct view *v, const struct asyncapi_scope *scope,
         if (!asyncapi_includes(scope, t))
             continue;
         json_writer_init(&w, &d.part);
-        asyncapi_put_channel(&w, v, t);
+        asyncapi_put_channel(&w, v, t, has_users ? &deprecations : NULL);
         put_part(&d, 1, t->name);
     }
+    json_free(&deprecations);
     end_group(&d);
     begin_group(&d, "operations");
     for (size_t i = 0; i < v->topics_n; i++) {
@@ -362,6 +367,7 @@ void asyncapi_tag(const struct view *v, const struct asyncapi_scope *scope, enum
     hash(c, slice_str(writ_build));
     hash(c, v->cluster_id);
     hash(c, scope->observed);
+    hash(c, scope->deprecations);
     hash(c, slice_of(&v->level, sizeof v->level));
     hash(c, slice_of(&form, sizeof form));
     hash_policy_rules(c, v);

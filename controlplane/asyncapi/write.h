@@ -15,6 +15,9 @@ struct asyncapi_scope {
     /* JSON: {"missing": [node, ...], "flows": [{"topic", "kind", "name"}, ...]}. Each flow becomes
      * a further operation. May be empty. */
     struct slice observed;
+    /* JSON: [{"topic", "deprecated"}, ...], with the documents that the caller may see using each
+     * deprecated topic. May be empty. */
+    struct slice deprecations;
     struct slice connection; /* JSON of connect/description.h, from which the servers are made */
 };
 

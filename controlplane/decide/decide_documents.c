@@ -5,6 +5,7 @@
 #include "decide/links/plan_link.h"
 #include "decide/masks/plan_personal.h"
 #include "decide/plan_caller.h"
+#include "decide/plan_deprecation.h"
 #include "decide/plan_listing.h"
 #include "decide/plan_objects.h"
 #include "decide/plan_quarantine.h"
@@ -168,6 +169,8 @@ static bool next_document(struct plan *p)
         return false;
     size_t i = p->at++, changes = p->created + p->updated, wrong = p->out->violations.n;
     plan_one(p, i);
+    if (p->created + p->updated > changes)
+        plan_tell_deprecations(p, p->apply->documents[i].document);
     const char *denied = p->apply->documents[i].denied;
     if (denied && p->created + p->updated > changes && p->out->violations.n == wrong)
         plan_violation(p, (int)i, VIOLATION_ACCESS_DENIED, "", "%s", denied);

@@ -12,8 +12,10 @@ struct finding_entry {
     const struct finding_row *row;
     struct slice name, cause; /* the cause may be empty */
     const char *detail;
-    const char *command; /* as in the table, which is the default */
-    struct slice topic;  /* a topic that the entry names besides its object; may be empty */
+    const char *command;         /* as in the table, which is the default */
+    struct slice topic;          /* a topic that the entry names besides its object; may be empty */
+    struct slice group;          /* likewise a group */
+    const struct document *user; /* likewise a document that uses the topic; may be NULL */
     int64_t due_ms; /* when it expires, or the estimated time at which a limit is reached; or 0 */
     const struct view_acceptance *acceptance; /* NULL: it is not accepted */
 };

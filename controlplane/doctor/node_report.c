@@ -2,6 +2,7 @@
 
 #include "base/json_write.h"
 #include "flows/encoding.h"
+#include "policy/deprecation.h"
 #include "policy/partitioner.h"
 
 bool flow_is_current_group(const struct flow *f, int64_t now_ms)
@@ -39,6 +40,15 @@ bool flow_misplaces_keys(const struct flow *f, const struct view *v, int64_t now
     const struct view_topic *t = view_topic_by_name(v, f->id.topic);
     return t && t->contract && t->contract->key.partitioner != PARTITIONER_UNSET &&
            f->total.layout == key_layout_id(key_layout_of(t->contract, t->partitions_n));
+}
+
+bool flow_uses_deprecated_topic(const struct flow *f, const struct view *v, int64_t now_ms)
+{
+    if (!flow_is_traffic(f->id.kind) || now_ms - f->last_ms > FLOWS_KEEP_MS)
+        return false;
+    const struct view_topic *t = view_topic_by_name(v, f->id.topic);
+    return t && !t->deleted && contract_is_deprecated(t->contract) &&
+           memcmp(t->id.bytes, f->id.topic_id, sizeof t->id.bytes) == 0;
 }
 
 const struct flow *flow_of_parent(struct flows *table, const struct view *v, const struct flow *f,
@@ -138,6 +148,10 @@ void node_report_flows(struct json_writer *w, struct flows *table, const struct 
             has_room = select_flow(selected, f);
         }
     }
+    /* These come last, because they can be many and old. */
+    for (size_t i = 0; table && has_room && i < flows_size(table); i++)
+        if (flow_uses_deprecated_topic(flows_at(table, i), v, now_ms))
+            has_room = select_flow(selected, flows_at(table, i));
     flows_encode(selected, &(struct flows_selection){.generation = 1}, &encoded);
     json_member_base64url(w, "flows", encoded.p, encoded.n);
     json_member_bool(w, "has_more_flows", !has_room);

@@ -29,6 +29,8 @@ bool flow_loses_records(const struct flow *f, int64_t now_ms);
 /* Counts only under the topic's present partitioner and number of partitions. */
 bool flow_misplaces_keys(const struct flow *f, const struct view *v, int64_t now_ms);
 bool flow_is_current_signer(const struct flow *f, int64_t now_ms);
+/* Is it traffic on a topic that is deprecated now, within the time for which flows are kept? */
+bool flow_uses_deprecated_topic(const struct flow *f, const struct view *v, int64_t now_ms);
 /* The flow of the same group on a derived topic's parent, if that is current; otherwise NULL. */
 const struct flow *flow_of_parent(struct flows *table, const struct view *v, const struct flow *f,
                                   const struct view_topic *derived, int64_t now_ms);

@@ -201,7 +201,10 @@ static void put_field(struct json_writer *w, const struct field *f)
         break;
     case FIELD_TIME:
         put_type(w, f, "string");
-        json_member_cstr(w, "format", "date-time");
+        if (f->or_date)
+            json_member_cstr(w, "pattern", "^[0-9]{4}-[0-9]{2}-[0-9]{2}([Tt].+)?$");
+        else
+            json_member_cstr(w, "format", "date-time");
         break;
     case FIELD_LIST:
     case FIELD_CHOICES:

@@ -471,6 +471,14 @@ static const struct field topic_fields[] = {
      .about =
          "Whether records can be read while masks and permissions [may be "
          "outdated](../how-to/refuse-stale-reads.md). Default: as the Policy says, or `serve`."},
+    {"deprecated.successor", FIELD_NAME, AT(contract, deprecated.successor), .least = 1,
+     .most = POLICY_TOPIC_NAME_MAX, .standard = "null", .later = true, .feature = "DEPRECATION",
+     .about = "Marks the topic as [deprecated](../how-to/retire-a-topic.md), and names the topic "
+              "to use instead."},
+    {"deprecated.sunset", FIELD_TIME, AT(contract, deprecated.sunset_ms), .or_date = true,
+     .standard = "null", .later = true, .feature = "DEPRECATION",
+     .about = "Marks the topic as deprecated, and says from when its team may delete it: a date "
+              "such as `2027-06-30`, or a time (RFC 3339). Nothing stops by itself."},
     {"tags", FIELD_TAGS, AT(contract, tag_names), AT2(contract, tag_values),
      .most = POLICY_TAGS_MAX, .item_most = POLICY_TAG_MAX, .standard = "",
      .about = "User-defined names and values."},

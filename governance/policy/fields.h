@@ -55,6 +55,7 @@ struct field {
     const char *form;
     const char *third; /* of a tristate: a word besides true and false, stored as 2; or NULL */
     bool repeats;      /* of a list: an item may stand in it twice */
+    bool or_date;      /* of a time: it can also be a date, as in deprecation.h */
     bool keeps_empty;  /* of a list: an empty one has an `item`, and differs from none */
     bool later; /* came after the first release: written only when it is set (later_fields.c) */
     /* Of a later field: the name of the feature that all nodes must support before it is set. */

@@ -6,6 +6,7 @@
 #include "base/codec.h"
 #include "base/mem.h"
 #include "policy/attachments.h"
+#include "policy/deprecation.h"
 #include "policy/index.h"
 #include "policy/personal.h"
 #include "policy/retry.h"
@@ -270,6 +271,16 @@ static void check_topic(struct parse *p, struct contract *c)
         parse_invalid(p, "/flush", "replicated requires min_insync_replicas of 2 or more");
 }
 
+static void check_deprecated(struct parse *p, uint32_t node, const struct contract *c)
+{
+    uint32_t given = json_get(p->doc, node, "deprecated");
+    if (given != JSON_NONE && json_type(p->doc, given) == JSON_OBJECT && !contract_is_deprecated(c))
+        document_errors_add(p->errors, VIOLATION_FIELD_MISSING, "/deprecated",
+                            "needs a successor, a sunset or both");
+    if (slice_eq(c->deprecated.successor, c->name))
+        parse_invalid(p, "/deprecated/successor", "must be another topic");
+}
+
 static void check_producer(struct parse *p, const struct producer *producer)
 {
     for (size_t i = 0; i < producer->topics.n; i++) {
@@ -365,6 +376,7 @@ static void check_document(struct parse *p, uint32_t node, struct document *d)
     case DOCUMENT_TOPIC:
         d->name = d->topic.name;
         check_topic(p, &d->topic);
+        check_deprecated(p, node, &d->topic);
         break;
     case DOCUMENT_TEAM:
         d->name = d->team.name;

@@ -4,6 +4,7 @@
 #include "base/check.h"
 #include "base/codec.h"
 #include "base/field_path.h"
+#include "policy/deprecation.h"
 #include "policy/pattern.h"
 #include "sign/sign.h"
 
@@ -184,8 +185,11 @@ static void set_text(struct parse *p, const struct field *f, void *base, const c
             parse_invalid(p, pointer, wanted(f->type));
         return;
     case FIELD_TIME:
-        if (!time_parse(text, &v) || v <= 0)
-            parse_invalid(p, pointer, wanted(FIELD_TIME));
+        if (!(f->or_date ? sunset_parse(text, &v) : time_parse(text, &v)) || v <= 0)
+            parse_invalid(p, pointer,
+                          f->or_date ? "must be a date such as 2027-06-30, or a time such as "
+                                       "2027-06-30T09:00:00Z"
+                                     : wanted(FIELD_TIME));
         else
             PUT(int64_t, base, f->offset) = v;
         return;

@@ -4,6 +4,7 @@
 
 #include "base/check.h"
 #include "base/codec.h"
+#include "policy/deprecation.h"
 
 #define GET(type, base, offset) (*(const type *)(const void *)((const char *)(base) + (offset)))
 
@@ -15,9 +16,12 @@ static void write_list(struct json_writer *w, struct name_list list)
     json_end_array(w);
 }
 
-static void write_time(struct json_writer *w, int64_t ms)
+static void write_time(struct json_writer *w, const struct field *f, int64_t ms)
 {
-    json_put_cstr(w, ms != 0 ? TIME_TEXT(ms) : NULL);
+    if (ms == 0)
+        json_put_null(w);
+    else
+        json_put_cstr(w, f->or_date ? SUNSET_TEXT(ms) : TIME_TEXT(ms));
 }
 
 static void write_quantity(struct json_writer *w, const struct field *f, int64_t v)
@@ -171,7 +175,7 @@ static void write_value(struct json_writer *w, const struct field *f, const void
         write_quantity(w, f, GET(int64_t, base, f->offset));
         return;
     case FIELD_TIME:
-        write_time(w, GET(int64_t, base, f->offset));
+        write_time(w, f, GET(int64_t, base, f->offset));
         return;
     case FIELD_LIST:
     case FIELD_CHOICES:
@@ -237,6 +241,8 @@ static bool is_unwritten(const struct field *f, const void *base)
         return GET(struct rule_list, base, f->offset).n == 0;
     case FIELD_READS:
         return GET(struct producer_reads, base, f->offset).n == 0;
+    case FIELD_TIME:
+        return GET(int64_t, base, f->offset) == 0;
     default:
         return GET(int64_t, base, f->offset) == -1;
     }

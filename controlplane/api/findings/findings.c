@@ -5,6 +5,7 @@
 #include "base/json_read.h"
 #include "base/json_write.h"
 #include "base/omissions.h"
+#include "catalogue/topic_uses.h"
 #include "doctor/examine.h"
 
 struct findings_query {
@@ -44,6 +45,14 @@ bool api_sees_finding_object(struct viewer *s, enum finding_object kind, struct 
         return viewer_may(s, (struct access_need){ACCESS_DESCRIBE_CONFIGS, ACCESS_CLUSTER},
                           SLICE_NULL);
     }
+}
+
+static bool sees_finding_entry(struct viewer *s, const struct finding_entry *e)
+{
+    return api_sees_finding_object(s, e->row->object, e->name) &&
+           (e->topic.n == 0 || viewer_sees_topic(s, e->topic)) &&
+           (e->group.n == 0 || api_sees_finding_object(s, FINDING_OF_GROUP, e->group)) &&
+           (!e->user || viewer_sees_user(s, e->user));
 }
 
 static void put_unknown(struct findings_response *r, int32_t node, const char *reason)
@@ -119,8 +128,7 @@ static void put_open_finding(struct api_ctx *x, struct findings_response *r, siz
             continue;
         if (e->acceptance) {
             r->applies[e->acceptance - acceptances] = true;
-        } else if (!api_sees_finding_object(&r->viewer, row->object, e->name) ||
-                   (e->topic.n > 0 && !viewer_sees_topic(&r->viewer, e->topic))) {
+        } else if (!sees_finding_entry(&r->viewer, e)) {
             r->hidden++;
         } else {
             if (total == 0)

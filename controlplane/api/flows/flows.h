@@ -13,6 +13,7 @@ struct api_flows {
     int64_t now_ms;
     bool with_series;
     struct service_flow *services; /* by the index of the flow; NULL: not requested */
+    struct viewer *viewer;         /* for api_put_deprecation */
     size_t next;                   /* where api_flows_of continues */
 };
 
@@ -39,6 +40,11 @@ struct slice api_flow_signer(const struct flow *f);
 /* flows_json.c: the members "producers", "groups", "consumers" and "http_readers". */
 void api_put_flows(struct api_ctx *x, struct json_writer *w, const struct api_flows *all,
                    const struct api_topic_flows *of);
+
+/* flows_deprecation.c: the member "deprecated", if the topic is. *viewer starts as NULL, and is
+ * made on first use. */
+void api_put_deprecation(struct api_ctx *x, struct json_writer *w, struct viewer **viewer,
+                         const struct view_topic *t);
 
 /* flows_services.c */
 bool api_wants_services(struct api_ctx *x);

@@ -3,6 +3,7 @@
 #include "base/map.h"
 #include "cli/link_check.h"
 #include "cli/omitted.h"
+#include "commands/records/observed_users.h"
 #include "commands/records/sample.h"
 #include "policy/defaults.h"
 #include "policy/plan_code.h"
@@ -335,6 +336,24 @@ static void sample_linked(struct planning *p, const cJSON *impacts, const struct
     }
 }
 
+static void add_observed_user(void *planning, const char *topic, const char *detail)
+{
+    add_impact(planning, IMPACT_DEPRECATED_OBSERVED, topic, detail, -1);
+}
+
+/* The controller knows which documents use a deprecated topic, but not which clients do. */
+static void tell_observed_users(struct planning *p, const cJSON *impacts)
+{
+    const cJSON *impact;
+    cJSON_ArrayForEach(impact, impacts)
+    {
+        if (!plan_code_is(answer_text(impact, "code"), IMPACT_TOPIC_DEPRECATED))
+            continue;
+        int rc = observed_users_tell(p->c, answer_text(impact, "name"), add_observed_user, p);
+        p->missed = rc ? rc : p->missed;
+    }
+}
+
 /* Appends our items to the "impact" array of the node's response, leaving its other bytes
  * unchanged. */
 static void put_impact(struct planning *p, struct bytes *body)
@@ -370,6 +389,7 @@ static int answer(void *of, const char *method, const char *path, const struct b
         json_parse(&request, bytes_slice(body), &limits, NULL) == 0) {
         look_at_all(p, cJSON_GetObjectItemCaseSensitive(out->json, "changes"), &request);
         sample_linked(p, cJSON_GetObjectItemCaseSensitive(out->json, "impact"), &request);
+        tell_observed_users(p, cJSON_GetObjectItemCaseSensitive(out->json, "impact"));
         int links = cli_check_links(p->c, &request, out->json, &p->impact, &p->link_fails);
         p->missed = links ? links : p->missed;
         put_impact(p, &out->body);
