@@ -1,7 +1,7 @@
 // The search box in the top bar: a topic, a group, or an ID to trace.
 import { useEffect, useRef, useState, type KeyboardEvent } from "react";
 import { urls, withQuery } from "../lib/urls";
-import { Icon, Text, type IconName } from "../ui";
+import { Icon, LongName, type IconName } from "../ui";
 import { get, type Page } from "./api";
 import { useDebounced, useLoad } from "./hooks";
 import { navigate } from "./router";
@@ -113,7 +113,7 @@ export function Search() {
           >
             <Icon name={result.icon} />
             <span className="grow">
-              <Text clip>{result.name}</Text>
+              <LongName>{result.name}</LongName>
             </span>
             <small className="muted">{result.kind}</small>
           </li>

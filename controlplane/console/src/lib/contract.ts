@@ -12,6 +12,12 @@ export interface Payload {
   examples?: string[];
 }
 
+export interface Deprecation {
+  successor?: string | null;
+  /** A date, or a time in RFC 3339 format. */
+  sunset?: string | null;
+}
+
 export interface Contract {
   team: string;
   description?: string;
@@ -36,6 +42,7 @@ export interface Contract {
     tags?: string[];
     subject?: string;
   };
+  deprecated?: Deprecation;
   tags?: Record<string, string>;
 }
 

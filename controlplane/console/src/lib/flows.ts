@@ -1,4 +1,5 @@
 // The responses of /v1/flows and /v1/activity.
+import type { Deprecation } from "./contract";
 import type { Num } from "./json";
 
 export interface Rates {
@@ -37,6 +38,15 @@ export interface Difference {
   detail: string;
 }
 
+export interface DeclaredUse {
+  kind: string;
+  name: string;
+  team: string | null;
+  writes: boolean;
+  reads: boolean;
+  prefix: string | null;
+}
+
 export interface TopicFlows extends Rates {
   topic: string;
   team: string | null;
@@ -48,6 +58,7 @@ export interface TopicFlows extends Rates {
   declared: { producer: string; team: string | null }[];
   allowed: { principal: string; operation: string }[];
   differences: Difference[];
+  deprecated?: Deprecation & { documents: DeclaredUse[]; documents_hidden: number };
 }
 
 /** The readers that are not known to belong to one of the topic's groups. */
@@ -64,6 +75,7 @@ export interface TopicActivity extends Rates {
   mode: string;
   partitions: number;
   derived: boolean;
+  deprecated?: Deprecation;
   rejected_last_hour: Num;
   groups: number;
   behind: boolean;

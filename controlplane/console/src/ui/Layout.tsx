@@ -4,7 +4,7 @@ import { Link } from "../app/router";
 import { visible, type Equivalent } from "../lib/text";
 import { Command } from "./Code";
 import { Icon, type IconName } from "./Icon";
-import { Text } from "./Text";
+import { LongName } from "./Text";
 
 export type Tone = "neutral" | "accent" | "good" | "warning" | "bad";
 
@@ -35,7 +35,7 @@ export function View({ title, subtitle, parent, badges, actions, command, childr
           )}
           <div className="row">
             <h1>
-              <Text>{title}</Text>
+              <LongName>{title}</LongName>
             </h1>
             {badges}
           </div>

@@ -3,6 +3,7 @@ import { createContext, type ReactNode } from "react";
 import type { ApiError } from "../app/api";
 import type { Resource } from "../app/hooks";
 import { isObject } from "../lib/json";
+import { fieldOfViolation } from "../lib/policy";
 import { Button } from "./Controls";
 import { Icon, type IconName } from "./Icon";
 import type { Tone } from "./Layout";
@@ -86,6 +87,12 @@ function headline({ code, message }: ApiError): string {
   return message.replace(/^[a-z]+ /, (word) => word.charAt(0).toUpperCase() + word.slice(1));
 }
 
+/** A field of a document is named as in the forms. */
+function Place({ pointer }: { pointer: string }) {
+  const field = pointer.startsWith("/documents/") && fieldOfViolation(pointer);
+  return field ? <Text>{`${field}:`}</Text> : <Text mono>{pointer}</Text>;
+}
+
 export function ErrorNotice({ error, retry }: { error: ApiError | undefined; retry?: () => void }) {
   if (!error) return null;
   const problems = Array.isArray(error.problem.errors) ? error.problem.errors.filter(isObject) : [];
@@ -98,7 +105,7 @@ export function ErrorNotice({ error, retry }: { error: ApiError | undefined; ret
     <Notice tone="bad" title={<Text multiline>{headline(error)}</Text>} action={action}>
       {problems.map((problem, i) => (
         <p key={i}>
-          <Text mono>{String(problem.pointer ?? "")}</Text> <Text>{String(problem.detail ?? "")}</Text>
+          <Place pointer={String(problem.pointer ?? "")} /> <Text>{String(problem.detail ?? "")}</Text>
         </p>
       ))}
       {advice(error)} <Text mono>{error.code}</Text>

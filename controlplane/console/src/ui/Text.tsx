@@ -1,3 +1,4 @@
+import { Fragment } from "react";
 import { ago, localTime, UNKNOWN, zoneName } from "../lib/format";
 import { splitHidden } from "../lib/text";
 
@@ -39,6 +40,21 @@ export function Text({ children, mono, multiline, clip }: TextProps) {
   return (
     <bdi dir="ltr" className={classes.filter(Boolean).join(" ")}>
       <Escaped text={children} multiline={multiline} />
+    </bdi>
+  );
+}
+
+/** The name of a topic or group. It is never cut off: a long one continues on the next line, after a separator. */
+export function LongName({ children }: { children: string | null }) {
+  if (children === null) return <span className="muted">{UNKNOWN}</span>;
+  return (
+    <bdi dir="ltr" className="text long-name">
+      {(children.match(/[^._]*[._]+|[^._]+/g) ?? []).map((part, i) => (
+        <Fragment key={i}>
+          {i > 0 && <wbr />}
+          <Escaped text={part} />
+        </Fragment>
+      ))}
     </bdi>
   );
 }

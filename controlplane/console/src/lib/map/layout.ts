@@ -68,7 +68,7 @@ export function spread(edges: readonly PlacedEdge[], nodeHeight: number): void {
 }
 
 export function layOut({ bands, edges }: FoldedGraph, width: number): Layout {
-  const nodeWidth = Math.min(240, Math.round(width * 0.21));
+  const nodeWidth = Math.min(260, Math.round(width * 0.23));
   const columnX = [MARGIN, Math.round((width - nodeWidth) / 2), width - nodeWidth - MARGIN];
   let top = 0;
   const placedBands = bands.map((band) => {

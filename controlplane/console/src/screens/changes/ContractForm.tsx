@@ -1,5 +1,7 @@
 // The fields of a contract. All but the schema are kept as one JSON text, of which the common ones have controls.
+import type { ReactNode } from "react";
 import { isObject, parseJson, stringifyJson, type JsonObject } from "../../lib/json";
+import { allowedOf, limitsText, REQUIRED, type Terms } from "../../lib/policy";
 import { Input, Select, TextArea } from "../../ui";
 import { textAt } from "../shared/types";
 import { comparable, withField } from "./plan";
@@ -32,7 +34,16 @@ export function contractOf({ settings, schema }: ContractText): JsonObject | und
   }
 }
 
-export function ContractForm({ text, onChange }: { text: ContractText; onChange: (text: ContractText) => void }) {
+interface ContractFormProps {
+  text: ContractText;
+  /** With these, the form says what the Policies require. */
+  terms?: Terms;
+  onChange: (text: ContractText) => void;
+  /** Further fields, which follow the description. */
+  children?: ReactNode;
+}
+
+export function ContractForm({ text, terms, onChange, children }: ContractFormProps) {
   const document = contractOf(text);
   const field = (path: string[], isNumber = false) => ({
     value: textAt(document, ...path),
@@ -41,19 +52,27 @@ export function ContractForm({ text, onChange }: { text: ContractText; onChange:
       if (document) onChange(contractText(withField(document, path, typed)));
     },
   });
+  const requires = (name: string) => terms?.required().some(([first]) => first === name);
+  const modes = allowedOf(
+    MODES.map((mode) => [mode, mode] as const),
+    terms?.list("modes") ?? [],
+    textAt(document, "mode"),
+  );
+  const retention = terms && limitsText(terms.text("retention", "min"), terms.text("retention", "max"));
   return (
     <>
-      <TextArea label="Description" rows={3} {...field(["description"])} />
+      <TextArea label="Description" rows={3} hint={requires("description") && REQUIRED} {...field(["description"])} />
+      {children}
       <div className="form-row">
-        <Select label="Mode" options={MODES.map((mode) => [mode, mode])} {...field(["mode"])} />
+        <Select label="Mode" options={modes} {...field(["mode"])} />
         <Select
           label="Compatibility"
           options={LEVELS.map((level) => [level, level])}
           {...field(["value", "compatibility"])}
         />
       </div>
-      <div className="form-row">
-        <Input label="Retention" {...field(["retention", "time"])} />
+      <div className="form-row with-hints">
+        <Input label="Retention" hint={retention} {...field(["retention", "time"])} />
         <Input label="Partitions" inputMode="numeric" {...field(["partitions"], true)} />
       </div>
       <TextArea
@@ -63,6 +82,7 @@ export function ContractForm({ text, onChange }: { text: ContractText; onChange:
         value={text.indented ?? text.schema}
         onChange={(schema) => onChange({ settings: text.settings, schema })}
       />
+      {requires("rules") && <small className="muted">A Policy requires at least one rule.</small>}
       {document && <RulesForm document={document} onChange={(edited) => onChange(contractText(edited))} />}
       <details>
         <summary>All other fields</summary>

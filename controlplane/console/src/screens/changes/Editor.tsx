@@ -25,6 +25,7 @@ import { ActionButton } from "../shared/ActionButton";
 import { reasonHeader } from "../shared/Confirm";
 import { textAt, type TopicItem } from "../shared/types";
 import { ContractForm, contractOf, contractText } from "./ContractForm";
+import { DeprecationForm } from "./DeprecationForm";
 import { Differences } from "./Differences";
 import { Impact, Violations, Weaknesses } from "./Impact";
 import { mayProceed, weaknessesOf, type Plan } from "./plan";
@@ -154,7 +155,14 @@ function Workbench({ name, current, reload }: { name: string; current: JsonObjec
       )}
       <div className="columns">
         <Card title="Contract" actions={actions}>
-          <ContractForm text={text} onChange={(edited) => draft.set({ base, text: edited })} />
+          <ContractForm text={text} onChange={(edited) => draft.set({ base, text: edited })}>
+            {document && (
+              <DeprecationForm
+                document={document}
+                onChange={(edited) => draft.set({ base, text: contractText(edited) })}
+              />
+            )}
+          </ContractForm>
         </Card>
         <Card title="Plan">
           <ErrorNotice error={planning.error} />

@@ -1,8 +1,12 @@
 // What a change means for running applications and stored records.
 import { useLoad } from "../../app/hooks";
+import { observedUsers } from "../../lib/deprecation";
+import { localTime } from "../../lib/format";
 import { stringifyJson, type JsonObject } from "../../lib/json";
+import { fieldOfViolation } from "../../lib/policy";
 import { topicPath } from "../../lib/urls";
 import { Checkbox, Icon, Notice, Text, type Tone } from "../../ui";
+import { useServiceFlows } from "../map/useFlows";
 import { Omitted } from "../shared/Omitted";
 import { operate } from "../shared/operation";
 import { textAt } from "../shared/types";
@@ -65,6 +69,28 @@ function Sample({ document }: { document: JsonObject }) {
   );
 }
 
+/** The controller knows which documents use a deprecated topic, but not which clients do. */
+function ObservedUsers({ topic }: { topic: string }) {
+  const { data, error } = useServiceFlows(topic);
+  const [flows] = data?.items ?? [];
+  return (
+    <>
+      {flows &&
+        observedUsers(flows).map((user) => (
+          <Item
+            key={user.text}
+            tone="warning"
+            text={sentence(`${user.text}, last at ${localTime(user.lastSeen)}`)}
+            code="deprecated.observed"
+          />
+        ))}
+      {(error || flows?.groups_hidden || Boolean(data?.missing?.length)) && (
+        <Item tone="neutral" text="The topic may have further clients, which are hidden or could not be determined." />
+      )}
+    </>
+  );
+}
+
 export function Impact({ impact, documents = [] }: { impact: readonly Finding[]; documents?: readonly JsonObject[] }) {
   const distinct = [...new Map(impact.map((finding) => [finding.detail, finding])).values()];
   return (
@@ -72,6 +98,7 @@ export function Impact({ impact, documents = [] }: { impact: readonly Finding[];
       {distinct.map(({ code, detail }) => (
         <Item key={detail} tone="warning" text={sentence(detail)} code={code} />
       ))}
+      {impact.map(({ code, name }) => code === "topic.deprecated" && name && <ObservedUsers key={name} topic={name} />)}
       {!impact.length && <Item tone="good" text="The plan shows no impact on running applications." />}
       {documents.map((document) => (
         <Sample key={textAt(document, "name")} document={document} />
@@ -100,9 +127,14 @@ interface ViolationsProps {
 /** The rules that the change violates. Guards can be accepted. */
 export function Violations({ plan, accepted, onAccept }: ViolationsProps) {
   const errors = plan.violations.filter((violation) => !isGuard(violation));
-  const lines = (findings: Finding[]) =>
-    findings.map(({ detail }, i) => (
+  const lines = (findings: Finding[], namesFields = false) =>
+    findings.map(({ detail, pointer }, i) => (
       <p key={i}>
+        {namesFields && fieldOfViolation(pointer) && (
+          <strong>
+            <Text>{`${fieldOfViolation(pointer)}: `}</Text>
+          </strong>
+        )}
         <Text>{sentence(detail.replace(/; if this is intended, accept "[^"]*"$/, ""))}</Text>
       </p>
     ));
@@ -110,7 +142,7 @@ export function Violations({ plan, accepted, onAccept }: ViolationsProps) {
     <>
       {errors.length > 0 && (
         <Notice tone="bad" title="This change is not allowed.">
-          {lines(errors)}
+          {lines(errors, true)}
         </Notice>
       )}
       <Omitted omitted={plan.omitted} />

@@ -1,6 +1,6 @@
 // What a change would do.
 import type { Omission } from "../../lib/health";
-import { indentJson, stringifyJson, type Json, type JsonObject } from "../../lib/json";
+import { indentJson, isObject, stringifyJson, type Json, type JsonObject } from "../../lib/json";
 
 export interface FieldChange {
   pointer: string;
@@ -20,6 +20,8 @@ export interface DocumentChange {
 export interface Finding {
   code: string;
   detail: string;
+  /** The document that an impact concerns. */
+  name?: string;
   pointer?: string;
   guard?: boolean;
 }
@@ -67,4 +69,12 @@ export function withField(document: JsonObject, [name = "", ...rest]: string[], 
   const member = rest.length ? withField({ ...(document[name] as JsonObject) }, rest, value) : value;
   if (member !== undefined) return { ...document, [name]: member };
   return Object.fromEntries(Object.entries(document).filter(([other]) => other !== name));
+}
+
+/** Like withField, but an empty text removes the field, and a group that has become empty is removed too. */
+export function withOptionalField(document: JsonObject, path: string[], value: Json | undefined): JsonObject {
+  const changed = withField(document, path, value === "" ? undefined : value);
+  const group = changed[path[0] ?? ""];
+  const isEmpty = path.length > 1 && isObject(group) && Object.keys(group).length === 0;
+  return isEmpty ? withField(changed, path.slice(0, 1), undefined) : changed;
 }

@@ -13,6 +13,7 @@ import {
   JsonView,
   Notice,
   Segmented,
+  LongName,
   Text,
   Time,
   type Column,
@@ -65,7 +66,7 @@ const COLUMNS: Column<Entry>[] = [
     width: "1%",
     cell: (entry) => <Badge tone={entry.seq === undefined ? "bad" : "neutral"}>{entry.action}</Badge>,
   },
-  { id: "target", label: "Target", width: "30%", cell: (entry) => <Text clip>{targetOf(entry)}</Text> },
+  { id: "target", label: "Target", width: "30%", cell: (entry) => <LongName>{targetOf(entry)}</LongName> },
   {
     id: "reason",
     label: "Reason",

@@ -15,6 +15,10 @@ const ICONS: Record<MapNode["kind"], IconName> = {
   fold: "plus",
 };
 
+/** Longer names get a smaller font, the space of the icon and, in a flat box, a second line. */
+const LINE_MAX = 19;
+const TALL_LINE_MAX = 27;
+
 export function focusUrl(node: MapNode): string {
   return urls.map(node.kind === "topic" ? { topic: node.name } : { node: node.id });
 }
@@ -32,6 +36,7 @@ export function NodeBox({ box, colour, focused, dimmed, onPoint, onUnfold }: Nod
   const { node, x, y, width, height } = box;
   const tall = height > NODE_HEIGHT;
   const { names, notes } = linesOf(node, tall);
+  const isLong = names.some((line) => line.length > (tall ? TALL_LINE_MAX : LINE_MAX));
   const point = () => onPoint(node.id);
   const leave = () => onPoint(undefined);
   const classes = [
@@ -40,6 +45,7 @@ export function NodeBox({ box, colour, focused, dimmed, onPoint, onUnfold }: Nod
     node.column !== "topic" && "map-application",
     node.inferred && "map-inferred",
     node.members && "map-fold",
+    isLong && "map-long",
     focused && "map-focused",
     dimmed && "map-dimmed",
   ];
@@ -54,14 +60,14 @@ export function NodeBox({ box, colour, focused, dimmed, onPoint, onUnfold }: Nod
   };
   const content = (
     <>
-      {!tall && (
+      {!tall && !isLong && (
         <span className="map-icon">
           <Icon name={node.signed ? "signed" : ICONS[node.kind]} />
         </span>
       )}
       <span className="grow">
         {names.map((line, i) => (
-          <Text key={i} clip>
+          <Text key={i} clip={!isLong}>
             {line}
           </Text>
         ))}

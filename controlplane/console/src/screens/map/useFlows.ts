@@ -29,6 +29,11 @@ export function useTopicFlows(topic: string | null): Resource<FlowPage> {
   return useApi(topic && withQuery("/v1/flows", { topic: `${topic}*`, limit: FIRST_PAGE }), { pollMs: POLL_MS });
 }
 
+/** The flows of one topic, with their services. */
+export function useServiceFlows(topic: string): Resource<FlowPage> {
+  return useApi(withQuery("/v1/flows", { topic, services: "true" }), { pollMs: ALL_POLL_MS });
+}
+
 /** The flows of all topics. In a large cluster, a first page is shown while the rest is loading, which `partial` says. */
 function useAllFlows(): Resource<FlowPage> & { partial: boolean } {
   const first = useApi<FlowPage>(`/v1/flows?services=true&limit=${FIRST_PAGE}`, { pollMs: POLL_MS });

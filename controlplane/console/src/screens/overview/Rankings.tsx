@@ -4,18 +4,24 @@ import type { Resource } from "../../app/hooks";
 import { Link } from "../../app/router";
 import { type TopicActivity } from "../../lib/flows";
 import { urls } from "../../lib/urls";
-import { Card, Empty, HealthBadge, LinkButton, Loaded, Sparkline, Table, Text, type Column } from "../../ui";
+import { Card, Empty, HealthBadge, LinkButton, Loaded, LongName, Sparkline, Table, Text, type Column } from "../../ui";
 import { measured, type GroupSummary } from "../groups/group";
 import { unread } from "../groups/GroupState";
 import { curvesOf, Lag, RateCell, RejectedCell, useCurves } from "../topics/activity";
+import { DeprecatedBadge } from "../topics/Deprecated";
 
 export type Ranking<T> = Resource<Page<T> & { total: number }>;
 
-function nameColumn(label: string, url: (name: string) => string): Column<{ name: string }> {
-  const cell = ({ name }: { name: string }) => (
-    <Link to={url(name)}>
-      <Text clip>{name}</Text>
-    </Link>
+type Named = Pick<TopicActivity, "name" | "deprecated">;
+
+function nameColumn(label: string, url: (name: string) => string): Column<Named> {
+  const cell = ({ name, deprecated }: Named) => (
+    <>
+      <Link to={url(name)}>
+        <LongName>{name}</LongName>
+      </Link>{" "}
+      <DeprecatedBadge deprecated={deprecated} />
+    </>
   );
   return { id: "name", label, width: "60%", cell };
 }

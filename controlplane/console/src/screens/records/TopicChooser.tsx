@@ -1,16 +1,19 @@
 import type { Page } from "../../app/api";
 import { useApi } from "../../app/hooks";
 import { Link } from "../../app/router";
+import type { Deprecation } from "../../lib/contract";
 import { rate } from "../../lib/format";
 import { withQuery } from "../../lib/urls";
-import { Card, Empty, Loaded, SearchInput, Table, Text, type Column } from "../../ui";
+import { Card, Empty, Loaded, LongName, SearchInput, Table, Text, type Column } from "../../ui";
 import { useTextFilter } from "../shared/filter";
+import { DeprecatedBadge } from "../topics/Deprecated";
 
 interface Choice {
   name: string;
   team: string | null;
   description: string | null;
   records_per_second: number;
+  deprecated?: Deprecation;
 }
 
 /** The busiest topics, and a search for the others. */
@@ -23,16 +26,20 @@ export function TopicChooser({ url }: { url: (topic: string) => string }) {
     {
       id: "name",
       label: "Topic",
-      cell: ({ name }) => (
-        <Link to={url(name)}>
-          <Text>{name}</Text>
-        </Link>
+      width: "40%",
+      cell: ({ name, deprecated }) => (
+        <>
+          <Link to={url(name)}>
+            <LongName>{name}</LongName>
+          </Link>{" "}
+          <DeprecatedBadge deprecated={deprecated} />
+        </>
       ),
     },
     {
       id: "description",
       label: "Description",
-      width: "45%",
+      width: "35%",
       optional: true,
       cell: (topic) => <Text clip>{topic.description}</Text>,
     },

@@ -1,12 +1,12 @@
 // Names that lead to their own view, and signers.
 import { Link } from "../../app/router";
 import { urls } from "../../lib/urls";
-import { Badge, Button, Text } from "../../ui";
+import { Badge, Button, LongName, Text } from "../../ui";
 
 export function TopicLink({ name }: { name: string }) {
   return (
     <Link to={urls.topic(name)}>
-      <Text>{name}</Text>
+      <LongName>{name}</LongName>
     </Link>
   );
 }

@@ -4,6 +4,8 @@ import { useApi, useDebounced } from "../../app/hooks";
 import { withQuery } from "../../lib/urls";
 import { Input } from "../../ui";
 
+const SHORT_NAME_MAX = 26;
+
 interface TopicPickerProps {
   value: string;
   onChange: (topic: string) => void;
@@ -23,7 +25,7 @@ export function TopicPicker({ value, onChange, placeholder = "Topic" }: TopicPic
     if (name !== undefined && name.trim() !== value) onChange(name.trim());
   };
   return (
-    <div className="topic-picker">
+    <div className={value.length > SHORT_NAME_MAX ? "topic-picker long" : "topic-picker"}>
       <Input
         label="Topic"
         hideLabel

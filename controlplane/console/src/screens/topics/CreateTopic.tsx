@@ -6,14 +6,16 @@ import { useApi } from "../../app/hooks";
 import { navigate } from "../../app/router";
 import { FORMAT_NAMES } from "../../lib/contract";
 import type { JsonObject } from "../../lib/json";
+import { allowedOf, Terms } from "../../lib/policy";
 import { topicPath, urls } from "../../lib/urls";
 import { toYaml } from "../../lib/yaml";
-import { Button, CopyButton, Dialog, Input, Select } from "../../ui";
+import { Button, CopyButton, Dialog, Input, Select, Text } from "../../ui";
 import { ContractForm, contractOf, contractText, type ContractText } from "../changes/ContractForm";
 import { withField, type Plan } from "../changes/plan";
 import { PlanDialog, type Planned } from "../changes/PlanDialog";
 import { textAt } from "../shared/types";
-import { ANY_OBJECT, firstDraft, renamed, type Cluster } from "./draft";
+import { firstDraft, reformatted, renamed, type Cluster } from "./draft";
+import { PolicyFields } from "./PolicyFields";
 
 const VALUE_FORMATS = Object.entries(FORMAT_NAMES).filter(([format]) => format !== "string");
 
@@ -62,12 +64,10 @@ export function CreateTopic({ team, teams, onClose }: { team: string; teams: str
   const name = textAt(document, "name");
   const set = (field: string, value: string) => document && setText(contractText(withField(document, [field], value)));
   const setName = (value: string) => document && setText(contractText(renamed(document, value.trim(), cluster)));
-  const setFormat = (format: string) =>
-    document &&
-    setText({
-      ...contractText(withField(document, ["value", "format"], format)),
-      ...(text.schema === ANY_OBJECT && { schema: "", indented: undefined }),
-    });
+  const setFormat = (value: string) => document && setText(contractText(reformatted(document, value, cluster)));
+  const terms = new Terms(cluster.policies, name);
+  const [pattern, owner] = [terms.text("naming", "pattern"), terms.text("owner")];
+  const format = textAt(document, "value", "format");
   const footer = (
     <>
       {document && <CopyButton text={toYaml(document)}>Copy the YAML</CopyButton>}
@@ -81,7 +81,25 @@ export function CreateTopic({ team, teams, onClose }: { team: string; teams: str
   return (
     <>
       <Dialog title="Create a topic" onClose={close} footer={footer}>
-        <Input label="Name" value={name} onChange={setName} />
+        <Input
+          label="Name"
+          value={name}
+          onChange={setName}
+          hint={
+            (pattern || owner) && (
+              <>
+                {pattern && (
+                  <>
+                    A Policy requires that it matches <Text mono>{pattern}</Text>.{" "}
+                  </>
+                )}
+                {owner && (
+                  <Text>{`Only the team ${owner} and administrators can create topics with this prefix.`}</Text>
+                )}
+              </>
+            )
+          }
+        />
         <div className="form-row">
           <Input
             label="Owning team"
@@ -96,12 +114,16 @@ export function CreateTopic({ team, teams, onClose }: { team: string; teams: str
           </datalist>
           <Select
             label="Format"
-            options={VALUE_FORMATS}
-            value={textAt(document, "value", "format")}
+            options={allowedOf(VALUE_FORMATS, terms.list("formats"), format)}
+            value={format}
             onChange={setFormat}
           />
         </div>
-        <ContractForm text={text} onChange={setText} />
+        <ContractForm text={text} terms={terms} onChange={setText}>
+          {document && (
+            <PolicyFields terms={terms} document={document} onChange={(answered) => setText(contractText(answered))} />
+          )}
+        </ContractForm>
       </Dialog>
       {planning && document && (
         <PlanDialog

@@ -18,6 +18,7 @@ import {
   HealthBadge,
   LinkButton,
   Loaded,
+  LongName,
   MissingNodes,
   Pager,
   SearchInput,
@@ -31,6 +32,7 @@ import {
 import { ActionButton } from "../shared/ActionButton";
 import { Lag, RateCell, RejectedCell, useCurves } from "./activity";
 import { CreateTopic } from "./CreateTopic";
+import { DeprecatedBadge } from "./Deprecated";
 import { ModeBadge } from "./ModeBadge";
 
 const PAGE_SIZE = 50;
@@ -65,11 +67,12 @@ function columns(stale: boolean, activity?: Activity): Column<Row>[] {
       label: "Topic",
       sort: true,
       width: "32%",
-      cell: ({ name, description, tags }) => (
+      cell: ({ name, description, tags, deprecated }) => (
         <>
-          <Link to={urls.topic(name)} title={name}>
-            <Text clip>{name}</Text>
-          </Link>
+          <Link to={urls.topic(name)}>
+            <LongName>{name}</LongName>
+          </Link>{" "}
+          <DeprecatedBadge deprecated={deprecated} />
           {description && (
             <small className="muted">
               <Text clip>{description.split("\n")[0]}</Text>
@@ -86,7 +89,7 @@ function columns(stale: boolean, activity?: Activity): Column<Row>[] {
       label: "Contract",
       optional: true,
       cell: ({ format, mode }) => (
-        <span className="nowrap">
+        <span className="topic-tags">
           <ModeBadge mode={mode} /> {format && <Badge>{FORMAT_NAMES[format] ?? format}</Badge>}
         </span>
       ),
@@ -215,7 +218,7 @@ export function TopicList() {
         </div>
         <Loaded resource={topics} what="the topics">
           {({ items, next }) => (
-            <>
+            <div className="topic-list">
               <Table
                 label="Topics"
                 columns={columns(Boolean(topics.error), activity)}
@@ -228,7 +231,7 @@ export function TopicList() {
                 empty={<NoTopics filtered={Boolean(search || team || availability)} />}
               />
               <Pager cursor={cursor} next={next} />
-            </>
+            </div>
           )}
         </Loaded>
       </Card>

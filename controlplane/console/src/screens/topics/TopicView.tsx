@@ -5,6 +5,7 @@ import { topicPath, urls } from "../../lib/urls";
 import { Badge, LinkButton, Loaded, Tabs, View } from "../../ui";
 import { ActionLink } from "../shared/ActionButton";
 import { Connect } from "./Connect";
+import { DeprecatedBadge, DeprecatedNotice } from "./Deprecated";
 import { Documentation } from "./Documentation";
 import { History } from "./History";
 import { ModeBadge } from "./ModeBadge";
@@ -29,6 +30,7 @@ export function TopicView({ name, tab }: { name: string; tab: string }) {
   const badges = topic && (
     <>
       <ModeBadge mode={topic.mode} />
+      <DeprecatedBadge deprecated={topic.document?.deprecated} />
       {topic.document?.signing?.required && (
         <Badge tone="accent" icon="signed">
           Signed
@@ -84,6 +86,7 @@ export function TopicView({ name, tab }: { name: string; tab: string }) {
                 </div>
               )}
             </div>
+            {loaded.document?.deprecated && <DeprecatedNotice topic={name} deprecated={loaded.document.deprecated} />}
             <current.content topic={loaded} />
           </>
         )}
