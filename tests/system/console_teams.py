@@ -54,6 +54,7 @@ def test_from_a_sample_file_to_a_blocked_rename():
         samples.write_text(SAMPLES, encoding="utf-8")
         contract.write_text(writ(n, "sam", "new", "topic", "shop.orders", "--from", str(samples)), encoding="utf-8")
         writ(n, "sam", "apply", "-f", str(contract))
+        apply(n, "sam", {"kind": "Producer", "name": "web", "team": "shop", "topics": ["shop.orders"], "principals": ["sam"]})
         writ(n, "sam", "send", "shop.orders", "-f", str(samples))
 
         sign_in(page, "pia")
@@ -92,6 +93,7 @@ def test_from_a_sample_file_to_a_blocked_rename():
         for text in ("/total", "billing", "#payments-oncall"):
             expect(page.get_by_role("status").filter(has_text="Accept breaks-reader")).to_contain_text(text)
         expect(page.button("Apply")).to_be_disabled()
+        expect(page.locator("main")).not_to_contain_text("no impact")
         page.check("blocked")
         for guard in page.get_by_role("checkbox", name="Accept ").all():
             guard.check()

@@ -4,6 +4,7 @@ import type { ApiError } from "../app/api";
 import type { Resource } from "../app/hooks";
 import { isObject } from "../lib/json";
 import { fieldOfViolation } from "../lib/policy";
+import { capitalized } from "../lib/text";
 import { Button } from "./Controls";
 import { Icon, type IconName } from "./Icon";
 import type { Tone } from "./Layout";
@@ -84,7 +85,7 @@ function advice(error: ApiError): string | undefined {
 /** A denial may begin with the name of a principal or a topic, whose case matters. */
 function headline({ code, message }: ApiError): string {
   if (code.startsWith("access.")) return message;
-  return message.replace(/^[a-z]+ /, (word) => word.charAt(0).toUpperCase() + word.slice(1));
+  return capitalized(message);
 }
 
 /** A field of a document is named as in the forms. */

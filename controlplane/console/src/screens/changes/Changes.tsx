@@ -1,6 +1,7 @@
 import type { Page } from "../../app/api";
 import { POLL_MS, useApi } from "../../app/hooks";
 import { Link, navigate, useLocation } from "../../app/router";
+import { capitalized } from "../../lib/text";
 import { urls } from "../../lib/urls";
 import { Card, Empty, LinkButton, Loaded, Table, Text, Time, View, type Column } from "../../ui";
 import "./changes.css";
@@ -37,7 +38,7 @@ const WAITING_COLUMNS: Column<WaitingChange>[] = [
     width: "45%",
     cell: ({ id, summary }) => (
       <Link to={urls.changes({ change: id })}>
-        <Text multiline>{summary.charAt(0).toUpperCase() + summary.slice(1).split("\n").slice(0, 3).join("\n")}</Text>
+        <Text multiline>{capitalized(summary).split("\n").slice(0, 3).join("\n")}</Text>
       </Link>
     ),
   },
@@ -84,7 +85,7 @@ function Inbox() {
       <Card
         flush
         title="Waiting for approval"
-        subtitle="These changes can lose records or give access to another team's topics, so they need a second person."
+        subtitle="These changes can lose records, give access to another team's topics or break another team's service, so they need a second person."
       >
         <Loaded resource={waiting} what="the changes">
           {({ items }) => (

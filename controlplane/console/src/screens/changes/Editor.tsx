@@ -48,7 +48,7 @@ function PlannedChange({ plan, document, onApplied }: { plan: Plan; document: Js
     <>
       <Differences changes={plan.changes} />
       <span className="label">Impact</span>
-      <Impact impact={plan.impact} documents={[document]} />
+      <Impact impact={plan.impact} documents={[document]} isBlocked={plan.violations.length > 0} />
       {plan.weaknesses && <Weaknesses weaknesses={weaknessesOf(plan)} />}
       <Violations plan={plan} accepted={accepted} onAccept={setAccepted} />
       {apply.error?.code === "change.waits" ? (

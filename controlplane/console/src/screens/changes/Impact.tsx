@@ -4,6 +4,7 @@ import { observedUsers } from "../../lib/deprecation";
 import { localTime } from "../../lib/format";
 import { stringifyJson, type JsonObject } from "../../lib/json";
 import { fieldOfViolation } from "../../lib/policy";
+import { capitalized } from "../../lib/text";
 import { topicPath } from "../../lib/urls";
 import { Checkbox, Icon, Notice, Text, type Tone } from "../../ui";
 import { useServiceFlows } from "../map/useFlows";
@@ -13,7 +14,7 @@ import { textAt } from "../shared/types";
 import { guardsOf, isGuard, type Finding, type Plan } from "./plan";
 
 function sentence(text: string): string {
-  return `${text.replace(/^[a-z]+ /, (word) => word.charAt(0).toUpperCase() + word.slice(1))}.`;
+  return `${capitalized(text)}.`;
 }
 
 function Item({ tone, text, code }: { tone: Tone; text: string; code?: string }) {
@@ -91,7 +92,14 @@ function ObservedUsers({ topic }: { topic: string }) {
   );
 }
 
-export function Impact({ impact, documents = [] }: { impact: readonly Finding[]; documents?: readonly JsonObject[] }) {
+interface ImpactProps {
+  impact: readonly Finding[];
+  documents?: readonly JsonObject[];
+  /** The plan has a violation or a guard, so an empty list does not mean that the change is harmless. */
+  isBlocked?: boolean;
+}
+
+export function Impact({ impact, documents = [], isBlocked }: ImpactProps) {
   const distinct = [...new Map(impact.map((finding) => [finding.detail, finding])).values()];
   return (
     <ul className="plain-list impact" aria-label="Impact">
@@ -99,7 +107,7 @@ export function Impact({ impact, documents = [] }: { impact: readonly Finding[];
         <Item key={detail} tone="warning" text={sentence(detail)} code={code} />
       ))}
       {impact.map(({ code, name }) => code === "topic.deprecated" && name && <ObservedUsers key={name} topic={name} />)}
-      {!impact.length && <Item tone="good" text="The plan shows no impact on running applications." />}
+      {!impact.length && !isBlocked && <Item tone="good" text="The plan shows no impact on running applications." />}
       {documents.map((document) => (
         <Sample key={textAt(document, "name")} document={document} />
       ))}
