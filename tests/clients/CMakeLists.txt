@@ -82,9 +82,19 @@ foreach(language python javascript c java go rust)
            COMMAND ${WRIT_PYTHON} -B ${CMAKE_CURRENT_SOURCE_DIR}/installed/run $<TARGET_FILE:writ> ${language})
   set_tests_properties(installed_${language} PROPERTIES TIMEOUT 900 LABELS soak SKIP_RETURN_CODE 77)
 endforeach()
+# Each helper against a node with TLS and a private authority.
+foreach(language python javascript c java go rust)
+  add_test(NAME authority_${language}
+           COMMAND ${WRIT_PYTHON} -B ${CMAKE_CURRENT_SOURCE_DIR}/authority/run $<TARGET_FILE:writ> ${CMAKE_BINARY_DIR}/clients ${language})
+  set_tests_properties(authority_${language} PROPERTIES TIMEOUT 900 LABELS soak SKIP_RETURN_CODE 77)
+endforeach()
+set_tests_properties(authority_python authority_javascript PROPERTIES LABELS slow)
 # For the linter, which reads here how they are compiled.
-add_library(installed_c_sources OBJECT EXCLUDE_FROM_ALL installed/c/app.c
+add_library(installed_c_sources OBJECT EXCLUDE_FROM_ALL installed/c/app.c authority/verify.c
             ${CMAKE_SOURCE_DIR}/governance/clients/c/writ_keys.c)
 target_include_directories(installed_c_sources PRIVATE ${CMAKE_SOURCE_DIR}/governance/clients/c)
+foreach(file c/writ_refusal.c go/refusal.go java/WritSign.java javascript/writ-sign.mjs python/writ_sign.py rust/refusal.rs)
+  writ_document(governance/clients/${file} ${CMAKE_SOURCE_DIR}/governance/clients/make-verdicts ${file})
+endforeach()
 writ_document(governance/clients/javascript/writ-sign.cjs
               ${CMAKE_SOURCE_DIR}/governance/clients/javascript/make-commonjs)

@@ -29,6 +29,7 @@ struct producer {
 
 struct writ_keys {
     char *server[SERVERS_MAX];
+    char *ca_file; /* NULL: the system's authorities */
     struct curl_slist *fields;
     CURL *curl;
     struct writ_keys_settings set;
@@ -66,6 +67,16 @@ struct writ_keys *writ_keys_new(const struct writ_keys_settings *settings)
     return NULL;
 }
 
+int writ_keys_ca_file(struct writ_keys *k, const char *path)
+{
+    char *copy = strdup(path);
+    if (copy == NULL)
+        return 0;
+    free(k->ca_file);
+    k->ca_file = copy;
+    return 1;
+}
+
 void writ_keys_free(struct writ_keys *k)
 {
     if (k == NULL)
@@ -75,6 +86,7 @@ void writ_keys_free(struct writ_keys *k)
     for (size_t i = 0; i < k->producers_n; i++)
         free(k->producer[i].key);
     free(k->producer);
+    free(k->ca_file);
     curl_slist_free_all(k->fields);
     curl_easy_cleanup(k->curl);
     free(k);
@@ -186,6 +198,10 @@ static int ask_server(struct writ_keys *k, const char *server, struct producer *
     curl_easy_setopt(k->curl, CURLOPT_ERRORBUFFER, why);
     curl_easy_setopt(k->curl, CURLOPT_WRITEFUNCTION, take);
     curl_easy_setopt(k->curl, CURLOPT_WRITEDATA, &answer);
+    if (k->ca_file != NULL) {
+        curl_easy_setopt(k->curl, CURLOPT_CAINFO, k->ca_file);
+        curl_easy_setopt(k->curl, CURLOPT_CAPATH, NULL);
+    }
     CURLcode rc = curl_easy_perform(k->curl);
     curl_easy_getinfo(k->curl, CURLINFO_RESPONSE_CODE, &status);
     int ok = rc == CURLE_OK && (status == 404 || (status == 200 && take_keys(answer.p, p)));

@@ -32,6 +32,10 @@ struct writ_keys_settings {
 struct writ_keys *writ_keys_new(const struct writ_keys_settings *settings);
 void writ_keys_free(struct writ_keys *k);
 
+/* Trusts the authorities in a PEM file for https://, in place of the system's. The file is read
+ * when a node is asked. Copies the path; returns 0 without memory. */
+int writ_keys_ca_file(struct writ_keys *k, const char *path);
+
 /* Verifies a record as a consumer got it, with its signature among its headers. kid, which may be
  * NULL, gets who signed it, or "". */
 enum writ_status writ_keys_verify(struct writ_keys *k, const struct writ_record *r,

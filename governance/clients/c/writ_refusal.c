@@ -5,9 +5,33 @@
 #include <stdlib.h>
 #include <string.h>
 
-static const char *const families[] = {"topic",  "write",     "acks",      "record",   "key",
-                                       "header", "type",      "schema",    "payload",  "signature",
-                                       "rate",   "tombstone", "catalogue", "timestamp"};
+/* clang-format off */
+/* Generated from the broker's table by make-verdicts. */
+#define VERDICTS_FAMILIES \
+    "access|acks|catalogue|header|key|object|payload|rate|record|rule|schema|" \
+    "signature|timestamp|tombstone|topic|type|write"
+#define VERDICTS_DEAD_LETTER \
+    "header|key|payload|record|rule|object.invalid|object.not-allowed"
+#define VERDICTS_LATER \
+    "catalogue|rate"
+#define VERDICTS_NEVER \
+    "signature.replayed"
+/* End of the generated lists. */
+/* clang-format on */
+
+#define LETTERS "abcdefghijklmnopqrstuvwxyz"
+
+/* Is the code, or its family, one of the names, which are separated by '|'? */
+static int listed(const char *names, const char *code)
+{
+    while (*names != '\0') {
+        size_t n = strcspn(names, "|");
+        if (strncmp(code, names, n) == 0 && (code[n] == '.' || code[n] == '\0'))
+            return 1;
+        names += n + (names[n] == '|');
+    }
+    return 0;
+}
 
 static int in_name(char c)
 {
@@ -15,17 +39,11 @@ static int in_name(char c)
 }
 
 /* The length of a verdict's code at p ("payload.invalid"), or 0. */
-static size_t code_at(const char *p)
+static size_t code_at(const char *p, int any_family)
 {
-    for (size_t i = 0; i < sizeof families / sizeof *families; i++) {
-        size_t n = strlen(families[i]);
-        size_t more = strncmp(p, families[i], n) == 0 && p[n] == '.'
-                          ? strspn(p + n + 1, "abcdefghijklmnopqrstuvwxyz-")
-                          : 0;
-        if (more > 0)
-            return n + 1 + more;
-    }
-    return 0;
+    size_t n = strspn(p, LETTERS);
+    size_t more = n > 0 && p[n] == '.' ? strspn(p + n + 1, LETTERS "-") : 0;
+    return more > 0 && (any_family || listed(VERDICTS_FAMILIES, p)) ? n + 1 + more : 0;
 }
 
 static void copy(char *to, size_t size, const char *from, size_t n)
@@ -55,10 +73,10 @@ static size_t take_topic(struct writ_refusal *out, const char *text, size_t n)
 }
 
 /* "CODE[ at PATH]: DETAIL[ (contract TOPIC vN)]", with any words of the client before it. */
-static void read_verdict(struct writ_refusal *out, const char *text)
+static void read_verdict(struct writ_refusal *out, const char *text, int any_family)
 {
     for (const char *p = text; *p != '\0'; p++) {
-        size_t n = p == text || !in_name(p[-1]) ? code_at(p) : 0;
+        size_t n = p == text || !in_name(p[-1]) ? code_at(p, any_family) : 0;
         const char *path = p + n, *detail = path;
         if (n == 0 || (strncmp(path, ": ", 2) != 0 && strncmp(path, " at ", 4) != 0))
             continue;
@@ -114,34 +132,32 @@ static enum writ_action by_number(int error)
     }
 }
 
-static int begins(const char *code, const char *const *with)
-{
-    for (; *with != NULL; with++)
-        if (strncmp(code, *with, strlen(*with)) == 0)
-            return 1;
-    return 0;
-}
-
 static enum writ_action action_of(const char *code, int error, const char *text, int together)
 {
-    static const char *const record[] = {"payload.", "key.", "header.", "record.", NULL};
-    static const char *const cluster[] = {"rate.", "catalogue.", NULL};
     if (strstr(text, "part of a batch") != NULL || error == -138) /* INVALID_DIFFERENT_RECORD */
         return WRIT_AGAIN;
     if (together > 1 && (error == 10 || error == 87))
         return WRIT_ONE_BY_ONE;
     if (code[0] == '\0')
         return by_number(error);
-    if (strcmp(code, "signature.replayed") == 0)
+    if (listed(VERDICTS_NEVER, code))
         return WRIT_NEVER;
-    return begins(code, record) ? WRIT_DEAD_LETTER : begins(code, cluster) ? WRIT_LATER : WRIT_STOP;
+    if (listed(VERDICTS_DEAD_LETTER, code))
+        return WRIT_DEAD_LETTER;
+    return listed(VERDICTS_LATER, code) ? WRIT_LATER : WRIT_STOP;
 }
 
 void writ_refusal(struct writ_refusal *out, int error, const char *message, int together)
 {
     const char *text = message != NULL ? message : "";
     *out = (struct writ_refusal){0};
-    read_verdict(out, text);
+    read_verdict(out, text, 0);
+    if (out->code[0] == '\0') {
+        /* A family of a later release is recognized by the contract or topic at the end. */
+        read_verdict(out, text, 1);
+        if (out->topic[0] == '\0')
+            *out = (struct writ_refusal){0};
+    }
     out->action = action_of(out->code, error, text, together);
     out->retry = out->action <= WRIT_NEW_PRODUCER;
 }

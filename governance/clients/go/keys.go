@@ -3,11 +3,14 @@ package sign
 import (
 	"context"
 	"crypto/ed25519"
+	"crypto/tls"
+	"crypto/x509"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
 	"net/http"
+	"os"
 	"regexp"
 	"strings"
 	"sync"
@@ -28,9 +31,11 @@ type Keys struct {
 	MaxAge  time.Duration // a revocation is seen after this time at the latest, a new key at once; 0: a minute
 	Timeout time.Duration // for each server; 0: 5 s
 	Most    int           // the keys of so many producers are kept; 0: 1000
+	CAFile  string        // a PEM file with the authorities to trust for https://; "": the system's
 
-	lock  sync.Mutex
-	known map[string]*producer
+	lock   sync.Mutex
+	client *http.Client
+	known  map[string]*producer
 }
 
 type producer struct {
@@ -122,6 +127,9 @@ func (k *Keys) key(name, id string) (publicKey, bool, error) {
 
 // ask remembers what the cluster tells of a producer's keys, in place of the oldest when there are too many.
 func (k *Keys) ask(name string, now, missed time.Time) (*producer, error) {
+	if err := k.prepareClient(); err != nil {
+		return nil, fmt.Errorf("%w: %v", ErrKeysUnavailable, err)
+	}
 	var faults []string
 	for _, server := range k.Servers {
 		keys, err := k.askServer(server, name)
@@ -148,9 +156,28 @@ func (k *Keys) ask(name string, now, missed time.Time) (*producer, error) {
 	return nil, fmt.Errorf("%w: %s", ErrKeysUnavailable, or(strings.Join(faults, "; "), "no server was named"))
 }
 
-var client = http.Client{CheckRedirect: func(*http.Request, []*http.Request) error {
-	return http.ErrUseLastResponse // the token goes to the servers that were named, and nowhere else
-}}
+func (k *Keys) prepareClient() error {
+	if k.client != nil {
+		return nil
+	}
+	client := &http.Client{CheckRedirect: func(*http.Request, []*http.Request) error {
+		return http.ErrUseLastResponse // the token goes to the servers that were named, and nowhere else
+	}}
+	if k.CAFile != "" {
+		text, err := os.ReadFile(k.CAFile)
+		if err != nil {
+			return err
+		}
+		roots := x509.NewCertPool()
+		if !roots.AppendCertsFromPEM(text) {
+			return fmt.Errorf("%s contains no certificate", k.CAFile)
+		}
+		client.Transport = &http.Transport{Proxy: http.ProxyFromEnvironment, IdleConnTimeout: time.Minute,
+			TLSClientConfig: &tls.Config{RootCAs: roots, MinVersion: tls.VersionTLS12}}
+	}
+	k.client = client
+	return nil
+}
 
 func (k *Keys) askServer(server, name string) (map[string]publicKey, error) {
 	end, cancel := context.WithTimeout(context.Background(), or(k.Timeout, 5*time.Second))
@@ -163,7 +190,7 @@ func (k *Keys) askServer(server, name string) (map[string]publicKey, error) {
 	if k.Token != "" {
 		request.Header.Set("Authorization", "Bearer "+k.Token)
 	}
-	answer, err := client.Do(request)
+	answer, err := k.client.Do(request)
 	if err != nil {
 		return nil, err
 	}

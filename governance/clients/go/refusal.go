@@ -33,10 +33,31 @@ type Refusal struct {
 	Version int // of the contract
 }
 
+// Generated from the broker's table by make-verdicts.
+const verdictsFamilies = "access|acks|catalogue|header|key|object|payload|rate|record|rule|schema|" +
+	"signature|timestamp|tombstone|topic|type|write"
+const verdictsDeadLetter = "header|key|payload|record|rule|object.invalid|object.not-allowed"
+const verdictsLater = "catalogue|rate"
+const verdictsNever = "signature.replayed"
+
+// End of the generated lists.
+
+func pattern(families, end string) *regexp.Regexp {
+	return regexp.MustCompile(`(?s)(?:^|[^\w.-])((?:` + families + `)\.[a-z-]+)(?: at (.+?))?: (.*?)` +
+		`(?: \((?:contract|topic) ([\w.-]+)(?: v(\d+))?\))` + end + `\s*$`)
+}
+
+func listed(names, code string) bool {
+	family, _, _ := strings.Cut(code, ".")
+	names = "|" + names + "|"
+	return strings.Contains(names, "|"+code+"|") || strings.Contains(names, "|"+family+"|")
+}
+
 var (
-	verdict = regexp.MustCompile(`(?s)(?:^|[^\w.-])((?:topic|write|acks|record|key|header|type|schema|payload|signature|` +
-		`tombstone|rate|catalogue|timestamp)\.[a-z-]+)(?: at (.+?))?: (.*?)` +
-		`(?: \((?:contract|topic) ([\w.-]+)(?: v(\d+))?\))?\s*$`)
+	verdict = pattern(verdictsFamilies, "?")
+	// A family of a later release is recognized by the contract or topic at the end of its message.
+	newerVerdict = pattern("[a-z]+", "")
+
 	numbers = map[int]Action{
 		87: AskTheLedger, -1: AskTheLedger, // -1: clients that do not know 87
 		10: DeadLetter, 45: NewProducer, 47: NewProducer, 59: NewProducer, -150: NewProducer,
@@ -44,28 +65,33 @@ var (
 		74: Later, 75: Later, 89: Later, 100: Later,
 		-184: Later, -185: Later, -187: Later, -192: Later, -195: Later, // librdkafka's own
 	}
-	families = map[string]Action{"payload": DeadLetter, "key": DeadLetter, "header": DeadLetter, "record": DeadLetter,
-		"rate": Later, "catalogue": Later}
 )
 
 // RefusalOf takes Kafka's error number, the client's words, and how many records share this outcome: 1, unless the
 // client does not tell the record at fault from the others of its batch.
 func RefusalOf(number int, message string, together int) Refusal {
 	var r Refusal
-	if found := verdict.FindStringSubmatch(message); found != nil {
+	found := verdict.FindStringSubmatch(message)
+	if found == nil {
+		found = newerVerdict.FindStringSubmatch(message)
+	}
+	if found != nil {
 		version, _ := strconv.Atoi(found[5])
 		r = Refusal{Code: found[1], Path: found[2], Detail: found[3], Topic: found[4], Version: version}
 	}
-	family, _, _ := strings.Cut(r.Code, ".")
 	switch {
 	case strings.Contains(message, "part of a batch") || number == -138:
 		r.Action = Again
 	case together > 1 && (number == 10 || number == 87):
 		r.Action = OneByOne
-	case r.Code == "signature.replayed":
+	case listed(verdictsNever, r.Code):
 		r.Action = Never
+	case listed(verdictsDeadLetter, r.Code):
+		r.Action = DeadLetter
+	case listed(verdictsLater, r.Code):
+		r.Action = Later
 	case r.Code != "":
-		r.Action = or(families[family], Stop)
+		r.Action = Stop
 	default:
 		r.Action = or(numbers[number], Stop)
 	}

@@ -30,11 +30,13 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.security.KeyFactory;
+import java.security.KeyStore;
 import java.security.MessageDigest;
 import java.security.PrivateKey;
 import java.security.PublicKey;
 import java.security.SecureRandom;
 import java.security.Signature;
+import java.security.cert.CertificateFactory;
 import java.security.spec.EdECPrivateKeySpec;
 import java.security.spec.NamedParameterSpec;
 import java.security.spec.X509EncodedKeySpec;
@@ -52,6 +54,10 @@ import java.util.Set;
 import java.util.concurrent.ExecutionException;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import javax.net.ssl.HttpsURLConnection;
+import javax.net.ssl.SSLContext;
+import javax.net.ssl.SSLSocketFactory;
+import javax.net.ssl.TrustManagerFactory;
 
 public final class WritSign {
     public static final String HEADER = "x-jws-signature";
@@ -363,6 +369,7 @@ public final class WritSign {
         private final Duration maxAge, timeout;
         private final int most;
         private final Map<String, Known> known = new LinkedHashMap<>();
+        private SSLSocketFactory sockets; // null: the JVM's
 
         /** missedNs: when it was asked again for a key that was not there. */
         private record Known(Map<String, Map<?, ?>> keys, long askedNs, long missedNs) {}
@@ -379,6 +386,29 @@ public final class WritSign {
             this.maxAge = maxAge;
             this.timeout = timeout;
             this.most = most;
+        }
+
+        /** Trusts the authorities in a PEM file for https://, in place of the JVM's. */
+        public Keys caFile(Path path) throws IOException, GeneralSecurityException {
+            KeyStore store = KeyStore.getInstance(KeyStore.getDefaultType());
+            store.load(null, null);
+            try (InputStream in = Files.newInputStream(path)) {
+                for (var certificate : CertificateFactory.getInstance("X.509").generateCertificates(in))
+                    store.setCertificateEntry("ca" + store.size(), certificate);
+            }
+            if (store.size() == 0)
+                throw new GeneralSecurityException(path + " contains no certificate");
+            TrustManagerFactory trust = TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());
+            trust.init(store);
+            SSLContext context = SSLContext.getInstance("TLS");
+            context.init(null, trust.getTrustManagers(), null);
+            return tls(context);
+        }
+
+        /** Uses these TLS settings for https://, for example with a client certificate. */
+        public synchronized Keys tls(SSLContext context) {
+            sockets = context.getSocketFactory();
+            return this;
         }
 
         /** Verifies a record as a consumer got it, with its signature among its headers. Returns the signature's
@@ -457,6 +487,8 @@ public final class WritSign {
 
         private Map<String, Map<?, ?>> askServer(String url) throws IOException, Refused {
             HttpURLConnection http = (HttpURLConnection) URI.create(url).toURL().openConnection();
+            if (sockets != null && http instanceof HttpsURLConnection https)
+                https.setSSLSocketFactory(sockets);
             http.setInstanceFollowRedirects(false); // the token goes to the servers that were named
             http.setConnectTimeout((int) timeout.toMillis());
             http.setReadTimeout((int) timeout.toMillis());
@@ -510,10 +542,18 @@ public final class WritSign {
      * version the contract's. Empty where the client does not tell it. */
     public record Refusal(Action action, String code, String path, String detail, String topic, int version) {}
 
-    private static final Pattern VERDICT = Pattern.compile(
-        "(?<![\\w.-])((?:topic|write|acks|record|key|header|type|schema|payload|signature|tombstone|rate|catalogue"
-            + "|timestamp)\\.[a-z-]+)(?: at (.+?))?: (.*?)(?: \\((?:contract|topic) ([\\w.-]+)(?: v(\\d+))?\\))?\\s*$",
-        Pattern.DOTALL);
+    // Generated from the broker's table by make-verdicts.
+    private static final String VERDICTS_FAMILIES = "access|acks|catalogue|header|key|object|payload|rate|record|rule|schema|"
+        + "signature|timestamp|tombstone|topic|type|write";
+    private static final String VERDICTS_DEAD_LETTER = "header|key|payload|record|rule|object.invalid|object.not-allowed";
+    private static final String VERDICTS_LATER = "catalogue|rate";
+    private static final String VERDICTS_NEVER = "signature.replayed";
+    // End of the generated lists.
+    private static final String MESSAGE = "(?<![\\w.-])((?:%s)\\.[a-z-]+)(?: at (.+?))?: (.*?)"
+        + "(?: \\((?:contract|topic) ([\\w.-]+)(?: v(\\d+))?\\))%s\\s*$";
+    private static final Pattern VERDICT = Pattern.compile(MESSAGE.formatted(VERDICTS_FAMILIES, "?"), Pattern.DOTALL);
+    /** A family of a later release is recognized by the contract or topic at the end of its message. */
+    private static final Pattern NEWER_VERDICT = Pattern.compile(MESSAGE.formatted("[a-z]+", ""), Pattern.DOTALL);
     private static final Set<Integer> RETRIABLE =
         Set.of(2, 5, 6, 7, 8, 13, 19, 20, 41, 56, 74, 75, 89, 100, -184, -185, -187, -192, -195);
 
@@ -535,7 +575,7 @@ public final class WritSign {
     /** Takes Kafka's error number, the client's words, and how many records share this outcome. */
     public static Refusal refusal(int number, String message, int together) {
         String text = message == null ? "" : message;
-        Matcher m = VERDICT.matcher(text);
+        Matcher m = (VERDICT.matcher(text).find() ? VERDICT : NEWER_VERDICT).matcher(text);
         String[] part = {"", "", "", "", "0"};
         for (int i = 0, n = m.find() ? part.length : 0; i < n; i++)
             part[i] = m.group(i + 1) == null ? part[i] : m.group(i + 1);
@@ -543,17 +583,21 @@ public final class WritSign {
             Integer.parseInt(part[4]));
     }
 
+    private static boolean listed(String names, String verdict) {
+        return Arrays.stream(names.split("\\|")).anyMatch(name -> verdict.equals(name) || verdict.startsWith(name + "."));
+    }
+
     private static Action action(int number, String text, String verdict, int together) {
         if (text.contains("part of a batch") || number == -138)
             return Action.AGAIN;
         if (together > 1 && (number == 10 || number == 87))
             return Action.ONE_BY_ONE;
-        if (verdict.equals("signature.replayed"))
+        if (listed(VERDICTS_NEVER, verdict))
             return Action.NEVER;
-        if (verdict.matches("(payload|key|header|record)\\..*"))
+        if (listed(VERDICTS_DEAD_LETTER, verdict))
             return Action.DEAD_LETTER;
         if (!verdict.isEmpty())
-            return verdict.matches("(rate|catalogue)\\..*") ? Action.LATER : Action.STOP;
+            return listed(VERDICTS_LATER, verdict) ? Action.LATER : Action.STOP;
         return switch (number) {
         case 87, -1 -> Action.ASK_THE_LEDGER; // -1: clients that do not know 87
         case 10 -> Action.DEAD_LETTER;

@@ -18,6 +18,7 @@
  * Sign when sending: the broker compares the signature's time with its own. */
 const crypto = require('node:crypto');
 const fs = require('node:fs');
+const https = require('node:https');
 
 const SIGNATURE_HEADER = 'x-jws-signature';
 const GROUP_MAX = 1024;
@@ -234,21 +235,37 @@ class KeysUnavailable extends Error {}
 
 const KID = /^([A-Za-z0-9_.-]+)\/([A-Za-z0-9_.-]+)$/;
 
+// fetch cannot be given an authority. This returns as much of its response as Keys needs, and follows no redirect.
+function fetchTrusting(ca, url, {headers, signal}) {
+  return new Promise((resolve, reject) => {
+    const request = https.get(url, {ca, headers, signal}, (answer) => {
+      const parts = [];
+      const json = () => JSON.parse(Buffer.concat(parts));
+      answer.on('data', (part) => parts.push(part)).on('error', reject);
+      answer.on('end', () => resolve({status: answer.statusCode, ok: answer.statusCode === 200, json}));
+    });
+    request.on('error', reject);
+  });
+}
+
 /** Verifies records with the public keys that the cluster has.
  *
  * servers: admin addresses of one node or several ('http://broker-1:9192'); the first that answers counts.
  * A producer's keys are asked for once in maxAge milliseconds, so a revocation is seen after that time at the
- * latest; a key that is new at once. The keys of `most` producers are kept. */
+ * latest; a key that is new at once. The keys of `most` producers are kept.
+ * caFile: a PEM file with the authorities to trust for https://, in place of Node's. */
 class Keys {
   #known = new Map(); // producer -> {keys: promise of a Map, asked, missed}
   #servers;
   #headers;
   #options;
 
-  constructor(servers, {token, maxAge = 60_000, timeout = 5_000, most = 1000} = {}) {
+  constructor(servers, {token, maxAge = 60_000, timeout = 5_000, most = 1000, caFile} = {}) {
+    const ca = caFile === undefined || caFile === null ? null : fs.readFileSync(caFile);
+    if (ca && !ca.includes('CERTIFICATE-----')) throw new Error(`${caFile} contains no certificate`);
     this.#servers = [servers].flat().map((server) => server.replace(/\/+$/, ''));
     this.#headers = token ? {authorization: `Bearer ${token}`} : {};
-    this.#options = {maxAge, timeout, most};
+    this.#options = {maxAge, timeout, most, ca};
   }
 
   /** Verifies a record as a consumer got it, with its signature among its headers. Resolves to the signature's
@@ -301,7 +318,9 @@ class Keys {
     const faults = [];
     for (const server of this.#servers) {
       try {
-        const answer = await fetch(`${server}/v1/producers/${producer}/keys`, {
+        const {ca} = this.#options;
+        const get = ca && /^https:/i.test(server) ? fetchTrusting.bind(null, ca) : fetch;
+        const answer = await get(`${server}/v1/producers/${producer}/keys`, {
           headers: this.#headers,
           redirect: 'error',
           signal: AbortSignal.timeout(this.#options.timeout),
@@ -317,17 +336,29 @@ class Keys {
   }
 }
 
-const VERDICT =
-  /(?<![\w.-])((?:topic|write|acks|record|key|header|type|schema|payload|signature|tombstone|rate|catalogue|timestamp)\.[a-z-]+)(?: at (.+?))?: (.*?)(?: \((?:contract|topic) ([\w.-]+)(?: v(\d+))?\))?\s*$/s;
+// Generated from the broker's table by make-verdicts.
+const VERDICTS_FAMILIES = "access|acks|catalogue|header|key|object|payload|rate|record|rule|schema|" +
+  "signature|timestamp|tombstone|topic|type|write";
+const VERDICTS_DEAD_LETTER = "header|key|payload|record|rule|object.invalid|object.not-allowed";
+const VERDICTS_LATER = "catalogue|rate";
+const VERDICTS_NEVER = "signature.replayed";
+// End of the generated lists.
+const pattern = (families, end) => new RegExp(
+  String.raw`(?<![\w.-])((?:${families})\.[a-z-]+)(?: at (.+?))?: (.*?)` +
+  String.raw`(?: \((?:contract|topic) ([\w.-]+)(?: v(\d+))?\))${end}\s*$`, 's');
+const VERDICT = pattern(VERDICTS_FAMILIES, '?');
+// A family of a later release is recognized by the contract or topic at the end of its message.
+const NEWER_VERDICT = pattern('[a-z]+', '');
+const listed = (names, verdict) => names.split('|').some((name) => name === verdict || verdict.startsWith(`${name}.`));
 const LATER = [2, 5, 6, 7, 8, 13, 19, 20, 41, 56, 74, 75, 89, 100, -184, -185, -187, -192, -195];
 const NEW_PRODUCER = [45, 47, 59, -150];
 
 function action(number, text, verdict, together, retriable) {
   if (text.includes('part of a batch') || number === -138) return 'again'; // another record of its batch is at fault
   if (together > 1 && (number === 10 || number === 87)) return 'one by one'; // one of them is, the others are good
-  if (verdict === 'signature.replayed') return 'never'; // it is stored already
-  if (/^(payload|key|header|record)\./.test(verdict)) return 'dead letter';
-  if (verdict) return /^(rate|catalogue)\./.test(verdict) ? 'later' : 'stop';
+  if (listed(VERDICTS_NEVER, verdict)) return 'never'; // it is stored already
+  if (listed(VERDICTS_DEAD_LETTER, verdict)) return 'dead letter';
+  if (verdict) return listed(VERDICTS_LATER, verdict) ? 'later' : 'stop';
   if (number === 87 || number === -1) return 'ask the ledger'; // -1: clients that do not know 87
   if (number === 10) return 'dead letter';
   if (NEW_PRODUCER.includes(number)) return 'new producer';
@@ -346,7 +377,8 @@ function action(number, text, verdict, together, retriable) {
 function refusal(error, message, together = 1) {
   const inner = typeof error === 'number' ? {code: error, message: ''} : (error?.cause ?? error ?? {});
   const text = String(message ?? inner.message ?? '');
-  const [, code = '', path = '', detail = '', topic = '', version = '0'] = VERDICT.exec(text) ?? [];
+  const [, code = '', path = '', detail = '', topic = '', version = '0'] =
+    VERDICT.exec(text) ?? NEWER_VERDICT.exec(text) ?? [];
   const what = action(inner.code, text, code, together, inner.retriable === true);
   const retry = ['again', 'later', 'one by one', 'new producer'].includes(what);
   return {action: what, retry, code, path, detail, topic, version: Number(version)};

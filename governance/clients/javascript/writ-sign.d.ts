@@ -65,10 +65,11 @@ export function verify(
 export class KeysUnavailable extends Error {}
 
 export class Keys {
-  /** servers: admin addresses of one node or several. Times are in milliseconds. */
+  /** servers: admin addresses of one node or several. Times are in milliseconds. caFile: a PEM file with the
+   * authorities to trust for https://. */
   constructor(
     servers: string | string[],
-    options?: {token?: string; maxAge?: number; timeout?: number; most?: number},
+    options?: {token?: string; maxAge?: number; timeout?: number; most?: number; caFile?: string},
   );
   /** Verifies a record with its signature among its headers. Rejects with Refused or KeysUnavailable. */
   verify(record: SignedRecord): Promise<Protected>;

@@ -217,11 +217,16 @@ def _copy_verified(response: Any, reference: Reference, target: IO[bytes], max_s
 
 
 class Objects:
-    """`servers` are URLs of admin or events listeners, tried in turn; they are not needed for external stores."""
+    """`servers` are URLs of admin or events listeners, tried in turn; they are not needed for external stores.
+    `ca_file` has the authorities to trust for them, in PEM; `context` gives all TLS settings instead."""
 
     def __init__(self, servers: str | Sequence[str] = (), token: str | None = None, *,
                  stores: Sequence[HttpStore | S3Store] = (), max_size: int = 1 << 30, context: ssl.SSLContext | None = None,
-                 timeout: float = 120) -> None:
+                 timeout: float = 120, ca_file: str | os.PathLike[str] | None = None) -> None:
+        if ca_file is not None:
+            if context is not None:
+                raise ValueError("give ca_file or context, not both")
+            context = ssl.create_default_context(cafile=os.fspath(ca_file))
         self._servers = [servers] if isinstance(servers, str) else list(servers)
         self._http = _Http({"Authorization": f"Bearer {token}"} if token else {}, context, timeout)
         self._stores, self._max_size = list(stores), max_size

@@ -24,6 +24,7 @@ import http.client
 import json
 import os
 import re
+import ssl
 import struct
 import threading
 import time
@@ -271,16 +272,23 @@ class Keys:
     servers: admin addresses of one node or several ("http://broker-1:9192"); the first that answers counts.
     A producer's keys are asked for once in max_age seconds, so a revocation is seen after that time at the
     latest; a key that is new at once. The keys of `most` producers are kept.
+    ca_file: a PEM file with the authorities to trust for https://, in place of the system's. context: all TLS
+    settings instead, for example with a client certificate.
     """
 
     def __init__(self, servers: Union[str, Iterable[str]], token: Optional[str] = None, *, max_age: float = 60,
-                 timeout: float = 5, most: int = 1000) -> None:
+                 timeout: float = 5, most: int = 1000, ca_file: Union[str, "os.PathLike[str]", None] = None,
+                 context: Optional[ssl.SSLContext] = None) -> None:
+        if ca_file is not None:
+            if context is not None:
+                raise ValueError("give ca_file or context, not both")
+            context = ssl.create_default_context(cafile=os.fspath(ca_file))
         self._servers = [s.rstrip("/") for s in ([servers] if isinstance(servers, str) else servers)]
         self._headers = {"Authorization": "Bearer " + token} if token else {}
         self._max_age, self._timeout, self._most = max_age, timeout, most
         self._known: Dict[str, _Known] = {}
         self._lock = threading.Lock()
-        self._http = urllib.request.build_opener(_Stay())
+        self._http = urllib.request.build_opener(_Stay(), urllib.request.HTTPSHandler(context=context))
 
     def verify(self, topic: str, key: Optional[bytes], value: Optional[bytes],
                headers: Optional[Headers]) -> Dict[str, Any]:
@@ -357,12 +365,23 @@ class Refusal(NamedTuple):
         return self.action in ("again", "later", "one by one", "new producer")
 
 
-_VERDICT = re.compile(
-    r"(?<![\w.-])((?:topic|write|acks|record|key|header|type|schema|payload|signature|tombstone|rate|catalogue"
-    r"|timestamp)\.[a-z-]+)(?: at (.+?))?: (.*?)(?: \((?:contract|topic) ([\w.-]+)(?: v(\d+))?\))?\s*$",
-    re.ASCII | re.DOTALL)
+# Generated from the broker's table by make-verdicts.
+_VERDICTS_FAMILIES = ("access|acks|catalogue|header|key|object|payload|rate|record|rule|schema|"
+                      "signature|timestamp|tombstone|topic|type|write")
+_VERDICTS_DEAD_LETTER = "header|key|payload|record|rule|object.invalid|object.not-allowed"
+_VERDICTS_LATER = "catalogue|rate"
+_VERDICTS_NEVER = "signature.replayed"
+# End of the generated lists.
+_MESSAGE = r"(?<![\w.-])((?:{})\.[a-z-]+)(?: at (.+?))?: (.*?)(?: \((?:contract|topic) ([\w.-]+)(?: v(\d+))?\)){}\s*$"
+_VERDICT = re.compile(_MESSAGE.format(_VERDICTS_FAMILIES, "?"), re.ASCII | re.DOTALL)
+# A family of a later release is recognized by the contract or topic at the end of its message.
+_NEWER_VERDICT = re.compile(_MESSAGE.format("[a-z]+", ""), re.ASCII | re.DOTALL)
 _LATER = {2, 5, 6, 7, 8, 13, 19, 20, 41, 56, 74, 75, 89, 100, -184, -185, -187, -192, -195}
 _NEW_PRODUCER = {45, 47, 59, -150}
+
+
+def _listed(names: str, verdict: str) -> bool:
+    return not {verdict, verdict.split(".")[0]}.isdisjoint(names.split("|"))
 
 
 def _action(number: Optional[int], text: str, verdict: str, together: int, retriable: bool) -> str:
@@ -370,12 +389,11 @@ def _action(number: Optional[int], text: str, verdict: str, together: int, retri
         return "again"  # another record of its batch is at fault
     if together > 1 and number in (10, 87):
         return "one by one"  # one of them is at fault, the others are good
-    if verdict == "signature.replayed":
+    if _listed(_VERDICTS_NEVER, verdict):
         return "never"  # it is stored already
     if verdict:
-        family = verdict.split(".")[0]
-        return ("dead letter" if family in ("payload", "key", "header", "record")
-                else "later" if family in ("rate", "catalogue") else "stop")
+        return ("dead letter" if _listed(_VERDICTS_DEAD_LETTER, verdict)
+                else "later" if _listed(_VERDICTS_LATER, verdict) else "stop")
     if number in (87, -1):  # -1: clients that do not know 87
         return "ask the ledger"
     if number == 10:
@@ -409,6 +427,6 @@ def refusal(error: object, message: Optional[str] = None, together: int = 1) -> 
     """
     number, retriable = (error, False) if isinstance(error, int) else _number(error)
     text = message if message is not None else "" if isinstance(error, int) else str(error)
-    found = _VERDICT.search(text)
+    found = _VERDICT.search(text) or _NEWER_VERDICT.search(text)
     code, path, detail, topic, version = found.groups("") if found else ("",) * 5
     return Refusal(_action(number, text, code, together, retriable), code, path, detail, topic, int(version or 0))

@@ -4,8 +4,11 @@ use base64::{engine::general_purpose::URL_SAFE_NO_PAD as BASE64URL, Engine};
 use serde_json::{Map, Value};
 use std::cell::RefCell;
 use std::collections::HashMap;
+use std::io;
+use std::path::Path;
 use std::sync::Mutex;
 use std::time::{Duration, Instant, UNIX_EPOCH};
+use ureq::tls::{parse_pem, PemItem, RootCerts, TlsConfig};
 
 const ANSWER_MAX: u64 = 1 << 20;
 const AGAIN: Duration = Duration::from_secs(1);
@@ -52,6 +55,7 @@ pub struct Keys {
     max_age: Duration,
     timeout: Duration,
     most: usize,
+    tls: TlsConfig,
     known: Mutex<HashMap<String, Producer>>,
 }
 
@@ -64,6 +68,7 @@ impl Keys {
             max_age: Duration::from_secs(60),
             timeout: Duration::from_secs(5),
             most: 1000,
+            tls: TlsConfig::default(),
             known: Mutex::default(),
         }
     }
@@ -71,6 +76,22 @@ impl Keys {
     pub fn token(mut self, token: impl Into<String>) -> Keys {
         self.token = Some(token.into());
         self
+    }
+
+    /// Trusts the authorities in a PEM file for https://, in place of the public ones.
+    pub fn ca_file(mut self, path: impl AsRef<Path>) -> io::Result<Keys> {
+        let mut roots = vec![];
+        for item in parse_pem(&std::fs::read(&path)?) {
+            if let PemItem::Certificate(certificate) = item.map_err(ureq::Error::into_io)? {
+                roots.push(certificate);
+            }
+        }
+        if roots.is_empty() {
+            let why = format!("{} contains no certificate", path.as_ref().display());
+            return Err(io::Error::new(io::ErrorKind::InvalidData, why));
+        }
+        self.tls = TlsConfig::builder().root_certs(RootCerts::new_with_certs(&roots)).build();
+        Ok(self)
     }
 
     /// How old remembered keys may be: a minute, unless said here.
@@ -171,7 +192,9 @@ impl Keys {
 
     fn ask_server(&self, server: &str, producer: &str) -> Result<HashMap<String, Value>, Box<dyn std::error::Error>> {
         let url = format!("{}/v1/producers/{producer}/keys", server.trim_end_matches('/'));
-        let mut request = ureq::get(url)
+        let agent = ureq::Agent::config_builder().tls_config(self.tls.clone()).build().new_agent();
+        let mut request = agent
+            .get(url)
             .config()
             .timeout_global(Some(self.timeout))
             .max_redirects(0) // the token goes to the servers that were named, and nowhere else

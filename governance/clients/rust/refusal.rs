@@ -60,6 +60,23 @@ pub struct Refusal {
     pub version: u32,
 }
 
+// Generated from the broker's table by make-verdicts.
+const VERDICTS_FAMILIES: &str = concat!("access|acks|catalogue|header|key|object|payload|rate|record|rule|schema|",
+    "signature|timestamp|tombstone|topic|type|write");
+const VERDICTS_DEAD_LETTER: &str = "header|key|payload|record|rule|object.invalid|object.not-allowed";
+const VERDICTS_LATER: &str = "catalogue|rate";
+const VERDICTS_NEVER: &str = "signature.replayed";
+// End of the generated lists.
+
+fn listed(names: &str, code: &str) -> bool {
+    names.split('|').any(|name| name == code || Some(name) == code.split('.').next())
+}
+
+fn pattern(families: &str, end: &str) -> Regex {
+    let head = format!(r"(?s)(?:^|[^\w.-])((?:{families})\.[a-z-]+)(?: at (.+?))?: (.*?)");
+    Regex::new(&format!(r"{head}(?: \((?:contract|topic) ([\w.-]+)(?: v(\d+))?\)){end}\s*$")).expect("a fixed pattern")
+}
+
 fn action(number: i32, text: &str, code: &str, together: usize) -> Action {
     if text.contains("part of a batch") || number == -138 {
         return Action::Again;
@@ -67,14 +84,14 @@ fn action(number: i32, text: &str, code: &str, together: usize) -> Action {
     if together > 1 && [10, 87].contains(&number) {
         return Action::OneByOne;
     }
-    if code == "signature.replayed" {
+    if listed(VERDICTS_NEVER, code) {
         return Action::Never;
     }
-    match code.split('.').next().unwrap_or_default() {
-        "payload" | "key" | "header" | "record" => return Action::DeadLetter,
-        "rate" | "catalogue" => return Action::Later,
-        "" => {}
-        _ => return Action::Stop,
+    if listed(VERDICTS_DEAD_LETTER, code) {
+        return Action::DeadLetter;
+    }
+    if !code.is_empty() {
+        return if listed(VERDICTS_LATER, code) { Action::Later } else { Action::Stop };
     }
     match number {
         87 | -1 => Action::AskTheLedger, // -1: clients that do not know 87
@@ -89,16 +106,10 @@ fn action(number: i32, text: &str, code: &str, together: usize) -> Action {
 /// Takes Kafka's error number (with rdkafka, `code as i32`), the client's words, and how many records share this
 /// outcome: 1, unless the client does not tell the record at fault from the others of its batch.
 pub fn refusal(number: i32, message: &str, together: usize) -> Refusal {
-    static VERDICT: OnceLock<Regex> = OnceLock::new();
-    let verdict = VERDICT.get_or_init(|| {
-        Regex::new(concat!(
-            r"(?s)(?:^|[^\w.-])((?:topic|write|acks|record|key|header|type|schema|payload|signature|tombstone|rate|",
-            r"catalogue|timestamp)\.[a-z-]+)(?: at (.+?))?: (.*?)",
-            r"(?: \((?:contract|topic) ([\w.-]+)(?: v(\d+))?\))?\s*$"
-        ))
-        .expect("a fixed pattern")
-    });
-    let found = verdict.captures(message);
+    static PATTERNS: OnceLock<[Regex; 2]> = OnceLock::new();
+    // A family of a later release is recognized by the contract or topic at the end of its message.
+    let patterns = PATTERNS.get_or_init(|| [pattern(VERDICTS_FAMILIES, "?"), pattern("[a-z]+", "")]);
+    let found = patterns.iter().find_map(|pattern| pattern.captures(message));
     let part = |i| found.as_ref().and_then(|f| f.get(i)).map_or("", |m| m.as_str()).to_string();
     let code = part(1);
     Refusal {
