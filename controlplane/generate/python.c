@@ -15,9 +15,23 @@ static const uint8_t avro_text[] = {
 static const uint8_t registry_text[] = {
 #include "registry.inc"
 };
+static const uint8_t fields_text[] = {
+#include "fields.inc"
+};
+static const uint8_t outbox_text[] = {
+#include "outbox.inc"
+};
+static const uint8_t progress_text[] = {
+#include "progress.inc"
+};
+static const uint8_t sending_text[] = {
+#include "sending.inc"
+};
 static const uint8_t sign_text[] = {
 #include "sign.inc"
 };
+
+enum { FIXED_FILES_MAX = 16 }; /* beside the topics' modules */
 
 struct package {
     struct generated *out;
@@ -96,6 +110,9 @@ static void put_rules(const struct json_doc *doc, uint32_t k, struct arena *a, s
     if (tombstones.n ? slice_eq_str(tombstones, "allow")
                      : slice_starts(cleanup, SLICE_LIT("compact")))
         bytes_add_str(out, "    deletes=True,\n");
+    struct slice hash = json_string_or_null(doc, field(doc, k, "key", "partitioner"), a);
+    if (slice_eq_str(hash, "murmur2") || slice_eq_str(hash, "crc32"))
+        bytes_printf(out, "    partitioner=\"%.*s\",\n", SLICE_FMT(hash));
 }
 
 static void put_head(const struct module *m, struct slice topic, struct slice about,
@@ -260,8 +277,10 @@ static const char package_text[] =
     "\"\"\"Topics as typed Python, a module for each. Made by `writ generate python`; changes "
     "would be "
     "lost.\"\"\"\n"
+    "from ._outbox import StillSending, Unsent\n"
     "from ._writ import Consumer, Invalid, NotSent, Producer, Record, Topic\n\n"
-    "__all__ = [\"Consumer\", \"Invalid\", \"NotSent\", \"Producer\", \"Record\", \"Topic\"]\n";
+    "__all__ = [\"Consumer\", \"Invalid\", \"NotSent\", \"Producer\", \"Record\", "
+    "\"StillSending\", \"Topic\", \"Unsent\"]\n";
 
 static void put_rest(struct package *p)
 {
@@ -270,6 +289,10 @@ static void put_rest(struct package *p)
     add_file(p, "__init__.py", slice_str(package_text));
     add_file(p, "py.typed", SLICE_LIT(""));
     add_file(p, "_writ.py", slice_of(runtime_text, sizeof runtime_text));
+    add_file(p, "_fields.py", slice_of(fields_text, sizeof fields_text));
+    add_file(p, "_outbox.py", slice_of(outbox_text, sizeof outbox_text));
+    add_file(p, "_progress.py", slice_of(progress_text, sizeof progress_text));
+    add_file(p, "_sending.py", slice_of(sending_text, sizeof sending_text));
     if (p->avro)
         add_file(p, "_avro.py", slice_of(avro_text, sizeof avro_text));
     if (p->framed)
@@ -290,7 +313,7 @@ void generate_python(const struct json_doc *documents, struct slice package, str
     size_t n = documents->node[0].count;
     *out = (struct generated){0};
     arena_init(&out->arena, 0);
-    out->file = arena_alloc(&out->arena, (n + 8) * sizeof *out->file);
+    out->file = arena_alloc(&out->arena, (n + FIXED_FILES_MAX) * sizeof *out->file);
     out->note = arena_alloc(&out->arena, (n + 1) * sizeof *out->note);
     p.name = name_choose(&scope, NAME_MODULE, package, &out->arena);
     for (uint32_t i = json_first(documents, 0); i != JSON_NONE; i = json_sibling(documents, 0, i))

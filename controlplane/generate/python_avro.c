@@ -141,7 +141,7 @@ static const char *type_of_record(struct typing *t, uint32_t node, struct slice 
     const char *type = arena_strdup(m->arena, name);
     uint32_t fields = json_get(t->doc, node, "fields");
     remember(t, full, type);
-    class_begin(m, &text, name, NULL, text_at(t, node, "doc"));
+    class_begin(m, &text, name, "_writ.Fields", text_at(t, node, "doc"));
     m->class_var = true;
     bytes_add_str(&text, "    AVRO: ClassVar[str] = ");
     python_string(full, &text);

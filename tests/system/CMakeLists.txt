@@ -102,7 +102,8 @@ set_tests_properties(backup_s3 asyncapi_parser PROPERTIES LABELS soak TIMEOUT 90
 # The Python package that is made of contracts. Needs PyPI.
 add_test(NAME generated_python COMMAND ${compat}/generated.sh $<TARGET_FILE:writ> ${CMAKE_BINARY_DIR} generated.py)
 add_test(NAME generated_python_values COMMAND ${compat}/generated.sh $<TARGET_FILE:writ> ${CMAKE_BINARY_DIR} generated_values.py)
-set_tests_properties(generated_python PROPERTIES TIMEOUT 1800 LABELS soak)
+add_test(NAME generated_python_delivery COMMAND ${compat}/generated.sh $<TARGET_FILE:writ> ${CMAKE_BINARY_DIR} generated_delivery.py)
+set_tests_properties(generated_python generated_python_delivery PROPERTIES TIMEOUT 1800 LABELS soak)
 set_tests_properties(generated_python_values PROPERTIES TIMEOUT 900 LABELS soak)
 
 # Every release is built from the repository's history, for the upgrade tests. The gate needs only

@@ -20,6 +20,7 @@ import itertools
 import json
 import re
 import sys
+import threading
 import types
 import typing
 import unicodedata
@@ -31,7 +32,12 @@ from typing import Any, Generic, Literal, TypeVar, Union
 import confluent_kafka
 import jsonschema  # type: ignore[import-untyped,unused-ignore]
 
-from ._sign import SIGNATURE_HEADER, Refusal, Signer, refusal
+from ._fields import Fields as Fields  # noqa: PLC0414 (exported)
+from ._outbox import FLUSH_S, Outbox, Unsent
+from ._outbox import NotSent as NotSent  # noqa: PLC0414 (exported)
+from ._progress import Progress, left_by_exception, place_of_loop
+from ._sending import Outgoing
+from ._sign import SIGNATURE_HEADER, Signer
 
 T = TypeVar("T")
 _DIGITS_MAX = 4000  # of a number that becomes an int
@@ -49,18 +55,10 @@ class Invalid(ValueError):
         self.code, self.path, self.why = code, path, why
 
 
-class NotSent(Exception):
-    """The cluster has not taken some of what was sent; refusals says why and what to do about each."""
-
-    def __init__(self, refusals: list[Refusal]) -> None:
-        super().__init__(f"{len(refusals)} not taken, the first: {refusals[0]}")
-        self.refusals = refusals
-
-
 # ---- Values of classes as JSON has them, and back ----
 
 @dataclasses.dataclass(kw_only=True)
-class Object:
+class Object(Fields):  # type: ignore[misc,unused-ignore]
     """A JSON object. extra_ has the members for which the class has no field, and optional members that are null, so
     that they are written again. It takes no part in comparisons, repr or dataclasses.asdict."""
 
@@ -413,6 +411,7 @@ class Topic(Generic[T]):
     most_bytes: int = 1 << 20
     deletes: bool = False
     key: Topic[Any] | None = None  # where keys have a schema: their type, format and framing
+    partitioner: str | None = None
 
     def encode(self, value: T) -> bytes:
         """The record's value. Raises Invalid where the cluster would refuse it."""
@@ -496,36 +495,33 @@ def _of_key() -> Iterator[None]:
 
 class Producer(contextlib.AbstractContextManager["Producer"]):
     """Sends values to topics. servers: "host:port,..." or the settings of confluent-kafka's Producer. Without a
-    key_file (`writ key new --out`) or signer, records are not signed."""
+    key_file (`writ key new --out`) or signer, records are not signed. May be shared by threads."""
 
     def __init__(self, servers: str | Mapping[str, Any], key_file: str | None = None, *,
                  signer: Signer | None = None, registry: RegistrySettings | None = None) -> None:
         own = {"bootstrap.servers": servers} if isinstance(servers, str) else servers
-        self._client = confluent_kafka.Producer({"enable.idempotence": True, **own})
+        self._outbox = Outbox(own)
         self._signer = Signer.from_file(key_file) if key_file else signer
         self._registry = _registry(registry, own)
-        self._refusals: list[Refusal] = []
+        self._blocks = 0  # open with blocks
+        self._lock = threading.Lock()
 
     def send(self, topic: Topic[T], value: T | None, key: object = None, headers: Headers = ()) -> None:
-        """Hands a record to the client, which sends it soon. value None: a tombstone. key: a value of the keys'
+        """Takes a record, and sends it in the background. value None: a tombstone. key: a value of the keys'
         schema, or without one a text or bytes. Raises Invalid, and sends nothing, where the cluster would refuse it;
         what the cluster refuses all the same is told by flush."""
         pairs = headers.items() if isinstance(headers, Mapping) else headers
         sent = [(name, _bytes(v)) for name, v in pairs]
         key_data = self._key(topic, key, sent)
         data = None if value is None else self._encode(topic, "value", value, sent)
+        if not all(isinstance(part, (bytes, str, type(None))) for part in (data, *(v for _, v in sent))):
+            raise TypeError(f"the value and the headers of {topic.name} must be bytes or text")
         self._check(topic, key_data, data, sent)
         if self._signer:
             signature = self._signer.sign(topic.name, key_data, data, sent, topic.signed_headers)
             sent.append((SIGNATURE_HEADER, signature))
-        while True:
-            try:
-                self._client.produce(topic.name, value=data, key=key_data, headers=typing.cast(Any, sent),
-                                     on_delivery=self._delivered)
-                break
-            except BufferError:  # the client has enough to do
-                self._client.poll(0.1)
-        self._client.poll(0)
+        self._outbox.add(Outgoing(topic.name, key_data, _bytes(data), sent), Unsent(topic, value, key, headers),
+                         topic.partitioner)
 
     def _encode(self, topic: Topic[Any], part: str, value: object, headers: list[tuple[str, bytes | None]]) -> bytes:
         data = topic.encode(value)
@@ -562,22 +558,24 @@ class Producer(contextlib.AbstractContextManager["Producer"]):
         if topic.signed and not self._signer:
             raise Invalid("signature.missing", "", f"the contract requires a signature in the header {SIGNATURE_HEADER}")
 
-    def _delivered(self, error: Any, _message: Any) -> None:
-        if error is not None:
-            self._refusals.append(refusal(error))
+    def flush(self, timeout: float = FLUSH_S) -> None:
+        """Waits until all is stored. Raises NotSent with the records of this thread or task that the cluster has refused
+        since its last flush, or TimeoutError. A caller that has sent nothing gets those of callers that never flush."""
+        self._outbox.flush(timeout)
 
-    def flush(self, timeout: float = 60) -> None:
-        """Waits until all is stored. Raises NotSent with what the cluster has refused since the last flush."""
-        left = self._client.flush(timeout)
-        refusals, self._refusals = self._refusals, []
-        if refusals:
-            raise NotSent(refusals)
-        if left:
-            raise TimeoutError(f"{left} records are still on their way")
+    def __enter__(self) -> Producer:  # noqa: PYI034 (Self needs Python 3.11)
+        with self._lock:
+            self._blocks += 1
+        return self
 
     def __exit__(self, kind: object, value: object, trace: object) -> None:
+        with self._lock:
+            self._blocks = max(self._blocks - 1, 0)
+            is_last = not self._blocks
         if kind is None:
-            self.flush()
+            self._outbox.flush(FLUSH_S, is_last)
+        else:  # the application's exception must remain the one that is raised
+            self._outbox.log_rest(is_last)
 
 
 @dataclasses.dataclass(frozen=True)
@@ -620,7 +618,8 @@ class Record(Generic[T]):
 
 class Consumer(contextlib.AbstractContextManager["Consumer[T]"], Generic[T]):
     """Reads a topic as a member of a consumer group, from its beginning when the group is new. servers: as for
-    Producer. Ends when it is closed; positions are committed by the client."""
+    Producer. Ends when it is closed. A record is committed once it is handled: when the next one is asked for, at
+    commit, or, if poll has returned it, when the with block ends without an exception."""
 
     def __init__(self, servers: str | Mapping[str, Any], group: str, topic: Topic[T], *,
                  registry: RegistrySettings | None = None) -> None:
@@ -628,18 +627,22 @@ class Consumer(contextlib.AbstractContextManager["Consumer[T]"], Generic[T]):
             raise _needs_registry(topic)
         own = {"bootstrap.servers": servers} if isinstance(servers, str) else servers
         self._registry = _registry(registry, own)
-        self._client = confluent_kafka.Consumer({"auto.offset.reset": "earliest", **own, "group.id": group})
+        self._client = confluent_kafka.Consumer({"auto.offset.reset": "earliest", **own, "group.id": group,
+                                                 "enable.auto.offset.store": False})
         self._client.subscribe([topic.name])
         self._topic = topic
-        self._closed = False
+        self._progress = Progress(self._client)
+        self._closed = self._iterated = False
 
     def poll(self, timeout: float = 1) -> Record[T] | None:
         """The next record, or None when there was none in time."""
+        self._progress.advance()
         message = self._client.poll(timeout)
         if message is None:
             return None
         if message.error():
             raise confluent_kafka.KafkaException(message.error())
+        self._progress.message, self._iterated = message, False
         time = _EPOCH + datetime.timedelta(milliseconds=message.timestamp()[1])
         headers: Any = message.headers() or ()
         return Record(self._topic, message.partition() or 0, message.offset() or 0,
@@ -649,13 +652,30 @@ class Consumer(contextlib.AbstractContextManager["Consumer[T]"], Generic[T]):
     def __iter__(self) -> Iterator[Record[T]]:
         while not self._closed:
             record = self.poll()
-            if record is not None:
+            if record is None:
+                continue
+            message, resumed, self._iterated = self._progress.message, place_of_loop(), True
+            try:
                 yield record
+            except GeneratorExit:
+                if self._progress.message is message:
+                    self._progress.failed = left_by_exception(resumed, place_of_loop())
+                raise
+
+    def commit(self) -> None:
+        """Declares all records so far as handled, except one whose exception has ended a loop, and waits until the group
+        has stored that."""
+        self._progress.commit()
 
     def close(self) -> None:
-        """Leaves the group."""
+        """Commits the records that were handled, and leaves the group."""
         self._closed = True
+        self._progress.abandon(quietly=sys.exc_info()[0] is not None)
         self._client.close()
 
-    def __exit__(self, *_: object) -> None:
-        self.close()
+    def __exit__(self, kind: object = None, *_: object) -> None:
+        try:
+            if kind is None and not self._iterated:
+                self._progress.handled()
+        finally:
+            self.close()

@@ -1,0 +1,35 @@
+"""The base of the generated classes. It does not import pydantic, which is optional."""
+from __future__ import annotations
+
+import functools
+import sys
+from typing import Any
+
+
+class _PydanticConfig:
+    def __get__(self, _instance: object, kind: Any) -> dict[str, Any]:
+        names = {f.name: f.metadata.get("name", f.name) for f in getattr(kind, "__dataclass_fields__", {}).values()}
+        ambiguous = any(own != name and own in names.values() for own, name in names.items())
+        return {"alias_generator": lambda own: names.get(own, own), "populate_by_name": not ambiguous,
+                "serialize_by_alias": True}
+
+
+@functools.cache
+def _pydantic_serializer(kind: type) -> Any:
+    return sys.modules["pydantic"].TypeAdapter(kind).serializer
+
+
+class _PydanticSerializer:
+    """pydantic looks for it in a value that has no declared type."""
+
+    def __get__(self, instance: object, kind: Any) -> Any:
+        if instance is None or "pydantic" not in sys.modules:
+            raise AttributeError("__pydantic_serializer__")
+        return _pydantic_serializer(kind)
+
+
+class Fields:
+    """Tells pydantic, and so FastAPI and FastStream, the names that the fields have in the schema."""
+
+    __pydantic_config__ = _PydanticConfig()
+    __pydantic_serializer__ = _PydanticSerializer()

@@ -1,0 +1,216 @@
+"""Accounts for each record that a Producer has taken: it is stored, or an error names it to the caller that sent it."""
+from __future__ import annotations
+
+import asyncio
+import atexit
+import collections
+import dataclasses
+import logging
+import multiprocessing.util
+import os
+import threading
+import weakref
+from collections.abc import Callable, Mapping, Sequence
+from typing import Any
+
+from ._sending import Outgoing, Sender
+from ._sign import Refusal
+
+FLUSH_S = 60
+_COPIES_MAX = 10_000  # failures that are kept for their caller after another one was told of them
+_SHOWN_MAX = 200  # bytes of a key or value in a message
+_NAMED_MAX = 10  # records in the message of an exception
+_PARTITIONERS = {"murmur2": "murmur2_random", "crc32": "consistent_random"}
+_log = logging.getLogger("writ")
+
+
+@dataclasses.dataclass(eq=False)
+class Unsent:
+    """A record that is not known to be stored. topic, value, key and headers are the arguments of send."""
+
+    topic: Any = dataclasses.field(repr=False)
+    value: Any
+    key: Any
+    headers: Any
+    number: int = 0  # the Producer counts its records from 1
+    refusal: Refusal | None = None  # None: it is still on its way
+
+    def __str__(self) -> str:
+        shown = f"value {self.value!r}" if self.key is None else f"key {self.key!r}"
+        return f"record {self.number} for {self.topic.name} with {shown[:_SHOWN_MAX]}"
+
+
+def _names(records: Sequence[Unsent]) -> str:
+    more = f"; and {len(records) - _NAMED_MAX} more" if len(records) > _NAMED_MAX else ""
+    return "; ".join(map(str, records[:_NAMED_MAX])) + more
+
+
+class NotSent(Exception):
+    """The cluster has not taken some of what was sent. records has each of them, and refusals says why and what to do
+    about each. pending has those that were still on their way when the time was up."""
+
+    def __init__(self, refusals: list[Refusal], records: Sequence[Unsent] = (), pending: Sequence[Unsent] = ()) -> None:
+        super().__init__(f"{len(refusals)} not taken, the first: {refusals[0]}" + (f" ({_names(records)})" if records else ""))
+        self.refusals, self.records, self.pending = refusals, list(records), list(pending)
+
+
+class StillSending(TimeoutError):
+    """The time was up. The records in pending are still on their way, and a later flush reports what became of them."""
+
+    def __init__(self, message: str, pending: Sequence[Unsent] = ()) -> None:
+        super().__init__(message)
+        self.pending = list(pending)
+
+
+def _current() -> Any:
+    try:
+        return asyncio.current_task() or threading.current_thread()
+    except RuntimeError:  # no event loop is running
+        return threading.current_thread()
+
+
+class _Caller:
+    """A thread, or a task of asyncio."""
+
+    def __init__(self, owner: Any) -> None:
+        self._owner = weakref.ref(owner)
+        self.has_sent = False  # since its last flush
+        self.flushes = False
+        self.copies: collections.deque[Unsent] = collections.deque(maxlen=_COPIES_MAX)
+
+    @property
+    def ended(self) -> bool:
+        owner = self._owner()
+        return owner is None or (not owner.is_alive() if isinstance(owner, threading.Thread) else bool(owner.done()))
+
+
+class Outbox:
+    """May be shared by threads."""
+
+    def __init__(self, settings: Mapping[str, Any]) -> None:
+        self._settings = {"enable.idempotence": True, **settings}
+        self._settings.update(self._settings.pop("default.topic.config", {}))
+        self._partitioner = self._settings.get("partitioner", "consistent_random")
+        self._changed = threading.Condition()
+        self._senders = {self._partitioner: Sender(self._settings, self._changed, _weakly(self))}
+        self._creator = threading.current_thread()
+        self._callers: weakref.WeakKeyDictionary[Any, _Caller] = weakref.WeakKeyDictionary()
+        self._pending: collections.OrderedDict[int, tuple[_Caller, Unsent]] = collections.OrderedDict()
+        self._failed: list[tuple[_Caller, Unsent]] = []
+        self._count = 0
+        _process.watch()
+
+    def add(self, record: Outgoing, unsent: Unsent, partitioner: str | None) -> None:
+        """Takes the record, or raises an exception. partitioner: the contract's."""
+        name = _PARTITIONERS[partitioner] if partitioner else self._partitioner
+        with self._changed:
+            if name not in self._senders:  # a client has one partitioner for all topics
+                self._senders[name] = Sender({**self._settings, "partitioner": name}, self._changed, _weakly(self))
+            sender, caller = self._senders[name], self._caller()
+            sender.admit(record)
+            self._count = record.number = unsent.number = self._count + 1
+            caller.has_sent = True
+            self._pending[record.number] = caller, unsent
+            _process.unfinished.add(self)
+            is_first = sender.add(record)
+        if is_first:
+            sender.start()
+        if _process.exiting:
+            self.log_rest()
+
+    def done(self, record: Outgoing, why: Refusal | None) -> None:
+        caller, unsent = self._pending.pop(record.number)
+        if why:
+            unsent.refusal = why
+            self._failed.append((caller, unsent))
+        self._release()
+
+    def flush(self, timeout: float, everything: bool = False) -> None:
+        """Raises NotSent or StillSending for the records that concern the caller."""
+        failed, pending = self._collect(timeout, everything)
+        if failed:
+            raise NotSent([record.refusal for record in failed if record.refusal], failed, pending)
+        if pending:
+            raise StillSending(f"{len(pending)} records are still on their way ({_names(pending)})", pending)
+        for sender in list(self._senders.values()):
+            sender.raise_pending()
+
+    def log_rest(self, everything: bool = True) -> None:
+        """As flush, where no exception can be raised."""
+        failed, pending = self._collect(FLUSH_S, everything)
+        for record in failed:
+            _log.error("not sent: %s: %s", record, record.refusal)
+        for record in pending:
+            _log.error("not confirmed in time: %s", record)
+
+    def _caller(self) -> _Caller:
+        owner = _current()
+        if owner not in self._callers:
+            self._callers[owner] = _Caller(owner)
+        return self._callers[owner]
+
+    def _collect(self, timeout: float, everything: bool) -> tuple[list[Unsent], list[Unsent]]:
+        with self._changed:
+            me, last = self._caller(), self._count
+            for_others, is_creator = not me.has_sent, threading.current_thread() is self._creator
+
+            def concerns(caller: _Caller) -> bool:
+                """A caller's own records, and those for which nobody else would ask."""
+                return (everything or caller is me or (for_others and not caller.flushes) or
+                        ((for_others or is_creator) and caller.ended))
+
+            me.flushes = True
+            for sender in self._senders.values():
+                sender.hurry(last)
+            self._changed.wait_for(lambda: next(iter(self._pending), last + 1) > last,
+                                   None if timeout < 0 else min(timeout, threading.TIMEOUT_MAX))
+            failed, others = list(me.copies), []
+            me.copies.clear()
+            for caller, record in self._failed:
+                if not concerns(caller):
+                    others.append((caller, record))
+                    continue
+                failed.append(record)
+                if caller is not me:  # its own flush must not report success
+                    caller.copies.append(record)
+            self._failed = others
+            pending = [record for caller, record in self._pending.values() if record.number <= last and concerns(caller)]
+            me.has_sent = me.has_sent and bool(pending)
+            self._release()
+        return sorted(failed, key=lambda record: record.number), pending
+
+    def _release(self) -> None:
+        if not self._pending and not self._failed:
+            _process.unfinished.discard(self)
+
+
+def _weakly(outbox: Outbox) -> Callable[[Outgoing, Refusal | None], None]:
+    """Without a cycle, the clients' connections are closed as soon as a finished Producer is dropped."""
+    proxy = weakref.proxy(outbox)
+    return lambda record, why: proxy.done(record, why)
+
+
+class _Process:
+    """Keeps the outboxes that have something to send or report, and finishes them at exit."""
+
+    def __init__(self) -> None:
+        self.unfinished: set[Outbox] = set()
+        self.exiting = False
+        self._watched = 0
+        atexit.register(self._exit)
+        if hasattr(os, "register_at_fork"):
+            os.register_at_fork(after_in_child=self.unfinished.clear)
+
+    def watch(self) -> None:
+        """A child of multiprocessing does not run the functions of atexit."""
+        if multiprocessing.parent_process() and self._watched != os.getpid():
+            self._watched = os.getpid()
+            multiprocessing.util.Finalize(None, self._exit, exitpriority=0)
+
+    def _exit(self) -> None:
+        self.exiting = True
+        for outbox in list(self.unfinished):
+            outbox.log_rest()
+
+
+_process = _Process()
