@@ -5,9 +5,8 @@ import pathlib
 import sys
 import tempfile
 
-from console_browser import browser, expect
-
 from approvals import admins, apply, set_up, team, topic
+from console_browser import browser, expect
 from events_node import EventsNode
 from rights import PASSWORD, user, writ_as
 
