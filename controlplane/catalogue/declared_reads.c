@@ -103,10 +103,8 @@ struct reader_access *reader_access_new(const struct view *v, const struct acces
     return access;
 }
 
-static struct access_answer reader_asks(const struct reader_access *access,
-                                        void (*decide)(const struct access_question *,
-                                                       struct access_answer *),
-                                        struct slice principal, struct slice topic)
+static struct access_answer reader_asks(const struct reader_access *access, struct slice principal,
+                                        struct slice topic)
 {
     struct access_question q = {.principal = principal,
                                 .need = {ACCESS_READ, ACCESS_TOPIC},
@@ -116,7 +114,7 @@ static struct access_answer reader_asks(const struct reader_access *access,
     struct access_answer answer = {.why = ACCESS_BY_NOTHING};
     for (size_t i = 0; i < access->hosts_n && answer.why == ACCESS_BY_NOTHING; i++) {
         q.host = access->host[i];
-        decide(&q, &answer);
+        access_decide(&q, &answer);
     }
     return answer;
 }
@@ -126,18 +124,12 @@ bool reader_may_read(const struct reader_access *access, struct slice principal,
 {
     if (!access->rules)
         return true;
-    struct access_answer answer = reader_asks(access, access_decide, principal, topic);
+    struct access_answer answer = reader_asks(access, principal, topic);
     if (answer.why == ACCESS_BY_GRANT)
         return answer.allowed;
     if (answer.why == ACCESS_BY_TEAM)
         return slice_eq(answer.rule, owner);
     return owner.n > 0 && slice_take(&principal, "team:") && slice_eq(principal, owner);
-}
-
-bool reader_is_cleared(const struct reader_access *access, struct slice principal,
-                       struct slice topic)
-{
-    return !access->rules || reader_asks(access, access_decide_clearance, principal, topic).allowed;
 }
 
 static struct name_list those_who_read(const struct reader_access *access, struct name_list from,

@@ -50,8 +50,6 @@ void reader_access_add_hosts(struct reader_access *access, const struct grant *g
  */
 bool reader_may_read(const struct reader_access *access, struct slice principal, struct slice topic,
                      struct slice owner);
-bool reader_is_cleared(const struct reader_access *access, struct slice principal,
-                       struct slice topic);
 /* The principals as which the service reads the topic: those of its own that may read it; if there
  * are none, "team:NAME"; otherwise the members whom a Grant allows. Empty: it may not read. */
 struct name_list reader_principals(const struct reader_access *access,

@@ -34,3 +34,14 @@ const struct team *team_with_prefix(const struct view *v, struct slice prefix, s
     return d && d->kind == DOCUMENT_TEAM && slice_starts(d->name, prefix) ? &d->document->team
                                                                           : NULL;
 }
+
+bool view_change_asks(const struct view *v, const struct view_change *c, struct slice principal)
+{
+    for (size_t from = 1, to = 1; from < c->teams.n; from = ++to) {
+        while (to < c->teams.n && c->teams.p[to] != ' ')
+            to++;
+        if (view_team_has_member(v, slice_of(c->teams.p + from, to - from), principal))
+            return true;
+    }
+    return view_team_has_member(v, c->team, principal);
+}

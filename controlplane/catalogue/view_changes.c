@@ -3,7 +3,6 @@
 #include "base/mem.h"
 #include "catalogue/access/tokens.h"
 #include "catalogue/internal.h"
-#include "catalogue/team_names.h"
 
 #include <stdatomic.h>
 
@@ -97,17 +96,6 @@ const struct view_change *view_change_by_id(const struct view *v, int32_t id)
         if (view_change_at(v, i)->id == id)
             return view_change_at(v, i);
     return NULL;
-}
-
-bool view_change_asks(const struct view *v, const struct view_change *c, struct slice principal)
-{
-    for (size_t from = 1, to = 1; from < c->teams.n; from = ++to) {
-        while (to < c->teams.n && c->teams.p[to] != ' ')
-            to++;
-        if (view_team_has_member(v, slice_of(c->teams.p + from, to - from), principal))
-            return true;
-    }
-    return view_team_has_member(v, c->team, principal);
 }
 
 /* --- the requester's credential: "password", or the beginning of a token's SHA-256 in hex --- */

@@ -44,7 +44,7 @@ set(soak_cases
     "^backup_refill[.]a_refill_repeats"
     "^backup_kept[.]cut_records_that" "^damage_repair[.](.*without_its_cut|a_restore_does)"
     "^completeness[.]random"
-    "^console_(daily|links|outage|provider|records|safety|screens|self_service|snippets|teams|views|webhooks)[.]"
+    "^console_(daily|links|outage|provider|readers|records|safety|screens|self_service|snippets|teams|views|webhooks)[.]"
     "^deleting[.]comes_back_while" "^disk[.]history"
     "^erasure_(everywhere|logs)[.]a_node_that_is_down"
     "^events_(crowd|openapi|read_browser|tutorial|websocket_browser)[.]" "^events_descriptors[.]tls" "^events_gateway[.]a_busy"

@@ -186,7 +186,7 @@ def test_declarations() -> None:
         assert send(n, "sam", "GET", "/v1/topics/shop.orders/readers")[1]["items"][1] == {
             "service": "picking", "team": "stock", "contact": None, "active": False, "fields": [{"pointer": "/total", "exists": True}]}
         operations = n.http("GET", "/v1/asyncapi.json")[1]["operations"].values()
-        assert [o["x-writ-reader"] for o in operations if "x-writ-reader" in o][0] == {
+        assert next(o["x-writ-reader"] for o in operations if "x-writ-reader" in o) == {
             "service": "billing", "team": "payments", "contact": "pay@example.com", "fields": ["/total", "/email", "/at", "/user"]}
 
 

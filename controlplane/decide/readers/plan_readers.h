@@ -13,6 +13,13 @@
 void readers_check_contract(struct plan *p, int index, const struct contract *k,
                             const struct schema *schema, const struct view_topic *old);
 void readers_check_delete(struct plan *p, int index, const struct view_topic *t);
+/* A Policy can turn governance off for a contract that does not change. */
+void readers_check_governance(struct plan *p, const struct view_topic *t);
+/* The request's contract for a topic with protected fields; NULL: it does not change. */
+const struct request_document *readers_changed_contract(struct plan *p, struct slice topic);
+
+/* ---- reader_settle.c ---- */
+
 /* After the whole request: what depends on the Grants, Teams and Policies as they will be. */
 void readers_settle(struct plan *p);
 

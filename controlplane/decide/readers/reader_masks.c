@@ -1,6 +1,7 @@
 /* Finds the declared fields that a new mask, or a lost clearance, hides from their readers. */
 #include "decide/readers/plan_readers.h"
 
+#include "access/rules.h"
 #include "catalogue/masks/view_mask.h"
 #include "policy/personal.h"
 #include "schema/field_change.h"
@@ -55,6 +56,19 @@ static bool hides_more(struct mask_change *c)
     return c->hides_part || loses_pseudonym(c) ||
            (schema_mask_covers(now, c->pointer) &&
             !schema_mask_covers(view_mask_schema(c->was), c->pointer));
+}
+
+static bool reader_is_cleared(const struct reader_access *access, struct slice principal,
+                              struct slice topic)
+{
+    struct access_question q = {
+        .principal = principal, .name = topic, .rules = access->rules, .view = access->view};
+    struct access_answer answer = {.why = ACCESS_BY_NOTHING};
+    for (size_t i = 0; i < access->hosts_n && answer.why == ACCESS_BY_NOTHING; i++) {
+        q.host = access->host[i];
+        access_decide_clearance(&q, &answer);
+    }
+    return answer.allowed;
 }
 
 struct clearance_change {
