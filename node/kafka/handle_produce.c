@@ -10,6 +10,7 @@
 #include "kafka/restoring.h"
 #include "kafka/transaction.h"
 #include "kafka/writes.h"
+#include "policy/once_headers.h"
 #include "wire/outcome.h"
 
 enum { PRODUCE_ZSTD = 7, PRODUCE_RECORD_ERRORS = 8, PRODUCE_BY_ID = 13 };
@@ -82,6 +83,22 @@ static bool lacks_clearance(const struct broker *b, const struct request_row *ro
 {
     const struct view_topic *t = view_topic_by_name(b->view, topic);
     return t && !t->deleted && clearance_is_lacking(b, row, t);
+}
+
+/* Can outcomes tell whether these records equal stored ones? That takes `once` or an idempotency
+ * key. Compressed batches get no outcomes, so the header's name cannot be hidden. */
+static bool outcomes_compare(const struct broker *b, const struct wire_produce_request_topic *in)
+{
+    const struct view_topic *t = view_topic_by_name(b->view, in->name);
+    if (!t->contract || t->contract->once.id != ONCE_NONE || view_is_ladder(t))
+        return true;
+    for (int32_t i = 0; i < in->partition_data_n; i++) {
+        struct slice records = in->partition_data[i].records;
+        if (records.n &&
+            memmem(records.p, records.n, IDEMPOTENCY_HEADER, strlen(IDEMPOTENCY_HEADER)))
+            return true;
+    }
+    return false;
 }
 
 /* The outcome of a duplicate has the checksum of the first copy (wire/once_checksum.h). Whoever
@@ -239,10 +256,9 @@ static void produce_begin(struct broker *b, struct request_row *row)
         int16_t refused = whole;
         if (!refused && (in->name.n || !by_id))
             refused = writes_refused(b, row, a->origin, in->name);
-        /* Outcomes tell whether a request equals a stored one. Only the gateway limits that to the
-         * sender's own idempotency keys. */
+        /* Only the gateway limits comparisons to the sender's own idempotency keys. */
         if (!refused && a->lists_outcomes && !(c && c->by_gateway) &&
-            lacks_clearance(b, row, in->name))
+            lacks_clearance(b, row, in->name) && outcomes_compare(b, in))
             refused = WIRE_E_TOPIC_AUTHORIZATION_FAILED;
         for (int32_t j = 0; j < in->partition_data_n; j++, part++) {
             const struct wire_produce_request_partition *p = &in->partition_data[j];

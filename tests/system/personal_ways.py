@@ -375,6 +375,9 @@ def test_a_duplicate_does_not_tell_whether_it_is_equal(s: Shop) -> None:
     with Connection(s) as c:  # a client that asks for the gateway's outcomes
         request = {"acks": -1, "lists_outcomes": True, "topic_data": [{"name": "shop.once", "partition_data": [{"records": records}]}]}
         assert c.call("Produce", request, 9)["responses"][0]["partition_responses"][0]["error_code"] == DENIED
+        keyed = batch([encode("msgpack", "a guess")], {"writ-idempotency": "A" * 22})  # also on a topic without `once`
+        request["topic_data"] = [{"name": "shop.msgpack", "partition_data": [{"records": keyed}]}]
+        assert c.call("Produce", request, 9)["responses"][0]["partition_responses"][0]["error_code"] == DENIED
 
 
 def test_ledger_logs_and_telemetry_have_none_for_anyone(s: Shop) -> None:
