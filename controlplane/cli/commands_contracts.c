@@ -58,6 +58,7 @@ static const struct cli_option generate_options[] = {
     {"team", 0, "TEAM", "only topics of this team"},
     {"topic", 't', "TOPIC", "only this topic, or a pattern such as 'shop.*'"},
     {"package", 0, "NAME", "name of the Python package (default: the directory name)"},
+    {"asyncio", 0, NULL, "generate pydantic models, and a producer and a consumer for asyncio"},
     PARAMETER_OPTION,
     END_OF_OPTIONS,
 };
@@ -216,6 +217,9 @@ static const struct cli_command commands[] = {
      "Writes a producer, a consumer, and one module for each topic with a class for its values. "
      "Values that the cluster would reject are rejected before they are sent. Run the command "
      "again after contracts change.\n\n"
+     "With --asyncio, the cluster validates each record, and its sender gets the offset or the "
+     "verdict. Protobuf schemas then need protoc, or a python3 that has grpcio-tools.\n\n"
+     "  writ generate python contracts/ --asyncio -f shop.asyncapi.yaml\n"
      "  writ generate python contracts/ && pip install ./contracts\n"
      "  writ generate python orders/ -f orders.asyncapi.yaml --team orders\n"},
     {"topic list", "", 0, 0, topic_list_options, true, true, cli_topic_list,

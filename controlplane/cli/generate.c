@@ -1,5 +1,6 @@
 /* Generates code from contracts in the cluster or in files. */
 #include "asyncapi/read.h"
+#include "cli/generate_protoc.h"
 #include "cli/internal.h"
 #include "cli/load.h"
 #include "generate/python.h"
@@ -82,27 +83,29 @@ static bool is_made(const struct generated *g, const char *package, const char *
     return false;
 }
 
-/* Removes modules that an earlier run generated for topics that no longer exist. */
-static void remove_old(const char *folder, const struct generated *g)
+/* Removes modules that an earlier run generated for topics that no longer exist. `below` is "",
+ * or a slash and a subpackage. */
+static void remove_old(const char *folder, const struct generated *g, const char *below)
 {
     static const char mark[] = "Made from its contract by `writ generate python`";
     struct bytes path = {0};
     size_t n = strcspn(g->file[0].path, "/");
     char package[128];
-    (void)snprintf(package, sizeof package, "%.*s", (int)n, g->file[0].path);
+    (void)snprintf(package, sizeof package, "%.*s%s", (int)n, g->file[0].path, below);
     bytes_printf(&path, "%s/%s", folder, package);
     DIR *d = opendir(bytes_cstr(&path));
     for (struct dirent *e; d != NULL && (e = readdir(d)) != NULL;) {
         struct bytes text = {0};
         struct err err;
-        size_t length = strlen(e->d_name);
-        if (length < 4 || strcmp(e->d_name + length - 3, ".py") != 0 ||
+        const char *suffix = strrchr(e->d_name, '.');
+        if (!suffix || (strcmp(suffix, ".py") != 0 && strcmp(suffix, ".pyi") != 0) ||
             is_made(g, package, e->d_name))
             continue;
         bytes_clear(&path);
         bytes_printf(&path, "%s/%s/%s", folder, package, e->d_name);
-        if (file_read(bytes_cstr(&path), CLI_FILE_MAX_BYTES, &text, &err) == 0 &&
-            memmem(text.p, text.n, mark, sizeof mark - 1) != NULL)
+        if (file_read(bytes_cstr(&path), CLI_FILE_MAX_BYTES, &text, &err) == 0 && text.n > 0 &&
+            (memmem(text.p, text.n, mark, sizeof mark - 1) != NULL ||
+             slice_starts(bytes_slice(&text), SLICE_LIT(GENERATED_ASYNC_MARK))))
             (void)unlink(bytes_cstr(&path));
         bytes_free(&text);
     }
@@ -126,8 +129,9 @@ static int make_folder(const char *folder)
     return 0;
 }
 
-static int write_all(const char *folder, const struct generated *g)
+static int write_all(const char *folder, const struct generated_async *all)
 {
+    const struct generated *g = &all->package;
     int made = make_folder(folder);
     if (made != 0)
         return made;
@@ -136,7 +140,11 @@ static int write_all(const char *folder, const struct generated *g)
         if (rc != 0)
             return rc;
     }
-    remove_old(folder, g);
+    remove_old(folder, g, "");
+    remove_old(folder, g, "/proto");
+    made = all->protos_n > 0 ? generate_with_protoc(folder, all) : 0;
+    if (made != 0)
+        return made;
     /* pip would treat a bare name as a package on the index. */
     bool is_path = folder[0] == '/' || folder[0] == '.';
     (void)printf("%zu topics; install them with: pip install %s%s\n", g->topics_n,
@@ -159,7 +167,8 @@ int cli_generate_python(struct cli *c)
 {
     struct bytes text = {0};
     struct json_doc doc = {0};
-    struct generated g;
+    struct generated_async all = {0};
+    struct generated *g = &all.package;
     const char *folder = c->argument[0], *package = cli_value(c, "package");
     bytes_add_u8(&text, '[');
     int rc = cli_value(c, "file") != NULL ? read_files(c, &text) : fetch(c, &text);
@@ -167,13 +176,19 @@ int cli_generate_python(struct cli *c)
     if (rc == 0 && json_parse(&doc, bytes_slice(&text), &limits, NULL) != 0)
         rc = cli_fail(CLI_REFUSED, "the documents are nested too deeply");
     if (rc == 0) {
-        generate_python(&doc, package != NULL ? slice_str(package) : last_name(folder), &g);
-        for (size_t i = 0; i < g.notes_n; i++)
-            (void)fprintf(stderr, "%s\n", g.note[i]);
-        rc = g.topics_n > 0 ? write_all(folder, &g)
-                            : cli_fail(CLI_REFUSED,
-                                       "there are no topics with a contract to generate code from");
-        generated_free(&g);
+        struct slice name = package != NULL ? slice_str(package) : last_name(folder);
+        if (cli_flag(c, "asyncio"))
+            generate_python_async(&doc, name, &all);
+        else
+            generate_python(&doc, name, g);
+        for (size_t i = 0; i < g->notes_n; i++)
+            (void)fprintf(stderr, "%s\n", g->note[i]);
+        rc = all.error ? cli_fail(CLI_REFUSED, "%s", all.error)
+             : g->topics_n > 0
+                 ? write_all(folder, &all)
+                 : cli_fail(CLI_REFUSED,
+                            "there are no topics with a contract to generate code from");
+        generated_free(g);
     }
     json_free(&doc);
     bytes_free(&text);

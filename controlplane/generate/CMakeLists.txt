@@ -13,5 +13,8 @@ foreach(name fields outbox progress sending)
 endforeach()
 embed(sign ${CMAKE_SOURCE_DIR}/governance/clients/python/writ_sign.py)
 
-writ_room(NAME generate PURE SOURCES module.c names.c python.c python_avro.c python_json.c USES base)
+include(async_runtime.cmake)
+
+writ_room(NAME generate PURE SOURCES async_topic.c models.c module.c names.c proto_files.c python.c python_async.c python_avro.c python_json.c
+          USES base protobuf schema)
 target_include_directories(writ_generate PRIVATE ${CMAKE_CURRENT_BINARY_DIR})

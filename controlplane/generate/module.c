@@ -88,7 +88,8 @@ void module_use(struct module *m, const char *type)
     m->date |= has_word(type, "date");
     m->datetime |= has_word(type, "datetime");
     m->decimal |= has_word(type, "Decimal");
-    m->runtime |= has_word(type, "_writ");
+    m->runtime |= has_word(type, m->models ? "_models" : "_writ");
+    m->uuid |= has_word(type, "UUID");
 }
 
 void class_begin(struct module *m, struct bytes *out, struct slice name, const char *base,

@@ -1,5 +1,5 @@
 /* Maps Avro schemas to Python types. */
-#include "generate/module.h"
+#include "generate/models.h"
 
 #include "base/json_value.h"
 #include "base/mem.h"
@@ -96,9 +96,12 @@ static const char *type_logical(struct typing *t, uint32_t node, struct slice ki
         {"local-timestamp-micros", "long", "datetime | int"},
     };
     struct slice logical = text_at(t, node, "logicalType");
+    const char *of_models = slice_starts(logical, SLICE_LIT("time-")) ? "_models.Time" : "datetime";
     for (size_t i = 0; i < sizeof types / sizeof types[0]; i++)
         if (slice_eq_str(logical, types[i][0]) && slice_eq_str(kind, types[i][1]))
-            return types[i][2];
+            return t->m->models && strchr(types[i][2], '|') ? of_models : types[i][2];
+    if (t->m->models && slice_eq_str(logical, "uuid") && slice_eq_str(kind, "string"))
+        return "UUID";
     return slice_eq_str(logical, "decimal") && is_decimal(t, node, kind) ? "Decimal" : NULL;
 }
 
@@ -141,7 +144,10 @@ static const char *type_of_record(struct typing *t, uint32_t node, struct slice 
     const char *type = arena_strdup(m->arena, name);
     uint32_t fields = json_get(t->doc, node, "fields");
     remember(t, full, type);
-    class_begin(m, &text, name, "_writ.Fields", text_at(t, node, "doc"));
+    if (m->models)
+        model_begin(m, &text, name, "AvroRecord", text_at(t, node, "doc"));
+    else
+        class_begin(m, &text, name, "_writ.Fields", text_at(t, node, "doc"));
     m->class_var = true;
     bytes_add_str(&text, "    AVRO: ClassVar[str] = ");
     python_string(full, &text);
@@ -150,8 +156,12 @@ static const char *type_of_record(struct typing *t, uint32_t node, struct slice 
          i = json_sibling(t->doc, fields, i)) {
         struct slice field = text_at(t, i, "name");
         const char *of = type_of(t, json_get(t->doc, i, "type"), space, field);
-        class_field(m, &text, &scope, field, of, standard_of(t, json_get(t->doc, i, "default"), of),
-                    text_at(t, i, "doc"));
+        struct model_field f = {field, text_at(t, i, "doc"), of, t->doc,
+                                json_get(t->doc, i, "default")};
+        if (m->models)
+            model_avro_field(m, &text, &scope, &f, full);
+        else
+            class_field(m, &text, &scope, field, of, standard_of(t, f.standard, of), f.about);
     }
     bytes_add_slice(&m->text, bytes_slice(&text));
     bytes_free(&text);

@@ -1,6 +1,6 @@
 /* Maps JSON Schema to Python types. Constraints that a type cannot express (lengths, patterns,
  * conditions) are validated against the schema when a value is sent. */
-#include "generate/module.h"
+#include "generate/models.h"
 
 #include "base/json_value.h"
 #include "base/mem.h"
@@ -173,6 +173,19 @@ static const char *type_of_member(struct typing *t, const struct sources *s, siz
     return choices_type(&c, t->m);
 }
 
+/* Returns the member's default. Those of alternatives do not count, because they may not apply. */
+static uint32_t default_of(struct typing *t, const struct sources *s, struct slice name)
+{
+    struct sources own = {.n = 0};
+    for (size_t k = 0; k < s->n; k++)
+        if (s->item[k].sure)
+            gather(t, property_of(t, s->item[k].node, name), true, &own);
+    for (size_t k = 0; k < own.n; k++)
+        if (own.item[k].sure && get(t, own.item[k].node, "default") != JSON_NONE)
+            return get(t, own.item[k].node, "default");
+    return JSON_NONE;
+}
+
 static void put_fields(struct typing *t, const struct sources *s, struct bytes *out)
 {
     struct names scope = {0};
@@ -184,8 +197,15 @@ static void put_fields(struct typing *t, const struct sources *s, struct bytes *
             if (json_type(t->doc, value) != JSON_FALSE && !is_known(t, s, k, name)) {
                 bool required = is_required(t, s, name);
                 const char *type = type_of_member(t, s, k, name);
-                class_field(t->m, out, &scope, name, required ? type : type_or_none(type, t->m),
-                            required ? NULL : "None", text_at(t, value, "description"));
+                struct slice about = text_at(t, value, "description");
+                if (t->m->models)
+                    model_json_field(
+                        t->m, out, &scope,
+                        &(struct model_field){name, about, type, t->doc, default_of(t, s, name)},
+                        required);
+                else
+                    class_field(t->m, out, &scope, name, required ? type : type_or_none(type, t->m),
+                                required ? NULL : "None", about);
             }
             i = json_sibling(t->doc, all, value);
         }
@@ -210,7 +230,7 @@ static const char *type_of_object(struct typing *t, uint32_t node, struct slice 
     uint32_t others = get(t, node, "additionalProperties");
     bool typed = others != JSON_NONE && json_type(t->doc, others) == JSON_OBJECT;
     gather(t, node, true, &s);
-    if (!has_fields(t, &s, false) || (typed && t->doc->node[others].count)) {
+    if (!has_fields(t, &s, false) || (typed && t->doc->node[others].count && !t->m->models)) {
         const char *type = typed && !has_fields(t, &s, false) ? type_of(t, others, hint) : "Any";
         return arena_printf(t->m->arena, "dict[str, %s]", type);
     }
@@ -218,7 +238,10 @@ static const char *type_of_object(struct typing *t, uint32_t node, struct slice 
     struct slice name = name_choose(&t->m->classes, NAME_CLASS, hint, t->m->arena);
     struct slice about = text_at(t, node, "description");
     t->known[node] = arena_strdup(t->m->arena, name);
-    class_begin(t->m, &text, name, "_writ.Object", about.n ? about : text_at(t, node, "title"));
+    if (t->m->models)
+        model_begin(t->m, &text, name, "Object", about.n ? about : text_at(t, node, "title"));
+    else
+        class_begin(t->m, &text, name, "_writ.Object", about.n ? about : text_at(t, node, "title"));
     put_fields(t, &s, &text);
     bytes_add_slice(&t->m->text, bytes_slice(&text));
     bytes_free(&text);
@@ -241,7 +264,8 @@ static const char *type_of_number(struct typing *t, uint32_t node)
     uint32_t step = get(t, node, "multipleOf");
     if (step == JSON_NONE || json_type(t->doc, step) != JSON_NUMBER || t->doc->node[step].integer)
         return "float";
-    return "Decimal";
+    t->m->json_decimal = true;
+    return t->m->models ? "_models.Number" : "Decimal";
 }
 
 static const char *type_of_list(struct typing *t, uint32_t node, struct slice hint)

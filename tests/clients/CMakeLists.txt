@@ -66,6 +66,14 @@ foreach(framework pytest junit)
   set_tests_properties(fixture_${framework} PROPERTIES TIMEOUT 900 LABELS soak SKIP_RETURN_CODE 77)
 endforeach()
 
+# The package of `writ generate python --asyncio`, and the Python tutorial.
+foreach(suite runtime tutorial features kills)
+  add_test(NAME python_async_${suite}
+           COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/python-async/run $<TARGET_FILE:writ> ${CMAKE_BINARY_DIR}/clients ${suite})
+endforeach()
+set_tests_properties(python_async_runtime python_async_tutorial PROPERTIES TIMEOUT 900 LABELS ci)
+set_tests_properties(python_async_features python_async_kills PROPERTIES TIMEOUT 1800 LABELS soak)
+
 # The programs of docs/how-to/generate-an-admin-client.md and docs/how-to/iceberg.md.
 foreach(tool python go opentofu)
   add_test(NAME admin_client_${tool}

@@ -34,7 +34,7 @@ ROOMS = {
     "httpclient": ("controlplane", False, ["base", "os"]),
     "apiclient": ("controlplane", False, ["base", "os", "httpclient"]),
     "console": ("controlplane", True, ["base"]),
-    "generate": ("controlplane", True, ["base"]),
+    "generate": ("controlplane", True, ["base", "protobuf", "schema"]),
     "csv": ("controlplane", True, ["base"]),
     "draft": ("controlplane", True, ["base", "protobuf", "schema", "policy", "csv"]),
     "connect": ("controlplane", True, ["base", "policy", "catalogue"]),

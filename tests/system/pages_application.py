@@ -1,4 +1,4 @@
-"""The tutorial "Your first application" works as written. Run it with a Python that has confluent-kafka."""
+"""The tutorial "Signed records with a Kafka client" works as written. Run it with a Python that has confluent-kafka."""
 import importlib.metadata
 import os
 import sys
@@ -8,11 +8,11 @@ from pages import assert_in_order, blocks, typed
 
 from node import ROOT, main
 
-PAGE = "docs/start/first-application.md"
+PAGE = "docs/start/signed-records.md"
 HELPER = "governance/clients/python"
 
 
-def test_first_application() -> None:
+def test_signed_records() -> None:
     """The commands are typed, and every output that the page shows appears, in order."""
     lines = "".join(blocks(PAGE, "sh"))
     # This program's environment takes the place of a new one. tests/clients/installed tests the helper's package.

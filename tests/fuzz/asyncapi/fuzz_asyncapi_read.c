@@ -2,7 +2,7 @@
  * the document was refused; and Python can be made of them. */
 #include "asyncapi/read.h"
 #include "base/check.h"
-#include "generate/python.h"
+#include "generate/python_async.h"
 
 static const struct json_limits limits = {.max_depth = 600};
 
@@ -21,6 +21,10 @@ static void make_python(const struct asyncapi_reading *r)
         generate_python(&doc, SLICE_LIT("p"), &g);
         ASSERT(g.files_n > 4);
         generated_free(&g);
+        struct generated_async for_asyncio;
+        generate_python_async(&doc, SLICE_LIT("p"), &for_asyncio);
+        ASSERT(for_asyncio.package.files_n > 4);
+        generated_free(&for_asyncio.package);
     }
     json_free(&doc);
     bytes_free(&all);

@@ -1,0 +1,15 @@
+# The runtime of packages for asyncio, as the table runtime_files.
+file(GLOB async_files CONFIGURE_DEPENDS ${CMAKE_CURRENT_LIST_DIR}/python/aio/*.py)
+set(async_arrays "")
+set(async_rows "")
+foreach(file IN LISTS async_files ITEMS ${CMAKE_SOURCE_DIR}/governance/clients/python/writ_sign.py)
+  set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${file})
+  get_filename_component(name ${file} NAME_WE)
+  string(REGEX REPLACE "^writ" "" name ${name})
+  file(READ ${file} hex HEX)
+  string(REGEX REPLACE "(..)" "0x\\1," array "${hex}")
+  string(APPEND async_arrays "static const uint8_t async_text${name}[] = {${array}};\n")
+  string(APPEND async_rows "{\"${name}.py\", async_text${name}, sizeof async_text${name}},\n")
+endforeach()
+file(CONFIGURE OUTPUT ${CMAKE_CURRENT_BINARY_DIR}/async_runtime.inc
+     CONTENT "${async_arrays}static const struct runtime_file runtime_files[] = {\n${async_rows}};\n")

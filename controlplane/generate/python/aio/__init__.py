@@ -1,0 +1,25 @@
+"""Typed events for asyncio. Each topic has a module with its models and its `TOPIC`."""
+from ._config import Config
+from ._consumer import Consumer
+from ._errors import NotSent, Quarantined, Rejected, SendError, Unconfirmed, Undecodable
+from ._partition import Offset
+from ._producer import Producer
+from ._reader import Record
+from ._topic import Topic
+from ._tracing import TraceMiddleware
+
+__all__ = [
+    "Config",
+    "Consumer",
+    "NotSent",
+    "Offset",
+    "Producer",
+    "Quarantined",
+    "Record",
+    "Rejected",
+    "SendError",
+    "Topic",
+    "TraceMiddleware",
+    "Unconfirmed",
+    "Undecodable",
+]

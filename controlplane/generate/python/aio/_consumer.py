@@ -1,0 +1,204 @@
+"""Runs the handlers of typed events."""
+from __future__ import annotations
+
+import asyncio
+import contextlib
+import functools
+import inspect
+import logging
+import types
+import typing
+from collections.abc import AsyncIterator, Awaitable, Callable, Sequence
+from typing import Any, NamedTuple, Protocol, Self, TypeVar, overload
+
+from . import _config
+from ._errors import Undecodable
+from ._member import Member, Position, is_cancellation
+from ._reader import Reader, Record
+from ._topic import Topic
+from ._tracing import MASKED_HEADER, Handling
+
+RECORDS_PER_TURN = 128  # handlers that never wait must not keep heartbeats and other tasks from running
+
+A = TypeVar("A")
+B = TypeVar("B")
+C = TypeVar("C")
+D = TypeVar("D")
+R = TypeVar("R", bound=Awaitable[object])
+_log = logging.getLogger(__package__)
+
+
+class Decorator(Protocol[A]):
+    @overload
+    def __call__(self, handler: Callable[[A, Record], R], /) -> Callable[[A, Record], R]: ...
+    @overload
+    def __call__(self, handler: Callable[[A], R], /) -> Callable[[A], R]: ...
+
+
+class _Subscription(NamedTuple):
+    topic: Topic[Any]
+    handler: Callable[..., Awaitable[object]]
+    takes_record: bool
+
+
+def _accepts_none(handler: Callable[..., object], parameter: str) -> bool:
+    try:
+        hint = typing.get_type_hints(handler).get(parameter, Any)
+    except (NameError, TypeError):  # the annotations cannot be evaluated
+        return True
+    is_union = typing.get_origin(hint) in (typing.Union, types.UnionType)
+    return any(kind in (Any, object, type(None)) for kind in (typing.get_args(hint) if is_union else (hint,)))
+
+
+def check_handler(handler: Callable[..., object], topics: Sequence[Topic[Any]]) -> list[inspect.Parameter]:
+    """Returns the handler's positional parameters. Raises TypeError if it cannot take the topics' events."""
+    parameters = [parameter for parameter in inspect.signature(handler).parameters.values()
+                  if parameter.kind in (parameter.POSITIONAL_ONLY, parameter.POSITIONAL_OR_KEYWORD)]
+    if not topics or not parameters:
+        raise TypeError("a handler needs at least one topic, and a parameter for the event")
+    for topic in topics:
+        if topic.tombstones and not _accepts_none(handler, parameters[0].name):
+            raise TypeError(f"{topic.name} has tombstones, so the annotation of `{parameters[0].name}` must allow None")
+    return parameters
+
+
+class Consumer:
+    """Calls handlers as a member of a consumer group, and acknowledges each record after its handler has returned.
+
+    Partitions are handled concurrently, and the records of each in order. `config` is what Config accepts. When the
+    consumer stops or loses a partition, a running handler is cancelled after `grace` seconds. With
+    `require_clearance`, a partition waits instead of delivering a masked record. `options` go to AIOKafkaConsumer.
+    """
+
+    def __init__(self, config: _config.ConfigSource, *, group: str, grace: float = 20, require_clearance: bool = False,
+                 **options: Any) -> None:
+        self._source, self._group, self._grace, self._options = config, group, grace, options
+        self._require_clearance = require_clearance
+        self._subscriptions: dict[str, _Subscription] = {}  # by the names of topics and retry topics
+        self._member: Member | None = None
+        self._background: asyncio.Task[None] | None = None
+
+    @overload
+    def on(self, a: Topic[A], /) -> Decorator[A]: ...
+    @overload
+    def on(self, a: Topic[A], b: Topic[B], /) -> Decorator[A | B]: ...
+    @overload
+    def on(self, a: Topic[A], b: Topic[B], c: Topic[C], /) -> Decorator[A | B | C]: ...
+    @overload
+    def on(self, a: Topic[A], b: Topic[B], c: Topic[C], d: Topic[D], /) -> Decorator[A | B | C | D]: ...
+    @overload
+    def on(self, *topics: Topic[Any]) -> Decorator[Any]: ...
+
+    def on(self, *topics: Topic[Any]) -> Any:
+        """Decorates the handler of these topics: `async def handler(event)` or `async def handler(event, record)`."""
+        def register(handler: Callable[..., Awaitable[object]]) -> Callable[..., Awaitable[object]]:
+            parameters = check_handler(handler, topics)
+            layers = (handler, inspect.unwrap(handler))
+            if inspect.isfunction(handler) and handler.__name__ != "<lambda>" and not any(map(inspect.iscoroutinefunction, layers)):
+                raise TypeError(f"the handler {handler.__name__} must be defined with `async def`")
+            if self._member:
+                raise RuntimeError("handlers must be added before the consumer runs")
+            takes_record = len(parameters) > 1 and parameters[1].default is inspect.Parameter.empty
+            for topic in topics:
+                if topic.name in self._subscriptions:
+                    raise ValueError(f"{topic.name} already has a handler in the group {self._group}")
+                for name in (topic.name, *topic.retry_topics(self._group)):
+                    self._subscriptions[name] = _Subscription(topic, handler, takes_record)
+            return handler
+        return register
+
+    @property
+    def running(self) -> bool:
+        return self._member is not None
+
+    async def run(self) -> None:
+        """Handles records until `stop` is called or the task is cancelled."""
+        await self._serve(*await self._join())
+
+    def stop(self) -> None:
+        """Makes `run` return once the running handlers have finished. A handler may call it."""
+        if self._member:
+            self._member.stop()
+
+    async def __aenter__(self) -> Self:
+        """Runs the consumer in the background. An error that ends it is logged, and raised at the end of the block."""
+        self._background = asyncio.create_task(self._serve(*await self._join()))
+        return self
+
+    async def __aexit__(self, *_: object) -> None:
+        background, self._background = self._background, None
+        self.stop()
+        if background:
+            await background
+
+    @contextlib.asynccontextmanager
+    async def lifespan(self, app: Any = None) -> AsyncIterator[None]:
+        """Runs the consumer for as long as an application: `FastAPI(lifespan=consumer.lifespan)`."""
+        async with self:
+            yield
+
+    async def _join(self) -> tuple[Member, Reader]:
+        if self._member or not self._subscriptions:
+            raise RuntimeError("the consumer is already running" if self._member else "the consumer has no handler")
+        config = _config.load(self._source)
+        connection = config.aiokafka() | {"client_id": self._options.get("client_id", self._group)}
+        reader = Reader(config, connection)
+        member = self._member = Member(connection | self._options | {"group_id": self._group}, list(self._subscriptions),
+                                       self._grace, functools.partial(self._handle, reader))
+        try:
+            await member.join()
+        except BaseException:
+            self._member = None
+            raise
+        return member, reader
+
+    async def _serve(self, member: Member, reader: Reader) -> None:
+        try:
+            await member.run()
+        except Exception as error:
+            _log.critical("the consumer of the group %s has stopped: %r", self._group, error)
+            raise
+        finally:
+            self._member = None
+            await reader.close()
+
+    async def _handle(self, reader: Reader, position: Position, records: Sequence[Any]) -> None:
+        subscription = self._subscriptions[records[0].topic]
+        topic, handler, takes_record = subscription
+        decode, is_plain = topic.value.decode, topic.value.framing == "none" and not takes_record
+        for start in range(0, len(records), RECORDS_PER_TURN):
+            if start:
+                await asyncio.sleep(0)
+            for raw in records[start:start + RECORDS_PER_TURN]:
+                if position.is_ending:
+                    return
+                if is_plain and not raw.headers and raw.value is not None:
+                    try:
+                        await handler(decode(raw.value))
+                    except (Exception, asyncio.CancelledError) as error:  # noqa: BLE001
+                        await self._hand_back(reader, topic, raw, error)
+                else:
+                    await self._handle_record(reader, subscription, raw)
+                position.next = raw.offset + 1
+
+    async def _handle_record(self, reader: Reader, subscription: _Subscription, raw: Any) -> None:
+        topic, handler, takes_record = subscription
+        if self._require_clearance and MASKED_HEADER in dict(raw.headers):
+            raise PermissionError("the record is masked; this client needs a Grant with `personal: true`")
+        try:
+            arguments = [await reader.value(topic, raw)]
+            if takes_record:
+                arguments.append(await reader.record(topic, raw))
+        except Undecodable as error:
+            await self._hand_back(reader, topic, raw, error)
+            return
+        try:
+            with Handling(raw.headers):
+                await handler(*arguments)
+        except (Exception, asyncio.CancelledError) as error:  # noqa: BLE001
+            await self._hand_back(reader, topic, raw, error)
+
+    async def _hand_back(self, reader: Reader, topic: Topic[Any], raw: Any, error: BaseException) -> None:
+        if is_cancellation(error):
+            raise error
+        await reader.hand_back(topic, self._group, raw, error)

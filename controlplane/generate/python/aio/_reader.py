@@ -1,0 +1,114 @@
+"""What a consumer does with one record: decode it, and pass it on to a retry topic if its handler fails."""
+from __future__ import annotations
+
+import asyncio
+import dataclasses
+import datetime
+import logging
+from collections.abc import Sequence
+from typing import Any
+
+from ._config import Config
+from ._errors import Rejected, Undecodable
+from ._framing import Registry
+from ._sender import Sender
+from ._topic import Header, Topic
+from ._tracing import MASKED_HEADER
+
+FORWARD_TIMEOUT_SECONDS = 20
+REASON_BYTES_MAX = 1024
+_EPOCH = datetime.datetime(1970, 1, 1, tzinfo=datetime.UTC)
+
+_log = logging.getLogger(__package__)
+
+
+@dataclasses.dataclass(frozen=True, slots=True)
+class Record:
+    """All of a record but its value. `source` is the topic or retry topic that has `partition` and `offset`."""
+
+    topic: str
+    source: str
+    partition: int
+    offset: int
+    timestamp_ms: int
+    key: Any  # of the generated type if the key has a schema, a str with `key.format: string`, and otherwise bytes
+    headers: Sequence[Header]
+    deleted: bool  # whether it is a tombstone
+
+    def header(self, name: str) -> bytes | None:
+        """Returns the last value of a header."""
+        return dict(self.headers).get(name)
+
+    @property
+    def time(self) -> datetime.datetime:
+        return _EPOCH + datetime.timedelta(milliseconds=self.timestamp_ms)
+
+    @property
+    def masked(self) -> bool:
+        """Whether personal data was removed or replaced, because this client has no clearance."""
+        return self.header(MASKED_HEADER) is not None
+
+    @property
+    def attempts(self) -> int:
+        """The number of failed attempts that have led through retry topics."""
+        return int(self.header("writ-retry-attempts") or 0) if self.source != self.topic else 0
+
+
+class Reader:
+    """`raw` is a ConsumerRecord of aiokafka, from the topic or from one of the group's retry topics."""
+
+    def __init__(self, config: Config, options: dict[str, Any]) -> None:
+        self._options = options
+        self._registry = Registry(config)
+        self._sender: Sender | None = None
+        self._starting = asyncio.Lock()
+
+    async def close(self) -> None:
+        sender, self._sender = self._sender, None
+        if sender:
+            await sender.close()
+
+    async def value(self, topic: Topic[Any], raw: Any) -> Any:
+        """Raises Undecodable if the record is at fault, and OSError if the registry is."""
+        if raw.value is not None:
+            return await self._registry.decode("value", topic.value, raw.value, raw.headers)
+        if not topic.tombstones:
+            raise Undecodable("the record is a tombstone, which the contract of this package does not allow")
+        return None
+
+    async def record(self, topic: Topic[Any], raw: Any) -> Record:
+        key = None if raw.key is None else await self._registry.decode("key", topic.key, raw.key, raw.headers)
+        return Record(topic.name, raw.topic, raw.partition, raw.offset, raw.timestamp, key, raw.headers, raw.value is None)
+
+    async def hand_back(self, topic: Topic[Any], group: str, raw: Any, error: BaseException) -> None:
+        """Stores a failed record in its next retry topic or among the dead letters. If this raises, as it does with
+        `error` for a contract without `retry`, the record must not be acknowledged."""
+        if not topic.retries:
+            raise error
+        retry_topics, dead = topic.retry_topics(group), topic.dead_letter_topic(group)
+        target = retry_topics[0]
+        if raw.topic != topic.name:
+            target = (dict(raw.headers).get("writ-retry-next") or b"").decode()
+        if target not in retry_topics or isinstance(error, Undecodable):
+            target = dead
+        origin = f"{raw.topic}/{raw.partition}/{raw.offset}"
+        reason = repr(error).encode(errors="replace")[:REASON_BYTES_MAX].decode(errors="ignore")
+        headers = [*raw.headers, ("writ-retry-reason", reason.encode()), ("writ-retry-origin", origin.encode())]
+        try:
+            await self._forward(target, raw, headers)
+        except Rejected:  # the contract has changed, or the signing key was revoked
+            if target == dead:
+                raise
+            target = dead
+            await self._forward(target, raw, headers)
+        _log.warning("the record %s failed and went to %s", origin, target, exc_info=error)
+
+    async def _forward(self, target: str, raw: Any, headers: list[Header]) -> None:
+        async with self._starting:
+            if self._sender is None:
+                sender = Sender(self._options, FORWARD_TIMEOUT_SECONDS)
+                await sender.start()
+                self._sender = sender
+        # With outcomes, the cluster would take a redriven record that has an idempotency key for a duplicate.
+        writer = await self._sender.open(target, lists_outcomes=False)
+        await writer.write(raw.key, raw.value, headers, raw.partition)

@@ -1,0 +1,89 @@
+"""Chooses the partitions of encoded records, and owns the partitions' writers."""
+from __future__ import annotations
+
+import asyncio
+import random
+import zlib
+from collections.abc import Callable
+from typing import Any
+
+from aiokafka.partitioner import murmur2  # type: ignore[import-untyped,unused-ignore]
+
+from ._errors import NotSent
+from ._partition import Offset, PartitionWriter, Pending
+from ._topic import Header
+from ._transport import Transport
+from ._wire import OUTCOME_RECORDS_MAX
+
+_HASHES: dict[str, Callable[[bytes], int]] = {"murmur2": lambda key: murmur2(key) & 0x7FFFFFFF, "crc32": zlib.crc32}
+
+
+class TopicWriter:
+    def __init__(self, transport: Transport, name: str, timeout: float, *, partitioner: str = "murmur2",
+                 lists_outcomes: bool = True, quarantines: bool = False) -> None:
+        self._transport, self._name, self._timeout, self._hash = transport, name, timeout, _HASHES[partitioner]
+        self._options = {"lists_outcomes": lists_outcomes, "quarantines": quarantines}
+        self._loop = asyncio.get_running_loop()
+        self._keyless = random.randrange(transport.partition_counts[name])
+        self.partitions: dict[int, PartitionWriter] = {}
+        self.is_closed = False
+
+    def _keyless_partition(self, count: int) -> int:
+        """Fills one batch, and then moves on to the next partition that has a leader."""
+        writer = self.partitions.get(self._keyless)
+        if not writer or not 0 < len(writer.queue) < OUTCOME_RECORDS_MAX or self._transport.leader((self._name, self._keyless)) < 0:
+            for _ in range(count):
+                self._keyless = (self._keyless + 1) % count
+                if self._transport.leader((self._name, self._keyless)) >= 0:
+                    break
+        return self._keyless
+
+    def write(self, key: bytes | None, value: bytes | None, headers: list[Header],
+              partition: int | None = None) -> asyncio.Future[Offset]:
+        if self.is_closed:
+            raise NotSent("the producer has stopped")
+        count = self._transport.partition_counts[self._name]
+        if partition is None:
+            partition = self._keyless_partition(count) if key is None else self._hash(key)
+        partition %= count
+        writer = self.partitions.get(partition)
+        if writer is None:
+            writer = self.partitions[partition] = PartitionWriter(self._transport, (self._name, partition), **self._options)
+        result: asyncio.Future[Offset] = self._loop.create_future()
+        writer.add(Pending(key, value, headers, self._loop.time() + self._timeout, result))
+        return result
+
+
+class Sender:
+    """The connections and writers of one producer. `timeout` limits the time for which a record is retried."""
+
+    def __init__(self, options: dict[str, Any], timeout: float) -> None:
+        self._transport, self._timeout = Transport(options), timeout
+        self._writers: dict[str, TopicWriter] = {}
+        self._is_closed = False
+
+    async def start(self) -> None:
+        await self._transport.start()
+
+    async def open(self, topic: str, **options: Any) -> TopicWriter:
+        """`options` are those of TopicWriter. The topic's writers share a producer ID, so there can be only one."""
+        await self._transport.find_topic(topic, self._timeout)
+        if self._is_closed:
+            raise NotSent("the producer has stopped")
+        if topic not in self._writers:
+            self._writers[topic] = TopicWriter(self._transport, topic, self._timeout, **options)
+        return self._writers[topic]
+
+    async def close(self) -> None:
+        """Waits for the outcomes of the records that were written."""
+        self._is_closed = True
+        for writer in self._writers.values():
+            writer.is_closed = True
+        partitions = [partition for writer in self._writers.values() for partition in writer.partitions.values()]
+        try:
+            if results := [record.result for partition in partitions for record in partition.waiting()]:
+                await asyncio.wait(results)
+        finally:
+            for partition in partitions:
+                partition.close("the producer has stopped")
+            await self._transport.close()

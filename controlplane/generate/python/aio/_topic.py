@@ -1,0 +1,123 @@
+"""What the generated modules declare about a topic, and the interface of the formats."""
+from __future__ import annotations
+
+import abc
+import dataclasses
+import re
+import types
+import typing
+from typing import Any, Generic, Literal, TypeAlias, TypeVar
+
+from ._errors import Undecodable
+
+T = TypeVar("T")
+Header: TypeAlias = tuple[str, bytes | None]
+Framing: TypeAlias = Literal["none", "confluent", "header"]
+
+
+class Codec(abc.ABC):
+    """Converts the keys or the values of one topic. `annotation` is their Python type."""
+
+    schema_type = ""  # the format's name in the schema registry
+    needs_writer_schema = False  # whether a framed record can be read only with the schema that it names
+
+    def __init__(self, annotation: Any, *, framing: Framing = "none", schema: str = "") -> None:
+        self.framing, self.schema = framing, schema
+        is_union = typing.get_origin(annotation) in (typing.Union, types.UnionType)
+        self.alternatives: tuple[Any, ...] = typing.get_args(annotation) if is_union else (annotation,)
+
+    @abc.abstractmethod
+    def encode(self, value: Any) -> bytes:
+        """Raises Rejected if the format cannot represent the value."""
+
+    @abc.abstractmethod
+    def decode(self, data: bytes) -> Any:
+        """Raises Undecodable."""
+
+    def event_classes(self) -> list[type]:
+        """Returns the generated classes that a whole value can have."""
+        return []
+
+    def subjects(self, topic: str, part: str) -> dict[type | None, tuple[str, str]]:
+        """Returns the subject and the schema that a framed record names, by the value's class or else under None."""
+        return {None: (f"{topic}-{part}", self.schema)}
+
+    def message_index(self, value: Any) -> bytes:
+        """Returns what follows the schema's ID in a framing."""
+        return b""
+
+    def index_size(self, data: bytes) -> int:
+        """Returns the length of the message index at the start of the data."""
+        return 0
+
+    def decode_framed(self, data: bytes, writer_schema: str, index: bytes) -> Any:
+        return self.decode(data)
+
+
+class Bytes(Codec):
+    def encode(self, value: Any) -> bytes:
+        if isinstance(value, str):
+            return value.encode()
+        if isinstance(value, (bytes, bytearray, memoryview)):
+            return bytes(value)
+        raise TypeError(f"expected bytes or str, not {type(value).__name__}")
+
+    def decode(self, data: bytes) -> Any:
+        return data
+
+
+class Text(Bytes):
+    def decode(self, data: bytes) -> Any:
+        try:
+            return data.decode()
+        except UnicodeDecodeError as error:
+            raise Undecodable(str(error)) from error
+
+
+_topics_by_class: dict[type, list[Topic[Any]]] = {}
+
+
+@dataclasses.dataclass(frozen=True, eq=False, repr=False)
+class Topic(Generic[T]):
+    """The parts of a contract that a client needs. T is the type of the values, with None for tombstones."""
+
+    name: str
+    value: Codec
+    key: Codec = dataclasses.field(default_factory=lambda: Bytes(bytes))
+    partitioner: Literal["murmur2", "crc32"] = "murmur2"
+    signed_headers: tuple[str, ...] = ()
+    once_header: str = ""
+    once_signature: bool = False
+    retries: int = 0
+    tombstones: bool = False
+    quarantines: bool = False
+
+    def __post_init__(self) -> None:
+        for kind in self.value.event_classes():
+            others = [topic for topic in _topics_by_class.get(kind, ()) if topic.name != self.name]
+            _topics_by_class[kind] = [*others, self]
+
+    def __repr__(self) -> str:
+        return f"Topic({self.name!r})"
+
+    def retry_topics(self, group: str) -> list[str]:
+        return [f"{self.name}.retry-{n}.{_escape(group)}" for n in range(1, self.retries + 1)]
+
+    def dead_letter_topic(self, group: str) -> str:
+        return f"{self.name}.dead.{_escape(group)}"
+
+
+def _escape(group: str) -> str:
+    """Returns a group's name as it appears in the names of its topics."""
+    unsafe = rb"[^A-Za-z0-9._-]|-(?=-[0-9A-F]{2})"
+    return re.sub(unsafe, lambda found: b"--%02X" % found[0][0], group.encode()).decode()
+
+
+def topic_of(value: object) -> Topic[Any]:
+    """Returns the topic to which the value's class belongs."""
+    for kind in type(value).__mro__:
+        if topics := _topics_by_class.get(kind):
+            if len(topics) > 1:
+                raise TypeError(f"{kind.__name__} belongs to {topics}; pass the topic to send()")
+            return topics[0]
+    raise TypeError(f"{type(value).__name__} is not the class of a topic's events; pass the topic to send()")

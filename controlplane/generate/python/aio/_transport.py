@@ -1,0 +1,134 @@
+"""Takes batches to their leaders. aiokafka provides the connections, the logins and the metadata."""
+from __future__ import annotations
+
+import asyncio
+import dataclasses
+import logging
+from typing import Any
+
+from aiokafka import AIOKafkaClient, TopicPartition, errors  # type: ignore[import-untyped,unused-ignore]
+from aiokafka.protocol.transaction import InitProducerIdRequest  # type: ignore[import-untyped,unused-ignore]
+
+from ._errors import NotSent, Rejected
+from ._wire import Partition, ProduceRequest, Result
+
+REQUEST_TIMEOUT_MS = 20_000
+REPLICATION_TIMEOUT_MS = 15_000
+REQUEST_BYTES_MAX = 4 << 20  # exceeded only by a single batch
+NEW_TOPIC_SECONDS = 5  # the time that a node may take to learn of a topic
+METADATA_PAUSE_SECONDS = 0.2
+
+# Errors that Kafka's protocol does not have.
+NOT_CONNECTED = -100  # the request was not sent
+NO_RESPONSE = -101
+
+_log = logging.getLogger(__package__)
+
+
+@dataclasses.dataclass
+class _Request:
+    batches: dict[Partition, bytes] = dataclasses.field(default_factory=dict)
+    results: dict[Partition, asyncio.Future[Result]] = dataclasses.field(default_factory=dict)
+    size: int = 0
+
+
+class Transport:
+    def __init__(self, options: dict[str, Any]) -> None:
+        self._client = AIOKafkaClient(**{"request_timeout_ms": REQUEST_TIMEOUT_MS, **options})
+        self._client.cluster.add_listener(self._count_partitions)
+        self._filling: dict[tuple[int, bool], _Request] = {}
+        self._tasks: set[asyncio.Task[None]] = set()
+        self._producer_id = -1
+        self._producer_id_lock = asyncio.Lock()
+        self.partition_counts: dict[str, int] = {}
+
+    async def start(self) -> None:
+        try:
+            await self._client.bootstrap()
+        except errors.KafkaError as error:
+            raise ConnectionError(f"no node accepts the connection or the login: {error}") from error
+
+    async def close(self) -> None:
+        for task in self._tasks:
+            task.cancel()
+        await self._client.close()
+
+    def _count_partitions(self, cluster: Any) -> None:
+        for topic, count in self.partition_counts.items():
+            self.partition_counts[topic] = len(cluster.partitions_for_topic(topic) or ()) or count
+
+    async def find_topic(self, topic: str, timeout: float) -> None:
+        """Waits until `partition_counts` has the topic."""
+        loop, cluster = asyncio.get_running_loop(), self._client.cluster
+        missing_since = None
+        self._client.add_topic(topic)
+        try:
+            async with asyncio.timeout(timeout):
+                while not cluster.partitions_for_topic(topic):
+                    if missing_since is not None:
+                        await asyncio.sleep(METADATA_PAUSE_SECONDS)
+                    if not await self._client.force_metadata_update() or missing_since is None:
+                        missing_since = loop.time()
+                    if topic in cluster.unauthorized_topics:
+                        raise Rejected("access.denied", f"this client may not use the topic {topic}")
+                    if loop.time() - missing_since > NEW_TOPIC_SECONDS:
+                        raise Rejected("topic.unknown", f"the cluster has no topic {topic}")
+        except TimeoutError:
+            raise NotSent(f"the cluster did not describe the topic {topic} in time") from None
+        self.partition_counts[topic] = len(cluster.partitions_for_topic(topic))
+
+    def leader(self, partition: Partition) -> int:
+        """Returns the leader's node ID, or -1."""
+        leader = self._client.cluster.leader_for_partition(TopicPartition(*partition))
+        return -1 if leader is None else int(leader)
+
+    def refresh(self) -> None:
+        """Starts an update of the metadata."""
+        self._client.force_metadata_update()
+
+    async def producer_id(self, used_up: int) -> int:
+        """Returns a producer ID other than `used_up`, or -1 if the cluster gives none at the moment."""
+        async with self._producer_id_lock:
+            if self._producer_id in (-1, used_up):
+                try:
+                    response = await self._client.send(self._client.get_random_node(), InitProducerIdRequest(None, 2**31 - 1))
+                except errors.KafkaError:
+                    return -1
+                if response.error_code == errors.ClusterAuthorizationFailedError.errno:
+                    raise Rejected("access.denied", "this client may not write to any topic")
+                if response.error_code:
+                    return -1
+                self._producer_id = response.producer_id
+            return self._producer_id
+
+    def produce(self, partition: Partition, batch: bytes, *, lists_outcomes: bool) -> asyncio.Future[Result]:
+        """Sends a batch once. The batches of one turn of the event loop share a request to each node."""
+        result: asyncio.Future[Result] = asyncio.get_running_loop().create_future()
+        node = self.leader(partition)
+        if node < 0:
+            result.set_result(Result(NOT_CONNECTED, message="the partition has no leader"))
+            return result
+        request = self._filling.get((node, lists_outcomes))
+        if request is None or request.size + len(batch) > REQUEST_BYTES_MAX:
+            request = self._filling[node, lists_outcomes] = _Request()
+            task = asyncio.create_task(self._exchange(node, request, lists_outcomes))
+            self._tasks.add(task)
+            task.add_done_callback(self._tasks.discard)
+        request.batches[partition], request.results[partition] = batch, result
+        request.size += len(batch)
+        return result
+
+    async def _exchange(self, node: int, request: _Request, lists_outcomes: bool) -> None:
+        self._filling.pop((node, lists_outcomes), None)
+        results, failure = {}, Result(NO_RESPONSE, message=f"node {node} did not respond")
+        try:
+            results = await self._client.send(
+                node, ProduceRequest(request.batches, REPLICATION_TIMEOUT_MS, lists_outcomes=lists_outcomes))
+        except errors.NodeNotReadyError:
+            failure = Result(NOT_CONNECTED, message=f"node {node} is unreachable")
+        except errors.KafkaError as error:
+            _log.warning("node %d did not respond: %r", node, error)
+        finally:
+            for partition, result in request.results.items():
+                if not result.done():
+                    result.set_result(results.get(partition, failure))

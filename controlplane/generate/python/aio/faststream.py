@@ -1,0 +1,124 @@
+"""A FastStream broker that connects with Writ's settings, and whose subscribers follow the contracts.
+
+It needs the package `faststream[kafka]`.
+"""
+# mypy: disable-error-code="import-not-found,misc"
+from __future__ import annotations
+
+import asyncio
+import copy
+from collections.abc import Awaitable, Callable
+from typing import Any, TypeVar
+
+from faststream import AckPolicy, BaseMiddleware, security
+from faststream.exceptions import IgnoredException
+from faststream.kafka import KafkaBroker
+
+from . import _config
+from ._consumer import check_handler
+from ._errors import Undecodable
+from ._member import DEFAULTS, is_cancellation
+from ._reader import Reader, Record
+from ._topic import Topic
+from ._tracing import Handling
+
+FAILURE_PAUSE_SECONDS = 1
+
+F = TypeVar("F", bound=Callable[..., object])
+
+
+def _security(options: dict[str, Any]) -> Any:
+    context, mechanism = options.get("ssl_context"), options.get("sasl_mechanism")
+    if mechanism is None:
+        return security.BaseSecurity(context) if context else None
+    if mechanism == "OAUTHBEARER":
+        return security.SASLOAuthBearer(context)
+    kinds: dict[str, Any] = {"PLAIN": security.SASLPlaintext, "SCRAM-SHA-256": security.SASLScram256,
+                             "SCRAM-SHA-512": security.SASLScram512}
+    return kinds[mechanism](options["sasl_plain_username"], options["sasl_plain_password"], context)
+
+
+async def _parse(raw: Any, parse: Callable[[Any], Awaitable[Any]]) -> Any:
+    """FastStream's parser takes all headers for text, but that of a schema's GUID is binary."""
+    textual = copy.copy(raw)
+    textual.headers = [(name, (value or b"").decode(errors="replace").encode()) for name, value in raw.headers]
+    message = await parse(textual)
+    message.raw_message = raw
+    return message
+
+
+class _Subscription:
+    def __init__(self, reader: Reader, topics: tuple[Topic[Any], ...], group: str) -> None:
+        self._reader, self._group = reader, group
+        self.topics = {name: topic for topic in topics for name in (topic.name, *topic.retry_topics(group))}
+
+    async def decode(self, message: Any) -> Any:
+        return await self._reader.value(self.topics[message.raw_message.topic], message.raw_message)
+
+    async def consume(self, call_next: Callable[[Any], Awaitable[Any]], message: Any, context: Any) -> Any:
+        """Returns if the record can be acknowledged."""
+        raw = message.raw_message
+        topic = self.topics[raw.topic]
+        try:
+            await message.decode()
+            record: Record = await self._reader.record(topic, raw)
+        except Undecodable as error:
+            return await self._reader.hand_back(topic, self._group, raw, error)
+        try:
+            with Handling(raw.headers), context.scope("record", record):
+                return await call_next(message)
+        except IgnoredException:
+            raise
+        except (Exception, asyncio.CancelledError) as error:
+            if is_cancellation(error):
+                raise
+            return await self._reader.hand_back(topic, self._group, raw, error)
+
+
+class Broker(KafkaBroker):
+    """`config` is what Config accepts, and `options` are those of KafkaBroker. Send events with a Producer."""
+
+    def __init__(self, config: _config.ConfigSource, **options: Any) -> None:
+        loaded = _config.load(config)
+        connection = loaded.aiokafka()
+        super().__init__(connection["bootstrap_servers"], security=_security(connection),
+                         sasl_oauth_token_provider=connection.get("sasl_oauth_token_provider"), **options)
+        self._writ_reader = Reader(loaded, connection)
+        subscriptions: dict[int, _Subscription] = {}  # by the identity of FastStream's subscriber
+        self._writ_subscriptions = subscriptions
+
+        class Retries(BaseMiddleware):  # type: ignore[type-arg,unused-ignore]
+            async def consume_scope(self, call_next: Any, msg: Any) -> Any:
+                subscription = subscriptions.get(id(self.context.get_local("handler_")))
+                if subscription is None:
+                    return await call_next(msg)
+                try:
+                    return await subscription.consume(call_next, msg, self.context)
+                except IgnoredException:
+                    raise
+                except (Exception, asyncio.CancelledError) as error:
+                    if is_cancellation(error):
+                        raise
+                    await asyncio.sleep(FAILURE_PAUSE_SECONDS)
+                    raise RuntimeError("the record failed, and is delivered again") from error
+
+        self.add_middleware(Retries)
+
+    def on(self, *topics: Topic[Any], group: str, **options: Any) -> Callable[[F], F]:
+        """Decorates a subscriber of these topics and their retry topics. `options` are those of `subscriber`."""
+        def register(handler: F) -> F:
+            check_handler(handler, topics)
+            subscription = _Subscription(self._writ_reader, topics, group)
+            settings: dict[str, Any] = DEFAULTS | {"no_reply": True} | options
+            subscriber = self.subscriber(*subscription.topics, group_id=group, ack_policy=AckPolicy.NACK_ON_ERROR,
+                                         parser=_parse, decoder=subscription.decode, **settings)
+            self._writ_subscriptions[id(subscriber)] = subscription
+            registered: F = subscriber(handler)
+            return registered
+        return register
+
+    async def stop(self, *arguments: Any, **options: Any) -> None:
+        try:
+            await super().stop(*arguments, **options)
+        finally:
+            await self._writ_reader.close()

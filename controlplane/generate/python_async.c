@@ -1,0 +1,151 @@
+#include "generate/python_async.h"
+
+#include "base/json_value.h"
+#include "generate/async_topic.h"
+
+struct runtime_file {
+    const char *name;
+    const uint8_t *text;
+    size_t size_bytes;
+};
+
+/* Generated at build time from python/aio and the signing helper. Defines runtime_files. */
+#include "async_runtime.inc"
+
+enum {
+    RUNTIME_FILES = sizeof runtime_files / sizeof *runtime_files,
+    OTHER_FILES = 3, /* py.typed, pyproject.toml and proto/__init__.py */
+};
+
+static const struct {
+    const char *file, *dependency;
+} format_needs[ASYNC_FORMATS] = {
+    [ASYNC_AVRO] = {"_format_avro.py", "fastavro>=1.14"},
+    [ASYNC_MSGPACK] = {"_format_msgpack.py", "msgpack>=1.0"},
+    [ASYNC_PROTOBUF] = {"_format_protobuf.py", "protobuf>=5.26"},
+};
+
+/* Adds a file that has the mark and then `text`. */
+static void add_marked_file(struct generated *g, const char *path, struct slice text)
+{
+    struct bytes whole = {0};
+    bytes_add_str(&whole, GENERATED_ASYNC_MARK);
+    bytes_add_slice(&whole, text);
+    g->file[g->files_n++] =
+        (struct generated_file){path, arena_copy(&g->arena, bytes_slice(&whole))};
+    bytes_free(&whole);
+}
+
+static const char *path_in(struct generated *g, struct slice package, const char *name)
+{
+    return arena_printf(&g->arena, "%.*s/%s", SLICE_FMT(package), name);
+}
+
+static void add_runtime(struct generated *g, struct slice package, const struct async_topics *all)
+{
+    for (size_t i = 0; i < RUNTIME_FILES; i++) {
+        const struct runtime_file *f = &runtime_files[i];
+        struct bytes text = {0};
+        bool is_needed = true;
+        for (size_t k = 0; k < ASYNC_FORMATS; k++)
+            if (format_needs[k].file && strcmp(f->name, format_needs[k].file) == 0)
+                is_needed = all->uses[k];
+        if (strcmp(f->name, "_sign.py") == 0) /* it also supports older versions of Python */
+            bytes_add_str(&text, "# ruff: noqa\n");
+        bytes_add(&text, f->text, f->size_bytes);
+        if (is_needed)
+            add_marked_file(g, path_in(g, package, f->name), bytes_slice(&text));
+        bytes_free(&text);
+    }
+    g->file[g->files_n++] = (struct generated_file){path_in(g, package, "py.typed"), SLICE_LIT("")};
+}
+
+static void add_project(struct generated *g, struct slice package, const struct async_topics *all)
+{
+    struct bytes text = {0};
+    bytes_printf(&text,
+                 "[build-system]\n"
+                 "requires = [\"setuptools>=61\"]\n"
+                 "build-backend = \"setuptools.build_meta\"\n\n"
+                 "[project]\n"
+                 "name = \"%.*s\"\n"
+                 "version = \"0.1.0\"\n"
+                 "description = \"Typed events for asyncio\"\n"
+                 "requires-python = \">=3.11\"\n"
+                 "dependencies = [\n"
+                 "    \"aiokafka[lz4,snappy,zstd]>=0.14,<0.16\",\n"
+                 "    \"cryptography\",\n"
+                 "    \"pydantic>=2.12,<3\",\n",
+                 SLICE_FMT(package));
+    for (size_t i = 0; i < ASYNC_FORMATS; i++)
+        if (all->uses[i] && format_needs[i].dependency)
+            bytes_printf(&text, "    \"%s\",\n", format_needs[i].dependency);
+    if (all->protos.needs_google_apis)
+        bytes_add_str(&text, "    \"googleapis-common-protos\",\n");
+    bytes_printf(&text,
+                 "]\n\n"
+                 "[project.optional-dependencies]\n"
+                 "faststream = [\"faststream[kafka]>=0.7\"]\n\n"
+                 "[tool.setuptools.packages.find]\n"
+                 "include = [\"%.*s\", \"%.*s.proto\"]\n\n"
+                 "[tool.setuptools.package-data]\n"
+                 "\"*\" = [\"py.typed\", \"*.pyi\"]\n\n"
+                 "[tool.ruff.lint]\n"
+                 "ignore = [\"PYI030\"] # unions come as the schemas have them\n",
+                 SLICE_FMT(package), SLICE_FMT(package));
+    add_marked_file(g, "pyproject.toml", bytes_slice(&text));
+    bytes_free(&text);
+}
+
+static void add_protos(struct generated_async *out, struct slice package,
+                       const struct proto_files *protos)
+{
+    struct generated *g = &out->package;
+    out->protos_n = protos->modules.n;
+    if (out->protos_n == 0)
+        return;
+    out->descriptors = arena_copy(&g->arena, bytes_slice(&protos->set));
+    out->proto = (const char **)arena_zalloc(&g->arena, out->protos_n, sizeof *out->proto);
+    for (size_t i = 0; i < out->protos_n; i++)
+        out->proto[i] = arena_printf(&g->arena, "%.*s/proto/%.*s", SLICE_FMT(package),
+                                     SLICE_FMT(protos->modules.item[i]));
+    add_marked_file(g, path_in(g, package, "proto/__init__.py"),
+                    SLICE_LIT("\"\"\"The modules that protoc has generated.\"\"\"\n"));
+}
+
+void generate_python_async(const struct json_doc *documents, struct slice package,
+                           struct generated_async *out)
+{
+    struct generated *g = &out->package;
+    struct async_topics all = {.arena = &g->arena};
+    struct names packages = {0}, modules = {0};
+    size_t most = (size_t)documents->node[0].count + RUNTIME_FILES + OTHER_FILES;
+    *out = (struct generated_async){0};
+    arena_init(&g->arena, 0);
+    g->file = arena_zalloc(&g->arena, most, sizeof *g->file);
+    package = name_choose(&packages, NAME_MODULE, package, &g->arena);
+    proto_files_init(&all.protos, package, &g->arena);
+    (void)name_choose(&modules, NAME_MODULE, SLICE_LIT("faststream"), &g->arena);
+    (void)name_choose(&modules, NAME_MODULE, SLICE_LIT("proto"), &g->arena);
+    for (uint32_t i = json_first(documents, 0); i != JSON_NONE && !out->error;
+         i = json_sibling(documents, 0, i)) {
+        if (!slice_eq_str(json_get_text(documents, i, "kind", &g->arena), "Topic"))
+            continue;
+        struct bytes text = {0};
+        struct slice topic = json_get_text(documents, i, "name", &g->arena);
+        struct slice name = name_choose(&modules, NAME_MODULE, topic, &g->arena);
+        const char *error = async_topic_write(&all, documents, i, name, &text);
+        if (error)
+            out->error = arena_printf(&g->arena, "%.*s: %s", SLICE_FMT(topic), error);
+        add_marked_file(g, path_in(g, package, arena_printf(&g->arena, "%.*s.py", SLICE_FMT(name))),
+                        bytes_slice(&text));
+        g->topics_n++;
+        bytes_free(&text);
+    }
+    add_runtime(g, package, &all);
+    add_protos(out, package, &all.protos);
+    add_project(g, package, &all);
+    proto_files_free(&all.protos);
+    names_free(&packages);
+    names_free(&modules);
+}

@@ -1,0 +1,123 @@
+"""The tutorial's service, installed as users do it, while its processes and the nodes are killed."""
+import concurrent.futures
+import contextlib
+import http.client
+import itertools
+import json
+import os
+import re
+import subprocess
+import sys
+import threading
+
+import pytest
+from cluster import Cluster
+from pages import blocks, typed
+
+from node import port_stem, wait
+
+CLIENTS, ORDERS_BETWEEN_KILLS = 16, 100
+PAGE = "docs/start/first-application.md"
+
+
+def run(*words, cwd):
+    subprocess.run(words, cwd=cwd, check=True, timeout=600)
+
+
+def install(way, directory):
+    """Returns a Python that has only the package, its dependencies and the web server."""
+    package, python = directory / "contracts", directory / "venv/bin/python"
+    run(sys.executable, "-m", "venv", "--without-pip", "venv", cwd=directory)
+    pip = ("/usr/bin/python3", "-m", "pip", "-q", "--python", python)
+    if way == "wheel":
+        run(*pip, "wheel", "--no-deps", "-w", "wheels", package, cwd=directory)
+        (source,) = (directory / "wheels").iterdir()
+    else:
+        for words in (("init",), ("add", "."), ("-c", "user.name=t", "-c", "user.email=t@example.com", "commit", "-m", "Add")):
+            run("git", *words, cwd=package)
+        source = f"git+file://{package}"
+    run(*pip, "install", "--no-compile", source, "fastapi==0.170.4", "uvicorn==0.58.0", cwd=directory)
+    package.rename(directory / "uninstalled")
+    return python
+
+
+class Process(contextlib.AbstractContextManager):
+    def __init__(self, words, directory, log):
+        self.words, self.directory, self.log = words, directory, directory / log
+        self.start()
+
+    def start(self):
+        with open(self.log, "a") as log:
+            self.process = subprocess.Popen(self.words, cwd=self.directory, stdout=log)
+
+    def restart(self):
+        assert self.process.poll() is None, "it has ended by itself"
+        self.__exit__()
+        self.start()
+
+    def __exit__(self, *_):
+        self.process.kill()
+        self.process.wait()
+
+
+def place(port, number):
+    """Repeats the request until it has a result, as the tutorial says. Returns the status and the body."""
+    def attempt():
+        with contextlib.closing(http.client.HTTPConnection("127.0.0.1", port, timeout=120)) as connection:
+            order = {"id": f"o-{number}", "total": -1 if number % 100 == 7 else number}
+            connection.request("POST", "/orders", json.dumps(order), {"Content-Type": "application/json"})
+            response = connection.getresponse()
+            if response.status in (200, 422):
+                results.append((response.status, json.load(response)))
+        return results
+    results = []
+    wait(attempt, 240)
+    return results[0]
+
+
+@pytest.mark.parametrize("way", ["wheel", "git"])
+def test_exactly_the_stored_orders_are_confirmed_and_handled(way, tmp_path):
+    _, contract, package, _, service, *_ = blocks(PAGE, "sh")
+    contract = contract.replace("type: Order\n", "type: Order\n      partitions: 3\n      replicas: 3\n      min_insync_replicas: 2\n")
+    with Cluster("--set", "group-initial-rebalance-delay=0s") as c, contextlib.ExitStack() as stack:
+        server = f"export WRIT_SERVER={c.me['admin']} WRIT_TOKEN={c.status['token']}"
+        print(typed(f"cd /tmp/; {server}\n{contract}{package}{service}", os.fspath(tmp_path)))
+        python, port = install(way, tmp_path), int(f"{port_stem()}1")
+        web = stack.enter_context(Process([python, "-m", "uvicorn", "service:app", "--port", str(port)], tmp_path, "web.log"))
+        billing = stack.enter_context(Process([python, "service.py"], tmp_path, "billing.log"))
+        results, numbers, finished = {}, itertools.count(), threading.Event()
+
+        def client():
+            while not finished.wait(0.1):
+                number = next(numbers)
+                results[number] = place(port, number)
+
+        def billed():
+            return set(re.findall(r"billed (o-\d+):", billing.log.read_text()))
+
+        def progress():
+            placed, handled = len(results), len(billed())
+            wait(lambda: len(results) >= placed + ORDERS_BETWEEN_KILLS and len(billed()) > handled, 240)
+
+        with concurrent.futures.ThreadPoolExecutor(CLIENTS) as pool:
+            clients = [pool.submit(client) for _ in range(CLIENTS)]
+            try:
+                for victim in (web, "1", "all", billing):
+                    progress()
+                    if isinstance(victim, Process):
+                        victim.restart()
+                    else:
+                        c.call("kill", victim)
+                        c.call("start", victim, "--wait")
+                progress()
+            finally:
+                finished.set()
+        for done in clients:
+            done.result()
+        stored = c.kcat("-C", "-t", "shop.orders", "-e", "-q", "-f", "%k %o\n").stdout.splitlines()
+        confirmed = {f"o-{number}": body["offset"] for number, (status, body) in results.items() if status == 200}
+        assert sorted(stored) == sorted(f"{name} {offset}" for name, offset in confirmed.items())
+        rejected = {number: body["detail"]["field"] for number, (status, body) in results.items() if status == 422}
+        assert rejected == {number: "/total" for number in results if number % 100 == 7} != {}
+        wait(lambda: billed() == set(confirmed), 240, lambda: billed() ^ set(confirmed))
+        print(f"{way}: {len(confirmed)} orders were stored and handled, {len(rejected)} rejected")

@@ -1,0 +1,99 @@
+"""The runtime's modules without a cluster: a scripted transport stands for the leader."""
+import asyncio
+import importlib
+import json
+import subprocess
+import sys
+import types
+from decimal import Decimal
+
+import pytest
+from aiokafka.record.default_records import DefaultRecordBatch
+
+SCHEMA = {"type": "object", "required": ["id"], "properties": {
+    "id": {"type": "string"}, "json": {"type": "string"}, "note": {"type": ["string", "null"]},
+    "unitPrice": {"type": "number", "multipleOf": 1e-18}, "tags": {"type": "array", "items": {"type": "string"}, "default": ["a"]},
+    "day": {"type": "string", "format": "date", "default": "not a date"}}}
+
+
+@pytest.fixture(scope="module")
+def m(tmp_path_factory):
+    directory = tmp_path_factory.mktemp("runtime")
+    (directory / "t.json").write_text(json.dumps({"kind": "Topic", "name": "t", "team": "t", "type": "Order", "retry": ["1s"],
+                                                  "value": {"format": "json", "schema": SCHEMA}}))
+    subprocess.run(["writ", "generate", "python", "unit", "--asyncio", "-f", "t.json"], cwd=directory, check=True, timeout=60)
+    sys.path.insert(0, str(directory / "unit"))
+    return types.SimpleNamespace(**{name.strip("_"): importlib.import_module("unit." + name)
+                                    for name in ("t", "_partition", "_wire", "_errors")})
+
+
+def deliver(m, values, script, timeout=60, quarantines=False):
+    """Returns each record's offset or exception class, and the (epoch, values) of each attempt."""
+    attempts = []
+
+    class Transport:
+        async def producer_id(self, used_up):
+            return used_up + 1
+
+        def refresh(self):
+            pass
+
+        async def produce(self, _partition, data, *, lists_outcomes):
+            batch = DefaultRecordBatch(data)
+            attempts.append((batch.producer_epoch, b"".join(record.value for record in batch)))
+            return script[min(len(attempts), len(script)) - 1]
+
+    async def main():
+        loop = asyncio.get_running_loop()
+        writer = m.partition.PartitionWriter(Transport(), ("t", 0), lists_outcomes=True, quarantines=quarantines)
+        results = [loop.create_future() for _ in values]
+        for value, result in zip(values, results, strict=True):
+            writer.add(m.partition.Pending(None, value.encode(), [], loop.time() + timeout, result))
+        return [r if isinstance(r, int) else type(r).__name__ for r in await asyncio.gather(*results, return_exceptions=True)]
+    return asyncio.run(main()), attempts
+
+
+def test_neighbours_are_sent_again_in_a_new_epoch(m):
+    script = [m.wire.Result(87, outcomes=[m.wire.Outcome(1, m.wire.Kind.REJECTED)]), m.wire.Result(0, 10)]
+    assert deliver(m, "abc", script) == ([10, "Rejected", 11], [(0, b"abc"), (1, b"ac")])
+
+
+def test_a_batch_in_doubt_is_repeated_unchanged(m):
+    assert deliver(m, "ab", [m.wire.Result(-101), m.wire.Result(0, 4)]) == ([4, 5], [(0, b"ab")] * 2)
+
+
+@pytest.mark.parametrize("error", [29, 44, 45])
+def test_a_batch_in_doubt_is_not_reported_as_rejected(m, error):
+    assert deliver(m, "a", [m.wire.Result(7), m.wire.Result(error)])[0] == ["Unconfirmed"]
+
+
+def test_the_time_limit_tells_whether_a_record_can_be_stored(m):
+    assert deliver(m, "a", [m.wire.Result(-100)], timeout=0.1)[0] == ["NotSent"]
+    results, attempts = deliver(m, "a", [m.wire.Result(-101)], timeout=0.1)
+    assert results == ["Unconfirmed" if attempts else "NotSent"]
+
+
+def test_a_duplicate_within_a_batch_follows_its_first_copy(m):
+    result, outcome, kind = m.wire.Result, m.wire.Outcome, m.wire.Kind
+    script = [result(87, outcomes=[outcome(1, kind.LATER)]), result(0, 3), result(87, outcomes=[outcome(0, kind.DUPLICATE, 3)])]
+    assert deliver(m, "aa", script) == ([3, 3], [(0, b"aa"), (1, b"a"), (1, b"a")])
+
+
+def test_without_outcomes_records_go_alone_and_never_into_a_quarantine(m):
+    script = [m.wire.Result(29), m.wire.Result(87, message="payload.invalid at /a: wrong"), m.wire.Result(0, 0)]
+    assert deliver(m, "ab", script) == (["Rejected", 0], [(0, b"ab"), (1, b"a"), (2, b"b")])
+    assert deliver(m, "ab", script, quarantines=True) == (["Rejected"] * 2, [(0, b"ab")])
+
+
+def test_json_has_defaults_and_keeps_what_it_read(m):
+    codec = m.t.TOPIC.value
+    order = m.t.Order(id="1", json_=None, unit_price=Decimal("9.9"))
+    assert json.loads(codec.encode(order)) == {"id": "1", "unitPrice": 9.9, "tags": ["a"]}
+    text = b'{"id":"1","json":"j","note":null,"unitPrice":1.000000000000000001,"tags":[],"other":1}'
+    assert codec.encode(codec.decode(text)) == text
+    with pytest.raises(m.errors.Undecodable):
+        codec.decode(b"{}")
+
+
+def test_names_of_retry_topics(m):
+    assert m.t.TOPIC.retry_topics("my group--2F") == ["t.retry-1.my--20group--2D-2F"]
