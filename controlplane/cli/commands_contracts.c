@@ -219,7 +219,7 @@ static const struct cli_command commands[] = {
      "again after contracts change.\n\n"
      "With --asyncio, the cluster validates each record, and its sender gets the offset or the "
      "verdict. Protobuf schemas then need protoc, or a python3 that has grpcio-tools.\n\n"
-     "  writ generate python contracts/ --asyncio -f shop.asyncapi.yaml\n"
+     "  writ generate python contracts/ --asyncio -f shop.asyncapi.yaml --team orders\n"
      "  writ generate python contracts/ && pip install ./contracts\n"
      "  writ generate python orders/ -f orders.asyncapi.yaml --team orders\n"},
     {"topic list", "", 0, 0, topic_list_options, true, true, cli_topic_list,

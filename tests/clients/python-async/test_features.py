@@ -242,6 +242,10 @@ def test_every_login(shop):
             config, topic = s.config("json", *options), shop.Topic(topic_of(way), json_codec(str))
             assert isinstance(run(send(shop, config, way, topic=topic))[0], int), way
             assert run(read(shop, config, 1, topic))[0][0] == way
+        s.cluster.make_topic("shop.framed", writers=("alice",), value={"format": "json", "framing": "header", "schema": True})
+        framed = shop.Topic("shop.framed", json_codec(str, framing="header", schema="true"))
+        for offset, way in enumerate(("plain", "certificate", "oauth")):  # the registry gets the same login
+            assert run(send(shop, s.config("json", *WAYS[way]), way, topic=framed)) == [offset], way
 
 
 def test_types_and_style(package):

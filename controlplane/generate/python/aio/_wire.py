@@ -39,7 +39,7 @@ class Outcome(NamedTuple):
 
 
 class Result(NamedTuple):
-    """The response for one batch. If `error` is not 0, this attempt has stored nothing for certain."""
+    """The response for one batch. With an error, the outcomes name the records that have caused it."""
 
     error: int
     base_offset: int = -1
