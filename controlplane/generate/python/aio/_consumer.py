@@ -18,7 +18,7 @@ from ._reader import Reader, Record
 from ._topic import Topic
 from ._tracing import MASKED_HEADER, Handling
 
-RECORDS_PER_TURN = 128  # handlers that never wait must not keep heartbeats and other tasks from running
+RECORDS_PER_TURN = 512  # handlers that never wait must not keep heartbeats and other tasks from running
 
 A = TypeVar("A")
 B = TypeVar("B")

@@ -143,6 +143,7 @@ class Member(ConsumerRebalanceListener):  # type: ignore[misc,unused-ignore]
                 continue
             if fetched and not self._stopping.is_set():
                 await self._dispatch(fetched)
+            del fetched  # or the garbage collector would visit these records throughout the next fetch
 
     async def _dispatch(self, fetched: dict[Any, Sequence[Any]]) -> None:
         """Returns when each of these partitions is either handled or paused, so that none is fetched twice."""
