@@ -1,5 +1,6 @@
 #include "api/topic_readers.h"
 
+#include "base/json_write.h"
 #include "catalogue/declared_reads.h"
 
 void api_list_topic_readers(struct api_ctx *x)
