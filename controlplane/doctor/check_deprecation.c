@@ -43,9 +43,9 @@ static void add_observed_user(struct examination *e, const struct flow *f, int64
     bool is_group = f->id.kind == FLOW_GROUP, has_name = f->id.name.n > 0;
     const char *kind = has_name ? "key" : "principal";
     struct slice name = has_name ? f->id.name : f->id.principal;
-    struct slice cause = slice_str(arena_printf(e->arena, "%s %.*s %s", is_group ? "group" : kind,
-                                                SLICE_FMT(name), verbs[f->id.kind]));
-    entry_add(e, f->id.topic, cause, "observed: the %.*s, last at %s", SLICE_FMT(cause),
+    const char *cause = arena_printf(e->arena, "%s %.*s %s", is_group ? "group" : kind,
+                                     SLICE_FMT(name), verbs[f->id.kind]);
+    entry_add(e, f->id.topic, slice_of(cause, strlen(cause)), "observed: the %s, last at %s", cause,
               TIME_TEXT(last_ms))
         ->group = is_group ? name : SLICE_NULL;
 }
