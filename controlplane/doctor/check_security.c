@@ -86,3 +86,10 @@ void check_backup_age(struct examination *e)
         entry_add(e, THE_CLUSTER, SLICE_NULL, "the last one finished at %s, %s ago",
                   TIME_TEXT(backup_ms), entry_duration(e, e->now_ms - backup_ms));
 }
+
+void check_empty_standby(struct examination *e)
+{
+    if (site_copies(&e->view->site) && e->view->site.copied_from == 0 &&
+        e->view->site.status.term == 0)
+        entry_add(e, THE_CLUSTER, SLICE_NULL, "it has not received a catalogue from a primary");
+}

@@ -8,6 +8,7 @@ import sys
 import tempfile
 
 from events_node import EventsCluster, EventsNode
+from standby_node import Site, SiteNode
 
 from node import BINARY, ROOT, main, wait
 
@@ -176,6 +177,13 @@ def test_a_bundle_has_no_secret_and_no_record():
         assert [line["seq"] for line in own["log"]] == sorted(line["seq"] for line in own["log"])
         assert "token.expires" in [f["code"] for f in bundle["findings"]["items"]]
         writ(n, "doctor", "--bundle", str(path), code=1)
+
+
+def test_a_standby_that_has_copied_nothing():
+    with SiteNode() as primary, SiteNode("--as-standby") as standby:
+        assert "standby.empty" in writ(standby, "doctor") and "standby.empty" not in writ(primary, "doctor")
+        standby.link_site(Site.admin_urls(primary), primary.standby_token())
+        wait(lambda: "standby.empty" not in writ(standby, "doctor"))
 
 
 if __name__ == "__main__":
