@@ -85,6 +85,17 @@ bool adoption_is_allowed(const struct view *v, struct slice name)
     return allowed;
 }
 
+/* A default for keys without a schema gives way to a registered one. */
+static bool has_no_chosen_key_format(const struct contract *k)
+{
+    const char *name = k->key.format == KEY_STRING ? "\"string\"" : "\"bytes\"";
+    for (size_t i = 0; contract_key_schema(k) == SCHEMA_BYTES && i < k->defaults.paths.n; i++)
+        if (slice_eq_str(k->defaults.paths.item[i], "key.format") &&
+            slice_eq_str(k->defaults.values.item[i], name))
+            return true;
+    return k->key.format == KEY_ANY;
+}
+
 bool adoption_is_due(const struct view *v, struct slice name, bool is_key)
 {
     const struct view_topic *t = view_topic_by_name(v, name);
@@ -95,7 +106,7 @@ bool adoption_is_due(const struct view *v, struct slice name, bool is_key)
         return true;
     const struct view_version *key = is_key ? adoption_version(v, name, true) : NULL;
     /* A version with `since` was in the contract, and the team has removed it. */
-    return key && !key->since && t->contract->key.format == KEY_ANY && adoption_made(t);
+    return key && !key->since && adoption_made(t) && has_no_chosen_key_format(t->contract);
 }
 
 static int64_t supplied(const struct view *v, struct slice name, const char *path,
@@ -114,12 +125,21 @@ void adoption_defaults(const struct view *v, struct slice name, struct view_topi
     out->retention_bytes = supplied(v, name, "retention.bytes", out->retention_bytes);
     out->min_insync_replicas =
         (int32_t)supplied(v, name, "min_insync_replicas", out->min_insync_replicas);
+    out->cleanup = (enum contract_cleanup)supplied(v, name, "retention.cleanup", out->cleanup);
     if (rules.retention_max_ms >= 0 && out->retention_ms > rules.retention_max_ms)
         out->retention_ms = rules.retention_max_ms;
     if (out->retention_ms >= 0 && out->retention_ms < rules.retention_min_ms)
         out->retention_ms = rules.retention_min_ms;
     if (out->min_insync_replicas < rules.min_insync_min)
         out->min_insync_replicas = rules.min_insync_min;
+}
+
+const char *adoption_cleanup_name(enum contract_cleanup cleanup)
+{
+    static const char *const names[] = {[CLEANUP_DELETE] = "delete",
+                                        [CLEANUP_COMPACT] = "compact",
+                                        [CLEANUP_COMPACT_DELETE] = "compact,delete"};
+    return names[cleanup];
 }
 
 struct adoption adoption_of(const struct view *v, struct slice name, struct arena *a)
@@ -214,16 +234,34 @@ static void put_size(struct json_writer *w, const char *name, int64_t bytes)
     json_member_cstr(w, name, text);
 }
 
-static void put_compaction(const struct view_topic *t, const struct view_topic *standard,
-                           struct json_writer *w)
+static bool has_setting(const struct view_topic *t, const char *name)
+{
+    for (size_t i = 0; i < t->config_n; i++)
+        if (slice_eq_str(t->config[i].name, name) && t->config[i].value.p)
+            return true;
+    return false;
+}
+
+/* A setting that was made through Kafka takes precedence over the Policies' default. */
+static bool is_left_to_default(const struct view *v, const struct view_topic *t,
+                               const char *setting, const char *path)
+{
+    return !has_setting(t, setting) && view_has_default(v, t->name, path);
+}
+
+static void put_compaction(const struct view *v, const struct view_topic *t,
+                           const struct view_topic *standard, struct json_writer *w)
 {
     json_name(w, "compaction");
     json_begin_object(w);
-    put_duration(w, "min_lag", t->compaction.min_lag_ms, 0);
+    if (!is_left_to_default(v, t, "min.compaction.lag.ms", "compaction.min_lag"))
+        put_duration(w, "min_lag", t->compaction.min_lag_ms, 0);
     if (t->compaction.max_lag_ms != standard->compaction.max_lag_ms)
         put_duration(w, "max_lag", t->compaction.max_lag_ms, DURATION_MIN_MS);
-    put_duration(w, "delete_retention", t->compaction.delete_retention_ms, 0);
-    json_member_int(w, "dirty_percent", (int64_t)(t->compaction.dirty_ratio * 100 + 0.5));
+    if (!is_left_to_default(v, t, "delete.retention.ms", "compaction.delete_retention"))
+        put_duration(w, "delete_retention", t->compaction.delete_retention_ms, 0);
+    if (!is_left_to_default(v, t, "min.cleanable.dirty.ratio", "compaction.dirty_percent"))
+        json_member_int(w, "dirty_percent", (int64_t)(t->compaction.dirty_ratio * 100 + 0.5));
     json_end_object(w);
 }
 
@@ -246,9 +284,8 @@ static int64_t min_insync_of(const struct view *v, const struct adoption *of)
 {
     const struct view_topic *t = of->settings;
     int64_t own = t->min_insync_wanted ? t->min_insync_wanted : t->min_insync_replicas;
-    for (size_t i = 0; i < t->config_n; i++)
-        if (slice_eq_str(t->config[i].name, "min.insync.replicas") && t->config[i].value.p)
-            return own;
+    if (has_setting(t, "min.insync.replicas"))
+        return own;
     int64_t wanted = supplied(v, t->name, "min_insync_replicas", -1);
     return wanted < 0 ? own : wanted < of->replicas ? wanted : of->replicas;
 }
@@ -256,9 +293,6 @@ static int64_t min_insync_of(const struct view *v, const struct adoption *of)
 static void put_settings(const struct view *v, const struct adoption *of,
                          const struct policy *rules, struct json_writer *w)
 {
-    static const char *const cleanups[] = {[CLEANUP_DELETE] = "delete",
-                                           [CLEANUP_COMPACT] = "compact",
-                                           [CLEANUP_COMPACT_DELETE] = "compact,delete"};
     const struct view_topic *t = of->settings;
     struct view_topic standard = {0};
     config_defaults(&standard);
@@ -269,20 +303,24 @@ static void put_settings(const struct view *v, const struct adoption *of,
     json_begin_object(w);
     put_duration(w, "time", t->retention_ms, DURATION_MIN_MS);
     put_size(w, "bytes", t->retention_bytes);
-    json_member_cstr(w, "cleanup", cleanups[t->cleanup]);
+    json_member_cstr(w, "cleanup", adoption_cleanup_name(t->cleanup));
     put_local_limits(t, w);
     json_end_object(w);
     if (t->cleanup != CLEANUP_DELETE)
-        put_compaction(t, &standard, w);
-    if (t->log_append_time) {
+        put_compaction(v, t, &standard, w);
+    if (t->log_append_time || (has_setting(t, "message.timestamp.type") &&
+                               view_has_default(v, t->name, "timestamp.source"))) {
         json_name(w, "timestamp");
-        json_put_raw(w, SLICE_LIT("{\"source\":\"append\"}"));
+        json_begin_object(w);
+        json_member_cstr(w, "source", t->log_append_time ? "append" : "create");
+        json_end_object(w);
     }
     int64_t most =
         rules->record_limit_max_bytes > 0 ? rules->record_limit_max_bytes : POLICY_RECORD_MAX_BYTES;
-    int64_t record = t->max_message_bytes == standard.max_message_bytes
-                         ? supplied(v, t->name, "limits.record", RECORD_DEFAULT_BYTES)
-                         : t->max_message_bytes;
+    int64_t record = t->max_message_bytes == standard.max_message_bytes ? RECORD_DEFAULT_BYTES
+                                                                        : t->max_message_bytes;
+    if (!has_setting(t, "max.message.bytes"))
+        record = supplied(v, t->name, "limits.record", record);
     json_name(w, "limits");
     json_begin_object(w);
     put_size(w, "record", record < most ? record : most);

@@ -28,6 +28,8 @@ bool adoption_is_due(const struct view *v, struct slice name, bool is_key);
 /* The settings of a new topic of this name: the defaults of the policies or else Kafka's, clamped
  * to the policies' limits. */
 void adoption_defaults(const struct view *v, struct slice name, struct view_topic *out);
+/* As both a contract and Kafka's cleanup.policy spell it. */
+const char *adoption_cleanup_name(enum contract_cleanup cleanup);
 /* The version's schema with its references embedded, in the arena. */
 struct slice adoption_schema(const struct view *v, const struct view_version *of, struct arena *a);
 

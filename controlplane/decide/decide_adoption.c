@@ -153,14 +153,20 @@ static bool adopt_topic(struct plan *p, struct adoption of)
 
 /* Stores a default that the policies override, so that the later contract does not change the
  * topic. */
-static void add_default(struct plan *p, struct view_config *config, size_t *n, const char *name,
-                        int64_t value)
+static bool add_default_text(struct view_config *config, size_t *n, const char *name,
+                             const char *value)
 {
     for (size_t i = 0; i < *n; i++)
         if (slice_eq_str(config[i].name, name) && config[i].value.p)
-            return;
-    config[(*n)++] = (struct view_config){
-        slice_str(name), slice_str(arena_printf(&p->arena, "%lld", (long long)value))};
+            return false;
+    config[(*n)++] = (struct view_config){slice_str(name), slice_str(value)};
+    return true;
+}
+
+static void add_default(struct plan *p, struct view_config *config, size_t *n, const char *name,
+                        int64_t value)
+{
+    (void)add_default_text(config, n, name, arena_printf(&p->arena, "%lld", (long long)value));
 }
 
 bool adoption_at_creation(struct plan *p, struct view_config *config, size_t *config_n)
@@ -173,6 +179,10 @@ bool adoption_at_creation(struct plan *p, struct view_config *config, size_t *co
     adoption_defaults(p->v, r->name, &settings);
     if (settings.retention_ms != standard.retention_ms)
         add_default(p, config, config_n, "retention.ms", settings.retention_ms);
+    if (settings.cleanup != standard.cleanup &&
+        add_default_text(config, config_n, "cleanup.policy",
+                         adoption_cleanup_name(settings.cleanup)))
+        (void)add_default_text(config, config_n, CONFIG_COMPACTION, "on");
     if (settings.retention_bytes != standard.retention_bytes)
         add_default(p, config, config_n, "retention.bytes", settings.retention_bytes);
     if (settings.min_insync_replicas != standard.min_insync_replicas &&

@@ -8,7 +8,7 @@
 /* Called when a Kafka client creates a topic. config must have space for ADOPTION_CONFIGS more
  * settings. Returns true if the request is decided, as a topic with a contract or as an error.
  * Returns false if the topic is to be created without a contract, using the updated config. */
-enum { ADOPTION_CONFIGS = 3 };
+enum { ADOPTION_CONFIGS = 5 };
 bool adoption_at_creation(struct plan *p, struct view_config *config, size_t *config_n);
 /* SUBJECT_CONTRACT: a schema was registered for a topic that exists. */
 void adoption_at_registration(struct plan *p);

@@ -128,7 +128,10 @@ void defaults_read(struct parse *p, uint32_t node, struct policy *policy)
             parse_invalid(p, arena_printf(p->arena, "/defaults/%s", name), "cannot have a default");
         else if (!has_members(slice_str(name)))
             add_default(p, to, name, i + 1);
-        else if (json_type(p->doc, i + 1) == JSON_OBJECT)
+        else if (json_type(p->doc, i + 1) != JSON_OBJECT)
+            parse_invalid(p, arena_printf(p->arena, "/defaults/%s", name),
+                          "must be a map; to withdraw defaults, set each of its fields to null");
+        else
             for (uint32_t k = json_first(p->doc, i + 1); k != JSON_NONE && !p->errors->n;
                  k = json_sibling(p->doc, i + 1, k + 1))
                 add_default(p, to,
@@ -221,7 +224,8 @@ int64_t defaults_number(const struct policy *const *policies, size_t n, struct s
     json_free(&doc);
     arena_free(&arena);
     const void *value = (const char *)&c + f->offset;
-    return f->type == FIELD_INT ? *(const int32_t *)value : *(const int64_t *)value;
+    return f->type == FIELD_INT || f->type == FIELD_CHOICE ? *(const int32_t *)value
+                                                           : *(const int64_t *)value;
 }
 
 static void collect(const struct json_doc *doc, uint32_t node, const struct defaults_source *source,

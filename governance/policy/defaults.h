@@ -29,7 +29,7 @@ void defaults_pin(struct contract *c);
  * "retention.time". Empty: none. A NULL path selects any field. */
 struct slice defaults_find(const struct policy *const *policies, size_t n, struct slice topic,
                            const char *path);
-/* The same for a count, a duration or a size. */
+/* The same for a count, a duration, a size or a choice. */
 int64_t defaults_number(const struct policy *const *policies, size_t n, struct slice topic,
                         const char *path, int64_t otherwise);
 

@@ -183,13 +183,35 @@ void parse_fields(struct parse *p, const struct field_table *t, void *base, uint
     }
 }
 
-/* A default that is rejected in this way does not apply to the contract. */
-static void parse_meaningless(struct parse *p, const char *pointer, const char *what)
+/* A default for this field does not apply to the contract. */
+static void note_meaningless(struct parse *p, bool is_meaningless, const char *pointer)
 {
     struct meaningless *found = p->meaningless;
-    if (found && found->n < sizeof found->pointer / sizeof *found->pointer)
+    if (is_meaningless && found && found->n < sizeof found->pointer / sizeof *found->pointer)
         found->pointer[found->n++] = pointer;
+}
+
+static void parse_meaningless(struct parse *p, const char *pointer, const char *what)
+{
+    note_meaningless(p, true, pointer);
     parse_invalid(p, pointer, what);
+}
+
+/* The checks of these groups reject such fields with messages of their own. */
+static void note_meaningless_details(struct parse *p, const struct contract *c)
+{
+    static const char *const personal[] = {"/personal/fields",         "/personal/tags",
+                                           "/personal/show",           "/personal/pseudonyms",
+                                           "/personal/subject",        "/personal/subjects",
+                                           "/personal/former_subjects"};
+    bool lacks_once = c->once.id == ONCE_NONE && !c->once.header.n && !c->signing.replay;
+    for (size_t i = 0; i < sizeof personal / sizeof *personal; i++)
+        note_meaningless(p, c->personal.mode == PERSONAL_NONE, personal[i]);
+    note_meaningless(p, c->personal.mode != PERSONAL_MASK, "/personal/replace");
+    note_meaningless(p, c->once.id != ONCE_NONE && c->once.id != ONCE_HEADER, "/once/header");
+    note_meaningless(p, lacks_once, "/once");
+    note_meaningless(p, !attachments_are_stored(c), "/attachments/unused");
+    note_meaningless(p, c->value.framing == FRAMING_NONE, "/value/subjects");
 }
 
 static void check_key(struct parse *p, const struct contract *c)
@@ -232,6 +254,7 @@ static void check_topic(struct parse *p, struct contract *c)
 {
     later_read(p, c);
     defaults_check_stored(p, c);
+    note_meaningless_details(p, c);
     blank_comments(p, c->value.format, &c->value.schema_text);
     blank_comments(p, contract_key_schema(c), &c->key.schema_text);
     if (c->timestamp.source == TIMESTAMP_APPEND && c->timestamp.past_ms >= 0)

@@ -7,7 +7,7 @@
 
 /* The fields that were rejected only because the contract's other fields give them no meaning. */
 struct meaningless {
-    const char *pointer[16];
+    const char *pointer[32];
     size_t n;
 };
 

@@ -4,7 +4,7 @@ import os
 import sys
 import tempfile
 
-from frameworks import GOVERNED, ID, PRODUCER, TEAM, document, record, register, writ
+from frameworks import GOVERNED, ID, PRODUCER, TEAM, create, document, record, register, writ
 from kafka_messages import Connection
 
 import node
@@ -75,6 +75,20 @@ def test_adopted_and_imported_contracts_get_them():
             got = document(n, name)
             assert (got["partitions"], got["retention"]["time"], got["mode"]) == (partitions, time, "shadow"), got
             assert (got["value"]["compatibility"], got["limits"]["record"], got["tags"]["unit"]) == ("FULL", "64KiB", "a"), got
+
+
+def test_adoption_prefers_the_creators_settings():
+    defaults = {"retention": {"cleanup": "compact"}, "compaction": {"min_lag": "1h"}, "key": {"format": "string"},
+                "timestamp": {"source": "append"}, "limits": {"record": "1KiB"}}
+    own = {"cleanup.policy": "delete", "message.timestamp.type": "CreateTime", "max.message.bytes": 1048588}
+    with node.Node(*GOVERNED) as n:
+        run(n, "apply", TEAM, PRODUCER, policy(defaults, adopt={"team": "data"}))
+        assert create(n, "plain")[0] == 0 and create(n, "own", **own)[0] == 0
+        for subject in "plain-value", "own-value", "own-key":
+            register(n, subject, record(ID))
+        got = [(d["retention"]["cleanup"], d["timestamp"]["source"], d["limits"]["record"], d["key"]["format"], d.get("compaction", {}).get("min_lag"))
+               for d in (document(n, "plain"), document(n, "own"))]
+        assert got == [("compact", "append", "1KiB", "string", "1h"), ("delete", "create", "1MiB", "avro", None)], got
 
 
 if __name__ == "__main__":

@@ -180,6 +180,12 @@ static void test_default_without_meaning_is_skipped(void **state)
     assert_stable(&c, TOPIC(BYTES));
     assert_int_equal(apply(&c, compacted)->compaction.min_lag_ms, 3600000);
     assert_null(apply(&c, TOPIC(BYTES ",'compaction':{'max_lag':'2h'}")));
+    set_policy(&c, 0,
+               POLICY("root", "",
+                      "{'once':{'id':'header','header':'h'},"
+                      "'personal':{'mode':'label','fields':['/email']}}"));
+    assert_non_null(apply(&c, "{'kind':'Topic','name':'b','team':'t','once':{'id':'cloudevent'},"
+                              "'personal':{'mode':'none'}" BYTES "}"));
     release(&c);
 }
 
@@ -199,6 +205,7 @@ static void test_policy_is_validated(void **state)
     static const char *const cases[][3] = {
         {POLICY("p", "", "{'replica':3}"), "/defaults/replica", "did you mean \"replicas\""},
         {POLICY("p", "", "{'value':{'formats':'yes'}}"), "/defaults/value/formats", "assert"},
+        {POLICY("p", "", "{'retention':null}"), "/defaults/retention", "each of its fields"},
         {POLICY("p", "", "{'name':'x'}"), "/defaults/name", "cannot have a default"},
         {POLICY("p", "", "{'kind':'x'}"), "/defaults/kind", "cannot have a default"},
     };
