@@ -58,13 +58,13 @@ struct log_segment {
     struct plog_damage *damage;       /* owned; sorted */
     int64_t suspect_from, suspect_to; /* offsets that are to be surveyed; to 0: none */
     uint32_t empty_lo, empty_hi;      /* of the verified bytes, only these hold empty batches */
-    uint32_t sparse_hi;               /* likewise, no sparse batch (batch.h) ends behind this */
     int64_t erased, erased_below; /* erase_need.sequence and .below that it is known to satisfy */
+    uint64_t began;     /* the snapshot that was next at its first write; UINT64_MAX: none yet */
+    uint32_t sparse_hi; /* of the verified bytes, no sparse batch (batch.h) ends behind this */
     uint32_t damage_n;
     uint8_t verified_n;
-    bool dirty;     /* written to since the last checkpoint's snapshot */
-    bool new_file;  /* its folder must be synced before the journal is recycled */
-    uint64_t began; /* the snapshot that was next at its first write; UINT64_MAX: none yet */
+    bool dirty;    /* written to since the last checkpoint's snapshot */
+    bool new_file; /* its folder must be synced before the journal is recycled */
     /* max_timestamp and the index say what the records say. Else what the headers of their batches
      * say, which clients get wrong (times.c): nothing of it goes because of its age. */
     bool timed;
