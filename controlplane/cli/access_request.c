@@ -34,7 +34,8 @@ int cli_access_request(struct cli *c)
     if (cli_value(c, "team"))
         json_member_cstr(&w, "team", cli_value(c, "team"));
     json_end_object(&w);
-    kind_path(&path, "topics", c->argument[0]);
+    bytes_add_str(&path, "/v1/topics");
+    path_add(&path, c->argument[0]);
     bytes_add_str(&path, "/access-requests");
     int rc = answer_get(c, "POST", bytes_cstr(&path), &body, &a);
     if (rc == 0 && c->format != CLI_TABLE)
@@ -51,7 +52,8 @@ bool cli_tell_discovered(const struct cli *c, const char *topic)
 {
     struct bytes path = {0};
     struct answer a;
-    kind_path(&path, "topics", topic);
+    bytes_add_str(&path, "/v1/topics");
+    path_add(&path, topic);
     bool is_discovered = answer_any(c, "GET", bytes_cstr(&path), NULL, &a) == 0 &&
                          cJSON_IsTrue(output_member(a.json, "discovered"));
     if (is_discovered)
