@@ -6,8 +6,10 @@ import subprocess
 import sys
 import types
 from decimal import Decimal
+from unittest import mock
 
 import pytest
+from aiokafka import TopicPartition, errors
 from aiokafka.record.default_records import DefaultRecordBatch
 
 SCHEMA = {"type": "object", "required": ["id"], "properties": {
@@ -24,7 +26,7 @@ def m(tmp_path_factory):
     subprocess.run(["writ", "generate", "python", "unit", "--asyncio", "-f", "t.json"], cwd=directory, check=True, timeout=60)
     sys.path.insert(0, str(directory / "unit"))
     return types.SimpleNamespace(**{name.strip("_"): importlib.import_module("unit." + name)
-                                    for name in ("t", "_partition", "_wire", "_errors")})
+                                    for name in ("t", "_partition", "_wire", "_errors", "_member")})
 
 
 def deliver(m, values, script, timeout=60, quarantines=False):
@@ -67,6 +69,12 @@ def test_a_batch_in_doubt_is_not_reported_as_rejected(m, error):
     assert deliver(m, "a", [m.wire.Result(7), m.wire.Result(error)])[0] == ["Unconfirmed"]
 
 
+@pytest.mark.parametrize("kind", ["SHADOW", "QUARANTINED"])
+def test_a_batch_that_fails_after_its_append_is_not_sent_in_a_new_epoch(m, kind):
+    script = [m.wire.Result(-1, outcomes=[m.wire.Outcome(0, m.wire.Kind[kind])]), m.wire.Result(0, 10)]
+    assert deliver(m, "ab", script) == (["Unconfirmed"] * 2, [(0, b"ab")])
+
+
 def test_the_time_limit_tells_whether_a_record_can_be_stored(m):
     assert deliver(m, "a", [m.wire.Result(-100)], timeout=0.1)[0] == ["NotSent"]
     results, attempts = deliver(m, "a", [m.wire.Result(-101)], timeout=0.1)
@@ -83,6 +91,20 @@ def test_without_outcomes_records_go_alone_and_never_into_a_quarantine(m):
     script = [m.wire.Result(29), m.wire.Result(87, message="payload.invalid at /a: wrong"), m.wire.Result(0, 0)]
     assert deliver(m, "ab", script) == (["Rejected", 0], [(0, b"ab"), (1, b"a"), (2, b"b")])
     assert deliver(m, "ab", script, quarantines=True) == (["Rejected"] * 2, [(0, b"ab")])
+
+
+@pytest.mark.parametrize("error", [errors.CorruptRecordException, errors.RecordTooLargeError])
+def test_records_that_a_failed_fetch_has_dropped_are_not_committed(m, error):
+    partition, kafka = TopicPartition("t", 0), mock.AsyncMock(subscribe=mock.Mock(), pause=mock.Mock(), resume=mock.Mock())
+    first, third = ({partition: [types.SimpleNamespace(offset=offset)]} for offset in (0, 2))
+    kafka.getmany.side_effect = [first, error(), third, errors.GroupAuthorizationFailedError()]
+
+    async def handle(position, records):
+        position.next = records[-1].offset + 1
+
+    with mock.patch.object(m.member, "AIOKafkaConsumer", return_value=kafka), pytest.raises(error):
+        asyncio.run(m.member.Member({}, ["t"], 60, handle).run())
+    kafka.commit.assert_awaited_with({partition: 1})
 
 
 def test_json_has_defaults_and_keeps_what_it_read(m):

@@ -18,6 +18,8 @@ FETCH_BYTES_MAX = 8 << 20
 DEFAULTS = {"auto_offset_reset": "earliest", "isolation_level": "read_committed", "fetch_max_wait_ms": 200}
 
 _DENIALS = (errors.TopicAuthorizationFailedError, errors.GroupAuthorizationFailedError, errors.UnsupportedCodecError)
+# With these, aiokafka's positions have passed records that it did not return, so fetching again would skip them.
+_SKIPS = (errors.CorruptRecordException, errors.RecordTooLargeError)
 _log = logging.getLogger(__package__)
 
 
@@ -135,7 +137,7 @@ class Member(ConsumerRebalanceListener):  # type: ignore[misc,unused-ignore]
         while not self._stopping.is_set():
             try:
                 fetched = await self._kafka.getmany(timeout_ms=1000)
-            except _DENIALS:
+            except _DENIALS + _SKIPS:
                 raise
             except errors.KafkaError as error:
                 _log.warning("fetching failed, and is tried again: %r", error)

@@ -248,7 +248,9 @@ class PartitionWriter:
     def _reject(self, result: Result, lists_outcomes: bool) -> None:
         """Finishes the records that a failed batch has decided. The caller queues the others again."""
         batch = self._batch
-        if result.outcomes:  # the leader lists outcomes only after it has found that the batch is not stored
+        # The leader lists these two kinds for a batch that it has appended, also if that fails later. It lists the
+        # others only after it has found that the batch is not stored.
+        if any(outcome.kind not in (Kind.SHADOW, Kind.QUARANTINED) for outcome in result.outcomes):
             for outcome in result.outcomes:
                 self._apply(outcome)
             # New records stay out of the next batch, or their rejections could delay these without end.
