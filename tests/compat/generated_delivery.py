@@ -24,7 +24,7 @@ ORDER = {"type": "object", "required": ["id", "total"], "properties": {
     "line": {"type": "object", "properties": {"unitPrice": {"type": "integer"}}}}}
 RULED = {"value": {"format": "json", "schema": ORDER}, "rules": [{"name": "limit", "expression": "value.total <= 1000"}]}
 TOPICS = {
-    **dict.fromkeys(("callers", "exits", "slow", "read"), RULED),
+    **dict.fromkeys(("callers", "tasks", "exits", "slow", "read"), RULED),
     "signed": {**RULED, "partitions": 3, "signing": {"required": True}},
     **{name: {**RULED, "partitions": 5, "key": {"partitioner": name}} for name in ("murmur2", "crc32")},
     "unstated": {**RULED, "partitions": 5},
@@ -38,7 +38,7 @@ _packages = itertools.count()
 
 @contextlib.contextmanager
 def shared():
-    with node.Node() as n:
+    with node.Node("--set", "group-initial-rebalance-delay=0s") as n:
         n.key, n.package = os.path.join(n.base, "shop.key"), f"delivery{next(_packages)}"
         made = subprocess.check_output([node.BINARY, "key", "new", "--kid", "shop/k1", "--out", n.key, "-o", "json"])
         n.change("POST", "/v1/apply", {"documents": [
@@ -120,8 +120,8 @@ def test_who_gets_an_error(n):
     with concurrent.futures.ThreadPoolExecutor(1) as other:
         other.submit(send, 1, BAD).result()
         send(2, GOOD)
+        assert rejected(package, producer.flush) == [1]  # its thread is alive, and has never flushed
         assert rejected(package, producer.flush) == []
-        assert rejected(package, producer.flush) == [1]  # a flush on behalf of a thread that never flushes
         assert other.submit(rejected, package, producer.flush).result() == [1]
         other.submit(send, 3, BAD).result()
         assert rejected(package, producer.flush) == []
@@ -138,6 +138,28 @@ def test_who_gets_an_error(n):
 
     assert asyncio.run(both()) == [[], [6]]
     assert [i for _, _, i in stored(n, "callers")] == [2, 4, 5]
+
+
+def test_a_task_flushes_in_a_thread(n):
+    package, m = modules(n, "tasks")
+
+    async def main():
+        producer, flushed = package.Producer(n.kafka), asyncio.Event()
+
+        async def task(i, total):
+            producer.send(m.TOPIC, m.Order(id=i, total=total))
+            if total == BAD:
+                await flushed.wait()
+            found = await asyncio.to_thread(rejected, package, producer.flush)
+            flushed.set()
+            return found
+
+        producer.send(m.TOPIC, m.Order(id=0, total=GOOD))  # the tasks inherit this context
+        assert await asyncio.gather(task(1, BAD), task(2, GOOD)) == [[1], []]
+        await asyncio.get_running_loop().run_in_executor(None, producer.send, m.TOPIC, m.Order(id=3, total=BAD))
+        assert rejected(package, producer.flush) == [3]
+
+    asyncio.run(main())
 
 
 def test_exceptions_and_exit(n):
@@ -228,7 +250,7 @@ def test_only_handled_records_are_committed(n):
         poll(consumer)
         raise AssertionError
 
-    ways = {fail: 2, catch: 2, catch_and_commit: 2, leave: 2, close: 2, commit: 3, poll: 3, poll_and_fail: 2}
+    ways = {fail: 2, catch: 2, catch_and_commit: 3, leave: 2, close: 2, commit: 3, poll: 3, poll_and_fail: 2}
 
     def play(way):
         with contextlib.suppress(AssertionError), package.Consumer(n.kafka, way.__name__, m.TOPIC) as consumer:
@@ -239,19 +261,56 @@ def test_only_handled_records_are_committed(n):
         assert dict(zip(ways, pool.map(play, ways))) == ways
 
 
-def test_a_second_loop_repeats_only_a_failed_record(n):
+def is_stuck(call):
+    try:
+        call()
+    except RuntimeError as error:
+        assert "call commit()" in str(error)
+        return True
+    return False
+
+
+def test_a_second_loop_gets_the_failed_record(n):
     package, m = modules(n, "read")
+
+    def handle(record):
+        assert record.offset != 2
+
+    def loop(records):
+        for record in records:
+            handle(record)
+
     with package.Consumer(n.kafka, "again", m.TOPIC) as consumer:
-        assert next(iter(consumer)).offset == 0
-        assert [record.offset for record in itertools.islice(consumer, 1)] == [1]
-        seen = []
-        for _ in range(3):
-            with contextlib.suppress(ZeroDivisionError):
-                for record in consumer:
-                    seen.append(record.offset)
-                    if 1 / (len(seen) - 1):
-                        break
-        assert seen == [2, 2, 3]
+        for way in (lambda: loop(itertools.islice(consumer, 5)), lambda: loop(record for record in consumer),
+                    lambda: list(map(handle, consumer))):
+            with contextlib.suppress(AssertionError):
+                way()
+        assert is_stuck(consumer.poll)
+        assert consumer.poll().offset == 2
+        assert next(iter(consumer)).offset == 3  # this confirms the record of poll
+    assert committed(n, "again") == 3
+
+
+def test_no_loop_repeats_a_record_without_end(n):
+    package, m = modules(n, "read")
+    with package.Consumer(n.kafka, "batches", m.TOPIC) as consumer:
+        assert [[record.offset for record in itertools.islice(consumer, 2)] for _ in range(3)] == [[0, 1], [1, 2], [2, 3]]
+        consumer.commit()
+        assert [next(iter(consumer)).offset for _ in range(3)] == [4, 4, 4]
+        assert is_stuck(lambda: list(itertools.islice(consumer, 1)))
+    assert committed(n, "batches") == 4
+
+    def job(commits=False):
+        with package.Consumer(n.kafka, "job", m.TOPIC) as consumer:
+            for record in consumer:
+                assert record.offset == 0
+                if commits:
+                    consumer.commit()
+                break
+
+    assert [is_stuck(job) for _ in range(3)] == [False, False, True]
+    job(commits=True)
+    assert committed(n, "job") == 1
 
 
 def test_a_killed_process_and_a_rebalance(n):
@@ -284,6 +343,11 @@ def test_pydantic(n):
     assert pydantic.create_model("Body", orders=(list[m.Order], ...))(orders=[data]).orders == [order]
     assert json.loads(m.TOPIC.encode(adapter.validate_python(data))) == data
     assert pydantic.TypeAdapter(avro.Order).validate_python({"noteText": "x"}).note_text == "x"
+    for extra in {"noteText": "x"}, 5:
+        given = {"id": 1, "total": 2, "extra_": extra}
+        for value in adapter.validate_python(given), adapter.validate_json(json.dumps(given)):
+            assert json.loads(m.TOPIC.encode(value)) == {"id": 1, "total": 2}
+    assert all("extra_" not in json.dumps(adapter.json_schema(mode=mode)) for mode in ("validation", "serialization"))
     for one in {"aB": 1}, {"a_b": 1}:
         assert json.loads(twins.TOPIC.encode(pydantic.TypeAdapter(twins.Order).validate_python(one))) == one
 

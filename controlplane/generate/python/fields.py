@@ -1,6 +1,7 @@
 """The base of the generated classes. It does not import pydantic, which is optional."""
 from __future__ import annotations
 
+import dataclasses
 import functools
 import sys
 from typing import Any
@@ -26,6 +27,23 @@ class _PydanticSerializer:
         if instance is None or "pydantic" not in sys.modules:
             raise AttributeError("__pydantic_serializer__")
         return _pydantic_serializer(kind)
+
+
+class _Hidden:
+    """As the type of an argument, it makes pydantic ignore the input and leave it out of the JSON Schema."""
+
+    @classmethod
+    def __get_pydantic_core_schema__(cls, _source: object, _handler: object) -> Any:
+        return sys.modules["pydantic_core"].core_schema.no_info_plain_validator_function(lambda _: None)
+
+    @classmethod
+    def __get_pydantic_json_schema__(cls, _schema: object, _handler: object) -> Any:
+        raise sys.modules["pydantic_core"].PydanticOmit
+
+
+def hide_from_pydantic(kind: Any, name: str) -> None:
+    """For an InitVar. Its annotation cannot have this type, because typing.get_type_hints of Python 3.10 rejects that."""
+    kind.__dataclass_fields__[name].type = dataclasses.InitVar(_Hidden)
 
 
 class Fields:

@@ -4,6 +4,7 @@ from __future__ import annotations
 import asyncio
 import atexit
 import collections
+import contextvars
 import dataclasses
 import logging
 import multiprocessing.util
@@ -22,6 +23,7 @@ _SHOWN_MAX = 200  # bytes of a key or value in a message
 _NAMED_MAX = 10  # records in the message of an exception
 _PARTITIONERS = {"murmur2": "murmur2_random", "crc32": "consistent_random"}
 _log = logging.getLogger("writ")
+_task: contextvars.ContextVar[weakref.ref[Any] | None] = contextvars.ContextVar("writ_task", default=None)
 
 
 @dataclasses.dataclass(eq=False)
@@ -62,11 +64,20 @@ class StillSending(TimeoutError):
         self.pending = list(pending)
 
 
-def _current() -> Any:
+def _running_task() -> Any:
     try:
-        return asyncio.current_task() or threading.current_thread()
+        return asyncio.current_task()
     except RuntimeError:  # no event loop is running
-        return threading.current_thread()
+        return None
+
+
+def _current() -> Any:
+    """The calling task or thread. asyncio.to_thread copies the context, so its function acts for the task."""
+    if task := _running_task():
+        _task.set(weakref.ref(task))  # replaces what a new task has inherited from its parent
+        return task
+    inherited = _task.get()
+    return (inherited and inherited()) or threading.current_thread()
 
 
 class _Caller:
@@ -74,6 +85,8 @@ class _Caller:
 
     def __init__(self, owner: Any) -> None:
         self._owner = weakref.ref(owner)
+        self.is_thread = isinstance(owner, threading.Thread)
+        self.thread = weakref.ref(owner if self.is_thread else threading.current_thread())  # a task's is that of its event loop
         self.has_sent = False  # since its last flush
         self.flushes = False
         self.copies: collections.deque[Unsent] = collections.deque(maxlen=_COPIES_MAX)
@@ -93,7 +106,8 @@ class Outbox:
         self._partitioner = self._settings.get("partitioner", "consistent_random")
         self._changed = threading.Condition()
         self._senders = {self._partitioner: Sender(self._settings, self._changed, _weakly(self))}
-        self._creator = threading.current_thread()
+        self._home = threading.current_thread()
+        self._creator = weakref.ref(_running_task() or self._home)
         self._callers: weakref.WeakKeyDictionary[Any, _Caller] = weakref.WeakKeyDictionary()
         self._pending: collections.OrderedDict[int, tuple[_Caller, Unsent]] = collections.OrderedDict()
         self._failed: list[tuple[_Caller, Unsent]] = []
@@ -152,12 +166,17 @@ class Outbox:
     def _collect(self, timeout: float, everything: bool) -> tuple[list[Unsent], list[Unsent]]:
         with self._changed:
             me, last = self._caller(), self._count
-            for_others, is_creator = not me.has_sent, threading.current_thread() is self._creator
+            for_others, is_home = not me.has_sent, me.thread() is self._home
+            is_creator = (is_home and me.is_thread) or _current() is self._creator()
 
             def concerns(caller: _Caller) -> bool:
-                """A caller's own records, and those for which nobody else would ask."""
-                return (everything or caller is me or (for_others and not caller.flushes) or
-                        ((for_others or is_creator) and caller.ended))
+                """A caller's own records, and those for which nobody else would ask. Tasks that run side by side, like
+                threads, are not told of each other's records, because each may be about to flush for the first time."""
+                if everything or caller is me:
+                    return True
+                if caller.ended:
+                    return for_others or is_home
+                return not caller.flushes and (for_others or is_creator or (is_home and caller.is_thread))
 
             me.flushes = True
             for sender in self._senders.values():

@@ -2,9 +2,8 @@
 from __future__ import annotations
 
 import contextlib
-import dis
-import inspect
 import logging
+import re
 from collections.abc import Iterator
 from typing import Any
 
@@ -12,23 +11,20 @@ import confluent_kafka
 
 _NOT_ASSIGNED = (-172, -190)  # librdkafka's STATE and UNKNOWN_PARTITION
 _NO_OFFSET = -168
-# The instructions at which a function drops an iterator in its normal course, as for break and return.
-_DROPS = ("POP_TOP", "POP_ITER", "END_FOR", "RETURN_", "STORE_FAST", "STORE_NAME", "STORE_GLOBAL", "DELETE_FAST")
+_LEFT_MAX = 3  # times in a row that a record is left unconfirmed before that is an error
+_LOOKUP_S = 10
+_MARK = "writ-unconfirmed="  # the metadata of a committed offset counts the consumers that have left its record
+_REMEDY = "if it was handled, call commit() before you leave the loop or close the Consumer"
 _log = logging.getLogger("writ")
-Place = tuple[int, int, str]
 
 
-def place_of_loop() -> Place:
-    """For a generator: the frame that resumes or drops it, with the position and the name of its current instruction."""
-    loop = inspect.currentframe()
-    for _ in range(2):  # a variable that kept this function's own frame would form a cycle
-        loop = loop.f_back if loop else None
-    return (id(loop), loop.f_lasti, dis.opname[loop.f_code.co_code[loop.f_lasti]]) if loop else (0, 0, "")
+def _name(message: Any) -> str:
+    return f"offset {message.offset()} of {message.topic()}, partition {message.partition()},"
 
 
-def left_by_exception(resumed: Place, dropped: Place) -> bool:
-    """Python does not tell a generator why its loop has ended. An exception drops it at the instruction that has failed."""
-    return dropped[0] == resumed[0] and dropped[1] != resumed[1] and not dropped[2].startswith(_DROPS)
+def _no_progress(message: Any) -> RuntimeError:
+    return RuntimeError(f"{_name(message)} was delivered {_LEFT_MAX} times in a row and is still not confirmed; {_REMEDY}, "
+                        "or read with poll()")
 
 
 @contextlib.contextmanager
@@ -43,36 +39,64 @@ def _ignoring(*codes: int) -> Iterator[None]:
 class Progress:
     """The client commits the offsets that are stored here: periodically, before a rebalance and when it is closed."""
 
-    def __init__(self, client: Any) -> None:
-        self._client = client
+    def __init__(self, client: Any, commits_itself: bool) -> None:
+        self._client, self._commits_itself = client, commits_itself
         self.message: Any = None  # the application has it, and may not have handled it
-        self.failed = False  # its handler has raised an exception
+        self.iterator: object = None  # identifies the iterator that has returned it; None stands for poll
+        self._left = 0  # iterators that have returned it and were not resumed
+        self._has_warned = False
 
-    def advance(self) -> None:
-        """The application asks for a record, so it has handled the last one, or must get it again."""
-        if self.message is not None and self.failed:
-            position = confluent_kafka.TopicPartition(self.message.topic(), self.message.partition(), self.message.offset())
-            with _ignoring(*_NOT_ASSIGNED):  # the partition's next owner gets the record
-                self._client.seek(position)
-            self.message = None
-        self.handled()
+    def next(self, iterator: object, timeout: float) -> Any:
+        """Returns the next message, or None. Python does not tell an iterator whether its loop has ended normally or by
+        an exception, so the last message comes again unless the iterator that has returned it is the one that asks."""
+        if self.message is not None and self.iterator not in (None, iterator):
+            self._left = (self._left + 1) % _LEFT_MAX  # a loop that retries after the error gets the record again
+            if not self._left:
+                raise _no_progress(self.message)
+            if not self._has_warned:
+                self._has_warned = True
+                _log.warning("%s is delivered again, because its loop has ended; %s", _name(self.message), _REMEDY)
+        else:
+            self.handled()
+            message = self._client.poll(timeout)
+            if message is not None and message.error():
+                raise confluent_kafka.KafkaException(message.error())
+            self.message = message
+        self.iterator = iterator
+        return self.message
 
     def handled(self) -> None:
         if self.message is not None:
             with _ignoring(*_NOT_ASSIGNED):
                 self._client.store_offsets(message=self.message)
-        self.message, self.failed = None, False
+        self.message, self._left = None, 0
 
     def commit(self) -> None:
-        if not self.failed:
-            self.handled()
+        self.handled()
         with _ignoring(_NO_OFFSET):
             for partition in self._client.commit(asynchronous=False):
                 if partition.error and partition.error.code() != _NO_OFFSET:
                     raise confluent_kafka.KafkaException(partition.error)
 
-    def abandon(self, quietly: bool) -> None:
+    def abandon(self, has_failed: bool) -> None:
+        """Leaves the last message to the group's next consumer. Raises RuntimeError if the previous ones did so too."""
         message, self.message = self.message, None
-        if message is not None and not self.failed and not quietly:
-            _log.warning("offset %d of %s, partition %d, will be delivered again; if it was handled, call commit() before "
-                         "closing the Consumer", message.offset(), message.topic(), message.partition())
+        if message is None or has_failed:
+            return
+        if self._commits_itself and self._count_in_group(message) >= _LEFT_MAX:
+            raise _no_progress(message)
+        _log.warning("%s will be delivered again; %s", _name(message), _REMEDY)
+
+    def _count_in_group(self, message: Any) -> int:
+        """Commits the position before the message, with the number of consumers that have left it there."""
+        place = message.topic(), message.partition(), message.offset()
+        try:
+            last = self._client.committed([confluent_kafka.TopicPartition(*place)], _LOOKUP_S)[0]
+            if last.error or last.offset > message.offset():  # another member has taken over the partition
+                return 0
+            mark = re.fullmatch(_MARK + "([0-9])", last.metadata or "") if last.offset == message.offset() else None
+            count = min(int(mark[1]) + 1, _LEFT_MAX) if mark else 1
+            self._client.commit(offsets=[confluent_kafka.TopicPartition(*place, f"{_MARK}{count}")], asynchronous=False)
+        except confluent_kafka.KafkaException:  # the record is delivered again in any case
+            return 0
+        return count

@@ -33,9 +33,10 @@ import confluent_kafka
 import jsonschema  # type: ignore[import-untyped,unused-ignore]
 
 from ._fields import Fields as Fields  # noqa: PLC0414 (exported)
+from ._fields import hide_from_pydantic
 from ._outbox import FLUSH_S, Outbox, Unsent
 from ._outbox import NotSent as NotSent  # noqa: PLC0414 (exported)
-from ._progress import Progress, left_by_exception, place_of_loop
+from ._progress import Progress
 from ._sending import Outgoing
 from ._sign import SIGNATURE_HEADER, Signer
 
@@ -69,6 +70,9 @@ class Object(Fields):  # type: ignore[misc,unused-ignore]
 
         def __post_init__(self, extra_: Mapping[str, Any] | None) -> None:
             self.extra_ = dict(extra_ or {})
+
+
+hide_from_pydantic(Object, "extra_")
 
 
 def _converted(kind: Any, base: Any, value: Any) -> Any:
@@ -560,7 +564,8 @@ class Producer(contextlib.AbstractContextManager["Producer"]):
 
     def flush(self, timeout: float = FLUSH_S) -> None:
         """Waits until all is stored. Raises NotSent with the records of this thread or task that the cluster has refused
-        since its last flush, or TimeoutError. A caller that has sent nothing gets those of callers that never flush."""
+        since its last flush, or TimeoutError. The Producer's creator, and a caller that has sent nothing, also get
+        those of callers that never flush."""
         self._outbox.flush(timeout)
 
     def __enter__(self) -> Producer:  # noqa: PYI034 (Self needs Python 3.11)
@@ -618,8 +623,9 @@ class Record(Generic[T]):
 
 class Consumer(contextlib.AbstractContextManager["Consumer[T]"], Generic[T]):
     """Reads a topic as a member of a consumer group, from its beginning when the group is new. servers: as for
-    Producer. Ends when it is closed. A record is committed once it is handled: when the next one is asked for, at
-    commit, or, if poll has returned it, when the with block ends without an exception."""
+    Producer. Ends when it is closed. A record is committed once it is handled: at commit, or when its iterator is
+    resumed; if poll has returned it, when the next one is asked for or the with block ends without an exception. Any
+    other record is delivered again, and RuntimeError is raised when it is left for the third time in a row."""
 
     def __init__(self, servers: str | Mapping[str, Any], group: str, topic: Topic[T], *,
                  registry: RegistrySettings | None = None) -> None:
@@ -631,18 +637,17 @@ class Consumer(contextlib.AbstractContextManager["Consumer[T]"], Generic[T]):
                                                  "enable.auto.offset.store": False})
         self._client.subscribe([topic.name])
         self._topic = topic
-        self._progress = Progress(self._client)
-        self._closed = self._iterated = False
+        self._progress = Progress(self._client, str(own.get("enable.auto.commit", True)).lower() in ("true", "t", "1"))
+        self._closed = False
 
     def poll(self, timeout: float = 1) -> Record[T] | None:
         """The next record, or None when there was none in time."""
-        self._progress.advance()
-        message = self._client.poll(timeout)
+        return self._next(None, timeout)
+
+    def _next(self, iterator: object, timeout: float) -> Record[T] | None:
+        message = self._progress.next(iterator, timeout)
         if message is None:
             return None
-        if message.error():
-            raise confluent_kafka.KafkaException(message.error())
-        self._progress.message, self._iterated = message, False
         time = _EPOCH + datetime.timedelta(milliseconds=message.timestamp()[1])
         headers: Any = message.headers() or ()
         return Record(self._topic, message.partition() or 0, message.offset() or 0,
@@ -650,32 +655,26 @@ class Consumer(contextlib.AbstractContextManager["Consumer[T]"], Generic[T]):
                       self._registry)
 
     def __iter__(self) -> Iterator[Record[T]]:
+        iterator = object()
         while not self._closed:
-            record = self.poll()
-            if record is None:
-                continue
-            message, resumed, self._iterated = self._progress.message, place_of_loop(), True
-            try:
+            if record := self._next(iterator, 1):
                 yield record
-            except GeneratorExit:
-                if self._progress.message is message:
-                    self._progress.failed = left_by_exception(resumed, place_of_loop())
-                raise
 
     def commit(self) -> None:
-        """Declares all records so far as handled, except one whose exception has ended a loop, and waits until the group
-        has stored that."""
+        """Declares all records so far as handled, and waits until the group has stored that."""
         self._progress.commit()
 
     def close(self) -> None:
         """Commits the records that were handled, and leaves the group."""
         self._closed = True
-        self._progress.abandon(quietly=sys.exc_info()[0] is not None)
-        self._client.close()
+        try:
+            self._progress.abandon(has_failed=sys.exc_info()[0] is not None)
+        finally:
+            self._client.close()
 
     def __exit__(self, kind: object = None, *_: object) -> None:
         try:
-            if kind is None and not self._iterated:
+            if kind is None and self._progress.iterator is None:
                 self._progress.handled()
         finally:
             self.close()
