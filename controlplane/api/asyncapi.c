@@ -4,9 +4,13 @@
 #include "api/access/self_service.h"
 #include "api/connection.h"
 #include "api/flows/flows.h"
+#include "api/visible.h"
 
 #include "asyncapi/write.h"
 #include "base/check.h"
+#include "base/json_read.h"
+#include "catalogue/declared_reads.h"
+#include "catalogue/topic_uses.h"
 #include "policy/deprecation.h"
 
 static void on_document(struct api_ctx *x, struct api_pending *p, const struct api_reply *r)
@@ -195,6 +199,68 @@ static struct slice visible_deprecations(struct api_ctx *x, const struct asyncap
     return result;
 }
 
+static void put_declared_flow(struct json_writer *w, const struct view *v,
+                              const struct declared_read *d)
+{
+    json_begin_object(w);
+    json_member_text(w, "topic", d->read->topic);
+    json_member_cstr(w, "kind", "declared");
+    json_member_text(w, "name", d->service->name);
+    json_name(w, "reader");
+    json_begin_object(w);
+    json_member_text(w, "service", d->service->name);
+    json_member_text(w, "team", d->service->team);
+    json_member_text(w, "contact", declared_read_contact(v, d->service));
+    json_name(w, "fields");
+    json_begin_array(w);
+    for (size_t i = 0; i < d->read->fields.n; i++)
+        json_put_string(w, d->read->fields.item[i]);
+    json_end_array(w);
+    json_end_object(w);
+    json_end_object(w);
+}
+
+/* The scope's flows, preceded by one for each declared reader that the caller may see. */
+static struct slice with_declared_readers(struct api_ctx *x, const struct asyncapi_scope *scope)
+{
+    struct declared_reads all = declared_reads_of(x->view, SLICE_NULL, x->arena);
+    if (all.n == 0)
+        return scope->observed;
+    struct viewer viewer = api_viewer(x);
+    struct json_doc seen = {0};
+    struct bytes text = {0};
+    struct json_writer w;
+    json_writer_init(&w, &text);
+    json_begin_object(&w);
+    json_name(&w, "flows");
+    json_begin_array(&w);
+    for (const struct declared_read *d = all.item; d < all.item + all.n; d++) {
+        const struct view_topic *t = view_topic_by_name(x->view, d->read->topic);
+        if (t && !t->deleted && asyncapi_includes(scope, t) && api_sees_topic(x, t->name) &&
+            viewer_sees_user(
+                &viewer,
+                view_document_by_name(x->view, DOCUMENT_PRODUCER, d->service->name)->document))
+            put_declared_flow(&w, x->view, d);
+    }
+    uint32_t missing = JSON_NONE;
+    if (scope->observed.n && !json_parse(&seen, scope->observed, NULL, NULL)) {
+        uint32_t flows = json_get(&seen, 0, "flows");
+        JSON_EACH (i, &seen, flows)
+            json_put_raw(&w, json_raw(&seen, i));
+        missing = json_get(&seen, 0, "missing");
+    }
+    json_end_array(&w);
+    if (missing != JSON_NONE) {
+        json_name(&w, "missing");
+        json_put_raw(&w, json_raw(&seen, missing));
+    }
+    json_end_object(&w);
+    struct slice result = arena_copy(x->arena, bytes_slice(&text));
+    json_free(&seen);
+    bytes_free(&text);
+    return result;
+}
+
 static void get_document(struct api_ctx *x, enum asyncapi_form form)
 {
     struct asyncapi_scope scope = {.team = api_query(x, "team"), .topic = api_query(x, "topic")};
@@ -213,6 +279,7 @@ static void get_document(struct api_ctx *x, enum asyncapi_form form)
         gather_flows(x, &scope);
         return;
     }
+    scope.observed = with_declared_readers(x, &scope);
     scope.deprecations = visible_deprecations(x, &scope);
     asyncapi_tag(x->view, &scope, form, digest);
     const char *tag = arena_printf(x->arena, "\"%s\"", digest);

@@ -5,7 +5,6 @@
 #include "base/codec.h"
 #include "base/version.h"
 #include "base/yaml.h"
-#include "catalogue/declared_reads.h"
 
 #include <openssl/evp.h>
 #include <stdio.h>
@@ -134,8 +133,8 @@ static void put_servers(struct document_writer *d, const struct view *v, struct 
 /* A writer or reader that the nodes have seen, or a service that declares to read. */
 struct observed {
     struct slice kind, name;
-    struct slice services;                /* JSON; may be empty */
-    const struct declared_read *declared; /* NULL: it was seen */
+    struct slice services; /* JSON; may be empty */
+    struct slice reader;   /* JSON: the declaration; empty: it was seen */
 };
 
 /* Clients choose these names, so they are reduced to safe characters and kept unique by a hash. */
@@ -149,23 +148,6 @@ static void add_observed_id(struct bytes *id, struct slice topic, const struct o
     }
     bytes_printf(id, "-%08x",
                  (uint32_t)hash_bytes(o->name, hash_bytes(o->kind, hash_bytes(topic, 0))));
-}
-
-static void put_declared_reader(struct json_writer *w, const struct view *v,
-                                const struct declared_read *d)
-{
-    json_member_text(w, "title", d->service->name);
-    json_name(w, "x-writ-reader");
-    json_begin_object(w);
-    json_member_text(w, "service", d->service->name);
-    json_member_text(w, "team", d->service->team);
-    json_member_text(w, "contact", declared_read_contact(v, d->service));
-    json_name(w, "fields");
-    json_begin_array(w);
-    for (size_t i = 0; i < d->read->fields.n; i++)
-        json_put_string(w, d->read->fields.item[i]);
-    json_end_array(w);
-    json_end_object(w);
 }
 
 /* `o` is NULL for the two operations that every topic has. */
@@ -195,8 +177,10 @@ static void put_operation(struct document_writer *d, const struct view *v,
     bytes_printf(&name, "%s.%.*s", action, SLICE_FMT(topic));
     if (o)
         add_observed_id(&name, topic, o);
-    if (o && o->declared) {
-        put_declared_reader(&w, v, o->declared);
+    if (o && o->reader.n) {
+        json_member_text(&w, "title", o->name);
+        json_name(&w, "x-writ-reader");
+        json_put_raw(&w, o->reader);
     } else if (o) {
         json_member_text(&w, "title", o->name);
         json_name(&w, "x-writ-observed");
@@ -223,37 +207,16 @@ static void put_observed(struct document_writer *d, const struct view *v,
     arena_init(&a, 0);
     for (uint32_t i = json_first(doc, list); i != JSON_NONE; i = json_sibling(doc, list, i)) {
         uint32_t name = json_get(doc, i, "name"), services = json_get(doc, i, "services");
+        uint32_t reader = json_get(doc, i, "reader");
         const struct view_topic *t =
             view_topic_by_name(v, json_raw(doc, json_get(doc, i, "topic")));
         if (!t || !asyncapi_includes(scope, t) || json_type(doc, name) != JSON_STRING)
             continue;
         struct observed o = {json_raw(doc, json_get(doc, i, "kind")), json_string(doc, name, &a),
-                             services == JSON_NONE ? SLICE_NULL : json_raw(doc, services), NULL};
+                             services == JSON_NONE ? SLICE_NULL : json_raw(doc, services),
+                             reader == JSON_NONE ? SLICE_NULL : json_raw(doc, reader)};
         put_operation(d, v, t, slice_eq_str(o.kind, "producer") ? "send" : "receive", &o);
         arena_reset(&a);
-    }
-    arena_free(&a);
-}
-
-/* The topic of a declaration, if it is in the document. */
-static const struct view_topic *declared_topic(const struct view *v,
-                                               const struct asyncapi_scope *scope,
-                                               const struct declared_read *d)
-{
-    const struct view_topic *t = view_topic_by_name(v, d->read->topic);
-    return t && !t->deleted && asyncapi_includes(scope, t) ? t : NULL;
-}
-
-static void put_declared_readers(struct document_writer *d, const struct view *v,
-                                 const struct asyncapi_scope *scope)
-{
-    struct arena a = {0};
-    struct declared_reads all = declared_reads_of(v, SLICE_NULL, &a);
-    for (const struct declared_read *r = all.item; r < all.item + all.n; r++) {
-        const struct view_topic *t = declared_topic(v, scope, r);
-        struct observed o = {SLICE_LIT("declared"), r->service->name, SLICE_NULL, r};
-        if (t)
-            put_operation(d, v, t, "receive", &o);
     }
     arena_free(&a);
 }
@@ -299,7 +262,6 @@ void asyncapi_write(const struct view *v, const struct asyncapi_scope *scope,
             put_operation(&d, v, t, "receive", NULL);
         }
     }
-    put_declared_readers(&d, v, scope);
     struct json_doc observed = {0};
     bool has_observed = scope->observed.n && !json_parse(&observed, scope->observed, NULL, NULL);
     if (has_observed)
@@ -338,24 +300,6 @@ static void hash_policy_rules(EVP_MD_CTX *c, const struct view *v)
     }
 }
 
-static void hash_declared_readers(EVP_MD_CTX *c, const struct view *v,
-                                  const struct asyncapi_scope *scope)
-{
-    struct arena a = {0};
-    struct declared_reads all = declared_reads_of(v, SLICE_NULL, &a);
-    for (const struct declared_read *r = all.item; r < all.item + all.n; r++) {
-        if (!declared_topic(v, scope, r))
-            continue;
-        hash(c, r->read->topic);
-        hash(c, r->service->name);
-        hash(c, r->service->team);
-        hash(c, declared_read_contact(v, r->service));
-        for (size_t i = 0; i < r->read->fields.n; i++)
-            hash(c, r->read->fields.item[i]);
-    }
-    arena_free(&a);
-}
-
 void asyncapi_tag(const struct view *v, const struct asyncapi_scope *scope, enum asyncapi_form form,
                   char tag[ASYNCAPI_TAG_SIZE])
 {
@@ -371,7 +315,6 @@ void asyncapi_tag(const struct view *v, const struct asyncapi_scope *scope, enum
     hash(c, slice_of(&v->level, sizeof v->level));
     hash(c, slice_of(&form, sizeof form));
     hash_policy_rules(c, v);
-    hash_declared_readers(c, v, scope);
     hash(c, scope->connection);
     for (size_t i = 0; i < v->topics_n; i++) {
         const struct view_topic *t = view_topic_at(v, i);

@@ -1,5 +1,6 @@
 /* plan, apply, diff, export, delete. */
 #include "cli/export_history.h"
+#include "cli/export_team.h"
 #include "cli/internal.h"
 #include "cli/legacy_import.h"
 #include "cli/load.h"
@@ -9,6 +10,7 @@
 #include "cli/webhook.h"
 #include "policy/plan_code.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 #include <unistd.h>
 
@@ -390,6 +392,20 @@ static int print_documents(struct slice json)
                                           "admin address of a Writ node");
 }
 
+static int export_for_team(struct cli *c)
+{
+    struct bytes json = {0};
+    int rc = export_team_fetch(c, cli_value(c, "team"), &json);
+    if (rc == 0 && c->format != CLI_JSON)
+        (void)puts("# A baseline for writ check --against. Do not apply it: it may have only "
+                   "parts of other teams' documents.");
+    if (rc == 0)
+        rc = c->format == CLI_JSON ? output_value(c, bytes_slice(&json))
+                                   : print_documents(bytes_slice(&json));
+    bytes_free(&json);
+    return rc;
+}
+
 int cli_export(struct cli *c)
 {
     struct answer a;
@@ -401,9 +417,13 @@ int cli_export(struct cli *c)
         return cli_usage(c, "--no-observed requires --asyncapi");
     if (cli_flag(c, "services"))
         return cli_usage(c, "--services requires --asyncapi");
-    if (cli_value(c, "team") || cli_value(c, "topic"))
-        return cli_usage(c, "--team and --topic require --asyncapi; to print part of the "
-                            "catalogue, use writ get topics --team TEAM -o yaml");
+    if (cli_value(c, "topic"))
+        return cli_usage(c, "--topic requires --asyncapi; to print part of the catalogue, use "
+                            "--team, or writ get topic NAME -o yaml");
+    if (cli_value(c, "team") && cli_flag(c, "behaviour"))
+        return cli_usage(c, "--behaviour cannot be combined with --team");
+    if (cli_value(c, "team"))
+        return export_for_team(c);
     const char *path = cli_flag(c, "behaviour") ? "/v1/catalogue?behaviour=true" : "/v1/catalogue";
     int rc = answer_get(c, "GET", path, NULL, &a);
     if (rc == 0)

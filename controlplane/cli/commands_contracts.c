@@ -43,7 +43,7 @@ static const struct cli_option check_options[] = {
 };
 static const struct cli_option export_options[] = {
     {"asyncapi", 0, NULL, "export the topics that have contracts as an AsyncAPI 3.0 document"},
-    {"team", 0, "TEAM", "with --asyncapi: only topics of this team"},
+    {"team", 0, "TEAM", "only topics of this team; without --asyncapi, a baseline for writ check"},
     {"topic", 't', "TOPIC", "with --asyncapi: only this topic, or a pattern such as 'shop.*'"},
     {"no-observed", 0, NULL,
      "with --asyncapi: leave out the writers and readers that the nodes have seen"},
@@ -211,6 +211,7 @@ static const struct cli_command commands[] = {
      "transitive compatibility level, the YAML ends with comments that hold the versions of its "
      "schemas for writ check --against.\n\n"
      "  writ export > backup.yaml && writ apply -f backup.yaml\n"
+     "  writ export --team shop > baseline.yaml\n"
      "  writ export --asyncapi --topic 'shop.*' > shop.asyncapi.yaml\n"},
     {"generate python", "DIR", 1, 1, generate_options, true, false, cli_generate_python,
      "generate a typed Python package",

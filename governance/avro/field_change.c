@@ -8,6 +8,7 @@
 
 struct avro_fields {
     const struct avro_schema *older, *newer;
+    struct field_conditions conditions;
     struct map open; /* pairs of types that are being compared, or were found to be kept */
     struct field_change *out;
     int64_t steps;
@@ -76,6 +77,11 @@ static bool fields_are_kept(struct avro_fields *c, const struct avro_type *was,
         uint32_t k = resolve_field(c->older, was, i, now);
         if (k == now->n || !slice_eq(now->field[k].name, name))
             return field_change_fail(c->out, name, FIELD_CHANGE_REMOVED);
+        if (c->conditions.omits_defaults && now->field[k].standard != JSON_NONE &&
+            !(c->conditions.omitted_defaults && was->field[i].standard != JSON_NONE))
+            return field_change_fail(
+                c->out, name,
+                "has a default, so that value.accept: resolvable lets producers omit it");
         if (!may_descend(c, k == i ? 0 : now->n) ||
             !type_is_kept(c, was->part[i], now->part[k], rest, name))
             return false;
@@ -212,15 +218,101 @@ static bool type_is_kept(struct avro_fields *c, const struct avro_type *was,
     return ok;
 }
 
-void avro_compare_fields(const struct avro_schema *older, const struct avro_schema *newer,
-                         struct field_change *field, size_t n)
+/* ---- Values without a frame, which the reader decodes by position ---- */
+
+/* Returns false if this question was asked before. Any failure ends the whole search. */
+static bool is_new_question(struct avro_fields *c, const struct avro_type *was,
+                            const struct avro_type *now, size_t detail)
 {
-    struct avro_fields c = {.older = older, .newer = newer, .steps = AVRO_RESOLVE_STEPS};
+    const uintptr_t question[3] = {(uintptr_t)was, (uintptr_t)now, detail};
+    return !map_put(&c->open, slice_of(question, sizeof question), c);
+}
+
+/* Does `was` decode every value of `now`, and end where it ends? If nothing follows (`is_last`),
+ * the value may have further fields at its end. */
+static bool layout_is_readable(struct avro_fields *c, const struct avro_type *was,
+                               const struct avro_type *now, bool is_last)
+{
+    if (!may_descend(c, now->n))
+        return false;
+    if (was->kind != now->kind)
+        return (was->kind == AVRO_LONG && now->kind == AVRO_INT) ||
+               (was->kind == AVRO_BYTES && now->kind == AVRO_STRING);
+    bool is_choice = was->kind == AVRO_ENUM || was->kind == AVRO_UNION;
+    bool may_grow = was->kind == AVRO_RECORD && is_last, ok = true;
+    if (now->n < was->n ? !is_choice : now->n > was->n && !may_grow)
+        return false;
+    if (was->kind < AVRO_RECORD || !is_new_question(c, was, now, is_last))
+        return true;
+    c->depth++;
+    for (uint32_t i = 0; i < was->n && i < now->n && ok; i++)
+        ok = layout_is_readable(c, was->part[i], now->part[i],
+                                is_choice ? is_last : may_grow && i + 1 == was->n);
+    c->depth--;
+    return ok;
+}
+
+/* The layout is readable. Do the selected fields, branches and symbols keep their positions? */
+static bool positions_are_kept(struct avro_fields *c, const struct avro_type *was,
+                               const struct avro_type *now, struct slice pointer)
+{
+    bool ok = may_descend(c, now->n);
+    if (!ok || was->kind < AVRO_ENUM || !is_new_question(c, was, now, pointer.n))
+        return ok;
+    c->depth++;
+    for (uint32_t i = 0; i < was->n && i < now->n && ok; i++) {
+        struct slice rest =
+            was->kind == AVRO_ARRAY ? field_path_in_array(pointer) : after_step(pointer);
+        if (was->kind == AVRO_ENUM) {
+            ok = slice_eq(was->symbol[i], now->symbol[i]);
+        } else if (was->kind == AVRO_UNION) {
+            const struct avro_type *origin = origin_of(c, was, now, now->part[i]);
+            rest = pointer_in_branch(c, was, was->part[i], pointer);
+            if (origin == was->part[i])
+                ok = !rest.p || positions_are_kept(c, origin, now->part[i], rest);
+            else
+                ok = !rest.p && !(origin && pointer_in_branch(c, was, origin, pointer).p);
+        } else if (was->kind != AVRO_RECORD) {
+            ok = positions_are_kept(c, was->part[i], now->part[i], rest);
+        } else if (selects_field(pointer, was->field[i].name) &&
+                   type_has_path(c, was->part[i], rest)) {
+            ok = slice_eq(was->field[i].name, now->field[i].name) &&
+                 positions_are_kept(c, was->part[i], now->part[i], rest);
+        }
+    }
+    c->depth--;
+    return ok;
+}
+
+static void check_layout(struct avro_fields *c, bool is_readable)
+{
+    map_free(&c->open);
+    map_init(&c->open, 0);
+    if (!is_readable)
+        field_change_fail(c->out, SLICE_NULL,
+                          "is in values without framing whose binary layout changes");
+    else if (!positions_are_kept(c, c->older->root, c->newer->root, c->out->pointer))
+        field_change_fail(c->out, SLICE_NULL,
+                          "changes its position or numbering in values without framing");
+}
+
+void avro_compare_fields(const struct avro_schema *older, const struct avro_schema *newer,
+                         struct field_conditions conditions, struct field_change *field, size_t n)
+{
+    struct avro_fields c = {
+        .older = older, .newer = newer, .conditions = conditions, .steps = AVRO_RESOLVE_STEPS};
+    bool is_by_position = conditions.is_unframed && older != newer;
+    map_init(&c.open, 0);
+    bool is_readable = !is_by_position || layout_is_readable(&c, older->root, newer->root, true);
+    map_free(&c.open);
     for (c.out = field; c.out < field + n; c.out++) {
         map_init(&c.open, 0);
         c.out->exists = type_has_path(&c, older->root, c.out->pointer) || c.steps < 0;
-        if (c.out->exists && older != newer) {
+        if (c.out->exists &&
+            (older != newer || conditions.omits_defaults > conditions.omitted_defaults)) {
             (void)type_is_kept(&c, older->root, newer->root, c.out->pointer, SLICE_NULL);
+            if (is_by_position)
+                check_layout(&c, is_readable);
             if (c.steps < 0) {
                 field_change_forget(c.out);
                 field_change_fail(c.out, SLICE_NULL, FIELD_CHANGE_TOO_COMPLEX);

@@ -7,6 +7,6 @@
 struct avro_schema;
 
 void avro_compare_fields(const struct avro_schema *older, const struct avro_schema *newer,
-                         struct field_change *field, size_t n);
+                         struct field_conditions conditions, struct field_change *field, size_t n);
 
 #endif

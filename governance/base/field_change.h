@@ -20,6 +20,14 @@ struct field_change {
     char part[64];        /* the name of the part or parent of the field that `why` is about */
 };
 
+/* What a contract's options mean for the comparison. All false: only the schemas count. */
+struct field_conditions {
+    bool is_unframed;      /* Avro: the reader decodes the bytes without the writer's schema */
+    bool omitted_defaults; /* Avro: writers could omit the fields that have a default */
+    bool omits_defaults;   /* Avro: they can afterwards */
+    bool ends_constraints; /* Protobuf: Protovalidate's options are no longer enforced */
+};
+
 /* Keeps the first reason. Returns false, so that a comparison can return its result. */
 __attribute__((format(printf, 3, 4))) static inline bool
 field_change_fail(struct field_change *c, struct slice part, const char *fmt, ...)

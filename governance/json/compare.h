@@ -134,6 +134,13 @@ const struct json_doc *compare_source(struct compare *v, struct part p);
 bool leaf_meets(struct compare *v, const struct facts *f, struct part r);
 bool object_meets(struct compare *v, const struct facts *f, struct part r);
 bool array_meets(struct compare *v, const struct facts *f, struct part r);
+/* Single keywords of r, which must have keywords for arrays or objects respectively. */
+bool contains_meets(struct compare *v, const struct facts *f, struct part r);
+bool names_meet(struct compare *v, const struct facts *f, struct part r);
+/* Is the member `needed` present whenever d's member is? */
+bool dependent_meets(struct compare *v, const struct facts *f, const struct dependent_required *d,
+                     struct slice needed);
+bool has_same_op(const struct compare *v, struct part r, uint64_t class); /* see op_class */
 
 /* compare.c: is each value with these facts valid under r? */
 bool fits(struct compare *v, const struct facts *f, struct part r);

@@ -77,7 +77,7 @@ static bool contains_one(struct compare *v, struct part has, struct part wanted)
     return ok;
 }
 
-static bool contains_meets(struct compare *v, const struct facts *f, struct part r)
+bool contains_meets(struct compare *v, const struct facts *f, struct part r)
 {
     const struct rule_array *a = rule_at(v, r)->array;
     struct part wanted = {r.side, a->contains};

@@ -63,7 +63,7 @@ static bool is_evaluated(struct compare *v, const struct facts *f, struct part r
     return false;
 }
 
-static bool has_same_op(const struct compare *v, struct part r, uint64_t class)
+bool has_same_op(const struct compare *v, struct part r, uint64_t class)
 {
     const struct rule *rule = rule_at(v, r);
     for (uint32_t i = 0; i < rule->ops_n; i++)
@@ -293,8 +293,8 @@ static bool required_meet(struct compare *v, const struct facts *f, struct part 
     return ok;
 }
 
-static bool dependent_meets(struct compare *v, const struct facts *f,
-                            const struct dependent_required *d, struct slice needed)
+bool dependent_meets(struct compare *v, const struct facts *f, const struct dependent_required *d,
+                     struct slice needed)
 {
     for (uint32_t i = 0; i < f->is_n; i++) {
         const struct rule_object *w = rule_at(v, f->is[i])->object;
@@ -357,7 +357,7 @@ static bool counts_meet(struct compare *v, const struct facts *f, struct part r)
     return ok;
 }
 
-static bool names_meet(struct compare *v, const struct facts *f, struct part r)
+bool names_meet(struct compare *v, const struct facts *f, struct part r)
 {
     struct part names = {r.side, rule_at(v, r)->object->names};
     if (names.rule == RULE_NONE)

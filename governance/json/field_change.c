@@ -175,6 +175,87 @@ static bool value_has_path(struct json_fields *c, const struct facts *f, struct 
     return has;
 }
 
+/* ---- Keywords that no move follows ---- */
+
+/* Does `now` keep the dependentRequired of `old`? With a name, only where that member is needed. */
+static bool dependents_stay(struct compare *v, const struct facts *now, struct part old,
+                            struct slice member)
+{
+    const struct rule_object *o = rule_at(v, old)->object;
+    for (uint32_t i = 0; o && i < o->dependents_n; i++) {
+        const struct dependent_required *d = &o->dependents[i];
+        for (uint32_t k = 0; k < d->n && compare_charge(v, 1); k++)
+            if ((!member.p || slice_eq(d->required[k], member)) &&
+                !dependent_meets(v, now, d, d->required[k]))
+                return false;
+    }
+    return true;
+}
+
+/* An operation that is neither among the facts nor split into cases, such as `not`, must stay as
+ * it is. With a name, only those count that mention this member. */
+static bool other_ops_stay(struct compare *v, const struct facts *now, struct part old,
+                           struct slice member)
+{
+    const struct rule *r = rule_at(v, old);
+    for (uint32_t k = 0; k < r->ops_n; k++) {
+        const struct rule_op *op = &r->ops[k];
+        bool stays =
+            op->kind == OP_MUST || op->kind == OP_ANY || op->kind == OP_ONE || op->kind == OP_IF ||
+            op->kind == OP_DEPENDENT ||
+            (member.p && !find_property(rule_at(v, (struct part){old.side, op->rule}), member));
+        for (uint32_t i = 0; !stays && i < now->is_n && compare_charge(v, 1); i++)
+            stays = has_same_op(v, now->is[i], op_class(v->side[old.side].classes, op));
+        if (!stays)
+            return false;
+    }
+    return true;
+}
+
+static uint32_t unevaluated_of(const struct rule *r, uint8_t type)
+{
+    if (type == TYPE_ARRAY)
+        return r->array ? r->array->unevaluated : RULE_NONE;
+    return r->object ? r->object->unevaluated : RULE_NONE;
+}
+
+/* `now` is an array or an object. A closed object may be opened, because it may gain members. */
+static bool unevaluated_stays(const struct compare *v, const struct facts *now, struct part old)
+{
+    struct part was = {old.side, unevaluated_of(rule_at(v, old), now->types)};
+    bool stays = was.rule == RULE_NONE || (now->types == TYPE_OBJECT && rule_at(v, was)->never);
+    for (uint32_t i = 0; !stays && i < now->is_n; i++) {
+        struct part is = {now->is[i].side, unevaluated_of(rule_at(v, now->is[i]), now->types)};
+        stays =
+            is.rule != RULE_NONE && (rule_at(v, is)->never || class_of(v, is) == class_of(v, was));
+    }
+    return stays;
+}
+
+static bool assertions_stay(struct compare *v, const struct facts *now, struct part old)
+{
+    const struct rule *r = rule_at(v, old);
+    if (now->types == TYPE_ARRAY && r->array && !contains_meets(v, now, old))
+        return false;
+    if (now->types == TYPE_OBJECT && r->object &&
+        !(names_meet(v, now, old) && dependents_stay(v, now, old, SLICE_NULL)))
+        return false;
+    return unevaluated_stays(v, now, old) && other_ops_stay(v, now, old, SLICE_NULL);
+}
+
+/* Checks what an object's own keywords say about one of its members. */
+static bool member_conditions_stay(struct json_fields *c, const struct facts *was,
+                                   const struct facts *now, struct slice member)
+{
+    for (uint32_t i = 0; i < was->is_n; i++) {
+        if (!dependents_stay(&c->v, now, was->is[i], member))
+            return field_change_fail(c->out, member, FIELD_CHANGE_OPTIONAL);
+        if (!other_ops_stay(&c->v, now, was->is[i], member))
+            return field_change_fail(c->out, member, "has weaker or other constraints");
+    }
+    return true;
+}
+
 /* ---- One move ---- */
 
 /* `may_lack`: some values lacked the part before, and `now` is not the new version of `was`. */
@@ -191,7 +272,8 @@ static bool part_is_kept(struct json_fields *c, const struct facts *was, const s
     else if (!may_lack && move_is_required(v, was, m) && !move_is_required(v, now, m))
         ok = field_change_fail(c->out, m->name, FIELD_CHANGE_OPTIONAL);
     else
-        ok = value_is_kept(c, before, after, m->rest, m->name);
+        ok = (may_lack || m->kind != MOVE_MEMBER || member_conditions_stay(c, was, now, m->name)) &&
+             value_is_kept(c, before, after, m->rest, m->name);
     facts_done(v, after);
     facts_done(v, before);
     return ok;
@@ -307,7 +389,7 @@ static bool sizes_fit(struct compare *v, const struct facts *f, struct part old)
                 (o && now->object && now->object->max <= o->max);
         unique |= now->array && now->array->unique;
     }
-    return least && most && unique && !r->values && !r->constant;
+    return least && most && unique && !r->values && !r->constant && assertions_stay(v, f, old);
 }
 
 /* `now` has one type. */

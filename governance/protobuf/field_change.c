@@ -15,6 +15,7 @@ struct proto_fields {
     struct field_change *out;
     int64_t steps;
     uint32_t depth;
+    bool ends_constraints;
 };
 
 static bool message_is_kept(struct proto_fields *c, const struct proto_message *was,
@@ -91,14 +92,14 @@ static bool enum_is_kept(struct proto_fields *c, struct meaning_pair in,
            field_change_fail(c->out, was->name, "may now have values that its enum does not list");
 }
 
-/* Each Protovalidate option of the older field must still be there. */
-static bool constraints_stay(const struct proto_field *was, const struct proto_field *now)
+/* Each Protovalidate option of the older field must be among `options`. */
+static bool constraints_stay(const struct proto_field *was, struct slice options)
 {
     enum { PROTOVALIDATE_OPTION = 1159 };
     struct wire_item old, other;
     for (struct wire w = wire_of(was->options); wire_next(&w, &old);) {
         bool stays = old.number != PROTOVALIDATE_OPTION || old.kind != WIRE_SIZED;
-        for (struct wire k = wire_of(now->options); !stays && wire_next(&k, &other);)
+        for (struct wire k = wire_of(options); !stays && wire_next(&k, &other);)
             stays = other.number == old.number && other.kind == WIRE_SIZED &&
                     slice_eq(other.bytes, old.bytes);
         if (!stays)
@@ -132,7 +133,15 @@ static bool field_is_kept(struct proto_fields *c, struct meaning_pair in,
         return field_change_fail(c->out, name, FIELD_CHANGE_OPTIONAL);
     if (!meaning_same_default(was, now))
         return field_change_fail(c->out, name, "gets another default");
-    if (!constraints_stay(was, now))
+    const struct proto_field *old_key = is_map_field(was) ? proto_field_at(was->message, 1) : NULL;
+    const struct proto_field *new_key = old_key ? proto_field_at(now->message, 1) : NULL;
+    if (new_key && new_key->type != old_key->type)
+        return field_change_fail(c->out, name, "gets keys of the type %.*s",
+                                 SLICE_FMT(meaning_type_name(new_key)));
+    if (c->ends_constraints && !constraints_stay(was, SLICE_LIT("")))
+        return field_change_fail(c->out, name,
+                                 "has Protovalidate constraints that are no longer enforced");
+    if (!constraints_stay(was, now->options))
         return field_change_fail(c->out, name, "has other Protovalidate constraints");
     if (was->symbols)
         return enum_is_kept(c, in, was, now);
@@ -209,7 +218,7 @@ static void compare_value_types(struct proto_fields *c, const struct proto_messa
         bool has = message_has_path(c, was, pointer);
         c->out->exists |= has;
         may_lack |= !has;
-        if (!has || older == newer)
+        if (!has || (older == newer && !c->ends_constraints))
             continue;
         const struct proto_message *now = is_single ? value_type_at(newer, 0, pointer)
                                                     : value_type_named(newer, was->name, pointer);
@@ -223,14 +232,15 @@ static void compare_value_types(struct proto_fields *c, const struct proto_messa
 }
 
 void proto_compare_fields(const struct proto_message *older, const struct proto_message *newer,
-                          struct field_change *field, size_t n)
+                          struct field_conditions conditions, struct field_change *field, size_t n)
 {
-    struct proto_fields c = {.steps = PROTO_FIELD_STEPS};
+    struct proto_fields c = {.steps = PROTO_FIELD_STEPS,
+                             .ends_constraints = conditions.ends_constraints};
     for (c.out = field; c.out < field + n; c.out++) {
         map_init(&c.open, 0);
         compare_value_types(&c, older, newer);
         c.out->exists |= c.steps < 0;
-        if (c.steps < 0 && older != newer) {
+        if (c.steps < 0 && (older != newer || c.ends_constraints)) {
             field_change_forget(c.out);
             field_change_fail(c.out, SLICE_NULL, FIELD_CHANGE_TOO_COMPLEX);
         }

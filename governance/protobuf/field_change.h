@@ -7,6 +7,6 @@
 struct proto_message;
 
 void proto_compare_fields(const struct proto_message *older, const struct proto_message *newer,
-                          struct field_change *field, size_t n);
+                          struct field_conditions conditions, struct field_change *field, size_t n);
 
 #endif

@@ -9,7 +9,8 @@
 #include "json/field_change.h"
 
 static void compare_distinct_fields(const struct schema *older, const struct schema *newer,
-                                    struct field_change *field, size_t n)
+                                    struct field_conditions conditions, struct field_change *field,
+                                    size_t n)
 {
     ASSERT(schema_format_of(older) == schema_format_of(newer));
     const void *was = schema_compiled(older), *now = schema_compiled(newer);
@@ -19,10 +20,10 @@ static void compare_distinct_fields(const struct schema *older, const struct sch
         json_compare_fields(was, now, field, n);
         break;
     case SCHEMA_AVRO:
-        avro_compare_fields(was, now, field, n);
+        avro_compare_fields(was, now, conditions, field, n);
         break;
     case SCHEMA_PROTOBUF:
-        proto_compare_fields(was, now, field, n);
+        proto_compare_fields(was, now, conditions, field, n);
         break;
     case SCHEMA_BYTES:
         break;
@@ -30,8 +31,9 @@ static void compare_distinct_fields(const struct schema *older, const struct sch
 }
 
 /* Many readers declare the same fields, so each pointer is compared once. */
-void schema_compare_fields(const struct schema *older, const struct schema *newer,
-                           struct field_change *field, size_t n)
+void schema_compare_fields_under(const struct schema *older, const struct schema *newer,
+                                 struct field_conditions conditions, struct field_change *field,
+                                 size_t n)
 {
     struct field_change *distinct = mem_zalloc(n + 1, sizeof *distinct);
     struct map by_pointer;
@@ -44,9 +46,15 @@ void schema_compare_fields(const struct schema *older, const struct schema *newe
         map_put(&by_pointer, field[i].pointer, &distinct[distinct_n++]);
     }
     if (older != NULL && newer != NULL && n > 0)
-        compare_distinct_fields(older, newer, distinct, distinct_n);
+        compare_distinct_fields(older, newer, conditions, distinct, distinct_n);
     for (size_t i = 0; i < n; i++)
         field[i] = *(const struct field_change *)map_get(&by_pointer, field[i].pointer);
     map_free(&by_pointer);
     mem_free(distinct);
+}
+
+void schema_compare_fields(const struct schema *older, const struct schema *newer,
+                           struct field_change *field, size_t n)
+{
+    schema_compare_fields_under(older, newer, (struct field_conditions){0}, field, n);
 }

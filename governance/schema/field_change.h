@@ -17,5 +17,8 @@
  * limit, the field counts as changed. */
 void schema_compare_fields(const struct schema *older, const struct schema *newer,
                            struct field_change *field, size_t n);
+void schema_compare_fields_under(const struct schema *older, const struct schema *newer,
+                                 struct field_conditions conditions, struct field_change *field,
+                                 size_t n);
 
 #endif

@@ -9,6 +9,7 @@ from typing import Any
 from approvals import accept, admins, apply, pending, send, set_up, team
 from kafka.admin import KafkaAdminClient, NewTopic
 from kafka.errors import PolicyViolationError
+from proto_options import STAND_IN
 from rights import user, writ_as
 
 from node import BINARY, Node, main
@@ -188,6 +189,86 @@ def test_declarations() -> None:
         operations = n.http("GET", "/v1/asyncapi.json")[1]["operations"].values()
         assert next(o["x-writ-reader"] for o in operations if "x-writ-reader" in o) == {
             "service": "billing", "team": "payments", "contact": "pay@example.com", "fields": ["/total", "/email", "/at", "/user"]}
+
+
+def test_access_returns() -> None:
+    def missing() -> list[str]:
+        items = n.http("GET", "/v1/findings?finding=reads.missing-field")[1]["items"]
+        return [entry["detail"] for finding in items for entry in finding["objects"]]
+
+    with Node() as n:
+        set_up(n, "sam pam", *TEAMS, *READERS[:2], BILLING)
+        apply(n, "sam", grant("payments", "nobody"))
+        assert broken(n, READERS[1]) == []
+        apply(n, "sam", orders({**FIELDS, "total": {"type": "string"}}))
+        assert broken(n, READERS[1]) == ["billing"]
+        apply(n, "sam", orders(), READERS[1])
+
+        apply(n, "sam", grant("stop", "team:payments", effect="deny"))
+        apply(n, "sam", orders(RENAMED))
+        assert missing() == []
+        assert "/total of shop.orders, which does not exist" in details(send(n, "sam", "DELETE", "/v1/grants/stop")[1]["errors"])[0]
+        assert accept(n, "pam", pending(send(n, "sam", "DELETE", "/v1/grants/stop?accept=breaks-reader"))) == "done"
+        assert missing() == ["billing of the team payments relies on /total, which the schema does not have"]
+
+        # The reader's own request for access is not held up.
+        apply(n, None, grant("payments", "nobody"), {"kind": "Policy", "name": "open", "prefix": "shop.", "discoverable": True})
+        asked = send(n, "pam", "POST", "/v1/topics/shop.orders/access-requests", {"reason": "invoices"})[1]
+        assert accept(n, "sam", asked["change"]) == "done" and missing()
+
+
+def test_options_of_the_value() -> None:
+    def avro(*names: str, **value: Any) -> Json:
+        fields = [{"name": name, "type": "int", **({} if name == "id" else {"default": 0})} for name in names]
+        return {**orders(), "value": {"format": "avro", "schema": {"type": "record", "name": "O", "fields": fields}, **value}}
+
+    def proto(mode: str) -> Json:
+        schema = ('syntax = "proto3"; import "v.proto"; '
+                  f"message O {{ int32 id = 1; int32 total = 2 [(buf.validate.field).required = true]; }}\n//// file v.proto\n{STAND_IN}")
+        return {**orders(), "name": "shop.proto", "value": {"format": "protobuf", "schema": schema, "protovalidate": mode}}
+
+    def reader(name: str, field: str) -> Json:
+        return {**service(name, "payments"), "reads": [{"topic": t, "fields": [field]} for t in ("shop.orders", "shop.proto", "shop.raw")]}
+
+    def raw(*names: str) -> Json:
+        return {**avro(*names), "name": "shop.raw"}
+
+    with Node() as n:
+        set_up(n, "sam", *TEAMS, avro("id", framing="confluent"), proto("enforce"), raw("id", "total"),
+               grant("payments", "team:payments", topics=["shop.*"]))
+        apply(n, None, avro("id", "total", framing="confluent"), reader("billing", "/total"), reader("counting", "/id"))
+        for accepted in "compatible", "resolvable":
+            assert broken(n, avro("id", "total", framing="confluent", accept=accepted)) == ["billing"]
+            assert broken(n, avro("id", "total", "more", framing="confluent", accept=accepted)) == ["billing"]
+        assert broken(n, avro("total", "id", framing="confluent")) == []
+        assert (broken(n, raw("total", "id")), broken(n, raw("id", "total", "more"))) == (["billing", "counting"], [])
+        assert broken(n, proto("ignore")) == broken(n, proto("shadow")) == ["billing"]
+
+
+def test_what_teams_see() -> None:
+    def exported_readers(who: str) -> list[str]:
+        operations = send(n, who, "GET", "/v1/asyncapi.json?topic=shop.orders")[1]["operations"].values()
+        return [o["x-writ-reader"]["service"] for o in operations if "x-writ-reader" in o]
+
+    with Node() as n, tempfile.TemporaryDirectory() as directory:
+        hidden = {**orders(), "name": "ads.clicks", "team": "ads"}
+        partly_hidden = {**BILLING, "topics": ["ads.clicks"], "principals": ["biller"],
+                         "reads": [*BILLING["reads"], {"topic": "ads.clicks"}]}
+        set_up(n, "sam ada", *TEAMS, *READERS[:3], READERS[4], hidden, partly_hidden, {**orders(mode="quarantine"), "name": "shop.kept"},
+               {"kind": "Policy", "name": "open", "prefix": "shop.", "discoverable": True})
+        assert (exported_readers("sam"), exported_readers("ada")) == (["billing", "picking"], [])
+
+        assert writ_as(n, user("sam"), "export", "--team", "shpo").returncode != 0
+        for form in (), ("-o", "json"):
+            done = writ_as(n, user("sam"), "export", "--team", "shop", *form)
+            assert done.returncode == 0 and "ads.clicks" not in done.stdout, done
+            baseline = os.path.join(directory, "baseline.json" if form else "baseline.yaml")
+            with open(baseline, "w") as out:
+                out.write(done.stdout)
+            for document, code in (orders(RENAMED), 1), (orders(description="More"), 0):
+                done = subprocess.run([BINARY, "check", "-f", "-", "--against", baseline], input=json.dumps(document),
+                                      capture_output=True, text=True, check=False, timeout=120)
+                assert done.returncode == code and ("pay@example.com" in done.stdout + done.stderr) == bool(code), done
 
 
 def test_deletion_through_kafka() -> None:

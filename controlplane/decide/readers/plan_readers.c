@@ -51,13 +51,25 @@ void readers_check_contract(struct plan *p, int index, const struct contract *k,
                    was->value.check_formats == k->value.check_formats &&
                    was->value.unknown_fields == k->value.unknown_fields;
     const char *pointer = "/value/schema";
-    schema_compare_fields(before, is_same ? before : schema, readers.field, readers.fields_n);
+    struct field_conditions conditions = {
+        .is_unframed = was->value.framing == FRAMING_NONE && k->value.framing == FRAMING_NONE,
+        .omitted_defaults = was->value.accept == ACCEPT_RESOLVABLE,
+        .omits_defaults = k->value.accept == ACCEPT_RESOLVABLE,
+        .ends_constraints =
+            was->value.protovalidate == RULE_ENFORCE && k->value.protovalidate != RULE_ENFORCE};
+    schema_compare_fields_under(before, is_same ? before : schema, conditions, readers.field,
+                                readers.fields_n);
+    if (is_same)
+        pointer = conditions.ends_constraints ? "/value/protovalidate" : "/value/accept";
     if (keeps_invalid_out(p, was, false) && !keeps_invalid_out(p, k, true)) {
         break_all_fields(readers, "is no longer validated");
         pointer = "/mode";
     } else if (was->value.framing != k->value.framing) {
         break_all_fields(readers, "is in values with another framing");
         pointer = "/value/framing";
+    } else if (k->value.accept > was->value.accept &&
+               readers_compare_accepted(p, old, k, before, is_same ? before : schema, readers)) {
+        pointer = "/value/accept";
     }
     readers_guard_fields(p, index, pointer, readers);
 }

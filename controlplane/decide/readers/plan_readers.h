@@ -44,6 +44,8 @@ struct protected_readers {
 struct declared_reads readers_declared(struct plan *p);
 const struct reader_access *readers_access(struct plan *p);
 struct protected_readers readers_protected(struct plan *p, struct slice topic);
+/* The topic's team after the request; it may be empty. */
+struct slice readers_owner(struct plan *p, struct slice topic);
 /* "billing of the team payments (payments@example.com)" */
 const char *readers_label(struct plan *p, const struct producer *service);
 /* Raises the guard for each reader that has a field with a reason. */
@@ -52,6 +54,21 @@ void readers_guard_fields(struct plan *p, int index, const char *pointer,
 /* `what` continues the reader's label, as in "reads shop.orders, which is deleted". */
 void readers_guard(struct plan *p, int index, const char *pointer,
                    const struct protected_reader *reader, const char *what);
+
+/* Those that may not read the topic before the request, and may under `after`. */
+struct protected_readers readers_returning(struct plan *p, struct slice topic,
+                                           const struct reader_access *after);
+
+/* ---- reader_versions.c ---- */
+
+/* `value.accept` widens: adds the reasons for the versions that records may then use. `before` and
+ * `now` are the schemas of `old` and `k`. Returns whether it added any. */
+bool readers_compare_accepted(struct plan *p, const struct view_topic *old,
+                              const struct contract *k, const struct schema *before,
+                              const struct schema *now, struct protected_readers readers);
+/* Guards the fields that broke while their readers had no access, which the request gives back. */
+void readers_check_returning(struct plan *p, const struct view_topic *t,
+                             const struct reader_access *after);
 
 /* ---- reader_masks.c ---- */
 
@@ -65,7 +82,5 @@ void readers_check_masks(struct plan *p, const struct view_topic *t,
 
 /* Checks the `reads` of the request's Producers under the permissions after it. */
 void readers_check_declarations(struct plan *p, const struct reader_access *after);
-/* The topic's team after the request; it may be empty. */
-struct slice readers_owner(struct plan *p, struct slice topic);
 
 #endif

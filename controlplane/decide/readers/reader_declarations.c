@@ -5,13 +5,6 @@
 #include "base/mem.h"
 #include "decide/plan_caller.h"
 
-struct slice readers_owner(struct plan *p, struct slice topic)
-{
-    const struct request_document *now = plan_document(p, DOCUMENT_TOPIC, topic);
-    const struct view_topic *t = view_topic_live(p->v, topic);
-    return now ? now->document->topic.team : t ? view_topic_team(p->v, t) : SLICE_NULL;
-}
-
 /* Remembers one team whose Producer names each principal, or an empty one if several do. */
 static void note_logins(struct plan *p, struct map *logins)
 {

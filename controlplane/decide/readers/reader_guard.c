@@ -31,6 +31,13 @@ const struct reader_access *readers_access(struct plan *p)
     return access;
 }
 
+struct slice readers_owner(struct plan *p, struct slice topic)
+{
+    const struct request_document *now = plan_document(p, DOCUMENT_TOPIC, topic);
+    const struct view_topic *t = view_topic_live(p->v, topic);
+    return now ? now->document->topic.team : t ? view_topic_team(p->v, t) : SLICE_NULL;
+}
+
 /* The declaration after the request, or NULL. Only its team or an administrator can change it. */
 static const struct producer_read *read_after(struct plan *p, const struct declared_read *d)
 {
@@ -48,8 +55,9 @@ static bool declares_field(const struct producer_read *read, struct slice pointe
     return false;
 }
 
-/* Permissions count as they are, so that one request cannot both revoke and break. */
-struct protected_readers readers_protected(struct plan *p, struct slice topic)
+/* The active declarations or, with `regained`, the others that are active under those rules. */
+static struct protected_readers select_readers(struct plan *p, struct slice topic,
+                                               const struct reader_access *regained)
 {
     struct declared_reads all = declared_reads_find(readers_declared(p), topic);
     struct protected_readers out = {0};
@@ -62,7 +70,12 @@ struct protected_readers readers_protected(struct plan *p, struct slice topic)
     out.field = arena_zalloc(&p->arena, most + 1, sizeof *out.field);
     for (const struct declared_read *d = all.item; d < all.item + all.n; d++) {
         const struct producer_read *after = read_after(p, d);
-        if (!after || !declared_read_is_active(readers_access(p), d, &p->arena))
+        if (!after ||
+            declared_read_is_active(readers_access(p), d, &p->arena) == (regained != NULL))
+            continue;
+        if (regained &&
+            reader_principals(regained, d->service, topic, readers_owner(p, topic), &p->arena).n ==
+                0)
             continue;
         struct protected_reader *r = &out.item[out.n++];
         *r = (struct protected_reader){d->service, d->read->topic, out.field + out.fields_n, 0};
@@ -72,6 +85,18 @@ struct protected_readers readers_protected(struct plan *p, struct slice topic)
         out.fields_n += r->n;
     }
     return out;
+}
+
+/* Permissions count as they are, so that one request cannot both revoke and break. */
+struct protected_readers readers_protected(struct plan *p, struct slice topic)
+{
+    return select_readers(p, topic, NULL);
+}
+
+struct protected_readers readers_returning(struct plan *p, struct slice topic,
+                                           const struct reader_access *after)
+{
+    return select_readers(p, topic, after);
 }
 
 /* The longest beginning that is valid UTF-8 and on one line, as a pending change's items are. */

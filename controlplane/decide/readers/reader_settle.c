@@ -40,6 +40,14 @@ static void need_rules(struct settling *s)
             reader_access_add_hosts(s->after, &p->apply->documents[i].document->grant);
 }
 
+static bool has_inactive(struct plan *p, struct declared_reads of_topic)
+{
+    for (size_t i = 0; i < of_topic.n; i++)
+        if (!declared_read_is_active(readers_access(p), &of_topic.item[i], &p->arena))
+            return true;
+    return false;
+}
+
 static void settle_topic(struct settling *s, struct declared_reads of_topic)
 {
     struct plan *p = s->p;
@@ -61,6 +69,11 @@ static void settle_topic(struct settling *s, struct declared_reads of_topic)
     if (may_narrow && p->v->access) {
         need_rules(s);
         tell_inactive(p, of_topic, s->after);
+    }
+    bool may_widen = s->moves_grants || !slice_eq(readers_owner(p, name), view_topic_team(p->v, t));
+    if (may_widen && has_inactive(p, of_topic)) {
+        need_rules(s);
+        readers_check_returning(p, t, s->after);
     }
 }
 

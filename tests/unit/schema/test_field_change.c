@@ -33,13 +33,14 @@ static struct schema *compile_edited(const struct subject *s, const char *from, 
 
 /* Replaces `from` by `to`. Each pointer follows a plus if it is kept, a minus if it is broken, and
  * a question mark if it does not exist. */
-static void check(const struct subject *s, const char *from, const char *to, const char *pointers)
+static void check_under(const struct subject *s, struct field_conditions conditions,
+                        const char *from, const char *to, const char *pointers)
 {
     struct schema *was = compile_edited(s, "", ""), *now = compile_edited(s, from, to);
     for (const char *p = pointers; *p;) {
         size_t n = strcspn(p, " ");
         struct field_change f = {.pointer = slice_of(p + 1, n - 1)};
-        schema_compare_fields(was, now, &f, 1);
+        schema_compare_fields_under(was, now, conditions, &f, 1);
         if (f.exists != (*p != '?') || (f.why[0] != '\0') != (*p == '-') ||
             strcmp(f.why, FIELD_CHANGE_TOO_COMPLEX) == 0)
             fail_msg("%s => %s: %.*s: exists %d, %s %s", from, to, (int)n, p, f.exists, f.part,
@@ -48,6 +49,11 @@ static void check(const struct subject *s, const char *from, const char *to, con
     }
     schema_unref(was);
     schema_unref(now);
+}
+
+static void check(const struct subject *s, const char *from, const char *to, const char *pointers)
+{
+    check_under(s, (struct field_conditions){0}, from, to, pointers);
 }
 
 static const char json_order[] =
@@ -135,6 +141,62 @@ static void test_json_choices(void **state)
     check(&nested, "{", "{'maxItems':3,", "?/a +/*");
 }
 
+static void test_json_assertions(void **state)
+{
+    (void)state;
+    const struct subject s = {
+        SCHEMA_JSON,
+        "{'type':'object','dependentRequired':{'k':['a']},'not':{'required':['n'],'properties':{'n'"
+        ":{'const':0}}},"
+        "'properties':{'k':{},'a':{},'n':{'type':'integer'},"
+        "'l':{'type':'array','contains':{'type':'string'},'unevaluatedItems':{'type':'null'}},"
+        "'m':{'type':'object','propertyNames':{'maxLength':3},'dependentRequired':{'x':['y']},"
+        "'not':{'required':['z']}}}}",
+        {0}};
+    check(&s, "'dependentRequired':{'k':['a']},", "", "-/a +/k +/l +/m +/n");
+    check(&s, "['a']", "['a','l']", "+/a +/l");
+    check(&s, "'const':0", "'const':1", "-/n +/a");
+    check(&s, "'contains':{'type':'string'},", "", "-/l +/m");
+    check(&s, "'type':'string'", "'type':['string','number']", "-/l");
+    check(&s, "'type':'array'", "'type':'array','maxItems':3", "+/l");
+    check(&s, ",'unevaluatedItems':{'type':'null'}", "", "-/l");
+    check(&s, "'propertyNames':{'maxLength':3},", "", "-/m +/l");
+    check(&s, "'maxLength':3", "'maxLength':4", "-/m");
+    check(&s, "'maxLength':3", "'maxLength':2", "+/m");
+    check(&s, "['y']", "[]", "-/m");
+    check(&s, "['z']", "['w']", "-/m");
+}
+
+static void test_avro_conditions(void **state)
+{
+    (void)state;
+    const struct field_conditions unframed = {.is_unframed = true};
+    const struct subject s = {
+        SCHEMA_AVRO,
+        "{'type':'record','name':'O','fields':[{'name':'a','type':'int'},{'name':'b','type':'int'},"
+        "{'name':'e','type':{'type':'enum','name':'E','symbols':['A','B']}},"
+        "{'name':'l','type':{'type':'array','items':{'type':'record','name':'L','fields':[{'name':'"
+        "x','type':'long'}]}}},"
+        "{'name':'u','type':['null','string'],'default':null},{'name':'z','type':'int'}]}",
+        {0}};
+    check_under(&s, unframed, "'a','type':'int'},{'name':'b'", "'b','type':'int'},{'name':'a'",
+                "-/a -/b +/e +/l +/z");
+    check_under(&s, unframed, "{'name':'a'", "{'name':'n','type':'string'},{'name':'a'", "-/a -/z");
+    check_under(&s, unframed, "{'name':'z'", "{'name':'n','type':'int'},{'name':'z'",
+                "+/a +/u -/z");
+    check_under(&s, unframed, "'z','type':'int'}", "'z','type':'int'},{'name':'n','type':'bytes'}",
+                "+/a +/z +/*");
+    check_under(&s, unframed, ",{'name':'z','type':'int'}", "", "-/a");
+    check_under(&s, unframed, "'b'", "'c'", "+/a -/b +/z");
+    check_under(&s, unframed, "'long'}", "'long'},{'name':'y','type':'int'}", "-/l/*/x -/z");
+    check_under(&s, unframed, "'long'", "'int'", "+/z");
+    check_under(&s, unframed, "'A','B'", "'B','A'", "-/e +/z");
+    check_under(&s, unframed, "['null','string'],'default':null", "['string','null']", "-/u -/z");
+    check_under(&s, (struct field_conditions){.omits_defaults = true}, "", "", "-/u +/a");
+    check_under(&s, (struct field_conditions){.omitted_defaults = true, .omits_defaults = true},
+                "'type':'int'", "'type':'int','default':0", "+/u -/a");
+}
+
 static void test_avro(void **state)
 {
     (void)state;
@@ -196,6 +258,11 @@ static void test_protobuf(void **state)
     check(&s, "B = 1;", "B = 1; C = 2;", "-/state +/note");
     check(&s, "B = 1;", "", "+/state");
     check(&s, "bool>", "string>", "-/tags -/tags/a -/tags/*");
+    const struct subject keyed = {SCHEMA_PROTOBUF,
+                                  "syntax = 'proto3'; message O { message V { int32 x = 1; } "
+                                  "map<string, V> a = 1; bool b = 2; }",
+                                  {0}};
+    check(&keyed, "<string", "<int32", "-/a/*/x -/a/k/x -/a +/b");
     check(&s, "bytes sku", "string sku", "-/lines/*/sku -/lines +/lines/*/count ?/lines/*/x");
     const struct subject types = {
         SCHEMA_PROTOBUF,
@@ -209,8 +276,11 @@ static void test_protobuf(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_json), cmocka_unit_test(test_json_choices),
-        cmocka_unit_test(test_avro), cmocka_unit_test(test_protobuf)};
+    const struct CMUnitTest tests[] = {cmocka_unit_test(test_json),
+                                       cmocka_unit_test(test_json_choices),
+                                       cmocka_unit_test(test_json_assertions),
+                                       cmocka_unit_test(test_avro_conditions),
+                                       cmocka_unit_test(test_avro),
+                                       cmocka_unit_test(test_protobuf)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

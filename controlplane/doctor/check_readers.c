@@ -1,0 +1,41 @@
+/* Checks of the fields that services declare to read. */
+#include "doctor/checks.h"
+
+#include "base/bytes.h"
+#include "catalogue/declared_reads.h"
+
+static void add_missing_fields(struct examination *e, const struct reader_access *access,
+                               struct declared_reads of_topic)
+{
+    const struct view_topic *t = view_topic_by_name(e->view, of_topic.item[0].read->topic);
+    struct schema *schema = NULL;
+    if (!t || t->deleted || !t->contract || !view_topic_schema(t, &schema) || !schema)
+        return;
+    const struct field_change *f = declared_reads_look_up(of_topic, schema, e->arena);
+    for (const struct declared_read *d = of_topic.item; d < of_topic.item + of_topic.n; d++) {
+        struct bytes missing = {0};
+        for (size_t i = 0; i < d->read->fields.n; i++, f++)
+            if (!f->exists)
+                bytes_printf(&missing, "%s%.*s", missing.n > 0 ? ", " : "", SLICE_FMT(f->pointer));
+        if (missing.n > 0 && declared_read_is_active(access, d, e->arena))
+            entry_add(e, t->name, d->service->name,
+                      "%.*s of the team %.*s relies on %s, which the schema does not have",
+                      SLICE_FMT(d->service->name), SLICE_FMT(d->service->team),
+                      bytes_cstr(&missing))
+                ->user =
+                view_document_by_name(e->view, DOCUMENT_PRODUCER, d->service->name)->document;
+        bytes_free(&missing);
+    }
+}
+
+void check_declared_fields(struct examination *e)
+{
+    struct declared_reads all = declared_reads_of(e->view, SLICE_NULL, e->arena), of_topic;
+    if (all.n == 0)
+        return;
+    const struct reader_access *access = reader_access_new(e->view, e->view->access, e->arena);
+    for (size_t i = 0; i < all.n; i += of_topic.n) {
+        of_topic = declared_reads_find(all, all.item[i].read->topic);
+        add_missing_fields(e, access, of_topic);
+    }
+}
