@@ -180,7 +180,9 @@ def recovery(s: Side) -> None:
     await_role(s, 4, "voter")
     s.n.call("kill", "1", "4")
     s.query("status", fails=True)
+    command, s.program = s.program, s.server[0]  # this starts a node, and earlier releases refuse the directory
     s.query(f"read shop.kept --data {s.n.data}")
+    s.program = command
     s.run(f"recover --data {s.n.data}", fails=True)
     s.run(f"recover --data {s.n.data} {LOSES}")
     s.n.start()
