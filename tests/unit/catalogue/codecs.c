@@ -382,8 +382,9 @@ static void recode_request_credentials(struct codec_run *run, struct slice in)
                                                      .salt_n = SCRAM_SALT_MAX,
                                                      .stored_key = {2},
                                                      .server_key = {3}}};
-    recode_request(run, in,
-                   (struct request){.kind = REQUEST_CREDENTIALS, .credentials = {&item, 1}});
+    recode_request(
+        run, in,
+        (struct request){.kind = REQUEST_CREDENTIALS, .credentials = {.item = &item, .n = 1}});
 }
 
 static void recode_request_node(struct codec_run *run, struct slice in)
