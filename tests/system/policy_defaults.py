@@ -4,7 +4,17 @@ import os
 import sys
 import tempfile
 
-from frameworks import GOVERNED, ID, PRODUCER, TEAM, create, document, record, register, writ
+from frameworks import (
+    GOVERNED,
+    ID,
+    PRODUCER,
+    TEAM,
+    create,
+    document,
+    record,
+    register,
+    writ,
+)
 from kafka_messages import Connection
 
 import node
