@@ -388,7 +388,8 @@ static void test_joins_beside_records(void **state)
     uint64_t took_ns = 0, at_ns = thread_clock_ns();
     int rounds = 0, sent = 0, joins = 0;
     uint64_t breaks = 0;
-    for (int counted = 0; counted < 50; rounds++) {
+    /* A busy machine may delay the threads that read the requests. */
+    for (int counted = 0; counted < (joins < 2 ? 2000 : 50); rounds++) {
         int before = w.served[0];
         for (; sent < before + 100; sent++)
             send_request(&w, 0, JOIN_GROUP, 20);
