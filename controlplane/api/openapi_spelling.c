@@ -68,23 +68,35 @@ static bool has_only_type(const struct json_doc *d, uint32_t schema, const char 
     return has_type(d, schema, name) && n == (has_type(d, schema, "null") ? 2 : 1);
 }
 
-/* Generators reject an enum of several types, but they ignore conditions, which validators apply.
- */
+/* Generators reject an enum of several types, so the strings become one alternative, and each other
+ * value another. */
 static void put_mixed_enum(struct json_writer *w, const struct json_doc *d, uint32_t list)
 {
-    json_name(w, "if");
-    json_put_raw(w, SLICE_LIT("{\"type\":\"string\"}"));
-    for (int strings = 1; strings >= 0; strings--) {
-        json_name(w, strings ? "then" : "else");
+    json_name(w, "anyOf");
+    json_begin_array(w);
+    json_begin_object(w);
+    json_member_cstr(w, "type", "string");
+    json_name(w, "enum");
+    json_begin_array(w);
+    for (uint32_t i = json_first(d, list); i != JSON_NONE; i = json_sibling(d, list, i))
+        if (json_type(d, i) == JSON_STRING)
+            json_put_raw(w, json_verbatim(d, i));
+    json_end_array(w);
+    json_end_object(w);
+    for (uint32_t i = json_first(d, list); i != JSON_NONE; i = json_sibling(d, list, i)) {
+        if (json_type(d, i) == JSON_STRING)
+            continue;
+        struct types type = {0};
+        add_type_of(&type, d, i);
         json_begin_object(w);
-        json_name(w, "enum");
-        json_begin_array(w);
-        for (uint32_t i = json_first(d, list); i != JSON_NONE; i = json_sibling(d, list, i))
-            if ((json_type(d, i) == JSON_STRING) == strings)
-                json_put_raw(w, json_verbatim(d, i));
-        json_end_array(w);
+        put_types(w, &type);
+        if (type.has_integer)
+            json_member_cstr(w, "format", "int64");
+        json_name(w, "const");
+        json_put_raw(w, json_verbatim(d, i));
         json_end_object(w);
     }
+    json_end_array(w);
 }
 
 /* What a JSON value of the document is. */
@@ -121,6 +133,10 @@ static bool put_implied(struct json_writer *w, const struct json_doc *d, uint32_
 {
     struct types listed = listed_types(d, schema);
     bool is_integer = has_only_type(d, schema, "integer");
+    if (listed.besides_null > 1 && json_get(d, schema, "anyOf") == JSON_NONE) {
+        put_mixed_enum(w, d, json_get(d, schema, "enum"));
+        return true;
+    }
     if (listed.n && json_get(d, schema, "type") == JSON_NONE) {
         put_types(w, &listed);
         is_integer = listed.besides_null == 1 && listed.has_integer;
@@ -133,10 +149,7 @@ static bool put_implied(struct json_writer *w, const struct json_doc *d, uint32_
         json_name(w, "items");
         json_put_raw(w, SLICE_LIT("{}"));
     }
-    if (listed.besides_null < 2 || json_get(d, schema, "if") != JSON_NONE)
-        return false;
-    put_mixed_enum(w, d, json_get(d, schema, "enum"));
-    return true;
+    return false;
 }
 
 /* oapi-codegen names Go types after parameters, schemas and members of schemas, and fails if two

@@ -70,7 +70,7 @@ def all_schemas(api: Api) -> Iterator[tuple[str, dict[str, Any]]]:
 def faults_of(schema: dict[str, Any]) -> Iterator[str]:
     types = set([schema["type"]] if isinstance(schema.get("type"), str) else schema.get("type", [])) - {"null"}
     values = [value for value in schema.get("enum", []) if value is not None]
-    if ("enum" in schema or "const" in schema) and not types:
+    if ("enum" in schema or "const" in schema) and "type" not in schema:
         yield "has values but no type"
     if values and {type(value) for value in values} not in ({str}, {int}):
         yield "an enum must list only strings or only integers"
@@ -126,6 +126,9 @@ def test_validators_still_know_the_values_of_mixed_enums(api: Api) -> None:
     mode = api.doc["components"]["schemas"]["TopicDocument"]["properties"]["mode"]
     values = ["off", "shadow", False, None, True, "on", 0, []]
     assert [api.allows(mode, value) for value in values] == [True] * 4 + [False] * 4
+    # Programs that list the values, such as forms, do not evaluate conditions or patterns.
+    assert {"off", "shadow"} <= {value for _, inner in below("", mode) for value in inner.get("enum", [])}
+    assert api.doc["components"]["parameters"]["if-none-match"]["schema"]["enum"] == ["*"]
 
 
 def test_put_accepts_what_get_returns(api: Api) -> None:
