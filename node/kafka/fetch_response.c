@@ -134,6 +134,11 @@ static void fetch_fill(const struct broker *b, const struct fetch_part *part,
     }
 }
 
+static size_t fetch_ranges_max(const struct fetch_part *from)
+{
+    return from->sifted.pieces_n > 0 ? from->sifted.pieces_n : 1;
+}
+
 /* Stores the ranges that a part sends in `out` and returns their number. */
 static size_t fetch_put_ranges(const struct fetch_part *from, struct send_part *out)
 {
@@ -145,7 +150,7 @@ static size_t fetch_put_ranges(const struct fetch_part *from, struct send_part *
         out[i].range.position = from->sifted.piece[i].position;
         out[i].range.size_bytes = from->sifted.piece[i].size_bytes;
     }
-    size_t n = from->sifted.pieces_n > 0 ? from->sifted.pieces_n : 1;
+    size_t n = fetch_ranges_max(from);
     for (size_t i = 0; i < n && from->tiered; i++)
         out[i] = (struct send_part){
             .buf = buf_ref(from->tiered),
@@ -171,7 +176,7 @@ static void fetch_send(struct broker *b, struct request_row *row, const struct w
     wire_end_frame(&b->out, 0, (size_t)in_records);
     for (size_t i = 0; i < cuts_n; i++) {
         const struct fetch_part *from = (const void *)cut[i].records.p;
-        most += 2 + (size_t)from->sifted.pieces_n;
+        most += 2 + fetch_ranges_max(from); /* with the text before them and a filler */
         if (fetch_has_filler(from))
             fetch_put_filler(from, &b->out);
     }
@@ -189,6 +194,7 @@ static void fetch_send(struct broker *b, struct request_row *row, const struct w
     }
     if (at < text_n)
         part[n++] = fetch_text(text, at, text_n);
+    ASSERT(n <= most);
     buf_unref(text);
     row_answer_parts(b, row, part, n, text_n + in_records);
 }

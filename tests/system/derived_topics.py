@@ -153,5 +153,18 @@ def test_a_group_that_has_read_everything_has_no_lag(n: Node) -> None:
         assert all(consumer.get_watermark_offsets(TopicPartition(name, 0), 60)[1] == end for name, end in ends.items())
 
 
+def test_many_partitions_of_one_response_end_in_a_gap(n: Node) -> None:
+    topic, partitions = "shop.g.wide", 64
+    apply(n, contract(topic, partitions=partitions))
+    producer = Producer({"bootstrap.servers": n.kafka, "linger.ms": 30000, "log_level": 0})
+    producer.list_topics(topic, 60)
+    for partition in range(partitions):
+        for value in (VALID, INVALID):
+            producer.produce(topic, value, partition=partition)
+    assert producer.flush(60) == 0
+    for _ in range(3):
+        assert n.consume(topic) == [VALID] * partitions
+
+
 if __name__ == "__main__":
     main(sys.modules[__name__])
