@@ -334,7 +334,15 @@ struct webhook {
 };
 
 enum link_source_kind { LINK_KIND_KAFKA, LINK_KIND_WRIT };
-enum link_login { LINK_LOGIN_NONE, LINK_LOGIN_PLAIN, LINK_LOGIN_SCRAM_256, LINK_LOGIN_SCRAM_512 };
+enum link_login {
+    LINK_LOGIN_NONE,
+    LINK_LOGIN_PLAIN,
+    LINK_LOGIN_SCRAM_256,
+    LINK_LOGIN_SCRAM_512,
+    LINK_LOGIN_OAUTHBEARER
+};
+/* What a producer is told before its topic is promoted. */
+enum link_producers { LINK_PRODUCERS_REJECT, LINK_PRODUCERS_WAIT };
 
 /* The link's secret is the password, the certificate's key in PEM, or the key and then a line with
  * the password. */
@@ -357,6 +365,10 @@ struct link_document {
     struct link_source source;
     struct name_list topics, groups; /* patterns */
     int64_t rate_bytes;              /* a second, for all nodes together; 0: no limit */
+    struct name_list exclude;        /* patterns of topics that are not copied */
+    struct slice start;              /* the time at which a first copy begins; may be empty */
+    struct name_list follow;         /* "acls", "quotas", "schemas" */
+    enum link_producers producers;
 };
 
 struct document {
