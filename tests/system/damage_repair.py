@@ -155,8 +155,7 @@ def test_transactions_keep_their_outcome_when_markers_are_skipped() -> None:
 
         # A recovery derives the outcomes from the segments alone, as a new replica does.
         n.kill()
-        for checkpoint in pathlib.Path(n.data, "journal").glob("checkpoint.*"):
-            checkpoint.unlink()
+        shutil.rmtree(pathlib.Path(n.data, "journal"))
         writ("recover", "--data", n.data, "--accept", "loses-records")
         n.start()
         assert n.consume("t") == committed
