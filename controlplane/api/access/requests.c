@@ -4,6 +4,7 @@
 
 #include "access/rules.h"
 #include "api/actions.h"
+#include "api/reason.h"
 #include "base/codec.h"
 #include "base/json_value.h"
 #include "base/json_write.h"
@@ -172,17 +173,6 @@ static void on_access_requested(struct api_ctx *x, struct api_pending *p, const 
     json_end_object(&w);
 }
 
-static bool is_reason(struct slice text)
-{
-    bool has_word = false;
-    for (size_t i = 0; i < text.n; i++) {
-        if (text.p[i] < ' ' || text.p[i] == 127)
-            return false;
-        has_word |= text.p[i] != ' ';
-    }
-    return has_word && utf8_length(text) <= API_REASON_MAX;
-}
-
 /* Returns false after responding. */
 static bool read_access_request(struct api_ctx *x, struct slice *reason, struct slice *team)
 {
@@ -192,8 +182,9 @@ static bool read_access_request(struct api_ctx *x, struct slice *reason, struct 
     if (is_valid) {
         *reason = json_get_text(&doc, 0, "reason", x->arena);
         *team = json_get_string(&doc, 0, "team", x->arena);
-        is_valid = is_reason(*reason) && (team->n > 0 || json_get(&doc, 0, "team") == JSON_NONE);
-        if (!is_reason(*reason))
+        is_valid =
+            api_is_reason(*reason) && (team->n > 0 || json_get(&doc, 0, "team") == JSON_NONE);
+        if (!api_is_reason(*reason))
             api_problem(x, 422, "reason.missing",
                         "\"reason\" must tell the topic's team why you need access, in one line of "
                         "at most %d characters",

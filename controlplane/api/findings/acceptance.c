@@ -1,6 +1,7 @@
 /* POST /v1/findings/accept and /v1/findings/revoke. */
 #include "api/findings/findings.h"
 
+#include "api/reason.h"
 #include "base/json_read.h"
 #include "catalogue/acceptances.h"
 
@@ -37,14 +38,6 @@ static struct slice read_acceptance_key(struct api_ctx *x, const struct json_doc
     return SLICE_NULL;
 }
 
-static bool is_reason_valid(struct slice reason)
-{
-    bool has_word = false;
-    for (size_t i = 0; i < reason.n; i++)
-        has_word |= reason.p[i] > ' ';
-    return has_word && reason.n <= API_REASON_MAX;
-}
-
 /* Returns false after responding with the problem. */
 static bool read_reason_and_causes(struct api_ctx *x, const struct json_doc *doc, struct request *r)
 {
@@ -52,8 +45,8 @@ static bool read_reason_and_causes(struct api_ctx *x, const struct json_doc *doc
     uint32_t causes = json_get(doc, 0, "causes");
     bool is_valid = causes == JSON_NONE || (json_type(doc, causes) == JSON_ARRAY &&
                                             doc->node[causes].count <= ACCEPTED_CAUSES_MAX);
-    if (!is_reason_valid(reason)) {
-        api_problem(x, 422, "value.invalid", "reason must be a text of 1 to %d bytes",
+    if (!api_is_reason(reason)) {
+        api_problem(x, 422, "value.invalid", "reason must be one line of 1 to %d characters",
                     API_REASON_MAX);
         return false;
     }
