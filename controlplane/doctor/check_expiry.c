@@ -50,7 +50,7 @@ void check_certificate_files(struct examination *e)
     struct reported r = {.list = "expiries"};
     for (int64_t end_ms; (end_ms = next_expiring(e, &r, EXPIRY_FILE, EXPIRY_NOTICE_MS));)
         add_expiring(e, slice_str(reported_text(e, &r, "name")), entry_node_cause(e, r.node),
-                     arena_printf(e->arena, "that of node %d", r.node), end_ms);
+                     arena_printf(e->arena, "the certificate on node %d", r.node), end_ms);
 }
 
 static void add_expiring_links(struct examination *e, enum expiry_kind kind, const char *field)

@@ -225,9 +225,10 @@ static void put_why(struct api_ctx *x, struct json_writer *w, const struct acces
     else
         json_put_null(w);
     const char *clearance = a->allowed ? put_clearance(x, w, &viewer, *q) : "";
-    const char *limit = a->why == ACCESS_BY_NOTHING && access_login_team(q->rules, q->principal).n
-                            ? "; a team's login only sends and receives what its team may"
-                            : "";
+    const char *limit =
+        a->why == ACCESS_BY_NOTHING && access_login_team(q->rules, q->principal).n
+            ? "; a team's login can only produce and consume, and only where its team may"
+            : "";
     json_member_cstr(w, "why",
                      arena_printf(x->arena, "%s%s%s", why_text(x, &viewer, a),
                                   a->allowed ? contract_text(x, q) : limit, clearance));
