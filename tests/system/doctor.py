@@ -79,12 +79,13 @@ def test_a_cluster_is_reviewed():
         writ(c, "doctor", "accept", "replicas.one", "shop.cache", code=2)
         writ(c, "doctor", "accept", "replicas.one", "--reason", "a cache", code=2)
         writ(c, "doctor", "accept", "replicas.one", "shop.orders", "--reason", "a cache", code=1)
-        writ(c, "doctor", "accept", "replicas.one", "shop.cache", "--reason", "é" * 401, code=1)
-        reason = "a cache " + "é" * 392  # the limit counts characters
-        c.writ("doctor", "accept", "replicas.one", "shop.cache", "--reason", reason, at=3)
+        c.writ("doctor", "accept", "replicas.one", "shop.cache", "--reason", "a cache", at=3)
         assert names(c, "replicas.one") == ["shop.cache2"] and "a cache" in writ(c, "doctor", "--accepted")
         entry = c.http("GET", "/v1/audit?action=finding.accept")[1]["items"][0]
-        assert entry["target"] == "Topic/shop.cache" and entry["detail"]["reason"] == reason, entry
+        assert entry["target"] == "Topic/shop.cache" and entry["detail"]["reason"] == "a cache", entry
+        for length, status in (401, 422), (400, 204):  # the limit counts characters
+            body = {"code": "replicas.one", "name": "shop.cache", "reason": "é" * length}
+            assert c.http("POST", "/v1/findings/accept", body)[0] == status
         for at in 1, 2, 3:
             wait(lambda at=at: counts(c, at) == {f["code"]: f["total"] for f in json.loads(writ(c, "doctor", "-o", "json"))["items"]}, 120)
 
