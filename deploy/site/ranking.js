@@ -22,14 +22,15 @@
   }
 
   // A word counts 1 in the text and 2 in the heading, less if only its synonym is there, times its weight.
-  // A whole name counts more than its parts can.
+  // A whole name counts more than its parts can. A page whose title has all words ranks above a section whose heading has them.
   function coverage(section) {
     const heading = wordsOf(section.title).map(stem);
     const found = Object.keys(section.terms).filter((term) => section.terms[term]);
     const value = (word) => heading.includes(word) ? 2 : Number(found.some((term) => term.startsWith(word)));
     const whole = names.filter((name) => texts.get(section.location)?.includes(name)).flatMap(wordsOf).length;
+    const isTitle = !section.location.includes('#') && wanted.every(([word]) => heading.includes(word));
     return wanted.reduce((sum, [word, synonym], i) =>
-      sum + weights[i] * Math.max(value(word), synonym ? 0.75 * value(synonym) : 0), 2 * whole);
+      sum + weights[i] * Math.max(value(word), synonym ? 0.75 * value(synonym) : 0), 2 * whole + Number(isTitle));
   }
 
   const listen = globalThis.addEventListener.bind(globalThis), post = globalThis.postMessage.bind(globalThis);
