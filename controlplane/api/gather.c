@@ -48,7 +48,7 @@ static void gather(struct api_ctx *x, struct api_pending *p)
 
 static void make_parts(struct api_ctx *x, struct api_pending *p)
 {
-    p->part = arena_zalloc(&p->arena, x->view->nodes_n + 1, sizeof *p->part);
+    p->part = arena_zalloc(&p->arena, x->view->nodes_n + 2, sizeof *p->part); /* this node, twice */
 }
 
 void api_gather_all(struct api_ctx *x, struct api_pending *p, struct slice path, struct slice query)
@@ -72,6 +72,13 @@ void api_gather_one(struct api_ctx *x, struct api_pending *p, int32_t node, stru
 {
     make_parts(x, p);
     add_part(p, view_node_by_id(x->view, node), node, path, SLICE_NULL);
+    gather(x, p);
+}
+
+void api_gather_own_too(struct api_ctx *x, struct api_pending *p, struct slice path,
+                        uint32_t timeout_ms)
+{
+    add_part(p, NULL, x->api->config.node_id, path, SLICE_NULL)->timeout_ms = timeout_ms;
     gather(x, p);
 }
 

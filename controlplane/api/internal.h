@@ -243,6 +243,9 @@ void api_gather_all(struct api_ctx *x, struct api_pending *p, struct slice path,
                     struct slice query);
 /* The same, to one node. */
 void api_gather_one(struct api_ctx *x, struct api_pending *p, int32_t node, struct slice path);
+/* After either of these: one more part, the last, which asks this node. */
+void api_gather_own_too(struct api_ctx *x, struct api_pending *p, struct slice path,
+                        uint32_t timeout_ms);
 /* The merged lists of all nodes, newest first or (order=asc) oldest first. */
 void api_gather_pages(struct api_ctx *x);
 /* Sets p->limit, p->ascending and p->after (with room for API_PARTS_MAX). False: answered 400. */

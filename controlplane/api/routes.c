@@ -10,6 +10,7 @@
 #include "api/findings/findings.h"
 #include "api/health/health.h"
 #include "api/internal.h"
+#include "api/links/link_applications.h"
 #include "api/links/link_check.h"
 #include "api/links/link_commands.h"
 #include "api/links/link_status.h"

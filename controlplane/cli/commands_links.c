@@ -2,6 +2,12 @@
 #include "cli/commands.h"
 #include "cli/link_site.h"
 
+static const struct cli_option link_status_options[] = {
+    {"applications", 0, NULL, "show which groups and producers have moved, and what comes next"},
+    {"team", 0, "TEAM", "with --applications: only this team's topics"},
+    {"topic", 't', "PATTERN", "with --applications: only matching topics, each in its own row"},
+    END_OF_OPTIONS,
+};
 static const struct cli_option import_options[] = {
     {"dry-run", 0, NULL, "show what would be imported, and change nothing"},
     {"credentials-file", 0, "FILE", "file with USER:PASSWORD for the source's registry"},
@@ -47,11 +53,15 @@ static const struct cli_command commands[] = {
      "A link copies topics and group offsets from a Kafka cluster, its source, or joins\n"
      "a standby to its primary. Create one by applying a document of the kind Link.\n\n"
      "  writ link list\n"},
-    {"link status", "[NAME]", 0, 1, NULL, true, true, cli_link_status,
+    {"link status", "[NAME]", 0, 1, link_status_options, true, true, cli_link_status,
      "show the state and the lag of linked topics",
      "For each topic, it also shows what stops it, what it waits for, and why its lag\n"
      "is unknown. For a pair of sites, it shows their roles and terms.\n\n"
-     "  writ link status old\n"},
+     "  writ link status old\n\n"
+     "With --applications, it compares the two clusters, which takes about two seconds.\n"
+     "For each team's topics, it lists where the groups and producers run, and the next\n"
+     "steps with their commands.\n\n"
+     "  writ link status old --applications --team orders\n"},
     {"link secret", "NAME", 1, 1, NULL, true, false, cli_link_secret,
      "set the password, key or token with which a link logs in",
      "Standard input has the password, the key of the client certificate in PEM, or the\n"

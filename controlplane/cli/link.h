@@ -20,6 +20,9 @@ bool cli_link_topic_is(const cJSON *topic, const char *state);
 const char *cli_link_topic_note(const cJSON *topic);
 void cli_link_print_topics(const cJSON *topics);
 
+/* link_applications.c: `writ link status` with any of its own options. */
+int cli_link_applications(struct cli *c);
+
 /* link_move.c. The link is the command's argument. */
 typedef int cli_schema_import(struct cli *c, const char *registry_url);
 int cli_link_promote(struct cli *c, cli_schema_import *import);

@@ -2,6 +2,7 @@
 
 #include "base/codec.h"
 #include "base/mem.h"
+#include "base/shell_word.h"
 #include "flows/encoding.h"
 
 #include <stdlib.h>
@@ -77,30 +78,14 @@ void examination_free(struct examination *e)
     mem_free(e->entry);
 }
 
-static void add_shell_word(struct bytes *out, struct slice word)
-{
-    bool is_plain = word.n > 0;
-    for (size_t i = 0; i < word.n; i++)
-        is_plain &= word.p[i] != 0 &&
-                    strchr("abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-/",
-                           word.p[i]) != NULL;
-    bytes_add_str(out, is_plain ? "" : "'");
-    for (size_t i = 0; i < word.n; i++)
-        if (word.p[i] == '\'')
-            bytes_add_str(out, "'\\''");
-        else
-            bytes_add_u8(out, word.p[i]);
-    bytes_add_str(out, is_plain ? "" : "'");
-}
-
 const char *finding_entry_command(const struct finding_entry *entry, struct arena *a)
 {
     struct bytes out = {0};
     for (struct slice rest = slice_str(entry->command); rest.n > 0;) {
         if (slice_take(&rest, "{name}")) {
-            add_shell_word(&out, entry->name);
+            shell_add_word(&out, entry->name);
         } else if (slice_take(&rest, "{cause}")) {
-            add_shell_word(&out, entry->cause);
+            shell_add_word(&out, entry->cause);
         } else {
             bytes_add_u8(&out, rest.p[0]);
             rest = slice_from(rest, 1);

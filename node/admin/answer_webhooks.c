@@ -23,9 +23,19 @@ void answer_webhook_test(struct ask *a)
     ask_gateway(a, true);
 }
 
-void answer_link_status(struct ask *a)
+static void ask_about_link(struct ask *a, bool takes_census)
 {
     const struct admin_hooks *hooks = &a->config->hooks;
-    struct link_report_question q = {a->question->name, &a->reply->body, on_done, a};
+    struct link_report_question q = {a->question->name, &a->reply->body, on_done, a, takes_census};
     hooks->ask_link_report(hooks->arg, &q);
+}
+
+void answer_link_status(struct ask *a)
+{
+    ask_about_link(a, false);
+}
+
+void answer_link_applications(struct ask *a)
+{
+    ask_about_link(a, true);
 }

@@ -11,6 +11,7 @@ struct link_report_question {
     struct bytes *json;
     void (*done)(void *arg, const struct err *err); /* NULL: success */
     void *arg;
+    bool takes_census; /* the report is that of mirror/migrate/census.h */
 };
 
 #endif

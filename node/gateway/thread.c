@@ -7,6 +7,7 @@
 #include "base/mem.h"
 #include "events/loop/placement.h"
 #include "gateway/relay.h"
+#include "mirror/migrate/census.h"
 #include "mirror/mirror.h"
 #include "net/tls.h"
 #include "webhook/webhooks.h"
@@ -56,6 +57,7 @@ static void on_http_stopped(void *arg)
 static void begin_stop(struct gateway_thread *g, unsigned grace_ms)
 {
     inspect_stop_all(&g->core);
+    census_stop_all(&g->core);
     http_server_stop(g->http, grace_ms, on_http_stopped, g);
     if (g->index == 0)
         link_monitor_stop(g);
@@ -162,7 +164,10 @@ static void on_link_report(struct gateway_thread *g, struct link_report_question
 {
     struct err err;
     follow_view(g);
-    q->done(q->arg, link_monitor_report(g, q->name, q->json, &err) ? &err : NULL);
+    if (q->takes_census)
+        census_start(&g->core, q->name, (struct census_request){q->json, q->done, q->arg});
+    else
+        q->done(q->arg, link_monitor_report(g, q->name, q->json, &err) ? &err : NULL);
     mem_free(q);
 }
 

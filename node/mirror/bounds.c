@@ -2,7 +2,7 @@
 
 #include <stdlib.h>
 
-enum { TIME_LATEST = -1, TIME_EARLIEST = -2, LIST_OFFSETS_VERSION = 6 };
+enum { TIME_LATEST = -1, TIME_EARLIEST = -2, TIME_NEWEST = -3, LIST_OFFSETS_VERSION = 7 };
 
 struct bound *bounds_add(struct bounds *b, struct slice topic, int32_t partition, int32_t leader,
                          int32_t leader_epoch)
@@ -59,7 +59,9 @@ static struct task_reply *ask_leader(const struct bounds *b, struct bound *const
         body->topics[body->topics_n - 1].partitions_n++;
         p[i].partition_index = bound[i]->partition;
         p[i].current_leader_epoch = bound[i]->leader_epoch;
-        p[i].timestamp = is_start ? TIME_EARLIEST : TIME_LATEST;
+        p[i].timestamp = b->kind == BOUNDS_LOCAL_NEWEST ? TIME_NEWEST
+                         : is_start                     ? TIME_EARLIEST
+                                                        : TIME_LATEST;
     }
     if (b->kind < BOUNDS_LOCAL_START)
         return task_ask_source(t, bound[0]->leader, WIRE_LIST_OFFSETS, body);
@@ -96,7 +98,7 @@ static void read_leader(const struct task_reply *reply, struct bound **bound, si
             if (found && p->error_code)
                 (*found)->error = p->error_code;
             else if (found)
-                (*found)->offset = p->offset;
+                (*found)->offset = bound[0]->kind == BOUNDS_LOCAL_NEWEST ? p->timestamp : p->offset;
         }
     }
 }

@@ -5,7 +5,13 @@
 
 #include "mirror/task.h"
 
-enum bounds_kind { BOUNDS_SOURCE_START, BOUNDS_SOURCE_END, BOUNDS_LOCAL_START, BOUNDS_LOCAL_END };
+enum bounds_kind {
+    BOUNDS_SOURCE_START,
+    BOUNDS_SOURCE_END,
+    BOUNDS_LOCAL_START,
+    BOUNDS_LOCAL_END,
+    BOUNDS_LOCAL_NEWEST, /* `offset` is the largest timestamp, or -1 if there are no records */
+};
 
 struct bound {
     struct slice topic; /* borrowed */

@@ -16,7 +16,7 @@ set(slow_cases # too long for tests/run
     "^events_(faults|gateway|websocket)[.]cluster" "^events_read[.](pages|streams)" "^events_send[.]idempotency_in"
     "^events_tls[.]revoked" "^events_tools[.]a_partition"
     "^faults[.](a_clock|clocks)" "^flush[.]" "^history[.]shared" "^large[.]everybody"
-    "^link_(catalogue|check|copy|status)[.]"
+    "^link_(applications|catalogue|check|copy|status)[.]"
     "^local_commands[.]other_nodes" "^modes[.]quarantine_while" "^objects[.](removal|failover)"
     "^redrive_compacted[.]" "^revocation[.]readers" "^rules[.]proofs" "^salvage[.]one_changed" "^snapshots[.](an_operator|elections|records)"
     "^standby_(audit|catalogue|commands|links|records|roles|shop|unfinished)[.]"

@@ -71,6 +71,7 @@ QUERIES = names("""
 # These change something, or ask for something that the node does not have. They may fail.
 OTHER_ROUTES = names("""
     getOperation getQuota getUser getProposal getChange getJob getLink getLinkStatus getLinkHistories listLinkAcls getSchemaByGuid
+    getLinkApplications
     listIdsByGuid getLatestWithMetadata getSubjectConfig getSubjectMode listAssociations listSubjectAssociations
     acceptFinding revokeFinding requestAccess changeOwnPassword
     beginSession endSession createSignInLink beginIssuerSignIn startRedrive startSample startReset cancelOperation putTopic deleteTopic

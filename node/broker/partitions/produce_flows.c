@@ -105,6 +105,12 @@ void produce_flow_neighbours(struct broker *b, const struct produce_part *part, 
         count_unstored(b, part, key_id, (struct flow_counts){.neighbours = records});
 }
 
+void produce_flow_early(struct broker *b, const struct produce_part *part)
+{
+    if (part->append->origin == APPEND_CLIENT)
+        count_unstored(b, part, SLICE_NULL, (struct flow_counts){0});
+}
+
 void produce_flow_repeated(struct broker *b, const struct produce_part *part)
 {
     const struct admit_job *job = part->job;

@@ -1,8 +1,11 @@
+import { useApi } from "../../app/hooks";
+import { useParam } from "../../app/router";
 import { count, duration } from "../../lib/format";
 import { urls } from "../../lib/urls";
-import { Card, Empty, HealthBadge, Loaded, Notice, Stat, Table, Text, View, type Column } from "../../ui";
+import { Card, Empty, HealthBadge, Loaded, Notice, Stat, Table, Tabs, Text, View, type Column } from "../../ui";
 import { TopicLink } from "../shared/Names";
-import { useLinkStatus, type LinkedTopic, type LinkStatus, type Pair } from "./link";
+import { Applications } from "./Applications";
+import { useLinkStatus, type ClusterLink, type LinkedTopic, type LinkStatus, type Pair } from "./link";
 
 const URGENCY = ["ok", "unknown", "warning", "critical"];
 
@@ -133,16 +136,33 @@ function Details({ status }: { status: LinkStatus }) {
 
 export function LinkView({ name }: { name: string }) {
   const status = useLinkStatus(name);
+  const link = useApi<ClusterLink>(`/v1/links/${encodeURIComponent(name)}`);
+  const [tab] = useParam("tab");
+  const showsApplications = tab === "applications";
   return (
     <View
       title={name}
       parent={{ label: "Links", to: urls.links() }}
       badges={status.data && <HealthBadge health={status.error ? undefined : status.data.health} />}
-      command={["link", "status", name]}
+      command={["link", "status", name, ...(showsApplications ? ["--applications"] : [])]}
     >
-      <Loaded resource={status} what="the link">
-        {(data) => <Details status={data} />}
-      </Loaded>
+      {link.data?.document.source.kind === "kafka" && (
+        <Tabs
+          label="Aspects of the link"
+          current={showsApplications ? tab : ""}
+          tabs={[
+            { id: "", label: "Copy", to: urls.links({ name }) },
+            { id: "applications", label: "Applications", to: urls.links({ name, tab: "applications" }) },
+          ]}
+        />
+      )}
+      {showsApplications ? (
+        <Applications link={name} />
+      ) : (
+        <Loaded resource={status} what="the link">
+          {(data) => <Details status={data} />}
+        </Loaded>
+      )}
     </View>
   );
 }
