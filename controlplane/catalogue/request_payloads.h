@@ -348,6 +348,8 @@ struct request_link {
     struct slice text; /* SET_SECRET: the secret; PIN: the cluster ID; FOLLOW: the topic's name */
     struct name_list patterns; /* PROMOTE, REVERT, RESYNC: the topics */
     int64_t timeout_ms;        /* PROMOTE, REVERT */
+    struct link_handover handover;
+    bool cancels; /* PROMOTE: withdraws the promotions that are under way */
     /* FOLLOW. The settings are changes: a NULL value resets one. */
     uint8_t source_id[16];
     int32_t partitions;

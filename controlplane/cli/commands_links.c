@@ -15,7 +15,12 @@ static const struct cli_option import_options[] = {
 };
 static const struct cli_option promote_options[] = {
     {"topic", 't', "PATTERN", "the topics to promote; may be repeated"},
-    {"timeout", 0, "DURATION", "give up after this time (default 5m)"},
+    {"when-idle", 0, NULL, "promote each topic when its source has been quiet"},
+    {"quiet-time", 0, "DURATION", "with --when-idle: for how long (default 10s)"},
+    {"await-producers", 0, NULL, "with --when-idle: and when a producer waits for it here"},
+    {"deny-writes", 0, NULL, "create ACLs at the source that deny further writes"},
+    {"cancel", 0, NULL, "withdraw the promotions that are under way"},
+    {"timeout", 0, "DURATION", "give up after this time (default 5m, or 1h with --when-idle)"},
     {"dry-run", 0, NULL, "show the topics and their lag, and change nothing"},
     {"accept", 0, "GUARD", "loses-records: take the topics as they are, without the source"},
     {"credentials-file", 0, "FILE", "file with USER:PASSWORD for the source's registry"},
@@ -36,6 +41,7 @@ static const struct cli_option failover_options[] = {
 static const struct cli_option revert_options[] = {
     {"topic", 't', "PATTERN", "the topics to revert; may be repeated"},
     {"timeout", 0, "DURATION", "give up after this time if nothing was sent yet (default 5m)"},
+    {"merge", 0, NULL, "revert although producers have written to the source since"},
     {"dry-run", 0, NULL, "show the topics, and change nothing"},
     END_OF_OPTIONS,
 };
@@ -93,12 +99,18 @@ static const struct cli_command commands[] = {
      "group offsets are here, and imports the schemas again if the Link has a registry.\n"
      "The exit code is 0 only if all topics are promoted. The cluster continues if the\n"
      "command is interrupted, and the command can be repeated.\n\n"
-     "  writ link promote old --topic 'orders.*'\n"},
+     "  writ link promote old --topic 'orders.*'\n\n"
+     "If the Link has producers: wait, move the producers by a rolling restart instead,\n"
+     "while this command promotes each topic that they have left. A topic that is rarely\n"
+     "written looks idle before its producers have moved, unless you add\n"
+     "--await-producers.\n\n"
+     "  writ link promote old --topic '*' --when-idle --await-producers --deny-writes\n"},
     {"link revert", "NAME", 1, 1, revert_options, true, true, cli_link_revert,
      "move promoted topics back to the source",
      "Stop the producers and consumers first. The topics are closed to writers, and their\n"
      "new records and group offsets are written to the source. The exit code is 0 only\n"
-     "if all topics are reverted. The command can be repeated.\n\n"
+     "if all topics are reverted. The command can be repeated. It deletes the ACLs that\n"
+     "writ link promote --deny-writes has created.\n\n"
      "  writ link revert old --topic 'orders.*'\n"},
     {"link resync", "NAME", 1, 1, resync_options, true, true, NULL,
      "save the records that the source lacks, and follow it again",

@@ -9,6 +9,8 @@
 
 enum {
     MOVE_TIMEOUT_MS = 300000,
+    MOVE_IDLE_TIMEOUT_MS = 3600000,
+    MOVE_QUIET_MS = 10000,
     MOVE_GRACE_MS = 15000, /* after the timeout, for the nodes to give up */
     MOVE_TELL_MS = 2000,
 };
@@ -16,8 +18,10 @@ enum {
 struct move {
     struct cli *c;
     const char *action, *goal; /* "/promote", "promoted" */
-    bool is_revert, is_forced;
+    bool is_revert, is_forced, denies_writes;
     int64_t timeout_ms;
+    int64_t quiet_ms;   /* 0: without --when-idle */
+    bool cannot_deny;   /* in the last status, for some topic */
     cJSON *topics;      /* the selected ones, as they were before the request */
     struct map by_name; /* into `topics` */
     cJSON *latest;      /* the same topics from the last status */
@@ -65,6 +69,21 @@ int cli_link_post(const struct cli *c, const char *action, cJSON *body, struct a
     return rc;
 }
 
+static int take_promotion_options(struct move *m)
+{
+    const char *quiet = cli_value(m->c, "quiet-time");
+    m->denies_writes = cli_flag(m->c, "deny-writes");
+    if (!cli_flag(m->c, "when-idle"))
+        return quiet != NULL || cli_flag(m->c, "await-producers")
+                   ? cli_usage(m->c, "--quiet-time and --await-producers need --when-idle")
+                   : 0;
+    m->quiet_ms = MOVE_QUIET_MS;
+    if (quiet != NULL && (!duration_parse(slice_str(quiet), &m->quiet_ms) || m->quiet_ms <= 0))
+        return cli_usage(m->c, "--quiet-time must be a duration such as 30s or 5m, not %s", quiet);
+    m->timeout_ms = MOVE_IDLE_TIMEOUT_MS;
+    return 0;
+}
+
 static int take_options(struct move *m)
 {
     const char *accept = cli_value(m->c, "accept");
@@ -74,7 +93,39 @@ static int take_options(struct move *m)
         return cli_usage(m->c, "--topic is required; '*' selects all topics of the link");
     if (accept != NULL && strcmp(accept, "loses-records") != 0)
         return cli_usage(m->c, "--accept takes loses-records, not %s", accept);
-    return cli_link_timeout(m->c, &m->timeout_ms);
+    int rc = m->is_revert ? 0 : take_promotion_options(m);
+    return rc != 0 ? rc : cli_link_timeout(m->c, &m->timeout_ms);
+}
+
+static void add_duration(cJSON *body, const char *name, int64_t ms)
+{
+    char text[32];
+    (void)snprintf(text, sizeof text, "%lldms", (long long)ms);
+    cJSON_AddStringToObject(body, name, text);
+}
+
+/* Nodes of release 0.4.0 reject the newer members, so each is sent only if it is set. */
+static cJSON *new_move_request(const struct move *m)
+{
+    cJSON *body = cli_link_new_request(m->is_forced, cli_flag(m->c, "dry-run"));
+    add_duration(body, "timeout", m->timeout_ms);
+    if (m->quiet_ms > 0)
+        add_duration(body, "when_idle", m->quiet_ms);
+    if (m->quiet_ms > 0 && cli_flag(m->c, "await-producers"))
+        cJSON_AddTrueToObject(body, "await_producers");
+    if (m->denies_writes)
+        cJSON_AddTrueToObject(body, "deny_writes");
+    if (m->is_revert && cli_flag(m->c, "merge"))
+        cJSON_AddTrueToObject(body, "merge");
+    return body;
+}
+
+/* With --deny-writes, a topic that was promoted before still has to get its ACLs. */
+static bool has_arrived(const struct move *m, const cJSON *t)
+{
+    return cli_link_topic_is(t, m->goal) &&
+           (!m->denies_writes || cJSON_IsTrue(output_member(t, "writes_denied")) ||
+            cJSON_IsTrue(output_member(t, "forced")));
 }
 
 static bool is_written_at_source(const cJSON *t)
@@ -85,7 +136,8 @@ static bool is_written_at_source(const cJSON *t)
 static bool is_under_way(const struct move *m, const cJSON *t)
 {
     return m->is_revert ? cli_link_topic_is(t, "reverting") && !is_written_at_source(t)
-                        : cli_link_topic_is(t, "promoting") || cli_link_topic_is(t, "sealed");
+                        : cli_link_topic_is(t, "promoting") || cli_link_topic_is(t, "sealed") ||
+                              (cli_link_topic_is(t, m->goal) && !has_arrived(m, t));
 }
 
 static bool matches_option(const struct move *m, const cJSON *t)
@@ -159,7 +211,14 @@ static void warn_of_topics(const struct move *m, const cJSON *plan)
         if (strcmp(answer_text(impact, "code"), code) == 0)
             (void)fprintf(stderr, "writ: warning: %s is not %s: %s\n", answer_text(impact, "name"),
                           m->goal, answer_text(impact, "detail"));
+        else if (strcmp(answer_text(impact, "code"), plan_code_name(IMPACT_LINK_MERGED)) == 0)
+            (void)fprintf(stderr, "writ: warning: %s: %s\n", answer_text(impact, "name"),
+                          answer_text(impact, "detail"));
     }
+    if (m->quiet_ms > 0 && !cli_flag(m->c, "await-producers"))
+        (void)fprintf(stderr,
+                      "writ: note: without --await-producers, a topic that is rarely written "
+                      "is promoted even if its producers are still at the source\n");
 }
 
 /* An instance restores from the offset in its checkpoint, and cannot tell that it has changed. */
@@ -252,16 +311,11 @@ static void warn_of_groups_and_schemas(const struct move *m)
 static int request_move(struct move *m)
 {
     struct answer status, plan = {0};
-    char timeout[32];
     int rc = cli_link_call(m->c, "GET", m->c->argument[0], "/status", NULL, &status);
     if (rc == 0)
         rc = reject_by_status(m, output_member(status.json, "topics"));
-    if (rc == 0) {
-        cJSON *body = cli_link_new_request(m->is_forced, cli_flag(m->c, "dry-run"));
-        (void)snprintf(timeout, sizeof timeout, "%lldms", (long long)m->timeout_ms);
-        cJSON_AddStringToObject(body, "timeout", timeout);
-        rc = cli_link_request(m->c, m->action, body, &plan);
-    }
+    if (rc == 0)
+        rc = cli_link_request(m->c, m->action, new_move_request(m), &plan);
     if (rc == 0)
         select_topics(m, output_member(plan.json, "changes"), output_member(status.json, "topics"));
     if (rc == 0 && m->topics->child == NULL)
@@ -322,6 +376,23 @@ static void tell_progress(struct move *m, const cJSON *topic, int arrived)
     bytes_free(&line);
 }
 
+/* A promotion when idle can run for an hour, so each topic is reported when it arrives. */
+static void tell_arrival(const struct move *m, const cJSON *t)
+{
+    if (m->c->format != CLI_TABLE || cJSON_HasObjectItem(as_requested(m, t), "told"))
+        return;
+    cJSON_AddTrueToObject(as_requested(m, t), "told");
+    (void)printf("%s is %s: producers can write to it %s.\n", answer_text(t, "name"), m->goal,
+                 m->is_revert ? "at the source" : "here");
+    (void)fflush(stdout);
+}
+
+static bool cannot_deny(const struct move *m, const cJSON *t)
+{
+    return m->denies_writes &&
+           strcmp(answer_text(output_member(t, "waiting"), "code"), "link.cannot-deny") == 0;
+}
+
 /* Returns whether a topic is still pending. */
 static bool take_status(struct move *m, const cJSON *status)
 {
@@ -339,13 +410,19 @@ static bool take_status(struct move *m, const cJSON *status)
             continue;
         }
         cJSON_AddItemToArray(m->latest, cJSON_Duplicate(topic, true));
-        arrived += cli_link_topic_is(topic, m->goal);
+        arrived += has_arrived(m, topic);
+        if (m->quiet_ms > 0 && has_arrived(m, topic))
+            tell_arrival(m, topic);
         if (!is_pending(m, topic))
             continue;
         remember_wait(m, status, topic);
-        pending = pending != NULL ? pending : topic;
+        m->cannot_deny |= cannot_deny(m, topic);
+        /* The line of progress prefers a topic whose producers are waiting. */
+        if (pending == NULL || (!cJSON_HasObjectItem(pending, "waiting_producer") &&
+                                cJSON_HasObjectItem(topic, "waiting_producer")))
+            pending = topic;
     }
-    if (pending != NULL)
+    if (pending != NULL && !m->cannot_deny)
         tell_progress(m, pending, arrived);
     return pending != NULL;
 }
@@ -380,7 +457,8 @@ static int watch_move(struct move *m)
         clock_pause_ms(CLI_JOB_PAUSE_MS);
         rc = cli_link_poll(m->c, &heard_ms, &a);
         if (a.status == 200)
-            waits = take_status(m, a.json) && heard_ms - began_ms - MOVE_GRACE_MS < m->timeout_ms;
+            waits = take_status(m, a.json) && !m->cannot_deny &&
+                    heard_ms - began_ms - MOVE_GRACE_MS < m->timeout_ms;
         answer_free(&a);
     }
     return rc;
@@ -407,11 +485,10 @@ static int tell_result(const struct move *m)
 {
     int rc = m->c->format == CLI_TABLE ? 0 : cli_link_output(m->c, m->latest);
     for (const cJSON *t = m->latest->child; t != NULL; t = t->next) {
-        if (!cli_link_topic_is(t, m->goal))
+        if (has_arrived(m, t))
+            tell_arrival(m, t);
+        else
             rc = tell_failure(m, t);
-        else if (m->c->format == CLI_TABLE)
-            (void)printf("%s is %s: producers can write to it %s.\n", answer_text(t, "name"),
-                         m->goal, m->is_revert ? "at the source" : "here");
     }
     if (cJSON_GetArraySize(m->latest) < cJSON_GetArraySize(m->topics))
         rc = cli_fail(CLI_REFUSED, "a selected topic has been deleted");
@@ -432,9 +509,33 @@ static int tell_dry_run(const struct move *m)
     return 0;
 }
 
+static int request_cancellation(const struct cli *c, struct answer *plan)
+{
+    cJSON *body = cli_link_new_request(false, cli_flag(c, "dry-run"));
+    cJSON_AddTrueToObject(body, "cancel");
+    return cli_link_request(c, "/promote", body, plan);
+}
+
+/* The request is withdrawn, so that no topic is promoted by surprise when the cause is removed. */
+static int give_up_denial(const struct move *m)
+{
+    struct answer plan = {0};
+    const cJSON *t = m->latest->child;
+    while (!cannot_deny(m, t))
+        t = t->next;
+    int rc = request_cancellation(m->c, &plan);
+    answer_free(&plan);
+    return cli_fail(CLI_REFUSED,
+                    "%s: %s. The request %s; remove the cause, or leave out --deny-writes",
+                    answer_text(t, "name"), answer_text(output_member(t, "waiting"), "detail"),
+                    rc == 0 ? "was withdrawn" : "remains in force");
+}
+
 static int await_result(struct move *m)
 {
     int rc = watch_move(m);
+    if (rc == 0 && m->cannot_deny)
+        return give_up_denial(m);
     return rc == 0 && m->latest != NULL ? tell_result(m) : rc;
 }
 
@@ -442,9 +543,7 @@ static int run_move(struct move *m)
 {
     m->topics = cJSON_CreateArray();
     map_init(&m->by_name, 0);
-    int rc = take_options(m);
-    if (rc == 0)
-        rc = request_move(m);
+    int rc = request_move(m);
     if (rc == 0)
         rc = cli_flag(m->c, "dry-run") ? tell_dry_run(m) : await_result(m);
     cJSON_Delete(m->topics);
@@ -455,25 +554,59 @@ static int run_move(struct move *m)
     return rc;
 }
 
-/* Schemas come last: only then is it certain that no copied record needs a newer one. */
-int cli_link_promote(struct cli *c, cli_schema_import *import)
+static int cancel_promotions(const struct cli *c)
 {
-    struct move m = {.c = c, .action = "/promote", .goal = "promoted"};
+    struct answer plan = {0};
+    const cJSON *change;
+    if (cli_value(c, "topic") == NULL || cli_value(c, "accept") != NULL ||
+        cli_flag(c, "when-idle") || cli_flag(c, "deny-writes"))
+        return cli_usage(c, "--cancel needs --topic, and goes with no option of a promotion");
+    int rc = request_cancellation(c, &plan), n = 0;
+    const cJSON *changes = rc == 0 ? output_member(plan.json, "changes") : NULL;
+    cJSON_ArrayForEach(change, changes) n += strcmp(answer_text(change, "action"), "update") == 0;
+    if (rc == 0 && c->format != CLI_TABLE)
+        rc = cli_link_output(c, changes);
+    else if (rc == 0)
+        (void)printf("The request %s withdrawn for %d topic%s.\n",
+                     cli_flag(c, "dry-run") ? "would be" : "was", n, n == 1 ? "" : "s");
+    answer_free(&plan);
+    return rc;
+}
+
+static int import_schemas(struct cli *c, cli_schema_import *import, const char *failure)
+{
     struct answer link;
-    int rc = run_move(&m);
-    if (rc != 0 || m.is_forced || cli_flag(c, "dry-run"))
-        return rc;
-    rc = cli_link_call(c, "GET", c->argument[0], "", NULL, &link);
+    int rc = cli_link_call(c, "GET", c->argument[0], "", NULL, &link);
     const char *registry = answer_text(output_member(link.json, "document"), "registry");
     if (rc == 0 && *registry != '\0' && import(c, registry) != 0)
-        rc = cli_fail(CLI_REFUSED, "the topics are promoted, but the latest schemas were not "
-                                   "imported; repeat the command before you start the producers");
+        rc = cli_fail(CLI_REFUSED, "%s", failure);
     answer_free(&link);
     return rc;
 }
 
+/* Schemas come last: only then is it certain that no copied record needs a newer one. Producers
+ * that wait here write as soon as their topic is promoted, so for them schemas also come first. */
+int cli_link_promote(struct cli *c, cli_schema_import *import)
+{
+    struct move m = {.c = c, .action = "/promote", .goal = "promoted"};
+    if (cli_flag(c, "cancel"))
+        return cancel_promotions(c);
+    int rc = take_options(&m);
+    bool imports = !m.is_forced && !cli_flag(c, "dry-run");
+    if (rc == 0 && imports && m.quiet_ms > 0)
+        rc = import_schemas(c, import, "the schemas were not imported, so nothing is promoted");
+    if (rc == 0)
+        rc = run_move(&m);
+    if (rc != 0 || !imports)
+        return rc;
+    return import_schemas(c, import,
+                          "the topics are promoted, but the latest schemas were not "
+                          "imported; repeat the command before you start the producers");
+}
+
 int cli_link_revert(struct cli *c)
 {
-    return run_move(
-        &(struct move){.c = c, .action = "/revert", .goal = "reverted", .is_revert = true});
+    struct move m = {.c = c, .action = "/revert", .goal = "reverted", .is_revert = true};
+    int rc = take_options(&m);
+    return rc != 0 ? rc : run_move(&m);
 }

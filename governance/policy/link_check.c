@@ -77,6 +77,9 @@ static void check_site(struct parse *p, const struct link_document *l)
         parse_invalid(p, "/groups", why);
     if (l->registry.n > 0)
         parse_invalid(p, "/registry", why);
+    if (l->producers != LINK_PRODUCERS_REJECT)
+        parse_invalid(p, "/producers",
+                      "must be omitted; a standby always tells producers to retry");
 }
 
 void check_link(struct parse *p, struct link_document *l)

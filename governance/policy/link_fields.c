@@ -20,6 +20,12 @@ static const struct field_choice mechanisms[] = {
     {0},
 };
 
+static const struct field_choice early_producers[] = {
+    {"reject", LINK_PRODUCERS_REJECT, true, "their records are rejected"},
+    {"wait", LINK_PRODUCERS_WAIT, true, "they get a retriable error"},
+    {0},
+};
+
 static const struct field tls_fields[] = {
     {"ca", FIELD_TEXT, AT(source.tls.ca), PEM,
      .about = "The authorities that the brokers' certificates are verified with. If it is empty, "
@@ -65,6 +71,9 @@ static const struct field fields[] = {
      .about = "The URL of the source's schema registry, for `writ link import`."},
     {"rate", FIELD_SIZE, AT(rate_bytes), .most = INT64_C(1) << 40, .standard = "0",
      .about = "Maximum number of bytes per second, for all nodes together. 0 sets no limit."},
+    {"producers", FIELD_CHOICE, AT(producers), .choices = early_producers, .standard = "reject",
+     .later = true, .feature = "LINK_HANDOVER",
+     .about = "What happens to producers that write to a topic here before its promotion."},
 };
 
 const struct field_table link_table = {

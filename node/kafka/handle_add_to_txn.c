@@ -1,6 +1,7 @@
 /* AddPartitionsToTxn (24), AddOffsetsToTxn (25): register the partitions that a transaction will
  * write to. For offsets, that is the group's partition of __consumer_offsets. Either all
  * partitions are added or none. */
+#include "broker/partitions/links/early_producers.h"
 #include "kafka/denied.h"
 #include "kafka/handlers.h"
 #include "kafka/transaction.h"
@@ -24,16 +25,19 @@ struct add_work {
 };
 
 static int16_t topic_refused(struct broker *b, const struct request_row *row, struct slice name,
-                             const struct topic_row *t)
+                             struct topic_row *t)
 {
     int16_t refused = access_refused(b, row, ACCESS_WRITE, ACCESS_TOPIC, name);
     if (refused)
         denied_tell(b, row, ACCESS_WRITE, ACCESS_TOPIC, name);
     if (refused || !t)
         return refused ? refused : WIRE_E_UNKNOWN_TOPIC_OR_PARTITION;
-    /* The marker would take an offset of the link's source. While it is sealed, clients retry. */
+    /* The marker would take an offset of the link's source. All clients retry this error after a
+     * pause, whereas CONCURRENT_TRANSACTIONS would make them try every 20 ms. */
     if (link_forbids_writes(t->view->link)) {
-        if (t->view->link->status.state == LINK_SEALED)
+        if ((row->conn &&
+             early_producer_waits(b, t, conn_principal(row->conn), row->header.client_id)) ||
+            t->view->link->status.state == LINK_SEALED)
             return WIRE_E_UNKNOWN_TOPIC_OR_PARTITION;
         denied_tell_linked(b, row, name); /* the response has no message */
         return WIRE_E_POLICY_VIOLATION;
@@ -52,7 +56,7 @@ static struct add_work *add_work(struct broker *b, struct request_row *row)
     work->error = arena_zalloc(&row->arena, n, sizeof *work->error);
     for (int32_t i = 0; i < req->topics_n; i++) {
         const struct wire_add_partitions_to_txn_request_topic *in = &req->topics[i];
-        const struct topic_row *t = topic_by_name(b, in->name);
+        struct topic_row *t = topic_by_name(b, in->name);
         int16_t refused = topic_refused(b, row, in->name, t);
         for (int32_t k = 0; k < in->partitions_n; k++, work->n++) {
             int32_t index = in->partitions[k];

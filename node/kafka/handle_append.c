@@ -1,6 +1,7 @@
 /* Append (10001): a redrive, a restore, a link, or a write of the HTTP gateway's own. The request
  * states its purpose, and each purpose is open to one kind of connection. */
 #include "broker/damage.h"
+#include "broker/partitions/links/early_producers.h"
 #include "broker/partitions/standby/standby.h"
 #include "broker/partitions/standby/standby_align.h"
 #include "kafka/handlers.h"
@@ -109,11 +110,25 @@ static void offer_copies(struct broker *b, struct request_row *row)
     row_answer(b, row, &resp);
 }
 
+static void list_early_producers(struct broker *b, struct request_row *row)
+{
+    struct wire_append_response resp = wire_append_response_default;
+    if (access_is_gateway(row))
+        early_producers_list(b, &row->arena, &resp);
+    else
+        resp.error_code = WIRE_E_INVALID_REQUEST;
+    row_answer(b, row, &resp);
+}
+
 static void append_request_begin(struct broker *b, struct request_row *row)
 {
     const struct wire_append_request *req = row->request;
     if (req->purpose == WIRE_PURPOSE_REPAIR) {
         offer_copies(b, row);
+        return;
+    }
+    if (req->purpose == WIRE_PURPOSE_WAITING) {
+        list_early_producers(b, row);
         return;
     }
     struct append_work *work = row->work = arena_alloc(&row->arena, sizeof *work);

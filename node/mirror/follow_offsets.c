@@ -25,9 +25,8 @@ struct follow_offsets {
     struct followed_group *groups;
     struct map groups_by_id;
     struct bounds ends;
-    struct map ends_by_topic;       /* arrays of struct bound * */
-    struct map source_topics;       /* by name, from `topics` */
-    struct mirror_problem unstable; /* of a sealed topic */
+    struct map ends_by_topic; /* arrays of struct bound * */
+    struct map source_topics; /* by name, from `topics` */
     struct mirror_problem rejection;
     bool needs_stable, is_complete;
 };
@@ -94,17 +93,19 @@ static void miss_here(struct follow_offsets *f, struct slice group, struct slice
         job_note(&f->job, topic)->waiting = *problem;
 }
 
-/* A transient failure matters only to a promotion, which waits for a complete round. */
+/* A transient failure matters only to a promotion, which waits for a complete round. An open
+ * transaction holds up only its own topic. */
 static void miss_partition(struct follow_offsets *f, struct slice group, struct slice topic,
                            int16_t error)
 {
     if (!is_sealed(f, topic))
         return;
-    f->is_complete = false;
     if (error == WIRE_E_UNSTABLE_OFFSET_COMMIT)
-        mirror_problem_set(&f->unstable, "link.offsets",
+        mirror_problem_set(&job_note(&f->job, topic)->waiting, "link.offsets",
                            "the group %.*s has offsets of %.*s in an open transaction",
                            SLICE_FMT(group), SLICE_FMT(topic));
+    else
+        f->is_complete = false;
 }
 
 /* Only a complete round shows that a rejection has ended. */
@@ -124,7 +125,7 @@ static void end_offsets(struct follow_offsets *f)
         *f->progress =
             (struct offsets_progress){.began_ms = f->job.began_ms, .groups_n = (int32_t)f->known.n};
     } else {
-        f->progress->obstacle = note ? note->problem : f->unstable;
+        f->progress->obstacle = note ? note->problem : (struct mirror_problem){0};
         keep_rejections(f);
     }
     if (!note && f->rejection.code)
@@ -356,7 +357,6 @@ static void begin_offsets(void *arg)
     size_t n = job_topics(&f->job, takes_offsets, &topic);
     f->groups = NULL;
     f->is_complete = true;
-    f->unstable.code = NULL;
     f->rejection.code = NULL;
     f->needs_stable = false;
     map_init(&f->groups_by_id, gateway_seed(t->gateway));

@@ -15,12 +15,16 @@ struct offsets_progress {
     struct mirror_problem obstacle; /* of a later round; it has no code if the cause is transient */
 };
 /* Copies the committed offsets of groups, and updates *progress, which must outlive the job.
- * A sealed topic has a note while one of its offsets is rejected. */
+ * A sealed topic has a note while one of its offsets is rejected or in an open transaction. */
 struct job *follow_offsets_new(struct link_run *run, struct offsets_progress *progress);
 
-/* `topics` and `groups` are the jobs of follow_topics_new and follow_offsets_new. */
-struct job *promote_new(struct link_run *run, const struct job *topics, const struct job *groups,
-                        const struct offsets_progress *offsets);
+/* The jobs that a promotion waits for. They must outlive the rounds of promote_new's job. */
+struct promote_inputs {
+    const struct job *topics, *groups;   /* of follow_topics_new and follow_offsets_new */
+    const struct job *waiting, *denials; /* of waiting_producers_new and denials_new */
+    const struct offsets_progress *offsets;
+};
+struct job *promote_new(struct link_run *run, struct promote_inputs in);
 /* Notices writes at the source after a promotion. */
 struct job *watch_new(struct link_run *run);
 struct job *revert_new(struct link_run *run);

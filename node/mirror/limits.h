@@ -43,6 +43,16 @@ enum {
     MIRROR_FOLLOWS_PER_ROUND = 256,
     MIRROR_RETURNS_MAX = 8, /* partitions that a revert works on at once */
 
+    /* Handing topics over to their producers */
+    MIRROR_IDLE_MS = 500, /* between rounds while all promotions wait for the source to be quiet */
+    MIRROR_PRODUCERS_MS = 1000,
+    MIRROR_PRODUCERS_MAX = 200000, /* at the source, counted once for each partition */
+    MIRROR_WAITING_TIMEOUT_MS = 2000,
+    MIRROR_WAITING_LONG_MS = 60000, /* a producer that has waited this long is a problem */
+    MIRROR_DENIALS_PER_ROUND = 200,
+    MIRROR_DENIAL_SETTLE_MS = 1000, /* for writes that were authorized just before a denial */
+    MIRROR_DENIAL_SWEEP_MS = 30000, /* between searches for one that was created too late */
+
     /* A pair of sites */
     SITE_NODES_MAX = 256,
     SITE_POLL_MS = 1000,

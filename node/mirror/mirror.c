@@ -3,6 +3,7 @@
 #include "base/mem.h"
 #include "catalogue/erasure/erasures.h"
 #include "events/loop/state.h"
+#include "mirror/migrate/denials.h"
 #include "mirror/running.h"
 #include "mirror/standby/follow_audit.h"
 #include "mirror/standby/follow_catalogue.h"
@@ -20,6 +21,7 @@ static void end_jobs(struct running_link *l)
         job_free(l->job[i]);
         l->job[i] = NULL;
     }
+    l->waiting = NULL;
 }
 
 static bool is_between_sites(const struct link_document *d)
@@ -39,8 +41,11 @@ static void start_kafka_jobs(struct running_link *l)
     struct job **job = l->job;
     *job++ = follow_topics_new(run);
     *job++ = follow_offsets_new(run, &l->offsets);
-    *job++ = promote_new(run, l->job[0], l->job[1], &l->offsets);
+    *job++ = l->waiting = waiting_producers_new(run);
     *job++ = watch_new(run);
+    struct job *denials = *job++ = denials_new(run);
+    *job++ = promote_new(
+        run, (struct promote_inputs){l->job[0], l->job[1], l->waiting, denials, &l->offsets});
     *job = revert_new(run);
 }
 

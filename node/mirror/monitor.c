@@ -55,6 +55,17 @@ static void put_partner(struct json_writer *w, const struct mirror_report *r)
     json_end_object(w);
 }
 
+static void put_waiting_producer(struct json_writer *w, const struct waiting_producer *p)
+{
+    json_name(w, "waiting_producer");
+    json_begin_object(w);
+    json_member_text(w, "principal", p->principal);
+    json_member_text(w, "client_id", p->client_id);
+    json_name(w, "seconds");
+    json_put_double(w, (double)p->waited_ms / 1000);
+    json_end_object(w);
+}
+
 void mirror_write_report(const struct mirror_report *r, struct json_writer *w)
 {
     json_begin_object(w);
@@ -79,6 +90,8 @@ void mirror_write_report(const struct mirror_report *r, struct json_writer *w)
         json_member_int(w, "lag_ms", t->lag_ms);
         put_problem(w, "problem", &t->problem);
         put_problem(w, "waiting", &t->waiting);
+        if (t->waiting_producer)
+            put_waiting_producer(w, t->waiting_producer);
         json_end_object(w);
     }
     json_end_array(w);

@@ -44,6 +44,19 @@ static void add_notes(struct reporting *r, const struct job *j)
     }
 }
 
+static void add_waiting_producers(struct reporting *r, const struct job *waiting)
+{
+    for (size_t i = 0; i < r->report->topics_n; i++) {
+        const struct waiting_producer *p = waiting_producer_of(waiting, r->report->topic[i].name);
+        if (!p)
+            continue;
+        struct waiting_producer *copy = arena_alloc(r->arena, sizeof *copy);
+        *copy = (struct waiting_producer){arena_copy(r->arena, p->principal),
+                                          arena_copy(r->arena, p->client_id), p->waited_ms};
+        r->report->topic[i].waiting_producer = copy;
+    }
+}
+
 static void describe_link(const struct running_link *l, struct arena *a, struct mirror_report *out)
 {
     const struct link_run *run = &l->run;
@@ -68,6 +81,7 @@ static void describe_link(const struct running_link *l, struct arena *a, struct 
         add_notes(&r, l->deposed_erasures);
     for (int i = 0; i < MIRROR_JOBS && l->job[i]; i++)
         add_notes(&r, l->job[i]);
+    add_waiting_producers(&r, l->waiting);
     map_free(&r.by_name);
     out->leads_to_standby = l->poll && site_role_leads(run->view->site.status.role);
     out->partner = run->partner.state;

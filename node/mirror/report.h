@@ -3,6 +3,7 @@
 #define MIRROR_REPORT_H
 
 #include "events/loop/loop.h"
+#include "mirror/migrate/waiting_producers.h"
 #include "mirror/problem.h"
 
 /* A selected topic. It does not exist here if the link has failed to create it. */
@@ -15,6 +16,7 @@ struct mirror_topic_report {
     int64_t lag_ms;       /* the largest */
     struct mirror_problem problem;
     struct mirror_problem waiting; /* what a promotion or revert waits for; it is no fault */
+    const struct waiting_producer *waiting_producer; /* from the supervising node; NULL: none */
 };
 
 /* The other site of a link between Writ clusters, as it last responded to this node. */

@@ -5,7 +5,7 @@
 #include "mirror/copy/copier.h"
 #include "mirror/jobs.h"
 
-enum { MIRROR_JOBS = 5 };
+enum { MIRROR_JOBS = 7 };
 
 struct running_link {
     struct link_run run;
@@ -15,6 +15,7 @@ struct running_link {
     struct job *job[MIRROR_JOBS];    /* NULL unless this node supervises */
     struct job *poll, *steps;        /* of a link between sites: site_jobs.h */
     struct job *lease;               /* NULL unless the site is a standby */
+    struct job *waiting;             /* the one of `job` that waiting_producers.h describes */
     struct offsets_progress offsets;
     LIST_ENTRY(running_link) list;
 };

@@ -43,24 +43,59 @@ static bool take_patterns(struct api_ctx *x, const struct json_doc *doc, struct 
     return true;
 }
 
+static bool take_switch(struct api_ctx *x, const struct json_doc *doc, const char *name, bool *out)
+{
+    uint32_t at = json_get(doc, 0, name);
+    *out = json_type(doc, at) == JSON_TRUE;
+    return at == JSON_NONE || *out || json_type(doc, at) == JSON_FALSE ||
+           invalid(x, arena_printf(x->arena, "%s must be true or false", name));
+}
+
 static bool take_options(struct api_ctx *x, const struct json_doc *doc, struct request *r,
                          int64_t *timeout_ms)
 {
-    uint32_t timeout = json_get(doc, 0, "timeout"), dry_run = json_get(doc, 0, "dry_run");
+    uint32_t timeout = json_get(doc, 0, "timeout");
     *timeout_ms = DEFAULT_TIMEOUT_MS;
     if (timeout != JSON_NONE && (json_type(doc, timeout) != JSON_STRING ||
                                  !duration_parse(json_string(doc, timeout, x->arena), timeout_ms)))
         return invalid(x, "timeout must be a duration, such as \"5m\"");
-    r->dry_run = json_type(doc, dry_run) == JSON_TRUE;
-    if (dry_run != JSON_NONE && !r->dry_run && json_type(doc, dry_run) != JSON_FALSE)
-        return invalid(x, "dry_run must be true or false");
-    return api_take_guards(x, doc, json_get(doc, 0, "accept"), r);
+    return take_switch(x, doc, "dry_run", &r->dry_run) &&
+           api_take_guards(x, doc, json_get(doc, 0, "accept"), r);
+}
+
+static bool take_handover(struct api_ctx *x, const struct json_doc *doc, struct request *r)
+{
+    struct link_handover *h = &r->link.handover;
+    uint32_t quiet = json_get(doc, 0, "when_idle");
+    if (quiet != JSON_NONE &&
+        (json_type(doc, quiet) != JSON_STRING ||
+         !duration_parse(json_string(doc, quiet, x->arena), &h->quiet_ms) || h->quiet_ms <= 0))
+        return invalid(x, "when_idle must be a duration, such as \"10s\"");
+    return take_switch(x, doc, "await_producers", &h->awaits_producers) &&
+           take_switch(x, doc, "deny_writes", &h->denies_writes) &&
+           take_switch(x, doc, "cancel", &r->link.cancels) &&
+           take_switch(x, doc, "merge", &h->merges);
+}
+
+static bool has_known_members(struct api_ctx *x, const struct json_doc *doc,
+                              enum link_action action)
+{
+#define COMMON_MEMBERS "topics", "timeout", "accept", "dry_run"
+    static const char *const promote[] = {COMMON_MEMBERS, "when_idle", "await_producers",
+                                          "deny_writes", "cancel"};
+    static const char *const revert[] = {COMMON_MEMBERS, "merge"};
+    static const char *const resync[] = {COMMON_MEMBERS};
+#undef COMMON_MEMBERS
+    if (action == LINK_PROMOTE)
+        return api_known_members(x, doc, 0, promote, sizeof promote / sizeof *promote);
+    if (action == LINK_REVERT)
+        return api_known_members(x, doc, 0, revert, sizeof revert / sizeof *revert);
+    return api_known_members(x, doc, 0, resync, sizeof resync / sizeof *resync);
 }
 
 static bool take_command(struct api_ctx *x, const struct json_doc *doc, struct request *r)
 {
-    static const char *const members[] = {"topics", "timeout", "accept", "dry_run"};
-    if (!api_known_members(x, doc, 0, members, sizeof members / sizeof *members))
+    if (!has_known_members(x, doc, r->link.action) || !take_handover(x, doc, r))
         return false;
     if (!take_patterns(x, doc, r))
         return invalid(x, arena_printf(x->arena,

@@ -23,7 +23,8 @@ struct topic_status {
     int64_t measured, reached;      /* partitions */
     struct lag lag;
     struct reason problem, waiting;
-    const char *unknown; /* why the lag is not known */
+    struct slice waiting_producer; /* JSON; empty: none */
+    const char *unknown;           /* why the lag is not known */
     struct health health;
 };
 
@@ -102,6 +103,9 @@ static void take_topic_report(struct merged_status *s, const struct json_doc *d,
     t->lag.ms = lag_ms > t->lag.ms ? lag_ms : t->lag.ms;
     take_reason(s, d, json_get(d, item, "problem"), &t->problem);
     take_reason(s, d, json_get(d, item, "waiting"), &t->waiting);
+    uint32_t producer = typed_member(d, item, "waiting_producer", JSON_OBJECT);
+    if (producer != JSON_NONE)
+        t->waiting_producer = arena_copy(s->x->arena, json_raw(d, producer));
 }
 
 static void take_partner(struct merged_status *s, const struct json_doc *d)
@@ -280,6 +284,14 @@ static void put_stored_state(struct json_writer *w, const struct view_topic *t)
     json_member_time(w, "since", t->link->changed_ms);
     json_member_time_if(w, "until", moves && !s->is_forced, s->until_ms);
     json_member_bool(w, "forced", s->is_forced);
+    json_member_bool(w, "writes_denied", s->denial == LINK_DENIAL_IN_FORCE);
+    if (s->cause != LINK_CAUSE_WRITTEN)
+        return;
+    json_name(w, "promoted_offsets");
+    json_begin_array(w);
+    for (int32_t i = 0; i < t->partitions_n; i++)
+        json_put_int(w, link_partition(t->link, i).end_offset);
+    json_end_array(w);
 }
 
 static void put_topic_status(struct json_writer *w, const struct topic_status *t, bool is_site)
@@ -292,6 +304,10 @@ static void put_topic_status(struct json_writer *w, const struct topic_status *t
     json_member_cstr(w, "unknown", t->unknown);
     put_reason(w, "problem", t->problem);
     put_reason(w, "waiting", t->waiting);
+    if (t->waiting_producer.n > 0) {
+        json_name(w, "waiting_producer");
+        json_put_raw(w, t->waiting_producer);
+    }
     if (t->topic && is_site)
         json_member_int(w, "partitions", t->topic->partitions_n);
     else if (t->topic)

@@ -61,6 +61,13 @@ const char *link_cause_text(const struct link_status *s, struct arena *a)
             "), so the revert cannot finish; open the topic here again with writ link promote "
             "--accept loses-records",
             s->partition, s->offset);
+    if (s->cause == LINK_CAUSE_WRITTEN && s->handover.merges)
+        return arena_printf(a,
+                            "%s (partition %d, offset %" PRId64 "), and they are not copied; move "
+                            "their producer, read them at the source from the offsets in "
+                            "promoted_offsets (writ link status -o json) and send them here, or "
+                            "revert the topic, which keeps them",
+                            text, s->partition, s->offset);
     if (s->partition < 0)
         return text;
     if (s->offset < 0)

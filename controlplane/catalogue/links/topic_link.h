@@ -28,9 +28,11 @@ enum link_cause {
     LINK_CAUSES
 };
 
-/* A revert produces the records of [from, to) as one batch, at source_offset. */
+/* A revert produces the records of [from, to) as one batch, at source_offset. If it merges, the
+ * batch arrives later when another producer writes first. */
 struct link_return {
     int64_t from, to, source_offset; /* to 0: nothing has been produced */
+    int64_t foreign; /* other producers' offsets between the copied records and source_offset */
 };
 
 /* All zero until it is first written. */
@@ -43,6 +45,22 @@ struct partition_link {
     struct link_return returning;
 };
 
+/* The options of the last promotion or revert. Earlier releases have none of them. */
+struct link_handover {
+    int64_t quiet_ms;      /* of a promotion when idle; 0: it is not one */
+    bool awaits_producers; /* it also waits until a producer has tried to write here */
+    bool denies_writes;    /* by an ACL at the source */
+    bool merges;           /* a revert continues after records that others wrote to the source */
+};
+
+/* The ACL by which the link denies writes at the source. */
+enum link_denial {
+    LINK_DENIAL_ABSENT,
+    LINK_DENIAL_POSSIBLE, /* stored before the ACL is created, and until it is known to be gone */
+    LINK_DENIAL_IN_FORCE, /* every broker has shown it */
+    LINK_DENIALS
+};
+
 /* The part that changes as a whole. */
 struct link_status {
     enum link_state state;
@@ -52,6 +70,8 @@ struct link_status {
     int64_t until_ms;    /* a promotion or revert is given up at this Unix time */
     bool is_forced;      /* it is or was promoted without asking the source */
     int64_t producer_id; /* of a revert, at the source; -1: none */
+    struct link_handover handover;
+    enum link_denial denial;
 };
 
 struct topic_link {

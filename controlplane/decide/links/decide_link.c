@@ -4,7 +4,7 @@ enum { CLUSTER_ID_MAX_BYTES = 255 };
 
 /* --- LINK_UPDATE --- */
 
-static bool node_may_change(const struct link_status *old, enum link_state now)
+static bool node_may_change(const struct link_status *old, const struct link_status *status)
 {
     static const bool allowed[LINK_STATES][LINK_STATES] = {
         [LINK_FOLLOWING] = {[LINK_STOPPED] = true},
@@ -17,7 +17,9 @@ static bool node_may_change(const struct link_status *old, enum link_state now)
         [LINK_REVERTING] =
             {[LINK_REVERTING] = true, [LINK_REVERTED] = true, [LINK_PROMOTED] = true},
     };
-    return now < LINK_STATES && allowed[old->state][now] &&
+    enum link_state now = status->state;
+    bool changes_denial = now == old->state && status->denial != old->denial;
+    return now < LINK_STATES && (allowed[old->state][now] || changes_denial) &&
            (!old->is_forced || now == LINK_PROMOTED || now == LINK_STOPPED);
 }
 
@@ -33,7 +35,7 @@ static bool item_fits(struct plan *p, const struct view_topic *t,
 {
     if (!link_has_topic(p->r->name, t) || t->kept_until_ms || item->version != t->link->version ||
         view_topic_is_restoring(p->v, t) ||
-        (item->has_status && !node_may_change(&t->link->status, item->status.state)))
+        (item->has_status && !node_may_change(&t->link->status, &item->status)))
         return false;
     for (size_t i = 0; i < item->rows_n; i++) {
         const struct request_link_row *r = &item->row[i];

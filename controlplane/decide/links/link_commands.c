@@ -4,12 +4,13 @@
 #include "catalogue/erasure/erasures.h"
 #include "catalogue/webhooks/webhooks.h"
 #include "decide/assign.h"
+#include "decide/decide_level.h"
 #include "decide/links/decide_link.h"
 #include "decide/placing.h"
 #include "decide/plan_consent.h"
 #include "decide/soft_delete.h"
 
-enum { TIMEOUT_MAX_MS = 7 * 24 * 3600 * 1000 };
+enum { TIMEOUT_MAX_MS = 7 * 24 * 3600 * 1000, QUIET_MIN_MS = 1000 };
 
 static void leave(struct plan *p, const struct view_topic *t)
 {
@@ -22,11 +23,32 @@ static void reject(struct plan *p, const struct view_topic *t, const char *why)
                    link_state_name(t->link->status.state), why);
 }
 
-static void start(struct plan *p, const struct view_topic *t, enum link_state state)
+static const struct link_document *link_of(const struct plan *p)
 {
-    struct link_status now =
-        t->link->status.state == state ? t->link->status : link_status_of(state);
-    now.until_ms = max_i64(now.until_ms, p->r->now_ms + p->r->link.timeout_ms);
+    return &view_document_by_name(p->v, DOCUMENT_LINK, p->r->name)->document->link;
+}
+
+/* The supervisor may be deleting the ACLs of a denial, so it has to look at them again. */
+static struct link_status status_after(const struct link_status *old, enum link_state state)
+{
+    struct link_status now = link_status_of(state);
+    now.handover = old->handover;
+    now.denial = old->denial == LINK_DENIAL_ABSENT ? LINK_DENIAL_ABSENT : LINK_DENIAL_POSSIBLE;
+    return now;
+}
+
+static void start(struct plan *p, const struct view_topic *t, enum link_state state,
+                  struct link_handover options)
+{
+    const struct link_status *old = &t->link->status;
+    struct link_status now = status_after(old, state);
+    now.handover = options;
+    now.until_ms = p->r->now_ms + p->r->link.timeout_ms;
+    if (old->state == state) /* the command is repeated */
+        now.producer_id = old->producer_id;
+    /* A repetition never shortens the timeout, except the long one of a promotion when idle. */
+    if (old->state == state && (state == LINK_REVERTING || old->handover.quiet_ms == 0))
+        now.until_ms = max_i64(now.until_ms, old->until_ms);
     link_put_status(p, t, now);
 }
 
@@ -54,7 +76,8 @@ static bool accepts_loss(const struct request *r)
 static void promote_by_force(struct plan *p, const struct view_topic *t)
 {
     bool was_promoted = t->link->status.state > LINK_PROMOTED;
-    struct link_status now = link_status_of(was_promoted ? LINK_PROMOTED : LINK_SEALED);
+    struct link_status now =
+        status_after(&t->link->status, was_promoted ? LINK_PROMOTED : LINK_SEALED);
     now.is_forced = true;
     now.until_ms = p->r->now_ms + p->r->link.timeout_ms;
     plan_note_accepted(p, GUARD_LOSES_RECORDS);
@@ -65,12 +88,46 @@ static void promote_by_force(struct plan *p, const struct view_topic *t)
     link_put_status(p, t, now);
 }
 
+/* Producers that move while they run can leave records at the source, so the way back merges. */
+static void start_promotion(struct plan *p, const struct view_topic *t)
+{
+    struct link_handover options = p->r->link.handover;
+    options.merges = options.quiet_ms > 0 || options.denies_writes ||
+                     link_of(p)->producers == LINK_PRODUCERS_WAIT;
+    start(p, t, LINK_PROMOTING, options);
+}
+
+/* For a topic that is sealed or promoted. */
+static void add_denial(struct plan *p, const struct view_topic *t)
+{
+    struct link_status now = t->link->status;
+    if (!p->r->link.handover.denies_writes || now.handover.denies_writes || now.is_forced) {
+        leave(p, t);
+        return;
+    }
+    now.handover.denies_writes = now.handover.merges = true;
+    link_put_status(p, t, now);
+}
+
+static void cancel_promotion(struct plan *p, const struct view_topic *t)
+{
+    struct link_status now = t->link->status;
+    bool lacks_denial = now.handover.denies_writes && now.denial != LINK_DENIAL_IN_FORCE;
+    now.handover.denies_writes = false;
+    if (!now.is_forced && (now.state == LINK_PROMOTING || now.state == LINK_SEALED))
+        link_put_status(p, t, status_after(&t->link->status, LINK_FOLLOWING));
+    else if (!now.is_forced && now.state == LINK_PROMOTED && lacks_denial)
+        link_put_status(p, t, now);
+    else
+        leave(p, t);
+}
+
 static void promote(struct plan *p, const struct view_topic *t)
 {
     const struct link_status *s = &t->link->status;
     bool forces = accepts_loss(p->r);
     if (s->state == LINK_PROMOTED || (s->state == LINK_SEALED && (s->is_forced || !forces)))
-        leave(p, t);
+        add_denial(p, t);
     else if (!t->contract && !view_name_ungoverned(p->v, t->name))
         plan_violation(p, -1, VIOLATION_LINK_NO_CONTRACT, "",
                        "%.*s needs a contract before clients can write to it: create one with writ "
@@ -79,7 +136,7 @@ static void promote(struct plan *p, const struct view_topic *t)
     else if (forces)
         promote_by_force(p, t);
     else if (link_copies(t->link))
-        start(p, t, LINK_PROMOTING);
+        start_promotion(p, t);
     else if (s->state == LINK_REVERTING)
         reject(p, t, "wait for the revert, or give it up by accepting \"loses-records\"");
     else
@@ -116,11 +173,23 @@ static void tell_derived(struct plan *p, const struct view_topic *t)
     }
 }
 
+static bool revert_merges(const struct plan *p, const struct link_status *s)
+{
+    return s->handover.merges || p->r->link.handover.merges ||
+           link_of(p)->producers == LINK_PRODUCERS_WAIT;
+}
+
 static void start_revert(struct plan *p, const struct view_topic *t)
 {
+    struct link_handover options = t->link->status.handover;
+    options.merges = revert_merges(p, &t->link->status);
+    if (t->link->status.cause == LINK_CAUSE_WRITTEN)
+        plan_impact(p, IMPACT_LINK_MERGED, DOCUMENT_TOPIC, t->name, -1,
+                    "the source has received records since the promotion; in their partitions, "
+                    "groups continue before them, and read again what they have read here since");
     tell_derived(p, t);
     visit_webhooks(p, t, tell_idle_webhook);
-    start(p, t, LINK_REVERTING);
+    start(p, t, LINK_REVERTING, options);
 }
 
 static void revert(struct plan *p, const struct view_topic *t, bool is_named)
@@ -135,8 +204,10 @@ static void revert(struct plan *p, const struct view_topic *t, bool is_named)
         reject(p, t,
                "the promotion was forced or copied records were lost here, so the source may have "
                "other records");
-    else if (s->cause == LINK_CAUSE_WRITTEN)
-        reject(p, t, link_cause_text(s, &p->arena));
+    else if (s->cause == LINK_CAUSE_WRITTEN && !revert_merges(p, s))
+        reject(p, t,
+               arena_printf(&p->arena, "%s; to revert it and keep those records, add --merge",
+                            link_cause_text(s, &p->arena)));
     else
         start_revert(p, t);
 }
@@ -165,7 +236,7 @@ static void replace_topic(struct plan *p, const struct view_topic *t, int32_t re
     struct topic_id id = topic_new_id(p, t->name);
     struct topic_link link = {.link = t->link->link,
                               .changed_ms = p->r->now_ms,
-                              .status = link_status_of(LINK_FOLLOWING)};
+                              .status = status_after(&t->link->status, LINK_FOLLOWING)};
     struct row r = topic_row_of(p, t);
     r.cell[TOPIC_ID].b = slice_of(id.bytes, sizeof id.bytes);
     r.cell[TOPIC_CREATED].i = p->r->now_ms;
@@ -271,6 +342,8 @@ static void command_topic(struct plan *p, const struct view_topic *t, bool is_na
         return;
     if (view_topic_is_restoring(p->v, t))
         reject(p, t, "wait until its restore has ended");
+    else if (p->r->link.cancels)
+        cancel_promotion(p, t);
     else if (p->r->link.action == LINK_PROMOTE)
         promote(p, t);
     else if (p->r->link.action == LINK_REVERT)
@@ -288,8 +361,7 @@ static bool is_name(struct slice pattern)
  * its Link does not return when it is selected again. */
 static void tell_unlinked(struct plan *p, const struct view_topic *t)
 {
-    const struct view_document *d = view_document_by_name(p->v, DOCUMENT_LINK, p->r->name);
-    if (!link_selects_topic(&d->document->link, t->name))
+    if (!link_selects_topic(link_of(p), t->name))
         return;
     if (!t->link && view_resolve(p->v, t->name).kind == TOPIC_PLAIN && is_first_match(p, t))
         tell_not_reverted(p, t);
@@ -333,6 +405,40 @@ static void command_pattern(struct plan *p, struct slice pattern)
                     SLICE_FMT(pattern), SLICE_FMT(p->r->name));
 }
 
+static bool has_promotion_options(const struct link_handover *h)
+{
+    return h->quiet_ms != 0 || h->awaits_producers || h->denies_writes;
+}
+
+/* Returns why the options do not fit each other or the Link, or NULL. */
+static const char *options_fault(const struct plan *p)
+{
+    const struct request_link *asked = &p->r->link;
+    const struct link_handover *h = &asked->handover;
+    if (asked->cancels && (has_promotion_options(h) || accepts_loss(p->r)))
+        return "a promotion cannot be cancelled and requested at once";
+    if (has_promotion_options(h) && accepts_loss(p->r))
+        return "a forced promotion does not ask the source, so it can neither wait until that is "
+               "idle nor deny writes there";
+    if (h->quiet_ms != 0 && (h->quiet_ms < QUIET_MIN_MS || h->quiet_ms >= asked->timeout_ms))
+        return "the quiet time must be at least 1s, and shorter than the timeout";
+    if (h->awaits_producers && h->quiet_ms == 0)
+        return "only a promotion when idle can await producers";
+    if (h->awaits_producers && link_of(p)->producers != LINK_PRODUCERS_WAIT)
+        return "producers can be awaited only if the Link has producers: wait";
+    return NULL;
+}
+
+static bool has_valid_options(struct plan *p)
+{
+    const struct request_link *asked = &p->r->link;
+    const char *fault = options_fault(p);
+    if (fault)
+        outcome_set(p->out, ERR_INVALID, "value.invalid", "%s", fault);
+    return !fault && (!(has_promotion_options(&asked->handover) || asked->handover.merges) ||
+                      plan_needs(p, FEATURE_LINK_HANDOVER));
+}
+
 void decide_link_command(struct plan *p)
 {
     const struct request_link *asked = &p->r->link;
@@ -343,6 +449,8 @@ void decide_link_command(struct plan *p)
         outcome_set(p->out, ERR_INVALID, "value.invalid", "the timeout must be at most 7d");
         return;
     }
+    if (!has_valid_options(p))
+        return;
     if (asked->patterns.n == 0)
         outcome_set(p->out, ERR_INVALID, "value.invalid", "topics must not be empty");
     /* Names come first, because they allow more than a prefix that also matches. */

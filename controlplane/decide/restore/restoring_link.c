@@ -25,6 +25,10 @@ static const char *settle_status(struct topic_link *l, bool has_link)
                           "newer records too"
                         : "its Link is not restored with it, so it is an ordinary topic now";
     }
+    if (saved < LINK_PROMOTED) { /* a denial at the source may be the saved cluster's by now */
+        l->status.handover = (struct link_handover){0};
+        l->status.denial = LINK_DENIAL_ABSENT;
+    }
     if (saved != LINK_PROMOTING && saved != LINK_SEALED)
         return NULL;
     l->status = link_status_of(LINK_FOLLOWING);

@@ -7,6 +7,13 @@
 
 #include <sys/queue.h>
 
+/* The attempts to write to a linked topic before its promotion (links/early_producers.h). */
+struct early_producers {
+    bool has_tried;
+    int64_t first_ms, last_ms;
+    char principal[96], client_id[64]; /* of the last attempt, cut to fit */
+};
+
 struct topic_row {
     const struct view_topic *view; /* of the current view */
     struct topic_id id;
@@ -26,6 +33,7 @@ struct topic_row {
     bool wants_deferral;                  /* deferred_sync.h */
     uint64_t ended_deferral;              /* the version of the last one that was given up */
     uint64_t described_in;                /* request row that already lists it; avoids duplicates */
+    struct early_producers early;
 };
 
 struct produce_queue {

@@ -9,6 +9,7 @@
 #include "base/codec.h"
 #include "base/mem.h"
 #include "events/loop/state.h"
+#include "wire/append.h"
 #include "wire/batch.h"
 
 enum { PRODUCE_VERSION = 13, INIT_PRODUCER_ID_VERSION = 4, RESTARTS_MAX = 2 };
@@ -215,7 +216,9 @@ static bool should_resend(void *arg, const void *response)
     int16_t error = only_partition(r)->error_code;
     gateway_note_throttle(b->appender->gateway, &b->caller, r->throttle_time_ms);
     b->in_doubt = b->in_doubt || leaves_doubt(only_partition(r));
-    return call_error_is_temporary(error);
+    /* A promotion can be minutes away, so the sender is told at once to come again. */
+    return call_error_is_temporary(error) &&
+           !slice_eq_str(only_partition(r)->error_message, WIRE_APPEND_AWAITS_PROMOTION);
 }
 
 static bool is_sequence_error(int16_t error)

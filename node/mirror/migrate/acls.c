@@ -1,5 +1,6 @@
 #include "mirror/migrate/acls.h"
 
+#include "mirror/migrate/denial_acls.h"
 #include "policy/host.h"
 
 const char *mirror_acl_text(const struct acl *acl, struct arena *a)
@@ -119,13 +120,14 @@ static size_t flatten(const struct wire_describe_acls_response *r, struct arena 
     for (int32_t i = 0; i < r->resources_n; i++) {
         const struct wire_describe_acls_response_resource *on = &r->resources[i];
         for (int32_t k = 0; k < on->acls_n; k++)
-            (*out)[n++].acl = (struct acl){.resource = on->resource_type,
-                                           .pattern = on->pattern_type,
-                                           .name = on->resource_name,
-                                           .operation = on->acls[k].operation,
-                                           .permission = on->acls[k].permission_type,
-                                           .principal = on->acls[k].principal,
-                                           .host = on->acls[k].host};
+            if (!denial_owns_acl(on, k))
+                (*out)[n++].acl = (struct acl){.resource = on->resource_type,
+                                               .pattern = on->pattern_type,
+                                               .name = on->resource_name,
+                                               .operation = on->acls[k].operation,
+                                               .permission = on->acls[k].permission_type,
+                                               .principal = on->acls[k].principal,
+                                               .host = on->acls[k].host};
     }
     return n;
 }

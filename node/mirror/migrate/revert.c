@@ -15,7 +15,8 @@ struct revert {
     struct task_reply *reply;
     struct revert_group *groups;
     struct revert_commit *commits;
-    struct bounds starts;
+    struct bounds starts, source_starts;
+    struct bound **source_start;    /* by partition; NULL unless the revert merges */
     const struct bound *next_start; /* of the next partition to work on */
     struct revert_partition working[MIRROR_RETURNS_MAX];
     int working_n;
@@ -130,15 +131,17 @@ static void return_next(struct revert *r, struct revert_partition *p)
         return;
     r->next_start = start->next;
     r->working_n++;
-    *p = (struct revert_partition){.run = r->survey.job.run,
-                                   .topic = t->view,
-                                   .groups = r->groups,
-                                   .source_end = t->source_end[start->partition],
-                                   .local_start = start->offset,
-                                   .local_end = t->local_end[start->partition],
-                                   .batch_bytes = batch_bytes(r->reply->response),
-                                   .done = on_returned,
-                                   .owner = r};
+    *p = (struct revert_partition){
+        .run = r->survey.job.run,
+        .topic = t->view,
+        .groups = r->groups,
+        .source_end = t->source_end[start->partition],
+        .local_start = start->offset,
+        .source_start = r->source_start ? r->source_start[start->partition]->offset : 0,
+        .local_end = t->local_end[start->partition],
+        .batch_bytes = batch_bytes(r->reply->response),
+        .done = on_returned,
+        .owner = r};
     revert_partition_begin(p);
 }
 
@@ -169,6 +172,9 @@ static void return_partitions(void *arg)
         mirror_problem_of_error(obstacle(r), error, "DescribeConfigs", "topic", topic_of(r)->name);
     bounds_read(&r->starts);
     for (const struct bound *start = r->starts.first; start; start = start->next)
+        (void)bound_has_failed(start, obstacle(r));
+    bounds_read(&r->source_starts);
+    for (const struct bound *start = r->source_starts.first; start; start = start->next)
         (void)bound_has_failed(start, obstacle(r));
     (void)revert_commits_have_failed(r->commits, obstacle(r));
     if (must_wait(r))
@@ -234,6 +240,22 @@ static void check_positions(struct revert *r, const struct revert_group *g)
     }
 }
 
+/* Retention may have deleted the first of the records that other producers have written. */
+static void ask_source_starts(struct revert *r)
+{
+    struct task *task = &r->survey.job.task;
+    const struct surveyed *t = r->survey.topic;
+    r->source_starts = (struct bounds){.task = task, .kind = BOUNDS_SOURCE_START};
+    r->source_start = NULL;
+    if (!t->view->link->status.handover.merges)
+        return;
+    r->source_start = TASK_NEW(task, struct bound *, t->view->partitions_n);
+    for (int32_t i = 0; i < t->view->partitions_n; i++)
+        r->source_start[i] = bounds_add(&r->source_starts, t->view->name, i,
+                                        t->source_end[i]->leader, t->source_end[i]->leader_epoch);
+    bounds_request(&r->source_starts);
+}
+
 static void on_source_positions(void *arg)
 {
     struct revert *r = arg;
@@ -249,6 +271,7 @@ static void on_source_positions(void *arg)
     for (int32_t i = 0; i < topic_of(r)->partitions_n; i++)
         bounds_add_local(&r->starts, topic_of(r), i);
     bounds_request(&r->starts);
+    ask_source_starts(r);
     struct wire_describe_configs_request *body = run_configs(t, 1);
     body->resources[body->resources_n++].resource_name = topic_of(r)->name;
     r->reply = task_ask_source(t, SOURCE_ANY_BROKER, WIRE_DESCRIBE_CONFIGS, body);
@@ -402,8 +425,12 @@ static void on_producer_id(void *arg)
 static void check_source(struct revert *r, const struct surveyed *t)
 {
     int32_t allowed = t->source->topic_authorized_operations; /* negative: not reported */
-    r->written = survey_find_written(t);
+    const struct link_status *s = &t->view->link->status;
+    r->written = s->handover.merges ? -1 : survey_find_written(t);
     *obstacle(r) = survey_find_mismatch(t);
+    if (!obstacle(r)->code && s->denial != LINK_DENIAL_ABSENT)
+        mirror_problem_set(obstacle(r), "link.denying",
+                           "the ACLs that deny writes at the source are being deleted");
     if (!obstacle(r)->code && allowed >= 0 && !(allowed & OPERATION_WRITE_BIT))
         mirror_problem_of_error(obstacle(r), WIRE_E_TOPIC_AUTHORIZATION_FAILED, "Write", "topic",
                                 t->view->name);

@@ -13,6 +13,31 @@ struct revert_commit {
 
 static void commit_positions(void *arg);
 static void read_here(void *arg);
+static void search_last_batch(void *arg);
+
+static bool merges(const struct revert_partition *p)
+{
+    return p->topic->link->status.handover.merges;
+}
+
+static int32_t next_sequence(const struct revert_partition *p)
+{
+    return (int32_t)((p->source_offset - p->row.end_offset - p->foreign) & INT32_MAX);
+}
+
+/* Other producers have written the offsets from source_offset up to this one. */
+static void pass_foreign(struct revert_partition *p, int64_t offset)
+{
+    p->foreign += offset - p->source_offset;
+    p->source_offset = offset;
+}
+
+/* For a group that has read the local records below p->offset. A position below the source's start
+ * would make its consumers reset, possibly to the end. */
+static int64_t position_at_source(const struct revert_partition *p)
+{
+    return p->foreign > 0 ? max_i64(p->row.end_offset, p->source_start) : p->source_offset;
+}
 
 struct revert_commit *revert_commit(struct task *t, const struct revert_group *g,
                                     const struct wire_offset_fetch_response_partition *position,
@@ -138,8 +163,10 @@ static void on_produced(void *arg)
     if (r && r->responses_n == 1 && r->responses->partition_responses_n == 1)
         result = *r->responses->partition_responses;
     if (reply_has_failed(p) || source_has_failed(p, result.error_code, "Write") ||
-        finds_other_records(p, result.base_offset != p->source_offset))
+        finds_other_records(p, merges(p) ? result.base_offset < p->source_offset
+                                         : result.base_offset != p->source_offset))
         return;
+    pass_foreign(p, result.base_offset);
     p->offset = p->row.returning.to;
     p->source_offset += p->records_n;
     commit_positions(p);
@@ -193,7 +220,7 @@ static int send_batch(struct revert_partition *p, struct err *err)
     p->records_n = b->records_count;
     b->producer_id = p->topic->link->status.producer_id;
     b->producer_epoch = 0;
-    b->base_sequence = (int32_t)((p->source_offset - p->row.end_offset) & INT32_MAX);
+    b->base_sequence = next_sequence(p);
     bytes_clear(&p->built);
     int rc = wire_batch_builder_finish(b, &p->built, err);
     if (rc)
@@ -204,7 +231,7 @@ static int send_batch(struct revert_partition *p, struct err *err)
     }
     struct request *r = run_update(p->run, p->topic, NULL, 1, &row);
     p->row.version++;
-    p->row.returning = (struct link_return){p->offset, p->batch.next, p->source_offset};
+    p->row.returning = (struct link_return){p->offset, p->batch.next, p->source_offset, p->foreign};
     *row = (struct request_link_row){p->source_end->partition, -1, p->row};
     p->reply = task_ask_catalogue(&p->task, r);
     task_then(&p->task, on_range_stored);
@@ -281,7 +308,7 @@ static void commit_positions(void *arg)
             if (at->partition_index != p->source_end->partition)
                 continue;
             if (offset == p->offset)
-                p->commits = revert_commit(&p->task, g, at, p->source_offset, p->commits);
+                p->commits = revert_commit(&p->task, g, at, position_at_source(p), p->commits);
             else if (offset > p->offset)
                 b->end = min_i64(b->end, offset);
         }
@@ -293,23 +320,55 @@ static void commit_positions(void *arg)
     task_then(&p->task, on_positions_committed);
 }
 
+static void continue_after(struct revert_partition *p, const struct wire_batch *last)
+{
+    pass_foreign(p, last->base_offset);
+    p->offset = p->row.returning.to;
+    p->source_offset = wire_batch_last_offset(last) + 1;
+    if (!finds_other_records(p, !merges(p) && p->source_offset < p->source_end->offset))
+        commit_positions(p);
+}
+
 /* The source has grown since the last range was stored: by that batch, or by other records. */
-static void on_last_batch(void *arg)
+static void on_searched(void *arg)
 {
     struct revert_partition *p = arg;
-    struct wire_batch last = {0};
+    struct wire_batch batch;
+    int64_t before = p->searched;
     if (reply_has_failed(p))
         return;
     struct wire_fetch_response_partition got = fetched(p);
-    if (!got.error_code && wire_batch_parse(got.records, &last, NULL))
+    for (struct slice in = got.records; !got.error_code && !wire_batch_parse(in, &batch, NULL);
+         in = slice_from(in, batch.bytes.n)) {
+        if (batch.producer_id == p->topic->link->status.producer_id &&
+            batch.base_offset >= p->source_offset) {
+            continue_after(p, &batch);
+            return;
+        }
+        if (finds_other_records(p, !merges(p)))
+            return;
+        p->searched = max_i64(p->searched, wire_batch_last_offset(&batch) + 1);
+    }
+    if (!got.error_code && p->searched == before)
         got.error_code = WIRE_E_OFFSET_NOT_AVAILABLE;
-    if (source_has_failed(p, got.error_code, "Read") ||
-        finds_other_records(p, last.producer_id != p->topic->link->status.producer_id))
-        return;
-    p->offset = p->row.returning.to;
-    p->source_offset = wire_batch_last_offset(&last) + 1;
-    if (!finds_other_records(p, p->source_offset < p->source_end->offset))
+    if (!source_has_failed(p, got.error_code, "Read"))
+        task_then(&p->task, search_last_batch);
+}
+
+static void search_last_batch(void *arg)
+{
+    struct revert_partition *p = arg;
+    task_reset(&p->task);
+    if (p->source_end->offset <= p->searched) { /* revert.c has excluded a loss of records */
         commit_positions(p);
+        return;
+    }
+    p->reply =
+        task_call_source(&p->task, (struct source_request){.broker = p->source_end->leader,
+                                                           .api_key = WIRE_FETCH,
+                                                           .max_version = REVERT_FETCH_VERSION,
+                                                           .body = fetch_request(p, p->searched)});
+    task_then(&p->task, on_searched);
 }
 
 static void find_progress(void *arg)
@@ -318,16 +377,11 @@ static void find_progress(void *arg)
     const struct link_return *last = &p->row.returning;
     p->offset = last->to > 0 ? last->from : p->row.end_offset;
     p->source_offset = last->to > 0 ? last->source_offset : p->row.end_offset;
-    if (p->source_end->offset <= p->source_offset) { /* revert.c has excluded a lower one */
-        commit_positions(p);
-        return;
-    }
-    p->reply = task_call_source(
-        &p->task, (struct source_request){.broker = p->source_end->leader,
-                                          .api_key = WIRE_FETCH,
-                                          .max_version = REVERT_FETCH_VERSION,
-                                          .body = fetch_request(p, p->source_offset)});
-    task_then(&p->task, on_last_batch);
+    p->foreign = last->foreign;
+    if (last->to == 0 && merges(p))
+        pass_foreign(p, p->source_end->offset);
+    p->searched = max_i64(p->source_offset, p->source_start);
+    search_last_batch(p);
 }
 
 void revert_partition_begin(struct revert_partition *p)

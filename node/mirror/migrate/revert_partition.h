@@ -3,7 +3,11 @@
  *
  * The range of each batch is stored in the catalogue before it is sent. After an interruption, the
  * source's end shows whether that batch has arrived. Its sequence number follows from its offset at
- * the source, so the source drops a batch of an earlier attempt that arrives late. */
+ * the source, so the source drops a batch of an earlier attempt that arrives late.
+ *
+ * A revert that merges accepts other producers' records before and between its batches. It counts
+ * their offsets, which its sequence numbers leave out, and searches the source for its last batch.
+ * No group here has read those records, so no position is committed beyond the first of them. */
 #ifndef MIRROR_REVERT_PARTITION_H
 #define MIRROR_REVERT_PARTITION_H
 
@@ -28,6 +32,7 @@ struct revert_partition {
     const struct revert_group *groups;
     const struct bound *source_end; /* also names the partition and its leader */
     int64_t local_start, local_end;
+    int64_t source_start; /* 0 unless the revert merges */
     size_t batch_bytes;
     void (*done)(struct revert_partition *p);
     void *owner;
@@ -40,6 +45,8 @@ struct revert_partition {
     struct revert_commit *commits;
     struct partition_link row;
     int64_t offset, source_offset; /* the records below these are the same */
+    int64_t foreign;               /* as in struct link_return */
+    int64_t searched;              /* the last batch is not below this offset at the source */
     bool repeats;                  /* the batch is that of an earlier attempt */
     struct revert_batch batch;
     struct bytes built;

@@ -101,7 +101,7 @@ void survey_begin(struct survey *s, const struct view_topic **topic, size_t n, t
     s->done = done;
     for (size_t i = 0; i < n; i++) {
         s->topic[i].view = topic[i];
-        if (link_forbids_writes(topic[i]->link))
+        if (link_forbids_writes(topic[i]->link) && !(s->skips_local && s->skips_local(s, topic[i])))
             ask_local_ends(s, &s->topic[i]);
         if (!topic[i]->link->status.is_forced)
             body->topics[body->topics_n++].name = topic[i]->name;

@@ -10,8 +10,8 @@ struct surveyed {
     /* The source is not asked about a topic whose promotion is forced. */
     const struct wire_metadata_response_topic *source; /* NULL: unknown */
     struct bound **source_end;                         /* for each of its partitions */
-    /* For each partition here; NULL for a promoted topic. In a topic that is neither copied nor
-     * written, these ends are replicated and final. */
+    /* For each partition here; NULL for a promoted or skipped topic. In a topic that is neither
+     * copied nor written, these ends are replicated and final. */
     int64_t *local_end;
     struct mirror_problem problem; /* without one, all ends are known */
     struct task_reply **local_reply;
@@ -25,6 +25,8 @@ struct survey {
     struct task_reply *metadata;
     struct bounds ends;
     task_step *done;
+    /* May be NULL. The local ends cost a request for each partition, so a job can skip them. */
+    bool (*skips_local)(const struct survey *s, const struct view_topic *t);
 };
 
 /* The topics are those of the job's view, in its order. */

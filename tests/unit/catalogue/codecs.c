@@ -44,7 +44,7 @@ static const struct partition_link link_state = {.version = 1,
                                                  .source_epoch = 3,
                                                  .tombstones_ms = 4,
                                                  .end_offset = 5,
-                                                 .returning = {6, 7, 8}};
+                                                 .returning = {6, 7, 8, 0}};
 static const struct site_status site_status = {
     .role = SITE_STANDBY, .term = 5, .until_ms = 6, .has_yielded = true, .resynced_ms = 7};
 static const struct site_cursor cursor = {.base_version = 1,

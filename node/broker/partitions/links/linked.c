@@ -4,6 +4,7 @@
 #include "broker/partitions/links/linked.h"
 #include "broker/partitions/erasure/erase_arrival.h"
 #include "broker/partitions/fetcher.h"
+#include "broker/partitions/links/early_producers.h"
 #include "broker/partitions/restore/restore.h"
 #include "broker/partitions/sequence.h"
 #include "broker/partitions/start.h"
@@ -146,14 +147,20 @@ bool linked_decide(struct broker *b, struct produce_part *part)
     return true;
 }
 
-/* Other nodes may already know that a sealed topic is promoted, so its producers retry. */
+/* Other nodes may already know that a sealed topic is promoted, so its producers retry. One with
+ * acks=0 cannot wait, because it gets no response. */
 void linked_reject(struct broker *b, struct produce_part *part)
 {
-    enum link_state state = part->partition->topic->view->link->status.state;
-    if (state == LINK_SEALED) {
+    struct topic_row *t = part->partition->topic;
+    const struct append *a = part->append;
+    bool is_sealed = t->view->link->status.state == LINK_SEALED;
+    bool waits = a->origin == APPEND_CLIENT && part->acks != 0 &&
+                 early_producer_waits(b, t, a->principal, a->client_id);
+    if (is_sealed || waits) {
         sequence_put_off(b, part->partition, &part->batch, WIRE_E_NOT_ENOUGH_REPLICAS);
         produce_refuse(b, part, WIRE_E_NOT_ENOUGH_REPLICAS,
-                       "topic.linked: the topic is being promoted; try again");
+                       is_sealed ? "topic.linked: the topic is being promoted; try again"
+                                 : WIRE_APPEND_AWAITS_PROMOTION);
         return;
     }
     sequence_refused(part->partition, &part->batch);

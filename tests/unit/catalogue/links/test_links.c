@@ -50,10 +50,19 @@ static void expect(struct result out, const char *outcome)
 static void send(struct world *w, struct request *r, const char *outcome)
 {
     struct bytes wire = {0};
+    const struct link_handover *h =
+        r->link.items_n > 0 ? &r->link.item->status.handover : &r->link.handover;
+    /* Without the section of its newer fields, a request is still valid. */
+    int prefixes_n = h->quiet_ms || h->denies_writes || h->merges || r->link.cancels;
     request_encode(r, &wire);
     request_free(r);
-    for (size_t n = 0; n < wire.n; n++)
-        assert_int_equal(request_decode(slice_of(wire.p, n), &r, NULL), ERR_INVALID);
+    for (size_t n = 0; n < wire.n; n++) {
+        if (request_decode(slice_of(wire.p, n), &r, NULL) == ERR_INVALID)
+            continue;
+        request_free(r);
+        prefixes_n--;
+    }
+    assert_int_equal(prefixes_n, 0);
     assert_int_equal(request_decode(bytes_slice(&wire), &r, NULL), 0);
     bytes_free(&wire);
     r->call = SLICE_LIT("the call");
@@ -110,7 +119,7 @@ static void move(struct world *w, enum link_state state, enum link_cause cause, 
         outcome);
 }
 
-static const struct request_link_row first_row = {1, 0, {1, 2, 3, 4, 5, {6, 7, 8}}};
+static const struct request_link_row first_row = {1, 0, {1, 2, 3, 4, 5, {6, 7, 8, 0}}};
 
 static void open_cluster(struct world *w)
 {
@@ -272,6 +281,70 @@ static void test_following(void **state)
     expect(world_apply(&w, CONTRACT("3")), "partitions.shrink");
     world_must(&w, CONTRACT("4,\"mode\":\"quarantine\",\"retention\":{\"local\":\"1d\"}"), true);
     assert_first_row(&w);
+    world_close(&w);
+}
+
+static void hand_over(struct world *w, enum link_action what, struct link_handover options,
+                      bool cancels, const char *outcome)
+{
+    struct request *r = action(w, what, "");
+    struct slice topic = SLICE_LIT("t");
+    r->link.patterns = (struct name_list){&topic, 1};
+    r->link.timeout_ms = 60000;
+    r->link.handover = options;
+    r->link.cancels = cancels;
+    send(w, r, outcome);
+}
+
+/* As the supervisor does, which keeps the options. */
+static void supervise(struct world *w, enum link_state state, enum link_cause cause,
+                      enum link_denial denial, const char *outcome)
+{
+    struct request_link_item item = {.has_status = true, .status = topic_of(w)->link->status};
+    item.status.state = state;
+    item.status.cause = cause;
+    item.status.denial = denial;
+    update(w, item, outcome);
+}
+
+static void test_handover(void **state)
+{
+    const struct link_handover idle = {.quiet_ms = 5000, .denies_writes = true}, none = {0};
+    struct world w;
+    (void)state;
+    open_linked(&w);
+    world_report(&w, "t", 0);
+    world_must(&w, CONTRACT("2"), true);
+    hand_over(&w, LINK_PROMOTE, (struct link_handover){.quiet_ms = 999}, false, "value.invalid");
+    hand_over(&w, LINK_PROMOTE, (struct link_handover){.quiet_ms = 60000}, false, "value.invalid");
+    hand_over(&w, LINK_PROMOTE, (struct link_handover){.quiet_ms = 5000, .awaits_producers = true},
+              false, "value.invalid");
+    hand_over(&w, LINK_PROMOTE, idle, true, "value.invalid");
+    hand_over(&w, LINK_PROMOTE, none, true, "same");
+
+    /* A cancellation leaves the denial for the supervisor to lift. */
+    hand_over(&w, LINK_PROMOTE, idle, false, "changed");
+    assert_int_equal(topic_of(&w)->link->status.handover.quiet_ms, 5000);
+    supervise(&w, LINK_SEALED, LINK_CAUSE_NONE, LINK_DENIAL_POSSIBLE, "changed");
+    supervise(&w, LINK_SEALED, LINK_CAUSE_NONE, LINK_DENIAL_POSSIBLE, "same");
+    supervise(&w, LINK_SEALED, LINK_CAUSE_NONE, LINK_DENIAL_IN_FORCE, "changed");
+    hand_over(&w, LINK_PROMOTE, none, true, "changed");
+    assert_int_equal(topic_of(&w)->link->status.state, LINK_FOLLOWING);
+    assert_int_equal(topic_of(&w)->link->status.denial, LINK_DENIAL_POSSIBLE);
+    supervise(&w, LINK_FOLLOWING, LINK_CAUSE_NONE, LINK_DENIAL_ABSENT, "changed");
+
+    /* After a plain promotion, late records prevent a revert unless it merges. */
+    hand_over(&w, LINK_PROMOTE, none, false, "changed");
+    supervise(&w, LINK_SEALED, LINK_CAUSE_NONE, LINK_DENIAL_ABSENT, "changed");
+    supervise(&w, LINK_PROMOTED, LINK_CAUSE_WRITTEN, LINK_DENIAL_ABSENT, "changed");
+    hand_over(&w, LINK_REVERT, none, false, "link.state");
+    hand_over(&w, LINK_PROMOTE, idle, false, "changed");
+    hand_over(&w, LINK_PROMOTE, idle, false, "same");
+    supervise(&w, LINK_PROMOTED, LINK_CAUSE_WRITTEN, LINK_DENIAL_IN_FORCE, "changed");
+    hand_over(&w, LINK_REVERT, none, false, "changed");
+    const struct link_status *s = &topic_of(&w)->link->status;
+    assert_true(s->state == LINK_REVERTING && s->cause == LINK_CAUSE_NONE && s->handover.merges &&
+                s->denial == LINK_DENIAL_POSSIBLE);
     world_close(&w);
 }
 
@@ -468,6 +541,7 @@ int main(void)
         cmocka_unit_test(test_secret_and_cluster_id),
         cmocka_unit_test(test_rows),
         cmocka_unit_test(test_following),
+        cmocka_unit_test(test_handover),
         cmocka_unit_test(test_promote_and_revert),
         cmocka_unit_test(test_a_recovery_loses_copies),
         cmocka_unit_test(test_an_election_loses_copies),

@@ -1,6 +1,8 @@
 /* Imported ACLs never permit more than they did at the source. */
 #include "mirror/migrate/acls.h"
 
+#include "mirror/migrate/denial_acls.h"
+
 #include <setjmp.h>
 #include <stdarg.h>
 
@@ -73,11 +75,33 @@ static void test_a_lost_deny_takes_its_allows_along(void **state)
     assert_int_equal(grants_with(on_topic(ACL_DENY, "User:anonymous", ACCESS_READ, "shop")), 1);
 }
 
+static void test_the_denials_of_a_link_are_not_imported(void **state)
+{
+    (void)state;
+    struct wire_describe_acls_response_acl entry[] = {
+        {SLICE_LIT(DENIAL_EVERYONE), SLICE_LIT("*"), ACCESS_WRITE, ACL_DENY},
+        {SLICE_LIT(DENIAL_EVERYONE), SLICE_LIT("*"), ACCESS_READ, ACL_DENY},
+        {SLICE_LIT(DENIAL_MARKER), SLICE_LIT("*"), ACCESS_WRITE, ACL_DENY}};
+    struct wire_describe_acls_response_resource on = {ACCESS_TOPIC, SLICE_LIT("shop"),
+                                                      ACL_PATTERN_LITERAL, entry, 3};
+    struct wire_describe_acls_response response = {.resources = &on, .resources_n = 1};
+    struct arena arena = {0};
+    struct findings findings = {.arena = &arena, .per_code_max = 1};
+    struct converted_acl *out;
+    assert_int_equal(mirror_convert_acls(&response, &findings, &out), 1);
+    assert_int_equal(out->acl.operation, ACCESS_READ);
+    on.acls_n = 2; /* without the marker, the denial is an administrator's */
+    assert_int_equal(mirror_convert_acls(&response, &findings, &out), 2);
+    findings_free(&findings);
+    arena_free(&arena);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_wider_allows_are_left_out),
         cmocka_unit_test(test_a_lost_deny_takes_its_allows_along),
+        cmocka_unit_test(test_the_denials_of_a_link_are_not_imported),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
