@@ -12,7 +12,7 @@ from typing import Any
 from approvals import admins, apply, send, set_up, team, topic
 from kafka.admin import NewTopic
 from link_node import LinkCluster, LinkNode
-from raw_client import Client, Transactions
+from raw_client import ADD_PARTITIONS, Client, Transactions, one_partition
 
 from node import main, wait
 
@@ -111,6 +111,28 @@ def test_a_move_by_its_steps(source: LinkNode, n: LinkNode) -> None:
     source.produce("move.b", ["late"])
     wait(lambda: "move-late-producers" in steps(applications(n, "move")), 120)
     assert not applications(n, "move")["next"]
+
+
+def test_waiting_producers(source: LinkNode, n: LinkNode) -> None:
+    link(source, n, "roll", "roll.plain", "roll.txn", "roll.unused", producers="wait")
+    command = steps(applications(n, "roll"))["promote-when-idle"]
+    assert command["command"] == "writ link promote roll --topic '*' --when-idle --await-producers"
+    with ThreadPoolExecutor() as pool, Client(n) as client:
+        send_early = pool.submit(n.produce, "roll.plain", ["early"], "-X", "client.id=till", "-X", "message.timeout.ms=240000")
+        writer = Transactions(client, "roll")
+
+        def both_wait() -> bool:
+            client.send(ADD_PARTITIONS, 0, writer.who + one_partition("roll.txn", 0))
+            return states(applications(n, "roll")) == {"roll.plain": "waiting", "roll.txn": "waiting", "roll.unused": "quiet"}
+        wait(both_wait, 120)
+        promotion = pool.submit(run, n, command)
+        send_early.result()
+        found = expect(n, "roll", {"roll.plain": "moved"})
+        assert [p["client_id"] for p in found["teams"][0]["topics"][0]["producers_here"]] == ["till"]
+        assert "roll.unused" in steps(found)["promote-unused"]["topics"]
+        run(n, steps(found)["promote-unused"])
+        n.command("link", "promote", "roll", "--topic", "roll.txn")
+        promotion.result()
 
 
 def test_groups_that_need_attention(source: LinkNode, n: LinkNode) -> None:

@@ -24,11 +24,15 @@ enum moving_step {
     STEP_PROMOTE_WHEN_IDLE,
     STEP_PROMOTE,
     STEP_MOVE_PRODUCERS,
+    STEP_PROMOTE_UNUSED,
+    STEP_PROMOTE_UNUSED_DENYING, /* a repeated command replaces the options of the first */
     STEP_AWAIT_PROMOTION,
     STEP_MOVE_LATE_PRODUCERS,
     STEP_START_PRODUCERS,
     STEP_NONE
 };
+
+#define UNUSED_ADVICE ". When all producers have moved, promote without waiting for one."
 
 static const struct step_text {
     const char *code;
@@ -82,12 +86,16 @@ static const struct step_text {
     [STEP_PROMOTE_WHEN_IDLE] = {"promote-when-idle", "Start the promotion of ",
                                 ", and meanwhile restart the producers with this cluster's "
                                 "address.",
-                                "promote", " --when-idle"},
+                                "promote", " --when-idle --await-producers"},
     [STEP_PROMOTE] = {"promote", "Stop the producers of ",
                       ", run this command, and then start them with this cluster's address.",
                       "promote", ""},
     [STEP_MOVE_PRODUCERS] = {"move-producers", "Move the producers that still write to ",
                              " at the source. The promotion waits for them.", NULL, NULL},
+    [STEP_PROMOTE_UNUSED] = {"promote-unused", "No producer has arrived for ", UNUSED_ADVICE,
+                             "promote", " --when-idle"},
+    [STEP_PROMOTE_UNUSED_DENYING] = {"promote-unused", "No producer has arrived for ",
+                                     UNUSED_ADVICE, "promote", " --when-idle --deny-writes"},
     [STEP_AWAIT_PROMOTION] = {"await-promotion", "Wait for the promotion of ", ".", "status", NULL},
     [STEP_MOVE_LATE_PRODUCERS] = {"move-late-producers", "Move the producers that have written to ",
                                   " at the source since the promotion. Consumers here do not "
@@ -132,6 +140,19 @@ static enum moving_step step_of_followed_topic(const struct applications *a,
     return a->producers_wait ? STEP_PROMOTE_WHEN_IDLE : STEP_PROMOTE;
 }
 
+static enum moving_step step_of_promoting_topic(const struct moving_topic *t)
+{
+    const struct link_handover *options = &t->link->status.handover;
+    if (moving_topic_is_written(t))
+        return STEP_MOVE_PRODUCERS;
+    if (moving_topic_is(t, LINK_SEALED) || !options->awaits_producers ||
+        t->producers != PRODUCERS_QUIET)
+        return STEP_AWAIT_PROMOTION;
+    if (t->awaits_groups)
+        return STEP_AWAIT_GROUPS;
+    return options->denies_writes ? STEP_PROMOTE_UNUSED_DENYING : STEP_PROMOTE_UNUSED;
+}
+
 static enum moving_step step_of_topic(const struct applications *a, const struct moving_topic *t)
 {
     if (!t->link)
@@ -144,7 +165,7 @@ static enum moving_step step_of_topic(const struct applications *a, const struct
         return STEP_RESYNC;
     case LINK_PROMOTING:
     case LINK_SEALED:
-        return moving_topic_is_written(t) ? STEP_MOVE_PRODUCERS : STEP_AWAIT_PROMOTION;
+        return step_of_promoting_topic(t);
     case LINK_PROMOTED:
         if (moving_topic_is_written(t) || t->link->status.cause == LINK_CAUSE_WRITTEN)
             return STEP_MOVE_LATE_PRODUCERS;
@@ -231,13 +252,15 @@ struct topic_stretch {
     const struct moving_topic *from, *to;
 };
 
-/* Promoting a promoted topic changes nothing. */
+/* Promoting a promoted topic changes nothing, unless that adds the denial of writes. */
 static bool may_be_matched(const struct applications *a, const struct moving_topic *t,
                            const struct moving_team *team, enum moving_step step)
 {
+    bool is_unchanged =
+        step != STEP_RESYNC && moving_topic_is(t, LINK_PROMOTED) &&
+        (step != STEP_PROMOTE_UNUSED_DENYING || t->link->status.handover.denies_writes);
     return t->is_listed && slice_eq(t->team, team->name) &&
-           (step_of_topic(a, t) == step ||
-            (step != STEP_RESYNC && moving_topic_is(t, LINK_PROMOTED)));
+           (is_unchanged || step_of_topic(a, t) == step);
 }
 
 static struct topic_stretch stretch_around(const struct applications *a,

@@ -466,7 +466,6 @@ static bool part_decide(struct broker *b, struct produce_part *part)
     if (sequence < 0) {
         part_is_duplicate(b, part, stored.base_offset, stored.last_offset);
     } else if (link_forbids_writes(p->topic->view->link)) {
-        produce_flow_early(b, part);
         linked_reject(b, part);
     } else if (gate) {
         part_refuse_gate(b, part, gate);

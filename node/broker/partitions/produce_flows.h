@@ -13,7 +13,7 @@ void produce_flow_rejected(struct broker *b, const struct produce_part *part, st
 /* The same for the valid records of a rejected batch. */
 void produce_flow_neighbours(struct broker *b, const struct produce_part *part, struct slice key_id,
                              uint32_t records);
-/* The topic is not promoted yet. The flow shows who is trying to write. */
+/* The producer must wait for the topic's promotion. Its flow shows who is trying to write. */
 void produce_flow_early(struct broker *b, const struct produce_part *part);
 /* The batch has validated records that `once` drops, so its sender and signers may have no flow. */
 void produce_flow_repeated(struct broker *b, const struct produce_part *part);

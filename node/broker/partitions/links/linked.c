@@ -5,6 +5,7 @@
 #include "broker/partitions/erasure/erase_arrival.h"
 #include "broker/partitions/fetcher.h"
 #include "broker/partitions/links/early_producers.h"
+#include "broker/partitions/produce_flows.h"
 #include "broker/partitions/restore/restore.h"
 #include "broker/partitions/sequence.h"
 #include "broker/partitions/start.h"
@@ -157,6 +158,7 @@ void linked_reject(struct broker *b, struct produce_part *part)
     bool waits = a->origin == APPEND_CLIENT && part->acks != 0 &&
                  early_producer_waits(b, t, a->principal, a->client_id);
     if (is_sealed || waits) {
+        produce_flow_early(b, part);
         sequence_put_off(b, part->partition, &part->batch, WIRE_E_NOT_ENOUGH_REPLICAS);
         produce_refuse(b, part, WIRE_E_NOT_ENOUGH_REPLICAS,
                        is_sealed ? "topic.linked: the topic is being promoted; try again"
