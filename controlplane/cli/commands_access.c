@@ -133,9 +133,9 @@ static const struct cli_command commands[] = {
     {"client-config", "FORMAT", 1, 1, cli_client_config_options, true, false, cli_client_config,
      "write the settings with which an application connects",
      "FORMAT is java, spring, librdkafka, kcat or json. The settings have the nodes' addresses, "
-     "TLS and the login, and except for librdkafka and kcat the schema registry. The format ca is "
-     "only the authority of the nodes' certificates. Anyone who can log in may run this "
-     "command.\n\n"
+     "TLS and the login, and except for librdkafka and kcat the schema registry. The format ca "
+     "prints only the certificate of the authority that issued the nodes' certificates. Anyone who "
+     "can log in may run this command.\n\n"
      "Your own credentials never enter the settings. Give those of the application in files, or "
      "omit them to get placeholders.\n\n"
      "With --topic, the settings also have the partitioner that the topic's contract states.\n\n"

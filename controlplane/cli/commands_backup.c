@@ -9,7 +9,9 @@ static const struct cli_option backup_options[] = {
     {"passphrase-file", 0, "FILE", "read the passphrase from this file instead of the terminal"},
     {"forget-deleted", 0, NULL,
      "remove deleted topics, and records that were cut, from the backup"},
-    {"forget-lost", 0, NULL, "remove the earlier histories of partitions from the backup"},
+    {"forget-lost", 0, NULL,
+     "remove the records that the cluster has lost (earlier histories of partitions) from the "
+     "backup"},
     {"forget-fallback", 0, NULL, "remove the backups that are kept for earlier releases"},
     {"cut-records", 0, "MODE", "keep or forget records that were cut, in this and later runs"},
     {"erasures", 0, "FILE", "only remove the records that this list erases; needs no node"},
@@ -26,7 +28,8 @@ static const struct cli_option restore_options[] = {
     {"hold-retention", 0, NULL, "give topics with expired records unlimited retention"},
     {"skip-damaged", 0, NULL, "restore the intact records of damaged files, and leave gaps"},
     {"history", 0, "N",
-     "the history to take where a partition has several: 1 (default), 2, ... or latest"},
+     "which history to restore if a partition reused offsets after a loss: 1 (default), 2, ... or "
+     "latest"},
     {"with-cut", 0, NULL, "also restore the records that writ topic cut has removed"},
     {"erasures", 0, "FILE", "leave out the records that this list erases; may be repeated"},
     {"governance", 0, "MODE", "set the cluster's governance to on, optional or off"},

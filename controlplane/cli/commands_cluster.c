@@ -60,7 +60,8 @@ static const struct cli_option recover_options[] = {
     {"data", 0, "DIR", "data directory of the stopped node"},
     {"save", 0, "FILE", "only describe this survivor in a file, for the other survivors"},
     {"survivor", 0, "FILE", "file written by --save; repeat it for every survivor"},
-    {"await-restore", 0, NULL, "hold partitions that may lose records for writ restore --beside"},
+    {"await-restore", 0, NULL,
+     "keep clients out of partitions that may have lost records, until writ restore --beside"},
     {"accept", 0, "GUARD", "override the named guard: loses-records, split-cluster, ignores-tier"},
     {"reason", 0, "TEXT", "reason to record in the audit log"},
     TIER_OPTIONS,
@@ -151,8 +152,8 @@ static const struct cli_command commands[] = {
      "  writ doctor --bundle report.json\n"},
     {"doctor accept", "CODE [NAME]", 1, 2, doctor_accept_options, true, false, cli_doctor_accept,
      "accept a finding for one object, with a reason",
-     "The finding is no longer listed or counted for the causes that this object has now. The name "
-     "can be left out if the finding has one object.\n\n"
+     "The finding is no longer listed or counted for this object, unless the object later gets it "
+     "for a new cause. The name can be left out if the finding has one object.\n\n"
      "  writ doctor accept replicas.one shop.cache --reason 'rebuilt from the database'\n"},
     {"doctor revoke", "CODE [NAME]", 1, 2, NULL, true, false, cli_doctor_revoke,
      "revoke the acceptance of a finding",
@@ -230,8 +231,11 @@ static const struct cli_command commands[] = {
      "  ssh broker-2 sudo systemctl restart writ && writ node wait 2\n"},
     {"node turn", "[ID]", 0, 1, turn_options, true, true, cli_node_turn,
      "request permission to restart a node",
-     "The cluster gives the turn to one node at a time, and only while the other nodes are in "
-     "sync. A turn ends when the node is back, or after five minutes.\n\n"
+     "The cluster gives the turn to one node at a time, and only if the cluster can do without "
+     "that node. The command waits or fails if the restart would cost the voters their majority "
+     "because another voter is down, or would leave a partition with too few in-sync replicas "
+     "while another replica is catching up. A turn ends when the node is back, or after five "
+     "minutes.\n\n"
      "The restart still interrupts topics whose only replica is on the node, or that need all of "
      "their replicas for min_insync_replicas. The command names them on standard error, and "
      "refuses the turn if --strict is given.\n\n"

@@ -43,7 +43,8 @@ static const struct cli_option check_options[] = {
 };
 static const struct cli_option export_options[] = {
     {"asyncapi", 0, NULL, "export the topics that have contracts as an AsyncAPI 3.0 document"},
-    {"team", 0, "TEAM", "only topics of this team; without --asyncapi, a baseline for writ check"},
+    {"team", 0, "TEAM",
+     "only topics of this team; without --asyncapi, the output is meant for writ check --against"},
     {"topic", 't', "TOPIC", "with --asyncapi: only this topic, or a pattern such as 'shop.*'"},
     {"no-observed", 0, NULL,
      "with --asyncapi: leave out the writers and readers that the nodes have seen"},
@@ -156,9 +157,9 @@ static const struct cli_command commands[] = {
      "FILE contains sample records (JSON lines, a JSON array, one JSON value, or CSV) or a schema "
      "(JSON Schema, Avro or Protobuf). Only the names and types of fields are taken from samples, "
      "never their values.\n\n"
-     "The contract meets the cluster's Policies where that needs no decision of yours. What "
-     "remains is marked with TODO, and listed on standard error. Without a cluster, the contract "
-     "is made without Policies, and says so. Nothing is changed.\n\n"
+     "The contract satisfies the cluster's Policies as far as that needs no decision from you. The "
+     "fields that you must decide are marked with TODO, and listed on standard error. Without a "
+     "cluster, no Policies are considered, and the contract says so. Nothing is changed.\n\n"
      "  writ new topic shop.orders --from orders.jsonl --team orders > orders.yaml\n"
      "  writ plan -f orders.yaml\n"},
     {"new schema", "", 0, 0, NULL, false, false, cli_new_schema,
@@ -218,8 +219,9 @@ static const struct cli_command commands[] = {
      "Writes a producer, a consumer, and one module for each topic with a class for its values. "
      "Values that the cluster would reject are rejected before they are sent. Run the command "
      "again after contracts change.\n\n"
-     "With --asyncio, the cluster validates each record, and its sender gets the offset or the "
-     "verdict. Protobuf schemas then need protoc, or a python3 that has grpcio-tools.\n\n"
+     "With --asyncio, the cluster validates each record, and each send returns the record's offset "
+     "or reports why it was rejected. Protobuf schemas then need protoc, or a python3 that has "
+     "grpcio-tools.\n\n"
      "  writ generate python contracts/ --asyncio -f shop.asyncapi.yaml --team orders\n"
      "  writ generate python contracts/ && pip install ./contracts\n"
      "  writ generate python orders/ -f orders.asyncapi.yaml --team orders\n"},

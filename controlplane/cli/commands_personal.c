@@ -27,7 +27,8 @@ static const struct cli_option erase_options[] = {
     {"partition", 0, "N", "with TOPIC: the partition"},
     {"offsets", 0, "LIST", "with TOPIC: the records, such as 17,40-42"},
     {"reference", 0, "TEXT", "names the request in reports; required with --subject"},
-    {"accept", 0, "GUARD", "loses-records, and incomplete if the search is; may be repeated"},
+    {"accept", 0, "GUARD",
+     "loses-records, and also incomplete if the search did not cover everything; may be repeated"},
     {"dry-run", 0, NULL, "only show what would be erased"},
     {"no-wait", 0, NULL, "return as soon as the erasure has begun"},
     {"timeout", 0, "DURATION", "wait at most this long, and exit with 1 if it is not done"},
@@ -66,11 +67,12 @@ static const struct cli_command commands[] = {
      "erase the records of people, or single records",
      "With --subject or --subjects, it searches the topics whose contract has personal.subjects or "
      "personal.subject, with their "
-     "quarantine, retry and dead-letter topics. With TOPIC, it takes the records at the given "
+     "quarantine, retry and dead-letter topics. With TOPIC, it erases the records at the given "
      "offsets and their copies in retry and dead-letter topics. In a compacted topic, the earlier "
-     "records of their keys go too. The records are removed from every copy that the cluster "
-     "controls, and cannot be brought back. If a policy requires approval, the erasure waits for "
-     "writ change accept. The ID is not recorded, so the reference must not contain it.\n\n"
+     "records with the same keys are erased too. The records are removed from every copy that the "
+     "cluster controls, and cannot be brought back. If a policy requires approval, the erasure "
+     "waits for writ change accept. The person's ID is not recorded, but the reference is, so do "
+     "not put the ID into the reference.\n\n"
      "  writ erase --subject c-42 --dry-run\n"
      "  writ erase --subject - --reference DSR-17 --accept loses-records\n"
      "  writ erase --subjects ids.txt --kind customer --reference DSR-18 --accept loses-records\n"

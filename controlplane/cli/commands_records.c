@@ -172,7 +172,7 @@ static const struct cli_command records[] = {
      "--partition-by-key, so that later records of a key follow the copied ones.\n\n"
      "If a connection breaks, the command reports how many records may be stored. With "
      "--idempotency-key, it first repeats the request for 30 seconds, at each server of --server "
-     "in turn, and running it again finishes the load.\n\n"
+     "in turn, and you can run it again to send the remaining records without duplicates.\n\n"
      "Valid records are stored even if others are rejected. The exit code is 1 if any record was "
      "rejected or quarantined. -o json prints the outcome of each record on a line of its own.\n"},
     {"read", "TOPIC", 1, 1, read_options, true, true, NULL, "print the records of a topic",
@@ -197,8 +197,8 @@ static const struct cli_command records[] = {
      "  writ read shop.orders --from today -o json | jq -r .value.id\n"},
     {"explain", "TOPIC FILE", 2, 2, explain_options, true, true, cli_explain,
      "validate a record without writing it",
-     "Shows the result of each rule in the contract. FILE contains the exact bytes of the value; "
-     "use - for standard input. The exit code is 1 if the record would be rejected.\n\n"
+     "Shows the result of each check that the contract requires. FILE contains the exact bytes of "
+     "the value; use - for standard input. The exit code is 1 if the record would be rejected.\n\n"
      "  writ explain shop.orders order.json --record-key o-1 -H traceparent=00-...\n"
      "  writ explain shop.payments payment.json --json    # for an Avro topic\n"},
     {"rejections", "", 0, 0, rejection_options, true, true, cli_rejections,
@@ -234,9 +234,8 @@ static const struct cli_command records[] = {
     {"topic cut", "NAME", 1, 1, cut_options, true, false, NULL,
      "delete the records of a topic before an offset or a time",
      "Works with and without a contract. Without --accept loses-records the command shows how many "
-     "records would be deleted and changes nothing. The cut is recorded in the audit log and "
-     "cannot "
-     "be undone.\n\n"
+     "records would be deleted and changes nothing. The cut is recorded in the audit log. The "
+     "records can be brought back only from a backup that still has them.\n\n"
      "  writ topic cut shop.orders --before 3d\n"
      "  writ topic cut shop.orders --partition 0 --before 1200 --accept loses-records\n"},
     {"topic compact", "[NAME]", 0, 1, compact_options, true, true, cli_topic_compact,

@@ -25,7 +25,8 @@ const struct field_choice field_events[] = {
 };
 
 const struct field_choice field_formats[] = {
-    {"json", SCHEMA_JSON, true, "JSON text (RFC 8259) under a JSON Schema, draft 7 or 2020-12"},
+    {"json", SCHEMA_JSON, true,
+     "JSON text (RFC 8259) under a JSON Schema, from draft 4 to 2020-12"},
     {"avro", SCHEMA_AVRO, true, "one value in Avro's binary encoding, under an Avro schema"},
     {"protobuf", SCHEMA_PROTOBUF, true, "one message of a `.proto` file, proto2 or proto3"},
     {"bytes", SCHEMA_BYTES, true, "any bytes, without a schema"},
@@ -233,7 +234,7 @@ static const struct field topic_fields[] = {
     {"event", FIELD_CHOICE, AT(contract, event), .choices = field_events, .standard = "event",
      .about = "The kind of message."},
     {"type", FIELD_TEXT, AT(contract, type), .most = POLICY_TYPE_MAX, .standard = "",
-     .about = "The topic's single message type, e.g. `com.example.shop.OrderPlaced`. With a "
+     .about = "The topic's message type, e.g. `com.example.shop.OrderPlaced`. With a "
               "Protobuf schema, it selects the message used for values."},
     {"value.format", FIELD_CHOICE, AT(contract, value.format), .choices = field_formats,
      .about = "The format of record values."},
@@ -428,8 +429,9 @@ static const struct field topic_fields[] = {
     {"personal.pseudonyms", FIELD_TAGS, AT(contract, personal.pseudonym_places),
      AT2(contract, personal.pseudonym_kinds), .most = PERSONAL_FIELDS_MAX,
      .item_most = PERSONAL_ITEM_MAX_BYTES, .standard = "", .later = true, .feature = "SHOW",
-     .about = "The places whose IDs are replaced by [pseudonyms](masks.md#pseudonyms), each with "
-              "the kind of its ID, such as `key: email`."},
+     .about =
+         "The fields, keys or headers whose IDs are replaced by [pseudonyms](masks.md#pseudonyms), "
+         "each with the kind of its ID, such as `key: email`."},
     {"personal.fields", FIELD_LIST, AT(contract, personal.fields), .most = PERSONAL_FIELDS_MAX,
      .item_most = PERSONAL_ITEM_MAX_BYTES, .standard = "", .later = true,
      .form = "^(header:.|(attachments|value|key|(key)?(/([^~/]|~[01])*)+)$)",
@@ -443,8 +445,9 @@ static const struct field topic_fields[] = {
     {"personal.subjects", FIELD_TAGS, AT(contract, personal.subject_places),
      AT2(contract, personal.subject_kinds), .most = INDEX_ITEMS_MAX,
      .item_most = INDEX_ITEM_MAX_BYTES, .standard = "", .later = true, .feature = "SUBJECT_KINDS",
-     .about = "The places that identify a person, each with the [kind](erasures.md#what-is-erased) "
-              "of its ID, such as `/customer/id: customer`. They are added to `index`."},
+     .about = "The fields, keys or headers that identify a person, each with the "
+              "[kind](erasures.md#what-is-erased) of its ID, such as `/customer/id: customer`. "
+              "They are added to `index`."},
     {"personal.subject", FIELD_TEXT, AT(contract, personal.subject), .most = INDEX_ITEM_MAX_BYTES,
      .standard = "", .later = true,
      .about = "Instead of `personal.subjects`: the item of `index` that identifies a person, "
@@ -456,8 +459,9 @@ static const struct field topic_fields[] = {
     {"personal.replace", FIELD_VALUES, AT(contract, personal.replace_pointers),
      AT2(contract, personal.replace_values), .most = PERSONAL_FIELDS_MAX,
      .item_most = PERSONAL_REPLACEMENT_MAX_BYTES, .standard = "", .later = true,
-     .about = "The value that stands for a masked field or a required part of one, by its pointer, "
-              "in place of the [one that Writ chooses](masks.md#replacements)."},
+     .about = "Maps the pointer of a masked field, or of a required part of one, to the value that "
+              "readers without clearance see. It is used instead of the [one that Writ "
+              "chooses](masks.md#replacements)."},
 #define BEHAVIOUR                  BEHAVIOUR_FIELD
 #define BEHAVIOUR_FIELD_TOPIC(...) BEHAVIOUR_FIELD_ROW(contract, __VA_ARGS__)
 #define BEHAVIOUR_FIELD_WEBHOOK(...)
@@ -486,7 +490,8 @@ static const struct field topic_fields[] = {
      .most = POLICY_DEFAULTS_MAX, .item_most = POLICY_DEFAULTS_MAX_BYTES, .standard = "",
      .keeps_empty = true, .later = true, .feature = "POLICY_DEFAULTS",
      .about = "Set by the cluster: the [defaults of Policies](../how-to/policies.md#defaults) at "
-              "the time of the topic's first contract. They complete all later versions."},
+              "the time of the topic's first contract. They supply the fields that later versions "
+              "of the contract omit."},
 };
 
 static const struct field rule_fields[] = {

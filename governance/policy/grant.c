@@ -81,7 +81,7 @@ static const struct field grant_fields[] = {
               "Empty: all."},
     {"personal", FIELD_BOOL, AT(grant, personal), .standard = "false", .later = true,
      .feature = "PERSONAL",
-     .about = "Clears the principals to see the [personal data](../how-to/personal-data.md) of "
+     .about = "If true, the principals may see the [personal data](../how-to/personal-data.md) of "
               "these topics unmasked. Such a Grant needs no role or operations."},
     {"effect", FIELD_CHOICE_BOOL, AT(grant, deny), .choices = effects, .standard = "allow",
      .about = "Whether the grant allows or denies."},

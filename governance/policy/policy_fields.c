@@ -131,8 +131,8 @@ static const struct field policy_fields[] = {
     {"deletion.approval", FIELD_TRISTATE, AT(policy, deletion_approval), .standard = "null",
      .later = true, .feature = "DELETION_POLICY", .third = "independent",
      .about = "If true, changes that can lose records wait for approval by a second person. "
-              "`independent`: for an administrator's change too, that person must not be one that "
-              "the requester created or added "
+              "`independent`: even if the requester is an administrator, the approver must not be "
+              "someone whom the requester created or added "
               "([approvals](../how-to/approve-changes.md))."},
     {"webhooks.networks", FIELD_LIST, AT(policy, webhooks.networks), .most = POLICY_LIST_MAX,
      .item_most = POLICY_HOST_MAX, .standard = "", .later = true, .feature = "WEBHOOKS",
@@ -140,15 +140,15 @@ static const struct field policy_fields[] = {
               "topics may connect."},
     {"webhooks.hosts", FIELD_LIST, AT(policy, webhooks.hosts), .most = POLICY_LIST_MAX,
      .item_most = POLICY_TOPIC_NAME_MAX, .standard = "", .later = true, .feature = "WEBHOOKS",
-     .about = "Host names, such as `*.example.com`, to which they may connect if the name "
+     .about = "Host names, such as `*.example.com`, to which webhooks may connect if the name "
               "resolves to a public address."},
     {"personal.modes", FIELD_CHOICES, AT(policy, personal_modes), .choices = field_personal_modes,
      .most = POLICY_LIST_MAX, .standard = "", .later = true, .feature = "PERSONAL",
      .about = "Allowed values of `personal.mode`. If any are listed, a contract must state one."},
     {"personal.closed", FIELD_TRISTATE, AT(policy, personal_closed), .standard = "null",
      .later = true, .feature = "SHOW",
-     .about = "A contract needs `personal.show`, unless it states `personal.mode: none`. Adopted "
-              "topics get an empty list."},
+     .about = "If true, a contract needs `personal.show`, unless it states `personal.mode: none`. "
+              "Adopted topics get an empty list."},
     {"rules", FIELD_RULES, AT(policy, rules), .most = POLICY_RULES_MAX, .standard = "",
      .later = true, .feature = "RULES",
      .about = "[Conditions](#rule) on the records of every contract with this prefix. The rules of "

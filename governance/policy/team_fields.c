@@ -60,7 +60,7 @@ static const struct field read_fields[] = {
     {"fields", FIELD_LIST, AT(producer_read, fields), .most = POLICY_LIST_MAX,
      .item_most = READ_POINTER_MAX_BYTES, .standard = "", .form = "^/([^~]|~[01])*$",
      .about = "JSON Pointers into the value, in which `*` stands for every item or member. "
-              "Without fields, only the topic's deletion is guarded."},
+              "If the list is empty, the service is protected only against the topic's deletion."},
 };
 
 static const struct field key_fields[] = {

@@ -25,7 +25,9 @@
       "Fix the key.")                                                                              \
     X(HEADER_MISSING, "header.missing", "A header that the contract requires is absent.",          \
       "Send the header.")                                                                          \
-    X(TYPE_MISMATCH, "type.mismatch", "The record declares a different message type.",             \
+    X(TYPE_MISMATCH, "type.mismatch",                                                              \
+      "Reserved for a record that declares a different message type. No check gives this "         \
+      "verdict.",                                                                                  \
       "Send it to the topic of its type.")                                                         \
     X(SCHEMA_MISSING, "schema.missing", "The record carries no schema id.",                        \
       "Use a serializer that matches the contract's framing.")                                     \
@@ -69,7 +71,8 @@
     X(TOMBSTONE_FORBIDDEN, "tombstone.forbidden",                                                  \
       "The value is null, and the topic does not accept tombstones.",                              \
       "Send a value, or set value.tombstones: allow in the contract.")                             \
-    X(RATE_EXCEEDED, "rate.exceeded", "The producer has exceeded its rate limit.", "Slow down.")   \
+    X(RATE_EXCEEDED, "rate.exceeded",                                                              \
+      "An HTTP client has exceeded its quota. Kafka clients are throttled instead.", "Slow down.") \
     X(CATALOGUE_STALE, "catalogue.stale",                                                          \
       "This node's copy of the catalogue is too old to validate records.",                         \
       "Retry; clients do this automatically.")                                                     \

@@ -22,8 +22,8 @@ KEY("data", data, TEXT, "", 0, 1000, "/var/lib/writ",                           
     "segments. It is created at the first start if its parent exists.")                            \
 KEY("node", node, NUMBER, "", 1, INT32_MAX, "1",                                                  \
     "Node id, fixed for the life of the data directory. If set, it must match the id in the "      \
-    "data directory, bundle or join token. If unset, their id is used; a node that starts a "      \
-    "new cluster alone has id 1.")                                                                 \
+    "data directory, bundle or join token. If unset, that id is used; a node that starts a new "   \
+    "cluster alone has id 1.")                                                                     \
 JOINS("node-from-hostname", node_from_hostname, BOOL, "off", 0, 0, NULL,                           \
     "If node is unset, the id is the number at the end of the host name plus 1. The pod "          \
     "writ-0 of a StatefulSet is node 1.")                                                          \
@@ -73,14 +73,14 @@ JOINS("initial-voters", initial_voters, NUMBER, "3", 1, 7, NULL,                
     "How many of the first named nodes are voters of a new cluster: 1, 3, 5 or 7. With fewer "     \
     "names, the largest odd number of them.")                                                      \
 GUARD("form-production", form_production, BOOL, "off", 0, 0, NULL,                                 \
-    "A cluster that the named nodes form begins with access control, first-administrator and "     \
-    "the production Policy. An existing cluster is not changed. Set it on all nodes. It does "     \
-    "not configure the listeners.")                                                                \
+    "A cluster that the nodes in cluster-nodes form begins with access control on, with the "      \
+    "user first-administrator, and with the production Policy. An existing cluster is not "        \
+    "changed. Set it on all nodes. It does not configure the listeners.")                          \
 GUARD("first-administrator", first_administrator, TEXT, "administrator", 1, 63, NULL,              \
     "With form-production, the name of the user that administers a new cluster.")                  \
 GUARD("first-password-file", first_password_file, TEXT, "", 0, 1000, "/run/secrets/password",      \
-    "File whose first line is that user's initial password. While it cannot be read, no new "      \
-    "cluster is formed.")                                                                          \
+    "File whose first line is the initial password of first-administrator. While it cannot be "    \
+    "read, no new cluster is formed.")                                                             \
 KEY("formation-listen", formation_listen, ADDRESS, "", 0, 255, "10.0.0.1:9592",                    \
     "Address at which empty nodes reach this node. Empty: the host of peer-listen, with the "      \
     "port of the node's entry in cluster-nodes or 9592.")                                          \
@@ -88,8 +88,8 @@ SECTION("Listeners")                                                            
 KEY("advertise-host", advertise_host, TEXT, "", 0, 247, "broker-1.example.com",                    \
     "The name at which others reach this node. With it, kafka-listen and admin-listen default "    \
     "to all local addresses, and so do peer-listen (port 9292) and replica-listen (9392) with "    \
-    "cluster-nodes or join. These four and each listener advertise this name by default if "       \
-    "they listen on all addresses.")                                                               \
+    "cluster-nodes or join. Each of these four, and each additional listener, advertises this "    \
+    "name by default if it listens on all addresses.")                                             \
 GUARD("kafka-listen", kafka_listen, LISTEN, "127.0.0.1:9092", 1, 255, NULL,                       \
     "Address for Kafka clients, without TLS or authentication. Port 0 selects a free port. "       \
     "off: clients can use only the other listeners.")                                              \
@@ -152,7 +152,8 @@ GUARD("oauth-clock-skew", oauth_clock_skew_ms, DURATION, "30s", 0, SECONDS(600),
 GUARD("oauth-console-client-id", oauth_console_client_id, TEXT, "", 0, 255, "writ-console",        \
     "The console's client ID at the issuer. If set, the console offers single sign-on.")           \
 GUARD("oauth-console-secret-file", oauth_console_secret_file, TEXT, "", 0, 1000,                   \
-    "/etc/writ/console.secret", "File with that client's secret. Empty: it is a public client.")   \
+    "/etc/writ/console.secret",                                                                    \
+    "File with the secret of oauth-console-client-id. Empty: the console is a public client.")     \
 GUARD("oauth-console-scope", oauth_console_scope, TEXT, "openid", 1, 255, "openid profile",        \
     "The scopes that the console requests, separated by spaces.")                                  \
 GUARD("oauth-console-parameters", oauth_console_parameters, TEXT, "", 0, 511, "prompt=consent",    \
@@ -168,8 +169,8 @@ GUARD("admin-certificates", admin_certificates, TEXT, "none", 1, 15, NULL,      
 GUARD("metrics-login", metrics_login, BOOL, "off", 0, 0, NULL,                                     \
     "on: /metrics requires a token or login that may describe all topics and groups.")             \
 KEY("access-contact", access_contact, TEXT, "", 0, 255, "platform-team@example.com",               \
-    "Whom the console tells a user without permissions to ask. Empty: after single sign-on, it "   \
-    "lists the administrators.")                                                                   \
+    "The contact that the console shows to a user who has no permissions. Empty: after single "    \
+    "sign-on, the console lists the administrators.")                                              \
 KEY("cluster-name", cluster_name, TEXT, "", 0, 63, "production",                                   \
     "The name that this node's console shows for the cluster, also before signing in.")            \
 KEY("admin-advertise", admin_advertise, ADDRESS, "", 0, 255, "broker-1.example.com:9192",          \
@@ -206,7 +207,8 @@ KEY("rack", rack, TEXT, "", 0, 255, "zone-a",                                   
     "The node's rack or zone. The replicas of a partition are spread across racks.")               \
 GUARD("join-role", join_role, TEXT, "", 0, 15, "administrator",                                    \
     "Who may add or replace nodes, and so obtain the admin token: operator or administrator. "     \
-    "Empty: as the last node that issued a join token had it, initially operator.")                \
+    "Empty: the value that the last node to issue a join token had, or operator if none has set "  \
+    "it.")                                                                                         \
 GUARD("cluster-tls", cluster_tls, BOOL, "on", 0, 0, NULL,                                          \
     "Mutual TLS between nodes. off is only for tests on loopback addresses. Must be the same "     \
     "on all nodes.")                                                                               \
@@ -220,13 +222,14 @@ KEY("catalogue-lease", lease_ms, DURATION, "2s", 500, SECONDS(600), NULL,       
 KEY("replica-lag-time", replica_lag_ms, DURATION, "10s", 500, SECONDS(600), NULL,                  \
     "A follower that has not caught up for this long is removed from the in-sync replicas.")       \
 KEY("rebalance-after", rebalance_ms, DURATION, "30s", 0, DAYS(7), NULL,                            \
-    "If votes or replicas stay badly placed for this long (by racks, disk space, bytes, "          \
-    "traffic or counts), the controller moves them. 0: no automatic moves, not even for "          \
-    "replace-after. Must be the same on all nodes.")                                               \
+    "If the voters or the replicas stay unevenly distributed for this long, the controller "       \
+    "moves them. It considers racks, disk space, bytes, traffic and numbers of replicas. 0: no "   \
+    "automatic moves, not even for replace-after. Must be the same on all nodes.")                 \
 KEY("replace-after", replace_ms, DURATION, "0s", 0, DAYS(30), NULL,                                \
     "The replicas of a node that has been down for this long are rebuilt on other nodes. 0: "      \
-    "never. Its vote moves to an observer after a minute, or after this time if that is "          \
-    "shorter. An orderly stop adds 5 minutes to both. Must be the same on all nodes.")             \
+    "never. If the node is a voter, an observer takes its vote after a minute, or after this "     \
+    "time if that is shorter. After an orderly stop of the node, both times are 5 minutes "        \
+    "longer. Must be the same on all nodes.")                                                      \
 KEY("move-rate", move_rate_bytes, SIZE, "64MiB", 0, GIB(64), NULL,                                 \
     "Maximum bytes per second that this node fetches for replicas being moved to it, so that "     \
     "moves and drains do not slow down clients. 0: no limit. Followers that are catching up "      \
@@ -326,8 +329,9 @@ KEY("judge-threads", judge_threads, NUMBER, "0", 0, 64, NULL,                   
 SECTION("Disk")                                                                                    \
 KEY("free-space-min", free_space_min_bytes, SIZE, "256MiB", 0, INT64_MAX, NULL,                    \
     "If the data directory has less free space than this, writes fail with a retriable error "     \
-    "until space is freed. Reads continue. Below twice this size, or 1 GiB above it if that is "   \
-    "less, local copies of tiered records are dropped early, and writes continue while they go.")  \
+    "until space is freed. Reads continue. A node with tiered storage deletes its local copies "   \
+    "of uploaded records early when its free space falls below twice this size, or below this "    \
+    "size plus 1 GiB if that is less. Writes continue while it deletes them.")                     \
 KEY("journal-file", journal_file_bytes, SIZE, "32MiB", MIB(1), GIB(1), NULL,                       \
     "Size of one journal file. Files are reused. The maximum batch size is a third of this.")      \
 KEY("journal-total", journal_bytes, SIZE, "256MiB", MIB(4), GIB(64), NULL,                         \
