@@ -633,7 +633,8 @@ static const struct api_route routes[] = {
     ROUTE("POST", "/v1/restore/users", api_restore_users, ALTER, SECRET,
           .operation = "restoreUsers", .tag = "backup", .status = 204, .where = API_CONTROLLER,
           .request = "UserExport",
-          .summary = "Restore users from a backup; existing users keep their passwords"),
+          .summary = "Restore or import users with their SCRAM credentials; existing users keep "
+                     "their passwords unless replace is set"),
     ROUTE("POST", "/v1/restore/tokens", api_restore_token, ALTER, SECRET,
           .operation = "restoreToken", .tag = "backup", .status = 204, .where = API_CONTROLLER,
           .request = "TokenExport",

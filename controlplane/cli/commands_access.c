@@ -3,6 +3,7 @@
 #include "cli/client_config.h"
 #include "cli/commands.h"
 #include "cli/prove.h"
+#include "cli/user_import.h"
 
 static const struct cli_option access_options[] = {
     {"accept", 0, "GUARD", "override the named guard: no-administrator or unchecked-changes"},
@@ -32,6 +33,13 @@ static const struct cli_option password_options[] = {
      "one)"},
     {"iterations", 0, "N",
      "number of hash iterations for the stored password, 4096 to 16384 (default: 4096)"},
+    END_OF_OPTIONS,
+};
+static const struct cli_option user_import_options[] = {
+    {"dry-run", 0, NULL, "check the files and list the users, and change nothing"},
+    {"replace", 0, NULL, "also replace the credentials of users that exist"},
+    {"iterations", 0, "N",
+     "number of hash iterations for passwords, 4096 to 16384 (default: 4096)"},
     END_OF_OPTIONS,
 };
 static const struct cli_option prove_options[] = {
@@ -118,6 +126,15 @@ static const struct cli_command commands[] = {
      "named team/TEAM/SERVICE, and change their passwords.\n\n"
      "  writ user add alice > alice.password\n"
      "  writ user add alice --password-file alice.password\n"},
+    {"user import", "FILE...", 1, CLI_ARGUMENTS_MAX, user_import_options, true, true,
+     cli_user_import, "add many users, from passwords or from Kafka's SCRAM credentials",
+     "A file is CSV with the columns name and password, a JAAS file with user_NAME\n"
+     "options, or SCRAM credentials from kafka-dump-log, kafka-metadata-shell,\n"
+     "kafka-storage or ZooKeeper. - is standard input. All files are checked before\n"
+     "anything changes. Users that exist are left alone, so an interrupted import can\n"
+     "be repeated.\n\n"
+     "  writ user import users.csv --dry-run\n"
+     "  writ user import metadata.txt\n"},
     {"user passwd", "USER", 1, 1, password_options, true, false, cli_user_passwd,
      "change the password of a user",
      "Connections and console sessions that logged in with the old password are closed. To change "

@@ -27,6 +27,7 @@ EXEMPT_COMMANDS = {
         check-config, client-config, status, logs, node list, node wait, link list, link status, version, completion bash""",
     "They change only the user's own settings.": "context, context add, context list, context use, context unset, context remove, whoami",
     "They add at most an audit record.": "read, trace, key signed, prove, personal export, webhook test, scrub",
+    "It does what user add does.": "user import",
     "They do what apply or delete does.": "change accept, proposal accept, access request",
     "They replace or remove state, and add only audit records.": """topic undelete, topic compact, redrive, group records, transaction abort,
         webhook headers, webhook resume, access on, access off, token revoke, rotate token, rotate authority, node drain, node undrain, node promote,

@@ -356,41 +356,98 @@ static bool take_credential(struct api_ctx *x, const struct json_doc *doc, uint3
     return true;
 }
 
-/* Existing users keep their current password. */
+static bool is_stored(const struct view *v, const struct request_credential *k)
+{
+    const struct view_credential *old = view_credential(v, k->user, k->keys.hash);
+    size_t n = scram_key_bytes(k->keys.hash);
+    return old && old->keys.iterations == k->keys.iterations &&
+           slice_eq(slice_of(old->keys.salt, old->keys.salt_n),
+                    slice_of(k->keys.salt, k->keys.salt_n)) &&
+           memcmp(old->keys.stored_key, k->keys.stored_key, n) == 0 &&
+           memcmp(old->keys.server_key, k->keys.server_key, n) == 0;
+}
+
+/* Gives each user exactly these credentials, so that no former password stays valid with the other
+ * mechanism. Equal ones are left out, because writing them would close the user's connections. */
+static void replace_credentials(struct api_ctx *x, struct request *r)
+{
+    const struct request_credential *given = r->credentials.item;
+    size_t given_n = r->credentials.n, n = 0;
+    struct request_credential *k = arena_zalloc(&r->arena, 2 * given_n + 1, sizeof *k);
+    for (size_t i = 0; i < given_n; i++) {
+        enum scram_hash other = given[i].keys.hash == SCRAM_SHA_256 ? SCRAM_SHA_512 : SCRAM_SHA_256;
+        bool is_left = view_credential(x->view, given[i].user, other) != NULL;
+        for (size_t j = 0; is_left && j < given_n; j++)
+            is_left = given[j].keys.hash != other || !slice_eq(given[j].user, given[i].user);
+        if (is_left || !is_stored(x->view, &given[i]))
+            k[n++] = given[i];
+        if (is_left)
+            k[n++] = (struct request_credential){
+                .user = given[i].user, .keys.hash = other, .remove = true};
+    }
+    r->credentials.item = k;
+    r->credentials.n = n;
+}
+
+static bool take_users(struct api_ctx *x, const struct json_doc *doc, bool replaces,
+                       struct request *r)
+{
+    uint32_t list = json_get(doc, 0, "users");
+    struct request_credential *k =
+        arena_zalloc(&r->arena, CATALOGUE_CREDENTIALS_ASKED_MAX, sizeof *k);
+    r->credentials.item = k;
+    for (uint32_t i = json_first_item(doc, list); i != JSON_NONE; i = json_sibling(doc, list, i)) {
+        struct request_credential *one = &k[r->credentials.n];
+        bool found;
+        if (r->credentials.n == CATALOGUE_CREDENTIALS_ASKED_MAX / (replaces ? 2 : 1) ||
+            !take_credential(x, doc, i, one))
+            return false;
+        one->user = arena_copy(&r->arena, one->user);
+        find_user(x->view, one->user, &found);
+        r->credentials.n += !found || replaces;
+    }
+    if (replaces)
+        replace_credentials(x, r);
+    return json_type(doc, list) == JSON_ARRAY;
+}
+
+static bool take_switch(struct api_ctx *x, const struct json_doc *doc, const char *name, bool *out)
+{
+    uint32_t i = json_get(doc, 0, name);
+    *out = json_type(doc, i) == JSON_TRUE;
+    if (i == JSON_NONE || *out || json_type(doc, i) == JSON_FALSE)
+        return true;
+    api_problem(x, 422, "value.invalid", "\"%s\" must be true or false", name);
+    return false;
+}
+
+/* Also for writ user import. Without "replace", existing users keep their current password. */
 void api_restore_users(struct api_ctx *x)
 {
-    static const char *const members[] = {"users"};
+    static const char *const members[] = {"users", "replace", "dry_run"};
     struct json_doc doc = {0};
-    if (!api_body(x, &doc) || !api_known_members(x, &doc, 0, members, 1)) {
+    bool replaces, is_dry_run;
+    if (!api_body(x, &doc) || !api_known_members(x, &doc, 0, members, 3) ||
+        !take_switch(x, &doc, "replace", &replaces) ||
+        !take_switch(x, &doc, "dry_run", &is_dry_run)) {
         json_free(&doc);
         return;
     }
-    uint32_t list = json_get(&doc, 0, "users");
     struct request *r = api_request_new(x, REQUEST_CREDENTIALS);
-    struct request_credential *k =
-        arena_zalloc(&r->arena, CATALOGUE_CREDENTIALS_ASKED_MAX, sizeof *k);
-    bool good = json_type(&doc, list) == JSON_ARRAY, found;
-    for (uint32_t i = good ? json_first(&doc, list) : JSON_NONE; i != JSON_NONE && good;
-         i = json_sibling(&doc, list, i)) {
-        struct request_credential *one = &k[r->credentials.n];
-        good =
-            r->credentials.n < CATALOGUE_CREDENTIALS_ASKED_MAX && take_credential(x, &doc, i, one);
-        if (!good)
-            break;
-        one->user = arena_copy(&r->arena, one->user);
-        find_user(x->view, one->user, &found);
-        r->credentials.n += !found;
-    }
-    r->credentials.item = k;
+    bool good = take_users(x, &doc, replaces, r);
     json_free(&doc);
-    if (!good) {
+    if (!good)
         api_problem(x, 422, "users.invalid",
                     "\"users\" must be a list of at most %d users in the backup format",
-                    CATALOGUE_CREDENTIALS_ASKED_MAX);
+                    CATALOGUE_CREDENTIALS_ASKED_MAX / (replaces ? 2 : 1));
+    else if (r->credentials.n == 0)
+        x->resp->status = 204;
+    if (!good || r->credentials.n == 0) {
         request_free(r);
         return;
     }
     struct api_pending *p = api_pending_new(x);
+    r->dry_run = is_dry_run;
     p->on_result = api_no_content;
     api_ask_catalogue(x, r, p);
 }

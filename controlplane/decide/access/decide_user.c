@@ -28,20 +28,37 @@ static bool set_ok(struct plan *p, const struct request_credential *k)
                       "the number of iterations must be from 4096 to 16384");
     if (keys->salt_n == 0 || keys->salt_n > SCRAM_SALT_MAX)
         return refuse(p, "salt.invalid", "a salt has 1 to 128 bytes");
-    if (view_credentials_n(p->v) >= CATALOGUE_CREDENTIALS_MAX &&
-        !view_credential(p->v, k->user, keys->hash)) {
-        outcome_set(p->out, ERR_LIMIT, "limit.credentials",
-                    "there are %d credentials already: remove users first",
-                    CATALOGUE_CREDENTIALS_MAX);
-        return false;
-    }
     return true;
 }
 
-static void note(struct plan *p, const char *action, enum scram_hash hash)
+static bool have_room(struct plan *p)
 {
-    bytes_printf(&p->detail, "%s{\"%s\":\"SCRAM-SHA-%s\"}", p->created++ ? "," : "", action,
+    size_t added = 0, removed = 0, n = view_credentials_n(p->v);
+    for (size_t i = 0; i < p->r->credentials.n; i++) {
+        const struct request_credential *k = &p->r->credentials.item[i];
+        bool exists = view_credential(p->v, k->user, k->keys.hash) != NULL;
+        added += !k->remove && !exists;
+        removed += k->remove && exists;
+    }
+    if (added <= removed || n + added - removed <= CATALOGUE_CREDENTIALS_MAX)
+        return true;
+    outcome_set(p->out, ERR_LIMIT, "limit.credentials",
+                "there are %zu credentials already: remove users first", n);
+    return false;
+}
+
+/* A change of several users has no target, so each item names its user. */
+static void note(struct plan *p, const char *action, struct slice user, enum scram_hash hash)
+{
+    struct json_writer w;
+    bytes_printf(&p->detail, "%s{\"%s\":\"SCRAM-SHA-%s\"", p->created++ ? "," : "", action,
                  hash == SCRAM_SHA_512 ? "512" : "256");
+    if (p->target.n == 0) {
+        bytes_add_str(&p->detail, ",\"user\":");
+        json_writer_init(&w, &p->detail);
+        json_put_string(&w, user);
+    }
+    bytes_add_u8(&p->detail, '}');
 }
 
 /* Whoever has set a password while access control was off must not hide that by changing it. */
@@ -76,7 +93,7 @@ void plan_put_credential(struct plan *p, const struct request_credential *k)
 static void set(struct plan *p, const struct request_credential *k)
 {
     plan_put_credential(p, k);
-    note(p, "set", k->keys.hash);
+    note(p, "set", k->user, k->keys.hash);
     if (p->r->credentials.authority != CREDENTIALS_BY_USER)
         sponsors_note_password(p, k->user);
 }
@@ -91,7 +108,7 @@ static void drop(struct plan *p, const struct request_credential *k)
         r.cell[CREDENTIAL_USER].b = k->user;
         r.cell[CREDENTIAL_MECHANISM].i = hash;
         facts_delete_any(&p->facts, &r);
-        note(p, "removed", (enum scram_hash)hash);
+        note(p, "removed", k->user, (enum scram_hash)hash);
     }
 }
 
@@ -178,7 +195,7 @@ void decide_credentials(struct plan *p)
             !logins_allow_change(p, &r->credentials.item[i]))
             return;
     }
-    if (one && !plan_condition(p, version_of(p->v, r->credentials.item[0].user)))
+    if (!have_room(p) || (one && !plan_condition(p, version_of(p->v, r->credentials.item[0].user))))
         return;
     if (removes_administrator(p))
         guard_last_administrator(p);

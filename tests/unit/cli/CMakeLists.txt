@@ -1,6 +1,7 @@
 writ_test(NAME cli_yaml SOURCES test_yaml.c USES cli base)
 writ_test(NAME cli_export_history SOURCES test_export_history.c USES cli base)
 writ_test(NAME cli_subjects_file SOURCES test_subjects_file.c USES cli base)
+writ_test(NAME cli_user_file SOURCES test_user_file.c USES cli sasl base)
 writ_test(NAME cli_release SOURCES test_release.c USES cli)
 writ_test(NAME cli_documents SOURCES test_documents.c cli_help.c USES cli base)
 writ_test(NAME cli_commands SOURCES test_commands.c cli_help.c USES cli sign base)
