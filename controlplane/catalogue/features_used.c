@@ -125,6 +125,8 @@ struct feature_list document_features(const struct document *d)
         add_policy(&l, &d->policy);
     add_if(&l, d->kind == DOCUMENT_WEBHOOK, FEATURE_WEBHOOKS);
     add_if(&l, d->kind == DOCUMENT_LINK, FEATURE_LINK);
+    add_if(&l, d->kind == DOCUMENT_LINK && d->link.source.login.mechanism == LINK_LOGIN_OAUTHBEARER,
+           FEATURE_LINK_SELECTION);
     add_if(&l, has_long_principal(d), FEATURE_LONG_PRINCIPALS);
     for (size_t row = 0; (name = document_next_feature(d, &row)) != NULL;)
         add_if(&l, true, feature_of_name(name));

@@ -71,8 +71,9 @@ static const struct cli_command commands[] = {
     {"link secret", "NAME", 1, 1, NULL, true, false, cli_link_secret,
      "set the password, key or token with which a link logs in",
      "Standard input has the password, the key of the client certificate in PEM, or the\n"
-     "key and then a line with the password. A link to another site takes a token with\n"
-     "the role standby. The secret cannot be read back.\n\n"
+     "key and then a line with the password. With the mechanism oauthbearer, a token\n"
+     "takes the place of the password. A link to another site takes a token with the\n"
+     "role standby. The secret cannot be read back.\n\n"
      "  writ link secret old < password.txt\n"},
     {"link switchover", "NAME", 1, 1, switchover_options, true, true, cli_link_switchover,
      "exchange the roles of a primary and its standby, without loss",

@@ -73,7 +73,9 @@ void cli_link_print_topics(const cJSON *topics)
     {
         if (is_copied(row))
             name_unknown_lag(row);
-        cJSON_AddStringToObject(row, "note", cli_link_topic_note(row));
+        const char *note = cli_link_topic_note(row);
+        cJSON_AddStringToObject(row, "note",
+                                *note ? note : answer_text(output_member(row, "gaps"), "detail"));
     }
     output_table(rows, columns, sizeof columns / sizeof *columns);
     cJSON_Delete(rows);

@@ -345,7 +345,7 @@ enum link_login {
 enum link_producers { LINK_PRODUCERS_REJECT, LINK_PRODUCERS_WAIT };
 
 /* The link's secret is the password, the certificate's key in PEM, or the key and then a line with
- * the password. */
+ * the password. With OAUTHBEARER, a token takes the place of the password. */
 struct link_source {
     enum link_source_kind kind;
     struct name_list servers; /* "host:port" */
@@ -356,7 +356,8 @@ struct link_source {
     } tls;
     struct {
         enum link_login mechanism;
-        struct slice user;
+        struct slice user;                                  /* may be empty with a token */
+        struct name_list extension_names, extension_values; /* of OAUTHBEARER (KIP-342) */
     } login;
 };
 
@@ -366,7 +367,7 @@ struct link_document {
     struct name_list topics, groups; /* patterns */
     int64_t rate_bytes;              /* a second, for all nodes together; 0: no limit */
     struct name_list exclude;        /* patterns of topics that are not copied */
-    struct slice start;              /* the time at which a first copy begins; may be empty */
+    int64_t start_ms;                /* a first copy leaves out older records; 0: none */
     struct name_list follow;         /* "acls", "quotas", "schemas" */
     enum link_producers producers;
 };

@@ -16,7 +16,12 @@ bool link_selects_topic(const struct link_document *l, struct slice topic)
     for (size_t i = 0; i < sizeof internal / sizeof *internal; i++)
         if (slice_eq_str(topic, internal[i]))
             return false;
-    return any_fits(&l->topics, topic);
+    return any_fits(&l->topics, topic) && !link_excludes(l, topic);
+}
+
+bool link_excludes(const struct link_document *l, struct slice topic)
+{
+    return any_fits(&l->exclude, topic);
 }
 
 bool link_selects_listed(const struct link_document *l, struct slice topic, bool is_internal)
@@ -38,13 +43,20 @@ bool link_needs_secret(const struct link_source *s)
            s->tls.certificate.n > 0;
 }
 
+static bool lists_are_equal(const struct name_list *a, const struct name_list *b)
+{
+    bool equal = a->n == b->n;
+    for (size_t i = 0; equal && i < a->n; i++)
+        equal = slice_eq(a->item[i], b->item[i]);
+    return equal;
+}
+
 bool link_sources_are_equal(const struct link_source *a, const struct link_source *b)
 {
-    bool equal = a->kind == b->kind && a->servers.n == b->servers.n &&
-                 a->tls.is_off == b->tls.is_off && slice_eq(a->tls.ca, b->tls.ca) &&
-                 slice_eq(a->tls.certificate, b->tls.certificate) &&
-                 a->login.mechanism == b->login.mechanism && slice_eq(a->login.user, b->login.user);
-    for (size_t i = 0; equal && i < a->servers.n; i++)
-        equal = slice_eq(a->servers.item[i], b->servers.item[i]);
-    return equal;
+    return a->kind == b->kind && lists_are_equal(&a->servers, &b->servers) &&
+           a->tls.is_off == b->tls.is_off && slice_eq(a->tls.ca, b->tls.ca) &&
+           slice_eq(a->tls.certificate, b->tls.certificate) &&
+           a->login.mechanism == b->login.mechanism && slice_eq(a->login.user, b->login.user) &&
+           lists_are_equal(&a->login.extension_names, &b->login.extension_names) &&
+           lists_are_equal(&a->login.extension_values, &b->login.extension_values);
 }

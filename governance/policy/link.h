@@ -4,8 +4,10 @@
 
 #include "policy/contract.h"
 
-/* Kafka's internal topics are never selected. */
+/* Kafka's internal topics and excluded ones are never selected. */
 bool link_selects_topic(const struct link_document *l, struct slice topic);
+/* Also for a pattern in place of the topic: is everything that it matches excluded? */
+bool link_excludes(const struct link_document *l, struct slice topic);
 /* The same for a topic in the source's list. One that is marked as internal there, as unlisted
  * derived topics are, is selected only by its exact name. */
 bool link_selects_listed(const struct link_document *l, struct slice topic, bool is_internal);

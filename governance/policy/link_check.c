@@ -73,6 +73,10 @@ static void check_site(struct parse *p, const struct link_document *l)
         parse_invalid(p, "/source/login", "must be omitted; the link's secret is a token");
     if (l->topics.n > 0)
         parse_invalid(p, "/topics", why);
+    if (l->exclude.n > 0)
+        parse_invalid(p, "/exclude", why);
+    if (l->start_ms != 0)
+        parse_invalid(p, "/start", why);
     if (l->groups.n != 1 || !slice_eq_str(l->groups.item[0], "*"))
         parse_invalid(p, "/groups", why);
     if (l->registry.n > 0)
@@ -80,6 +84,35 @@ static void check_site(struct parse *p, const struct link_document *l)
     if (l->producers != LINK_PRODUCERS_REJECT)
         parse_invalid(p, "/producers",
                       "must be omitted; a standby always tells producers to retry");
+}
+
+/* RFC 7628 section 3.1 */
+static bool is_extension(struct slice name, struct slice value)
+{
+    for (size_t i = 0; i < name.n; i++)
+        if ((name.p[i] | ' ') < 'a' || (name.p[i] | ' ') > 'z')
+            return false;
+    for (size_t i = 0; i < value.n; i++)
+        if (value.p[i] < ' ' || value.p[i] > '~')
+            return false;
+    return value.n > 0 && !slice_eq_str(name, "auth");
+}
+
+static void check_source_login(struct parse *p, const struct link_source *s)
+{
+    bool has_token = s->login.mechanism == LINK_LOGIN_OAUTHBEARER;
+    if (slice_find(s->login.user, 0))
+        parse_invalid(p, "/source/login/user", "must not contain a NUL character");
+    if (s->login.mechanism != LINK_LOGIN_NONE && !has_token && s->login.user.n == 0)
+        document_errors_add(p->errors, VIOLATION_FIELD_MISSING, "/source/login/user",
+                            "\"user\" is required");
+    if (!has_token && s->login.extension_names.n > 0)
+        parse_invalid(p, "/source/login/extensions", "needs the mechanism oauthbearer");
+    for (size_t i = 0; i < s->login.extension_names.n; i++)
+        if (!is_extension(s->login.extension_names.item[i], s->login.extension_values.item[i]))
+            parse_invalid(p, "/source/login/extensions",
+                          "must have names of letters only, other than auth, and values of "
+                          "printable ASCII characters");
 }
 
 void check_link(struct parse *p, struct link_document *l)
@@ -99,12 +132,13 @@ void check_link(struct parse *p, struct link_document *l)
                    "must be HOST:PORT, such as kafka-1:9093");
     check_each(p, "/topics", &l->topics, is_topic_pattern,
                "must be a topic name, or a prefix that ends in *");
+    check_each(p, "/exclude", &l->exclude, is_topic_pattern,
+               "must be a topic name, or a prefix that ends in *");
     check_each(p, "/groups", &l->groups, is_group_pattern,
                "must be a group name, or a prefix that ends in *");
     check_pem(p, "/source/tls/ca", l->source.tls.ca);
     check_pem(p, "/source/tls/certificate", l->source.tls.certificate);
-    if (slice_find(l->source.login.user, 0))
-        parse_invalid(p, "/source/login/user", "must not contain a NUL character");
+    check_source_login(p, &l->source);
     struct destination_url url;
     const char *why = l->registry.n ? destination_parse(l->registry, &url) : NULL;
     if (why)

@@ -6,7 +6,7 @@
 #define PATTERNS   .most = POLICY_LIST_MAX, .item_most = POLICY_TOPIC_NAME_MAX + 1
 #define PEM        .most = PEM_MAX_BYTES, .standard = "", .form = "^$|-----BEGIN CERTIFICATE-----"
 
-enum { PEM_MAX_BYTES = 65536, SERVERS_MAX = 32, SERVER_MAX_BYTES = 260 };
+enum { PEM_MAX_BYTES = 65536, SERVERS_MAX = 32, SERVER_MAX_BYTES = 260, EXTENSIONS_MAX = 16 };
 
 static const struct field_choice kinds[] = {
     {"kafka", LINK_KIND_KAFKA, true, "a cluster that speaks the Kafka protocol"},
@@ -17,6 +17,7 @@ static const struct field_choice mechanisms[] = {
     {"plain", LINK_LOGIN_PLAIN, true, NULL},
     {"scram-sha-256", LINK_LOGIN_SCRAM_256, true, NULL},
     {"scram-sha-512", LINK_LOGIN_SCRAM_512, true, NULL},
+    {"oauthbearer", LINK_LOGIN_OAUTHBEARER, true, NULL},
     {0},
 };
 
@@ -41,11 +42,20 @@ static const struct field login_fields[] = {
     {"mechanism", FIELD_CHOICE, AT(source.login.mechanism), .choices = mechanisms,
      .about = "The SASL mechanism."},
     {"user", FIELD_TEXT, AT(source.login.user), .least = 1, .most = POLICY_PRINCIPAL_MAX,
-     .about = "The user at the source."},
+     .standard = "null", .later = true,
+     .about = "The user at the source. Required except with `oauthbearer`, where the token names "
+              "the user and this field is not sent."},
+    {"extensions", FIELD_TAGS, AT(source.login.extension_names),
+     .offset2 = (uint16_t)offsetof(struct link_document, source.login.extension_values),
+     .most = EXTENSIONS_MAX, .item_most = POLICY_TAG_MAX, .standard = "", .later = true,
+     .about = "SASL extensions that are sent with a token, such as `logicalCluster`. They are not "
+              "secret."},
 };
 const struct field_table link_login_table = {
-    "Login of a Link", "The password is set with `writ link secret`.", login_fields,
-    sizeof login_fields / sizeof login_fields[0]};
+    "Login of a Link",
+    "The password is set with `writ link secret`. A token is set in the same way, or comes from "
+    "[the nodes' configuration](../how-to/link-logins.md).",
+    login_fields, sizeof login_fields / sizeof login_fields[0]};
 
 static const struct field fields[] = {
     {"name", FIELD_NAME, AT(name), .least = 1, .most = POLICY_NAME_MAX,
@@ -64,6 +74,15 @@ static const struct field fields[] = {
     {"topics", FIELD_LIST, AT(topics), PATTERNS, .standard = "[]", .form = "^[A-Za-z0-9._-]*\\*?$",
      .about = "The topics to copy: names, or prefixes that end in `*`. Kafka's internal topics are "
               "never copied. Required for `kafka`; a standby copies all topics."},
+    {"exclude", FIELD_LIST, AT(exclude), PATTERNS, .standard = "", .later = true,
+     .feature = "LINK_SELECTION", .form = "^[A-Za-z0-9._-]*\\*?$",
+     .about = "Topics that are not copied although `topics` matches them: names, or prefixes that "
+              "end in `*`."},
+    {"start", FIELD_TIME, AT(start_ms), .or_date = true, .standard = "null", .later = true,
+     .feature = "LINK_SELECTION",
+     .about = "The copy of each partition [begins](link-selection.md#start-at-a-time) at its first "
+              "record of this time or later. A date means midnight in UTC. Compacted topics are "
+              "always copied whole."},
     {"groups", FIELD_LIST, AT(groups), PATTERNS, .standard = "[\"*\"]", .form = "^[^*]*\\*?$",
      .about = "The consumer groups whose offsets are copied: names, or prefixes that end in `*`."},
     {"registry", FIELD_TEXT, AT(registry), .most = POLICY_URL_MAX, .standard = "",

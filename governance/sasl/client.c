@@ -1,6 +1,5 @@
 #include "sasl/client.h"
 
-#include "base/check.h"
 #include "base/codec.h"
 #include "sasl/exchange.h"
 #include "sasl/salted.h"
@@ -10,8 +9,15 @@
 void sasl_client_begin(struct sasl_client *c, struct sasl_credential *credential,
                        struct slice nonce, struct bytes *out)
 {
-    ASSERT(credential->mechanism != SASL_OAUTHBEARER);
     *c = (struct sasl_client){.credential = credential};
+    if (credential->mechanism == SASL_OAUTHBEARER) {
+        bytes_add_str(out, "n,,\1auth=Bearer ");
+        bytes_add_slice(out, credential->password);
+        bytes_add_u8(out, 1);
+        bytes_add_slice(out, credential->extensions);
+        bytes_add_u8(out, 1);
+        return;
+    }
     if (credential->mechanism == SASL_PLAIN) {
         bytes_add_u8(out, 0);
         bytes_add_slice(out, credential->user);
@@ -103,8 +109,23 @@ static enum sasl_next take_challenge(struct sasl_client *c, struct slice message
     return SASL_ANSWER;
 }
 
+/* A server that rejects the token sends the reason, and fails the login after the client has
+ * acknowledged that (RFC 7628 section 3.2.3). */
+static enum sasl_next take_verdict(struct sasl_client *c, struct slice message, struct bytes *out)
+{
+    if (c->auth.n > 0)
+        return fail(c, "the server has rejected the token");
+    if (message.n == 0)
+        return SASL_DONE;
+    bytes_add_slice(&c->auth, message);
+    bytes_add_u8(out, 1);
+    return SASL_ANSWER;
+}
+
 enum sasl_next sasl_client_take(struct sasl_client *c, struct slice message, struct bytes *out)
 {
+    if (c->credential->mechanism == SASL_OAUTHBEARER)
+        return take_verdict(c, message, out);
     if (c->credential->mechanism == SASL_PLAIN)
         return SASL_DONE;
     if (message.n == 0 || message.n > SASL_SCRAM_MAX)

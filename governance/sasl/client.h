@@ -1,4 +1,5 @@
-/* The client side of PLAIN (RFC 4616) and SCRAM (RFC 5802, RFC 7677), without channel binding. */
+/* The client side of PLAIN (RFC 4616), SCRAM (RFC 5802, RFC 7677) and OAUTHBEARER (RFC 7628),
+ * without channel binding. */
 #ifndef SASL_CLIENT_H
 #define SASL_CLIENT_H
 
@@ -6,15 +7,16 @@
 
 /* Logins that share it derive the keys only once for each salt. Zero-initialize it. */
 struct sasl_credential {
-    enum sasl_mechanism mechanism; /* not OAUTHBEARER */
-    struct slice user, password;   /* borrowed */
+    enum sasl_mechanism mechanism;
+    struct slice user, password; /* borrowed; with OAUTHBEARER, the password is the token */
+    struct slice extensions;     /* borrowed; each is NAME=VALUE and a byte 1 (KIP-342) */
     struct scram_keys keys;
     uint8_t client_key[SCRAM_KEY_MAX];
 };
 
 struct sasl_client {
     struct sasl_credential *credential; /* borrowed */
-    struct bytes auth;                  /* AuthMessage so far */
+    struct bytes auth;                  /* AuthMessage so far, or why a token was rejected */
     size_t nonce_at;
     struct bytes signature; /* that the server must send, in base64; empty before the proof */
     const char *why;        /* after SASL_FAILED */

@@ -197,4 +197,5 @@ const struct gateway_io gateway_thread_io = {
     .frames = &gateway_frames,
     .post = webhook_post,
     .cancel_post = webhook_post_cancel,
+    .read_link_token = link_token_read_start,
 };

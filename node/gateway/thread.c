@@ -56,6 +56,7 @@ static void on_http_stopped(void *arg)
 
 static void begin_stop(struct gateway_thread *g, unsigned grace_ms)
 {
+    atomic_store(&g->is_stopping, true);
     inspect_stop_all(&g->core);
     census_stop_all(&g->core);
     http_server_stop(g->http, grace_ms, on_http_stopped, g);
@@ -214,6 +215,8 @@ static void receive(void *arg, const struct inbox_message *m)
         on_link_report(g, m->p);
     else if (m->kind == MESSAGE_INSPECT)
         on_inspect(g, m->p);
+    else if (m->kind == MESSAGE_LINK_TOKEN)
+        link_token_read_finish(m->p);
     else if (m->kind == MESSAGE_STOP)
         begin_stop(g, (unsigned)m->id);
     else if (m->kind == MESSAGE_DRAINING)

@@ -18,6 +18,7 @@ enum gateway_message {
     MESSAGE_TASKS,
     MESSAGE_RESULT,
     MESSAGE_INSPECT,
+    MESSAGE_LINK_TOKEN,
     MESSAGE_STOP, /* id: the grace period */
     /* During shutdown, from each further loop to the first. */
     MESSAGE_DRAINING,
@@ -50,7 +51,7 @@ struct gateway_thread {
     struct gateway core; /* first, for thread_of */
     struct gateway_threads *all;
     unsigned index;
-    _Atomic bool has_new_view;
+    _Atomic bool has_new_view, is_stopping;
     _Atomic int load; /* its connections, with those on their way to it */
 
     /* Protected by all->lock. */
@@ -88,6 +89,10 @@ struct catalogue_call *catalogue_call_start(struct gateway *g, struct request *r
                                             catalogue_done *done, void *arg);
 void catalogue_call_cancel(struct catalogue_call *call);
 void catalogue_call_finish(struct catalogue_call *call); /* for MESSAGE_RESULT */
+struct link_token_read;
+void link_token_read_start(struct gateway *g, const struct link_token_setting *setting,
+                           link_token_done *done, void *arg);
+void link_token_read_finish(struct link_token_read *r); /* for MESSAGE_LINK_TOKEN */
 void exchange_log_in(struct exchange_state *r, struct slice authorization, struct slice bearer);
 struct webhook_post *webhook_post(struct gateway *g, const struct webhook *w,
                                   const struct webhook_message *m,

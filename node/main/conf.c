@@ -8,6 +8,7 @@
 #include "main/conf_host.h"
 #include "main/conf_key.h"
 #include "main/conf_keys.h"
+#include "main/conf_link.h"
 #include "main/conf_listener.h"
 #include "main/conf_production.h"
 #include "main/conf_table.h"
@@ -504,6 +505,7 @@ static const struct {
     {conf_check_production,
      "form-production first-administrator first-password-file cluster-nodes"},
     {conf_check_tier, "tier-store tier-endpoint tier-region tier-rate data"},
+    {conf_check_link_tokens, "link-token"},
 };
 
 _Static_assert(sizeof checks / sizeof *checks < 64, "conf_failures has a bit for each check");

@@ -82,6 +82,7 @@ struct config {
     char tier_credentials_command[CONFIG_TEXT_MAX], tier_encryption[CONFIG_TEXT_MAX];
     char tier_addressing[64];
     int64_t tier_cache_bytes, tier_rate_bytes, tier_upload_after_ms;
+    char link_token[16 * CONFIG_TEXT_MAX]; /* conf_link.h */
     int64_t ledger_rows, ledger_ms;
     int64_t stop_grace_ms;
     bool borrowed;               /* not a key: the temporary node of offline.h */

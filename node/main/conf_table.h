@@ -399,6 +399,13 @@ KEY("tier-rate", tier_rate_bytes, SIZE, "0", 0, GIB(64), NULL,                  
 KEY("tier-upload-after", tier_upload_after_ms, DURATION, "1h", 100, DAYS(365), NULL,               \
     "Records are uploaded after this time even if they do not fill an object. A shorter time "     \
     "makes more and smaller objects.")                                                             \
+SECTION("Links")                                                                                   \
+KEY("link-token", link_token, LIST, "", 0, 1000,                                                   \
+    "old servers=kafka-1:9093,kafka-2:9093 file=/run/secrets/kafka-token",                         \
+    "Where a Link with the mechanism oauthbearer gets its token: the Link's name, "                \
+    "servers=HOST:PORT,... (all that the Link may name), optionally ca=FILE or tls=off, and "      \
+    "last either file=FILE or command=COMMAND. It is read again when a connection needs a new "    \
+    "token. Can be repeated, or given as a list in the file. Every node needs it.")                \
 SECTION("Rejection ledger")                                                                        \
 KEY("ledger-rows", ledger_rows, NUMBER, "1000000", 1000, 100000000, NULL,                          \
     "Maximum number of rejections kept in the ledger; the oldest are deleted first.")              \

@@ -102,8 +102,13 @@ int events_open(struct node *n, unsigned cores, struct err *err)
     const struct link_identity *id = &n->bundle->identity;
     struct events *e = &n->events_http;
     struct runtime_tls tls = {id->ca_cert_pem, id->cert_pem, id->key_pem};
+    int rc = conf_link_tokens(c, &e->link_tokens, err);
+    if (rc)
+        return rc;
     struct gateway_config config = {
         .core = {.node_id = n->folder.node_id,
+                 .link_token = e->link_tokens.item,
+                 .link_tokens_n = e->link_tokens.n,
                  .lease_checked = n->linked,
                  .is_borrowed = c->borrowed,
                  .login_lifetime_ms = c->login_lifetime_ms,
@@ -130,7 +135,7 @@ int events_open(struct node *n, unsigned cores, struct err *err)
                                                        .anonymous = set->anonymous,
                                                        .origins = set->origins};
     }
-    int rc = gateway_open(&e->gateway, &config, err);
+    rc = gateway_open(&e->gateway, &config, err);
     for (size_t i = 0; i < e->n && !rc; i++)
         set_url(n, i);
     return rc;

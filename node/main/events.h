@@ -5,6 +5,7 @@
 #include "base/json.h"
 #include "gateway/gateway.h"
 #include "main/conf_events.h"
+#include "main/conf_link.h"
 
 struct node;
 
@@ -21,6 +22,7 @@ struct events {
     struct events_listener listener[GATEWAY_LISTENERS_MAX];
     size_t n;
     uint32_t max_connections;
+    struct conf_link_tokens link_tokens;
 };
 
 /* The file descriptors that events-max-connections needs. */

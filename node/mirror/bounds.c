@@ -59,9 +59,10 @@ static struct task_reply *ask_leader(const struct bounds *b, struct bound *const
         body->topics[body->topics_n - 1].partitions_n++;
         p[i].partition_index = bound[i]->partition;
         p[i].current_leader_epoch = bound[i]->leader_epoch;
-        p[i].timestamp = b->kind == BOUNDS_LOCAL_NEWEST ? TIME_NEWEST
-                         : is_start                     ? TIME_EARLIEST
-                                                        : TIME_LATEST;
+        p[i].timestamp = b->kind == BOUNDS_SOURCE_TIME    ? b->time_ms
+                         : b->kind == BOUNDS_LOCAL_NEWEST ? TIME_NEWEST
+                         : is_start                       ? TIME_EARLIEST
+                                                          : TIME_LATEST;
     }
     if (b->kind < BOUNDS_LOCAL_START)
         return task_ask_source(t, bound[0]->leader, WIRE_LIST_OFFSETS, body);
@@ -97,6 +98,8 @@ static void read_leader(const struct task_reply *reply, struct bound **bound, si
             struct bound **found = bsearch(&key, bound, n, sizeof(struct bound *), compare_bounds);
             if (found && p->error_code)
                 (*found)->error = p->error_code;
+            else if (found && p->offset < 0 && (*found)->kind == BOUNDS_SOURCE_TIME)
+                (*found)->offset = INT64_MAX;
             else if (found)
                 (*found)->offset = bound[0]->kind == BOUNDS_LOCAL_NEWEST ? p->timestamp : p->offset;
         }

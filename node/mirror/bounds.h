@@ -8,6 +8,7 @@
 enum bounds_kind {
     BOUNDS_SOURCE_START,
     BOUNDS_SOURCE_END,
+    BOUNDS_SOURCE_TIME, /* the first record of time_ms or later; INT64_MAX if there is none */
     BOUNDS_LOCAL_START,
     BOUNDS_LOCAL_END,
     BOUNDS_LOCAL_NEWEST, /* `offset` is the largest timestamp, or -1 if there are no records */
@@ -27,6 +28,7 @@ struct bound {
 struct bounds {
     struct task *task;
     enum bounds_kind kind;
+    int64_t time_ms; /* for BOUNDS_SOURCE_TIME */
     struct bound *first;
     size_t n;
     struct bound **sorted;

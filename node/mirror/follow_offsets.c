@@ -1,10 +1,12 @@
 /* Each round passes all offsets to the local coordinators, which store those that have changed and
  * that the group has not committed here itself. An offset is limited to the local end, because a
- * consumer beyond it would reset its position. */
+ * consumer beyond it would reset its position. Groups without offsets in the link's topics are left
+ * out of most rounds (other_groups.h), but of none that a promotion waits for. */
 #include "base/minmax.h"
 #include "mirror/bounds.h"
 #include "mirror/groups.h"
 #include "mirror/jobs.h"
+#include "mirror/other_groups.h"
 
 enum { GROUP_NAME_SHOWN_BYTES = 200 }; /* leaves room for the reason in a problem's detail */
 
@@ -12,7 +14,16 @@ struct followed_group {
     struct slice id;
     struct task_reply *coordinator; /* at the source, and later here */
     struct task_reply *offsets, *commit;
+    bool is_other; /* a probe has found no offsets to copy */
     struct followed_group *next;
+};
+
+/* One request that finds out which of several groups have offsets in the link's topics. */
+struct group_probe {
+    int32_t broker;
+    struct wire_offset_fetch_request body;
+    struct task_reply *reply;
+    struct group_probe *next;
 };
 
 struct follow_offsets {
@@ -20,7 +31,9 @@ struct follow_offsets {
     struct offsets_progress *progress;
     /* The IDs of groups with offsets to copy. No broker lists one while its coordinator moves. */
     struct map known;
+    struct other_groups others;
 
+    struct group_probe *probes;
     struct task_reply *brokers, **lists, *topics;
     struct followed_group *groups;
     struct map groups_by_id;
@@ -256,8 +269,10 @@ static void on_offsets(void *arg)
             is_needed |= need_ends(f, r->topics[i].name);
         if (!is_needed) {
             map_remove(&f->known, g->id);
+            other_groups_note_read(&f->others, g->id);
             continue;
         }
+        other_groups_remove(&f->others, g->id);
         map_put(&f->known, g->id, f);
         g->coordinator = task_ask_node(t, gateway_node_id(t->gateway), WIRE_FIND_COORDINATOR,
                                        GROUPS_FIND_VERSION, mirror_find_request(t, g->id));
@@ -274,9 +289,41 @@ static void ask_offsets(struct follow_offsets *f, struct followed_group *g, int3
     g->offsets = task_ask_source(&f->job.task, broker, WIRE_OFFSET_FETCH, body);
 }
 
+static bool is_other_group(const struct follow_offsets *f,
+                           const struct wire_offset_fetch_response_group *found)
+{
+    for (int32_t i = 0; i < found->topics_n; i++)
+        if (followed_topic(f, found->topics[i].name))
+            return false;
+    return found->error_code == 0 || found->error_code == WIRE_E_GROUP_ID_NOT_FOUND;
+}
+
+/* A group about which the response is silent or has an error is read by itself. */
+static void read_probe(struct follow_offsets *f, const struct group_probe *p)
+{
+    const struct wire_offset_fetch_response *r = response_of(f, p->reply);
+    if (!r)
+        return;
+    f->others.needs_single_reads = p->reply->version < SOURCE_FETCH_GROUPS_VERSION;
+    for (int32_t i = 0; i < r->groups_n; i++) {
+        struct followed_group *g = map_get(&f->groups_by_id, r->groups[i].group_id);
+        if (g && !g->is_other && is_other_group(f, &r->groups[i])) {
+            g->is_other = true;
+            other_groups_note_read(&f->others, g->id);
+        }
+    }
+    for (int32_t i = 0; i < p->body.groups_n; i++) {
+        struct followed_group *g = map_get(&f->groups_by_id, p->body.groups[i].group_id);
+        if (!g->is_other)
+            ask_offsets(f, g, p->broker);
+    }
+}
+
 static void on_unlisted_found(void *arg)
 {
     struct follow_offsets *f = arg;
+    for (const struct group_probe *p = f->probes; p; p = p->next)
+        read_probe(f, p);
     for (struct followed_group *g = f->groups; g; g = g->next) {
         const struct wire_find_coordinator_response *r = response_of(f, g->coordinator);
         if (r && r->error_code)
@@ -299,25 +346,82 @@ static struct followed_group *add_group(struct follow_offsets *f, struct slice i
     return f->groups = g;
 }
 
+/* A broker that takes only one group in a request ignores the list. */
+static void add_to_probe(struct follow_offsets *f, const struct followed_group *g, int32_t broker)
+{
+    struct task *t = &f->job.task;
+    struct group_probe *p = f->probes;
+    if (!p || p->broker != broker || p->body.groups_n == MIRROR_GROUPS_PER_REQUEST) {
+        p = TASK_NEW(t, struct group_probe, 1);
+        *p = (struct group_probe){.broker = broker,
+                                  .body = {.group_id = g->id, .require_stable = f->needs_stable},
+                                  .next = f->probes};
+        p->body.groups =
+            TASK_NEW(t, struct wire_offset_fetch_request_group, MIRROR_GROUPS_PER_REQUEST);
+        p->reply =
+            task_call_source(t, (struct source_request){.broker = broker,
+                                                        .api_key = WIRE_OFFSET_FETCH,
+                                                        .max_version = SOURCE_FETCH_GROUPS_VERSION,
+                                                        .body = &p->body});
+        f->probes = p;
+    }
+    p->body.groups[p->body.groups_n++] =
+        (struct wire_offset_fetch_request_group){.group_id = g->id, .topics_n = -1};
+}
+
+static void consider_group(struct follow_offsets *f, int32_t broker,
+                           const struct wire_list_groups_response_group *listed)
+{
+    struct slice id = listed->group_id;
+    bool is_known = map_get(&f->known, id) != NULL;
+    if (!is_known && !other_groups_note_listed(&f->others, id, listed->group_state))
+        return;
+    struct followed_group *g = add_group(f, id);
+    if (g && (is_known || f->others.needs_single_reads))
+        ask_offsets(f, g, broker);
+    else if (g)
+        add_to_probe(f, g, broker);
+}
+
+static void find_unlisted(struct follow_offsets *f, struct slice id)
+{
+    struct task *t = &f->job.task;
+    struct followed_group *g = add_group(f, id);
+    if (g)
+        g->coordinator = task_ask_source(t, SOURCE_ANY_BROKER, WIRE_FIND_COORDINATOR,
+                                         mirror_find_request(t, g->id));
+}
+
+/* It changes when a topic begins to take offsets, or is replaced by a resync. */
+static uint64_t digest_topics(struct follow_offsets *f)
+{
+    const struct view_topic **topic;
+    uint64_t sum = 0;
+    for (size_t n = job_topics(&f->job, takes_offsets, &topic); n > 0; n--)
+        sum += hash_bytes(slice_of(topic[n - 1]->id.bytes, sizeof topic[n - 1]->id.bytes), 0);
+    return sum;
+}
+
 static void on_groups(void *arg)
 {
     struct follow_offsets *f = arg;
     struct task *t = &f->job.task;
     const struct wire_metadata_response *m = f->brokers->response;
-    struct followed_group *g;
+    f->probes = NULL;
+    other_groups_begin(&f->others, f->job.began_ms, digest_topics(f), f->needs_stable);
     for (int32_t i = 0; i < m->brokers_n; i++) {
         const struct wire_list_groups_response *r = response_of(f, f->lists[i]);
         if (r && r->error_code)
             mirror_problem_of_error(miss(f), r->error_code, "Describe", "cluster", JOB_LINK);
         for (int32_t k = 0; r && k < r->groups_n; k++)
-            if (mirror_selects_group(f->job.run, &r->groups[k]) &&
-                (g = add_group(f, r->groups[k].group_id)))
-                ask_offsets(f, g, m->brokers[i].node_id);
+            if (mirror_selects_group(f->job.run, &r->groups[k]))
+                consider_group(f, m->brokers[i].node_id, &r->groups[k]);
     }
     for (struct map_iter it = {0}; map_next(&f->known, &it);)
-        if ((g = add_group(f, it.key)))
-            g->coordinator = task_ask_source(t, SOURCE_ANY_BROKER, WIRE_FIND_COORDINATOR,
-                                             mirror_find_request(t, g->id));
+        find_unlisted(f, it.key);
+    for (struct map_iter it = {0}; map_next(&f->others.by_id, &it);)
+        if (other_group_is_due(&f->others, it.value))
+            find_unlisted(f, it.key);
     task_then(t, on_unlisted_found);
 }
 
@@ -379,6 +483,7 @@ static void close_offsets(struct job *j)
 {
     struct follow_offsets *f = (struct follow_offsets *)j;
     map_free(&f->known);
+    other_groups_free(&f->others);
     map_free(&f->source_topics);
     map_free(&f->groups_by_id);
     map_free(&f->ends_by_topic);
@@ -391,5 +496,6 @@ struct job *follow_offsets_new(struct link_run *run, struct offsets_progress *pr
     f->progress = progress;
     *progress = (struct offsets_progress){.began_ms = -1};
     map_init(&f->known, gateway_seed(run->gateway));
+    other_groups_init(&f->others, gateway_seed(run->gateway));
     return &f->job;
 }

@@ -1,5 +1,27 @@
 #include "mirror/groups.h"
 
+/* Each node is told which partitions of the groups' topic it must cover. */
+struct local_lists mirror_list_local_groups(struct task *t, const struct view *v)
+{
+    const struct view_topic *log = view_topic_by_name(v, SLICE_LIT(VIEW_GROUPS_TOPIC));
+    struct local_lists lists = {.item = TASK_NEW(t, struct local_list, v->nodes_n + 1)};
+    int32_t n = log ? log->partitions_n : 0, covered = 0;
+    for (size_t i = 0; i < v->nodes_n; i++) {
+        struct wire_list_groups_request *body = TASK_NEW(t, struct wire_list_groups_request, 1);
+        int32_t node = v->node[i].id;
+        body->shards = TASK_NEW(t, int32_t, n);
+        for (int32_t k = 0; k < n; k++)
+            if (log->partition[k].leader == node)
+                body->shards[body->shards_n++] = k;
+        covered += body->shards_n;
+        if (body->shards_n > 0)
+            lists.item[lists.n++] = (struct local_list){
+                node, task_ask_node(t, node, WIRE_LIST_GROUPS, GROUPS_LIST_VERSION, body)};
+    }
+    lists.is_complete = covered == n;
+    return lists;
+}
+
 bool mirror_selects_group(const struct link_run *run,
                           const struct wire_list_groups_response_group *g)
 {

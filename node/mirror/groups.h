@@ -12,6 +12,17 @@ enum { /* for the brokers of this cluster */
        GROUPS_COMMIT_VERSION = 8,
 };
 
+/* A ListGroups request to each coordinator of this cluster. */
+struct local_lists {
+    struct local_list {
+        int32_t node;
+        struct task_reply *reply;
+    } * item;
+    size_t n;
+    bool is_complete; /* unless a response has an error, no group is missing */
+};
+struct local_lists mirror_list_local_groups(struct task *t, const struct view *v);
+
 bool mirror_selects_group(const struct link_run *run,
                           const struct wire_list_groups_response_group *g);
 struct wire_find_coordinator_request *mirror_find_request(struct task *t, struct slice group);

@@ -35,6 +35,9 @@ enum {
     /* Supervising. A round is followed by a pause of its own duration, within these bounds. */
     MIRROR_TOPICS_MS = 2000,
     MIRROR_OFFSETS_MS = 1000,
+    MIRROR_OTHER_GROUPS_MS = 30000,         /* between reads of the groups without linked topics */
+    MIRROR_OTHER_GROUPS_SINGLY_MS = 120000, /* if each needs a request, as before Kafka 3.0 */
+    MIRROR_GROUPS_PER_REQUEST = 500,
     MIRROR_WATCH_MS = 2000,
     MIRROR_MOVE_MS = 250,
     MIRROR_PAUSE_MAX_MS = 5000,

@@ -165,6 +165,16 @@ static void add_causes(const struct mirror_report *r, struct sampling s)
                        slice_str(link_cause_code(t->link->status.cause)));
 }
 
+static void add_gaps(const struct mirror_report *r, struct sampling s)
+{
+    size_t at = 0;
+    for (const struct view_topic *t; (t = next_supervised(s.view, r, &at)) != NULL;) {
+        int64_t offsets_n = link_topic_gaps(t->link).offsets_n;
+        if (offsets_n > 0)
+            METRIC_ADD(s.out, offsets_n, r->name, t->name);
+    }
+}
+
 static void add_offsets_age(const struct mirror_report *r, struct sampling s)
 {
     if (r->supervises && r->offsets_age_ms >= 0)

@@ -352,6 +352,14 @@ static void *serve_coordinator(struct model_call *x, const void *request)
     return r;
 }
 
+static int count_offsets(const struct model_call *x, int group, int topic)
+{
+    int n = 0;
+    for (int32_t k = 0; k < MODEL_PARTITIONS_MAX; k++)
+        n += x->model->offset[group][topic][k].committed_us != 0;
+    return n;
+}
+
 static void *serve_groups(struct model_call *x, const void *request)
 {
     struct wire_list_groups_response *r = NEW(list_groups_response, 1);
@@ -366,9 +374,29 @@ static void *serve_groups(struct model_call *x, const void *request)
     return r;
 }
 
+/* KIP-709. The link asks in this way only to learn the topics, so the partitions are left out. */
+static void *serve_topics_of_groups(struct model_call *x, const struct wire_offset_fetch_request *q)
+{
+    struct wire_offset_fetch_response *r = NEW(offset_fetch_response, 1);
+    NEW_LIST(r->groups, offset_fetch_response_group, q->groups_n);
+    for (int g = 0; g < q->groups_n; g++) {
+        struct wire_offset_fetch_response_group *out = &r->groups[g];
+        int group = group_named(q->groups[g].group_id);
+        out->group_id = q->groups[g].group_id;
+        out->error_code = group_error(x, group);
+        out->topics = NEW(offset_fetch_response_group_topic, MODEL_TOPICS);
+        for (int i = 0; !out->error_code && i < MODEL_TOPICS; i++)
+            if (count_offsets(x, group, i) > 0)
+                out->topics[out->topics_n++].name = slice_str(model_topic_names[i]);
+    }
+    return r;
+}
+
 static void *serve_offsets(struct model_call *x, const void *request)
 {
     const struct wire_offset_fetch_request *q = request;
+    if (q->groups_n > 0)
+        return serve_topics_of_groups(x, q);
     struct wire_offset_fetch_response *r = NEW(offset_fetch_response, 1);
     int group = group_named(q->group_id);
     r->error_code = group_error(x, group);

@@ -39,15 +39,18 @@ static void commit_there(struct cluster *c, const struct moving_topic *t, int32_
 }
 
 /* A divergence below the log start cannot be detected, so none is deleted. */
-static void clean_there(struct cluster *c, const struct moving_topic *t, int32_t partition)
+static void clean_there(struct cluster *c, struct moving_topic *t, int32_t partition)
 {
     struct model_log *l = moving->source.now.topic[t->index].log[partition];
-    int64_t copied = t->copy.partition[partition].end;
+    struct moving_partition *p = &t->copy.partition[partition];
+    int64_t copied = p->end;
     if (t->index == MODEL_COMPACTED)
         model_compact(l);
     else if (t->view && moving_is_prefix(t, partition, l))
         model_delete_before(
             l, moving->has_losses && one_in(c, 8) ? l->end : copied - cluster_between(c, 0, 10));
+    if (l->start > copied && !p->overtaken_us)
+        p->overtaken_us = c->now_us;
 }
 
 static void change_there(struct cluster *c, struct moving_topic *t, int32_t partition)
@@ -146,6 +149,9 @@ static void commit_here(struct cluster *c, struct moving_topic *t)
     int node = true_coordinator(c, group);
     if (node < 0 || !moving_row_at(&c->node[node], t))
         return;
+    if (t->moves_late && t->copy.status.state != LINK_PROMOTED)
+        return;
+    t->has_reader = true;
     request.group_id = slice_str(group);
     request.topics_n = 1;
     request.topics = &(struct wire_offset_commit_request_topic){t->view->name, &p, 1};
@@ -288,6 +294,7 @@ static void moving_open(struct cluster *c)
         t->stay_us = one_in(c, 5) ? 0 : cluster_between(c, 1, 5000000);
         t->forces = one_in(c, 8);
         t->is_written_late = one_in(c, 4);
+        t->moves_late = moving->has_losses && t->quiet_us % 2;
         moving->source.now.topic[i].has_retention = t->promote_us == INT64_MAX && !t->forces;
     }
 }

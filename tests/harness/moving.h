@@ -18,6 +18,8 @@ struct moving_partition {
         bool is_returned;
     } record[MODEL_OFFSETS_MAX];
     int64_t returned; /* the revert has passed the records below this offset */
+    int64_t gaps_n;
+    int64_t overtaken_us; /* when the source first deleted uncopied records; 0: never */
     struct moving_position {
         bool is_own; /* the group has committed here */
         int64_t offset, seen_us;
@@ -45,6 +47,8 @@ struct moving_topic {
     int64_t quiet_us, promote_us; /* quiet: the source's applications stop */
     int64_t stay_us;              /* from the promotion to a revert; 0: there is none */
     bool forces, is_written_late;
+    bool moves_late; /* no group moves before the promotion */
+    bool has_reader; /* a group has tried to commit here */
     int64_t command_us;
 
     struct table_writer writer;

@@ -41,6 +41,8 @@ bool moving_is_prefix(const struct moving_topic *t, int32_t partition, struct mo
         const struct model_record *r = model_at(l, at);
         int32_t tag = p->record[at - p->base].tag;
         int32_t wanted = at >= first && r->fate == MODEL_COMMITTED ? r->tag : 0;
+        if (at < first && (tag == 0 || tag == r->tag)) /* it may have been copied before a gap */
+            continue;
         if (r->fate == MODEL_OPEN || (tag != wanted && (tag != 0 || !r->is_removed)))
             return false;
     }
@@ -328,9 +330,10 @@ static bool has_reason(struct moving *m, const struct moving_topic *t)
     if (s->cause == LINK_CAUSE_TRUNCATED)
         return has_lost_served(source->log[s->partition]);
     if (s->cause == LINK_CAUSE_EXPIRED)
-        return source->log[s->partition]->start >
-               max_i64(copied_end(t, s->partition),
-                       link_partition(t->view->link, s->partition).first_offset);
+        return t->has_reader &&
+               source->log[s->partition]->start >
+                   max_i64(copied_end(t, s->partition),
+                           link_partition(t->view->link, s->partition).first_offset);
     return s->cause == LINK_CAUSE_WRITTEN && !is_orderly(t);
 }
 
@@ -353,6 +356,22 @@ static void check_promoted(struct moving *m, const struct moving_topic *t)
                           t->name);
 }
 
+/* The link has looked at the groups only after the source's start had passed the copy. */
+static void check_gaps(struct moving *m, struct moving_topic *t)
+{
+    for (int32_t i = 0; i < t->view->partitions_n; i++) {
+        struct moving_partition *p = &t->copy.partition[i];
+        int64_t n = link_partition(t->view->link, i).gaps.n;
+        for (int g = 0; n > p->gaps_n && g < MODEL_GROUPS; g++)
+            if (p->position[g].is_own && p->position[g].seen_us < p->overtaken_us)
+                cluster_violation(m->source.cluster, "%s/%d skips records that the group %s reads",
+                                  t->name, i, model_group_names[g]);
+        if (n > p->gaps_n)
+            cluster_trace(m->source.cluster, "link: %s/%d has a gap", t->name, i);
+        p->gaps_n = n;
+    }
+}
+
 static void check_state(struct moving *m, struct moving_topic *t)
 {
     struct cluster *c = m->source.cluster;
@@ -362,6 +381,7 @@ static void check_state(struct moving *m, struct moving_topic *t)
         m->source.offset_metadata[t->index]++; /* tells the offsets of the copies apart */
         t->copy.status.state = LINK_STATES;
     }
+    check_gaps(m, t);
     struct link_status old = t->copy.status, now = t->view->link->status;
     t->copy.status = now;
     if (old.state == now.state && old.cause == now.cause)

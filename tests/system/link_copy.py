@@ -393,6 +393,8 @@ def test_losses_at_the_source_delete_nothing_here():
         n.link(source, ["*"])
         for topic in topics:
             n.await_copy(source, topic)
+        with Client(n) as here:
+            here.commit("moved", "expired", 0, 2)
         n.kill()
         source.admin("delete_topics", ["recreated"])
         for topic in topics:

@@ -21,8 +21,8 @@ SETTINGS = ("--set", "group-initial-rebalance-delay=0ms", "--set", "groups-parti
 class Linking:
     """What a node and a cluster have in common. The link's name is `old`."""
 
-    def __init__(self, *flags):
-        super().__init__(*SETTINGS, *(() if "--governance" in flags else ("--governance", "off")), *flags)
+    def __init__(self, *flags, **options):
+        super().__init__(*SETTINGS, *(() if "--governance" in flags else ("--governance", "off")), *flags, **options)
 
     def command(self, *words, code=0, stdin=""):
         done = subprocess.run([node.BINARY, *words, "--data", self.data], input=stdin, text=True, capture_output=True,

@@ -1,6 +1,7 @@
 #include "api/links/link_status.h"
 
 #include "api/health/health.h"
+#include "api/links/link_gaps.h"
 #include "api/standby/site_status.h"
 #include "api/visible.h"
 #include "base/json_write.h"
@@ -284,6 +285,7 @@ static void put_stored_state(struct json_writer *w, const struct view_topic *t)
     json_member_time(w, "since", t->link->changed_ms);
     json_member_time_if(w, "until", moves && !s->is_forced, s->until_ms);
     json_member_bool(w, "forced", s->is_forced);
+    link_put_gaps(w, t->link);
     json_member_bool(w, "writes_denied", s->denial == LINK_DENIAL_IN_FORCE);
     if (s->cause != LINK_CAUSE_WRITTEN)
         return;

@@ -5,7 +5,7 @@
 #include "catalogue/values.h"
 #include "policy/limits.h"
 
-enum { PACKED_MAX_BYTES = 256 };
+enum { PACKED_MAX_BYTES = 384 };
 
 struct leaf_link {
     struct topic_link v;

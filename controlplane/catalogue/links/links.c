@@ -36,6 +36,19 @@ bool view_link_skips(const struct view *v, struct slice name, struct slice topic
     return !t || !t->link || !slice_eq(t->link->link, name);
 }
 
+struct topic_gaps link_topic_gaps(const struct topic_link *l)
+{
+    struct topic_gaps all = {.partition = -1};
+    for (int32_t i = 0; i < l->partitions_n; i++) {
+        const struct link_gaps *g = &l->partition[i].gaps;
+        all.n += g->n;
+        all.offsets_n += g->offsets_n;
+        if (g->n > 0 && (all.partition < 0 || g->at_ms > l->partition[all.partition].gaps.at_ms))
+            all.partition = i;
+    }
+    return all;
+}
+
 const char *link_state_name(enum link_state state)
 {
     static const char *const names[LINK_STATES] = {
@@ -68,6 +81,9 @@ const char *link_cause_text(const struct link_status *s, struct arena *a)
                             "promoted_offsets (writ link status -o json) and send them here, or "
                             "revert the topic, which keeps them",
                             text, s->partition, s->offset);
+    if (s->cause == LINK_CAUSE_EXPIRED && s->reader[0])
+        text = arena_printf(a, "%s, and the group %s, which reads the topic here, would miss them",
+                            text, s->reader);
     if (s->partition < 0)
         return text;
     if (s->offset < 0)

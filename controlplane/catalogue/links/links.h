@@ -10,6 +10,7 @@ enum { LINKS_MAX = 16, LINK_SECRET_MAX_BYTES = 32768 };
 struct view_link {
     struct slice secret;     /* empty: none has been set */
     struct slice cluster_id; /* of the source; empty: not pinned yet */
+    struct slice name;       /* as it was given to view_link_of */
 };
 
 struct view_link view_link_of(const struct view *v, struct slice name); /* of any name */
@@ -24,6 +25,12 @@ bool view_has_standby_token(const struct view *v);
 const char *site_role_name(enum site_role role); /* "taking-over" */
 /* Why this site accepts no writes, and where the primary is. */
 const char *view_site_rejection(const struct view *v, struct arena *a);
+
+struct topic_gaps {
+    int64_t n, offsets_n; /* in all partitions */
+    int32_t partition;    /* that has the latest gap; -1: there is none */
+};
+struct topic_gaps link_topic_gaps(const struct topic_link *l);
 
 const char *link_state_name(enum link_state state); /* "following" */
 const char *link_cause_code(enum link_cause cause); /* "link.truncated" */

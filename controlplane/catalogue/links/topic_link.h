@@ -35,14 +35,21 @@ struct link_return {
     int64_t foreign; /* other producers' offsets between the copied records and source_offset */
 };
 
+/* Offsets that the source deleted before they were copied, and after which the copy continued. */
+struct link_gaps {
+    int64_t n, offsets_n; /* of all gaps */
+    int64_t from, at_ms;  /* of the latest one, which ends at first_offset */
+};
+
 /* All zero until it is first written. */
 struct partition_link {
     uint64_t version;      /* rises by one with each change */
-    int64_t first_offset;  /* the source's log start when the copy began */
+    int64_t first_offset;  /* where the copy began, or continued after its latest gap */
     int32_t source_epoch;  /* no copied batch has a higher leader epoch at the source; -1: none */
     int64_t tombstones_ms; /* until this Unix time, the source keeps all uncopied tombstones */
     int64_t end_offset;    /* from LINK_PROMOTED on: the records below it were copied */
     struct link_return returning;
+    struct link_gaps gaps;
 };
 
 /* The options of the last promotion or revert. Earlier releases have none of them. */
@@ -61,6 +68,8 @@ enum link_denial {
     LINK_DENIALS
 };
 
+enum { LINK_READER_BYTES = 64 };
+
 /* The part that changes as a whole. */
 struct link_status {
     enum link_state state;
@@ -72,6 +81,7 @@ struct link_status {
     int64_t producer_id; /* of a revert, at the source; -1: none */
     struct link_handover handover;
     enum link_denial denial;
+    char reader[LINK_READER_BYTES]; /* LINK_CAUSE_EXPIRED: a group that would miss them, or "" */
 };
 
 struct topic_link {

@@ -22,7 +22,7 @@ enum meta_key link_pin_key(const struct view *v, struct slice link)
 struct view_link view_link_of(const struct view *v, struct slice name)
 {
     return (struct view_link){link_meta_content(v, META_KEY_LINK_SECRET, name),
-                              link_meta_content(v, link_pin_key(v, name), name)};
+                              link_meta_content(v, link_pin_key(v, name), name), name};
 }
 
 bool view_has_standby_token(const struct view *v)

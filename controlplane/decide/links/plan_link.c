@@ -1,5 +1,6 @@
 #include "decide/links/plan_link.h"
 
+#include "decide/links/plan_link_source.h"
 #include "decide/plan_caller.h"
 #include "decide/soft_delete.h"
 
@@ -81,6 +82,8 @@ static bool release_topics(struct plan *p, int index, struct slice link,
             continue;
         if (now && link_selects_topic(now, view_topic_name(t)))
             has_topics = true;
+        else if (now && link_excludes(now, view_topic_name(t)))
+            release_topic(p, index, t, "/exclude");
         else
             release_topic(p, index, t, now ? "/topics" : "");
     }
@@ -133,19 +136,14 @@ void plan_link(struct plan *p, int index, const struct document *d)
     bool has_topics = is_site_link(d)
                           ? old && (p->v->site.copied_version > 0 || p->v->site.status.has_yielded)
                           : release_topics(p, index, d->name, &d->link);
+    link_tell_start(p, old ? &old->document->link : NULL, &d->link);
     if (old && link_sources_are_equal(&old->document->link.source, source))
         return;
     /* Otherwise a change of the document would send the secret to another server. */
     forget(p, META_KEY_LINK_SECRET, d->name);
     if (!has_topics)
         forget(p, is_site_link(d) ? META_KEY_LINK_PARTNER : META_KEY_LINK_SOURCE, d->name);
-    if (link_needs_secret(source))
-        plan_impact(p, IMPACT_LINK_NO_SECRET, DOCUMENT_LINK, d->name, -1,
-                    "%sit copies nothing until its secret is set: writ link secret %.*s",
-                    old ? "the source changes, so " : "", SLICE_FMT(d->name));
-    if (source->tls.is_off && source->login.mechanism == LINK_LOGIN_PLAIN)
-        plan_impact(p, IMPACT_LINK_PLAIN_PASSWORD, DOCUMENT_LINK, d->name, -1,
-                    "the password is sent unencrypted; use TLS or SCRAM");
+    link_tell_login(p, old != NULL, &d->link);
 }
 
 void plan_link_delete(struct plan *p, int index, struct slice name)

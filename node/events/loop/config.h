@@ -3,6 +3,7 @@
 #define EVENTS_LOOP_CONFIG_H
 
 #include <stdbool.h>
+#include <stddef.h>
 #include <stdint.h>
 
 /* One value of the setting events-listen. */
@@ -13,12 +14,23 @@ struct gateway_listener {
     const char *origins; /* see events/http/origins.h */
 };
 
+/* One value of the setting link-token. */
+struct link_token_setting {
+    const char *link;
+    const char *servers; /* to which the token may be sent, separated by commas */
+    const char *ca_file; /* NULL: the system's authorities */
+    bool allows_plaintext;
+    const char *file, *command; /* one of them is NULL */
+};
+
 struct gateway_settings {
     int32_t node_id, default_replicas;
     bool lease_checked;
     bool is_borrowed; /* the temporary node of an offline command, which contacts nobody */
     int64_t login_lifetime_ms, idempotency_window_ms;
     uint32_t max_connections, max_streams_per_principal;
+    const struct link_token_setting *link_token; /* borrowed */
+    size_t link_tokens_n;
 };
 
 #endif

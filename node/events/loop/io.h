@@ -13,6 +13,7 @@ struct exchange_state;
 struct flows;
 struct frames;
 struct http_conn;
+struct link_token_setting;
 struct request;
 struct result;
 struct send_input;
@@ -68,6 +69,13 @@ struct foreign_broker {
 };
 
 typedef void catalogue_done(void *arg, const struct result *result);
+
+/* What the files or the command of a setting link-token gave. Valid during the callback. */
+struct link_token_text {
+    const struct err *err; /* NULL: success */
+    struct slice token, ca;
+};
+typedef void link_token_done(void *arg, const struct link_token_text *text);
 
 struct gateway_io {
     /* As the functions of loop.h with these names. */
@@ -141,6 +149,10 @@ struct gateway_io {
                                  const struct webhook_signature *signature, webhook_post_done *done,
                                  void *arg);
     void (*cancel_post)(struct webhook_post *p);
+
+    /* `done` runs once, before the gateway's services are closed. */
+    void (*read_link_token)(struct gateway *g, const struct link_token_setting *setting,
+                            link_token_done *done, void *arg);
 };
 
 #endif

@@ -137,6 +137,7 @@ static void turn(void *arg)
         c->wants_metadata |= p->phase != COPY_CLOSED && p->source_leader < 0;
     }
     copy_ask_metadata(c);
+    copy_check_gaps(c);
     copy_store_rows(c);
     for (struct copy_lane *l = SLIST_FIRST(&c->lanes); l; l = SLIST_NEXT(l, list)) {
         if (l->is_held)
@@ -166,6 +167,7 @@ struct copier *copier_new(struct link_run *run)
     TAILQ_INIT(&c->partitions);
     task_init(&c->metadata, g, run->source, c);
     task_init(&c->rows, g, NULL, c);
+    task_init(&c->gaps.task, g, NULL, c);
     copier_view_changed(c, NULL);
     return c;
 }
@@ -185,6 +187,7 @@ void copier_free(struct copier *c)
         barrier_free(c->barrier[i]);
     task_reset(&c->metadata);
     task_reset(&c->rows);
+    task_reset(&c->gaps.task);
     source_close(c->source[0]);
     if (c->source[1])
         source_close(c->source[1]);

@@ -7,6 +7,7 @@
 #include "mirror/bounds.h"
 #include "mirror/copy/batches.h"
 #include "mirror/copy/lag.h"
+#include "mirror/groups.h"
 #include "mirror/run.h"
 #include "mirror/standby/barrier.h"
 
@@ -50,9 +51,14 @@ struct copy_partition {
     bool refetches_last; /* Kafka can lose records without beginning a new epoch */
     struct lag lag;
     struct copy_exact exact;
+    /* If not 0, the source's log starts here, above the copy. Nothing is fetched until the groups
+     * of this cluster have been checked. */
+    int64_t gap_end;
+    bool is_gap_asked; /* the present check is for this gap too */
 
     enum { ROW_STORED, ROW_WANTED, ROW_SENT } row_state; /* it is fetched only in the first */
     struct partition_link row;                           /* otherwise, the new row */
+    bool has_new_gap;                                    /* that row has */
 
     struct mirror_problem *problem; /* owned; NULL: none */
     int64_t problem_ms;             /* since when there has been one */
@@ -84,7 +90,7 @@ struct copy_lane {
     int64_t sent_ms, received_ms; /* of the last Fetch */
     bool is_held;                 /* its response has not been admitted yet */
     struct task_reply *reply, *ids;
-    struct bounds starts, ends;
+    struct bounds starts, ends, times;
 };
 
 /* COPY_HOLD ends after MIRROR_HOLD_MS, and COPY_WAIT does not. */
@@ -132,6 +138,13 @@ struct copier {
 
     struct task rows;
     struct task_reply *rows_reply; /* likewise */
+
+    struct gap_check {
+        struct task task;
+        bool is_busy;
+        struct local_lists lists;
+        struct gap_reader *readers;
+    } gaps;
 };
 
 /* ---- copy_partition.c ---- */
@@ -153,6 +166,8 @@ void copy_set_problem(struct copy_partition *p, const struct mirror_problem *pro
 void copy_fail(struct copy_partition *p, const struct mirror_problem *problem);
 void copy_fail_by_source(struct copy_partition *p, int16_t error, const char *operation);
 void copy_want_row(struct copy_partition *p, struct partition_link row);
+/* The row with which the copy of the partition begins at this offset. */
+struct partition_link copy_first_row(const struct copy_partition *p, int64_t offset);
 void copy_stop(struct copy_topic *t, enum link_cause cause, int32_t partition, int64_t offset);
 bool copy_lane_serves(const struct copy_lane *l, const struct copy_partition *p);
 /* Fails the partitions that the response has left out, and frees the lane. */
@@ -167,6 +182,7 @@ void copy_check_ids(struct copy_lane *l);
 /* Each of these starts its requests if any are due. */
 void copy_ask_metadata(struct copier *c);
 void copy_store_rows(struct copier *c);
+void copy_check_gaps(struct copier *c);
 void copy_validate(struct copy_lane *l);
 void copy_fetch(struct copy_lane *l);
 void copy_admit(struct copy_lane *l); /* reads a held response, if its time has come */

@@ -42,7 +42,7 @@ int64_t copy_position(const struct copy_partition *p)
 bool copy_is_ready(const struct copy_partition *p)
 {
     return p->phase >= COPY_UNVALIDATED && p->source_leader >= 0 && !p->asked_by &&
-           p->row_state == ROW_STORED && p->topic->stop.cause == LINK_CAUSE_NONE;
+           p->gap_end == 0 && p->row_state == ROW_STORED && p->topic->stop.cause == LINK_CAUSE_NONE;
 }
 
 static void free_append(struct copy_append *a)
@@ -64,6 +64,8 @@ void copy_close(struct copy_partition *p)
     p->phase = COPY_CLOSED;
     p->asked_by = NULL;
     p->is_out_of_range = false;
+    p->gap_end = 0;
+    p->is_gap_asked = false;
 }
 
 void copy_set_problem(struct copy_partition *p, const struct mirror_problem *problem)
@@ -192,9 +194,21 @@ void copy_open(struct copy_partition *p)
 
 void copy_want_row(struct copy_partition *p, struct partition_link row)
 {
+    p->has_new_gap = row.gaps.n > copy_row(p).gaps.n;
     p->row = row;
     p->row.version++;
     p->row_state = ROW_WANTED;
+}
+
+struct partition_link copy_first_row(const struct copy_partition *p, int64_t offset)
+{
+    int64_t keep_ms = max_i64(p->topic->view->compaction.delete_retention_ms, MIRROR_FIRST_COPY_MS);
+    int64_t time_ms = gateway_time_ms(p->topic->copier->run->gateway);
+    struct partition_link row = copy_row(p);
+    row.first_offset = offset;
+    row.source_epoch = -1;
+    row.tombstones_ms = time_ms + min_i64(keep_ms, INT64_MAX / 2);
+    return row;
 }
 
 void copy_stop(struct copy_topic *t, enum link_cause cause, int32_t partition, int64_t offset)

@@ -2,6 +2,19 @@
  * next response of the source leads to it again. */
 #include "mirror/copy/copy.h"
 
+#include "base/log.h"
+
+static void log_gap(const struct copy_partition *p)
+{
+    struct partition_link row = copy_row(p);
+    if (!p->has_new_gap || row.version != p->row.version)
+        return;
+    log_event(LOG_WARN, "mirror", "the source deleted records before the link copied them",
+              LOG_S("link", p->topic->copier->run->name), LOG_S("topic", p->topic->view->name),
+              LOG_I("partition", p->index), LOG_I("first_offset", row.gaps.from),
+              LOG_I("last_offset", row.first_offset - 1));
+}
+
 static void end_storing(void *arg)
 {
     struct copier *c = arg;
@@ -14,6 +27,7 @@ static void end_storing(void *arg)
         if (p->row_state != ROW_SENT)
             continue;
         p->row_state = ROW_STORED;
+        log_gap(p);
         if (problem)
             copy_fail(p, problem);
     }

@@ -1,20 +1,14 @@
 /* Before a partition is fetched from a leader, that leader must confirm that it has everything that
- * was copied (KIP-320), and everything that was not. */
+ * was copied (KIP-320). If it lacks something that was not, copy_gaps.c decides what happens. */
 #include "mirror/copy/copy.h"
 
 #include "base/minmax.h"
 
-static void begin_at(struct copy_partition *p, int64_t start)
+/* A compacted topic would lack the keys whose latest record is older. */
+static bool begins_at_time(const struct copy_partition *p)
 {
-    const struct view_topic *t = p->topic->view;
-    int64_t keep_ms = max_i64(t->compaction.delete_retention_ms, MIRROR_FIRST_COPY_MS);
-    int64_t time_ms = gateway_time_ms(p->topic->copier->run->gateway);
-    copy_want_row(
-        p, (struct partition_link){.version = copy_row(p).version,
-                                   .first_offset = start,
-                                   .source_epoch = -1,
-                                   .tombstones_ms = time_ms + min_i64(keep_ms, INT64_MAX / 2)});
-    p->is_fresh = true;
+    return copy_row(p).version == 0 && p->topic->copier->run->document->start_ms > 0 &&
+           p->topic->view->cleanup == CLEANUP_DELETE;
 }
 
 /* A leader that does not know the epoch has other records at its offsets. It may also have missed
@@ -49,17 +43,19 @@ static void read_epochs(struct copy_lane *l, const struct wire_offset_for_leader
 }
 
 /* A new leader's high watermark can be behind, so `end` alone shows no truncation. */
-static void check_bounds(struct copy_partition *p, int64_t start, int64_t end)
+static void check_bounds(struct copy_partition *p, int64_t start, int64_t end, int64_t wanted)
 {
     bool has_begun = copy_row(p).version > 0;
     int64_t position = copy_position(p);
     if (!has_begun && p->next > 0) {
         copy_stop(p->topic, LINK_CAUSE_NOT_EMPTY, p->index, p->next);
     } else if (!has_begun || (p->is_fresh && start > position)) {
-        begin_at(p, start);
+        copy_want_row(p, copy_first_row(p, max_i64(start, min_i64(wanted, end))));
+        p->is_fresh = true;
         p->phase = COPY_UNVALIDATED;
     } else if (start > position) {
-        copy_stop(p->topic, LINK_CAUSE_EXPIRED, p->index, position);
+        p->gap_end = start;
+        p->phase = COPY_UNVALIDATED;
     } else if (p->is_out_of_range && end < position) {
         copy_stop(p->topic, LINK_CAUSE_TRUNCATED, p->index, end);
     } else if (p->is_out_of_range) {
@@ -80,16 +76,25 @@ static void on_validated(void *arg)
         read_epochs(l, l->reply->response);
     bounds_read(&l->starts);
     bounds_read(&l->ends);
+    bounds_read(&l->times);
+    const struct bound *next_time = l->times.first; /* some of the partitions, in the same order */
     for (const struct bound *start = l->starts.first, *end = l->ends.first; start;
          start = start->next, end = end->next) {
         struct copy_partition *p =
             copy_find(map_get(&l->copier->by_name, start->topic), start->partition);
+        const struct bound *time = next_time && next_time->partition == start->partition &&
+                                           slice_eq(next_time->topic, start->topic)
+                                       ? next_time
+                                       : NULL;
+        next_time = time ? time->next : next_time;
         if (!p || p->asked_by != l || p->phase != COPY_FETCHING)
             continue;
-        if (bound_has_failed(start, &problem) || bound_has_failed(end, &problem))
+        if (bound_has_failed(start, &problem) || bound_has_failed(end, &problem) ||
+            (time && bound_has_failed(time, &problem)))
             copy_fail(p, &problem);
         else
-            check_bounds(p, start->offset, end->offset);
+            check_bounds(p, start->offset, end->offset,
+                         time && begins_at_time(p) ? time->offset : 0);
     }
     copy_lane_end(l);
 }
@@ -118,6 +123,8 @@ static void ask_about(struct copy_lane *l, struct copy_topic *t,
                 i, p->source_epoch, (int32_t)max_i64(copy_row(p).source_epoch, 0)};
         bounds_add(&l->starts, asked->topic, i, l->broker, p->source_epoch);
         bounds_add(&l->ends, asked->topic, i, l->broker, p->source_epoch);
+        if (begins_at_time(p))
+            bounds_add(&l->times, asked->topic, i, l->broker, p->source_epoch);
         p->asked_by = l;
     }
 }
@@ -137,12 +144,15 @@ void copy_validate(struct copy_lane *l)
     body->topics = TASK_NEW(t, struct wire_offset_for_leader_epoch_request_topic, c->by_name.n);
     l->starts = (struct bounds){.task = t, .kind = BOUNDS_SOURCE_START};
     l->ends = (struct bounds){.task = t, .kind = BOUNDS_SOURCE_END};
+    l->times = (struct bounds){
+        .task = t, .kind = BOUNDS_SOURCE_TIME, .time_ms = c->run->document->start_ms};
     for (struct map_iter it = {0}; map_next(&c->by_name, &it);)
         ask_about(l, it.value, body);
     copy_ask_ids(l);
     l->reply = task_ask_source(t, l->broker, WIRE_OFFSET_FOR_LEADER_EPOCH, body);
     bounds_request(&l->starts);
     bounds_request(&l->ends);
+    bounds_request(&l->times); /* after the ends, so that it has seen every record below them */
     l->is_busy = true;
     task_then(t, on_validated);
 }

@@ -124,6 +124,11 @@ static void read_groups(struct inspection *x)
 
 /* ---- The steps, last first ---- */
 
+static void read_last(void *owner)
+{
+    respond(owner);
+}
+
 static void read_coordinators(void *owner)
 {
     struct inspection *x = owner;
@@ -133,7 +138,7 @@ static void read_coordinators(void *owner)
         if (r)
             inspection_add_error(x, r->error_code, "Describe", "group", group->name);
     }
-    respond(x);
+    inspect_start_time(x, read_last);
 }
 
 static void read_details(void *owner)
@@ -160,11 +165,6 @@ static const char *unchecked_without_secret(struct inspection *x)
     return arena_printf(&x->task.arena,
                         "%sthe login, the advertised addresses, topics, settings and ACLs",
                         x->link->source.tls.certificate.n > 0 ? "the servers, TLS, " : "");
-}
-
-static void read_histories(void *owner)
-{
-    respond(owner);
 }
 
 static bool read_cluster(struct inspection *x)
@@ -198,7 +198,7 @@ static void read_metadata(void *owner)
     }
     if (x->request.lists_histories) {
         inspect_ask_histories(x, x->metadata->response);
-        task_then(&x->task, read_histories);
+        task_then(&x->task, read_last);
         return;
     }
     if (x->link->source.kind == LINK_KIND_WRIT) {

@@ -204,6 +204,8 @@ static void check_patterns(struct inspection *x,
     for (size_t p = 0; p < patterns->n; p++) {
         struct slice pattern = patterns->item[p];
         int32_t i = 0;
+        if (link_excludes(x->link, pattern))
+            continue;
         while (i < x->topics_n && !access_pattern_fits(pattern, selected[i].resource_name))
             i++;
         if (i == x->topics_n && slice_find(pattern, '*'))
@@ -238,6 +240,7 @@ void inspect_ask_topics(struct inspection *x, const struct wire_metadata_respons
         }
     }
     check_patterns(x, selected);
+    inspect_excluded(x, metadata);
     ask_settings(x, selected);
 }
 

@@ -30,6 +30,7 @@ struct inspection {
     struct slice cluster_id;
     struct task_reply *metadata, *named_topics, *acls, *users;
     struct inspection_replies settings, local_ends, groups, histories, coordinators, nodes;
+    struct start_check *start;
     int32_t topics_n; /* that are selected; -1: unknown */
     struct converted_acl *grant;
     size_t grants_n;
@@ -58,6 +59,10 @@ static inline void inspection_add_error(struct inspection *x, int16_t error, con
 /* inspect_topics.c */
 void inspect_ask_topics(struct inspection *x, const struct wire_metadata_response *metadata);
 void inspect_read_topics(struct inspection *x);
+
+/* inspect_selection.c. The second takes a step of its own, after the coordinators are known. */
+void inspect_excluded(struct inspection *x, const struct wire_metadata_response *metadata);
+void inspect_start_time(struct inspection *x, task_step *done);
 
 /* inspect_site.c */
 void inspect_ask_site(struct inspection *x, const struct wire_metadata_response *metadata);

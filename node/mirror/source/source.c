@@ -9,6 +9,7 @@
 enum {
     DEFAULT_TIMEOUT_MS = 10000,
     NEXT_SERVER_MS = 1000, /* after which another server is tried beside a slow one */
+    TOKEN_POLL_MS = 25,    /* while calls wait for the node's token */
 };
 
 /* A call does not wait for a second attempt at the same server. */
@@ -45,7 +46,8 @@ static const char *missing_secret(const struct source *s)
         return "the private key of its certificate";
     if (s->is_site && s->token.n == 0)
         return "a token with the role standby";
-    if (s->credential && s->credential->password.n == 0 && !s->tries_without_password)
+    if (s->credential && !source_uses_bearer(s) && s->credential->password.n == 0 &&
+        !s->tries_without_password)
         return "the password of its user";
     return NULL;
 }
@@ -57,6 +59,11 @@ static void route(struct source *s, struct source_call *c)
     if (missing) {
         mirror_problem_set(&problem, "link.no-secret",
                            "the link lacks %s; set it with `writ link secret`", missing);
+        source_call_end(c, &problem);
+        return;
+    }
+    if (source_uses_bearer(s) &&
+        source_token_is_missing(&s->bearer, s->credential, s->tries_without_password, &problem)) {
         source_call_end(c, &problem);
         return;
     }
@@ -98,7 +105,8 @@ static void run(void *arg)
         route(s, c);
     }
     if (!TAILQ_EMPTY(&s->waiting))
-        gateway_timer_start(s->gateway, &s->timer, NEXT_SERVER_MS, run, s);
+        gateway_timer_start(s->gateway, &s->timer,
+                            s->bearer.pending ? TOKEN_POLL_MS : NEXT_SERVER_MS, run, s);
     s->is_reporting = true;
     while (!TAILQ_EMPTY(&s->ended))
         report(TAILQ_FIRST(&s->ended));
@@ -210,7 +218,8 @@ struct source *source_open(struct gateway *g, const struct link_source *settings
 {
     static const enum sasl_mechanism mechanism[] = {[LINK_LOGIN_PLAIN] = SASL_PLAIN,
                                                     [LINK_LOGIN_SCRAM_256] = SASL_SCRAM_SHA_256,
-                                                    [LINK_LOGIN_SCRAM_512] = SASL_SCRAM_SHA_512};
+                                                    [LINK_LOGIN_SCRAM_512] = SASL_SCRAM_SHA_512,
+                                                    [LINK_LOGIN_OAUTHBEARER] = SASL_OAUTHBEARER};
     struct source *s = MEM_NEW(struct source);
     struct arena *a = &s->arena;
     *s = (struct source){.gateway = g, .run = run, .tls.is_off = settings->tls.is_off};
@@ -226,8 +235,11 @@ struct source *source_open(struct gateway *g, const struct link_source *settings
     if (settings->login.mechanism != LINK_LOGIN_NONE) {
         s->credential = arena_alloc(a, sizeof *s->credential);
         *s->credential = (struct sasl_credential){.mechanism = mechanism[settings->login.mechanism],
-                                                  .user = arena_copy(a, settings->login.user),
-                                                  .password = take_line(&secret)};
+                                                  .user = arena_copy(a, settings->login.user)};
+        if (source_uses_bearer(s))
+            source_token_open(&s->bearer, g, state.name, settings, secret, s->credential, a);
+        else
+            s->credential->password = take_line(&secret);
     }
     s->is_site = settings->kind == LINK_KIND_WRIT;
     if (s->is_site)
@@ -253,6 +265,7 @@ void source_close(struct source *s)
     while (!TAILQ_EMPTY(&s->ended))
         source_call_free(TAILQ_FIRST(&s->ended));
     gateway_timer_stop(s->gateway, &s->timer);
+    source_token_close(&s->bearer);
     arena_free(&s->arena);
     mem_free(s->server);
     mem_free(s);

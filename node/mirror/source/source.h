@@ -15,6 +15,9 @@ struct source_call;
 
 enum { SOURCE_ANY_BROKER = -1 }; /* the first of the servers and known brokers that works */
 
+/* OffsetFetch for several groups (KIP-709). It is used only if max_version asks for it. */
+enum { SOURCE_FETCH_GROUPS_VERSION = 8 };
+
 struct source_request {
     int32_t broker;
     int16_t api_key;

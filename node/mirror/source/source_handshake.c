@@ -45,7 +45,7 @@ bool handshake_encode(struct handshake *h, int16_t api_key, int16_t max_version,
     ASSERT(has_slot(api_key));
     const char *name = wire_api_find(api_key)->name;
     struct version_range own = spoken[WIRE_SLOT(api_key)], offered = h->offered[WIRE_SLOT(api_key)];
-    if (max_version > 0 && max_version < own.last)
+    if (max_version > 0 && (max_version < own.last || api_key == WIRE_OFFSET_FETCH))
         own.last = max_version;
     int16_t version = (int16_t)min_i64(own.last, offered.last);
     if (version < own.first || version < offered.first) {
@@ -148,7 +148,8 @@ static enum handshake_next take_mechanisms(struct handshake *h,
         return HANDSHAKE_FAILED;
     }
     if (h->credential->password.n == 0)
-        return FAIL(h, "link.no-secret", "the login needs a password");
+        return FAIL(h, "link.no-secret", "the login needs a %s",
+                    h->credential->mechanism == SASL_OAUTHBEARER ? "token" : "password");
     base64url_add(&text, slice_of(h->nonce, sizeof h->nonce));
     sasl_client_begin(&h->sasl, h->credential, bytes_slice(&text), &message);
     bytes_free(&text);
@@ -158,6 +159,8 @@ static enum handshake_next take_mechanisms(struct handshake *h,
 static enum handshake_next fail_login(struct handshake *h, struct slice why)
 {
     why.n = why.n < QUOTED_MAX_BYTES ? why.n : QUOTED_MAX_BYTES;
+    if (h->credential->mechanism == SASL_OAUTHBEARER)
+        return FAIL(h, "link.login", "the login with a token failed (%.*s)", SLICE_FMT(why));
     return FAIL(h, "link.login",
                 "the login of %.*s failed (%.*s); check source.login and the link's secret",
                 SLICE_FMT(h->credential->user), SLICE_FMT(why));

@@ -91,7 +91,7 @@ void source_server_add(struct source *s, int32_t broker, struct slice host, int3
     (void)snprintf(v->host, sizeof v->host, "%.*s", SLICE_FMT(host));
     v->port = port;
     v->problem.code = NULL;
-    v->renew_ms = 0;
+    v->renew_ms = v->expires_ms = 0;
 }
 
 static void learn_brokers(struct source *s, const struct wire_metadata_response *r)
@@ -150,12 +150,21 @@ static void fail(struct source_server *v, const char *code, const char *detail)
     source_server_close(v);
 }
 
+static void fail_handshake(struct source_server *v)
+{
+    struct handshake *h = &v->handshake;
+    if (source_uses_bearer(v->source) && h->request.api_key == WIRE_SASL_AUTHENTICATE)
+        source_token_note_rejected(&v->source->bearer, v->token_version,
+                                   gateway_time_ms(v->source->gateway), &h->problem);
+    fail(v, h->problem.code, h->problem.detail);
+}
+
 static void on_failed(void *arg, const char *why)
 {
     struct source_server *v = arg;
     if (v->state == SERVER_CONNECTING) {
         handshake_explain_failure(&v->handshake, why);
-        fail(v, v->handshake.problem.code, v->handshake.problem.detail);
+        fail_handshake(v);
     } else if (TAILQ_EMPTY(&v->sent) && TAILQ_EMPTY(&v->source->waiting)) {
         source_server_close(v); /* brokers close idle connections */
     } else {
@@ -178,8 +187,11 @@ void source_server_time_out(struct source_server *v, struct source_call *c)
         fail(v, "link.unreachable", "it did not respond in time");
         return;
     }
-    struct mirror_problem slow = locate(
-        v, "link.unreachable", "there is no connection yet; check the resolver and the network");
+    const char *pending = v->source->bearer.pending;
+    struct mirror_problem slow =
+        pending ? locate(v, "link.login", pending)
+                : locate(v, "link.unreachable",
+                         "there is no connection yet; check the resolver and the network");
     source_call_end(c, v->problem.code ? &v->problem : &slow);
 }
 
@@ -235,6 +247,17 @@ static void choose_url(struct source_server *v)
     v->responder = -1;
 }
 
+/* A broker closes a connection that sends a request after its session has ended (KIP-368). */
+static void plan_renewal(struct source_server *v, int64_t session_ms)
+{
+    struct source *s = v->source;
+    int64_t now_ms = gateway_now_ms(s->gateway);
+    v->renew_ms = min_i64(v->renew_ms, now_ms + max_i64(session_ms / 2, SESSION_MIN_MS));
+    v->expires_ms = now_ms + session_ms / 10 * 9;
+    if (s->bearer.of_node)
+        node_token_renew_by(s->bearer.of_node, v->token_version, v->renew_ms);
+}
+
 static void become_ready(struct source_server *v, struct arena *a)
 {
     struct source *s = v->source;
@@ -252,8 +275,7 @@ static void become_ready(struct source_server *v, struct arena *a)
         return;
     }
     if (h->session_ms > 0)
-        v->renew_ms = min_i64(v->renew_ms, gateway_now_ms(s->gateway) +
-                                               max_i64(h->session_ms / 2, SESSION_MIN_MS));
+        plan_renewal(v, h->session_ms);
     v->state = SERVER_READY;
     v->problem.code = NULL;
     learn_brokers(s, h->metadata);
@@ -273,7 +295,7 @@ static void continue_handshake(struct source_server *v, struct slice frame, stru
         become_ready(v, a);
         break;
     case HANDSHAKE_FAILED:
-        fail(v, v->handshake.problem.code, v->handshake.problem.detail);
+        fail_handshake(v);
         break;
     }
     bytes_free(&out);
@@ -331,10 +353,22 @@ bool source_server_prepare(struct source_server *v)
     struct source *s = v->source;
     struct gateway *g = s->gateway;
     bool is_due = gateway_now_ms(g) >= v->renew_ms;
-    if (is_due && TAILQ_EMPTY(&v->sent))
-        source_server_close(v);
-    if (v->state != SERVER_CLOSED)
-        return v->state == SERVER_READY && !is_due;
+    if (v->state != SERVER_CLOSED && !is_due)
+        return v->state == SERVER_READY;
+    struct node_token_value token = source_token_take(&s->bearer, s->credential);
+    if (token.state != NODE_TOKEN_READY && v->state == SERVER_READY &&
+        gateway_now_ms(g) < v->expires_ms)
+        return true;
+    if (!TAILQ_EMPTY(&v->sent))
+        return false;
+    source_server_close(v);
+    if (token.state == NODE_TOKEN_FAILED) {
+        fail(v, "link.login", token.why);
+        source_wake(s);
+    }
+    if (token.state != NODE_TOKEN_READY)
+        return false;
+    v->token_version = token.version;
     v->state = SERVER_CONNECTING;
     v->dialled_ms = gateway_now_ms(g);
     v->renew_ms = INT64_MAX;
@@ -347,6 +381,8 @@ bool source_server_prepare(struct source_server *v)
     struct link_tls tls = s->tls;
     if (s->is_site)
         tls.is_off = at->is_http;
+    if (s->bearer.of_node) /* the author of the Link must not decide who receives the token */
+        tls.ca = token.ca;
     struct foreign_broker to = {slice_str(at->host), at->port, &tls,
                                 s->key_pem,          s->token, v->broker};
     v->upstream = g->io->upstream.open_foreign(g, &to, &handler, v);

@@ -4,6 +4,7 @@
 
 #include "mirror/source/source.h"
 #include "mirror/source/source_handshake.h"
+#include "mirror/source/source_token.h"
 
 #include <sys/queue.h>
 
@@ -45,6 +46,8 @@ struct source_server {
     int64_t dialled_ms;
     int64_t partial_ms; /* when a part of a response last arrived */
     int64_t renew_ms;   /* from then on, requests wait for a new connection */
+    int64_t expires_ms; /* until then, the connection is still used while no token is ready */
+    uint64_t token_version;
     struct source_calls sent;
 
     struct mirror_problem problem; /* of the last connection, until another one is ready */
@@ -57,6 +60,7 @@ struct source {
     struct link_tls tls;
     struct slice key_pem, cluster_id;
     struct sasl_credential *credential; /* NULL: no login */
+    struct source_token bearer;         /* of a login with OAUTHBEARER */
     bool tries_without_password;
     bool is_site; /* a Writ cluster, whose admin listeners take `token` */
     struct slice token;
@@ -70,6 +74,11 @@ struct source {
     void (*run)(void *source); /* sends waiting calls and reports ended ones */
     bool is_reporting, is_closed;
 };
+
+static inline bool source_uses_bearer(const struct source *s)
+{
+    return s->credential && s->credential->mechanism == SASL_OAUTHBEARER;
+}
 
 void source_wake(struct source *s); /* schedules `run` */
 /* Moves the call to the ended ones. Without a problem, it must have a frame. */

@@ -2,7 +2,7 @@
 
     with Kafka(work, "3.9.1", brokers=2, secure=True) as kafka: ...
 
-`bootstrap` needs no login and permits everything. With `secure`, `secure_servers` have TLS, SCRAM and ACLs, and `ca` is
+`bootstrap` needs no login and permits everything. With `secure`, `secure_servers` have TLS, SCRAM, OAUTHBEARER and ACLs, and `ca` is
 the path of their authority's certificate. The directory `work` keeps the jars and the logs."""
 import base64
 import os
@@ -108,8 +108,10 @@ class Kafka:
         key, chain = ((self.directory / f"server.{part}").read_text().replace("\n", "\\n") for part in ("key", "crt"))
         module = "org.apache.kafka.common.security.scram.ScramLoginModule required;"
         return {"ssl.keystore.type": "PEM", "ssl.keystore.key": key, "ssl.keystore.certificate.chain": chain,
-                "sasl.enabled.mechanisms": "SCRAM-SHA-256,SCRAM-SHA-512", "super.users": "User:ANONYMOUS",
+                "sasl.enabled.mechanisms": "SCRAM-SHA-256,SCRAM-SHA-512,OAUTHBEARER", "super.users": "User:ANONYMOUS",
                 **{f"listener.name.sasl_ssl.scram-sha-{bits}.sasl.jaas.config": module for bits in (256, 512)},
+                "listener.name.sasl_ssl.oauthbearer.sasl.jaas.config":  # accepts tokens without a signature, until they expire
+                'org.apache.kafka.common.security.oauthbearer.OAuthBearerLoginModule required unsecuredLoginStringClaim_sub="broker";',
                 "authorizer.class.name": "kafka.security.authorizer.AclAuthorizer" if self.has_zookeeper
                 else "org.apache.kafka.metadata.authorizer.StandardAuthorizer"}
 

@@ -5,6 +5,7 @@ import shutil
 import subprocess
 import time
 
+from logins import token_login, user_import
 from scene import PASSWORD, documented_acls
 
 import node
@@ -129,13 +130,20 @@ def recreation(s):
 
 
 def expiry(s):
+    """The copy continues after a gap, unless a group reads the topic here."""
     topic = "shop.expired"
     s.old("create", topic)
     s.old("send", topic=topic, records=varied(10))
-    kept = s.await_copy(topic)
+    s.await_copy(topic)
     with s.unreadable(topic):
         s.old("send", topic=topic, records=varied(10))
         s.old("trim", topic, offset=15)
+    kept = s.await_copy(topic)
+    assert s.writ.topic_status(topic)["gaps"]["offsets"] == 5
+    s.writ.command("group", "reset", "shop.moved", "--topic", topic + ":0", "--to", "20", "--execute")
+    with s.unreadable(topic):
+        s.old("send", topic=topic, records=varied(10))
+        s.old("trim", topic, offset=25)
     check_stop(s, topic, "link.expired", kept)
 
 
@@ -224,11 +232,9 @@ def move(s, prefix="shop.move", has_outage=False):
         with s.unreadable(orders):
             copied = sum(partition["end"] for partition in s.old("read", topic=repartition))
             s.until(lambda: sum(partition["start"] for partition in s.old("read", topic=repartition)) > copied)
-        s.writ.await_state(repartition, "stopped", "link.expired")
+        s.until(lambda: s.writ.topic_status(repartition)["gaps"])
 
     stop("reports", "streams", "producer")
-    if s.writ.topic_status(repartition)["state"] == "stopped":
-        s.link("resync", "--topic", repartition, "--save", s.kafka.directory / repartition)
     said = s.link("promote", "--topic", f"{prefix}.*", "--timeout", "2m")
     assert "-repartition" in said and "-changelog" in said, said
     assert s.new("positions", f"{prefix}.sums") == s.old("positions", f"{prefix}.sums")
@@ -341,5 +347,5 @@ def unlisted_group(s):
 
 
 ALL = (codecs, transactions, compaction, changes, recreation, expiry, old_format, plan, acl_import, move, move_after_outage, truncation,
-       kills, unlisted_group)
+       kills, unlisted_group, token_login, user_import)
 ONLY_WITH = {old_format: "2.8.2", move_after_outage: "3.9.1", truncation: "3.9.1", unlisted_group: "4.3.1"}

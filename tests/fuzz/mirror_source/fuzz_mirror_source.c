@@ -2,15 +2,17 @@
  * handshake, frames follow, each after one byte of length. */
 #include "base/check.h"
 #include "mirror/migrate/acls.h"
+#include "mirror/source/bearer.h"
 #include "mirror/source/source_handshake.h"
 
-enum { NO_LOGIN = SASL_OAUTHBEARER, ACLS, MODES };
+enum { NO_LOGIN = SASL_OAUTHBEARER, ACLS, BEARER, MODES };
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
 static void shake_hands(int mode, struct slice in, struct arena *a)
 {
-    struct sasl_credential credential = {.mechanism = (enum sasl_mechanism)mode,
+    struct sasl_credential credential = {.mechanism = mode == BEARER ? SASL_OAUTHBEARER
+                                                                     : (enum sasl_mechanism)mode,
                                          .user = SLICE_LIT("user"),
                                          .password = SLICE_LIT("pencil")};
     struct handshake h = {.credential = mode == NO_LOGIN ? NULL : &credential};
@@ -23,7 +25,8 @@ static void shake_hands(int mode, struct slice in, struct arena *a)
         handshake_explain_failure(&h, "the connection was closed");
     ASSERT(next == HANDSHAKE_DONE ? h.metadata != NULL : h.problem.code != NULL);
     /* SCRAM cannot end without the server's signature. */
-    ASSERT(next != HANDSHAKE_DONE || mode == NO_LOGIN || mode == SASL_PLAIN || h.sasl.signature.n);
+    ASSERT(next != HANDSHAKE_DONE || mode == NO_LOGIN || mode == SASL_PLAIN || mode == BEARER ||
+           h.sasl.signature.n);
     handshake_end(&h);
     bytes_free(&out);
 }
@@ -46,6 +49,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     struct arena a = {0};
     if (size == 0)
         return 0;
+    if (data[0] % MODES == BEARER) /* the rest is also taken as the text of a token */
+        ASSERT(!slice_find(bearer_parse(slice_of(data + 1, size - 1), 0, &a).token, 1));
     if (data[0] % MODES == ACLS)
         convert_acls(slice_of(data + 1, size - 1), &a);
     else

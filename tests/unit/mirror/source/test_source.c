@@ -165,12 +165,14 @@ static int set_up(void **state)
         .random = fill,
         .upstream = {.open_foreign = open_foreign, .send = send_bytes, .close = close_upstream}};
     struct slice servers[] = {SLICE_LIT("[::1]:1"), SLICE_LIT("[::1]:2")};
-    struct link_source settings = {.servers = {servers, 2},
-                                   .login = {LINK_LOGIN_PLAIN, SLICE_LIT("mover")}};
+    struct link_source settings = {
+        .servers = {servers, 2},
+        .login = {.mechanism = LINK_LOGIN_PLAIN, .user = SLICE_LIT("mover")}};
     (void)state;
     w = (struct world){.gateway.io = &io, .cluster_id = "old", .broker_port = BROKER_PORT};
-    w.source = source_open(&w.gateway, &settings,
-                           (struct view_link){SLICE_LIT("password"), SLICE_LIT("old")});
+    w.source = source_open(
+        &w.gateway, &settings,
+        (struct view_link){.secret = SLICE_LIT("password"), .cluster_id = SLICE_LIT("old")});
     return 0;
 }
 
@@ -312,9 +314,9 @@ static void test_prefers_the_url_of_a_sites_node(void **state)
     struct slice urls[] = {SLICE_LIT("https://[::1]:1"), SLICE_LIT("https://[::1]:2")};
     (void)state;
     source_close(w.source);
-    w.source =
-        source_open(&w.gateway, &(struct link_source){.kind = LINK_KIND_WRIT, .servers = {urls, 2}},
-                    (struct view_link){SLICE_LIT("token\n"), SLICE_LIT("old")});
+    w.source = source_open(
+        &w.gateway, &(struct link_source){.kind = LINK_KIND_WRIT, .servers = {urls, 2}},
+        (struct view_link){.secret = SLICE_LIT("token\n"), .cluster_id = SLICE_LIT("old")});
     ask(BROKER);
     struct upstream *relayed = accept_upgrade(newest(1), BROKER, BROKER + 1);
     accept_upgrade(newest(2), SOURCE_ANY_BROKER, BROKER);

@@ -25,11 +25,17 @@ export interface LinkedTopic extends Progress {
   state: string;
   waiting: Reason | null;
   unknown: string | null;
+  gaps?: { detail: string } | null;
 }
 
 export interface Pair extends Site {
   waiting: Reason | null;
-  partner: { role: string; term: number; responds: boolean; age_seconds: number } | null;
+  partner: {
+    role: string;
+    term: number;
+    responds: boolean;
+    age_seconds: number;
+  } | null;
 }
 
 export interface LinkStatus extends Progress {
@@ -41,5 +47,7 @@ export interface LinkStatus extends Progress {
 }
 
 export function useLinkStatus(name: string) {
-  return useApi<LinkStatus>(`/v1/links/${encodeURIComponent(name)}/status`, { pollMs: POLL_MS });
+  return useApi<LinkStatus>(`/v1/links/${encodeURIComponent(name)}/status`, {
+    pollMs: POLL_MS,
+  });
 }
