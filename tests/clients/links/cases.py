@@ -5,7 +5,7 @@ import shutil
 import subprocess
 import time
 
-from logins import token_login, user_import
+from login_cases import token_login, user_import
 from scene import PASSWORD, documented_acls
 
 import node

@@ -22,7 +22,7 @@ def unsigned_token(lifetime_s=TOKEN_LIFETIME_S):
 def token_login(s):
     """The tokens expire several times while a second Writ cluster copies."""
     topic, command = "shop.tokens", s.kafka.directory / "token.py"
-    command.write_text(f"import sys\nsys.path[:0] = {sys.path!r}\nimport logins\nprint(logins.unsigned_token())\n")
+    command.write_text(f"import sys\nsys.path[:0] = {sys.path!r}\nimport login_cases\nprint(login_cases.unsigned_token())\n")
     setting = f"old servers={','.join(s.kafka.secure_servers)} ca={s.kafka.ca} command={sys.executable} -B {command}"
     document = s.document(login={"mechanism": "oauthbearer", "extensions": {"logicalCluster": "one"}})
     plan = ("plan", "-f", document, "--link-secret", "old=-")
