@@ -69,9 +69,17 @@ bool api_take_guards(struct api_ctx *x, const struct json_doc *doc, uint32_t lis
 
 static bool take_options(struct api_ctx *x, const struct json_doc *doc, struct request *r)
 {
-    static const char *const members[] = {"documents", "prune", "scope", "accept", "if_version"};
-    if (!api_known_members(x, doc, 0, members, 5))
+    static const char *const members[] = {"documents", "prune",      "scope",
+                                          "accept",    "if_version", "imported_for"};
+    if (!api_known_members(x, doc, 0, members, 6))
         return false;
+    uint32_t link = json_get(doc, 0, "imported_for");
+    if (link != JSON_NONE && json_type(doc, link) != JSON_STRING) {
+        api_problem(x, 400, "value.invalid", "\"imported_for\" must be the name of a Link");
+        return false;
+    }
+    if (link != JSON_NONE)
+        r->apply.imported_for = arena_copy(&r->arena, json_string(doc, link, x->arena));
     uint32_t prune = json_get(doc, 0, "prune"), scope = json_get(doc, 0, "scope"),
              version = json_get(doc, 0, "if_version");
     int64_t v = 0;

@@ -2,6 +2,7 @@
 #include "base/check.h"
 #include "base/codec.h"
 #include "catalogue/features_used.h"
+#include "catalogue/links/link_scope.h"
 #include "catalogue/origin_json.h"
 #include "catalogue/schemas/subject.h"
 #include "catalogue/view_defaults.h"
@@ -20,7 +21,8 @@ struct exporting {
     const struct view *view;
     enum view_level level;
     bool pins;
-    int64_t unpinned; /* documents that would give other results in another cluster */
+    struct link_scopes *followed; /* what these links follow is left out; NULL: nothing is */
+    int64_t unpinned;             /* documents that would give other results in another cluster */
 };
 
 static void put_exported(struct json_writer *w, struct exporting *x, const struct document *d)
@@ -40,7 +42,8 @@ static void put_kind(struct json_writer *w, struct exporting *x, enum document_k
 {
     const struct view *v = x->view;
     for (size_t i = 0; i < v->documents_n; i++)
-        if (view_document_at(v, i)->kind == kind)
+        if (view_document_at(v, i)->kind == kind &&
+            !(x->followed && link_scopes_follower(x->followed, view_document_at(v, i)->document)))
             put_exported(w, x, view_document_at(v, i)->document);
 }
 
@@ -63,17 +66,9 @@ static void put_ungoverned(struct json_writer *w, const struct view_topic *t)
     json_end_object(w);
 }
 
-int catalogue_export(struct catalogue *c, struct bytes *out, struct err *err)
+static void write_export(struct catalogue *c, struct exporting x, struct bytes *out)
 {
-    (void)err;
-    catalogue_export_as(c, VIEW_LEVEL_LAST, false, out);
-    return 0;
-}
-
-void catalogue_export_as(struct catalogue *c, enum view_level level, bool pins, struct bytes *out)
-{
-    const struct view *v = cat_view(c);
-    struct exporting x = {.view = v, .level = level, .pins = pins};
+    const struct view *v = x.view;
     struct json_writer w;
     struct arena whole;
     uint8_t digest[32];
@@ -116,6 +111,26 @@ void catalogue_export_as(struct catalogue *c, enum view_level level, bool pins, 
     subjects_export(v, &w);
     json_end_object(&w);
     bytes_free(&hex);
+}
+
+int catalogue_export(struct catalogue *c, struct bytes *out, struct err *err)
+{
+    (void)err;
+    write_export(c, (struct exporting){.view = cat_view(c), .level = VIEW_LEVEL_LAST}, out);
+    return 0;
+}
+
+/* Applied later, a followed Grant could bring back a permission that the source has revoked. */
+void catalogue_export_as(struct catalogue *c, enum view_level level, bool pins, struct bytes *out)
+{
+    struct arena a;
+    arena_init(&a, 0);
+    struct link_scopes followed = {.view = cat_view(c), .arena = &a};
+    write_export(c,
+                 (struct exporting){
+                     .view = followed.view, .level = level, .pins = pins, .followed = &followed},
+                 out);
+    arena_free(&a);
 }
 
 static void put_contract(struct json_writer *w, struct slice skeleton, struct slice text)

@@ -87,6 +87,7 @@ struct request {
         struct request_authority authority;
         struct request_webhook webhook;
         struct request_link link;
+        struct request_link_rules link_rules;
         struct request_site site;
         struct request_erasure erasure;
     };

@@ -33,6 +33,7 @@ struct request_apply {
     bool prune;           /* deletes what starts with prune_scope and is not among the documents */
     bool requests_access; /* the only document is the Grant of an access request */
     struct slice prune_scope;
+    struct slice imported_for;     /* the Link that owns the Grants acl.* that this creates */
     struct parsed_schemas *parsed; /* owned; set by request_parse_schemas, or NULL */
 };
 
@@ -359,6 +360,14 @@ struct request_link {
     /* UPDATE. Several items may name one topic if none of them has a status. */
     const struct request_link_item *item;
     size_t items_n;
+};
+
+/* request.name is the Link. */
+struct request_link_rules {
+    bool sets_secret;  /* `text` is the secret of the registry, and the rest is unused */
+    int32_t rule;      /* enum link_rule */
+    uint64_t version;  /* must be that of the Link's document */
+    struct slice text; /* JSON, which decide/links/link_rules.c and link_subjects.c read */
 };
 
 enum site_action {

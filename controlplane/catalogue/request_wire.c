@@ -121,6 +121,11 @@ LAYOUT(link,
        FIELD(link.replicas, replicas),
        FIELD(link.config, config),
        FIELD(link.config_n, config_n));
+LAYOUT(link_rules,
+       FIELD(link_rules.sets_secret, enable),
+       FIELD(link_rules.rule, count),
+       FIELD(link_rules.version, node.broker_epoch),
+       FIELD(link_rules.text, token));
 LAYOUT(site, FIELD(site, site));
 LAYOUT(erasure, FIELD(erasure, erasure));
 /* clang-format on */

@@ -13,6 +13,10 @@ static const struct cli_option import_options[] = {
     {"credentials-file", 0, "FILE", "file with USER:PASSWORD for the source's registry"},
     END_OF_OPTIONS,
 };
+static const struct cli_option secret_options[] = {
+    {"registry", 0, NULL, "set the login of the source's registry: USER:PASSWORD, or a token"},
+    END_OF_OPTIONS,
+};
 static const struct cli_option promote_options[] = {
     {"topic", 't', "PATTERN", "the topics to promote; may be repeated"},
     {"when-idle", 0, NULL, "promote each topic when its source has been quiet"},
@@ -68,7 +72,7 @@ static const struct cli_command commands[] = {
      "For each team's topics, it lists where the groups and producers run, and the next\n"
      "steps with their commands.\n\n"
      "  writ link status old --applications --team orders\n"},
-    {"link secret", "NAME", 1, 1, NULL, true, false, cli_link_secret,
+    {"link secret", "NAME", 1, 1, secret_options, true, false, cli_link_secret,
      "set the password, key or token with which a link logs in",
      "Standard input has the password, the key of the client certificate in PEM, or the\n"
      "key and then a line with the password. With the mechanism oauthbearer, a token\n"
@@ -92,7 +96,7 @@ static const struct cli_command commands[] = {
      "copy the source's ACLs and schemas, and list the users to create",
      "ACLs become Grants named acl.*. An ACL that would permit more here than at the\n"
      "source is left out, with a warning. Schemas keep their IDs. The command deletes\n"
-     "no Grant, and can be repeated.\n\n"
+     "no Grant, and can be repeated. It leaves out what the Link lists in follow.\n\n"
      "  writ link import old --dry-run\n"},
     {"link promote", "NAME", 1, 1, promote_options, true, true, NULL,
      "finish copying topics, and open them to producers",

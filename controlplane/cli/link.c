@@ -2,6 +2,7 @@
 #include "cli/link.h"
 
 #include "base/codec.h"
+#include "cli/link_rules.h"
 #include "cli/link_site.h"
 #include "cli/table.h"
 #include "documents/text.h"
@@ -105,6 +106,7 @@ static void print_status(const cJSON *status)
         cli_site_print_pair(status);
     else
         table_fact("Groups", text.n > 0 ? bytes_cstr(&text) : "unknown");
+    cli_link_print_rules(status);
     bytes_clear(&text);
     if (cJSON_GetArraySize(output_member(status, "missing")) > 0) {
         bytes_add_str(&text, "node ");
@@ -232,10 +234,13 @@ int cli_link_secret(struct cli *c)
     cJSON *body = cJSON_CreateObject();
     int rc = read_secret(c, &secret);
     cJSON_AddStringToObject(body, "secret", bytes_cstr(&secret));
+    if (cli_flag(c, "registry"))
+        cJSON_AddBoolToObject(body, "registry", true);
     if (rc == 0)
         rc = cli_link_call(c, "PUT", c->argument[0], "/secret", body, &a);
     if (rc == 0)
-        (void)printf("Set the secret of Link %s.\n", c->argument[0]);
+        (void)printf("Set the secret of %sLink %s.\n",
+                     cli_flag(c, "registry") ? "the registry of " : "", c->argument[0]);
     cJSON_Delete(body);
     answer_free(&a);
     bytes_free(&secret);

@@ -3,6 +3,7 @@
 
 #include "base/codec.h"
 #include "base/map.h"
+#include "cli/link_rules.h"
 #include "policy/access.h"
 #include "policy/plan_code.h"
 #include "policy/webhook_group.h"
@@ -578,7 +579,9 @@ static int import_schemas(struct cli *c, cli_schema_import *import, const char *
     struct answer link;
     int rc = cli_link_call(c, "GET", c->argument[0], "", NULL, &link);
     const char *registry = answer_text(output_member(link.json, "document"), "registry");
-    if (rc == 0 && *registry != '\0' && import(c, registry) != 0)
+    if (rc == 0 && *registry != '\0' &&
+        !cli_link_follows(output_member(link.json, "document"), "schemas") &&
+        import(c, registry) != 0)
         rc = cli_fail(CLI_REFUSED, "%s", failure);
     answer_free(&link);
     return rc;

@@ -14,6 +14,7 @@
 #include "decide/decide_origin.h"
 #include "decide/erasure/decide_erasure.h"
 #include "decide/links/decide_link.h"
+#include "decide/links/link_rules.h"
 #include "decide/masks/decide_personal_read.h"
 #include "decide/masks/decide_pseudonyms.h"
 #include "decide/plan_consent.h"
@@ -132,6 +133,7 @@ static kind_decider *decider_of(enum request_kind kind)
         [REQUEST_TIER] = decide_tier,
         [REQUEST_LINK] = decide_link,
         [REQUEST_LINK_COMMAND] = decide_link,
+        [REQUEST_LINK_RULES] = decide_link_rules,
         [REQUEST_SITE_COMMAND] = decide_site,
         [REQUEST_SITE] = decide_site,
         [REQUEST_SITE_COPY] = NULL, /* in steps, like REQUEST_APPLY */

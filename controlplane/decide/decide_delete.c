@@ -2,6 +2,7 @@
 #include "catalogue/document_row.h"
 #include "decide/access/plan_logins.h"
 #include "decide/access/prefix_owner.h"
+#include "decide/links/link_rules.h"
 #include "decide/links/plan_link.h"
 #include "decide/masks/plan_personal.h"
 #include "decide/plan_caller.h"
@@ -48,6 +49,7 @@ void plan_topic_delete(struct plan *p, int index, const struct view_topic *t, bo
     contract_versions_end(p, t);
     plan_tell_webhooks_of(p, t->name);
     link_topic_deleted(p, t);
+    link_rules_topic_deleted(p, t);
     if (!soft_delete_keeps(p, t))
         soft_delete_end(p, t);
     plan_change(p, "delete", DOCUMENT_TOPIC, t->name, view_topic_document(t, &p->arena), NULL);
@@ -133,6 +135,7 @@ void plan_document_delete(struct plan *p, int index, const struct view_document 
         plan_rules_end(p, d);
         break;
     case DOCUMENT_GRANT:
+        link_rule_changes(p, index, d->document);
         p->grants_narrowed = true;
         clearance_check_grant(p, &d->document->grant, NULL);
         p->grants_moved |= access_makes_administrators(&d->document->grant);
@@ -146,6 +149,8 @@ void plan_document_delete(struct plan *p, int index, const struct view_document 
         plan_link_delete(p, index, d->name);
         break;
     case DOCUMENT_QUOTA:
+        link_rule_changes(p, index, d->document);
+        break;
     case DOCUMENT_TOPIC:
     case DOCUMENT_KINDS:
         break;

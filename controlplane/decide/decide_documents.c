@@ -1,6 +1,7 @@
 /* Decides a set of documents incrementally. */
 #include "base/check.h"
 #include "base/codec.h"
+#include "catalogue/links/link_scope.h"
 #include "decide/decide_level.h"
 #include "decide/links/plan_link.h"
 #include "decide/masks/plan_personal.h"
@@ -33,7 +34,7 @@ static void index_documents(struct plan *p)
 static bool pruned(struct plan *p, enum document_kind kind, struct slice name)
 {
     return slice_starts(name, p->apply->prune_scope) && !plan_document(p, kind, name) &&
-           !plan_prune_skips(p, kind, name);
+           !view_following_owner(p->v, kind, name) && !plan_prune_skips(p, kind, name);
 }
 
 /* The next topic in the prune scope, in name order; NULL at the end. */

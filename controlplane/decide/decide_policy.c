@@ -6,6 +6,7 @@
 #include "decide/access/prefix_owner.h"
 #include "decide/decide_adoption.h"
 #include "decide/decide_level.h"
+#include "decide/links/link_rules.h"
 #include "decide/masks/plan_personal.h"
 #include "decide/plan_caller.h"
 #include "decide/plan_consent.h"
@@ -190,8 +191,11 @@ static bool may_end_administrator(const struct grant *was, const struct grant *n
 void plan_grant(struct plan *p, int index, const struct document *d)
 {
     const struct view_document *old = view_document_by_name(p->v, d->kind, d->name);
-    if (!plan_put_document(p, d))
+    if (!plan_put_document(p, d)) {
+        link_rule_repeats(p, d);
         return;
+    }
+    link_rule_changes(p, index, d);
     if (d->kind == DOCUMENT_GRANT) { /* quotas only need the permission to set them */
         const struct grant *was = old ? &old->document->grant : NULL;
         tell_unknown_teams(p, &d->grant);

@@ -2,6 +2,7 @@
 
 #include "catalogue/erasure/erasure_progress.h"
 #include "catalogue/tier/tier_rows.h"
+#include "policy/link.h"
 
 /* Which part of the catalogue's room a request may use. Each class has room that the classes before
  * it cannot take. */
@@ -47,6 +48,8 @@ static enum room_class request_class(const struct request *r)
         return subject_class(r);
     case REQUEST_LINK:
         return r->link.action == LINK_FOLLOW ? ROOM_ORDINARY : ROOM_UPKEEP;
+    case REQUEST_LINK_RULES:
+        return r->link_rules.rule == LINK_ACLS ? ROOM_ACCESS : ROOM_ORDINARY;
     case REQUEST_ERASE:
     case REQUEST_ERASURE_IMPORT:
     case REQUEST_LINK_COMMAND:

@@ -214,6 +214,12 @@ static bool has_json(const struct json_doc *doc, uint32_t part)
 
 enum object_place { AT_TOP, AT_VALUE_OR_KEY, AT_SOURCE, AT_TLS };
 
+static bool is_pem_field(enum object_place at, struct slice name)
+{
+    return at == AT_TLS ? slice_eq_str(name, "ca") || slice_eq_str(name, "certificate")
+                        : at == AT_TOP && slice_eq_str(name, "registry_ca");
+}
+
 /* The object with files in the place of paths, each node for one node. */
 static int put_object(struct loading *l, const struct json_doc *doc, uint32_t object,
                       enum object_place at, struct arena *a, struct json_writer *w, struct err *err)
@@ -247,7 +253,7 @@ static int put_object(struct loading *l, const struct json_doc *doc, uint32_t ob
             rc = put_object(l, doc, value, AT_SOURCE, a, w, err);
         else if (at == AT_SOURCE && is_map && slice_eq_str(name, "tls"))
             rc = put_object(l, doc, value, AT_TLS, a, w, err);
-        else if (at == AT_TLS && (slice_eq_str(name, "ca") || slice_eq_str(name, "certificate")))
+        else if (is_pem_field(at, name))
             rc = put_source(l, doc, value, false, a, w, err);
         else
             json_put_raw(w, json_verbatim(doc, value));

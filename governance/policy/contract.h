@@ -369,6 +369,7 @@ struct link_document {
     struct name_list exclude;        /* patterns of topics that are not copied */
     int64_t start_ms;                /* a first copy leaves out older records; 0: none */
     struct name_list follow;         /* "acls", "quotas", "schemas" */
+    struct slice registry_ca;        /* PEM; empty: the system's authorities */
     enum link_producers producers;
 };
 

@@ -37,6 +37,20 @@ bool link_selects_group(const struct link_document *l, struct slice group)
     return any_fits(&l->groups, group);
 }
 
+const char *link_rule_name(enum link_rule rule)
+{
+    static const char *const names[LINK_RULES] = {"acls", "quotas", "schemas"};
+    return names[rule];
+}
+
+bool link_follows(const struct link_document *l, enum link_rule rule)
+{
+    for (size_t i = 0; i < l->follow.n; i++)
+        if (slice_eq_str(l->follow.item[i], link_rule_name(rule)))
+            return true;
+    return false;
+}
+
 bool link_needs_secret(const struct link_source *s)
 {
     return s->kind == LINK_KIND_WRIT || s->login.mechanism != LINK_LOGIN_NONE ||

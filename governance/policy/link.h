@@ -12,6 +12,12 @@ bool link_excludes(const struct link_document *l, struct slice topic);
  * derived topics are, is selected only by its exact name. */
 bool link_selects_listed(const struct link_document *l, struct slice topic, bool is_internal);
 bool link_selects_group(const struct link_document *l, struct slice group);
+
+/* What `follow` can list. These numbers are sent between nodes. */
+enum link_rule { LINK_ACLS, LINK_QUOTAS, LINK_SCHEMAS, LINK_RULES };
+const char *link_rule_name(enum link_rule rule); /* "acls" */
+bool link_follows(const struct link_document *l, enum link_rule rule);
+
 bool link_needs_secret(const struct link_source *s);
 bool link_sources_are_equal(const struct link_source *a, const struct link_source *b);
 

@@ -1,6 +1,7 @@
 /* Checks of a Link that the field tables cannot express. */
 #include "policy/destination.h"
 #include "policy/host.h"
+#include "policy/link.h"
 #include "policy/parse.h"
 
 static bool is_server(struct slice s)
@@ -84,6 +85,8 @@ static void check_site(struct parse *p, const struct link_document *l)
     if (l->producers != LINK_PRODUCERS_REJECT)
         parse_invalid(p, "/producers",
                       "must be omitted; a standby always tells producers to retry");
+    if (l->follow.n > 0)
+        parse_invalid(p, "/follow", why);
 }
 
 /* RFC 7628 section 3.1 */
@@ -139,6 +142,11 @@ void check_link(struct parse *p, struct link_document *l)
     check_pem(p, "/source/tls/ca", l->source.tls.ca);
     check_pem(p, "/source/tls/certificate", l->source.tls.certificate);
     check_source_login(p, &l->source);
+    check_pem(p, "/registry_ca", l->registry_ca);
+    if (l->registry.n == 0 && l->registry_ca.n > 0)
+        parse_invalid(p, "/registry_ca", "needs registry");
+    if (l->registry.n == 0 && l->source.kind == LINK_KIND_KAFKA && link_follows(l, LINK_SCHEMAS))
+        parse_invalid(p, "/registry", "is required, because follow lists schemas");
     struct destination_url url;
     const char *why = l->registry.n ? destination_parse(l->registry, &url) : NULL;
     if (why)

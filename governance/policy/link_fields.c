@@ -1,6 +1,7 @@
 /* The field tables of Link. */
 #include "policy/fields.h"
 #include "policy/limits.h"
+#include "policy/link.h"
 
 #define AT(member) .offset = (uint16_t)offsetof(struct link_document, member)
 #define PATTERNS   .most = POLICY_LIST_MAX, .item_most = POLICY_TOPIC_NAME_MAX + 1
@@ -18,6 +19,12 @@ static const struct field_choice mechanisms[] = {
     {"scram-sha-256", LINK_LOGIN_SCRAM_256, true, NULL},
     {"scram-sha-512", LINK_LOGIN_SCRAM_512, true, NULL},
     {"oauthbearer", LINK_LOGIN_OAUTHBEARER, true, NULL},
+    {0},
+};
+static const struct field_choice followed_rules[] = {
+    {"acls", LINK_ACLS, true, "as Grants for the link's topics and groups"},
+    {"quotas", LINK_QUOTAS, true, "as Quotas"},
+    {"schemas", LINK_SCHEMAS, true, "those of `registry`, each before its records"},
     {0},
 };
 
@@ -87,7 +94,14 @@ static const struct field fields[] = {
      .about = "The consumer groups whose offsets are copied: names, or prefixes that end in `*`."},
     {"registry", FIELD_TEXT, AT(registry), .most = POLICY_URL_MAX, .standard = "",
      .form = "^$|^https?://.",
-     .about = "The URL of the source's schema registry, for `writ link import`."},
+     .about = "The URL of the source's schema registry, for `follow` and `writ link import`."},
+    {"registry_ca", FIELD_TEXT, AT(registry_ca), PEM, .later = true, .feature = "LINK_RULES",
+     .about = "The authorities, in PEM, with which the nodes verify the registry's certificate. In "
+              "a file, it can be a path. If it is empty, those of the system are used."},
+    {"follow", FIELD_CHOICES, AT(follow), .choices = followed_rules, .most = LINK_RULES,
+     .standard = "[]", .later = true, .feature = "LINK_RULES",
+     .about = "The [rules](link-rules.md) that the link keeps equal to the source until the "
+              "promotion."},
     {"rate", FIELD_SIZE, AT(rate_bytes), .most = INT64_C(1) << 40, .standard = "0",
      .about = "Maximum number of bytes per second, for all nodes together. 0 sets no limit."},
     {"producers", FIELD_CHOICE, AT(producers), .choices = early_producers, .standard = "reject",

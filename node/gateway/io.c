@@ -8,6 +8,7 @@
 #include "events/client/client.h"
 #include "events/send/request.h"
 #include "flows/flows.h"
+#include "gateway/registry_get.h"
 #include "gateway/thread.h"
 #include "gateway/upstream.h"
 #include "threads/thread.h"
@@ -198,4 +199,5 @@ const struct gateway_io gateway_thread_io = {
     .post = webhook_post,
     .cancel_post = webhook_post_cancel,
     .read_link_token = link_token_read_start,
+    .registry = {registry_get_start, registry_get_cancel},
 };

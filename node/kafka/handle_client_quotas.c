@@ -1,6 +1,6 @@
 /* DescribeClientQuotas, AlterClientQuotas (48, 49): the catalogue's Quotas in Kafka's terms. */
+#include "access/client_quotas.h"
 #include "kafka/admin.h"
-#include "kafka/client_quotas.h"
 #include "kafka/handlers.h"
 
 /* ---- DescribeClientQuotas ---- */

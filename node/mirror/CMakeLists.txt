@@ -1,2 +1,2 @@
 file(GLOB_RECURSE sources CONFIGURE_DEPENDS *.c)
-writ_room(NAME mirror PURE SOURCES ${sources} USES alarm events catalogue wire access policy sasl base)
+writ_room(NAME mirror PURE SOURCES ${sources} USES alarm events catalogue wire access policy schema sasl base)

@@ -24,7 +24,10 @@ static void begin_round(void *arg)
     }
     j->view = view_ref(j->run->view);
     j->began_ms = gateway_now_ms(j->run->gateway);
-    j->first_step(j);
+    if (j->is_paused && j->is_paused(j))
+        job_end_round(j, MIRROR_RETRY_MS);
+    else
+        j->first_step(j);
 }
 
 void *job_new(struct link_run *run, size_t size_bytes, task_step *first_step)

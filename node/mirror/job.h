@@ -26,7 +26,8 @@ struct job {
     struct task task;
     const struct view *view; /* of this round; NULL between rounds */
     task_step *first_step;
-    void (*close)(struct job *j); /* may be NULL */
+    void (*close)(struct job *j);     /* may be NULL */
+    bool (*is_paused)(struct job *j); /* may be NULL; true: the round does nothing */
     bool owns_source;
     int64_t began_ms;
     struct job_notes notes, last_notes; /* of this round and of the previous one */

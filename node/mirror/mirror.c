@@ -4,6 +4,7 @@
 #include "catalogue/erasure/erasures.h"
 #include "events/loop/state.h"
 #include "mirror/migrate/denials.h"
+#include "mirror/migrate/follow_rules.h"
 #include "mirror/running.h"
 #include "mirror/standby/follow_audit.h"
 #include "mirror/standby/follow_catalogue.h"
@@ -42,6 +43,7 @@ static void start_kafka_jobs(struct running_link *l)
     *job++ = follow_topics_new(run);
     *job++ = follow_offsets_new(run, &l->offsets);
     *job++ = l->waiting = waiting_producers_new(run);
+    l->job[0]->is_paused = l->job[1]->is_paused = rules_pause_job;
     *job++ = watch_new(run);
     struct job *denials = *job++ = denials_new(run);
     *job++ = promote_new(
@@ -117,6 +119,7 @@ static void end_link(struct running_link *l)
     job_free(l->deposed_erasures);
     job_free(l->steps);
     copier_free(l->copier);
+    rules_free(l->run.rules);
     source_close(l->run.source);
     view_unref(l->run.view);
     LIST_REMOVE(l, list);
@@ -140,6 +143,7 @@ static void begin_link(struct mirror *m, const struct view_document *d)
     l->run.source = source_open(m->gateway, &l->run.document->source, l->run.state);
     if (is_between_sites(l->run.document))
         l->poll = site_poll_new(&l->run, &l->steps);
+    l->run.rules = rules_new(&l->run);
     update_copier(l, NULL);
     update_jobs(l);
     LIST_INSERT_HEAD(&m->links, l, list);

@@ -1,6 +1,7 @@
 #include "mirror/monitor.h"
 
 #include "alarm/table.h"
+#include "base/json_write.h"
 
 /* The next topic of a link that this node supervises, or NULL. */
 static const struct view_topic *next_supervised(const struct view *v, const struct mirror_report *r,
@@ -66,6 +67,30 @@ static void put_waiting_producer(struct json_writer *w, const struct waiting_pro
     json_end_object(w);
 }
 
+static void put_followed_rules(struct json_writer *w, const struct mirror_report *r)
+{
+    size_t n = 0;
+    for (enum link_rule rule = 0; rule < LINK_RULES; rule++) {
+        const struct mirror_rule_report *its = &r->rule[rule];
+        if (!its->is_listed)
+            continue;
+        if (n++ == 0) {
+            json_name(w, "rules");
+            json_begin_object(w);
+        }
+        json_name(w, link_rule_name(rule));
+        json_begin_object(w);
+        json_member_bool(w, "finished", its->is_finished);
+        json_member_seconds(w, "age_seconds", its->age_ms);
+        json_member_int(w, "at_source", (int64_t)its->read_n);
+        json_member_int(w, "left_out", (int64_t)its->left_out_n);
+        put_problem(w, "problem", &its->problem);
+        json_end_object(w);
+    }
+    if (n > 0)
+        json_end_object(w);
+}
+
 void mirror_write_report(const struct mirror_report *r, struct json_writer *w)
 {
     json_begin_object(w);
@@ -78,6 +103,7 @@ void mirror_write_report(const struct mirror_report *r, struct json_writer *w)
         json_member_int(w, "groups", r->groups_n);
         json_member_int(w, "offsets_age_ms", r->offsets_age_ms);
     }
+    put_followed_rules(w, r);
     json_name(w, "topics");
     json_begin_array(w);
     for (size_t i = 0; i < r->topics_n; i++) {
@@ -179,6 +205,14 @@ static void add_offsets_age(const struct mirror_report *r, struct sampling s)
 {
     if (r->supervises && r->offsets_age_ms >= 0)
         METRIC_ADD(s.out, (double)r->offsets_age_ms / 1000, r->name);
+}
+
+static void add_rules_age(const struct mirror_report *r, struct sampling s)
+{
+    for (enum link_rule rule = 0; rule < LINK_RULES; rule++)
+        if (r->rule[rule].is_listed && r->rule[rule].age_ms >= 0)
+            METRIC_ADD(s.out, (double)r->rule[rule].age_ms / 1000, r->name,
+                       slice_str(link_rule_name(rule)));
 }
 
 static void add_partner_role(const struct mirror_report *r, struct sampling s)

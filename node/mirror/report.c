@@ -1,5 +1,6 @@
 #include "mirror/report.h"
 
+#include "mirror/migrate/follow_rules.h"
 #include "mirror/running.h"
 
 struct reporting {
@@ -83,6 +84,7 @@ static void describe_link(const struct running_link *l, struct arena *a, struct 
         add_notes(&r, l->job[i]);
     add_waiting_producers(&r, l->waiting);
     map_free(&r.by_name);
+    rules_report(run, out);
     out->leads_to_standby = l->poll && site_role_leads(run->view->site.status.role);
     out->partner = run->partner.state;
     if (out->partner.is_known)

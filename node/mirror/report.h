@@ -5,6 +5,7 @@
 #include "events/loop/loop.h"
 #include "mirror/migrate/waiting_producers.h"
 #include "mirror/problem.h"
+#include "policy/link.h"
 
 /* A selected topic. It does not exist here if the link has failed to create it. */
 struct mirror_topic_report {
@@ -31,6 +32,15 @@ struct mirror_partner {
     uint64_t catalogue_version, copied_version;
 };
 
+/* One item of a Link's `follow`, on the supervising node. */
+struct mirror_rule_report {
+    bool is_listed;
+    bool is_finished;          /* all topics are promoted, so the source is no longer read */
+    int64_t age_ms;            /* since the rules were last known to be equal; -1: never */
+    size_t read_n, left_out_n; /* ACLs, quotas or subjects of the source */
+    struct mirror_problem problem;
+};
+
 struct mirror_report {
     struct slice name;
     bool supervises;
@@ -41,6 +51,7 @@ struct mirror_report {
     size_t topics_n;
     struct mirror_partner partner;
     /* From the supervising node: */
+    struct mirror_rule_report rule[LINK_RULES];
     struct mirror_problem waiting; /* what a switchover or failover waits for; it is no fault */
     int32_t groups_n;              /* whose offsets were copied in the last round */
     int64_t offsets_age_ms;        /* since the last complete round began; -1: there was none */

@@ -26,6 +26,7 @@ struct link_run {
     struct source *source; /* for everything but the copier's Fetch requests */
     uint64_t copied_bytes, copied_records;
     struct site_partner partner;
+    struct link_rules *rules; /* migrate/follow_rules.h; may be NULL */
 };
 
 /* Is the topic, which may be NULL, alive and linked by this link? A standby's link has all

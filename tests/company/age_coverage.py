@@ -11,7 +11,7 @@ MANUAL = ROOT / "docs/how-to/limit-growth.md"
 EXEMPT_KINDS = {
     "Its rows are kinds of their own.": "META",
     "Only an upgrade or a restore adds them, at most one for each existing object.": "EARLIER RESTORED_KEY",
-    "They end with the Link of a migration.": "LINK_SECRET LINK_SOURCE LINK_SKIP",
+    "They end with the Link of a migration.": "LINK_SECRET LINK_SOURCE LINK_SKIP LINK_REGISTRY_SECRET LINK_OWNER SUBJECT_OWNER",
     "They are added only when a new standby cluster is built.": "LINK_AUDIT",
     "Each is one row that drops its oldest content.": "LINEAGE AUDIT_PAGE",
     "It is one row, which writ restore --open removes.": "HOLD",

@@ -65,7 +65,7 @@ ROOMS = {
     "events": ("node", True, ["base", "json", "schema", "sign", "policy", "catalogue", "wire", "timer", "queue",
                               "access", "flows", "objects", "quota", "routes"]),
     "webhook": ("node", True, ["base", "schema", "sign", "policy", "catalogue", "wire", "events", "queue"]),
-    "mirror": ("node", True, ["alarm", "base", "sasl", "policy", "catalogue", "wire", "events", "access"]),
+    "mirror": ("node", True, ["alarm", "base", "schema", "sasl", "policy", "catalogue", "wire", "events", "access"]),
     "trace": ("node", True, ["base", "schema", "sign", "policy", "catalogue", "wire", "log", "group", "queue", "events", "tier"]),
     "tracer": ("node", False, ["base", "policy", "log", "broker", "trace", "threads", "disk", "runtime"]),
     "threads": ("node", False, ["base"]),

@@ -16,13 +16,22 @@ static bool invalid(struct api_ctx *x, const char *why)
 
 static bool take_secret(struct api_ctx *x, const struct json_doc *doc, struct request *r)
 {
-    static const char *const members[] = {"secret"};
-    uint32_t secret = json_get(doc, 0, "secret");
-    if (!api_known_members(x, doc, 0, members, 1))
+    static const char *const members[] = {"secret", "registry"};
+    uint32_t secret = json_get(doc, 0, "secret"), registry = json_get(doc, 0, "registry");
+    if (!api_known_members(x, doc, 0, members, 2))
         return false;
     if (json_type(doc, secret) != JSON_STRING)
         return invalid(x, "secret must be a string");
-    r->link.text = arena_copy(&r->arena, json_string(doc, secret, x->arena));
+    if (registry != JSON_NONE && json_type(doc, registry) != JSON_TRUE &&
+        json_type(doc, registry) != JSON_FALSE)
+        return invalid(x, "registry must be true or false");
+    struct slice text = arena_copy(&r->arena, json_string(doc, secret, x->arena));
+    if (json_type(doc, registry) == JSON_TRUE) {
+        r->kind = REQUEST_LINK_RULES;
+        r->link_rules = (struct request_link_rules){.sets_secret = true, .text = text};
+    } else {
+        r->link.text = text;
+    }
     r->call = SLICE_NULL; /* it must never be stored as a pending change */
     return true;
 }

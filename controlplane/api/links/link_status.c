@@ -46,6 +46,7 @@ struct merged_status {
     int64_t reported_records;
     struct reason problem, waiting;
     int64_t groups, offsets_age_ms;
+    struct slice rules; /* the supervisor's JSON; empty: there is none */
     struct map by_name;
     struct topic_status **topic;
     size_t topics_n, topics_cap;
@@ -136,6 +137,9 @@ static void take_node_report(struct merged_status *s, const struct api_part *par
         if (part->node == s->supervisor) {
             s->groups = number_or(&d, 0, "groups", -1);
             s->offsets_age_ms = number_or(&d, 0, "offsets_age_ms", -1);
+            uint32_t rules = typed_member(&d, 0, "rules", JSON_OBJECT);
+            s->rules =
+                rules != JSON_NONE ? arena_copy(s->x->arena, json_raw(&d, rules)) : SLICE_NULL;
         }
         for (uint32_t i = list == JSON_NONE ? JSON_NONE : json_first(&d, list); i != JSON_NONE;
              i = json_sibling(&d, list, i))
@@ -370,6 +374,10 @@ static void put_link_status(const struct merged_status *s)
     put_link_lag(&w, lag_of_link(s));
     json_member_known(&w, "groups", s->groups);
     json_member_seconds(&w, "offsets_age_seconds", s->offsets_age_ms);
+    if (s->rules.n > 0) {
+        json_name(&w, "rules");
+        json_put_raw(&w, s->rules);
+    }
     api_put_missing(&w, s->reach.part, s->reach.parts_n);
     json_name(&w, "topics");
     json_begin_array(&w);

@@ -1,6 +1,8 @@
-/* The secrets of links, the cluster IDs of their sources and the topics that they skip. */
+/* The secrets of links, the cluster IDs of their sources, the topics that they skip and the
+ * documents that they own. */
 #include "base/mem.h"
 #include "catalogue/links/link_rows.h"
+#include "catalogue/links/link_scope.h"
 #include "policy/limits.h"
 
 #include <stdatomic.h>
@@ -27,6 +29,13 @@ struct row link_skip_row(struct slice link, struct slice topic, struct arena *a)
 {
     const char *both = arena_printf(a, "%.*s/%.*s", SLICE_FMT(link), SLICE_FMT(topic));
     return link_meta_row(META_KEY_LINK_SKIP, slice_str(both), SLICE_LIT(""), a);
+}
+
+struct row link_owner_row(enum document_kind kind, struct slice name, struct slice link,
+                          struct arena *a)
+{
+    const char *both = arena_printf(a, "%s/%.*s", document_kind_name(kind), SLICE_FMT(name));
+    return link_meta_row(META_KEY_LINK_OWNER, slice_str(both), link, a);
 }
 
 struct part_links *part_links_build(struct catalogue *c, struct part_links *old, bool touched)
@@ -81,6 +90,15 @@ static const struct view_config *find(const struct view *v, enum meta_key key, s
 struct slice link_meta_content(const struct view *v, enum meta_key key, struct slice name)
 {
     const struct view_config *row = find(v, key, name, SLICE_LIT(""));
+    return row ? row->value : SLICE_LIT("");
+}
+
+struct slice view_link_owner(const struct view *v, enum document_kind kind, struct slice name)
+{
+    const struct view_config *row =
+        kind == DOCUMENT_GRANT || kind == DOCUMENT_QUOTA
+            ? find(v, META_KEY_LINK_OWNER, slice_str(document_kind_name(kind)), name)
+            : NULL;
     return row ? row->value : SLICE_LIT("");
 }
 

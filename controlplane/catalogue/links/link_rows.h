@@ -25,6 +25,8 @@ struct row link_meta_row(enum meta_key key, struct slice link, struct slice cont
                          struct arena *a);
 enum meta_key link_pin_key(const struct view *v, struct slice link); /* of its cluster ID */
 struct row link_skip_row(struct slice link, struct slice topic, struct arena *a);
+struct row link_owner_row(enum document_kind kind, struct slice name, struct slice link,
+                          struct arena *a);
 struct slice link_meta_content(const struct view *v, enum meta_key key, struct slice name);
 bool link_has_skip_row(const struct view *v, struct slice link, struct slice topic);
 /* The topics that the link skips. The list is in the arena, and the names are the view's. */

@@ -4,6 +4,7 @@
 #include "base/mem.h"
 #include "catalogue/access/view_permits.h"
 #include "decide/decide_level.h"
+#include "decide/links/link_rules.h"
 #include "decide/masks/plan_personal.h"
 #include "decide/plan_caller.h"
 
@@ -348,6 +349,7 @@ void decide_access(struct plan *p)
         guard_unchecked(p);
     } else {
         personal_check_access_off(p);
+        link_rules_access_ends(p);
     }
     struct row row = meta_row(row_key, p->r->access.enforce, SLICE_LIT(""));
     facts_put(&p->facts, &row, found ? now.rev : 0);

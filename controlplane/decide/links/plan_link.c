@@ -1,5 +1,6 @@
 #include "decide/links/plan_link.h"
 
+#include "decide/links/link_rules.h"
 #include "decide/links/plan_link_source.h"
 #include "decide/plan_caller.h"
 #include "decide/soft_delete.h"
@@ -132,6 +133,7 @@ void plan_link(struct plan *p, int index, const struct document *d)
     if (!old && plan_count(p, DOCUMENT_LINK) > LINKS_MAX)
         plan_violation(p, index, VIOLATION_LIMIT_LINKS, "", "more than %d links", LINKS_MAX);
     check_site_link(p, index, d, old);
+    link_rules_plan(p, old ? &old->document->link : NULL, &d->link);
     /* A new Link adopts the topics and the cluster ID that a standby has copied under its name. */
     bool has_topics = is_site_link(d)
                           ? old && (p->v->site.copied_version > 0 || p->v->site.status.has_yielded)
@@ -154,6 +156,7 @@ void plan_link_delete(struct plan *p, int index, struct slice name)
     enum site_role role = p->v->site.status.role;
     bool is_from_kafka = !site || !slice_eq(site->name, name);
     forget(p, META_KEY_LINK_SECRET, name);
+    link_rules_release(p, name);
     if (is_from_kafka && site_role_has_other_primary(role))
         return; /* its topics are the primary's */
     if (is_from_kafka)

@@ -127,6 +127,16 @@ static bool restore_counter(struct restoring *x, enum meta_key key, const struct
     return true;
 }
 
+/* A link must not come to own a document that the cluster already has. */
+static bool may_restore_owner(struct restoring *x, enum meta_key key, struct slice row_name)
+{
+    struct slice name = slice_from(row_name, strlen(meta_name(key)));
+    enum document_kind kind = slice_take(&name, "Grant/") ? DOCUMENT_GRANT : DOCUMENT_QUOTA;
+    (void)slice_take(&name, "Quota/");
+    return (key == META_KEY_SUBJECT_OWNER || !view_document_by_name(x->p->v, kind, name)) &&
+           plan_needs(x->p, FEATURE_LINK_RULES);
+}
+
 bool restore_meta(struct restoring *x, struct row *r)
 {
     struct slice name = r->cell[META_NAME].b;
@@ -152,13 +162,17 @@ bool restore_meta(struct restoring *x, struct row *r)
             return true; /* the cluster's own Link may have another source */
         if (key == META_KEY_ACCEPTED && (!x->fresh || !plan_needs(x->p, FEATURE_FINDINGS)))
             return true; /* in a cluster that is in use, it would hide another object's finding */
+        if ((key == META_KEY_LINK_OWNER || key == META_KEY_SUBJECT_OWNER) &&
+            !may_restore_owner(x, key, name))
+            return true;
         if (r->cell[META_NUMBER].i < 0)
             return false;
         restoring_put(x, r);
         /* Not reported: part of a user, token, team, key, Policy, Link or finding. */
         if (key == META_KEY_ACCEPTED || key == META_KEY_SPONSORS || key == META_KEY_RESTORED_KEY ||
             key == META_KEY_DELETED_PRODUCER || key == META_KEY_POLICY_RULES ||
-            key == META_KEY_LINK_SOURCE || key == META_KEY_LINK_SKIP)
+            key == META_KEY_LINK_SOURCE || key == META_KEY_LINK_SKIP ||
+            key == META_KEY_LINK_OWNER || key == META_KEY_SUBJECT_OWNER)
             return true;
         size_t skip = strlen(meta_name(key));
         restoring_tell(x, key == META_KEY_GROUP ? ARCHIVE_GROUP : ARCHIVE_SETTING,

@@ -2,6 +2,7 @@
 #include "commands/backup/backup.h"
 
 #include "base/map.h"
+#include "cli/link_rules.h"
 
 static int get(struct cli *c, const char *suffix, struct answer *a)
 {
@@ -52,8 +53,9 @@ static void describe_changes(const cJSON *plan, const cJSON *grants)
 }
 
 /* In one change, so that no allow is in force without the denies. */
-static int apply_grants(struct cli *c, const cJSON *grants)
+static int apply_grants(struct cli *c, const cJSON *acls)
 {
+    const cJSON *grants = output_member(acls, "grants");
     if (cJSON_GetArraySize(grants) == 0) {
         (void)printf("There are no ACLs to import.\n");
         return 0;
@@ -62,7 +64,10 @@ static int apply_grants(struct cli *c, const cJSON *grants)
     struct bytes body = {0};
     struct answer a = {0};
     const cJSON *grant;
-    bytes_add_str(&body, "{\"documents\":[");
+    bytes_add_u8(&body, '{');
+    if (*answer_text(acls, "imported_for")) /* earlier releases have no such member */
+        bytes_printf(&body, "\"imported_for\":\"%s\",", answer_text(acls, "imported_for"));
+    bytes_add_str(&body, "\"documents\":[");
     cJSON_ArrayForEach(grant, grants)
     {
         char *document = cJSON_PrintUnformatted(output_member(grant, "document"));
@@ -92,14 +97,21 @@ static void print_users(const cJSON *users)
 }
 
 /* A failure of one part does not keep the other from being imported. */
-static int import(struct cli *c, const char *registry)
+static int import(struct cli *c, const cJSON *link)
 {
+    const char *registry = answer_text(link, "registry");
+    bool follows_acls = cli_link_follows(link, "acls");
+    bool follows_schemas = cli_link_follows(link, "schemas");
     struct answer acls = {0};
     int rc = get(c, "/acls", &acls);
     if (rc == 0) {
         rc = print_findings(output_member(acls.json, "findings"));
-        rc = rc ? rc : apply_grants(c, output_member(acls.json, "grants"));
-        int schemas = *registry ? link_import_schemas(c, registry) : 0;
+        if (follows_acls)
+            (void)printf("The link follows ACLs, so they need no import.\n");
+        rc = rc || follows_acls ? rc : apply_grants(c, acls.json);
+        int schemas = *registry && !follows_schemas ? link_import_schemas(c, registry) : 0;
+        if (follows_schemas)
+            (void)printf("The link follows schemas, so they need no import.\n");
         if (!*registry)
             (void)printf("The Link names no registry, so no schemas are imported.\n");
         print_users(output_member(acls.json, "users"));
@@ -114,7 +126,7 @@ int link_import_run(struct cli *c)
     struct answer link = {0};
     int rc = get(c, "", &link);
     if (rc == 0)
-        rc = import(c, answer_text(output_member(link.json, "document"), "registry"));
+        rc = import(c, output_member(link.json, "document"));
     answer_free(&link);
     return rc;
 }

@@ -14,6 +14,7 @@ struct flows;
 struct frames;
 struct http_conn;
 struct link_token_setting;
+struct registry_get;
 struct request;
 struct result;
 struct send_input;
@@ -67,6 +68,15 @@ struct foreign_broker {
     struct slice token;
     int32_t node;
 };
+
+/* A GET request to the schema registry of a link's source. */
+struct registry_request {
+    const char *url;
+    struct slice fields;          /* header lines, each ending in CRLF */
+    struct slice authorities_pem; /* empty: those of the system */
+};
+/* If the status is 0, `error` says why there is no response. */
+typedef void registry_get_done(void *arg, int status, struct slice body, const char *error);
 
 typedef void catalogue_done(void *arg, const struct result *result);
 
@@ -153,6 +163,13 @@ struct gateway_io {
     /* `done` runs once, before the gateway's services are closed. */
     void (*read_link_token)(struct gateway *g, const struct link_token_setting *setting,
                             link_token_done *done, void *arg);
+
+    /* `get` copies the request. `done` runs once, in bounded time, unless it is cancelled. */
+    struct {
+        struct registry_get *(*get)(struct gateway *g, const struct registry_request *r,
+                                    registry_get_done *done, void *arg);
+        void (*cancel)(struct registry_get *get);
+    } registry;
 };
 
 #endif

@@ -30,6 +30,11 @@ struct copy_exact {
     int64_t redriven_start, redriven_ms; /* a start that waits for the barrier of that moment */
 };
 
+/* The source's log had this end at this time. */
+struct copy_sighting {
+    int64_t end, at_ms; /* end 0: none */
+};
+
 struct copy_partition {
     struct copy_topic *topic;
     int32_t index, leader_epoch;       /* in this cluster */
@@ -55,6 +60,7 @@ struct copy_partition {
      * of this cluster have been checked. */
     int64_t gap_end;
     bool is_gap_asked; /* the present check is for this gap too */
+    struct copy_sighting sighting[2]; /* of records that wait for rules; the older one first */
 
     enum { ROW_STORED, ROW_WANTED, ROW_SENT } row_state; /* it is fetched only in the first */
     struct partition_link row;                           /* otherwise, the new row */
@@ -186,5 +192,8 @@ void copy_check_gaps(struct copier *c);
 void copy_validate(struct copy_lane *l);
 void copy_fetch(struct copy_lane *l);
 void copy_admit(struct copy_lane *l); /* reads a held response, if its time has come */
+struct copy_topic *copy_find_topic(const struct copy_lane *l,
+                                   const struct wire_fetch_response_topic *got); /* or NULL */
+enum copy_admission copy_admit_by_rules(struct copy_lane *l, struct mirror_problem *why);
 
 #endif

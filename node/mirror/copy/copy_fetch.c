@@ -57,8 +57,8 @@ static void adapt_size(struct copy_lane *l, int64_t size_bytes)
         l->fetch_bytes = (int32_t)min_i64(2 * (int64_t)l->fetch_bytes, kind->fetch_max_bytes);
 }
 
-static struct copy_topic *find_topic(const struct copy_lane *l,
-                                     const struct wire_fetch_response_topic *got)
+struct copy_topic *copy_find_topic(const struct copy_lane *l,
+                                   const struct wire_fetch_response_topic *got)
 {
     const struct copier *c = l->copier;
     return l->reply->version > FETCH_BY_NAME_VERSION
@@ -74,7 +74,7 @@ static void read_response(struct copy_lane *l)
     copy_check_ids(l);
     for (int32_t i = 0; r && i < r->responses_n; i++) {
         const struct wire_fetch_response_topic *got = &r->responses[i];
-        struct copy_topic *t = find_topic(l, got);
+        struct copy_topic *t = copy_find_topic(l, got);
         for (int32_t k = 0; k < got->partitions_n; k++) {
             struct copy_partition *p = copy_find(t, got->partitions[k].partition_index);
             size_bytes += (int64_t)got->partitions[k].records.n;
@@ -125,7 +125,7 @@ static void observe_held(const struct copy_lane *l)
 {
     const struct wire_fetch_response *r = l->reply->response;
     for (int32_t i = 0; i < r->responses_n; i++) {
-        const struct copy_topic *t = find_topic(l, &r->responses[i]);
+        const struct copy_topic *t = copy_find_topic(l, &r->responses[i]);
         for (int32_t k = 0; k < r->responses[i].partitions_n; k++) {
             const struct wire_fetch_response_partition *got = &r->responses[i].partitions[k];
             struct copy_partition *p = copy_find(t, got->partition_index);

@@ -121,6 +121,7 @@ const struct copy_kind copy_from_kafka = {
     .describe = describe_linked,
     .validate = copy_validate,
     .position = set_offset,
+    .admit = copy_admit_by_rules,
     .check = check_range,
     .take = take_records,
 };

@@ -2,6 +2,8 @@
 
 #include "mirror/migrate/denial_acls.h"
 #include "policy/host.h"
+#include "wire/api.h"
+#include "wire/error.h"
 
 const char *mirror_acl_text(const struct acl *acl, struct arena *a)
 {
@@ -162,4 +164,30 @@ size_t mirror_convert_acls(const struct wire_describe_acls_response *r, struct f
                           mirror_acl_text(&all[i].acl, a), mirror_acl_text(&lost_deny[k], a));
     }
     return n;
+}
+
+struct task_reply *mirror_ask_acls(struct task *t)
+{
+    static const struct wire_describe_acls_request all = {.resource_type_filter = ACL_ANY,
+                                                          .pattern_type_filter = ACL_ANY,
+                                                          .operation = ACL_ANY,
+                                                          .permission_type = ACL_ANY};
+    return task_ask_source(t, SOURCE_ANY_BROKER, WIRE_DESCRIBE_ACLS, &all);
+}
+
+bool mirror_acls_have_failed(const struct task_reply *reply, struct mirror_problem *why)
+{
+    const struct wire_describe_acls_response *r = reply->response;
+    struct mirror_problem cause;
+    if (r && r->error_code == 0)
+        return false;
+    if (r && r->error_code == WIRE_E_SECURITY_DISABLED)
+        mirror_problem_set(&cause, "link.access",
+                           "the source has no authorizer; remove acls from follow");
+    else if (r)
+        mirror_problem_of_error(&cause, r->error_code, "Describe", "cluster", SLICE_LIT(""));
+    else
+        cause = *reply->problem;
+    mirror_problem_set(why, cause.code, "the ACLs cannot be read: %s", cause.detail);
+    return true;
 }

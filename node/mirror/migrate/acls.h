@@ -4,6 +4,7 @@
 
 #include "access/acl.h"
 #include "mirror/migrate/findings.h"
+#include "mirror/task.h"
 #include "wire/message.h"
 
 struct converted_acl {
@@ -17,5 +18,9 @@ size_t mirror_convert_acls(const struct wire_describe_acls_response *r, struct f
                            struct converted_acl **out);
 const char *mirror_acl_text(const struct acl *acl, struct arena *a);
 bool mirror_acl_covers(const struct acl *acl, struct slice name);
+
+struct task_reply *mirror_ask_acls(struct task *t); /* all of them */
+/* Returns true, with the reason, unless the reply lists the ACLs. */
+bool mirror_acls_have_failed(const struct task_reply *reply, struct mirror_problem *why);
 
 #endif

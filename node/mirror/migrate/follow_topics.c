@@ -1,6 +1,7 @@
 #include "events/loop/state.h"
 #include "mirror/bounds.h"
 #include "mirror/jobs.h"
+#include "mirror/migrate/follow_rules.h"
 #include "mirror/migrate/settings.h"
 
 struct followed {
@@ -24,8 +25,14 @@ struct follow_topics {
 static void note_followed(struct follow_topics *f, const struct followed *t)
 {
     const struct topic_link *link = t->local ? t->local->link : NULL;
-    if (link && link->status.state == LINK_PROMOTING)
-        job_note(&f->job, t->source->name)->followed_version = link->version;
+    if (!link || link->status.state != LINK_PROMOTING)
+        return;
+    struct job_note *note = job_note(&f->job, t->source->name);
+    if (rules_are_current(f->job.run, t->local))
+        note->followed_version = link->version;
+    else
+        mirror_problem_set(&note->waiting, "link.rules",
+                           "the ACLs, quotas or schemas are being copied once more");
 }
 
 static void on_followed(void *arg)

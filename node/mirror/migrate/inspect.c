@@ -27,6 +27,7 @@ static void end(struct inspection *x, const struct err *err)
     *x->slot = NULL;
     gateway_timer_stop(x->task.gateway, &x->timeout);
     findings_free(&x->findings);
+    registry_client_close(&x->registry);
     task_reset(&x->task);
     source_close(x->task.source);
     document_free(x->document);
@@ -124,9 +125,15 @@ static void read_groups(struct inspection *x)
 
 /* ---- The steps, last first ---- */
 
-static void read_last(void *owner)
+static void read_registry(void *owner)
 {
+    inspect_read_registry(owner);
     respond(owner);
+}
+
+static void check_registry(void *owner)
+{
+    inspect_ask_registry(owner, read_registry);
 }
 
 static void read_coordinators(void *owner)
@@ -138,7 +145,7 @@ static void read_coordinators(void *owner)
         if (r)
             inspection_add_error(x, r->error_code, "Describe", "group", group->name);
     }
-    inspect_start_time(x, read_last);
+    inspect_start_time(x, check_registry);
 }
 
 static void read_details(void *owner)
@@ -149,6 +156,7 @@ static void read_details(void *owner)
         read_groups(x);
     }
     inspect_read_acls(x);
+    inspect_read_quotas(x);
     task_then(&x->task, read_coordinators);
 }
 

@@ -2,16 +2,15 @@
 #include "mirror/migrate/inspection.h"
 
 #include "catalogue/access/users.h"
+#include "catalogue/features.h"
+#include "mirror/migrate/follow_documents.h"
 #include "sasl/sasl.h"
 
 void inspect_ask_acls(struct inspection *x)
 {
-    static const struct wire_describe_acls_request all = {.resource_type_filter = ACL_ANY,
-                                                          .pattern_type_filter = ACL_ANY,
-                                                          .operation = ACL_ANY,
-                                                          .permission_type = ACL_ANY};
     static const struct wire_describe_user_scram_credentials_request users = {.users_n = -1};
-    x->acls = task_ask_source(&x->task, SOURCE_ANY_BROKER, WIRE_DESCRIBE_ACLS, &all);
+    x->acls = mirror_ask_acls(&x->task);
+    x->quotas = mirror_ask_quotas(&x->task);
     if (x->request.lists_acls)
         x->users = task_ask_source(&x->task, SOURCE_ANY_BROKER,
                                    WIRE_DESCRIBE_USER_SCRAM_CREDENTIALS, &users);
@@ -93,23 +92,29 @@ void inspect_read_acls(struct inspection *x)
 {
     const struct wire_describe_acls_response *r = x->acls->response;
     struct findings *f = &x->findings;
-    if (r && r->error_code == WIRE_E_SECURITY_DISABLED) {
+    struct mirror_problem p;
+    bool follows = link_follows(x->link, LINK_ACLS);
+    if (r && r->error_code == WIRE_E_SECURITY_DISABLED && !follows) {
         if (x->view->access)
             FINDINGS_WARN(f, "link.access",
                           "the source has no ACLs, but its clients need Grants here");
         return;
     }
-    if (!r || r->error_code != 0) {
-        struct mirror_problem p;
-        if (r)
-            mirror_problem_of_error(&p, r->error_code, "Describe", "cluster", SLICE_LIT(""));
-        else
-            p = *x->acls->problem;
-        findings_add(f, x->request.lists_acls ? FINDING_ERROR : FINDING_WARNING, p.code,
-                     arena_printf(f->arena, "the ACLs cannot be read: %s", p.detail));
+    if (mirror_acls_have_failed(x->acls, &p)) {
+        findings_add(f, x->request.lists_acls || follows ? FINDING_ERROR : FINDING_WARNING, p.code,
+                     p.detail);
         return;
     }
     x->grants_n = mirror_convert_acls(r, f, &x->grant);
+    if (follows) {
+        inspect_followed_acls(x, r);
+        return;
+    }
+    if (x->grants_n > 0 && !x->request.lists_acls)
+        FINDINGS_WARN(f, "link.stays-behind",
+                      "the source's ACLs (%zu) stay behind until you run writ link import, and "
+                      "their later changes and removals for good; add acls to follow",
+                      x->grants_n);
     protect_own_topics(x);
     if (x->request.lists_acls)
         find_extra_grants(x);
@@ -134,9 +139,11 @@ void inspect_write_acls(struct inspection *x, struct json_writer *w)
     const struct wire_describe_user_scram_credentials_response *users =
         x->users ? x->users->response : NULL;
     struct map seen = {0};
+    if (view_allows(x->view, FEATURE_LINK_RULES))
+        json_member_text(w, "imported_for", x->link->name);
     json_name(w, "grants");
     json_begin_array(w);
-    for (size_t i = 0; i < x->grants_n; i++) {
+    for (size_t i = 0; i < x->grants_n && !link_follows(x->link, LINK_ACLS); i++) {
         json_begin_object(w);
         json_member_cstr(w, "acl", mirror_acl_text(&x->grant[i].acl, &x->task.arena));
         json_name(w, "document");

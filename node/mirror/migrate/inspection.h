@@ -4,7 +4,7 @@
 
 #include "mirror/migrate/acls.h"
 #include "mirror/migrate/inspect.h"
-#include "mirror/task.h"
+#include "mirror/migrate/registry_client.h"
 #include "wire/api.h"
 #include "wire/error.h"
 
@@ -28,7 +28,9 @@ struct inspection {
     struct findings findings;
 
     struct slice cluster_id;
-    struct task_reply *metadata, *named_topics, *acls, *users;
+    struct task_reply *metadata, *named_topics, *acls, *users, *quotas;
+    struct registry_client registry;
+    struct registry_reply *subjects; /* NULL: they were not asked for */
     struct inspection_replies settings, local_ends, groups, histories, coordinators, nodes;
     struct start_check *start;
     int32_t topics_n; /* that are selected; -1: unknown */
@@ -71,6 +73,12 @@ void inspect_read_site(struct inspection *x);
 /* inspect_histories.c */
 void inspect_ask_histories(struct inspection *x, const struct wire_metadata_response *metadata);
 void inspect_write_histories(struct inspection *x, struct json_writer *w);
+
+/* inspect_rules.c */
+void inspect_ask_registry(struct inspection *x, task_step *next);
+void inspect_read_registry(struct inspection *x);
+void inspect_read_quotas(struct inspection *x);
+void inspect_followed_acls(struct inspection *x, const struct wire_describe_acls_response *r);
 
 /* inspect_acls.c */
 void inspect_ask_acls(struct inspection *x);

@@ -121,6 +121,8 @@ static bool has_settings(const struct promote *p, const struct surveyed *t,
         return true;
     if (note && note->problem.code)
         *waiting = note->problem;
+    else if (note && note->waiting.code)
+        *waiting = note->waiting;
     else
         mirror_problem_set(waiting, "link.settings", "the topic's settings are being copied");
     return false;

@@ -27,6 +27,7 @@ static const struct version_range spoken[WIRE_API_SLOTS] = {
     [WIRE_DELETE_ACLS] = {1, 3},
     [WIRE_DESCRIBE_PRODUCERS] = {0, 0},
     [WIRE_DESCRIBE_CONFIGS] = {1, 4},
+    [WIRE_DESCRIBE_CLIENT_QUOTAS] = {0, 1},
     [WIRE_SASL_AUTHENTICATE] = {0, 2},
     [WIRE_DESCRIBE_USER_SCRAM_CREDENTIALS] = {0, 0},
     [WIRE_SLOT((int)WIRE_SITE)] = {0, 0},

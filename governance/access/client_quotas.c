@@ -1,4 +1,4 @@
-#include "kafka/client_quotas.h"
+#include "access/client_quotas.h"
 
 #include "base/map.h"
 

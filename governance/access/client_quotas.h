@@ -1,6 +1,6 @@
 /* Maps the entities and limits of a Quota document to Kafka's names. */
-#ifndef KAFKA_CLIENT_QUOTAS_H
-#define KAFKA_CLIENT_QUOTAS_H
+#ifndef ACCESS_CLIENT_QUOTAS_H
+#define ACCESS_CLIENT_QUOTAS_H
 
 #include "policy/contract.h"
 

@@ -1,0 +1,24 @@
+/* REQUEST_LINK_RULES, and what a link's ownership of Grants and Quotas means for other requests.
+ * Internal to the module. */
+#ifndef DECIDE_LINK_RULES_H
+#define DECIDE_LINK_RULES_H
+
+#include "decide/plan.h"
+
+void decide_link_rules(struct plan *p);
+/* link_subjects.c. `doc` is the request's text. */
+void decide_link_subject(struct plan *p, const struct link_document *l, const struct json_doc *doc);
+void link_forget_subjects(struct plan *p, struct slice link);
+
+/* The plan creates, changes or deletes this Grant or Quota. */
+void link_rule_changes(struct plan *p, int index, const struct document *d);
+/* The plan has this Grant or Quota, and leaves it as it is. */
+void link_rule_repeats(struct plan *p, const struct document *d);
+/* A Link is created or changed. `old` may be NULL. */
+void link_rules_plan(struct plan *p, const struct link_document *old,
+                     const struct link_document *now);
+void link_rules_release(struct plan *p, struct slice link); /* the Link is deleted */
+void link_rules_topic_deleted(struct plan *p, const struct view_topic *t);
+void link_rules_access_ends(struct plan *p);
+
+#endif

@@ -1,0 +1,105 @@
+/* Checks what `follow` needs, and names what stays behind without it. */
+#include "mirror/migrate/inspection.h"
+
+#include "catalogue/links/link_scope.h"
+#include "mirror/migrate/follow_documents.h"
+
+/* The stored secret is sent only to the registry for which it was set. */
+static struct slice stored_registry_secret(const struct inspection *x)
+{
+    const struct view_document *d = view_document_by_name(x->view, DOCUMENT_LINK, x->link->name);
+    return d && slice_eq(d->document->link.registry, x->link->registry) &&
+                   slice_eq(d->document->link.registry_ca, x->link->registry_ca)
+               ? view_link_registry_secret(x->view, x->link->name)
+               : SLICE_NULL;
+}
+
+void inspect_ask_registry(struct inspection *x, task_step *next)
+{
+    registry_client_open(&x->registry, x->task.gateway, x->link, stored_registry_secret(x), x);
+    if (link_follows(x->link, LINK_SCHEMAS) && !x->request.lists_acls)
+        x->subjects = registry_ask_list(&x->registry, "/subjects?deleted=true", SIZE_MAX);
+    registry_then(&x->registry, next);
+}
+
+static bool has_registry_topic(const struct inspection *x)
+{
+    const struct wire_metadata_response *r = x->metadata->response;
+    for (int32_t i = 0; i < r->topics_n; i++)
+        if (slice_eq_str(r->topics[i].name, "_schemas"))
+            return true;
+    return false;
+}
+
+void inspect_read_registry(struct inspection *x)
+{
+    struct findings *f = &x->findings;
+    const struct registry_reply *r = x->subjects;
+    if (r && r->problem)
+        findings_add(f,
+                     r->status == 401 && !x->registry.has_secret ? FINDING_WARNING : FINDING_ERROR,
+                     r->problem->code, r->problem->detail);
+    else if (r && r->is_absent)
+        FINDINGS_ERROR(f, "link.registry", "%.*s is not a schema registry: it has no /subjects",
+                       SLICE_FMT(x->link->registry));
+    if (r || x->request.lists_acls)
+        return;
+    if (x->link->registry.n > 0)
+        FINDINGS_WARN(f, "link.stays-behind",
+                      "schemas stay behind until you run writ link import, and later ones until "
+                      "the promotion, so consumers here may fail to decode records; add schemas "
+                      "to follow");
+    else if (has_registry_topic(x))
+        FINDINGS_WARN(f, "link.stays-behind",
+                      "the source has a schema registry (the topic _schemas), whose schemas stay "
+                      "behind; set registry, and add schemas to follow");
+}
+
+void inspect_read_quotas(struct inspection *x)
+{
+    struct findings *f = &x->findings;
+    struct mirror_problem p;
+    bool follows = link_follows(x->link, LINK_QUOTAS);
+    if (mirror_quotas_have_failed(x->quotas, &p)) {
+        if (follows && !x->request.lists_acls)
+            findings_add(f, FINDING_ERROR, p.code, p.detail);
+        else if (!follows)
+            FINDINGS_WARN(f, "link.stays-behind", "any quotas stay behind, and %s", p.detail);
+        return;
+    }
+    const struct wire_describe_client_quotas_response *r = x->quotas->response;
+    for (int32_t i = 0; i < r->entries_n; i++) {
+        struct quota q;
+        const char *text = mirror_quota_text(&r->entries[i], f->arena);
+        const char *why = mirror_convert_quota(&r->entries[i], &q);
+        if (!follows || why)
+            FINDINGS_WARN(f, "link.stays-behind", "%s stays behind%s%s", text, why ? ": " : "; ",
+                          why ? why : "add quotas to follow");
+        else if (slice_eq_str(q.principal, "*") || slice_eq_str(q.address, "*") ||
+                 (q.principal.n == 0 && slice_eq_str(q.client_id, "*")))
+            FINDINGS_WARN(f, "link.quota", "%s also limits the clients that are already here",
+                          text);
+    }
+}
+
+/* Only the ACLs that are left out matter here, so the changes are discarded. */
+void inspect_followed_acls(struct inspection *x, const struct wire_describe_acls_response *r)
+{
+    struct findings *f = &x->findings;
+    struct rule_changes c = {.scope = link_scope_of(x->view, x->link, f->arena),
+                             .kind = DOCUMENT_GRANT,
+                             .arena = f->arena};
+    (void)mirror_want_grants(&c, r, f);
+    rule_changes_free(&c);
+    size_t first = 0, n = view_documents_of(x->view, DOCUMENT_GRANT, &first), others_n = 0;
+    for (size_t i = first; i < first + n; i++) {
+        const struct view_document *d = view_document_at(x->view, i);
+        others_n += link_grant_is_imported(d->document) &&
+                    view_link_owner(x->view, d->kind, d->name).n == 0;
+    }
+    if (others_n > 0)
+        FINDINGS_WARN(f, "link.acl-extra",
+                      "Grants named acl.* (%zu) do not belong to the link, so they stay in force "
+                      "when ACLs are removed at the source",
+                      others_n);
+}
