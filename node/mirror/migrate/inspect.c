@@ -125,6 +125,11 @@ static void read_groups(struct inspection *x)
 
 /* ---- The steps, last first ---- */
 
+static void read_last(void *owner)
+{
+    respond(owner);
+}
+
 static void read_registry(void *owner)
 {
     inspect_read_registry(owner);
