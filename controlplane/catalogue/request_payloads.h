@@ -378,6 +378,7 @@ enum site_action {
     /* REQUEST_SITE: */
     SITE_SET,       /* any transition that does not end in a new primary */
     SITE_TAKE_OVER, /* from SITE_STANDBY in a switchover, or from SITE_TAKING_OVER */
+    SITE_ADDRESSES, /* `data` replaces the list of site_addresses.h */
     SITE_ACTIONS
 };
 
@@ -391,7 +392,7 @@ struct request_site_end {
 struct request_site {
     enum site_action action;
     uint64_t version;          /* must be view.site.version; a command may have 0 for any */
-    struct site_status status; /* SET */
+    struct site_status status; /* SET; for SWITCHOVER only max_pause_ms */
     int64_t timeout_ms;        /* SWITCHOVER */
     int64_t saved_ms;          /* RESYNC: becomes resynced_ms; 0: the current time */
     /* TAKE_OVER in a failover. The change of history of any other partition is pending until its

@@ -33,6 +33,7 @@ static const struct cli_option promote_options[] = {
 static const struct cli_option switchover_options[] = {
     {"to", 0, "SITE", "the new primary: here or other (default: the present standby)"},
     {"timeout", 0, "DURATION", "give up after this time, and keep the roles (default 1m)"},
+    {"max-pause", 0, "DURATION", "accept writes again if they were paused this long (default 10s)"},
     {"dry-run", 0, NULL, "check the request, and change nothing"},
     END_OF_OPTIONS,
 };
@@ -83,8 +84,10 @@ static const struct cli_command commands[] = {
      "exchange the roles of a primary and its standby, without loss",
      "Run it at either site. Writes pause until the standby has everything; then point\n"
      "the clients at the new primary. The sites continue if the command is interrupted.\n"
-     "With --to, repeating it never switches back.\n\n"
-     "  writ link switchover site --to here\n"},
+     "With --to, repeating it never switches back. The pause begins only when the\n"
+     "standby is behind by at most half of --max-pause.\n\n"
+     "  writ link switchover site --to here\n"
+     "  writ link switchover site --to here --max-pause 30s --timeout 5m\n"},
     {"link failover", "NAME", 1, 1, failover_options, true, true, NULL,
      "make a standby the primary when the other site is lost",
      "Run it at the standby. What has not been copied is missing, and open transactions\n"

@@ -1,6 +1,7 @@
 #include "cli/link_check.h"
 
 #include "documents/text.h"
+#include "policy/plan_code.h"
 
 struct checking {
     struct cli *c;
@@ -61,6 +62,19 @@ static bool is_changed(const cJSON *plan, const char *name)
     return false;
 }
 
+/* The plan has already said why this Link is not applied. */
+static bool is_skipped(const cJSON *plan, const char *name)
+{
+    const cJSON *impact;
+    cJSON_ArrayForEach(impact, output_member(plan, "impact"))
+    {
+        if (plan_code_is(answer_text(impact, "code"), IMPACT_LINK_OWN_SITE) &&
+            strcmp(answer_text(impact, "name"), name) == 0)
+            return true;
+    }
+    return false;
+}
+
 static void add_findings(struct checking *k, const char *name, const cJSON *check, bool must_work)
 {
     const cJSON *topics = output_member(check, "topics"), *finding;
@@ -93,6 +107,8 @@ static int check_link(struct checking *k, struct slice json)
     bytes_add_str(&text, printed);
     kind_path(&path, "links", name);
     bytes_add_str(&path, "/check");
+    if (rc == 0 && !cJSON_HasObjectItem(body, "secret") && is_skipped(k->plan, name))
+        goto out;
     if (rc == 0)
         rc = answer_any(k->c, "POST", bytes_cstr(&path), &text, &a);
     if (rc == 0 && a.status == 200)
@@ -103,6 +119,7 @@ static int check_link(struct checking *k, struct slice json)
                     "the source was not checked, because only administrators may connect to it");
     else if (rc == 0 && cJSON_GetArraySize(output_member(k->plan, "violations")) == 0)
         rc = answer_tell(&a);
+out:
     answer_free(&a);
     bytes_free(&path);
     bytes_free(&text);

@@ -24,6 +24,27 @@ static void add_site_role(struct bytes *out, const cJSON *site)
     bytes_printf(out, "%s in term %.0f", answer_text(site, "role"), site_number(site, "term"));
 }
 
+/* Writes a sentence that ends in the items of the list, unless the list is empty. */
+static void tell_site_list(const char *sentence, const cJSON *list)
+{
+    const cJSON *item;
+    if (cJSON_GetArraySize(list) == 0)
+        return;
+    (void)fflush(stdout);
+    (void)fputs(sentence, stderr);
+    cJSON_ArrayForEach(item, list)
+    {
+        (void)fprintf(stderr, "%s%s", cJSON_IsString(item) ? item->valuestring : "?",
+                      item->next ? ", " : "\n");
+    }
+}
+
+void cli_site_tell_shared(const cJSON *site)
+{
+    tell_site_list("Note: both sites advertise these addresses, which must lead to the primary: ",
+                   output_member(site, "shared_addresses"));
+}
+
 void cli_site_print_role(const cJSON *site)
 {
     struct bytes text = {0};
@@ -33,6 +54,10 @@ void cli_site_print_role(const cJSON *site)
     if (cJSON_IsFalse(output_member(site, "accepts_writes")))
         bytes_add_str(&text, "; it accepts no writes");
     print_and_clear("This site", &text);
+    tell_site_list(
+        "Note: this site has handed over the primary's role, so this node refuses clients on "
+        "these listeners (see their option after-handover): ",
+        output_member(site, "closed_listeners"));
     bytes_free(&text);
 }
 

@@ -10,6 +10,7 @@ enum {
     SWITCH_GRACE_MS = 15000, /* likewise, for the nodes to give up */
     SWITCH_POLL_MS = 100,
     SWITCH_TELL_MS = 2000,
+    SWITCH_PAUSE_LEVEL = 4, /* the first cluster level at which a primary knows --max-pause */
 };
 
 struct role_change {
@@ -69,6 +70,8 @@ static int request_change(const struct role_change *s)
     (void)snprintf(timeout, sizeof timeout, "%lldms", (long long)s->timeout_ms);
     if (!s->is_failover)
         cJSON_AddStringToObject(body, "timeout", timeout);
+    if (!s->is_failover && cli_value(s->c, "max-pause") != NULL)
+        cJSON_AddStringToObject(body, "max_pause", cli_value(s->c, "max-pause"));
     int rc = cli_link_post(s->c, s->is_failover ? "/failover" : "/switchover", body, &plan);
     answer_free(&plan);
     return rc;
@@ -139,8 +142,11 @@ static int judge_progress(struct role_change *s)
     if (!s->is_failover && cli_site_is(s->site, "deposed"))
         return cli_fail(CLI_REFUSED, "the other site has made a failover: run writ link resync");
     if (was_given_up(s, overdue_ms))
-        return cli_fail(CLI_REFUSED, "the switchover was given up, and the roles are unchanged: %s",
-                        why);
+        return cli_fail(CLI_REFUSED,
+                        "the switchover was given up, and the roles are unchanged: %s%s", why,
+                        s->waited.n > 0 && strstr(why, "--max-pause") == NULL
+                            ? ". If the standby is only slow or distant, raise --max-pause"
+                            : "");
     if (overdue_ms > (s->is_failover ? 0 : SWITCH_GRACE_MS))
         return cli_fail(CLI_REFUSED,
                         "the change has not finished, and this site's role is %s: %s. See writ "
@@ -195,7 +201,33 @@ static int check_partner(const struct role_change *s)
     if (cJSON_IsFalse(output_member(partner, "links_back")))
         return cli_fail(CLI_REFUSED, "the other site has no working Link to this one: apply one "
                                      "there, and set its secret");
+    if (s->comes_here && cli_value(s->c, "max-pause") != NULL &&
+        cJSON_GetNumberValue(output_member(partner, "level")) < SWITCH_PAUSE_LEVEL)
+        return cli_fail(CLI_REFUSED, "--max-pause needs release 0.5.0 or later on all nodes of the "
+                                     "primary");
     return 0;
+}
+
+/* The previous switchover ends at the new primary. This site learns of that some round trips later,
+ * and can ask for the next one only then. */
+static int await_new_term(struct role_change *s)
+{
+    int64_t heard_ms = clock_monotonic_ms(), until_ms = heard_ms + SWITCH_GRACE_MS;
+    int rc = 0;
+    while (rc == 0 && site_has(s, "has_yielded") && site_has(s, "partner.responds") &&
+           clock_monotonic_ms() < until_ms) {
+        struct answer a;
+        clock_pause_ms(SWITCH_POLL_MS);
+        rc = cli_link_poll(s->c, &heard_ms, &a);
+        if (rc != 0 || a.status != 200) {
+            answer_free(&a);
+            continue;
+        }
+        answer_free(&s->before);
+        s->before = a;
+        s->site = output_member(a.json, "site");
+    }
+    return rc;
 }
 
 static int switch_over(struct role_change *s, const char *to)
@@ -217,20 +249,27 @@ static int switch_over(struct role_change *s, const char *to)
 int cli_link_switchover(struct cli *c)
 {
     struct role_change s = {.c = c};
-    const char *to = cli_value(c, "to");
+    const char *to = cli_value(c, "to"), *pause = cli_value(c, "max-pause");
+    int64_t pause_ms = 0;
+    if (pause != NULL && (!duration_parse(slice_str(pause), &pause_ms) || pause_ms <= 0))
+        return cli_usage(c, "--max-pause must be a duration such as 5s or 1m, not %s", pause);
     if (to != NULL && strcmp(to, "here") != 0 && strcmp(to, "other") != 0)
         return cli_usage(c, "--to takes here or other, not %s", to);
     int rc = begin_change(&s);
+    if (rc == 0 && to != NULL && strcmp(to, "here") == 0)
+        rc = await_new_term(&s);
     if (rc == 0)
         rc = switch_over(&s, to);
     if (rc == 0 && c->format != CLI_TABLE) {
         rc = cli_link_output(c, s.site);
     } else if (rc == 0 && has_arrived(&s)) {
         print_primary(&s);
+        cli_site_tell_shared(s.site);
     } else if (rc == 0) {
         table_note("%s site would become the primary. Nothing was changed.",
                    s.comes_here ? "This" : "The other");
         cli_site_print_pair(s.before.json);
+        cli_site_tell_shared(s.site);
         if (s.comes_here)
             status_tell_node_alarms(c);
         else

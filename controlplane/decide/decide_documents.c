@@ -12,6 +12,7 @@
 #include "decide/plan_quarantine.h"
 #include "decide/plan_retry.h"
 #include "decide/plan_rules.h"
+#include "decide/standby/own_addresses.h"
 #include "decide/webhooks/decide_webhook.h"
 
 static void index_documents(struct plan *p)
@@ -53,7 +54,8 @@ static void mark_pruned(struct plan *p)
             plan_mark_gone(p, DOCUMENT_TOPIC, t->name);
     for (size_t i = 0; i < p->v->documents_n; i++) {
         const struct view_document *d = view_document_at(p->v, i);
-        if (pruned(p, d->kind, d->name))
+        if (pruned(p, d->kind, d->name) &&
+            (d->kind != DOCUMENT_LINK || !plan_keeps_site_link(p, d)))
             plan_mark_gone(p, d->kind, d->name);
     }
 }
@@ -140,7 +142,7 @@ static void plan_one(struct plan *p, size_t i)
         plan_webhook(p, (int)i, d->document);
         break;
     case DOCUMENT_LINK:
-        if (plan_put_document(p, d->document))
+        if (!plan_skips_link(p, (int)i, d->document) && plan_put_document(p, d->document))
             plan_link(p, (int)i, d->document);
         break;
     case DOCUMENT_KINDS:

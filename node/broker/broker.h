@@ -34,6 +34,7 @@ struct broker_config {
     int32_t node_id;
     struct slice advertised_host; /* copied */
     int32_t advertised_port;
+    enum after_handover after_handover;     /* of the first listener */
     const struct broker_listener *listener; /* further ones, borrowed while the broker lives */
     size_t listeners_n;
     struct slice log_dir;    /* path of the data folder, for DescribeLogDirs; copied */

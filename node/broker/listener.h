@@ -3,6 +3,7 @@
 #define BROKER_LISTENER_H
 
 #include "base/slice.h"
+#include "catalogue/standby/site.h"
 #include "policy/caller.h"
 
 /* How clients may log in (SASL), as bits. */
@@ -21,6 +22,7 @@ struct broker_listener {
     int32_t port;
     unsigned logins; /* LOGIN_* offered by SaslHandshake; 0: no login */
     bool tls;
+    enum after_handover after_handover;
 };
 
 /* A new connection (EVENT_CONN_OPEN). All zero means anonymous, on the first listener. */

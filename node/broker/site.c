@@ -4,7 +4,7 @@
 #include "broker/lease.h"
 #include "broker/partitions/transactions/txn_cuts.h"
 #include "broker/queues/queues.h"
-#include "broker/sessions/misdirected.h"
+#include "broker/sessions/off_primary.h"
 
 #include "base/log.h"
 #include "base/minmax.h"
@@ -74,17 +74,17 @@ static bool can_ask_partner(const struct broker *b)
 void broker_site_view_moved(struct broker *b, const struct view_site *before)
 {
     const struct view_site *s = &b->view->site;
+    bool has_left = before && site_role_has_other_primary(s->status.role) &&
+                    !site_role_has_other_primary(before->status.role);
+    off_primary_view_moved(b, has_left);
     if (!before)
         b->site.holds_writes = !site_role_has_other_primary(s->status.role) && can_ask_partner(b);
     if (!before || before->status.role == s->status.role)
         return;
     log_event(s->status.role == SITE_DEPOSED ? LOG_WARN : LOG_INFO, "site", "the role has changed",
               LOG_T("role", site_role_name(s->status.role)), LOG_I("term", s->status.term));
-    if (site_role_has_other_primary(s->status.role) &&
-        !site_role_has_other_primary(before->status.role)) {
+    if (has_left)
         broker_site_hold(b, 0);
-        misdirected_close_all(b);
-    }
     if (site_originates(s))
         cuts_abort_soon(b);
     else

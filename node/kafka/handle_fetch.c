@@ -13,7 +13,7 @@
 #include "broker/partitions/retry_delay.h"
 #include "broker/sessions/fetch_session.h"
 #include "broker/sessions/login.h"
-#include "broker/sessions/misdirected.h"
+#include "broker/sessions/off_primary.h"
 #include "broker/sessions/quotas.h"
 #include "kafka/clearance.h"
 #include "kafka/fetch.h"

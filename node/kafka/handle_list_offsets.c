@@ -7,7 +7,7 @@
 #include "broker/partitions/start.h"
 #include "broker/partitions/tier/read.h"
 #include "broker/partitions/visible.h"
-#include "broker/sessions/misdirected.h"
+#include "broker/sessions/off_primary.h"
 #include "kafka/clearance.h"
 #include "kafka/handlers.h"
 #include "kafka/restoring.h"

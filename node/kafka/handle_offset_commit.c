@@ -1,7 +1,7 @@
 /* OffsetCommit (8): answered when the offsets stand on all in-sync replicas. A partition that does
  * not exist is refused alone (3). */
 #include "broker/coordinators/groups.h"
-#include "broker/sessions/misdirected.h"
+#include "broker/sessions/off_primary.h"
 #include "kafka/audit.h"
 #include "kafka/handlers.h"
 #include "kafka/reader_flows.h"
@@ -128,7 +128,7 @@ static void commit_begin(struct broker *b, struct request_row *row)
     int16_t error = refused ? refused : groups_find(b, req->group_id, true, &c);
     /* A member's commit counts as a heartbeat, because some clients send none while it fails. */
     if (req->generation_id_or_member_epoch >= 0 && conn_is_off_primary(b, row->conn))
-        misdirected_note(b, row->conn, WIRE_HEARTBEAT);
+        off_primary_note_request(b, row->conn, WIRE_HEARTBEAT);
     work->reset = audit_by_admin_listener(row) &&
                   slice_eq_str(row->header.client_id, WIRE_CLIENT_GROUP_RESET);
     if (!error && work->reset && first_error(work))

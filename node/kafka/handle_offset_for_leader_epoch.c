@@ -4,7 +4,7 @@
 #include "kafka/handlers.h"
 
 #include "base/minmax.h"
-#include "broker/sessions/misdirected.h"
+#include "broker/sessions/off_primary.h"
 
 /* A restore writes old records in a new epoch, and an elected log may have missed a change of
  * history. The catalogue then knows where an epoch ends for a consumer, and the log does not. */

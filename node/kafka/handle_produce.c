@@ -2,8 +2,8 @@
  * (broker/partitions/append.h), and gathers the results into one response. */
 #include "broker/old_forms.h"
 #include "broker/partitions/rejected.h"
-#include "broker/sessions/misdirected.h"
 #include "broker/sessions/nodes.h"
+#include "broker/sessions/off_primary.h"
 #include "catalogue/access/view_permits.h"
 #include "kafka/clearance.h"
 #include "kafka/handlers.h"

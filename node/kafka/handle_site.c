@@ -8,6 +8,7 @@
 #include "catalogue/erasure/erasure_site.h"
 #include "catalogue/links/links.h"
 #include "catalogue/standby/audit_copies.h"
+#include "catalogue/standby/site_addresses.h"
 #include "kafka/handlers.h"
 #include "kafka/site.h"
 #include "kafka/site_audit.h"
@@ -34,6 +35,8 @@ static struct wire_site_response describe_site(const struct broker *b, struct ar
     r.has_yielded = s->has_yielded;
     if (s->wants_to_lead && s->until_ms > b->time_ms)
         r.wants_to_lead_ms = (int32_t)min_i64(s->until_ms - b->time_ms, INT32_MAX);
+    if (s->wants_to_lead)
+        r.max_pause_ms = (int32_t)min_i64(s->max_pause_ms, SITE_PAUSE_MAX_MS);
     r.level = (int32_t)v->level;
     r.catalogue_version = (int64_t)v->version;
     r.copied_version = (int64_t)audit_copies_limit(v, r.partner_id, v->site.copied_version);
@@ -119,6 +122,14 @@ static void respond_with_erasures(struct broker *b, struct request_row *row)
     bytes_free(&page);
 }
 
+static void respond_with_addresses(struct broker *b, struct request_row *row)
+{
+    struct bytes page = {0};
+    site_addresses_describe(b->view, &page);
+    site_answer(b, row, 0, NULL, arena_copy(&row->arena, bytes_slice(&page)));
+    bytes_free(&page);
+}
+
 static void respond(struct broker *b, struct request_row *row)
 {
     const struct wire_site_request *req = row->request;
@@ -139,6 +150,9 @@ static void respond(struct broker *b, struct request_row *row)
     case WIRE_SITE_CUTS:
     case WIRE_SITE_COORDINATORS:
         respond_with_ends(b, row);
+        break;
+    case WIRE_SITE_ADDRESSES:
+        respond_with_addresses(b, row);
         break;
     case WIRE_SITE_AUDIT:
         site_serve_audit(b, row);

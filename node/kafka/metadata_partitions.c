@@ -1,5 +1,5 @@
 #include "kafka/metadata_partitions.h"
-#include "broker/sessions/misdirected.h"
+#include "broker/sessions/off_primary.h"
 #include "kafka/restoring.h"
 
 #include "base/codec.h"

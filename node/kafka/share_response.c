@@ -1,7 +1,7 @@
 /* Builds the responses that carry records of queues. The records are not copied: they are sent as
  * file ranges and buffers between the encoded fields. */
-#include "broker/sessions/misdirected.h"
 #include "broker/sessions/nodes.h"
+#include "broker/sessions/off_primary.h"
 #include "kafka/share.h"
 
 struct wire_share_leader share_leader_of(const struct broker *b, struct request_row *row,

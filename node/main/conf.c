@@ -378,6 +378,13 @@ static int check_kafka(const struct config *c, struct err *err)
     return check_told("kafka", c->kafka_listen, c->kafka_advertise, err);
 }
 
+static int check_after_handover(const struct config *c, struct err *err)
+{
+    enum after_handover option;
+    return conf_after_handover("kafka-after-handover", slice_str(c->kafka_after_handover), &option,
+                               err);
+}
+
 static int check_listeners(const struct config *c, struct err *err)
 {
     struct conf_listener l[CONF_LISTENERS_MAX];
@@ -492,6 +499,7 @@ static const struct {
     {check_sessions, "group-max-session-timeout group-min-session-timeout"},
     {check_lease, "catalogue-lease liveness-timeout"},
     {check_kafka, "kafka-listen kafka-advertise"},
+    {check_after_handover, "kafka-after-handover"},
     {check_listeners, "listener kafka-listen tls-certificate tls-key tls-client-ca tls-client-crl"},
     {check_events, "events-listen tls-certificate tls-key tls-client-ca"},
     {check_oauth, "oauth-issuer oauth-audience oauth-jwks oauth-console-client-id listener"},

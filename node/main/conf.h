@@ -32,6 +32,7 @@ struct config {
     char tls_certificate[CONFIG_TEXT_MAX], tls_key[CONFIG_TEXT_MAX], tls_client_ca[CONFIG_TEXT_MAX];
     char tls_client_crl[CONFIG_TEXT_MAX], tls_key_password_file[CONFIG_TEXT_MAX];
     char certificate_principal[CONFIG_TEXT_MAX];
+    char kafka_after_handover[16];
     char admin_tls[16], admin_certificates[16];
     char trusted_proxies[4 * CONFIG_TEXT_MAX]; /* admin/proxies.h */
     char events_listen[4 * CONFIG_TEXT_MAX];   /* conf_events.h */

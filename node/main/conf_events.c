@@ -37,6 +37,8 @@ static int parse_option(struct conf_events *l, char *key, struct err *err)
         return parse_switch(key, value, &l->anonymous, err);
     if (strcmp(key, "advertise") == 0)
         return parse_advertise(l, value, err);
+    if (strcmp(key, "after-handover") == 0)
+        return conf_after_handover(key, slice_str(value), &l->after_handover, err);
     if (strcmp(key, "certificates") == 0)
         return conf_certificates(slice_str(value), &l->certificates)
                    ? 0
@@ -44,7 +46,7 @@ static int parse_option(struct conf_events *l, char *key, struct err *err)
     if (strcmp(key, "origins") != 0)
         return err_set(err, ERR_INVALID,
                        "\"%s\" is not understood; the options are tls, certificates, anonymous, "
-                       "origins and advertise",
+                       "origins, advertise and after-handover",
                        key);
     (void)snprintf(l->origins, sizeof l->origins, "%s", value);
     return origins_check(slice_str(value), err);

@@ -11,6 +11,7 @@ struct conf_events {
     char advertise[256]; /* a URL without a path; "": that of the listener */
     bool tls, anonymous;
     enum conf_certificates certificates;
+    enum after_handover after_handover;
     char origins[CONFIG_TEXT_MAX];
 };
 

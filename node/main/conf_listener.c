@@ -6,7 +6,7 @@
 #include <stdio.h>
 #include <string.h>
 
-static const char WORDS[] = "advertise, tls, certificates or login";
+static const char WORDS[] = "advertise, tls, certificates, login or after-handover";
 
 /* As the system reads it: 0, 0.0 and 0x0 are 0.0.0.0, and getaddrinfo takes * for it. */
 bool conf_is_any_host(const char *host)
@@ -68,10 +68,34 @@ bool conf_certificates(struct slice text, enum conf_certificates *out)
     return false;
 }
 
+int conf_after_handover(const char *key, struct slice text, enum after_handover *out,
+                        struct err *err)
+{
+    static const char *const word[] = {[AFTER_HANDOVER_AUTO] = "auto",
+                                       [AFTER_HANDOVER_SERVE] = "serve",
+                                       [AFTER_HANDOVER_REFUSE] = "refuse"};
+    for (size_t i = 0; i < sizeof word / sizeof *word; i++) {
+        if (slice_eq_str(text, word[i])) {
+            *out = (enum after_handover)i;
+            return 0;
+        }
+    }
+    return err_set(err, ERR_INVALID, "%s must be auto, serve or refuse", key);
+}
+
+enum after_handover conf_first_after_handover(const struct config *c)
+{
+    enum after_handover option = AFTER_HANDOVER_AUTO;
+    (void)conf_after_handover("", slice_str(c->kafka_after_handover), &option, NULL);
+    return option;
+}
+
 static int parse_word(struct conf_listener *l, struct slice key, struct slice v, struct err *err)
 {
     if (slice_eq_str(key, "advertise"))
         return parse_address(v, l->advertise, err);
+    if (slice_eq_str(key, "after-handover"))
+        return conf_after_handover("after-handover", v, &l->after_handover, err);
     if (slice_eq_str(key, "login"))
         return parse_logins(v, &l->logins, err);
     if (slice_eq_str(key, "tls") && (slice_eq_str(v, "on") || slice_eq_str(v, "off"))) {

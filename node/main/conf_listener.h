@@ -19,10 +19,16 @@ struct conf_listener {
     bool tls;
     enum conf_certificates certificates;
     unsigned logins; /* LOGIN_* */
+    enum after_handover after_handover;
 };
 
 /* Parses "none", "optional" or "required". Returns false for anything else. */
 bool conf_certificates(struct slice text, enum conf_certificates *out);
+/* Parses "auto", "serve" or "refuse". `key` names the option in the error. */
+int conf_after_handover(const char *key, struct slice text, enum after_handover *out,
+                        struct err *err);
+/* The validated setting kafka-after-handover. */
+enum after_handover conf_first_after_handover(const struct config *c);
 /* Parses all listeners, and validates them individually and against each other. */
 int conf_listeners(const struct config *c, struct conf_listener out[CONF_LISTENERS_MAX], size_t *n,
                    struct err *err);

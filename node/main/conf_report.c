@@ -33,7 +33,8 @@ static const char shown_keys[] =
     " oauth-principal-claim oauth-groups-claim oauth-scope oauth-console-client-id"
     " oauth-console-secret-file oauth-console-scope admin-tls admin-certificates access-contact"
     " cluster-name trusted-proxies events-listen rack join-role log-file log-level tier-store"
-    " tier-credentials-file tier-endpoint tier-region tier-addressing ";
+    " tier-credentials-file tier-endpoint tier-region tier-addressing"
+    " kafka-after-handover ";
 
 static bool is_key_in(const char *list, const char *key)
 {

@@ -95,13 +95,18 @@ GUARD("kafka-listen", kafka_listen, LISTEN, "127.0.0.1:9092", 1, 255, NULL,     
     "off: clients can use only the other listeners.")                                              \
 KEY("kafka-advertise", kafka_advertise, ADDRESS, "", 0, 255, "broker-1.example.com:9092",          \
     "Address advertised to Kafka clients. Empty: kafka-listen.")                                   \
+KEY("kafka-after-handover", kafka_after_handover, TEXT, "auto", 1, 15, NULL,                       \
+    "Whether kafka-listen serves clients after this site has handed the primary's role to its "    \
+    "standby: serve, refuse, or auto, which refuses them if both sites advertise one of the "      \
+    "listener's addresses. Other listeners have the option after-handover.")                       \
 GUARD("listener", listener, LIST, "", 0, 1000,                                                     \
     "outside=0.0.0.0:9093 advertise=broker-1.example.com:9093 tls=on login=scram-sha-512",         \
     "An additional Kafka listener: NAME=HOST:PORT, followed by any of advertise=HOST:PORT "        \
     "(the address advertised to clients), tls=on, certificates=optional or required (client "      \
-    "certificates), and login=plain,scram-sha-256,scram-sha-512,oauthbearer (any subset). Can "    \
-    "be repeated, or given as a list in the file. Clients receive the addresses of the "           \
-    "listener they connected to, so use the same name on all nodes.")                              \
+    "certificates), login=plain,scram-sha-256,scram-sha-512,oauthbearer (any subset), and "        \
+    "after-handover=serve or refuse (see kafka-after-handover). Can be repeated, or given as a "   \
+    "list in the file. Clients receive the addresses of the listener they connected to, so use "   \
+    "the same name on all nodes.")                                                                 \
 GUARD("tls-certificate", tls_certificate, TEXT, "", 0, 1000, "/etc/writ/tls.crt",                  \
     "File (PEM, DER or PKCS#12) with the certificate that this node presents to clients, and "     \
     "any intermediate certificates. Reloaded when it changes.")                                    \
@@ -193,8 +198,9 @@ GUARD("events-listen", events_listen, LIST, "", 0, 1000,                        
     "0.0.0.0:9492 tls=on origins=https://shop.example.com",                                        \
     "A listener that serves only the routes for sending and reading records: HOST:PORT, "          \
     "followed by any of tls=on, certificates=optional or required, anonymous=on (no login is "     \
-    "required), origins=URL,URL (web pages that may use it) and advertise=URL. Can be "            \
-    "repeated, or given as a list in the file. The admin listener also serves these routes.")      \
+    "required), origins=URL,URL (web pages that may use it), advertise=URL, and "                  \
+    "after-handover=serve or refuse (see kafka-after-handover). Can be repeated, or given as a "   \
+    "list in the file. The admin listener also serves these routes.")                              \
 KEY("events-max-connections", events_max_connections, NUMBER, "20000", 1, 1000000, NULL,           \
     "Maximum number of HTTP connections that send or read records. Each needs a file "             \
     "descriptor, or three with TLS on the admin listener. With fewer descriptors, the node "       \

@@ -133,7 +133,9 @@ int events_open(struct node *n, unsigned cores, struct err *err)
         config.listener[i] = (struct gateway_listener){.host = set->tls ? NULL : set->host,
                                                        .port = set->port,
                                                        .anonymous = set->anonymous,
-                                                       .origins = set->origins};
+                                                       .origins = set->origins,
+                                                       .url = e->listener[i].url,
+                                                       .after_handover = set->after_handover};
     }
     rc = gateway_open(&e->gateway, &config, err);
     for (size_t i = 0; i < e->n && !rc; i++)

@@ -241,7 +241,8 @@ static void open_one(struct doors *d, size_t i, struct runtime_config *config)
                                           .host = slice_str(d->told_host[i]),
                                           .port = port,
                                           .logins = l->logins,
-                                          .tls = l->tls};
+                                          .tls = l->tls,
+                                          .after_handover = l->after_handover};
     if (l->tls)
         return;
     address_split(l->listen, d->listen_host[i], &port);
@@ -267,6 +268,7 @@ static void open_first(struct node *n, struct runtime_config *config)
         told = d->set[0].advertise;
     }
     address_split(told, n->kafka_host, &n->kafka_port);
+    config->broker.after_handover = conf_first_after_handover(c);
     config->broker.advertised_host = slice_str(n->kafka_host);
     config->broker.advertised_port = *c->kafka_advertise ? n->kafka_port : 0; /* 0: bound port */
 }

@@ -466,7 +466,7 @@ void status_write(struct node *n, struct bytes *out)
     json_end_array(&w);
     if (lacks_space(n))
         json_member_bool(&w, "disk_full", true);
-    status_site_write(&w, view);
+    status_site_write(&w, n, view);
     put_clock(&w, &f);
     put_findings(&w, n, &f, &partitions, view);
     write_note(n, view, &partitions, note);

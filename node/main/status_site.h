@@ -8,7 +8,9 @@
 #include "base/metrics.h"
 #include "catalogue/view.h"
 
-void status_site_write(struct json_writer *w, const struct view *v);
+struct node;
+
+void status_site_write(struct json_writer *w, const struct node *n, const struct view *v);
 void status_site_alarms(struct alarms *out, const struct view *v, int64_t now_ms);
 void status_site_add_role(const struct view *v, struct metric_set *out);
 void status_site_add_term(const struct view *v, struct metric_set *out);

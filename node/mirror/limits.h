@@ -61,10 +61,9 @@ enum {
     SITE_POLL_MS = 1000,
     SITE_CALL_TIMEOUT_MS = 5000,
     SITE_AGAIN_MS = 40,
-    SITE_CLOSE_BEHIND_MS = 1500, /* a switchover stops writes only below this lag */
+    SITE_CLOSE_BEHIND_MS = 1500, /* below this lag, a switchover pauses writes at once */
     SITE_DRAIN_MS = 1000,        /* then unfinished work is left to the other site */
     SITE_TARGETS_MS = 1000,      /* a barrier that waits longer asks the primary again */
-    SITE_PAUSE_MAX_MS = 10000,   /* without progress; then writes are accepted for as long */
     SITE_PROGRESS_MS = 3000,     /* between a primary's comparisons with its standby */
     SITE_STALL_MS = 15000,       /* without progress; then the primary reports a problem */
     SITE_ENDS_MAX = 10000,       /* in the request that completes a failover */

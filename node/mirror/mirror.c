@@ -75,6 +75,7 @@ static void update_site_jobs(struct running_link *l, bool supervises_site)
     bool has_partner = supervises_site && l->run.state.cluster_id.n > 0;
     keep_job(l, &l->steps, supervises_site, site_steps_new);
     job_wake(l->steps);
+    keep_job(l, &l->compare, has_partner, site_compare_new);
     keep_job(l, &l->erasures, has_partner && site_accepts_writes(&v->site), site_erasures_new);
     if (view_pending_erasure(v, 0))
         job_wake(l->erasures);
@@ -114,6 +115,7 @@ static void end_link(struct running_link *l)
     end_jobs(l);
     job_free(l->poll);
     job_free(l->lease);
+    job_free(l->compare);
     job_free(l->erasures);
     job_free(l->progress);
     job_free(l->deposed_erasures);

@@ -12,6 +12,7 @@ struct site_partner {
     struct mirror_partner state;       /* without its age */
     uint64_t copied_catalogue_version; /* even if its copy of the audit log is behind */
     int64_t heard_ms, wants_to_lead_until_ms;
+    int64_t max_pause_ms; /* of the switchover that it asks for; 0: the default */
     int32_t node[SITE_NODES_MAX];
     size_t nodes_n;
 };

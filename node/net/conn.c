@@ -91,11 +91,17 @@ bool conn_attach(struct net *n, struct conn *c)
     return true;
 }
 
-void conn_set_options(int fd, enum conn_kind kind)
+void conn_set_distant_options(int fd)
 {
-    int on = 1, send_bytes = NET_SEND_BUFFER_BYTES;
+    int on = 1;
     setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &on, sizeof on);
     setsockopt(fd, SOL_SOCKET, SO_KEEPALIVE, &on, sizeof on);
+}
+
+void conn_set_options(int fd, enum conn_kind kind)
+{
+    int send_bytes = NET_SEND_BUFFER_BYTES;
+    conn_set_distant_options(fd);
     /* Limit the kernel memory used by a peer that never reads. */
     setsockopt(fd, SOL_SOCKET, SO_SNDBUF, &send_bytes, sizeof send_bytes);
     if (kind == CONN_CLIENT)

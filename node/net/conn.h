@@ -212,6 +212,9 @@ struct conn *conn_new(struct net *n, int fd, enum conn_kind kind, int32_t node);
 bool conn_attach(struct net *n, struct conn *c);
 /* Small answers at once, dead peers noticed, kernel memory bounded. */
 void conn_set_options(int fd, enum conn_kind kind);
+/* For a standby or a backup. A connection carries one send buffer in each round trip, so the kernel
+ * is left to enlarge that buffer. */
+void conn_set_distant_options(int fd);
 /* Tells the handler of it. */
 void conn_greet(struct conn *c, struct slice peer, const struct broker_visitor *visitor);
 /* Turns a connection of the replica listener into that of a client, with a new ID. */

@@ -16,7 +16,9 @@ uint64_t net_adopt(struct net *n, int fd, struct slice peer, const struct broker
         listen_refuse(n, CONN_CLIENT, fd);
         return 0;
     }
-    if (visitor->caller)
+    if (visitor->caller && visitor->backs_up)
+        conn_set_distant_options(fd);
+    else if (visitor->caller)
         conn_set_options(fd, CONN_CLIENT);
     struct conn *c = conn_new(n, fd, CONN_CLIENT, PEER_CLIENT);
     if (!c)

@@ -14,6 +14,7 @@ enum wire_site_subject {
     WIRE_SITE_ERASURE_UPDATES, /* likewise */
     WIRE_SITE_LEASE,           /* asks the primary for one: catalogue/standby/site_lease.h */
     WIRE_SITE_LEASE_HELD,      /* from the node itself: when its lease ends, on the boot clock */
+    WIRE_SITE_ADDRESSES = 16,  /* catalogue/standby/site_addresses.h */
 };
 
 #endif

@@ -59,6 +59,11 @@ add_test(NAME share_clients
          COMMAND ${WRIT_PYTHON} -B ${CMAKE_CURRENT_SOURCE_DIR}/share/run $<TARGET_FILE:writ> ${CMAKE_BINARY_DIR}/clients)
 set_tests_properties(share_clients PROPERTIES TIMEOUT 1200 LABELS soak SKIP_RETURN_CODE 77)
 
+# Ten switchovers by DNS under Java and librdkafka applications.
+add_test(NAME switchover_clients
+         COMMAND ${WRIT_PYTHON} -B ${CMAKE_CURRENT_SOURCE_DIR}/switchover/run $<TARGET_FILE:writ> ${CMAKE_BINARY_DIR}/clients)
+set_tests_properties(switchover_clients PROPERTIES TIMEOUT 1200 LABELS soak SKIP_RETURN_CODE 77)
+
 # The fixtures of docs/how-to/test-your-application.md.
 foreach(framework pytest junit)
   add_test(NAME fixture_${framework}

@@ -356,6 +356,7 @@ void node_start(struct cluster *c, struct sim_node *n)
         .node_id = n->at + 1,
         .advertised_host = SLICE_LIT("node.example"),
         .advertised_port = 9092 + n->at,
+        .after_handover = AFTER_HANDOVER_SERVE, /* both sites have these addresses, and readers */
         .default_partitions = 1,
         .max_request_bytes = 64 << 20,
         .fetch_max_bytes = 50 << 20,

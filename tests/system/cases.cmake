@@ -20,7 +20,7 @@ set(slow_cases # too long for tests/run
     "^local_commands[.]other_nodes" "^modes[.]quarantine_while" "^objects[.](removal|failover)"
     "^link_(source|token)[.]" "^user_import[.]"
     "^redrive_compacted[.]" "^revocation[.]readers" "^rules[.]proofs" "^salvage[.]one_changed" "^snapshots[.](an_operator|elections|records)"
-    "^standby_(audit|catalogue|commands|links|records|roles|shop|unfinished)[.]"
+    "^standby_(audit|catalogue|commands|links|names|records|roles|shop|unfinished)[.]"
     "^tier(_bulk|_cluster|_features|_history|_offline|_readers)?[.]" "^tier_store[.](keys_are|a_web)"
     "^tokens[.](audit|marked|revoked|roles|secrets_change)" "^visibility[.]no_")
 set(quick_cases # exceptions to the above
@@ -57,7 +57,7 @@ set(soak_cases
     "^(placement|production)[.]long_" "^proofs[.]without_a_majority"
     "^quickstart[.]" "^record_types[.]long_" "^record_types_confluent[.]"
     "^queues[.]status_reports" "^rescue_faults[.]killed" "^retries[.]delays_outlive" "^rule_tools[.]a_sample_gives_up"
-    "^standby_(audit_losses|stalls)[.]" "^standby_commands[.]a_switchover_" "^standby_records[.]three_nodes" "^standby_unfinished[.](open|tiered|writes)"
+    "^standby_(audit_losses|distance|stalls)[.]" "^standby_commands[.]a_switchover_" "^standby_records[.]three_nodes" "^standby_unfinished[.](open|tiered|writes)"
     "^tier_(backup|confluent|endurance|faults)[.]" "^tier_history[.](an_unclean|recovery_with)" "^tier_readers[.]redrive"
     "^tier_offline[.]a_recovery_reports"
     "^tls[.]what_each_side" "^tracing_failures[.]gaps_expire"
@@ -69,6 +69,7 @@ set(soak_cases
 set(quiet_cases # also in the suite soak; no other test runs beside them
     "^events_queue[.]the_first" "^queue_nodes[.]" # no leader may change meanwhile
     "^standby_roles[.](clusters|a_frozen)" # the second must act within a second
+    "^standby_distance[.](leases|the_pause)" # a lease and a pause last only seconds
     "^logs[.]fatal") # a dying node waits only briefly for its peer
 set(store_cases "^tier(_readers|_cluster|_backup|_confluent|_history)?[.]") # the soak repeats them with other stores
 set(otlp_packages "confluent-kafka==2.16.1 protobuf==7.37.1 opentelemetry-proto==1.45.1 opentelemetry-sdk==1.45.1 \

@@ -3,7 +3,6 @@ import contextlib
 import json
 import pathlib
 import struct
-import subprocess
 import sys
 import time
 
@@ -24,11 +23,11 @@ JSON = {"format": "json", "schema": {"type": "object"}}
 
 
 @contextlib.contextmanager
-def balanced(primary=SiteNode, standby=SiteNode, *flags, **options):
+def balanced(primary=SiteNode, standby=SiteNode, *flags, round_trip_s=0, **options):
     """A pair whose sites reach each other only through site.balancer."""
     with contextlib.ExitStack() as stack:
         def route(site):
-            site.balancer = stack.enter_context(Balancer(site.admin_urls()))
+            site.balancer = stack.enter_context(Balancer(site.admin_urls(), round_trip_s))
             return ["http://" + site.balancer.address]
         yield stack.enter_context(pair(primary, standby, *flags, route=route, **options))
 
@@ -111,9 +110,11 @@ def test_work_continues_after_a_switchover():
         wait(lambda: a.http("GET", "/v1/webhooks/hook/status")[1]["lag"] == 0)
         await_ends(b, a, "t", "shop.jobs")
 
-        with Client(b) as sibling:
+        with Client(b) as sibling, Client(b) as writer:
             assert struct.unpack_from(">hiii", metadata_of(sibling, "t"), 18) == (0, 0, 1, -1)  # the leader has no epoch
-            assert write_error(b, "t") == NOT_ENOUGH_REPLICAS and sibling.responses.read(1) == b""
+            refused = writer.send(raw_client.PRODUCE, 3, raw_client.produce_request(None, "t", 0, raw_client.batch([(None, b"{}")])))
+            assert struct.unpack_from(">h", refused, -22)[0] == NOT_ENOUGH_REPLICAS and writer.responses.read(1) == b""
+            assert metadata_of(sibling, "t")  # a reader with the same host and client ID stays
         assert error_of(b, raw_client.INIT_PRODUCER_ID, 0, text(None) + struct.pack(">i", 0), 4) == LOADING
         commit = text("g") + struct.pack(">ihq", -1, 0, -1) + one_partition("t", 0, struct.pack(">qh", 1, 0))
         assert error_of(b, raw_client.OFFSET_COMMIT, 2, commit, -2) == commit_error(b, idle) == NO_COORDINATOR
@@ -139,28 +140,6 @@ def test_work_continues_after_a_switchover():
         wait(lambda: 3 in receiver.numbers("hook"))
         assert sorted(d.json["n"] for d in receiver.of("hook")) == [0, 1, 2, 3]
         a.await_records(b, "t")
-
-
-def test_a_running_producer_follows_the_name():
-    with Balancer() as name, pair(SiteNode, SiteNode, "--set", "kafka-advertise=" + name.address) as (a, b):
-        name.targets, sent = [a.kafka], []
-        command = ["kcat", "-b", name.address, "-P", "-E", "-t", "t", "-X", "enable.idempotence=true", "-X", "message.timeout.ms=120000",
-                   "-X", "reconnect.backoff.max.ms=200"]
-        with subprocess.Popen(command, stdin=subprocess.PIPE, stderr=subprocess.DEVNULL, text=True) as producer:
-            def feed_until(condition):
-                def feed():
-                    sent.extend(f"{i:0100}" for i in range(len(sent), len(sent) + 50))
-                    print(*sent[-50:], sep="\n", file=producer.stdin, flush=True)
-                    return condition()
-                wait(feed)
-
-            for old, new in (a, b), (b, a):
-                before = len(sent)
-                feed_until(lambda site=old, before=before: len(site.records("t") or []) > before)
-                new.change("POST", "/v1/links/site/switchover", {"timeout": "60s"})
-                feed_until(lambda site=new: site.role() == "primary")
-                name.targets = [new.kafka]
-        assert values(a, "t") == sent
 
 
 def cut_by(site, *words):

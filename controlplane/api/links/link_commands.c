@@ -137,14 +137,28 @@ static bool take_number(struct api_ctx *x, const struct json_doc *doc, const cha
            invalid(x, arena_printf(x->arena, "%s must be a non-negative integer", name));
 }
 
+static bool take_max_pause(struct api_ctx *x, const struct json_doc *doc, struct request *r)
+{
+    uint32_t at = json_get(doc, 0, "max_pause");
+    int64_t *ms = &r->site.status.max_pause_ms;
+    if (at == JSON_NONE)
+        return true;
+    if (r->site.action != SITE_SWITCHOVER)
+        return invalid(x, "max_pause applies only to a switchover");
+    return (json_type(doc, at) == JSON_STRING &&
+            duration_parse(json_string(doc, at, x->arena), ms) && *ms > 0 &&
+            *ms <= SITE_PAUSE_MAX_MS) ||
+           invalid(x, "max_pause must be a duration between 1ms and 1d, such as \"20s\"");
+}
+
 static bool take_site_command(struct api_ctx *x, const struct json_doc *doc, struct request *r)
 {
-    static const char *const members[] = {"timeout", "accept", "dry_run", "site_version",
-                                          "saved_ms"};
+    static const char *const members[] = {"timeout",      "accept",   "dry_run",
+                                          "site_version", "saved_ms", "max_pause"};
     int64_t version = 0;
     if (!api_known_members(x, doc, 0, members, sizeof members / sizeof *members) ||
         !take_number(x, doc, "site_version", &version) ||
-        !take_number(x, doc, "saved_ms", &r->site.saved_ms))
+        !take_number(x, doc, "saved_ms", &r->site.saved_ms) || !take_max_pause(x, doc, r))
         return false;
     r->site.version = (uint64_t)version;
     return take_options(x, doc, r, &r->site.timeout_ms);

@@ -1,5 +1,7 @@
 #include "api/standby/site_status.h"
 #include "api/internal.h"
+#include "base/json_write.h"
+#include "catalogue/standby/site_addresses.h"
 
 bool site_is_reported(const struct view *v)
 {
@@ -10,6 +12,7 @@ void site_put_members(struct json_writer *w, const struct view *v)
 {
     const struct site_status *s = &v->site.status;
     const struct view_document *link = view_site_link(v);
+    bool is_switching = s->wants_to_lead || (site_role_leads(s->role) && s->role != SITE_PRIMARY);
     json_member_cstr(w, "role", site_role_name(s->role));
     json_member_int(w, "term", s->term);
     json_member_bool(w, "accepts_writes", site_accepts_writes(&v->site));
@@ -17,6 +20,14 @@ void site_put_members(struct json_writer *w, const struct view *v)
     json_member_int(w, "version", (int64_t)v->site.version);
     json_member_time_if(w, "since", v->site.changed_ms > 0, v->site.changed_ms);
     json_member_text(w, "link", link ? link->name : SLICE_NULL);
+    json_member_seconds(w, "max_pause_seconds", is_switching ? site_max_pause_ms(s) : -1);
+    json_member_bool(w, "has_handed_over", site_has_handed_over(&v->site));
+    json_name(w, "shared_addresses");
+    json_begin_array(w);
+    for (struct slice list = view_site_addresses(v), address;
+         site_addresses_take_client(&list, &address);)
+        json_put_string(w, address);
+    json_end_array(w);
 }
 
 bool site_knows_groups(struct api_ctx *x)

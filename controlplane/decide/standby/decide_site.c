@@ -8,6 +8,7 @@
 #include "decide/erasure/decide_erasure.h"
 #include "decide/placing.h"
 #include "decide/restore/restoring.h"
+#include "decide/standby/own_addresses.h"
 
 #include <inttypes.h>
 
@@ -30,6 +31,7 @@ static void put_status(struct plan *p, struct site_status status, bool keeps_cop
 {
     const struct site_status *old = &p->v->site.status;
     struct view_site site = keeps_copy ? p->v->site : (struct view_site){0};
+    site.was_primary = site_role_leads(old->role) || site_has_handed_over(&p->v->site);
     site.status = status;
     site.version = 0;
     site.changed_ms = p->r->now_ms;
@@ -60,6 +62,8 @@ static void switch_over(struct plan *p)
     int64_t timeout_ms = p->r->site.timeout_ms;
     if (timeout_ms <= 0 || timeout_ms > SWITCHOVER_MAX_MS) {
         outcome_set(p->out, ERR_INVALID, "value.invalid", "the timeout must be between 1ms and 1d");
+    } else if (p->r->site.status.max_pause_ms != 0 && !plan_needs(p, FEATURE_SITE_PAUSE)) {
+        return;
     } else if (s.role == SITE_DEPOSED) {
         reject(p, "site.role", "it must follow the new primary first (writ link resync)");
     } else if (s.role == SITE_TAKING_OVER) {
@@ -72,6 +76,7 @@ static void switch_over(struct plan *p)
         s.wants_to_lead = s.role == SITE_STANDBY;
         s.role = s.wants_to_lead ? SITE_STANDBY : SITE_PREPARING;
         s.until_ms = p->r->now_ms + timeout_ms;
+        s.max_pause_ms = p->r->site.status.max_pause_ms;
         put_status(p, s, true);
     }
 }
@@ -228,6 +233,7 @@ void decide_site(struct plan *p)
         [SITE_RESYNC] = {"site.resync", resync},
         [SITE_SET] = {"site.role", set_status},
         [SITE_TAKE_OVER] = {"site.take-over", take_over},
+        [SITE_ADDRESSES] = {"site.addresses", decide_site_addresses},
     };
     const struct request *r = p->r;
     const struct view_document *link = view_site_link(p->v);

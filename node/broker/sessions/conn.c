@@ -3,7 +3,7 @@
 #include "broker/catalogue_wait.h"
 #include "broker/sessions/fetch_session.h"
 #include "broker/sessions/login.h"
-#include "broker/sessions/misdirected.h"
+#include "broker/sessions/off_primary.h"
 #include "broker/sessions/permissions.h"
 #include "broker/sessions/quotas.h"
 #include "broker/sessions/share_session.h"
@@ -308,7 +308,7 @@ void conn_open(struct broker *b, const struct event *ev)
     idmap_put(&b->sessions.conns, c->id, c);
     c->order = ++b->metrics.conns_opened;
     login_opened(b, c);
-    if (!conn_turn_away(b, c))
+    if (!conn_turn_away(b, c) && !off_primary_refuse(b, c))
         quotas_conn_opened(b, c);
 }
 
@@ -498,7 +498,7 @@ static bool conn_read(struct broker *b, struct conn *c, struct request_row *row,
     b->metrics.api[WIRE_SLOT(h->api_key)].requests++;
     conn_remember_client(c, h->client_id);
     if (b->view && conn_is_off_primary(b, c))
-        misdirected_note(b, c, h->api_key);
+        off_primary_note_request(b, c, h->api_key);
     return !*known || conn_decode(b, c, row);
 }
 

@@ -63,8 +63,9 @@ struct sessions {
     struct node_left left[BROKER_LEFT_NODES]; /* the last nodes that stopped serving */
     size_t left_at;                           /* the next entry to use */
 
-    struct idmap misdirected; /* a set of clients, by hash, that the timer disconnects */
-    struct broker_timer misdirected_timer;
+    /* off_primary.h */
+    uint32_t closed_listeners; /* a bit for each value of conn.listener */
+    struct broker_timer off_primary_timer;
 
     /* For the handlers in node/kafka. */
     struct idmap view_polls; /* request rows that are resumed with the next view, by ID */

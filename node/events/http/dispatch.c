@@ -4,6 +4,7 @@
 #include "base/codec.h"
 #include "catalogue/access/tokens.h"
 #include "catalogue/links/links.h"
+#include "catalogue/standby/site_addresses.h"
 #include "events/http/origins.h"
 #include "events/http/websocket.h"
 #include "events/loop/state.h"
@@ -68,11 +69,21 @@ static void on_credential_due(void *arg)
         gateway_timer_start(r->x.gateway, &r->timer, left_ms, on_credential_due, r);
 }
 
+/* The admin listener is never closed: operators and the other site need it. */
+static bool is_on_closed_listener(const struct exchange_state *r)
+{
+    const struct gateway_listener *l = r->listener;
+    return l && l->url && r->x.gateway->view &&
+           site_refuses_events(r->x.gateway->view, l->after_handover, slice_str(l->url));
+}
+
 static void review_credential(struct exchange_state *r, int unused)
 {
     (void)unused;
     if (is_barred(r))
         exchange_interrupt(r, EXCHANGE_REVOKED);
+    else if (is_on_closed_listener(r))
+        exchange_interrupt(r, EXCHANGE_STOPPING);
     else
         on_credential_due(r);
 }
@@ -121,7 +132,7 @@ static void handle(struct exchange_state *r)
                          "the cluster is held until an administrator runs writ restore --open");
         return;
     }
-    if (!suits_site(&r->x)) {
+    if (!suits_site(&r->x) || is_on_closed_listener(r)) {
         exchange_add_field(&r->x, "Connection", "close"); /* the client resolves the name again */
         exchange_problem(&r->x, 503,
                          !site_role_has_other_primary(g->view->site.status.role) ? "site.switching"
@@ -371,6 +382,10 @@ static void respond_to_probe(struct exchange *x)
     struct bytes body = {0};
     if (!gateway_view_is_confirmed(x->gateway)) {
         exchange_problem(x, 503, "unavailable", "this node has lost contact with the controller");
+        return;
+    }
+    if (is_on_closed_listener(state_of(x))) {
+        exchange_problem(x, 503, "site.standby", "this site has handed over the primary's role");
         return;
     }
     bytes_add_str(&body, "{\"ready\":true,\"reasons\":[]}\n");

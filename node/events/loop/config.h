@@ -2,6 +2,8 @@
 #ifndef EVENTS_LOOP_CONFIG_H
 #define EVENTS_LOOP_CONFIG_H
 
+#include "catalogue/standby/site.h"
+
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
@@ -12,6 +14,8 @@ struct gateway_listener {
     int port;            /* 0: a free one */
     bool anonymous;      /* requests without a credential are served */
     const char *origins; /* see events/http/origins.h */
+    const char *url;     /* as advertised; it must be filled in before the first view */
+    enum after_handover after_handover;
 };
 
 /* One value of the setting link-token. */

@@ -11,6 +11,8 @@ struct job *site_poll_new(struct link_run *run, struct job *const *steps);
 struct job *site_lease_new(struct link_run *run);
 /* On the supervising node: carries out switchovers and failovers. */
 struct job *site_steps_new(struct link_run *run);
+/* Likewise: records the addresses that the sites share. */
+struct job *site_compare_new(struct link_run *run);
 /* On the supervising node of a primary: learns of the erasures at the other site. */
 struct job *site_erasures_new(struct link_run *run);
 /* Likewise: reports a standby that has stopped copying. */

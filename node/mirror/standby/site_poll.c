@@ -1,4 +1,5 @@
 #include "base/codec.h"
+#include "base/minmax.h"
 #include "mirror/standby/site_call.h"
 #include "mirror/standby/site_jobs.h"
 
@@ -75,6 +76,7 @@ static void remember(struct link_run *run, const struct wire_site_response *r)
     p->copied_catalogue_version = r->page.n == sizeof(uint64_t) ? be64_get(r->page.p) : 0;
     p->heard_ms = gateway_now_ms(run->gateway);
     p->wants_to_lead_until_ms = p->heard_ms + r->wants_to_lead_ms;
+    p->max_pause_ms = max_i64(r->max_pause_ms, 0);
     p->nodes_n = 0;
     for (int32_t i = 0; i < r->nodes_n && i < SITE_NODES_MAX; i++)
         p->node[p->nodes_n++] = r->nodes[i];

@@ -1,17 +1,29 @@
 /* Each round looks at the site's role and at the partner, and takes at most one step. The step is
  * conditional on the role that the round began with, so two supervisors do no harm. */
+#include "base/mem.h"
+#include "base/minmax.h"
 #include "mirror/standby/site_ends.h"
 #include "mirror/standby/site_jobs.h"
+
+/* What the primary had at one moment, and the standby is to reach. */
+struct switch_target {
+    site_end *end; /* owned; NULL: there is no target */
+    size_t n;
+    uint64_t catalogue_version;
+    int64_t taken_ms;
+};
 
 struct site_steps {
     struct job job;
     struct site_ends own, other;
     struct task_reply *change;
     uint64_t site_version;
-    int64_t role_since_ms; /* when this node first saw that version */
-    int64_t progress_ms;   /* that time, or when `copied_sum` last rose */
-    uint64_t copied_sum;   /* the highest sum of the standby's high watermarks in this role */
+    struct switch_target target;
+    int64_t last_lag_ms;   /* how long the previous target took in this role; 0: there was none */
+    bool is_paused;        /* writes, in the previous round */
+    int64_t paused_ms;     /* when this node first saw that */
     int64_t next_drain_ms; /* writes are not paused again before it */
+    struct gateway_timer pause_timer; /* ends a round that would outlast the permitted pause */
 };
 
 #define WAIT_FOR(s, ...) mirror_problem_set(&job_note(&(s)->job, JOB_LINK)->waiting, __VA_ARGS__)
@@ -49,6 +61,10 @@ static void set_role(struct site_steps *s, enum site_role role, int64_t until_ms
     struct request *r = new_change(s, SITE_SET);
     struct site_status *next = &r->site.status;
     *next = s->job.view->site.status;
+    if (until_ms == 0)
+        next->max_pause_ms = 0;
+    else if (next->role == SITE_PRIMARY) /* the standby has asked for this switchover */
+        next->max_pause_ms = s->job.run->partner.max_pause_ms;
     next->has_yielded |= next->role == SITE_FROZEN && role == SITE_STANDBY;
     next->wants_to_lead = false;
     next->role = role;
@@ -57,6 +73,38 @@ static void set_role(struct site_steps *s, enum site_role role, int64_t until_ms
 }
 
 /* ---- A switchover, at the primary ---- */
+
+static int64_t max_pause_ms(const struct site_steps *s)
+{
+    return site_max_pause_ms(&s->job.view->site.status);
+}
+
+/* The pause consists of the draining, the standby's lag, and the changes of the role. */
+static int64_t max_lag_ms(const struct site_steps *s)
+{
+    return max_pause_ms(s) / 2;
+}
+
+static int64_t max_drain_ms(const struct site_steps *s)
+{
+    return min_i64(SITE_DRAIN_MS, max_pause_ms(s) / 4);
+}
+
+static void drop_target(struct site_steps *s)
+{
+    mem_free(s->target.end);
+    s->target = (struct switch_target){0};
+}
+
+static void take_target(struct site_steps *s)
+{
+    drop_target(s);
+    s->target = (struct switch_target){.end = mem_zalloc(s->own.n + 1, sizeof(site_end)),
+                                       .n = s->own.n,
+                                       .catalogue_version = s->own.catalogue_version,
+                                       .taken_ms = s->job.began_ms};
+    memcpy(s->target.end, s->own.end, s->own.n * sizeof(site_end));
+}
 
 /* Before the logs are frozen, the copy need only have what was replicated a moment ago. */
 static bool is_copied(const site_end *own, const site_end *copy, bool is_final)
@@ -82,14 +130,14 @@ static bool standby_has_all(struct site_steps *s, bool is_final)
         WAIT_FOR(s, "site.standby", "at the standby: %s", s->other.problem.detail);
         return false;
     }
-    if (s->other.copied_version < s->own.catalogue_version) {
+    if (s->other.copied_version < s->target.catalogue_version) {
         WAIT_FOR(s, "site.catalogue",
                  "the standby has the catalogue and the audit log up to version %llu of %llu",
                  (unsigned long long)s->other.copied_version,
-                 (unsigned long long)s->own.catalogue_version);
+                 (unsigned long long)s->target.catalogue_version);
         return false;
     }
-    for (const site_end *own = s->own.end; own < s->own.end + s->own.n; own++) {
+    for (const site_end *own = s->target.end; own < s->target.end + s->target.n; own++) {
         const site_end *copy = site_ends_find(&s->other, own);
         if (is_copied(own, copy, is_final))
             continue;
@@ -103,15 +151,19 @@ static bool standby_has_all(struct site_steps *s, bool is_final)
     return true;
 }
 
-static void note_progress(struct site_steps *s)
+/* The standby has just reached the target. One that is still gaining on the primary is given time
+ * to shorten the pause, but a distant one never comes closer than its round trips allow. */
+static bool is_close_behind(struct site_steps *s)
 {
-    uint64_t sum = 0;
-    for (size_t i = 0; i < s->other.n; i++)
-        sum += (uint64_t)s->other.end[i].high_watermark;
-    if (sum <= s->copied_sum)
-        return;
-    s->copied_sum = sum;
-    s->progress_ms = now_ms(s);
+    int64_t lag_ms = now_ms(s) - s->target.taken_ms;
+    bool gains = s->last_lag_ms == 0 || lag_ms < s->last_lag_ms - s->last_lag_ms / 4;
+    s->last_lag_ms = lag_ms;
+    if (lag_ms > max_lag_ms(s))
+        WAIT_FOR(s, "site.standby",
+                 "the standby is %lld ms behind, more than half of the permitted pause; see "
+                 "--max-pause",
+                 (long long)lag_ms);
+    return lag_ms <= max_lag_ms(s) && (lag_ms <= SITE_CLOSE_BEHIND_MS || !gains);
 }
 
 static void ask_standby(void *arg);
@@ -123,15 +175,20 @@ static void on_standby_ends(void *arg)
     const struct site_status *status = &j->view->site.status;
     bool is_final = status->role == SITE_FROZEN;
     site_ends_read(&s->other, &j->task);
-    note_progress(s);
-    if (standby_has_all(s, is_final) && gateway_time_ms(j->run->gateway) < status->until_ms) {
-        job_note(j, JOB_LINK)->waiting.code = NULL;
-        set_role(s, is_final ? SITE_STANDBY : SITE_DRAINING, is_final ? 0 : status->until_ms);
-    } else if (now_ms(s) - j->began_ms < SITE_CLOSE_BEHIND_MS) {
-        task_pause(&j->task, SITE_AGAIN_MS, ask_standby);
-    } else {
-        job_end_round(j, 0);
+    if (!standby_has_all(s, is_final)) {
+        if (now_ms(s) - j->began_ms < SITE_CLOSE_BEHIND_MS)
+            task_pause(&j->task, SITE_AGAIN_MS, ask_standby);
+        else
+            job_end_round(j, 0);
+        return;
     }
+    job_note(j, JOB_LINK)->waiting.code = NULL;
+    bool proceeds = is_final || is_close_behind(s);
+    drop_target(s);
+    if (proceeds && gateway_time_ms(j->run->gateway) < status->until_ms)
+        set_role(s, is_final ? SITE_STANDBY : SITE_DRAINING, is_final ? 0 : status->until_ms);
+    else
+        job_end_round(j, SITE_AGAIN_MS);
 }
 
 static void ask_standby(void *arg)
@@ -158,10 +215,10 @@ static bool own_ends_are_known(struct site_steps *s, bool is_final)
     return true;
 }
 
-/* What is still unfinished after SITE_DRAIN_MS is in the logs, and continues at the other site. */
+/* What is still unfinished after max_drain_ms is in the logs, and continues at the other site. */
 static bool is_drained(struct site_steps *s)
 {
-    if (now_ms(s) - s->role_since_ms >= SITE_DRAIN_MS)
+    if (now_ms(s) - s->paused_ms >= max_drain_ms(s))
         return true;
     if (!own_ends_are_known(s, false))
         return false;
@@ -178,12 +235,15 @@ static void on_own_ends(void *arg)
     struct site_steps *s = arg;
     const struct site_status *status = &s->job.view->site.status;
     site_ends_read(&s->own, &s->job.task);
-    if (status->role == SITE_DRAINING && is_drained(s))
+    if (status->role == SITE_DRAINING && is_drained(s)) {
         set_role(s, SITE_FROZEN, status->until_ms);
-    else if (status->role != SITE_DRAINING && own_ends_are_known(s, status->role == SITE_FROZEN))
+    } else if (status->role != SITE_DRAINING &&
+               own_ends_are_known(s, status->role == SITE_FROZEN)) {
+        take_target(s);
         ask_standby(s);
-    else
+    } else {
         job_end_round(&s->job, SITE_AGAIN_MS);
+    }
 }
 
 /* Returns NULL if the partner is a standby of this site's term, or what it is instead. */
@@ -201,22 +261,39 @@ static const char *partner_obstacle(const struct site_steps *s)
     return run_partner_is_ahead(s->job.run) ? "has catalogue changes that this one lacks" : NULL;
 }
 
+/* A request to the other site may take longer than what is left of the pause. */
+static void on_pause_over(void *arg)
+{
+    struct site_steps *s = arg;
+    if (s->job.view)
+        job_end_round(&s->job, 0);
+    else
+        job_wake(&s->job);
+}
+
 static void step_switchover(struct site_steps *s)
 {
     struct job *j = &s->job;
     const char *obstacle = partner_obstacle(s);
-    bool is_paused = !site_accepts_writes(&j->view->site);
-    if (gateway_time_ms(j->run->gateway) >= j->view->site.status.until_ms) {
+    int64_t until_ms = j->view->site.status.until_ms;
+    int64_t pause_left_ms = s->paused_ms + max_pause_ms(s) - now_ms(s);
+    if (s->is_paused && pause_left_ms > 0)
+        gateway_timer_start(j->run->gateway, &s->pause_timer, pause_left_ms, on_pause_over, s);
+    if (gateway_time_ms(j->run->gateway) >= until_ms) {
         set_role(s, SITE_PRIMARY, 0);
-    } else if (is_paused && now_ms(s) - s->progress_ms >= SITE_PAUSE_MAX_MS) {
-        s->next_drain_ms = now_ms(s) + SITE_PAUSE_MAX_MS;
-        set_role(s, SITE_PREPARING, j->view->site.status.until_ms);
-    } else if (!is_paused && now_ms(s) < s->next_drain_ms) {
-        WAIT_FOR(s, "site.standby", "the copy made no progress, so writes are accepted again");
+    } else if (s->is_paused && pause_left_ms <= 0) {
+        s->next_drain_ms = now_ms(s) + max_i64(max_pause_ms(s), SITE_PAUSE_DEFAULT_MS);
+        set_role(s, SITE_PREPARING, until_ms);
+    } else if (!s->is_paused && now_ms(s) < s->next_drain_ms) {
+        WAIT_FOR(s, "site.standby",
+                 "the copy did not finish within the permitted pause, so writes are accepted "
+                 "again; see --max-pause");
         job_end_round(j, MIRROR_RETRY_MS);
     } else if (obstacle) {
         WAIT_FOR(s, "site.standby", "the other site %s", obstacle);
         job_end_round(j, MIRROR_RETRY_MS);
+    } else if (!s->is_paused && s->target.end && now_ms(s) - s->target.taken_ms < max_lag_ms(s)) {
+        ask_standby(s);
     } else {
         site_ends_ask_local(&s->own, &j->task, j->run);
         task_then(&j->task, on_own_ends);
@@ -257,7 +334,8 @@ static void step_standby(struct site_steps *s)
                  p->is_known ? "has no working Link to this site" : "has not responded");
     else if (status->wants_to_lead && p->role == SITE_PREPARING)
         WAIT_FOR(s, "site.primary",
-                 "this site is not known to be close behind; see `writ link status` at both sites");
+                 "this site is not known to be close behind; see `writ link status` at both "
+                 "sites, and --max-pause");
     else if (status->wants_to_lead && p->role != SITE_PRIMARY)
         WAIT_FOR(s, "site.primary", "`writ link status` at the other site has the details");
     job_end_round(j, SITE_POLL_MS);
@@ -295,10 +373,14 @@ static void step(void *arg)
 {
     struct site_steps *s = arg;
     const struct view_site *site = &s->job.view->site;
+    gateway_timer_stop(s->job.run->gateway, &s->pause_timer);
     if (site->version != s->site_version) {
-        s->role_since_ms = s->progress_ms = now_ms(s);
-        s->copied_sum = 0;
+        drop_target(s);
+        s->last_lag_ms = 0;
     }
+    if (!s->is_paused)
+        s->paused_ms = now_ms(s);
+    s->is_paused = site_role_leads(site->status.role) && !site_accepts_writes(site);
     s->site_version = site->version;
     if (site->status.role == SITE_PRIMARY)
         step_primary(s);
@@ -312,7 +394,16 @@ static void step(void *arg)
         job_end_round(&s->job, SITE_POLL_MS);
 }
 
+static void close_steps(struct job *j)
+{
+    struct site_steps *s = (struct site_steps *)j;
+    gateway_timer_stop(j->run->gateway, &s->pause_timer);
+    drop_target(s);
+}
+
 struct job *site_steps_new(struct link_run *run)
 {
-    return job_new(run, sizeof(struct site_steps), step);
+    struct job *j = job_new(run, sizeof(struct site_steps), step);
+    j->close = close_steps;
+    return j;
 }

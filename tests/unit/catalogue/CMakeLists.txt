@@ -21,7 +21,7 @@ if(TARGET writ_schema)
     writ_test(NAME catalogue_${name} SOURCES ${source} cluster.c help.c USES decide catalogue sign base
               LIBS libsodium)
   endforeach()
-  foreach(name erasures site_copy site_roles)
+  foreach(name erasures site_addresses site_copy site_roles)
     file(GLOB_RECURSE source test_${name}.c)
     writ_test(NAME catalogue_${name} SOURCES ${source} sites.c history.c cluster.c help.c USES decide catalogue sign base
               LIBS libsodium)
