@@ -367,7 +367,7 @@ struct request_link_rules {
     bool sets_secret;  /* `text` is the secret of the registry, and the rest is unused */
     int32_t rule;      /* enum link_rule */
     uint64_t version;  /* must be that of the Link's document */
-    struct slice text; /* JSON, which decide/links/link_rules.c and link_subjects.c read */
+    struct slice text; /* JSON, as decide_link_rules.c and link_subjects.c describe it */
 };
 
 enum site_action {

@@ -5,10 +5,13 @@
 
 #include "decide/plan.h"
 
-void decide_link_rules(struct plan *p);
+void decide_link_rules(struct plan *p); /* decide_link_rules.c */
 /* link_subjects.c. `doc` is the request's text. */
 void decide_link_subject(struct plan *p, const struct link_document *l, const struct json_doc *doc);
-void link_forget_subjects(struct plan *p, struct slice link);
+
+void link_take_ownership(struct plan *p, enum document_kind kind, struct slice name,
+                         struct slice link);
+void link_end_ownership(struct plan *p, enum document_kind kind, struct slice name);
 
 /* The plan creates, changes or deletes this Grant or Quota. */
 void link_rule_changes(struct plan *p, int index, const struct document *d);

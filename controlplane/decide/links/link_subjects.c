@@ -362,17 +362,3 @@ void decide_link_subject(struct plan *p, const struct link_document *l, const st
     bytes_free(&f.owned);
     bytes_free(&f.added);
 }
-
-void link_forget_subjects(struct plan *p, struct slice link)
-{
-    const char *prefix = meta_name(META_KEY_SUBJECT_OWNER);
-    sqlite3_stmt *st = rows_query(&p->c->rows, "SELECT * FROM meta WHERE name GLOB ?");
-    rows_bind_slice(st, 1, slice_str(arena_printf(&p->arena, "%s%.*s/*", prefix, SLICE_FMT(link))),
-                    true);
-    while (rows_step(st)) {
-        struct row r;
-        rows_column_row(st, TABLE_META, &r);
-        facts_delete_any(&p->facts, &r);
-    }
-    (void)sqlite3_finalize(st);
-}

@@ -33,6 +33,7 @@ struct copy_exact {
 /* The source's log had this end at this time. */
 struct copy_sighting {
     int64_t end, at_ms; /* end 0: none */
+    int32_t source_epoch;
 };
 
 struct copy_partition {
@@ -59,7 +60,7 @@ struct copy_partition {
     /* If not 0, the source's log starts here, above the copy. Nothing is fetched until the groups
      * of this cluster have been checked. */
     int64_t gap_end;
-    bool is_gap_asked; /* the present check is for this gap too */
+    bool is_gap_asked;                /* the present check is for this gap too */
     struct copy_sighting sighting[2]; /* of records that wait for rules; the older one first */
 
     enum { ROW_STORED, ROW_WANTED, ROW_SENT } row_state; /* it is fetched only in the first */

@@ -17,18 +17,20 @@ struct admitting {
 };
 
 /* Records below an end that was seen earlier are at least that old, so one reading of the rules
- * admits a whole backlog. */
+ * admits a whole backlog. A new leader may have given their offsets to newer records. */
 static void note_source_end(struct copy_partition *p, int64_t end, int64_t now_ms)
 {
     struct copy_sighting *seen = p->sighting;
-    for (int i = 0; i < 2 && seen[0].end <= copy_position(p); i++) {
+    for (int i = 0;
+         i < 2 && (seen[0].end <= copy_position(p) || seen[0].source_epoch != p->source_epoch);
+         i++) {
         seen[0] = seen[1];
         seen[1] = (struct copy_sighting){0};
     }
     if (seen[0].end == 0)
-        seen[0] = (struct copy_sighting){end, now_ms};
+        seen[0] = (struct copy_sighting){end, now_ms, p->source_epoch};
     else if (seen[1].end == 0 && end > seen[0].end)
-        seen[1] = (struct copy_sighting){end, now_ms};
+        seen[1] = (struct copy_sighting){end, now_ms, p->source_epoch};
 }
 
 static int64_t existed_ms(const struct admitting *x, int64_t end)

@@ -25,25 +25,6 @@ void rules_free(struct link_rules *r)
     mem_free(r);
 }
 
-bool rules_await_access(const struct link_run *run, struct mirror_problem *why)
-{
-    if (!link_awaits_access(run->view, run->document))
-        return false;
-    mirror_problem_set(why, "link.access",
-                       "the link follows ACLs, so it copies nothing while access control is off "
-                       "here; run writ access on");
-    return true;
-}
-
-bool rules_pause_job(struct job *j)
-{
-    struct mirror_problem why;
-    if (!rules_await_access(j->run, &why) || link_is_finished(j->view, j->run->name))
-        return false;
-    job_note(j, JOB_LINK)->problem = why;
-    return true;
-}
-
 bool rules_are_current(const struct link_run *run, const struct view_topic *t)
 {
     const struct link_rules *r = run->rules;
@@ -76,17 +57,4 @@ void rules_report(const struct link_run *run, struct mirror_report *out)
         follow_schemas_report(r->schemas, &out->rule[LINK_SCHEMAS]);
     for (enum link_rule rule = 0; rule < LINK_RULES && !out->problem.code; rule++)
         out->problem = out->rule[rule].problem;
-}
-
-bool rules_supervises(const struct job *j)
-{
-    return view_link_node(j->view, j->run->name) == gateway_node_id(j->run->gateway);
-}
-
-struct request *rules_request(const struct link_run *run, enum link_rule rule, struct slice json)
-{
-    struct request *r = run_request_of_kind(run, REQUEST_LINK_RULES);
-    r->link_rules = (struct request_link_rules){
-        .rule = (int32_t)rule, .version = run->version, .text = arena_copy(&r->arena, json)};
-    return r;
 }

@@ -38,16 +38,15 @@ struct link_rules {
 /* NULL if the Link follows nothing, or its source is not pinned yet. */
 struct link_rules *rules_new(struct link_run *run);
 void rules_free(struct link_rules *r); /* NULL is allowed */
-bool rules_await_access(const struct link_run *run, struct mirror_problem *why);
-/* For job.is_paused: notes the problem while the link waits for access control. */
-bool rules_pause_job(struct job *j);
 /* Have the rules been read and stored since the topic got its present status? If not, this hurries
  * them. */
 bool rules_are_current(const struct link_run *run, const struct view_topic *t);
 void rules_report(const struct link_run *run, struct mirror_report *out);
 
-/* ---- For the jobs ---- */
-
+/* ---- follow_rules_job.c ---- */
+bool rules_await_access(const struct link_run *run, struct mirror_problem *why);
+/* For job.is_paused: notes the problem while the link waits for access control. */
+bool rules_pause_job(struct job *j);
 bool rules_supervises(const struct job *j);
 /* Takes a copy of the text. */
 struct request *rules_request(const struct link_run *run, enum link_rule rule, struct slice json);

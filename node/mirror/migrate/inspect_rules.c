@@ -2,6 +2,7 @@
 #include "mirror/migrate/inspection.h"
 
 #include "catalogue/links/link_scope.h"
+#include "catalogue/schemas/subjects.h"
 #include "mirror/migrate/follow_documents.h"
 
 /* The stored secret is sent only to the registry for which it was set. */
@@ -31,6 +32,17 @@ static bool has_registry_topic(const struct inspection *x)
     return false;
 }
 
+/* Once the link follows schemas, its status names the IDs that do collide. */
+static void warn_of_own_ids(struct inspection *x)
+{
+    const struct view_document *d = view_document_by_name(x->view, DOCUMENT_LINK, x->link->name);
+    if (view_schemas_n(x->view) > 0 && !(d && link_follows(&d->document->link, LINK_SCHEMAS)))
+        FINDINGS_WARN(&x->findings, "link.conflict",
+                      "this cluster already has schema IDs (%zu); if the source uses one of them "
+                      "for another schema, the records with that ID cannot be copied",
+                      view_schemas_n(x->view));
+}
+
 void inspect_read_registry(struct inspection *x)
 {
     struct findings *f = &x->findings;
@@ -42,6 +54,8 @@ void inspect_read_registry(struct inspection *x)
     else if (r && r->is_absent)
         FINDINGS_ERROR(f, "link.registry", "%.*s is not a schema registry: it has no /subjects",
                        SLICE_FMT(x->link->registry));
+    if (r)
+        warn_of_own_ids(x);
     if (r || x->request.lists_acls)
         return;
     if (x->link->registry.n > 0)

@@ -21,6 +21,8 @@ if(TARGET writ_schema)
     writ_test(NAME catalogue_${name} SOURCES ${source} cluster.c help.c USES decide catalogue sign base
               LIBS libsodium)
   endforeach()
+  writ_test(NAME catalogue_link_rules SOURCES links/test_link_rules.c cluster.c help.c USES mirror decide catalogue access sign base
+            LIBS libsodium ALONE)
   foreach(name erasures site_addresses site_copy site_roles)
     file(GLOB_RECURSE source test_${name}.c)
     writ_test(NAME catalogue_${name} SOURCES ${source} sites.c history.c cluster.c help.c USES decide catalogue sign base
