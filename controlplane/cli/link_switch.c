@@ -1,6 +1,7 @@
 /* writ link switchover and failover. The nodes do the work; a command requests it and watches. */
 #include "cli/link_site.h"
 
+#include "base/codec.h"
 #include "cli/status.h"
 #include "cli/table.h"
 

@@ -5,6 +5,7 @@
 #include "catalogue/links/links.h"
 #include "catalogue/standby/site_rows.h"
 #include "decide/decide_history.h"
+#include "decide/decide_level.h"
 #include "decide/erasure/decide_erasure.h"
 #include "decide/placing.h"
 #include "decide/restore/restoring.h"

@@ -3,6 +3,7 @@
 #include "catalogue/links/link_rows.h"
 #include "catalogue/links/links.h"
 #include "catalogue/standby/site_addresses.h"
+#include "decide/decide_level.h"
 
 void decide_site_addresses(struct plan *p)
 {
