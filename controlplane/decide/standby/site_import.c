@@ -223,6 +223,7 @@ static bool finish(struct importing *x)
     struct view_site site = p->v->site;
     struct json_writer w;
     erasure_copy_end(p);
+    site.was_primary = site_has_handed_over(&site); /* it may have yielded before an upgrade */
     if (page->term > site.status.term) {
         site.status = (struct site_status){
             .role = SITE_STANDBY, .term = page->term, .resynced_ms = site.status.resynced_ms};
