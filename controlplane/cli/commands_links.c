@@ -85,7 +85,7 @@ static const struct cli_command commands[] = {
      "Run it at either site. Writes pause until the standby has everything; then point\n"
      "the clients at the new primary. The sites continue if the command is interrupted.\n"
      "With --to, repeating it never switches back. The pause begins only when the\n"
-     "standby is behind by at most half of --max-pause.\n\n"
+     "standby is behind by at most three quarters of --max-pause.\n\n"
      "  writ link switchover site --to here\n"
      "  writ link switchover site --to here --max-pause 30s --timeout 5m\n"},
     {"link failover", "NAME", 1, 1, failover_options, true, true, NULL,

@@ -107,8 +107,8 @@ def test_the_pause_is_an_option():
         west.command(*SWITCHOVER, "--max-pause", "soon", code=2)
         for route, pause in ("switchover", "0s"), ("switchover", "2d"), ("switchover", 5), ("failover", "5s"):
             assert west.http("POST", f"/v1/links/site/{route}", {"max_pause": pause})[0] == 422
-        for site in east, west:  # one round trip takes more than half of this pause
-            assert "--max-pause" in site.command(*SWITCHOVER, "--max-pause", "300ms", "--timeout", "4s", code=1).stderr
+        for site in east, west:  # one round trip takes this long
+            assert "--max-pause" in site.command(*SWITCHOVER, "--max-pause", "200ms", "--timeout", "4s", code=1).stderr
             east.await_role("primary")
         assert "preparing" in roles_taken(east) and "draining" not in roles_taken(east)
 

@@ -79,10 +79,11 @@ static int64_t max_pause_ms(const struct site_steps *s)
     return site_max_pause_ms(&s->job.view->site.status);
 }
 
-/* The pause consists of the draining, the standby's lag, and the changes of the role. */
+/* The standby catches up while the primary drains. The rest of the pause is for the last records
+ * and the changes of the role. */
 static int64_t max_lag_ms(const struct site_steps *s)
 {
-    return max_pause_ms(s) / 2;
+    return max_pause_ms(s) - max_pause_ms(s) / 4;
 }
 
 static int64_t max_drain_ms(const struct site_steps *s)
@@ -160,7 +161,7 @@ static bool is_close_behind(struct site_steps *s)
     s->last_lag_ms = lag_ms;
     if (lag_ms > max_lag_ms(s))
         WAIT_FOR(s, "site.standby",
-                 "the standby is %lld ms behind, more than half of the permitted pause; see "
+                 "the standby is %lld ms behind, too far for the permitted pause; see "
                  "--max-pause",
                  (long long)lag_ms);
     return lag_ms <= max_lag_ms(s) && (lag_ms <= SITE_CLOSE_BEHIND_MS || !gains);
