@@ -1,9 +1,11 @@
 #include "mirror/jobs.h"
 #include "mirror/migrate/survey.h"
 
+/* If its revert would merge, a topic with late records can still meet other obstacles to that. */
 static bool is_watched(const struct link_status *s)
 {
-    return s->state == LINK_PROMOTED && s->cause == LINK_CAUSE_NONE && !s->is_forced;
+    return s->state == LINK_PROMOTED && !s->is_forced &&
+           (s->cause == LINK_CAUSE_NONE || s->handover.merges);
 }
 
 static void end_watch(void *arg)
@@ -27,7 +29,8 @@ static void on_watched(void *arg)
 {
     struct survey *s = arg;
     for (const struct surveyed *t = s->topic; t < s->topic + s->topics_n; t++) {
-        int32_t written = t->source ? survey_find_written(t) : -1;
+        bool is_new = t->source && t->view->link->status.cause == LINK_CAUSE_NONE;
+        int32_t written = is_new ? survey_find_written(t) : -1;
         if (written >= 0)
             job_set_status(&s->job, t->view, survey_written_status(t, LINK_PROMOTED, written));
         else

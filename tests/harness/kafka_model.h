@@ -62,6 +62,9 @@ struct model_topic {
 struct model_metadata {
     struct model_topic topic[MODEL_TOPICS];
     int32_t coordinator[MODEL_GROUPS];
+    struct model_acls {
+        bool has_denial, has_marker; /* mirror/migrate/denial_acls.h */
+    } acls[MODEL_TOPICS];
 };
 
 struct model_offset {

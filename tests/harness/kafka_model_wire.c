@@ -1,6 +1,9 @@
 /* The requests that a link sends to the model of Kafka. A broker responds by its own metadata. */
 #include "harness/kafka_model.h"
 
+#include "access/acl.h"
+#include "mirror/migrate/denial_acls.h"
+
 enum { FETCH_BY_ID_VERSION = 13, TIME_EARLIEST = -2, REMEMBERED_BATCHES = 5 };
 #define HOST SLICE_LIT("kafka.example")
 
@@ -317,6 +320,8 @@ static void *serve_produce(struct model_call *x, const void *request)
     out->index = p->index;
     if (!l || l->is_replaced)
         out->error_code = WIRE_E_NOT_LEADER_OR_FOLLOWER;
+    else if (x->known->acls[topic].has_denial)
+        out->error_code = WIRE_E_TOPIC_AUTHORIZATION_FAILED;
     else if (wire_batch_parse(p->records, &b, NULL) || wire_batch_check_client(&b, NULL))
         out->error_code = WIRE_E_INVALID_RECORD;
     else if (b.bytes.n > (size_t)x->known->topic[topic].max_message_bytes)
@@ -442,6 +447,67 @@ static void *serve_commit(struct model_call *x, const void *request)
     return r;
 }
 
+/* ---- ACLs ---- */
+
+static void *serve_acls(struct model_call *x, const void *request)
+{
+    struct wire_describe_acls_response *r = NEW(describe_acls_response, 1);
+    (void)request;
+    NEW_LIST(r->resources, describe_acls_response_resource, MODEL_TOPICS);
+    for (int i = 0; i < MODEL_TOPICS; i++) {
+        struct wire_describe_acls_response_acl *acl = NEW(describe_acls_response_acl, 3);
+        struct wire_describe_acls_response_resource *on = &r->resources[i];
+        *on = (struct wire_describe_acls_response_resource){
+            ACCESS_TOPIC, slice_str(model_topic_names[i]), ACL_PATTERN_LITERAL, acl, 1};
+        acl[0] = acl[1] = acl[2] = (struct wire_describe_acls_response_acl){
+            SLICE_LIT(DENIAL_EVERYONE), SLICE_LIT("*"), ACCESS_WRITE, ACL_DENY};
+        acl[0].permission_type = ACL_ALLOW;
+        if (x->known->acls[i].has_marker)
+            acl[on->acls_n++].principal = SLICE_LIT(DENIAL_MARKER);
+        on->acls_n += x->known->acls[i].has_denial;
+    }
+    return r;
+}
+
+/* One broker may learn of the change late. */
+static void change_acl(struct model_call *x, struct slice topic, struct slice principal,
+                       bool exists)
+{
+    struct cluster *c = x->cluster;
+    struct model_broker *late = &x->model->broker[cluster_random(c, MODEL_BROKERS)];
+    struct model_acls *acls = &x->model->now.acls[topic_named(topic)];
+    if (!c->ending && c->now_us >= late->stale_until_us && cluster_random(c, 4) == 0) {
+        late->stale = x->model->now;
+        late->stale_until_us = c->now_us + cluster_between(c, 0, 1500000);
+    }
+    cluster_trace(c, "source: the ACL for %.*s on %.*s is %s", SLICE_FMT(principal),
+                  SLICE_FMT(topic), exists ? "created" : "deleted");
+    if (slice_eq_str(principal, DENIAL_MARKER))
+        acls->has_marker = exists;
+    else if (slice_eq_str(principal, DENIAL_EVERYONE))
+        acls->has_denial = exists;
+}
+
+static void *serve_create_acls(struct model_call *x, const void *request)
+{
+    const struct wire_create_acls_request *q = request;
+    struct wire_create_acls_response *r = NEW(create_acls_response, 1);
+    NEW_LIST(r->results, create_acls_response_result, q->creations_n);
+    for (int i = 0; i < q->creations_n; i++)
+        change_acl(x, q->creations[i].resource_name, q->creations[i].principal, true);
+    return r;
+}
+
+static void *serve_delete_acls(struct model_call *x, const void *request)
+{
+    const struct wire_delete_acls_request *q = request;
+    struct wire_delete_acls_response *r = NEW(delete_acls_response, 1);
+    NEW_LIST(r->filter_results, delete_acls_response_result, q->filters_n);
+    for (int i = 1; i < q->filters_n; i++) /* the first one only tests the permission */
+        change_acl(x, q->filters[i].resource_name_filter, q->filters[i].principal_filter, false);
+    return r;
+}
+
 /* ---- Connections ---- */
 
 static void *serve_versions(struct model_call *x, const void *request);
@@ -462,6 +528,9 @@ static const struct model_api {
     {WIRE_LIST_GROUPS, 4, 5, serve_groups},
     {WIRE_OFFSET_FETCH, 7, 9, serve_offsets},
     {WIRE_OFFSET_COMMIT, 8, 9, serve_commit},
+    {WIRE_DESCRIBE_ACLS, 2, 3, serve_acls},
+    {WIRE_CREATE_ACLS, 2, 3, serve_create_acls},
+    {WIRE_DELETE_ACLS, 2, 3, serve_delete_acls},
 };
 
 static void *serve_versions(struct model_call *x, const void *request)

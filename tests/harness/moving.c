@@ -58,6 +58,7 @@ static void change_there(struct cluster *c, struct moving_topic *t, int32_t part
     struct kafka_model *m = &moving->source;
     struct model_topic *source = &m->now.topic[t->index];
     bool may_lose = moving->has_losses && t->copy.status.state < LINK_SEALED;
+    bool is_written = false;
     if (may_lose && one_in(c, 100))
         model_elect(m, t->index, partition, false);
     else if (may_lose && t->index == MODEL_RECREATED && one_in(c, 100))
@@ -66,9 +67,13 @@ static void change_there(struct cluster *c, struct moving_topic *t, int32_t part
         model_add_partition(m, t->index);
     else if (one_in(c, 40))
         source->max_message_bytes = (int32_t)cluster_between(c, 1024, 2000);
-    else
+    else if ((is_written = handover_allows_write(moving, t)))
         model_write(m, source->log[partition], one_in(c, 4));
+    else
+        return;
     note_change(c, t);
+    if (is_written)
+        handover_note_write(moving, t);
 }
 
 static void play_source(struct cluster *c, struct moving_topic *t)
@@ -87,7 +92,8 @@ static void play_source(struct cluster *c, struct moving_topic *t)
         commit_there(c, t, partition);
     if (is_copied && one_in(c, 100))
         clean_there(c, t, partition);
-    if (is_busy ? one_in(c, 12) : t->is_written_late && one_in(c, 800))
+    bool is_merging = moving->hands_over && t->copy.status.state == LINK_REVERTING;
+    if (is_busy ? one_in(c, 12) : t->is_written_late && one_in(c, is_merging ? 20 : 800))
         change_there(c, t, partition);
 }
 
@@ -96,6 +102,15 @@ static void play_source(struct cluster *c, struct moving_topic *t)
 static void ignore_response(struct cluster *c, struct line *l, void *response)
 {
     (void)response;
+    line_pause(c, l);
+}
+
+static void on_produced_here(struct cluster *c, struct line *l, void *response)
+{
+    struct moving_topic *t = moving->topic;
+    while (l != &t->writer.line)
+        t++;
+    handover_check_response(moving, t, response);
     line_pause(c, l);
 }
 
@@ -162,6 +177,9 @@ static void play_clients(struct cluster *c, struct moving_topic *t)
 {
     enum link_state state = t->copy.status.state;
     uint64_t rarity = state >= LINK_SEALED && state <= LINK_REVERTING ? 1 : 10;
+    if (t->handover.awaits_producers && !t->has_producer && c->now_us - 3000000 < t->quiet_us)
+        return;
+    t->has_producer = true;
     if (one_in(c, 2 * rarity))
         table_txn_tick(c, &t->txn);
     if (line_is_free(c, &t->writer.line) && one_in(c, 8 * rarity))
@@ -186,7 +204,8 @@ static enum link_action next_action(const struct cluster *c, const struct moving
         return t->forces ? LINK_PROMOTE : LINK_RESYNC;
     if (s->state == LINK_FOLLOWING && c->now_us >= t->promote_us)
         return LINK_PROMOTE;
-    if (s->state == LINK_PROMOTED && t->stay_us && !s->is_forced && !s->cause)
+    bool merges = s->handover.merges && !moving->has_losses;
+    if (s->state == LINK_PROMOTED && t->stay_us && !s->is_forced && (!s->cause || merges))
         return LINK_REVERT;
     return LINK_ACTIONS;
 }
@@ -194,7 +213,7 @@ static enum link_action next_action(const struct cluster *c, const struct moving
 static void play_operator(struct cluster *c, struct moving_topic *t)
 {
     static struct slice guard = {(const uint8_t *)"loses-records", sizeof "loses-records" - 1};
-    enum link_action action = next_action(c, t);
+    enum link_action action = handover_interrupts(moving, t) ? LINK_PROMOTE : next_action(c, t);
     int64_t due_us = t->copy.entered_us[t->copy.status.state] +
                      (action == LINK_REVERT ? t->stay_us : COMMAND_US);
     if (t->copy.status.state == LINK_REVERTING && c->now_us >= due_us)
@@ -214,6 +233,7 @@ static void play_operator(struct cluster *c, struct moving_topic *t)
         .timeout_ms = !c->ending && one_in(c, 4) ? cluster_between(c, 1, 4000) : 600000};
     if (action == LINK_RESYNC || t->forces)
         r->accept = (struct name_list){&guard, 1};
+    handover_fill_command(moving, t, r);
     t->command_us = c->now_us + COMMAND_US;
     control_ask(c, controller(c), r, ASK_UNHEARD);
 }
@@ -250,8 +270,9 @@ static void apply_link(struct cluster *c)
     const char *document = quoted(
         c,
         "[{'kind':'Link','name':'" LINK_NAME "','topics':['t.k.*'],'description':'%lld','source':"
-        "{'kind':'kafka','tls':'off','servers':['kafka.example:%d']}}]",
-        (long long)c->now_us, MODEL_PORT + (int)cluster_random(c, MODEL_BROKERS));
+        "{'kind':'kafka','tls':'off','servers':['kafka.example:%d']}%s}]",
+        (long long)c->now_us, MODEL_PORT + (int)cluster_random(c, MODEL_BROKERS),
+        moving->hands_over ? ",'producers':'wait'" : "");
     control_ask(c, controller(c), client_documents(c, document), ASK_UNHEARD);
 }
 
@@ -276,6 +297,7 @@ static void moving_open(struct cluster *c)
     c->options.clock_ms = c->options.revoke_ms = 0;
     moving = MEM_NEW(struct moving);
     moving->has_losses = one_in(c, 2);
+    moving->hands_over = c->options.seed % 2 == 0;
     moving->source.produced = moving_check_produced;
     moving->source.committed = moving_check_committed;
     model_open(&moving->source, c);
@@ -286,7 +308,8 @@ static void moving_open(struct cluster *c)
         t->index = i;
         t->name = t->txn.name = t->txn.topic = model_topic_names[i];
         t->txn.send = produce_here;
-        t->writer.line.heard = t->committer.heard = ignore_response;
+        t->writer.line.heard = on_produced_here;
+        t->committer.heard = ignore_response;
         t->quiet_us = c->now_us + cluster_between(c, 4000000, 14000000);
         t->promote_us = t->quiet_us - cluster_between(c, 0, 2000000);
         if (one_in(c, moving->has_losses ? 2 : 5))
@@ -295,6 +318,7 @@ static void moving_open(struct cluster *c)
         t->forces = one_in(c, 8);
         t->is_written_late = one_in(c, 4);
         t->moves_late = moving->has_losses && t->quiet_us % 2;
+        handover_plan(moving, t);
         moving->source.now.topic[i].has_retention = t->promote_us == INT64_MAX && !t->forces;
     }
 }
@@ -369,10 +393,12 @@ static void moving_close(struct cluster *c)
 {
     workload_report(
         c,
-        "link%s: copied %u, stops %u, promotions %u, reverts %u, returned %u, repeated batches %u",
+        "link%s: copied %u, stops %u, promotions %u, reverts %u, returned %u, repeated batches %u"
+        ", denials %u, merges %u",
         moving->source.is_old ? " (old versions)" : "", moving->copied,
         moving->entered[LINK_STOPPED], moving->entered[LINK_PROMOTED],
-        moving->entered[LINK_REVERTED], moving->returned, moving->source.duplicates);
+        moving->entered[LINK_REVERTED], moving->returned, moving->source.duplicates,
+        moving->denials, moving->merges);
     view_unref(moving->view);
     arena_free(&moving->source.arena);
     mem_free(moving);

@@ -50,6 +50,11 @@ struct moving_topic {
     bool moves_late; /* no group moves before the promotion */
     bool has_reader; /* a group has tried to commit here */
     int64_t command_us;
+    struct link_handover handover;
+
+    int64_t written_us, longest_quiet_us; /* at the source; the latter since the request */
+    bool has_producer;                    /* a client has tried to write here */
+    bool was_reverting;                   /* in any copy */
 
     struct table_writer writer;
     struct table_txn txn;
@@ -61,6 +66,8 @@ struct moving {
     const struct view *view;
     struct moving_topic topic[MODEL_TOPICS];
     bool has_losses; /* at the source */
+    bool hands_over; /* producers wait, and promotions have the options for them */
+    unsigned denials, merges;
     int64_t apply_us;
     unsigned seals_n; /* that the operator has seen */
     int32_t tags_n;
@@ -81,6 +88,23 @@ void moving_check_committed(struct kafka_model *source, int topic, int32_t parti
 bool moving_is_prefix(const struct moving_topic *t, int32_t partition, struct model_log *l);
 /* What the link has yet to do in the topic's state; NULL: nothing. */
 const char *moving_left_over(struct moving *m, struct moving_topic *t);
+
+/* ---- moving_handover.c ---- */
+
+void handover_plan(struct moving *m, struct moving_topic *t);
+/* Does the operator repeat or cancel the topic's promotion now? */
+bool handover_interrupts(struct moving *m, const struct moving_topic *t);
+void handover_fill_command(struct moving *m, const struct moving_topic *t, struct request *r);
+bool handover_allows_write(struct moving *m, const struct moving_topic *t); /* at the source */
+void handover_note_write(struct moving *m, struct moving_topic *t);
+/* The response is NULL if the connection was lost. */
+void handover_check_response(struct moving *m, struct moving_topic *t,
+                             const struct wire_produce_response *r);
+void handover_check_state(struct moving *m, struct moving_topic *t, const struct link_status *old);
+/* For a group's position at the source after a revert that has merged. */
+void handover_check_position(struct moving *m, const struct moving_topic *t, int32_t partition,
+                             int group);
+const char *handover_left_over(struct moving *m, const struct moving_topic *t); /* NULL: nothing */
 
 extern const struct cluster_plant moving_plants[];
 

@@ -273,7 +273,11 @@ static void check_translated(struct moving *m, const struct moving_topic *t, int
     const struct moving_position *own = &p->position[group];
     int64_t wanted = min_i64(own->offset, copied_end(t, partition));
     int64_t found = m->source.offset[group][t->index][partition].offset;
-    if (!own->is_own || own->seen_us >= t->copy.entered_us[LINK_REVERTING] || !is_orderly(t))
+    if (!own->is_own || own->seen_us >= t->copy.entered_us[LINK_REVERTING])
+        return;
+    if (t->copy.status.handover.merges)
+        handover_check_position(m, t, partition, group);
+    if (!is_orderly(t))
         return;
     for (int64_t at = wanted; at < own->offset; at++)
         wanted += p->record[at - p->base].is_returned;
@@ -390,6 +394,7 @@ static void check_state(struct moving *m, struct moving_topic *t)
     cluster_trace(c, "link: %s is %s %s", t->name, link_state_name(now.state), cause);
     t->copy.entered_us[now.state] = c->now_us;
     m->entered[now.state]++;
+    handover_check_state(m, t, &old);
     if (now.cause && !has_reason(m, t))
         cluster_violation(c, "%s is %s for a false reason: %s", t->name, link_state_name(now.state),
                           cause);
@@ -446,9 +451,9 @@ const char *moving_left_over(struct moving *m, struct moving_topic *t)
 {
     const struct link_status *s = &t->copy.status;
     const struct model_topic *source = source_of(m, t);
-    const char *left = NULL;
-    if (s->cause || s->state == LINK_REVERTED)
-        return NULL;
+    const char *left = handover_left_over(m, t);
+    if (left || s->cause || s->state == LINK_REVERTED)
+        return left;
     if (s->state == LINK_PROMOTED) {
         for (int32_t i = 0; !s->is_forced && i < source->partitions_n; i++)
             if (source->log[i]->end > copied_end(t, i))

@@ -2,8 +2,10 @@
 #include "harness/cluster.h"
 #include "harness/cluster_plant.h"
 
+#include "broker/partitions/links/early_producers.h"
 #include "mirror/copy/batches.h"
 #include "mirror/copy/copy.h"
+#include "mirror/migrate/denial_acls.h"
 #include "mirror/migrate/revert_partition.h"
 #include "mirror/migrate/survey.h"
 
@@ -21,6 +23,10 @@ enum moving_plant {
     PLANT_START_FOLLOWS_END,
     PLANT_NAME_TRUSTED,
     PLANT_OLD_LEADER_STOPS,
+    PLANT_EARLY_PRODUCER_REJECTED = 930,
+    PLANT_DENIAL_NOT_AWAITED,
+    PLANT_DENIAL_KEPT,
+    PLANT_LATE_RECORDS_SKIPPED,
 };
 
 const struct cluster_plant moving_plants[] = {
@@ -37,6 +43,10 @@ const struct cluster_plant moving_plants[] = {
     {PLANT_START_FOLLOWS_END, "96", "a link deletes records that the source still has"},
     {PLANT_NAME_TRUSTED, "95", "a Fetch by name continues in a recreated topic"},
     {PLANT_OLD_LEADER_STOPS, "96", "a replaced leader can stop the topic"},
+    {PLANT_EARLY_PRODUCER_REJECTED, "240", "a producer that should wait is rejected"},
+    {PLANT_DENIAL_NOT_AWAITED, "242", "a promotion does not wait until writes are denied"},
+    {PLANT_DENIAL_KEPT, "242", "the ACL that denies writes is never deleted"},
+    {PLANT_LATE_RECORDS_SKIPPED, "243", "a revert puts groups after the source's late records"},
     {0},
 };
 
@@ -124,4 +134,31 @@ WRAPPED(int, revert_batch_add, struct revert_batch *b,
     if (planted(PLANT_ABORTED_RETURNED))
         seen.aborted_transactions_n = 0;
     return __real_revert_batch_add(b, &seen, err);
+}
+
+WRAPPED(bool, early_producer_waits, const struct broker *b, struct topic_row *t,
+        struct slice principal, struct slice client_id)
+{
+    return !planted(PLANT_EARLY_PRODUCER_REJECTED) &&
+           __real_early_producer_waits(b, t, principal, client_id);
+}
+
+WRAPPED(bool, denial_is_listed, const struct wire_describe_acls_response_resource *on,
+        const char *principal)
+{
+    return (planted(PLANT_DENIAL_NOT_AWAITED) && strcmp(principal, DENIAL_EVERYONE) == 0) ||
+           __real_denial_is_listed(on, principal);
+}
+
+WRAPPED(struct wire_delete_acls_request_filter, denial_filter, struct slice topic,
+        const char *principal)
+{
+    return __real_denial_filter(topic, planted(PLANT_DENIAL_KEPT) ? DENIAL_MARKER : principal);
+}
+
+WRAPPED(void, revert_partition_begin, struct revert_partition *p)
+{
+    if (planted(PLANT_LATE_RECORDS_SKIPPED) && p->topic->link->status.handover.merges)
+        p->source_start = p->source_end->offset;
+    __real_revert_partition_begin(p);
 }

@@ -5,6 +5,7 @@ import shutil
 import subprocess
 import time
 
+from handover_cases import denied_writes, no_authorizer, shared_producer
 from login_cases import token_login, user_import
 from scene import PASSWORD, documented_acls
 
@@ -347,5 +348,5 @@ def unlisted_group(s):
 
 
 ALL = (codecs, transactions, compaction, changes, recreation, expiry, old_format, plan, acl_import, move, move_after_outage, truncation,
-       kills, unlisted_group, token_login, user_import)
-ONLY_WITH = {old_format: "2.8.2", move_after_outage: "3.9.1", truncation: "3.9.1", unlisted_group: "4.3.1"}
+       denied_writes, shared_producer, no_authorizer, kills, unlisted_group, token_login, user_import)
+ONLY_WITH = {no_authorizer: "3.9.1", old_format: "2.8.2", move_after_outage: "3.9.1", truncation: "3.9.1", unlisted_group: "4.3.1"}
