@@ -9,8 +9,9 @@
 struct job_note {
     struct mirror_problem problem, waiting; /* as in struct mirror_topic_report */
     int64_t since_ms;                       /* every round since then has had a problem */
-    uint64_t followed_version; /* of the topic's status, when it had the source's settings; 0: it
-                                  did not */
+    /* The version of the topic's status to which the note applies; 0: any. The job that follows
+     * topics sets it only if the topic had the source's settings. */
+    uint64_t followed_version;
 };
 
 #define JOB_LINK SLICE_LIT("") /* in place of a topic, for a note about the whole link */

@@ -31,6 +31,14 @@ static bool is_transient(const struct mirror_problem *p)
     return false;
 }
 
+/* A command that has just been given must not be shown what the previous one waited for. */
+static bool is_outdated(const struct job *j, struct slice topic, const struct job_note *note)
+{
+    const struct view_topic *t = view_topic_by_name(j->run->view, topic);
+    return note->followed_version != 0 && t && t->link &&
+           t->link->version != note->followed_version;
+}
+
 static void add_notes(struct reporting *r, const struct job *j)
 {
     for (struct map_iter it = {0}; map_next(&j->last_notes.by_topic, &it);) {
@@ -40,7 +48,7 @@ static void add_notes(struct reporting *r, const struct job *j)
         bool lasts = gateway_now_ms(j->run->gateway) - note->since_ms >= MIRROR_TROUBLE_MS;
         if (note->problem.code && !problem->code && (lasts || !is_transient(&note->problem)))
             *problem = note->problem;
-        if (note->waiting.code)
+        if (note->waiting.code && !is_outdated(j, it.key, note))
             *(t ? &t->waiting : &r->report->waiting) = note->waiting;
     }
 }

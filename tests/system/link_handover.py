@@ -172,12 +172,18 @@ def test_long_hundreds_of_topics_with_one_command() -> None:
     with LinkNode() as source, LinkCluster() as c, ThreadPoolExecutor() as pool:
         topics = [f"t{i}" for i in range(315)]
         source.admin("create_topics", [NewTopic(topic, 2, 1) for topic in topics])
+        grant(source, "describe", "alter")
+        source.command("access", "on", "--accept", "no-administrator")
         c.link(source, ["*"], producers="wait")
         node.wait(lambda: [t["lag_records"] for t in c.link_status()["topics"]] == [0] * len(topics), 300)
         sending = pool.submit(c.produce, "t314", ["early"])
         node.wait(lambda: "waiting_producer" in c.topic_status("t314"))
-        assert c.command(*WHEN_IDLE, "--topic", "*").stdout.count("is promoted") == len(topics)
+        assert c.command(*WHEN_IDLE, "--topic", "*", "--deny-writes").stdout.count("is promoted") == len(topics)
         sending.result()
+        assert all(t["writes_denied"] for t in c.link_status()["topics"])
+        c.command("link", "revert", "old", "--topic", "t31*")
+        source.produce("t314", ["back"])
+        assert sorted(source.consume("t314")) == ["back", "early"]
 
 
 if __name__ == "__main__":

@@ -72,8 +72,9 @@ static void note_obstacle(struct denials *d, const struct view_topic *t,
                           const struct mirror_problem *why)
 {
     const struct link_status *s = &t->link->status;
-    bool is_lasting = !strcmp(why->code, "link.denied") || !strcmp(why->code, "link.protocol") ||
-                      !strcmp(why->code, CANNOT_DENY);
+    bool is_lasting = strcmp(why->code, "link.denied") == 0 ||
+                      strcmp(why->code, "link.protocol") == 0 ||
+                      strcmp(why->code, CANNOT_DENY) == 0;
     if (wants_denial(s) || needs_probe(s))
         mirror_problem_set(&note_of(d, t)->waiting, is_lasting ? CANNOT_DENY : why->code,
                            "writes cannot be denied at the source: %.300s", why->detail);

@@ -207,7 +207,10 @@ static void advance(struct promote *p, const struct surveyed *t)
 {
     struct job *j = &p->survey.job;
     const struct link_status *s = &t->view->link->status;
-    struct mirror_problem *waiting = &job_note(j, t->view->name)->waiting;
+    struct job_note *note = job_note(j, t->view->name);
+    struct mirror_problem *waiting = &note->waiting;
+    if (s->handover.denies_writes) /* the command gives up when it sees link.cannot-deny */
+        note->followed_version = t->view->link->version;
     if (!s->is_forced && gateway_time_ms(j->run->gateway) > s->until_ms)
         job_set_status(j, t->view, run_status(t->view, LINK_FOLLOWING));
     else if (t->problem.code)
