@@ -101,7 +101,7 @@ static void print_moving_topics(const cJSON *topics, bool combines)
 }
 
 /* A command is never wrapped, so that it can be pasted. */
-static void print_next_steps(const cJSON *steps)
+static void print_next_steps(const char *title, const cJSON *steps)
 {
     size_t width = display_columns();
     struct bytes text = {0};
@@ -109,8 +109,9 @@ static void print_next_steps(const cJSON *steps)
     int number = 0;
     cJSON_ArrayForEach(step, steps)
     {
-        (void)printf("%s%*d. ", number == 0 ? "\nNext:\n" : "", STEP_INDENT - 2, number + 1);
-        number++;
+        if (number++ == 0)
+            (void)printf("\n%s:\n", title);
+        (void)printf("%*d. ", STEP_INDENT - 2, number);
         bytes_clear(&text);
         output_cell(step, "text", &text);
         display_wrap(stdout, bytes_slice(&text), STEP_INDENT,
@@ -176,7 +177,7 @@ static void print_moving_team(const cJSON *team, bool lists_all, bool explains)
     }
     (void)putchar('\n');
     print_moving_topics(topics, !lists_all && cJSON_GetArraySize(topics) > TOPIC_ROWS_MAX);
-    print_next_steps(output_member(team, "next"));
+    print_next_steps("Next", output_member(team, "next"));
 }
 
 static void print_applications(const cJSON *all, bool lists_all)
@@ -192,7 +193,7 @@ static void print_applications(const cJSON *all, bool lists_all)
     }
     cJSON_ArrayForEach(item, output_member(all, "teams"))
         print_moving_team(item, lists_all, source_responds);
-    print_next_steps(output_member(all, "next"));
+    print_next_steps("Finally", output_member(all, "next"));
 }
 
 int cli_link_applications(struct cli *c)
