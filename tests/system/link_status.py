@@ -205,36 +205,44 @@ def test_resync(source: LinkNode, n: LinkNode) -> None:
 
 
 def test_the_manual() -> None:
-    page = "docs/how-to/migrate-from-kafka.md"
-    with LinkNode("--set", "listener=outside=127.0.0.1:0 login=scram-sha-512") as source, LinkNode() as n:
-        def step(heading: str) -> str:
-            print(output := typed("".join(blocks(page, "sh", heading)), n.base, **environment(n)))
+    """The steps that need Kafka's tools are run by tests/clients/links/guide.py."""
+    with LinkNode("--set", "listener=outside=127.0.0.1:0 login=scram-sha-512") as source, LinkNode() as n, ThreadPoolExecutor() as pool:
+        def step(heading: str, page: str = "migrate-from-kafka", only: slice = slice(None)) -> str:
+            print(output := typed("".join(blocks(f"docs/how-to/{page}.md", "sh", heading)[only]), n.base, **environment(n)))
             return str(output)
+
+        def await_copy() -> None:
+            wait(lambda: status(n, "old")["lag_records"] == 0 and status(n, "old")["health"]["state"] == "ok", seen=lambda: status(n, "old"))
 
         source.produce("orders.paid", ["a"])
         Path(n.base, "password.txt").write_text("a long password\n", "utf-8")
         writ(source, "user", "add", "mover", "--password-file", f"{n.base}/password.txt")
+        for cluster in (source, n):
+            cluster.change("PUT", "/v1/grants/all", {"principals": ["mover", "anonymous"], "role": "administrator"}, (201,))
+            writ(cluster, "access", "on")
         address = next(one["address"] for one in source.http("GET", "/v1/status")[1]["listeners"] if one["name"] == "outside")
-        text = blocks(page, "yaml")[0].replace("kafka-1:9093", address).replace("{ ca: ./kafka-ca.pem }", "off")
+        source.change("PUT", "/v1/grants/readers", {"principals": ["billing"], "operations": ["read"], "topics": ["orders.*"]}, (201,))
+        text = blocks("docs/how-to/migrate-from-kafka.md", "yaml")[0].replace("kafka-1:9093", address).replace("{ ca: ./kafka-ca.pem }", "off")
         Path(n.base, "link.yaml").write_text(text.replace("https://registry:8081", source.me["admin"]), "utf-8")
-        step("2. Create the link")
-        step("3. Import schemas and permissions")
-        wait(lambda: status(n, "old")["lag_records"] == 0, seen=lambda: status(n, "old"))
+        step("3. Create the link")
+        await_copy()
         assert "healthy" in step("4. Wait for the copy")
-        step("Learn what the data is like")
+        assert "orders.paid" in step("5. Move the consumers")
+        step("Learn what the data is like", "introduce-contracts")
         schema = source.change("POST", "/subjects/late/versions", {"schema": '"string"'})["id"]
+        early = pool.submit(n.produce, "orders.paid", ["b"], "-X", "message.timeout.ms=110000")
         step("6. Move the producers")
+        early.result()
         assert n.http("GET", f"/schemas/ids/{schema}")[0] == 200
-        n.produce("orders.paid", ["b"])
         commit(n, "billing", "orders.paid", 1)
-        assert "schemas are not copied back" in n.command("link", "revert", "old", "--topic", "orders.*", "--dry-run").stderr
-        step("Go back")
+        assert "schemas are not copied back" in step("After the promotion", "go-back-to-kafka")
+        step("Try again", "go-back-to-kafka")
         commit(source, "billing", "orders.paid", 2)
         wait(lambda: n.position("billing", "orders.paid") == 2)  # it has moved back, so it follows the source again
         assert "backup.complete" not in [entry["action"] for entry in n.http("GET", "/v1/audit")[1]["items"]]
-        step("6. Move the producers")
+        step("6. Move the producers", only=slice(1, None))
         assert source.consume("orders.paid") == n.consume("orders.paid") == ["a", "b"]
-        step("7. Remove the link")
+        assert "writ delete link old" in step("7. Remove the link")
         wait(lambda: "writ_link_lag" not in metrics(n))
 
 

@@ -196,7 +196,7 @@ def acl_import(s):
 
 
 def move(s, prefix="shop.move", has_outage=False):
-    """The manual's procedure. `billing` reads the producer's topic, and `reports` the output of Streams."""
+    """A move for which the producers stop. `billing` reads the producer's topic, and `reports` the output of Streams."""
     orders, totals, state = f"{prefix}.orders", f"{prefix}.totals", s.kafka.directory / prefix
     repartition = f"{prefix}.sums-sums-repartition"
     protocol = "consumer" if s.kafka.version >= "4" else "classic"
@@ -226,7 +226,9 @@ def move(s, prefix="shop.move", has_outage=False):
     s.await_progress("billing", "reports")
 
     stop("billing")
-    s.until(lambda: s.new("positions", f"{prefix}.billing") == s.old("positions", f"{prefix}.billing"))
+    s.until(lambda: s.states().get(f"{prefix}.billing") == "ready", s.states)
+    assert s.new("positions", f"{prefix}.billing") == s.old("positions", f"{prefix}.billing")
+    assert s.states()[f"{prefix}.reports"] == "source"
     start(s.new, "billing")
     s.await_progress("billing", "reports")
     if has_outage:

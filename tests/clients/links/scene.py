@@ -13,9 +13,9 @@ PASSWORD = "a password, with=signs"
 
 
 @contextlib.contextmanager
-def driver(work):
+def driver(work, log_name="driver.log"):
     path = class_path(work, "driver", CLIENTS_VERSION, *(HERE / "driver").glob("*.java"))
-    with (work / "driver.log").open("w") as log, \
+    with (work / log_name).open("w") as log, \
             subprocess.Popen([*java(path), "Driver"], stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=log, text=True) as process:
         try:
             yield process
@@ -37,10 +37,14 @@ class Scene:
     def __init__(self, clients, kafka, writ, mechanism=None):
         self.clients, self.kafka, self.writ, self.mechanism = clients, kafka, writ, mechanism
 
+    def attempt(self, at, action, name, arguments):
+        """The response has a "result" or an "error"."""
+        print(json.dumps({"do": action, "at": at, "name": name, **arguments}), file=self.clients.stdin, flush=True)
+        return json.loads(self.clients.stdout.readline())
+
     def call(self, at, action, name, arguments):
         for _ in range(PATIENCE_S):
-            print(json.dumps({"do": action, "at": at, "name": name, **arguments}), file=self.clients.stdin, flush=True)
-            response = json.loads(self.clients.stdout.readline())
+            response = self.attempt(at, action, name, arguments)
             if "TopicExists" not in response.get("error", ""):  # with ZooKeeper, a deletion takes a while
                 break
             time.sleep(1)
@@ -85,6 +89,12 @@ class Scene:
             yield
         finally:
             self.acls("allow", [("topic", "Read")])
+
+    def states(self):
+        """Of the groups, and of each topic's producers."""
+        teams = self.writ.http("GET", "/v1/links/old/applications")[1]["teams"]
+        return ({g["name"]: g["state"] for team in teams for g in team["groups"]} |
+                {t["name"]: t["producers"] for team in teams for t in team["topics"]})
 
     def troubles(self):
         status = self.writ.link_status()

@@ -11,6 +11,7 @@ import org.apache.kafka.streams.kstream.*;
 class Application {
   private final List<String> handled = Collections.synchronizedList(new ArrayList<>());
   private volatile boolean running;
+  private volatile Exception failedSend;
   private FutureTask<Void> task;
 
   void start(JsonNode request) {
@@ -27,11 +28,14 @@ class Application {
   /** The values that were acknowledged or consumed in all runs. Throws if the last run failed. */
   List<String> handled() throws Exception {
     if (task.isDone()) task.get();
+    if (failedSend != null) throw failedSend;
     return new ArrayList<>(handled);
   }
 
   private Void run(JsonNode request) throws Exception {
-    switch (Driver.text(request, "name")) {
+    switch (Driver.text(request, request.has("role") ? "role" : "name")) {
+      case "sender" -> send(request);
+      case "transactor" -> transact(request);
       case "producer" -> produce(request);
       case "streams" -> aggregate(request);
       default -> consume(request);
@@ -50,9 +54,59 @@ class Application {
     }
   }
 
+  private static List<String> topics(JsonNode request) {
+    var topics = new ArrayList<String>();
+    request.path("topics").forEach(topic -> topics.add(topic.asText()));
+    return topics.isEmpty() ? List.of(Driver.text(request, "topic")) : topics;
+  }
+
+  /** Sends without waiting for acknowledgements. */
+  private void send(JsonNode request) throws Exception {
+    try (var producer = Driver.producer(request)) {
+      for (int number = 0; running; number++) {
+        String value = Driver.text(request, "name") + "-" + number;
+        producer.send(
+            new ProducerRecord<>(topics(request).get(0), value, value),
+            (stored, error) -> {
+              if (error == null) handled.add(value);
+              else failedSend = error;
+            });
+        Thread.sleep(50);
+      }
+    }
+  }
+
+  /** Each transaction writes to all topics, and every fifth is aborted. */
+  private void transact(JsonNode request) throws Exception {
+    try (var producer = Driver.producer(request)) {
+      producer.initTransactions();
+      for (int number = 0; running; number++) {
+        var values = new ArrayList<String>();
+        producer.beginTransaction();
+        for (String topic : topics(request)) {
+          String value = Driver.text(request, "name") + "-" + number + "-" + topic;
+          producer.send(
+              new ProducerRecord<>(topic, value, value),
+              (stored, error) -> {
+                if (error != null) failedSend = error;
+              });
+          values.add(value);
+        }
+        if (number % 5 == 4) {
+          producer.flush();
+          producer.abortTransaction();
+        } else {
+          producer.commitTransaction();
+          handled.addAll(values);
+        }
+        Thread.sleep(100);
+      }
+    }
+  }
+
   private void consume(JsonNode request) {
     try (var consumer = Driver.consumer(request)) {
-      consumer.subscribe(List.of(Driver.text(request, "topic")));
+      consumer.subscribe(topics(request));
       while (running) {
         var records = consumer.poll(Duration.ofMillis(200));
         records.forEach(record -> handled.add(record.value()));

@@ -9,6 +9,7 @@ import org.apache.kafka.clients.producer.*;
 import org.apache.kafka.common.*;
 import org.apache.kafka.common.acl.*;
 import org.apache.kafka.common.config.ConfigResource;
+import org.apache.kafka.common.quota.*;
 import org.apache.kafka.common.resource.*;
 import org.apache.kafka.common.serialization.*;
 
@@ -196,6 +197,14 @@ public class Driver {
             new UserScramCredentialUpsertion(
                 name, new ScramCredentialInfo(mechanism, 4096), text(request, "password"));
         yield admin.alterUserScramCredentials(List.of(user)).all();
+      }
+      case "quota" -> {
+        var limit =
+            new ClientQuotaAlteration.Op(text(request, "setting"), request.get("value").asDouble());
+        var user = new ClientQuotaEntity(Map.of(ClientQuotaEntity.USER, name));
+        yield admin
+            .alterClientQuotas(List.of(new ClientQuotaAlteration(user, List.of(limit))))
+            .all();
       }
       case "allow" -> admin.createAcls(List.of(acl(request))).all();
       case "revoke" -> admin.deleteAcls(List.of(acl(request).toFilter())).all().thenApply(d -> 0);
