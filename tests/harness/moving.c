@@ -43,13 +43,13 @@ static void clean_there(struct cluster *c, struct moving_topic *t, int32_t parti
 {
     struct model_log *l = moving->source.now.topic[t->index].log[partition];
     struct moving_partition *p = &t->copy.partition[partition];
-    int64_t copied = p->end;
+    int64_t copied = p->end, start = l->start;
     if (t->index == MODEL_COMPACTED)
         model_compact(l);
     else if (t->view && moving_is_prefix(t, partition, l))
         model_delete_before(
             l, moving->has_losses && one_in(c, 8) ? l->end : copied - cluster_between(c, 0, 10));
-    if (l->start > copied && !p->overtaken_us)
+    if (l->start > max_i64(start, copied) && !p->overtaken_us)
         p->overtaken_us = c->now_us;
 }
 

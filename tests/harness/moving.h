@@ -23,6 +23,7 @@ struct moving_partition {
     struct moving_position {
         bool is_own; /* the group has committed here */
         int64_t offset, seen_us;
+        int64_t first_us; /* when its first commit was seen */
     } position[MODEL_GROUPS];
 };
 

@@ -187,7 +187,8 @@ static void check_offset(struct moving *m, struct moving_topic *t, int32_t parti
         known->is_own = false;
     } else if (!o.is_copied) {
         if (!known->is_own || known->offset != o.offset)
-            *known = (struct moving_position){true, o.offset, c->now_us};
+            *known = (struct moving_position){true, o.offset, c->now_us,
+                                              known->is_own ? known->first_us : c->now_us};
     } else if (known->is_own) {
         wrong = "replaces its own commit";
     } else if (o.offset > end) {
@@ -367,7 +368,7 @@ static void check_gaps(struct moving *m, struct moving_topic *t)
         struct moving_partition *p = &t->copy.partition[i];
         int64_t n = link_partition(t->view->link, i).gaps.n;
         for (int g = 0; n > p->gaps_n && g < MODEL_GROUPS; g++)
-            if (p->position[g].is_own && p->position[g].seen_us < p->overtaken_us)
+            if (p->position[g].is_own && p->position[g].first_us < p->overtaken_us)
                 cluster_violation(m->source.cluster, "%s/%d skips records that the group %s reads",
                                   t->name, i, model_group_names[g]);
         if (n > p->gaps_n)

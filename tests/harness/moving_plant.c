@@ -23,6 +23,7 @@ enum moving_plant {
     PLANT_START_FOLLOWS_END,
     PLANT_NAME_TRUSTED,
     PLANT_OLD_LEADER_STOPS,
+    PLANT_GAP_IGNORES_GROUPS,
     PLANT_EARLY_PRODUCER_REJECTED = 930,
     PLANT_DENIAL_NOT_AWAITED,
     PLANT_DENIAL_KEPT,
@@ -47,6 +48,7 @@ const struct cluster_plant moving_plants[] = {
     {PLANT_DENIAL_NOT_AWAITED, "242", "a promotion does not wait until writes are denied"},
     {PLANT_DENIAL_KEPT, "242", "the ACL that denies writes is never deleted"},
     {PLANT_LATE_RECORDS_SKIPPED, "243", "a revert puts groups after the source's late records"},
+    {PLANT_GAP_IGNORES_GROUPS, "96", "a link skips expired records that a group here would miss"},
     {0},
 };
 
@@ -110,6 +112,14 @@ WRAPPED(struct task_reply *, task_ask_catalogue, struct task *t, struct request 
         if (r->link.item[i].status.state == LINK_STOPPED)
             ((struct request_link_item *)r->link.item)[i].rows_n = 0;
     return __real_task_ask_catalogue(t, r);
+}
+
+WRAPPED(struct local_lists, mirror_list_local_groups, struct task *t, const struct view *v)
+{
+    struct local_lists lists = __real_mirror_list_local_groups(t, v);
+    if (planted(PLANT_GAP_IGNORES_GROUPS))
+        lists.n = 0;
+    return lists;
 }
 
 WRAPPED(int32_t, survey_find_written, const struct surveyed *t)

@@ -47,9 +47,12 @@ static void check_bounds(struct copy_partition *p, int64_t start, int64_t end, i
 {
     bool has_begun = copy_row(p).version > 0;
     int64_t position = copy_position(p);
+    /* Where the catalogue cannot store gaps, a copy that has fetched nothing yet begins again. */
+    bool begins_again = p->is_fresh && start > position &&
+                        !view_allows(p->topic->copier->run->view, FEATURE_LINK_GAPS);
     if (!has_begun && p->next > 0) {
         copy_stop(p->topic, LINK_CAUSE_NOT_EMPTY, p->index, p->next);
-    } else if (!has_begun || (p->is_fresh && start > position)) {
+    } else if (!has_begun || begins_again) {
         copy_want_row(p, copy_first_row(p, max_i64(start, min_i64(wanted, end))));
         p->is_fresh = true;
         p->phase = COPY_UNVALIDATED;

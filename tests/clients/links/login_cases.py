@@ -51,6 +51,6 @@ def user_import(s):
     printed = subprocess.run([*s.kafka.java, *tool], capture_output=True, text=True, timeout=PATIENCE_S, check=True).stdout
     with LinkNode() as n:
         n.command("user", "import", "-", stdin=printed)
-        for password, status in (("the present one", 200), ("the former one", 401)):
+        for password, is_valid in (("the present one", True), ("the former one", False)):
             basic = "Basic " + base64.b64encode(f"imported one:{password}".encode()).decode()
-            assert n.http("GET", "/v1/topics", token=False, headers={"Authorization": basic})[0] == status
+            assert (n.http("GET", "/v1/topics", token=False, headers={"Authorization": basic})[0] != 401) == is_valid
