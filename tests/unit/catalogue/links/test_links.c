@@ -13,6 +13,7 @@
 
 #define SOURCE(more) "\"source\":{\"servers\":[\"127.0.0.1:1\"]" more "}"
 #define LOGIN(user)  SOURCE(",\"login\":{\"mechanism\":\"plain\",\"user\":\"" user "\"}")
+#define TOKEN(more)  SOURCE(",\"login\":{\"mechanism\":\"oauthbearer\"" more "}")
 #define LINK(source, topic)                                                                        \
     "{\"kind\":\"Link\",\"name\":\"old\"," source ",\"topics\":[\"" topic "\"]}"
 #define CONTRACT(more) "[" JSON_TOPIC("t", "{}", ",\"replicas\":2,\"partitions\":" more) "]"
@@ -119,7 +120,7 @@ static void move(struct world *w, enum link_state state, enum link_cause cause, 
         outcome);
 }
 
-static const struct request_link_row first_row = {1, 0, {1, 2, 3, 4, 5, {6, 7, 8, 0}}};
+static const struct request_link_row first_row = {1, 0, {1, 2, 3, 4, 5, {6, 7, 8, 0}, {0}}};
 
 static void open_cluster(struct world *w)
 {
@@ -176,6 +177,12 @@ static void test_invalid_documents(void **state)
         {LINK(SOURCE(",\"login\":{\"password\":\"a\"}"), "t"), "/source/login/password"},
         {LINK(SOURCE("") ",\"registry\":\"https://a:b@c\"", "t"), "/registry"},
         {LINK(SOURCE(""), "*t"), "/topics/0"},
+        {LINK(SOURCE("") ",\"exclude\":[\"*t\"]", "t"), "/exclude/0"},
+        {LINK(SOURCE("") ",\"start\":\"yesterday\"", "t"), "/start"},
+        {LINK(SOURCE(",\"login\":{\"mechanism\":\"plain\"}"), "t"), "/source/login/user"},
+        {LINK(TOKEN(",\"file\":\"/etc/token\""), "t"), "/source/login/file"},
+        {LINK(TOKEN(",\"extensions\":{\"auth\":\"a\"}"), "t"), "/source/login/extensions"},
+        {LINK(TOKEN(",\"extensions\":{\"a\":\"\\u0001\"}"), "t"), "/source/login/extensions"},
     };
     (void)state;
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
@@ -197,6 +204,21 @@ static void test_an_older_node_prevents_links(void **state)
     catalogue_allow_levels_to(w.a, VIEW_LEVEL_LAST, &(int32_t){1}, 1);
     catalogue_allow_levels_to(w.a, VIEW_LEVEL_THIRD, NULL, 0);
     expect(world_apply(&w, "[" LINK(SOURCE(""), "t") "]"), "nodes.older");
+    world_close(&w);
+}
+
+static void test_selections_and_tokens_need_all_nodes(void **state)
+{
+    static const char *const links[] = {"[" LINK(SOURCE("") ",\"exclude\":[\"u\"]", "t") "]",
+                                        "[" LINK(SOURCE("") ",\"start\":\"2026-06-01\"", "t") "]",
+                                        "[" LINK(TOKEN(""), "t") "]"};
+    struct world w;
+    (void)state;
+    world_open(&w);
+    catalogue_allow_levels_to(w.a, VIEW_LEVEL_LAST, &(int32_t){1}, 1);
+    catalogue_allow_levels_to(w.a, VIEW_LEVEL_FOURTH, NULL, 0);
+    for (size_t i = 0; i < sizeof links / sizeof *links; i++)
+        expect(world_apply(&w, links[i]), "nodes.older");
     world_close(&w);
 }
 
@@ -538,6 +560,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_invalid_documents),
         cmocka_unit_test(test_an_older_node_prevents_links),
+        cmocka_unit_test(test_selections_and_tokens_need_all_nodes),
         cmocka_unit_test(test_secret_and_cluster_id),
         cmocka_unit_test(test_rows),
         cmocka_unit_test(test_following),
