@@ -416,6 +416,8 @@ bool tiered_is_tidy(struct cluster *c, char *why, size_t size)
         const struct sim_object *o = s->object[i];
         if (o->is_needed || o->is_foreign || o->is_lost || may_remain(c, o))
             continue;
+        if (tiered_withholds_deletion(c, o, -1)) /* no request of a node can remove it */
+            continue;
         (void)snprintf(why, size, "an orphan remains: %.150s", o->name);
         return false;
     }
