@@ -110,11 +110,9 @@ def test_work_continues_after_a_switchover():
         wait(lambda: a.http("GET", "/v1/webhooks/hook/status")[1]["lag"] == 0)
         await_ends(b, a, "t", "shop.jobs")
 
-        with Client(b) as sibling, Client(b) as writer:
+        with Client(b) as sibling:
             assert struct.unpack_from(">hiii", metadata_of(sibling, "t"), 18) == (0, 0, 1, -1)  # the leader has no epoch
-            refused = writer.send(raw_client.PRODUCE, 3, raw_client.produce_request(None, "t", 0, raw_client.batch([(None, b"{}")])))
-            assert struct.unpack_from(">h", refused, -22)[0] == NOT_ENOUGH_REPLICAS and writer.responses.read(1) == b""
-            assert metadata_of(sibling, "t")  # a reader with the same host and client ID stays
+            assert write_error(b, "t") == NOT_ENOUGH_REPLICAS and sibling.responses.read(1) == b""
         assert error_of(b, raw_client.INIT_PRODUCER_ID, 0, text(None) + struct.pack(">i", 0), 4) == LOADING
         commit = text("g") + struct.pack(">ihq", -1, 0, -1) + one_partition("t", 0, struct.pack(">qh", 1, 0))
         assert error_of(b, raw_client.OFFSET_COMMIT, 2, commit, -2) == commit_error(b, idle) == NO_COORDINATOR

@@ -25,7 +25,6 @@ struct conn {
     bool backs_up;        /* as in broker_visitor */
     bool is_link;         /* of the other site: backs_up, with a token of the role standby */
     bool administers;     /* by_api, and an administrator in the current view */
-    bool needs_primary;   /* it has sent a request that this site cannot serve (off_primary.h) */
     struct login *login;  /* owned; NULL: no login has begun */
     struct deadline login_by;
     int64_t login_until_ms;                          /* deadline to reauthenticate; 0: none */

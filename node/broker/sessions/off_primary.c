@@ -3,7 +3,10 @@
 #include "base/log.h"
 #include "catalogue/standby/site_addresses.h"
 
-enum { STAY_MS = 1000 }; /* the client first gets errors that explain the matter */
+enum {
+    STAY_MS = 1000, /* the client first gets errors that explain the matter */
+    MISDIRECTED_MAX = 65536,
+};
 
 static const char NOT_PRIMARY[] = "this site is not the primary";
 
@@ -41,26 +44,34 @@ bool off_primary_refuse(struct broker *b, struct conn *c)
     return true;
 }
 
-static void close_needing_primary(struct broker *b, struct broker_timer *timer)
+/* All connections of a client are closed, or a consumer would keep this site's leaders. */
+static uint64_t client_of(const struct broker *b, const struct conn *c)
+{
+    uint64_t hash = hash_bytes(access_host(c->peer), b->config.seed);
+    return hash_bytes(slice_str(c->client_id), hash_bytes(conn_principal(c), hash)) | 1;
+}
+
+static void close_misdirected(struct broker *b, struct broker_timer *timer)
 {
     size_t at = 0;
     (void)timer;
-    for (struct conn *c; (c = idmap_next(&b->sessions.conns, &at));) {
-        if (c->needs_primary && !c->closing && conn_is_off_primary(b, c))
+    for (struct conn *c; (c = idmap_next(&b->sessions.conns, &at));)
+        if (!c->closing && conn_is_off_primary(b, c) &&
+            idmap_get(&b->sessions.misdirected, client_of(b, c)))
             conn_end(b, c, NOT_PRIMARY);
-        c->needs_primary = false;
-    }
+    idmap_free(&b->sessions.misdirected);
 }
 
-void off_primary_note_request(struct broker *b, struct conn *c, int16_t api_key)
+void off_primary_note_request(struct broker *b, const struct conn *c, int16_t api_key)
 {
-    struct broker_timer *timer = &b->sessions.off_primary_timer;
-    if (!needs_primary(api_key))
+    struct sessions *s = &b->sessions;
+    if (!needs_primary(api_key) || s->misdirected.n == MISDIRECTED_MAX ||
+        idmap_get(&s->misdirected, client_of(b, c)))
         return;
-    c->needs_primary = true;
-    timer->fire = close_needing_primary;
-    if (!broker_timer_is_set(timer))
-        broker_timer_set(b, timer, STAY_MS);
+    idmap_put(&s->misdirected, client_of(b, c), s);
+    s->off_primary_timer.fire = close_misdirected;
+    if (!broker_timer_is_set(&s->off_primary_timer))
+        broker_timer_set(b, &s->off_primary_timer, STAY_MS);
 }
 
 static uint32_t find_closed_listeners(const struct broker *b)

@@ -22,8 +22,8 @@ static inline int32_t conn_leader_epoch(const struct broker *b, const struct con
 /* Ends a new connection, and returns true, if its listener serves no clients at this site. */
 bool off_primary_refuse(struct broker *b, struct conn *c);
 /* For each request of a connection for which conn_is_off_primary holds. If only the primary can
- * serve the request, the connection is closed soon after its error. */
-void off_primary_note_request(struct broker *b, struct conn *c, int16_t api_key);
+ * serve the request, the client's connections are closed soon after its error. */
+void off_primary_note_request(struct broker *b, const struct conn *c, int16_t api_key);
 /* With `has_left`, the site has ceased to be the primary with this view. */
 void off_primary_view_moved(struct broker *b, bool has_left);
 

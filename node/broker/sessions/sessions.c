@@ -30,6 +30,7 @@ void sessions_free(struct broker *b)
     map_free(&s->shares);
     idmap_free(&s->conns);
     idmap_free(&s->rows);
+    idmap_free(&s->misdirected);
     deadlines_free(&s->deadlines);
     deadlines_free(&s->rests);
 }

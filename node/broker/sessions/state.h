@@ -65,6 +65,7 @@ struct sessions {
 
     /* off_primary.h */
     uint32_t closed_listeners; /* a bit for each value of conn.listener */
+    struct idmap misdirected;  /* a set of clients, by hash, that the timer disconnects */
     struct broker_timer off_primary_timer;
 
     /* For the handlers in node/kafka. */
