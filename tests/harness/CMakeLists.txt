@@ -92,9 +92,10 @@ foreach(name IN ITEMS tier_trim decide_tier tier_name_parse tier_needs tier_op_v
 endforeach()
 
 # A link from a model of Kafka.
-target_sources(cluster_sim PRIVATE kafka_model.c kafka_model_wire.c moving.c moving_check.c moving_handover.c moving_plant.c)
+target_sources(cluster_sim PRIVATE kafka_model.c kafka_model_wire.c moving.c moving_check.c moving_handover.c moving_plant.c moving_rules.c)
 foreach(name IN ITEMS batches_convert copy_fail_by_source copy_append task_ask_source task_call_source survey_find_written
         mirror_commit_item revert_batch_add copy_ask_ids task_ask_catalogue mirror_list_local_groups
+        follow_acls_judge follow_schemas_judge
         early_producer_waits denial_is_listed denial_filter revert_partition_begin)
   target_link_options(cluster_sim PRIVATE "LINKER:--wrap=${name}")
 endforeach()

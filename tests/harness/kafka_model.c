@@ -1,5 +1,8 @@
 #include "harness/kafka_model.h"
 
+#include "base/codec.h"
+#include "schema/frame.h"
+
 #include <inttypes.h>
 
 enum { TOMBSTONE_ONE_IN = 7, TRANSACTIONAL_PRODUCER = 0, LOST_MAX = 12, FAULT_ONE_IN = 70 };
@@ -30,6 +33,11 @@ static struct slice value_of_tag(const int32_t *tag)
 void model_add_tag(struct wire_batch_builder *b, int32_t tag)
 {
     struct wire_record_header header = {SLICE_LIT("key"), key_of_tag(tag)};
+    uint8_t frame[FRAME_PREFIX_BYTES] = {0};
+    be32_put(frame + 1, (uint32_t)rules_schema_of_tag(tag));
+    if (rules_schema_of_tag(tag) > 0)
+        header = (struct wire_record_header){SLICE_LIT(FRAME_VALUE_HEADER),
+                                             slice_of(frame, sizeof frame)};
     wire_batch_builder_add(b, FIRST_TIME_MS + tag, key_of_tag(tag), value_of_tag(&tag), &header, 1);
 }
 

@@ -119,6 +119,12 @@ void model_recreate(struct kafka_model *m, int topic);
 void model_move_group(struct kafka_model *m);  /* to a broker that learns of it late */
 void model_faults_tick(struct kafka_model *m); /* those that lose nothing */
 
+/* ---- moving_rules.c ---- */
+
+int32_t rules_schema_of_tag(int32_t tag); /* 0: its record names none */
+/* The response must have room for one more resource. */
+void rules_add_acl(struct wire_describe_acls_response *r, struct arena *a);
+
 /* ---- kafka_model_wire.c: requests ---- */
 
 enum foreign_action model_serve(struct kafka_model *m, const struct foreign_request *request,

@@ -466,6 +466,7 @@ static void *serve_acls(struct model_call *x, const void *request)
             acl[on->acls_n++].principal = SLICE_LIT(DENIAL_MARKER);
         on->acls_n += x->known->acls[i].has_denial;
     }
+    rules_add_acl(r, &x->arena);
     return r;
 }
 

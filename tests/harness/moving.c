@@ -270,9 +270,9 @@ static void apply_link(struct cluster *c)
     const char *document = quoted(
         c,
         "[{'kind':'Link','name':'" LINK_NAME "','topics':['t.k.*'],'description':'%lld','source':"
-        "{'kind':'kafka','tls':'off','servers':['kafka.example:%d']}%s}]",
+        "{'kind':'kafka','tls':'off','servers':['kafka.example:%d']}%s%s}]",
         (long long)c->now_us, MODEL_PORT + (int)cluster_random(c, MODEL_BROKERS),
-        moving->hands_over ? ",'producers':'wait'" : "");
+        moving->hands_over ? ",'producers':'wait'" : "", rules_link_members());
     control_ask(c, controller(c), client_documents(c, document), ASK_UNHEARD);
 }
 
@@ -303,6 +303,7 @@ static void moving_open(struct cluster *c)
     model_open(&moving->source, c);
     sim_gateway_enable(c);
     sim_gateway_set_foreign(c, serve);
+    rules_open(moving);
     for (int i = 0; i < MODEL_TOPICS; i++) {
         struct moving_topic *t = &moving->topic[i];
         t->index = i;
@@ -327,6 +328,7 @@ static void moving_tick(struct cluster *c)
 {
     moving_check_states(moving);
     apply_link(c);
+    rules_tick();
     model_serve_late(&moving->source);
     if (!c->ending)
         model_faults_tick(&moving->source);
@@ -372,6 +374,7 @@ static bool moving_is_done(struct cluster *c, char *why, size_t size)
     moving_check_states(moving);
     for (struct moving_topic *t = moving->topic; t < moving->topic + MODEL_TOPICS; t++) {
         const char *left = t->view ? moving_left_over(moving, t) : "it does not exist";
+        left = left ? left : rules_left_over(t);
         const char *problem = t->copy.status.cause ? NULL : reported_problem(c, t->name);
         /* A resync can leave more partitions than a recreated source has. It must be reported. */
         bool is_too_wide = t->view && t->view->link->source_id[0] == 0 &&

@@ -107,6 +107,14 @@ void handover_check_position(struct moving *m, const struct moving_topic *t, int
                              int group);
 const char *handover_left_over(struct moving *m, const struct moving_topic *t); /* NULL: nothing */
 
+/* ---- moving_rules.c. These do nothing in seeds whose link follows no rules. ---- */
+
+void rules_open(struct moving *m);
+const char *rules_link_members(void); /* for quoted(), each after a comma */
+void rules_tick(void);
+void rules_check_record(const struct moving_topic *t, int32_t tag); /* it is committed here */
+const char *rules_left_over(const struct moving_topic *t);
+
 extern const struct cluster_plant moving_plants[];
 
 #endif

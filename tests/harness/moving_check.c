@@ -76,6 +76,7 @@ static void note_records(const struct moving_scan *s, const struct wire_batch *b
             break;
         }
         p->record[at].tag = tag;
+        rules_check_record(t, tag);
         p->record[at].fate =
             b->attributes & WIRE_BATCH_TRANSACTIONAL ? MODEL_OPEN : MODEL_COMMITTED;
         s->moving->copied += !was_promoted;

@@ -6,6 +6,7 @@
 #include "mirror/copy/batches.h"
 #include "mirror/copy/copy.h"
 #include "mirror/migrate/denial_acls.h"
+#include "mirror/migrate/follow_rules.h"
 #include "mirror/migrate/revert_partition.h"
 #include "mirror/migrate/survey.h"
 
@@ -28,6 +29,8 @@ enum moving_plant {
     PLANT_DENIAL_NOT_AWAITED,
     PLANT_DENIAL_KEPT,
     PLANT_LATE_RECORDS_SKIPPED,
+    PLANT_ACLS_NOT_AWAITED = 950,
+    PLANT_SCHEMA_NOT_AWAITED,
 };
 
 const struct cluster_plant moving_plants[] = {
@@ -49,6 +52,8 @@ const struct cluster_plant moving_plants[] = {
     {PLANT_DENIAL_KEPT, "242", "the ACL that denies writes is never deleted"},
     {PLANT_LATE_RECORDS_SKIPPED, "243", "a revert puts groups after the source's late records"},
     {PLANT_GAP_IGNORES_GROUPS, "96", "a link skips expired records that a group here would miss"},
+    {PLANT_ACLS_NOT_AWAITED, "250", "any earlier reading of the ACLs admits a record"},
+    {PLANT_SCHEMA_NOT_AWAITED, "251", "a record does not wait for its schema"},
     {0},
 };
 
@@ -108,7 +113,8 @@ WRAPPED(void, copy_ask_ids, struct copy_lane *l)
 
 WRAPPED(struct task_reply *, task_ask_catalogue, struct task *t, struct request *r)
 {
-    for (size_t i = 0; planted(PLANT_OLD_LEADER_STOPS) && i < r->link.items_n; i++)
+    for (size_t i = 0;
+         planted(PLANT_OLD_LEADER_STOPS) && r->kind == REQUEST_LINK && i < r->link.items_n; i++)
         if (r->link.item[i].status.state == LINK_STOPPED)
             ((struct request_link_item *)r->link.item)[i].rows_n = 0;
     return __real_task_ask_catalogue(t, r);
@@ -171,4 +177,18 @@ WRAPPED(void, revert_partition_begin, struct revert_partition *p)
     if (planted(PLANT_LATE_RECORDS_SKIPPED) && p->topic->link->status.handover.merges)
         p->source_start = p->source_end->offset;
     __real_revert_partition_begin(p);
+}
+
+WRAPPED(enum rules_verdict, follow_acls_judge, struct follow_acls *f, struct slice topic,
+        int64_t since_ms, struct mirror_problem *why)
+{
+    return __real_follow_acls_judge(f, topic, planted(PLANT_ACLS_NOT_AWAITED) ? 0 : since_ms, why);
+}
+
+WRAPPED(enum rules_verdict, follow_schemas_judge, struct follow_schemas *f, struct slice topic,
+        bool is_key, const struct frame_name *name, int64_t since_ms, struct mirror_problem *why)
+{
+    return planted(PLANT_SCHEMA_NOT_AWAITED)
+               ? RULES_PASS
+               : __real_follow_schemas_judge(f, topic, is_key, name, since_ms, why);
 }

@@ -412,6 +412,48 @@ static void cancel_post(struct webhook_post *p)
     mem_free(p);
 }
 
+/* ---- Requests to a registry ---- */
+
+struct registry_get {
+    struct gateway *gateway;
+    struct gateway_timer timer;
+    int status;
+    registry_get_done *done;
+    void *arg;
+    char body[];
+};
+
+static void finish_get(void *arg)
+{
+    struct registry_get *get = arg;
+    get->done(get->arg, get->status, slice_str(get->body), "the registry did not respond");
+    mem_free(get);
+}
+
+static struct registry_get *start_get(struct gateway *g, const struct registry_request *r,
+                                      registry_get_done *done, void *arg)
+{
+    struct cluster *c = sim_of(g)->cluster;
+    struct sim_registry_reply reply = c->gateways->registry(c, r->url);
+    size_t size = strlen(reply.body) + 1;
+    struct registry_get *get = mem_alloc(sizeof *get + size);
+    *get = (struct registry_get){.gateway = g, .status = reply.status, .done = done, .arg = arg};
+    memcpy(get->body, reply.body, size);
+    gateway_timer_start(g, &get->timer, reply.delay_ms, finish_get, get);
+    return get;
+}
+
+static void cancel_get(struct registry_get *get)
+{
+    gateway_timer_stop(get->gateway, &get->timer);
+    mem_free(get);
+}
+
+void sim_gateway_set_registry(struct cluster *c, sim_registry *serve)
+{
+    c->gateways->registry = serve;
+}
+
 /* ---- Life ---- */
 
 void sim_gateway_enable(struct cluster *c)
@@ -454,6 +496,7 @@ static struct sim_gateway *start_gateway(struct cluster *c, struct sim_node *n)
                             .note_rejected = discard_rejected,
                             .catalogue = {start_call, free_call},
                             .upstream = {open_upstream, open_foreign, send_frames, close_upstream},
+                            .registry = {start_get, cancel_get},
                             .post = start_post,
                             .cancel_post = cancel_post};
     sim_http_fill_io(&s->io);

@@ -89,6 +89,17 @@ typedef enum foreign_action sim_foreign(struct cluster *c, const struct foreign_
 void sim_gateway_set_foreign(struct cluster *c, sim_foreign *serve);
 struct gateway *sim_gateway_core(const struct cluster *c, int node); /* NULL: it does not serve */
 
+/* ---- The schema registry of another cluster ---- */
+
+struct sim_registry_reply {
+    int status; /* 0: it is unreachable */
+    const char *body;
+    int64_t delay_ms;
+};
+
+typedef struct sim_registry_reply sim_registry(struct cluster *c, const char *url);
+void sim_gateway_set_registry(struct cluster *c, sim_registry *serve);
+
 /* ---- For the cluster ---- */
 
 void sim_gateway_view(struct cluster *c, struct sim_node *n, const struct view *v);

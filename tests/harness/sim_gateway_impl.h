@@ -27,6 +27,7 @@ struct sim_gateways {
     struct sim_gateway *of[CLUSTER_NODES_MAX]; /* NULL: the node does not serve */
     sim_endpoint *endpoint;
     sim_foreign *foreign;
+    sim_registry *registry;
 };
 
 static inline struct sim_gateway *sim_of(const struct gateway *g)
