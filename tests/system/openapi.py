@@ -53,12 +53,12 @@ BODIES: dict[str, dict[str, Any]] = {
 FORM = {"query.invalid", "body.malformed", "body.missing", "field.unknown", "field.missing", "value.invalid",
         "kind.unknown", "not-built", "limit", "if-match.invalid", "if-none-match.invalid", "format.unknown",
         "key.invalid", "reason.missing", "scope.missing", "idempotency.too-long", "name.mismatch"}
-# What a schema cannot say: it is computed, or hangs on another field.
+# What a schema cannot say: it is computed, or depends on another field or on the operation.
 BEYOND = re.compile(r"must be at (least|most)|more than the \d|min is longer|later than not_before|same id|"
                     r"but not both|name both|list the topics|names nobody|only with op|needs a resource|"
                     r"to the whole cluster|exactly one of|up to 24h|must be an IP address|must be a host name|"
                     r"needs topics|is required: label or mask|either subject or subjects|"
-                    r"does not decrypt|no finding with this code|the code of a finding|a sunset or both|"
+                    r"does not decrypt|no finding with this code|the code of a finding|a sunset or both|applies only to|"
                     r"limits nothing|needs a subject|not a safe|regular expression|leave it out|valid Ed25519|up to 7d|twice|is not valid under")
 VALUES = [None, True, 0, 1, 1.5, 10 ** 12, "", "x", "..", "off", "1h", "forever", "2026-12-01T00:00:00Z", "eA==", KEY,
           "x" * 5000, [], ["a", "a"], [1], [{}], ["/x"], {"a": 1}, {"a": "b"}]

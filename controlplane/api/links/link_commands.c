@@ -86,20 +86,21 @@ static bool take_handover(struct api_ctx *x, const struct json_doc *doc, struct 
            take_switch(x, doc, "merge", &h->merges);
 }
 
+/* A promotion and a revert share one schema, in which some members apply to only one of them. */
 static bool has_known_members(struct api_ctx *x, const struct json_doc *doc,
                               enum link_action action)
 {
-#define COMMON_MEMBERS "topics", "timeout", "accept", "dry_run"
-    static const char *const promote[] = {COMMON_MEMBERS, "when_idle", "await_producers",
-                                          "deny_writes", "cancel"};
-    static const char *const revert[] = {COMMON_MEMBERS, "merge"};
-    static const char *const resync[] = {COMMON_MEMBERS};
-#undef COMMON_MEMBERS
-    if (action == LINK_PROMOTE)
-        return api_known_members(x, doc, 0, promote, sizeof promote / sizeof *promote);
-    if (action == LINK_REVERT)
-        return api_known_members(x, doc, 0, revert, sizeof revert / sizeof *revert);
-    return api_known_members(x, doc, 0, resync, sizeof resync / sizeof *resync);
+    static const char *const members[] = {"topics",          "timeout",     "accept",
+                                          "dry_run",         "merge",       "when_idle",
+                                          "await_producers", "deny_writes", "cancel"};
+    enum { COMMON_N = 4, MERGE = COMMON_N, MEMBERS_N = sizeof members / sizeof *members };
+    if (action != LINK_PROMOTE && action != LINK_REVERT)
+        return api_known_members(x, doc, 0, members, COMMON_N);
+    for (size_t i = COMMON_N; i < MEMBERS_N; i++)
+        if (json_get(doc, 0, members[i]) != JSON_NONE && (i == MERGE) != (action == LINK_REVERT))
+            return invalid(x, arena_printf(x->arena, "%s applies only to a %s", members[i],
+                                           i == MERGE ? "revert" : "promotion"));
+    return api_known_members(x, doc, 0, members, MEMBERS_N);
 }
 
 static bool take_command(struct api_ctx *x, const struct json_doc *doc, struct request *r)

@@ -423,7 +423,7 @@ static const char *options_fault(const struct plan *p)
     if (h->quiet_ms != 0 && (h->quiet_ms < QUIET_MIN_MS || h->quiet_ms >= asked->timeout_ms))
         return "the quiet time must be at least 1s, and shorter than the timeout";
     if (h->awaits_producers && h->quiet_ms == 0)
-        return "only a promotion when idle can await producers";
+        return "awaiting producers applies only to a promotion when idle";
     if (h->awaits_producers && link_of(p)->producers != LINK_PRODUCERS_WAIT)
         return "producers can be awaited only if the Link has producers: wait";
     return NULL;
