@@ -302,7 +302,7 @@ groups:
         labels: {severity: ticket}
         annotations: {summary: "{{ $value }} records for {{ $labels.topic }} were rejected in 10 minutes"}
       - alert: ValidRecordsRejected
-        expr: floor(sum by (job, topic) ((writ_topic_neighbour_records_total and count_over_time(writ_topic_neighbour_records_total[10m]) < on (job, instance) group_left () max by (job, instance) (count_over_time(process_start_time_seconds[10m]))) or increase(writ_topic_neighbour_records_total[10m]))) > 0
+        expr: floor(sum by (job, topic) ((writ_topic_valid_records_rejected_total and count_over_time(writ_topic_valid_records_rejected_total[10m]) < on (job, instance) group_left () max by (job, instance) (count_over_time(process_start_time_seconds[10m]))) or increase(writ_topic_valid_records_rejected_total[10m]))) > 0
         labels: {severity: ticket}
         annotations: {summary: "{{ $value }} valid records for {{ $labels.topic }} were rejected in 10 minutes because their batches had invalid ones; with mode: quarantine they are stored"}
       - alert: RecordsQuarantined

@@ -243,7 +243,7 @@ def test_quarantines() -> set[str]:
         p.fire("RecordsQuarantined", by=lambda: send(n, "keyed", [[]] * 5))
         apply(n, topic("new", key={"required": True}))
         p.fire("RecordsRejected", by=lambda: send(n, "new", [[]] * 5))  # the series begins with this burst
-        assert p.value('writ_topic_neighbour_records_total{topic="new"}') == 0
+        assert p.value('writ_topic_valid_records_rejected_total{topic="new"}') == 0
 
         def one_without_key() -> None:
             with contextlib.closing(KafkaProducer(bootstrap_servers=n.kafka, acks="all", linger_ms=20000)) as producer:
@@ -252,7 +252,7 @@ def test_quarantines() -> set[str]:
                 producer.flush()
 
         p.fire("ValidRecordsRejected", by=one_without_key)
-        assert p.value('writ_topic_neighbour_records_total{topic="new"}') == 2
+        assert p.value('writ_topic_valid_records_rejected_total{topic="new"}') == 2
         assert sum(f["neighbours"] for f in n.http("GET", "/v1/flows?topic=new")[1]["items"][0]["producers"]) == 2
         return p.fired
 
