@@ -14,6 +14,7 @@
 #include "catalogue/part_tokens.h"
 #include "catalogue/retired_keys.h"
 #include "catalogue/schemas/subject.h"
+#include "catalogue/standby/checkpoint_rows.h"
 #include "catalogue/standby/site_rows.h"
 #include "catalogue/ticket_key.h"
 #include "catalogue/tier/tier_rows.h"
@@ -466,6 +467,7 @@ static struct view_full *build(struct catalogue *c, const struct view_full *old,
     build_access(c, full, old, t);
     build_changes(c, full, old, t);
     tier_build(c, full, old, t);
+    p->checkpoint = checkpoint_build(c, old->parts.checkpoint, t->checkpoint || t->everything);
     p->links = part_links_build(c, old->parts.links, t->links);
     p->erasures = erasures_build(c, old->parts.erasures, t);
     p->topics = SHARE(old->parts.topics);

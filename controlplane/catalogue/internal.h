@@ -123,9 +123,10 @@ struct view_parts {
     struct part_tokens *tokens;   /* the same */
     struct part_groups *groups;   /* the same */
     struct part_webhooks *webhooks;
-    struct part_origins *origins;   /* origin.h */
-    struct part_retired *retired;   /* retired_keys.c */
-    struct part_purges *purges;     /* tier_rows.c */
+    struct part_origins *origins; /* origin.h */
+    struct part_retired *retired; /* retired_keys.c */
+    struct part_purges *purges;   /* tier_rows.c */
+    struct part_checkpoint *checkpoint;
     struct part_links *links;       /* link_meta.c */
     struct part_erasures *erasures; /* erasure_view.h; NULL: there are none */
     struct part_acceptances *acceptances;
@@ -309,7 +310,7 @@ struct touched {
     size_t tombstones_n, tombstones_cap;
     struct touched_keys users, tokens, retired;
     struct touched_keys erasures; /* whole names of rows */
-    bool nodes, meta, changes, groups, webhooks, origins, links, tier_meta, acceptances;
+    bool nodes, meta, changes, groups, webhooks, origins, links, tier_meta, checkpoint, acceptances;
     bool definitions; /* a row that is not a partition */
     bool everything;
     bool settled; /* touched_settle was there */

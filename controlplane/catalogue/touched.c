@@ -110,6 +110,7 @@ void touched_add(struct touched *t, const struct row *r, bool written)
         erasures_touch(t, r);
         t->links |= slice_starts(name, SLICE_LIT("link_"));
         t->tier_meta |= slice_starts(name, slice_str(meta_name(META_KEY_TIER_PURGE)));
+        t->checkpoint |= slice_eq_str(name, meta_name(META_KEY_CHECKPOINT));
         break;
     case TABLE_CONFIG:
         touched_tier(t, r, written); /* settings move together with their topic */

@@ -9,6 +9,7 @@
 #include "catalogue/request_wire.h"
 #include "catalogue/schemas/subject.h"
 #include "catalogue/standby/audit_copies.h"
+#include "catalogue/standby/checkpoint.h"
 #include "catalogue/standby/site_lease.h"
 #include "catalogue/standby/site_page.h"
 #include "catalogue/webhooks/webhooks.h"

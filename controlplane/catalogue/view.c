@@ -9,6 +9,7 @@
 #include "catalogue/origin.h"
 #include "catalogue/part_tokens.h"
 #include "catalogue/schemas/subject.h"
+#include "catalogue/standby/checkpoint_rows.h"
 #include "catalogue/tier/tier_rows.h"
 #include "catalogue/webhooks/webhooks.h"
 
@@ -161,6 +162,7 @@ void view_unref(const struct view *v)
     part_origins_unref(full->parts.origins);
     retired_unref(full->parts.retired);
     tier_purges_unref(full->parts.purges);
+    checkpoint_unref(full->parts.checkpoint);
     erasures_unref(full->parts.erasures);
     part_links_unref(full->parts.links);
     part_tokens_unref(full->parts.tokens);

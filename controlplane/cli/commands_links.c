@@ -41,6 +41,7 @@ static const struct cli_option failover_options[] = {
     {"accept", 0, "GUARD", "loses-records: go on without what has not been copied"},
     {"timeout", 0, "DURATION", "stop waiting after this time; the site continues (default 1m)"},
     {"dry-run", 0, NULL, "show what would be lost, and change nothing"},
+    {"save", 0, "DIRECTORY", "write the records of the transactions that are left out to files"},
     END_OF_OPTIONS,
 };
 static const struct cli_option revert_options[] = {
@@ -90,9 +91,10 @@ static const struct cli_command commands[] = {
      "  writ link switchover site --to here --max-pause 30s --timeout 5m\n"},
     {"link failover", "NAME", 1, 1, failover_options, true, true, NULL,
      "make a standby the primary when the other site is lost",
-     "Run it at the standby. What has not been copied is missing, and open transactions\n"
-     "are aborted and listed. The old primary accepts writes until it learns of the\n"
-     "failover, and then needs writ link resync. The command can be repeated.\n\n"
+     "Run it at the standby. What has not been copied is missing. A transaction that is\n"
+     "open, or is not known to have arrived completely, is aborted as a whole and listed.\n"
+     "The old primary accepts writes until it learns of the failover, and then needs\n"
+     "writ link resync. The command can be repeated, for example to add --save.\n\n"
      "  writ link failover site --dry-run\n"
      "  writ link failover site --accept loses-records\n"},
     {"link import", "NAME", 1, 1, import_options, true, false, NULL,

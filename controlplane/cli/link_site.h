@@ -6,9 +6,12 @@
 
 /* link_switch.c */
 int cli_link_switchover(struct cli *c);
-/* Adds an object to `list` for each transaction and partition that a failover aborts. */
-typedef int cli_cut_lister(const struct cli *c, cJSON *list);
+/* Adds the members about transactions to the result of a failover, and carries out --save. */
+typedef int cli_cut_lister(const struct cli *c, cJSON *result);
 int cli_link_failover(struct cli *c, cli_cut_lister *list_cut);
+
+/* link_cuts.c */
+void cli_site_print_cuts(const cJSON *result, bool is_done);
 
 /* link_site.c. `site` is the member of that name in a link's or node's status, and may be NULL. */
 bool cli_site_is(const cJSON *site, const char *role);

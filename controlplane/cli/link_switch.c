@@ -282,31 +282,6 @@ int cli_link_switchover(struct cli *c)
 
 /* ---- failover ---- */
 
-static void print_cut(const cJSON *cut, const char *tense)
-{
-    static const struct column columns[] = {{"PRODUCER_ID", "producer_id"},
-                                            {"TRANSACTIONAL_ID", "transactional_id"},
-                                            {"TOPIC", "topic"},
-                                            {"PARTITION", "partition"},
-                                            {"FIRST_OFFSET", "first_offset"}};
-    const cJSON *item;
-    bool has_split = false;
-    cJSON_ArrayForEach(item, cut) has_split |= !cJSON_IsNumber(output_member(item, "first_offset"));
-    if (cJSON_GetArraySize(cut) == 0) {
-        table_note("No cut transactions were found.");
-    } else {
-        table_note("These transactions %s aborted in these partitions. The old primary may have "
-                   "committed them, and other partitions may have that commit.",
-                   tense);
-        output_table(cut, columns, sizeof columns / sizeof *columns);
-    }
-    if (has_split)
-        table_note(
-            "Without an offset, the transaction has ended in another partition, and whatever "
-            "it wrote to this one has not arrived.");
-    table_note("Parts of a transaction that have not arrived cannot always be detected.");
-}
-
 static int tell_failover(const struct role_change *s, cli_cut_lister *list_cut)
 {
     const cJSON *before = output_member(s->before.json, "site");
@@ -318,21 +293,23 @@ static int tell_failover(const struct role_change *s, cli_cut_lister *list_cut)
         cli_site_print_loss(s->before.json);
     }
     (void)fflush(stdout);
-    cJSON *result = cJSON_Duplicate(s->site, true), *cut = cJSON_CreateArray();
-    int rc = list_cut(s->c, cut);
-    if (rc == 0 && is_table)
-        print_cut(cut, is_done ? "were" : "would be");
+    cJSON *result = cJSON_Duplicate(s->site, true);
+    int listed = list_cut(s->c, result);
+    bool is_known = cJSON_IsArray(output_member(result, "cut_transactions"));
+    if (is_known && is_table)
+        cli_site_print_cuts(result, is_done);
     if (is_table && !is_done)
         status_tell_node_alarms(s->c);
     cJSON_ReplaceItemInObject(result, "uncopied",
                               cJSON_Duplicate(output_member(before, "uncopied"), true));
-    cJSON_AddItemToObject(result, "cut_transactions",
-                          rc == 0 ? cJSON_Duplicate(cut, true) : cJSON_CreateNull());
     /* A script must go on to move the clients, so an unknown list is no failure. */
-    if (rc != 0)
+    if (!is_known)
         (void)fprintf(stderr, "warning: the cut transactions are unknown; repeat the command\n");
-    rc = is_table ? 0 : cli_link_output(s->c, result);
-    cJSON_Delete(cut);
+    int rc = is_table ? 0 : cli_link_output(s->c, result);
+    if (listed != 0 && cli_value(s->c, "save") != NULL)
+        rc =
+            cli_fail(listed, "%snot all records are saved; repeat the command with a new directory",
+                     is_done ? "this site is the primary, but " : "");
     cJSON_Delete(result);
     return rc;
 }

@@ -26,6 +26,7 @@
 #include "decide/restore/decide_restore.h"
 #include "decide/soft_delete.h"
 #include "decide/standby/decide_audit_copy.h"
+#include "decide/standby/decide_checkpoint.h"
 #include "decide/standby/decide_site.h"
 #include "decide/standby/site_import.h"
 #include "decide/tier/decide_tier.h"
@@ -134,6 +135,7 @@ static kind_decider *const deciders[] = {
     [REQUEST_LINK_RULES] = decide_link_rules,
     [REQUEST_SITE_COMMAND] = decide_site,
     [REQUEST_SITE] = decide_site,
+    [REQUEST_SITE_CHECKPOINT] = decide_checkpoint,
     [REQUEST_SITE_COPY] = NULL, /* in steps, like REQUEST_APPLY */
     [REQUEST_ERASE] = decide_erase,
     [REQUEST_ERASURE_EXTEND] = decide_erasure_extend,

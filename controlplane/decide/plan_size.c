@@ -26,14 +26,18 @@ static enum room_class subject_class(const struct request *r)
 static bool keeps_cluster_running(enum request_kind kind)
 {
     static const enum request_kind kinds[] = {
-        REQUEST_NODE_REGISTER, REQUEST_NODE_FENCE,      REQUEST_NODE_UNFENCE,
-        REQUEST_NODE_DEMOTE,   REQUEST_NODE_DRAIN,      REQUEST_NODE_REMOVE,
-        REQUEST_NODE_ROLE,     REQUEST_NODE_JOIN,       REQUEST_NODE_TURN,
-        REQUEST_JOIN_TOKEN,    REQUEST_AUTHORITY,       REQUEST_LEVEL,
-        REQUEST_ELECT,         REQUEST_PARTITION_ALTER, REQUEST_REASSIGN,
-        REQUEST_HISTORY_START, REQUEST_YIELD,           REQUEST_DEFERRAL,
-        REQUEST_PRODUCER_IDS,  REQUEST_RECOVER,         REQUEST_SITE_COMMAND,
-        REQUEST_SITE,          REQUEST_SITE_COPY, /* the primary has applied the limit */
+        REQUEST_NODE_REGISTER,   REQUEST_NODE_FENCE,
+        REQUEST_NODE_UNFENCE,    REQUEST_NODE_DEMOTE,
+        REQUEST_NODE_DRAIN,      REQUEST_NODE_REMOVE,
+        REQUEST_NODE_ROLE,       REQUEST_NODE_JOIN,
+        REQUEST_NODE_TURN,       REQUEST_JOIN_TOKEN,
+        REQUEST_AUTHORITY,       REQUEST_LEVEL,
+        REQUEST_ELECT,           REQUEST_PARTITION_ALTER,
+        REQUEST_REASSIGN,        REQUEST_HISTORY_START,
+        REQUEST_YIELD,           REQUEST_DEFERRAL,
+        REQUEST_PRODUCER_IDS,    REQUEST_RECOVER,
+        REQUEST_SITE_COMMAND,    REQUEST_SITE,
+        REQUEST_SITE_CHECKPOINT, REQUEST_SITE_COPY, /* the primary has applied the limit */
     };
     for (size_t i = 0; i < sizeof kinds / sizeof *kinds; i++)
         if (kinds[i] == kind)

@@ -25,6 +25,7 @@
 #include "broker/partitions/repair/scrub.h"
 #include "broker/partitions/role.h"
 #include "broker/partitions/sequence.h"
+#include "broker/partitions/standby/checkpoint_hold.h"
 #include "broker/partitions/standby/positions_ask.h"
 #include "broker/partitions/start.h"
 #include "broker/partitions/tier/space.h"
@@ -281,6 +282,8 @@ static void broker_switch_view(struct broker *b, const struct view *view)
     sessions_forget_topic_lists(b);
     topics_switch_view(b, view);
     broker_site_view_moved(b, is_first ? NULL : &before);
+    if (checkpoint_view_moved(b))
+        coordinators_follow_site(b);
     quotas_view_moved(b);
     if (erases)
         queues_erasures_moved(b);

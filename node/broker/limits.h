@@ -146,6 +146,7 @@ enum {
     /* All that lives in it is written anew when so much, or four times as much as lives, was added.
      */
     BROKER_GROUP_LOG_BYTES = 1 << 20,
+    BROKER_GROUP_TRIM_WAIT_MS = 5 * 60000, /* for a standby to fetch what a rewrite has replaced */
     BROKER_GROUPS_PARTITIONS = 16,
     /* __consumer_offsets, made when there were fewer nodes, has three replicas now: the leader of
      * its first partition asks so often that two in sync are required. */

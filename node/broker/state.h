@@ -56,6 +56,8 @@ struct broker_site {
     int64_t lease_until_ms; /* of a standby, on the clock of boot_ms; 0: none */
     struct broker_timer hold_timer;
     struct broker_timer cut_timer; /* for the transactions that a failover has left open */
+    uint64_t checkpoint_version;   /* the one that the partitions have */
+    bool is_releasing;             /* a CHECKPOINT_RELEASE is in flight */
 };
 
 struct broker {

@@ -4,6 +4,7 @@
 #include "base/minmax.h"
 #include "broker/catalogue_wait.h"
 #include "broker/lease.h"
+#include "broker/partitions/standby/checkpoint_report.h"
 #include "broker/site.h"
 #include "catalogue/erasure/erasure_site.h"
 #include "catalogue/links/links.h"
@@ -130,6 +131,18 @@ static void respond_with_addresses(struct broker *b, struct request_row *row)
     bytes_free(&page);
 }
 
+static void respond_with_checkpoint(struct broker *b, struct request_row *row)
+{
+    const struct wire_site_request *req = row->request;
+    struct bytes page = {0};
+    bool is_valid = access_is_gateway(row) && !site_role_leads(b->view->site.status.role);
+    if (is_valid)
+        checkpoint_report_write(b, req->subject == WIRE_SITE_SURVIVORS, &page);
+    site_answer(b, row, is_valid ? 0 : WIRE_E_INVALID_REQUEST, NULL,
+                arena_copy(&row->arena, bytes_slice(&page)));
+    bytes_free(&page);
+}
+
 static void respond(struct broker *b, struct request_row *row)
 {
     const struct wire_site_request *req = row->request;
@@ -153,6 +166,10 @@ static void respond(struct broker *b, struct request_row *row)
         break;
     case WIRE_SITE_ADDRESSES:
         respond_with_addresses(b, row);
+        break;
+    case WIRE_SITE_CHECKPOINT:
+    case WIRE_SITE_SURVIVORS:
+        respond_with_checkpoint(b, row);
         break;
     case WIRE_SITE_AUDIT:
         site_serve_audit(b, row);

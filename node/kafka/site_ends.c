@@ -2,6 +2,7 @@
 
 #include "base/minmax.h"
 #include "broker/coordinators/txn_shard.h"
+#include "broker/partitions/standby/checkpoint_tail.h"
 #include "broker/partitions/standby/standby.h"
 #include "broker/partitions/standby/standby_align.h"
 #include "broker/partitions/transactions/txn_cuts.h"
@@ -20,24 +21,6 @@ static void add_cut(void *arg, const struct partition *p, int64_t producer_id, i
                                          .first_offset = first_offset};
     if (cuts->n < SITE_CUTS_MAX * sizeof cut)
         bytes_add(cuts, &cut, sizeof cut);
-}
-
-struct last_markers {
-    const struct partition *partition;
-    struct bytes items;
-};
-
-static void add_last_marker(void *arg, int64_t producer_id)
-{
-    struct last_markers *all = arg;
-    const struct partition *p = all->partition;
-    struct wire_site_response_marker m = {
-        .partition = p->index,
-        .producer_id = producer_id,
-        .number = txn_outcomes_writer(p->outcomes, producer_id).last.number};
-    memcpy(m.topic_id, p->topic->id.bytes, sizeof m.topic_id);
-    if (m.number >= 0 && all->items.n < SITE_CUTS_MAX * sizeof m)
-        bytes_add(&all->items, &m, sizeof m);
 }
 
 static void *move_to_arena(struct arena *a, struct bytes *items)
@@ -82,11 +65,17 @@ static int32_t partitions_to_list(const struct wire_site_request *req, const str
     return is_asked && !t->is_retained ? t->partitions_n : 0;
 }
 
+/* Neither a barrier nor a switchover may rely on a log that the failover has yet to correct. */
+static bool awaits_failover(const struct broker *b, const struct partition *p)
+{
+    return p->checkpoint.is_pending && site_role_leads(b->view->site.status.role);
+}
+
 void site_describe_ends(struct broker *b, struct request_row *row, struct wire_site_response *r)
 {
     const struct wire_site_request *req = row->request;
     struct bytes cuts = {0};
-    struct last_markers markers = {0};
+    int64_t budget_bytes = TAIL_STEP_BYTES;
     for (struct map_iter it = {0}; map_next(&b->partitions.topics_by_id, &it);) {
         const struct topic_row *t = it.value;
         r->partition_count += partitions_to_list(req, t->view);
@@ -95,21 +84,17 @@ void site_describe_ends(struct broker *b, struct request_row *row, struct wire_s
     for (struct map_iter it = {0}; map_next(&b->partitions.topics_by_id, &it);) {
         const struct topic_row *t = it.value;
         for (int32_t i = 0; i < partitions_to_list(req, t->view); i++) {
-            const struct partition *p = t->partition[i];
-            if (!p || !p->lead)
+            struct partition *p = t->partition[i];
+            if (!p || !p->lead || awaits_failover(b, p) ||
+                (req->subject == WIRE_SITE_CUTS && !cuts_each(b, p, &budget_bytes, add_cut, &cuts)))
                 continue;
             describe_end(b, p, &r->ends[r->ends_n++]);
-            if (req->subject != WIRE_SITE_CUTS || !p->outcomes)
-                continue;
-            cuts_each(b, p, add_cut, &cuts);
-            markers.partition = p;
-            txn_outcomes_each_writer(p->outcomes, add_last_marker, &markers);
         }
     }
     r->cuts_n = (int32_t)(cuts.n / sizeof *r->cuts);
     r->cuts = move_to_arena(&row->arena, &cuts);
-    r->markers_n = (int32_t)(markers.items.n / sizeof *r->markers);
-    r->markers = move_to_arena(&row->arena, &markers.items);
+    if (req->subject == WIRE_SITE_CUTS && view_checkpoint(b->view)->is_exact)
+        r->page = SLICE_LIT(WIRE_SITE_CUTS_ARE_EXACT);
     describe_transactions(b, r);
     r->lock_count = queues_count_busy(b);
 }

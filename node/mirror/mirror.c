@@ -76,6 +76,9 @@ static void update_site_jobs(struct running_link *l, bool supervises_site)
     keep_job(l, &l->steps, supervises_site, site_steps_new);
     job_wake(l->steps);
     keep_job(l, &l->compare, has_partner, site_compare_new);
+    keep_job(l, &l->checkpoint, supervises_site && site_needs_checkpoint(v), site_checkpoint_new);
+    if (v->site.status.role == SITE_TAKING_OVER)
+        job_wake(l->checkpoint);
     keep_job(l, &l->erasures, has_partner && site_accepts_writes(&v->site), site_erasures_new);
     if (view_pending_erasure(v, 0))
         job_wake(l->erasures);
@@ -120,6 +123,7 @@ static void end_link(struct running_link *l)
     job_free(l->progress);
     job_free(l->deposed_erasures);
     job_free(l->steps);
+    job_free(l->checkpoint);
     copier_free(l->copier);
     rules_free(l->run.rules);
     source_close(l->run.source);

@@ -16,6 +16,7 @@ struct running_link {
     struct job *poll, *steps;        /* of a link between sites: site_jobs.h */
     struct job *compare;             /* NULL unless this node supervises a link between sites */
     struct job *lease;               /* NULL unless the site is a standby */
+    struct job *checkpoint;          /* NULL unless this node supervises at a standby */
     struct job *waiting;             /* the one of `job` that waiting_producers.h describes */
     struct offsets_progress offsets;
     LIST_ENTRY(running_link) list;

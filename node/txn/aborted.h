@@ -16,6 +16,12 @@ struct txn_abort {
     int64_t stable_offset; /* no later abort has a first offset below this */
 };
 
+/* A failover can *revoke* a commit: a later marker lists the transaction as aborted. */
+struct txn_revocation {
+    int64_t producer_id, first_offset; /* of the producer's first transaction in that list */
+    int64_t listed_offset;             /* of the marker that has the list */
+};
+
 /* Zero-initialise. */
 struct txn_aborted {
     struct txn_abort *item; /* owned */
@@ -26,6 +32,8 @@ struct txn_aborted {
      * away while this replica has not. They stay in the note. */
     int64_t *left_out;
     size_t left_out_n, left_out_cap;
+    struct txn_revocation *revocation; /* owned; in the order of the lists */
+    size_t revocations_n, revocations_cap;
 };
 void txn_aborted_free(struct txn_aborted *a);
 
@@ -37,7 +45,13 @@ void txn_aborted_add_list(struct txn_aborted *a, struct slice list);
 void txn_aborted_due(const struct txn_aborted *a, struct bytes *list);
 /* Appends all unlisted aborts, however few, including those in left_out. */
 void txn_aborted_unlisted(const struct txn_aborted *a, struct bytes *list);
+/* Also adds the revoked transactions of the list, which txn_aborted_add_list skips. */
 void txn_aborted_listed(struct txn_aborted *a, int64_t marker_offset, struct slice list);
+/* Appends a committed transaction to a list, so that the marker with the list revokes it. */
+void txn_aborted_put_revoked(struct bytes *list, int64_t producer_id, int64_t first_offset,
+                             int64_t marker_offset);
+/* The lowest first offset of the transactions that a list revokes; INT64_MAX: it revokes none. */
+int64_t txn_aborted_first_revoked(struct slice list);
 
 void txn_aborted_truncate(struct txn_aborted *a, int64_t end_offset);
 /* Forgets aborts whose records are gone: below the log start, or in this replica's compacted

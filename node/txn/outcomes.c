@@ -18,7 +18,8 @@ struct span {
 
 struct writer {
     int64_t id, last_ms;
-    struct span *open; /* the transaction that has no marker yet */
+    int64_t marker_offset; /* its last marker is not above this */
+    struct span *open;     /* the transaction that has no marker yet */
     struct txn_last last;
     struct txn_permit permit;
     size_t unsettled;
@@ -89,6 +90,7 @@ static struct writer *writer_new(struct txn_outcomes *o, int64_t id, int64_t now
     struct writer *w = MEM_NEW(struct writer);
     w->id = id;
     w->last = no_marker;
+    w->marker_offset = -1;
     w->permit.number = -1;
     map_put(&o->writers, slice_of(&w->id, sizeof w->id), w);
     writer_link(o, w, now_ms);
@@ -188,6 +190,7 @@ void txn_outcomes_marker(struct txn_outcomes *o, const struct txn_marker *m, int
                                                          TAILQ_FIRST(&o->spans)->first_offset});
     marker_add(o, &(struct unsettled){offset, w, w->open, w->last});
     w->open = NULL;
+    w->marker_offset = offset;
     if (m->number >= 0)
         w->last = (struct txn_last){m->number, m->coordinator_epoch, m->epoch, m->had};
     else
@@ -210,7 +213,9 @@ void txn_outcomes_settle(struct txn_outcomes *o, int64_t high_watermark)
 
 bool txn_outcomes_truncate(struct txn_outcomes *o, int64_t end_offset)
 {
-    if (end_offset < o->settled_offset)
+    const struct txn_aborted *a = &o->aborted;
+    if (end_offset < o->settled_offset ||
+        (a->revocations_n > 0 && a->revocation[a->revocations_n - 1].listed_offset >= end_offset))
         return false;
     while (o->markers_n && o->marker[o->markers_n - 1].offset >= end_offset) {
         const struct unsettled *u = &o->marker[--o->markers_n];
@@ -253,11 +258,20 @@ void txn_outcomes_each_open(const struct txn_outcomes *o,
             visit(arg, s->writer->id);
 }
 
-void txn_outcomes_each_writer(const struct txn_outcomes *o,
-                              void (*visit)(void *arg, int64_t producer_id), void *arg)
+int64_t txn_outcomes_last_marker(const struct txn_outcomes *o)
+{
+    if (!o)
+        return -1;
+    return o->markers_n > 0 ? o->marker[o->markers_n - 1].offset : o->settled_offset - 1;
+}
+
+void txn_outcomes_each_ended(const struct txn_outcomes *o, int64_t from,
+                             void (*visit)(void *arg, int64_t producer_id, int64_t number),
+                             void *arg)
 {
     for (const struct writer *w = TAILQ_FIRST(&o->by_age); w; w = TAILQ_NEXT(w, link))
-        visit(arg, w->id);
+        if (w->last.number >= 0 && w->marker_offset >= from)
+            visit(arg, w->id, w->last.number);
 }
 
 struct txn_aborted *txn_outcomes_aborted(struct txn_outcomes *o)
@@ -402,6 +416,8 @@ bool txn_outcomes_decode(struct txn_outcomes *o, struct slice in, txn_list_at li
     map_free(&ended);
     if (!ok)
         return false;
+    for (struct writer *w = TAILQ_FIRST(&o->by_age); w; w = TAILQ_NEXT(w, link))
+        w->marker_offset = txn_outcomes_last_marker(o);
     for (size_t at = 0; at < index.n; at += 8) {
         int64_t offset = (int64_t)be64_get(index.p + at);
         struct slice listed = list(arg, offset);

@@ -24,8 +24,8 @@ void txn_outcomes_batch(struct txn_outcomes *o, int64_t producer_id, int64_t off
 void txn_outcomes_marker(struct txn_outcomes *o, const struct txn_marker *m, int64_t offset,
                          int64_t now_ms);
 void txn_outcomes_settle(struct txn_outcomes *o, int64_t high_watermark);
-/* Call when the log is truncated. Returns false if settled markers were removed too; the caller
- * must then rebuild the state from the log. */
+/* Call when the log is truncated. Returns false if settled or revoking markers were removed
+ * too; the caller must then rebuild the state from the log. */
 bool txn_outcomes_truncate(struct txn_outcomes *o, int64_t end_offset);
 /* Forgets producers that have been idle for a day. */
 void txn_outcomes_expire(struct txn_outcomes *o, int64_t now_ms);
@@ -62,8 +62,12 @@ struct txn_writer {
 struct txn_writer txn_outcomes_writer(const struct txn_outcomes *o, int64_t producer_id);
 void txn_outcomes_each_open(const struct txn_outcomes *o,
                             void (*visit)(void *arg, int64_t producer_id), void *arg);
-void txn_outcomes_each_writer(const struct txn_outcomes *o,
-                              void (*visit)(void *arg, int64_t producer_id), void *arg);
+/* The offset of the last marker; -1: there is none. o may be NULL. */
+int64_t txn_outcomes_last_marker(const struct txn_outcomes *o);
+/* Visits at least the producers with a marker from this offset on, with their last numbers. */
+void txn_outcomes_each_ended(const struct txn_outcomes *o, int64_t from,
+                             void (*visit)(void *arg, int64_t producer_id, int64_t number),
+                             void *arg);
 
 void txn_outcomes_permit(struct txn_outcomes *o, int64_t producer_id,
                          const struct txn_permit *permit, int64_t now_ms);

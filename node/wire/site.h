@@ -15,6 +15,11 @@ enum wire_site_subject {
     WIRE_SITE_LEASE,           /* asks the primary for one: catalogue/standby/site_lease.h */
     WIRE_SITE_LEASE_HELD,      /* from the node itself: when its lease ends, on the boot clock */
     WIRE_SITE_ADDRESSES = 16,  /* catalogue/standby/site_addresses.h */
+    WIRE_SITE_CHECKPOINT,      /* from its own site: catalogue/standby/checkpoint.h */
+    WIRE_SITE_SURVIVORS,       /* likewise, for a failover */
 };
+
+/* The page of a response about WIRE_SITE_CUTS if the failover splits no transaction. */
+#define WIRE_SITE_CUTS_ARE_EXACT "exact"
 
 #endif

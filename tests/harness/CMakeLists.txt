@@ -105,6 +105,7 @@ target_sources(cluster_sim PRIVATE sites.c sites_catalogue.c sites_consumers.c s
                sites_operator.c sites_personal.c sites_plant.c sites_producers.c sites_readers.c sites_roles.c)
 foreach(name IN ITEMS produce_site_rejects site_ends_find broker_site_hear_term cuts_lead cuts_abort_soon
         history_shared_end restoring_raise_producer_ids site_guard wire_decode_response wire_encode_request
+        txn_aborted_put_revoked tail_offsets_apply checkpoint_view_moved
         tier_piece_range erase_rule_of admit_mask_batches)
   target_link_options(cluster_sim PRIVATE "LINKER:--wrap=${name}")
 endforeach()
@@ -121,7 +122,7 @@ target_sources(cluster_sim PRIVATE guest.c)
 target_link_options(cluster_sim PRIVATE "LINKER:--wrap=access_refused")
 
 # The lease of a standby, and the hold after a restore.
-target_sources(cluster_sim PRIVATE sites_stale.c)
+target_sources(cluster_sim PRIVATE sites_stale.c sites_whole.c)
 foreach(name IN ITEMS standby_leases_enforce view_disclose unpack_hold)
   target_link_options(cluster_sim PRIVATE "LINKER:--wrap=${name}")
 endforeach()

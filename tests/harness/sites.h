@@ -67,7 +67,9 @@ struct site_entry {
     uint64_t digest; /* of its batch */
     int32_t tag;     /* 0: no record of a client */
     bool is_marker, commits;
-    bool is_superseded; /* by a later record of its key, in any history */
+    struct slice revocations; /* a marker's list, if it revokes commits */
+    bool is_revoked;          /* a commit marker, in the final history */
+    bool is_superseded;       /* by a later record of its key, in any history */
     bool is_consumed, is_aborted;
     uint64_t rejected_terms; /* a bit for each in which the worker has rejected it */
     unsigned erasure;        /* the request that names it, which may have failed; 0: none */
@@ -93,7 +95,8 @@ struct site_log {
     struct site_append *appends;
     struct site_entry **at; /* by offset */
     size_t n, cap;
-    int64_t start; /* the highest that a primary has chosen */
+    int64_t start;            /* the highest that a primary has chosen */
+    int64_t shown_end[SITES]; /* the highest last stable offset under the site's checkpoint */
     struct site_replica replica[SITES][CLUSTER_NODES_MAX];
 };
 
@@ -103,13 +106,18 @@ struct site_transaction {
     bool may_commit, is_acknowledged;
     int64_t acknowledged_era;
     const struct site_entry *marker; /* the first that the final check has found */
+    const struct site_producer *producer;
+    /* One more than the last era in which the producer has found its offset, or an earlier one. */
+    int64_t resumed_era, repeated_era;
+    bool is_visible; /* some record of it is, in the final history */
 };
 
 struct site_record {
     enum site_place place;
     uint8_t key;
     bool is_tombstone, is_acknowledged;
-    bool is_kept; /* in a saved surplus, or in the final log */
+    bool is_kept;    /* in a saved surplus, or in the final log */
+    bool is_visible; /* committed in the final history */
     struct site_transaction *transaction;
     struct site_entry *entries;
 };
@@ -193,6 +201,7 @@ extern struct sites {
     struct site_term {
         const struct site *primary;
         int64_t era, began_us;
+        bool is_exact; /* of a failover: the site says that it has split no transaction */
     } term[SITES_TERMS_MAX];
     int64_t newest_term;
     int64_t latency_us;
@@ -267,6 +276,15 @@ void sites_check_logs(struct cluster *c, struct sim_node *n);
 
 const char *sites_left_over(void); /* NULL: both sites have settled, and are equal */
 void sites_check_end(struct cluster *c);
+
+/* ---- sites_whole.c ---- */
+
+void sites_note_revocations(struct site_entry *e, const struct wire_batch *b); /* of a new entry */
+void sites_apply_revocations(const struct site_entry *e); /* of an entry in the final history */
+void sites_check_shown(struct cluster *c, const struct view *v, const struct partition *p);
+/* The producer begins anew, and its group's offset is that of the transaction with this tag. */
+void sites_note_resumed(const struct site_producer *p, int32_t shown_tag, int64_t era);
+void sites_check_whole(struct cluster *c); /* after the final histories have been examined */
 
 /* ---- The actors ---- */
 

@@ -114,7 +114,7 @@ const char *sites_left_over(void)
 
 /* ---- Transactions (108) ---- */
 
-/* A failover may abort a part of what an earlier era has committed. */
+/* A failover may abort what an earlier era has committed. sites_whole.c checks how it does that. */
 static const char *wrong_outcome(struct site_transaction *t, const struct site_entry *marker)
 {
     int64_t era = sites_era(marker->append->term);
@@ -138,13 +138,15 @@ static void check_history(struct cluster *c, const struct partition *p, struct s
         struct slice producer = slice_of(&e->producer_id, sizeof e->producer_id);
         history[e->offset] = e;
         r->is_kept = true;
+        sites_apply_revocations(e);
         if (e->is_marker)
             map_put(&markers, producer, e);
         if (!r->transaction || e->offset < partition_start(p))
             continue;
         const struct site_entry *marker = map_get(&markers, producer);
         const char *wrong = marker ? wrong_outcome(r->transaction, marker) : NULL;
-        e->is_aborted = !marker || !marker->commits;
+        e->is_aborted = !marker || !marker->commits || marker->is_revoked;
+        r->is_visible |= !e->is_aborted;
         if (wrong)
             site_violation(c, p, e->offset, wrong);
     }
@@ -241,6 +243,7 @@ void sites_check_end(struct cluster *c)
         for (int32_t k = 0; k < view_topic_at(v, i)->partitions_n; k++)
             if (view_topic_at(v, i)->kind == TOPIC_PLAIN)
                 check_partition(view_topic_at(v, i), k);
+    sites_check_whole(c);
     for (const struct site_record *r = sites->record; r <= sites->record + sites->tags_n; r++)
         if (!r->is_kept && is_owed(r)) /* 107 */
             cluster_violation(c,

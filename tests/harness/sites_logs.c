@@ -149,6 +149,7 @@ static void add_batch(const struct site_scan *s, const struct wire_batch *b, uin
         add_entry(s, &e[i]);
     }
     e->commits = e->is_marker && exact_marker_commits(b);
+    sites_note_revocations(e, b);
     wire_record_iter_init(&it, b->records, b, false);
     while (wire_record_next(&it, &r, NULL) == 1) {
         e[r.offset_delta].tag = tag_of(s, b, &r);
@@ -269,6 +270,7 @@ static void check_replica(struct cluster *c, struct sim_node *n, const struct pa
     int64_t start = plog_start_offset(p->log);
     if (p->lead && (r->life == 0 || r->life == n->life + 1))
         check_leader(&s, v);
+    sites_check_shown(c, v, p);
     r->life = n->life + 1;
     r->end = plog_end_offset(p->log);
     r->role = v->site.status.role;

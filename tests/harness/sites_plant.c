@@ -21,6 +21,9 @@ enum sites_plant {
     PLANT_CUT_TRANSACTIONS_STAY,
     PLANT_HIGHER_TERM_IGNORED,
     PLANT_PRODUCER_IDS_NOT_SKIPPED,
+    PLANT_COMMITS_NOT_REVOKED,
+    PLANT_OFFSETS_NOT_RESTORED,
+    PLANT_READERS_NOT_HELD,
 };
 
 const struct cluster_plant sites_plants[] = {
@@ -33,6 +36,9 @@ const struct cluster_plant sites_plants[] = {
     {PLANT_YIELD_NOT_AWAITED, "106", "a standby takes over while the primary is draining"},
     {PLANT_SURPLUS_BEGINS_LATE, "107", "a resync does not save the first replaced record"},
     {PLANT_CUT_TRANSACTIONS_STAY, "108", "a failover leaves transactions open"},
+    {PLANT_COMMITS_NOT_REVOKED, "108", "a failover keeps the commit markers that have arrived"},
+    {PLANT_OFFSETS_NOT_RESTORED, "108", "a failover keeps the offsets of what it leaves out"},
+    {PLANT_READERS_NOT_HELD, "108", "readers at a standby do not wait for the checkpoint"},
     {PLANT_HIGHER_TERM_IGNORED, "110", "a primary ignores a higher term"},
     {PLANT_PRODUCER_IDS_NOT_SKIPPED, "22", "a failover skips no producer IDs"},
     {PLANT_TIERED_BATCH_SKIPPED, "171", "a read from the tier omits its first batch"},
@@ -110,6 +116,32 @@ WRAPPED(void, cuts_lead, struct broker *b, const struct partition *p)
 {
     if (!planted(PLANT_CUT_TRANSACTIONS_STAY))
         __real_cuts_lead(b, p);
+}
+
+WRAPPED(void, txn_aborted_put_revoked, struct bytes *list, int64_t producer_id,
+        int64_t first_offset, int64_t marker_offset)
+{
+    if (!planted(PLANT_COMMITS_NOT_REVOKED))
+        __real_txn_aborted_put_revoked(list, producer_id, first_offset, marker_offset);
+}
+
+struct tail_offsets;
+WRAPPED(bool, tail_offsets_apply, struct broker *b, struct partition *p, struct tail_offsets *t)
+{
+    return planted(PLANT_OFFSETS_NOT_RESTORED) || __real_tail_offsets_apply(b, p, t);
+}
+
+WRAPPED(bool, checkpoint_view_moved, struct broker *b)
+{
+    bool has_moved = __real_checkpoint_view_moved(b);
+    for (struct map_iter it = {0}; planted(PLANT_READERS_NOT_HELD) && site_copies(&b->view->site) &&
+                                   map_next(&b->partitions.topics_by_id, &it);) {
+        const struct topic_row *t = it.value;
+        for (int32_t i = 0; i < t->partitions_n; i++)
+            if (t->partition[i])
+                t->partition[i]->checkpoint.holds = false;
+    }
+    return has_moved;
 }
 
 WRAPPED(void, broker_site_hear_term, struct broker *b, int64_t term)

@@ -194,6 +194,7 @@ static void choose_place(struct cluster *c, struct site_producer *p)
 static void begin_transaction(struct cluster *c, struct site_producer *p)
 {
     p->transaction = arena_zalloc(&sites->arena, 1, sizeof *p->transaction);
+    p->transaction->producer = p;
     choose_place(c, p);
 }
 
@@ -241,6 +242,8 @@ static void on_resumed(struct cluster *c, struct site_producer *p,
                 c, "%s has the offset of a transaction without its record at %s/%d/%" PRId64,
                 p->client.name, site_places[k->place].topic, site_places[k->place].partition,
                 k->entries->offset);
+    if (sites_era(p->client.term) == sites_era(sites->site[c->site].led_term))
+        sites_note_resumed(p, (int32_t)tag, sites_era(p->client.term));
     begin_transaction(c, p);
 }
 

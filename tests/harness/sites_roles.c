@@ -3,6 +3,7 @@
 #include "harness/sites_catalogue.h"
 
 #include "catalogue/links/links.h"
+#include "catalogue/standby/checkpoint.h"
 
 #include <inttypes.h>
 
@@ -79,7 +80,8 @@ static void begin_term(struct site *s)
         cluster_violation(c, "both sites are the primary of term %" PRId64, term);
     if (!is_failover)
         check_switchover(c, term);
-    sites->term[term] = (struct site_term){s, is_failover ? term : sites_era(term - 1), c->now_us};
+    sites->term[term] =
+        (struct site_term){s, is_failover ? term : sites_era(term - 1), c->now_us, false};
     sites->newest_term = max_i64(sites->newest_term, term);
     sites->failovers += is_failover;
     sites->switchovers += !is_failover;
@@ -99,6 +101,11 @@ void sites_check_role(struct cluster *c)
         return;
     cluster_trace(c, "site: %s in term %" PRId64, site_role_name(s->status.role), s->status.term);
     s->changed_us = c->now_us;
+    if (old.role == SITE_TAKING_OVER && s->status.role == SITE_PRIMARY) {
+        sites->term[s->status.term].is_exact = view_checkpoint(v)->is_exact;
+        cluster_trace(c, "site: the failover is %s",
+                      view_checkpoint(v)->is_exact ? "exact" : "not exact");
+    }
     sites->resyncs += old.role == SITE_DEPOSED && s->status.role == SITE_STANDBY;
     if (s->status.role == SITE_DEPOSED && sites->failovers == 0) /* 106 */
         cluster_violation(c, "a site is deposed without a failover");

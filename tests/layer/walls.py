@@ -123,7 +123,7 @@ def module_of(path: str) -> str:
 
 
 # node and controlplane meet in these headers only (design: the view, a request, a report).
-MEETING_HEADERS = {"catalogue/view.h", "catalogue/deferral.h", "catalogue/fitness.h", "catalogue/view_defaults.h", "catalogue/view_groups.h", "catalogue/history_chain.h", "catalogue/erasure/erasures.h", "catalogue/erasure/erased_identity.h", "catalogue/erasure/erasure_site.h", "catalogue/access/view_permits.h", "catalogue/masks/view_mask.h", "catalogue/masks/view_personal.h", "catalogue/masks/view_redact.h", "catalogue/links/links.h", "catalogue/origin.h", "catalogue/skips.h", "catalogue/standby/audit_copies.h", "catalogue/standby/site_histories.h", "catalogue/access/tokens.h", "catalogue/access/disclosure.h", "catalogue/request.h", "catalogue/report.h", "catalogue/usage_report.h"}
+MEETING_HEADERS = {"catalogue/view.h", "catalogue/deferral.h", "catalogue/fitness.h", "catalogue/view_defaults.h", "catalogue/view_groups.h", "catalogue/history_chain.h", "catalogue/erasure/erasures.h", "catalogue/erasure/erased_identity.h", "catalogue/erasure/erasure_site.h", "catalogue/access/view_permits.h", "catalogue/masks/view_mask.h", "catalogue/masks/view_personal.h", "catalogue/masks/view_redact.h", "catalogue/links/links.h", "catalogue/origin.h", "catalogue/skips.h", "catalogue/standby/audit_copies.h", "catalogue/standby/checkpoint.h", "catalogue/standby/site_histories.h", "catalogue/access/tokens.h", "catalogue/access/disclosure.h", "catalogue/request.h", "catalogue/report.h", "catalogue/usage_report.h"}
 MEETING_ROOMS = {"admit", "broker", "kafka"}
 
 # The parts of node/broker, each a subdirectory with a field of its name in struct broker, and the headers of other

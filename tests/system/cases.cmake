@@ -20,7 +20,7 @@ set(slow_cases # too long for tests/run
     "^local_commands[.]other_nodes" "^modes[.]quarantine_while" "^objects[.](removal|failover)"
     "^link_(source|token)[.]" "^user_import[.]"
     "^redrive_compacted[.]" "^revocation[.]readers" "^rules[.]proofs" "^salvage[.]one_changed" "^snapshots[.](an_operator|elections|records)"
-    "^standby_(audit|catalogue|commands|links|names|records|roles|shop|unfinished)[.]"
+    "^standby_(audit|catalogue|commands|links|names|records|roles|shop|transactions|unfinished)[.]"
     "^tier(_bulk|_cluster|_features|_history|_offline|_readers)?[.]" "^tier_store[.](keys_are|a_web)"
     "^tokens[.](audit|marked|revoked|roles|secrets_change)" "^visibility[.]no_")
 set(quick_cases # exceptions to the above
@@ -58,6 +58,7 @@ set(soak_cases
     "^quickstart[.]" "^record_types[.]long_" "^record_types_confluent[.]"
     "^queues[.]status_reports" "^rescue_faults[.]killed" "^retries[.]delays_outlive" "^rule_tools[.]a_sample_gives_up"
     "^standby_(audit_losses|distance|stalls)[.]" "^standby_commands[.]a_switchover_" "^standby_records[.]three_nodes" "^standby_unfinished[.](open|tiered|writes)"
+    "^standby_transactions[.](a_former|tiered)"
     "^tier_(backup|confluent|endurance|faults)[.]" "^tier_history[.](an_unclean|recovery_with)" "^tier_readers[.]redrive"
     "^tier_offline[.]a_recovery_reports"
     "^tls[.]what_each_side" "^tracing_failures[.]gaps_expire"

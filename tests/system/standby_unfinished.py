@@ -14,7 +14,6 @@ from standby_roles import (
     OPTIONAL,
     await_ends,
     balanced,
-    cut_by,
     error_of,
     topic_id,
     values,
@@ -147,30 +146,6 @@ def test_a_standby_says_what_it_does_not_know():
         assert error_of(b, LIST_GROUPS, 0, b"", 0) == NO_COORDINATOR
         assert "START_OFFSET" in b.command("transaction", "list", "--topic", "t").stdout
         b.command("describe", "topic", "t")
-
-
-def test_a_split_transaction_is_listed():
-    """Its offsets are the part that does not arrive."""
-    with balanced() as (a, b), Client(a) as client:
-        a.new_topic("t")
-        worker = Transactions(client, "worker")
-
-        def work(offset):
-            worker.produce("t", b"x")
-            worker.offset("g", "t", offset)
-            worker.end()
-            wait(lambda: values(b, "t") == ["x"] * offset)
-
-        work(1)
-        await_ends(b, a, "t")
-        assert cut_by(b, "--dry-run") == []
-        assert "cannot always be detected" in b.command("link", "failover", "site", "--dry-run").stdout
-        a.balancer.stalled_topic = topic_id(a, "__consumer_offsets")
-        work(2)
-        a.kill()
-        cut = cut_by(b, "--dry-run")
-        assert [(t["transactional_id"], t["topic"], t["first_offset"]) for t in cut] == [("worker", "__consumer_offsets", None)], cut
-        assert cut_by(b, "--accept", "loses-records") == cut
 
 
 def test_a_resync_names_deleted_topics():

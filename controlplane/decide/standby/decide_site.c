@@ -9,6 +9,7 @@
 #include "decide/erasure/decide_erasure.h"
 #include "decide/placing.h"
 #include "decide/restore/restoring.h"
+#include "decide/standby/decide_checkpoint.h"
 #include "decide/standby/own_addresses.h"
 
 #include <inttypes.h>
@@ -38,6 +39,7 @@ static void put_status(struct plan *p, struct site_status status, bool keeps_cop
     site.changed_ms = p->r->now_ms;
     struct row r = site_row(&site, plan_level(p), &p->arena);
     facts_put(&p->facts, &r, rows_rev(&p->c->rows, &r));
+    checkpoint_follow_role(p, &status);
     const char *fields = arena_printf(
         &p->arena,
         "{\"pointer\":\"/site/role\",\"old\":\"%s\",\"new\":\"%s\"},"

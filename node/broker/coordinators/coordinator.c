@@ -104,11 +104,29 @@ static void coordinator_write(struct broker *b, struct coordinator *c)
 
 /* ---- trimming the log ---- */
 
+/* A standby that misses the markers of transactions cannot tell which offsets they have committed,
+ * so the old records of such a log stay until it has fetched them. Returns 0 meanwhile. */
+static int64_t coordinator_next_start(const struct broker *b, struct coordinator *c)
+{
+    const struct partition *p = c->partition;
+    int64_t start = group_shard_rewritten(c->shard);
+    if (c->trim_offset == 0 && start > 0) {
+        c->trim_offset = start;
+        c->trim_by_ms = b->now_ms + BROKER_GROUP_TRIM_WAIT_MS;
+    }
+    start = c->trim_offset;
+    if (p->outcomes && p->standby_offset < start && b->now_ms < p->standby_until_ms &&
+        b->now_ms < c->trim_by_ms)
+        return 0;
+    c->trim_offset = 0;
+    return start;
+}
+
 static void coordinator_trim(struct broker *b, struct coordinator *c)
 {
     struct partition *p = c->partition;
     struct err err = {0};
-    int64_t start = group_shard_rewritten(c->shard);
+    int64_t start = coordinator_next_start(b, c);
     if (start > plog_start_offset(p->log) && plog_delete_before(b->store, p->log, start, &err))
         log_event(LOG_ERROR, "groups", "old records are not dropped", LOG_I("partition", p->index),
                   LOG_T("why", err.msg));

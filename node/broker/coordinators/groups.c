@@ -82,7 +82,7 @@ int16_t groups_check_partition(const struct broker *b, struct slice topic, int32
 void groups_lead(struct broker *b, struct partition *p)
 {
     ASSERT(!p->coordinator);
-    if (!site_originates(&b->view->site))
+    if (!site_originates(&b->view->site) || p->checkpoint.is_pending)
         return;
     struct coordinator *c = MEM_NEW(struct coordinator);
     TAILQ_INIT(&c->queue_waits);

@@ -32,6 +32,7 @@ struct coordinator {
         bool asks_all;     /* in the first pass: a single node keeps its epochs across a restart */
     } reopening;           /* queue_shard_reopen */
     struct broker *broker; /* for what that one asks */
+    int64_t trim_offset, trim_by_ms; /* a log start that waits for the standby; 0: none */
     enum coordinator_state state;
     bool dirty; /* looked at before the step ends */
     /* While it loads: */

@@ -3,9 +3,12 @@
 #include "broker/partitions/cleaner.h"
 #include "broker/partitions/rebuild.h"
 #include "broker/partitions/standby/standby.h"
+#include "broker/partitions/tier/space.h"
 #include "broker/partitions/transactions/stable.h"
+#include "broker/partitions/transactions/txn_cuts.h"
 
 #include "base/log.h"
+#include "base/minmax.h"
 #include "log/clean.h"
 #include "log/repair.h"
 
@@ -95,10 +98,20 @@ static int64_t purge_below(const struct broker *b, const struct partition *p)
     return below > purged ? below : purged;
 }
 
+/* Compaction makes committed records ordinary ones, which a failover could not leave out, and it
+ * removes those that a failover has left out. Erasures and a full disk take precedence. */
+static int64_t transactions_kept_from(const struct broker *b, const struct partition *p)
+{
+    if (!p->outcomes || p->erase_pass || tier_space_is_short(b))
+        return INT64_MAX;
+    bool has_standby = p->lead && b->now_ms < p->standby_until_ms;
+    return min_i64(has_standby ? p->standby_offset : INT64_MAX, cuts_kept_from(b, p));
+}
+
 static struct clean_rules partition_rules(const struct broker *b, const struct partition *p)
 {
     struct clean_rules rules = topic_rules(p->topic->view, p->signed_until_ms > b->early_ms);
-    rules.below = partition_stable_offset(p);
+    rules.below = min_i64(partition_stable_offset(p), transactions_kept_from(b, p));
     rules.purge_below = purge_below(b, p);
     return rules;
 }
@@ -300,6 +313,8 @@ void cleaner_tick(struct broker *b)
 bool cleaner_has_missed(struct broker *b, struct partition *p, int64_t leader_purged)
 {
     int64_t own = plog_purged_offset(p->log), end = plog_end_offset(p->log);
+    if (p->checkpoint.must_copy_again)
+        return true;
     if (leader_purged < 0 || leader_purged == own || (leader_purged <= end && own <= end))
         return false;
     if (plog_start_wanted(p->log) == end) {

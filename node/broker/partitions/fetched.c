@@ -6,6 +6,7 @@
 #include "broker/partitions/offsets.h"
 #include "broker/partitions/rebuild.h"
 #include "broker/partitions/repair/compare_ask.h"
+#include "broker/partitions/standby/checkpoint_hold.h"
 #include "broker/partitions/standby/standby.h"
 #include "broker/partitions/start.h"
 #include "broker/partitions/tier/tiering.h"
@@ -65,6 +66,8 @@ int fetched_append_one(struct broker *b, struct partition *p, struct buf *frame,
         return err_set(err, ERR_INVALID,
                        "a batch of epoch %d after epoch %d from a leader of epoch %d",
                        batch.partition_leader_epoch, plog_last_epoch(p->log), p->leader_epoch);
+    if (!checkpoint_takes_batch(p, &batch))
+        return err_set(err, ERR_UNAVAILABLE, "the log must be copied again");
     uint8_t empty[WIRE_BATCH_HEADER_BYTES];
     bool is_rest = fetched_rest(p, &batch, empty);
     struct buf *own = is_rest ? buf_from(empty, sizeof empty) : NULL;

@@ -134,6 +134,21 @@ struct partition_standing {
     struct standing_term term;
 };
 
+/* What the site's checkpoint means for a replica (standby/checkpoint_hold.h). */
+struct partition_checkpoint {
+    bool holds;          /* readers wait for the transactions with markers from `end` on */
+    bool is_pending;     /* the decision of a failover has not been applied here yet */
+    int64_t stable, end; /* as in struct checkpoint_partition */
+    int64_t first_held;  /* those transactions have no record below this either */
+    /* On a leader of the groups' topic: the primary's log start, and an earlier one that is
+     * followed when `end` has reached start_end. */
+    int64_t wanted_start, start, start_end;
+    /* The log is copied again, and holds readers at again_from until it has reached again_end. */
+    bool must_copy_again;
+    int64_t again_from, again_end;
+    struct checkpoint_tail *tail; /* owned; on a leader that reads beyond the checkpoint */
+};
+
 struct partition {
     struct topic_row *topic;
     int32_t index;
@@ -181,6 +196,7 @@ struct partition {
     int64_t gapped;
     struct txn_producers *producers;
     struct txn_outcomes *outcomes; /* owned; NULL: no transaction seen */
+    struct partition_checkpoint checkpoint;
     int64_t put_off_ms;            /* when a batch was last deferred; later ones are too */
     int16_t put_off_error;         /* the error that deferred batches get */
     uint64_t replay_id;            /* its ID in the replay memory */

@@ -123,6 +123,7 @@ static void memories_empty(struct broker *b, struct partition *p)
     p->producers = txn_producers_new(&(struct txn_config){.seed = broker_random(b)});
     p->outcomes = NULL;
     p->incomplete = false;
+    p->checkpoint.first_held = 0;
     p->gapped = 0;
 }
 
@@ -351,6 +352,8 @@ void rebuild_truncated(struct broker *b, struct partition *p, bool signatures_go
     /* Mostly the batches that went are among the last of each producer; else the whole log is read
      * from the last note on. */
     int64_t end = plog_end_offset(p->log);
+    if (p->checkpoint.first_held > end)
+        p->checkpoint.first_held = 0;
     if (p->incomplete || p->gapped || (p->outcomes && !txn_outcomes_truncate(p->outcomes, end))) {
         rebuild_producers(b, p);
     } else if (!txn_truncate(p->producers, end)) {
@@ -374,6 +377,7 @@ void rebuild_truncated(struct broker *b, struct partition *p, bool signatures_go
  * is told so, and begins anew; by what was known before, its next batch would look like a gap. */
 void rebuild_reset(struct broker *b, struct partition *p, struct slice producers)
 {
+    p->checkpoint.must_copy_again = false;
     memories_empty(b, p);
     if (producers.n > 0 && txn_decode(p->producers, producers, b->now_ms, NULL))
         memories_empty(b, p);

@@ -8,6 +8,7 @@
 #include "broker/partitions/lead.h"
 #include "broker/partitions/objects/store.h"
 #include "broker/partitions/offsets.h"
+#include "broker/partitions/standby/checkpoint_hold.h"
 #include "broker/partitions/standby/positions_ask.h"
 #include "broker/partitions/standing.h"
 #include "broker/partitions/start.h"
@@ -27,6 +28,7 @@ void role_resign(struct broker *b, struct partition *p)
     }
     object_store_resign(b, p);
     tiering_resign(b, p);
+    checkpoint_resign(p);
     lead_end(p);
     p->replicated = false;
     fetcher_leave(b, p);

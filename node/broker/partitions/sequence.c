@@ -13,6 +13,7 @@
 #include "broker/failover.h"
 #include "broker/lease.h"
 #include "broker/partitions/rejected.h"
+#include "broker/partitions/standby/checkpoint_hold.h"
 #include "broker/partitions/transactions/stable.h"
 
 #include "base/log.h"
@@ -228,8 +229,10 @@ void sequence_appended(struct broker *b, struct partition *p, const struct wire_
     if (batch->producer_id < 0)
         return;
     if (batch->attributes & WIRE_BATCH_CONTROL) {
-        if (txn_marker_read(batch, &marker))
-            txn_outcomes_marker(partition_outcomes(b, p), &marker, base_offset, b->now_ms);
+        if (!txn_marker_read(batch, &marker))
+            return;
+        checkpoint_before_marker(p, base_offset);
+        txn_outcomes_marker(partition_outcomes(b, p), &marker, base_offset, b->now_ms);
         return;
     }
     struct txn_batch t = sequence_batch(batch);

@@ -10,6 +10,7 @@
 #include "broker/partitions/produce.h"
 #include "broker/partitions/rebuild.h"
 #include "broker/partitions/role.h"
+#include "broker/partitions/standby/checkpoint_hold.h"
 #include "broker/partitions/tier/report.h"
 #include "broker/partitions/tier/tiering.h"
 #include "broker/partitions/waiters.h"
@@ -49,6 +50,7 @@ static void partition_apply(struct broker *b, struct partition *p)
         });
     rebuild_replay(b, p);
     once_memory_apply(b, p);
+    checkpoint_apply(b, p);
     role_apply(b, p);
     usage_note_role(b, p);
 }

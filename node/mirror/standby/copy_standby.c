@@ -3,6 +3,7 @@
 #include "mirror/copy/copy.h"
 
 #include "base/minmax.h"
+#include "catalogue/standby/checkpoint.h"
 #include "mirror/copy/batches.h"
 #include "wire/append.h"
 
@@ -63,7 +64,8 @@ static enum copy_admission admit_groups(struct copy_lane *l)
 static enum copy_admission admit(struct copy_lane *l, struct mirror_problem *why)
 {
     const struct wire_fetch_response *r = l->reply->response;
-    const struct view_site *site = &l->copier->run->view->site;
+    const struct view *view = l->copier->run->view;
+    const struct view_site *site = &view->site;
     if (r->primary_term != site->status.term) {
         mirror_problem_set(why, "link.term", "the other site is not the primary of term %lld",
                            (long long)site->status.term);
@@ -73,6 +75,11 @@ static enum copy_admission admit(struct copy_lane *l, struct mirror_problem *why
         mirror_problem_set(why, "link.catalogue",
                            "records wait for version %lld of the primary's catalogue",
                            (long long)r->catalogue_version);
+        return COPY_HOLD;
+    }
+    if (view_allows(view, FEATURE_WHOLE_TRANSACTIONS) &&
+        view_checkpoint(view)->state == CHECKPOINT_NONE) {
+        mirror_problem_set(why, "link.catalogue", "records wait for this site's first checkpoint");
         return COPY_HOLD;
     }
     if (l->is_dependent)

@@ -13,6 +13,10 @@ struct job *site_lease_new(struct link_run *run);
 struct job *site_steps_new(struct link_run *run);
 /* Likewise: records the addresses that the sites share. */
 struct job *site_compare_new(struct link_run *run);
+/* On the supervising node of a site that needs it: advances the checkpoint, and decides which
+ * transactions survive a failover. */
+struct job *site_checkpoint_new(struct link_run *run);
+bool site_needs_checkpoint(const struct view *v);
 /* On the supervising node of a primary: learns of the erasures at the other site. */
 struct job *site_erasures_new(struct link_run *run);
 /* Likewise: reports a standby that has stopped copying. */

@@ -2,6 +2,7 @@
  * conditional on the role that the round began with, so two supervisors do no harm. */
 #include "base/mem.h"
 #include "base/minmax.h"
+#include "catalogue/standby/checkpoint.h"
 #include "mirror/standby/site_ends.h"
 #include "mirror/standby/site_jobs.h"
 
@@ -389,7 +390,7 @@ static void step(void *arg)
         step_switchover(s);
     else if (site->status.role == SITE_STANDBY)
         step_standby(s);
-    else if (site->status.role == SITE_TAKING_OVER)
+    else if (site->status.role == SITE_TAKING_OVER && view_checkpoint_is_decided(s->job.view))
         step_failover(s);
     else
         job_end_round(&s->job, SITE_POLL_MS);

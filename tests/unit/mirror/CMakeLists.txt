@@ -5,3 +5,4 @@ writ_test(NAME mirror_source SOURCES source/test_source.c USES mirror events wir
 writ_test(NAME mirror_acls SOURCES migrate/test_acls.c USES mirror base)
 writ_test(NAME mirror_other_groups SOURCES test_other_groups.c USES mirror base)
 writ_test(NAME mirror_token SOURCES source/test_token.c USES mirror events sasl base)
+writ_test(NAME mirror_survivors SOURCES test_survivors.c USES mirror catalogue base)

@@ -8,6 +8,7 @@
 #include "broker/partitions/produce_flows.h"
 #include "broker/partitions/restore/restore.h"
 #include "broker/partitions/sequence.h"
+#include "broker/partitions/standby/checkpoint_hold.h"
 #include "broker/partitions/start.h"
 #include "broker/partitions/tier/space.h"
 #include "broker/partitions/tier/tiering.h"
@@ -104,6 +105,8 @@ static int append_exact(struct broker *b, struct produce_part *part, const struc
 static void linked_raise_start(struct broker *b, struct partition *p, int64_t offset)
 {
     offset = min_i64(offset, p->high_watermark);
+    if (checkpoint_delays_start(p, offset))
+        return;
     if (!p->tier)
         start_wish(b, p, offset);
     else if (offset > partition_start(p))

@@ -50,11 +50,12 @@ int64_t standby_replaced_from(const struct partition *p)
     return offset;
 }
 
-/* In both cases the leader may be copying the log again, and so have less than any follower. */
+/* In each case the leader may be copying the log again, and so have less than any follower. */
 bool standby_accepts_loss(const struct broker *b, const struct partition *p, int64_t end,
                           int32_t last_epoch)
 {
-    return end < plog_purged_offset(p->log) || standby_surplus_is_saved(b, p, end, last_epoch);
+    return end < plog_purged_offset(p->log) || end < p->checkpoint.again_end ||
+           standby_surplus_is_saved(b, p, end, last_epoch);
 }
 
 enum missed_resync standby_missed_resync(const struct broker *b, const struct partition *p,

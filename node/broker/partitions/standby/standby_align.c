@@ -106,6 +106,8 @@ int64_t standby_own_start(const struct broker *b, const struct partition *p)
     struct partition_tier row = partition_tier_row(p);
     int64_t start = plog_start_wanted(p->log);
     bool lacks_history = b->view->site.copied_version == 0;
+    if (p->checkpoint.must_copy_again)
+        return INT64_MAX;
     if (!lacks_history &&
         !standby_is_from_before_resync(b, p, plog_end_offset(p->log), standby_last_epoch(p)))
         return 0;

@@ -1,11 +1,14 @@
 /* A partition's transaction state, as readers need it. It is created with the first transaction. */
 #include "broker/partitions/transactions/stable.h"
+#include "broker/partitions/standby/checkpoint_hold.h"
 
+#include "base/minmax.h"
 #include "log/clean.h"
 
 int64_t partition_stable_offset(const struct partition *p)
 {
     int64_t open = p->outcomes ? txn_outcomes_first_open(p->outcomes, NULL) : INT64_MAX;
+    open = min_i64(open, checkpoint_held_offset(p));
     if (p->incomplete)
         open = 0;
     if (open >= p->high_watermark)

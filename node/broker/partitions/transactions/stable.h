@@ -5,7 +5,8 @@
 #include "broker/partitions/partition.h"
 
 /* The last stable offset: the first offset of the oldest transaction that has not ended below the
- * high watermark; the high watermark when there is none. Never below the log start. */
+ * high watermark; the high watermark when there is none. Never below the log start. At a standby,
+ * a transaction has not ended until the checkpoint covers it. */
 int64_t partition_stable_offset(const struct partition *p);
 /* Does the transactional batch of this producer at this offset belong to a transaction whose abort
  * marker is in this replica's log? Final below the last stable offset. */

@@ -1,14 +1,21 @@
-/* The transactions that a failover has cut. Some of their records may be missing, and coordinators
- * forget them, so each leader aborts those that were open in its log. */
+/* The transactions that a failover leaves out (docs/internals/standby-failover.md). Each leader
+ * revokes the commits that have not survived, and aborts the transactions that were open. */
 #ifndef BROKER_PARTITIONS_TXN_CUTS_H
 #define BROKER_PARTITIONS_TXN_CUTS_H
 
 #include "broker/partitions/partition.h"
 
+/* All of the producer's transactions in the partition are left out from that offset on. */
 typedef void cut_visit(void *arg, const struct partition *p, int64_t producer_id,
                        int64_t first_offset);
-/* At a primary, those of the last failover; otherwise those that a failover would cut now. */
-void cuts_each(const struct broker *b, const struct partition *p, cut_visit *visit, void *arg);
+/* At a primary, those of the last failover. Otherwise those that a failover would at least leave
+ * out now, for which it reads the log and reduces *budget_bytes. Returns false, and visits nothing,
+ * if it must be called again. */
+bool cuts_each(struct broker *b, struct partition *p, int64_t *budget_bytes, cut_visit *visit,
+               void *arg);
+/* The first offset that a recent failover has left out, or INT64_MAX. Compaction waits there, so
+ * that an operator can save those records. */
+int64_t cuts_kept_from(const struct broker *b, const struct partition *p);
 
 void cuts_lead(struct broker *b, const struct partition *p);
 void cuts_abort_soon(struct broker *b); /* in all partitions that this node leads */

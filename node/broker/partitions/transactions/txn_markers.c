@@ -1,6 +1,7 @@
 #include "broker/partitions/transactions/txn_markers.h"
 #include "broker/partitions/coordinator_hooks.h"
 #include "broker/partitions/rebuild.h"
+#include "broker/partitions/standby/checkpoint_hold.h"
 #include "broker/partitions/transactions/stable.h"
 #include "broker/site.h"
 
@@ -16,7 +17,10 @@ bool markers_append(struct broker *b, struct partition *p, struct txn_marker *m)
 {
     struct txn_outcomes *o = partition_outcomes(b, p);
     struct bytes index = {0}, batch = {0};
-    txn_aborted_due(txn_outcomes_aborted(o), &index);
+    if (m->index.n > 0)
+        bytes_add_slice(&index, m->index);
+    else
+        txn_aborted_due(txn_outcomes_aborted(o), &index);
     m->index = bytes_slice(&index);
     txn_marker_build(m, b->time_ms, &batch);
     bool fits = broker_originates(b) && !view_history(p->topic->view, p->index).refilling &&
@@ -32,6 +36,7 @@ bool markers_append(struct broker *b, struct partition *p, struct txn_marker *m)
                                  .producer_epoch = m->epoch,
                                  .base_sequence = -1};
         int64_t offset = store_append(b->store, p->log, &in, p->leader_epoch, b->now_ms);
+        checkpoint_before_marker(p, offset);
         txn_outcomes_marker(o, m, offset, b->now_ms);
         rebuild_appended(b, p, batch.n);
         buf_unref(buf);

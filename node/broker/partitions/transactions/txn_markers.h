@@ -5,7 +5,8 @@
 
 #include "broker/partitions/partition.h"
 
-/* Appends a marker, adding the index if that is due. Returns false if there is no space now. */
+/* Appends a marker, with the index that it has or that is due. Returns false if there is no space
+ * now. */
 bool markers_append(struct broker *b, struct partition *p, struct txn_marker *m);
 void markers_hear(struct broker *b, const struct wire_txn_post *post); /* TXN_COMMIT, TXN_ABORT */
 void markers_step(struct broker *b);

@@ -1,0 +1,11 @@
+/* Changes of a standby's checkpoint (catalogue/standby/checkpoint.h). */
+#ifndef DECIDE_CHECKPOINT_H
+#define DECIDE_CHECKPOINT_H
+
+#include "decide/standby/decide_site.h"
+
+void decide_checkpoint(struct plan *p); /* REQUEST_SITE_CHECKPOINT */
+/* Discards a checkpoint that does not describe the logs any more once the site has this status. */
+void checkpoint_follow_role(struct plan *p, const struct site_status *next);
+
+#endif
