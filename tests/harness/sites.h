@@ -116,8 +116,9 @@ struct site_record {
     enum site_place place;
     uint8_t key;
     bool is_tombstone, is_acknowledged;
-    bool is_kept;    /* in a saved surplus, or in the final log */
-    bool is_visible; /* committed in the final history */
+    bool is_kept;           /* in a saved surplus, or in the final log */
+    bool is_visible;        /* committed in the final history */
+    bool arrived_compacted; /* at a standby, which then cannot leave it out */
     struct site_transaction *transaction;
     struct site_entry *entries;
 };
@@ -281,6 +282,7 @@ void sites_check_end(struct cluster *c);
 
 void sites_note_revocations(struct site_entry *e, const struct wire_batch *b); /* of a new entry */
 void sites_apply_revocations(const struct site_entry *e); /* of an entry in the final history */
+void sites_note_compacted(const struct site_log *log, int64_t from, int64_t end);
 void sites_check_shown(struct cluster *c, const struct view *v, const struct partition *p);
 /* The producer begins anew, and its group's offset is that of the transaction with this tag. */
 void sites_note_resumed(const struct site_producer *p, int32_t shown_tag, int64_t era);

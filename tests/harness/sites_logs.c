@@ -205,6 +205,9 @@ static bool check_batch(void *arg, int64_t offset, struct slice bytes)
         fail_at(s, offset, "the batch continues another history");
     if (is_exact && precedes_catalogue(s, e->append)) /* 103 */
         fail_at(s, offset, "the batch is stored before the catalogue under which it was accepted");
+    if (s->partition->topic->view->compaction.on && s->partition->lead && r->role == SITE_STANDBY)
+        sites_note_compacted(s->log, r->checked,
+                             is_exact ? offset : wire_batch_last_offset(&b) + 1);
     r->last = is_exact ? e + b.last_offset_delta : NULL;
     r->checked = wire_batch_last_offset(&b) + 1;
     return true;

@@ -29,6 +29,13 @@ void sites_apply_revocations(const struct site_entry *e)
     }
 }
 
+void sites_note_compacted(const struct site_log *log, int64_t from, int64_t end)
+{
+    for (int64_t offset = from; offset < min_i64(end, (int64_t)log->n); offset++)
+        for (const struct site_entry *e = log->at[offset]; e; e = e->sibling)
+            sites->record[e->tag].arrived_compacted = true;
+}
+
 void sites_check_shown(struct cluster *c, const struct view *v, const struct partition *p)
 {
     int64_t *shown = &site_log_of(p->topic->view, p->index)->shown_end[c->site];
@@ -91,11 +98,11 @@ void sites_check_whole(struct cluster *c)
 {
     const struct site_record *end = sites->record + sites->tags_n + 1;
     for (const struct site_record *r = sites->record; r < end; r++)
-        if (r->transaction && r->is_visible && !is_deleted(r))
+        if (r->transaction && r->is_visible && !is_deleted(r) && !r->arrived_compacted)
             r->transaction->is_visible = true;
     for (const struct site_record *r = sites->record; r < end; r++)
         if (r->transaction && r->is_acknowledged && split_of(r) && !is_deleted(r) &&
-            !may_be_split(r))
+            !r->arrived_compacted && !may_be_split(r))
             cluster_violation(c, "offset %" PRId64 " of %s/%d, from term %" PRId64 ": %s",
                               r->entries->offset, site_places[r->place].topic,
                               site_places[r->place].partition, r->entries->append->term,
