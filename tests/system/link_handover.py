@@ -123,6 +123,30 @@ def test_long_topics_of_one_transaction_move_together() -> None:
         assert all(n.records(topic) == source.records(topic) for topic in ("debits", "fees"))
 
 
+def test_long_a_producer_that_cannot_be_observed_holds_up_its_topics() -> None:
+    with LinkNode() as source, LinkNode() as n, Client(source) as there:
+        source.change("PUT", "/v1/grants/all", {"principals": ["anonymous"], "role": "administrator"}, (201,))
+        source.command("access", "on")
+        follow(source, n, "debits", "fees")
+        writer = Transactions(there, "bank")
+        writer.produce("fees", b"rare")
+        writer.end()
+        writer.produce("debits", b"open")
+        n.change("POST", "/v1/links/old/promote", {"topics": ["fees"], "when_idle": "1s", "timeout": "1h"})
+        await_waiting(n, "fees", "link.shared-producer")
+        source.change("PUT", "/v1/grants/hide", {"principals": ["anonymous"], "effect": "deny", "operations": ["read"],
+                                                 "topics": ["debits"]}, (201,))
+
+        def is_noticed() -> bool:
+            status = n.topic_status("fees")
+            assert status["state"] == "promoting", status
+            return "does not tell" in (status["waiting"] or {}).get("detail", "")
+        node.wait(is_noticed, 120, n.link_status)
+        writer.end()
+        source.change("DELETE", "/v1/grants/hide", None, (204,))
+        n.await_state("fees", "promoted")
+
+
 def test_long_writes_are_denied_until_the_revert() -> None:
     with LinkNode() as source, LinkNode() as n:
         follow(source, n, "closed", "earlier")

@@ -9,10 +9,12 @@ struct source_producer {
     int64_t active_ms;  /* when it was last seen to have written */
     struct slice topic; /* where; empty: it was only seen for the first time */
     bool is_transactional;
+    bool is_unobserved; /* the source has not described `topic`, so it may have written there */
 };
 
 struct producer_state {
     struct wire_describe_producers_response_producer seen;
+    int32_t partition;
     struct source_producer *producer;
     struct producer_state *next; /* in the topic */
 };
@@ -20,6 +22,10 @@ struct producer_state {
 struct producers_of_topic {
     int32_t missing_n; /* partitions that the source has not described */
     struct producer_state *first;
+};
+
+struct state_key {
+    uint8_t bytes[12 + POLICY_TOPIC_NAME_MAX];
 };
 
 /* What one round has found. Everything is in the arena. */
@@ -80,6 +86,7 @@ static struct source_producer *producer_in(struct shared_producers *s, struct pr
     *p = old ? *old
              : (struct source_producer){.id = id, .active_ms = gateway_now_ms(s->job.run->gateway)};
     p->topic = p->topic.n ? arena_copy(&c->arena, p->topic) : p->topic;
+    p->is_unobserved = false;
     map_put(&c->producers, key, p);
     return p;
 }
@@ -91,23 +98,29 @@ static bool is_same_state(const struct wire_describe_producers_response_producer
            a->last_timestamp == b->last_timestamp;
 }
 
+static struct slice key_of_state(struct state_key *room, struct slice topic, int32_t partition,
+                                 int64_t producer_id)
+{
+    memcpy(room->bytes, &producer_id, 8);
+    memcpy(room->bytes + 8, &partition, 4);
+    memcpy(room->bytes + 12, topic.p, topic.n);
+    return slice_of(room->bytes, 12 + topic.n);
+}
+
 /* A state that is new counts as a write only if the previous round had the whole topic. */
 static void count_producer(struct shared_producers *s, struct producer_census *c,
                            struct slice topic, int32_t partition,
                            const struct wire_describe_producers_response_producer *seen)
 {
-    uint8_t room[12 + POLICY_TOPIC_NAME_MAX];
-    memcpy(room, &seen->producer_id, 8);
-    memcpy(room + 8, &partition, 4);
-    memcpy(room + 12, topic.p, topic.n);
-    struct slice key = slice_of(room, 12 + topic.n);
+    struct state_key room;
+    struct slice key = key_of_state(&room, topic, partition, seen->producer_id);
     struct producers_of_topic *t = map_get(&c->topics, topic);
     const struct producers_of_topic *known = map_get(&s->last.topics, topic);
     const struct producer_state *old = map_get(&s->last.states, key);
     struct source_producer *p = producer_in(s, c, seen->producer_id);
     struct producer_state *state = arena_alloc(&c->arena, sizeof *state);
     bool is_open = seen->current_txn_start_offset >= 0;
-    *state = (struct producer_state){*seen, p, t->first};
+    *state = (struct producer_state){*seen, partition, p, t->first};
     t->first = state;
     map_put(&c->states, key, state);
     p->is_transactional |= is_open || seen->coordinator_epoch >= 0;
@@ -144,9 +157,36 @@ static void count_leader(struct shared_producers *s, struct producer_census *c,
     }
 }
 
+/* The producers of a partition that the source has not described may still be writing to it. */
+static void keep_unobserved(struct shared_producers *s, struct producer_census *c,
+                            struct slice topic)
+{
+    const struct producers_of_topic *t = map_get(&c->topics, topic);
+    const struct producers_of_topic *known = map_get(&s->last.topics, topic);
+    if (!t || t->missing_n <= 0 || !known)
+        return;
+    for (const struct producer_state *old = known->first; old && c->states.n < MIRROR_PRODUCERS_MAX;
+         old = old->next) {
+        struct state_key room;
+        if (map_get(&c->states, key_of_state(&room, topic, old->partition, old->seen.producer_id)))
+            continue;
+        count_producer(s, c, topic, old->partition, &old->seen);
+        struct source_producer *p = t->first->producer;
+        p->active_ms = gateway_now_ms(s->job.run->gateway);
+        p->topic = arena_copy(&c->arena, topic);
+        p->is_unobserved = true;
+    }
+}
+
+static bool may_exist(const struct wire_metadata_response_topic *t)
+{
+    return t->error_code != WIRE_E_UNKNOWN_TOPIC_OR_PARTITION && t->name.n > 0 &&
+           t->name.n <= POLICY_TOPIC_NAME_MAX;
+}
+
 static bool is_usable(const struct wire_metadata_response_topic *t)
 {
-    return t->error_code == 0 && t->name.n > 0 && t->name.n <= POLICY_TOPIC_NAME_MAX;
+    return t->error_code == 0 && may_exist(t);
 }
 
 static void on_producers_described(void *arg)
@@ -157,13 +197,16 @@ static void on_producers_described(void *arg)
     census_init(&c, &s->job);
     for (int32_t i = 0; i < m->topics_n; i++) {
         struct producers_of_topic *t = arena_zalloc(&c.arena, 1, sizeof *t);
-        t->missing_n = m->topics[i].partitions_n;
-        if (is_usable(&m->topics[i]))
+        t->missing_n = m->topics[i].error_code ? INT32_MAX : m->topics[i].partitions_n;
+        if (may_exist(&m->topics[i]))
             map_put(&c.topics, m->topics[i].name, t);
     }
     for (int32_t i = 0; i < s->questions_n; i++)
         if (s->question[i].reply)
             count_leader(s, &c, &s->question[i]);
+    for (int32_t i = 0; i < m->topics_n; i++)
+        if (may_exist(&m->topics[i]))
+            keep_unobserved(s, &c, m->topics[i].name);
     end_census(s, &c);
 }
 
@@ -258,9 +301,11 @@ bool shared_producers_hold_up(const struct job *j, const struct view_topic *t,
         is_unknown = true;
         if (p->topic.n == 0 || slice_eq(p->topic, t->name))
             continue;
-        mirror_problem_set(
-            why, "link.shared-producer", "its %sproducer %lld still writes to %.*s at the source",
-            p->is_transactional ? "transactional " : "", (long long)p->id, SLICE_FMT(p->topic));
+        mirror_problem_set(why, "link.shared-producer",
+                           "%sits %sproducer %lld still writes to %.*s%s",
+                           p->is_unobserved ? "the source does not tell whether " : "",
+                           p->is_transactional ? "transactional " : "", (long long)p->id,
+                           SLICE_FMT(p->topic), p->is_unobserved ? "" : " at the source");
         return true;
     }
     if (is_unknown)
