@@ -156,6 +156,15 @@ def test_groups_that_need_attention(source: LinkNode, n: LinkNode) -> None:
     expect(n, "odd", {returned: "ready", "odd-open": "ready"})
 
 
+def test_no_command_deletes_offsets_that_exist_only_here(source: LinkNode, n: LinkNode) -> None:
+    link(source, n, "mixed", "mixed.t")
+    n.new_topic("native")
+    commit(source, "mixed", "mixed.t", 1)
+    for name in ("mixed.t", "native"):
+        commit(n, "mixed", name, 0)
+    assert steps(expect(n, "mixed", {"mixed": "diverged"}))["delete-offsets"]["command"] is None
+
+
 def test_activity_without_members_or_new_timestamps(source: LinkNode, n: LinkNode) -> None:
     link(source, n, "busy", "busy.t")
     done = False

@@ -69,7 +69,8 @@ struct moving_group {
     bool runs_at_source, runs_here;
     bool is_self_assigned;   /* it has never had members at the source */
     bool has_committed_here; /* so the link no longer copies that offset */
-    bool is_source_ahead;    /* of such an offset */
+    bool has_other_offsets;  /* of its own here, for topics that are not in `topic` */
+    bool is_source_ahead;    /* of an offset that it has committed here */
     bool is_pending;         /* some offsets here are not those of the source yet */
     bool is_abandoned;       /* and the link will not copy them */
     struct moving_problem problem;

@@ -50,7 +50,8 @@ static const struct step_text {
                              NULL, NULL},
     [STEP_DELETE_OFFSETS] = {"delete-offsets", "The link no longer copies the offsets of ",
                              ", which has committed here but has continued at the source. If it "
-                             "has gone back there, delete all its offsets here.",
+                             "has gone back there, delete its offsets here of those topics of the "
+                             "link that are not promoted.",
                              NULL, NULL},
     [STEP_SELECT_GROUPS] = {"select-groups", "Add ",
                             " to \"groups\" in the Link, which copies only the offsets of the "
@@ -213,11 +214,12 @@ static void begin_link_command(const struct applications *a, enum moving_step st
         bytes_printf(command, "writ link %s %.*s", step_texts[step].verb, SLICE_FMT(a->link));
 }
 
-/* Offsets of a promoted topic can be the only valid ones, so no command deletes them. */
+/* The offsets of a promoted topic, or of one outside this link, can be the only valid ones, so no
+ * command deletes them. */
 static void write_deletion(const struct moving_group *g, struct json_writer *w)
 {
     struct bytes command = {0};
-    bool is_safe = true;
+    bool is_safe = !g->has_other_offsets;
     for (size_t i = 0; i < g->topics_n; i++)
         is_safe &= !moving_topic_is(g->topic[i], LINK_PROMOTED);
     bytes_add_str(&command, slice_starts(g->name, SLICE_LIT("-")) ? "writ delete group -- "

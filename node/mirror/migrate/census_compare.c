@@ -13,6 +13,7 @@ struct comparison {
     const struct census_group *group;
     struct census_topic *read; /* the link's topics that the group reads */
     int32_t other_topics;      /* that it reads at the source, and that no link has brought here */
+    bool has_other_own;        /* it has committed here for a topic that is not in `read` */
     bool has_own, is_pending, is_abandoned, is_source_ahead;
 };
 
@@ -65,6 +66,8 @@ static void take_offsets(struct comparison *k, const struct task_reply *reply,
             take_positions(k, t, origin, &r->topics[i]);
         else if (origin == OFFSETS_AT_SOURCE && !(local && local->link))
             k->other_topics++;
+        for (int32_t p = 0; !t && origin == OFFSETS_OWN && p < r->topics[i].partitions_n; p++)
+            k->has_other_own |= r->topics[i].partitions[p].committed_offset >= 0;
     }
 }
 
@@ -181,6 +184,7 @@ static void write_census_group(struct census *c, const struct census_group *g,
     json_member_bool(w, "self_assigned", g->at_source && g->at_source->protocol_type.n == 0);
     json_member_bool(w, "runs_here", census_has_members(g->here));
     json_member_bool(w, "committed_here", k.has_own);
+    json_member_bool(w, "committed_others", k.has_other_own);
     json_member_bool(w, "source_ahead", k.is_source_ahead);
     json_member_bool(w, "pending", k.is_pending);
     json_member_bool(w, "abandoned", k.is_abandoned);
