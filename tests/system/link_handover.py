@@ -173,6 +173,15 @@ def test_long_writes_are_denied_until_the_revert() -> None:
         assert source.consume("closed") == ["old", "new", "back"]
         assert source.produce("earlier", ["late"], check=False).returncode
 
+        # Somebody removes the ACLs at the source, and the repeated command creates them again.
+        for one in source.http("GET", "/v1/grants")[1]["items"]:
+            if one["name"] not in ("data", "rules"):
+                source.change("DELETE", f"/v1/grants/{one['name']}", None, (204,))
+        source.produce("earlier", ["late"])
+        n.await_state("earlier", "promoted", "link.written")
+        n.command("link", "promote", "old", "--topic", "earlier", "--deny-writes")
+        assert source.produce("earlier", ["later"], check=False).returncode
+
 
 def test_long_a_revert_merges_with_a_producer_that_keeps_writing() -> None:
     with LinkNode() as source, LinkNode() as n, Client(source) as there, Client(n) as here:

@@ -97,14 +97,19 @@ static void start_promotion(struct plan *p, const struct view_topic *t)
     start(p, t, LINK_PROMOTING, options);
 }
 
-/* For a topic that is sealed or promoted. */
+/* For a topic that is sealed or promoted. If records have arrived at the source in spite of a
+ * denial, somebody may have deleted its ACLs, so the supervisor has to look at them again. */
 static void add_denial(struct plan *p, const struct view_topic *t)
 {
     struct link_status now = t->link->status;
-    if (!p->r->link.handover.denies_writes || now.handover.denies_writes || now.is_forced) {
+    bool is_in_doubt = now.denial == LINK_DENIAL_IN_FORCE && now.cause == LINK_CAUSE_WRITTEN;
+    if (!p->r->link.handover.denies_writes || now.is_forced ||
+        (now.handover.denies_writes && !is_in_doubt)) {
         leave(p, t);
         return;
     }
+    if (is_in_doubt)
+        now.denial = LINK_DENIAL_POSSIBLE;
     now.handover.denies_writes = now.handover.merges = true;
     link_put_status(p, t, now);
 }
