@@ -4,6 +4,7 @@
 #include "base/mem.h"
 #include "base/minmax.h"
 #include "mirror/standby/barrier.h"
+#include "mirror/standby/checkpoint_pace.h"
 #include "mirror/standby/site_call.h"
 #include "mirror/standby/site_jobs.h"
 #include "mirror/standby/survivors.h"
@@ -11,14 +12,10 @@
 enum {
     CHECKPOINT_POLL_MS = 100,
     CHECKPOINT_PARTITIONS_PER_MS = 50, /* the pause between samples grows with their cost */
-    /* Each stored checkpoint adds a record to the audit log. After a burst of this many, there is
-     * at most one in each interval. */
-    CHECKPOINT_BURST = 120,
-    CHECKPOINT_INTERVAL_MS = 5000,
-    CHECKPOINT_FIRST_MS = 2000,    /* that the copy waits for a complete sample */
-    CHECKPOINT_STALL_MS = 10000,   /* of a barrier, after which a full disk takes precedence */
-    CHECKPOINT_LEADERS_MS = 10000, /* that a failover waits for partitions without a leader */
-    CHECKPOINT_READING_MS = 30000, /* and for leaders that are still reading */
+    CHECKPOINT_FIRST_MS = 2000,        /* that the copy waits for a complete sample */
+    CHECKPOINT_STALL_MS = 10000,       /* of a barrier, after which a full disk takes precedence */
+    CHECKPOINT_LEADERS_MS = 10000,     /* that a failover waits for partitions without a leader */
+    CHECKPOINT_READING_MS = 30000,     /* and for leaders that are still reading */
 };
 
 /* The reports of all nodes as one. */
@@ -41,7 +38,7 @@ struct checkpoint_job {
     bool whole_is_closed, is_unstored;
     uint64_t site_version, version;
     int64_t site_since_ms; /* when this node first saw that version of the role */
-    int64_t budget_ms;     /* each stored checkpoint moves it on by an interval */
+    struct checkpoint_pace pace;
 };
 
 bool site_needs_checkpoint(const struct view *v)
@@ -217,8 +214,7 @@ static void store_advance(struct checkpoint_job *c, const struct sample *whole,
 static void store_progress(struct checkpoint_job *c)
 {
     const struct sample *visible = c->whole_is_closed ? c->whole : c->visible;
-    int64_t burst_ms = (int64_t)CHECKPOINT_BURST * CHECKPOINT_INTERVAL_MS;
-    c->budget_ms = max_i64(c->budget_ms, checkpoint_now_ms(c) - burst_ms) + CHECKPOINT_INTERVAL_MS;
+    checkpoint_pace_count(&c->pace, checkpoint_now_ms(c));
     store_advance(c, c->whole, visible, visible || view_checkpoint(c->job.view)->is_exact);
 }
 
@@ -233,7 +229,7 @@ static void store_as_it_is(struct checkpoint_job *c, struct sample *s, bool is_e
 /* A switchover waits for the start of the groups' log, which waits for the checkpoint. */
 static bool may_store_progress(const struct checkpoint_job *c)
 {
-    return c->is_unstored && (checkpoint_now_ms(c) >= c->budget_ms ||
+    return c->is_unstored && (checkpoint_pace_allows(&c->pace, checkpoint_now_ms(c)) ||
                               c->job.run->partner.state.role != SITE_PRIMARY ||
                               c->job.view->site.status.role == SITE_TAKING_OVER);
 }
@@ -404,7 +400,6 @@ struct job *site_checkpoint_new(struct link_run *run)
     struct checkpoint_job *c = job_new(run, sizeof *c, checkpoint_round);
     c->job.close = close_checkpoint_job;
     c->barrier = barrier_new(run, BARRIER_ALL_TOPICS, on_checkpoint_barrier, c);
-    c->budget_ms =
-        gateway_now_ms(run->gateway) - (int64_t)CHECKPOINT_BURST * CHECKPOINT_INTERVAL_MS;
+    c->pace = checkpoint_pace_begin(gateway_now_ms(run->gateway));
     return &c->job;
 }

@@ -1,0 +1,23 @@
+/* How often a standby stores its checkpoint. Each one adds a record to the audit log, which is
+ * never trimmed (docs/internals/standby-failover.md). */
+#ifndef MIRROR_CHECKPOINT_PACE_H
+#define MIRROR_CHECKPOINT_PACE_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+enum {
+    CHECKPOINT_BURST = 120, /* after so many, there is at most one in each interval */
+    CHECKPOINT_INTERVAL_MS = 5000,
+};
+
+struct checkpoint_pace {
+    int64_t budget_ms; /* each stored checkpoint moves it on by an interval */
+};
+
+struct checkpoint_pace checkpoint_pace_begin(int64_t now_ms);
+bool checkpoint_pace_allows(const struct checkpoint_pace *pace, int64_t now_ms);
+/* Counts a stored checkpoint, also one that could not wait until it was allowed. */
+void checkpoint_pace_count(struct checkpoint_pace *pace, int64_t now_ms);
+
+#endif
