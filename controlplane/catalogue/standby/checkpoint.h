@@ -83,6 +83,7 @@ struct checkpoint_report {
     uint64_t led_sum, all_sum;    /* of the hashes of the partitions: those reported, and all */
     bool is_reading;              /* some are missing because it is still reading their logs */
     bool lacks_space;             /* its disk is nearly full of records that the checkpoint holds */
+    bool has_readers;             /* a consumer or an erasure waits for the checkpoint */
     bool has_unexplained_offsets; /* a groups' log began with a rewrite beyond the checkpoint */
     bool is_inexact;              /* a list is cut off, or a log lacks records */
     /* The partitions that have moved beyond the checkpoint, and the producers of their new

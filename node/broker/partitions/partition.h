@@ -138,6 +138,7 @@ struct partition_standing {
 struct partition_checkpoint {
     bool holds;          /* readers wait for the transactions with markers from `end` on */
     bool is_pending;     /* the decision of a failover has not been applied here yet */
+    bool has_readers;    /* a consumer has been held since `end` last moved */
     int64_t stable, end; /* as in struct checkpoint_partition */
     int64_t first_held;  /* those transactions have no record below this either */
     /* On a leader of the groups' topic: the primary's log start, and an earlier one that is

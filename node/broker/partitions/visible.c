@@ -1,11 +1,14 @@
 /* The only place that decides how much of a partition consumers can see. */
 #include "broker/partitions/visible.h"
 #include "broker/partitions/retry_delay.h"
+#include "broker/partitions/standby/checkpoint_hold.h"
 #include "broker/partitions/transactions/stable.h"
 
 int64_t visible_offset(const struct broker *b, bool skips_delay, struct partition *p,
                        bool committed)
 {
+    if (committed && checkpoint_held_offset(p) < INT64_MAX)
+        p->checkpoint.has_readers = true;
     return ladder_bound(b, p, skips_delay,
                         committed ? partition_stable_offset(p) : p->high_watermark);
 }

@@ -11,11 +11,13 @@
 
 enum {
     CHECKPOINT_POLL_MS = 100,
-    CHECKPOINT_PARTITIONS_PER_MS = 50, /* the pause between samples grows with their cost */
-    CHECKPOINT_FIRST_MS = 2000,        /* that the copy waits for a complete sample */
-    CHECKPOINT_STALL_MS = 10000,       /* of a barrier, after which a full disk takes precedence */
-    CHECKPOINT_LEADERS_MS = 10000,     /* that a failover waits for partitions without a leader */
-    CHECKPOINT_READING_MS = 30000,     /* and for leaders that are still reading */
+    CHECKPOINT_PARTITIONS_PER_MS = 50,        /* the pause between samples grows with their cost */
+    CHECKPOINT_SILENCE_MS = 3 * SITE_POLL_MS, /* of the primary; a failover may follow */
+    CHECKPOINT_QUIET_MS = 15000,   /* without a newer whole sample; then the last one is due */
+    CHECKPOINT_FIRST_MS = 2000,    /* that the copy waits for a complete sample */
+    CHECKPOINT_STALL_MS = 10000,   /* of a barrier, after which a full disk takes precedence */
+    CHECKPOINT_LEADERS_MS = 10000, /* that a failover waits for partitions without a leader */
+    CHECKPOINT_READING_MS = 30000, /* and for leaders that are still reading */
 };
 
 /* The reports of all nodes as one. */
@@ -39,6 +41,7 @@ struct checkpoint_job {
     uint64_t site_version, version;
     int64_t site_since_ms; /* when this node first saw that version of the role */
     struct checkpoint_pace pace;
+    bool is_awaited; /* by a reader or a full disk, according to the last reports */
 };
 
 bool site_needs_checkpoint(const struct view *v)
@@ -93,6 +96,7 @@ static void sample_add(struct sample *s, const struct checkpoint_report *r)
     all->led_sum += r->led_sum;
     all->is_reading |= r->is_reading;
     all->lacks_space |= r->lacks_space;
+    all->has_readers |= r->has_readers;
     all->is_inexact |= r->is_inexact;
     all->has_unexplained_offsets |= r->has_unexplained_offsets;
     JOIN_LISTS(&s->arena, all, r, partition, partitions_n);
@@ -139,6 +143,7 @@ static struct sample *read_reports(struct checkpoint_job *c)
         s->all.all_sum = r.all_sum;
         sample_add(s, &r);
     }
+    c->is_awaited = s->all.has_readers || s->all.lacks_space;
     s->is_complete = used_n > 0 && agree && s->all.led_sum == s->all.all_sum;
     return s;
 }
@@ -226,12 +231,18 @@ static void store_as_it_is(struct checkpoint_job *c, struct sample *s, bool is_e
     sample_drop(&s);
 }
 
-/* A switchover waits for the start of the groups' log, which waits for the checkpoint. */
+/* The last step of a switchover waits for the start of the groups' log, which waits for the
+ * checkpoint. If the primary is silent, the samples must outlive this node for a failover. */
 static bool may_store_progress(const struct checkpoint_job *c)
 {
-    return c->is_unstored && (checkpoint_pace_allows(&c->pace, checkpoint_now_ms(c)) ||
-                              c->job.run->partner.state.role != SITE_PRIMARY ||
-                              c->job.view->site.status.role == SITE_TAKING_OVER);
+    const struct site_partner *primary = &c->job.run->partner;
+    int64_t now_ms = checkpoint_now_ms(c);
+    bool is_urgent =
+        primary->state.role > SITE_PREPARING || c->job.view->site.status.role == SITE_TAKING_OVER;
+    bool is_awaited = c->is_awaited || primary->state.role == SITE_PREPARING ||
+                      now_ms - primary->heard_ms >= CHECKPOINT_SILENCE_MS ||
+                      (c->whole && now_ms - c->whole->taken_ms >= CHECKPOINT_QUIET_MS);
+    return c->is_unstored && (is_urgent || checkpoint_pace_allows(&c->pace, now_ms, is_awaited));
 }
 
 /* ---- At a standby ---- */

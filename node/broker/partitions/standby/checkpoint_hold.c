@@ -60,6 +60,7 @@ void checkpoint_apply(struct broker *b, struct partition *p)
     if (c->holds != old.holds || c->is_pending != old.is_pending || c->stable != old.stable ||
         c->end != old.end) {
         checkpoint_tail_drop(p);
+        c->has_readers = false;
         if (p->outcomes)
             partition_note(b, p, CHANGED_WATERMARK);
     }

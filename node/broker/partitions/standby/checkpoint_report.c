@@ -133,6 +133,8 @@ static void survey_partition(struct node_survey *s, struct partition *p, bool is
 {
     s->report.all_sum += place_hash(s->at);
     s->report.lacks_space |= p && survey_needs_space(s->broker, p);
+    s->report.has_readers |=
+        p && (p->checkpoint.has_readers || p->erase_pass) && checkpoint_held_offset(p) < INT64_MAX;
     if (!p || !p->lead)
         return;
     if (!is_for_failover)
