@@ -13,6 +13,10 @@ void cli_site_print_cuts(const cJSON *result, bool is_done)
     const cJSON *cuts = output_member(result, "cut_transactions");
     const cJSON *saved = output_member(result, "saved_records");
     bool is_whole = cJSON_IsTrue(output_member(result, "whole_transactions"));
+    const cJSON *item;
+    bool has_split = false;
+    cJSON_ArrayForEach(item, cuts) has_split |=
+        !cJSON_IsNumber(output_member(item, "first_offset"));
     if (cJSON_GetArraySize(cuts) == 0) {
         table_note("No cut transactions were found.");
     } else {
@@ -22,6 +26,10 @@ void cli_site_print_cuts(const cJSON *result, bool is_done)
                    is_whole ? "" : ", and other partitions may have that commit");
         output_table(cuts, columns, sizeof columns / sizeof *columns);
     }
+    if (has_split)
+        table_note(
+            "Without an offset, the transaction has ended in another partition, and whatever "
+            "it wrote to this one has not arrived.");
     if (!is_whole)
         table_note("Parts of a transaction that have not arrived cannot always be detected.");
     if (cJSON_IsNumber(saved))

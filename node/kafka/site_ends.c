@@ -23,6 +23,21 @@ static void add_cut(void *arg, const struct partition *p, int64_t producer_id, i
         bytes_add(cuts, &cut, sizeof cut);
 }
 
+struct last_markers {
+    const struct partition *partition;
+    struct bytes items;
+};
+
+static void add_last_marker(void *arg, int64_t producer_id, int64_t number)
+{
+    struct last_markers *all = arg;
+    struct wire_site_response_marker m = {
+        .partition = all->partition->index, .producer_id = producer_id, .number = number};
+    memcpy(m.topic_id, all->partition->topic->id.bytes, sizeof m.topic_id);
+    if (all->items.n < SITE_CUTS_MAX * sizeof m)
+        bytes_add(&all->items, &m, sizeof m);
+}
+
 static void *move_to_arena(struct arena *a, struct bytes *items)
 {
     void *copy = items->n > 0 ? memcpy(arena_alloc(a, items->n), items->p, items->n) : NULL;
@@ -75,7 +90,9 @@ void site_describe_ends(struct broker *b, struct request_row *row, struct wire_s
 {
     const struct wire_site_request *req = row->request;
     struct bytes cuts = {0};
+    struct last_markers markers = {0};
     int64_t budget_bytes = TAIL_STEP_BYTES;
+    bool is_exact = view_checkpoint(b->view)->is_exact;
     for (struct map_iter it = {0}; map_next(&b->partitions.topics_by_id, &it);) {
         const struct topic_row *t = it.value;
         r->partition_count += partitions_to_list(req, t->view);
@@ -89,11 +106,16 @@ void site_describe_ends(struct broker *b, struct request_row *row, struct wire_s
                 (req->subject == WIRE_SITE_CUTS && !cuts_each(b, p, &budget_bytes, add_cut, &cuts)))
                 continue;
             describe_end(b, p, &r->ends[r->ends_n++]);
+            markers.partition = p;
+            if (req->subject == WIRE_SITE_CUTS && !is_exact && p->outcomes)
+                txn_outcomes_each_ended(p->outcomes, -1, add_last_marker, &markers);
         }
     }
     r->cuts_n = (int32_t)(cuts.n / sizeof *r->cuts);
     r->cuts = move_to_arena(&row->arena, &cuts);
-    if (req->subject == WIRE_SITE_CUTS && view_checkpoint(b->view)->is_exact)
+    r->markers_n = (int32_t)(markers.items.n / sizeof *r->markers);
+    r->markers = move_to_arena(&row->arena, &markers.items);
+    if (req->subject == WIRE_SITE_CUTS && is_exact)
         r->page = SLICE_LIT(WIRE_SITE_CUTS_ARE_EXACT);
     describe_transactions(b, r);
     r->lock_count = queues_count_busy(b);

@@ -3,6 +3,7 @@
 #include "base/codec.h"
 #include "base/mem.h"
 #include "commands/client/records.h"
+#include "commands/client/split_transactions.h"
 #include "group/kinds.h"
 #include "wire/site.h"
 
@@ -14,12 +15,16 @@ struct cuts {
     struct arena *arena;
     struct cut_transaction *item;
     size_t n, cap;
+    struct splits splits;
+    const struct wire_metadata_response *metadata;
     bool is_exact;
 };
 
 static void add_cuts(struct cuts *all, const struct wire_site_response *r)
 {
     all->is_exact &= r->error_code != 0 || slice_eq_str(r->page, WIRE_SITE_CUTS_ARE_EXACT);
+    for (int32_t i = 0; i < r->markers_n; i++)
+        splits_add_marker(&all->splits, &r->markers[i]);
     for (int32_t i = 0; i < r->cuts_n; i++) {
         MEM_ROOM(all->item, all->n, all->cap, 16);
         all->item[all->n++] =
@@ -65,38 +70,67 @@ static void name_by_batch(struct cuts *all, const struct wire_batch *b)
             r.value.n < 2 + sizeof(int64_t))
             continue;
         int64_t producer_id = (int64_t)be64_get(r.value.p + 2);
+        splits_add_state(&all->splits, slice_from(r.key, 2), producer_id, slice_from(r.value, 2));
         for (size_t i = 0; i < all->n; i++)
             if (all->item[i].producer_id == producer_id && !all->item[i].transactional_id.p)
                 all->item[i].transactional_id = arena_copy(all->arena, slice_from(r.key, 2));
     }
 }
 
-/* No coordinator knows these IDs, so its log is read. */
-static void name_by_log(struct kafka *k, struct cuts *all, int32_t partition)
+/* No coordinator knows these IDs, so its log is read. Returns false if it is incomplete. */
+static bool name_by_log(struct kafka *k, struct cuts *all, int32_t partition)
 {
     struct wire_batch b;
     struct slice rest;
     struct err err;
     int64_t at, end, before = -1;
     if (kafka_offsets(k, GROUPS_TOPIC, partition, &at, &end, &err))
-        return;
+        return false;
     while (at > before && at < end && !records_fetch(k, GROUPS_TOPIC, partition, at, &rest, &err)) {
         for (before = at; !wire_batch_parse(rest, &b, NULL); rest = slice_from(rest, b.bytes.n)) {
             name_by_batch(all, &b);
             at = wire_batch_last_offset(&b) + 1;
         }
     }
+    return at >= end;
 }
 
-/* A failure only leaves names unknown. */
+static void add_split(void *arg, struct slice transactional_id, int64_t producer_id,
+                      const struct wire_txn_state_value_place *place)
+{
+    struct cuts *all = arg;
+    struct slice topic = SLICE_NULL;
+    for (int32_t i = 0; i < all->metadata->topics_n; i++)
+        if (memcmp(all->metadata->topics[i].topic_id, place->topic_id, sizeof place->topic_id) == 0)
+            topic = all->metadata->topics[i].name;
+    if (topic.n == 0)
+        return;
+    for (size_t i = 0; i < all->n; i++)
+        if (all->item[i].producer_id == producer_id && all->item[i].partition == place->partition &&
+            slice_eq(all->item[i].topic, topic))
+            return;
+    MEM_ROOM(all->item, all->n, all->cap, 16);
+    all->item[all->n++] =
+        (struct cut_transaction){.transactional_id = arena_copy(all->arena, transactional_id),
+                                 .producer_id = producer_id,
+                                 .topic = arena_copy(all->arena, topic),
+                                 .partition = place->partition,
+                                 .first_offset = -1};
+}
+
+/* A failure only leaves names and split transactions unknown. */
 static void read_coordinators(struct kafka *k, struct cuts *all)
 {
     struct err err;
     if (!kafka_read_as_backup(k) || kafka_metadata(k, true, &err))
         return;
     const struct wire_metadata_response_topic *t = kafka_topic(k, GROUPS_TOPIC);
+    bool is_complete = true;
     for (int32_t i = 0, n = t ? t->partitions_n : 0; i < n; i++)
-        name_by_log(k, all, i);
+        is_complete &= name_by_log(k, all, i);
+    all->metadata = k->metadata;
+    if (is_complete && all->metadata)
+        splits_each(&all->splits, add_split, all);
 }
 
 static int compare_cuts(const void *left, const void *right)
@@ -114,11 +148,13 @@ int cut_transactions_list(struct kafka *k, struct arena *a, struct cut_transacti
     struct cuts all = {.arena = a};
     int64_t since_ms = 0;
     int rc;
+    splits_init(&all.splits);
     do
         rc = ask_leaders(k, &all, err);
     while (kafka_again(k, rc, &since_ms));
-    if (rc == 0 && all.n > 0)
+    if (rc == 0 && (all.n > 0 || map_next(&all.splits.producers, &(struct map_iter){0})))
         read_coordinators(k, &all);
+    splits_free(&all.splits);
     out->n = rc == 0 ? all.n : 0;
     out->item = arena_zalloc(a, out->n + 1, sizeof *out->item);
     out->is_exact = rc == 0 && all.is_exact;

@@ -10,7 +10,7 @@ struct cut_transaction {
     int64_t producer_id;
     struct slice topic;
     int32_t partition;
-    int64_t first_offset;
+    int64_t first_offset; /* -1: it has ended elsewhere, and its part here, if any, is lost */
 };
 
 struct cut_transactions {

@@ -16,7 +16,10 @@ static void add_cut(cJSON *list, const struct cut_transaction *t, struct arena *
         cJSON_AddNullToObject(item, "transactional_id");
     cJSON_AddStringToObject(item, "topic", arena_strdup(a, t->topic));
     cJSON_AddNumberToObject(item, "partition", t->partition);
-    cJSON_AddNumberToObject(item, "first_offset", (double)t->first_offset);
+    if (t->first_offset >= 0)
+        cJSON_AddNumberToObject(item, "first_offset", (double)t->first_offset);
+    else
+        cJSON_AddNullToObject(item, "first_offset");
 }
 
 static int save_cuts(struct transactions *t, const char *directory, struct cut_transactions *cuts,

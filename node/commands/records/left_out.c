@@ -228,12 +228,23 @@ static int save_cut_topic(struct left_out_file *f, const struct cut_transaction 
     return rc;
 }
 
+/* A part without an offset has not arrived. */
+static void drop_lost_parts(struct cut_transactions *cuts)
+{
+    size_t kept = 0;
+    for (size_t i = 0; i < cuts->n; i++)
+        if (cuts->item[i].first_offset >= 0)
+            cuts->item[kept++] = cuts->item[i];
+    cuts->n = kept;
+}
+
 int left_out_save(struct kafka *k, const char *directory, struct cut_transactions *cuts,
                   int64_t *records_n, struct err *err)
 {
     struct left_out_file f = {.k = k};
     struct bytes path = {0};
     int rc = 0;
+    drop_lost_parts(cuts);
     qsort(cuts->item, cuts->n, sizeof *cuts->item, by_place_and_offset);
     for (size_t from = 0, to = 0; from < cuts->n; from = to) {
         struct err later; /* the other topics are still saved */
