@@ -235,6 +235,8 @@ class Front(http.server.BaseHTTPRequestHandler):
         status, body = self.server.status or 200, b"{}"
         if self.headers["Authorization"] != "Basic " + base64.b64encode(b"mover:open sesame").decode():
             status = 401
+        elif self.path in self.server.responses:
+            status, body = self.server.responses[self.path]
         elif status == 200:
             try:
                 with urllib.request.build_opener(urllib.request.ProxyHandler({})).open(self.server.behind + self.path) as response:
@@ -260,6 +262,7 @@ def front(source: LinkNode) -> Iterator[Any]:
         context.load_cert_chain(files / "server.crt", files / "server.key")
         server.socket = context.wrap_socket(server.socket, server_side=True)
         server.behind, server.status, server.ca = source.me["admin"], None, (files / "ca.crt").read_text()
+        server.responses = {}  # by path, in place of the source's
         server.url = f"https://127.0.0.1:{server.server_port}"
         threading.Thread(target=server.serve_forever, daemon=True).start()
         try:
@@ -296,6 +299,22 @@ def test_a_failing_registry_holds_only_its_records() -> None:
 
         n.link(old, ["*"], follow=["schemas"], registry=registry.url + "/", registry_ca=registry.ca)
         await_problem(n, "link.registry", "requires a login")
+
+
+def link_through(n: LinkNode, old: LinkNode, registry: Any) -> None:
+    n.link(old, ["orders"], follow=["schemas"], registry=registry.url, registry_ca=registry.ca)
+    n.command("link", "secret", "old", "--registry", stdin="mover:open sesame\n")
+
+
+def test_a_failing_list_of_an_ids_subjects_is_ignored() -> None:
+    with LinkNode() as old, LinkNode() as n, front(old) as registry:
+        ids = [register(old, name, record_type(name, "id")) for name in ("Empty", "Cut", "Page")]
+        for schema_id, body in zip(ids, (b"", b'[{"subject":', b"<html>"), strict=True):
+            registry.responses[f"/schemas/ids/{schema_id}/versions?deleted=true"] = 200, body
+        send(old, "orders", *map(framed, ids))
+        link_through(n, old, registry)
+        await_copied(n, "orders", len(ids))
+        assert all(n.http("GET", f"/schemas/ids/{schema_id}")[0] == 200 for schema_id in ids)
 
 
 def test_a_contract_keeps_its_subject() -> None:

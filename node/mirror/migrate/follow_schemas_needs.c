@@ -173,7 +173,7 @@ static struct source_subject *choose_home(struct follow_schemas *f, const struct
 {
     const struct json_doc *doc = &n->uses->doc;
     struct slice own = slice_str(n->subject);
-    bool is_listed = n->uses->status == 200 && json_type(doc, 0) == JSON_ARRAY;
+    bool is_listed = n->uses->status == 200 && !n->uses->problem && json_type(doc, 0) == JSON_ARRAY;
     struct source_subject *home = is_listed ? NULL : schemas_subject(f, own);
     for (uint32_t i = is_listed ? json_first(doc, 0) : JSON_NONE; i != JSON_NONE;
          i = json_sibling(doc, 0, i)) {
