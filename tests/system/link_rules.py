@@ -317,6 +317,20 @@ def test_a_failing_list_of_an_ids_subjects_is_ignored() -> None:
         assert all(n.http("GET", f"/schemas/ids/{schema_id}")[0] == 200 for schema_id in ids)
 
 
+def test_a_failing_proxy_deletes_no_version() -> None:
+    with LinkNode() as old, LinkNode() as n, front(old) as registry:
+        send(old, "orders", framed(register(old, "orders-value", record_type("Order", "id"))))
+        link_through(n, old, registry)
+        await_copied(n, "orders", 1)
+        for path in "/subjects/orders-value/versions", "/subjects/orders-value/versions/1?deleted=true":
+            registry.responses = {}
+            node.wait(lambda: not n.link_status()["problem"], 60, n.link_status)
+            registry.responses = {path: (404, b"<html>")}
+            node.wait(lambda: n.link_status()["problem"] or not versions(n, "orders-value"), 60)
+            assert versions(n, "orders-value") == [1]
+            await_problem(n, "link.registry", "not as a registry does")
+
+
 def test_a_contract_keeps_its_subject() -> None:
     with LinkNode() as old, LinkNode("--governance", "optional") as n:
         first = register(old, "orders-value", record_type("Order", "id"))

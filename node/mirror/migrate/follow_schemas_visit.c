@@ -219,6 +219,19 @@ static const char *versions_path(struct follow_schemas *f, const struct subject_
                         registry_escape(&f->client, v->subject->qualified), rest);
 }
 
+/* A proxy in front of a stopped registry also responds with 404, which must delete nothing here. */
+static bool versions_have_failed(struct follow_schemas *f, struct subject_visit *v,
+                                 const struct registry_reply *reply)
+{
+    if (visit_has_failed(v, reply) || !reply || !reply->is_absent || reply->is_registrys_404)
+        return v->has_failed;
+    mirror_problem_set(&v->problem, "link.registry",
+                       "the source's registry responds to %s with 404, but not as a registry does",
+                       versions_path(f, v, ""));
+    v->has_failed = true;
+    return true;
+}
+
 void schemas_visit_list(struct follow_schemas *f, struct subject_visit *v)
 {
     struct registry_client *c = &f->client;
@@ -260,24 +273,17 @@ static bool take_version_numbers(struct subject_visit *v)
 void schemas_visit_read(struct follow_schemas *f, struct subject_visit *v)
 {
     struct source_subject *s = v->subject;
-    if (visit_has_failed(v, v->all) || visit_has_failed(v, v->config) ||
+    if (versions_have_failed(f, v, v->all) || visit_has_failed(v, v->config) ||
         visit_has_failed(v, f->defaults))
         return;
     if (f->defaults)
         f->default_level = schemas_read_level(f->defaults);
-    if (v->all->is_absent && !v->all->is_registrys_404) {
-        mirror_problem_set(&v->problem, "link.registry",
-                           "the source's registry responds to %s with 404, but not as a registry "
-                           "does",
-                           versions_path(f, v, ""));
-        v->has_failed = true;
-    } else if (!take_version_numbers(v)) {
+    if (!take_version_numbers(v)) {
         mirror_problem_set(&v->problem, "link.conflict",
                            "the source's subject %.*s has invalid versions, or more than %d",
                            SLICE_FMT(s->qualified), CATALOGUE_SUBJECT_VERSIONS_MAX);
-    }
-    if (v->problem.code)
         return;
+    }
     v->living = registry_ask_list(&f->client, versions_path(f, v, ""), VERSIONS_PAGE_LEAST);
     v->read = TASK_NEW(&f->job.task, struct registry_reply *, s->versions_n + 1);
     size_t reads_n = 0;
@@ -396,11 +402,11 @@ static bool write_versions(struct follow_schemas *f, struct subject_visit *v,
 void schemas_visit_store(struct follow_schemas *f, struct subject_visit *v)
 {
     struct source_subject *s = v->subject;
-    if (!v->living || visit_has_failed(v, v->living))
+    if (!v->living || versions_have_failed(f, v, v->living))
         return;
     struct read_version *read = TASK_NEW(&f->job.task, struct read_version, s->versions_n + 1);
     for (size_t i = 0; i < s->versions_n; i++)
-        if (visit_has_failed(v, v->read[i]))
+        if (versions_have_failed(f, v, v->read[i]))
             return;
     for (size_t i = 0; i < s->versions_n; i++)
         if (v->read[i])
