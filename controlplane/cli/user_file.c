@@ -85,14 +85,23 @@ static struct slice take_jaas_token(struct slice *s)
     return is_quoted && (!is_closed || slice_find(token, '\\')) ? SLICE_NULL : token;
 }
 
-/* PlainLoginModule has an option user_NAME for each user. Several listeners may repeat it. */
+static bool names_plain_module(struct slice token)
+{
+    return user_skip_past(&token, "PlainLoginModule") && token.n == 0;
+}
+
+/* PlainLoginModule has an option user_NAME for each user. Several listeners may repeat it. Other
+ * modules, such as ZooKeeper's, have the same option for users who cannot log in to Kafka. */
 static const char *read_jaas(struct user_list *list, struct slice text, size_t *line)
 {
     struct slice rest = text;
+    bool is_in_module = false;
     for (skip_jaas_space(&rest); rest.n > 0;) {
         size_t at = text.n - rest.n;
+        is_in_module &= rest.p[0] != ';';
         struct slice name = take_jaas_token(&rest);
-        if (!slice_take(&name, "user_") || !slice_take(&rest, "="))
+        is_in_module |= names_plain_module(name);
+        if (!is_in_module || !slice_take(&name, "user_") || !slice_take(&rest, "="))
             continue;
         skip_jaas_space(&rest);
         struct slice password = rest.n > 0 ? take_jaas_token(&rest) : SLICE_NULL;

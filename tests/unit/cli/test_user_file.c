@@ -45,6 +45,9 @@ static void test_each_format_gives_the_password(void **state)
         "KafkaServer {\n x.PlainLoginModule required username=\"u\" password=\"user_x=y\"\n"
         " // user_old=\"x\"\n /* user_older=\"x\" */ \"user_a b\" = \"pencil\";\n};\n"
         "Other { x.PlainLoginModule required \\\n 'user_a b'=pencil; };",
+        "Server { x.DigestLoginModule required user_super=\"x\"; };\n"
+        "KafkaServer { x.PlainLoginModule required password=\";\" \"user_a b\"=pencil; };\n"
+        "QuorumServer { x.DigestLoginModule required user_peer=\"x\"; };",
         "# comment\nSCRAM-SHA-256=[name=a b,password=pencil]\n",
         "SCRAM-SHA-256=[name=\"a b\",salt=\"c2FsdA==\",saltedpassword=\"" SALTED "\"]",
         "Warning: --zookeeper is deprecated\nConfigs for user-principal 'quota' are a=1\n"
