@@ -60,12 +60,19 @@ static const struct cli_option resync_options[] = {
     END_OF_OPTIONS,
 };
 
+static int link_status_or_applications(struct cli *c)
+{
+    if (cli_flag(c, "applications") || cli_value(c, "team") || cli_value(c, "topic"))
+        return cli_link_applications(c);
+    return cli_link_status(c);
+}
+
 static const struct cli_command commands[] = {
     {"link list", "", 0, 0, NULL, true, true, cli_link_list, "list the links to other clusters",
      "A link copies topics and group offsets from a Kafka cluster, its source, or joins\n"
      "a standby to its primary. Create one by applying a document of the kind Link.\n\n"
      "  writ link list\n"},
-    {"link status", "[NAME]", 0, 1, link_status_options, true, true, cli_link_status,
+    {"link status", "[NAME]", 0, 1, link_status_options, true, true, link_status_or_applications,
      "show the state and the lag of linked topics",
      "For each topic, it also shows what stops it, what it waits for, and why its lag\n"
      "is unknown. For a pair of sites, it shows their roles and terms.\n\n"

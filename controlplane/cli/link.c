@@ -151,8 +151,6 @@ static int read_links(const struct cli *c, cJSON **links)
 
 int cli_link_status(struct cli *c)
 {
-    if (cli_flag(c, "applications") || cli_value(c, "team") || cli_value(c, "topic"))
-        return cli_link_applications(c);
     if (c->arguments_n > 0)
         return cli_describe_link(c, c->argument[0]);
     cJSON *links, *link, *statuses = cJSON_CreateArray();
