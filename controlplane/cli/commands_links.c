@@ -33,7 +33,7 @@ static const struct cli_option promote_options[] = {
 static const struct cli_option switchover_options[] = {
     {"to", 0, "SITE", "the new primary: here or other (default: the present standby)"},
     {"timeout", 0, "DURATION", "give up after this time, and keep the roles (default 1m)"},
-    {"max-pause", 0, "DURATION", "accept writes again if they were paused this long (default 10s)"},
+    {"max-pause", 0, "DURATION", "the longest pause of writes (default: 10s without progress)"},
     {"dry-run", 0, NULL, "check the request, and change nothing"},
     END_OF_OPTIONS,
 };

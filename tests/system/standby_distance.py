@@ -123,5 +123,19 @@ def test_the_pause_is_an_option():
         west.await_role("primary")
 
 
+def test_the_pause_lasts_while_the_copy_advances_unless_it_is_limited():
+    with balanced() as (east, west), Client(east) as client:
+        east.new_topic("t")
+        worker = Transactions(client, "open")
+        worker.produce("t", b"x")
+        west.change("POST", "/v1/links/site/switchover", {"timeout": "1h"})
+        east.await_role("draining")
+        east.balancer.bytes_per_s = 15_000
+        for _ in range(2):  # the copy of each takes less than the default pause, and that of both more
+            worker.produce("t", bytes(100_000))
+        west.await_role("primary")
+        assert roles_taken(east).count('"new": "frozen"') == 1
+
+
 if __name__ == "__main__":
     main(sys.modules[__name__])

@@ -23,6 +23,8 @@ struct site_steps {
     int64_t last_lag_ms;   /* how long the previous target took in this role; 0: there was none */
     bool is_paused;        /* writes, in the previous round */
     int64_t paused_ms;     /* when this node first saw that */
+    uint64_t copied_sum;   /* the highest sum of the standby's high watermarks in this role */
+    int64_t progress_ms;   /* when that last rose */
     int64_t next_drain_ms; /* writes are not paused again before it */
     struct gateway_timer pause_timer; /* ends a round that would outlast the permitted pause */
 };
@@ -168,6 +170,17 @@ static bool is_close_behind(struct site_steps *s)
     return lag_ms <= max_lag_ms(s) && (lag_ms <= SITE_CLOSE_BEHIND_MS || !gains);
 }
 
+static void note_progress(struct site_steps *s)
+{
+    uint64_t sum = 0;
+    for (size_t i = 0; i < s->other.n; i++)
+        sum += (uint64_t)s->other.end[i].high_watermark;
+    if (sum <= s->copied_sum)
+        return;
+    s->copied_sum = sum;
+    s->progress_ms = now_ms(s);
+}
+
 static void ask_standby(void *arg);
 
 static void on_standby_ends(void *arg)
@@ -177,6 +190,7 @@ static void on_standby_ends(void *arg)
     const struct site_status *status = &j->view->site.status;
     bool is_final = status->role == SITE_FROZEN;
     site_ends_read(&s->other, &j->task);
+    note_progress(s);
     if (!standby_has_all(s, is_final)) {
         if (now_ms(s) - j->began_ms < SITE_CLOSE_BEHIND_MS)
             task_pause(&j->task, SITE_AGAIN_MS, ask_standby);
@@ -273,12 +287,19 @@ static void on_pause_over(void *arg)
         job_wake(&s->job);
 }
 
+/* Without a limit from the operator, the pause lasts for as long as the copy advances. */
+static int64_t pause_counted_from_ms(const struct site_steps *s)
+{
+    bool is_limited = s->job.view->site.status.max_pause_ms > 0;
+    return is_limited ? s->paused_ms : max_i64(s->paused_ms, s->progress_ms);
+}
+
 static void step_switchover(struct site_steps *s)
 {
     struct job *j = &s->job;
     const char *obstacle = partner_obstacle(s);
     int64_t until_ms = j->view->site.status.until_ms;
-    int64_t pause_left_ms = s->paused_ms + max_pause_ms(s) - now_ms(s);
+    int64_t pause_left_ms = pause_counted_from_ms(s) + max_pause_ms(s) - now_ms(s);
     if (s->is_paused && pause_left_ms > 0)
         gateway_timer_start(j->run->gateway, &s->pause_timer, pause_left_ms, on_pause_over, s);
     if (gateway_time_ms(j->run->gateway) >= until_ms) {
@@ -379,6 +400,7 @@ static void step(void *arg)
     if (site->version != s->site_version) {
         drop_target(s);
         s->last_lag_ms = 0;
+        s->copied_sum = 0;
     }
     if (!s->is_paused)
         s->paused_ms = now_ms(s);
