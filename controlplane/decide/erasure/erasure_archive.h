@@ -32,11 +32,12 @@ struct erasure_pack erasure_pack_in_view(struct plan *p, const uint8_t name[ERAS
 
 /* Notes of a plan about a key. */
 enum erasure_note {
-    NOTE_TAKEN_OUT, /* of an erasure */
-    NOTE_SHRUNK,    /* of a pack */
-    NOTE_COPIED,    /* of an erasure: a standby's copy has stored it, or a summary of it */
-    NOTE_HEAD,      /* of an erasure: the copy has its head as a row */
-    NOTE_REPLACED,  /* of a pack: the copy has replaced or deleted it */
+    NOTE_TAKEN_OUT,  /* of an erasure */
+    NOTE_SHRUNK,     /* of a pack */
+    NOTE_COPIED,     /* of an erasure: a standby's copy has stored it */
+    NOTE_SUPERSEDED, /* of an erasure: a summary in the copy stands for it */
+    NOTE_HEAD,       /* of an erasure: the copy has its head as a row */
+    NOTE_REPLACED,   /* of a pack: the copy has replaced or deleted it */
 };
 void erasure_add_note(struct plan *p, enum erasure_note note, const uint8_t key[ERASURE_KEY_BYTES]);
 bool erasure_has_note(const struct plan *p, enum erasure_note note,

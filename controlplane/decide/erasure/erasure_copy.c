@@ -53,21 +53,38 @@ static void drop_local(struct plan *p, const struct view_erasure *e)
     erasure_take_out(p, e);
 }
 
-/* Drops the local erasures that a summary stands for. Returns the sequence up to which this site's
- * nodes have had all of its records to erase, or 0 if it has others too. */
-static int64_t absorb_members(struct plan *p, const struct view_erasure *summary)
+/* Sets the flags of the summary's members that `e`, which it supersedes, stands for. */
+static void flag_members(const struct view_erasure *summary, const struct view_erasure *e,
+                         bool *flag)
 {
+    for (size_t i = 0; i < erasure_members_n(summary); i++) {
+        const uint8_t *key = summary->members.keys.p + i * ERASURE_KEY_BYTES;
+        flag[i] |= erasure_is_summary(e) ? i < erasure_members_n(e)
+                                         : memcmp(key, e->key, ERASURE_KEY_BYTES) == 0;
+    }
+}
+
+/* Notes the local erasures that a summary stands for. After an import, the primary may have these
+ * too, and a member may be here in several forms. Returns the sequence up to which this site's
+ * nodes have had all of the summary's records to erase, or 0 if it has others too. */
+static int64_t note_superseded(struct plan *p, const struct view_erasure *summary)
+{
+    size_t members = erasure_members_n(summary);
+    bool *is_done = arena_zalloc(&p->c->scratch, members, sizeof *is_done);
     int64_t sequence = 0;
-    size_t members = 0;
     for (size_t i = 0; i < view_erasures_n(p->v); i++) {
         const struct view_erasure *e = view_erasure_at(p->v, i);
         if (!erasure_supersedes(summary, e))
             continue;
-        drop_local(p, e);
-        members += e->done_ms ? erasure_members_n(e) : 0;
+        erasure_add_note(p, NOTE_SUPERSEDED, e->key);
+        if (e->done_ms)
+            flag_members(summary, e, is_done);
         sequence = max_i64(sequence, e->sequence);
     }
-    return members == erasure_members_n(summary) ? sequence : 0;
+    for (size_t i = 0; i < members; i++)
+        if (!is_done[i])
+            return 0;
+    return sequence;
 }
 
 static size_t find_content(const struct view_erasure *local, struct slice content)
@@ -124,7 +141,7 @@ static bool has_other_steps(const struct view_erasure *local, const struct view_
 static void set_sequences(struct plan *p, const struct view_erasure *local,
                           const struct view_erasure *copy, struct packed_erasure *e)
 {
-    int64_t known = erasure_is_summary(copy) ? absorb_members(p, copy) : 0;
+    int64_t known = erasure_is_summary(copy) ? note_superseded(p, copy) : 0;
     if (local && erasure_is_summary(copy) && local->done_ms && local->done_ms == copy->done_ms)
         known = local->sequence;
     for (size_t k = 0; k < e->steps_n; k++) {
@@ -189,6 +206,17 @@ bool erasure_copy_row(struct plan *p, struct row *r, bool exists)
     return kind != ERASURE_ROW_NONE && !(kind == ERASURE_ROW_HEAD && exists);
 }
 
+static bool has_surplus(struct plan *p, const struct view_erasure *e)
+{
+    for (size_t i = 0; i < erasure_body_of(e)->steps_n; i++) {
+        const struct row step = step_row_at(p, e, i);
+        struct row mark = erasure_surplus_row(&step, &p->c->scratch);
+        if (rows_rev(&p->c->rows, &mark))
+            return true;
+    }
+    return false;
+}
+
 /* The copy has no pack with this erasure. */
 static void keep_local(struct plan *p, const struct view_erasure *e)
 {
@@ -199,9 +227,12 @@ static void keep_local(struct plan *p, const struct view_erasure *e)
         return;
     const struct row first =
         erasure_body_of(e)->steps_n ? step_row_at(p, e, 0) : row_new(TABLE_META);
-    bool is_gone = !erasure_has_note(p, NOTE_HEAD, e->key) &&
-                   (leaves_pack || map_get(&p->marks, first.cell[META_NAME].b) == &step_is_gone);
-    if (is_gone && view_supersedes_erasure(p->v, e)) { /* the primary would not take it back */
+    bool is_gone = leaves_pack || map_get(&p->marks, first.cell[META_NAME].b) == &step_is_gone;
+    /* The primary would not take back what a summary supersedes. */
+    bool is_obsolete = erasure_has_note(p, NOTE_SUPERSEDED, e->key)
+                           ? is_gone || has_surplus(p, e)
+                           : is_gone && view_supersedes_erasure(p->v, e);
+    if (is_obsolete && !erasure_has_note(p, NOTE_HEAD, e->key)) {
         erasure_take_out(p, e);
         return;
     }

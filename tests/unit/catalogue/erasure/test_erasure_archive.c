@@ -437,6 +437,65 @@ static void a_failover_loses_no_summary(void **state)
     assert_int_equal(full_of(view_of(former))->parts.erasures->surplus_n, 0);
 }
 
+/* Leaves the primary with erasures 1 and 2, and makes lists with summaries of four and of six. */
+static void go_back_before_summaries(struct world *w, struct bytes list[2])
+{
+    erase_singly(w, 1, 2);
+    struct bytes image = snapshot(w);
+    recent_weight_max = 0;
+    for (int64_t i = 0; i < 2; i++) {
+        erase_singly(w, 3 + 2 * i, 4 + 2 * i);
+        assert_int_equal(view_erasures_n(view_of(w)), 1);
+        list[i] = exported(w);
+    }
+    recent_weight_max = SIZE_MAX;
+    sites_put_back(w, bytes_slice(&image));
+    bytes_free(&image);
+}
+
+static void import_and_complete(struct world *w, struct bytes *list)
+{
+    assert_true(finished_import(w, bytes_slice(list)) > 0);
+    finished_complete(w);
+    bytes_free(list);
+}
+
+static void assert_copied_forms(struct world *primary, struct world *standby, size_t n)
+{
+    assert_copied(primary, standby, 2);
+    assert_int_equal(view_erasures_n(view_of(primary)), n);
+    assert_int_equal(view_erasures_n(view_of(standby)), n);
+}
+
+static void a_standby_keeps_superseded_erasures_while_the_primary_does(void **state)
+{
+    struct world *primary = *state, *standby = primary + 1;
+    struct bytes list[2];
+    go_back_before_summaries(primary, list);
+    assert_copied_forms(primary, standby, 2);
+    for (size_t i = 0; i < 2; i++) {
+        import_and_complete(primary, &list[i]);
+        assert_copied_forms(primary, standby, 3 + i);
+    }
+    recent_weight_max = 0;
+    finished_complete(primary);
+    assert_copied_forms(primary, standby, 2);
+}
+
+/* Two erasures and a summary of four that includes them are not the six of the longer summary. */
+static void a_standby_counts_a_member_in_two_forms_once(void **state)
+{
+    struct world *primary = *state, *standby = primary + 1;
+    struct bytes list[2];
+    go_back_before_summaries(primary, list);
+    import_and_complete(primary, &list[0]);
+    assert_copied_forms(primary, standby, 3);
+    int64_t known = view_erasure_sequence(view_of(standby));
+    import_and_complete(primary, &list[1]);
+    (void)sites_copy(primary, standby);
+    assert_true(view_erasure_sequence(view_of(standby)) > known);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -452,6 +511,8 @@ int main(void)
         SITES(a_standby_follows_without_erasing_again),
         SITES(a_standby_that_was_away_erases_what_summaries_have),
         SITES(a_failover_loses_no_summary),
+        SITES(a_standby_keeps_superseded_erasures_while_the_primary_does),
+        SITES(a_standby_counts_a_member_in_two_forms_once),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
