@@ -240,6 +240,14 @@ int64_t txn_outcomes_first_open(const struct txn_outcomes *o, int64_t *since_ms)
     return first ? first->first_offset : INT64_MAX;
 }
 
+int64_t txn_outcomes_first_unended(const struct txn_outcomes *o)
+{
+    for (const struct span *s = TAILQ_FIRST(&o->spans); s; s = TAILQ_NEXT(s, link))
+        if (s->writer->open == s)
+            return s->first_offset;
+    return INT64_MAX;
+}
+
 bool txn_outcomes_takes_batch(const struct txn_outcomes *o, int64_t producer_id)
 {
     return o->spans_n < TXN_OPEN_MAX || txn_outcomes_writer(o, producer_id).open_offset >= 0;

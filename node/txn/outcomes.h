@@ -35,6 +35,8 @@ void txn_outcomes_expire(struct txn_outcomes *o, int64_t now_ms);
 /* Returns the first offset of the oldest transaction that is open or has an unsettled marker, or
  * INT64_MAX if there is none. *since_ms (may be NULL) receives when this replica saw it begin. */
 int64_t txn_outcomes_first_open(const struct txn_outcomes *o, int64_t *since_ms);
+/* The same for the transactions that have no marker yet, not even above the high watermark. */
+int64_t txn_outcomes_first_unended(const struct txn_outcomes *o);
 /* For the leader: whether the limits allow another batch or marker. */
 bool txn_outcomes_takes_batch(const struct txn_outcomes *o, int64_t producer_id);
 bool txn_outcomes_takes_marker(const struct txn_outcomes *o);

@@ -113,12 +113,28 @@ static void test_they_do_not_hide_an_older_transaction_that_is_aborted_later(voi
     bytes_free(&list);
 }
 
+/* A checkpoint that covers a marker must not hold readers below that marker's transaction. */
+static void test_a_marker_ends_its_transaction_before_it_is_replicated(void **state)
+{
+    (void)state;
+    struct txn_outcomes *o = txn_outcomes_new(1);
+    txn_outcomes_batch(o, FIRST, 0, 0);
+    txn_outcomes_batch(o, OTHER, 1, 0);
+    txn_outcomes_marker(o, &(struct txn_marker){.producer_id = FIRST, .commit = true}, 2, 0);
+    assert_int_equal(txn_outcomes_first_open(o, NULL), 0);
+    assert_int_equal(txn_outcomes_first_unended(o), 1);
+    txn_outcomes_marker(o, &(struct txn_marker){.producer_id = OTHER, .commit = true}, 3, 0);
+    assert_true(txn_outcomes_first_unended(o) == INT64_MAX);
+    txn_outcomes_free(o);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_they_are_aborted_also_after_a_restart),
         cmocka_unit_test(test_their_marker_is_not_simply_truncated),
         cmocka_unit_test(test_they_do_not_hide_an_older_transaction_that_is_aborted_later),
+        cmocka_unit_test(test_a_marker_ends_its_transaction_before_it_is_replicated),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

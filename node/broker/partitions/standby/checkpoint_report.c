@@ -41,7 +41,7 @@ static void survey_producer(void *arg, int64_t producer_id, int64_t number)
 static void survey_add_partition(struct node_survey *s, const struct partition *p)
 {
     int64_t end = plog_end_offset(p->log);
-    int64_t open = p->outcomes ? txn_outcomes_first_open(p->outcomes, NULL) : end;
+    int64_t open = p->outcomes ? txn_outcomes_first_unended(p->outcomes) : end;
     struct checkpoint_partition row = {s->at, min_i64(open, end), end};
     bytes_add(&s->partitions, &row, sizeof row);
 }
