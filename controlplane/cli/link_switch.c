@@ -307,9 +307,9 @@ static int tell_failover(const struct role_change *s, cli_cut_lister *list_cut)
         (void)fprintf(stderr, "warning: the cut transactions are unknown; repeat the command\n");
     int rc = is_table ? 0 : cli_link_output(s->c, result);
     if (listed != 0 && cli_value(s->c, "save") != NULL)
-        rc =
-            cli_fail(listed, "%snot all records are saved; repeat the command with a new directory",
-                     is_done ? "this site is the primary, but " : "");
+        rc = cli_fail((enum cli_exit)listed,
+                      "%snot all records are saved; repeat the command with a new directory",
+                      is_done ? "this site is the primary, but " : "");
     cJSON_Delete(result);
     return rc;
 }
