@@ -2,28 +2,10 @@ import { useApi } from "../../app/hooks";
 import { useParam } from "../../app/router";
 import { count, duration } from "../../lib/format";
 import { urls } from "../../lib/urls";
-import {
-  Card,
-  Empty,
-  HealthBadge,
-  Loaded,
-  Notice,
-  Stat,
-  Table,
-  Tabs,
-  Text,
-  View,
-  type Column,
-} from "../../ui";
+import { Card, Empty, HealthBadge, Loaded, Notice, Stat, Table, Tabs, Text, View, type Column } from "../../ui";
 import { TopicLink } from "../shared/Names";
 import { Applications } from "./Applications";
-import {
-  useLinkStatus,
-  type ClusterLink,
-  type LinkedTopic,
-  type LinkStatus,
-  type Pair,
-} from "./link";
+import { useLinkStatus, type ClusterLink, type LinkedTopic, type LinkStatus, type Pair } from "./link";
 
 const URGENCY = ["ok", "unknown", "warning", "critical"];
 
@@ -33,11 +15,7 @@ const COLUMNS: Column<LinkedTopic>[] = [
     label: "Topic",
     sort: ({ name }) => name,
     cell: ({ name, state }) =>
-      state === "absent" || /^(~|__)/.test(name) ? (
-        <Text>{name}</Text>
-      ) : (
-        <TopicLink name={name} />
-      ),
+      state === "absent" || /^(~|__)/.test(name) ? <Text>{name}</Text> : <TopicLink name={name} />,
   },
   {
     id: "state",
@@ -66,9 +44,7 @@ const COLUMNS: Column<LinkedTopic>[] = [
     width: "45%",
     cell: ({ problem, waiting, unknown, gaps }) => (
       <Text>
-        {problem
-          ? `${problem.detail} (${problem.code})`
-          : (waiting?.detail ?? unknown ?? gaps?.detail ?? "")}
+        {problem ? `${problem.detail} (${problem.code})` : (waiting?.detail ?? unknown ?? gaps?.detail ?? "")}
       </Text>
     ),
   },
@@ -93,9 +69,7 @@ function Migration({ status }: { status: LinkStatus }) {
 }
 
 function Roles({ site: { role, term, partner } }: { site: Pair }) {
-  const silence = partner
-    ? `last responded ${duration(partner.age_seconds)} ago`
-    : "it has not responded";
+  const silence = partner ? `last responded ${duration(partner.age_seconds)} ago` : "it has not responded";
   return (
     <>
       <Stat label="This site" value={role} note={`in term ${count(term)}`} />
@@ -119,16 +93,11 @@ function Details({ status }: { status: LinkStatus }) {
         </Notice>
       )}
       {missing.length > 0 && (
-        <Notice
-          tone="warning"
-          title={`No report from node ${missing.join(", ")}.`}
-        >
+        <Notice tone="warning" title={`No report from node ${missing.join(", ")}.`}>
           {health.detail}
         </Notice>
       )}
-      {site && missing.length === 0 && health.detail && (
-        <Notice tone="warning" title={health.detail} />
-      )}
+      {site && missing.length === 0 && health.detail && <Notice tone="warning" title={health.detail} />}
       {site?.waiting && (
         <Notice title="The change of roles is waiting.">
           <Text>{site.waiting.detail}</Text>
@@ -138,16 +107,8 @@ function Details({ status }: { status: LinkStatus }) {
         {site && <Roles site={site} />}
         {copies && (
           <>
-            <Stat
-              label="Lag"
-              value={duration(status.lag_seconds)}
-              note="of the slowest topic"
-            />
-            <Stat
-              label="Records behind"
-              value={count(status.lag_records)}
-              note="in all topics"
-            />
+            <Stat label="Lag" value={duration(status.lag_seconds)} note="of the slowest topic" />
+            <Stat label="Records behind" value={count(status.lag_records)} note="in all topics" />
           </>
         )}
         {!site && <Migration status={status} />}
@@ -184,17 +145,8 @@ export function LinkView({ name }: { name: string }) {
     <View
       title={name}
       parent={{ label: "Links", to: urls.links() }}
-      badges={
-        status.data && (
-          <HealthBadge health={status.error ? undefined : status.data.health} />
-        )
-      }
-      command={[
-        "link",
-        "status",
-        name,
-        ...(showsApplications ? ["--applications"] : []),
-      ]}
+      badges={status.data && <HealthBadge health={status.error ? undefined : status.data.health} />}
+      command={["link", "status", name, ...(showsApplications ? ["--applications"] : [])]}
     >
       {link.data?.document.source.kind === "kafka" && (
         <Tabs
