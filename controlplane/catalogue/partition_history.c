@@ -40,6 +40,13 @@ bool history_is_pending(struct partition_history h)
     return h.n > 0 && h.change[h.n - 1].offset == HISTORY_OFFSET_PENDING;
 }
 
+struct partition_history history_until(struct partition_history h, int64_t time_ms)
+{
+    while (h.n > 0 && h.change[h.n - 1].time_ms > time_ms)
+        h.n--;
+    return h;
+}
+
 int32_t history_epoch_at(struct partition_history h, int64_t time_ms)
 {
     int32_t epoch = 0;

@@ -60,6 +60,8 @@ enum history_verdict history_locate(struct partition_history h, int64_t offset,
 /* Is there a change with a higher epoch? */
 bool history_changed_since(struct partition_history h, int32_t leader_epoch);
 bool history_is_pending(struct partition_history h);
+/* Without the changes after that time. */
+struct partition_history history_until(struct partition_history h, int64_t time_ms);
 /* For a position that has a time but no epoch: the first epoch of the history at that time. */
 int32_t history_epoch_at(struct partition_history h, int64_t time_ms);
 /* Where to continue from a position that was valid at that time. A pending change is ignored. */

@@ -200,6 +200,33 @@ def test_a_failover_within_a_rewrite_finds_every_group():
         assert {b.position(group, "t") for group in groups} == {1, 2}
 
 
+def test_three_nodes_replace_positions_below_their_log_start():
+    with One() as a, standby_of(a, kind=Three) as b:
+        a.produce("t", ["a", "b"])
+        a.commit("common", "t", 1)
+        b.await_logs(a, "t", GROUPS)
+        a.change("PUT", "/v1/links/site", {"source": {"kind": "writ", "servers": b.admin_urls(), "tls": "off"}, "rate": "1KiB"})
+        b.call("kill", "all")
+        a.commit("replaced", "t", 2)
+        a.kill()
+        b.call("start", "all", "--wait")
+        b.fail_over()
+        b.commit("new", "t", 1)
+        b.commit_much([f"g{i}" for i in range(50)], "t", 1)
+        leader = b.leaders(GROUPS)[0]
+        b.call("term", leader)  # for a new epoch, the only one that the rewritten log keeps
+        b.call("start", leader, "--wait")
+        b.commit("new", "t", 2)
+        b.rewrite_groups("t")
+        start = max(start for _, start, _ in b.bounds(GROUPS))
+        a.start()
+        a.resync()
+        node.wait(lambda: all(end > start for _, _, end in a.bounds(GROUPS)), seen=a.link_status)
+        b.call("kill", "all")
+        a.fail_over()  # before it has the whole rewrite, and so with its old records
+        assert [a.position(group, "t") for group in ("common", "replaced")] == [1, -1]
+
+
 def resync(kind):
     topics = ("t", "cut", "trimmed", "keys", "same", "only-cut", "tiered")
     with kind("--tier") as a, standby_of(a) as b:

@@ -211,10 +211,37 @@ static bool awaits_redrive(struct copy_partition *p,
     return !barrier_has_passed(barrier_of(c, BARRIER_ALL_TOPICS), x->redriven_ms);
 }
 
+/* The primary cannot detect a divergence below its log start. That matters for a copy which keeps
+ * its records there for a while, so the changes of history that a resync covers decide. Returns
+ * the offset from which the primary has replaced such a copy, or its end. */
+static int64_t replaced_below_start(const struct copy_partition *p, int64_t primary_start)
+{
+    const struct view_topic *t = p->topic->view;
+    int64_t from = p->next;
+    if ((t->internal || barrier_guards_start(t)) && primary_start >= p->next &&
+        p->exact.last_epoch >= 0)
+        (void)history_locate(history_until(view_history(t, p->index),
+                                           p->topic->copier->run->view->site.status.resynced_ms),
+                             p->next, p->exact.last_epoch, &from);
+    return from;
+}
+
 static bool check_position(struct copy_partition *p,
                            const struct wire_fetch_response_partition *got)
 {
     bool is_out_of_range = got->error_code != 0, was_after_gap = p->exact.gap_end > p->next;
+    int64_t replaced_from = replaced_below_start(p, got->log_start_offset);
+    if (replaced_from < p->next) {
+        if (LIST_EMPTY(&p->appends)) /* or the next response */
+            copy_align(p, &(struct wire_append_request_alignment){
+                              .fetch_offset = p->next,
+                              .diverging_epoch = p->exact.last_epoch,
+                              .diverging_end = replaced_from,
+                              .log_start_offset = got->log_start_offset,
+                              .purged_offset = got->purged_offset,
+                              .producers = got->producers});
+        return false;
+    }
     if (p->exact.own_start <= got->log_start_offset)
         p->exact.own_start = 0;
     if (!is_out_of_range && got->diverging_epoch.end_offset < 0 && p->exact.own_start == 0 &&

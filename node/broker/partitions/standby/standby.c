@@ -23,12 +23,11 @@ bool standby_is_saved_namesake(const struct broker *b, const struct partition *p
 bool standby_surplus_is_saved(const struct broker *b, const struct partition *p, int64_t end,
                               int32_t last_epoch)
 {
-    struct partition_history all = view_history(p->topic->view, p->index), saved = all;
+    struct partition_history all = view_history(p->topic->view, p->index);
+    struct partition_history saved = history_until(all, b->view->site.status.resynced_ms);
     int64_t replaced_from, saved_from;
     if (standby_is_saved_namesake(b, p, last_epoch))
         return true;
-    while (saved.n > 0 && saved.change[saved.n - 1].time_ms > b->view->site.status.resynced_ms)
-        saved.n--;
     (void)history_locate(saved, end, last_epoch, &saved_from);
     return history_changed_since(saved, last_epoch) &&
            history_locate(all, end, last_epoch, &replaced_from) != HISTORY_PENDING &&
