@@ -290,6 +290,25 @@ static int64_t min_insync_of(const struct view *v, const struct adoption *of)
     return wanted < 0 ? own : wanted < of->replicas ? wanted : of->replicas;
 }
 
+static void put_timestamps(const struct view *v, const struct view_topic *t,
+                           const struct view_topic *standard, struct json_writer *w)
+{
+    int64_t future_ms = t->timestamp_after_max_ms;
+    bool has_source = t->log_append_time || (has_setting(t, "message.timestamp.type") &&
+                                             view_has_default(v, t->name, "timestamp.source"));
+    bool has_future = !t->log_append_time && future_ms != standard->timestamp_after_max_ms &&
+                      view_allows(v, FEATURE_TIMESTAMP_FUTURE);
+    if (!has_source && !has_future)
+        return;
+    json_name(w, "timestamp");
+    json_begin_object(w);
+    if (has_source)
+        json_member_cstr(w, "source", t->log_append_time ? "append" : "create");
+    if (has_future)
+        put_duration(w, "future", future_ms == INT64_MAX ? -1 : future_ms, DURATION_MIN_MS);
+    json_end_object(w);
+}
+
 static void put_settings(const struct view *v, const struct adoption *of,
                          const struct policy *rules, struct json_writer *w)
 {
@@ -308,13 +327,7 @@ static void put_settings(const struct view *v, const struct adoption *of,
     json_end_object(w);
     if (t->cleanup != CLEANUP_DELETE)
         put_compaction(v, t, &standard, w);
-    if (t->log_append_time || (has_setting(t, "message.timestamp.type") &&
-                               view_has_default(v, t->name, "timestamp.source"))) {
-        json_name(w, "timestamp");
-        json_begin_object(w);
-        json_member_cstr(w, "source", t->log_append_time ? "append" : "create");
-        json_end_object(w);
-    }
+    put_timestamps(v, t, &standard, w);
     int64_t most =
         rules->record_limit_max_bytes > 0 ? rules->record_limit_max_bytes : POLICY_RECORD_MAX_BYTES;
     int64_t record = t->max_message_bytes == standard.max_message_bytes ? RECORD_DEFAULT_BYTES

@@ -568,6 +568,7 @@ static void settings_of(struct view_topic *t)
     if (k->compaction.dirty_percent >= 0)
         t->compaction.dirty_ratio = k->compaction.dirty_percent / 100.0;
     t->log_append_time = k->timestamp.source == TIMESTAMP_APPEND;
+    t->timestamp_after_max_ms = k->timestamp.future_ms < 0 ? INT64_MAX : k->timestamp.future_ms;
     t->min_insync_replicas = k->min_insync_replicas;
     /* The contract bounds a record; a batch of one such record has to fit. */
     if (k->record_limit_bytes + CONFIG_BATCH_OVERHEAD_BYTES > t->max_message_bytes)

@@ -604,7 +604,8 @@ int cli_link_promote(struct cli *c, cli_schema_import *import)
         return rc;
     return import_schemas(c, import,
                           "the topics are promoted, but the latest schemas were not "
-                          "imported; repeat the command before you start the producers");
+                          "imported; repeat the command before you start the producers, or remove "
+                          "registry from the Link if they keep the source's");
 }
 
 int cli_link_revert(struct cli *c)

@@ -185,9 +185,12 @@ static int tell_import(const struct user_import *x)
                      x->replaced_n);
     (void)printf(".\n");
     if (x->kept_n > 0)
-        (void)printf("Users that exist already keep their passwords: %zu. Use --replace to change "
-                     "these.\n",
+        (void)printf("Users that exist already keep their passwords: %zu. Use --replace only if "
+                     "each of these is the same user as in the files:\n",
                      x->kept_n);
+    for (const cJSON *row = x->result->child; row; row = row->next)
+        if (strcmp(answer_text(row, "action"), "keep") == 0)
+            (void)printf("  %s\n", answer_text(row, "name"));
     return 0;
 }
 

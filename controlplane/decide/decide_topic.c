@@ -13,6 +13,7 @@
 #include "decide/placing.h"
 #include "decide/plan_compaction.h"
 #include "decide/plan_consent.h"
+#include "decide/plan_producers.h"
 #include "decide/plan_queue.h"
 #include "decide/plan_rules.h"
 #include "decide/readers/plan_readers.h"
@@ -423,6 +424,7 @@ static void plan_changed(struct plan *p, int index, const struct request_documen
     if (d->topic.key.schema_text.n && contract_key_schema(&d->topic) == SCHEMA_PROTOBUF)
         (void)plan_takes_protobuf(p, d->topic.key.schema_text);
     tell_times(p, &d->topic, !old || !old->contract);
+    plan_future_limit(p, old, &d->topic);
     if (plan_count(p, DOCUMENT_TOPIC) > CATALOGUE_TOPICS_MAX)
         plan_violation(p, index, VIOLATION_LIMIT_TOPICS, "", "more than %d topics",
                        CATALOGUE_TOPICS_MAX);

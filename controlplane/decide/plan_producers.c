@@ -137,6 +137,19 @@ static void check_limits(const struct tightening *t)
              arena_printf(a, "records whose time is more than %s from their signature's", limit));
 }
 
+void plan_future_limit(struct plan *p, const struct view_topic *old, const struct contract *now)
+{
+    char limit[TIME_TEXT_SIZE];
+    if (!old || now->timestamp.source == TIMESTAMP_APPEND || now->timestamp.future_ms < 0 ||
+        now->timestamp.future_ms >= old->timestamp_after_max_ms)
+        return;
+    bool quarantines = now->mode == MODE_QUARANTINE && plan_is_judged(p, now);
+    duration_text(now->timestamp.future_ms, limit);
+    plan_tell_rejected(p, now->name, quarantines ? MODE_QUARANTINE : MODE_ENFORCE,
+                       "timestamp.future",
+                       arena_printf(&p->arena, "records dated more than %s ahead", limit));
+}
+
 static void check_attachments(const struct tightening *t)
 {
     const struct contract *was = t->was, *now = t->now;

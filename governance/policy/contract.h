@@ -181,7 +181,8 @@ struct contract {
     } compaction;
     struct {
         enum contract_timestamp source;
-        int64_t past_ms; /* how far a record's time may lie back; -1: unset, any */
+        int64_t past_ms;   /* how far a record's time may lie back; -1: unset, any */
+        int64_t future_ms; /* how far it may lie ahead; -1: any */
     } timestamp;
     struct {
         int64_t max_bytes;         /* of an uploaded object; -1: no uploads */
@@ -371,6 +372,9 @@ struct link_document {
     struct name_list follow;         /* "acls", "quotas", "schemas" */
     struct slice registry_ca;        /* PEM; empty: the system's authorities */
     enum link_producers producers;
+    struct { /* patterns of this cluster's own names that followed rules may cover */
+        struct name_list users, groups, transactional_ids;
+    } shared;
 };
 
 struct document {

@@ -371,6 +371,10 @@ static const struct field topic_fields[] = {
      .most = INT64_MAX, .standard = "null", .later = true,
      .about = "Maximum age of a record's timestamp; older records are rejected. Default: no limit, "
               "and records older than `retention.time` are deleted within minutes."},
+    {"timestamp.future", FIELD_DURATION, AT(contract, timestamp.future_ms), .least = 1000,
+     .most = INT64_MAX, .standard = "1h", .later = true, .feature = "TIMESTAMP_FUTURE",
+     .about = "How far a record's timestamp may be ahead of the cluster's clock; `forever` means "
+              "no limit. It also applies while the contract is not enforced."},
     {"attachments.max_size", FIELD_SIZE, AT(contract, attachments.max_bytes), .least = 1,
      .most = ATTACHMENT_MAX_BYTES, .standard = "null", .later = true, .feature = "ATTACHMENTS",
      .about = "Allows [uploading objects](attachments.md) up to this size."},

@@ -139,6 +139,12 @@ void check_link(struct parse *p, struct link_document *l)
                "must be a topic name, or a prefix that ends in *");
     check_each(p, "/groups", &l->groups, is_group_pattern,
                "must be a group name, or a prefix that ends in *");
+    check_each(p, "/shared/users", &l->shared.users, is_group_pattern,
+               "must be a name, or a prefix that ends in *");
+    check_each(p, "/shared/groups", &l->shared.groups, is_group_pattern,
+               "must be a name, or a prefix that ends in *");
+    check_each(p, "/shared/transactional_ids", &l->shared.transactional_ids, is_group_pattern,
+               "must be a name, or a prefix that ends in *");
     check_pem(p, "/source/tls/ca", l->source.tls.ca);
     check_pem(p, "/source/tls/certificate", l->source.tls.certificate);
     check_source_login(p, &l->source);

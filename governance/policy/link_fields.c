@@ -102,6 +102,17 @@ static const struct field fields[] = {
      .standard = "[]", .later = true, .feature = "LINK_RULES",
      .about = "The [rules](link-rules.md) that the link keeps equal to the source until the "
               "promotion."},
+    {"shared.users", FIELD_LIST, AT(shared.users), .most = POLICY_LIST_MAX,
+     .item_most = POLICY_PRINCIPAL_MAX, .standard = "", .later = true, .feature = "LINK_RULES",
+     .form = "^[^*]*\\*?$",
+     .about = "This cluster's [own users](link-rules.md#a-cluster-that-is-already-in-use) to which "
+              "followed rules may apply: names, or prefixes that end in `*`."},
+    {"shared.groups", FIELD_LIST, AT(shared.groups), PATTERNS, .standard = "", .later = true,
+     .feature = "LINK_RULES", .form = "^[^*]*\\*?$",
+     .about = "This cluster's own groups that followed ACLs may cover."},
+    {"shared.transactional_ids", FIELD_LIST, AT(shared.transactional_ids), PATTERNS, .standard = "",
+     .later = true, .feature = "LINK_RULES", .form = "^[^*]*\\*?$",
+     .about = "This cluster's own transactional IDs that followed ACLs may cover."},
     {"rate", FIELD_SIZE, AT(rate_bytes), .most = INT64_C(1) << 40, .standard = "0",
      .about = "Maximum number of bytes per second, for all nodes together. 0 sets no limit."},
     {"producers", FIELD_CHOICE, AT(producers), .choices = early_producers, .standard = "reject",

@@ -211,6 +211,12 @@ static void write_value(struct json_writer *w, const struct field *f, const void
     UNREACHABLE();
 }
 
+static int64_t unwritten_duration_ms(const struct field *f)
+{
+    int64_t ms;
+    return duration_parse(slice_str(f->standard), &ms) ? ms : -1;
+}
+
 /* As unset as in documents that were written before the field was there. */
 static bool is_unwritten(const struct field *f, const void *base)
 {
@@ -243,6 +249,8 @@ static bool is_unwritten(const struct field *f, const void *base)
         return GET(struct producer_reads, base, f->offset).n == 0;
     case FIELD_TIME:
         return GET(int64_t, base, f->offset) == 0;
+    case FIELD_DURATION:
+        return GET(int64_t, base, f->offset) == unwritten_duration_ms(f);
     default:
         return GET(int64_t, base, f->offset) == -1;
     }

@@ -30,6 +30,13 @@ def apply(n: LinkNode, *documents: Any, code: int = 0) -> str:
     return str(done.stdout + done.stderr)
 
 
+def plan_link(n: LinkNode, old: LinkNode, **members: Any) -> str:
+    """The output of a plan that must fail."""
+    link = {"kind": "Link", "name": "old", "source": {"servers": [old.kafka], "tls": "off"}, "topics": ["*"], **members}
+    done = n.command("plan", "-f", "-", stdin=json.dumps(link), code=1)
+    return str(done.stdout + done.stderr)
+
+
 def grant(name: str, user: str, *operations: str, **on: Any) -> Any:
     return {"kind": "Grant", "name": name, "principals": [user], "operations": operations, **on}
 
@@ -140,6 +147,7 @@ def test_acls_and_quotas_follow_until_the_promotion() -> None:
 
         n.command("link", "revert", "old", "--topic", "shop.a")
         node.wait(lambda: not can(n, "pat", "write", "shop.a"), 60, n.link_status)
+        assert can(n, "pat", "write", "transactional_id/pay-1"), "the revert has undone the handover"
         n.command("delete", "topic", "shop.b", "--accept", "loses-records")
         assert not can(n, "wide", "read", "shop.b")
         n.command("delete", "link", "old")
@@ -181,8 +189,19 @@ def test_unreadable_acls_hold_records() -> None:
               grant("a", "alice", "read", topics=["t"]))
         for side in old, n:
             turn_access_on(side)
-        n.link(old, ["t"], follow=["acls"])
+        apply(n, grant("resident", "alice", "describe", topics=["*"]))
+        apply(old, {"kind": "Quota", "name": "q", "principal": "alice", "fetch": "2MiB"},
+              grant("quotas", "anonymous", "describe_configs", cluster=True))
+        plan = plan_link(n, old, follow=["acls", "quotas"])
+        for words in "User:alice on topics is left out", "is left out: alice is a user of this cluster", "Grant resident also gives access":
+            assert words in plan, plan
+        n.link(old, ["t"], follow=["acls", "quotas"])
         await_copied(n, "t", 1)
+        await_problem(n, "link.conflict", "shared.users")
+        assert not can(n, "alice", "read", "t") and not documents(n, "quotas")
+        n.link(old, ["t"], follow=["acls"], shared={"users": ["alice"]})
+        node.wait(lambda: can(n, "alice", "read", "t"), 60, n.link_status)
+        old.command("delete", "grant", "quotas")
         old.command("delete", "grant", "acls")
         send(old, "t", b"2")
         await_problem(n, "link.denied", "Describe on the cluster", "t")
@@ -278,6 +297,7 @@ def test_a_failing_registry_holds_only_its_records() -> None:
         send(old, "clash", framed(taken))
         send(old, "orders", framed(register(old, "orders-value", record_type("Order", "id"))))
         send(old, "plain", b"1")
+        assert f"ID {taken} belongs to another schema" in plan_link(n, old, follow=["schemas"], registry=old.me["admin"])
         n.link(old, ["*"], follow=["schemas"], registry=registry.url)
         await_problem(n, "link.registry", "check registry_ca")
         n.link(old, ["*"], follow=["schemas"], registry=registry.url, registry_ca=registry.ca)
@@ -345,6 +365,21 @@ def test_a_contract_keeps_its_subject() -> None:
         await_copied(n, "orders", 2)
         assert n.http("GET", f"/schemas/ids/{second}")[0] == 200 and versions(n, "orders-value") == [1]
         assert n.link_status()["problem"] is None
+
+
+def test_adoption_keeps_the_limit_on_future_timestamps() -> None:
+    with LinkNode() as n, contextlib.closing(KafkaProducer(bootstrap_servers=n.kafka, api_version=(2, 5, 0))) as producer:
+        n.new_topic("t", settings={"message.timestamp.after.max.ms": str(2**63 - 1)})
+        tomorrow_ms = int(time.time() + 86400) * 1000
+        producer.send("t", b"1", timestamp_ms=tomorrow_ms).get(60)
+        apply(n, {"kind": "Team", "name": "shop"})
+        printed = n.command("adopt", "t", "--team", "shop", "--mode", "shadow", "-o", "json").stdout
+        contract = json.loads(printed[printed.index("{"):])["documents"][0]
+        plan = n.command("plan", "-f", "-", "--sample", "10", stdin=json.dumps(contract | {"timestamp": {}})).stdout
+        assert "would refuse 1" in plan and "more than 1h ahead will be rejected" in plan, plan
+        for document in contract, contract | {"timestamp": {"future": "2d", "past": "1d"}}:
+            apply(n, document)
+            producer.send("t", b"2", timestamp_ms=tomorrow_ms).get(60)
 
 
 if __name__ == "__main__":

@@ -71,7 +71,8 @@ def test_replacing_leaves_no_former_password(n):
 
 def test_an_import_continues(n):
     run(n, many("u", 150))
-    assert "Added 300 users.\nUsers that exist already keep their passwords: 150." in run(n, many("u", 450))
+    told = run(n, many("u", 450))
+    assert "Added 300 users.\nUsers that exist already keep their passwords: 150." in told and told.count("\n  u") == 150
     assert logs_in(n, "u449", "the same for all")
 
 

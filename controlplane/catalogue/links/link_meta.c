@@ -11,10 +11,15 @@
 
 enum { ROW_NAME_MAX_BYTES = 32 + POLICY_NAME_MAX + POLICY_TOPIC_NAME_MAX };
 
+struct link_meta {
+    struct slice name, value;
+    int64_t number;
+};
+
 /* Immutable once created; shared by views until a row changes. */
 struct part_links {
     _Atomic uint32_t refs;
-    struct view_config *row; /* sorted by name */
+    struct link_meta *row; /* sorted by name */
     size_t n;
     struct arena arena;
 };
@@ -54,8 +59,9 @@ struct part_links *part_links_build(struct catalogue *c, struct part_links *old,
         struct row r;
         rows_column_row(st, TABLE_META, &r);
         MEM_ROOM(p->row, p->n, cap, 4);
-        p->row[p->n++] = (struct view_config){arena_copy(&p->arena, r.cell[META_NAME].b),
-                                              arena_copy(&p->arena, r.cell[META_CONTENT].b)};
+        p->row[p->n++] = (struct link_meta){arena_copy(&p->arena, r.cell[META_NAME].b),
+                                            arena_copy(&p->arena, r.cell[META_CONTENT].b),
+                                            r.cell[META_NUMBER].i};
     }
     (void)sqlite3_finalize(st);
     return p;
@@ -72,11 +78,11 @@ void part_links_unref(struct part_links *p)
 
 static int compare_name(const void *name, const void *row)
 {
-    return slice_cmp(slice_str(name), ((const struct view_config *)row)->name);
+    return slice_cmp(slice_str(name), ((const struct link_meta *)row)->name);
 }
 
-static const struct view_config *find(const struct view *v, enum meta_key key, struct slice link,
-                                      struct slice topic)
+static const struct link_meta *find(const struct view *v, enum meta_key key, struct slice link,
+                                    struct slice topic)
 {
     const struct part_links *p = full_of(v)->parts.links;
     char name[ROW_NAME_MAX_BYTES];
@@ -89,17 +95,24 @@ static const struct view_config *find(const struct view *v, enum meta_key key, s
 
 struct slice link_meta_content(const struct view *v, enum meta_key key, struct slice name)
 {
-    const struct view_config *row = find(v, key, name, SLICE_LIT(""));
+    const struct link_meta *row = find(v, key, name, SLICE_LIT(""));
     return row ? row->value : SLICE_LIT("");
 }
 
 struct slice view_link_owner(const struct view *v, enum document_kind kind, struct slice name)
 {
-    const struct view_config *row =
+    const struct link_meta *row =
         kind == DOCUMENT_GRANT || kind == DOCUMENT_QUOTA
             ? find(v, META_KEY_LINK_OWNER, slice_str(document_kind_name(kind)), name)
             : NULL;
     return row ? row->value : SLICE_LIT("");
+}
+
+bool view_link_has_handed_over(const struct view *v, enum document_kind kind, struct slice name)
+{
+    const struct link_meta *row =
+        find(v, META_KEY_LINK_OWNER, slice_str(document_kind_name(kind)), name);
+    return row && row->number == LINK_OWNER_HANDED_OVER;
 }
 
 bool link_has_skip_row(const struct view *v, struct slice link, struct slice topic)

@@ -78,6 +78,27 @@ bool link_follows_subject(const struct view *v, struct slice link, struct slice 
     return !t || link_standing_of(t, link) == LINK_STANDING_FOLLOWED;
 }
 
+/* ---- Patterns ---- */
+
+bool link_pattern_contains(struct slice outer, struct slice inner)
+{
+    return pattern_is_prefix(outer) ? slice_starts(pattern_stem(inner), pattern_stem(outer))
+                                    : slice_eq(outer, inner);
+}
+
+bool link_patterns_contain(const struct name_list *outer, struct slice inner)
+{
+    for (size_t i = 0; i < outer->n; i++)
+        if (link_pattern_contains(outer->item[i], inner))
+            return true;
+    return false;
+}
+
+bool link_patterns_overlap(struct slice a, struct slice b)
+{
+    return link_pattern_contains(a, b) || link_pattern_contains(b, a);
+}
+
 /* ---- Documents ---- */
 
 struct slice link_name_prefix(struct slice link, struct arena *a)
@@ -99,14 +120,16 @@ struct slice link_grant_topic(const struct document *d)
                : SLICE_LIT("");
 }
 
+typedef enum link_standing standing_function(const struct view_topic *t, struct slice link);
+
 static bool covers_standing(const struct link_scope *s, struct slice pattern,
-                            enum link_standing wanted)
+                            standing_function *standing_of, enum link_standing wanted)
 {
     for (size_t i = view_topic_find(s->view, pattern_stem(pattern)); i < s->view->topics_n; i++) {
         const struct view_topic *t = view_topic_at(s->view, i);
         if (!access_pattern_fits(pattern, t->name))
             break;
-        if (link_standing_of(t, s->link->name) == wanted)
+        if (standing_of(t, s->link->name) == wanted)
             return true;
     }
     return false;
@@ -117,15 +140,15 @@ static int compare_principals(const void *a, const void *b)
     return slice_cmp(*(const struct slice *)a, *(const struct slice *)b);
 }
 
-static struct name_list allowed_on(const struct link_scope *s, enum link_standing standing,
-                                   struct arena *a)
+static struct name_list allowed_on(const struct link_scope *s, standing_function *standing_of,
+                                   enum link_standing standing, struct arena *a)
 {
     struct map seen = {0};
     struct name_list list = {0};
     for (size_t i = 0; i < s->owned_n; i++) {
         const struct grant *g = &s->owned[i]->document->grant;
         if (s->owned[i]->kind != DOCUMENT_GRANT || g->deny || g->topics.n == 0 ||
-            !covers_standing(s, g->topics.item[0], standing))
+            !covers_standing(s, g->topics.item[0], standing_of, standing))
             continue;
         for (size_t k = 0; k < g->principals.n; k++)
             map_put(&seen, g->principals.item[k], &g->principals.item[k]);
@@ -149,8 +172,8 @@ struct link_scope *link_scope_of(const struct view *v, const struct link_documen
         if (slice_eq(view_link_owner(v, d->kind, d->name), l->name))
             s->owned[s->owned_n++] = d;
     }
-    s->staying = allowed_on(s, LINK_STANDING_FOLLOWED, a);
-    s->settled = allowed_on(s, LINK_STANDING_SETTLED, a);
+    s->staying = allowed_on(s, link_standing_of, LINK_STANDING_FOLLOWED, a);
+    s->settled = allowed_on(s, link_standing_of, LINK_STANDING_SETTLED, a);
     return s;
 }
 
@@ -177,7 +200,7 @@ bool link_scope_follows_principal(const struct link_scope *s, struct slice princ
 bool link_scope_follows(const struct link_scope *s, const struct document *d)
 {
     struct slice topic = link_grant_topic(d);
-    if (s->is_finished)
+    if (s->is_finished || view_link_has_handed_over(s->view, d->kind, d->name))
         return false;
     if (d->kind == DOCUMENT_QUOTA) /* "*" is the default here, and everybody in a Grant */
         return slice_eq_str(d->quota.principal, "*") ||
@@ -186,6 +209,56 @@ bool link_scope_follows(const struct link_scope *s, const struct document *d)
         return link_standing_named(s->view, s->link->name, topic) != LINK_STANDING_SETTLED;
     return d->grant.topics.n > 0 || d->grant.principals.n != 1 ||
            link_scope_follows_principal(s, d->grant.principals.item[0]);
+}
+
+/* The promotion of a sealed topic can still be given up, unless it is forced. */
+static enum link_standing lasting_standing_of(const struct view_topic *t, struct slice link)
+{
+    enum link_standing standing = link_standing_of(t, link);
+    if (standing != LINK_STANDING_SETTLED)
+        return standing;
+    const struct link_status *s = &t->link->status;
+    if (s->state == LINK_SEALED)
+        return s->is_forced ? LINK_STANDING_SETTLED : LINK_STANDING_FOLLOWED;
+    return s->state == LINK_REVERTED ? LINK_STANDING_NONE : LINK_STANDING_SETTLED;
+}
+
+static bool is_due_for_handover(const struct link_scope *s, const struct document *d,
+                                const struct name_list *groups)
+{
+    const struct grant *g = d->kind == DOCUMENT_GRANT ? &d->grant : NULL;
+    if (!link_follows(s->link, g ? LINK_ACLS : LINK_QUOTAS) ||
+        (g && (g->topics.n > 0 || g->principals.n != 1)) ||
+        view_link_has_handed_over(s->view, d->kind, d->name))
+        return false;
+    struct slice who = g ? g->principals.item[0] : d->quota.principal;
+    bool uses_promoted = who.n == 0 || slice_eq_str(who, "*") || has_principal(&s->settled, who) ||
+                         has_principal(&s->settled, SLICE_LIT("*"));
+    bool is_deselected = g && g->groups.n > 0 &&
+                         link_patterns_contain(&s->link->groups, g->groups.item[0]) &&
+                         !link_patterns_contain(groups, g->groups.item[0]);
+    return uses_promoted && (is_deselected || !link_scope_follows(s, d));
+}
+
+size_t link_due_for_handover(const struct view *v, const struct link_document *l,
+                             const struct name_list *groups, struct arena *a,
+                             const struct view_document ***out)
+{
+    if (l->follow.n == 0 ||
+        !covers_standing(&(struct link_scope){.view = v, .link = l}, SLICE_LIT("*"),
+                         lasting_standing_of, LINK_STANDING_SETTLED))
+        return 0;
+    struct link_scope *s = link_scope_of(v, l, a);
+    size_t n = 0;
+    s->is_finished &=
+        !covers_standing(s, SLICE_LIT("*"), lasting_standing_of, LINK_STANDING_FOLLOWED);
+    s->staying = allowed_on(s, lasting_standing_of, LINK_STANDING_FOLLOWED, a);
+    s->settled = allowed_on(s, lasting_standing_of, LINK_STANDING_SETTLED, a);
+    *out = arena_zalloc(a, s->owned_n + 1, sizeof(struct view_document *));
+    for (size_t i = 0; i < s->owned_n; i++)
+        if (is_due_for_handover(s, s->owned[i]->document, groups))
+            (*out)[n++] = s->owned[i];
+    return n;
 }
 
 static bool is_followed_by(struct link_scopes *all, const struct link_document *l,

@@ -9,6 +9,9 @@
 /* The name of the Link for which this Grant or Quota was created; empty if there is none. A standby
  * and a restored cluster can have the name without the Link. */
 struct slice view_link_owner(const struct view *v, enum document_kind kind, struct slice name);
+enum { LINK_OWNER_HANDED_OVER = 1 }; /* the number in the row of the owner */
+/* Has the document's owner stopped following it for good? */
+bool view_link_has_handed_over(const struct view *v, enum document_kind kind, struct slice name);
 /* The Link that owns the document, if it lists the document's kind in `follow`; otherwise NULL. */
 const struct link_document *view_following_owner(const struct view *v, enum document_kind kind,
                                                  struct slice name);
@@ -54,6 +57,17 @@ uint64_t link_scope_revision(const struct link_scope *s, enum document_kind kind
 bool link_scope_follows_principal(const struct link_scope *s, struct slice principal);
 /* For a Grant or Quota that the link owns or is about to create. */
 bool link_scope_follows(const struct link_scope *s, const struct document *d);
+/* Lists the documents that moved applications rely on, and that are not marked as handed over yet.
+ * `groups` are those that the Link selects from now on. */
+size_t link_due_for_handover(const struct view *v, const struct link_document *l,
+                             const struct name_list *groups, struct arena *a,
+                             const struct view_document ***out);
+
+/* Patterns are names, or prefixes that end in '*'. */
+bool link_pattern_contains(struct slice outer, struct slice inner);
+bool link_patterns_contain(const struct name_list *outer, struct slice inner);
+bool link_patterns_overlap(struct slice a, struct slice b);
+
 /* How the names of the documents that the link creates begin. */
 struct slice link_name_prefix(struct slice link, struct arena *a);
 /* Was this owned Grant created by writ link import? */

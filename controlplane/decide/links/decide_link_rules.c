@@ -40,6 +40,7 @@ static bool put_followed(struct plan *p, const struct link_scope *s, const struc
         return reject_rules(p, "the link's topics have changed");
     if (old && !slice_eq(view_link_owner(p->v, d->kind, d->name), s->link->name))
         return reject_rules(p, "a document of this name has been created");
+    link_rules_hand_over(p, s->link->name);
     plan_grant(p, -1, d);
     if (!old)
         link_take_ownership(p, d->kind, d->name, s->link->name);

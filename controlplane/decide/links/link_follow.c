@@ -83,25 +83,36 @@ static void follow_with_contract(struct plan *p, const struct view_topic *t)
                     p->out->violations.item[0].detail);
 }
 
-/* The topic may have fewer replicas here than at the source, and must outlast the loss of one. */
-static const struct view_config *limit_min_insync(struct plan *p, const struct request_topic *asked)
+/* The topic may have fewer replicas here than at the source, and must outlast the loss of one,
+ * unless a Policy requires more. */
+static void choose_min_insync(struct plan *p, struct request_topic *asked, int32_t required)
 {
     struct view_config *config = arena_zalloc(&p->arena, asked->config_n + 1, sizeof *config);
+    struct slice name = SLICE_LIT("min.insync.replicas");
+    int64_t wanted = 0;
+    size_t n = 0;
     for (size_t i = 0; i < asked->config_n; i++) {
-        config[i] = asked->config[i];
-        if (slice_eq_str(config[i].name, "min.insync.replicas") &&
-            slice_to_int(config[i].value, INT32_MAX) >= asked->replicas)
-            config[i].value =
-                slice_str(arena_printf(&p->arena, "%d", (int)max_i64(asked->replicas - 1, 1)));
+        if (slice_eq(asked->config[i].name, name))
+            wanted = max_i64(
+                min_i64(slice_to_int(asked->config[i].value, INT32_MAX), asked->replicas - 1), 1);
+        else
+            config[n++] = asked->config[i];
     }
-    return config;
+    wanted = max_i64(wanted, min_i64(required, asked->replicas));
+    if (wanted > 0)
+        config[n++] =
+            (struct view_config){name, slice_str(arena_printf(&p->arena, "%d", (int)wanted))};
+    asked->config = config;
+    asked->config_n = n;
 }
 
 static void follow_without_contract(struct plan *p, const struct view_topic *t)
 {
     const struct request *r = p->r;
     int32_t serving, nodes = assign_eligible(plan_assign(p), &serving);
-    int32_t replicas = r->link.replicas > 0 ? r->link.replicas : DEFAULT_REPLICAS;
+    struct policy rules = policy_resolve(p->v->policy, p->v->policies_n, r->link.text);
+    int64_t replicas =
+        max_i64(r->link.replicas > 0 ? r->link.replicas : DEFAULT_REPLICAS, rules.replicas_min);
     struct request as_kafka = *r;
     as_kafka.kind = t ? REQUEST_CONFIG_SET : REQUEST_TOPIC_CREATE;
     as_kafka.name = r->link.text;
@@ -109,7 +120,7 @@ static void follow_without_contract(struct plan *p, const struct view_topic *t)
                                             .replicas = (int32_t)min_i64(replicas, nodes),
                                             .config = r->link.config,
                                             .config_n = r->link.config_n};
-    as_kafka.topic.config = limit_min_insync(p, &as_kafka.topic);
+    choose_min_insync(p, &as_kafka.topic, rules.min_insync_min);
     p->r = &as_kafka;
     if (t)
         topic_alter_linked(p, t);

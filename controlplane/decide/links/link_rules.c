@@ -5,6 +5,26 @@
 #include "catalogue/links/link_scope.h"
 #include "decide/decide_level.h"
 
+void link_rules_hand_over(struct plan *p, struct slice link)
+{
+    const struct view_document *old =
+        link.n ? view_document_by_name(p->v, DOCUMENT_LINK, link) : NULL;
+    if (!old || site_role_has_other_primary(p->v->site.status.role) ||
+        map_put(&p->marks, slice_str(arena_printf(&p->arena, "~handover/%.*s", SLICE_FMT(link))),
+                p))
+        return;
+    const struct request_document *now = plan_document(p, DOCUMENT_LINK, link);
+    const struct link_document *l = &old->document->link;
+    const struct view_document **due = NULL;
+    size_t n = link_due_for_handover(p->v, l, now ? &now->document->link.groups : &l->groups,
+                                     &p->arena, &due);
+    for (size_t i = 0; i < n; i++) {
+        struct row r = link_owner_row(due[i]->kind, due[i]->name, link, &p->arena);
+        r.cell[META_NUMBER].i = LINK_OWNER_HANDED_OVER;
+        facts_put(&p->facts, &r, rows_rev(&p->c->rows, &r));
+    }
+}
+
 void link_take_ownership(struct plan *p, enum document_kind kind, struct slice name,
                          struct slice link)
 {
@@ -15,6 +35,7 @@ void link_take_ownership(struct plan *p, enum document_kind kind, struct slice n
 void link_end_ownership(struct plan *p, enum document_kind kind, struct slice name)
 {
     struct row r = link_owner_row(kind, name, SLICE_NULL, &p->arena);
+    link_rules_hand_over(p, view_link_owner(p->v, kind, name)); /* first: it may write this row */
     facts_delete_any(&p->facts, &r);
 }
 
@@ -118,6 +139,7 @@ void link_rules_plan(struct plan *p, const struct link_document *old,
                     "on");
     if (!old)
         return;
+    link_rules_hand_over(p, now->name);
     tell_follow_changes(p, old, now);
     if (slice_eq(old->registry, now->registry) && slice_eq(old->registry_ca, now->registry_ca))
         return;

@@ -9,6 +9,9 @@ void decide_link_rules(struct plan *p); /* decide_link_rules.c */
 /* link_subjects.c. `doc` is the request's text. */
 void decide_link_subject(struct plan *p, const struct link_document *l, const struct json_doc *doc);
 
+/* Marks the rules of moved applications as handed over. It must be part of every change that could
+ * make them follow again: one of the Link, of its topics or of its Grants. `link` may be empty. */
+void link_rules_hand_over(struct plan *p, struct slice link);
 void link_take_ownership(struct plan *p, enum document_kind kind, struct slice name,
                          struct slice link);
 void link_end_ownership(struct plan *p, enum document_kind kind, struct slice name);

@@ -14,6 +14,7 @@ void link_put(struct plan *p, const struct topic_id *topic, const struct topic_l
 {
     struct row r = link_topic_row(topic, l, plan_level(p), &p->arena);
     facts_put(&p->facts, &r, l->version);
+    link_rules_hand_over(p, l->link);
 }
 
 static const char *field(struct plan *p, const char *name, const char *old, const char *now)

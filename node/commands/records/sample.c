@@ -4,6 +4,7 @@
 #include "commands/records/accepted_schemas.h"
 #include "commands/records/last.h"
 #include "commands/records/sample_shown.h"
+#include "os/clock.h"
 #include "policy/personal.h"
 
 enum { WHO_MAX = 20, WAIT_MS = 2000, TROUBLE_MS = 20000 /* enough for an election */ };
@@ -54,6 +55,7 @@ static const char *const fields[] = {
     "/signing/required",
     "/retention/cleanup",
     "/limits/record",
+    "/timestamp/future",
     "/mode",
     "/rules",
 };
@@ -169,10 +171,22 @@ static bool step_rejects(const struct judge_step *step)
            (step->is_rule || is_among(step->rule, rules, sizeof rules / sizeof rules[0]));
 }
 
+/* A record that is too far ahead now was even further ahead when it arrived. */
+static const struct verdict *future_verdict(const struct contract *k, int64_t time_ms)
+{
+    static const struct verdict ahead = {
+        .code = VERDICT_TIMESTAMP_FUTURE,
+        .detail = "the record's time is further ahead than timestamp.future allows, in any mode"};
+    int64_t now_ms = clock_now_ms();
+    bool is_limited = k->timestamp.source != TIMESTAMP_APPEND && k->timestamp.future_ms >= 0;
+    return is_limited && time_ms > now_ms && time_ms - now_ms > k->timestamp.future_ms ? &ahead
+                                                                                       : NULL;
+}
+
 static void judge(struct sample *s, const struct reader_record *r)
 {
     struct judge_record rec = take_record(s, r);
-    const struct verdict *verdict = NULL;
+    const struct verdict *verdict = future_verdict(s->ctx.contract, r->time_ms);
     s->ctx.now_ms = r->time_ms; /* the log does not store the time of arrival */
     size_t n = judge_explain(&s->ctx, &rec, s->scratch, s->step), next = 0;
     s->judged++;

@@ -4,6 +4,7 @@
 #include "mirror/migrate/acls.h"
 #include "mirror/migrate/follow_documents.h"
 #include "mirror/migrate/follow_rules.h"
+#include "mirror/migrate/residents.h"
 
 struct follow_acls {
     struct job job;
@@ -20,6 +21,7 @@ struct follow_acls {
     int64_t equal_ms;      /* when the last one without differences began */
     int64_t differing_ms;  /* when the first of those with differences began; -1: none */
     size_t acls_n, left_out_n;
+    struct mirror_problem conflict; /* with a resident; it holds no records */
 
     struct mirror_problem unread; /* why the last reading failed */
     struct mirror_problem unstored;
@@ -77,7 +79,7 @@ static uint64_t fingerprint_of(struct follow_acls *f, const struct link_scope *s
         if (standing != LINK_STANDING_NONE)
             sum += hash_bytes(t->name, seed + standing);
     }
-    return sum | 1;
+    return (sum + residents_revision(s->view)) | 1;
 }
 
 static void note_equal_topics(struct follow_acls *f, const struct rule_changes *c)
@@ -114,6 +116,9 @@ static struct request *compare_acls(struct follow_acls *f, const struct link_sco
         rule_changes_write(&c, RULES_CHANGES_PER_REQUEST, &text);
         request = rules_request(f->job.run, LINK_ACLS, bytes_slice(&text));
     }
+    f->conflict.code = NULL;
+    if (c.conflict)
+        mirror_problem_set(&f->conflict, "link.conflict", "%s", c.conflict);
     f->left_out_n = left_out.by_detail.n;
     findings_free(&left_out);
     rule_changes_free(&c);
@@ -215,4 +220,6 @@ void follow_acls_report(const struct follow_acls *f, struct mirror_rule_report *
     out->left_out_n = f->left_out_n;
     if (f->failing_ms >= 0 && acls_now_ms(f) - f->failing_ms >= MIRROR_TROUBLE_MS)
         out->problem = f->unread.code ? f->unread : f->unstored;
+    else if (f->conflict.code)
+        out->problem = f->conflict;
 }

@@ -4,17 +4,10 @@
 #include "mirror/migrate/acls.h"
 #include "mirror/migrate/follow_documents.h"
 #include "mirror/migrate/follow_rules.h"
+#include "mirror/migrate/residents.h"
 #include "policy/limits.h"
 
 #include <stdlib.h>
-
-/* Names and principals are written as in a Grant. */
-struct permission {
-    enum access_resource resource;
-    bool denies, is_carried;
-    struct slice name, host, principal; /* host "*": any */
-    uint32_t operations;
-};
 
 struct narrowing {
     struct rule_changes *changes;
@@ -78,10 +71,16 @@ static void narrow_to_topics(struct narrowing *x, struct permission p, enum link
     }
 }
 
-static bool pattern_contains(struct slice outer, struct slice inner)
+static void preview_topics(struct narrowing *x, struct permission p)
 {
-    return pattern_is_prefix(outer) ? slice_starts(pattern_stem(inner), pattern_stem(outer))
-                                    : slice_eq(outer, inner);
+    const struct link_document *l = x->scope->link;
+    for (size_t i = 0; i < l->topics.n; i++) {
+        if (!link_patterns_overlap(l->topics.item[i], p.name) ||
+            link_patterns_contain(&l->exclude, p.name))
+            continue;
+        add_permission(x, p);
+        note_writer(x, p.denies, p.operations, p.principal);
+    }
 }
 
 static void narrow_to_groups(struct narrowing *x, struct permission p)
@@ -89,8 +88,8 @@ static void narrow_to_groups(struct narrowing *x, struct permission p)
     const struct name_list *groups = &x->scope->link->groups;
     struct slice pattern = p.name;
     for (size_t i = 0; i < groups->n; i++) {
-        p.name = pattern_contains(groups->item[i], pattern) ? pattern : groups->item[i];
-        if (pattern_contains(pattern, p.name))
+        p.name = link_pattern_contains(groups->item[i], pattern) ? pattern : groups->item[i];
+        if (link_pattern_contains(pattern, p.name))
             add_permission(x, p);
     }
 }
@@ -144,7 +143,9 @@ static void narrow_all(struct narrowing *x, const struct converted_acl *acl, siz
     consider_owned(x);
     for (size_t i = 0; i < n; i++) {
         struct permission p = permission_of_acl(&acl[i].acl, x->arena);
-        if (p.resource == ACCESS_TOPIC)
+        if (p.resource == ACCESS_TOPIC && x->changes->is_preview)
+            preview_topics(x, p);
+        else if (p.resource == ACCESS_TOPIC)
             narrow_to_topics(x, p, LINK_STANDING_FOLLOWED);
         else if (p.resource == ACCESS_GROUP)
             narrow_to_groups(x, p);
@@ -156,6 +157,71 @@ static void narrow_all(struct narrowing *x, const struct converted_acl *acl, siz
     for (size_t i = 0; i < n; i++)
         if (acl[i].acl.resource == ACCESS_TRANSACTIONAL_ID)
             narrow_to_writers(x, permission_of_acl(&acl[i].acl, x->arena));
+}
+
+/* ---- Residents ---- */
+
+/* One text stands for all topics, so that a wildcard does not give a finding for each. */
+static const char *left_out_text(struct narrowing *x, const struct permission *p, const char *why)
+{
+    const char *on = p->resource == ACCESS_TOPIC
+                         ? "topics"
+                         : arena_printf(x->arena, "%s %.*s", access_resource_name(p->resource),
+                                        SLICE_FMT(p->name));
+    return arena_printf(x->arena, "%s User:%.*s on %s is left out: %s",
+                        p->denies ? "deny" : "allow", SLICE_FMT(p->principal), on, why);
+}
+
+static bool is_withheld(struct narrowing *x, const struct residents *r, const struct permission *p,
+                        struct findings *f)
+{
+    const char *why = residents_conflict(r, p);
+    if (why) {
+        const char *text = left_out_text(x, p, why);
+        findings_add(f, FINDING_ERROR, "link.conflict", text);
+        x->changes->conflict = x->changes->conflict ? x->changes->conflict : text;
+    } else if (residents_would_revoke(r, p)) {
+        why = "it would stop an application that has moved";
+        findings_add(f, FINDING_WARNING, "link.acl", left_out_text(x, p, why));
+    }
+    return why != NULL;
+}
+
+static bool overlaps_any(const struct permission *p, const struct permission *other, size_t n)
+{
+    for (size_t i = 0; p->resource != ACCESS_TOPIC && i < n; i++)
+        if (other[i].resource == p->resource && other[i].operations & p->operations &&
+            principals_overlap(other[i].principal, p->principal) &&
+            link_patterns_overlap(other[i].name, p->name))
+            return true;
+    return false;
+}
+
+/* Without its denies, an allow would permit more here than at the source. */
+static void protect_residents(struct narrowing *x, struct findings *f)
+{
+    struct residents r;
+    struct permission *denied = NULL;
+    size_t n = 0, denied_n = 0, denied_cap = 0;
+    residents_open(&r, x->scope, x->arena);
+    for (size_t i = 0; i < x->n; i++) {
+        if (!is_withheld(x, &r, &x->item[i], f)) {
+            x->item[n++] = x->item[i];
+        } else if (x->item[i].denies) {
+            MEM_ROOM(denied, denied_n, denied_cap, 8);
+            denied[denied_n++] = x->item[i];
+        }
+    }
+    x->n = 0;
+    for (size_t i = 0; i < n; i++) {
+        if (x->item[i].denies || !overlaps_any(&x->item[i], denied, denied_n))
+            x->item[x->n++] = x->item[i];
+        else
+            findings_add(f, FINDING_WARNING, "link.acl",
+                         left_out_text(x, &x->item[i], "it overlaps a deny that is left out"));
+    }
+    mem_free(denied);
+    residents_close(&r);
 }
 
 /* ---- Grants ---- */
@@ -264,6 +330,7 @@ bool mirror_want_grants(struct rule_changes *c, const struct wire_describe_acls_
     size_t n = mirror_convert_acls(r, f, &acl);
     narrow_all(&x, acl, n, f);
     if (!x.is_too_large) {
+        protect_residents(&x, f);
         combine_operations(&x);
         want_all_grants(&x);
         rule_changes_finish(c);

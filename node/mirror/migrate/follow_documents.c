@@ -58,7 +58,8 @@ void rule_changes_want(struct rule_changes *c, const struct document *d, struct 
     struct slice name = choose_name(c, key, hint);
     const struct view_document *old = view_document_by_name(c->scope->view, c->kind, name);
     map_put(&c->wanted, name, c);
-    if (old && has_same_rule(old->document, d))
+    if (old && (has_same_rule(old->document, d) ||
+                view_link_has_handed_over(c->scope->view, c->kind, name)))
         return;
     struct document *named = arena_alloc(c->arena, sizeof *named);
     bool is_grant = c->kind == DOCUMENT_GRANT;

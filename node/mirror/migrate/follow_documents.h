@@ -24,6 +24,8 @@ struct rule_changes {
     struct rule_change *item;
     size_t n, cap;
     bool removes_imported;
+    bool is_preview;      /* set it to include the topics that are not copied yet */
+    const char *conflict; /* the first ACL that is left out because of a resident, or NULL */
 };
 
 /* Gives the document its name and description. `key` identifies it among the link's documents, and

@@ -2,6 +2,7 @@
 #include "access/client_quotas.h"
 #include "mirror/migrate/follow_documents.h"
 #include "mirror/migrate/follow_rules.h"
+#include "mirror/migrate/residents.h"
 #include "wire/api.h"
 
 enum { QUOTA_COUNT_MAX = 100000 }; /* of the limits that are not byte rates */
@@ -139,6 +140,8 @@ static void want_quotas(struct follow_quotas *f, struct rule_changes *c,
                         const struct wire_describe_client_quotas_response *r)
 {
     struct map others = {0};
+    struct residents residents;
+    residents_open(&residents, c->scope, c->arena);
     index_other_quotas(c, &others);
     f->quotas_n = f->left_out_n = 0;
     for (int32_t i = 0; i < r->entries_n; i++, f->quotas_n++) {
@@ -153,7 +156,12 @@ static void want_quotas(struct follow_quotas *f, struct rule_changes *c,
                            : q->client_id.n ? q->client_id
                                             : q->address;
         const struct quota *other = map_get(&others, key);
-        if (!other)
+        const char *why = other ? NULL : residents_quota_conflict(&residents, q);
+        f->left_out_n += why != NULL;
+        if (why)
+            mirror_problem_set(&f->problem, "link.conflict", "%s is left out: %s",
+                               mirror_quota_text(&r->entries[i], c->arena), why);
+        else if (!other)
             rule_changes_want(c, &d, key, slice_eq_str(who, "*") ? SLICE_LIT("default") : who,
                               false);
         else if (!has_same_limits(other, q))
@@ -163,6 +171,7 @@ static void want_quotas(struct follow_quotas *f, struct rule_changes *c,
                                mirror_quota_text(&r->entries[i], c->arena), SLICE_FMT(other->name));
     }
     map_free(&others);
+    residents_close(&residents);
     rule_changes_finish(c);
 }
 

@@ -115,7 +115,8 @@ void schemas_explain_collision(struct mirror_problem *p, int32_t id)
 {
     mirror_problem_set(p, "link.conflict",
                        "the source's schema ID %d belongs to another schema here, so its records "
-                       "would be misread; remove schemas from follow and keep the source's "
+                       "would be misread; remove registry and schemas from the Link and let its "
+                       "applications keep the source's "
                        "registry, or move into a cluster without that ID",
                        id);
 }

@@ -286,6 +286,121 @@ static void test_rules_stop_following_as_applications_move(void **state)
     world_close(&w);
 }
 
+#define OLD_LINK(members)                                                                          \
+    "[{\"kind\":\"Link\",\"name\":\"old\",\"source\":{\"servers\":[\"kafka.example:9092\"]},"      \
+    "\"topics\":[\"t.*\"],\"follow\":[\"acls\"]," members "}]"
+
+static void test_a_handover_is_permanent(void **state)
+{
+    struct world w;
+    (void)state;
+    open_links(&w);
+    FOLLOW(&w, ALLOW("al", READ, TOPIC, "t.*"), ALLOW("al", READ, GROUP, "billing"),
+           ALLOW("later", READ, GROUP, "shop-1"));
+    seal_topic(&w, "t.*");
+    copy_topic(&w, "old", "t.new");
+    FOLLOW(&w, ALLOW("al", READ, TOPIC, "t.*"));
+    assert_true(MAY(&w, "al", READ, TOPIC, "t.new") && MAY(&w, "al", READ, GROUP, "billing"));
+    assert_false(MAY(&w, "later", READ, GROUP, "shop-1"));
+    FOLLOW(&w, ALLOW("al", READ, TOPIC, "t.*"), ALLOW("al", READ, GROUP, "shop-2"));
+    assert_true(MAY(&w, "al", READ, GROUP, "shop-2"));
+    FOLLOW(&w, ALLOW("al", READ, TOPIC, "t.*"), DENY("al", READ, GROUP, "*"));
+    assert_true(MAY(&w, "al", READ, GROUP, "billing") && !MAY(&w, "al", READ, GROUP, "shop-2"));
+    world_close(&w);
+}
+
+static void test_a_deletion_during_the_handover_leaves_no_owner(void **state)
+{
+    const struct acl acl[] = {ALLOW("al", READ, TOPIC, "t.*"), ALLOW("al", READ, GROUP, "billing")};
+    struct world w;
+    (void)state;
+    open_links(&w);
+    follow_acls(&w, acl, 2);
+    seal_topic(&w, "t.*");
+    struct result out = delete_grant_of(&w, "");
+    assert_true(out.changed && !MAY(&w, "al", READ, GROUP, "billing"));
+    result_free(&out);
+    copy_topic(&w, "old", "t.new");
+    FOLLOW(&w, acl[0]);
+    follow_acls(&w, acl, 2);
+    assert_true(MAY(&w, "al", READ, GROUP, "billing"));
+    world_close(&w);
+}
+
+static void test_a_moved_group_can_leave_the_link(void **state)
+{
+    const struct acl acl[] = {ALLOW("al", READ, TOPIC, "t.*"), ALLOW("al", READ, GROUP, "*"),
+                              ALLOW("bo", READ, TOPIC, "t.b"), ALLOW("bo", READ, GROUP, "*")};
+    struct world w;
+    (void)state;
+    open_links(&w);
+    follow_acls(&w, acl, 4);
+    seal_topic(&w, "t.a");
+    world_must(&w, OLD_LINK("\"groups\":[\"next\"]"), true);
+    follow_acls(&w, acl, 4);
+    assert_true(MAY(&w, "al", READ, GROUP, "billing") && MAY(&w, "al", READ, GROUP, "next"));
+    assert_false(MAY(&w, "bo", READ, GROUP, "billing"));
+    world_close(&w);
+}
+
+#define OWN_GRANT(user, name)                                                                      \
+    "[{\"kind\":\"Grant\",\"name\":\"" user "\",\"principals\":[\"" user "\"],"                    \
+    "\"operations\":[\"all\"],\"groups\":[\"" name "\"],\"transactional_ids\":[\"" name "\"]}]"
+
+static void test_rules_cover_residents_only_if_they_are_shared(void **state)
+{
+    const struct acl acl[] = {
+        ALLOW("ann", WRITE, TOPIC, "t.a"),   ALLOW("*", READ, TOPIC, "t.b"),
+        DENY("ann", READ, GROUP, "shop-*"),  ALLOW("al", WRITE, TOPIC, "t.a"),
+        ALLOW("al", READ, GROUP, "*"),       ALLOW("al", WRITE, TRANSACTIONAL_ID, "*"),
+        ALLOW("ann", READ, GROUP, "shop-eu")};
+    const size_t n = sizeof acl / sizeof *acl;
+    struct world w;
+    (void)state;
+    open_links(&w);
+    world_must(&w, OWN_GRANT("ann", "shop-own"), true);
+    follow_acls(&w, acl, n);
+    assert_false(MAY(&w, "ann", WRITE, TOPIC, "t.a") || MAY(&w, "ann", READ, TOPIC, "t.b"));
+    assert_false(MAY(&w, "al", READ, GROUP, "shop-own") ||
+                 MAY(&w, "al", WRITE, TRANSACTIONAL_ID, "shop-own"));
+    assert_true(MAY(&w, "ann", READ, GROUP, "shop-own"));
+
+    world_must(&w, OWN_GRANT("al", "more"), true);
+    world_must(&w, OWN_GRANT("bo", "billing"), true);
+    follow_acls(&w, acl, n);
+    assert_true(MAY(&w, "al", WRITE, TOPIC, "t.a") && MAY(&w, "al", READ, GROUP, "billing"));
+
+    world_must(&w, OLD_LINK("\"shared\":{\"users\":[\"ann\"]}"), true);
+    follow_acls(&w, acl, n);
+    assert_true(MAY(&w, "ann", WRITE, TOPIC, "t.a") && MAY(&w, "ann", READ, GROUP, "shop-own"));
+    assert_false(MAY(&w, "ann", READ, GROUP, "shop-eu") || MAY(&w, "bo", READ, TOPIC, "t.b"));
+
+    world_must(&w, OLD_LINK("\"shared\":{\"groups\":[\"shop-own\"],\"transactional_ids\":[\"*\"]}"),
+               true);
+    follow_acls(&w, acl, n);
+    assert_true(MAY(&w, "al", WRITE, TRANSACTIONAL_ID, "shop-own") &&
+                !MAY(&w, "ann", READ, GROUP, "shop-own"));
+    world_close(&w);
+}
+
+static void test_a_copy_has_the_minimum_of_its_policy(void **state)
+{
+    struct world w;
+    (void)state;
+    cluster_open(&w, 3);
+    catalogue_allow_level(w.a, NULL, 0);
+    catalogue_allow_level(w.b, NULL, 0);
+    world_must(&w,
+               "[{\"kind\":\"Policy\",\"name\":\"p\",\"prefix\":\"t.\",\"min_insync_replicas\":{"
+               "\"min\":2}}," LINK("old", "\"*\"") "]",
+               true);
+    copy_topic(&w, "old", "t.a");
+    copy_topic(&w, "old", "u");
+    assert_int_equal(view_topic_by_name(view_of(&w), SLICE_LIT("t.a"))->min_insync_replicas, 2);
+    assert_int_equal(view_topic_by_name(view_of(&w), SLICE_LIT("u"))->min_insync_replicas, 1);
+    world_close(&w);
+}
+
 /* ---- Quotas ---- */
 
 static const char *convert_quota(const char *type, struct slice name, const char *key, double value,
@@ -424,6 +539,11 @@ int main(void)
         cmocka_unit_test(test_a_limited_request_has_whole_topics),
         cmocka_unit_test(test_delayed_and_foreign_requests_are_rejected),
         cmocka_unit_test(test_rules_stop_following_as_applications_move),
+        cmocka_unit_test(test_a_handover_is_permanent),
+        cmocka_unit_test(test_a_deletion_during_the_handover_leaves_no_owner),
+        cmocka_unit_test(test_a_moved_group_can_leave_the_link),
+        cmocka_unit_test(test_rules_cover_residents_only_if_they_are_shared),
+        cmocka_unit_test(test_a_copy_has_the_minimum_of_its_policy),
         cmocka_unit_test(test_quotas_are_converted),
         cmocka_unit_test(test_a_link_changes_only_its_own_versions),
         cmocka_unit_test(test_a_deleted_link_leaves_no_ownership),
