@@ -14,6 +14,7 @@ static const struct cli_option export_options[] = {
     {"subject", 0, "ID", "the person's ID; - reads it from standard input"},
     {"kind", 0, "KIND", "the kind of the ID; required if personal.subjects declares several"},
     {"topic", 0, "TOPIC", "only this topic and its derived topics; may be repeated"},
+    {"reference", 0, "TEXT", "names the request in the audit log"},
     END_OF_OPTIONS,
 };
 

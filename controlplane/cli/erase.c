@@ -376,6 +376,8 @@ int cli_personal_export(struct cli *c)
     json_writer_init(&w, &s.members);
     json_begin_object(&w);
     int rc = put_people(&s, &w);
+    if (cli_value(c, "reference"))
+        json_member_cstr(&w, "reference", cli_value(c, "reference"));
     if (rc == 0)
         rc = export_pages(&s);
     searching_free(&s);

@@ -86,8 +86,10 @@ static struct slice cell_text(struct slice cell)
     return slice_take(&text, "'") && needs_apostrophe(text) ? text : cell;
 }
 
-/* Reads the first column of a line, which it may overwrite. Returns what is wrong, or NULL. */
-static const char *read_line(uint8_t *line, size_t size, struct slice separators, struct slice *id)
+/* Reads the first column of a line, which it may overwrite. Returns what is wrong, or NULL.
+ * *padded receives a quoted ID with the spaces around it, if it has any. */
+static const char *read_line(uint8_t *line, size_t size, struct slice separators, struct slice *id,
+                             struct slice *padded)
 {
     struct slice rest = trim_spaces(slice_of(line, size));
     bool is_quoted = slice_take(&rest, "\"") || slice_take(&rest, "=\"");
@@ -102,6 +104,7 @@ static const char *read_line(uint8_t *line, size_t size, struct slice separators
         *id = slice_of(rest.p, n);
         rest = slice_from(rest, n);
     }
+    *padded = is_quoted && trim_spaces(*id).n < id->n ? *id : SLICE_NULL;
     *id = cell_text(trim_spaces(*id));
     if (!has_only_empty_columns(rest, separators))
         return "the line seems to have several columns: save only the column of IDs. If an ID "
@@ -126,25 +129,32 @@ static bool read_separator(struct slice line, struct slice *separators)
     return true;
 }
 
+static void add_new_id(struct subjects_file *f, struct map *seen, struct slice id)
+{
+    if (id.n == 0 || map_put(seen, id, f))
+        return;
+    MEM_ROOM(f->id, f->n, f->cap, 64);
+    f->id[f->n++] = id;
+}
+
 static int add_ids(struct subjects_file *f, const char *name, struct map *seen, struct err *err)
 {
-    struct slice text = bytes_slice(&f->text), separators = SLICE_LIT(",;\t"), id;
+    struct slice text = bytes_slice(&f->text), separators = SLICE_LIT(",;\t"), id, padded;
     for (size_t from = 0, at = 0; from < text.n; from = ++at) {
         while (at < text.n && text.p[at] != '\n' && text.p[at] != '\r')
             at++;
         if (from == 0 && read_separator(slice_of(text.p, at), &separators))
             continue;
-        const char *why = read_line(f->text.p + from, at - from, separators, &id);
+        const char *why = read_line(f->text.p + from, at - from, separators, &id, &padded);
         if (why)
             return err_set(err, ERR_INVALID, "%s:%zu: %s", name, text_line(text, from), why);
-        if (id.n > ERASURE_SUBJECT_MAX_BYTES)
+        if (id.n > ERASURE_SUBJECT_MAX_BYTES || padded.n > ERASURE_SUBJECT_MAX_BYTES)
             return err_set(err, ERR_INVALID,
                            "%s:%zu: an ID has at most %d bytes; put one on each line", name,
                            text_line(text, from), ERASURE_SUBJECT_MAX_BYTES);
-        if (id.n == 0 || map_put(seen, id, f))
-            continue;
-        MEM_ROOM(f->id, f->n, f->cap, 64);
-        f->id[f->n++] = id;
+        add_new_id(f, seen, id);
+        if (id.n > 0) /* the spaces may be an accident, or the padding of a CHAR column */
+            add_new_id(f, seen, padded);
     }
     return 0;
 }

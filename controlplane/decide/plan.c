@@ -374,8 +374,8 @@ static void tell_warnings(struct plan *p, struct slice topic)
     size_t more = d && d->schema ? schema_warnings_omitted(d->schema, &is_exact) : 0;
     plan_omit(p, is_exact ? OMITTED_EXACTLY : OMITTED_AT_LEAST,
               plan_code_name(WARNING_SCHEMA_WARNING), topic, more);
-    unsigned unmatched = d ? index_items_unmatched(d->document, d->schema) : 0;
-    for (size_t i = 0; unmatched >> i; i++)
+    uint64_t unmatched = d ? index_items_unmatched(d->document, d->schema) : 0;
+    for (size_t i = 0; i < INDEX_ITEMS_MAX; i++)
         if (unmatched >> i & 1)
             plan_impact(p, WARNING_INDEX_UNMATCHED, DOCUMENT_TOPIC, topic, -1,
                         "index %.*s can match nothing: the schema allows no string or number there",

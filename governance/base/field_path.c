@@ -84,6 +84,13 @@ static bool select_node(const struct field_resolver *r, uint32_t node)
     return true;
 }
 
+static bool end_at_node(const struct field_resolver *r, uint32_t node, struct slice rest)
+{
+    if (rest.n && r->missed)
+        r->missed(r->user, node, rest);
+    return !rest.n && select_node(r, node);
+}
+
 static bool resolve_in_children(const struct field_resolver *r, uint32_t node, struct slice pointer)
 {
     const struct json_doc *doc = r->doc;
@@ -133,7 +140,7 @@ static bool resolve_in_object(const struct field_resolver *r, uint32_t node, str
         return resolve_at(r, member, step->rest);
     if (r->unwraps_unions && r->doc->node[node].count == 1)
         return resolve_in_children(r, node, pointer);
-    return !pointer.n && select_node(r, node);
+    return end_at_node(r, node, pointer);
 }
 
 static bool resolve_at(const struct field_resolver *r, uint32_t node, struct slice pointer)
@@ -146,7 +153,7 @@ static bool resolve_at(const struct field_resolver *r, uint32_t node, struct sli
         return resolve_in_array(r, node, pointer, &step);
     if (!step.is_subtree && type == JSON_OBJECT)
         return resolve_in_object(r, node, pointer, &step);
-    return (step.is_subtree || !pointer.n) && select_node(r, node);
+    return step.is_subtree ? select_node(r, node) : end_at_node(r, node, pointer);
 }
 
 void field_path_resolve(const struct field_resolver *r, struct slice pointer)

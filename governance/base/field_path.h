@@ -75,6 +75,8 @@ struct field_resolver {
     /* Optional. Can a union have a branch of this name? An asterisk looks inside such a wrapper. */
     bool (*names_branch)(void *user, struct slice name);
     void (*found)(void *user, uint32_t node);
+    /* Optional. The pointer cannot go on from this object or scalar. `rest` is part of it. */
+    void (*missed)(void *user, uint32_t node, struct slice rest);
     void *user;
 };
 

@@ -417,7 +417,8 @@ static const struct field topic_fields[] = {
      .item_most = INDEX_ITEM_MAX_BYTES, .standard = "", .later = true, .feature = "INDEX",
      .form = "^(header:.|(key|(key)?(/([^~/]|~[01])*)+)$)",
      .about = "Further IDs by which [`writ trace`](../how-to/trace-a-request.md) finds a record: "
-              "`key`, `header:NAME`, or a JSON Pointer such as `/order/id`."},
+              "`key`, `header:NAME`, or a JSON Pointer such as `/order/id`. More than 8 need "
+              "`personal.subjects`."},
     {"rules", FIELD_RULES, AT(contract, rules), .most = POLICY_RULES_MAX, .standard = "",
      .later = true, .feature = "RULES", .about = "[Conditions](#rule) that each record must meet."},
     {"personal.mode", FIELD_CHOICE, AT(contract, personal.mode), .choices = field_personal_modes,
@@ -457,7 +458,8 @@ static const struct field topic_fields[] = {
      .about = "Instead of `personal.subjects`: the item of `index` that identifies a person, "
               "without a kind."},
     {"personal.former_subjects", FIELD_LIST, AT(contract, personal.former_subjects),
-     .most = INDEX_ITEMS_MAX - 1, .item_most = INDEX_ITEM_MAX_BYTES, .standard = "", .later = true,
+     .most = INDEX_PLAIN_ITEMS_MAX - 1, .item_most = INDEX_ITEM_MAX_BYTES, .standard = "",
+     .later = true,
      .about = "Items of `index` that identified a person in older records. For a record without "
               "`personal.subject`, the first of these that it has counts."},
     {"personal.replace", FIELD_VALUES, AT(contract, personal.replace_pointers),

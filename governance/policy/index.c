@@ -35,13 +35,13 @@ void index_items_check(struct document_errors *errors, const struct contract *c)
     }
 }
 
-unsigned index_items_unmatched(const struct document *d, const struct schema *value)
+uint64_t index_items_unmatched(const struct document *d, const struct schema *value)
 {
     const struct contract *c = &d->topic;
     struct document_errors errors = {0};
     const struct subject_items subjects = personal_subjects(&c->personal);
     struct schema *key = NULL;
-    unsigned unmatched = 0;
+    uint64_t unmatched = 0;
     for (size_t i = 0; i < c->index.n; i++) {
         struct slice pointer;
         enum index_source source = index_item_parse(c->index.item[i], &pointer);
@@ -51,7 +51,7 @@ unsigned index_items_unmatched(const struct document *d, const struct schema *va
         struct slice text = source == INDEX_KEY ? c->key.schema_text : c->value.schema_text;
         if (s && !schema_path_may_match(s, text, pointer,
                                         subject_items_path_options(&subjects, c->index.item[i])))
-            unmatched |= 1U << i;
+            unmatched |= UINT64_C(1) << i;
     }
     schema_unref(key);
     document_errors_free(&errors);

@@ -4,7 +4,11 @@
 
 #include "policy/contract.h"
 
-enum { INDEX_ITEMS_MAX = 8, INDEX_ITEM_MAX_BYTES = 256 };
+enum {
+    INDEX_ITEMS_MAX = 64,      /* sets of items are the bits of a uint64_t */
+    INDEX_PLAIN_ITEMS_MAX = 8, /* without personal.subjects, as release 0.4.0 requires */
+    INDEX_ITEM_MAX_BYTES = 256,
+};
 
 enum index_source { INDEX_INVALID, INDEX_KEY, INDEX_VALUE, INDEX_HEADER };
 
@@ -14,6 +18,6 @@ enum index_source index_item_parse(struct slice item, struct slice *detail);
 void index_items_check(struct document_errors *errors, const struct contract *c);
 /* Returns a bit for each item that no valid record can match. `value` is the contract's compiled
  * schema, or NULL. */
-unsigned index_items_unmatched(const struct document *d, const struct schema *value);
+uint64_t index_items_unmatched(const struct document *d, const struct schema *value);
 
 #endif

@@ -5,7 +5,8 @@
 
 #include <sodium.h>
 
-#define PSEUDONYM_DOMAIN "@example.com" /* validators reject the domain .invalid */
+#define PSEUDONYM_DOMAIN    "@example.com" /* validators reject the domain .invalid */
+#define PSEUDONYM_ID_PREFIX "\xffpseudonym "
 
 enum { PSEUDONYM_HASH_BYTES = crypto_shorthash_siphashx24_BYTES, PSEUDONYM_SHORT_BYTES = 192 };
 _Static_assert(PSEUDONYM_SECRET_BYTES == crypto_shorthash_siphashx24_KEYBYTES, "it is the key");
@@ -84,6 +85,19 @@ void pseudonym_make(const uint8_t *secret, struct slice kind, struct slice id,
                                                                               : MASK_ID_TEXT;
     write_form(hash, out);
     bytes_free(&room);
+}
+
+struct slice pseudonym_as_id(struct slice pseudonym, struct bytes *room)
+{
+    bytes_clear(room);
+    bytes_add_str(room, PSEUDONYM_ID_PREFIX);
+    bytes_add_slice(room, pseudonym);
+    return bytes_slice(room);
+}
+
+bool pseudonym_is_id(struct slice id)
+{
+    return slice_starts(id, SLICE_LIT(PSEUDONYM_ID_PREFIX));
 }
 
 void pseudonym_stamp(const uint8_t *secret, const struct personal *p,

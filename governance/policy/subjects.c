@@ -172,6 +172,18 @@ struct subject_items subject_items_of_kind(const struct subject_items *s, struct
     return some;
 }
 
+uint64_t subject_items_alike(const struct subject_items *s, uint64_t given)
+{
+    uint64_t alike = 0;
+    for (size_t i = 0; i < s->n; i++) {
+        if (!((given & ~alike) >> i & 1))
+            continue;
+        for (size_t k = 0; k < s->n; k++)
+            alike |= (uint64_t)slice_eq(s->kind[k], s->kind[i]) << k;
+    }
+    return alike;
+}
+
 struct slice subject_items_join(const struct subject_items *s, struct arena *a)
 {
     const char *text = "";
@@ -223,6 +235,9 @@ static void add_to_index(struct document_errors *errors, struct contract *c, str
 void subjects_read(struct document_errors *errors, struct contract *c, struct arena *a)
 {
     const struct personal *p = &c->personal;
+    if (p->subject_places.n == 0 && c->index.n > INDEX_PLAIN_ITEMS_MAX)
+        document_errors_add(errors, VIOLATION_LIMIT, "/index", "has %zu entries; at most %d",
+                            c->index.n, INDEX_PLAIN_ITEMS_MAX);
     if (p->subject_places.n > 0 && (p->subject.n > 0 || p->former_subjects.n > 0))
         document_errors_add(errors, VIOLATION_VALUE_INVALID, "/personal/subjects",
                             "replaces personal.subject and personal.former_subjects: list their "

@@ -44,6 +44,8 @@ bool subject_items_have(const struct subject_items *s, struct slice item);
 unsigned subject_items_path_options(const struct subject_items *s, struct slice item);
 /* The items that can hold an ID of this kind: all of them, if they or the ID have no kind. */
 struct subject_items subject_items_of_kind(const struct subject_items *s, struct slice kind);
+/* The items that have the kind of one of the given ones. Both sets have a bit for each index. */
+uint64_t subject_items_alike(const struct subject_items *s, uint64_t given);
 /* As text, with one item on each line: "PLACE", or "KIND=PLACE". */
 struct slice subject_items_join(const struct subject_items *s, struct arena *a);
 struct subject_items subject_items_split(struct slice text);

@@ -85,6 +85,7 @@ enum {
     LISTED_TOO_NARROW = 8, /* in the newest version, a type that cannot hold the pseudonym */
     LISTED_FUTURE = 16,    /* it will also show fields that are added later */
     LISTED_IN_MAP = 32,    /* in the newest version, `*` meets keys that the mask does not list */
+    LISTED_IN_OPAQUE = 64, /* alone: it only leads into a Protobuf Struct or Any */
 };
 /* `kind` is that of a pseudonym, or SLICE_NULL. */
 unsigned schema_mask_follow_listed(const struct schema_mask *m, struct slice pointer,

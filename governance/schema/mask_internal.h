@@ -123,6 +123,9 @@ struct mask_state mask_state_of_member(struct mask_stepper *k, const struct mask
 struct mask_state mask_state_of_item(struct mask_stepper *k, const struct mask_state *from);
 struct mask_state mask_state_of_branch(struct mask_stepper *k, const struct mask_state *from,
                                        const struct outline_member *branch);
+/* For each member of the own type, whether any version gives it this name. It is temporary. */
+const bool *mask_members_named(struct mask_stepper *k, const struct mask_state *from,
+                               struct slice name);
 /* Might something inside be hidden? */
 bool mask_state_is_live(const struct schema_mask *m, const struct mask_state *s);
 

@@ -254,7 +254,7 @@ void mask_list_branch(struct mask_stepper *k, const struct mask_state *from,
 struct listed_walk {
     struct arena arena;
     struct slice kind; /* of the pseudonym; p is NULL for a pointer of `show` */
-    bool is_newest;
+    bool is_newest, meets_opaque;
     int64_t steps;
 };
 
@@ -311,6 +311,7 @@ static unsigned follow_listed(struct listed_walk *w, struct walk_position at, st
     struct listed_step step = mask_take_listed(&rest, &w->arena);
     if (step.is_subtree)
         return at.edge && at.edge->is_hidden ? LISTED_OVERRIDDEN : LISTED_SHOWN | LISTED_FUTURE;
+    w->meets_opaque |= t && t->kind == OUTLINE_OPAQUE && t->has_numbers;
     if (!t || t->kind == OUTLINE_OPAQUE || (w->steps -= 1 + t->n) < 0)
         return 0;
     unsigned found = 0, members = 0;
@@ -346,6 +347,7 @@ unsigned schema_mask_follow_listed(const struct schema_mask *m, struct slice poi
                                    struct slice kind)
 {
     unsigned found = 0;
+    bool meets_opaque = false;
     for (size_t i = 0; i < m->versions_n && !m->is_too_complex; i++) {
         const struct mask_version *v = &m->version[i];
         for (uint32_t root = 0; root < v->outline.roots_n; root++) {
@@ -355,8 +357,9 @@ unsigned schema_mask_follow_listed(const struct schema_mask *m, struct slice poi
             if (!plan->is_too_complex)
                 found |= follow_listed(
                     &w, (struct walk_position){v->outline.root[root], &plan->root}, pointer);
+            meets_opaque |= w.meets_opaque;
             arena_free(&w.arena);
         }
     }
-    return found;
+    return found == 0 && meets_opaque ? LISTED_IN_OPAQUE : found;
 }

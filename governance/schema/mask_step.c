@@ -366,6 +366,25 @@ static struct counterparts find_members(struct mask_stepper *k, const struct mas
     return list;
 }
 
+const bool *mask_members_named(struct mask_stepper *k, const struct mask_state *from,
+                               struct slice name)
+{
+    bool *is_named = arena_zalloc(&k->temporary, from->own->n + 1, sizeof *is_named);
+    struct name_set names = {0};
+    add_names(k, &names, &name, 1);
+    for (size_t i = 0; i < from->types_n; i++) { /* Protobuf's names have several spellings */
+        const struct outline *t = from->type[i];
+        for (uint32_t m = 0; t->has_numbers && m < t->n; m++, k->steps--)
+            if (mask_step_names(t, &t->member[m], name, false))
+                add_names(k, &names, t->member[m].name, 1);
+    }
+    struct counterparts list = find_members(k, from, &names);
+    for (size_t i = 0; i < list.n; i++)
+        if (list.item[i].parent == from->own && list.item[i].member)
+            is_named[list.item[i].member - from->own->member] = true;
+    return is_named;
+}
+
 struct mask_state mask_state_of_member(struct mask_stepper *k, const struct mask_state *from,
                                        const struct outline_member *member, struct slice key)
 {

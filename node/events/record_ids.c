@@ -5,18 +5,21 @@
 #include "base/mem.h"
 #include "catalogue/masks/view_personal.h"
 #include "catalogue/schemas/subjects.h"
+#include "events/id_forms.h"
+#include "events/strays.h"
 #include "events/value.h"
 #include "policy/correlation.h"
 #include "policy/erasure_digest.h"
 #include "policy/hidden_headers.h"
 #include "policy/personal.h"
+#include "policy/pseudonym.h"
 #include "policy/trace_id.h"
 #include "schema/field_path.h"
 
 enum {
     RULES_VERSION = 7, /* raise it when the same record yields other IDs: indexes are rebuilt */
+    SUBJECTS_RULES_VERSION = 1, /* the same, only for contracts with personal.subjects */
     SCHEMAS_KEPT = 8,
-    UUID_BYTES = 16,
     BINARY_SEARCH_MAX_BYTES = 64 << 20, /* a record's IDs times the size of its key or value */
 };
 
@@ -25,6 +28,8 @@ struct record_ids {
     const struct contract *contract; /* NULL: it names no IDs */
     struct contract narrowed;        /* of record_ids_select_items */
     struct subject_items subjects;
+    struct strays strays;
+    uint64_t answered; /* the places at which the record has an ID, as bits */
     struct bytes canonical;
     enum topic_kind kind;
     bool expects_json, undecodable, has_too_many;
@@ -76,6 +81,7 @@ void record_ids_free(struct record_ids *x)
         if (x->compiled[i].schema)
             schema_unref(x->compiled[i].schema);
     values_free(&x->values);
+    strays_free(&x->strays);
     json_free(&x->doc);
     arena_free(&x->arena);
     bytes_free(&x->canonical);
@@ -91,12 +97,16 @@ const struct view_topic *record_ids_origin(const struct view *v, const struct vi
 
 uint64_t record_ids_digest(const struct view *v, const struct view_topic *t)
 {
+    bool is_ladder = view_is_ladder(t);
     t = record_ids_origin(v, t);
     const struct contract *c = t->contract;
-    uint64_t digest = RULES_VERSION;
+    uint64_t digest = strays_digest(v, t, RULES_VERSION);
+    if (is_ladder && c && c->personal.pseudonym_places.n > 0)
+        digest = ~digest;
     for (size_t i = 0; c && i < c->personal.subject_places.n; i++)
-        digest = hash_bytes(c->personal.subject_places.item[i],
-                            ~digest + subject_kind_ignores_case(c->personal.subject_kinds.item[i]));
+        digest = hash_bytes(
+            c->personal.subject_places.item[i],
+            hash_bytes(c->personal.subject_kinds.item[i], digest + SUBJECTS_RULES_VERSION));
     for (size_t i = 0; c && i < c->index.n; i++) {
         struct slice detail;
         enum index_source source = index_item_parse(c->index.item[i], &detail);
@@ -126,6 +136,7 @@ void record_ids_select(struct record_ids *x, const struct view *v, const struct 
     x->subjects.n = 0;
     if (x->contract && x->contract->personal.subject_places.n > 0)
         x->subjects = personal_subjects(&x->contract->personal);
+    strays_select(&x->strays, v, t, &x->subjects);
     values_use_topic(&x->values, v, x->contract ? t : NULL);
 }
 
@@ -139,6 +150,7 @@ void record_ids_select_items(struct record_ids *x, const struct view *v, const s
     x->narrowed = t->contract ? *t->contract : (struct contract){.name = t->name};
     x->narrowed.index = (struct name_list){x->subjects.item, items->n};
     x->contract = &x->narrowed;
+    strays_select(&x->strays, v, t, &x->subjects);
     values_use_topic(&x->values, v, t);
 }
 
@@ -157,32 +169,30 @@ void record_ids_expect_json(struct record_ids *x, bool on)
     x->expects_json = on;
 }
 
-static struct slice uuid_text(struct arena *a, const uint8_t *p)
-{
-    return slice_str(arena_printf(a, "%08x-%04x-%04x-%04x-%04x%08x", be32_get(p), be16_get(p + 4),
-                                  be16_get(p + 6), be16_get(p + 8), be16_get(p + 10),
-                                  be32_get(p + 12)));
-}
-
-/* Every ID at a place of personal.subjects counts, so only the record's size limits their number.
- */
-static bool is_limited(const struct record_ids *x, const struct record_id *id)
+/* The index of the ID's source among the places of personal.subjects, or SIZE_MAX. */
+static size_t subject_place(const struct record_ids *x, struct slice source, bool is_content)
 {
     for (size_t i = 0; subject_items_have_kinds(&x->subjects) && i < x->subjects.n; i++) {
         struct slice name, item = x->subjects.item[i];
-        if (id->is_content ? slice_eq(id->source, item)
-                           : index_item_parse(item, &name) == INDEX_HEADER &&
-                                 slice_eq_nocase(id->source, name))
-            return false;
+        if (is_content
+                ? slice_eq(source, item)
+                : index_item_parse(item, &name) == INDEX_HEADER && slice_eq_nocase(source, name))
+            return i;
     }
-    return !id->is_alias;
+    return SIZE_MAX;
 }
 
+/* Every ID at such a place counts, so only the record's size limits their number. */
 static void push_id(struct record_ids *x, struct record_id id)
 {
     if (!id.text.n)
         return;
-    if (is_limited(x, &id) && x->limited_n++ >= RECORD_IDS_MAX) {
+    size_t place = subject_place(x, id.source, id.is_content);
+    if (place != SIZE_MAX) {
+        x->answered |= UINT64_C(1) << place;
+        if (stray_may_be_json(id.text))
+            strays_add(&x->strays, id.text, UINT64_C(1) << place);
+    } else if (!id.is_alias && x->limited_n++ >= RECORD_IDS_MAX) {
         x->undecodable = x->has_too_many = true;
         return;
     }
@@ -214,7 +224,7 @@ static bool ignores_case(struct slice text)
 static void add(struct record_ids *x, struct slice text, struct slice source, bool is_content)
 {
     if (text.n == UUID_BYTES && values_kind(text) == SHOWN_BINARY) /* as Spring writes them */
-        add_normal(x, uuid_text(&x->arena, text.p), source, is_content);
+        add_normal(x, id_uuid_text(&x->arena, text.p), source, is_content);
     else if (correlation_canonical(text).n != text.n || ignores_case(text))
         add_normal(x, correlation_canonical(text), source, is_content);
     else
@@ -235,42 +245,9 @@ static void add_integer(struct record_ids *x, struct slice data, struct slice so
 
 /* ---- IDs in headers ---- */
 
-enum header_kind { HEADER_OTHER, HEADER_ID, HEADER_TRACE, HEADER_DATADOG, HEADER_DATADOG_TAGS };
-
-static enum header_kind header_kind_of(struct slice name)
-{
-    static const struct {
-        char name[20];
-        enum header_kind kind;
-    } known[] = {
-        {"traceparent", HEADER_ID},
-        {"cetraceparent", HEADER_ID},
-        {"correlationid", HEADER_ID},
-        {"xcorrelationid", HEADER_ID},
-        {"ceid", HEADER_ID},
-        {"cecorrelationid", HEADER_ID},
-        {"xrequestid", HEADER_ID},
-        {"kafkacorrelationid", HEADER_ID},
-        {"requestid", HEADER_ID},
-        {"b3", HEADER_TRACE},
-        {"xb3traceid", HEADER_TRACE},
-        {"ubertraceid", HEADER_TRACE},
-        {"xamzntraceid", HEADER_TRACE},
-        {"awstraceheader", HEADER_TRACE},
-        {"sentrytrace", HEADER_TRACE},
-        {"xdatadogtraceid", HEADER_DATADOG},
-        {"xdatadogtags", HEADER_DATADOG_TAGS},
-    };
-    for (size_t i = 0; name.n && i < sizeof known / sizeof *known; i++)
-        if ((name.p[0] | 0x20) == known[i].name[0] &&
-            field_names_alike(name, slice_str(known[i].name)))
-            return known[i].kind;
-    return HEADER_OTHER;
-}
-
 bool record_ids_is_id_header(struct slice name)
 {
-    return header_kind_of(name) != HEADER_OTHER;
+    return id_header_kind(name) != HEADER_OTHER;
 }
 
 static void add_header_id(struct record_ids *x, struct slice value, struct slice source,
@@ -323,7 +300,7 @@ static bool add_header_ids(struct record_ids *x, const struct wire_record *r)
     bool structured = false;
     wire_header_iter_init(&it, r);
     while (wire_header_next(&it, &h)) {
-        enum header_kind kind = header_kind_of(h.key);
+        enum header_kind kind = id_header_kind(h.key);
         if (kind == HEADER_ID)
             add_header_id(x, h.value, h.key, false);
         else
@@ -342,19 +319,6 @@ static bool add_header_ids(struct record_ids *x, const struct wire_record *r)
 }
 
 /* ---- IDs in keys and values ---- */
-
-/* Protobuf's JSON form spells order_id as orderId. */
-static uint32_t member_like(const struct json_doc *doc, uint32_t node, struct slice name)
-{
-    uint32_t i = json_type(doc, node) == JSON_OBJECT ? json_first(doc, node) : JSON_NONE;
-    while (i != JSON_NONE) {
-        uint32_t value = json_sibling(doc, node, i);
-        if (field_names_alike(json_raw(doc, i), name))
-            return value;
-        i = json_sibling(doc, node, value);
-    }
-    return JSON_NONE;
-}
 
 static void add_scalar(struct record_ids *x, uint32_t node, struct slice source)
 {
@@ -383,17 +347,27 @@ struct indexed_part {
 struct indexed_search {
     struct record_ids *x;
     const struct indexed_part *part;
+    struct slice pointer;
+    size_t place; /* see subject_place */
 };
+
+static struct stray_miss miss_at(const struct indexed_search *s, uint32_t node, struct slice step)
+{
+    return (struct stray_miss){node, s->place, (size_t)(step.p - s->pointer.p)};
+}
 
 static uint32_t member_of_step(void *user, uint32_t node, struct slice step)
 {
-    const struct record_ids *x = ((struct indexed_search *)user)->x;
-    const struct indexed_part *part = ((struct indexed_search *)user)->part;
+    const struct indexed_search *s = user;
+    struct record_ids *x = s->x;
+    const struct indexed_part *part = s->part;
     const struct versions *v = &x->values.versions[part->is_key];
     struct slice name = slice_from(step, 1), alias;
     uint32_t member = json_at(&x->doc, node, step);
     if (member == JSON_NONE && part->format == SCHEMA_PROTOBUF)
-        return member_like(&x->doc, node, name);
+        member = id_member_like(&x->doc, node, name);
+    if (member == JSON_NONE && s->place != SIZE_MAX && schema_is_needed_to_decode(part->format))
+        return strays_find_renamed(&x->strays, &x->doc, miss_at(s, node, step));
     for (size_t i = 0; member == JSON_NONE && v->history.n && v->current &&
                        (alias = schema_field_alias(v->current, name, i)).p;
          i++)
@@ -411,19 +385,39 @@ static bool is_branch_name(void *user, struct slice name)
 static void add_found(void *user, uint32_t node)
 {
     const struct indexed_search *s = user;
-    add_scalar(s->x, node, s->part->item);
+    struct record_ids *x = s->x;
+    add_scalar(x, node, s->part->item);
+    if (s->place != SIZE_MAX && json_type(&x->doc, node) == JSON_OBJECT)
+        strays_add(&x->strays, arena_copy(&x->arena, json_raw(&x->doc, node)),
+                   UINT64_C(1) << s->place);
+}
+
+/* A string in place of the whole value has an unknown encoding, unless it is JSON again. */
+static void add_missed(void *user, uint32_t node, struct slice rest)
+{
+    const struct indexed_search *s = user;
+    struct record_ids *x = s->x;
+    if (s->place == SIZE_MAX)
+        return;
+    strays_note_miss(&x->strays, miss_at(s, node, rest));
+    if ((s->part->format == SCHEMA_PROTOBUF && id_is_in_undecoded_any(&x->doc, node)) ||
+        (node == 0 && json_type(&x->doc, 0) == JSON_STRING &&
+         !stray_may_be_json(json_raw(&x->doc, 0))))
+        x->is_unread[s->part->is_key] = true;
 }
 
 static void add_at(struct record_ids *x, const struct indexed_part *part, struct slice pointer)
 {
     unsigned options = subject_items_path_options(&x->subjects, part->item);
+    struct indexed_search search = {x, part, pointer, subject_place(x, part->item, true)};
     field_path_resolve(&(struct field_resolver){.doc = &x->doc,
                                                 .options = options,
                                                 .unwraps_unions = part->format == SCHEMA_AVRO,
                                                 .find_member = member_of_step,
                                                 .names_branch = is_branch_name,
                                                 .found = add_found,
-                                                .user = &(struct indexed_search){x, part}},
+                                                .missed = add_missed,
+                                                .user = &search},
                        pointer);
 }
 
@@ -446,6 +440,9 @@ static bool add_fields(struct record_ids *x, struct indexed_part *part, struct s
             (pointer.n || part->format != SCHEMA_BYTES))
             add_at(x, part, pointer);
     }
+    if (x->strays.misses_n > 0)
+        strays_settle(&x->strays, &x->doc, ~subject_items_alike(&x->subjects, x->answered),
+                      &x->arena);
     return true;
 }
 
@@ -463,8 +460,8 @@ static void add_decoded(struct record_ids *x, struct indexed_part *part,
         x->is_unread[part->is_key] = true;
         return;
     }
-    x->is_unread[part->is_key] = !add_fields(x, part, bytes_slice(&v->text));
-    x->undecodable |= x->is_unread[part->is_key];
+    if (!add_fields(x, part, bytes_slice(&v->text)))
+        x->undecodable = x->is_unread[part->is_key] = true;
     size_t likely_end = v->reading.outcome == READING_UNDECIDED ? first : x->n;
     for (size_t i = 0; i < v->reading.also_n; i++)
         if (values_print_by(v, v->reading.also[i], part->is_key ? r->key : r->value))
@@ -513,31 +510,6 @@ struct slice record_ids_attribute(size_t i)
     return i < sizeof pointers / sizeof *pointers ? slice_str(pointers[i]) : SLICE_NULL;
 }
 
-/* JSON shows Protobuf's bytes in base64, and Avro's with one character for each byte. */
-static bool read_binary_uuid(struct slice text, uint8_t out[UUID_BYTES])
-{
-    enum { BASE64_CHARACTERS = 24 };
-    if (text.n == BASE64_CHARACTERS && slice_eq_str(slice_from(text, text.n - 2), "==")) {
-        struct bytes decoded = {0};
-        bool is_uuid = base64_get(text, &decoded) && decoded.n == UUID_BYTES;
-        if (is_uuid)
-            memcpy(out, decoded.p, UUID_BYTES);
-        bytes_free(&decoded);
-        return is_uuid;
-    }
-    size_t n = 0, at = 0;
-    for (; at < text.n && n < UUID_BYTES; at++) {
-        uint8_t lead = text.p[at];
-        if (lead < 0x80)
-            out[n++] = lead;
-        else if ((lead & 0xfe) == 0xc2 && at + 1 < text.n)
-            out[n++] = (uint8_t)(lead << 6 | (text.p[++at] & 0x3f));
-        else
-            return false;
-    }
-    return at == text.n && n == UUID_BYTES && values_kind(slice_of(out, n)) == SHOWN_BINARY;
-}
-
 /* A string can look like the JSON form of bytes, but only a binary field is stored as those bytes.
  * This holds for every schema version and union branch, and for MessagePack, whose schema has no
  * binary type. Where it cannot be checked, the format decides, so that an erasure misses nothing.
@@ -563,10 +535,10 @@ static void add_binary_uuids(struct record_ids *x, const struct wire_record *r)
     for (size_t i = 0, n = x->n; i < n; i++) {
         struct record_id id = x->id[i];
         uint8_t uuid[UUID_BYTES];
-        if (!id.is_content || id.is_normal || !read_binary_uuid(id.text, uuid) ||
+        if (!id.is_content || id.is_normal || !id_read_binary_uuid(id.text, uuid) ||
             !is_binary_field(x, r, id.source, uuid, n))
             continue;
-        id.text = uuid_text(&x->arena, uuid);
+        id.text = id_uuid_text(&x->arena, uuid);
         id.is_normal = id.is_alias = true;
         push_id(x, id);
     }
@@ -588,12 +560,30 @@ static void add_canonical_ids(struct record_ids *x, struct slice item, struct sl
     }
 }
 
+/* A consumer without clearance hands back masked records, whose IDs may be pseudonyms. */
+static void add_pseudonyms(struct record_ids *x)
+{
+    if ((x->kind != TOPIC_RETRY && x->kind != TOPIC_DEAD_LETTERS) ||
+        x->contract->personal.pseudonym_places.n == 0)
+        return;
+    for (size_t i = 0, n = x->n; i < n; i++) {
+        struct record_id id = x->id[i];
+        if (subject_place(x, id.source, id.is_content) == SIZE_MAX)
+            continue;
+        id.text = arena_copy(&x->arena, pseudonym_as_id(id.text, &x->canonical));
+        id.is_alias = id.is_pseudonym = true;
+        id.is_normal = false;
+        push_id(x, id);
+    }
+}
+
 static size_t read_all_ids(struct record_ids *x, const struct wire_record *r,
                            const struct record_id **out)
 {
     if (x->arena.used_bytes)
         arena_reset(&x->arena);
-    x->n = x->limited_n = 0;
+    x->n = x->limited_n = x->strays.n = 0;
+    x->answered = 0;
     x->undecodable = x->has_too_many = x->is_unread[0] = x->is_unread[1] = false;
     if (add_header_ids(x, r))
         add_attributes(x, r->value);
@@ -604,6 +594,7 @@ static size_t read_all_ids(struct record_ids *x, const struct wire_record *r,
         for (size_t i = 0; i < x->subjects.n; i++)
             if (subject_kind_ignores_case(x->subjects.kind[i]))
                 add_canonical_ids(x, x->subjects.item[i], x->subjects.kind[i]);
+        add_pseudonyms(x);
     }
     *out = x->id;
     return x->n;
@@ -634,6 +625,16 @@ bool record_ids_lacks(const struct record_ids *x, enum index_source part)
 {
     return (x->has_too_many && !subject_items_have_kinds(&x->subjects)) ||
            (part != INDEX_HEADER && x->is_unread[part == INDEX_KEY]);
+}
+
+const struct strays *record_ids_strays(const struct record_ids *x)
+{
+    return &x->strays;
+}
+
+bool record_ids_lacks_any(const struct record_ids *x)
+{
+    return record_ids_lacks(x, INDEX_KEY) || record_ids_lacks(x, INDEX_VALUE) || x->strays.n > 0;
 }
 
 uint32_t record_ids_rehash(uint32_t index_hash, uint64_t key)

@@ -16,6 +16,7 @@ struct record_id {
     bool is_content;     /* part of the key or value, or named by the contract */
     bool is_normal;      /* the text is a trace_id_normal, and is found by any of its spellings */
     bool is_alias;       /* another spelling of an earlier ID of the record */
+    bool is_pseudonym;   /* that alias is its pseudonym_as_id */
     bool is_ambiguous;   /* the record has it under one of several schema versions */
     bool is_doubtful;    /* and that version is not the most likely one */
 };
@@ -59,12 +60,12 @@ size_t record_ids_read_stored(struct record_ids *x, int32_t partition, const str
 /* May the last record have further subjects in this part of it? Unlike *undecodable, this is also
  * true of a key or value that is not the JSON that `index` expects. */
 bool record_ids_lacks(const struct record_ids *x, enum index_source part);
-/* Indexes have an entry with this erasure_index_hash for each record that lacks IDs in any part. */
+/* Those of the last record, valid as long as its IDs (strays.h). */
+const struct strays *record_ids_strays(const struct record_ids *x);
+/* Indexes have an entry with this erasure_index_hash for each record that lacks IDs in any part,
+ * or has strays. */
 #define RECORD_IDS_LACKING UINT32_C(0x6c61636b)
-static inline bool record_ids_lacks_any(const struct record_ids *x)
-{
-    return record_ids_lacks(x, INDEX_KEY) || record_ids_lacks(x, INDEX_VALUE);
-}
+bool record_ids_lacks_any(const struct record_ids *x);
 
 /* For indexes, which store it. All spellings of a trace ID have the same hash. */
 uint32_t record_ids_hash(struct slice id, uint64_t key);

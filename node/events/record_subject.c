@@ -1,9 +1,15 @@
 #include "events/record_subject.h"
 
+#include "base/map.h"
 #include "base/mem.h"
+#include "events/strays.h"
+#include "events/value.h"
 #include "policy/index.h"
+#include "policy/pseudonym.h"
 
 #include <stdlib.h>
+
+enum { STRAY_ENCODINGS_MAX = 4 }; /* JSON in a string in JSON */
 
 struct subject_items record_subject_items(const struct view *v, const struct view_topic *t)
 {
@@ -14,6 +20,7 @@ struct subject_items record_subject_items(const struct view *v, const struct vie
 void record_subjects_free(struct record_subjects *s)
 {
     mem_free(s->item);
+    arena_free(&s->arena);
     *s = (struct record_subjects){0};
 }
 
@@ -45,6 +52,8 @@ static void select_subjects(const struct record_ids *x, struct slice place,
     for (size_t i = 0; i < n; i++) {
         if ((id[i].is_doubtful && !all_equal) != doubtful || !is_of_item(&id[i], place, header))
             continue;
+        if (pseudonym_is_id(id[i].text) && !id[i].is_pseudonym) /* it could confirm a guess */
+            continue;
         MEM_ROOM(out->item, out->n, out->cap, 4);
         out->item[out->n++] = (struct record_subject){id[i].text, place};
     }
@@ -61,6 +70,56 @@ static void select_places(const struct record_ids *x, const struct subject_items
     }
 }
 
+struct stray_reader {
+    struct record_subjects *out;
+    struct map placed; /* the record's IDs, whose kinds are known */
+    struct slice place, kind;
+    struct bytes room;
+};
+
+static void add_possible(struct stray_reader *r, struct slice text, int encodings)
+{
+    struct record_subjects *out = r->out;
+    struct json_doc doc = {0};
+    if (encodings < STRAY_ENCODINGS_MAX && stray_may_be_json(text) &&
+        json_parse(&doc, text, &values_limits, NULL) == 0) {
+        for (uint32_t i = 0; i < doc.n; i++)
+            if (json_type(&doc, i) == JSON_STRING)
+                add_possible(r, json_string(&doc, i, &out->arena), encodings + 1);
+            else if (json_type(&doc, i) == JSON_NUMBER)
+                add_possible(r, json_raw(&doc, i), encodings + 1);
+    } else if (text.n > 0) {
+        struct slice id = subject_canonical(r->kind, text, &r->room);
+        MEM_ROOM(out->item, out->possible_n, out->cap, 4);
+        if (!map_get(&r->placed, id) && !map_get(&r->placed, text))
+            out->item[out->possible_n++] =
+                (struct record_subject){arena_copy(&out->arena, id), r->place};
+    }
+    json_free(&doc);
+}
+
+/* One place stands for all those of its kind. */
+static void read_strays(const struct strays *strays, const struct subject_items *items,
+                        struct record_subjects *out)
+{
+    struct stray_reader r = {.out = out};
+    arena_reset(&out->arena);
+    map_init(&r.placed, 0);
+    for (size_t i = 0; i < out->n; i++)
+        map_put(&r.placed, out->item[i].id, out);
+    for (size_t i = 0; i < strays->n; i++) {
+        for (uint64_t places = strays->item[i].places; places != 0;) {
+            int first = __builtin_ctzll(places);
+            r.place = items->item[first];
+            r.kind = items->kind[first];
+            add_possible(&r, strays->item[i].text, 0);
+            places &= ~subject_items_alike(items, UINT64_C(1) << first);
+        }
+    }
+    map_free(&r.placed);
+    bytes_free(&r.room);
+}
+
 void record_subjects_read(struct record_ids *x, const struct subject_items *items,
                           int32_t partition, const struct wire_batch *b,
                           const struct wire_record *r, struct record_subjects *out)
@@ -73,6 +132,9 @@ void record_subjects_read(struct record_ids *x, const struct subject_items *item
     out->is_unreadable = false;
     for (size_t i = 0; i < items->n && out->n == 0 && !out->is_unreadable; i += together)
         select_places(x, items, i, i + together, id, n, out);
+    out->possible_n = out->n;
+    if (record_ids_strays(x)->n > 0)
+        read_strays(record_ids_strays(x), items, out);
 }
 
 void subject_set_free(struct subject_set *s)

@@ -18,8 +18,11 @@ struct record_subjects {
     size_t n;
     /* The further ones are the record's only if another schema version wrote it. */
     size_t certain_n;
+    /* Those from n on are the strings and numbers in its strays (strays.h), which may be IDs. */
+    size_t possible_n;
     bool is_unreadable; /* a part of the record that has a subject cannot be decoded */
     size_t cap;
+    struct arena arena;
 };
 void record_subjects_free(struct record_subjects *s);
 

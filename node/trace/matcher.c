@@ -8,6 +8,7 @@
 #include "catalogue/partition_history.h"
 #include "events/record_subject.h"
 #include "policy/index.h"
+#include "policy/pseudonym.h"
 #include "policy/quarantine.h"
 #include "trace/batch_reader.h"
 #include "trace/copies.h"
@@ -23,6 +24,13 @@ enum {
     LATE_COPY_MS = 5 * 60 * 1000,
 };
 
+struct found_key {
+    int64_t last;       /* the highest offset that was found with it */
+    int64_t next_value; /* the offset of its first value after that, or INT64_MAX */
+    /* The third pass has seen `last`, so compaction hid no later value from the second. */
+    bool is_uncompacted;
+};
+
 /* What one query wants of the partition. */
 struct term {
     const struct search_place *place;
@@ -33,7 +41,7 @@ struct term {
     struct search_ranges *origins;
     struct search_finding contents;
     bool has_all_contents;
-    struct map keys;                /* key -> the highest offset that was found with it */
+    struct map keys;                /* key -> struct found_key */
     struct search_ranges undecided; /* hits that need keys, but may never be committed */
     struct subject_items places;    /* of its IDs */
     bool is_only_in_key;            /* the topic has such IDs nowhere else */
@@ -60,7 +68,10 @@ struct matcher {
     size_t owners_n, owners_cap;
     struct entries hashes;
     bool reads_all, is_reading_keys;
-    int64_t keys_below;
+    int64_t keys_from, keys_below;
+    /* The tombstones of the keys that were found lie here. A third pass reads them. */
+    int64_t tombstones_from, tombstones_below;
+    bool is_reading_tombstones;
     size_t texts_bytes, texts_room_bytes;
     int64_t texts_below;
     struct arena arena;
@@ -221,7 +232,7 @@ struct matcher *matcher_new(const struct record_search *s, size_t first, size_t 
     m->term = mem_zalloc(n, sizeof *m->term);
     m->terms_n = n;
     m->texts_room_bytes = SIZE_MAX;
-    m->texts_below = INT64_MAX;
+    m->texts_below = m->tombstones_from = INT64_MAX;
     arena_init(&m->arena, 0);
     for (size_t i = 0; i < n; i++) {
         m->term[i] = (struct term){.place = &s->place[first + i], .found = &found[i].found};
@@ -269,7 +280,7 @@ void matcher_note_people(struct matcher *m, const struct search_query *q, struct
 bool matcher_wants(const struct matcher *m, int64_t first, int64_t end)
 {
     if (m->is_reading_keys)
-        return first < m->keys_below;
+        return first < m->keys_below && end > m->keys_from;
     for (const struct term *t = m->term; t < m->term + m->terms_n; t++) {
         const struct search_place *p = t->place;
         if (p->wants & SEARCH_OFFSETS
@@ -395,13 +406,22 @@ static bool precedes_erasure(const struct matcher *m, const struct term *t,
                                   p->first_start.leader_epoch);
 }
 
+/* A tombstone has no value that could name the person, but its key is theirs. */
+static bool takes_tombstones(const struct term *t)
+{
+    return subject_items_have_kinds(&t->places);
+}
+
 static bool is_wanted(const struct matcher *m, const struct term *t, const struct candidate *c)
 {
     const struct search_place *p = t->place;
     int64_t offset = c->at.first;
     if (m->is_reading_keys) {
-        const int64_t *last = c->record.key.p ? map_get(&t->keys, c->record.key) : NULL;
-        return last && offset < *last;
+        const struct found_key *key = c->record.key.p ? map_get(&t->keys, c->record.key) : NULL;
+        if (!key || !m->is_reading_tombstones)
+            return key && offset < key->last;
+        return key->is_uncompacted && !c->record.value.p && offset > key->last &&
+               offset < min_i64(key->next_value, min_i64(t->below, c->in->high_watermark));
     }
     if (p->wants & SEARCH_OFFSETS)
         return search_ranges_overlap(&p->asked, offset, offset);
@@ -411,18 +431,40 @@ static bool is_wanted(const struct matcher *m, const struct term *t, const struc
     return t->origins && is_copy(m, t, c);
 }
 
+static bool is_aborted_record(struct candidate *c)
+{
+    return transaction_of(c) && strcmp(c->transaction, "aborted") == 0;
+}
+
+/* A tombstone after another's value must stay, or that value would be current again. */
+static void note_later_record(struct matcher *m, struct term *t, struct candidate *c)
+{
+    struct found_key *key = c->record.key.p ? map_get(&t->keys, c->record.key) : NULL;
+    if (key && c->at.first == key->last)
+        key->is_uncompacted = m->is_reading_tombstones;
+    if (!key || c->at.first <= key->last)
+        return;
+    if (!c->record.value.p) {
+        m->tombstones_from = min_i64(m->tombstones_from, key->last);
+        m->tombstones_below = max_i64(m->tombstones_below, c->at.first + 1);
+    } else if (!is_aborted_record(c)) {
+        key->next_value = min_i64(key->next_value, c->at.first);
+    }
+}
+
 /* An aborted record supersedes nothing, so the value before it is still the key's own. */
 static void note_key(struct matcher *m, struct term *t, struct candidate *c)
 {
-    if (!c->record.key.p || (transaction_of(c) && strcmp(c->transaction, "aborted") == 0))
+    if (!c->record.key.p || is_aborted_record(c))
         return;
-    int64_t *last = map_get(&t->keys, c->record.key);
-    if (!last) {
-        last = arena_zalloc(&m->arena, 1, sizeof *last);
-        map_put(&t->keys, c->record.key, last);
+    struct found_key *key = map_get(&t->keys, c->record.key);
+    if (!key) {
+        key = arena_zalloc(&m->arena, 1, sizeof *key);
+        key->next_value = INT64_MAX;
+        map_put(&t->keys, c->record.key, key);
     }
-    *last = max_i64(*last, c->at.first);
-    m->keys_below = max_i64(m->keys_below, c->at.first);
+    key->last = max_i64(key->last, c->at.first);
+    m->keys_below = takes_tombstones(t) ? INT64_MAX : max_i64(m->keys_below, c->at.first);
 }
 
 static void trim_texts(struct matcher *m, struct search_finding *f)
@@ -505,7 +547,7 @@ static bool read_subjects(struct matcher *m, const struct candidate *c)
     struct record_subjects *s = &m->subjects;
     bool any = false;
     record_subjects_read(m->ids, &m->items, m->partition, c->in->batch, &c->record, s);
-    for (size_t i = 0; i < s->n; i++) {
+    for (size_t i = 0; i < s->possible_n; i++) {
         const struct subject_digest *d;
         for (size_t at = 0; (d = subject_set_next(&m->digests, s->item[i].id, &at));) {
             struct term *t = m->owner[d->tag].term;
@@ -515,7 +557,7 @@ static bool read_subjects(struct matcher *m, const struct candidate *c)
                 note_unreadable(t, c);
                 continue;
             }
-            if (m->list)
+            if (m->list && !pseudonym_is_id(s->item[i].id))
                 search_people_add(m->people, m->list, s->item[i].id);
             any = t->names = true;
             t->is_in_time |= c->at.min_timestamp <= m->owner[d->tag].deadline_ms;
@@ -534,6 +576,8 @@ static void read_record(struct matcher *m, struct candidate *c)
     for (struct term *t = m->term; t < m->term + m->terms_n; t++) {
         if (is_wanted(m, t, c))
             take(m, t, c);
+        else if (m->is_reading_keys && takes_tombstones(t))
+            note_later_record(m, t, c);
         t->names = t->is_in_time = false;
     }
 }
@@ -564,6 +608,12 @@ bool matcher_read(struct matcher *m, const struct matcher_batch *b)
 
 bool matcher_begin_keys(struct matcher *m)
 {
+    if (m->tombstones_below > 0 && !m->is_reading_tombstones) {
+        m->keys_from = m->tombstones_from;
+        m->keys_below = m->tombstones_below;
+        m->is_reading_tombstones = true;
+        return true;
+    }
     bool begins = !m->is_reading_keys && m->keys_below > 0;
     m->is_reading_keys |= begins;
     return begins;

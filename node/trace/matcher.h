@@ -37,8 +37,8 @@ struct matcher_batch {
 /* Returns false if the records of the batch cannot be read. */
 bool matcher_read(struct matcher *m, const struct matcher_batch *b);
 
-/* After the first pass. If it returns true, the partition must be read again, for the earlier
- * records of the keys that were found. */
+/* After each pass. If it returns true, the partition must be read again, for the earlier
+ * records of the keys that were found, or for their tombstones. */
 bool matcher_begin_keys(struct matcher *m);
 
 /* Texts are limited to this size, or to one record, by leaving out the highest offsets. */

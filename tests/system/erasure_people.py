@@ -115,6 +115,102 @@ def test_a_place_may_be_that_of_an_earlier_version(n: LinkNode) -> None:
             subprocess.run([node.BINARY, "check", "-f", path, *more], check=True, stdout=subprocess.DEVNULL)
 
 
+def label(*places: str) -> Any:
+    return {"mode": "label", "subjects": dict.fromkeys(places, "customer")}
+
+
+def framed(form: str, schema: Any) -> Any:
+    return {"format": form, "schema": schema, "framing": "confluent"}
+
+
+def record(*fields: Any, name: str = "R") -> Any:
+    return {"type": "record", "name": name, "fields": [{"type": "string", **f} for f in fields]}
+
+
+def proto(fields: str) -> Any:
+    return framed("protobuf", f'syntax = "proto3"; import "google/protobuf/any.proto"; message R {{ {fields} }}')
+
+
+def check_search(n: Any, topic: str, expected: dict[str, str]) -> None:
+    """The keys of `expected` are those of `preview` without the topic's name."""
+    for _ in "scanned", "indexed":
+        found = preview(n, "--subject", "c-42", "--topic", topic)
+        assert found == {topic + k: v for k, v in expected.items()}, found
+        node.wait(lambda: n.metric("writ_index_backlog_bytes") == 0)
+
+
+def test_a_renamed_place_is_followed_or_reported(n: LinkNode) -> None:
+    def nested(outer: Any, inner: Any) -> Any:
+        return framed("avro", record({**outer, "type": ["null", record(inner, {"name": "by"}, name="U")]}))
+
+    both = {"/0": "0-1"}
+    reported = {"/0": "1", ": undecodable": "0"}
+    flat = ("/id", {"uid": "c-42"}, [{"id": "c-42"}])
+    cases = {"number": (proto("string uid = 1;"), proto("string id = 1;"), *flat, both),
+             "reused": (proto("string uid = 1;"), proto("string id = 1; string uid = 2;"), *flat, reported),
+             "unrelated": (framed("avro", record({"name": "uid"})), framed("avro", record({"name": "id"})), *flat, reported),
+             "alias": (nested({"name": "u"}, {"name": "uid"}), nested({"name": "user", "aliases": ["u"]}, {"name": "id", "aliases": ["uid"]}), "/user/id",
+                       {"u": {"uid": "c-42", "by": ""}}, [{"user": {"id": "c-42", "by": ""}}, {"user": {"id": "c-7", "by": "c-42"}}, {"user": None}], both)}
+    for case, (old, new, place, first, later, expected) in cases.items():
+        name = f"shop.moved-{case}"
+        n.make_topic(name, value=old)
+        n.command("send", name, stdin=json.dumps(first))
+        n.make_topic(name, value=new, personal=label(place))
+        n.command("send", name, stdin="\n".join(map(json.dumps, later)))
+        check_search(n, name, expected)
+
+
+def test_a_place_that_loses_its_id_is_guarded(n: LinkNode) -> None:
+    def holding(uid: Any) -> Any:
+        return {"format": "json", "schema": {"type": "object", "properties": {"uid": uid}}}
+
+    for old, new, place in ((framed("avro", record({"name": "uid"})), framed("avro", record({"name": "id", "aliases": ["uid"]})), "/id"),
+                            (holding({"type": "string"}), holding({"type": "object"}), "/uid/id"),
+                            (proto("string uid = 1;"), proto("message U { string id = 1; } U uid = 2;"), "/uid/id")):
+        name = f"shop.guarded-{old['format']}"
+        n.make_topic(name, value=old, personal=label("/uid"))
+        for more in (), (place,):
+            topic = {"kind": "Topic", "name": name, "team": "shop", "value": new, "personal": label("/uid", *more)}
+            plan = send(n, None, "POST", "/v1/plan", {"documents": [topic]})[1]
+            assert ("loses-subject" in json.dumps(plan)) == (not more), plan
+
+
+def test_an_id_outside_its_place_is_reported(n: LinkNode) -> None:
+    schema = {"type": "object", "required": ["order"], "properties": {"uid": {"type": "string"}, "order": {"type": "string"}}}
+    n.make_topic("shop.stray", value={"format": "json", "schema": schema}, mode="quarantine", personal=label("/uid"))
+    for uid in "c-42", "c-7":
+        write(n, "shop.stray", {"schema": {}, "payload": {"uid": uid}}, json.dumps({"uid": uid}), {"UID": uid}, {"uid": {"id": uid}})
+    write(n, "shop.stray", {"order": "c-42"}, {"order": "1", "uid": "c-7", "note": "c-42"})
+    check_search(n, "shop.stray", {".quarantine: undecodable": "0-3"})
+    assert "incomplete" in n.command("erase", "--subject", "c-42", "--topic", "shop.stray", "--reference", "DSR-1", *LOSES, code=1).stderr
+
+    value = {**proto("google.protobuf.Any p = 1;"), "framing": "none"}
+    n.make_topic("shop.any", value=value, personal=label("/p/uid"))
+    write(n, "shop.any", b"\n\x0d\n\x03x/U\x12\x06\n\x04c-42", b"\n\x00")
+    check_search(n, "shop.any", {": undecodable": "0"})
+    topic = {"kind": "Topic", "name": "shop.any", "team": "shop", "value": value, "personal": {"mode": "mask", "show": ["/p/op"]}}
+    assert "inside a Struct or an Any" in json.dumps(send(n, None, "POST", "/v1/plan", {"documents": [topic]})[1])
+
+
+def test_tombstones_go_unless_they_delete_anothers_value(n: LinkNode) -> None:
+    make(n, "shop.seated", {"/uid": "customer"}, retention={"cleanup": "compact"})
+    ann, bob = {"uid": "c-42"}, {"uid": "c-7"}
+    write(n, "shop.seated", *((key, value, {}) for key, value in zip("aabbbbc", (ann, None, ann, None, bob, None, None), strict=True)))
+    check_search(n, "shop.seated", {"/0": "0-3"})
+
+
+def test_many_places_and_the_reference_of_an_export(n: LinkNode) -> None:
+    places = [f"/p{i:02}" for i in range(64)]
+    make(n, "shop.wide", dict.fromkeys(places, "customer"))
+    assert n.http("PUT", "/v1/topics/shop.narrow", {"team": "shop", "value": OBJECT, "index": places[:9]})[0] == 422
+    write(n, "shop.wide", {"p00": "c-42"}, {"p63": "c-42"}, {"p63": "c-7"})
+    words = ("--subject", "c-42", "--topic", "shop.wide")
+    assert len(exported(n.command("personal", "export", *words, "--reference", "DSR-9"))) == 2
+    node.wait(lambda: all(text in n.command("audit", "-o", "json").stdout for text in ("DSR-9", "id_kind")))
+    assert post(n, None, "/v1/personal/export", subject="c-42", topics=["shop.wide"], reference="for c-42")[0] == 422
+    assert erase(n, *words)["records"] == 2
+
+
 def test_an_asterisk_selects_the_values_of_a_map(n: LinkNode) -> None:
     guest = {"type": "record", "name": "G", "fields": [{"name": "id", "type": "string"}]}
     seats = {"name": "seats", "type": ["null", {"type": "map", "values": guest}]}

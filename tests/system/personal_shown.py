@@ -124,6 +124,14 @@ def test_a_retry_keeps_its_pseudonyms(n: EventsNode) -> None:
     assert real["key"] == masked["key"] and masked["key"].endswith("@example.com"), real
     apply(n, topic("again", more=more, show=[], pseudonyms={"key": "email", "/id": "customer"}))
     assert "c-1" not in json.dumps(read(n, "shop.again.dead.g"))
+    apply(n, topic("again", more=more, show=[], pseudonyms={"key": "email", "/id": "customer"}, subjects={"key": "email"}),
+          topic("guess", mode="label", subjects={"key": "email"}))
+    n.produce("shop.guess", ["{}"], "-k", masked["key"])  # a match here would tell its owner whose pseudonym it is
+    who = ("--subject", MAIL.upper(), "--topic", "shop.again", "--topic", "shop.guess")
+    wait(lambda: n.metric("writ_index_backlog_bytes") == 0)
+    assert len(writ(n, "personal", "export", *who).splitlines()) == 3
+    writ(n, "erase", *who, "--reference", "DSR-1", "--accept", "loses-records")
+    assert not read(n, "shop.again.dead.g")
 
 
 def test_the_plan_checks_the_lists(n: EventsNode) -> None:

@@ -5,6 +5,7 @@
 #include "api/erasure/erasures.h"
 #include "api/masks/clearance.h"
 #include "base/codec.h"
+#include "catalogue/erasure/erasure_step.h"
 
 static const char *export_denial(struct api_ctx *x, const struct view_topic *t)
 {
@@ -100,16 +101,24 @@ static void on_export_searched(struct api_ctx *x, struct api_pending *p,
 static bool take_export(struct api_ctx *x, struct search_request *r, struct erase_call *c,
                         struct slice *cursor)
 {
-    static const char *const members[] = {"subject", "topics", "cursor", "search", "kind"};
+    static const char *const members[] = {"subject", "topics", "cursor",
+                                          "search",  "kind",   "reference"};
     if (!search_request_read(x, members, sizeof members / sizeof *members, r) ||
-        !search_request_text(x, r, "cursor", cursor))
+        !search_request_text(x, r, "cursor", cursor) ||
+        !search_request_text(x, r, "reference", &r->reference))
         return false;
     if (!r->subjects.n) {
         api_problem(x, 422, "value.invalid", "subject is required");
         return false;
     }
+    if (r->reference.n > 0 && !erasure_reference_is_valid(r->reference)) {
+        api_problem(x, 422, "value.invalid", "reference must be one line of at most %d bytes",
+                    ERASURE_REFERENCE_MAX_BYTES);
+        return false;
+    }
     c->token = r->token;
-    if (!search_request_conceals(x, r, "the reason", api_header(x->call, "x-writ-reason")) ||
+    if (!search_request_conceals(x, r, "the reference", r->reference) ||
+        !search_request_conceals(x, r, "the reason", api_header(x->call, "x-writ-reason")) ||
         !search_request_add_topics(x, r, export_denial,
                                    SEARCH_SUBJECT | SEARCH_UNREADABLE | SEARCH_TEXTS, &c->search,
                                    &c->gaps))

@@ -123,7 +123,8 @@ static const struct {
     [SEARCH_TIER_ELSEWHERE] = {"tier-leader",
                                "only the leader searches tiered records, and there is none"},
     [SEARCH_UNAVAILABLE] = {"unavailable", "no replica that has all records responded"},
-    {"undecodable", "some records cannot be decoded, so their subject is unknown"},
+    {"undecodable", "some records cannot be decoded, so their subject is unknown, or "
+                    "they have the ID at a place that the contract does not declare"},
     {"permission", "the caller lacks a permission or the membership of its team"},
     {"restoring", "it is being restored"},
     {"copies", "there are too many records to find their copies by content"},
@@ -347,7 +348,8 @@ void search_request_audit(struct api_ctx *x, const struct search_request *r,
                           const struct record_search *s, const char *action)
 {
     struct request *told = api_request_new(x, REQUEST_PERSONAL_READ);
-    struct view_config *topic = arena_zalloc(&told->arena, x->view->topics_all_n, sizeof *topic);
+    struct view_config *topic =
+        arena_zalloc(&told->arena, x->view->topics_all_n + 2, sizeof *topic);
     told->call = told->idempotency_key = SLICE_NULL;
     told->name = slice_str(action);
     told->audit.value = topic;
@@ -355,6 +357,12 @@ void search_request_audit(struct api_ctx *x, const struct search_request *r,
         if (s->place[i].partition == 0)
             topic[told->audit.values_n++].name = arena_copy(
                 &told->arena, view_topic_name(view_topic_by_id(x->view, &s->place[i].topic)));
+    const struct view_config detail[] = {
+        {.name = SLICE_LIT("reference"), .value = arena_copy(&told->arena, r->reference)},
+        {.name = SLICE_LIT("id_kind"), .value = arena_copy(&told->arena, r->subjects.kind)}};
+    for (size_t i = 0; i < sizeof detail / sizeof *detail; i++)
+        if (detail[i].value.n > 0)
+            topic[told->audit.values_n++] = detail[i];
     struct api_pending *p = api_pending_new(x);
     p->item = arena_copy(&p->arena, r->token);
     p->on_result = on_audited;

@@ -12,7 +12,8 @@
 struct search_request {
     struct json_doc body;
     struct search_subjects subjects;
-    struct slice token; /* the member "search", or a new one */
+    struct slice token;     /* the member "search", or a new one */
+    struct slice reference; /* of an export, for the audit log */
     bool is_new;
     uint8_t key[SEARCH_KEY_BYTES];
     uint8_t salt[ERASURE_SALT_BYTES]; /* the cluster's, or else a random one */

@@ -1,7 +1,9 @@
 #include "api/erasure/search_subjects.h"
 
 #include "api/erasure/search_request.h"
+#include "catalogue/masks/view_mask.h"
 #include "catalogue/masks/view_personal.h"
+#include "policy/pseudonym.h"
 
 #include <stdlib.h>
 
@@ -120,6 +122,31 @@ static bool is_known_kind(struct api_ctx *x, const struct search_subjects *s,
     return map_get(&d->all, s->kind) != NULL;
 }
 
+static bool may_have_pseudonyms(const struct view *v, const struct view_topic *t, struct slice kind)
+{
+    const struct contract *c = view_is_ladder(t) ? search_origin(v, t)->contract : NULL;
+    for (size_t i = 0; c && i < c->personal.pseudonym_places.n; i++)
+        if (slice_eq(c->personal.pseudonym_kinds.item[i], kind))
+            return true;
+    return false;
+}
+
+/* An erasure has room for two digests of each person, and an address may then need three. */
+static bool choose_pseudonyms(struct api_ctx *x, struct search_subjects *s,
+                              const struct view_topic *const *topic, size_t n)
+{
+    enum { ADDRESSES_MAX = 2 * ERASURE_PEOPLE_MAX / 3 };
+    for (size_t i = 0; i < n && !s->pseudonym_secret; i++)
+        if (may_have_pseudonyms(x->view, topic[i], s->kind))
+            s->pseudonym_secret = view_pseudonym_secret(x->view);
+    if (!s->pseudonym_secret || !subject_kind_ignores_case(s->kind) || s->n <= ADDRESSES_MAX)
+        return true;
+    api_problem(x, 422, "value.invalid",
+                "one erasure can have %d addresses that have pseudonyms: split the list",
+                ADDRESSES_MAX);
+    return false;
+}
+
 bool search_subjects_choose_kind(struct api_ctx *x, struct search_subjects *s,
                                  const struct view_topic *const *topic, size_t n)
 {
@@ -145,7 +172,7 @@ bool search_subjects_choose_kind(struct api_ctx *x, struct search_subjects *s,
     s->kind = s->kind.n > 0 ? s->kind : d.any;
     map_free(&d.all);
     map_free(&d.named);
-    return is_settled;
+    return is_settled && choose_pseudonyms(x, s, topic, n);
 }
 
 /* ---- digests ---- */
@@ -181,6 +208,20 @@ static void add_digests(const struct search_subjects *s, struct slice kind, cons
     bytes_free(&room);
 }
 
+static void add_pseudonym_digests(const struct search_subjects *s, const uint8_t *salt,
+                                  struct bytes *all)
+{
+    struct bytes room = {0};
+    for (size_t i = 0; i < s->n; i++) {
+        struct mask_pseudonym made;
+        uint8_t digest[ERASURE_DIGEST_BYTES];
+        pseudonym_make(s->pseudonym_secret, s->kind, s->id[i], &made);
+        erasure_digest(salt, pseudonym_as_id(mask_pseudonym_text(&made), &room), digest);
+        bytes_add(all, digest, sizeof digest);
+    }
+    bytes_free(&room);
+}
+
 /* A contract that declares no kinds has an address only as it was spelled. Backups and the ledger
  * can have records of such a contract even if no topic does. */
 void search_subjects_digest(const struct search_subjects *s, struct search_query *q)
@@ -188,10 +229,11 @@ void search_subjects_digest(const struct search_subjects *s, struct search_query
     struct bytes all = {0};
     add_digests(s, s->kind, q->salt, &all);
     size_t people = sort_digests(&all);
-    if (subject_kind_ignores_case(s->kind)) {
+    if (subject_kind_ignores_case(s->kind))
         add_digests(s, SLICE_NULL, q->salt, &all);
-        (void)sort_digests(&all);
-    }
+    if (s->pseudonym_secret)
+        add_pseudonym_digests(s, q->salt, &all);
+    (void)sort_digests(&all);
     q->people = s->is_list ? (int64_t)people : 0;
     memcpy(q->digest, all.p, sizeof q->digest);
     bytes_add_slice(&q->more_digests, slice_from(bytes_slice(&all), sizeof q->digest));

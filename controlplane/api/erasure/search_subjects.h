@@ -11,8 +11,9 @@ struct search_subjects {
     struct slice *id;
     size_t n; /* 0: the request has none */
     bool is_list;
-    struct slice kind;  /* as given, or the only one that is declared; empty: none */
-    bool meets_no_kind; /* a topic of the search declares no kinds */
+    struct slice kind;               /* as given, or the only one that is declared; empty: none */
+    bool meets_no_kind;              /* a topic of the search declares no kinds */
+    const uint8_t *pseudonym_secret; /* the view's, if copies can have their pseudonyms */
 };
 
 /* Reads the members subject, subjects and kind. */

@@ -30,6 +30,7 @@ struct view_mask {
     const struct contract *contract;
     struct arena arena;
     struct masked_part value, key;
+    struct field_names *subject_names; /* parallel to personal.subjects; of view_mask_open only */
 };
 
 /* A reference for the caller, or NULL if the cached mask has another revision. */

@@ -156,12 +156,33 @@ static void make_part_of_topic(struct view_mask *m, bool is_key, const struct vi
     part->history = view_schema_history(v, t, is_key, &m->arena);
 }
 
+static struct field_names names_of_item(const struct view_mask *m, const struct view *v,
+                                        const struct view_topic *t, struct slice item,
+                                        struct arena *a)
+{
+    struct slice pointer;
+    enum personal_place place = personal_item_parse(item, &pointer);
+    if (place == PERSONAL_IN_VALUE)
+        return field_names_of(m->value.mask, pointer, a);
+    if (place != PERSONAL_IN_KEY || pointer.n == 0)
+        return (struct field_names){0};
+    struct view_mask *keys = mask_new(t->contract); /* `m` need not mask them */
+    make_part_of_topic(keys, true, v, t);
+    struct field_names names = field_names_of(keys->key.mask, pointer, a);
+    view_mask_close(keys);
+    return names;
+}
+
 static struct view_mask *mask_of_topic(const struct view *v, const struct view_topic *t)
 {
     struct view_mask *m = mask_new(t->contract);
     make_part_of_topic(m, false, v, t);
     if (personal_masks_key(&t->contract->personal))
         make_part_of_topic(m, true, v, t);
+    const struct name_list *places = &t->contract->personal.subject_places;
+    m->subject_names = arena_zalloc(&m->arena, places->n + 1, sizeof *m->subject_names);
+    for (size_t i = 0; i < places->n; i++)
+        m->subject_names[i] = names_of_item(m, v, t, places->item[i], &m->arena);
     return m;
 }
 
@@ -229,6 +250,20 @@ bool view_mask_hides_from_filter(const struct view_mask *m, struct slice pointer
     return view_mask_hides_item(m, pointer) &&
            (m->value.is_broken || !personal_is_closed(&m->contract->personal) ||
             schema_mask_follow_listed(m->value.mask, pointer, SLICE_NULL) != LISTED_SHOWN);
+}
+
+struct field_names view_field_names(const struct view *v, const struct view_topic *origin,
+                                    struct slice item, struct arena *a)
+{
+    const struct name_list *places = &origin->contract->personal.subject_places;
+    struct view_mask *m = view_mask_open(v, origin);
+    size_t i = 0;
+    while (i < places->n && !slice_eq(places->item[i], item))
+        i++;
+    struct field_names names = i < places->n ? field_names_copy(m->subject_names[i], a)
+                                             : names_of_item(m, v, origin, item, a);
+    view_mask_close(m);
+    return names;
 }
 
 /* ---- values ---- */

@@ -5,6 +5,7 @@
 #define CATALOGUE_VIEW_MASK_H
 
 #include "catalogue/view.h"
+#include "schema/field_names.h"
 #include "schema/mask.h"
 
 struct view_mask;
@@ -33,6 +34,11 @@ size_t view_mask_newest(const struct view_mask *m);
 bool view_mask_hides_item(const struct view_mask *m, struct slice item);
 /* Would a filter on this field of the value select other records than it does with clearance? */
 bool view_mask_hides_from_filter(const struct view_mask *m, struct slice pointer);
+
+/* The names on the way to an item of `index`, in `a`. `origin` has a contract. They are cached for
+ * the places of personal.subjects. */
+struct field_names view_field_names(const struct view *v, const struct view_topic *origin,
+                                    struct slice item, struct arena *a);
 
 /* The secret for `mask_ids`: PSEUDONYM_SECRET_BYTES, or NULL if there is none yet. */
 const uint8_t *view_pseudonym_secret(const struct view *v);

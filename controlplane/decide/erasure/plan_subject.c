@@ -72,14 +72,19 @@ static struct slice missed_json_name(const struct schema *schema, struct slice p
     return SLICE_NULL;
 }
 
+static bool allows_id(const struct contract *k, const struct schema *schema, struct slice subject)
+{
+    struct document only = {.kind = DOCUMENT_TOPIC, .name = k->name, .topic = *k};
+    only.topic.index = (struct name_list){&subject, 1};
+    return index_items_unmatched(&only, schema) == 0;
+}
+
 /* Can the schema have an ID at this place? *json_name receives the name that it should have used.
  */
 static bool can_match(struct plan *p, const struct contract *k, struct schema *schema,
                       struct slice subject, struct slice *json_name)
 {
-    struct document only = {.kind = DOCUMENT_TOPIC, .name = k->name, .topic = *k};
-    only.topic.index = (struct name_list){&subject, 1};
-    bool is_unmatched = index_items_unmatched(&only, schema) != 0;
+    bool is_unmatched = !allows_id(k, schema, subject);
     *json_name = is_unmatched ? missed_json_name(schema, subject, has_kinds(k)) : SLICE_NULL;
     /* A frame may select another Protobuf message than the first, which alone is examined here. */
     return !is_unmatched || (!json_name->p && k->value.format == SCHEMA_PROTOBUF &&
@@ -125,13 +130,23 @@ static void guard_dropped_field(struct plan *p, int index, const struct contract
                                 struct slice subject)
 {
     struct schema *before;
-    if (view_topic_schema(old, &before) && declares_field(p, old->contract, before, subject) &&
-        !declares_field(p, k, schema, subject))
+    if (!view_topic_schema(old, &before))
+        return;
+    if (declares_field(p, old->contract, before, subject) && !declares_field(p, k, schema, subject))
         plan_guard(
             p, index, GUARD_LOSES_SUBJECT, subject_pointer(k),
             "the new schema lacks %.*s, by which writ erase finds a person: if the field was "
             "renamed, name the new one, and list this one in %s",
             SLICE_FMT(subject), other_places(k));
+    else if (has_kinds(k) && allows_id(old->contract, before, subject) &&
+             !allows_id(k, schema, subject))
+        plan_guard(p, index, GUARD_LOSES_SUBJECT, subject_pointer(k),
+                   "the new schema has no string or number at %.*s, by which writ erase finds a "
+                   "person: add the ID's new place to personal.subjects%s",
+                   SLICE_FMT(subject),
+                   k->personal.pseudonym_places.n > 0
+                       ? ", and to personal.pseudonyms if the old one is there"
+                       : "");
 }
 
 /* The index is rebuilt from the new contract, so records are found only by its items. */

@@ -4,6 +4,7 @@
 
 enum { NAMED_TOPICS_MAX = 200 };
 
+/* The request lists the topics, as names without values, and then further details. */
 void decide_personal_read(struct plan *p)
 {
     const struct request_audit *topics = &p->r->audit;
@@ -13,10 +14,16 @@ void decide_personal_read(struct plan *p)
         slice_eq_str(p->r->name, "personal.searched") ? "personal.searched" : "personal.exported";
     if (!plan_needs(p, FEATURE_PERSONAL))
         return;
-    bytes_printf(&p->detail, ",\"topic_count\":%zu,\"topics\":", topics->values_n);
+    size_t n = topics->values_n;
+    for (; n > 0 && topics->value[n - 1].value.n > 0; n--) {
+        bytes_printf(&p->detail, ",\"%.*s\":", SLICE_FMT(topics->value[n - 1].name));
+        json_writer_init(&w, &p->detail);
+        json_put_string(&w, topics->value[n - 1].value);
+    }
+    bytes_printf(&p->detail, ",\"topic_count\":%zu,\"topics\":", n);
     json_writer_init(&w, &p->detail);
     json_begin_array(&w);
-    for (size_t i = 0; i < topics->values_n && i < NAMED_TOPICS_MAX; i++)
+    for (size_t i = 0; i < n && i < NAMED_TOPICS_MAX; i++)
         json_put_string(&w, topics->value[i].name);
     json_end_array(&w);
     /* An entry without a fact would not be audited. */

@@ -32,13 +32,19 @@ static bool follow_item(const struct shown_check *c, struct slice item, struct s
     return mask != NULL;
 }
 
-static void report_unknown(const struct shown_check *c, const char *at, struct slice item)
+static void report_unknown(const struct shown_check *c, const char *at, struct slice item,
+                           unsigned found)
 {
     bool is_key = slice_starts(item, SLICE_LIT("key/"));
     if (is_key ? c->k->key.schema_text.n == 0 : c->k->value.format == SCHEMA_BYTES)
         plan_violation(c->p, c->index, VIOLATION_PERSONAL_UNKNOWN, at,
                        "without a schema, there is no field %.*s: write %s for all of it",
                        SLICE_FMT(item), is_key ? "key" : "value");
+    else if (found == LISTED_IN_OPAQUE)
+        plan_violation(c->p, c->index, VIOLATION_PERSONAL_UNKNOWN, at,
+                       "%.*s is inside a Struct or an Any, which a mask cannot enter: hide all of "
+                       "that field, or show all of it with /**",
+                       SLICE_FMT(item));
     else
         plan_violation(c->p, c->index, VIOLATION_PERSONAL_UNKNOWN, at,
                        "no version of the schema has the field %.*s: names must match exactly, and "
@@ -68,8 +74,8 @@ static void check_shown_item(struct shown_check *c, struct slice item, const cha
     unsigned found = 0;
     if (!follow_item(c, item, SLICE_NULL, &found))
         return;
-    if (found == 0)
-        report_unknown(c, at, item);
+    if (found == 0 || found == LISTED_IN_OPAQUE)
+        report_unknown(c, at, item, found);
     else if (found & LISTED_IN_MAP)
         report_map(c, at, item);
     else if (found == LISTED_CONTAINER)
@@ -93,8 +99,8 @@ static void check_pseudonym(const struct shown_check *c, struct slice item, stru
     pointer_child(at, "/personal/pseudonyms", item);
     if (!follow_item(c, item, kind, &found))
         return;
-    if (found == 0)
-        report_unknown(c, at, item);
+    if (found == 0 || found == LISTED_IN_OPAQUE)
+        report_unknown(c, at, item, found);
     else if (found & LISTED_IN_MAP)
         report_map(c, at, item);
     else if (found & LISTED_TOO_NARROW)

@@ -251,6 +251,13 @@ static bool has_erased_subject(struct erased *e, const struct wire_batch *b,
                     wire_record_offset(b, r) < e->subject_end[d->tag])
                     return true;
         }
+        for (size_t i = found->n; i < found->possible_n; i++) {
+            const struct subject_digest *d;
+            for (size_t at = 0;
+                 (d = subject_set_next(&e->subjects, found->item[i].id, &at)) != NULL;)
+                e->is_unreadable |= e->place_set[d->tag] == set &&
+                                    wire_record_offset(b, r) < e->subject_end[d->tag];
+        }
     }
     return false;
 }

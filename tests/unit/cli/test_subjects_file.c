@@ -34,7 +34,8 @@ static void test_one_column(void **state)
     check_file("a,\nb;;\nc\t\t\n,,\n\"\"\n\"d\",\"\", \ne , ", "a/b/c/d/e/");
     check_file("\"a,b\"\n\"\"\"j d\"\"@x\"\nsay\"x\nauth0|7", "a,b/\"j d\"@x/say\"x/auth0|7/");
     check_file("a\u00a0\n\u3000b\u200b\n\" c\u202f\"\n\ufeffd\u00e0\ne\u00a0f",
-               "a/b/c/d\u00e0/e\u00a0f/");
+               "a/b/c/ c\u202f/d\u00e0/e\u00a0f/");
+    check_file("\"C1  \"\n\"  \"\nC2  ", "C1/C1  /C2/");
     check_file("=\"007\"\n\"=\"\"008\"\"\"\n'009\n'+49 30\n\"'t Hart\"\n=1",
                "007/008/009/+49 30/'t Hart/=1/");
     check_file("\ufeffsep=;\r\na,b;\r\nsep=,", "a,b/sep=,/");
