@@ -25,6 +25,8 @@ static const struct cli_option restore_options[] = {
     {"dry-run", 0, NULL, "show what would be restored, and change nothing"},
     {"topic", 't', "PATTERN", "restore matching topics only, and no permissions; may be repeated"},
     {"no-permissions", 0, NULL, "restore no Grants, users or tokens"},
+    {"with-removed", 0, NULL,
+     "with --beside: also restore the users, Grants and Producers that were removed"},
     {"hold-retention", 0, NULL, "give topics with expired records unlimited retention"},
     {"skip-damaged", 0, NULL, "restore the intact records of damaged files, and leave gaps"},
     {"history", 0, "N",

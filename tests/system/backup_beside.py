@@ -131,6 +131,22 @@ def test_permissions_return_only_when_asked_for() -> None:
         told = restore(n, place / "b", "--beside").stderr
         assert returned() == [True] * 4 and ": former." in told and ": eve." in told, told
 
+        apply(n, {"kind": "Team", "name": "shop"})
+        apply(n, {"kind": "Producer", "name": "till", "team": "shop", "topics": ["shop.*"], "principals": ["eve"]})
+        backup(n, place / "early")
+        run(n, "user", "add", "lost")
+        backup(n, place / "b")
+        with node.Node("--governance", "off") as n:  # it has lost a user, and then removes another
+            restore(n, place / "early")
+            run(n, "delete", "grant", "former")
+            run(n, "delete", "producer", "till")
+            run(n, "user", "remove", "eve")
+            told = restore(n, place / "b", "--beside").stderr
+            assert returned() == [True, True, False, False] and "Left out: User eve" in told, told
+            assert [n.http("GET", path)[0] for path in ("/v1/users/lost", "/v1/producers/till")] == [200, 404]
+            restore(n, place / "b", "--beside", "--with-removed")
+            assert returned() == [True] * 4 and "Left out" not in restore(n, place / "b", "--beside").stderr
+
 
 def test_a_running_group_gets_its_offsets() -> None:
     with Place() as place, node.Node("--governance", "off", "--set", "group-initial-rebalance-delay=0s") as n:

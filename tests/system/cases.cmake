@@ -58,7 +58,7 @@ set(soak_cases
     "^quickstart[.]" "^record_types[.]long_" "^record_types_confluent[.]"
     "^queues[.]status_reports" "^rescue_faults[.]killed" "^retries[.]delays_outlive" "^rule_tools[.]a_sample_gives_up"
     "^standby_(audit_losses|distance|stalls)[.]" "^standby_commands[.]a_switchover_" "^standby_records[.]three_nodes" "^standby_unfinished[.](open|tiered|writes)"
-    "^standby_transactions[.](a_former|tiered)"
+    "^standby_transactions[.](a_former|long_|tiered)"
     "^tier_(backup|confluent|endurance|faults)[.]" "^tier_history[.](an_unclean|recovery_with)" "^tier_readers[.]redrive"
     "^tier_offline[.]a_recovery_reports"
     "^tls[.]what_each_side" "^tracing_failures[.]gaps_expire"

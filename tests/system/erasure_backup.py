@@ -7,6 +7,7 @@ import sys
 import time
 
 from backup import Place, backup, restore, writ
+from backup_bucket import Store
 from kafka import KafkaProducer
 from link_node import LinkNode
 from marker_search import count_in, files_with
@@ -106,6 +107,11 @@ def test_an_older_backup_brings_nothing_back():
             assert people(restored, "shop.secrets") == [(0, "bob")]
 
         with LinkNode(*ON) as new:
+            for number, name in enumerate(("old", "new"), 1):
+                shutil.copytree(place / name, place / f"job/successor-{number}")
+            shutil.copytree(place / "old", place / "job", dirs_exist_ok=True)
+            for name in "job", "job/successor-1":
+                assert "the records of 2 erasures" in restore(new, place / name, "--dry-run").stdout
             assert "Left out: 3 erased records" in restore(new, place / "old", "--erasures", listed).stderr
             check(new)
             assert files_with(MARKER, new.data) == []
@@ -135,6 +141,9 @@ def test_an_older_backup_brings_nothing_back():
         assert "Applied 2 erasures" in writ("backup", place / "old", "--erasures", listed).stdout
         assert files_with(MARKER, place / "old") == []
         assert writ("backup", place / "old", "--verify").stdout.split("as of")[1] == before
+        with Store() as store:
+            store.objects[store.base + "new/erasures.json"] = pathlib.Path(listed).read_bytes()
+            assert "Applied 2" in writ("backup", place / "old", "--erasures", "s3://bucket/new/erasures.json", env=store.env).stdout
         for encoding in "utf-8-sig", "utf-16":
             pathlib.Path(place / "saved.json").write_text(pathlib.Path(listed).read_text(), encoding=encoding)
             assert "Applied 2 erasures" in writ("backup", place / "old", "--erasures", place / "saved.json").stdout

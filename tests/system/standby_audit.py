@@ -144,7 +144,8 @@ def test_surplus():
         a.produce("quiet", ["x"])
         b.await_records(a, "quiet")
         assert "a resync is run at a standby" in a.command("link", "resync", "site", "--save", place, code=1).stderr
-        a.command("backup", f"{a.base}/regular")
+        passphrase = "--passphrase-file", "/proc/sys/kernel/ostype"
+        a.command("backup", f"{a.base}/regular", "--secrets", *passphrase)
         write_surplus(a, b)
         depose(a, b)
         b.produce("t", ["new"])
@@ -165,6 +166,7 @@ def test_surplus():
         assert "Whole" in a.command("backup", place, "--verify").stdout
         for site in a, b:
             assert "successor-" in site.command("backup", f"{a.base}/regular", code=1).stderr
+        b.command("restore", f"{a.base}/regular/successor-1", "--token-out", f"{a.base}/saved-token", *passphrase)
 
         with SiteNode() as scratch:
             scratch.command("restore", place, "--hold-retention")

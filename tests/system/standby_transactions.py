@@ -6,7 +6,7 @@ import sys
 
 from raw_client import Client, Transactions
 from standby_records import TIERED, One
-from standby_roles import balanced, cut_by, topic_id, values
+from standby_roles import balanced, cut_by, end_of, topic_id, values
 
 from node import main, wait
 
@@ -78,6 +78,77 @@ def test_what_is_left_out_is_saved_and_sent_again():
         a.await_role("deposed")
         assert "and 6 records that" in a.command("link", "resync", "site", "--save", f"{a.base}/surplus").stdout
         await_values(a, debits=["t1", "plain"], credits=["t1", "t2", "t4", "t5"])
+
+
+def refill_after_failover(arrives, code, written=None):
+    """The backup has t1 to t3. Of t2, the standby has "nothing", the "open" debit, or the "committed" debit."""
+    with balanced() as (a, b), Client(a) as client:
+        prepare_bank(a)
+        worker, place = Transactions(client, "worker"), f"{a.base}/backup"
+        transfer(worker, 1)
+        await_values(b, debits=["t1"], credits=["t1"], orders=["order"] * 9)
+        if arrives == "nothing":
+            b.kill()
+        worker.produce("debits", b"t2")
+        if arrives == "committed":
+            a.balancer.stalled_topic = topic_id(a, "__consumer_offsets")
+            worker.end()
+        if arrives != "nothing":
+            wait(lambda: end_of(b, "debits") == end_of(a, "debits"))
+            b.kill()
+        worker.produce("credits", b"t2")
+        worker.end()
+        transfer(worker, 3)
+        a.produce("orders", ["last"])
+        a.command("backup", place)
+        a.kill()
+        b.start()
+        b.command(*FAILOVER)
+        if written:
+            b.produce("debits", written)
+        for options in ["--dry-run"], []:
+            assert ("could split" in b.command("restore", place, "--beside", *options, code=code).stderr) == bool(code)
+        kept = ["t1"] if code else ["t1", "t2", "t3"]
+        await_values(b, debits=kept + (written or []), credits=kept, orders=["order"] * 9 + ["last"])
+        a.balancer.stalled_topic = None
+        a.start()
+        a.await_role("deposed")
+        assert f"and {4 if code else 0} records that" in a.command("link", "resync", "site", "--save", f"{a.base}/surplus").stdout
+
+
+def test_long_a_refill_completes_no_aborted_transaction():
+    refill_after_failover("open", 1)
+
+
+def test_long_a_refill_follows_no_revoked_transaction():
+    refill_after_failover("committed", 1)
+
+
+def test_long_a_refill_returns_lost_transactions_everywhere_or_nowhere():
+    refill_after_failover("nothing", 0)
+    refill_after_failover("nothing", 1, ["new"])
+
+
+def test_long_a_backup_waits_until_a_resync_has_discarded_the_surplus():
+    with balanced() as (a, b):
+        place = f"{a.base}/backup"
+        a.produce("t", ["shared"])
+        b.await_records(a, "t")
+        b.kill()
+        a.produce("t", ["surplus"])
+        a.kill()
+        b.start()
+        b.command(*FAILOVER)
+        b.balancer.stalled_topic = topic_id(b, "t")
+        a.start()
+        a.await_role("deposed")
+        a.command("link", "resync", "site", "--save", f"{a.base}/surplus")
+        b.kill()
+        assert "nothing was saved" in a.command("backup", place, code=3).stderr
+        b.balancer.stalled_topic = None
+        b.start()
+        a.await_health("healthy")
+        assert "1 new records" in a.command("backup", place).stdout
 
 
 def fail_over_beyond(a, b, make_final):

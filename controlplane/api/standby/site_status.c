@@ -1,6 +1,7 @@
 #include "api/standby/site_status.h"
 #include "api/internal.h"
 #include "base/json_write.h"
+#include "catalogue/standby/checkpoint.h"
 #include "catalogue/standby/site_addresses.h"
 
 bool site_is_reported(const struct view *v)
@@ -17,6 +18,9 @@ void site_put_members(struct json_writer *w, const struct view *v)
     json_member_int(w, "term", s->term);
     json_member_bool(w, "accepts_writes", site_accepts_writes(&v->site));
     json_member_bool(w, "has_yielded", s->has_yielded);
+    json_member_bool(w, "is_resyncing",
+                     s->role == SITE_STANDBY && s->resynced_ms > 0 &&
+                         view_checkpoint(v)->state == CHECKPOINT_AWAITED);
     json_member_int(w, "version", (int64_t)v->site.version);
     json_member_time_if(w, "since", v->site.changed_ms > 0, v->site.changed_ms);
     json_member_text(w, "link", link ? link->name : SLICE_NULL);

@@ -9,6 +9,8 @@
 #include "documents/text.h"
 #include "os/files.h"
 
+#include <string.h>
+
 static void forget_choice(struct erasing *e)
 {
     erased_set_view(&e->erased, NULL);
@@ -56,6 +58,27 @@ int erasing_add_cluster(struct erasing *e, const struct cli *c)
     return exit;
 }
 
+/* `path` is a file, or s3://BUCKET/KEY. */
+static int read_given_list(const struct cli *c, const char *path, struct bytes *out,
+                           struct err *err)
+{
+    struct slice rest = slice_str(path);
+    struct place *p;
+    if (!slice_take(&rest, "s3://") || slice_find(rest, '/') == NULL)
+        return file_read(path, ERASING_MAX_BYTES, out, err);
+    const char *slash = strrchr(path, '/');
+    if (slash[1] == '\0')
+        return err_set(err, ERR_INVALID, "%s is not a file", path);
+    char *where = mem_strndup(path, (size_t)(slash - path));
+    int rc = place_open(c, where, false, &p, err);
+    mem_free(where);
+    if (rc != 0)
+        return rc;
+    rc = p->get(p, slash + 1, ERASING_MAX_BYTES, out, err);
+    p->close(p);
+    return rc;
+}
+
 int erasing_add_options(struct erasing *e, const struct cli *c)
 {
     const char *path;
@@ -63,8 +86,9 @@ int erasing_add_options(struct erasing *e, const struct cli *c)
     for (size_t i = 0; exit == 0 && (path = cli_value_at(c, "erasures", i)) != NULL; i++) {
         struct err err;
         bytes_clear(&e->scratch);
-        if (file_read(path, ERASING_MAX_BYTES, &e->scratch, &err) != 0)
-            return cli_fail(CLI_USAGE, "%s", err.msg);
+        if (read_given_list(c, path, &e->scratch, &err) != 0)
+            return cli_fail(err.code == ERR_UNAVAILABLE ? CLI_UNREACHABLE : CLI_USAGE, "%s",
+                            err.msg);
         exit = text_decode(path, &e->scratch, &err) != 0
                    ? cli_fail(CLI_REFUSED, "%s", err.msg)
                    : add_text(e, bytes_slice(&e->scratch), path);
@@ -73,20 +97,25 @@ int erasing_add_options(struct erasing *e, const struct cli *c)
 }
 
 /* The files have none of its records, so a damaged list need not stop anything. */
-int erasing_add_location(struct erasing *e, struct place *p)
+int erasing_add_stored(struct erasing *e, struct place *p, const char *name)
 {
     struct erasure_list *trial = erasure_list_new();
     struct err err;
     bytes_clear(&e->scratch);
-    int rc = p->get(p, ERASING_FILE, ERASING_MAX_BYTES, &e->scratch, &err);
+    int rc = p->get(p, name, ERASING_MAX_BYTES, &e->scratch, &err);
     if (rc == 0)
         rc = erasure_list_read(trial, bytes_slice(&e->scratch), &err);
     erasure_list_free(trial);
     if (rc == ERR_UNAVAILABLE)
         return parts_fail(&err);
     if (rc != 0 && rc != ERR_NOT_FOUND)
-        (void)fprintf(stderr, "Warning: " ERASING_FILE " of the backup is ignored: %s.\n", err.msg);
-    return rc == 0 ? add_text(e, bytes_slice(&e->scratch), ERASING_FILE) : 0;
+        (void)fprintf(stderr, "Warning: %s of the backup is ignored: %s.\n", name, err.msg);
+    return rc == 0 ? add_text(e, bytes_slice(&e->scratch), name) : 0;
+}
+
+int erasing_add_location(struct erasing *e, struct place *p)
+{
+    return erasing_add_stored(e, p, ERASING_FILE);
 }
 
 int erasing_store_list(const struct erasing *e, struct place *p, struct err *err)

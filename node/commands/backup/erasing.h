@@ -31,6 +31,7 @@ size_t erasing_known(const struct erasing *e);
 int erasing_add_cluster(struct erasing *e, const struct cli *c);
 int erasing_add_options(struct erasing *e, const struct cli *c); /* the files of --erasures */
 int erasing_add_location(struct erasing *e, struct place *p);
+int erasing_add_stored(struct erasing *e, struct place *p, const char *name); /* may be absent */
 int erasing_store_list(const struct erasing *e, struct place *p, struct err *err);
 
 /* For a backup that is finished, before erasing_select. */

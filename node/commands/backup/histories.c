@@ -80,6 +80,9 @@ void histories_changes(const struct histories *h, struct slice topic, int32_t pa
         struct history_change change = {.leader_epoch = (int32_t)parts_number(item, "leader_epoch"),
                                         .offset = parts_number(item, "offset")};
         (void)time_parse(slice_str(answer_text(item, "time")), &change.time_ms);
+        for (enum history_cause cause = 0; cause < HISTORY_CAUSES; cause++)
+            if (strcmp(answer_text(item, "cause"), history_cause_name(cause)) == 0)
+                change.cause = cause;
         if (out->n < HISTORY_CHANGES_MAX && change.offset != HISTORY_OFFSET_PENDING)
             out->change[out->n++] = change;
     }

@@ -4,6 +4,7 @@
 
 #include "catalogue/features_used.h"
 #include "commands/backup/fallback.h"
+#include "commands/backup/successors.h"
 #include "commands/migrate/resync.h"
 #include "commands/migrate/surplus.h"
 #include "policy/attachments.h"
@@ -162,6 +163,11 @@ static int save_all(struct save *s, const char *where)
     if (rc == 0 && s->surplus != NULL)
         surplus_withhold(s);
     progress_end(&s->progress);
+    if (rc == 0 && s->only == NULL && s->surplus == NULL && !cli_flag(s->c, "secrets")) {
+        rc = successors_inherit_secrets(&(struct located_backup){s->c, where, s->place, &s->m},
+                                        &err);
+        secrets_warn_unsaved(s->place, &s->m, &s->doc);
+    }
     if (rc == 0)
         rc = save_apply_erasures(s, &err);
     if (rc == 0) /* the last look for erasures comes after the slow uploads */
@@ -315,6 +321,8 @@ static int save_run(struct save *s, const char *where)
     const char *given = where, *foreign = NULL;
     /* Read here for the permissions and the cluster's id, and again after the cut. */
     int exit = read_catalogue(s);
+    if (exit == 0 && s->surplus == NULL && !s->c->audit_end)
+        exit = save_await_resync(s);
     if (exit == 0)
         exit = kafka_open(&s->k, cli_nodes(s->c));
     if (exit != 0)
@@ -326,8 +334,6 @@ static int save_run(struct save *s, const char *where)
         return parts_fail(&err);
     if (cli_flag(s->c, "secrets"))
         exit = secrets_save(s->place, &s->m, s->c);
-    else if (s->only == NULL && s->surplus == NULL)
-        secrets_warn_unsaved(s->place, &s->m, &s->doc);
     if (exit == 0)
         exit = save_all(s, where);
     return exit != 0 || s->only != NULL || s->surplus != NULL ? exit

@@ -99,6 +99,8 @@ bool save_site_is(struct save *s, const char *role); /* false for a cluster with
 /* Whether this site is deposed, or a standby whose link has failed in all calls of the last
  * BOUNDS_FAILOVER_MS. Its open transactions cannot end until the link works again. */
 bool save_copying_has_stopped(struct save *s);
+/* Waits until a resynced site has replaced what it discards. Returns an exit code. */
+int save_await_resync(struct save *s);
 void save_read_changes(struct save *s);
 /* Lowers a position from before a change of history, as the coordinator does when it is asked. */
 void save_rewind_offset(struct save *s, struct offset *o);

@@ -6,7 +6,7 @@
 #include "cli/internal.h"
 #include "commands/backup/releases.h"
 
-enum { LINK_ASK_EVERY_MS = 2000 };
+enum { LINK_ASK_EVERY_MS = 2000, RESYNC_WAIT_MS = 20 * 60000, RESYNC_PAUSE_MS = 200 };
 
 /* The result belongs to *a, which the caller frees. NULL without a standby or a response. */
 static const cJSON *get_site(struct save *s, struct answer *a)
@@ -53,6 +53,26 @@ bool save_copying_has_stopped(struct save *s)
     answer_free(&a);
     return is_deposed ||
            (s->link_failing_ms != 0 && now_ms - s->link_failing_ms >= BOUNDS_FAILOVER_MS);
+}
+
+int save_await_resync(struct save *s)
+{
+    int64_t until_ms = clock_monotonic_ms() + RESYNC_WAIT_MS;
+    for (bool waits = false;; waits = true) {
+        struct answer a = {0};
+        bool is_resyncing = cJSON_IsTrue(output_member(get_site(s, &a), "is_resyncing"));
+        bool is_unknown = waits && a.status != 200;
+        answer_free(&a);
+        if (!is_resyncing && !is_unknown)
+            return 0;
+        if (!waits)
+            (void)fprintf(stderr, "Waiting for this site to catch up after its resync.\n");
+        if (is_unknown || clock_monotonic_ms() >= until_ms || save_copying_has_stopped(s))
+            return cli_fail(CLI_UNREACHABLE,
+                            "nothing was saved, because this site may still have records that its "
+                            "resync discards: see writ link status, or back up the primary");
+        clock_pause_ms(RESYNC_PAUSE_MS);
+    }
 }
 
 void save_read_changes(struct save *s)

@@ -189,6 +189,8 @@ static int restore_all(struct restore *r)
     if (exit == 0)
         exit = restore_find_erasures(r);
     if (exit == 0)
+        exit = restore_find_removed(r);
+    if (exit == 0)
         exit = secrets_restore_pseudonyms(
             r->l.place, &r->m, r->c,
             view_topic_with_pseudonyms(r->saved.view) != NULL &&
@@ -242,6 +244,7 @@ int restore_run(struct cli *c)
     if (place_open_when_free(c, c->argument[0], &r.l.place, &err) != 0)
         return cli_fail(err.code == ERR_INVALID ? CLI_USAGE : CLI_REFUSED, "%s", err.msg);
     manifest_init(&r.m);
+    map_init(&r.removed, 0);
     int exit = read_manifest(&r, c->argument[0]);
     if (exit == 0 && cli_value(c, "token-out") != NULL)
         exit = secrets_restore(r.l.place, &r.m, c);
@@ -253,6 +256,7 @@ int restore_run(struct cli *c)
     histories_free(&r.histories);
     saved_close(&r.saved);
     manifest_free(&r.m);
+    map_free(&r.removed);
     mem_free(r.state);
     mem_free(r.held);
     mem_free(r.added);

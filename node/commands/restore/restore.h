@@ -29,6 +29,7 @@ struct restore {
     struct saved saved;
     struct histories histories; /* the cluster's, once they are needed */
     struct archive_selection selection;
+    struct map removed;        /* "KIND NAME" -> API path, of the permissions that stay removed */
     enum restore_topic *state; /* of each topic of m */
     bool *held;                /* of each topic of m: the cluster holds partitions for a refill */
     struct bytes held_others;  /* names of such topics that m lacks, separated by commas */
@@ -57,6 +58,15 @@ void restore_put_histories(const struct manifest_topic *t, const bool *filled, s
 
 /* restore_schemas.c: after archive_select, adds the subjects that --topic cannot select by name. */
 int restore_select_schemas(struct restore *r);
+
+/* restore_removed.c */
+/* After restore_check: fills `removed` from the cluster's audit log, and names what is left out. */
+int restore_find_removed(struct restore *r);
+void restore_omit_removed(struct restore *r, struct bytes *units);
+
+/* restore_failover.c: before any refill, fails the RELATED topics in which one could split a
+ * transaction that a failover has left out. */
+int restore_check_failover(struct restore *r, struct err *err);
 
 /* restore_catalogue.c */
 /* For an idempotent request, which is repeated while the controller changes. */

@@ -244,6 +244,8 @@ int restore_catalogue(struct restore *r)
     int exit = restore_select_schemas(r);
     progress_start(&progress, "restoring the catalogue");
     while (exit == 0 && (kind = archive_next(r->saved.archive, &body)) != ARCHIVE_END) {
+        if (kind == ARCHIVE_STATE)
+            restore_omit_removed(r, &body);
         bool has_keys = kind == ARCHIVE_STATE && date_keys(r, &body);
         exit = send_piece(r, kind, &body, &lists);
         lists.has_keys |= has_keys && exit == 0;

@@ -2,6 +2,7 @@
 #include "commands/restore/restore.h"
 
 #include "base/codec.h"
+#include "commands/backup/successors.h"
 
 #include <unistd.h>
 
@@ -17,7 +18,7 @@ static bool states_personal_data(const struct view *v)
 
 /* Records of any topic can be erased by offset. But a script that restores a cluster with no sign
  * of this feature gets no new output. */
-static void warn_without_list(const struct restore *r)
+static void warn_without_list(const struct restore *r, int64_t known_ms)
 {
     if (cli_value(r->c, "erasures") != NULL ||
         slice_eq_str(r->l.k.metadata->cluster_id, r->m.cluster_id) ||
@@ -29,20 +30,24 @@ static void warn_without_list(const struct restore *r)
                   "restore. To leave them out, give --erasures with " ERASING_FILE " of its newest "
                   "backup, or with the output of writ erase export. To remove them afterwards, "
                   "repeat the command with that option and --beside.\n",
-                  TIME_TEXT(r->m.began_ms));
+                  TIME_TEXT(known_ms));
 }
 
 int restore_find_erasures(struct restore *r)
 {
     struct erasing *e = &r->l.erasing;
+    struct located_backup backup = {r->c, r->c->argument[0], r->l.place, &r->m};
+    int64_t known_ms = r->m.began_ms;
     int exit = erasing_add_options(e, r->c);
     if (exit == 0)
         exit = erasing_add_cluster(e, r->c);
     if (exit == 0)
         exit = erasing_add_location(e, r->l.place);
+    if (exit == 0 && !r->beside) /* a cluster in use takes other lists only when it is told to */
+        exit = successors_add_erasures(&backup, e, &known_ms);
     if (exit != 0)
         return exit;
-    warn_without_list(r);
+    warn_without_list(r, known_ms);
     (void)erasing_choose(e, &r->m, false);
     size_t n = erasing_count_chosen(e);
     e->erased.view = r->saved.view;

@@ -425,9 +425,11 @@ int restore_records(struct restore *r, struct err *err)
             const struct manifest_partition *p = &r->m.topic[i].partition[k];
             r->l.total += p->chunks_n > 0 ? (uint64_t)(p->end - p->chunk[0].first) : 0;
         }
-    parts_expect_records(r->l.place, &r->m, is_wanted, r);
     progress_start(&r->l.progress, "restoring records");
     int rc = find_targets(r, target, &bounds, err);
+    if (rc == 0 && r->beside)
+        rc = restore_check_failover(r, err);
+    parts_expect_records(r->l.place, &r->m, is_wanted, r);
     if (rc == 0)
         restore_group_origins(r, &groups.all);
     for (size_t i = 0; i < r->m.topics_n && rc == 0; i++) {

@@ -3,6 +3,8 @@
 #include "mirror/standby/barrier.h"
 
 #include "base/mem.h"
+#include "catalogue/partition_history.h"
+#include "catalogue/standby/checkpoint.h"
 #include "base/minmax.h"
 #include "mirror/standby/site_ends.h"
 
@@ -42,10 +44,26 @@ static void begin_round(void *arg)
         ask_markers(b);
 }
 
+/* After a resync, a log that is longer than the primary's may still end in its surplus. */
+static bool awaits_truncation(const struct view *v, const site_end *target, const site_end *copy)
+{
+    const struct view_topic *t = site_end_topic(v, target);
+    int64_t resynced_ms = v->site.status.resynced_ms, shared_end;
+    if (resynced_ms == 0 || view_checkpoint(v)->state != CHECKPOINT_AWAITED)
+        return false;
+    if (v->site.copied_version == 0) /* the primary's histories are not known yet */
+        return true;
+    return t && copy && copy->end_offset > target->end_offset && copy->last_epoch >= 0 &&
+           history_locate(history_until(view_history(t, target->partition), resynced_ms),
+                          copy->end_offset, copy->last_epoch, &shared_end) == HISTORY_REWIND;
+}
+
 static bool is_reached(const struct barrier *b, const site_end *target)
 {
     const struct view_topic *t = site_end_topic(b->run->view, target);
     const site_end *copy = site_ends_find(&b->ends, target);
+    if (b->scope == BARRIER_ALL_TOPICS && awaits_truncation(b->run->view, target, copy))
+        return false;
     if (target->end_offset == 0 || (t && t->internal && b->scope == BARRIER_WITHOUT_GROUPS))
         return true;
     if (t && barrier_guards_start(t) && target->start_offset >= target->end_offset)
