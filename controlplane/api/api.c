@@ -3,6 +3,7 @@
 #include "api/attempt.h"
 #include "api/older_commands.h"
 
+#include "access/seen.h"
 #include "base/check.h"
 #include "base/codec.h"
 #include "base/mem.h"
@@ -33,6 +34,7 @@ void api_free(struct api *a)
     judge_scratch_free(a->judge_scratch);
     examination_memory_free(a->examination_memory);
     mem_free(a->examination_memory);
+    access_seen_free(a->seen);
     mem_free(a);
 }
 
@@ -122,10 +124,24 @@ static void refuse_unknown(struct api_ctx *x)
                         "in the node's data directory");
 }
 
+/* Tokens need no Grant, so the access preview omits them. */
+static void record_for_preview(const struct api_ctx *x, struct slice subject)
+{
+    const struct access_question q = api_access_question(x, x->route->need, subject);
+    if (q.root || q.bounds)
+        return;
+    if (!x->api->seen)
+        x->api->seen = access_seen_new(be64_get(x->api->config.token_sha256));
+    access_seen_add(x->api->seen, &q, 1, x->call->now_ms);
+}
+
 static bool may_call(struct api_ctx *x)
 {
     bool registry = x->route->need.resource == ACCESS_SUBJECT;
-    return api_may_call(x, registry ? api_registry_subject(x) : SLICE_NULL);
+    struct slice subject = registry ? api_registry_subject(x) : SLICE_NULL;
+    if (registry)
+        record_for_preview(x, subject);
+    return api_may_call(x, subject);
 }
 
 static void route_call(struct api_ctx *x)

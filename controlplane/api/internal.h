@@ -33,6 +33,7 @@ struct api {
     struct schema_scratch *schema_scratch;
     struct judge_scratch *judge_scratch;
     struct examination_memory *examination_memory;
+    struct access_seen *seen; /* requests to the schema registry; NULL before the first */
 };
 
 struct api_ctx;

@@ -3,6 +3,7 @@
 #include "base/bytes.h"
 #include "base/codec.h"
 #include "base/crc32c.h"
+#include "base/json_write.h"
 #include "base/map.h"
 #include "base/mem.h"
 #include "policy/issuer_groups.h"
@@ -18,7 +19,7 @@ struct kept {
 struct access_seen {
     struct map rows;
     struct kept **row;
-    size_t n;
+    size_t n, describes_n;
     int64_t swept_ms;
     uint64_t moves;
     struct bytes key;
@@ -51,15 +52,21 @@ static int compare_last(const void *a, const void *b)
 }
 
 /* Keeps at most `most` of the latest rows, and drops expired ones. */
-static void drop(struct access_seen *s, int64_t now_ms, size_t most)
+static void drop(struct access_seen *s, int64_t now_ms, size_t most, size_t describes_most)
 {
     if (s->n)
         qsort(s->row, s->n, sizeof(struct kept *), compare_last);
-    size_t keep = 0;
-    while (keep < s->n && keep < most && now_ms - s->row[keep]->row.last_ms < ACCESS_SEEN_MS)
-        keep++;
-    while (s->n > keep) {
-        struct kept *k = s->row[--s->n];
+    size_t n = s->n;
+    s->n = s->describes_n = 0;
+    for (size_t i = 0; i < n; i++) {
+        struct kept *k = s->row[i];
+        bool describes = access_only_describes(k->row.need);
+        if (s->n < most && now_ms - k->row.last_ms < ACCESS_SEEN_MS &&
+            (!describes || s->describes_n < describes_most)) {
+            s->row[s->n++] = k;
+            s->describes_n += describes;
+            continue;
+        }
         map_remove(&s->rows, slice_of(k->text, k->key_n));
         mem_free(k);
     }
@@ -73,12 +80,13 @@ static void sweep(struct access_seen *s, int64_t now_ms)
     if (s->swept_ms && now_ms - s->swept_ms < EACH_MS)
         return;
     s->swept_ms = now_ms;
-    drop(s, now_ms, ACCESS_SEEN_MAX / 2);
+    drop(s, now_ms, s->n == ACCESS_SEEN_MAX ? ACCESS_SEEN_MAX / 2 : ACCESS_SEEN_MAX,
+         ACCESS_SEEN_DESCRIBES_MAX / 2);
 }
 
 void access_seen_forget_old(struct access_seen *s, int64_t now_ms)
 {
-    drop(s, now_ms, ACCESS_SEEN_MAX);
+    drop(s, now_ms, ACCESS_SEEN_MAX, ACCESS_SEEN_DESCRIBES_MAX);
 }
 
 static struct slice key_of(struct bytes *out, const struct access_question *q)
@@ -113,7 +121,14 @@ static struct kept *add_row(struct access_seen *s, const struct access_question 
     };
     map_put(&s->rows, slice_of(k->text, key.n), k);
     s->row[s->n++] = k;
+    s->describes_n += access_only_describes(q->need);
     return k;
+}
+
+static bool is_full_for(const struct access_seen *s, struct access_need need)
+{
+    return s->n == ACCESS_SEEN_MAX ||
+           (access_only_describes(need) && s->describes_n == ACCESS_SEEN_DESCRIBES_MAX);
 }
 
 void access_seen_add(struct access_seen *s, const struct access_question *q, uint64_t times,
@@ -123,9 +138,9 @@ void access_seen_add(struct access_seen *s, const struct access_question *q, uin
         return;
     struct slice key = key_of(&s->key, q);
     struct kept *k = map_get(&s->rows, key);
-    if (!k && s->n == ACCESS_SEEN_MAX)
+    if (!k && is_full_for(s, q->need))
         sweep(s, now_ms);
-    if (!k && s->n == ACCESS_SEEN_MAX)
+    if (!k && is_full_for(s, q->need))
         return;
     if (!k)
         k = add_row(s, q, key);
@@ -145,6 +160,31 @@ bool access_seen_next(const struct access_seen *s, size_t *at, struct access_see
         return false;
     *out = s->row[(*at)++]->row;
     return true;
+}
+
+void access_seen_write_json(const struct access_seen *s, bool continues, struct bytes *out)
+{
+    struct access_seen_row row;
+    for (size_t at = 0; access_seen_next(s, &at, &row);) {
+        struct json_writer w;
+        if (continues || at > 1)
+            bytes_add_u8(out, ',');
+        json_writer_init(&w, out);
+        json_begin_object(&w);
+        json_member_text(&w, "principal", row.principal);
+        if (row.issuer_groups.n) {
+            char groups[ISSUER_GROUPS_TEXT_BYTES];
+            issuer_groups_write(row.issuer_groups, groups);
+            json_member_cstr(&w, "group_digests", groups);
+        }
+        json_member_cstr(&w, "operation", access_operation_name(row.need.operation));
+        json_member_cstr(&w, "resource", access_resource_name(row.need.resource));
+        json_member_string_if(&w, "name", row.name.p != NULL, row.name);
+        json_member_text(&w, "host", row.host);
+        json_member_int(&w, "times", (int64_t)row.times);
+        json_member_time(&w, "last", row.last_ms);
+        json_end_object(&w);
+    }
 }
 
 /* ---- serialization: a header, then rows; integers are big-endian ---- */

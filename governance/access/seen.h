@@ -8,6 +8,8 @@
 
 enum {
     ACCESS_SEEN_MAX = 10000, /* rows; beyond this, the oldest are dropped */
+    /* Of these. A monitor that describes everything must not displace reads and writes. */
+    ACCESS_SEEN_DESCRIBES_MAX = 4000,
     ACCESS_SEEN_MS = 24 * 3600 * 1000,
     ACCESS_SEEN_NAME_MAX = 255, /* bytes; longer names are not recorded */
 };
@@ -20,6 +22,11 @@ struct access_seen_row {
     int64_t last_ms;
 };
 
+static inline bool access_only_describes(struct access_need need)
+{
+    return need.operation == ACCESS_DESCRIBE || need.operation == ACCESS_DESCRIBE_CONFIGS;
+}
+
 struct access_seen;
 struct access_seen *access_seen_new(uint64_t seed);
 void access_seen_free(struct access_seen *s);
@@ -30,6 +37,8 @@ uint64_t access_seen_moves(const struct access_seen *s); /* increases with each 
 /* Iterates in no particular order; start with *at = 0. Rows are borrowed until the next
  * addition. */
 bool access_seen_next(const struct access_seen *s, size_t *at, struct access_seen_row *out);
+/* Appends the rows as items of a JSON array. continues: the array already has items. */
+void access_seen_write_json(const struct access_seen *s, bool continues, struct bytes *out);
 
 /* Serialize the table for a file, in which stale bytes may follow it. access_seen_read adds the
  * rows to the table. It returns false and adds nothing if the input is corrupt or in another

@@ -56,10 +56,17 @@ static bool is_step_of_backup(const struct conn *c, const struct request_row *ro
                                                row->header.api_key == WIRE_DESCRIBE_PRODUCERS)));
 }
 
+struct asker {
+    const struct broker *b;
+    const struct request_row *row;
+    bool only_filters; /* a denial fails no request, so the access preview omits the check */
+};
+
 /* Inline because every Produce and Fetch calls it. */
-static inline bool may_by_name(const struct broker *b, const struct request_row *row,
-                               struct access_need need, struct slice name)
+static inline bool may_by_name(const struct asker *a, struct access_need need, struct slice name)
 {
+    const struct broker *b = a->b;
+    const struct request_row *row = a->row;
     struct conn *c = conn_of(b, row);
     if (is_of_node(c))
         return true;
@@ -73,18 +80,12 @@ static inline bool may_by_name(const struct broker *b, const struct request_row 
     /* As in the API: while access control is off, the catalogue does not check who owns a Grant. */
     if (q.bounds && !q.rules && need.resource == ACCESS_GRANT && need.operation == ACCESS_ALTER)
         return rights_administers(b, c);
-    return rights_may(b, c, &q);
+    return a->only_filters ? rights_allow(b, c, &q) : rights_may(b, c, &q);
 }
-
-struct asker {
-    const struct broker *b;
-    const struct request_row *row;
-};
 
 static bool asker_may(void *arg, struct access_need need, struct slice name)
 {
-    const struct asker *a = arg;
-    return may_by_name(a->b, a->row, need, name);
+    return may_by_name(arg, need, name);
 }
 
 static bool asker_is_denied(void *arg, struct access_need need, struct slice name)
@@ -142,7 +143,7 @@ static bool is_step_of_redrive(int16_t api_key, enum access_operation operation,
 bool access_may_redrive_own(const struct broker *b, const struct request_row *row,
                             struct slice dead_letters)
 {
-    struct asker a = {b, row};
+    struct asker a = {.b = b, .row = row};
     const struct permit_rules rules = rules_of(&a);
     return row->conn && row->conn->by_api && view_may_redrive_own(b->view, &rules, dead_letters);
 }
@@ -150,7 +151,7 @@ bool access_may_redrive_own(const struct broker *b, const struct request_row *ro
 bool access_is_own_webhook(const struct broker *b, const struct request_row *row,
                            struct slice group, struct slice topic)
 {
-    struct asker a = {b, row};
+    struct asker a = {.b = b, .row = row};
     const struct permit_rules rules = rules_of(&a);
     return view_is_own_webhook(b->view, &rules, group, topic);
 }
@@ -204,15 +205,16 @@ static bool administrator_may(const struct broker *b, const struct request_row *
     if (restore_by(b, row) && is_step_of_restore(row->header.api_key))
         return true;
     struct slice of = need.resource == ACCESS_TOPIC ? redriven_topic(b, row, name) : SLICE_NULL;
-    return of.p && may_by_name(b, row, (struct access_need){ACCESS_ALTER, ACCESS_TOPIC}, of);
+    return of.p && may_by_name(&(struct asker){.b = b, .row = row},
+                               (struct access_need){ACCESS_ALTER, ACCESS_TOPIC}, of);
 }
 
 /* ---- the decision ---- */
 
-static inline bool may(const struct broker *b, const struct request_row *row,
-                       struct access_need need, struct slice name)
+static inline bool is_permitted(struct asker a, struct access_need need, struct slice name)
 {
-    struct asker a = {b, row};
+    const struct broker *b = a.b;
+    const struct request_row *row = a.row;
     if (row->conn && row->conn->administers && administrator_may(b, row, need, name))
         return true;
     if (row->conn && row->conn->by_api && need.resource == ACCESS_TOPIC &&
@@ -225,6 +227,18 @@ static inline bool may(const struct broker *b, const struct request_row *row,
         is_step_of_reset(row->header.api_key) && view_is_own_webhook_group(b->view, &rules, name))
         return true;
     return view_permits(b->view, is_own ? PERMIT_OWN : PERMIT_CLIENT, &rules, need, name);
+}
+
+static inline bool may(const struct broker *b, const struct request_row *row,
+                       struct access_need need, struct slice name)
+{
+    return is_permitted((struct asker){.b = b, .row = row}, need, name);
+}
+
+bool access_shows(const struct broker *b, const struct request_row *row, struct access_need need,
+                  struct slice name)
+{
+    return is_permitted((struct asker){.b = b, .row = row, .only_filters = true}, need, name);
 }
 
 bool access_may_hand_back(const struct broker *b, const struct request_row *row, struct slice topic)
@@ -270,14 +284,16 @@ bool access_lists_all(const struct broker *b, const struct request_row *row,
     struct access_question q =
         rights_question(b, c, (struct access_need){operation, ACCESS_CLUSTER}, SLICE_NULL);
     q.host = c ? access_host(c->peer) : SLICE_NULL;
-    return !q.bounds && may(b, row, q.need, SLICE_NULL) && (!q.rules || access_has_cluster_acl(&q));
+    return !q.bounds && access_shows(b, row, q.need, SLICE_NULL) &&
+           (!q.rules || access_has_cluster_acl(&q));
 }
 
 bool access_may_list(const struct broker *b, const struct request_row *row, bool all,
                      enum access_resource resource, struct slice name)
 {
     struct access_need need = {ACCESS_DESCRIBE, resource};
-    return all ? !asker_is_denied(&(struct asker){b, row}, need, name) : may(b, row, need, name);
+    return all ? !asker_is_denied(&(struct asker){.b = b, .row = row}, need, name)
+               : access_shows(b, row, need, name);
 }
 
 /* Not counted in the access preview, because the client has not attempted the operation. */
@@ -291,7 +307,7 @@ static bool would_allow(void *arg, struct access_need need, struct slice name)
 
 bool access_would_read(const struct broker *b, const struct request_row *row, struct slice topic)
 {
-    struct asker a = {b, row};
+    struct asker a = {.b = b, .row = row};
     struct permit_rules rules = rules_of(&a);
     rules.allows = would_allow;
     return view_permits(b->view, PERMIT_CLIENT, &rules,
@@ -300,7 +316,7 @@ bool access_would_read(const struct broker *b, const struct request_row *row, st
 
 bool access_only_hands_back(const struct broker *b, const struct request_row *row)
 {
-    struct asker a = {b, row};
+    struct asker a = {.b = b, .row = row};
     return b->view->access &&
            !would_allow(&a, (struct access_need){ACCESS_WRITE, ACCESS_TOPIC}, SLICE_NULL) &&
            view_may_hand_back(b->view, would_allow, &a);
@@ -308,7 +324,7 @@ bool access_only_hands_back(const struct broker *b, const struct request_row *ro
 
 bool access_is_administrator(const struct broker *b, const struct request_row *row)
 {
-    return may(b, row, (struct access_need){ACCESS_ALTER, ACCESS_POLICY}, SLICE_NULL);
+    return access_shows(b, row, (struct access_need){ACCESS_ALTER, ACCESS_POLICY}, SLICE_NULL);
 }
 
 bool access_is_gateway(const struct request_row *row)
@@ -361,7 +377,7 @@ static int32_t allowed(const struct broker *b, const struct request_row *row, in
 {
     for (int operation = ACCESS_READ; operation <= ACCESS_IDEMPOTENT_WRITE; operation++) {
         struct access_need need = {(enum access_operation)operation, resource};
-        if (operations >> operation & 1 && !may(b, row, need, name))
+        if (operations >> operation & 1 && !access_shows(b, row, need, name))
             operations &= ~(1 << operation);
     }
     return operations;

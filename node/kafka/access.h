@@ -31,6 +31,10 @@ static inline bool access_is_refusal(int16_t error)
 int16_t access_refused_text(const struct broker *b, const struct request_row *row,
                             enum access_operation operation, enum access_resource resource,
                             struct slice name, const char **message);
+/* For a check that only decides what a response includes. Unlike access_refused, it is not recorded
+ * for the access preview. */
+bool access_shows(const struct broker *b, const struct request_row *row, struct access_need need,
+                  struct slice name);
 /* For responses in which Kafka lists every name to a client that has this operation on the
  * cluster. Returns true only if an ACL on the cluster allows it; a role, team or token is not
  * enough. */

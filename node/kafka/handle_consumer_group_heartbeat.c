@@ -23,7 +23,7 @@ static void beat_refuse(struct broker *b, struct request_row *row, int16_t error
 static bool may_match(const void *rights, struct slice topic)
 {
     const struct beat_work *work = rights;
-    return access_refused(work->b, work->row, ACCESS_DESCRIBE, ACCESS_TOPIC, topic) == 0 &&
+    return access_may_list(work->b, work->row, false, ACCESS_TOPIC, topic) &&
            listing_may_match(work->b, work->row, view_topic_by_name(work->b->view, topic));
 }
 

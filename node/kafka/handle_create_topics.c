@@ -217,7 +217,10 @@ static void create_topics_finish(struct broker *b, struct request_row *row)
         if (o->error_code)
             continue;
         o->topic_config_error_code =
-            access_refused(b, row, ACCESS_DESCRIBE_CONFIGS, ACCESS_TOPIC, o->name);
+            access_shows(b, row, (struct access_need){ACCESS_DESCRIBE_CONFIGS, ACCESS_TOPIC},
+                         o->name)
+                ? 0
+                : WIRE_E_TOPIC_AUTHORIZATION_FAILED;
         if (o->topic_config_error_code)
             continue;
         o->configs_n = 0; /* not null: it is known */

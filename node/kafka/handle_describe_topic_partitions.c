@@ -107,7 +107,7 @@ static void describe_all(const struct broker *b, struct request_row *row,
     page->resp.topics = arena_alloc(&row->arena, most * sizeof *page->resp.topics);
     for (; i < end; i++) {
         const struct view_topic *t = view_topic_at(b->view, i);
-        if (t->deleted || access_refused(b, row, ACCESS_DESCRIBE, ACCESS_TOPIC, t->name) ||
+        if (t->deleted || !access_may_list(b, row, false, ACCESS_TOPIC, t->name) ||
             listing_of(b, row, t) != LISTING_SHOWN)
             continue;
         const struct topic_row *here = topic_by_name(b, t->name);

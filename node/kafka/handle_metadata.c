@@ -57,11 +57,27 @@ static bool metadata_is_all(const struct request_row *row)
     return req->topics_n < 0 || (req->topics_n == 0 && row->header.api_version == 0);
 }
 
+/* A consumer learns how many retry topics it has by naming all that it could have. The absent ones
+ * show neither a missing permission nor a failed write. */
+static bool is_absent_retry_topic(const struct broker *b, const struct request_row *row,
+                                  struct slice name)
+{
+    const struct wire_metadata_request *req = row->request;
+    struct ladder_name parts;
+    return !req->allow_auto_topic_creation && ladder_name_parse(name, &parts) &&
+           parts.rung != LADDER_DEAD && !topic_by_name(b, name) &&
+           !view_ladder_is_wanted(b->view, name);
+}
+
 static int16_t metadata_refused(const struct broker *b, const struct request_row *row,
                                 struct slice name)
 {
     if (!name.p) /* an id that no topic has */
         return 0;
+    if (is_absent_retry_topic(b, row, name))
+        return access_may_list(b, row, false, ACCESS_TOPIC, name)
+                   ? 0
+                   : WIRE_E_TOPIC_AUTHORIZATION_FAILED;
     return access_refused(b, row, ACCESS_DESCRIBE, ACCESS_TOPIC, name);
 }
 
@@ -89,7 +105,8 @@ static bool metadata_one(struct broker *b, struct request_row *row, int32_t i,
     o->name = in->name;
     memcpy(o->topic_id, in->topic_id, sizeof o->topic_id);
     o->error_code = refused;
-    if (refused && in->name.p)
+    bool is_reported = in->name.p && !is_absent_retry_topic(b, row, in->name);
+    if (refused && is_reported)
         unknown_topic_refused(b, row, ACCESS_TOPIC, in->name);
     if (refused)
         return true;
@@ -102,7 +119,7 @@ static bool metadata_one(struct broker *b, struct request_row *row, int32_t i,
                                                    : WIRE_E_INVALID_TOPIC_EXCEPTION;
     if (work && work->error[i] && in->name.p && view_ladder_is_wanted(b->view, in->name))
         return true; /* it needs no contract of its own; metadata_created logs the real reason */
-    if (in->name.p && (req->allow_auto_topic_creation || view_topic_kept(b->view, in->name)))
+    if (is_reported && (req->allow_auto_topic_creation || view_topic_kept(b->view, in->name)))
         unknown_topic_tell(b, row, in->name);
     return true;
 }
@@ -115,7 +132,7 @@ static void metadata_all(struct broker *b, struct request_row *row,
     resp->topics = arena_alloc(&row->arena, b->view->topics_n * sizeof *resp->topics);
     for (size_t i = 0; i < b->view->topics_n; i++) {
         const struct view_topic *t = view_topic_at(b->view, i);
-        if (t->deleted || metadata_refused(b, row, t->name))
+        if (t->deleted || !access_may_list(b, row, false, ACCESS_TOPIC, t->name))
             continue;
         enum listing listing = listing_of(b, row, t);
         if (listing == LISTING_OMITTED)

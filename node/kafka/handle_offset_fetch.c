@@ -25,7 +25,11 @@ static void offsets_hide(const struct broker *b, const struct request_row *row, 
     int32_t kept = 0;
     for (int32_t i = 0; i < out->topics_n; i++) {
         struct wire_offset_fetch_response_group_topic t = out->topics[i];
-        int16_t refused = access_refused(b, row, ACCESS_DESCRIBE, ACCESS_TOPIC, t.name);
+        int16_t refused = 0;
+        if (named)
+            refused = access_refused(b, row, ACCESS_DESCRIBE, ACCESS_TOPIC, t.name);
+        else if (!access_may_list(b, row, false, ACCESS_TOPIC, t.name))
+            continue;
         bool hidden = refused || view_topic_kept(b->view, t.name);
         if (hidden && !named)
             continue;

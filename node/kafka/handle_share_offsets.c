@@ -166,6 +166,8 @@ static void add_progress(void *arg, const struct queue_progress *progress)
 {
     const struct listing *l = arg;
     struct request_row *row = l->request->owner;
+    if (!access_may_list(l->b, row, false, ACCESS_TOPIC, progress->topic))
+        return;
     add_item(l->b, l->request, ACCESS_DESCRIBE, arena_copy(&row->arena, progress->topic),
              progress->partition);
     l->request->items_n -= l->request->item[l->request->items_n - 1].error != 0;

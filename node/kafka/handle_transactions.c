@@ -19,7 +19,7 @@ static void describe_topics(const struct broker *b, struct request_row *row,
         for (; end < n && !memcmp(at[end].topic, at[first].topic, sizeof at->topic); end++)
             index[end] = at[end].partition;
         const struct topic_row *t = topic_by_id_live(b, at[first].topic);
-        if (t && !access_refused(b, row, ACCESS_DESCRIBE, ACCESS_TOPIC, t->name))
+        if (t && access_may_list(b, row, false, ACCESS_TOPIC, t->name))
             o->topics[o->topics_n++] = (struct wire_describe_transactions_response_topic){
                 .topic = t->name,
                 .partitions = index + first,
@@ -116,7 +116,7 @@ static void list_one(void *arg, const struct txn_fact *f)
                   sizeof f->producer_id, by_value)) ||
         (req->duration_filter >= 0 &&
          (f->started_ms < 0 || l->b->time_ms - f->started_ms <= req->duration_filter)) ||
-        access_refused(l->b, l->row, ACCESS_DESCRIBE, ACCESS_TRANSACTIONAL_ID, f->id))
+        !access_may_list(l->b, l->row, false, ACCESS_TRANSACTIONAL_ID, f->id))
         return;
     if (l->pattern &&
         (l->work > BROKER_TXN_PATTERN_WORK || !pattern_matches(l->pattern, f->id, &l->work)))

@@ -92,7 +92,7 @@ bool metadata_all_set(struct broker *b, struct request_row *row,
         struct slice name = slice_of(list->p + at + sizeof head, head.name_bytes);
         struct slice encoded = slice_of(name.p + name.n, head.encoded_bytes);
         at += sizeof head + head.name_bytes + head.encoded_bytes;
-        if (access_refused(b, row, ACCESS_DESCRIBE, ACCESS_TOPIC, name))
+        if (!access_may_list(b, row, false, ACCESS_TOPIC, name))
             continue;
         if (head.is_derived)
             encoded = derived_topic(b, row, m, view_topic_at(b->view, i), encoded);

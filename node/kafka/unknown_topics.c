@@ -115,7 +115,8 @@ void unknown_topic_refused(struct broker *b, const struct request_row *row,
                                 .need = {ACCESS_DESCRIBE, resource},
                                 .name = name,
                                 .host = access_host(c->peer)};
-    access_seen_add(b->sessions.seen, &q, 1, b->time_ms);
+    if (c->caller.via == CALLER_NAMED_TOKEN) /* the check has recorded those of other callers */
+        access_seen_add(b->sessions.seen, &q, 1, b->time_ms);
     bool reads = resource == ACCESS_GROUP ||
                  (row->header.api_key == WIRE_METADATA && is_lookup_of_reader(c, row));
     if (!reads) /* a producer gets no further than this */

@@ -1,5 +1,7 @@
 """What the ledger and the preview of access control say about consumers."""
 import json
+import socket
+import struct
 import subprocess
 import sys
 
@@ -35,6 +37,18 @@ def test_preview_lets_a_consumer_have_a_producer_id() -> None:
         assert ("write", "topic", None) not in denied()
         n.writ("apply", "-f", "-", stdin=READS)
         assert denied() == []
+
+        # What a client names counts, also if it only describes. What a list leaves out does not.
+        n.writ("apply", "-f", "-", stdin=DOCUMENTS.replace("shop.orders", "shop.other"))
+        assert "shop.other" in kcat(n, "-L").stdout
+        assert denied() == []
+        kcat(n, "-L", "-t", "shop.other")
+        host, port = n.status()["kafka"].rsplit(":", 1)
+        describe_configs = struct.pack(">hhihibh10si?", 32, 1, 1, 0, 1, 2, 10, b"shop.other", -1, False)
+        with socket.create_connection((host, int(port)), 60) as connection:
+            connection.sendall(struct.pack(">i", len(describe_configs)) + describe_configs)
+            assert connection.recv(1)
+        assert sorted(denied()) == [("describe", "topic", "shop.other"), ("describe_configs", "topic", "shop.other")]
 
 
 def test_a_denied_consumer_is_no_denied_write() -> None:

@@ -51,6 +51,16 @@ def test_indirect_permissions() -> None:
         reply = send(theirs, {})
         assert b"schema.unknown" in reply.body and b"salary" not in reply.body, reply
 
+        # The preview has what the gateway and the registry deny themselves.
+        assert n.events("GET", path_of("plain"), headers=bea).status == 403
+        assert n.events("GET", "/subjects/other-value/versions", headers=bea, admin=True).status == 403
+        assert n.events("PUT", "/v1/topics/plain/objects", b"x", bea).status == 403
+        apply(n, "{kind: Grant, name: no-group, principals: [bea], effect: deny, operations: [read], groups: [theirs]}")
+        assert n.events("GET", path_of("shop.t", group="theirs"), headers=bea).status == 403
+        denied = {("read", "plain"), ("write", "plain"), ("read", "theirs"), ("describe", "other-value")}
+        wait(lambda: denied <= {(i["operation"], i["name"]) for i in n.http("GET", "/v1/access/preview")[1]["items"]
+                                if i["principal"] == "bea"}, 30)
+
 
 async def send_until_the_node_stops(c, at):
     async with open_socket(c, "?receive=false", at) as ws:

@@ -1,6 +1,8 @@
 /* Access control endpoints: the on/off switch, an explanation of why an operation is allowed or
  * denied, and a dry run that lists the recent operations that the rules would deny. */
 #include "access/rules.h"
+#include "access/seen.h"
+#include "api/access/record_subjects.h"
 #include "api/access/sessions.h"
 #include "api/visible.h"
 #include "base/codec.h"
@@ -388,9 +390,11 @@ static void put_deed(struct api_ctx *x, struct viewer *s, struct json_writer *w,
 }
 
 /* Mirrors node/kafka/access.c: the create permission on the cluster allows creating any topic. */
-static void judge(struct deed *d)
+static void judge(struct api_ctx *x, struct deed *d)
 {
     access_decide(&d->q, &d->answer);
+    if (!d->answer.allowed && d->q.need.resource == ACCESS_SUBJECT)
+        d->answer.allowed = api_type_allows(x, &d->q);
     if (d->answer.allowed || d->q.need.resource != ACCESS_TOPIC)
         return;
     struct access_answer answer = {0};
@@ -455,7 +459,7 @@ static void on_deeds(struct api_ctx *x, struct api_pending *p, const struct api_
             if (!read_deed(x, &doc, item, &d))
                 continue;
             d.q.rules = rules;
-            judge(&d);
+            judge(x, &d);
             seen++;
             if (slice_eq_str(d.q.principal, "anonymous") && slice_cmp(anonymous, d.last) < 0)
                 anonymous = d.last;
@@ -510,6 +514,8 @@ static void on_own_deeds(struct api_ctx *x, struct api_pending *p, const struct 
     (void)p;
     bytes_add_u8(&list, '[');
     bytes_add_slice(&list, bytes_slice(&r->body));
+    if (x->api->seen)
+        access_seen_write_json(x->api->seen, r->body.n > 0, &list);
     bytes_add_u8(&list, ']');
     if (json_parse(&doc, bytes_slice(&list), NULL, NULL) == 0) {
         api_begin_list(x, &w);
@@ -528,6 +534,8 @@ void api_preview_access(struct api_ctx *x)
 {
     struct api_pending *p = api_pending_new(x);
     if (api_scope_node(x)) {
+        if (x->api->seen)
+            access_seen_forget_old(x->api->seen, x->call->now_ms);
         p->on_reply = on_own_deeds;
         api_ask(x, p);
         return;

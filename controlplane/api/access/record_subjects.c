@@ -5,30 +5,41 @@
 #include "access/rules.h"
 #include "catalogue/schemas/record_subjects.h"
 
-static bool is_allowed_on_values(struct api_ctx *x, struct access_need need,
+static bool is_allowed_on_values(struct api_ctx *x, struct access_question q,
                                  const struct view_topic *t)
 {
-    const char *subject = arena_printf(x->arena, "%.*s-value", SLICE_FMT(t->name));
-    const struct access_question q = api_access_question(x, need, slice_str(subject));
+    q.name = slice_str(arena_printf(x->arena, "%.*s-value", SLICE_FMT(t->name)));
     return x->api->config.allows(&q);
+}
+
+static bool topics_decide(const struct access_question *q)
+{
+    return (q->need.operation == ACCESS_WRITE || q->need.operation == ACCESS_DESCRIBE) &&
+           record_type_name_is_valid(q->name) && (q->rules == NULL || !access_denies(q));
+}
+
+bool api_type_allows(struct api_ctx *x, const struct access_question *q)
+{
+    struct type_users u = {.view = x->view, .subject = q->name};
+    if (!topics_decide(q))
+        return false;
+    while (type_users_next(&u))
+        if (is_allowed_on_values(x, *q, u.topic))
+            return true;
+    return false;
 }
 
 const char *api_type_denial(struct api_ctx *x, struct access_need need, struct slice subject,
                             const char *why)
 {
-    struct type_users u = {.view = x->view, .subject = subject};
-    if ((need.operation != ACCESS_WRITE && need.operation != ACCESS_DESCRIBE) ||
-        !record_type_name_is_valid(subject))
+    const struct access_question q = api_access_question(x, need, subject);
+    if (!topics_decide(&q))
         return why;
-    struct access_question q = api_access_question(x, need, subject);
-    if (q.rules != NULL && access_denies(&q))
-        return why;
-    while (type_users_next(&u))
-        if (is_allowed_on_values(x, need, u.topic))
-            return NULL;
+    if (api_type_allows(x, &q))
+        return NULL;
     for (size_t i = 0; i < x->view->topics_n; i++) {
         const struct view_topic *t = view_topic_at(x->view, i);
-        if (contract_lists_types(t->contract) && !t->deleted && is_allowed_on_values(x, need, t))
+        if (contract_lists_types(t->contract) && !t->deleted && is_allowed_on_values(x, q, t))
             return arena_printf(x->arena, "%s, and the contract of %.*s does not list this type",
                                 why, SLICE_FMT(t->name));
     }

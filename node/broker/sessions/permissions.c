@@ -25,15 +25,6 @@ struct rights {
     struct answer answer[ANSWERS];
 };
 
-/* Describe operations are not counted, because they accompany other operations and clients list
- * everything. Nor are checks on policies, which no request uses and which only test for an
- * administrator. */
-static bool counts(const struct access_question *q)
-{
-    return q->need.operation != ACCESS_DESCRIBE && q->need.operation != ACCESS_DESCRIBE_CONFIGS &&
-           q->need.resource != ACCESS_POLICY;
-}
-
 static void count(const struct broker *b, const struct conn *c, struct answer *a)
 {
     struct access_question q = {
@@ -117,10 +108,12 @@ bool rights_may(const struct broker *b, struct conn *c, const struct access_ques
     /* Root and named tokens need no rule, so a dry run must not miss one. */
     if (q->root || q->bounds || b->config.access)
         return rights_allow(b, c, q);
-    if (!c || q->name.n > NAME_MAX_BYTES || !counts(q)) {
-        if (counts(q))
-            access_seen_add(b->sessions.seen, q, 1, b->time_ms);
-        return rights_allow(b, c, q);
+    /* A request can describe many names, which would displace those that are read and written. */
+    if (!c || q->name.n > NAME_MAX_BYTES || access_only_describes(q->need)) {
+        struct access_question whole = *q;
+        whole.host = c ? access_host(c->peer) : SLICE_NULL;
+        access_seen_add(b->sessions.seen, &whole, 1, b->time_ms);
+        return access_allows(&whole);
     }
     if (!c->rights)
         c->rights = MEM_NEW(struct rights);

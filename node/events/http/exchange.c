@@ -6,6 +6,7 @@
 #include "base/mem.h"
 #include "events/loop/state.h"
 #include "events/read/flows.h"
+#include "events/read/seen.h"
 
 #include <ctype.h>
 #include <inttypes.h>
@@ -152,6 +153,8 @@ const struct view_topic *exchange_topic(struct exchange *x, struct slice name,
     struct access_need need = {operation, ACCESS_TOPIC};
     const struct view_topic *t = view_topic_by_name(x->gateway->view, name);
     bool allowed = gateway_allows(x->gateway, &x->caller, need, name);
+    if (!allowed || (t && operation == ACCESS_READ)) /* a broker checks what is written */
+        read_seen_note(x->gateway, &x->caller, need, name);
     if (!allowed && !caller_has_entered(&x->caller))
         exchange_problem(x, 401, "token.required",
                          "anonymous clients may not %s topic %.*s; log in with a token, a password "

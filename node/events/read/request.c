@@ -46,8 +46,11 @@ bool read_is_allowed(struct exchange *x, struct slice name, const struct view_to
     const struct view *v = gateway_view(x->gateway);
     bool entered = caller_has_entered(&x->caller);
     enum disclosure disclosed = gateway_disclose(x->gateway, &x->caller, t, PURPOSE_READ);
-    if (!gateway_allows(x->gateway, &x->caller, (struct access_need){ACCESS_READ, ACCESS_TOPIC},
-                        name))
+    const struct access_need need = {ACCESS_READ, ACCESS_TOPIC};
+    bool is_allowed = gateway_allows(x->gateway, &x->caller, need, name);
+    if (!is_allowed)
+        read_seen_note(x->gateway, &x->caller, need, name);
+    if (!is_allowed)
         read_problem_set(problem, entered ? 403 : 401, entered ? "access.denied" : "token.required",
                          "%.*s has no permission to read topic %.*s",
                          SLICE_FMT(caller_principal(&x->caller)), SLICE_FMT(name));
@@ -102,7 +105,7 @@ static bool add_topic(struct read_request *r, struct exchange *x, struct slice n
         return fail(problem, 403, "ticket.scope", "the ticket is for another topic");
     if (!read_is_allowed(x, name, t, problem))
         return false;
-    read_seen_note(x->gateway, &x->caller, name);
+    read_seen_note(x->gateway, &x->caller, (struct access_need){ACCESS_READ, ACCESS_TOPIC}, name);
     exchange_audit_read(x, name);
     r->id[r->topics_n] = t->id;
     r->name[r->topics_n++] = name;
@@ -137,6 +140,8 @@ static bool check_scope(const struct read_request *r, struct exchange *x,
         gateway_allows(x->gateway, &x->caller, (struct access_need){ACCESS_READ, ACCESS_GROUP},
                        q->group))
         return true;
+    read_seen_note(x->gateway, &x->caller, (struct access_need){ACCESS_READ, ACCESS_GROUP},
+                   q->group);
     read_problem_set(problem, 403, "access.denied", "%.*s has no permission to read as group %.*s",
                      SLICE_FMT(caller_principal(&x->caller)), SLICE_FMT(q->group));
     return false;

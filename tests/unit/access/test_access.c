@@ -318,6 +318,17 @@ static void test_seen(void **state)
         n++;
     }
     assert_true(n > ACCESS_SEEN_MAX / 2 && n <= ACCESS_SEEN_MAX);
+    /* A monitor that describes everything displaces none of these rows. */
+    for (int i = 0; i < 2 * ACCESS_SEEN_MAX; i++) {
+        snprintf(name, sizeof name, "d%d", i);
+        struct access_question q = {.principal = SLICE_LIT("monitor"),
+                                    .need = {ACCESS_DESCRIBE, ACCESS_TOPIC},
+                                    .name = slice_str(name)};
+        access_seen_add(s, &q, 1, 100000 + 100 * i);
+    }
+    for (at = 0; access_seen_next(s, &at, &row);)
+        n -= row.need.operation == ACCESS_READ;
+    assert_int_equal(n, 0);
     access_seen_free(s);
 }
 
