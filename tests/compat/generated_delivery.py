@@ -168,12 +168,17 @@ def test_exceptions_and_exit(n):
              "settings = {'bootstrap.servers': SERVERS, 'linger.ms': 100000}\n")
     endings = ("with Producer(settings) as p:\n    send(p, 0)\n    p.send(TOPIC, Order(id=99, total=-1))",
                "send(Producer(settings), 3)",
-               "import multiprocessing\nmultiprocessing.get_context('fork').Process(target=lambda: send(Producer(settings), 6)).start()")
+               "import multiprocessing\nmultiprocessing.get_context('fork').Process(target=lambda: send(Producer(settings), 6)).start()",
+               # A Producer from before a fork: the child sends its own records, and only the parent the earlier ones.
+               ("import multiprocessing\np = Producer(settings)\n"
+                "multiprocessing.get_context('fork').Process(target=lambda: send(p, 9)).start()"),
+               (f"import os\np = Producer(settings)\np.send(TOPIC, Order(id=15, total={GOOD}))\n"
+                "os.wait() if os.fork() else send(p, 12)"))
     for index, ending in enumerate(endings):
         said = script(n, "exits", sends + ending).stderr
         assert said.count("not sent: ") == 1 and f"with key 'o-{index * 3 + 1}'" in said, said
         assert ("Invalid: payload.invalid" in said) == (index == 0), said
-    assert [i for _, _, i in stored(n, "exits")] == [0, 2, 3, 5, 6, 8]
+    assert [i for _, _, i in stored(n, "exits")] == [0, 2, 3, 5, 6, 8, 9, 11, 12, 14, 15]
 
 
 def test_a_timeout_names_the_records(n):

@@ -5,6 +5,7 @@ import asyncio
 import atexit
 import collections
 import contextvars
+import ctypes
 import dataclasses
 import logging
 import multiprocessing.util
@@ -104,20 +105,32 @@ class Outbox:
         self._settings = {"enable.idempotence": True, **settings}
         self._settings.update(self._settings.pop("default.topic.config", {}))
         self._partitioner = self._settings.get("partitioner", "consistent_random")
+        self._reset()
+        self._senders[self._partitioner] = Sender(self._settings, self._changed, _weakly(self))
+        _process.outboxes.add(self)
+
+    def _reset(self) -> None:
         self._changed = threading.Condition()
-        self._senders = {self._partitioner: Sender(self._settings, self._changed, _weakly(self))}
+        self._senders: dict[str, Sender] = {}
         self._home = threading.current_thread()
         self._creator = weakref.ref(_running_task() or self._home)
         self._callers: weakref.WeakKeyDictionary[Any, _Caller] = weakref.WeakKeyDictionary()
         self._pending: collections.OrderedDict[int, tuple[_Caller, Unsent]] = collections.OrderedDict()
         self._failed: list[tuple[_Caller, Unsent]] = []
         self._count = 0
-        _process.watch()
+
+    def leave_to_parent(self) -> None:
+        """Starts anew in the child of a fork. The parent sends the records so far. Its clients have no threads here, so
+        they can be neither used nor destroyed, not even at exit."""
+        ctypes.pythonapi.Py_IncRef(ctypes.py_object(self._senders))
+        self._reset()
 
     def add(self, record: Outgoing, unsent: Unsent, partitioner: str | None) -> None:
         """Takes the record, or raises an exception. partitioner: the contract's."""
         name = _PARTITIONERS[partitioner] if partitioner else self._partitioner
         with self._changed:
+            if not self._count:
+                _process.watch()
             if name not in self._senders:  # a client has one partitioner for all topics
                 self._senders[name] = Sender({**self._settings, "partitioner": name}, self._changed, _weakly(self))
             sender, caller = self._senders[name], self._caller()
@@ -214,11 +227,17 @@ class _Process:
 
     def __init__(self) -> None:
         self.unfinished: set[Outbox] = set()
+        self.outboxes: weakref.WeakSet[Outbox] = weakref.WeakSet()
         self.exiting = False
         self._watched = 0
         atexit.register(self._exit)
         if hasattr(os, "register_at_fork"):
-            os.register_at_fork(after_in_child=self.unfinished.clear)
+            os.register_at_fork(after_in_child=self._forked)
+
+    def _forked(self) -> None:
+        for outbox in list(self.outboxes):
+            outbox.leave_to_parent()
+        self.unfinished.clear()
 
     def watch(self) -> None:
         """A child of multiprocessing does not run the functions of atexit."""
