@@ -75,11 +75,8 @@ static void declare_models(struct topic_module *t, struct topic_part *p, enum as
         bytes_add_str(&p->arguments, "],\n");
     } else {
         bool is_key = strcmp(p->group, "key") == 0;
-        m->json_decimal = false;
         p->type = type_of_json(m, &tree, is_key ? SLICE_LIT("Key") : root_class_name(t, &tree));
-        p->codec_class = format == ASYNC_MSGPACK ? "_format_msgpack.Msgpack"
-                         : m->json_decimal       ? "_format_json.DecimalJson"
-                                                 : "_format_json.Json";
+        p->codec_class = format == ASYNC_MSGPACK ? "_format_msgpack.Msgpack" : "_format_json.Json";
     }
     json_free(&tree);
 }
@@ -197,7 +194,7 @@ static const char *declare_part(struct topic_module *t, const char *group, const
         t->uses[kind] = t->all->uses[kind] = true;
         if (is_framed)
             put_text_argument(&p.arguments, "framing", framing);
-        if (!t->error && (is_framed || kind == ASYNC_AVRO))
+        if (!t->error && (is_framed || kind != ASYNC_PROTOBUF))
             put_text_argument(&p.arguments, "schema", p.schema);
     }
     module_use(&t->m, p.type);
@@ -257,7 +254,6 @@ static bool allows_tombstones(const struct topic_module *t)
 static void put_settings(const struct topic_module *t, struct bytes *out)
 {
     uint32_t signed_headers = setting(t, "signing", "headers");
-    uint32_t delays = json_get(t->doc, t->contract, "retry");
     uint32_t first = json_first_item(t->doc, signed_headers);
     if (setting_text(t, "key", "partitioner").n)
         put_text_argument(out, "partitioner", setting_text(t, "key", "partitioner"));
@@ -273,8 +269,6 @@ static void put_settings(const struct topic_module *t, struct bytes *out)
     if (slice_eq_str(setting_text(t, "once", "id"), "signature") ||
         setting_text(t, "signing", "replay").n)
         bytes_add_str(out, "    once_signature=True,\n");
-    if (json_first_item(t->doc, delays) != JSON_NONE)
-        bytes_printf(out, "    retries=%u,\n", t->doc->node[delays].count);
     if (allows_tombstones(t))
         bytes_add_str(out, "    tombstones=True,\n");
     if (slice_eq_str(json_get_text(t->doc, t->contract, "mode", t->m.arena), "quarantine"))

@@ -12,7 +12,6 @@ struct module {
     /* The imports that it needs. */
     bool any, literal, class_var, date, datetime, decimal, field, runtime, uuid;
     bool models;       /* pydantic models (models.h) instead of dataclasses */
-    bool json_decimal; /* a JSON Schema has made a model with a Decimal */
     const char *codec; /* with models: the variable that has the schema's codec */
 };
 

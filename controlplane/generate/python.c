@@ -27,6 +27,12 @@ static const uint8_t progress_text[] = {
 static const uint8_t sending_text[] = {
 #include "sending.inc"
 };
+static const uint8_t validation_text[] = {
+#include "validation.inc"
+};
+static const uint8_t values_text[] = {
+#include "values.inc"
+};
 static const uint8_t sign_text[] = {
 #include "sign.inc"
 };
@@ -293,6 +299,8 @@ static void put_rest(struct package *p)
     add_file(p, "_outbox.py", slice_of(outbox_text, sizeof outbox_text));
     add_file(p, "_progress.py", slice_of(progress_text, sizeof progress_text));
     add_file(p, "_sending.py", slice_of(sending_text, sizeof sending_text));
+    add_file(p, "_validation.py", slice_of(validation_text, sizeof validation_text));
+    add_file(p, "_values.py", slice_of(values_text, sizeof values_text));
     if (p->avro)
         add_file(p, "_avro.py", slice_of(avro_text, sizeof avro_text));
     if (p->framed)

@@ -20,7 +20,7 @@ enum {
 static const struct {
     const char *file, *dependency;
 } format_needs[ASYNC_FORMATS] = {
-    [ASYNC_AVRO] = {"_format_avro.py", "fastavro>=1.14"},
+    [ASYNC_AVRO] = {"_format_avro.py", NULL},
     [ASYNC_MSGPACK] = {"_format_msgpack.py", "msgpack>=1.0"},
     [ASYNC_PROTOBUF] = {"_format_protobuf.py", "protobuf>=5.26"},
 };
@@ -75,6 +75,7 @@ static void add_project(struct generated *g, struct slice package, const struct 
                  "dependencies = [\n"
                  "    \"aiokafka[lz4,snappy,zstd]>=0.14,<0.16\",\n"
                  "    \"cryptography\",\n"
+                 "    \"jsonschema>=4.18\",\n"
                  "    \"pydantic>=2.12,<3\",\n",
                  SLICE_FMT(package));
     for (size_t i = 0; i < ASYNC_FORMATS; i++)

@@ -263,8 +263,7 @@ static const char *type_of_number(struct typing *t, uint32_t node)
 {
     uint32_t step = get(t, node, "multipleOf");
     if (step == JSON_NONE || json_type(t->doc, step) != JSON_NUMBER || t->doc->node[step].integer)
-        return "float";
-    t->m->json_decimal = true;
+        return t->m->models ? "float | int" : "float"; /* pydantic would round an int */
     return t->m->models ? "_models.Number" : "Decimal";
 }
 

@@ -1,4 +1,4 @@
-"""Property tests of the generated Python package: a valid value that is read and written again is the same value.
+"""Property tests of the generated Python packages: a valid value that is read and written again is the same value.
 Also its login at the registry. generated.sh runs it; WRIT_SEED chooses other schemas and values."""
 import copy
 import dataclasses
@@ -23,6 +23,7 @@ import catalogues
 import certificates
 import fastavro
 import jsonschema
+import msgpack
 from generated import make, record, refused
 
 import node
@@ -31,14 +32,24 @@ SEED = int(os.environ.get("WRIT_SEED", "1"))
 NAMES = ["id", "kind", "class", "time", "extra", "extra_", "placedAt", "placed_at", "größe", "a b"]
 
 
-def modules_of(directory, name, values):
+def modules_of(directory, name, values, for_asyncio=False):
     """The package, and a module for each of the contracts' `value` parts."""
     path = os.path.join(directory, name + ".json")
     with open(path, "w", encoding="utf-8") as f:
         json.dump([{"kind": "Topic", "name": f"t{i}", "team": "t", "value": value} for i, value in enumerate(values)], f)
-    make(os.path.join(directory, name), "-f", path)
+    if for_asyncio:  # tests/clients/python-async checks its types and style
+        subprocess.run([node.BINARY, "generate", "python", name, "--asyncio", "-f", path], cwd=directory, check=True, timeout=60)
+    else:
+        make(os.path.join(directory, name), "-f", path)
     sys.path.insert(0, os.path.join(directory, name))
     return importlib.import_module(name), [importlib.import_module(f"{name}.t{i}") for i in range(len(values))]
+
+
+def codecs_of(directory, name, values):
+    """For each of the values, what encodes and decodes it in the two kinds of package."""
+    _, blocking = modules_of(directory, name, values)
+    _, for_asyncio = modules_of(directory, name + "_asyncio", values, for_asyncio=True)
+    return [(a.TOPIC, b.TOPIC.value) for a, b in zip(blocking, for_asyncio)]
 
 
 # ---- JSON: a generator returns a schema and a function that makes JSON text for it ----
@@ -53,6 +64,11 @@ SCALARS = [({"type": "integer"}, [*INTEGERS, "2.0", "1e3"]), ({"type": "number"}
            ({"type": ["string", "null"]}, ['"é"', "null"]), ({"enum": [1, True, "a", None]}, ["1", "1.0", "true", '"a"', "null"]),
            ({"type": "string", "format": "date-time"}, [json.dumps(m) for m in MOMENTS]),
            ({"type": "string", "format": "date"}, ['"2026-01-31"', '"20260131"', '"0000-01-01"']),
+           ({"type": "string", "format": "date-time", "pattern": r"\.\d{3}Z$"}, ['"2024-01-01T00:00:00.120Z"']),
+           ({"type": "object", "patternProperties": {"^n": {"type": "integer"}}, "additionalProperties": {"type": "string"}},
+            ['{"n1":1}', '{"a":"b"}']),
+           ({"type": "object", "properties": {"note": {"type": "string", "minLength": 1, "default": ""}, "n": {"default": [1]}}},
+            ["{}", '{"n":[1]}', '{"n":null}']),
            ({}, [*NUMBERS, "null", '{"a":[1.10,null]}'])]
 
 
@@ -97,20 +113,21 @@ def exact(text):
     return json.loads(text, parse_float=lambda n: ("number", Decimal(n)), parse_int=lambda n: ("number", Decimal(n)))
 
 
-def survives(module, text):
-    value = module.TOPIC.decode(text.encode())
-    for again in value, copy.deepcopy(value):
-        assert exact(module.TOPIC.encode(again)) == exact(text), (module.TOPIC.schema, text, module.TOPIC.encode(again))
+def survives(codecs, text):
+    for codec in codecs:
+        value = codec.decode(text.encode())
+        for again in value, copy.deepcopy(value):
+            assert exact(codec.encode(again)) == exact(text), (codec.schema, text, codec.encode(again))
 
 
 def test_json():
     r = random.Random(SEED)
     made = [json_schema(r, 3) for _ in range(80)]
     with tempfile.TemporaryDirectory() as directory:
-        _, modules = modules_of(directory, "random_json", [{"format": "json", "schema": s} for s, _ in made])
-        for module, (_, text) in zip(modules, made):
+        pairs = codecs_of(directory, "random_json", [{"format": "json", "schema": s} for s, _ in made])
+        for codecs, (_, text) in zip(pairs, made):
             for _ in range(25):
-                survives(module, text())
+                survives(codecs, text())
 
 
 def test_json_suite():
@@ -120,11 +137,11 @@ def test_json_suite():
               if isinstance(group["schema"], dict) and "http" not in json.dumps(group["schema"])]
     draft = {"$schema": jsonschema.Draft7Validator.META_SCHEMA["$id"]}
     with tempfile.TemporaryDirectory() as directory:
-        _, modules = modules_of(directory, "suite", [{"format": "json", "schema": draft | g["schema"]} for g in groups])
-        valid = [(m, json.dumps(t["data"])) for m, g in zip(modules, groups) for t in g["tests"] if t["valid"]]
+        pairs = codecs_of(directory, "suite", [{"format": "json", "schema": draft | g["schema"]} for g in groups])
+        valid = [(m, json.dumps(t["data"])) for m, g in zip(pairs, groups) for t in g["tests"] if t["valid"]]
         assert len(valid) > 200
-        for module, text in valid:
-            survives(module, text)
+        for codecs, text in valid:
+            survives(codecs, text)
 
 
 # ---- Avro: a generator returns a schema and a function that makes data for fastavro, without logical types ----
@@ -181,13 +198,33 @@ def test_avro():
     r = random.Random(SEED)
     made = [avro_schema(r, 3, []) for _ in range(120)]
     with tempfile.TemporaryDirectory() as directory:
-        _, modules = modules_of(directory, "random_avro", [{"format": "avro", "schema": json.dumps(s)} for s, _ in made])
-        for module, (schema, data) in zip(modules, made):
+        pairs = codecs_of(directory, "random_avro", [{"format": "avro", "schema": json.dumps(s)} for s, _ in made])
+        for (blocking, for_asyncio), (schema, data) in zip(pairs, made):
             for _ in range(25):
                 value = written(schema, data())
-                read = module.TOPIC.decode(value)
-                for again in read, copy.deepcopy(read), module.TOPIC.decode(value, json.dumps(schema, indent=1)):
-                    assert module.TOPIC.encode(again) == value, (schema, value, again)
+                other = json.dumps(schema, indent=1)
+                for codec, resolved in ((blocking, blocking.decode(value, other)),
+                                        (for_asyncio, for_asyncio.decode_framed(value, other, b""))):
+                    read = codec.decode(value)
+                    for again in read, copy.deepcopy(read), resolved:
+                        assert codec.encode(again) == value, (schema, value, again)
+
+
+def test_msgpack():
+    members = {"any": {}, "text": {"type": "string"}, "at": {"type": "string", "format": "date-time"}, "n": {"type": "number"},
+               "price": {"type": "number", "multipleOf": 0.01}}
+    moment = msgpack.Timestamp(1769851800, 123456789)
+    untyped = [b"hello", b"\xff\0", moment, msgpack.ExtType(5, b"x"), {1: [b"a"], b"k": None}, 2**64 - 1, 1.0]
+    values = [*({name: v} for name in ("any", "unknown") for v in untyped), {"text": b"\xff"}, {"at": moment}, {7: 1},
+              *({name: n} for name in ("n", "price") for n in (3, 3.0, 19.99, 2**53 + 1))]
+    with tempfile.TemporaryDirectory() as directory:
+        (codecs,) = codecs_of(directory, "packed", [{"format": "msgpack", "schema": {"type": "object", "properties": members}}])
+        for codec in codecs:
+            for data in map(msgpack.packb, values):
+                assert codec.encode(copy.deepcopy(codec.decode(data))) == data, data
+        read = codecs[1].decode(msgpack.packb({"any": b"\xff", "text": b"\xff", "at": moment}))
+        assert (read.any, read.text, read.at.year) == (b"\xff", "/w==", 2026)
+        assert codecs[1].encode(type(read)(any=b"\xff")) == msgpack.packb({"any": b"\xff"})
 
 
 def test_meanings():

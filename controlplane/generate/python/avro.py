@@ -16,7 +16,7 @@ from decimal import Decimal
 from fractions import Fraction
 from typing import Any
 
-from ._writ import Invalid, _kept, _name
+from ._values import Invalid, _Branch, _instance, _kept, _members, _name
 
 _PRIMITIVES = ("null", "boolean", "int", "long", "float", "double", "bytes", "string")
 _PROMOTIONS = {"int": ("long", "float", "double"), "long": ("float", "double"), "float": ("double",),
@@ -37,7 +37,7 @@ class _Type:
     schema: dict[str, Any] = dataclasses.field(default_factory=dict)
     parts: list[_Type] = dataclasses.field(default_factory=list)  # of fields or branches; the items
     logical: str = ""
-    generated: Any = None  # the class of a record
+    generated: Any = None  # the class of a record, or of a UUID
     attributes: dict[str, str] = dataclasses.field(default_factory=dict)  # in that class, by the fields' names
 
     @property
@@ -82,6 +82,20 @@ class _Fields(dict[str, Any]):
     AVRO = ""
 
 
+class _Uuid(uuid.UUID):
+    """Keeps the case of its letters."""
+
+    def __init__(self, text: str) -> None:
+        super().__init__(text)
+        vars(self)["text"] = text
+
+    def __str__(self) -> str:
+        return str(vars(self)["text"])
+
+    def __reduce__(self) -> Any:
+        return _Uuid, (str(self),)
+
+
 # ---- Writing ----
 
 def _wrong(t: _Type, value: Any) -> Invalid:
@@ -96,6 +110,8 @@ def _is_natural(t: _Type, value: Any, union: _Type) -> bool:
         return isinstance(value, datetime.datetime) and (value.tzinfo is None) == t.logical.startswith("local")
     if t.logical.startswith("time"):
         return isinstance(value, datetime.time)
+    if isinstance(value, uuid.UUID):
+        return t.generated is _Uuid
     if isinstance(value, bool) or value is None:
         return t.kind == ("null" if value is None else "boolean")
     if isinstance(value, int):
@@ -161,6 +177,8 @@ def _write_at(step: object, t: _Type, value: Any, out: bytearray) -> None:
 def _write_record(t: _Type, value: Any, out: bytearray) -> None:
     if dataclasses.is_dataclass(value) and getattr(value, "AVRO", t.name) == t.name:
         value = {_name(f): getattr(value, f.name) for f in dataclasses.fields(value)}
+    elif hasattr(value, "_assemble") and getattr(value, "AVRO", t.name) == t.name:
+        value = value._contents()
     if not isinstance(value, Mapping):
         raise _wrong(t, value)
     for field, part in zip(t.schema["fields"], t.parts, strict=True):
@@ -351,10 +369,9 @@ class _Reader:
             if field["name"] not in found:
                 if "default" not in field:
                     raise ValueError(f"the field {field['name']} was not written and has no default")
-                _write(part, _default(part, field["default"]), default := bytearray())
-                found[field["name"]] = _Reader(default).read(part, part)
+                found[field["name"]] = _read_default(part, field)
         found.AVRO = t.name
-        return t.generated(**{t.attributes[name]: value for name, value in found.items()}) if t.generated else found
+        return _instance(t.generated, {t.attributes[name]: value for name, value in found.items()}) if t.generated else found
 
     def _items(self, written: _Type, t: _Type) -> Any:
         items = []
@@ -391,7 +408,7 @@ class _Reader:
             i = t.parts.index(written) if written in t.parts else _matching_branch(written, t)
             value = self.read(written, t.parts[i])
             plain = t.parts[i].kind in ("record", "array", "map") or _natural_branch(t, value) == i
-            return value if plain else _kept(value, t.parts[i].name)
+            return value if plain else _kept(value, _Branch(t.parts[i].name))
         if t.kind != written.kind and t.kind not in _PROMOTIONS.get(written.kind, ()):
             raise ValueError(f"a {written.name} cannot be read as {t.name}")
         if t.kind == "record":
@@ -399,20 +416,43 @@ class _Reader:
         if t.kind in ("array", "map"):
             return self._items(written, t)
         value = self._scalar(written, t)
+        if t.generated and _UUID.fullmatch(value):
+            return uuid.UUID(value) if value == value.lower() else _Uuid(value)
         return _raised(written if written.logical else t, value) if t.logical else value
 
 
-class Codec:
-    """One schema. classes: those that were generated for its records."""
+def _read_default(t: _Type, field: dict[str, Any]) -> Any:
+    _write(t, _default(t, field["default"]), written := bytearray())
+    return _Reader(written).read(t, t)
 
-    def __init__(self, schema: str, classes: Sequence[Any]) -> None:
+
+def _use_uuids(t: _Type) -> None:
+    """Does not enter other records."""
+    if (t.kind, t.logical) == ("string", "uuid"):
+        t.generated = _Uuid
+    for part in t.parts:
+        if part.kind != "record":
+            _use_uuids(part)
+
+
+class Codec:
+    """One schema. classes: those that were generated for its records. uuids: whether they have UUID in place of str."""
+
+    def __init__(self, schema: str, classes: Sequence[Any], *, uuids: bool = False) -> None:
         named: dict[str, _Type] = {}
         self._type = _parse(json.loads(schema), "", named)
         self._written = {schema: self._type}
+        self._named = named
+        for t in (self._type, *named.values()) if uuids else ():
+            _use_uuids(t)
         for generated in classes:
             if generated.AVRO in named:
                 named[generated.AVRO].generated = generated
-                named[generated.AVRO].attributes = {_name(f): f.name for f in dataclasses.fields(generated)}
+                named[generated.AVRO].attributes = {member.name: member.attribute for member in _members(generated)}
+
+    def default(self, record: str, name: str) -> Any:
+        t = self._named[record]
+        return next(_read_default(part, f) for f, part in zip(t.schema["fields"], t.parts, strict=True) if f["name"] == name)
 
     def encode(self, value: Any) -> bytes:
         _write(self._type, value, out := bytearray())

@@ -16,21 +16,15 @@ import dataclasses
 import datetime
 import functools
 import importlib
-import itertools
 import json
-import re
 import sys
 import threading
-import types
 import typing
-import unicodedata
-from collections.abc import Iterable, Iterator, Mapping, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from decimal import Decimal
-from fractions import Fraction
-from typing import Any, Generic, Literal, TypeVar, Union
+from typing import Any, Generic, TypeVar
 
 import confluent_kafka
-import jsonschema  # type: ignore[import-untyped,unused-ignore]
 
 from ._fields import Fields as Fields  # noqa: PLC0414 (exported)
 from ._fields import hide_from_pydantic
@@ -39,24 +33,17 @@ from ._outbox import NotSent as NotSent  # noqa: PLC0414 (exported)
 from ._progress import Progress
 from ._sending import Outgoing
 from ._sign import SIGNATURE_HEADER, Signer
+from ._validation import _validate, _validator_of
+from ._values import Invalid as Invalid  # noqa: PLC0414 (exported)
+from ._values import _classes, _plain, _read, _text
+from ._values import _kept as _kept  # noqa: PLC0414 (values that release 0.4.0 has pickled name it)
 
 T = TypeVar("T")
-_DIGITS_MAX = 4000  # of a number that becomes an int
 _EPOCH = datetime.datetime.fromisoformat("1970-01-01T00:00:00+00:00")
 Headers = Mapping[str, str | bytes] | Sequence[tuple[str, str | bytes | None]]
 RegistrySettings = str | Mapping[str, str]
 Time = datetime.time  # for the topics' modules, whose classes may have a field named time
 
-
-class Invalid(ValueError):
-    """The cluster would refuse it: code, place (a JSON Pointer) and words are those of Writ's own refusals."""
-
-    def __init__(self, code: str, path: str, why: str) -> None:
-        super().__init__(f"{code} at {path}: {why}" if path else f"{code}: {why}")
-        self.code, self.path, self.why = code, path, why
-
-
-# ---- Values of classes as JSON has them, and back ----
 
 @dataclasses.dataclass(kw_only=True)
 class Object(Fields):  # type: ignore[misc,unused-ignore]
@@ -73,328 +60,6 @@ class Object(Fields):  # type: ignore[misc,unused-ignore]
 
 
 hide_from_pydantic(Object, "extra_")
-
-
-def _converted(kind: Any, base: Any, value: Any) -> Any:
-    return kind(*base.__reduce__(value)[1]) if issubclass(base, (datetime.date, datetime.time)) else kind(value)
-
-
-@functools.cache
-def _keeping(base: type) -> type:
-    def reduce(self: Any, _protocol: int) -> Any:
-        return _kept, (_converted(base, base, self), self._written)
-    return type(base.__name__, (base,), {"_written": None, "__reduce_ex__": reduce})
-
-
-def _kept(value: Any, written: Any) -> Any:
-    """An equal value that remembers how it was written, where its type cannot: the digits of a number, the text of a
-    time, the branch of a union. Values that are computed from it do not."""
-    base: Any = type(value)
-    found = _converted(_keeping(base), base, value)
-    found._written = written
-    return found
-
-
-@functools.cache
-def _hints(kind: type) -> dict[str, Any]:
-    return typing.get_type_hints(kind)
-
-
-def _name(field: dataclasses.Field[Any]) -> str:
-    return str(field.metadata.get("name", field.name))
-
-
-def _plain(value: Any) -> Any:
-    """Members that are None and may be missing are left out."""
-    if dataclasses.is_dataclass(value) and not isinstance(value, type):
-        members = ((f, getattr(value, f.name)) for f in dataclasses.fields(value))
-        found = {_name(f): _plain(v) for f, v in members if v is not None or f.default is not None}
-        return found | {name: _plain(v) for name, v in getattr(value, "extra_", {}).items() if name not in found}
-    if getattr(value, "_written", None) is not None and isinstance(value, (float, datetime.date)):
-        return typing.cast(Any, value)._written
-    if isinstance(value, datetime.datetime):
-        if value.tzinfo is None:
-            raise Invalid("payload.invalid", "", f"{value} has no time zone")
-        return value.isoformat().replace("+00:00", "Z")
-    if isinstance(value, datetime.date):
-        return value.isoformat()
-    if isinstance(value, Mapping):
-        return {str(k): _plain(v) for k, v in value.items()}
-    if isinstance(value, (list, tuple)):
-        return [_plain(v) for v in value]
-    return value
-
-
-def _text(value: Any) -> str:
-    """JSON in which decimals keep their digits, as json.dumps cannot write them."""
-    if isinstance(value, Decimal) and value.is_finite():
-        return str(value)
-    if isinstance(value, dict):
-        return "{" + ",".join(f"{json.dumps(k, ensure_ascii=False)}:{_text(v)}" for k, v in value.items()) + "}"
-    if isinstance(value, list):
-        return "[" + ",".join(map(_text, value)) + "]"
-    try:
-        return json.dumps(value, ensure_ascii=False, allow_nan=False)
-    except (TypeError, ValueError) as error:
-        raise Invalid("payload.malformed", "", str(error)) from None
-
-
-class _Unfit(Exception):
-    """A value is not of the type that was tried."""
-
-
-def _classes(kind: Any, found: list[Any]) -> list[Any]:
-    """All generated classes that a type leads to."""
-    if dataclasses.is_dataclass(kind) and isinstance(kind, type) and kind not in found:
-        found.append(kind)
-        for field in dataclasses.fields(kind):
-            _classes(_hints(kind)[field.name], found)
-    for argument in typing.get_args(kind):
-        _classes(argument, found)
-    return found
-
-
-def _typed_class(kind: type, data: Any, lenient: bool) -> Any:
-    if not isinstance(data, dict):
-        raise _Unfit
-    given, extra = {}, dict(data)
-    for field in dataclasses.fields(kind):
-        name = _name(field)
-        if name in data:
-            given[field.name] = _typed(_hints(kind)[field.name], data[name], lenient)
-            if data[name] is not None or field.default is not None:
-                del extra[name]
-        elif field.default is dataclasses.MISSING and field.default_factory is dataclasses.MISSING:
-            raise _Unfit
-    return kind(**given, extra_=extra) if issubclass(kind, Object) else kind(**given)
-
-
-def _typed_choice(choices: Sequence[Any], data: Any, lenient: bool) -> Any:
-    """The first type that fits, and rather one that knows all members or is the data's own."""
-    def distance(kind: Any) -> int:
-        if dataclasses.is_dataclass(kind) and isinstance(data, dict):
-            return len(data.keys() - {_name(f) for f in dataclasses.fields(kind)})
-        return int((kind is float and isinstance(data, int)) or (kind is int and isinstance(data, Decimal)) or
-                   (kind is datetime.datetime and datetime.date in choices))
-    for leniently in (False, True) if lenient else (False,):
-        for kind in sorted(choices, key=distance):
-            with contextlib.suppress(_Unfit):
-                return _typed_strictly(kind, data, leniently)
-    raise _Unfit
-
-
-def _typed_time(kind: Any, data: Any) -> Any:
-    try:
-        text = re.sub(r"\.(\d+)", lambda digits: "." + digits[1][:6].ljust(6, "0"), data).upper()
-        value = kind.fromisoformat(text[:-1] + "+00:00" if text[-1] == "Z" else text)
-    except (TypeError, ValueError, IndexError):
-        raise _Unfit from None
-    usual = value.isoformat().replace("+00:00", "Z") == data and getattr(value, "tzinfo", True) is not None
-    return value if usual else _kept(value, data)
-
-
-def _is_integer(data: Any) -> bool:
-    if isinstance(data, Decimal):
-        return data == data.to_integral_value()
-    return (isinstance(data, int) and not isinstance(data, bool)) or (isinstance(data, float) and data.is_integer())
-
-
-def _typed_number(kind: Any, data: Any) -> Any:
-    if not isinstance(data, (int, Decimal)) or isinstance(data, bool):
-        raise _Unfit
-    if kind is float:
-        value = float(Decimal(data))
-        return value if repr(value) == str(data) else _kept(value, data)
-    if kind is int and (not _is_integer(data) or Decimal(data).adjusted() >= _DIGITS_MAX):
-        raise _Unfit
-    return kind(data)
-
-
-def _typed_scalar(kind: Any, data: Any) -> Any:
-    if kind in (datetime.datetime, datetime.date):
-        return _typed_time(kind, data)
-    if kind in (int, float, Decimal):
-        return _typed_number(kind, data)
-    if kind in (str, bool, bytes, type(None)) and not isinstance(data, kind):
-        raise _Unfit
-    return data
-
-
-def _typed_strictly(kind: Any, data: Any, lenient: bool) -> Any:
-    origin, arguments = typing.get_origin(kind), typing.get_args(kind)
-    if origin in (Union, types.UnionType):
-        return _typed_choice(arguments, data, lenient)
-    if origin is Literal:
-        for literal in arguments:
-            if data == literal and isinstance(data, bool) == isinstance(literal, bool):
-                return literal
-        raise _Unfit
-    if origin is list:
-        if not isinstance(data, list):
-            raise _Unfit
-        return [_typed(arguments[0], item, lenient) for item in data]
-    if origin is dict:
-        if not isinstance(data, dict):
-            raise _Unfit
-        return {name: _typed(arguments[1], item, lenient) for name, item in data.items()}
-    if dataclasses.is_dataclass(kind) and isinstance(kind, type):
-        return _typed_class(kind, data, lenient)
-    return _typed_scalar(kind, data)
-
-
-def _typed(kind: Any, data: Any, lenient: bool) -> Any:
-    """lenient: the data is valid, so a part that its annotation does not describe stays as JSON has it."""
-    try:
-        return _typed_strictly(kind, data, lenient)
-    except _Unfit:
-        if lenient:
-            return data
-        raise
-
-
-def _multiple_of(validator: Any, step: Any, data: Any, _schema: Any) -> Iterator[Any]:
-    """Exact, where jsonschema's own fails on decimals with many digits."""
-    if validator.is_type(data, "number") and abs(Decimal(str(data)).adjusted()) < _DIGITS_MAX and (
-            Fraction(str(data)) % Fraction(str(step))):
-        yield jsonschema.ValidationError(f"must be multiple of {step}")
-
-
-# ---- JSON Schema's patterns are ECMA-262's; jsonschema hands them to Python's re ----
-
-_TOKEN = re.compile(r"\\[pPu]\{[^}]*\}|\\u[dD][89abAB]..\\u[dD][c-fC-F]..|\\k<[^>]*>|\\c[A-Za-z]|\\.|.", re.DOTALL)
-_SPACES = "\t\n\v\f\r\u2028\u2029\ufeff"  # and the category Zs
-_CATEGORY = re.compile(r"\\[pP]\{(?:gc=|General_Category=)?(L[ultmo]?|M[nce]?|N[dlo]?|P[cdseifo]?|S[mcko]?|Z[slp]?"
-                       r"|C[cfson]?)\}")
-
-
-@functools.cache
-def _ranges(category: str, more: str, wanted: bool) -> str:
-    """For a class: the characters that are of a category or in more, or all others."""
-    def is_in(code: int) -> bool:
-        return unicodedata.category(chr(code)).startswith(category) or chr(code) in more
-    runs = (list(run) for found, run in itertools.groupby(range(sys.maxunicode + 1), is_in) if found == wanted)
-    return "".join(f"\\U{run[0]:08x}-\\U{run[-1]:08x}" for run in runs)
-
-
-def _escape(token: str, in_class: bool) -> str:
-    category = _CATEGORY.fullmatch(token)
-    if category or token in (r"\s", r"\S"):
-        ranges = _ranges(category[1] if category else "Zs", "" if category else _SPACES, token[1].islower())
-        return ranges if in_class else f"[{ranges}]"
-    if token.startswith(r"\u{"):
-        return r"\U" + token[3:-1].lstrip("0").zfill(8)
-    if token.startswith(r"\u") and len(token) > 2:  # a pair of surrogates
-        return str(json.loads(f'"{token}"'))
-    if token.startswith(r"\k<"):
-        return f"(?P={token[3:-1]})"
-    return f"\\x{ord(token[2]) % 32:02x}" if token.startswith(r"\c") and len(token) > 2 else token
-
-
-class _Pattern(str):
-    """A pattern as re reads it; in words it is the schema's own. What re has no way to say stays, and raises
-    re.error when it is used."""
-
-    __slots__ = ("own",)
-    own: str
-
-    def __format__(self, _: str) -> str:
-        return self.own
-
-
-def _pattern(own: str) -> _Pattern:
-    out: list[str] = []
-    begun = None  # where in out the class at hand begins
-    for token in _TOKEN.findall(own):
-        if token[0] == "\\":
-            out.append(_escape(token, begun is not None))
-        elif begun is None:
-            begun = len(out) if token == "[" else None
-            if out[-3:] == ["(", "?", "<"] and token not in "=!":
-                out[-1] = "P<"
-            out.append({"$": r"\Z", ".": r"[^\n\r\u2028\u2029]"}.get(token, token))
-        elif token == "]":
-            whole = "".join(out[begun:]) + "]"
-            out[begun:], begun = [{"[]": "(?!)", "[^]": "(?s:.)"}.get(whole, whole)], None
-        else:
-            out.append("\\" + token if token in "[&~|" else token)
-    pattern = _Pattern(f"(?a:{''.join(out)})")
-    pattern.own = own
-    return pattern
-
-
-class _ByPattern(dict[str, Any]):
-    """patternProperties, into which a $ref leads by the schema's own pattern."""
-
-    def __missing__(self, own: str) -> Any:
-        return dict(self)[_pattern(own)]
-
-
-def _for_re(schema: Any) -> Any:
-    """The schema with its patterns translated."""
-    if isinstance(schema, list):
-        return [_for_re(item) for item in schema]
-    if not isinstance(schema, dict):
-        return schema
-    found = dict(schema)
-    for word, value in schema.items():
-        if word == "pattern" and isinstance(value, str):
-            found[word] = _pattern(value)
-        elif word == "patternProperties" and isinstance(value, dict):
-            found[word] = _ByPattern({_pattern(name): _for_re(v) for name, v in value.items()})
-        elif word in ("properties", "$defs", "definitions", "dependentSchemas", "dependencies") and isinstance(value, dict):
-            found[word] = {name: _for_re(v) for name, v in value.items()}  # names, not keywords
-        elif word not in ("const", "enum"):
-            found[word] = _for_re(value)
-    return found
-
-
-# ---- JSON Schema's verdicts in Writ's words ----
-
-_TYPES = ("null", "boolean", "integer", "number", "string", "array", "object")
-# In the order in which Writ tells what is wrong in one place.
-_WORDS = {
-    "false": "is not allowed here", "type": "", "enum": "must be equal to one of the allowed values",
-    "const": "must be equal to constant", "minimum": "must be >= {0}", "maximum": "must be <= {0}",
-    "exclusiveMinimum": "must be > {0}", "exclusiveMaximum": "must be < {0}", "multipleOf": "must be multiple of {0}",
-    "minLength": "must NOT have fewer than {0} characters", "maxLength": "must NOT have more than {0} characters",
-    "pattern": 'must match pattern "{0}"', "format": 'must match format "{0}"',
-    "required": "must have required property '{1}'", "additionalProperties": "must NOT have additional property '{1}'",
-    "unevaluatedProperties": "must NOT have unevaluated property '{1}'",
-    "minProperties": "must NOT have fewer than {0} properties", "maxProperties": "must NOT have more than {0} properties",
-    "dependentRequired": "must have property '{1}'", "items": "must NOT have more items",
-    "unevaluatedItems": "must NOT have unevaluated items", "minItems": "must NOT have fewer than {0} items",
-    "maxItems": "must NOT have more than {0} items", "uniqueItems": "must NOT have duplicate items",
-    "contains": "must contain at least 1 valid item(s)", "not": "must NOT be valid",
-    "anyOf": "must match a schema in anyOf", "oneOf": "must match exactly one schema in oneOf"}
-
-
-def _pointer(path: Iterable[Any]) -> str:
-    return "".join("/" + str(p).replace("~", "~0").replace("/", "~1") for p in path)
-
-
-def _place(data: Any, path: Sequence[Any]) -> list[int]:
-    """Where it stands in the text: what comes first is told first."""
-    place = []
-    for step in path:
-        place.append(step if isinstance(data, list) else list(data).index(step))
-        data = data[step]
-    return place
-
-
-def _named(error: Any) -> str:
-    """The property that an error is about."""
-    if error.validator == "required":
-        return next((str(n) for n in error.validator_value if n not in error.instance), "")
-    known = error.schema.get("properties", {}) if isinstance(error.schema, dict) else {}
-    return next((str(n) for n in error.instance if n not in known), "") if isinstance(error.instance, dict) else ""
-
-
-def _words(error: Any) -> str:
-    if error.validator == "type":
-        asked = [error.validator_value] if isinstance(error.validator_value, str) else error.validator_value
-        return "must be " + " or ".join(t for t in _TYPES if t in asked)
-    words = _WORDS.get(error.validator or "false")
-    return words.format(error.validator_value, _named(error)) if words else str(error.message)
 
 
 @dataclasses.dataclass(frozen=True)
@@ -438,10 +103,7 @@ class Topic(Generic[T]):
             plain = json.loads(data, parse_float=Decimal)
         except ValueError as error:
             raise Invalid("payload.malformed", "", str(error)) from None
-        with contextlib.suppress(_Unfit):
-            return typing.cast(T, _typed(self.type, plain, False))
-        self.check(plain)
-        return typing.cast(T, _typed(self.type, plain, True))
+        return typing.cast(T, _read(self.type, plain, self.check))
 
     @functools.cached_property
     def _avro(self) -> Any:
@@ -449,26 +111,11 @@ class Topic(Generic[T]):
 
     @functools.cached_property
     def _validator(self) -> Any:
-        schema = _for_re(json.loads(self.schema, parse_float=Decimal))
-        kind = jsonschema.validators.validator_for(schema, default=jsonschema.Draft202012Validator)
-        if isinstance(schema, dict):
-            schema.pop("$schema", None)  # or a reference to the root would return to jsonschema's own class
-        checker = kind.TYPE_CHECKER.redefine("integer", lambda _, data: _is_integer(data))
-        extend: Any = jsonschema.validators.extend
-        kind = extend(kind, {"multipleOf": _multiple_of}, type_checker=checker)
-        return kind(schema, format_checker=kind.FORMAT_CHECKER if self.formats_count else None)
+        return _validator_of(self.schema, self.formats_count)
 
     def check(self, data: Any) -> None:
         """Raises Invalid where JSON breaks the schema; data as json.loads gives it."""
-        errors = []
-        with contextlib.suppress(re.error):  # a pattern that re cannot read: the cluster judges the rest
-            for error in self._validator.iter_errors(data):
-                errors.append(error)  # noqa: PERF402 (those before such a pattern are kept)
-        if errors:
-            rules = list(_WORDS)
-            first = min(errors, key=lambda e: (_place(data, e.absolute_path),
-                                               rules.index(e.validator) if e.validator in rules else -1))
-            raise Invalid("payload.invalid", _pointer(first.absolute_path), _words(first))
+        _validate(self._validator, data)
 
 
 # ---- Records ----

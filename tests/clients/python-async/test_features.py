@@ -37,7 +37,7 @@ TOPICS = {
         "name": "Refund", "fields": AVRO["fields"][:1]}]}},
     "enforced": {"partitions": 3, "key": {"partitioner": "crc32"}}, "quarantined": {"mode": "quarantine"},
     "masked": MASK | RETRY, "masked.trace": MASK, "masked.once": MASK | {"once": {"header": "id"}}, "retried": RETRY, "stream": RETRY, "plain": {},
-    "shared": {"partitions": 2}, "table": {"retention": {"cleanup": "compact"}, "key": {"format": "string", "required": True}}}
+    "changing": RETRY, "shared": {"partitions": 2}, "table": {"retention": {"cleanup": "compact"}, "key": {"format": "string", "required": True}}}
 
 
 @pytest.fixture(scope="module")
@@ -166,6 +166,48 @@ def test_retries_dead_letters_tombstones_and_traces(shop, writ):
     assert (event, record.deleted, record.key, record.header("traceparent")) == (None, True, "k", trace.encode())
 
 
+async def until(condition):
+    while not condition():  # `run` has a time limit
+        await asyncio.sleep(0.05)
+
+
+def test_retry_topics_are_those_of_the_cluster(shop, writ, monkeypatch):
+    changing, env = module("changing"), os.environ | {"WRIT_SERVER": writ["admin"][0], "WRIT_TOKEN": writ["token"]}
+    monkeypatch.setattr(module("_consumer"), "LOOKUP_INTERVAL_SECONDS", 0.1)
+
+    def command(words, text=None):
+        return subprocess.check_output(["writ", *words.split()], input=text, text=True, env=env, timeout=60)
+
+    def set_delays(count):
+        command("apply -f -", json.dumps({"kind": "Topic", "name": "changing", "team": "t", **RETRY, "retry": ["100ms"] * count,
+                                          "value": {"format": "json", "schema": ORDER}}))
+
+    async def main():
+        set_delays(1)  # the package was generated with two
+        consumer, sources = shop.Consumer(writ, group="g"), []
+
+        @consumer.on(changing.TOPIC)
+        async def handle(_, record):
+            sources.append(record.source)
+        async with consumer:
+            set_delays(3)
+            await until(lambda: len(consumer._member.topics) == 4)
+            await hand_back()
+            await until(lambda: sources)
+        await hand_back()
+        set_delays(1)
+        command("delete topic changing.retry-2.g --accept deletes-data")
+        async with consumer:
+            await until(lambda: len(sources) == 2)
+        assert sources == ["changing.retry-3.g"] * 2
+
+    async def hand_back():
+        third = shop.Topic("changing.retry-3.g", changing.TOPIC.key)
+        assert isinstance((await send(shop, writ, b'{"total":1}', topic=third, headers={"writ-retry-reason": "no"}))[0], int)
+    run(main())
+    assert ".retry-" not in command("access preview") + command("rejections")
+
+
 def test_failure_and_cancellation_acknowledge_nothing(shop, writ):
     plain = module("plain")
 
@@ -246,6 +288,25 @@ def test_every_login(shop):
         framed = shop.Topic("shop.framed", json_codec(str, framing="header", schema="true"))
         for offset, way in enumerate(("plain", "certificate", "oauth")):  # the registry gets the same login
             assert run(send(shop, s.config("json", *WAYS[way]), way, topic=framed)) == [offset], way
+
+
+def test_a_failed_login_is_reported_as_such(shop, monkeypatch):
+    monkeypatch.setattr(module("_consumer"), "LOOKUP_INTERVAL_SECONDS", 0.1)
+    topic = shop.Topic(topic_of("plain"), module("_format_json").Json(str))
+
+    async def main(s, config):
+        consumer = shop.Consumer(config, group="g")
+        consumer.on(topic)(lambda _: asyncio.sleep(0))
+        async with consumer, shop.Producer(config, timeout=2) as producer:
+            await asyncio.gather(producer.send("a", topic), return_exceptions=True)
+            assert s.cluster.http("DELETE", "/v1/users/alice")[0] < 300
+            await until(lambda: not consumer.running)
+            while "the login at" not in str(await asyncio.gather(producer.send("b", topic), return_exceptions=True)):
+                pass  # `run` has a time limit
+        with pytest.raises(PermissionError):
+            await shop.Producer(config).start()
+    with secured(nodes=1) as s:
+        run(main(s, s.config("json", *WAYS["plain"])))
 
 
 def test_types_and_style(package):

@@ -15,6 +15,7 @@ from aiokafka.record.default_records import DefaultRecordBatch
 SCHEMA = {"type": "object", "required": ["id"], "properties": {
     "id": {"type": "string"}, "json": {"type": "string"}, "note": {"type": ["string", "null"]},
     "unitPrice": {"type": "number", "multipleOf": 1e-18}, "tags": {"type": "array", "items": {"type": "string"}, "default": ["a"]},
+    "remark": {"type": "string", "minLength": 1, "default": ""}, "weight": {"type": "number"},
     "day": {"type": "string", "format": "date", "default": "not a date"}}}
 
 
@@ -113,9 +114,14 @@ def test_json_has_defaults_and_keeps_what_it_read(m):
     assert json.loads(codec.encode(order)) == {"id": "1", "unitPrice": 9.9, "tags": ["a"]}
     text = b'{"id":"1","json":"j","note":null,"unitPrice":1.000000000000000001,"tags":[],"other":1}'
     assert codec.encode(codec.decode(text)) == text
+    assert json.loads(codec.encode(m.t.Order(id="1", weight=2**53 + 1)))["weight"] == 2**53 + 1
+    read = codec.decode(b'{"id":"1"}')
+    assert codec.encode(read) == b'{"id":"1"}'
+    read.tags.append("b")
+    assert codec.encode(read) == b'{"id":"1","tags":["a","b"]}'
     with pytest.raises(m.errors.Undecodable):
         codec.decode(b"{}")
 
 
 def test_names_of_retry_topics(m):
-    assert m.t.TOPIC.retry_topics("my group--2F") == ["t.retry-1.my--20group--2D-2F"]
+    assert m.t.TOPIC.retry_topics("my group--2F") == [f"t.retry-{n}.my--20group--2D-2F" for n in range(1, 10)]

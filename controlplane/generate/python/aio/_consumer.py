@@ -19,6 +19,7 @@ from ._topic import Topic
 from ._tracing import MASKED_HEADER, Handling
 
 RECORDS_PER_TURN = 512  # handlers that never wait must not keep heartbeats and other tasks from running
+LOOKUP_INTERVAL_SECONDS = 10  # of the retry topics
 
 A = TypeVar("A")
 B = TypeVar("B")
@@ -76,6 +77,7 @@ class Consumer:
         self._require_clearance = require_clearance
         self._subscriptions: dict[str, _Subscription] = {}  # by the names of topics and retry topics
         self._member: Member | None = None
+        self._is_joining = self._stops = self._is_locked_out = False
         self._background: asyncio.Task[None] | None = None
 
     @overload
@@ -96,7 +98,7 @@ class Consumer:
             layers = (handler, inspect.unwrap(handler))
             if inspect.isfunction(handler) and handler.__name__ != "<lambda>" and not any(map(inspect.iscoroutinefunction, layers)):
                 raise TypeError(f"the handler {handler.__name__} must be defined with `async def`")
-            if self._member:
+            if self._member or self._is_joining:
                 raise RuntimeError("handlers must be added before the consumer runs")
             takes_record = len(parameters) > 1 and parameters[1].default is inspect.Parameter.empty
             for topic in topics:
@@ -109,7 +111,8 @@ class Consumer:
 
     @property
     def running(self) -> bool:
-        return self._member is not None
+        """False also while the cluster rejects the login."""
+        return self._member is not None and not self._is_locked_out
 
     async def run(self) -> None:
         """Handles records until `stop` is called or the task is cancelled."""
@@ -117,6 +120,7 @@ class Consumer:
 
     def stop(self) -> None:
         """Makes `run` return once the running handlers have finished. A handler may call it."""
+        self._stops = True
         if self._member:
             self._member.stop()
 
@@ -138,27 +142,49 @@ class Consumer:
             yield
 
     async def _join(self) -> tuple[Member, Reader]:
-        if self._member or not self._subscriptions:
-            raise RuntimeError("the consumer is already running" if self._member else "the consumer has no handler")
+        if self._member or self._is_joining or not self._subscriptions:
+            raise RuntimeError("the consumer is already running" if self._subscriptions else "the consumer has no handler")
         config = _config.load(self._source)
-        connection = config.aiokafka() | {"client_id": self._options.get("client_id", self._group)}
+        connection = config.aiokafka() | {"client_id": self._group}
+        connection |= {name: value for name, value in self._options.items()
+                       if name in connection or name.startswith(("sasl_", "ssl_"))}
         reader = Reader(config, connection)
-        member = self._member = Member(connection | self._options | {"group_id": self._group}, list(self._subscriptions),
-                                       self._grace, functools.partial(self._handle, reader))
+        self._is_joining, self._stops, self._is_locked_out = True, False, False
         try:
+            member = Member(connection | self._options | {"group_id": self._group}, await self._find_sources(reader),
+                            self._grace, functools.partial(self._handle, reader))
             await member.join()
         except BaseException:
-            self._member = None
+            await reader.close()
             raise
+        finally:
+            self._is_joining = False
+        self._member = member
+        if self._stops:
+            member.stop()
         return member, reader
 
+    async def _find_sources(self, reader: Reader) -> list[str]:
+        return await reader.find_sources({each.topic for each in self._subscriptions.values()}, self._group)
+
+    async def _watch(self, member: Member, reader: Reader) -> None:
+        while True:  # until it is cancelled
+            await asyncio.sleep(LOOKUP_INTERVAL_SECONDS)
+            try:
+                member.topics, self._is_locked_out = await self._find_sources(reader), False
+            except OSError as error:
+                self._is_locked_out |= isinstance(error, PermissionError)
+                _log.warning("the consumer of the group %s has no connection: %s", self._group, error)
+
     async def _serve(self, member: Member, reader: Reader) -> None:
+        watching = asyncio.create_task(self._watch(member, reader))
         try:
             await member.run()
         except Exception as error:
             _log.critical("the consumer of the group %s has stopped: %r", self._group, error)
             raise
         finally:
+            watching.cancel()
             self._member = None
             await reader.close()
 

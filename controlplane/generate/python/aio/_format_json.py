@@ -1,19 +1,40 @@
-"""JSON values. The cluster validates them against the schema, so the models check only their types."""
+"""JSON values. The cluster validates them, so the schema is needed only for a value that does not fit its type."""
 from __future__ import annotations
 
+import functools
 import json
-import re
+from collections.abc import Iterator
 from decimal import Decimal
 from typing import Any
 
-from pydantic import TypeAdapter
-from pydantic_core import to_json
+from pydantic_core import to_jsonable_python
 
 from ._errors import Rejected, Undecodable
-from ._models import Model
+from ._models import Model, ObjectWithDefaults, parse_json
 from ._topic import Codec, Framing
+from ._validation import _validate, _validator_of
+from ._values import Invalid, _classes, _members, _plain, _read, _text
 
-_TOO_LONG_FOR_FLOAT = re.compile(rb"[0-9.]{17}")
+
+class _HasDecimal(Exception):
+    """The module json cannot write a Decimal as a number."""
+
+
+def _convert(value: object) -> Any:
+    """For what an application puts into a field without a type, such as a UUID."""
+    if isinstance(value, Decimal):
+        raise _HasDecimal if value.is_finite() else ValueError(f"JSON has no {value}")
+    return to_jsonable_python(value)
+
+
+_dumps = json.JSONEncoder(ensure_ascii=False, allow_nan=False, separators=(",", ":"), default=_convert).encode
+
+
+def _property_lists(schema: Any) -> Iterator[dict[str, Any]]:
+    if isinstance(schema, dict) and isinstance(schema.get("properties"), dict):
+        yield schema["properties"]
+    for part in schema.values() if isinstance(schema, dict) else schema if isinstance(schema, list) else ():
+        yield from _property_lists(part)
 
 
 class Json(Codec):
@@ -21,53 +42,59 @@ class Json(Codec):
 
     def __init__(self, annotation: Any, *, framing: Framing = "none", schema: str = "") -> None:
         super().__init__(annotation, framing=framing, schema=schema)
-        adapter: TypeAdapter[Any] = TypeAdapter(annotation)
-        self._serializer, self._validator = adapter.serializer, adapter.validator
+        self._annotation = annotation
+        for kind in _classes(annotation, []):
+            if schema and issubclass(kind, ObjectWithDefaults):
+                self._omit_invalid_defaults(kind)
 
     def event_classes(self) -> list[type]:
         return [kind for kind in self.alternatives if isinstance(kind, type) and issubclass(kind, Model)]
 
     def encode(self, value: Any) -> bytes:
         try:
-            data: bytes = self._serializer.to_json(value, exclude_unset=True, warnings=False)
-        except ValueError as error:
+            return self._serialize(value)
+        except Invalid as error:
+            raise Rejected(error.code, error.why, error.path, "value.format") from None
+        except (ValueError, TypeError, OverflowError) as error:
             raise Rejected("payload.malformed", str(error), rule="value.format") from error
-        return data
 
     def decode(self, data: bytes) -> Any:
         try:
-            return self._validator.validate_json(data, by_name=False)
-        except ValueError as error:
-            raise Undecodable(str(error)) from error
+            return _read(self._annotation, self._parse(data), self._check)
+        except Exception as error:  # jsonschema has its own, such as for a reference that leads nowhere
+            raise Undecodable(str(error) or repr(error)) from error
 
-
-class DecimalJson(Json):
-    """JSON with Decimal fields. pydantic passes numbers through floats, so long ones take a slower path."""
-
-    def encode(self, value: Any) -> bytes:
-        data = super().encode(value)
-        if not _TOO_LONG_FOR_FLOAT.search(data):
-            return data
-        return _exact_json(self._serializer.to_python(value, exclude_unset=True, warnings=False))
-
-    def decode(self, data: bytes) -> Any:
-        if not _TOO_LONG_FOR_FLOAT.search(data):
-            return super().decode(data)
+    def _serialize(self, value: Any) -> bytes:
+        plain = _plain(value)
         try:
-            return self._validator.validate_python(json.loads(data, parse_float=_exact_number), by_name=False)
-        except ValueError as error:
-            raise Undecodable(str(error)) from error
+            return _dumps(plain).encode()
+        except _HasDecimal:
+            return _text(plain, _dumps).encode()
+
+    def _parse(self, data: bytes) -> Any:
+        return parse_json(data.decode())
+
+    @functools.cached_property
+    def _validator(self) -> Any:
+        return _validator_of(self.schema or "false")
+
+    def _check(self, data: Any) -> None:
+        _validate(self._validator, _exact(data))
+
+    def _omit_invalid_defaults(self, kind: Any) -> None:
+        """JSON Schema allows a default that its own schema rejects."""
+        attributes = {member.name: member.attribute for member in _members(kind)}
+        for listed in _property_lists(self._validator.schema):
+            schemas = {attributes.get(name): schema for name, schema in listed.items() if schema is not False}
+            for attribute in () if None in schemas else kind._written_defaults & schemas.keys():
+                try:
+                    _validate(self._validator.evolve(schema=schemas[attribute]), _exact(kind._default(attribute)))
+                except Invalid:
+                    kind._written_defaults -= {attribute}
+                except Exception:  # noqa: BLE001, S112 (as in decode; the cluster decides)
+                    continue
 
 
-def _exact_number(text: str) -> float | Decimal:
-    return float(text) if Decimal(repr(float(text))) == Decimal(text) else Decimal(text)
-
-
-def _exact_json(value: Any) -> bytes:
-    if isinstance(value, Decimal):
-        return str(value).encode()
-    if isinstance(value, dict):
-        return b"{%b}" % b",".join(to_json(str(name)) + b":" + _exact_json(item) for name, item in value.items())
-    if isinstance(value, (list, tuple)):
-        return b"[%b]" % b",".join(map(_exact_json, value))
-    return bytes(to_json(value))
+def _exact(value: Any) -> Any:
+    """Returns a value as the validator takes it."""
+    return json.loads(_text(_plain(value)), parse_float=Decimal)

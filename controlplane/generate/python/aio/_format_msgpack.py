@@ -3,32 +3,43 @@ from __future__ import annotations
 
 import base64
 import json
+from decimal import Decimal
 from typing import Any
 
 import msgpack  # type: ignore[import-untyped,unused-ignore]
+from pydantic_core import to_jsonable_python
 
-from ._errors import Rejected, Undecodable
 from ._format_json import Json
+from ._values import _as_string, _plain
+
+_BINARY = (bytes, msgpack.Timestamp, msgpack.ExtType)
 
 
 class Msgpack(Json):
     schema_type = "MSGPACK"
 
-    def encode(self, value: Any) -> bytes:
-        try:
-            plain = self._serializer.to_python(value, mode="json", exclude_unset=True, warnings=False)
-            return bytes(msgpack.packb(plain))
-        except (ValueError, OverflowError) as error:
-            raise Rejected("payload.malformed", str(error), rule="value.format") from error
+    def _serialize(self, value: Any) -> bytes:
+        return bytes(msgpack.packb(_plain(value, _BINARY), default=_convert))
 
-    def decode(self, data: bytes) -> Any:
-        try:
-            plain = _json_equivalent(msgpack.unpackb(data, strict_map_key=False))
-            return self._validator.validate_python(plain, by_name=False)
-        except (ValueError, TypeError, OverflowError) as error:
-            raise Undecodable(repr(error)) from error
+    def _parse(self, data: bytes) -> Any:
+        return msgpack.unpackb(data, strict_map_key=False)
+
+    def _check(self, data: Any) -> None:
+        super()._check(_json_equivalent(data))
 
 
+def _convert(value: object) -> Any:
+    if not isinstance(value, Decimal):
+        return to_jsonable_python(value)
+    if value.as_tuple().exponent == 0:
+        return int(value)
+    if Decimal(repr(float(value))) != value:
+        raise ValueError(f"MessagePack has no number that equals {value}")
+    return float(value)
+
+
+@_as_string.register(bytes)
+@_as_string.register(msgpack.Timestamp)
 def _json_equivalent(value: Any) -> Any:
     if isinstance(value, dict):
         return {_member_name(name): _json_equivalent(item) for name, item in value.items()}

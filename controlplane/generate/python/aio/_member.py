@@ -45,11 +45,16 @@ class Member(ConsumerRebalanceListener):  # type: ignore[misc,unused-ignore]
         own = {"fetch_max_bytes": FETCH_BYTES_MAX, "rebalance_timeout_ms": int(1000 * (grace + 2 * LAST_STEP_SECONDS))}
         own["request_timeout_ms"] = own["rebalance_timeout_ms"] + 1000 * LAST_STEP_SECONDS  # JoinGroup waits that long
         self._kafka = AIOKafkaConsumer(**(DEFAULTS | own | options), enable_auto_commit=False)
-        self._kafka.subscribe(topics, listener=self)
+        self.topics = topics  # may be replaced at any time
+        self._subscribe()
         self._grace, self._handle = grace, handle
         self._positions: dict[Any, Position] = {}
         self._committing: asyncio.Task[None] | None = None
         self._stopping = asyncio.Event()
+
+    def _subscribe(self) -> None:
+        self._subscribed = self.topics
+        self._kafka.subscribe(self.topics, listener=self)
 
     async def join(self) -> None:
         try:
@@ -135,6 +140,9 @@ class Member(ConsumerRebalanceListener):  # type: ignore[misc,unused-ignore]
 
     async def _poll(self) -> None:
         while not self._stopping.is_set():
+            if self.topics != self._subscribed:
+                await self._release(self._grace)  # a new subscription ends the assignment at once
+                self._subscribe()
             try:
                 fetched = await self._kafka.getmany(timeout_ms=1000)
             except _DENIALS + _SKIPS:

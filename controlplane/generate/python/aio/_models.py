@@ -2,18 +2,14 @@
 from __future__ import annotations
 
 import datetime
-import functools
+import json
+from collections.abc import Iterator
 from decimal import Decimal
-from typing import Annotated, Any, ClassVar, TypeAlias
+from typing import Annotated, Any, ClassVar, Self, TypeAlias
 
-from pydantic import (
-    BaseModel,
-    ConfigDict,
-    PlainSerializer,
-    TypeAdapter,
-    ValidationError,
-    WithJsonSchema,
-)
+from pydantic import BaseModel, ConfigDict, PlainSerializer, WithJsonSchema
+
+from ._values import _kept, _Member, _members, _typed, _Unfit
 
 Time: TypeAlias = datetime.time  # a model can have a field named `time`
 
@@ -36,25 +32,66 @@ class Model(BaseModel):  # type: ignore[misc,unused-ignore]
     model_config = ConfigDict(validate_by_name=True, serialize_by_alias=True, protected_namespaces=(),
                               ser_json_inf_nan="constants")
 
+    @classmethod
+    def _describe(cls) -> Iterator[_Member]:
+        cls.model_rebuild()
+        for attribute, field in cls.model_fields.items():
+            name = attribute if field.serialization_alias is None else field.serialization_alias
+            yield _Member(attribute, name, field.annotation, field.is_required(), field.exclude_if is not None)
+
+    @classmethod
+    def _default(cls, attribute: str) -> Any:
+        return cls.__pydantic_fields__[attribute].get_default(call_default_factory=True)
+
+    @classmethod
+    def _assemble(cls, given: dict[str, Any], extra: dict[str, Any] | None) -> Self:
+        """Returns an instance with exactly these values, which pydantic's validation would convert."""
+        values = {name: given[name] if name in given else cls._default(name) for name in cls.__pydantic_fields__}
+        model = cls.__new__(cls)
+        model.__setstate__({"__dict__": values, "__pydantic_fields_set__": set(given),
+                            "__pydantic_extra__": extra, "__pydantic_private__": None})
+        return model
+
+    def _contents(self) -> dict[str, Any]:
+        """Returns the members to write, by their names in the schema."""
+        kind: Any = type(self)
+        return {member.name: getattr(self, member.attribute) for member in _members(kind)}
+
 
 class Object(Model):
     """A JSON object. Members that the schema does not list are kept, and absent ones stay absent."""
 
     model_config = ConfigDict(extra="allow")
 
+    def _contents(self) -> dict[str, Any]:
+        kind: Any = type(self)
+        found: dict[str, Any] = {}
+        values, given = vars(self), self.__pydantic_fields_set__
+        for attribute, name, _, _, omits_none in _members(kind):
+            value = values.get(attribute)
+            if value is None:
+                if attribute in given and not omits_none:
+                    found[name] = None
+            elif attribute in given or value != self._default(attribute):  # a default can be changed in place
+                found[name] = value
+        for name, value in (self.__pydantic_extra__ or {}).items():
+            found.setdefault(name, value)
+        return found
+
 
 class ObjectWithDefaults(Object):
-    """A JSON object whose defaults count as set, so that they are written."""
+    """A JSON object whose defaults count as set in a new instance, so that they are written."""
 
-    __defaults: ClassVar[frozenset[str]] = frozenset()
+    _written_defaults: ClassVar[frozenset[str]] = frozenset()
 
     @classmethod
     def __pydantic_init_subclass__(cls, **kwargs: Any) -> None:
         super().__pydantic_init_subclass__(**kwargs)
-        cls.__defaults = frozenset(name for name, field in cls.model_fields.items() if field.default is not None)
+        cls._written_defaults = frozenset(name for name, field in cls.model_fields.items()
+                                          if field.default is not None and not field.is_required())
 
     def model_post_init(self, context: Any, /) -> None:
-        self.__pydantic_fields_set__.update(self.__defaults)
+        self.__pydantic_fields_set__.update(self._written_defaults)
 
 
 class AvroRecord(Model):
@@ -66,14 +103,17 @@ def is_none(value: object) -> bool:
     return value is None
 
 
-@functools.cache
-def _adapter(annotation: Any) -> TypeAdapter[Any]:
-    return TypeAdapter(annotation)
+def _float(text: str) -> Any:
+    value = float(text)
+    return value if repr(value) == text else _kept(value, Decimal(text))
+
+
+parse_json = json.JSONDecoder(parse_float=_float).decode
 
 
 def json_default(annotation: Any, text: str) -> Any:
     """Returns a new copy of a default. JSON Schema allows defaults that are not valid; those become None."""
     try:
-        return _adapter(annotation).validate_json(text, by_name=False)
-    except ValidationError:
+        return _typed(annotation, parse_json(text), False)
+    except _Unfit:
         return None

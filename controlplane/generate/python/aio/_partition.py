@@ -168,7 +168,7 @@ class PartitionWriter:
         if renewed >= 0:
             self._producer_id, self._epoch, self._sequence = renewed, 0, 0
         else:
-            self._problem = "no node issues a producer ID"
+            self._problem = self._transport.connection_problem() or "no node issues a producer ID"
             await asyncio.sleep(PAUSE_MAX_SECONDS)
 
     def _build(self, limit: int) -> bytes:

@@ -70,7 +70,7 @@ class Producer:
         self._openings: dict[Topic[Any], _Opening] = {}
 
     async def start(self) -> None:
-        """Raises ConnectionError if no node accepts the connection."""
+        """Raises ConnectionError if no node accepts the connection, and PermissionError if the login fails."""
         if self._connection:
             raise RuntimeError("the producer is already started")
         config = _config.load(self._source)

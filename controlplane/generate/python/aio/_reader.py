@@ -5,11 +5,11 @@ import asyncio
 import dataclasses
 import datetime
 import logging
-from collections.abc import Sequence
+from collections.abc import Iterable, Sequence
 from typing import Any
 
 from ._config import Config
-from ._errors import Rejected, Undecodable
+from ._errors import NotSent, Rejected, Undecodable
 from ._framing import Registry
 from ._sender import Sender
 from ._topic import Header, Topic
@@ -62,11 +62,20 @@ class Reader:
         self._registry = Registry(config)
         self._sender: Sender | None = None
         self._starting = asyncio.Lock()
+        self._retry_topics: dict[tuple[str, str], list[str]] = {}  # by topic and group
 
     async def close(self) -> None:
         sender, self._sender = self._sender, None
         if sender:
             await sender.close()
+
+    async def find_sources(self, topics: Iterable[Topic[Any]], group: str) -> list[str]:
+        """Returns the names to subscribe to: the topics, and the retry topics that the group has now. These include
+        the topics of removed delays, in which records can still wait. Raises OSError."""
+        sender = await self._connect()
+        found = {(topic.name, group): await sender.existing(topic.name, topic.retry_topics(group)) for topic in topics}
+        self._retry_topics |= found
+        return sorted(name for (topic, _), retry_topics in found.items() for name in (topic, *retry_topics))
 
     async def value(self, topic: Topic[Any], raw: Any) -> Any:
         """Raises Undecodable if the record is at fault, and OSError if the registry is."""
@@ -83,9 +92,9 @@ class Reader:
     async def hand_back(self, topic: Topic[Any], group: str, raw: Any, error: BaseException) -> None:
         """Stores a failed record in its next retry topic or among the dead letters. If this raises, as it does with
         `error` for a contract without `retry`, the record must not be acknowledged."""
-        if not topic.retries:
+        retry_topics, dead = self._retry_topics.get((topic.name, group)), topic.dead_letter_topic(group)
+        if not retry_topics:
             raise error
-        retry_topics, dead = topic.retry_topics(group), topic.dead_letter_topic(group)
         target = retry_topics[0]
         if raw.topic != topic.name:
             target = (dict(raw.headers).get("writ-retry-next") or b"").decode()
@@ -96,6 +105,9 @@ class Reader:
         headers = [*raw.headers, ("writ-retry-reason", reason.encode()), ("writ-retry-origin", origin.encode())]
         try:
             await self._forward(target, raw, headers)
+        except NotSent:  # the retry topic may have been deleted
+            self._retry_topics[topic.name, group] = await (await self._connect()).existing(topic.name, retry_topics)
+            raise
         except Rejected:  # the contract has changed, or the signing key was revoked
             if target == dead:
                 raise
@@ -103,12 +115,16 @@ class Reader:
             await self._forward(target, raw, headers)
         _log.warning("the record %s failed and went to %s", origin, target, exc_info=error)
 
-    async def _forward(self, target: str, raw: Any, headers: list[Header]) -> None:
+    async def _connect(self) -> Sender:
         async with self._starting:
             if self._sender is None:
                 sender = Sender(self._options, FORWARD_TIMEOUT_SECONDS)
                 await sender.start()
                 self._sender = sender
+            return self._sender
+
+    async def _forward(self, target: str, raw: Any, headers: list[Header]) -> None:
+        sender = await self._connect()
         # With outcomes, the cluster would take a redriven record that has an idempotency key for a duplicate.
-        writer = await self._sender.open(target, lists_outcomes=False)
+        writer = await sender.open(target, lists_outcomes=False)
         await writer.write(raw.key, raw.value, headers, raw.partition)

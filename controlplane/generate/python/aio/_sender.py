@@ -65,6 +65,9 @@ class Sender:
     async def start(self) -> None:
         await self._transport.start()
 
+    async def existing(self, parent: str, topics: list[str]) -> list[str]:
+        return await self._transport.existing(parent, topics)
+
     async def open(self, topic: str, **options: Any) -> TopicWriter:
         """`options` are those of TopicWriter. The topic's writers share a producer ID, so there can be only one."""
         await self._transport.find_topic(topic, self._timeout)

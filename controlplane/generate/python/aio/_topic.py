@@ -10,6 +10,8 @@ from typing import Any, Generic, Literal, TypeAlias, TypeVar
 
 from ._errors import Undecodable
 
+RETRY_TOPICS_MAX = 9
+
 T = TypeVar("T")
 Header: TypeAlias = tuple[str, bytes | None]
 Framing: TypeAlias = Literal["none", "confluent", "header"]
@@ -88,7 +90,6 @@ class Topic(Generic[T]):
     signed_headers: tuple[str, ...] = ()
     once_header: str = ""
     once_signature: bool = False
-    retries: int = 0
     tombstones: bool = False
     quarantines: bool = False
 
@@ -101,7 +102,8 @@ class Topic(Generic[T]):
         return f"Topic({self.name!r})"
 
     def retry_topics(self, group: str) -> list[str]:
-        return [f"{self.name}.retry-{n}.{_escape(group)}" for n in range(1, self.retries + 1)]
+        """Returns the names that the group's retry topics can have. The cluster knows which of them exist."""
+        return [f"{self.name}.retry-{n}.{_escape(group)}" for n in range(1, RETRY_TOPICS_MAX + 1)]
 
     def dead_letter_topic(self, group: str) -> str:
         return f"{self.name}.dead.{_escape(group)}"

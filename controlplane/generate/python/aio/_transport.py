@@ -3,10 +3,13 @@ from __future__ import annotations
 
 import asyncio
 import dataclasses
+import inspect
 import logging
 from typing import Any
 
 from aiokafka import AIOKafkaClient, TopicPartition, errors  # type: ignore[import-untyped,unused-ignore]
+from aiokafka.conn import create_conn  # type: ignore[import-untyped,unused-ignore]
+from aiokafka.protocol.metadata import MetadataRequest  # type: ignore[import-untyped,unused-ignore]
 from aiokafka.protocol.transaction import InitProducerIdRequest  # type: ignore[import-untyped,unused-ignore]
 
 from ._errors import NotSent, Rejected
@@ -17,11 +20,14 @@ REPLICATION_TIMEOUT_MS = 15_000
 REQUEST_BYTES_MAX = 4 << 20  # exceeded only by a single batch
 NEW_TOPIC_SECONDS = 5  # the time that a node may take to learn of a topic
 METADATA_PAUSE_SECONDS = 0.2
+LOGIN_CHECK_SECONDS = 5  # the time limit of a check, and how long its result is used
 
 # Errors that Kafka's protocol does not have.
 NOT_CONNECTED = -100  # the request was not sent
 NO_RESPONSE = -101
 
+_LOGIN_ERRORS = (errors.SaslAuthenticationFailed, errors.UnsupportedSaslMechanismError, errors.IllegalSaslStateError)
+_CONNECTION_OPTIONS = inspect.signature(create_conn).parameters
 _log = logging.getLogger(__package__)
 
 
@@ -37,16 +43,70 @@ class Transport:
         self._client = AIOKafkaClient(**{"request_timeout_ms": REQUEST_TIMEOUT_MS, **options})
         self._client.cluster.add_listener(self._count_partitions)
         self._filling: dict[tuple[int, bool], _Request] = {}
-        self._tasks: set[asyncio.Task[None]] = set()
+        self._tasks: set[asyncio.Task[Any]] = set()
+        self._responsive: int | None = None  # the node that `existing` tries first
         self._producer_id = -1
         self._producer_id_lock = asyncio.Lock()
+        self._login = {name: value for name, value in options.items() if name in _CONNECTION_OPTIONS}
+        self._login_checks: dict[tuple[str, int], tuple[float, str]] = {}
         self.partition_counts: dict[str, int] = {}
 
     async def start(self) -> None:
         try:
             await self._client.bootstrap()
         except errors.KafkaError as error:
-            raise ConnectionError(f"no node accepts the connection or the login: {error}") from error
+            for host, port, _ in self._client.hosts:
+                if rejection := await self._check_login(host, port):
+                    raise PermissionError(rejection) from None
+            raise ConnectionError(f"no node accepts the connection: {error}") from error
+
+    async def _check_login(self, host: str, port: int) -> str:
+        """Returns why the node rejects the login, or "". aiokafka's client only logs why a connection has failed."""
+        now = asyncio.get_running_loop().time()
+        expires, rejection = self._login_checks.get((host, port), (now, ""))
+        if now < expires or "sasl_mechanism" not in self._login:
+            return rejection
+        self._login_checks[host, port] = now + LOGIN_CHECK_SECONDS, rejection
+        rejection = ""
+        try:
+            async with asyncio.timeout(LOGIN_CHECK_SECONDS):
+                (await create_conn(host, port, **self._login)).close()
+        except (*_LOGIN_ERRORS, PermissionError) as error:  # the latter is from the issuer of tokens
+            rejection = f"the login at {host}:{port} failed: {error}"
+        except (OSError, errors.KafkaError):
+            pass
+        self._login_checks[host, port] = now + LOGIN_CHECK_SECONDS, rejection
+        return rejection
+
+    async def login_rejection(self, node: int | None = None) -> str:
+        """Returns why this node, or some node, rejects the login, or ""."""
+        broker = self._client.cluster.broker_metadata(self._client.get_random_node() if node is None else node)
+        return await self._check_login(broker.host, broker.port) if broker else ""
+
+    def connection_problem(self, node: int | None = None) -> str:
+        """Starts a check of the login, and returns the result of the last one, so that no batch waits for it."""
+        task = asyncio.create_task(self.login_rejection(node))
+        self._tasks.add(task)
+        task.add_done_callback(self._tasks.discard)
+        recent = asyncio.get_running_loop().time() - LOGIN_CHECK_SECONDS
+        return next((rejection for expires, rejection in self._login_checks.values() if rejection and expires > recent), "")
+
+    async def existing(self, parent: str, topics: list[str]) -> list[str]:
+        """Returns those of a topic's retry topics that this client can use. The request creates those that the
+        contract requires. Raises PermissionError if the login fails, or ConnectionError."""
+        self._client.add_topic(parent)  # a client without topics would keep fetching the metadata of all
+        for node in dict.fromkeys([self._responsive, *(broker.nodeId for broker in self._client.cluster.brokers())]):
+            if node is None:
+                continue
+            try:
+                response = await self._client.send(node, MetadataRequest(topics, allow_auto_topic_creation=False))
+            except errors.KafkaError:
+                continue
+            self._responsive = node
+            return sorted(name for error, name, *_ in response.topics if error in (0, errors.LeaderNotAvailableError.errno))
+        if rejection := await self.login_rejection():
+            raise PermissionError(rejection)
+        raise ConnectionError("no node responds")
 
     async def close(self) -> None:
         for task in self._tasks:
@@ -74,7 +134,7 @@ class Transport:
                     if loop.time() - missing_since > NEW_TOPIC_SECONDS:
                         raise Rejected("topic.unknown", f"the cluster has no topic {topic}")
         except TimeoutError:
-            raise NotSent(f"the cluster did not describe the topic {topic} in time") from None
+            raise NotSent(await self.login_rejection() or f"the cluster did not describe the topic {topic} in time") from None
         self.partition_counts[topic] = len(cluster.partitions_for_topic(topic))
 
     def leader(self, partition: Partition) -> int:
@@ -125,7 +185,7 @@ class Transport:
             results = await self._client.send(
                 node, ProduceRequest(request.batches, REPLICATION_TIMEOUT_MS, lists_outcomes=lists_outcomes))
         except errors.NodeNotReadyError:
-            failure = Result(NOT_CONNECTED, message=f"node {node} is unreachable")
+            failure = Result(NOT_CONNECTED, message=self.connection_problem(node) or f"node {node} is unreachable")
         except errors.KafkaError as error:
             _log.warning("node %d did not respond: %r", node, error)
         finally:

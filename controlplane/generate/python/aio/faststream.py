@@ -51,6 +51,12 @@ class _Subscription:
     def __init__(self, reader: Reader, topics: tuple[Topic[Any], ...], group: str) -> None:
         self._reader, self._group = reader, group
         self.topics = {name: topic for topic in topics for name in (topic.name, *topic.retry_topics(group))}
+        self.subscriber: Any = None
+
+    async def find_sources(self) -> None:
+        """FastStream takes a subscriber's topics when it is declared, and has no public way to change them."""
+        kind = type(self.subscriber._topics[0])
+        self.subscriber._topics = [kind(name) for name in await self._reader.find_sources(set(self.topics.values()), self._group)]
 
     async def decode(self, message: Any) -> Any:
         return await self._reader.value(self.topics[message.raw_message.topic], message.raw_message)
@@ -110,12 +116,18 @@ class Broker(KafkaBroker):
             check_handler(handler, topics)
             subscription = _Subscription(self._writ_reader, topics, group)
             settings: dict[str, Any] = DEFAULTS | {"no_reply": True} | options
-            subscriber = self.subscriber(*subscription.topics, group_id=group, ack_policy=AckPolicy.NACK_ON_ERROR,
+            subscriber = self.subscriber(*(topic.name for topic in topics), group_id=group, ack_policy=AckPolicy.NACK_ON_ERROR,
                                          parser=_parse, decoder=subscription.decode, **settings)
+            subscription.subscriber = subscriber
             self._writ_subscriptions[id(subscriber)] = subscription
             registered: F = subscriber(handler)
             return registered
         return register
+
+    async def start(self) -> None:
+        for subscription in self._writ_subscriptions.values():
+            await subscription.find_sources()
+        await super().start()
 
     async def stop(self, *arguments: Any, **options: Any) -> None:
         try:
