@@ -164,7 +164,7 @@ def _typed_class(kind: type, data: Any, lenient: bool) -> Any:
 
 def _typed_choice(choices: Sequence[Any], data: Any, lenient: bool) -> Any:
     """The first type that fits, and rather one that knows all members or is the data's own."""
-    if choices[0] is type(data):
+    if choices[0] is type(data) or (type(data) is int and choices[:2] == (float, int)):
         return data
 
     def distance(kind: Any) -> int:
@@ -227,6 +227,8 @@ def _typed_scalar(kind: Any, data: Any) -> Any:
 def _typed_strictly(kind: Any, data: Any, lenient: bool) -> Any:
     if kind is type(data):
         return data
+    if type(kind) is types.UnionType:  # the usual case, for which the functions of typing are slow
+        return _typed_choice(kind.__args__, data, lenient)
     origin, arguments = typing.get_origin(kind), typing.get_args(kind)
     if origin is Annotated:
         return _typed_strictly(arguments[0], data, lenient)
