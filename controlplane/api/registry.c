@@ -3,6 +3,7 @@
  * clients expect. */
 #include "api/internal.h"
 
+#include "api/access/record_subjects.h"
 #include "api/access/self_service.h"
 #include "api/actions.h"
 #include "base/check.h"
@@ -78,6 +79,33 @@ struct slice api_registry_subject(struct api_ctx *x)
     struct registry_call call = call_of(x);
     return strstr(x->route->path, "{subject}") ? registry_subject_name(&call, x->arena)
                                                : SLICE_NULL;
+}
+
+bool api_asks_for_import(struct api_ctx *x)
+{
+    if (x->route->handle != api_registry)
+        return false;
+    struct registry_call call = call_of(x);
+    return registry_is_import(x->view, &call, x->arena);
+}
+
+/* A caller that was admitted only for an import never reaches the subject itself. */
+static void call_registry(struct api_ctx *x, struct registry_answer *answer)
+{
+    struct registry_call call = call_of(x);
+    if (!registry_is_import(x->view, &call, x->arena)) {
+        registry_call(x->view, &call, x->arena, answer);
+        return;
+    }
+    struct slice subject = registry_subject_name(&call, x->arena);
+    const char *why = api_denial(x, x->route->need, subject);
+    if (!why || !api_type_denial(x, x->route->need, subject, why)) {
+        registry_call(x->view, &call, x->arena, answer);
+        if (answer->status != 404)
+            return;
+        bytes_free(&answer->body);
+    }
+    registry_call_import(x->view, &call, x->arena, answer);
 }
 
 static const char *type_of(const struct api_call *call)
@@ -346,8 +374,7 @@ void api_registry(struct api_ctx *x)
     struct registry_answer answer;
     if (x->route->request && !x->call->passed_on && (!has_body(x) || !is_json(x)))
         return;
-    struct registry_call call = call_of(x);
-    registry_call(x->view, &call, x->arena, &answer);
+    call_registry(x, &answer);
     bool known = !answer.change && answer.status == 200;
     if (known && registers_for_policy(x) && leaves_adoption(x->view, api_registry_subject(x))) {
         answer.change = contract_change(x);

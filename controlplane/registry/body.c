@@ -174,6 +174,7 @@ static bool settle_references(struct registry_ctx *x, struct slice context,
 {
     for (size_t i = 0; i < out->references_n; i++) {
         struct view_reference *r = &out->reference[i];
+        registry_resolve_import(x, r);
         struct registry_name to = registry_name_parse(context, r->subject);
         const struct view_subject *s = view_subject_by_name(x->view, to.context, to.name);
         const struct view_version *latest = s ? registry_latest(s, false) : NULL;

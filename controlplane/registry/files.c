@@ -66,3 +66,27 @@ const struct view_version *registry_file_user(struct registry_ctx *x,
             return v;
     return NULL;
 }
+
+bool registry_is_own_file(const struct registry_ctx *x, const struct view_subject *s,
+                          struct slice file)
+{
+    const uint8_t *slash = slice_find(s->name, '/');
+    return slash && slice_eq(slice_from(s->name, (size_t)(slash + 1 - s->name.p)), file) &&
+           view_subject_file_topic(x->view, s->context, s->name) &&
+           (!x->call->may_write || x->call->may_write(x->call->sees_arg, s->name));
+}
+
+void registry_resolve_import(const struct registry_ctx *x, struct view_reference *r)
+{
+    if (r->version <= REGISTRY_IMPORT_VERSION)
+        return;
+    const struct view_schema *s =
+        view_schema_by_id(x->view, SLICE_LIT(""), r->version - REGISTRY_IMPORT_VERSION);
+    const struct view_version *v, *found = NULL;
+    for (size_t i = 0; s && (v = view_schema_use(x->view, s, i)); i++)
+        if ((!found || slice_starts(v->subject->name, x->call->param[0])) && !v->deleted &&
+            registry_is_own_file(x, v->subject, r->subject))
+            found = v; /* preferably the topic's own copy */
+    if (found)
+        *r = (struct view_reference){r->name, found->subject->name, found->version};
+}

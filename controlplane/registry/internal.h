@@ -23,6 +23,7 @@ enum {
 enum registry_error {
     BODY_WRONG = 400,
     TOKEN_NEEDED = 40101,
+    SUBJECT_DENIED = 40301,
     SUBJECT_UNKNOWN = 40401,
     VERSION_UNKNOWN = 40402,
     SCHEMA_UNKNOWN = 40403,
@@ -130,6 +131,15 @@ void registry_files(struct registry_ctx *x, const struct view_schema *s,
 /* The contract's version that imports this version of a file; NULL: there is none. */
 const struct view_version *registry_file_user(struct registry_ctx *x,
                                               const struct view_version *file);
+
+/* imports.c reports a contract's file with its schema ID plus this as the version, because clients
+ * reuse the number for other topics, in which the file has other versions. */
+enum { REGISTRY_IMPORT_VERSION = 1000 * 1000 * 1000 };
+/* Is this the subject of a contract's file of that name, and may the caller write to the topic? */
+bool registry_is_own_file(const struct registry_ctx *x, const struct view_subject *s,
+                          struct slice file);
+/* If the reference has such a version, points it at the subject of the contract's file. */
+void registry_resolve_import(const struct registry_ctx *x, struct view_reference *r);
 
 /* ---- body.c ---- */
 struct registration {

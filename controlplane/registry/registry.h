@@ -66,6 +66,13 @@ void registry_call(const struct view *v, const struct registry_call *call, struc
 void registry_result(const struct view *v, const struct request_subject *change, struct slice done,
                      const struct result *r, struct arena *a, struct registry_answer *out);
 
+/* Does the call register or look up a Protobuf file under a subject that the caller may not write,
+ * while a topic to which it may write imports a file of that name? */
+bool registry_is_import(const struct view *v, const struct registry_call *call, struct arena *a);
+/* Responds to such a call from the contracts' files. It never asks for a change. */
+void registry_call_import(const struct view *v, const struct registry_call *call, struct arena *a,
+                          struct registry_answer *out);
+
 /* Does the path belong to the registry, so that errors must use its format? */
 bool registry_has_path(struct slice path);
 /* {"error_code":..,"message":..}, and no other member. */

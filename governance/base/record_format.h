@@ -72,6 +72,8 @@ struct schema_conflict {
 /* The rule of a conflict from `takes`: a value that does not name its message would now be read
  * as a different message. */
 #define SCHEMA_RULE_ROOT "root"
+/* The rule of a conflict in which a field has a number that the older schema reserves. */
+#define SCHEMA_RULE_REUSED "reused"
 
 /* The conflicts that a comparison finds, in the order of the reader schema. The caller owns
  * item, which has cap elements. n counts all conflicts, including those that did not fit. */

@@ -68,7 +68,7 @@ static void conflict(struct comparison *c, const struct place *at, const char *r
 static void conflict(struct comparison *c, const struct place *at, const char *rule,
                      const char *remedy, const char *fmt, ...)
 {
-    if (c->doubts && strcmp(rule, RULE_DOUBT) != 0)
+    if (c->doubts && strcmp(rule, RULE_DOUBT) != 0 && strcmp(rule, SCHEMA_RULE_REUSED) != 0)
         return;
     c->fits = false;
     if (!c->found || c->found->n++ >= c->found->cap)
@@ -298,7 +298,7 @@ static void tell_doubts(struct comparison *c, const struct place *at)
                                                   (struct meaning_pair){at->in->reader, old}, r);
     if (!at->writer && proto_in_ranges(old->reserved, old->reserved_n, r->number))
         conflict(
-            c, at, RULE_DOUBT, "give the field a number that was never used",
+            c, at, SCHEMA_RULE_REUSED, "give the field a number that was never used",
             "has the number %u, which was reserved, so it may read the values of a removed field",
             r->number);
     else if (w)

@@ -198,6 +198,20 @@ bool proto_same_message(const struct proto_message *a, const struct proto_messag
     return same;
 }
 
+bool proto_same_enums(const struct proto_message *a, const struct proto_message *b)
+{
+    struct map known = {0};
+    bool same = true;
+    for (struct proto_enum *e = b->schema->enums; e; e = e->next)
+        map_put(&known, e->name, e);
+    for (const struct proto_enum *e = a->schema->enums; e && same; e = e->next) {
+        const struct proto_enum *other = map_get(&known, e->name);
+        same = !other || same_enum(e, other);
+    }
+    map_free(&known);
+    return same;
+}
+
 enum schema_likeness proto_likeness(const struct proto_message *writer,
                                     const struct proto_message *known)
 {

@@ -73,6 +73,8 @@ bool proto_takes(const struct proto_message *newer, const struct proto_message *
 /* See schema_keeps_numbers. */
 bool proto_keeps_numbers(const struct proto_message *newer, const struct proto_message *older,
                          struct schema_conflicts *found);
+/* Do the enums that both schemas have under one name have the same symbols? */
+bool proto_same_enums(const struct proto_message *a, const struct proto_message *b);
 /* As proto_reads, for subjects without a contract: what Confluent's registry rejects is rejected
  * too, and fields and symbols may exchange their names, as they may there. */
 bool proto_registry_reads(const struct proto_message *reader, const struct proto_message *writer,

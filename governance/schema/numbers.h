@@ -9,5 +9,8 @@
  * number that `older` reserves. Always true for formats without field numbers. */
 bool schema_keeps_numbers(const struct schema *newer, const struct schema *older,
                           struct schema_conflicts *found);
+/* Do Protobuf enums of the same name have the same symbols? schema_likeness compares only those
+ * that a field uses. True for other formats. */
+bool schema_same_enums(const struct schema *a, const struct schema *b);
 
 #endif

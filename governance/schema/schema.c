@@ -243,6 +243,12 @@ bool schema_keeps_numbers(const struct schema *newer, const struct schema *older
            proto_keeps_numbers(newer->compiled, older->compiled, found);
 }
 
+bool schema_same_enums(const struct schema *a, const struct schema *b)
+{
+    return a->format != SCHEMA_PROTOBUF || b->format != SCHEMA_PROTOBUF || !a->compiled ||
+           !b->compiled || proto_same_enums(a->compiled, b->compiled);
+}
+
 bool schema_same_values(const struct schema *a, const struct schema *b)
 {
     return a->room == b->room && a->room && a->room->same_values &&

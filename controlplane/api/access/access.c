@@ -155,14 +155,14 @@ bool api_may_call(struct api_ctx *x, struct slice subject)
     const char *why = api_denial(x, need, name);
     if (why && need.resource == ACCESS_SUBJECT)
         why = api_type_denial(x, need, name, why);
-    if (!why || api_serves_itself(x, name))
+    if (!why || api_serves_itself(x, name) || api_asks_for_import(x))
         return true;
     api_problem(x, 403, "access.denied", "%s%s", why, api_self_service_advice(x, name));
     return false;
 }
 
 /* Is d identical to the current document? Always false if the caller may not see that. */
-static bool is_as_it_was(struct api_ctx *x, const struct document *d)
+bool api_is_unchanged(struct api_ctx *x, const struct document *d)
 {
     const struct access_need see = {ACCESS_DESCRIBE, access_resource_of(d->kind)};
     const struct document *old = NULL;
@@ -214,7 +214,7 @@ bool api_may_write_all(struct api_ctx *x, struct request *r)
             continue;
         snprintf(pointer, sizeof pointer, "/documents/%zu", i);
         d->denied = arena_printf(&r->arena, "%s", why);
-        if (!r->dry_run && !is_as_it_was(x, d->document))
+        if (!r->dry_run && !api_is_unchanged(x, d->document))
             document_errors_add(&errors, VIOLATION_ACCESS_DENIED, pointer, "%s", why);
     }
     bool may_all = errors.n == 0;
