@@ -1,6 +1,7 @@
 /* POST /v1/plan and /v1/apply: a set of documents, judged as one change. */
 #include "api/policy_defaults.h"
 
+#include "api/abridge.h"
 #include "base/check.h"
 #include "base/mem.h"
 #include "policy/plan_code.h"
@@ -69,10 +70,11 @@ bool api_take_guards(struct api_ctx *x, const struct json_doc *doc, uint32_t lis
 
 static bool take_options(struct api_ctx *x, const struct json_doc *doc, struct request *r)
 {
-    static const char *const members[] = {"documents", "prune",      "scope",
-                                          "accept",    "if_version", "imported_for"};
-    if (!api_known_members(x, doc, 0, members, 6))
+    static const char *const members[] = {"documents",  "prune",        "scope",     "accept",
+                                          "if_version", "imported_for", API_ABRIDGED};
+    if (!api_known_members(x, doc, 0, members, x->consent.change ? 7 : 6))
         return false;
+    r->apply.is_abridged = json_get(doc, 0, API_ABRIDGED) != JSON_NONE;
     uint32_t link = json_get(doc, 0, "imported_for");
     if (link != JSON_NONE && json_type(doc, link) != JSON_STRING) {
         api_problem(x, 400, "value.invalid", "\"imported_for\" must be the name of a Link");
@@ -209,6 +211,7 @@ static void change(struct api_ctx *x, bool dry_run)
         r->dry_run = true;
         keep_errors(p, &errors);
     }
+    api_abridge(x, &doc, r);
     api_ask_catalogue(x, r, p);
 out:
     document_errors_free(&errors);

@@ -32,6 +32,7 @@ struct request_apply {
     bool keeps_versions;  /* with made_of: the versions that are accepted now stay accepted */
     bool prune;           /* deletes what starts with prune_scope and is not among the documents */
     bool requests_access; /* the only document is the Grant of an access request */
+    bool is_abridged;     /* an approved change that lacks unchanged documents (api/abridge.h) */
     struct slice prune_scope;
     struct slice imported_for;     /* the Link that owns the Grants acl.* that this creates */
     struct parsed_schemas *parsed; /* owned; set by request_parse_schemas, or NULL */

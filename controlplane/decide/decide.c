@@ -6,6 +6,7 @@
 #include "base/mem.h"
 #include "decide/access/access_request.h"
 #include "decide/access/decide_sessions.h"
+#include "decide/access/departures.h"
 #include "decide/access/plan_logins.h"
 #include "decide/decide_acceptance.h"
 #include "decide/decide_cut.h"
@@ -203,6 +204,7 @@ bool decision_more(struct decision *d, size_t work)
     access_request_settle(p);
     plan_tell_blocked_webhooks(p);
     plan_tell_denied_webhooks(p);
+    departures_settle(p);
     acceptances_follow_deletions(p);
     site_guard(p);
     site_note_restart(p);

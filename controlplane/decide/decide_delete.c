@@ -1,5 +1,7 @@
 #include "access/rules.h"
 #include "catalogue/document_row.h"
+#include "decide/access/access_request.h"
+#include "decide/access/departures.h"
 #include "decide/access/plan_logins.h"
 #include "decide/access/prefix_owner.h"
 #include "decide/links/link_rules.h"
@@ -50,8 +52,10 @@ void plan_topic_delete(struct plan *p, int index, const struct view_topic *t, bo
     plan_tell_webhooks_of(p, t->name);
     link_topic_deleted(p, t);
     link_rules_topic_deleted(p, t);
-    if (!soft_delete_keeps(p, t))
+    if (!soft_delete_keeps(p, t)) {
         soft_delete_end(p, t);
+        departures_note_topic(p, t->name);
+    }
     plan_change(p, "delete", DOCUMENT_TOPIC, t->name, view_topic_document(t, &p->arena), NULL);
     const struct view_topic *refused = view_quarantine(p->v, t);
     if (refused)
@@ -123,6 +127,7 @@ void plan_document_delete(struct plan *p, int index, const struct view_document 
         logins_check_team_deletion(p, index, d->name);
         clearance_check_team(p, &d->document->team, NULL);
         sponsors_note_team(p, &d->document->team, NULL);
+        departures_note_team(p, d->name);
         p->strict = true; /* nobody may come to refer to it meanwhile */
         break;
     case DOCUMENT_PRODUCER:
@@ -139,7 +144,8 @@ void plan_document_delete(struct plan *p, int index, const struct view_document 
         p->grants_narrowed = true;
         clearance_check_grant(p, &d->document->grant, NULL);
         p->grants_moved |= access_makes_administrators(&d->document->grant);
-        if (p->r->owner_checked && !consent_owns_grant(p, &d->document->grant))
+        if (p->r->owner_checked && !consent_owns_grant(p, &d->document->grant) &&
+            !access_request_is_own(p, &d->document->grant))
             consent_refuse_grant(p, index, &d->document->grant);
         break;
     case DOCUMENT_WEBHOOK:

@@ -12,6 +12,7 @@
 #include "decide/plan_quarantine.h"
 #include "decide/plan_retry.h"
 #include "decide/plan_rules.h"
+#include "decide/plan_waiting.h"
 #include "decide/standby/own_addresses.h"
 #include "decide/webhooks/decide_webhook.h"
 
@@ -35,6 +36,7 @@ static void index_documents(struct plan *p)
 static bool pruned(struct plan *p, enum document_kind kind, struct slice name)
 {
     return slice_starts(name, p->apply->prune_scope) && !plan_document(p, kind, name) &&
+           (!p->apply->is_abridged || waiting_deletes(p, kind, name)) &&
            !view_following_owner(p->v, kind, name) && !plan_prune_skips(p, kind, name);
 }
 

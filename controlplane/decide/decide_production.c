@@ -12,8 +12,9 @@ static const char production_policy[] =
     "{\"kind\":\"Policy\",\"name\":\"root\","
     "\"replicas\":{\"min\":3},\"min_insync_replicas\":{\"min\":2},"
     "\"deletion\":{\"grace\":\"7d\"},"
+    "\"safeguards\":{\"permissions\":true,\"schemas\":true,\"changes\":true},"
     "\"defaults\":{\"replicas\":3,\"min_insync_replicas\":2,\"derived_topics\":\"unlisted\","
-    "\"value\":{\"formats\":\"assert\",\"compatibility\":\"FULL\"}}}";
+    "\"value\":{\"formats\":\"assert\",\"compatibility\":\"FULL\",\"fallback\":\"none\"}}}";
 
 bool production_is_user_name(struct slice name)
 {

@@ -5,6 +5,7 @@
 #include "decide/plan_partitioner.h"
 #include "decide/plan_producers.h"
 #include "decide/schemas/record_types.h"
+#include "decide/schemas/schema_safeguards.h"
 #include "schema/from_json.h"
 #include "schema/numbers.h"
 
@@ -419,6 +420,14 @@ static void plan_change_of(struct change *of, const struct view_topic *old)
         check_level(of, level);
         check_root(of, level);
     }
+    safeguards_check_schema(of->p,
+                            &(struct schema_step){.index = of->index,
+                                                  .contract = of->k,
+                                                  .is_key = of->is_key,
+                                                  .is_compatibility_required = level != LEVEL_NONE,
+                                                  .now = of->now,
+                                                  .was = of->was.schema,
+                                                  .subject = of->subject});
     tell_users(of);
     if (old && v && old->contract->value.accept != ACCEPT_LATEST &&
         of->k->value.accept != ACCEPT_LATEST)
@@ -477,8 +486,10 @@ void plan_schemas(struct plan *p, int index, const struct document *d, const str
     if (old && !old->contract)
         old = NULL;
     plan_signed_headers(p, &d->topic);
-    if (old)
+    if (old) {
         plan_producers(p, old->contract, &d->topic);
+        safeguards_check_accept(p, index, &d->topic, old);
+    }
     if (now)
         plan_values(values, id, old);
     record_types_plan(p, index, &d->topic, now, old);

@@ -333,6 +333,8 @@ static bool is_beyond_teams(struct plan *p, const struct grant *g)
     for (size_t i = 0; i < g->topics.n; i++) {
         struct slice pattern = g->topics.item[i];
         size_t first = view_topic_find(p->v, pattern_stem(pattern));
+        if (!g->deny && prefix_is_own(p, pattern))
+            continue;
         if (first >= p->v->topics_n ||
             !policy_grant_covers(pattern, view_topic_at(p->v, first)->name))
             return true;

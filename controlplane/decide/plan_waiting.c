@@ -21,6 +21,7 @@ enum mark {
     MARK_LINE = 'l',
     MARK_COLLECTS = 'C', /* need.is_collected */
     MARK_ADVANCES = 'A', /* the approver has approved something that was still open */
+    MARK_DELETES = 'X',  /* the change that is being approved deletes it */
     MARK_TEAM = 'T',     /* it must still approve; without a name, the list of them */
 };
 
@@ -205,6 +206,40 @@ static void add_content(struct plan *p, const struct effect_item *e, struct byte
         bytes_add_be64(out, (uint64_t)soft_delete_time(p, e->name));
 }
 
+static void read_effect(struct plan *p, const struct json_doc *doc, uint32_t i,
+                        struct effect_item *e)
+{
+    e->action = slice_str(json_cstr(doc, json_get(doc, i, "action"), &p->arena));
+    e->name = slice_str(json_cstr(doc, json_get(doc, i, "name"), &p->arena));
+    (void)document_kind_parse(json_raw(doc, json_get(doc, i, "kind")), &e->kind);
+}
+
+/* What a stored change does, without the digests. */
+static struct effect_list stored_effect(struct plan *p, const struct view_change *v)
+{
+    struct effect_list list = {0};
+    struct json_doc doc = {0};
+    if (v && v->has_terms &&
+        json_parse(&doc, v->changes, &(struct json_limits){.max_depth = 100}, NULL) == 0) {
+        list.item = arena_zalloc(&p->arena, doc.node[0].count + 1, sizeof *list.item);
+        for (uint32_t i = json_first(&doc, 0); i != JSON_NONE; i = json_sibling(&doc, 0, i))
+            read_effect(p, &doc, i, &list.item[list.n++]);
+    }
+    json_free(&doc);
+    return list;
+}
+
+bool waiting_deletes(struct plan *p, enum document_kind kind, struct slice name)
+{
+    if (set_mark(p, MARK_DELETES, SLICE_LIT(""))) {
+        struct effect_list shown = stored_effect(p, view_change_by_id(p->v, p->r->consent.change));
+        for (size_t i = 0; i < shown.n; i++)
+            if (slice_eq_str(shown.item[i].action, "delete"))
+                set_mark(p, MARK_DELETES, title_of(p, shown.item[i].kind, shown.item[i].name));
+    }
+    return has_mark(p, MARK_DELETES, title_of(p, kind, name));
+}
+
 static struct effect_list effect_of(struct plan *p)
 {
     struct effect_list list = {0};
@@ -217,9 +252,7 @@ static struct effect_list effect_of(struct plan *p)
     for (uint32_t i = json_first(&doc, 0); i != JSON_NONE; i = json_sibling(&doc, 0, i)) {
         struct effect_item *e = &list.item[list.n++];
         struct bytes text = {0};
-        e->action = slice_str(json_cstr(&doc, json_get(&doc, i, "action"), &p->arena));
-        e->name = slice_str(json_cstr(&doc, json_get(&doc, i, "name"), &p->arena));
-        (void)document_kind_parse(json_raw(&doc, json_get(&doc, i, "kind")), &e->kind);
+        read_effect(p, &doc, i, e);
         bytes_add_slice(&text, json_raw(&doc, i));
         if (json_first(&doc, json_get(&doc, i, "fields")) == JSON_NONE)
             add_content(p, e, &text);
@@ -365,6 +398,15 @@ static void store_change(struct plan *p, struct row *row, uint64_t rev)
     p->target = slice_str(arena_printf(&p->arena, "Change/%" PRId64, p->waiting_change));
 }
 
+static void tell_pending(struct plan *p, int64_t id)
+{
+    p->action = "change.ask";
+    p->message = arena_printf(&p->arena,
+                              "nothing has changed yet: this is pending as change %" PRId64
+                              " until %s approves it (writ change accept %" PRId64 ")",
+                              id, approvers_text(p), id);
+}
+
 /* Discards the plan's facts and stores only the pending change. */
 static void put_change(struct plan *p)
 {
@@ -384,11 +426,7 @@ static void put_change(struct plan *p)
     store_change(p, &row, 0);
     next = meta_row(META_KEY_NEXT_CHANGE_ID, id + 1, SLICE_LIT(""));
     facts_put(&p->facts, &next, rev);
-    p->action = "change.ask";
-    p->message = arena_printf(&p->arena,
-                              "nothing has changed yet: this is pending as change %" PRId64
-                              " until %s approves it (writ change accept %" PRId64 ")",
-                              id, approvers_text(p), id);
+    tell_pending(p, id);
 }
 
 static void take_away(struct plan *p, const struct view_change *v)
@@ -471,17 +509,108 @@ static void advance_change(struct plan *p)
                               v->id, approvers_text(p));
 }
 
+/* --- safeguards.changes --- */
+
+static bool get_change_row(struct plan *p, const struct view_change *v, struct row *row)
+{
+    *row = row_new(TABLE_CHANGE);
+    row->cell[CHANGE_ID].i = v->id;
+    return rows_get(&p->c->rows, row, &p->arena);
+}
+
+/* Does the request say anew what its requester wants for a resource of this earlier apply? */
+static bool is_superseded(struct plan *p, const struct view_change *v)
+{
+    struct row row;
+    if (p->r->kind != REQUEST_APPLY || p->r->consent.change || p->apply->requests_access ||
+        p->apply->made_of || !slice_eq(v->principal, p->r->principal))
+        return false;
+    struct effect_list shown = stored_effect(p, v);
+    for (size_t i = 0; i < shown.n; i++) {
+        const struct effect_item *e = &shown.item[i];
+        const struct request_document *d = plan_document(p, e->kind, e->name);
+        if ((d ? !d->denied : p->apply->prune && slice_starts(e->name, p->apply->prune_scope)) &&
+            policy_resolve(p->v->policy, p->v->policies_n, e->name).safeguards.changes == 1)
+            return get_change_row(p, v, &row) &&
+                   slice_starts(row.cell[CHANGE_KIND].b, SLICE_LIT("apply"));
+    }
+    return false;
+}
+
+static bool has_digest(struct slice list, const uint8_t *digest)
+{
+    return list.n > 0 && memmem(list.p, list.n, digest, CHANGE_DIGEST_CHARS) != NULL;
+}
+
+static bool has_same_terms(struct plan *p, const struct view_change *v)
+{
+    struct effect_list now = effect_of(p);
+    struct bytes credential = {0};
+    change_write_credential(p->v, &p->r->caller, &credential);
+    bool same = slice_eq(bytes_slice(&credential), v->credential) &&
+                now.n == v->effects.n / CHANGE_DIGEST_CHARS;
+    bytes_free(&credential);
+    for (size_t i = 0; same && i < now.n; i++)
+        same = has_digest(v->effects, now.item[i].digest.p);
+    for (size_t at = 0; same && at < p->needs.n; at += CHANGE_DIGEST_CHARS)
+        same = has_digest(v->needs, p->needs.p + at);
+    return same;
+}
+
+static const struct view_change *repeated_change(struct plan *p)
+{
+    for (size_t i = 0; p->waits.n && p->r->call.n && i < view_changes_n(p->v); i++) {
+        const struct view_change *v = view_change_at(p->v, i);
+        if (is_superseded(p, v) && has_same_terms(p, v))
+            return v;
+    }
+    return NULL;
+}
+
+/* The change keeps its number and its approvals. Its unchanged documents may be newer ones now. */
+static void repeat_change(struct plan *p, const struct view_change *v)
+{
+    struct row row;
+    bool found = get_change_row(p, v, &row);
+    ASSERT(found);
+    row.cell[CHANGE_REQUEST].b = p->r->call;
+    p->waits_team = v->team;
+    store_change(p, &row, v->rev);
+    tell_pending(p, v->id);
+}
+
+static void withdraw_superseded(struct plan *p, const struct view_change *except)
+{
+    for (size_t i = 0; i < view_changes_n(p->v); i++) {
+        const struct view_change *v = view_change_at(p->v, i);
+        if (v == except || !is_superseded(p, v))
+            continue;
+        const struct effect_item *first = stored_effect(p, v).item;
+        take_away(p, v);
+        plan_impact(p, IMPACT_CHANGE_WITHDRAWN, first->kind, first->name, -1,
+                    "your pending change %d is withdrawn, because this request replaces it", v->id);
+    }
+}
+
 bool waiting_settle(struct plan *p)
 {
-    if (p->r->dry_run || p->out->violations.n)
+    if (p->out->violations.n)
         return true;
-    if (p->waits.n && has_mark(p, MARK_COLLECTS, SLICE_LIT("")) &&
-        has_mark(p, MARK_ADVANCES, SLICE_LIT("")))
+    const struct view_change *same = repeated_change(p);
+    if (p->r->dry_run) {
+        withdraw_superseded(p, same);
+        return true;
+    }
+    if (same)
+        repeat_change(p, same);
+    else if (p->waits.n && has_mark(p, MARK_COLLECTS, SLICE_LIT("")) &&
+             has_mark(p, MARK_ADVANCES, SLICE_LIT("")))
         advance_change(p);
     else if (p->waits.n && may_wait(p))
         put_change(p);
     else if (!p->waits.n && p->r->consent.change)
         end_change(p);
+    withdraw_superseded(p, same);
     return p->out->code == ERR_OK;
 }
 

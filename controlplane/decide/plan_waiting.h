@@ -23,6 +23,8 @@ void waiting_need(struct plan *p, const struct need *n);
 /* May the plan be carried out? If it must wait for approval, its facts are replaced with those
  * of the pending change. Returns false with the reason in the result. */
 bool waiting_settle(struct plan *p);
+/* Was this deletion shown as a part of the change that is being approved? */
+bool waiting_deletes(struct plan *p, enum document_kind kind, struct slice name);
 /* Withdraws the changes that were requested with the user's password, when it is replaced or
  * removed. */
 void waiting_withdraw(struct plan *p, struct slice user);

@@ -9,6 +9,7 @@
 #include "base/check.h"
 #include "base/codec.h"
 #include "catalogue/masks/view_personal.h"
+#include "decide/access/departures.h"
 #include "decide/access/prefix_owner.h"
 #include "decide/decide_history.h"
 #include "decide/decide_origin.h"
@@ -145,6 +146,7 @@ bool soft_delete_keeps(struct plan *p, const struct view_topic *t)
 static void end_kept(struct plan *p, const struct view_topic *t)
 {
     soft_delete_end(p, t);
+    departures_note_topic(p, view_topic_name(t));
     plan_change_fields(p, "delete", DOCUMENT_TOPIC, view_topic_name(t), SLICE_NULL);
 }
 

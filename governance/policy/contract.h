@@ -30,6 +30,7 @@ enum contract_event { CONTRACT_EVENT, CONTRACT_COMMAND, CONTRACT_CHANGE };
 enum contract_mode { MODE_ENFORCE, MODE_QUARANTINE, MODE_SHADOW, MODE_OFF };
 /* Of a schema's versions. Each accepts what the one before it accepts. */
 enum contract_accept { ACCEPT_LATEST, ACCEPT_COMPATIBLE, ACCEPT_RESOLVABLE };
+enum contract_fallback { FALLBACK_UNSET, FALLBACK_OLDER, FALLBACK_NONE };
 /* Unset: null values are allowed if the topic is compacted. */
 enum contract_tombstones { TOMBSTONES_UNSET, TOMBSTONES_ALLOW, TOMBSTONES_REFUSE };
 /* Whether one signature may cover a group of records. Unset: no. */
@@ -136,6 +137,7 @@ struct contract {
         enum contract_unknown unknown_fields;
         enum framing framing;
         enum contract_accept accept;
+        enum contract_fallback fallback;
         enum contract_subjects subjects;
         enum contract_tombstones tombstones;
         enum rule_mode protovalidate;
@@ -284,6 +286,9 @@ struct policy {
     enum stale_rule stale;
     int64_t deletion_grace_ms; /* how long a deleted topic can be brought back */
     int32_t deletion_approval; /* a second person agrees to what loses records; -1 unset, 0, 1 */
+    struct {
+        int32_t permissions, schemas, changes; /* -1 unset, 0, 1 */
+    } safeguards;
     struct destination_rules webhooks;
     struct name_list personal_modes; /* if there are any, a contract must state one of them */
     int32_t personal_closed;         /* contracts need personal.show; -1 unset, 0, 1 */

@@ -65,6 +65,12 @@ const struct field_choice field_accepts[] = {
     END_OF_CHOICES,
 };
 
+static const struct field_choice fallbacks[] = {
+    {"older", FALLBACK_OLDER, true, "the older versions that `value.accept` allows are tried"},
+    {"none", FALLBACK_NONE, true, "it is rejected"},
+    END_OF_CHOICES,
+};
+
 static const struct field_choice subject_strategies[] = {
     {"topic", SUBJECTS_TOPIC, true, "the subject `TOPIC-value`"},
     {"record", SUBJECTS_RECORD, true,
@@ -261,6 +267,10 @@ static const struct field topic_fields[] = {
               "Examples are JSON for every format."},
     {"value.accept", FIELD_CHOICE, AT(contract, value.accept), .choices = field_accepts,
      .standard = "latest", .later = true, .about = "Which schema versions a value or key may use."},
+    {"value.fallback", FIELD_CHOICE, AT(contract, value.fallback), .choices = fallbacks,
+     .standard = "null", .later = true, .feature = "SAFEGUARDS",
+     .about = "What happens to a JSON or MessagePack key or value that names no schema version and "
+              "violates the latest. Default: `older`."},
     {"value.subjects", FIELD_CHOICE, AT(contract, value.subjects), .choices = subject_strategies,
      .standard = "null", .later = true, .feature = "RECORD_SUBJECTS",
      .about = "Where producers register the schemas of values; see [record "

@@ -7,6 +7,7 @@
 #include "base/codec.h"
 #include "base/mem.h"
 #include "policy/attachments.h"
+#include "policy/conversion.h"
 #include "policy/frameworks.h"
 #include "policy/judge_rules.h"
 #include "policy/judge_seen.h"
@@ -188,7 +189,7 @@ static struct slice type_beside(const struct judge *j, bool is_key, const struct
 static struct schema *older_takes(struct judge *j, bool is_key, struct slice payload)
 {
     const struct judge_context *ctx = j->ctx;
-    if (ctx->contract->value.accept == ACCEPT_LATEST || ctx->older_schema == NULL)
+    if (!contract_falls_back(ctx->contract, is_key) || ctx->older_schema == NULL)
         return NULL;
     struct schema *older;
     for (size_t i = 0; (older = ctx->older_schema(ctx->find_schema_arg, is_key, i)) != NULL; i++)

@@ -65,3 +65,9 @@ struct slice team_login_team(struct slice principal)
     size_t n = end != NULL ? (size_t)(end - principal.p) : 0;
     return n > 0 && n <= POLICY_NAME_MAX ? slice_of(principal.p, n) : SLICE_NULL;
 }
+
+bool grant_is_requested(const struct grant *g)
+{
+    return slice_starts(g->name, SLICE_LIT("access.")) && g->role == ACCESS_ROLE_CONSUMER &&
+           !g->deny && g->principals.n == 1 && g->issuer_groups.n == 0 && g->topics.n == 1;
+}

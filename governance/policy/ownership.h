@@ -10,6 +10,9 @@
 const struct policy *policy_owning(const struct policy *const *policies, size_t n,
                                    struct slice topic);
 bool policy_is_discoverable(const struct policy *const *policies, size_t n, struct slice topic);
+/* Does the Grant have the form that an access request gives it, with one principal and one topic?
+ */
+bool grant_is_requested(const struct grant *g);
 /* Does the team own a prefix for which `team_logins` is true? */
 bool policy_allows_logins(const struct policy *const *policies, size_t n, struct slice team);
 

@@ -46,9 +46,10 @@ struct policy policy_resolve(const struct policy *const *policies, size_t n, str
                        .record_limit_max_bytes = -1,
                        .deletion_grace_ms = -1,
                        .deletion_approval = -1,
+                       .safeguards = {-1, -1, -1},
                        .personal_closed = -1};
     /* Per field, the policy that set it. */
-    const struct policy *of[23] = {NULL};
+    const struct policy *of[26] = {NULL};
 #define LAY(slot, is_set, assign)                                                                  \
     do {                                                                                           \
         if ((is_set) && policy_precedes(p, of[slot])) {                                            \
@@ -84,6 +85,10 @@ struct policy policy_resolve(const struct policy *const *policies, size_t n, str
         LAY(20, p->owner.n > 0, r.owner = p->owner);
         LAY(21, p->discoverable >= 0, r.discoverable = p->discoverable);
         LAY(22, p->team_logins >= 0, r.team_logins = p->team_logins);
+        LAY(23, p->safeguards.permissions >= 0,
+            r.safeguards.permissions = p->safeguards.permissions);
+        LAY(24, p->safeguards.schemas >= 0, r.safeguards.schemas = p->safeguards.schemas);
+        LAY(25, p->safeguards.changes >= 0, r.safeguards.changes = p->safeguards.changes);
     }
 #undef LAY
     r.stale = policy_stale(policies, n, topic);

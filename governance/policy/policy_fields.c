@@ -134,6 +134,18 @@ static const struct field policy_fields[] = {
               "`independent`: even if the requester is an administrator, the approver must not be "
               "someone whom the requester created or added "
               "([approvals](../how-to/approve-changes.md))."},
+    {"safeguards.permissions", FIELD_TRISTATE, AT(policy, safeguards.permissions),
+     .standard = "null", .later = true, .feature = "SAFEGUARDS",
+     .about = "If true, permissions end with their user, team or topic "
+              "([safeguards](../how-to/policies.md#safeguards))."},
+    {"safeguards.schemas", FIELD_TRISTATE, AT(policy, safeguards.schemas), .standard = "null",
+     .later = true, .feature = "SAFEGUARDS",
+     .about = "If true, guards stop a change that reverts a schema or reuses a reserved Protobuf "
+              "number ([safeguards](../how-to/policies.md#safeguards))."},
+    {"safeguards.changes", FIELD_TRISTATE, AT(policy, safeguards.changes), .standard = "null",
+     .later = true, .feature = "SAFEGUARDS",
+     .about = "If true, an apply replaces its requester's pending changes of the same documents "
+              "([safeguards](../how-to/policies.md#safeguards))."},
     {"webhooks.networks", FIELD_LIST, AT(policy, webhooks.networks), .most = POLICY_LIST_MAX,
      .item_most = POLICY_HOST_MAX, .standard = "", .later = true, .feature = "WEBHOOKS",
      .about = "Addresses and CIDR ranges to which [webhooks](../how-to/webhooks.md) of these "

@@ -149,6 +149,8 @@ def test_the_page():
         topic = json.loads(m.type("writ get topic shop.orders -o json"))["document"]
         assert [topic[key] for key in ("replicas", "min_insync_replicas", "derived_topics")] == [3, 2, "unlisted"], topic
         assert (topic["value"]["formats"], topic["value"]["compatibility"]) == ("assert", "FULL"), topic
+        assert topic["value"]["fallback"] == "none", topic
+        assert list(json.loads(m.type("writ get policy root -o json"))["document"]["safeguards"].values()) == [True] * 3
         assert [n["rack"] for n in json.loads(m.type("writ node list -o json"))] == ["zone-a", "zone-b", "zone-c"]
 
         m.follow("Connect an application")

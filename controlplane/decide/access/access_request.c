@@ -1,6 +1,7 @@
 #include "decide/access/access_request.h"
 
 #include "decide/decide_level.h"
+#include "policy/ownership.h"
 
 /* The Grant's name identifies the topic and the grantee, and is the only name among the changes. */
 static const struct view_change *find_pending(struct plan *p, const struct grant *g)
@@ -46,6 +47,16 @@ static void put_reason_first(struct plan *p, const struct grant *g)
     bytes_printf(&p->waits, "request to let %.*s read %.*s: %.*s\n%.*s",
                  SLICE_FMT(g->principals.item[0]), SLICE_FMT(g->topics.item[0]),
                  SLICE_FMT(g->description), SLICE_FMT(needs));
+}
+
+bool access_request_is_own(const struct plan *p, const struct grant *g)
+{
+    if (!grant_is_requested(g) ||
+        !policy_is_discoverable(p->policy, p->policies_n, g->topics.item[0]))
+        return false;
+    struct slice who = g->principals.item[0];
+    return slice_take(&who, "team:") ? plan_is_member(p, who, p->r->principal)
+                                     : slice_eq(who, p->r->principal);
 }
 
 void access_request_settle(struct plan *p)

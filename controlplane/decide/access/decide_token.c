@@ -1,4 +1,5 @@
 /* Adds and revokes named tokens of the admin API. */
+#include "decide/access/decide_token.h"
 #include "base/codec.h"
 #include "catalogue/part_tokens.h"
 #include "decide/decide_level.h"
@@ -145,6 +146,12 @@ void decide_token_revoke(struct plan *p)
                     SLICE_FMT(r->name));
         return;
     }
+    plan_revoke_token(p, t);
+}
+
+void plan_revoke_token(struct plan *p, const struct view_token *t)
+{
+    const struct request *r = p->r;
     struct row row = row_new(TABLE_ACCESS_TOKEN);
     row.cell[ACCESS_TOKEN_NAME].b = t->name;
     uint64_t rev = rows_rev(&p->c->rows, &row);

@@ -3,6 +3,7 @@
 #include "decide/plan_waiting.h"
 
 #include "access/rules.h"
+#include "decide/access/departures.h"
 #include "decide/access/plan_logins.h"
 #include "decide/sponsors.h"
 #include "policy/caller.h"
@@ -213,4 +214,9 @@ void decide_credentials(struct plan *p)
         if (r->credentials.item[i].remove)
             end_user(p, r->credentials.item[i].user);
     }
+    /* Kafka's request names a mechanism, and its users expect the ACLs to stay. A team's login has
+     * no more permissions than the team, which alone can create it again. */
+    if (removes && one && !r->credentials.item[0].keys.hash &&
+        r->credentials.authority != CREDENTIALS_BY_TEAM)
+        departures_note_user(p, r->credentials.item[0].user);
 }

@@ -1,6 +1,7 @@
 #include "decide/access/prefix_owner.h"
 
 #include "access/rules.h"
+#include "catalogue/team_names.h"
 #include "policy/attachments.h"
 #include "policy/ownership.h"
 #include "policy/quarantine.h"
@@ -87,6 +88,12 @@ bool prefix_reaches_other_owner(struct plan *p, struct slice prefix)
             return true;
     }
     return false;
+}
+
+bool prefix_is_own(struct plan *p, struct slice pattern)
+{
+    struct slice stem = pattern_stem(pattern);
+    return reserving(p, stem) && !prefix_reaches_other_owner(p, stem);
 }
 
 static void tell_idle_fields(struct plan *p, const struct policy *policy)

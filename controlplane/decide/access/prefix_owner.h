@@ -14,5 +14,7 @@ bool prefix_allows_topic(struct plan *p, struct slice name, struct slice team);
 bool prefix_reaches_other_owner(struct plan *p, struct slice prefix);
 void prefix_check_policy(struct plan *p, int index, const struct policy *policy);
 void prefix_check_team_deletion(struct plan *p, int index, struct slice team);
+/* Are all names that match the pattern reserved for teams of the requester? */
+bool prefix_is_own(struct plan *p, struct slice pattern);
 
 #endif

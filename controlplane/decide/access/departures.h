@@ -1,0 +1,16 @@
+/* safeguards.permissions: permissions refer to names, so they are removed together with their user,
+ * team or topic. Otherwise the next bearer of the name would have them. Internal to the module. */
+#ifndef DECIDE_DEPARTURES_H
+#define DECIDE_DEPARTURES_H
+
+#include "decide/plan.h"
+
+/* Each does nothing unless a Policy has the safeguard. A topic departs when it can no longer be
+ * undeleted. */
+void departures_note_user(struct plan *p, struct slice user);
+void departures_note_team(struct plan *p, struct slice team);
+void departures_note_topic(struct plan *p, struct slice topic);
+/* Adds the removal of their permissions to the plan. Denials stay. */
+void departures_settle(struct plan *p);
+
+#endif

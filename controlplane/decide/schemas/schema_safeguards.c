@@ -1,0 +1,96 @@
+#include "decide/schemas/schema_safeguards.h"
+
+#include "decide/schemas/subject_plan.h"
+#include "schema/numbers.h"
+
+enum { SAFEGUARD_CONFLICTS_MAX = 32 };
+
+static const char *step_pointer(const struct schema_step *step)
+{
+    return step->is_key ? "/key/schema" : "/value/schema";
+}
+
+static bool lists_reuse(const struct schema_conflicts *list, const struct schema_conflict *c)
+{
+    for (size_t i = 0; i < list->n && i < list->cap; i++)
+        if (strcmp(list->item[i].path, c->path) == 0 &&
+            strcmp(list->item[i].message, c->message) == 0)
+            return true;
+    return false;
+}
+
+/* A reuse that the previous version already had is not reported again. */
+static bool guard_reuse(struct plan *p, const struct schema_step *step, const struct schema *older)
+{
+    struct schema_conflict item[2][SAFEGUARD_CONFLICTS_MAX];
+    struct schema_conflicts now = {.item = item[0], .cap = SAFEGUARD_CONFLICTS_MAX};
+    struct schema_conflicts was = {.item = item[1], .cap = SAFEGUARD_CONFLICTS_MAX};
+    if (!older || schema_keeps_numbers(step->now, older, &now))
+        return false;
+    (void)schema_keeps_numbers(step->was, older, &was);
+    for (size_t i = 0; i < now.n && i < now.cap; i++) {
+        const struct schema_conflict *c = &now.item[i];
+        if (strcmp(c->rule, SCHEMA_RULE_REUSED) != 0 || lists_reuse(&was, c))
+            continue;
+        plan_guard(p, step->index, GUARD_BREAKS_SCHEMA, step_pointer(step), "at %s: %s; %s",
+                   c->path, c->message, c->remedy);
+        return true;
+    }
+    return false;
+}
+
+static bool step_has_text(struct plan *p, const struct schema_step *step,
+                          const struct view_version *v)
+{
+    const struct contract *k = step->contract;
+    return schema_same_text(v->schema->format, view_schema_text(v->schema, &p->arena),
+                            step->is_key ? k->key.schema_text : k->value.schema_text);
+}
+
+static bool guard_revert(struct plan *p, const struct schema_step *step,
+                         const struct view_version *v)
+{
+    if (!step_has_text(p, step, v))
+        return false;
+    plan_guard(p, step->index, GUARD_REVERTS_SCHEMA, step_pointer(step),
+               "this is version %d, but the contract has moved on to version %d, which "
+               "applications may use: take the schema from writ get topic -o yaml",
+               v->version, view_contract_version(step->subject)->version);
+    return true;
+}
+
+void safeguards_check_schema(struct plan *p, const struct schema_step *step)
+{
+    enum schema_format format = schema_format_of(step->now);
+    if (p->r->kind != REQUEST_APPLY ||
+        policy_resolve(p->policy, p->policies_n, step->contract->name).safeguards.schemas != 1)
+        return;
+    const struct view_version *v = view_contract_version(step->subject);
+    /* A request with made_of starts from the current contract, so it cannot be out of date. */
+    bool may_revert = v && !p->apply->made_of && !step_has_text(p, step, v);
+    bool may_reuse = format == SCHEMA_PROTOBUF && step->is_compatibility_required &&
+                     !guard_reuse(p, step, step->was);
+    for (size_t bytes = 0;
+         v && v > step->subject->version && bytes <= CATALOGUE_COMPARED_MAX_BYTES;) {
+        v--;
+        if (v->deleted || v->schema->format != format)
+            continue;
+        bytes += ((const struct leaf_schema *)v->schema)->text.n;
+        may_revert = may_revert && !guard_revert(p, step, v);
+        may_reuse = may_reuse && !guard_reuse(p, step, version_compiled(p, v, step->contract));
+    }
+}
+
+/* A Policy that applies a schema also sets `accept: compatible`, which the team's file lacks. */
+void safeguards_check_accept(struct plan *p, int index, const struct contract *k,
+                             const struct view_topic *old)
+{
+    if (p->r->kind != REQUEST_APPLY || k->value.accept != ACCEPT_LATEST ||
+        old->contract->value.accept == ACCEPT_LATEST)
+        return;
+    struct policy rules = policy_resolve(p->policy, p->policies_n, k->name);
+    if (rules.safeguards.schemas == 1 && rules.proposals == PROPOSALS_COMPATIBLE)
+        plan_guard(p, index, GUARD_REVERTS_SCHEMA, "/value/accept",
+                   "applications register their own versions here, and all but the latest would be "
+                   "rejected: set value.accept: compatible");
+}
