@@ -13,7 +13,7 @@ struct fetch_gone {
 /* A Fetch to a leader that is not answered yet. */
 struct fetch_sent {
     int32_t correlation_id;
-    int64_t deadline_ms;
+    int64_t sent_ms, deadline_ms;
     bool full; /* it names all and begins a session */
 };
 
@@ -45,6 +45,8 @@ struct fetcher {
     uint32_t failures; /* of the connection, in a row */
     int64_t unanswered_since_ms; /* of the first request that failed since the last response */
     struct recent_seconds late;
+    uint32_t timeouts; /* since the leader was last prompt for a while */
+    int64_t slow_ms;   /* when a response was last slow or missing */
 };
 
 enum { FETCH_VERSION = 16 };
@@ -90,6 +92,8 @@ void copy_took(struct broker *b, struct partition *p, size_t n);
 
 /* ---- fetcher_link.c: the quality of the connection ---- */
 
+/* When a Fetch that is sent now is abandoned. */
+int64_t fetcher_link_deadline_ms(const struct broker *b, const struct fetcher *f);
 /* held_ms: how long the leader kept the request; -1: unknown. */
 void fetcher_link_answered(const struct broker *b, struct fetcher *f, const struct fetch_sent *sent,
                            int32_t held_ms, size_t size_bytes);

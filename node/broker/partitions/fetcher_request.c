@@ -162,7 +162,8 @@ void fetcher_send_empty(struct broker *b, struct fetcher *f, const struct view_n
     struct wire_fetch_request req = wire_fetch_request_default;
     f->sent[f->sent_n++] = (struct fetch_sent){
         .correlation_id = ++f->correlation_id,
-        .deadline_ms = b->now_ms + b->config.replica_wait_ms + BROKER_PEER_GRACE_MS,
+        .sent_ms = b->now_ms,
+        .deadline_ms = fetcher_link_deadline_ms(b, f),
         .full = true,
     };
     request_send(b, f, to, &req);
@@ -179,7 +180,8 @@ void fetcher_send(struct broker *b, struct fetcher *f, const struct view_node *t
         return;
     struct fetch_sent sent = {
         .correlation_id = ++f->correlation_id,
-        .deadline_ms = b->now_ms + b->config.replica_wait_ms + BROKER_PEER_GRACE_MS,
+        .sent_ms = b->now_ms,
+        .deadline_ms = fetcher_link_deadline_ms(b, f),
         .full = f->session_id == 0,
     };
     if (sent.full)

@@ -396,9 +396,30 @@ static void test_metrics_of_what_is_away(void **state)
     trio_free(t);
 }
 
+static void test_overloaded_leader_is_followed(void **state)
+{
+    (void)state;
+    struct trio *t = trio_new(23, 3, 1, 2);
+    uint64_t c = trio_connect(t, 1, PEER_CLIENT);
+    t->response_delay_ms = 4000;
+    assert_int_equal(trio_put(t, c, 0, 1, -1, -1, "a record")->error_code, 0);
+    trio_run_ms(t, 60000);
+    assert_true(trio_end(t, 2, 0) == 1 && trio_end(t, 3, 0) == 1);
+    size_t connections = t->conns_n;
+    trio_run_ms(t, 60000);
+    assert_int_equal(t->conns_n, connections);
+    /* After the overload, a silent leader is abandoned as soon as before. */
+    t->response_delay_ms = 0;
+    trio_run_ms(t, 40000);
+    t->response_delay_ms = 4000;
+    TRIO_UNTIL(t, 3000, t->conns_n > connections);
+    trio_free(t);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_overloaded_leader_is_followed),
         cmocka_unit_test(test_acks_all),
         cmocka_unit_test(test_log_append_time),
         cmocka_unit_test(test_high_watermark),

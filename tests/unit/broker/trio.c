@@ -2,6 +2,7 @@
 
 #include "base/codec.h"
 #include "base/log.h"
+#include "base/minmax.h"
 #include "base/random.h"
 #include "kafka/kafka.h"
 
@@ -406,6 +407,8 @@ static void effect_send(struct trio *t, int32_t node, const struct effect *e)
         MEM_ROOM(c->answer, c->answers_n, c->answers_cap, 8);
         c->answer[c->answers_n++] = frame;
     } else {
+        if (t->response_delay_ms)
+            c->returns_us = max_i64(c->returns_us, t->now_us + t->response_delay_ms * 1000);
         push(t,
              (struct trio_item){.kind = TRIO_RESPONSE,
                                 .node = c->from,
@@ -459,6 +462,8 @@ static void effect_one(struct trio *t, int32_t node, struct effect *e)
         break;
     case EFFECT_PEER_CLOSE:
         c = conn_between(t, node, e->node);
+        if (c && t->response_delay_ms) /* its own close does not wait for the responses */
+            c->returns_us = t->now_us;
         if (c)
             conn_end(t, c);
         break;

@@ -105,6 +105,7 @@ struct trio {
     uint64_t garble;     /* one answer of a leader in so many is damaged on its way; 0: none */
     uint64_t garbled;
     int64_t lag_ms;
+    int64_t response_delay_ms; /* of responses to other brokers */
     bool lease_checked;
     bool older;  /* not all nodes run this program: view.level is 0 */
     bool groups; /* the topic is __consumer_offsets; a topic "t" is known beside it */
