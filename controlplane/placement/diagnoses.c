@@ -72,6 +72,7 @@ static void compare_nodes(struct controller *c)
         x->is_fresh = is_fresh(c, m);
         x->is_steady = x->is_fresh && c->now_ms - m->fitness.unsteady_ms >= STEADY_MS;
         x->is_excluded = m->slow;
+        x->was_stuck = m->slow && m->fitness.evidence.kind == SYMPTOM_DATA_STUCK;
     }
     symptoms_find(c->fitness.node, c->members_n, &limits, c->fitness.symptom);
 }
@@ -104,6 +105,7 @@ static void note_ill(struct controller *c, struct member *m, const struct sympto
     char evidence[SYMPTOM_TEXT_BYTES];
     extend_ban(c, m);
     if (!m->slow) {
+        c->fitness.compare_ms = 0; /* the symptoms of the others depend on it */
         symptom_describe(s, evidence);
         log_event(LOG_WARN, "placement", "a node is slow and loses its leaderships",
                   LOG_I("node", m->id), LOG_T("evidence", evidence),

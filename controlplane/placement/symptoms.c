@@ -6,6 +6,7 @@
 
 enum {
     STUCK_FACTOR = 2, /* of the worst age of the best other node */
+    BUSY_FACTOR = 5,  /* of stuck_ms: up to this age, a data thread may be merely overloaded */
     OVERDUE_MS = 1500,
     LOSSY_S = 6, /* of RECENT_SECONDS */
     EDGES_MAX = SYMPTOM_NODES_MAX * LINK_FAULTS_MAX,
@@ -33,6 +34,24 @@ static bool are_all_stuck(const struct comparison *c, size_t self, uint32_t age_
     return has_peer;
 }
 
+/* Excluding an overloaded node passes its work to the others. It then looks healthy beside them, so
+ * they would be excluded in turn. */
+static bool is_overload(const struct comparison *c, size_t self, uint32_t age_ms)
+{
+    size_t others = 0, busy = 0;
+    if (age_ms > BUSY_FACTOR * c->limits->stuck_ms)
+        return false;
+    for (size_t i = 0; i < c->n; i++) {
+        if (i == self || !c->node[i].is_present)
+            continue;
+        if (c->node[i].was_stuck)
+            return true;
+        others++;
+        busy += c->node[i].worst_age_ms >= age_ms / STUCK_FACTOR;
+    }
+    return 2 * busy > others;
+}
+
 /* The upper median of the other nodes, so that a slow majority is the usual case. 0: unknown. */
 static uint32_t usual_sync_us(const struct comparison *c, size_t self)
 {
@@ -58,7 +77,8 @@ static struct symptom local_symptom(const struct comparison *c, size_t self)
         uint32_t age_ms = is_hung ? x->disk_age_ms : x->data_age_ms;
         return (struct symptom){.kind = is_hung ? SYMPTOM_DISK_HUNG : SYMPTOM_DATA_STUCK,
                                 .value = age_ms,
-                                .is_shared = are_all_stuck(c, self, age_ms)};
+                                .is_shared = are_all_stuck(c, self, age_ms) ||
+                                             (!is_hung && is_overload(c, self, age_ms))};
     }
     /* An excluded node must get well below the limits, so that it does not hover around them. */
     uint64_t judged_us = (uint64_t)x->vitals.sync_us * (x->is_excluded ? 2 : 1);

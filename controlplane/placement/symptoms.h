@@ -32,6 +32,7 @@ struct symptom_node {
     bool is_fresh;   /* it serves and has just reported, so others can be compared with it */
     bool is_steady;  /* it has been fresh, with a running data thread, for some seconds */
     bool is_excluded;
+    bool was_stuck; /* it is excluded because of its data thread */
     uint32_t data_age_ms, disk_age_ms;
     uint32_t worst_age_ms; /* the highest of both ages in the last seconds */
     struct vitals_report vitals;

@@ -417,9 +417,30 @@ static void test_probes_are_rare(void **state)
     assert_true(vitals_step(&busy, &traffic, 160000));
 }
 
+static void test_overload_does_not_spread(void **state)
+{
+    (void)state;
+    struct stage s;
+    open_stage(&s, 5);
+    for (int32_t id = 1; id <= 4; id++) /* the fifth has no work */
+        s.at[id].stuck_since_ms = s.now_ms;
+    run_for(&s, 4000);
+    assert_nobody_excluded(&s);
+    for (int32_t id = 1; id <= 4; id++)
+        s.at[id].stuck_since_ms = 0;
+    run_for(&s, 6000);
+    s.at[1].stuck_since_ms = s.at[2].stuck_since_ms = s.now_ms;
+    run_for(&s, 9000);
+    assert_only_excluded(&s, 1, "data thread");
+    run_for(&s, 2000); /* a thread that stays stuck is not merely busy */
+    assert_int_equal(node_of(&s, 2).rank, FITNESS_ILL);
+    close_stage(&s);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_overload_does_not_spread),
         cmocka_unit_test(test_hung_disk_loses_every_role),
         cmocka_unit_test(test_slowness_never_leaves_one_replica),
         cmocka_unit_test(test_excluded_node_does_not_block_other_isr_changes),
