@@ -354,8 +354,10 @@ void link_conn_close(struct conn *c, const char *why, bool refused)
         return;
     struct link *l = c->l;
     bool was_open = c->state == CONN_OPEN;
-    if (!c->dialled && c->state == CONN_HELLO && why && !l->closing)
+    if (!c->dialled && c->state == CONN_HELLO && why && !l->closing) {
+        l->stats.unfinished += !refused;
         link_complain(l, c->remote, -1, why);
+    }
     transmit(c); /* what this turn has sent: "you are removed", say */
     c->state = CONN_CLOSED;
     l->closed_n++;

@@ -146,6 +146,7 @@ static void accepted(struct link_io *io)
         return;
     }
     if (l->conns_n >= l->conns_max) {
+        l->stats.unfinished++;
         link_complain(l, "", -1, "too many connections");
         nng_stream_free(stream);
     } else {

@@ -161,8 +161,9 @@ void link_answer(struct link *l, struct link_answer *to, enum err_code code, str
 
 struct link_stats {
     uint64_t sent[2], sent_bytes[2], dropped[2], received, received_bytes; /* by lane */
-    uint64_t refused;   /* connections: wrong certificate, key, MAC, receiver or form */
-    uint64_t strangers; /* connections: right key, other data folder */
+    uint64_t refused;    /* connections: wrong certificate, key, MAC, receiver or form, or: */
+    uint64_t unfinished; /* those of `refused` that timed out, were closed or met a limit */
+    uint64_t strangers;  /* connections: right key, other data folder */
     uint64_t calls, calls_failed;
     uint64_t pings, dials;
     uint32_t peers, connected;

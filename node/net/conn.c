@@ -259,6 +259,7 @@ static void proof_failed(struct conn *c, const char *why)
     uint64_t now_ms = uv_now(n->loop);
     conn_proof_ended(c);
     n->stats.handshakes_failed++;
+    n->stats.handshakes_rejected += c->tls->is_invalid;
     if (!c->from) /* outgoing connection: peer.c logs it */
         return;
     if (n->proof_logged_ms && now_ms - n->proof_logged_ms < NET_PROOF_LOG_MS) {

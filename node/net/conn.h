@@ -136,7 +136,7 @@ struct peer {
     uint64_t deadline_ms; /* of dialling; 0: none */
     bool lost;            /* the handler must be told; what is sent until then is lost too */
     bool dropped;         /* the handler must be told that its own close is done */
-    unsigned stalls;      /* handshakes that timed out since it was last open */
+    unsigned stalls;      /* handshakes that timed out since the last prompt one */
     bool unreachable;     /* the last attempt failed, and the log knows */
     uint64_t logged_ms;   /* when the log was last told of a loss */
 };
@@ -243,6 +243,8 @@ void conn_bury(struct conn *c);
 /* ---- proof.c: who is at the other end ---- */
 /* The time that an accepted connection gets for its handshake. */
 uint64_t conn_proof_timeout_ms(const struct net *n);
+/* Whether a connection that is not established yet may exceed its timeout. */
+bool conn_is_progressing(const struct conn *c);
 /* Begins the handshake. `from` is copied; NULL when dialled. */
 void conn_prove(struct conn *c, const char *from);
 bool conn_prove_on(struct conn *c); /* true: it is proven */

@@ -89,7 +89,7 @@ struct net_stats {
     uint32_t open, stalled, resting;
     /* Between nodes, both directions; not in the numbers above, except requests and warmed. */
     uint64_t replica_accepted, replica_refused, replica_in_bytes, replica_out_bytes;
-    uint64_t handshakes_failed;
+    uint64_t handshakes_failed, handshakes_rejected;
     uint64_t peer_dials, peer_failures; /* connections tried; lost, or not made */
     uint32_t replica_open, peer_open;
 };

@@ -77,7 +77,8 @@ static void on_dial_check(uv_timer_t *t)
     uint64_t now_ms = uv_now(n->loop);
     bool any = false;
     for (struct peer *p = n->peers; p; p = p->next) {
-        if (p->deadline_ms && now_ms >= p->deadline_ms)
+        if (p->deadline_ms && now_ms >= p->deadline_ms &&
+            !(p->conn && conn_is_progressing(p->conn)))
             give_up(p);
         any |= p->deadline_ms != 0;
     }
@@ -196,7 +197,6 @@ void peer_proven(struct conn *c)
 {
     struct peer *p = c->peer;
     p->deadline_ms = 0;
-    p->stalls = 0;
     p->open = true;
     p->net->stats.peer_open++;
     addresses_prefer(&p->found, &p->dialled);

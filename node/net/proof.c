@@ -6,6 +6,7 @@
 #include "base/mem.h"
 
 #include <errno.h>
+#include <poll.h>
 
 /* While this node's own handshakes are slow, those of its peers probably are too. */
 uint64_t conn_proof_timeout_ms(const struct net *n)
@@ -14,6 +15,17 @@ uint64_t conn_proof_timeout_ms(const struct net *n)
     for (const struct peer *p = n->peers; p; p = p->next)
         stalls = p->stalls > stalls ? p->stalls : stalls;
     return (uint64_t)n->config.handshake_timeout_ms << stalls;
+}
+
+/* If the other side has responded, one of the nodes is merely busy, and another attempt would add
+ * to its load. Timers run before sockets are read, so the response may still be unread. */
+bool conn_is_progressing(const struct conn *c)
+{
+    struct pollfd ready = {.fd = c->fd, .events = c->connecting ? POLLOUT : POLLIN};
+    uint64_t max_ms = (uint64_t)c->net->config.handshake_timeout_ms << NET_PROOF_DOUBLINGS;
+    if (c->dead || uv_now(c->net->loop) - c->active_ms > max_ms)
+        return false;
+    return (c->proving && tls_has_hello(c->tls)) || poll(&ready, 1, 0) > 0;
 }
 
 void conn_prove(struct conn *c, const char *from)
@@ -43,6 +55,8 @@ bool conn_prove_on(struct conn *c)
         return false;
     }
     conn_proof_ended(c);
+    if (c->peer && uv_now(c->net->loop) - c->active_ms < c->net->config.handshake_timeout_ms / 2)
+        c->peer->stalls = 0;
     c->node = c->tls->node;
     c->active_ms = uv_now(c->net->loop);
     c->again = true; /* what came with the end of the handshake */

@@ -98,8 +98,9 @@ static const char *overdue(struct conn *c, uint64_t now_ms)
     if (c->draining)
         return now_ms - c->active_ms > DRAIN_MS ? "peer does not close" : NULL;
     if (c->proving && c->kind == CONN_REPLICA)
-        return now_ms - c->active_ms > conn_proof_timeout_ms(c->net) ? "the handshake timed out"
-                                                                     : NULL;
+        return now_ms - c->active_ms > conn_proof_timeout_ms(c->net) && !conn_is_progressing(c)
+                   ? "the handshake timed out"
+                   : NULL;
     if (c->warming)
         return NULL;
     if (c->out_n)

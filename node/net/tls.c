@@ -260,6 +260,8 @@ static void note_failure(struct tls_session *s, int error, int saved_errno)
 {
     unsigned long e = ERR_peek_error();
     long verify = SSL_get_verify_result(s->ssl);
+    s->is_invalid =
+        error == SSL_ERROR_SSL && ERR_GET_REASON(e) != SSL_R_UNEXPECTED_EOF_WHILE_READING;
     if (*s->why)
         return; /* on_verify knows it better */
     if (error == SSL_ERROR_SYSCALL && saved_errno)
@@ -272,6 +274,11 @@ static void note_failure(struct tls_session *s, int error, int saved_errno)
                  X509_verify_cert_error_string(verify));
     else
         snprintf(s->why, sizeof s->why, "TLS: %s", ERR_reason_error_string(e));
+}
+
+bool tls_has_hello(const struct tls_session *s)
+{
+    return SSL_get_pending_cipher(s->ssl) != NULL;
 }
 
 int tls_handshake(struct tls_session *s)

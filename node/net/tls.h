@@ -39,13 +39,16 @@ struct tls_session {
     bool drained;
     const uint8_t *retry; /* a send that said EAGAIN must be repeated with the same bytes */
     size_t retry_n;
-    uint8_t *stage; /* room for one record; owned */
-    char why[160];  /* after a failure */
+    uint8_t *stage;  /* room for one record; owned */
+    bool is_invalid; /* TLS itself failed, and not the connection */
+    char why[160];   /* after a failure */
 };
 
 /* The descriptor stays the caller's. */
 struct tls_session *tls_accept(struct tls *t, int fd);
 struct tls_session *tls_connect(struct tls *t, int fd, int32_t node);
+/* Whether the other side's first message of the handshake has been accepted. */
+bool tls_has_hello(const struct tls_session *s);
 /* To a server outside the cluster. The context decides whom to trust. */
 struct ssl_ctx_st;
 struct tls_session *tls_connect_with(struct ssl_ctx_st *context, int fd);

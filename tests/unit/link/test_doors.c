@@ -40,6 +40,13 @@ static uint64_t refused(size_t node)
     return s.refused;
 }
 
+static uint64_t invalid(size_t node)
+{
+    struct link_stats s;
+    link_stats(ring.node[node].link, &s);
+    return s.refused - s.unfinished;
+}
+
 /* ---- the peers go on ---- */
 
 static void still_well(void)
@@ -121,6 +128,7 @@ static void test_knocks(void **state)
         ring_rest(&ring, 300);
         still_well();
         assert_true(refused(0) > 50);
+        assert_true(invalid(0) < refused(0));
         ring_close(&ring);
     }
     (void)state;
@@ -217,12 +225,14 @@ static void test_certificates(void **state)
     assert_true(last_why[0]);
     print_message("without a certificate: %s\n", last_why);
     before = refused(0);
+    uint64_t invalid_before = invalid(0);
     ring_rest(&ring, 1100);
     put("cert.pem", foreign.node[0].identity->cert_pem);
     put("key.pem", foreign.node[0].identity->key_pem);
     (void)s_client("-cert cert.pem -key key.pem");
     RING_UNTIL(&ring, 1000, refused(0) > before);
     assert_int_equal(refusals, 2);
+    assert_true(invalid(0) > invalid_before);
     print_message("with another authority's: %s\n", last_why);
     still_well();
     ring_close(&foreign);

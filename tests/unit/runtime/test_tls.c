@@ -148,6 +148,7 @@ static void refused(const char *options, const struct authority *by, const char 
     SPIN_UNTIL(&w, ended(pid, &status), PAIR_WAIT_MS);
     SPIN_UNTIL(&w, net_stats(w.b.net)->handshakes_failed, PAIR_WAIT_MS);
     assert_int_equal(net_stats(w.b.net)->handshakes_failed, 1);
+    assert_int_equal(net_stats(w.b.net)->handshakes_rejected, 1);
     assert_int_equal(w.b.opened, 0);
     assert_int_equal(net_stats(w.b.net)->replica_open, 0);
     assert_int_equal(refusals, 1);
@@ -249,6 +250,7 @@ static void test_half_a_handshake_is_ended(void **state)
     assert_speed(uv_now(&w.loop) - began < NET_PROOF_MS + 1500);
     assert_int_equal(w.b.opened, 0);
     assert_int_equal(net_stats(w.b.net)->handshakes_failed, 2);
+    assert_int_equal(net_stats(w.b.net)->handshakes_rejected, 0);
     assert_int_equal(refusals, 1); /* one line, not two */
     assert_string_equal(refused_why, "the handshake timed out");
     assert_int_equal(w.a.peer_closed, 1);
@@ -481,10 +483,30 @@ static void test_plain_is_for_loopback(void **state)
     pair_tear_down(&w);
 }
 
+/* The loop stalls beyond the timeouts for connecting and for the handshake. */
+static void test_busy_nodes_connect_at_the_first_attempt(void **state)
+{
+    (void)state;
+    struct world w;
+    pair_set_up_timed(&w, true);
+    w.b.answer_bytes = 10;
+    uv_update_time(&w.loop);
+    pair_ask(&w, 20);
+    const struct peer *p = w.a.net->peers;
+    usleep((PEER_CONNECT_MS + 100) * 1000);
+    SPIN_UNTIL(&w, !p->conn || (w.b.net->oldest_proof && tls_has_hello(w.b.net->oldest_proof->tls)),
+               PAIR_WAIT_MS);
+    usleep((NET_PROOF_MS + 100) * 1000);
+    SPIN_UNTIL(&w, w.a.answers || w.a.peer_closed, PAIR_WAIT_MS);
+    assert_int_equal(w.a.answers, 1);
+    pair_tear_down(&w);
+}
+
 int main(void)
 {
     log_set_sink(on_log, NULL, LOG_DEBUG);
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_busy_nodes_connect_at_the_first_attempt),
         cmocka_unit_test(test_client_of_another_implementation),
         cmocka_unit_test(test_strangers_are_refused),
         cmocka_unit_test(test_plain_bytes_are_refused),
