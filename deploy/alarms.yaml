@@ -67,7 +67,7 @@ groups:
         expr: writ_tls_reload_failed == 1
         for: 1m
         labels: {severity: ticket}
-        annotations: {summary: "{{ $labels.instance }} cannot load its TLS files and would fail to restart"}
+        annotations: {summary: "{{ $labels.instance }} cannot load its TLS files and would fail to restart or to serve clients"}
       - alert: WritPartitionsUnderReplicated
         expr: sum by (job) (writ_partitions_under_replicated) > 0
         for: 1m
@@ -109,7 +109,7 @@ groups:
         labels: {severity: ticket}
         annotations: {summary: "{{ $labels.instance }} cannot fetch the keys of the token issuer"}
       - alert: WritStrangersKnock
-        expr: rate(writ_link_refused_total[5m]) > 0 or rate(writ_replica_handshakes_failed_total[5m]) > 0
+        expr: rate(writ_link_refused_total[5m]) > 0 or rate(writ_replica_handshakes_rejected_total[5m]) > 0
         for: 5m
         labels: {severity: ticket}
         annotations: {summary: "{{ $labels.instance }} is rejecting peer connections with an invalid certificate or key"}
@@ -298,7 +298,7 @@ groups:
   - name: writ-contracts
     rules:
       - alert: RecordsRejected
-        expr: floor(sum by (job, topic) ((writ_verdicts_total{code!="accepted"} and count_over_time(writ_verdicts_total{code!="accepted"}[10m]) < on (job, instance) group_left () max by (job, instance) (count_over_time(process_start_time_seconds[10m]))) or increase(writ_verdicts_total{code!="accepted"}[10m]))) > 1
+        expr: floor(sum by (job, topic) ((writ_verdicts_total{code!~"accepted|catalogue.stale"} and count_over_time(writ_verdicts_total{code!~"accepted|catalogue.stale"}[10m]) < on (job, instance) group_left () max by (job, instance) (count_over_time(process_start_time_seconds[10m]))) or increase(writ_verdicts_total{code!~"accepted|catalogue.stale"}[10m]))) > 1
         labels: {severity: ticket}
         annotations: {summary: "{{ $value }} records for {{ $labels.topic }} were rejected in 10 minutes"}
       - alert: ValidRecordsRejected

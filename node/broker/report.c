@@ -182,7 +182,7 @@ static void add_violations(const struct broker *b, size_t at, struct metric_set 
         uint64_t n[VERDICT_CODE_COUNT], sum = 0;
         memcpy(n, (const char *)&t->counters + at, sizeof n);
         for (enum verdict_code c = 0; c < VERDICT_CODE_COUNT; c++)
-            sum += c == VERDICT_ACCEPTED ? 0 : n[c];
+            sum += c == VERDICT_ACCEPTED || c == VERDICT_CATALOGUE_STALE ? 0 : n[c];
         METRIC_ADD(out, sum, t->name);
     }
 }

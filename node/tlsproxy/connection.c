@@ -11,6 +11,7 @@
 #include <netinet/in.h>
 #include <netinet/tcp.h>
 #include <openssl/err.h>
+#include <poll.h>
 #include <stdatomic.h>
 #include <stdio.h>
 #include <sys/epoll.h>
@@ -271,6 +272,8 @@ static bool read_inner(struct passage *s)
 
 /* ---- from the client ---- */
 
+enum { HANDSHAKE_RECORD = 22 }; /* RFC 8446 5.1 */
+
 /* On the client's first data, creates the socket pair and passes one end to the server. */
 static bool enter(struct passage *s)
 {
@@ -355,6 +358,14 @@ static void set_end(struct passage *s)
     s->until_ms = s->scratch->now_ms + (uint64_t)(left_ms > 0 ? left_ms : 0);
 }
 
+/* A client that gave up while it waited has usually connected again. If its first attempt still
+ * cost a signature, a queue that is longer than the clients' timeout would never shrink. */
+static bool is_abandoned(const struct passage *s)
+{
+    struct pollfd closed = {.fd = s->client.fd, .events = POLLRDHUP};
+    return !s->shaken_bytes && poll(&closed, 1, 0) > 0;
+}
+
 static bool shake(struct passage *s)
 {
     struct scratch *w = s->scratch;
@@ -377,6 +388,8 @@ static bool take(struct passage *s, const uint8_t *p, size_t n)
         return true;
     if (s->state != PASSAGE_HANDSHAKE)
         return unseal(s);
+    if (*p == HANDSHAKE_RECORD && is_abandoned(s))
+        return false;
     s->shaken_bytes += n;
     if (s->shaken_bytes <= TLSPROXY_HANDSHAKE_BYTES)
         return shake(s);
@@ -388,7 +401,6 @@ static bool take(struct passage *s, const uint8_t *p, size_t n)
  * directly to the server and returns true. */
 static bool is_plain(struct passage *s)
 {
-    enum { HANDSHAKE_RECORD = 22 }; /* RFC 8446 5.1 */
     uint8_t first;
     if (!s->door->is.plain_too || s->state != PASSAGE_HANDSHAKE || s->shaken_bytes ||
         recv(s->client.fd, &first, 1, MSG_PEEK | MSG_DONTWAIT) != 1 || first == HANDSHAKE_RECORD)

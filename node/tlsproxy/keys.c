@@ -9,6 +9,7 @@
 #include "tlsproxy/trust.h"
 
 #include <openssl/err.h>
+#include <openssl/x509v3.h>
 #include <pthread.h>
 #include <stdatomic.h>
 #include <stdio.h>
@@ -33,9 +34,13 @@ struct term {
 struct keys {
     char *file[FILES]; /* "": none */
     struct mark mark[FILES];
+    char *host[TLSPROXY_DOORS_MAX]; /* advertised by the listeners */
+    size_t hosts_n;
     SSL_CTX *ctx;
-    uint64_t edition; /* incremented for each new ctx */
+    struct mark loaded[FILES]; /* `mark` when ctx was made */
+    uint64_t edition;          /* incremented for each new ctx */
     struct term certificate, lists;
+    _Atomic bool is_holding_back;
     _Atomic int64_t begin_ms; /* of the certificate's validity */
     pthread_mutex_t lock;     /* for writing the fields below, or reading them from other threads */
     char problem[TLSPROXY_PROBLEM_BYTES];  /* why the last reload failed, or "" */
@@ -102,16 +107,15 @@ static int load_own(const struct keys *k, SSL_CTX *ctx, struct err *err)
     return rc;
 }
 
-static int load(const struct keys *k, SSL_CTX *ctx, int64_t *lists_end_ms, int64_t *lists_due_ms,
-                struct err *err)
+static int load_trust(const struct keys *k, SSL_CTX *ctx, int64_t *lists_end_ms,
+                      int64_t *lists_due_ms, struct err *err)
 {
     struct keyfile authorities, revoked = {0};
-    int rc = load_own(k, ctx, err);
-    if (rc || !*k->file[CLIENT_CA])
-        return rc;
+    if (!*k->file[CLIENT_CA])
+        return 0;
     /* Do not send the CA names to clients. Many send no certificate if theirs is from another
      * CA, and then never learn why they were rejected. */
-    rc = read_file(k, CLIENT_CA, KEYFILE_CERTIFICATES, &authorities, err);
+    int rc = read_file(k, CLIENT_CA, KEYFILE_CERTIFICATES, &authorities, err);
     if (!rc)
         keyfile_trust(SSL_CTX_get_cert_store(ctx), &authorities);
     if (!rc && *k->file[CLIENT_CRL]) {
@@ -155,14 +159,61 @@ static void mark_files(const struct keys *k, struct mark out[FILES])
     }
 }
 
+static bool has_expired(const X509 *certificate)
+{
+    return trust_time_ms(X509_get0_notAfter(certificate)) <= thread_wall_ms();
+}
+
+static bool covers_host(X509 *certificate, const char *host)
+{
+    return X509_check_ip_asc(certificate, host, 0) == 1 ||
+           X509_check_host(certificate, host, 0, 0, NULL) == 1;
+}
+
+/* ERR_CONFLICT if clients that accept the certificate in use would reject the one in ctx. */
+static int check_successor(const struct keys *k, SSL_CTX *ctx, struct err *err)
+{
+    X509 *current = k->ctx ? SSL_CTX_get0_certificate(k->ctx) : NULL;
+    X509 *next = SSL_CTX_get0_certificate(ctx);
+    if (!current || has_expired(current))
+        return 0;
+    if (has_expired(next))
+        return err_set(err, ERR_CONFLICT, "tls-certificate %s: it has expired",
+                       k->file[CERTIFICATE]);
+    for (size_t i = 0; i < k->hosts_n; i++)
+        if (covers_host(current, k->host[i]) && !covers_host(next, k->host[i]))
+            return err_set(err, ERR_CONFLICT,
+                           "tls-certificate %s: it is not valid for %s, which this node advertises",
+                           k->file[CERTIFICATE], k->host[i]);
+    return 0;
+}
+
+/* Replaces *ctx with a context that has the certificate and the key in use. */
+static int keep_own(const struct keys *k, SSL_CTX **ctx, struct err *err)
+{
+    STACK_OF(X509) *chain = NULL;
+    (void)SSL_CTX_get0_chain_certs(k->ctx, &chain);
+    SSL_CTX_free(*ctx);
+    *ctx = make_context();
+    if (!*ctx || SSL_CTX_use_cert_and_key(*ctx, SSL_CTX_get0_certificate(k->ctx),
+                                          SSL_CTX_get0_privatekey(k->ctx), chain, 1) != 1)
+        return err_set(err, ERR_IO, "TLS cannot be used");
+    return 0;
+}
+
+/* A certificate that is held back is an error, but does not delay new CAs or revocations. */
 static int reload(struct keys *k, struct err *err)
 {
     int64_t lists_end_ms = INT64_MAX, lists_due_ms = INT64_MAX;
     mark_files(k, k->mark);
     ERR_clear_error();
     SSL_CTX *ctx = make_context();
-    int rc = ctx ? load(k, ctx, &lists_end_ms, &lists_due_ms, err)
-                 : err_set(err, ERR_IO, "TLS cannot be used");
+    int rc = ctx ? load_own(k, ctx, err) : err_set(err, ERR_IO, "TLS cannot be used");
+    int held = rc ? 0 : check_successor(k, ctx, err);
+    if (held)
+        rc = memcmp(k->loaded, k->mark, sizeof k->mark) == 0 ? held : keep_own(k, &ctx, err);
+    if (!rc)
+        rc = load_trust(k, ctx, &lists_end_ms, &lists_due_ms, err);
     ERR_clear_error();
     if (rc) {
         SSL_CTX_free(ctx);
@@ -170,6 +221,7 @@ static int reload(struct keys *k, struct err *err)
     }
     SSL_CTX_free(k->ctx);
     k->ctx = ctx;
+    memcpy(k->loaded, k->mark, sizeof k->mark);
     k->edition++;
     note_end(k, ctx);
     atomic_store(&k->begin_ms, trust_time_ms(X509_get0_notBefore(SSL_CTX_get0_certificate(ctx))));
@@ -177,7 +229,7 @@ static int reload(struct keys *k, struct err *err)
     (void)X509_digest(SSL_CTX_get0_certificate(ctx), EVP_sha256(), k->sha256, NULL);
     pthread_mutex_unlock(&k->lock);
     set_term(&k->lists, lists_end_ms, lists_due_ms);
-    return 0;
+    return held;
 }
 
 int keys_new(struct keys **out, const struct tlsproxy_config *config, struct err *err)
@@ -189,6 +241,9 @@ int keys_new(struct keys **out, const struct tlsproxy_config *config, struct err
     pthread_mutex_init(&k->lock, NULL);
     for (int i = 0; i < FILES; i++)
         k->file[i] = mem_strdup(file[i]);
+    for (size_t i = 0; i < config->doors_n && i < TLSPROXY_DOORS_MAX; i++)
+        if (*config->door[i].advertised)
+            k->host[k->hosts_n++] = mem_strdup(config->door[i].advertised);
     int rc = reload(k, err);
     if (rc)
         keys_free(k);
@@ -204,6 +259,8 @@ void keys_free(struct keys *k)
     SSL_CTX_free(k->ctx);
     for (int i = 0; i < FILES; i++)
         mem_free(k->file[i]);
+    for (size_t i = 0; i < k->hosts_n; i++)
+        mem_free(k->host[i]);
     pthread_mutex_destroy(&k->lock);
     mem_free(k);
 }
@@ -230,7 +287,9 @@ bool keys_look(struct keys *k)
     /* After a failure the cause may lie elsewhere, such as in the permissions of a directory. */
     if (!*k->problem && memcmp(now, k->mark, sizeof now) == 0)
         return false;
+    uint64_t edition = k->edition;
     bool loaded = reload(k, &err) == 0;
+    atomic_store(&k->is_holding_back, !loaded && err.code == ERR_CONFLICT);
     if (loaded)
         log_event(LOG_INFO, "front", "the certificate for clients has been read anew",
                   LOG_T("file", k->file[CERTIFICATE]));
@@ -240,7 +299,7 @@ bool keys_look(struct keys *k)
     pthread_mutex_lock(&k->lock);
     (void)snprintf(k->problem, sizeof k->problem, "%s", loaded ? "" : err.msg);
     pthread_mutex_unlock(&k->lock);
-    return loaded;
+    return k->edition != edition;
 }
 
 bool keys_problem(struct keys *k, char out[TLSPROXY_PROBLEM_BYTES])
@@ -249,6 +308,11 @@ bool keys_problem(struct keys *k, char out[TLSPROXY_PROBLEM_BYTES])
     memcpy(out, k->problem, sizeof k->problem);
     pthread_mutex_unlock(&k->lock);
     return *out != 0;
+}
+
+bool keys_is_holding_back(const struct keys *k)
+{
+    return atomic_load(&k->is_holding_back);
 }
 
 void keys_digest(struct keys *k, uint8_t out[TLSPROXY_DIGEST_BYTES])

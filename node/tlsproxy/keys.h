@@ -16,10 +16,12 @@ void keys_free(struct keys *k);
 SSL_CTX *keys_context(struct keys *k);       /* borrowed until the next keys_look */
 uint64_t keys_edition(const struct keys *k); /* changes with each new context */
 /* Reloads the files if they have changed. On error, logs it and keeps the previous context.
+ * A certificate that clients would reject does not replace one that they accept.
  * Returns true if there is a new context. */
 bool keys_look(struct keys *k);
 /* See tlsproxy_problem. Callable from any thread. */
 bool keys_problem(struct keys *k, char out[TLSPROXY_PROBLEM_BYTES]);
+bool keys_is_holding_back(const struct keys *k);
 /* See tlsproxy_digest. Callable from any thread. */
 void keys_digest(struct keys *k, uint8_t out[TLSPROXY_DIGEST_BYTES]);
 /* Gets the earliest expiry in the chain, and when renewal is due: two weeks earlier, or a

@@ -326,6 +326,11 @@ bool tlsproxy_problem(const struct tlsproxy *f, char out[TLSPROXY_PROBLEM_BYTES]
     return keys_problem(f->keys, out);
 }
 
+bool tlsproxy_is_holding_back(const struct tlsproxy *f)
+{
+    return keys_is_holding_back(f->keys);
+}
+
 void tlsproxy_digest(const struct tlsproxy *f, uint8_t out[TLSPROXY_DIGEST_BYTES])
 {
     keys_digest(f->keys, out);

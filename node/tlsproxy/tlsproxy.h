@@ -38,6 +38,7 @@ struct tlsproxy_client {
 
 struct tlsproxy_listener {
     const char *host, *whom; /* whom: for messages, e.g. "Kafka clients" */
+    char advertised[256];    /* the host that clients expect in the certificate; "": unknown */
     int port;                /* 0: any free port */
     bool waits;              /* accept only after tlsproxy_open */
     bool plain_too;          /* also accept plaintext clients */
@@ -81,6 +82,8 @@ int64_t tlsproxy_begin_ms(const struct tlsproxy *f);
 /* Gets the reason why the current files cannot be loaded. Returns false if they are in use. */
 enum { TLSPROXY_PROBLEM_BYTES = 512 };
 bool tlsproxy_problem(const struct tlsproxy *f, char out[TLSPROXY_PROBLEM_BYTES]);
+/* Whether that reason is only that clients would reject the new certificate. */
+bool tlsproxy_is_holding_back(const struct tlsproxy *f);
 /* The SHA-256 fingerprint of the certificate that is presented now. */
 enum { TLSPROXY_DIGEST_BYTES = 32 };
 void tlsproxy_digest(const struct tlsproxy *f, uint8_t out[TLSPROXY_DIGEST_BYTES]);

@@ -132,8 +132,13 @@ def test_three_nodes() -> None:
 def test_new_files_are_taken_up() -> None:
     with tempfile.TemporaryDirectory() as text:
         folder = pathlib.Path(text)
-        for name in ("server.crt", "server.key", "ca.crt"):
-            shutil.copy(files() / name, folder)
+
+        def install(name: str) -> None:
+            for kind in ("crt", "key"):
+                shutil.copy(files() / f"{name}.{kind}", folder / f"server.{kind}")
+
+        shutil.copy(files() / "ca.crt", folder)
+        install("server-old")
         with Node(*settings(folder, "outside=127.0.0.1:0 tls=on")) as n:
             at = listeners(n)["outside"]
 
@@ -142,17 +147,16 @@ def test_new_files_are_taken_up() -> None:
                                       text=True, timeout=60, check=False).stdout
                 return said.split("-----BEGIN CERTIFICATE-----")[1].split("-----")[0].strip()
 
-            assert shown() in (files() / "server.crt").read_text()
+            assert shown() in (files() / "server-old.crt").read_text()
             (folder / "server.key").write_text("no key")  # half of a change
             wait(lambda: "cannot be used" in n.log())
-            assert shown() in (files() / "server.crt").read_text()
-            shutil.copy(files() / "server-old.crt", folder / "server.crt")
-            shutil.copy(files() / "server-old.key", folder / "server.key")
-            wait(lambda: shown() in (files() / "server-old.crt").read_text())
+            assert shown() in (files() / "server-old.crt").read_text()
             said = subprocess.run([BINARY, "status", "--data", n.data], capture_output=True, text=True,
                                   timeout=60, check=True).stdout
             assert "the certificate for clients has ended" in said, said
             assert "writ_tls_certificate_expiry_seconds" in n.http("GET", "/metrics")[1]
+            install("server")
+            wait(lambda: shown() in (files() / "server.crt").read_text())
 
 
 def test_revoked_certificates() -> None:

@@ -266,7 +266,8 @@ void produce_reject_batch(struct broker *b, struct produce_part *part, enum verd
     }
     j.count = part->batch.records_count > 0 ? (uint32_t)part->batch.records_count : 1;
     part->partition->topic->counters.verdict[code] += j.count;
-    produce_flow_rejected(b, part, SLICE_NULL, j.count);
+    if (code != VERDICT_CATALOGUE_STALE) /* the client sends these again */
+        produce_flow_rejected(b, part, SLICE_NULL, j.count);
     broker_effect(b, EFFECT_REJECTION)->rejection = j;
     span_reject_batch(part, code);
     char message[384];

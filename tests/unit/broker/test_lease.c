@@ -18,6 +18,14 @@ static void test_before_admission(void **state)
     struct client_outcome o = shop_send(&s, 0, good); /* none was ever given */
     assert_stale(&o);
     assert_int_equal(shop_last_code(&s), VERDICT_CATALOGUE_STALE);
+    struct bytes text = {0};
+    struct metric_set set = {0};
+    broker_metrics(world_broker(s.w), &set);
+    metric_set_write_text(&set, &text);
+    assert_non_null(
+        strstr(bytes_cstr(&text), "writ_topic_rejected_records_total{topic=\"" ORDERS "\"} 0\n"));
+    metric_set_free(&set);
+    bytes_free(&text);
     world_set_lease(s.w, world_now_ms(s.w) + 2000);
     assert_int_equal(shop_send(&s, 0, good).error, 0);
     world_sleep_ms(s.w, 2001);

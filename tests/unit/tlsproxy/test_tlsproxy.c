@@ -2,6 +2,7 @@
 #include "tlsproxy/tlsproxy.h"
 
 #include "base/mem.h"
+#include "tlsproxy/keys.h"
 
 #include <arpa/inet.h>
 #include <fcntl.h>
@@ -453,14 +454,91 @@ static void test_files(void **state)
     }
 }
 
+static void test_abandoned_handshake_gets_no_response(void **state)
+{
+    (void)state;
+    struct world w;
+    char got;
+    set_up(&w, "server", TLSPROXY_CERTIFICATES_NONE);
+    struct client c = {.fd = dial(&w), .ctx = SSL_CTX_new(TLS_client_method())};
+    char *hello;
+    c.ssl = SSL_new(c.ctx);
+    SSL_set_bio(c.ssl, BIO_new(BIO_s_mem()), BIO_new(BIO_s_mem()));
+    assert_int_equal(SSL_connect(c.ssl), -1);
+    long n = BIO_get_mem_data(SSL_get_wbio(c.ssl), &hello);
+    assert_int_equal(send(c.fd, hello, (size_t)n, MSG_MORE), n); /* in one segment with the FIN */
+    shutdown(c.fd, SHUT_WR);
+    assert_int_equal(recv(c.fd, &got, 1, 0), 0);
+    part(&c);
+    tear_down(&w);
+}
+
+static void install(const char *name)
+{
+    put("crt", "own", (const char *[]){name, NULL});
+    put("key", "own", (const char *[]){name, NULL});
+}
+
+static void test_worse_certificate_is_held_back(void **state)
+{
+    (void)state;
+    static const struct {
+        const char *host, *before, *after, *problem;
+    } cases[] = {{"localhost", "server", "server-old", "has expired"},
+                 {"localhost", "server", "server-other", "not valid for localhost"},
+                 {"127.0.0.1", "server", "server-other", "not valid for 127.0.0.1"},
+                 {"localhost", "server", "renewed", ""},
+                 {"localhost", "server-old", "server-other", ""},
+                 {"uncovered.example", "server", "server-other", ""}};
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        char crt[512], key[512], ca[512], crl[512], problem[TLSPROXY_PROBLEM_BYTES];
+        uint8_t before[TLSPROXY_DIGEST_BYTES], after[TLSPROXY_DIGEST_BYTES];
+        int64_t end_ms, due_ms;
+        struct keys *k;
+        struct err err;
+        struct tlsproxy_listener door = {0};
+        struct tlsproxy_config config = {.certificate = file("own", "crt", crt),
+                                         .key = file("own", "key", key),
+                                         .client_ca = file("first", "crt", ca),
+                                         .client_crl = file("own", "crl", crl),
+                                         .door = &door,
+                                         .doors_n = 1};
+        (void)snprintf(door.advertised, sizeof door.advertised, "%s", cases[i].host);
+        install(cases[i].before);
+        put("crl", "own", (const char *[]){"none", NULL});
+        assert_int_equal(keys_new(&k, &config, &err), 0);
+        keys_digest(k, before);
+        install(cases[i].after);
+        put("crl", "own", (const char *[]){"old", NULL});
+        assert_true(keys_look(k));
+        assert_false(keys_look(k));
+        keys_digest(k, after);
+        assert_int_equal(keys_problem(k, problem), *cases[i].problem != 0);
+        assert_non_null(strstr(problem, cases[i].problem));
+        assert_int_equal(memcmp(before, after, sizeof after) == 0, *problem != 0);
+        keys_lists(k, &end_ms, &due_ms);
+        assert_int_equal(end_ms / 1000, 1580515200); /* revocations are not held back */
+        install("renewed");
+        assert_true(keys_look(k));
+        assert_false(keys_problem(k, problem));
+        keys_free(k);
+    }
+}
+
 int main(int argc, char **argv)
 {
     char made[] = "/tmp/writ-front-XXXXXX", command[1024];
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_names),   cmocka_unit_test(test_much),
-        cmocka_unit_test(test_ends),    cmocka_unit_test(test_strangers),
-        cmocka_unit_test(test_damaged), cmocka_unit_test(test_files),
-        cmocka_unit_test(test_revoked), cmocka_unit_test(test_overdue),
+        cmocka_unit_test(test_worse_certificate_is_held_back),
+        cmocka_unit_test(test_abandoned_handshake_gets_no_response),
+        cmocka_unit_test(test_names),
+        cmocka_unit_test(test_much),
+        cmocka_unit_test(test_ends),
+        cmocka_unit_test(test_strangers),
+        cmocka_unit_test(test_damaged),
+        cmocka_unit_test(test_files),
+        cmocka_unit_test(test_revoked),
+        cmocka_unit_test(test_overdue),
     };
     signal(SIGPIPE, SIG_IGN);
     folder = mkdtemp(made);
