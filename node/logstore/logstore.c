@@ -16,9 +16,12 @@
 /* A field that has the name of a fixed member gets a prefix. */
 static void put_field(struct json_writer *w, const struct log_field *f)
 {
+    static const char *const fixed[] = {"seq", "node", "time", "level", "room", "event"};
     char name[80];
-    bool collides = logger_is_fixed_member(f->name) || strcmp(f->name, "seq") == 0;
-    (void)snprintf(name, sizeof name, "%s%s", collides ? LOGGER_FIELD_PREFIX : "", f->name);
+    bool collides = false;
+    for (size_t i = 0; i < sizeof fixed / sizeof *fixed; i++)
+        collides |= strcmp(f->name, fixed[i]) == 0;
+    (void)snprintf(name, sizeof name, "%s%s", collides ? "field_" : "", f->name);
     json_name(w, name);
     struct slice text = f->type == LOG_FIELD_TEXT ? slice_str(f->text) : f->bytes;
     text.n = text.n < LOGSTORE_TEXT_BYTES ? text.n : LOGSTORE_TEXT_BYTES;

@@ -11,7 +11,6 @@
 #include <fcntl.h>
 #include <pthread.h>
 #include <stdio.h>
-#include <string.h>
 #include <unistd.h>
 
 /* The process's one log (docs/decisions/0003). */
@@ -35,21 +34,9 @@ static struct {
 
 static const char *const level_name[] = {"debug", "info", "warn", "error"};
 
-bool logger_is_fixed_member(const char *name)
-{
-    static const char *const fixed[] = {"time", "level", "node", "room", "event"};
-    for (size_t i = 0; i < sizeof fixed / sizeof *fixed; i++)
-        if (strcmp(name, fixed[i]) == 0)
-            return true;
-    return false;
-}
-
 static void put_field(struct json_writer *w, const struct log_field *f)
 {
-    char name[80];
-    (void)snprintf(name, sizeof name, "%s%s",
-                   logger_is_fixed_member(f->name) ? LOGGER_FIELD_PREFIX : "", f->name);
-    json_name(w, name);
+    json_name(w, f->name);
     switch (f->type) {
     case LOG_FIELD_TEXT:
         json_put_cstr(w, f->text);

@@ -15,9 +15,6 @@ void logger_set_node(int32_t node_id);
 void logger_reopen(void);
 bool logger_level(const char *name, enum log_level *out); /* debug, info, warn, error */
 const char *logger_level_name(enum log_level level);
-/* Whether every line has a member of this name. A field of an event then gets the prefix. */
-bool logger_is_fixed_member(const char *name);
-#define LOGGER_FIELD_PREFIX "field_"
 uint64_t logger_dropped(void); /* lines beyond LOG_LINES_PER_S */
 
 /* Sees every line that is logged, with the log's lock held. It must not block or log. */

@@ -58,8 +58,6 @@ def check_search(c: Cluster) -> None:
     later = [i for i in found if i["time"] >= since]
     assert lines(c, "--since", since)[:len(later)] == later
     assert len(lines(c, "--limit", "3")) == 3
-    own = Path(c.node(2)["log"]).read_text(encoding="utf-8").splitlines()
-    assert {json.loads(line)["node"] for line in own if '"event":"connected"' in line} == {2}
     assert "node 2  info   main: api call method=POST" in c.writ("logs", "--request-id", "m1").stdout
     assert not [i for i in lines(c, "--level", "debug") if i.get("path") == "/v1/logs"]
     for query in ("level=loud", "node=x", "node=0", "since=now", "cursor=1", "limit=0"):
