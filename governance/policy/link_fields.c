@@ -8,6 +8,7 @@
 #define PEM        .most = PEM_MAX_BYTES, .standard = "", .form = "^$|-----BEGIN CERTIFICATE-----"
 
 enum { PEM_MAX_BYTES = 65536, SERVERS_MAX = 32, SERVER_MAX_BYTES = 260, EXTENSIONS_MAX = 16 };
+enum { SHARED_USERS_MAX = 2000 };
 
 static const struct field_choice kinds[] = {
     {"kafka", LINK_KIND_KAFKA, true, "a cluster that speaks the Kafka protocol"},
@@ -102,7 +103,7 @@ static const struct field fields[] = {
      .standard = "[]", .later = true, .feature = "LINK_RULES",
      .about = "The [rules](link-rules.md) that the link keeps equal to the source until the "
               "promotion."},
-    {"shared.users", FIELD_LIST, AT(shared.users), .most = POLICY_LIST_MAX,
+    {"shared.users", FIELD_LIST, AT(shared.users), .most = SHARED_USERS_MAX,
      .item_most = POLICY_PRINCIPAL_MAX, .standard = "", .later = true, .feature = "LINK_RULES",
      .form = "^[^*]*\\*?$",
      .about = "This cluster's [own users](link-rules.md#a-cluster-that-is-already-in-use) to which "

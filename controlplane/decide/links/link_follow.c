@@ -111,6 +111,8 @@ static void follow_without_contract(struct plan *p, const struct view_topic *t)
     const struct request *r = p->r;
     int32_t serving, nodes = assign_eligible(plan_assign(p), &serving);
     struct policy rules = policy_resolve(p->v->policy, p->v->policies_n, r->link.text);
+    if (view_governance(p->v, r->link.text) == GOVERNANCE_OFF)
+        rules.replicas_min = rules.min_insync_min = -1; /* they do not bind such a topic */
     int64_t replicas =
         max_i64(r->link.replicas > 0 ? r->link.replicas : DEFAULT_REPLICAS, rules.replicas_min);
     struct request as_kafka = *r;

@@ -187,39 +187,75 @@ static bool is_withheld(struct narrowing *x, const struct residents *r, const st
     return why != NULL;
 }
 
-static bool overlaps_any(const struct permission *p, const struct permission *other, size_t n)
+/* Most operations imply one of the two that describe. */
+static bool limits_allow(const struct permission *deny, const struct permission *allow)
 {
-    for (size_t i = 0; p->resource != ACCESS_TOPIC && i < n; i++)
-        if (other[i].resource == p->resource && other[i].operations & p->operations &&
-            principals_overlap(other[i].principal, p->principal) &&
-            link_patterns_overlap(other[i].name, p->name))
-            return true;
-    return false;
+    uint32_t implied = UINT32_C(1) << ACCESS_DESCRIBE;
+    if (allow->operations & UINT32_C(1) << ACCESS_ALTER_CONFIGS)
+        implied |= UINT32_C(1) << ACCESS_DESCRIBE_CONFIGS;
+    return deny->resource == allow->resource && deny->operations & (allow->operations | implied) &&
+           principals_overlap(deny->principal, allow->principal) &&
+           link_patterns_overlap(deny->name, allow->name);
 }
 
-/* Without its denies, an allow would permit more here than at the source. */
+/* Without its denies, an allow would permit more here than at the source. This adds the parts of
+ * the withheld denies that limit it, or returns false if one of these must be withheld too. */
+static bool add_limits(struct narrowing *x, const struct residents *r,
+                       const struct permission *allow, const struct permission *denied,
+                       size_t denied_n)
+{
+    size_t before_n = x->n;
+    for (size_t i = 0; i < denied_n; i++) {
+        struct permission part = denied[i];
+        if (!limits_allow(&part, allow))
+            continue;
+        if (slice_eq_str(part.principal, "*"))
+            part.principal = allow->principal;
+        if (link_pattern_contains(part.name, allow->name))
+            part.name = allow->name;
+        if (residents_conflict(r, &part) || residents_would_revoke(r, &part)) {
+            x->n = before_n;
+            return false;
+        }
+        add_permission(x, part);
+    }
+    return true;
+}
+
+/* On topics only the principal matters, so an ACL with a wildcard is reported once. */
+static bool is_withheld_like(const struct permission *p, const struct permission *withheld)
+{
+    return p->resource == ACCESS_TOPIC && withheld->resource == ACCESS_TOPIC && !p->denies &&
+           slice_eq(p->principal, withheld->principal);
+}
+
 static void protect_residents(struct narrowing *x, struct findings *f)
 {
     struct residents r;
-    struct permission *denied = NULL;
+    struct permission *item = x->item, *denied = NULL, last = {0};
     size_t n = 0, denied_n = 0, denied_cap = 0;
     residents_open(&r, x->scope, x->arena);
     for (size_t i = 0; i < x->n; i++) {
-        if (!is_withheld(x, &r, &x->item[i], f)) {
-            x->item[n++] = x->item[i];
-        } else if (x->item[i].denies) {
+        if (!is_withheld_like(&item[i], &last) && !is_withheld(x, &r, &item[i], f)) {
+            item[n++] = item[i];
+        } else if (item[i].denies) {
             MEM_ROOM(denied, denied_n, denied_cap, 8);
-            denied[denied_n++] = x->item[i];
+            denied[denied_n++] = item[i];
+        } else {
+            last = item[i];
         }
     }
-    x->n = 0;
-    for (size_t i = 0; i < n; i++) {
-        if (x->item[i].denies || !overlaps_any(&x->item[i], denied, denied_n))
-            x->item[x->n++] = x->item[i];
+    x->item = NULL;
+    x->n = x->cap = 0;
+    for (size_t i = 0; i < n && !x->is_too_large; i++) {
+        const struct permission *p = &item[i];
+        if (p->denies || p->resource == ACCESS_TOPIC || add_limits(x, &r, p, denied, denied_n))
+            add_permission(x, *p);
         else
             findings_add(f, FINDING_WARNING, "link.acl",
-                         left_out_text(x, &x->item[i], "it overlaps a deny that is left out"));
+                         left_out_text(x, p, "it overlaps a deny that is left out"));
     }
+    mem_free(item);
     mem_free(denied);
     residents_close(&r);
 }
@@ -329,8 +365,9 @@ bool mirror_want_grants(struct rule_changes *c, const struct wire_describe_acls_
     struct converted_acl *acl;
     size_t n = mirror_convert_acls(r, f, &acl);
     narrow_all(&x, acl, n, f);
-    if (!x.is_too_large) {
+    if (!x.is_too_large)
         protect_residents(&x, f);
+    if (!x.is_too_large) {
         combine_operations(&x);
         want_all_grants(&x);
         rule_changes_finish(c);

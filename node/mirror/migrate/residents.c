@@ -1,6 +1,9 @@
 #include "mirror/migrate/residents.h"
 
 #include "access/rules.h"
+#include "catalogue/access/tokens.h"
+#include "catalogue/access/users.h"
+#include "catalogue/team_names.h"
 
 /* A pattern of groups or transactional IDs in a document. */
 struct name_use {
@@ -51,9 +54,41 @@ static void note_link_grant(struct residents *r, const struct document *d)
         r->left = add_grant_uses(r, r->left, d);
 }
 
+static void note_listed_users(struct residents *r)
+{
+    const struct name_list *users = &r->scope->link->shared.users;
+    r->prefixes.item = arena_zalloc(r->arena, users->n + 1, sizeof *r->prefixes.item);
+    for (size_t i = 0; i < users->n; i++) {
+        if (pattern_is_prefix(users->item[i]))
+            r->prefixes.item[r->prefixes.n++] = users->item[i];
+        else
+            map_put(&r->listed, users->item[i], r);
+    }
+}
+
+static bool is_user_listed(const struct residents *r, struct slice user)
+{
+    return map_get(&r->listed, user) || access_patterns_fit(&r->prefixes, user);
+}
+
 static bool is_user_shared(const struct residents *r, struct slice user)
 {
-    return map_get(&r->admitted, user) || access_patterns_fit(&r->scope->link->shared.users, user);
+    return map_get(&r->admitted, user) || is_user_listed(r, user);
+}
+
+/* The view has no compiled rules while access control is off. */
+static bool is_resident_administrator(const struct residents *r, struct slice user)
+{
+    return map_get(&r->administrators, user) || access_administers(r->scope->view->access, user);
+}
+
+static void note_resident_login(struct residents *r, struct slice user, const char *what)
+{
+    if (is_user_shared(r, user) || is_resident_administrator(r, user))
+        return;
+    map_put(&r->logins, user, (void *)what);
+    if (r->unshared.n == 0)
+        r->unshared = user;
 }
 
 static void note_resident_user(struct residents *r, struct slice user, const struct document *d)
@@ -68,8 +103,13 @@ static void note_resident_document(struct residents *r, const struct document *d
 {
     const struct name_list *users = users_named_by(d);
     bool is_grant = d->kind == DOCUMENT_GRANT;
-    if (!users || (is_grant && (d->grant.deny || access_makes_administrators(&d->grant))))
+    if (!users || (is_grant && d->grant.deny))
         return;
+    if (is_grant && access_makes_administrators(&d->grant)) {
+        for (size_t i = 0; i < users->n; i++)
+            map_put(&r->administrators, users->item[i], r);
+        return;
+    }
     for (size_t i = 0; i < users->n; i++)
         if (!slice_eq_str(users->item[i], "*") && !slice_starts(users->item[i], SLICE_LIT("team:")))
             note_resident_user(r, users->item[i], d);
@@ -90,17 +130,26 @@ static bool is_link_grant(const struct link_scope *s, const struct document *d)
 void residents_open(struct residents *r, const struct link_scope *s, struct arena *a)
 {
     *r = (struct residents){.scope = s, .arena = a};
+    note_listed_users(r);
     for (size_t i = 0; i < s->owned_n; i++)
         if (s->owned[i]->kind == DOCUMENT_GRANT)
             note_link_grant(r, s->owned[i]->document);
     for (size_t i = 0; i < s->view->documents_n; i++)
         if (!is_link_grant(s, view_document_at(s->view, i)->document))
             note_resident_document(r, view_document_at(s->view, i)->document);
+    for (size_t i = 0; i < view_credentials_n(s->view); i++)
+        note_resident_login(r, view_credential_at(s->view, i)->user, "it has a password");
+    for (size_t i = 0; i < s->view->tokens_n; i++)
+        if (!view_token_is_revoked(&s->view->token[i]))
+            note_resident_login(r, s->view->token[i].principal, "it has a token");
 }
 
 void residents_close(struct residents *r)
 {
     map_free(&r->users);
+    map_free(&r->logins);
+    map_free(&r->administrators);
+    map_free(&r->listed);
     map_free(&r->admitted);
     map_free(&r->given);
 }
@@ -113,19 +162,39 @@ uint64_t residents_revision(const struct view *v)
         if (users_named_by(d->document))
             sum += hash_bytes(d->name, d->version);
     }
+    for (size_t i = 0; i < view_credentials_n(v); i++)
+        sum += hash_bytes(view_credential_at(v, i)->user, 0);
+    for (size_t i = 0; i < v->tokens_n; i++)
+        sum += hash_bytes(v->token[i].principal, view_token_is_revoked(&v->token[i]));
     return sum;
+}
+
+static const char *namesake_text(const struct residents *r, struct slice user, const char *reason)
+{
+    return arena_printf(r->arena,
+                        "%.*s is a user of this cluster (%s); if the source's rules should "
+                        "apply to it, list it in shared.users",
+                        SLICE_FMT(user), reason);
 }
 
 static const char *residents_user_conflict(const struct residents *r, struct slice principal)
 {
     struct slice user = slice_eq_str(principal, "*") ? r->unshared : principal;
-    const struct document *d = user.n > 0 ? map_get(&r->users, user) : NULL;
-    if (!d || is_user_shared(r, user))
+    if (user.n == 0 || is_user_shared(r, user))
         return NULL;
-    return arena_printf(r->arena,
-                        "%.*s is a user of this cluster (%s %.*s); if the source's rules should "
-                        "apply to it, list it in shared.users",
-                        SLICE_FMT(user), document_kind_name(d->kind), SLICE_FMT(d->name));
+    const struct document *d = map_get(&r->users, user);
+    const char *reason =
+        d ? arena_printf(r->arena, "%s %.*s", document_kind_name(d->kind), SLICE_FMT(d->name))
+          : map_get(&r->logins, user);
+    return reason ? namesake_text(r, user, reason) : NULL;
+}
+
+/* For a deny or a quota. An administrator's allows pass unchecked, so they do not admit it. */
+static const char *administrator_conflict(const struct residents *r, struct slice user)
+{
+    return user.n > 0 && !is_user_listed(r, user) && is_resident_administrator(r, user)
+               ? namesake_text(r, user, "an administrator")
+               : NULL;
 }
 
 const char *residents_quota_conflict(const struct residents *r, const struct quota *q)
@@ -133,6 +202,7 @@ const char *residents_quota_conflict(const struct residents *r, const struct quo
     bool is_default =
         slice_eq_str(q->address, "*") || (q->principal.n == 0 && slice_eq_str(q->client_id, "*"));
     const char *why = residents_user_conflict(r, is_default ? SLICE_LIT("*") : q->principal);
+    why = why ? why : administrator_conflict(r, q->principal);
     for (size_t i = 0; why && i < r->scope->owned_n; i++) {
         const struct document *d = r->scope->owned[i]->document;
         if (d->kind == DOCUMENT_QUOTA && slice_eq(d->quota.principal, q->principal) &&
@@ -189,7 +259,7 @@ const char *residents_conflict(const struct residents *r, const struct permissio
                                 p->resource == ACCESS_GROUP
                                     ? "narrow the Link's groups, or list that in shared.groups"
                                     : "narrow the ACL, or list that in shared.transactional_ids");
-    return NULL;
+    return p->denies ? administrator_conflict(r, p->principal) : NULL;
 }
 
 bool residents_would_revoke(const struct residents *r, const struct permission *p)

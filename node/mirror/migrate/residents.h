@@ -1,5 +1,6 @@
-/* Residents: the users, groups and transactional IDs that this cluster's own documents name. The
- * rules of a link's source were not written for them, and cover them only if the Link shares them.
+/* Residents: the users, groups and transactional IDs that this cluster's own documents and logins
+ * name. The rules of a link's source were not written for them, and cover them only if the Link
+ * shares them.
  * docs/internals/mirror-rules.md gives the reasons. */
 #ifndef MIRROR_RESIDENTS_H
 #define MIRROR_RESIDENTS_H
@@ -20,6 +21,10 @@ struct residents {
     const struct link_scope *scope;
     struct arena *arena;
     struct map users;            /* -> a document that names the user */
+    struct map logins;           /* -> what the user logs in with, as static text */
+    struct map administrators;   /* those whom a Grant names directly */
+    struct map listed;           /* the exact names in shared.users */
+    struct name_list prefixes;   /* its other items */
     struct map admitted;         /* the principals whom the link's Grants allow something */
     struct map given;            /* principal -> the struct name_use of the link's Grants */
     struct name_use *own, *left; /* of residents; of the allows that no longer follow */
@@ -28,7 +33,7 @@ struct residents {
 
 void residents_open(struct residents *r, const struct link_scope *s, struct arena *a);
 void residents_close(struct residents *r);
-/* Changes with each document that can name a resident. */
+/* Changes with each document and login that can name a resident. */
 uint64_t residents_revision(const struct view *v);
 
 /* These return why the link must leave the rule out, in the arena, or NULL. */

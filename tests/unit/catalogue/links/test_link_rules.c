@@ -3,8 +3,11 @@
 
 #include "access/acl.h"
 #include "access/rules.h"
+#include "catalogue/access/tokens.h"
+#include "catalogue/access/users.h"
 #include "catalogue/schemas/subjects.h"
 #include "mirror/migrate/follow_documents.h"
+#include "mirror/migrate/residents.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -383,6 +386,96 @@ static void test_rules_cover_residents_only_if_they_are_shared(void **state)
     world_close(&w);
 }
 
+static void add_password(struct world *w, const char *user)
+{
+    struct request *r = world_request(w, REQUEST_CREDENTIALS);
+    struct request_credential k = {
+        .user = slice_str(user), .keys = {.hash = SCRAM_SHA_512, .iterations = 4096, .salt_n = 3}};
+    r->credentials.item = &k;
+    r->credentials.n = 1;
+    cluster_do(w, r, true);
+}
+
+static void add_token(struct world *w, const char *user)
+{
+    struct view_config config[] = {{SLICE_LIT(TOKEN_SET_PRINCIPAL), slice_str(user)},
+                                   {SLICE_LIT(TOKEN_SET_ROLE), SLICE_LIT("consumer")}};
+    struct request *r = world_request(w, REQUEST_TOKEN_ADD);
+    r->name = SLICE_LIT("token");
+    r->token.digest = slice_of(r->random, VIEW_TOKEN_DIGEST_BYTES);
+    r->token.config = config;
+    r->token.config_n = 2;
+    cluster_do(w, r, true);
+}
+
+static void test_a_login_makes_a_resident(void **state)
+{
+    const struct acl acl[] = {ALLOW("ann", READ, TOPIC, "t.*"), ALLOW("bot", READ, TOPIC, "t.a"),
+                              ALLOW("al", READ, TOPIC, "t.a"), ALLOW("*", READ, TOPIC, "t.b")};
+    struct world w;
+    (void)state;
+    open_links(&w);
+    add_token(&w, "bot");
+    uint64_t revision = residents_revision(view_of(&w));
+    add_password(&w, "ann");
+    follow_acls(&w, acl, 2);
+    assert_false(MAY(&w, "ann", READ, TOPIC, "t.a") || MAY(&w, "bot", READ, TOPIC, "t.a"));
+    assert_int_not_equal(revision, residents_revision(view_of(&w)));
+    follow_acls(&w, acl, 4);
+    add_password(&w, "al");
+    follow_acls(&w, acl, 4);
+    assert_true(MAY(&w, "al", READ, TOPIC, "t.a") && !MAY(&w, "ann", READ, TOPIC, "t.b"));
+    world_must(&w, OLD_LINK("\"shared\":{\"users\":[\"ann\",\"b*\"]}"), true);
+    follow_acls(&w, acl, 4);
+    assert_true(MAY(&w, "ann", READ, TOPIC, "t.a") && MAY(&w, "bot", READ, TOPIC, "t.b"));
+    world_close(&w);
+}
+
+static void test_a_namesake_does_not_limit_an_administrator(void **state)
+{
+    const struct acl acl[] = {ALLOW("*", READ, TOPIC, "t.a"), ALLOW("ada", READ, TOPIC, "t.b"),
+                              DENY("ada", READ, GROUP, "*")};
+    struct world w;
+    struct arena a = {0};
+    struct residents r;
+    (void)state;
+    open_links(&w);
+    world_must(
+        &w,
+        "[{\"kind\":\"Grant\",\"name\":\"b\",\"principals\":[\"ada\"],\"role\":\"administrator\"}]",
+        true);
+    add_password(&w, "ada");
+    follow_acls(&w, acl, 3);
+    assert_true(MAY(&w, "ada", READ, GROUP, "billing") && MAY(&w, "al", READ, TOPIC, "t.a"));
+    residents_open(&r, link_scope_of(view_of(&w), &link_of(&w, "old")->document->link, &a), &a);
+    assert_non_null(residents_quota_conflict(&r, &(struct quota){.principal = SLICE_LIT("ada")}));
+    residents_close(&r);
+    arena_free(&a);
+    world_must(&w, OLD_LINK("\"shared\":{\"users\":[\"ada\"]}"), true);
+    follow_acls(&w, acl, 3);
+    assert_false(MAY(&w, "ada", READ, GROUP, "billing"));
+    world_close(&w);
+}
+
+static void test_a_deny_that_is_left_out_revokes_only_what_it_names(void **state)
+{
+    const struct acl acl[] = {ALLOW("al", READ, TOPIC, "t.a"), ALLOW("al", READ, GROUP, "shop-*"),
+                              DENY("*", READ, GROUP, "shop-old"),
+                              DENY("*", DESCRIBE, GROUP, "shop-x")};
+    struct world w;
+    (void)state;
+    open_links(&w);
+    world_must(&w, OWN_GRANT("ann", "*"), true);
+    follow_acls(&w, acl, 2);
+    follow_acls(&w, acl, 4);
+    assert_true(MAY(&w, "al", READ, GROUP, "shop-1") && MAY(&w, "ann", READ, GROUP, "shop-old"));
+    assert_false(MAY(&w, "al", READ, GROUP, "shop-old") ||
+                 MAY(&w, "al", DESCRIBE, GROUP, "shop-x"));
+    follow_acls(&w, acl, 2);
+    assert_true(MAY(&w, "al", READ, GROUP, "shop-old"));
+    world_close(&w);
+}
+
 static void test_a_copy_has_the_minimum_of_its_policy(void **state)
 {
     struct world w;
@@ -390,10 +483,12 @@ static void test_a_copy_has_the_minimum_of_its_policy(void **state)
     cluster_open(&w, 3);
     catalogue_allow_level(w.a, NULL, 0);
     catalogue_allow_level(w.b, NULL, 0);
-    world_must(&w,
-               "[{\"kind\":\"Policy\",\"name\":\"p\",\"prefix\":\"t.\",\"min_insync_replicas\":{"
-               "\"min\":2}}," LINK("old", "\"*\"") "]",
-               true);
+    world_must(
+        &w,
+        "[{\"kind\":\"Policy\",\"name\":\"p\",\"prefix\":\"t.\",\"governance\":\"optional\"},"
+        "{\"kind\":\"Policy\",\"name\":\"all\",\"min_insync_replicas\":{"
+        "\"min\":2}}," LINK("old", "\"*\"") "]",
+        true);
     copy_topic(&w, "old", "t.a");
     copy_topic(&w, "old", "u");
     assert_int_equal(view_topic_by_name(view_of(&w), SLICE_LIT("t.a"))->min_insync_replicas, 2);
@@ -543,6 +638,9 @@ int main(void)
         cmocka_unit_test(test_a_deletion_during_the_handover_leaves_no_owner),
         cmocka_unit_test(test_a_moved_group_can_leave_the_link),
         cmocka_unit_test(test_rules_cover_residents_only_if_they_are_shared),
+        cmocka_unit_test(test_a_login_makes_a_resident),
+        cmocka_unit_test(test_a_namesake_does_not_limit_an_administrator),
+        cmocka_unit_test(test_a_deny_that_is_left_out_revokes_only_what_it_names),
         cmocka_unit_test(test_a_copy_has_the_minimum_of_its_policy),
         cmocka_unit_test(test_quotas_are_converted),
         cmocka_unit_test(test_a_link_changes_only_its_own_versions),
