@@ -27,6 +27,8 @@ static const struct cli_option restore_options[] = {
     {"no-permissions", 0, NULL, "restore no Grants, users or tokens"},
     {"with-removed", 0, NULL,
      "with --beside: also restore the users, Grants and Producers that were removed"},
+    {"split-transactions", 0, NULL,
+     "with --beside: refill topics even if parts of their transactions cannot return"},
     {"hold-retention", 0, NULL, "give topics with expired records unlimited retention"},
     {"skip-damaged", 0, NULL, "restore the intact records of damaged files, and leave gaps"},
     {"history", 0, "N",

@@ -168,6 +168,63 @@ def test_a_refill_finds_the_outcome_of_open_transactions() -> None:
         backup(n, place / "b")
 
 
+def recover_within_a_transaction(n: node.Node, place: Place) -> None:
+    """Backup `b` has t1 to t3, and `mixed` has t1 with the offset of t3. The survivor has t1 and the debit of t2."""
+    create_on(n, 1, "orders", "debits", "credits", "apart")
+    with Client(n) as client:
+        produce(client, "orders", 0, 3)
+        worker, other = Transactions(client, "worker"), Transactions(client, "other")
+        n.call("add", "--wait")  # a recovery needs a lost node
+        n.call("kill", "2")
+        for number in 1, 2, 3:
+            worker.produce("debits", b"t%d" % number)
+            if number == 2:
+                snapshot(n, place / "disk")
+            worker.produce("credits", b"t%d" % number)
+            worker.offset("g", "orders", number)
+            worker.end()
+            if number == 1:
+                backup(n, place / "mixed")
+        other.produce("apart", b"alone")
+        other.end()
+        client.commit("rewound", "orders", 0, 3)
+    backup(n, place / "b")
+    backup(n, place / "mixed", "--topic", "orders")
+    writ("recover", "--data", place / "disk", "--accept", "loses-records", "--accept", "split-cluster")
+    roll_back(n, place / "disk")
+
+
+def committed(n: node.Node, group: str) -> list[int]:
+    return [item["committed"] for item in n.http("GET", f"/v1/groups/{group}")[1]["offsets"]]
+
+
+def test_a_refill_returns_the_offsets_with_all_of_the_output() -> None:
+    with Place() as place, node.Node(*OFF) as n:
+        recover_within_a_transaction(n, place)
+        with Client(n) as client:
+            client.commit("rewound", "orders", 0, 1)
+        for name, *options in ["mixed"], ["b", "--dry-run"], ["b", "--topic", "orders", "--topic", "debits"]:
+            restore(n, place / name, "--beside", *options)
+            assert committed(n, "g") == [1]
+        restore(n, place / "b", "--beside")
+        assert n.consume("debits") == n.consume("credits") == ["t1", "t2", "t3"]
+        assert (committed(n, "g"), committed(n, "rewound")) == ([3], [1])
+
+
+def test_a_refill_splits_no_transaction_after_a_recovery() -> None:
+    with Place() as place, node.Node(*OFF) as n:
+        recover_within_a_transaction(n, place)
+        with Client(n) as client:
+            Transactions(client, "worker")  # the restart aborts t2
+        node.wait(lambda: n.http("GET", "/v1/topics/debits/offsets")[1]["items"][0]["end"] == 4)
+        done = restore(n, place / "b", "--beside", check=False)
+        assert done.returncode == 1 and "could split" in done.stderr, done
+        assert [n.consume(topic) for topic in ("debits", "credits", "apart")] == [["t1"], ["t1"], ["alone"]]
+        assert committed(n, "g") == [1]
+        restore(n, place / "b", "--beside", "--split-transactions")
+        assert (n.consume("debits"), n.consume("credits")) == (["t1", "t3"], ["t1", "t2", "t3"])
+
+
 def test_a_refill_ends_the_transactions_of_a_compacted_topic() -> None:
     """The backup has all, some and none of the records that the replica has of three committed transactions."""
     with Place() as place, node.Node(*OFF) as n:

@@ -42,7 +42,7 @@ set(soak_cases
     "^backup[.]killed" "^backup_bucket[.]overlapping" "^backup_history[.]any_history"
     "^backup_outdated[.](a_damaged_log|a_refill_repeats|a_refill_ends_the_transactions_of)"
     "^backup_beside[.]a_topic_brings" "^queues[.]a_restore_that_another"
-    "^backup_refill[.]a_refill_repeats"
+    "^backup_refill[.]a_refill_repeats" "^backup_outdated[.]a_refill_(returns|splits)"
     "^backup_kept[.]cut_records_that" "^damage_repair[.](.*without_its_cut|a_restore_does)"
     "^completeness[.]random"
     "^console_(daily|links|outage|provider|readers|records|safety|screens|self_service|snippets|teams|views|webhooks)[.]"

@@ -110,6 +110,7 @@ def refill_after_failover(arrives, code, written=None):
             assert ("could split" in b.command("restore", place, "--beside", *options, code=code).stderr) == bool(code)
         kept = ["t1"] if code else ["t1", "t2", "t3"]
         await_values(b, debits=kept + (written or []), credits=kept, orders=["order"] * 9 + ["last"])
+        assert [item["committed"] for item in b.http("GET", "/v1/groups/g")[1]["offsets"]] == [len(kept)]
         a.balancer.stalled_topic = None
         a.start()
         a.await_role("deposed")

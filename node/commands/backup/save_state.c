@@ -120,6 +120,7 @@ int save_claim(struct save *s, const char *cluster_id, const char *source, struc
         m->began_ms = clock_now_ms();
         m->finished_ms = 0;
         m->missing_n = 0;
+        m->is_selective = cli_value(s->c, "topic") != NULL;
     }
     int rc = save_checkpoint(s, true, err);
     return rc != 0 || s->place->guard == NULL ? rc : confirm_base(s, err);

@@ -6,6 +6,8 @@
 #include "commands/backup/parts.h"
 #include "commands/restore/load_queue.h"
 
+enum { LOAD_COMMIT_ITEMS_MAX = 500 }; /* offsets in one request */
+
 struct load {
     bool defers; /* load_partition may leave a small partition to load_flush */
     struct load_queue queue;

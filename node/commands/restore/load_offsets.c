@@ -6,7 +6,7 @@
 #include "group/kinds.h"
 #include "queue/format.h"
 
-enum { FETCH_VERSION = 7, COMMIT_VERSION = 8, COMMIT_ITEMS_MAX = 500 };
+enum { FETCH_VERSION = 7, COMMIT_VERSION = 8 };
 
 /* Adds all of the group's committed offsets to *out. */
 static int fetch_offsets(struct kafka *k, struct slice group, struct offsets *out, struct err *err)
@@ -122,7 +122,7 @@ static int load_queue(struct kafka *k, const struct offset *item, bool dry_run, 
 int load_offsets(struct kafka *k, struct offset *const *item, size_t n, bool dry_run, size_t *added,
                  struct err *err)
 {
-    struct offset *lacking[COMMIT_ITEMS_MAX];
+    struct offset *lacking[LOAD_COMMIT_ITEMS_MAX];
     struct offsets now;
     size_t lacking_n = 0;
     int64_t since_ms = 0;
@@ -144,7 +144,7 @@ int load_offsets(struct kafka *k, struct offset *const *item, size_t n, bool dry
         else if (item[i]->offset >= 0 &&
                  offsets_get(&now, item[i]->group, item[i]->topic, item[i]->partition) == NULL)
             lacking[lacking_n++] = item[i];
-        if (rc == 0 && (lacking_n == COMMIT_ITEMS_MAX || (lacking_n > 0 && i + 1 == n))) {
+        if (rc == 0 && (lacking_n == LOAD_COMMIT_ITEMS_MAX || (lacking_n > 0 && i + 1 == n))) {
             rc = dry_run ? 0 : load_commit(k, lacking, lacking_n, err);
             *added += rc == 0 ? lacking_n : 0;
             lacking_n = 0;

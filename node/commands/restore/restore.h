@@ -64,9 +64,15 @@ int restore_select_schemas(struct restore *r);
 int restore_find_removed(struct restore *r);
 void restore_omit_removed(struct restore *r, struct bytes *units);
 
-/* restore_failover.c: before any refill, fails the RELATED topics in which one could split a
- * transaction that a failover has left out. */
-int restore_check_failover(struct restore *r, struct err *err);
+/* restore_losses.c */
+/* Before any refill, fails the RELATED topics in which one could split a saved transaction. */
+int restore_check_losses(struct restore *r, struct err *err);
+/* After the refills: whether no change of history has cost saved records. False if in doubt. */
+bool restore_has_undone_losses(struct restore *r);
+
+/* restore_commits.c: after the records, advances the groups whose commits the cluster has lost.
+ * `saved` is sorted, and has offsets only within the restored records. */
+void restore_lost_commits(struct restore *r, struct offsets *saved);
 
 /* restore_catalogue.c */
 /* For an idempotent request, which is repeated while the controller changes. */

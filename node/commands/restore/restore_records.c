@@ -427,8 +427,8 @@ int restore_records(struct restore *r, struct err *err)
         }
     progress_start(&r->l.progress, "restoring records");
     int rc = find_targets(r, target, &bounds, err);
-    if (rc == 0 && r->beside)
-        rc = restore_check_failover(r, err);
+    if (rc == 0 && r->beside && !cli_flag(r->c, "split-transactions"))
+        rc = restore_check_losses(r, err);
     parts_expect_records(r->l.place, &r->m, is_wanted, r);
     if (rc == 0)
         restore_group_origins(r, &groups.all);
@@ -446,6 +446,8 @@ int restore_records(struct restore *r, struct err *err)
         rc = fail_unread_offsets(r, groups_rc, &unread, err);
     if (rc == 0)
         restore_groups(r, &groups);
+    if (rc == 0 && r->beside)
+        restore_lost_commits(r, &groups.all);
     offsets_free(&groups.all);
     mem_free(groups.is_added);
     mem_free(bounds);
