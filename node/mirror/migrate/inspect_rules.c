@@ -1,6 +1,8 @@
 /* Checks what `follow` needs, and names what stays behind without it. */
 #include "mirror/migrate/inspection.h"
 
+#include "access/rules.h"
+#include "catalogue/access/users.h"
 #include "catalogue/links/link_scope.h"
 #include "catalogue/links/source_schema.h"
 #include "catalogue/schemas/subjects.h"
@@ -140,6 +142,27 @@ void inspect_read_quotas(struct inspection *x)
     residents_close(&residents);
 }
 
+/* A user that has nothing but a password looks like one that was created for the migration. */
+static void warn_of_passwords(struct inspection *x, const struct rule_changes *c)
+{
+    struct residents r;
+    residents_open(&r, c->scope, c->arena);
+    for (size_t i = 0; i < c->n; i++) {
+        const struct document *d = c->item[i].document;
+        for (size_t k = 0; d && !d->grant.deny && k < d->grant.principals.n; k++) {
+            struct slice user = d->grant.principals.item[k];
+            if (!map_get(&r.admitted, user) && !access_patterns_fit(&x->link->shared.users, user) &&
+                (view_credential(x->view, user, SCRAM_SHA_256) ||
+                 view_credential(x->view, user, SCRAM_SHA_512)))
+                FINDINGS_WARN(&x->findings, "link.user",
+                              "the user %.*s exists here, and gets the permissions that this name "
+                              "has at the source",
+                              SLICE_FMT(user));
+        }
+    }
+    residents_close(&r);
+}
+
 static void warn_of_open_copies(struct inspection *x, const struct grant *g)
 {
     for (size_t i = 0; !g->deny && i < g->topics.n; i++)
@@ -159,6 +182,8 @@ void inspect_followed_acls(struct inspection *x, const struct wire_describe_acls
     struct rule_changes c = {
         .scope = scope, .is_preview = true, .kind = DOCUMENT_GRANT, .arena = f->arena};
     (void)mirror_want_grants(&c, r, f);
+    if (!x->request.lists_acls)
+        warn_of_passwords(x, &c);
     rule_changes_free(&c);
     size_t first = 0, n = view_documents_of(x->view, DOCUMENT_GRANT, &first), others_n = 0;
     for (size_t i = first; i < first + n; i++) {

@@ -2,7 +2,6 @@
 
 #include "access/rules.h"
 #include "catalogue/access/tokens.h"
-#include "catalogue/access/users.h"
 #include "catalogue/team_names.h"
 
 /* A pattern of groups or transactional IDs in a document. */
@@ -82,11 +81,11 @@ static bool is_resident_administrator(const struct residents *r, struct slice us
     return map_get(&r->administrators, user) || access_administers(r->scope->view->access, user);
 }
 
-static void note_resident_login(struct residents *r, struct slice user, const char *what)
+static void note_token_holder(struct residents *r, struct slice user)
 {
     if (is_user_shared(r, user) || is_resident_administrator(r, user))
         return;
-    map_put(&r->logins, user, (void *)what);
+    map_put(&r->token_holders, user, r);
     if (r->unshared.n == 0)
         r->unshared = user;
 }
@@ -137,17 +136,15 @@ void residents_open(struct residents *r, const struct link_scope *s, struct aren
     for (size_t i = 0; i < s->view->documents_n; i++)
         if (!is_link_grant(s, view_document_at(s->view, i)->document))
             note_resident_document(r, view_document_at(s->view, i)->document);
-    for (size_t i = 0; i < view_credentials_n(s->view); i++)
-        note_resident_login(r, view_credential_at(s->view, i)->user, "it has a password");
     for (size_t i = 0; i < s->view->tokens_n; i++)
         if (!view_token_is_revoked(&s->view->token[i]))
-            note_resident_login(r, s->view->token[i].principal, "it has a token");
+            note_token_holder(r, s->view->token[i].principal);
 }
 
 void residents_close(struct residents *r)
 {
     map_free(&r->users);
-    map_free(&r->logins);
+    map_free(&r->token_holders);
     map_free(&r->administrators);
     map_free(&r->listed);
     map_free(&r->admitted);
@@ -162,8 +159,6 @@ uint64_t residents_revision(const struct view *v)
         if (users_named_by(d->document))
             sum += hash_bytes(d->name, d->version);
     }
-    for (size_t i = 0; i < view_credentials_n(v); i++)
-        sum += hash_bytes(view_credential_at(v, i)->user, 0);
     for (size_t i = 0; i < v->tokens_n; i++)
         sum += hash_bytes(v->token[i].principal, view_token_is_revoked(&v->token[i]));
     return sum;
@@ -183,10 +178,11 @@ static const char *residents_user_conflict(const struct residents *r, struct sli
     if (user.n == 0 || is_user_shared(r, user))
         return NULL;
     const struct document *d = map_get(&r->users, user);
-    const char *reason =
-        d ? arena_printf(r->arena, "%s %.*s", document_kind_name(d->kind), SLICE_FMT(d->name))
-          : map_get(&r->logins, user);
-    return reason ? namesake_text(r, user, reason) : NULL;
+    if (!d)
+        return map_get(&r->token_holders, user) ? namesake_text(r, user, "it has a token") : NULL;
+    return namesake_text(
+        r, user,
+        arena_printf(r->arena, "%s %.*s", document_kind_name(d->kind), SLICE_FMT(d->name)));
 }
 
 /* For a deny or a quota. An administrator's allows pass unchecked, so they do not admit it. */

@@ -1,4 +1,4 @@
-/* Residents: the users, groups and transactional IDs that this cluster's own documents and logins
+/* Residents: the users, groups and transactional IDs that this cluster's own documents and tokens
  * name. The rules of a link's source were not written for them, and cover them only if the Link
  * shares them.
  * docs/internals/mirror-rules.md gives the reasons. */
@@ -21,7 +21,7 @@ struct residents {
     const struct link_scope *scope;
     struct arena *arena;
     struct map users;            /* -> a document that names the user */
-    struct map logins;           /* -> what the user logs in with, as static text */
+    struct map token_holders;    /* of named tokens */
     struct map administrators;   /* those whom a Grant names directly */
     struct map listed;           /* the exact names in shared.users */
     struct name_list prefixes;   /* its other items */
@@ -33,7 +33,7 @@ struct residents {
 
 void residents_open(struct residents *r, const struct link_scope *s, struct arena *a);
 void residents_close(struct residents *r);
-/* Changes with each document and login that can name a resident. */
+/* Changes with each document and token that can name a resident. */
 uint64_t residents_revision(const struct view *v);
 
 /* These return why the link must leave the rule out, in the arena, or NULL. */

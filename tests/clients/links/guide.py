@@ -161,7 +161,6 @@ def prepare_operator(c):
     (c.directory / "admin.properties").write_text("")
     (c.directory / "password.txt").write_text("mover-password\n")
     link = blocks(PAGE, "yaml")[0].replace("kafka-1:9093", c.s.kafka.secure_servers[0]).replace("./kafka-ca.pem", "./ca.crt")
-    link = link.replace("[billing, shipping, shop-*]", json.dumps([*APPLICATIONS, "auditor", "mover"]))
     (c.directory / "link.yaml").write_text(link.replace("https://registry:8081", c.registry))
     (c.work / "guide.log").write_text("")
     # This is the state in which writ init --production leaves a cluster.

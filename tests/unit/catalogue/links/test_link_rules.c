@@ -401,14 +401,14 @@ static void add_token(struct world *w, const char *user)
     struct view_config config[] = {{SLICE_LIT(TOKEN_SET_PRINCIPAL), slice_str(user)},
                                    {SLICE_LIT(TOKEN_SET_ROLE), SLICE_LIT("consumer")}};
     struct request *r = world_request(w, REQUEST_TOKEN_ADD);
-    r->name = SLICE_LIT("token");
+    r->name = slice_str(user);
     r->token.digest = slice_of(r->random, VIEW_TOKEN_DIGEST_BYTES);
     r->token.config = config;
     r->token.config_n = 2;
     cluster_do(w, r, true);
 }
 
-static void test_a_login_makes_a_resident(void **state)
+static void test_a_token_makes_a_resident(void **state)
 {
     const struct acl acl[] = {ALLOW("ann", READ, TOPIC, "t.*"), ALLOW("bot", READ, TOPIC, "t.a"),
                               ALLOW("al", READ, TOPIC, "t.a"), ALLOW("*", READ, TOPIC, "t.b")};
@@ -417,12 +417,11 @@ static void test_a_login_makes_a_resident(void **state)
     open_links(&w);
     add_token(&w, "bot");
     uint64_t revision = residents_revision(view_of(&w));
-    add_password(&w, "ann");
+    add_token(&w, "ann");
     follow_acls(&w, acl, 2);
     assert_false(MAY(&w, "ann", READ, TOPIC, "t.a") || MAY(&w, "bot", READ, TOPIC, "t.a"));
     assert_int_not_equal(revision, residents_revision(view_of(&w)));
-    follow_acls(&w, acl, 4);
-    add_password(&w, "al");
+    add_password(&w, "al"); /* as an import does */
     follow_acls(&w, acl, 4);
     assert_true(MAY(&w, "al", READ, TOPIC, "t.a") && !MAY(&w, "ann", READ, TOPIC, "t.b"));
     world_must(&w, OLD_LINK("\"shared\":{\"users\":[\"ann\",\"b*\"]}"), true);
@@ -638,7 +637,7 @@ int main(void)
         cmocka_unit_test(test_a_deletion_during_the_handover_leaves_no_owner),
         cmocka_unit_test(test_a_moved_group_can_leave_the_link),
         cmocka_unit_test(test_rules_cover_residents_only_if_they_are_shared),
-        cmocka_unit_test(test_a_login_makes_a_resident),
+        cmocka_unit_test(test_a_token_makes_a_resident),
         cmocka_unit_test(test_a_namesake_does_not_limit_an_administrator),
         cmocka_unit_test(test_a_deny_that_is_left_out_revokes_only_what_it_names),
         cmocka_unit_test(test_a_copy_has_the_minimum_of_its_policy),
