@@ -115,7 +115,7 @@ struct manifest {
     enum view_level origin, restorable_by;
     enum behaviour_choice cut_records;
     bool has_fallback;             /* perhaps an incomplete one */
-    bool is_selective;             /* the last run had --topic, so other topics can be older */
+    bool is_selective;             /* the last run may have left out topics, by --topic */
     int64_t began_ms, finished_ms; /* of the last run; 0: it has not ended */
     struct manifest_file catalogue, groups, secrets;
     struct manifest_partition audit;

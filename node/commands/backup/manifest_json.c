@@ -202,8 +202,7 @@ int manifest_write(struct place *p, const char *name, const struct manifest *m, 
     json_member_int(&w, "writ_backup", stops_older ? FORMAT_WITH_FALLBACK : MANIFEST_FORMAT);
     if (m->has_fallback)
         json_member_bool(&w, "has_fallback", true);
-    if (m->is_selective)
-        json_member_bool(&w, "is_selective", true);
+    json_member_bool(&w, "is_selective", m->is_selective);
     json_member_cstr(&w, "id", m->id);
     json_member_cstr(&w, "cluster_id", m->cluster_id);
     json_member_cstr(&w, "source", m->source != NULL && m->source[0] != '\0' ? m->source : NULL);
@@ -436,7 +435,7 @@ static int read_all(struct reader *r, const char *name, struct err *err)
     (void)level_of_release(slice_str(get_optional_text(r, 0, "restorable_by")), &m->restorable_by);
     m->cut_records =
         behaviour_parse(BEHAVIOUR_CUT_RECORDS, slice_str(get_optional_text(r, 0, "cut_records")));
-    m->is_selective = json_type(d, member(r, 0, "is_selective")) == JSON_TRUE;
+    m->is_selective = json_type(d, member(r, 0, "is_selective")) != JSON_FALSE;
     m->began_ms = get_time(r, 0, "began_at");
     m->finished_ms = get_time(r, 0, "finished_at");
     get_file(r, member(r, 0, "catalogue"), &m->catalogue);
