@@ -18,7 +18,7 @@
 
 enum {
     RULES_VERSION = 7, /* raise it when the same record yields other IDs: indexes are rebuilt */
-    SUBJECTS_RULES_VERSION = 1, /* the same, only for contracts with personal.subjects */
+    SUBJECTS_RULES_VERSION = 2, /* the same, only for contracts with personal.subjects */
     SCHEMAS_KEPT = 8,
     BINARY_SEARCH_MAX_BYTES = 64 << 20, /* a record's IDs times the size of its key or value */
 };
@@ -29,7 +29,7 @@ struct record_ids {
     struct contract narrowed;        /* of record_ids_select_items */
     struct subject_items subjects;
     struct strays strays;
-    uint64_t answered; /* the places at which the record has an ID, as bits */
+    uint64_t answered; /* the places at which `doc` has an ID, as bits */
     struct bytes canonical;
     enum topic_kind kind;
     bool expects_json, undecodable, has_too_many;
@@ -368,6 +368,9 @@ static uint32_t member_of_step(void *user, uint32_t node, struct slice step)
         member = id_member_like(&x->doc, node, name);
     if (member == JSON_NONE && s->place != SIZE_MAX && schema_is_needed_to_decode(part->format))
         return strays_find_renamed(&x->strays, &x->doc, miss_at(s, node, step));
+    if (member != JSON_NONE && s->place != SIZE_MAX && !schema_is_needed_to_decode(part->format) &&
+        stray_is_blank(&x->doc, member))
+        strays_note_miss(&x->strays, miss_at(s, node, step));
     for (size_t i = 0; member == JSON_NONE && v->history.n && v->current &&
                        (alias = schema_field_alias(v->current, name, i)).p;
          i++)
@@ -433,6 +436,7 @@ static bool add_fields(struct record_ids *x, struct indexed_part *part, struct s
 {
     if (!parse_json(x, text))
         return false;
+    x->answered = 0;
     for (size_t i = 0; i < x->contract->index.n; i++) {
         struct slice pointer;
         part->item = x->contract->index.item[i];
@@ -440,6 +444,8 @@ static bool add_fields(struct record_ids *x, struct indexed_part *part, struct s
             (pointer.n || part->format != SCHEMA_BYTES))
             add_at(x, part, pointer);
     }
+    if (x->kind == TOPIC_QUARANTINE) /* one ID at its place says nothing about the others */
+        x->answered = 0;
     if (x->strays.misses_n > 0)
         strays_settle(&x->strays, &x->doc, ~subject_items_alike(&x->subjects, x->answered),
                       &x->arena);
@@ -583,7 +589,6 @@ static size_t read_all_ids(struct record_ids *x, const struct wire_record *r,
     if (x->arena.used_bytes)
         arena_reset(&x->arena);
     x->n = x->limited_n = x->strays.n = 0;
-    x->answered = 0;
     x->undecodable = x->has_too_many = x->is_unread[0] = x->is_unread[1] = false;
     if (add_header_ids(x, r))
         add_attributes(x, r->value);

@@ -1,6 +1,5 @@
 #include "events/strays.h"
 
-#include "base/map.h"
 #include "base/mem.h"
 #include "catalogue/masks/view_mask.h"
 #include "catalogue/schemas/schema_history.h"
@@ -26,19 +25,11 @@ void strays_select(struct strays *s, const struct view *v, const struct view_top
 uint64_t strays_digest(const struct view *v, const struct view_topic *origin, uint64_t digest)
 {
     const struct contract *c = origin->contract;
-    if (!c || (!schema_is_needed_to_decode(c->value.format) &&
-               !schema_is_needed_to_decode(contract_key_schema(c))))
+    if (!c || c->personal.subject_places.n == 0 ||
+        (!schema_is_needed_to_decode(c->value.format) &&
+         !schema_is_needed_to_decode(contract_key_schema(c))))
         return digest;
-    struct arena a = {0};
-    for (size_t i = 0; i < c->personal.subject_places.n; i++) {
-        struct field_names names =
-            view_field_names(v, origin, c->personal.subject_places.item[i], &a);
-        for (size_t k = 0; k < names.n; k++)
-            if (names.item[k].roles & FIELD_IS_RENAMED)
-                digest = hash_bytes(names.item[k].name, digest + names.item[k].roles);
-    }
-    arena_free(&a);
-    return digest;
+    return digest + view_renames_digest(v, origin);
 }
 
 static unsigned roles_of_member(struct strays *s, struct stray_miss at, struct slice name)
@@ -91,6 +82,14 @@ static void mark_strays(struct strays *s, const struct json_doc *doc, struct str
     }
 }
 
+bool stray_is_blank(const struct json_doc *doc, uint32_t node)
+{
+    enum json_type type = json_type(doc, node);
+    if (type == JSON_ARRAY || type == JSON_OBJECT)
+        return json_first(doc, node) == JSON_NONE;
+    return type == JSON_NULL || (type == JSON_STRING && json_raw(doc, node).n == 0);
+}
+
 void strays_settle(struct strays *s, const struct json_doc *doc, uint64_t wanted, struct arena *a)
 {
     uint64_t *places = NULL; /* for each node, so that it is copied only once */
@@ -103,9 +102,11 @@ void strays_settle(struct strays *s, const struct json_doc *doc, uint64_t wanted
     s->misses_n = 0;
     for (uint32_t i = 0; places && i < doc->n; i++) {
         enum json_type type = json_type(doc, i);
-        if (places[i] && type == JSON_STRING)
+        if (places[i] == 0 || stray_is_blank(doc, i))
+            continue;
+        if (type == JSON_STRING)
             strays_add(s, arena_copy(a, json_string(doc, i, a)), places[i]);
-        else if (places[i] && (type == JSON_NUMBER || type == JSON_ARRAY || type == JSON_OBJECT))
+        else if (type == JSON_NUMBER || type == JSON_ARRAY || type == JSON_OBJECT)
             strays_add(s, arena_copy(a, json_raw(doc, i)), places[i]);
     }
 }

@@ -43,6 +43,8 @@ void strays_note_miss(struct strays *s, struct stray_miss at);
 /* Ends a document. The misses of the `wanted` places become strays, whose texts are in `a`. */
 void strays_settle(struct strays *s, const struct json_doc *doc, uint64_t wanted, struct arena *a);
 
+bool stray_is_blank(const struct json_doc *doc, uint32_t node); /* null, "", [] or {} */
+
 static inline bool stray_may_be_json(struct slice text)
 {
     return text.n > 1 && (text.p[0] == '{' || text.p[0] == '[' || text.p[0] == '"');

@@ -6,6 +6,7 @@
 #include "base/json_write.h"
 #include "base/map.h"
 #include "base/mem.h"
+#include "base/minmax.h"
 #include "catalogue/view.h"
 #include "group/kinds.h"
 #include "queue/format.h"
@@ -434,6 +435,19 @@ bool commits_put(const struct commits *c, struct slice topic, int32_t partition,
         put_group(it.key, s, i, w);
     }
     return true;
+}
+
+int64_t commits_slowest(const struct commits *c, struct slice topic, int32_t partition)
+{
+    const struct map *groups = map_get(&c->topics, topic);
+    struct partition_history h = history_in(c, topic, partition);
+    int64_t slowest = INT64_MAX;
+    for (struct map_iter it = {0}; groups && map_next(groups, &it);) {
+        const struct series *s = series_find(it.value, partition);
+        if (s && s->n > 0 && s->offset >= 0)
+            slowest = min_i64(slowest, min_i64(s->offset, reach_of(h, &s->point[s->n - 1])));
+    }
+    return slowest;
 }
 
 /* ---- the file: a magic number, a CRC, and then varints ---- */

@@ -38,6 +38,9 @@ bool commits_put(const struct commits *c, struct slice topic, int32_t partition,
 /* Writes such an object for a group that has no commit in the partition. */
 void commits_put_none(struct slice group, struct json_writer *w);
 
+/* The lowest of the groups' latest commits in the partition, or INT64_MAX if it has none. */
+int64_t commits_slowest(const struct commits *c, struct slice topic, int32_t partition);
+
 void commits_encode(const struct commits *c, struct bytes *out);
 /* Returns NULL if the bytes are damaged or were written with another seed. */
 struct commits *commits_decode(struct slice in, uint64_t seed);

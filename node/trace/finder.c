@@ -378,6 +378,29 @@ static void note_ends(struct finder *f, const struct finder_host *host)
     }
 }
 
+/* A node has the commits of some groups, also for partitions of which it has no replica. Returns
+ * false if it must be called again. */
+static bool note_readers(struct finder *f, const struct finder_host *host)
+{
+    struct search_report *report = &f->report;
+    const struct commits *commits = NULL;
+    for (size_t i = 0; host->commits && i < f->search.places_n; i++) {
+        const struct search_place *p = &f->search.place[i];
+        const struct view_topic *t = view_topic_by_id(host->view, &p->topic);
+        if (!t || !record_search_checks_readers(&f->search, p))
+            continue;
+        commits = commits ? commits : host->commits(host->arg);
+        if (!commits)
+            return false;
+        int64_t offset = commits_slowest(commits, t->name, p->partition);
+        if (offset == INT64_MAX)
+            continue;
+        MEM_ROOM(report->reader, report->readers_n, report->readers_cap, 16);
+        report->reader[report->readers_n++] = (struct search_reader){i, offset};
+    }
+    return true;
+}
+
 enum finder_state finder_step(struct finder *f, const struct finder_host *host)
 {
     enum finder_state state = FINDER_ADVANCED;
@@ -390,7 +413,7 @@ enum finder_state finder_step(struct finder *f, const struct finder_host *host)
         if (host->is_late(host->arg))
             break;
     }
-    f->report.is_finished = f->place == f->search.places_n;
+    f->report.is_finished = f->place == f->search.places_n && note_readers(f, host);
     if (f->report.is_finished)
         batch_reader_free(&f->reader);
     return f->report.is_finished ? FINDER_DONE : state;

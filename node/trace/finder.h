@@ -5,6 +5,7 @@
 #define TRACE_FINDER_H
 
 #include "catalogue/erasure/record_search.h"
+#include "trace/commits.h"
 #include "trace/index.h"
 #include "trace/tiered.h"
 
@@ -27,6 +28,8 @@ struct finder_host {
                                int64_t offset);
     enum tiered_state (*fetch)(void *arg, struct tiered *s); /* calls tiered_fetch */
     bool (*is_late)(void *arg);                              /* the step must end */
+    /* Optional. Reads more of the groups' commits, and returns NULL until it has read all. */
+    const struct commits *(*commits)(void *arg);
     void *arg;
 };
 

@@ -46,6 +46,7 @@ struct term {
     struct subject_items places;    /* of its IDs */
     bool is_only_in_key;            /* the topic has such IDs nowhere else */
     bool has_digest;                /* it is in the matcher's `digests` */
+    bool checks_readers;            /* see record_search_checks_readers */
     bool names;                     /* the current record names its person */
     bool is_in_time;                /* and its timestamp is not after that digest's deadline */
 };
@@ -213,6 +214,7 @@ static void prepare_term(struct matcher *m, const struct record_search *s, size_
     struct slice detail;
     m->items = items;
     t->places = places_of(m, t, q);
+    t->checks_readers = record_search_checks_readers(s, t->place);
     t->is_only_in_key =
         t->places.n == 1 && index_item_parse(t->places.item[0], &detail) == INDEX_KEY;
     add_digests(m, t, q);
@@ -520,6 +522,8 @@ static void take(struct matcher *m, struct term *t, struct candidate *c)
         add_text(m, t->found, c);
         return;
     }
+    if (t->checks_readers && c->record.key.p && !c->record.value.p && !is_aborted_record(c))
+        t->found->tombstones_end = max_i64(t->found->tombstones_end, c->at.first + 1);
     /* No later search sees the key of an erased record, so this one is only counted for now. */
     if (!m->is_reading_keys && needs_keys(m, t) && c->record.key.p && is_undecided(c)) {
         search_ranges_add(&t->undecided, c->at);

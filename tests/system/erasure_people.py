@@ -199,6 +199,33 @@ def test_tombstones_go_unless_they_delete_anothers_value(n: LinkNode) -> None:
     check_search(n, "shop.seated", {"/0": "0-3"})
 
 
+def test_groups_must_have_read_the_tombstones(n: LinkNode) -> None:
+    def check_with_group_at(topic: str, offset: int, gaps: dict[str, None]) -> None:
+        n.command("group", "reset", "cache", "--topic", topic, "--to", str(offset), "--execute")
+        node.wait(lambda: preview(n, "--subject", "c-42", "--topic", topic) == {f"{topic}/0": "0-1", **gaps})
+
+    for topic, place in ("shop.by-key", "key"), ("shop.by-value", "/uid"):
+        make(n, topic, {place: "customer"}, retention={"cleanup": "compact"})
+        write(n, topic, ("c-42", {"uid": "c-42"}, {}), ("c-42", None, {}), ("c-7", None, {}))
+        n.command("group", "reset", "quick", "--topic", topic, "--to", "latest", "--execute")
+        check_with_group_at(topic, 2, {})
+        check_with_group_at(topic, 1, {f"{topic}: unread-tombstones": None})
+    words = ("--subject", "c-42", "--topic", topic)
+    assert "has not read a tombstone" in n.command("erase", *words, "--reference", "DSR-1", *LOSES, code=1).stderr
+    assert [g["reason"] for g in erase(n, *words, "--accept", "incomplete")["not_covered"]] == ["unread-tombstones"]
+
+
+def test_a_blank_place_or_another_id_hides_no_stray(n: LinkNode) -> None:
+    schema = {"type": "object", "properties": {"to": {}, "from": {}, "order": {"type": "string"}}}
+    n.make_topic("shop.blank", value={"format": "json", "schema": schema}, mode="quarantine", personal=label("/to"))
+    write(n, "shop.blank", *({"to": blank, name: "c-42"} for name in ("receiver", "order") for blank in (None, "", [])))
+    check_search(n, "shop.blank", {": undecodable": "0-2"})
+    n.make_topic("shop.pair", value={"format": "json", "schema": schema}, mode="quarantine", personal=label("key", "/from", "/to"))
+    write(n, "shop.pair", ("c-7", {"payload": {"to": "c-42"}}, {}), ("c-7", {"order": "c-42"}, {}))
+    write(n, "shop.pair", {"from": "c-7", "To": "c-42", "order": 1})
+    check_search(n, "shop.pair", {": undecodable": "0", ".quarantine: undecodable": "0"})
+
+
 def test_many_places_and_the_reference_of_an_export(n: LinkNode) -> None:
     places = [f"/p{i:02}" for i in range(64)]
     make(n, "shop.wide", dict.fromkeys(places, "customer"))

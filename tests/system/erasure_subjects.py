@@ -453,6 +453,13 @@ def test_permissions_approval_and_the_last_search() -> None:
         reach = [{item["code"]: item["detail"] for item in n.http("GET", f"/v1/erasures/{i}")[1]["out_of_reach"]} for i in (1, 2)]
         assert "not-searched" not in reach[0] and reach[1]["not-searched"].endswith(": hr.later"), reach
 
+        kinds = {"mode": "mask", "show": [], "subjects": {"/id": "customer"}}
+        apply(n, None, {"kind": "Topic", "name": "shop.b", "team": "shop", "value": OBJECT, "personal": kinds})
+        write(n, "shop.b", {"ID": person})
+        for who, shown_offsets in ("sam", None), (None, "0"):
+            gap, = post(n, who, "/v1/erasures", subject=person, topics=["shop.b"], dry_run=True)[1]["not_covered"]
+            assert (gap["records"], gap["offsets"]) == (1, shown_offsets), gap
+
 
 def test_a_node_is_down_and_the_controller_changes() -> None:
     """The erasure cannot end while a node is down. What the person writes meanwhile stays, but late copies go."""

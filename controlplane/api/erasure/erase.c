@@ -184,6 +184,8 @@ static void conclude(struct api_ctx *x, struct erase_call *c)
     struct record_search *s = &c->search;
     for (struct search_place *p = s->place; p < s->place + s->places_n; p++) {
         const struct view_topic *t = view_topic_by_id(x->view, &p->topic);
+        if (t && s->query->kind[0] != '\0' && search_lacks_clearance(x, t))
+            p->found.unreadable.n = 0; /* they tell which masked records have the person's ID */
         search_gaps_add_place(&c->gaps, x->arena, x->view, p);
         if (t && p->found.contents_n && search_finding_records(&p->found) > SEARCH_CONTENTS_MAX)
             search_gaps_add(&c->gaps, x->arena,

@@ -43,12 +43,17 @@ static struct ladders list_ladders(const struct view *v)
     return all;
 }
 
+static bool was_searched(const struct erasure_gap *g)
+{
+    return slice_eq_str(g->reason, "undecodable") || slice_eq_str(g->reason, "unread-tombstones");
+}
+
 static bool has_gap(const struct view_erasure *e, const struct view_topic *t, int32_t partition)
 {
     for (const struct erasure_gap *g = e->gap; g && g < e->gap + e->gaps_n; g++)
         if (slice_eq_str(g->reason, "more") ||
             (slice_eq(g->topic, view_topic_name(t)) && g->partition == partition &&
-             !slice_eq_str(g->reason, "undecodable") && !slice_eq_str(g->reason, "deleted")))
+             !was_searched(g) && !slice_eq_str(g->reason, "deleted")))
             return true;
     return false;
 }
@@ -175,8 +180,7 @@ static bool has_unread_partition(const struct view_erasure *e)
 {
     for (size_t i = 0; i < e->gaps_n; i++) {
         const struct erasure_gap *g = &e->gap[i];
-        if (slice_eq_str(g->reason, "more") ||
-            (g->partition >= 0 && !slice_eq_str(g->reason, "undecodable")))
+        if (slice_eq_str(g->reason, "more") || (g->partition >= 0 && !was_searched(g)))
             return true;
     }
     return false;

@@ -50,6 +50,8 @@ static void unite_ranges(struct search_finding *to, const struct search_finding 
     for (size_t i = 0; i < from->contents_n; i++)
         search_finding_add_content(to, from->content[i]);
     search_digests_unite(&to->digests, &from->digests);
+    to->tombstones_end = max_i64(to->tombstones_end, from->tombstones_end);
+    to->has_unread_tombstones |= from->has_unread_tombstones;
     search_finding_sort(to);
     to->more_records = max_i64(0, records - search_ranges_count(&to->ranges));
 }
@@ -88,6 +90,10 @@ static void merge_report(const struct view *v, const struct record_search *s, in
             (r->found.coverage == to->coverage && node == p->leader))
             prefer_replica(to, &r->found);
     }
+    for (size_t i = 0; i < report->readers_n; i++) {
+        int64_t *slowest = &g->slowest[report->reader[i].place];
+        *slowest = min_i64(*slowest, report->reader[i].offset);
+    }
     search_people_unite(&g->people, &report->people);
     if (report->stop.place < g->stop.place ||
         (report->stop.place == g->stop.place && report->stop.offset < g->stop.offset))
@@ -122,10 +128,13 @@ void record_gather_merge(const struct view *v, const struct record_search *s,
 {
     *out = (struct gathered){.stop.place = SIZE_MAX,
                              .found = mem_zalloc(s->places_n + 1, sizeof *out->found),
+                             .slowest = mem_zalloc(s->places_n + 1, sizeof *out->slowest),
                              .n = s->places_n};
-    for (size_t i = 0; i < s->places_n; i++)
+    for (size_t i = 0; i < s->places_n; i++) {
+        out->slowest[i] = INT64_MAX;
         if (partition_of_place(v, &s->place[i]))
             out->found[i].coverage = SEARCH_UNAVAILABLE;
+    }
     for (size_t i = 0; i < n; i++) {
         struct unpack u = unpack_of(bytes_slice(&part[i].body));
         struct search_report report;
@@ -143,6 +152,7 @@ void record_gather_merge(const struct view *v, const struct record_search *s,
     for (size_t i = 0; i < s->places_n && out->state != GATHERED_RUNNING; i++) {
         bool is_reached = i < out->stop.place || (i == out->stop.place && out->stop.offset > 0);
         bool was_covered = s->place[i].found.coverage == SEARCH_COVERED;
+        out->found[i].has_unread_tombstones = out->slowest[i] < out->found[i].tombstones_end;
         if (is_reached && was_covered && out->found[i].coverage != SEARCH_COVERED)
             judge_gap(v, partition_of_place(v, &s->place[i]), i, part, n, out);
     }
@@ -153,6 +163,7 @@ void gathered_free(struct gathered *g)
     for (size_t i = 0; i < g->n; i++)
         search_finding_free(&g->found[i]);
     mem_free(g->found);
+    mem_free(g->slowest);
     bytes_free(&g->people);
 }
 

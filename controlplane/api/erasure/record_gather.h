@@ -26,6 +26,7 @@ struct gathered {
     int64_t done, total;
     struct search_stop stop;
     struct search_finding *found; /* owned; for each place */
+    int64_t *slowest;             /* the same; the lowest offset of a search_reader */
     size_t n;
     struct bytes people; /* owned; see search_people.h */
 };

@@ -132,6 +132,9 @@ static const struct {
                 "nodes, but not their copies in backups, retry or dead-letter topics"},
     {"skipped",
      "some offsets were skipped, so their records are erased from copies by offset alone"},
+    {"unread-tombstones",
+     "a consumer group has not read a tombstone that would be erased, so it would keep the deleted "
+     "value: wait until it has caught up (see writ get groups)"},
     {"more", "there are more gaps than can be listed"},
 };
 
@@ -160,6 +163,10 @@ void search_gaps_add_place(struct search_gaps *gaps, struct arena *a, const stru
     struct erasure_gap gap = {.topic = view_topic_name(t), .partition = p->partition};
     if (f->coverage != SEARCH_COVERED) {
         gap.reason = slice_str(gap_reasons[f->coverage].reason);
+        search_gaps_add(gaps, a, (struct search_gap){.gap = gap});
+    }
+    if (f->has_unread_tombstones) {
+        gap.reason = SLICE_LIT("unread-tombstones");
         search_gaps_add(gaps, a, (struct search_gap){.gap = gap});
     }
     if (!f->unreadable_records)

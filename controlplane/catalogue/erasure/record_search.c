@@ -195,11 +195,18 @@ void record_search_free(struct record_search *s)
     *s = (struct record_search){0};
 }
 
+bool record_search_checks_readers(const struct record_search *s, const struct search_place *p)
+{
+    const struct search_query *q = &s->query[p->query];
+    return q->erasure == 0 && q->kind[0] != '\0' && (p->wants & SEARCH_KEYS);
+}
+
 void search_report_free(struct search_report *r)
 {
     for (size_t i = 0; i < r->n; i++)
         search_finding_free(&r->item[i].found);
     mem_free(r->item);
+    mem_free(r->reader);
     bytes_free(&r->people);
     *r = (struct search_report){0};
 }
@@ -228,4 +235,6 @@ void search_report_decode(struct unpack *u, size_t places_n, struct search_repor
     if (unpack_search_report(u, NULL, out))
         u->failed = out->stop.place + 1 > places_n ||
                     (out->n > 0 && out->item[out->n - 1].place >= places_n);
+    for (size_t i = 0; !u->failed && i < out->readers_n; i++)
+        u->failed = out->reader[i].place >= places_n;
 }

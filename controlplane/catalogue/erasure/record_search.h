@@ -55,6 +55,8 @@ struct search_finding {
     struct search_ranges ranges;
     struct search_digests digests; /* of the records in some of those ranges */
     int64_t more_records;          /* above those ranges */
+    int64_t tombstones_end;        /* after the last tombstone that was found, or 0 */
+    bool has_unread_tombstones;    /* a group is before that; known only after merging */
     struct search_ranges unreadable;
     int64_t unreadable_records; /* whose subject is unknown; `unreadable` has the first of them */
     uint64_t *content;          /* hashes of the records' keys and values */
@@ -119,6 +121,9 @@ void record_search_add_query(struct record_search *s, const struct search_query 
 struct search_place *record_search_add_place(struct record_search *s, uint32_t query,
                                              const struct topic_id *topic, int32_t partition);
 void record_search_free(struct record_search *s);
+/* Must groups have read the tombstones that are found there? Only in the first search of an erasure
+ * with a kind, which release 0.4.0 does not have. */
+bool record_search_checks_readers(const struct record_search *s, const struct search_place *p);
 
 /* Where a search for texts ended early: this offset and all later places are missing. */
 struct search_stop {
@@ -136,6 +141,11 @@ struct search_report {
     } * item; /* for the node's replicas, in the order of the places */
     size_t n, cap;
     struct bytes people; /* of a request with a list (search_people.h) */
+    struct search_reader {
+        size_t place;
+        int64_t offset; /* of the slowest group whose commits this node has */
+    } * reader;
+    size_t readers_n, readers_cap;
 };
 void search_report_free(struct search_report *r);
 

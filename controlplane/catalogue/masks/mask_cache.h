@@ -31,6 +31,7 @@ struct view_mask {
     struct arena arena;
     struct masked_part value, key;
     struct field_names *subject_names; /* parallel to personal.subjects; of view_mask_open only */
+    uint64_t renames_digest;           /* of those */
 };
 
 /* A reference for the caller, or NULL if the cached mask has another revision. */

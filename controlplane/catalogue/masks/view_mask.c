@@ -1,6 +1,7 @@
 #include "catalogue/masks/view_mask.h"
 
 #include "base/check.h"
+#include "base/map.h"
 #include "base/mem.h"
 #include "catalogue/masks/mask_cache.h"
 #include "catalogue/schemas/subject.h"
@@ -181,8 +182,14 @@ static struct view_mask *mask_of_topic(const struct view *v, const struct view_t
         make_part_of_topic(m, true, v, t);
     const struct name_list *places = &t->contract->personal.subject_places;
     m->subject_names = arena_zalloc(&m->arena, places->n + 1, sizeof *m->subject_names);
-    for (size_t i = 0; i < places->n; i++)
-        m->subject_names[i] = names_of_item(m, v, t, places->item[i], &m->arena);
+    for (size_t i = 0; i < places->n; i++) {
+        struct field_names names = names_of_item(m, v, t, places->item[i], &m->arena);
+        m->subject_names[i] = names;
+        for (size_t k = 0; k < names.n; k++)
+            if (names.item[k].roles & FIELD_IS_RENAMED)
+                m->renames_digest =
+                    hash_bytes(names.item[k].name, m->renames_digest + names.item[k].roles);
+    }
     return m;
 }
 
@@ -264,6 +271,14 @@ struct field_names view_field_names(const struct view *v, const struct view_topi
                                              : names_of_item(m, v, origin, item, a);
     view_mask_close(m);
     return names;
+}
+
+uint64_t view_renames_digest(const struct view *v, const struct view_topic *origin)
+{
+    struct view_mask *m = view_mask_open(v, origin);
+    uint64_t digest = m->renames_digest;
+    view_mask_close(m);
+    return digest;
 }
 
 /* ---- values ---- */

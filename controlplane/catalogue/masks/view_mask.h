@@ -39,6 +39,8 @@ bool view_mask_hides_from_filter(const struct view_mask *m, struct slice pointer
  * the places of personal.subjects. */
 struct field_names view_field_names(const struct view *v, const struct view_topic *origin,
                                     struct slice item, struct arena *a);
+/* A cached hash of the other names that those places have. 0: they have none. */
+uint64_t view_renames_digest(const struct view *v, const struct view_topic *origin);
 
 /* The secret for `mask_ids`: PSEUDONYM_SECRET_BYTES, or NULL if there is none yet. */
 const uint8_t *view_pseudonym_secret(const struct view *v);

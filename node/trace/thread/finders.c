@@ -75,6 +75,12 @@ static enum tiered_state fetch_blocks(void *arg, struct tiered *s)
     return tier_thread_fetch(((struct step *)arg)->state->runtime, s);
 }
 
+static const struct commits *current_commits(void *arg)
+{
+    struct search_state *s = ((struct step *)arg)->state;
+    return search_state_read_commits(s) ? s->commits : NULL;
+}
+
 static bool step_is_late(void *arg)
 {
     return thread_steady_ms() >= ((struct step *)arg)->until_ms;
@@ -95,6 +101,7 @@ static enum finder_state take_step(struct finder *f, struct search_state *s)
                                                                    .transaction = find_transaction,
                                                                    .fetch = fetch_blocks,
                                                                    .is_late = step_is_late,
+                                                                   .commits = current_commits,
                                                                    .arg = &step});
     map_free(&step.replicas);
     return state;
