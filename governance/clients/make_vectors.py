@@ -273,12 +273,6 @@ def main():
         bad("alg " + (alg or "empty"), "algorithm", order, variant(alg=alg))
     moved = lambda **c: {**order, **c}
     bad("another topic", "context", moved(topic="shop.orders.paid"), h)
-    for part in (".retry-1.billing", ".retry-9.a.dead.b", ".dead.g"):
-        accept.append({**accept[0], "name": "read from " + part, "exact": False, "signed_topic": order["topic"],
-                       "record": written(moved(topic=order["topic"] + part))})
-    for part in (".retry-0.g", ".retry-10.g", ".retry-1.", ".dead.", ".deadly.g", ".eu.dead.g"):
-        bad("read from " + part, "context", moved(topic=order["topic"] + part), h)
-    bad("another key in a retry topic", "context", moved(topic=order["topic"] + ".retry-1.g", key=b"o-2"), h)
     bad("another key", "context", moved(key=b"o-2"), h)
     bad("the key taken away", "context", moved(key=None), h)
     bad("an empty value made null", "context", record("t", None, None),

@@ -6,7 +6,7 @@
 #include <string.h>
 
 #define B64 sodium_base64_VARIANT_URLSAFE_NO_PADDING
-enum { PROTECTED_MAX = 512, SIG_CHARS = 86, MEMBERS_MAX = 32, TOPIC_SIZE = 250 };
+enum { PROTECTED_MAX = 512, SIG_CHARS = 86, MEMBERS_MAX = 32 };
 enum { ALG = 1, B64_ = 2, CRIT = 4, KID = 8, IAT = 16, JTI = 32, CTX = 64, ALL = 127 };
 enum { SH = 128, LEAVES = 256 };
 
@@ -128,30 +128,6 @@ static int read_proof(const char *text, size_t n, size_t leaves, struct writ_byt
     return at == got;
 }
 
-static int is_retry_part(const char *p)
-{
-    if (strncmp(p, ".dead.", 6) == 0)
-        return p[6] != '\0';
-    return strncmp(p, ".retry-", 7) == 0 && p[7] >= '1' && p[7] <= '9' && p[8] == '.' &&
-           p[9] != '\0';
-}
-
-/* A record in a retry or dead-letter topic has the signature that was made for the main topic. */
-static int is_for_main_topic(struct writ_record r, const struct envelope *e,
-                             const unsigned char said[32])
-{
-    char topic[TOPIC_SIZE] = "";
-    unsigned char ctx[32];
-    for (size_t n = 0; !is_retry_part(r.topic + n); n++) {
-        if (r.topic[n] == '\0' || n == sizeof topic - 1)
-            return 0;
-        topic[n] = r.topic[n];
-    }
-    r.topic = topic;
-    writ_context(&r, (const char *const *)e->sh, e->sh_n, ctx);
-    return memcmp(ctx, said, sizeof ctx) == 0;
-}
-
 enum writ_status writ_verify(const struct writ_record *r, const char *signature, size_t n,
                              writ_find_key find, void *arg)
 {
@@ -184,7 +160,7 @@ enum writ_status writ_verify(const struct writ_record *r, const char *signature,
     if (key == NULL)
         return WRIT_KEY_UNKNOWN;
     writ_context(r, (const char *const *)e.sh, e.sh_n, ctx);
-    if (memcmp(ctx, said, sizeof ctx) != 0 && !is_for_main_topic(*r, &e, said))
+    if (memcmp(ctx, said, sizeof ctx) != 0)
         return WRIT_CONTEXT;
     struct writ_bytes payload = e.group ? (struct writ_bytes){root, sizeof root} : r->value;
     unsigned char *m = malloc(head_n + 1 + payload.n);

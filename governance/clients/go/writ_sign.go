@@ -68,7 +68,6 @@ func (r *Refused) Error() string { return r.Code + ": " + r.Why }
 
 var (
 	base64url = base64.RawURLEncoding.Strict()
-	retryPart = regexp.MustCompile(`\.(?:retry-[1-9]|dead)\..+`)
 	shape     = regexp.MustCompile(`^([A-Za-z0-9_-]+)\.\.([A-Za-z0-9_-]{86})(?:~([A-Za-z0-9_-]{62,488}))?$`)
 )
 
@@ -334,11 +333,7 @@ func Verify(signature []byte, r Record, find func(kid string, at time.Time) ed25
 		return nil, refuse("key-unknown", "%s", p.Kid)
 	}
 	if p.Ctx != base64url.EncodeToString(r.context(p.Sh)) {
-		// A record in a retry or dead-letter topic has the signature that was made for the main topic.
-		r.Topic = retryPart.ReplaceAllString(r.Topic, "")
-		if p.Ctx != base64url.EncodeToString(r.context(p.Sh)) {
-			return nil, refuse("context", "made for another topic, key or header value")
-		}
+		return nil, refuse("context", "made for another topic, key or header value")
 	}
 	if !ed25519.Verify(key, message(string(parts[1]), payload), signed) {
 		return nil, refuse("invalid", "does not fit the value and the key")

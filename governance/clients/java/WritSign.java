@@ -63,7 +63,6 @@ public final class WritSign {
     public static final String HEADER = "x-jws-signature";
     /** The largest number of records that one signature covers. */
     public static final int GROUP_MAX = 1024;
-    private static final Pattern RETRY_PART = Pattern.compile("\\.(?:retry-[1-9]|dead)\\..+");
     private static final Pattern SHAPE =
         Pattern.compile("([A-Za-z0-9_-]+)\\.\\.([A-Za-z0-9_-]{86})(?:~([A-Za-z0-9_-]{62,488}))?");
     private static final byte[] X509 = {0x30, 0x2a, 0x30, 5, 6, 3, 0x2b, 0x65, 0x70, 3, 0x21, 0}; // RFC 8410
@@ -332,9 +331,7 @@ public final class WritSign {
         List<String> cover = new ArrayList<>();
         if (p.get("sh") instanceof List<?> l)
             l.forEach(name -> cover.add((String) name));
-        // A record in a retry or dead-letter topic has the signature that was made for the main topic.
-        if (!MessageDigest.isEqual(ctx, context(topic, key, value, headers, cover))
-            && !MessageDigest.isEqual(ctx, context(RETRY_PART.matcher(topic).replaceFirst(""), key, value, headers, cover)))
+        if (!MessageDigest.isEqual(ctx, context(topic, key, value, headers, cover)))
             throw new Refused("context", "made for another topic, key or header value");
         try {
             byte[] x509 = ByteBuffer.allocate(X509.length + raw.length).put(X509).put(raw).array();

@@ -220,10 +220,7 @@ function verify(signature, record, findKey) {
 
 function judge(e, record, key) {
   if (!key) refuse('key-unknown', e.protected.kid);
-  // A record in a retry or dead-letter topic has the signature that was made for the main topic.
-  const inMainTopic = () => ({topic: String(record.topic).replace(/\.(?:retry-[1-9]|dead)\..+/, ''),
-                              key: record.key, value: record.value, headers: record.headers});
-  if (!e.ctx.equals(context(record, e.sh)) && !e.ctx.equals(context(inMainTopic(), e.sh)))
+  if (!e.ctx.equals(context(record, e.sh)))
     refuse('context', 'made for another topic, key or header value');
   const jwk = {kty: 'OKP', crv: 'Ed25519', x: Buffer.from(key).toString('base64url')};
   const publicKey = crypto.createPublicKey({key: jwk, format: 'jwk'});

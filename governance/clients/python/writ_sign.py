@@ -224,9 +224,7 @@ def verify(signature: bytes, topic: str, key: Optional[bytes], value: Optional[b
     public = find_key(p["kid"], p["iat"])
     if public is None:
         raise Refused("key-unknown", p["kid"])
-    # A record in a retry or dead-letter topic has the signature that was made for the main topic.
-    topics = topic, re.sub(r"\.(?:retry-[1-9]|dead)\..+", "", topic)
-    if all(_unb64(p["ctx"].encode()) != context(name, key, value, headers, p.get("sh", [])) for name in topics):
+    if _unb64(p["ctx"].encode()) != context(topic, key, value, headers, p.get("sh", [])):
         raise Refused("context", "made for another topic, key or header value")
     payload = _root(p["leaves"], proof, value or b"") if proof else value or b""
     try:

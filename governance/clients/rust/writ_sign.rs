@@ -221,15 +221,6 @@ fn decode(head: &str, proof: Option<&[u8]>) -> Result<Map<String, Value>, Refuse
     good.then_some(p).ok_or_else(malformed)
 }
 
-/// A record in a retry or dead-letter topic has the signature that was made for the main topic.
-fn main_topic(topic: &str) -> Option<&str> {
-    let is_retry_part = |rest: &[u8]| {
-        matches!(rest.strip_prefix(b".dead."), Some([_, ..]))
-            || matches!(rest.strip_prefix(b".retry-"), Some([b'1'..=b'9', b'.', _, ..]))
-    };
-    (0..topic.len()).find(|&i| is_retry_part(&topic.as_bytes()[i..])).map(|i| &topic[..i])
-}
-
 /// The signature's protected header (kid, iat, jti, ...). find gives the public key (32 bytes) that was valid
 /// under an id at a time (ms), or None.
 pub fn verify(
@@ -249,8 +240,7 @@ pub fn verify(
     let kid = p["kid"].as_str().unwrap_or_default();
     let key = find(kid, p["iat"].as_u64().unwrap_or_default()).ok_or_else(|| refused("key-unknown", kid))?;
     let cover: Vec<&str> = p.get("sh").and_then(Value::as_array).into_iter().flatten().filter_map(Value::as_str).collect();
-    let is_for = |topic| p["ctx"] == BASE64URL.encode(context(&Record { topic, ..*r }, &cover));
-    if !is_for(r.topic) && !main_topic(r.topic).is_some_and(is_for) {
+    if p["ctx"] != BASE64URL.encode(context(r, &cover)) {
         return Err(refused("context", "made for another topic, key or header value"));
     }
     UnparsedPublicKey::new(&ED25519, key)

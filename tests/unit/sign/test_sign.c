@@ -133,8 +133,6 @@ static void test_accepts_vectors(void **state)
     uint32_t list = json_get(&v.doc, 0, "accept");
     for (uint32_t i = json_first(&v.doc, list); i != JSON_NONE; i = json_sibling(&v.doc, list, i)) {
         struct sign_record r = record_of(&v, i);
-        if (json_get(&v.doc, i, "signed_topic") != JSON_NONE) /* the catalogue knows it */
-            r.topic = member(&v, i, "signed_topic");
         key_of(&v, member(&v, i, "kid"), public_key, secret);
         enum sign_status s = judge(member(&v, i, "header"), &r, public_key);
         if (s != SIGN_OK)
