@@ -273,6 +273,8 @@ def main():
         bad("alg " + (alg or "empty"), "algorithm", order, variant(alg=alg))
     moved = lambda **c: {**order, **c}
     bad("another topic", "context", moved(topic="shop.orders.paid"), h)
+    for part in (".retry-1.g", ".dead.g"):  # an ordinary topic can have such a name
+        bad("a topic that ends in " + part, "context", moved(topic=order["topic"] + part), h)
     bad("another key", "context", moved(key=b"o-2"), h)
     bad("the key taken away", "context", moved(key=None), h)
     bad("an empty value made null", "context", record("t", None, None),
