@@ -24,7 +24,7 @@ ORDER = {"type": "object", "required": ["id", "total"], "properties": {
     "line": {"type": "object", "properties": {"unitPrice": {"type": "integer"}}}}}
 RULED = {"value": {"format": "json", "schema": ORDER}, "rules": [{"name": "limit", "expression": "value.total <= 1000"}]}
 TOPICS = {
-    **dict.fromkeys(("callers", "tasks", "exits", "slow", "read"), RULED),
+    **dict.fromkeys(("callers", "tasks", "exits", "slow", "green", "read"), RULED),
     "signed": {**RULED, "partitions": 3, "signing": {"required": True}},
     **{name: {**RULED, "partitions": 5, "key": {"partitioner": name}} for name in ("murmur2", "crc32")},
     "unstated": {**RULED, "partitions": 5},
@@ -72,9 +72,10 @@ def rejected(package, call):
     return []
 
 
-def script(n, topic, text):
+def script(n, topic, text, prelude=""):
     head = f"import os, sys\nfrom {n.package} import *\nfrom {n.package}.{topic} import *\nSERVERS = {n.kafka!r}\n"
-    return subprocess.run([sys.executable, "-c", head + text], cwd=n.folder, capture_output=True, text=True, timeout=200, check=False)
+    return subprocess.run([sys.executable, "-c", prelude + head + text], cwd=n.folder, capture_output=True, text=True,
+                          timeout=200, check=False)
 
 
 def test_neighbours_are_stored_once_and_in_order(n):
@@ -194,6 +195,23 @@ def test_a_timeout_names_the_records(n):
         finally:
             os.kill(n.pid(), signal.SIGCONT)
     assert [i for _, _, i in stored(n, "slow")] == [1]
+
+
+def test_greenlets_run_while_a_record_waits(n):
+    text = f"""
+import signal, time
+with Producer(SERVERS) as p:
+    os.kill({n.pid()}, signal.SIGSTOP)
+    for i in range(3):
+        p.send(TOPIC, Order(id=i, total={BAD} if i == 1 else {GOOD}))
+    time.sleep(0.1)
+    os.kill({n.pid()}, signal.SIGCONT)
+"""
+    try:
+        said = script(n, "green", text, "import gevent.monkey\ngevent.monkey.patch_all()\n").stderr
+    finally:
+        os.kill(n.pid(), signal.SIGCONT)
+    assert "NotSent" in said and [i for _, _, i in stored(n, "green")] == [0, 2], said
 
 
 def test_the_partitioner_of_the_contract(n):

@@ -11,6 +11,7 @@ import functools
 import math
 import threading
 import time
+import types
 from collections.abc import Callable, Mapping
 from typing import Any
 
@@ -21,6 +22,7 @@ from ._sign import Refusal, refusal
 _STEP_S = 0.02  # how long one topic's round can delay the start of another's
 _IDLE_S = 1.0  # a thread ends after this time without records
 _YIELD_S = 0.001
+_GREENLET_STEP_S, _GREENLET_PAUSE_S = 0.002, 0.01
 _LINGER_MAX_MS = 900_000
 _BATCH_OVERHEAD, _RECORD_OVERHEAD, _HEADER_OVERHEAD = 512, 36, 10  # upper bounds, in bytes
 _TOO_LARGE, _TIMED_OUT, _OTHER_RECORD = 10, -192, -138
@@ -162,9 +164,17 @@ class Sender:
                     self._changed.wait(min(due - time.monotonic(), _STEP_S))
                     continue
             try:
-                self._client.flush(_STEP_S)
+                self._flush()
             except BaseException as error:  # noqa: BLE001 (it is raised again in the application's thread)
                 self._raised = error
+
+    def _flush(self) -> None:
+        """Under gevent or eventlet, which replace time.sleep, this thread is a greenlet. No other one runs while it waits in
+        the client, so it spends most of its wait outside."""
+        if isinstance(time.sleep, types.BuiltinFunctionType):
+            self._client.flush(_STEP_S)
+        else:
+            time.sleep(_GREENLET_PAUSE_S if self._client.flush(_GREENLET_STEP_S) else 0)
 
     def _due(self, lane: _Lane) -> float:
         first = lane.waiting[0]
