@@ -269,6 +269,8 @@ static void put_settings(const struct topic_module *t, struct bytes *out)
     if (slice_eq_str(setting_text(t, "once", "id"), "signature") ||
         setting_text(t, "signing", "replay").n)
         bytes_add_str(out, "    once_signature=True,\n");
+    if (json_first_item(t->doc, json_get(t->doc, t->contract, "retry")) != JSON_NONE)
+        bytes_add_str(out, "    has_retry=True,\n");
     if (allows_tombstones(t))
         bytes_add_str(out, "    tombstones=True,\n");
     if (slice_eq_str(json_get_text(t->doc, t->contract, "mode", t->m.arena), "quarantine"))

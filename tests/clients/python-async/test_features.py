@@ -37,6 +37,7 @@ TOPICS = {
         "name": "Refund", "fields": AVRO["fields"][:1]}]}},
     "enforced": {"partitions": 3, "key": {"partitioner": "crc32"}}, "quarantined": {"mode": "quarantine"},
     "masked": MASK | RETRY, "masked.trace": MASK, "masked.once": MASK | {"once": {"header": "id"}}, "retried": RETRY, "stream": RETRY, "plain": {},
+    "unretried": {}, "unretried.retry-1.g": {},
     "changing": RETRY, "shared": {"partitions": 2}, "table": {"retention": {"cleanup": "compact"}, "key": {"format": "string", "required": True}}}
 
 
@@ -206,6 +207,15 @@ def test_retry_topics_are_those_of_the_cluster(shop, writ, monkeypatch):
         assert isinstance((await send(shop, writ, b'{"total":1}', topic=third, headers={"writ-retry-reason": "no"}))[0], int)
     run(main())
     assert ".retry-" not in command("access preview") + command("rejections")
+
+
+def test_an_ordinary_topic_is_no_retry_topic(shop, writ):
+    async def main():
+        consumer = shop.Consumer(writ, group="g")
+        consumer.on(module("unretried").TOPIC)(lambda _: asyncio.sleep(0))
+        async with consumer:
+            assert consumer._member.topics == ["unretried"]
+    run(main())
 
 
 def test_failure_and_cancellation_acknowledge_nothing(shop, writ):

@@ -90,6 +90,7 @@ class Topic(Generic[T]):
     signed_headers: tuple[str, ...] = ()
     once_header: str = ""
     once_signature: bool = False
+    has_retry: bool = False
     tombstones: bool = False
     quarantines: bool = False
 
@@ -103,6 +104,8 @@ class Topic(Generic[T]):
 
     def retry_topics(self, group: str) -> list[str]:
         """Returns the names that the group's retry topics can have. The cluster knows which of them exist."""
+        if not self.has_retry:  # the names are not reserved, so they may be those of unrelated topics
+            return []
         return [f"{self.name}.retry-{n}.{_escape(group)}" for n in range(1, RETRY_TOPICS_MAX + 1)]
 
     def dead_letter_topic(self, group: str) -> str:
