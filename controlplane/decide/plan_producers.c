@@ -98,6 +98,8 @@ static void check_headers(const struct tightening *t)
                 &now->headers_required);
     if (now->signing.required && !was->signing.required)
         tell(t, "signing.required", "unsigned records");
+    if (was->signing.foreign == FOREIGN_IGNORE && now->signing.foreign != FOREIGN_IGNORE)
+        tell(t, "signing.foreign", "records with a forwarded signature");
     if (was->signing.groups == GROUPS_ALLOW && now->signing.groups != GROUPS_ALLOW)
         tell(t, "signing.groups", "records with a group signature");
     if (was->signing.groups != GROUPS_ALLOW && now->signing.groups == GROUPS_ALLOW)

@@ -35,6 +35,7 @@ enum contract_fallback { FALLBACK_UNSET, FALLBACK_OLDER, FALLBACK_NONE };
 enum contract_tombstones { TOMBSTONES_UNSET, TOMBSTONES_ALLOW, TOMBSTONES_REFUSE };
 /* Whether one signature may cover a group of records. Unset: no. */
 enum contract_groups { GROUPS_UNSET, GROUPS_ALLOW, GROUPS_REFUSE };
+enum contract_foreign { FOREIGN_UNSET, FOREIGN_REJECT, FOREIGN_IGNORE };
 enum contract_cleanup { CLEANUP_DELETE, CLEANUP_COMPACT, CLEANUP_COMPACT_DELETE };
 /* The later ones have a schema, as values have. */
 enum contract_key_format {
@@ -164,6 +165,7 @@ struct contract {
         struct name_list headers;    /* names that the signature must cover */
         enum contract_replay replay; /* short for `once`: unset in a parsed document */
         enum contract_groups groups;
+        enum contract_foreign foreign;
     } signing;
     struct { /* all are set, or none */
         enum contract_once id;

@@ -119,6 +119,12 @@ static const struct field_choice partitioners[] = {
     END_OF_CHOICES,
 };
 
+static const struct field_choice foreign_signatures[] = {
+    {"reject", FOREIGN_REJECT, true, "a record with a foreign signature is rejected"},
+    {"ignore", FOREIGN_IGNORE, true, "a record with a foreign signature counts as unsigned"},
+    END_OF_CHOICES,
+};
+
 static const struct field_choice groups[] = {
     {"allow", GROUPS_ALLOW, true, "a record may have a single signature or a group signature"},
     {"refuse", GROUPS_REFUSE, true, "a record with a group signature is rejected"},
@@ -316,8 +322,8 @@ static const struct field topic_fields[] = {
      .item_most = POLICY_HEADER_NAME_MAX, .standard = "",
      .about = "Header names that each record must carry, with a value."},
     {"signing.required", FIELD_BOOL, AT(contract, signing.required), .standard = "false",
-     .about =
-         "Whether an unsigned record is rejected. A signature that is present is always verified."},
+     .about = "Whether an unsigned record is rejected. A signature that is present is verified in "
+              "either case."},
     {"signing.window", FIELD_DURATION, AT(contract, signing.window_ms), .least = 1000,
      .most = 3600000, .standard = "2m",
      .about = "Maximum difference between the signature's time and both the broker's clock and the "
@@ -329,6 +335,11 @@ static const struct field topic_fields[] = {
      .standard = "null", .later = true, .feature = "GROUP_SIGNATURES",
      .about = "Whether [group signatures](group-signatures.md) are accepted. Consumers need a "
               "helper of release 0.3.0 or later to verify them. Default: `refuse`."},
+    {"signing.foreign", FIELD_CHOICE, AT(contract, signing.foreign), .choices = foreign_signatures,
+     .standard = "null", .later = true, .feature = "FOREIGN_SIGNATURES",
+     .about = "What happens to a [signature that was made for another topic, key or header "
+              "value](signatures.md#foreign-signatures), such as one that a stream processor "
+              "forwards. Default: `reject`."},
     {"signing.replay", FIELD_CHOICE, AT(contract, signing.replay), .choices = replays,
      .standard = "null", .later = true,
      .about = "Shorthand for `once: { id: signature, replay: ... }`, and stored in that form."},

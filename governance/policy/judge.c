@@ -8,6 +8,7 @@
 #include "base/mem.h"
 #include "policy/attachments.h"
 #include "policy/conversion.h"
+#include "policy/foreign_signature.h"
 #include "policy/frameworks.h"
 #include "policy/judge_rules.h"
 #include "policy/judge_seen.h"
@@ -65,6 +66,12 @@ void judge_scratch_free(struct judge_scratch *s)
     mem_free(s);
 }
 
+static struct sign_record signed_record(const struct judge *j)
+{
+    return (struct sign_record){j->ctx->topic, j->rec->key, j->rec->value, j->rec->headers,
+                                j->rec->headers_n};
+}
+
 static enum outcome skip(struct judge *j, const char *why)
 {
     if (j->note != NULL)
@@ -87,6 +94,9 @@ static enum outcome fail(struct judge *j, enum verdict_code code, const char *ru
     va_start(ap, fmt);
     (void)vsnprintf(v->detail, sizeof v->detail, fmt, ap);
     va_end(ap);
+    const struct sign_record r = signed_record(j);
+    if (j->decoded)
+        foreign_signature_advise(j->ctx->contract, &j->scratch->envelope, &r, v);
     return FAIL;
 }
 
@@ -393,6 +403,9 @@ static struct slice signature_name(void)
 /* Present when it must be, once. Without one, the connection's principal must be granted. */
 static enum outcome rule_present(struct judge *j)
 {
+    const struct sign_record r = signed_record(j);
+    if (foreign_signature_is_ignored(j->ctx->contract, &r))
+        return skip(j, "the signature is foreign, so the record counts as unsigned");
     size_t found = 0;
     for (size_t i = 0; i < j->rec->headers_n; i++) {
         if (slice_eq_str(j->rec->headers[i].name, SIGN_HEADER_NAME)) {
@@ -483,21 +496,14 @@ static enum outcome rule_signing_key(struct judge *j)
     return PASS;
 }
 
-static bool covered(const struct name_list *grants, struct slice topic)
-{
-    for (size_t i = 0; i < grants->n; i++) {
-        if (policy_grant_covers(grants->item[i], topic))
-            return true;
-    }
-    return false;
-}
-
 static enum outcome rule_grant(struct judge *j)
 {
     if (!j->has_key)
         return skip(j, "no known key");
-    if (covered(&j->key.producer->topics, j->ctx->topic))
-        return PASS;
+    const struct name_list *grants = &j->key.producer->topics;
+    for (size_t i = 0; i < grants->n; i++)
+        if (policy_grant_covers(grants->item[i], j->ctx->topic))
+            return PASS;
     return fail(j, VERDICT_SIGNATURE_NOT_GRANTED, "producer.topics", signature_name(),
                 "the producer %.*s is not granted this topic", SLICE_FMT(j->key.producer->name));
 }
@@ -531,12 +537,6 @@ static enum outcome rule_window(struct judge *j)
     if (o != PASS || j->ctx->contract->timestamp.source == TIMESTAMP_APPEND)
         return o; /* the record's own time is not kept */
     return compare_times(j, j->rec->timestamp_ms, "the record's");
-}
-
-static struct sign_record signed_record(const struct judge *j)
-{
-    return (struct sign_record){j->ctx->topic, j->rec->key, j->rec->value, j->rec->headers,
-                                j->rec->headers_n};
 }
 
 static enum outcome rule_context(struct judge *j)

@@ -7,6 +7,7 @@
 #include "base/mem.h"
 #include "policy/attachments.h"
 #include "policy/deprecation.h"
+#include "policy/foreign_signature.h"
 #include "policy/index.h"
 #include "policy/personal.h"
 #include "policy/retry.h"
@@ -263,6 +264,10 @@ static void check_topic(struct parse *p, struct contract *c)
             "has no meaning with source append: the records' own timestamps are not kept");
     check_key(p, c);
     once_read(p->errors, c);
+    if (c->signing.foreign == FOREIGN_IGNORE && !foreign_signature_may_be_ignored(c))
+        parse_meaningless(p, "/signing/foreign",
+                          "cannot be ignore with signing.required or once.id: signature, which "
+                          "need each record's own signature");
     ladder_check(p->errors, c);
     attachments_check(p->errors, c);
     index_items_check(p->errors, c);

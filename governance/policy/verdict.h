@@ -64,7 +64,9 @@
     X(SIGNATURE_REPLAYED, "signature.replayed", "A record with this signature is already stored.", \
       "Sign each record separately; use an idempotent producer for retries.")                      \
     X(SIGNATURE_CONTEXT, "signature.context",                                                      \
-      "The signature was made for another topic, key or header set.", "Sign for this topic.")      \
+      "The signature was made for another topic, key or header set.",                              \
+      "Sign for this topic. If the signature was forwarded, remove its header, or set "            \
+      "signing.foreign: ignore in the contract.")                                                  \
     X(SIGNATURE_INVALID, "signature.invalid",                                                      \
       "The signature does not match the value and the signing key.",                               \
       "The record was altered after signing, or signed with another key.")                         \

@@ -285,6 +285,8 @@ bool proof_record_read(const struct json_doc *doc, uint32_t statement, struct ar
             out->signatures_n++;
         }
     }
+    if (json_get(doc, statement, "signature_ignored") != JSON_NONE)
+        out->signatures_n = 0;
     out->decoded =
         out->signatures_n == 1 && sign_decode(signature, &out->envelope, NULL) == SIGN_OK;
     read_arrival(doc, statement, a, out);

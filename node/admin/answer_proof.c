@@ -7,6 +7,7 @@
 #include "base/mem.h"
 #include "broker/stored_batch.h"
 #include "catalogue/evidence.h"
+#include "policy/foreign_signature.h"
 #include "policy/quarantine.h"
 #include "proof/proof.h"
 
@@ -52,6 +53,10 @@ static void put_record(const struct ask *a, const struct admit_cursor *c)
     int64_t time_ms =
         stamped ? c->batch.max_timestamp : wire_record_timestamp(&c->batch, &c->record);
     proof_put_record(&w, &r, time_ms);
+    r.topic = a->question->record.origin;
+    const struct view_topic *origin = view_topic_by_name(a->question->view, r.topic);
+    if (origin != NULL && foreign_signature_is_ignored(origin->contract, &r))
+        json_member_bool(&w, "signature_ignored", true);
     const struct view_topic *t = view_topic_by_name(a->question->view, a->question->record.topic);
     bool copied =
         t && link_has_copied(t->link, a->question->record.partition, a->question->record.offset);

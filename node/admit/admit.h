@@ -192,11 +192,11 @@ void admit_spare(struct admit_job *job, const struct wire_record *record,
                  const struct verdict *verdict);
 
 /* Visits the records of a stored batch that carry a readable signature header, to rebuild the
- * replay memory after a start. */
+ * replay memory after a start. Foreign signatures are left out, whatever the contract says now. */
 typedef void (*admit_signature_seen)(void *arg, int32_t offset_delta,
                                      const struct judge_signature *signature);
-int admit_signatures(struct slice batch, struct admit_scratch *scratch, admit_signature_seen seen,
-                     void *arg, struct err *err);
+int admit_signatures(struct slice topic, struct slice batch, struct admit_scratch *scratch,
+                     admit_signature_seen seen, void *arg, struct err *err);
 /* Reads the record's idempotency header (wire/outcome.h), and adds its attachments to the checksum.
  */
 void admit_idempotency_id(const struct wire_record *record, struct admit_id *out);

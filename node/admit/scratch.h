@@ -19,6 +19,9 @@ struct admit_scratch {
 /* Makes the job's batch anew without the records that job->stored names. */
 int admit_leave_out(struct admit_job *job, struct admit_scratch *scratch, struct err *err);
 
+/* Decodes the record's signature. False if it has none, or a foreign one. */
+bool admit_own_signature(struct slice topic, const struct wire_record *record,
+                         struct sign_envelope *e);
 void admit_id_of(const struct contract *c, const struct wire_record *record, struct admit_id *out);
 
 void admit_record_objects(const struct wire_record *record, admit_object_seen seen, void *arg);

@@ -1,6 +1,8 @@
 /* Batches that are in the log already: what the replay memory needs of them. */
 #include "admit/scratch.h"
 
+#include "base/mem.h"
+
 static int stored_open(struct slice bytes, struct admit_scratch *scratch, int which,
                        struct wire_batch *batch, struct slice *records, struct err *err)
 {
@@ -10,8 +12,30 @@ static int stored_open(struct slice bytes, struct admit_scratch *scratch, int wh
                                      &scratch->records[which], records, err);
 }
 
-int admit_signatures(struct slice bytes, struct admit_scratch *scratch, admit_signature_seen seen,
-                     void *arg, struct err *err)
+bool admit_own_signature(struct slice topic, const struct wire_record *record,
+                         struct sign_envelope *e)
+{
+    struct slice value;
+    if (!wire_record_header_find(record, SIGN_HEADER_NAME, &value) ||
+        sign_decode(value, e, NULL) != SIGN_OK)
+        return false;
+    struct sign_header few[SIGN_SH_MAX];
+    size_t n = e->sh_n > 0 ? (size_t)record->headers_count : 0;
+    struct sign_header *headers = n > SIGN_SH_MAX ? mem_alloc(n * sizeof *headers) : few;
+    struct sign_record r = {topic, record->key, record->value, headers, 0};
+    struct wire_header_iter it;
+    struct wire_record_header h;
+    wire_header_iter_init(&it, record);
+    while (r.headers_n < n && wire_header_next(&it, &h))
+        headers[r.headers_n++] = (struct sign_header){h.key, h.value};
+    bool is_own = sign_check_context(e, &r) == SIGN_OK;
+    if (headers != few)
+        mem_free(headers);
+    return is_own;
+}
+
+int admit_signatures(struct slice topic, struct slice bytes, struct admit_scratch *scratch,
+                     admit_signature_seen seen, void *arg, struct err *err)
 {
     struct wire_batch batch;
     struct slice records;
@@ -22,10 +46,8 @@ int admit_signatures(struct slice bytes, struct admit_scratch *scratch, admit_si
     struct wire_record record;
     wire_record_iter_init(&it, records, &batch, false);
     while ((code = wire_record_next(&it, &record, err)) == 1) {
-        struct slice value;
         struct sign_envelope e;
-        if (!wire_record_header_find(&record, SIGN_HEADER_NAME, &value) ||
-            sign_decode(value, &e, NULL) != SIGN_OK)
+        if (!admit_own_signature(topic, &record, &e))
             continue;
         struct judge_signature s = {.present = true, .iat_ms = e.iat_ms};
         s.kid_hash = judge_kid_hash(e.kid);

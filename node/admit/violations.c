@@ -62,7 +62,11 @@ void admit_describe_ids(struct admit_job *job, struct admit_refusal *r,
 {
     const struct record_id *id;
     size_t n = read_ids(job, record, &id);
+    const struct contract *c = record_ids_origin(job->view, job->topic)->contract;
+    struct sign_envelope e;
     admit_describe(r, record);
+    if (c && c->signing.foreign == FOREIGN_IGNORE && !admit_own_signature(c->name, record, &e))
+        r->key_id[0] = '\0';
     for (size_t i = 0; i < n && r->id_keys_n < ADMIT_ID_KEYS_MAX; i++)
         if (!slice_eq_str(id[i].text, r->correlation_id) && !slice_eq_str(id[i].text, r->trace_id))
             r->id_key[r->id_keys_n++] = correlation_key(id[i].text, id[i].is_content);

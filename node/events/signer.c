@@ -1,6 +1,7 @@
 #include "events/signer.h"
 
 #include "base/codec.h"
+#include "policy/foreign_signature.h"
 #include "policy/quarantine.h"
 #include "policy/retry.h"
 
@@ -62,7 +63,8 @@ static enum signer_state key_standing(const struct producer_key *k, const struct
 void signer_check(const struct sign_record *r, struct signer_place at, signer_find_key *find_key,
                   void *arg, struct signer *out)
 {
-    const struct sign_header *found = last_header(r, SIGN_HEADER_NAME);
+    const struct sign_header *found =
+        foreign_signature_is_ignored(at.contract, r) ? NULL : last_header(r, SIGN_HEADER_NAME);
     struct sign_envelope e;
     out->kid[0] = '\0';
     out->signed_ms = out->arrived_ms = 0;

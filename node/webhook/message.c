@@ -2,6 +2,7 @@
 
 #include "base/codec.h"
 #include "policy/behaviour.h"
+#include "policy/foreign_signature.h"
 
 #include <inttypes.h>
 #include <sodium.h>
@@ -62,6 +63,15 @@ static void put_base64(struct json_writer *w, struct slice s)
 
 /* ---- Bodies ---- */
 
+static bool counts_as_signed(struct item_ref r)
+{
+    struct values *v = &r.decoder->values;
+    if (last_header(&r.record->wire, SIGN_HEADER_NAME).n == 0)
+        return false;
+    const struct sign_record record = values_record(v, r.decoder->origin, &r.record->wire);
+    return !foreign_signature_is_ignored(v->topic ? v->topic->contract : NULL, &record);
+}
+
 static void write_value(struct item_ref r, struct webhook_message *m)
 {
     struct values *v = &r.decoder->values;
@@ -77,7 +87,7 @@ static void write_value(struct item_ref r, struct webhook_message *m)
     } else if (kind == SHOWN_BINARY) {
         put_base64(&w, text);
         bytes_add_str(&m->fields, "writ-value-encoding: base64\r\n");
-    } else if (last_header(wire, SIGN_HEADER_NAME).n > 0 &&
+    } else if (counts_as_signed(r) &&
                (slice_eq(text, wire->value) ||
                 ((v->value.schema == NULL || schema_format_of(v->value.schema) == SCHEMA_JSON) &&
                  json_parse(&v->doc, wire->value, &values_limits, NULL) == 0))) {

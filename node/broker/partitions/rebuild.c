@@ -303,7 +303,7 @@ static bool rebuild_batch(void *arg, int64_t base_offset, struct slice bytes)
     r->base_offset = base_offset;
     r->returned = wire_batch_parse(bytes, &batch, NULL) == 0 && is_returned(&batch);
     r->b->metrics.rebuilt_batches++;
-    admit_signatures(bytes, broker_scratch(r->b), rebuild_signature, r, NULL);
+    admit_signatures(r->p->topic->name, bytes, broker_scratch(r->b), rebuild_signature, r, NULL);
     return true;
 }
 
@@ -313,7 +313,8 @@ void rebuild_replicated(struct broker *b, struct partition *p, const struct wire
     if (p->replay_window_ms > 0) {
         struct rebuild_replay r = {
             .b = b, .p = p, .base_offset = batch->base_offset, .returned = is_returned(batch)};
-        admit_signatures(batch->bytes, broker_scratch(b), rebuild_signature, &r, NULL);
+        admit_signatures(p->topic->name, batch->bytes, broker_scratch(b), rebuild_signature, &r,
+                         NULL);
         if (r.blind_until_ms > p->replay_blind_until_ms)
             p->replay_blind_until_ms = r.blind_until_ms;
     }
@@ -333,7 +334,7 @@ static bool forget_batch(void *arg, int64_t base_offset, struct slice bytes)
 {
     struct rebuild_replay *r = arg;
     (void)base_offset;
-    admit_signatures(bytes, broker_scratch(r->b), forget_signature, r, NULL);
+    admit_signatures(r->p->topic->name, bytes, broker_scratch(r->b), forget_signature, r, NULL);
     return true;
 }
 

@@ -5,6 +5,7 @@
 #include "commands/records/last.h"
 #include "commands/records/sample_shown.h"
 #include "os/clock.h"
+#include "policy/foreign_signature.h"
 #include "policy/personal.h"
 
 enum { WHO_MAX = 20, WAIT_MS = 2000, TROUBLE_MS = 20000 /* enough for an election */ };
@@ -78,12 +79,15 @@ bool sample_depends_on(const char *pointer)
 
 /* A signature's key ID is PRODUCER/KEY. The signature is not verified here, because the record
  * was checked on arrival. */
-static void producer_of(const struct reader_record *r, char out[80])
+static void producer_of(const struct sample *s, const struct reader_record *r, char out[80])
 {
     struct sign_envelope e;
     struct slice signature = SLICE_NULL;
     const uint8_t *slash = NULL;
-    if (wire_record_header_find(&r->wire, SIGN_HEADER_NAME, &signature) && signature.p &&
+    const struct sign_record record = {s->ctx.topic, r->wire.key, r->wire.value, s->header,
+                                       (size_t)r->wire.headers_count};
+    if (!foreign_signature_is_ignored(s->ctx.contract, &record) &&
+        wire_record_header_find(&r->wire, SIGN_HEADER_NAME, &signature) && signature.p &&
         sign_decode(signature, &e, NULL) == SIGN_OK)
         slash = memchr(e.kid.p, '/', e.kid.n);
     if (slash)
@@ -96,7 +100,7 @@ static void count(struct sample *s, const struct reader_record *r)
 {
     char name[80];
     size_t i = 0;
-    producer_of(r, name);
+    producer_of(s, r, name);
     while (i < s->who_n && strcmp(s->who[i].name, name) != 0)
         i++;
     if (i == WHO_MAX)

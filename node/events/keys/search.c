@@ -63,6 +63,8 @@ static void examine_record(struct key_search *s, const struct view_topic *t,
     const struct view_topic *origin = view_topic_by_name(s->view, record.topic);
     at.contract = origin != NULL ? origin->contract : NULL;
     signer_check(&record, at, wanted_key, s, &signer);
+    if (signer.state == SIGNER_NONE) /* a foreign signature, which the contract ignores */
+        return;
     bytes_add_str(&s->items, s->found++ > 0 ? "," : "");
     json_writer_init(&w, &s->items);
     json_begin_object(&w);

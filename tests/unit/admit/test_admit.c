@@ -260,7 +260,13 @@ static void test_stored_signatures_are_the_judged_ones(void **state)
         struct admit_scratch *scratch = admit_scratch_new();
         struct seen seen = {0};
         struct admit_job *job = judge(&s, ORDERS, bytes_slice(&b));
-        assert_int_equal(admit_signatures(bytes_slice(&b), scratch, seen_one, &seen, NULL), 0);
+        assert_int_equal(
+            admit_signatures(SLICE_LIT("other"), bytes_slice(&b), scratch, seen_one, &seen, NULL),
+            0);
+        assert_int_equal(seen.n, 0);
+        assert_int_equal(
+            admit_signatures(slice_str(ORDERS), bytes_slice(&b), scratch, seen_one, &seen, NULL),
+            0);
         assert_int_equal(seen.n, 3);
         for (int i = 0; i < 3; i++) {
             assert_int_equal(seen.signature[i].kid_hash, job->signature[i].kid_hash);

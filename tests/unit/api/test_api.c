@@ -568,6 +568,8 @@ static void test_a_new_feature_does_not_hold_back_older_ones(void **state)
     expect(a, 409, "\\\"value.tombstones\\\" needs every node");
     call(w, a, "POST", "/v1/apply", CONTRACT(ANY_JSON, ",\"signing\":{\"groups\":\"allow\"}"));
     expect(a, 409, "\\\"signing.groups\\\" needs every node");
+    call(w, a, "POST", "/v1/apply", CONTRACT(ANY_JSON, ",\"signing\":{\"foreign\":\"ignore\"}"));
+    expect(a, 409, "\\\"signing.foreign\\\" needs every node");
     call(w, a, "POST", "/v1/apply", uses[0].request);
     expect(a, 200, "\"created\":1");
 
