@@ -22,6 +22,7 @@ enum mark {
     MARK_COLLECTS = 'C', /* need.is_collected */
     MARK_ADVANCES = 'A', /* the approver has approved something that was still open */
     MARK_DELETES = 'X',  /* the change that is being approved deletes it */
+    MARK_GRANTEE = 'G',  /* the terms have its digest */
     MARK_TEAM = 'T',     /* it must still approve; without a name, the list of them */
 };
 
@@ -335,11 +336,44 @@ static void name_others(struct plan *p, const struct effect_list *effect)
         bytes_printf(&p->waits, "\nalso: %zu more changes", others - OTHERS_NAMED_MAX);
 }
 
+static struct slice grantee_digest(struct plan *p, struct slice principal)
+{
+    struct bytes text = {0};
+    bytes_printf(&text, "grantee %.*s", SLICE_FMT(principal));
+    return digest_text(p, &text);
+}
+
+static struct name_list grantees_of(const struct document *d)
+{
+    if (d->kind == DOCUMENT_TEAM)
+        return d->team.members;
+    if (d->kind == DOCUMENT_PRODUCER)
+        return d->producer.principals;
+    return d->kind == DOCUMENT_GRANT && !d->grant.deny ? d->grant.principals
+                                                       : (struct name_list){0};
+}
+
+/* Whoever a changed document names is stored among the needs, for waiting_withdraw_naming. */
+static void note_grantees(struct plan *p, const struct effect_list *effect)
+{
+    if (policy_resolve(p->v->policy, p->v->policies_n, SLICE_LIT("")).safeguards.permissions != 1)
+        return;
+    for (size_t i = 0; i < effect->n; i++) {
+        const struct request_document *d =
+            plan_document(p, effect->item[i].kind, effect->item[i].name);
+        struct name_list names = d ? grantees_of(d->document) : (struct name_list){0};
+        for (size_t k = 0; k < names.n; k++)
+            if (set_mark(p, MARK_GRANTEE, names.item[k]))
+                bytes_add_slice(&p->needs, grantee_digest(p, names.item[k]));
+    }
+}
+
 /* The cell CHANGE_KIND, as changes.h describes it. `stored` is NULL for a new change. */
 static struct slice terms_of(struct plan *p, const struct effect_list *effect,
                              const struct view_change *stored)
 {
     struct bytes text = {0};
+    note_grantees(p, effect);
     bytes_printf(&text, "%s%s\n", p->action, open_teams(p));
     if (stored)
         bytes_add_slice(&text, stored->credential);
@@ -616,13 +650,29 @@ bool waiting_settle(struct plan *p)
 
 /* --- withdrawal, rejection and expiry --- */
 
+static void withdraw_once(struct plan *p, const struct view_change *v)
+{
+    if (set_mark(p, MARK_NAMED, slice_str(arena_printf(&p->arena, "Change %d", v->id))))
+        take_away(p, v);
+}
+
 void waiting_withdraw(struct plan *p, struct slice user)
 {
     for (size_t i = 0; i < view_changes_n(p->v); i++) {
         const struct view_change *v = view_change_at(p->v, i);
-        if (slice_eq(v->principal, user) && view_change_is_by_password(v) &&
-            set_mark(p, MARK_NAMED, slice_str(arena_printf(&p->arena, "Change %d", v->id))))
-            take_away(p, v);
+        if (slice_eq(v->principal, user) && view_change_is_by_password(v))
+            withdraw_once(p, v);
+    }
+}
+
+void waiting_withdraw_naming(struct plan *p, struct slice principal)
+{
+    struct slice digest = grantee_digest(p, principal);
+    for (size_t i = 0; i < view_changes_n(p->v); i++) {
+        const struct view_change *v = view_change_at(p->v, i);
+        if ((slice_eq(v->principal, principal) || has_digest(v->needs, digest.p)) &&
+            v->id != p->r->consent.change && !is_superseded(p, v)) /* see waiting_settle */
+            withdraw_once(p, v);
     }
 }
 

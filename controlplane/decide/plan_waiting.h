@@ -28,6 +28,9 @@ bool waiting_deletes(struct plan *p, enum document_kind kind, struct slice name)
 /* Withdraws the changes that were requested with the user's password, when it is replaced or
  * removed. */
 void waiting_withdraw(struct plan *p, struct slice user);
+/* safeguards.permissions: withdraws the changes that the principal (or team:NAME) has requested, or
+ * that would give it a permission. */
+void waiting_withdraw_naming(struct plan *p, struct slice principal);
 
 void decide_change_refuse(struct plan *p);
 void changes_expire(struct plan *p);

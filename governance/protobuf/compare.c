@@ -25,6 +25,10 @@ struct comparison {
     int64_t steps; /* remaining */
     struct schema_conflicts *found;
     bool fits;
+    /* For proto_reuses_number: the reader's fields and symbols whose numbers its predecessor has.
+     */
+    struct map *inherited;
+    bool is_predecessor; /* the writer is, so this comparison fills the map */
 };
 
 /* The location of a conflict. The field may be missing on one side. */
@@ -69,6 +73,8 @@ static void conflict(struct comparison *c, const struct place *at, const char *r
                      const char *remedy, const char *fmt, ...)
 {
     if (c->doubts && strcmp(rule, RULE_DOUBT) != 0 && strcmp(rule, SCHEMA_RULE_REUSED) != 0)
+        return;
+    if (c->inherited && strcmp(rule, SCHEMA_RULE_REUSED) != 0)
         return;
     c->fits = false;
     if (!c->found || c->found->n++ >= c->found->cap)
@@ -159,6 +165,27 @@ static bool is_kept_as_retired(const struct proto_enum *in, const struct proto_s
     return kept && meaning_is_retired(kept->name, s->name);
 }
 
+/* Is the number of the reader's field or symbol one that its predecessor lacks? */
+static bool is_new_number(struct comparison *c, const void *item, bool is_written)
+{
+    struct slice key = slice_of(&item, sizeof item);
+    if (c->is_predecessor && is_written)
+        map_put(c->inherited, key, c->inherited);
+    return !c->is_predecessor && !map_get(c->inherited, key);
+}
+
+static void tell_reused_symbols(struct comparison *c, const struct place *at)
+{
+    const struct proto_enum *reader = at->reader->symbols, *writer = at->writer->symbols;
+    for (uint32_t i = 0; i < reader->n; i++) {
+        const struct proto_symbol *r = &reader->symbol[i], *w = proto_symbol_at(writer, r->number);
+        if (is_new_number(c, r, w != NULL) && w && !slice_eq(r->name, w->name))
+            conflict(c, at, SCHEMA_RULE_REUSED, "give the symbol a number that was never used",
+                     "the symbol %.*s has the number %d of the removed symbol %.*s",
+                     SLICE_FMT(r->name), (int)r->number, SLICE_FMT(w->name));
+    }
+}
+
 /* Reports symbols whose number changed, because stored values would be read as other symbols.
  * Symbols that differ only in their prefix count as the same. */
 static void compare_numbers(struct comparison *c, const struct place *at)
@@ -167,6 +194,8 @@ static void compare_numbers(struct comparison *c, const struct place *at)
     const struct proto_enum *key[2] = {reader, writer};
     if (map_put(&c->seen, slice_of(key, sizeof key), c) != NULL)
         return;
+    if (c->inherited)
+        tell_reused_symbols(c, at);
     struct map new_names = {0}; /* without their prefix */
     c->steps -= (reader->n + writer->n) / 8;
     for (uint32_t i = 0; i < reader->n; i++) {
@@ -307,6 +336,19 @@ static void tell_doubts(struct comparison *c, const struct place *at)
                  r->number, SLICE_FMT(w->name), w->number);
 }
 
+static void tell_reused_field(struct comparison *c, const struct place *at)
+{
+    const struct proto_field *r = at->reader, *w = at->writer;
+    if (!is_new_number(c, r, w != NULL))
+        return;
+    if (!w)
+        tell_doubts(c, at);
+    else if (!slice_eq(r->name, w->name) || types[r->type].kind != types[w->type].kind)
+        conflict(c, at, SCHEMA_RULE_REUSED, "give the field a number that was never used",
+                 "has the number %u, so it would read the values of the removed field %.*s",
+                 r->number, SLICE_FMT(w->name));
+}
+
 static void only_reader(struct comparison *c, const struct place *at)
 {
     const struct proto_field *other = by_name(at->in->writer, at->reader);
@@ -430,6 +472,8 @@ static void compare_messages(struct comparison *c, struct pair in)
         const struct proto_field *moved = at.reader && !c->registry ? renumbered(c, &at) : NULL;
         if (c->doubts && at.reader && !moved)
             tell_doubts(c, &at);
+        if (c->inherited && at.reader)
+            tell_reused_field(c, &at);
         if (c->registry && at.writer)
             compare_removal(c, &at);
         if (moved)
@@ -622,6 +666,17 @@ bool proto_keeps_numbers(const struct proto_message *newer, const struct proto_m
                          struct schema_conflicts *found)
 {
     return compare((struct comparison){.doubts = true, .found = found}, newer, older);
+}
+
+bool proto_reuses_number(const struct proto_message *now, const struct proto_message *was,
+                         const struct proto_message *older, struct schema_conflict *first)
+{
+    struct map inherited = {0};
+    struct schema_conflicts found = {.item = first, .cap = 1};
+    if (compare((struct comparison){.inherited = &inherited, .is_predecessor = true}, now, was))
+        (void)compare((struct comparison){.inherited = &inherited, .found = &found}, now, older);
+    map_free(&inherited);
+    return found.n > 0;
 }
 
 bool proto_takes(const struct proto_message *newer, const struct proto_message *older,

@@ -73,6 +73,9 @@ bool proto_takes(const struct proto_message *newer, const struct proto_message *
 /* See schema_keeps_numbers. */
 bool proto_keeps_numbers(const struct proto_message *newer, const struct proto_message *older,
                          struct schema_conflicts *found);
+/* See schema_reuses_number. */
+bool proto_reuses_number(const struct proto_message *now, const struct proto_message *was,
+                         const struct proto_message *older, struct schema_conflict *first);
 /* Do the enums that both schemas have under one name have the same symbols? */
 bool proto_same_enums(const struct proto_message *a, const struct proto_message *b);
 /* As proto_reads, for subjects without a contract: what Confluent's registry rejects is rejected

@@ -9,6 +9,10 @@
  * number that `older` reserves. Always true for formats without field numbers. */
 bool schema_keeps_numbers(const struct schema *newer, const struct schema *older,
                           struct schema_conflicts *found);
+/* Does `now` add a field or symbol to its predecessor `was`, with a number that `older` reserves
+ * for fields or uses for something else? If so, sets *first. False for formats without numbers. */
+bool schema_reuses_number(const struct schema *now, const struct schema *was,
+                          const struct schema *older, struct schema_conflict *first);
 /* Do Protobuf enums of the same name have the same symbols? schema_likeness compares only those
  * that a field uses. True for other formats. */
 bool schema_same_enums(const struct schema *a, const struct schema *b);

@@ -243,6 +243,14 @@ bool schema_keeps_numbers(const struct schema *newer, const struct schema *older
            proto_keeps_numbers(newer->compiled, older->compiled, found);
 }
 
+bool schema_reuses_number(const struct schema *now, const struct schema *was,
+                          const struct schema *older, struct schema_conflict *first)
+{
+    return now->format == SCHEMA_PROTOBUF && was->format == SCHEMA_PROTOBUF &&
+           older->format == SCHEMA_PROTOBUF && now->compiled && was->compiled && older->compiled &&
+           proto_reuses_number(now->compiled, was->compiled, older->compiled, first);
+}
+
 bool schema_same_enums(const struct schema *a, const struct schema *b)
 {
     return a->format != SCHEMA_PROTOBUF || b->format != SCHEMA_PROTOBUF || !a->compiled ||

@@ -54,6 +54,22 @@ def test_permissions_end_with_their_names() -> None:
             assert can(n, "bob", "read", "shop.a") == may_read
 
 
+def test_a_removal_gives_nothing_and_leaves_an_administrator() -> None:
+    read: dict[str, Any] = {"operations": ["read"], "topics": ["shop.a"]}
+    with Node() as n:
+        set_up(n, "ada sam bob eve", SAFE, admins("ada"), team("shop", "sam"), team("billing", "bob"), team("guests", "eve"), team("ml"),
+               topic("shop.a", "shop"), grant("all", "*", **read), grant("no", "team:guests", effect="deny", **read))
+        changes = [pending(send(n, "bob", "POST", "/v1/apply", {"documents": [document]}))
+                   for document in (grant("a", "eve", **read), producer("b", "billing", "eve", "shop.a"), grant("c", "team:ml", **read), grant("d", "bob", **read))]
+        writ(n, "user", "remove", "eve")
+        writ(n, "delete", "team", "ml")
+        removal = ("user", "remove", "ada", "--accept", "no-administrator")
+        seen = can(n, "eve", "read", "shop.a"), [accept(n, "sam", change) for change in changes], writ(n, *removal, check=False).returncode
+        assert seen == (False, ["change.unknown"] * 3 + ["done"], 1), seen
+        apply(n, "ada", grant("next", "has-a-certificate", role="administrator"))
+        writ(n, *removal)
+
+
 def test_a_large_repository_and_its_pending_changes() -> None:
     with Node() as n:
         rest = [topic(f"shop.t{i}", "shop", value={"format": "json", "schema": {"description": "x" * 60000}}) for i in range(5)]
@@ -105,6 +121,11 @@ def test_the_history_of_a_schema() -> None:
         assert "breaks-schema" in refusal(n, None, proto("bool a=3; int64 user=2;"))
         assert n.http("POST", "/v1/apply", {"documents": [avro("id"), proto("bool a=3; int64 user=2;")], "accept": ["reverts-schema", "breaks-schema"]})[0] == 200
         apply(n, None, proto("bool a=3; int64 user=2; bool b=4;"))
+        for fields in ("enum S { U=0; PAID=1; } S s=5; int64 tax=6;", "enum S { U=0; } S s=5;"):
+            apply(n, None, proto(fields))
+        for fields in ("enum S { U=0; LOST=1; } S s=5;", "enum S { U=0; } S s=5; int64 age=6;", "enum S { U=0; } S s=5; string tax=6;"):
+            assert "breaks-schema" in refusal(n, None, proto(fields))
+        apply(n, None, proto("enum S { UNSET=0; PAID=1; LOST=2; } S state=5; int64 tax=6;"))
 
         for framing in ("none", "confluent"):
             amount = {"amount": {"type": "number"}}

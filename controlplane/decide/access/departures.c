@@ -1,49 +1,14 @@
 #include "decide/access/departures.h"
 
+#include "access/rules.h"
 #include "catalogue/access/tokens.h"
 #include "catalogue/document_row.h"
 #include "catalogue/links/link_scope.h"
 #include "decide/access/decide_token.h"
+#include "decide/access/departure_marks.h"
 #include "decide/sponsors.h"
+#include "policy/limits.h"
 #include "policy/ownership.h"
-
-/* In plan.marks. */
-enum departure { DEPARTURE_ANY = '0', DEPARTURE_PRINCIPAL = '1', DEPARTURE_TOPIC = '2' };
-
-static struct slice departure_key(struct plan *p, enum departure what, struct slice name)
-{
-    return slice_str(arena_printf(&p->arena, "%c%.*s", what, SLICE_FMT(name)));
-}
-
-static bool departs(struct plan *p, enum departure what, struct slice name)
-{
-    return map_get(&p->marks, departure_key(p, what, name)) != NULL;
-}
-
-static void note_departure(struct plan *p, enum departure what, struct slice name)
-{
-    struct slice topic = what == DEPARTURE_TOPIC ? name : SLICE_LIT("");
-    if (policy_resolve(p->v->policy, p->v->policies_n, topic).safeguards.permissions != 1)
-        return;
-    map_put(&p->marks, departure_key(p, what, name), p);
-    map_put(&p->marks, departure_key(p, DEPARTURE_ANY, SLICE_LIT("")), p);
-}
-
-void departures_note_user(struct plan *p, struct slice user)
-{
-    note_departure(p, DEPARTURE_PRINCIPAL, user);
-}
-
-void departures_note_team(struct plan *p, struct slice team)
-{
-    note_departure(p, DEPARTURE_PRINCIPAL,
-                   slice_str(arena_printf(&p->arena, "team:%.*s", SLICE_FMT(team))));
-}
-
-void departures_note_topic(struct plan *p, struct slice topic)
-{
-    note_departure(p, DEPARTURE_TOPIC, topic);
-}
 
 /* Replaces the list with a copy. Returns whether that is shorter. */
 static bool drop_departed(struct plan *p, struct name_list *list)
@@ -51,7 +16,7 @@ static bool drop_departed(struct plan *p, struct name_list *list)
     const struct name_list was = *list;
     *list = (struct name_list){arena_zalloc(&p->arena, was.n + 1, sizeof *was.item), 0};
     for (size_t i = 0; i < was.n; i++)
-        if (!departs(p, DEPARTURE_PRINCIPAL, was.item[i]))
+        if (!departure_is_noted(p, DEPARTURE_PRINCIPAL, was.item[i]))
             list->item[list->n++] = was.item[i];
     return list->n < was.n;
 }
@@ -61,7 +26,8 @@ static void depart_from_grant(struct plan *p, const struct view_document *d)
 {
     struct document now = *d->document;
     struct grant *g = &now.grant;
-    bool has_ended = grant_is_requested(g) && departs(p, DEPARTURE_TOPIC, g->topics.item[0]);
+    bool has_ended =
+        grant_is_requested(g) && departure_is_noted(p, DEPARTURE_TOPIC, g->topics.item[0]);
     if (g->deny || !(has_ended || drop_departed(p, &g->principals)) ||
         view_following_owner(p->v, d->kind, d->name))
         return;
@@ -92,7 +58,7 @@ static void revoke_departed_tokens(struct plan *p)
     size_t n = 0;
     for (size_t i = 0; i < p->v->tokens_n; i++) {
         const struct view_token *t = &p->v->token[i];
-        if (view_token_is_revoked(t) || !departs(p, DEPARTURE_PRINCIPAL, t->principal))
+        if (view_token_is_revoked(t) || !departure_is_noted(p, DEPARTURE_PRINCIPAL, t->principal))
             continue;
         plan_revoke_token(p, t);
         bytes_printf(&p->detail, "%s\"%.*s\"", n++ ? "," : ",\"revoked_tokens\":[",
@@ -109,18 +75,107 @@ static void check_stated_grants(struct plan *p)
         const struct document *d = p->apply->documents[i].document;
         for (size_t k = 0; d->kind == DOCUMENT_GRANT && !d->grant.deny && k < d->grant.principals.n;
              k++)
-            if (departs(p, DEPARTURE_PRINCIPAL, d->grant.principals.item[k]))
+            if (departure_is_noted(p, DEPARTURE_PRINCIPAL, d->grant.principals.item[k]))
                 plan_violation(p, (int)i, VIOLATION_TEAM_IN_USE, "/principals",
                                "names %.*s, which this change deletes",
                                SLICE_FMT(d->grant.principals.item[k]));
     }
 }
 
+static bool grant_lists_principal(const struct grant *g, struct slice name)
+{
+    for (size_t i = 0; i < g->principals.n; i++)
+        if (slice_eq(g->principals.item[i], name))
+            return true;
+    return false;
+}
+
+/* Could a principal that no document names have a permission? */
+static bool allows_unnamed(const struct view *v)
+{
+    size_t from, n = view_documents_of(v, DOCUMENT_GRANT, &from);
+    for (size_t i = from; i < from + n; i++) {
+        const struct grant *g = &view_document_at(v, i)->document->grant;
+        if (!g->deny && (g->issuer_groups.n > 0 || grant_lists_principal(g, SLICE_LIT("*"))))
+            return true;
+    }
+    return false;
+}
+
+static bool denies_only_as_member(const struct plan *p, const struct grant *g, struct slice user)
+{
+    for (size_t i = 0; g->deny && i < g->principals.n; i++) {
+        struct slice team = g->principals.item[i];
+        if (slice_take(&team, "team:") && plan_is_member(p, team, user))
+            return !grant_lists_principal(g, user);
+    }
+    return false;
+}
+
+/* The principal may still have a certificate or an issuer's token, so it must not gain a permission
+ * by leaving its teams. */
+static void keep_team_denials(struct plan *p, struct slice user)
+{
+    size_t from, n = view_documents_of(p->v, DOCUMENT_GRANT, &from);
+    for (size_t i = from; i < from + n; i++) {
+        struct document now = *view_document_at(p->v, i)->document;
+        const struct name_list was = now.grant.principals;
+        if (!denies_only_as_member(p, &now.grant, user))
+            continue;
+        if (was.n >= POLICY_LIST_MAX) {
+            outcome_set(p->out, ERR_LIMIT, "limit.principals",
+                        "the Grant %.*s denies access to a team of %.*s, and has no room for this "
+                        "name: shorten its principals, or remove the user from the team first",
+                        SLICE_FMT(now.name), SLICE_FMT(user));
+            return;
+        }
+        struct slice *names = arena_zalloc(&p->arena, was.n + 1, sizeof *names);
+        memcpy(names, was.item, was.n * sizeof *names);
+        names[was.n] = user;
+        now.grant.principals = (struct name_list){names, was.n + 1};
+        p->grants_narrowed = true;
+        (void)plan_put_document(p, &now);
+    }
+}
+
+/* Whoever accepts the guard no-administrator for a password expects to log in another way, which is
+ * of no use without a Grant. */
+static void keep_an_administrator(struct plan *p, struct slice user)
+{
+    if (!p->v->access || !access_administers(p->v->access, user))
+        return;
+    struct access_builder *b = access_begin(NULL);
+    for (size_t i = 0; i < p->v->documents_n; i++) {
+        const struct document *d = view_document_at(p->v, i)->document;
+        if (d->kind != DOCUMENT_GRANT && d->kind != DOCUMENT_TEAM)
+            continue;
+        struct document *now = arena_alloc(&p->arena, sizeof *now);
+        *now = *d;
+        (void)drop_departed(p,
+                            d->kind == DOCUMENT_TEAM ? &now->team.members : &now->grant.principals);
+        access_add(b, now);
+    }
+    struct access_rules *rules = access_end(b);
+    if (!access_has_administrator(rules))
+        outcome_set(p->out, ERR_CONFLICT, "no-administrator",
+                    "%.*s is the only administrator, and safeguards.permissions would remove that "
+                    "role for every kind of login: appoint another administrator first",
+                    SLICE_FMT(user));
+    access_unref(rules);
+}
+
 void departures_settle(struct plan *p)
 {
-    if (p->out->code != ERR_OK || p->out->violations.n || !departs(p, DEPARTURE_ANY, SLICE_LIT("")))
+    if (p->out->code != ERR_OK || p->out->violations.n ||
+        !departure_is_noted(p, DEPARTURE_ANY, SLICE_LIT("")))
         return;
     struct slice target = p->target;
+    if (p->r->kind == REQUEST_CREDENTIALS) {
+        struct slice user = p->r->credentials.item[0].user;
+        keep_an_administrator(p, user);
+        if (allows_unnamed(p->v))
+            keep_team_denials(p, user);
+    }
     check_stated_grants(p);
     revoke_departed_tokens(p);
     for (size_t i = 0; i < p->v->documents_n; i++) {

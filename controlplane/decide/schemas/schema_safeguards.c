@@ -3,40 +3,19 @@
 #include "decide/schemas/subject_plan.h"
 #include "schema/numbers.h"
 
-enum { SAFEGUARD_CONFLICTS_MAX = 32 };
-
 static const char *step_pointer(const struct schema_step *step)
 {
     return step->is_key ? "/key/schema" : "/value/schema";
 }
 
-static bool lists_reuse(const struct schema_conflicts *list, const struct schema_conflict *c)
-{
-    for (size_t i = 0; i < list->n && i < list->cap; i++)
-        if (strcmp(list->item[i].path, c->path) == 0 &&
-            strcmp(list->item[i].message, c->message) == 0)
-            return true;
-    return false;
-}
-
-/* A reuse that the previous version already had is not reported again. */
 static bool guard_reuse(struct plan *p, const struct schema_step *step, const struct schema *older)
 {
-    struct schema_conflict item[2][SAFEGUARD_CONFLICTS_MAX];
-    struct schema_conflicts now = {.item = item[0], .cap = SAFEGUARD_CONFLICTS_MAX};
-    struct schema_conflicts was = {.item = item[1], .cap = SAFEGUARD_CONFLICTS_MAX};
-    if (!older || schema_keeps_numbers(step->now, older, &now))
+    struct schema_conflict c;
+    if (!older || !schema_reuses_number(step->now, step->was, older, &c))
         return false;
-    (void)schema_keeps_numbers(step->was, older, &was);
-    for (size_t i = 0; i < now.n && i < now.cap; i++) {
-        const struct schema_conflict *c = &now.item[i];
-        if (strcmp(c->rule, SCHEMA_RULE_REUSED) != 0 || lists_reuse(&was, c))
-            continue;
-        plan_guard(p, step->index, GUARD_BREAKS_SCHEMA, step_pointer(step), "at %s: %s; %s",
-                   c->path, c->message, c->remedy);
-        return true;
-    }
-    return false;
+    plan_guard(p, step->index, GUARD_BREAKS_SCHEMA, step_pointer(step), "at %s: %s; %s", c.path,
+               c.message, c.remedy);
+    return true;
 }
 
 static bool step_has_text(struct plan *p, const struct schema_step *step,
