@@ -4,6 +4,7 @@
 
 #include "base/check.h"
 #include "base/log.h"
+#include "link/internal.h"
 
 #include <errno.h>
 #include <netinet/in.h>
@@ -53,8 +54,8 @@ static void still_well(void)
 {
     struct ring_done done = {0};
     assert_true(link_connected(ring.node[0].link, 2) && link_connected(ring.node[1].link, 1));
-    link_call(ring.node[1].link, 1, LINK_FAST, LINK_REPORT, ring_number(1, 8), 2000, ring_done,
-              &done);
+    link_call(ring.node[1].link, 1, LINK_FAST, LINK_REPORT, ring_number(1, 8),
+              (uint32_t)speed_deadline_ms(2000), ring_done, &done);
     RING_UNTIL(&ring, 2000, done.calls == 1);
     assert_int_equal(done.code, ERR_OK);
     assert_int_equal(ring_count(&ring.node[0], 100), 0); /* never lost */
@@ -127,11 +128,25 @@ static void test_knocks(void **state)
         knocks();
         ring_rest(&ring, 300);
         still_well();
-        assert_true(refused(0) > 50);
-        assert_true(invalid(0) < refused(0));
+        RING_UNTIL(&ring, 300, refused(0) > 50 && invalid(0) < refused(0));
         ring_close(&ring);
     }
     (void)state;
+}
+
+/* Returns the bytes read, 0 after a close, or -1. The limits are checked in the link's own state,
+ * because the other end sees accepts and closes late on a busy machine. */
+static ssize_t receive_within_limits(int fd)
+{
+    const struct link *l = ring.node[0].link;
+    unsigned overdue = 0;
+    char bytes[64];
+    for (const struct conn *c = l->conns; c; c = c->next)
+        overdue += c->state == CONN_HELLO && c->ticks >= LINK_HANDSHAKE_TICKS;
+    assert_in_range(overdue, 0, LINK_LANES + LINK_STRANGERS_MAX);
+    assert_in_range(l->conns_n, 0, LINK_CONNS_MAX);
+    ssize_t n = recv(fd, bytes, sizeof bytes, MSG_DONTWAIT);
+    return n < 0 && errno != EAGAIN ? 0 : n;
 }
 
 /* Who says nothing is shown out after two seconds, however many they are. */
@@ -142,25 +157,18 @@ static void test_silence(void **state)
     (void)state;
     ring_open(&ring, 2, true);
     ring_all_peers(&ring);
+    unsigned taken = 0;
     for (int i = 0; i < N; i++) {
+        ssize_t got;
         fd[i] = knock();
-        ring_turn(&ring); /* the backlog is short */
+        RING_UNTIL(&ring, 2000, (got = receive_within_limits(fd[i])) >= 0);
+        taken += got > 0; /* the challenge */
     }
-    ring_rest(&ring, 200);
     still_well();
-    unsigned open = 0, open_later = 0;
-    char c[64];
-    for (int i = 0; i < N; i++) {
-        while (recv(fd[i], c, sizeof c, MSG_DONTWAIT) > 0)
-            ; /* the challenge */
-        open += recv(fd[i], c, sizeof c, MSG_DONTWAIT) < 0 && errno == EAGAIN;
-    }
-    print_message("%u of %d silent connections were taken\n", open, N);
-    assert_in_range(open, 100, 2 * 2 * LINK_PEERS_MAX + 64);
-    ring_rest(&ring, 2500);
+    print_message("%u of %d silent connections were taken\n", taken, N);
+    assert_true(taken >= 100);
     for (int i = 0; i < N; i++)
-        open_later += recv(fd[i], c, sizeof c, MSG_DONTWAIT) < 0 && errno == EAGAIN;
-    assert_int_equal(open_later, 0);
+        RING_UNTIL(&ring, 2500, receive_within_limits(fd[i]) == 0);
     still_well();
     for (int i = 0; i < N; i++)
         close(fd[i]);
@@ -216,6 +224,7 @@ static void test_certificates(void **state)
     assert_int_equal(s_client("-cert cert.pem -key key.pem -verify_hostname writ-node-1"), 0);
     assert_int_not_equal(s_client("-cert cert.pem -key key.pem -verify_hostname writ-node-2"), 0);
     assert_int_not_equal(s_client("-cert cert.pem -key key.pem -tls1_2"), 0);
+    RING_UNTIL(&ring, 1000, refused(0) >= 3);
     uint64_t before = refused(0);
     refusals = 0;
     ring_rest(&ring, 1100); /* the log takes one line a second */
