@@ -170,16 +170,47 @@ static bool covers_host(X509 *certificate, const char *host)
            X509_check_host(certificate, host, 0, 0, NULL) == 1;
 }
 
+/* Returns the issuer among the intermediates of ctx, an unexpired one if possible, or NULL. */
+static X509 *find_intermediate(SSL_CTX *ctx, X509 *certificate)
+{
+    STACK_OF(X509) *chain = NULL;
+    X509 *found = NULL;
+    (void)SSL_CTX_get0_chain_certs(ctx, &chain);
+    for (int i = 0; i < sk_X509_num(chain) && (!found || has_expired(found)); i++) {
+        X509 *issuer = sk_X509_value(chain, i);
+        if (X509_check_issued(issuer, certificate) == X509_V_OK && X509_self_signed(issuer, 0) != 1)
+            found = issuer;
+    }
+    return found;
+}
+
+/* Returns why clients would reject the certificate in ctx for any host, or NULL. Their roots are
+ * unknown, so the chain is judged no further than the issuer. */
+static const char *find_defect(const struct keys *k, SSL_CTX *ctx)
+{
+    X509 *certificate = SSL_CTX_get0_certificate(ctx);
+    const X509 *issuer = find_intermediate(ctx, certificate);
+    if (has_expired(certificate))
+        return "it has expired";
+    if (X509_check_purpose(certificate, X509_PURPOSE_SSL_SERVER, 0) != 1)
+        return "its key usage does not allow a TLS server";
+    if (issuer && has_expired(issuer))
+        return "its intermediate certificate has expired";
+    if (!issuer && find_intermediate(k->ctx, certificate))
+        return "the file lacks its intermediate certificate";
+    return NULL;
+}
+
 /* ERR_CONFLICT if clients that accept the certificate in use would reject the one in ctx. */
 static int check_successor(const struct keys *k, SSL_CTX *ctx, struct err *err)
 {
     X509 *current = k->ctx ? SSL_CTX_get0_certificate(k->ctx) : NULL;
     X509 *next = SSL_CTX_get0_certificate(ctx);
-    if (!current || has_expired(current))
+    if (!current || find_defect(k, k->ctx))
         return 0;
-    if (has_expired(next))
-        return err_set(err, ERR_CONFLICT, "tls-certificate %s: it has expired",
-                       k->file[CERTIFICATE]);
+    const char *defect = find_defect(k, ctx);
+    if (defect)
+        return err_set(err, ERR_CONFLICT, "tls-certificate %s: %s", k->file[CERTIFICATE], defect);
     for (size_t i = 0; i < k->hosts_n; i++)
         if (covers_host(current, k->host[i]) && !covers_host(next, k->host[i]))
             return err_set(err, ERR_CONFLICT,

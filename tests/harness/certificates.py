@@ -6,6 +6,10 @@ NAME.crt (with what stands between it and its authority) and NAME.key for each o
   renewed         the same, another key
   server-old      the same, ended yesterday
   server-other    for another host
+  server-client   only for client authentication
+  server-lapsed   with an expired copy of its intermediate
+  server-bare     without its intermediate
+  server-direct   by the root itself
   alice, bob      clients: CN=alice,OU=shop,O=Example
   alice-old       ended yesterday
   stranger        CN=alice, too, of an authority that nobody trusts
@@ -20,7 +24,7 @@ import sys
 from cryptography import x509
 from cryptography.hazmat.primitives import hashes, serialization
 from cryptography.hazmat.primitives.asymmetric import ec
-from cryptography.x509.oid import NameOID
+from cryptography.x509.oid import ExtendedKeyUsageOID, NameOID
 
 DAY = datetime.timedelta(days=1)
 NOW = datetime.datetime.now(datetime.UTC).replace(tzinfo=None)
@@ -43,7 +47,7 @@ class Authority:
         if parent:
             self.chain = [self.certificate, *parent.chain]
 
-    def sign(self, name, key, until, authority=False, hosts=()):
+    def sign(self, name, key, until, authority=False, hosts=(), usage=None):
         builder = (
             x509.CertificateBuilder()
             .subject_name(name)
@@ -56,13 +60,15 @@ class Authority:
             .add_extension(x509.SubjectKeyIdentifier.from_public_key(key), critical=False)
             .add_extension(x509.AuthorityKeyIdentifier.from_issuer_public_key(self.key.public_key()), critical=False)
         )
+        if usage:
+            builder = builder.add_extension(x509.ExtendedKeyUsage([usage]), critical=False)
         if hosts:
             builder = builder.add_extension(x509.SubjectAlternativeName(hosts), critical=False)
         return builder.sign(self.key, hashes.SHA256())
 
-    def write(self, folder, file, name, unit=None, hosts=(), until=NOW + 90 * DAY):
+    def write(self, folder, file, name, unit=None, hosts=(), until=NOW + 90 * DAY, usage=None):
         key = ec.generate_private_key(ec.SECP256R1())
-        own = self.sign(subject(name, unit), key.public_key(), until, hosts=hosts)
+        own = self.sign(subject(name, unit), key.public_key(), until, hosts=hosts, usage=usage)
         (folder / f"{file}.crt").write_bytes(b"".join(pem(c) for c in [own, *self.chain]))
         (folder / f"{file}.key").write_bytes(
             key.private_bytes(
@@ -89,6 +95,12 @@ def make(folder):
     nodes.write(folder, "renewed", "broker", hosts=here)
     nodes.write(folder, "server-old", "broker", hosts=here, until=NOW - DAY)
     nodes.write(folder, "server-other", "broker", hosts=[x509.DNSName("elsewhere.example")])
+    nodes.write(folder, "server-client", "broker", hosts=here, usage=ExtendedKeyUsageOID.CLIENT_AUTH)
+    nodes.chain = [root.sign(nodes.name, nodes.key.public_key(), NOW - DAY, authority=True)]
+    nodes.write(folder, "server-lapsed", "broker", hosts=here)
+    nodes.chain = []
+    nodes.write(folder, "server-bare", "broker", hosts=here)
+    root.write(folder, "server-direct", "broker", hosts=here)
     root.write(folder, "alice", "alice", "shop")
     root.write(folder, "bob", "bob", "shop")
     root.write(folder, "alice-old", "alice", "shop", until=NOW - DAY)

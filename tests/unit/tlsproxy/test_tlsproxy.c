@@ -487,6 +487,11 @@ static void test_worse_certificate_is_held_back(void **state)
     } cases[] = {{"localhost", "server", "server-old", "has expired"},
                  {"localhost", "server", "server-other", "not valid for localhost"},
                  {"127.0.0.1", "server", "server-other", "not valid for 127.0.0.1"},
+                 {"localhost", "server", "server-client", "key usage"},
+                 {"localhost", "server", "server-lapsed", "intermediate certificate has expired"},
+                 {"localhost", "server", "server-bare", "lacks its intermediate"},
+                 {"localhost", "server", "server-direct", ""},
+                 {"localhost", "server-lapsed", "server-other", ""},
                  {"localhost", "server", "renewed", ""},
                  {"localhost", "server-old", "server-other", ""},
                  {"uncovered.example", "server", "server-other", ""}};
