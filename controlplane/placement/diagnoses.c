@@ -72,7 +72,8 @@ static void compare_nodes(struct controller *c)
         x->is_fresh = is_fresh(c, m);
         x->is_steady = x->is_fresh && c->now_ms - m->fitness.unsteady_ms >= STEADY_MS;
         x->is_excluded = m->slow;
-        x->was_stuck = m->slow && m->fitness.evidence.kind == SYMPTOM_DATA_STUCK;
+        x->was_stuck = m->slow && (m->fitness.evidence.kind == SYMPTOM_DATA_STUCK ||
+                                   m->fitness.evidence.kind == SYMPTOM_STARVED);
     }
     symptoms_find(c->fitness.node, c->members_n, &limits, c->fitness.symptom);
 }

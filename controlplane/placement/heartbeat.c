@@ -9,7 +9,7 @@ enum {
     VERSION_FITNESS = 2, /* vitals or diagnoses follow the fields of version 1 */
     HEARTBEAT_BYTES = 1 + 4 + 7 * 8 + 32 + 4 * 4,
     ANSWER_BYTES = 1 + 4 + 4 * 8 + 4,
-    VITALS_BYTES = 4 * 4,
+    VITALS_BYTES = 5 * 4,
     LINK_FAULT_BYTES = 3 * 4,
     DIAGNOSES_BYTES = 2 * 4,
     DIAGNOSIS_BYTES = 8 * 4,
@@ -54,6 +54,7 @@ static void put_vitals(const struct vitals_report *v, struct bytes *out)
     bytes_add_be32(out, v->sync_us);
     bytes_add_be32(out, v->paused_s);
     bytes_add_be32(out, v->unanswered_ms);
+    bytes_add_be32(out, v->starved_ms);
     bytes_add_be32(out, (uint32_t)v->links.n);
     for (size_t i = 0; i < v->links.n; i++) {
         bytes_add_be32(out, (uint32_t)v->links.item[i].leader);
@@ -69,6 +70,7 @@ static bool take_vitals(struct cursor *c, size_t size_bytes, struct vitals_repor
     v->sync_us = take32(c);
     v->paused_s = take32(c);
     v->unanswered_ms = take32(c);
+    v->starved_ms = take32(c);
     size_t n = take32(c);
     if (n > LINK_FAULTS_MAX || size_bytes != VITALS_BYTES + n * LINK_FAULT_BYTES)
         return false;

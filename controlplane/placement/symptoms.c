@@ -7,6 +7,7 @@
 enum {
     STUCK_FACTOR = 2, /* of the worst age of the best other node */
     BUSY_FACTOR = 5,  /* of stuck_ms: up to this age, a data thread may be merely overloaded */
+    CALM_MS = 1000,   /* of starved_ms */
     OVERDUE_MS = 1500,
     LOSSY_S = 6, /* of RECENT_SECONDS */
     EDGES_MAX = SYMPTOM_NODES_MAX * LINK_FAULTS_MAX,
@@ -50,6 +51,23 @@ static bool is_overload(const struct comparison *c, size_t self, uint32_t age_ms
         busy += c->node[i].worst_age_ms >= age_ms / STUCK_FACTOR;
     }
     return 2 * busy > others;
+}
+
+/* The other measurements ignore pauses. As with overload, one node at a time is excluded. */
+static bool is_starved(const struct comparison *c, size_t self)
+{
+    size_t others = 0, calm = 0;
+    if (!c->node[self].is_present || c->node[self].vitals.starved_ms < VITALS_STARVED_MS)
+        return false;
+    for (size_t i = 0; i < c->n; i++) {
+        if (i == self || !c->node[i].is_present)
+            continue;
+        if (c->node[i].was_stuck)
+            return false;
+        others++;
+        calm += c->node[i].vitals.starved_ms < CALM_MS;
+    }
+    return 2 * calm > others;
 }
 
 /* The upper median of the other nodes, so that a slow majority is the usual case. 0: unknown. */
@@ -202,6 +220,9 @@ void symptoms_find(const struct symptom_node *node, size_t n, const struct sympt
     for (size_t i = 0; i < n; i++)
         out[i] = node[i].is_present ? local_symptom(&c, i) : (struct symptom){0};
     find_network_symptoms(&c);
+    for (size_t i = 0; i < n; i++)
+        if (out[i].kind == SYMPTOM_NONE && is_starved(&c, i))
+            out[i].kind = SYMPTOM_STARVED;
 }
 
 const char *symptom_name(enum symptom_kind kind)
@@ -214,6 +235,7 @@ const char *symptom_name(enum symptom_kind kind)
         [SYMPTOM_UNANSWERED] = "one-way network",
         [SYMPTOM_LINK_SILENT] = "blocked replication",
         [SYMPTOM_LINK_LOSSY] = "lossy network",
+        [SYMPTOM_STARVED] = "starved process",
     };
     return names[kind];
 }
@@ -243,6 +265,9 @@ void symptom_describe(const struct symptom *s, char out[SYMPTOM_TEXT_BYTES])
     case SYMPTOM_LINK_LOSSY:
         (void)snprintf(out, size, "replication with node %d was delayed in %u of %d seconds",
                        s->peer, s->value, RECENT_SECONDS);
+        break;
+    case SYMPTOM_STARVED:
+        (void)snprintf(out, size, "its process runs for less than a quarter of the time");
         break;
     default:
         *out = 0;

@@ -16,6 +16,7 @@ enum symptom_kind {
     SYMPTOM_UNANSWERED,  /* value: milliseconds */
     SYMPTOM_LINK_SILENT, /* value: milliseconds; peer */
     SYMPTOM_LINK_LOSSY,  /* value: seconds; peer */
+    SYMPTOM_STARVED,
     SYMPTOM_KINDS,
 };
 
@@ -32,7 +33,7 @@ struct symptom_node {
     bool is_fresh;   /* it serves and has just reported, so others can be compared with it */
     bool is_steady;  /* it has been fresh, with a running data thread, for some seconds */
     bool is_excluded;
-    bool was_stuck; /* it is excluded because of its data thread */
+    bool was_stuck; /* it is excluded because of its data thread, or as starved */
     uint32_t data_age_ms, disk_age_ms;
     uint32_t worst_age_ms; /* the highest of both ages in the last seconds */
     struct vitals_report vitals;

@@ -10,12 +10,22 @@ enum {
     PAUSE_MS = 250,     /* a longer gap is a pause of the process */
     SAMPLE_MS = 500,
     IDLE_PROBE_MS = 5000,
+    PAUSE_COUNTED_MS = 2000, /* of one pause, towards starved_ms */
+    RUNNING_WEIGHT = 3,
+    STARVED_MAX_MS = VITALS_STARVED_MS + PAUSE_COUNTED_MS,
 };
 
 /* An age grows only by the time in which this process ran. */
 static uint32_t running_age_ms(uint32_t before_ms, uint32_t age_ms, int64_t gap_ms)
 {
     return (uint32_t)min_i64(age_ms, before_ms + min_i64(gap_ms, PAUSE_MS));
+}
+
+static uint32_t next_starved_ms(int64_t before_ms, int64_t gap_ms)
+{
+    if (gap_ms <= PAUSE_MS)
+        return (uint32_t)max_i64(before_ms - RUNNING_WEIGHT * gap_ms, 0);
+    return (uint32_t)min_i64(before_ms + min_i64(gap_ms, PAUSE_COUNTED_MS), STARVED_MAX_MS);
 }
 
 static uint32_t median_us(const struct vitals *v)
@@ -82,6 +92,7 @@ bool vitals_step(struct vitals *v, const struct vitals_input *in, int64_t now_ms
     if (gap_ms > DELAY_MS || in->data_age_ms > DATA_DELAY_MS)
         recent_seconds_mark(&v->pauses, now_ms);
     v->paused_s = recent_seconds_count(&v->pauses, now_ms);
+    v->starved_ms = next_starved_ms(v->starved_ms, gap_ms);
     v->data_age_ms = running_age_ms(v->data_age_ms, in->data_age_ms, gap_ms);
     v->probe_age_ms = running_age_ms(v->probe_age_ms, in->probe.age_ms, gap_ms);
     v->disk_age_ms = running_age_ms(

@@ -10,6 +10,7 @@ enum {
     VITALS_SLOW_SYNC_US = 40000, /* a disk that is faster is never slow, */
     VITALS_SLOW_FACTOR = 5,      /* nor is one that takes less than this multiple of the usual */
     VITALS_STRAINED_MS = 300,    /* a disk operation of this age starts probes */
+    VITALS_STARVED_MS = 5000,    /* of starved_ms; no single pause reaches it */
 };
 
 /* The part of a heartbeat that exists from cluster level 4 on. */
@@ -18,6 +19,7 @@ struct vitals_report {
     uint32_t paused_s;      /* of the last RECENT_SECONDS, those in which a thread was held up */
     uint32_t unanswered_ms; /* since the controller's last response */
     struct link_faults links;
+    uint32_t starved_ms; /* grows while the process runs for less than a quarter of the time */
 };
 
 struct disk_timings {
@@ -37,7 +39,7 @@ struct vitals_input {
 /* Zero-initialize it. */
 struct vitals {
     /* Results. The ages exclude time in which this process did not run. */
-    uint32_t data_age_ms, disk_age_ms, probe_age_ms, sync_us, paused_s;
+    uint32_t data_age_ms, disk_age_ms, probe_age_ms, sync_us, paused_s, starved_ms;
 
     int64_t now_ms, sampled_ms, probed_ms, paused_ms;
     struct disk_timings journal, probe; /* as of the last sample of each */

@@ -105,8 +105,10 @@ void fitness_look(const struct control *c, struct member_now *now)
     now->data_age_ms = w->vitals.data_age_ms;
     now->disk_age_ms = w->vitals.disk_age_ms;
     now->full = w->is_full;
-    now->vitals = (struct vitals_report){
-        .sync_us = w->vitals.sync_us, .paused_s = w->vitals.paused_s, .links = w->links};
+    now->vitals = (struct vitals_report){.sync_us = w->vitals.sync_us,
+                                         .paused_s = w->vitals.paused_s,
+                                         .links = w->links,
+                                         .starved_ms = w->vitals.starved_ms};
 }
 
 bool fitness_is_disk_stuck(const struct control *c)

@@ -183,8 +183,10 @@ void illness_look(const struct sim_node *n, struct member_now *now)
     if (!p || p->life != n->life)
         return;
     now->disk_age_ms = p->vitals.disk_age_ms;
-    now->vitals = (struct vitals_report){
-        .sync_us = p->vitals.sync_us, .paused_s = p->vitals.paused_s, .links = p->links};
+    now->vitals = (struct vitals_report){.sync_us = p->vitals.sync_us,
+                                         .paused_s = p->vitals.paused_s,
+                                         .links = p->links,
+                                         .starved_ms = p->vitals.starved_ms};
 }
 
 /* ---- Progress ---- */

@@ -91,6 +91,7 @@ static void beat(struct stage *s, int32_t id)
         h.vitals = m->network;
         h.vitals.sync_us = m->vitals.sync_us;
         h.vitals.paused_s += m->vitals.paused_s;
+        h.vitals.starved_ms = m->vitals.starved_ms;
     }
     controller_heard(s->c, &h, s->now_ms, &a);
     m->is_suspected = diagnoses_want_probes(&a.diagnoses, id);
@@ -372,6 +373,35 @@ static void test_network_faults_are_attributed(void **state)
     }
 }
 
+/* Nodes 1 to `last` run for one step in six. */
+static void starve(struct stage *s, int32_t last, int64_t ms)
+{
+    for (int64_t end_ms = s->now_ms + ms; s->now_ms < end_ms;) {
+        for (int32_t id = 1; id <= last; id++)
+            s->at[id].paused_until_ms = s->now_ms + 600;
+        run_for(s, 600);
+    }
+}
+
+static void test_one_starved_node_is_excluded(void **state)
+{
+    struct stage s;
+    (void)state;
+    open_stage(&s, 5);
+    starve(&s, 5, 30000);
+    run_for(&s, 10000);
+    starve(&s, 1, 4000);
+    assert_nobody_excluded(&s);
+    starve(&s, 1, 3000);
+    cluster_is(&s.w, "t", "leader 2 isr 2,3 replicas 1,2,3");
+    starve(&s, 2, 30000);
+    assert_only_excluded(&s, 1, "a quarter of the time");
+    assert_true(controller_should_resign(s.c));
+    run_for(&s, 8000);
+    assert_false(node_of(&s, 1).slow || node_of(&s, 2).slow);
+    close_stage(&s);
+}
+
 static void test_busy_and_deaf_nodes(void **state)
 {
     struct stage s;
@@ -449,6 +479,7 @@ int main(void)
         cmocka_unit_test(test_nobody_is_excluded_if_all_are_slow),
         cmocka_unit_test(test_ten_minutes_of_pauses_exclude_nobody),
         cmocka_unit_test(test_network_faults_are_attributed),
+        cmocka_unit_test(test_one_starved_node_is_excluded),
         cmocka_unit_test(test_busy_and_deaf_nodes),
         cmocka_unit_test(test_mixed_cluster_moves_only_leaderships),
         cmocka_unit_test(test_probes_are_rare),

@@ -108,12 +108,13 @@ static void test_vitals_and_diagnoses(void **state)
                             told;
     struct bytes b = {0};
     h.has_vitals = true;
-    h.vitals = (struct vitals_report){1, 2, 3, {2, {{4, 5, 6}, {7, 8, 9}}}};
+    h.vitals = (struct vitals_report){1, 2, 3, {2, {{4, 5, 6}, {7, 8, 9}}}, 10};
     check(&h);
     heartbeat_encode(&h, &b);
     assert_true(heartbeat_decode(bytes_slice(&b), &heard) && heard.has_vitals);
     assert_true(heard.vitals.sync_us == 1 && heard.vitals.paused_s == 2);
     assert_true(heard.vitals.unanswered_ms == 3 && heard.vitals.links.n == 2);
+    assert_int_equal(heard.vitals.starved_ms, 10);
     assert_memory_equal(heard.vitals.links.item, h.vitals.links.item, sizeof h.vitals.links.item);
     bytes_clear(&b);
     a.diagnoses.item[0] =
