@@ -211,6 +211,27 @@ def test_a_refill_returns_the_offsets_with_all_of_the_output() -> None:
         assert (committed(n, "g"), committed(n, "rewound")) == ([3], [1])
 
 
+def test_a_refill_returns_no_offset_that_new_records_have_reused() -> None:
+    """The backup has none of the records that the group had read."""
+    with Place() as place, node.Node(*OFF) as n:
+        create_on(n, 1, "orders")
+        with Client(n) as client:
+            produce(client, "orders", 0, 1)
+            client.commit("g", "orders", 0, 1)
+            n.call("add", "--wait")
+            n.call("kill", "2")
+            snapshot(n, place / "disk")
+            n.produce("orders", ["lost"] * 2)
+            client.commit("g", "orders", 0, 3)
+        writ("topic", "cut", "orders", "--before", "3", "--accept", "loses-records", "--data", n.data)
+        backup(n, place / "b")
+        writ("recover", "--data", place / "disk", "--accept", "loses-records", "--accept", "split-cluster")
+        roll_back(n, place / "disk")
+        n.produce("orders", ["new"] * 4)
+        restore(n, place / "b", "--beside")
+        assert committed(n, "g") == [1]
+
+
 def test_a_refill_splits_no_transaction_after_a_recovery() -> None:
     with Place() as place, node.Node(*OFF) as n:
         recover_within_a_transaction(n, place)

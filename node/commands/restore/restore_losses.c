@@ -49,11 +49,11 @@ static void list_losses(struct loss_check *c, size_t i)
             f.offset = min_i64(f.offset, x->offset);
             f.by_failover |= x->cause == HISTORY_BY_FAILOVER;
         }
+        c->lacks_offsets |= f.offset < p->end; /* also if its saved records have expired */
         if (f.offset == INT64_MAX || p->chunks_n == 0)
             continue;
         MEM_ROOM(c->item, c->n, c->items_cap, 16);
         MEM_ROOM(c->bound, c->n, c->bounds_cap, 16);
-        c->lacks_offsets |= f.offset < p->end;
         c->item[c->n] = f;
         c->bound[c->n++] = (struct bound){.topic = slice_str(t->name), .partition = k};
     }
