@@ -90,13 +90,15 @@ static bool grant_lists_principal(const struct grant *g, struct slice name)
     return false;
 }
 
-/* Could a principal that no document names have a permission? */
-static bool allows_unnamed(const struct view *v)
+/* Could the user have a permission after its removal? */
+static bool may_keep_permissions(const struct view *v, struct slice user)
 {
     size_t from, n = view_documents_of(v, DOCUMENT_GRANT, &from);
     for (size_t i = from; i < from + n; i++) {
         const struct grant *g = &view_document_at(v, i)->document->grant;
-        if (!g->deny && (g->issuer_groups.n > 0 || grant_lists_principal(g, SLICE_LIT("*"))))
+        if (!g->deny &&
+            (g->issuer_groups.n > 0 || grant_lists_principal(g, SLICE_LIT("*")) ||
+             (grant_lists_principal(g, user) && view_following_owner(v, DOCUMENT_GRANT, g->name))))
             return true;
     }
     return false;
@@ -173,7 +175,7 @@ void departures_settle(struct plan *p)
     if (p->r->kind == REQUEST_CREDENTIALS) {
         struct slice user = p->r->credentials.item[0].user;
         keep_an_administrator(p, user);
-        if (allows_unnamed(p->v))
+        if (may_keep_permissions(p->v, user))
             keep_team_denials(p, user);
     }
     check_stated_grants(p);

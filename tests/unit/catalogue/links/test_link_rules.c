@@ -430,6 +430,30 @@ static void test_a_token_makes_a_resident(void **state)
     world_close(&w);
 }
 
+static void test_a_removed_user_keeps_the_denials_of_followed_permissions(void **state)
+{
+    const struct acl acl[] = {ALLOW("al", READ, TOPIC, "t.*")};
+    struct world w;
+    (void)state;
+    open_links(&w);
+    add_password(&w, "al");
+    follow_acls(&w, acl, 1);
+    world_must(&w,
+               "[{\"kind\":\"Policy\",\"name\":\"p\",\"safeguards\":{\"permissions\":true}},"
+               "{\"kind\":\"Team\",\"name\":\"guests\",\"members\":[\"al\"]},"
+               "{\"kind\":\"Grant\",\"name\":\"no\",\"principals\":[\"team:guests\"],"
+               "\"effect\":\"deny\",\"operations\":[\"read\"],\"topics\":[\"t.a\"]}]",
+               true);
+    struct request *r = world_request(&w, REQUEST_CREDENTIALS);
+    struct request_credential removal = {.user = SLICE_LIT("al"), .remove = true};
+    r->credentials.item = &removal;
+    r->credentials.n = 1;
+    cluster_do(&w, r, true);
+    assert_true(MAY(&w, "al", READ, TOPIC, "t.b"));
+    assert_false(MAY(&w, "al", READ, TOPIC, "t.a"));
+    world_close(&w);
+}
+
 static void test_a_namesake_does_not_limit_an_administrator(void **state)
 {
     const struct acl acl[] = {ALLOW("*", READ, TOPIC, "t.a"), ALLOW("ada", READ, TOPIC, "t.b"),
@@ -638,6 +662,7 @@ int main(void)
         cmocka_unit_test(test_a_moved_group_can_leave_the_link),
         cmocka_unit_test(test_rules_cover_residents_only_if_they_are_shared),
         cmocka_unit_test(test_a_token_makes_a_resident),
+        cmocka_unit_test(test_a_removed_user_keeps_the_denials_of_followed_permissions),
         cmocka_unit_test(test_a_namesake_does_not_limit_an_administrator),
         cmocka_unit_test(test_a_deny_that_is_left_out_revokes_only_what_it_names),
         cmocka_unit_test(test_a_copy_has_the_minimum_of_its_policy),
