@@ -392,7 +392,8 @@ static bool note_readers(struct finder *f, const struct finder_host *host)
         commits = commits ? commits : host->commits(host->arg);
         if (!commits)
             return false;
-        int64_t offset = commits_slowest(commits, t->name, p->partition);
+        int64_t offset =
+            commits_are_partial(commits) ? 0 : commits_slowest(commits, t->name, p->partition);
         if (offset == INT64_MAX)
             continue;
         MEM_ROOM(report->reader, report->readers_n, report->readers_cap, 16);

@@ -100,13 +100,28 @@ static void merge_report(const struct view *v, const struct record_search *s, in
         g->stop = report->stop;
 }
 
+static bool has_reported(int32_t id, const struct api_part *part, size_t n)
+{
+    for (size_t i = 0; i < n; i++)
+        if (part[i].node == id && part[i].status == 200)
+            return true;
+    return false;
+}
+
 static bool is_silent(const struct view *v, int32_t id, const struct api_part *part, size_t n)
 {
     const struct view_node *node = view_node_by_id(v, id);
-    for (size_t i = 0; i < n; i++)
-        if (part[i].node == id && part[i].status == 200)
+    return node && !node->fenced && !has_reported(id, part, n);
+}
+
+/* A group whose coordinator has not reported may be at any offset. */
+static bool have_coordinators_reported(const struct view *v, const struct api_part *part, size_t n)
+{
+    const struct view_topic *t = view_topic_by_name(v, SLICE_LIT(VIEW_GROUPS_TOPIC));
+    for (int32_t i = 0; t && i < t->partitions_n; i++)
+        if (!has_reported(t->partition[i].leader, part, n))
             return false;
-    return node && !node->fenced;
+    return true;
 }
 
 /* A gap is final only if no node that is in service could close it. */
@@ -130,8 +145,9 @@ void record_gather_merge(const struct view *v, const struct record_search *s,
                              .found = mem_zalloc(s->places_n + 1, sizeof *out->found),
                              .slowest = mem_zalloc(s->places_n + 1, sizeof *out->slowest),
                              .n = s->places_n};
+    int64_t slowest = have_coordinators_reported(v, part, n) ? INT64_MAX : 0;
     for (size_t i = 0; i < s->places_n; i++) {
-        out->slowest[i] = INT64_MAX;
+        out->slowest[i] = slowest;
         if (partition_of_place(v, &s->place[i]))
             out->found[i].coverage = SEARCH_UNAVAILABLE;
     }
