@@ -1,5 +1,6 @@
 #include "harness/sim_admin.h"
 
+#include "api/group_unknown.h"
 #include "api/question.h"
 #include "api/standby/site_status.h"
 #include "broker/damage.h"
@@ -106,6 +107,39 @@ static void reply_status(const struct admin_visit *v, struct bytes *out)
     json_end_object(&w);
 }
 
+static void put_group_offset(void *w, const struct group_offset_fact *o)
+{
+    json_begin_object(w);
+    json_member_text(w, "topic", o->topic);
+    json_member_int(w, "partition", o->partition);
+    json_member_int(w, "committed", o->offset);
+    json_member_time(w, "committed_at", o->committed_ms);
+    json_end_object(w);
+}
+
+static int reply_group(const struct admin_visit *v, struct slice id, struct bytes *out,
+                       struct err *err)
+{
+    const struct group_shard *shard;
+    struct group_fact fact;
+    struct json_writer w;
+    int16_t code = broker_group(v->n->broker, id, &shard);
+    if (code != 0)
+        return err_set(
+            err, code == WIRE_E_COORDINATOR_LOAD_IN_PROGRESS ? ERR_UNAVAILABLE : ERR_NOT_FOUND,
+            "this node does not coordinate the group");
+    if (!group_find_fact(shard, id, &fact))
+        return err_set(err, ERR_NOT_FOUND, API_GROUP_UNKNOWN);
+    json_writer_init(&w, out);
+    json_begin_object(&w);
+    json_name(&w, "offsets");
+    json_begin_array(&w);
+    group_each_offset(shard, id, put_group_offset, &w);
+    json_end_array(&w);
+    json_end_object(&w);
+    return 0;
+}
+
 static void reply_question(const struct admin_visit *v, const struct api_question *q,
                            struct api_reply *reply)
 {
@@ -118,6 +152,8 @@ static void reply_question(const struct admin_visit *v, const struct api_questio
         reply_audit(v, &q->entries, reply);
     } else if (slice_eq_str(operation, "getStatus")) {
         reply_status(v, &reply->body);
+    } else if (slice_eq_str(operation, "getGroup")) {
+        (void)reply_group(v, q->name, &reply->body, &err);
     } else if (slice_eq_str(operation, "getDamage")) {
         broker_damage_json(v->n->broker, &reply->body);
     } else if (slice_eq_str(operation, "listNodes")) { /* the view has all that commands need */

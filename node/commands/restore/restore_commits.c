@@ -32,7 +32,13 @@ static void find_lost_commits(struct restore *r, struct offsets *saved, struct s
     struct err why;
     const cJSON *item;
     kind_path(&path, "groups", arena_strdup(&r->m.arena, group));
-    if (answer_any(r->c, "GET", bytes_cstr(&path), NULL, &a) != 0 || a.status >= 500) {
+    int64_t since_ms = 0;
+    int exit;
+    do {
+        answer_free(&a);
+        exit = answer_any(r->c, "GET", bytes_cstr(&path), NULL, &a);
+    } while (exit == 0 && a.status == 503 && kafka_again(&r->l.k, ERR_UNAVAILABLE, &since_ms));
+    if (exit != 0 || a.status >= 500) {
         (void)err_set(&why, ERR_UNAVAILABLE, "its coordinator does not respond");
         restore_failed(r, "the offsets of the group", group, &why);
     }
