@@ -4,6 +4,7 @@
 #include "api/older_commands.h"
 
 #include "access/seen.h"
+#include "api/actions.h"
 #include "base/check.h"
 #include "base/codec.h"
 #include "base/mem.h"
@@ -141,7 +142,7 @@ static bool may_call(struct api_ctx *x)
     struct slice subject = registry ? api_registry_subject(x) : SLICE_NULL;
     if (registry)
         record_for_preview(x, subject);
-    return api_may_call(x, subject);
+    return api_may_call(x, subject, registry && api_asks_for_import(x));
 }
 
 static void route_call(struct api_ctx *x)

@@ -131,7 +131,7 @@ static bool may_call_as_standby(struct api_ctx *x)
     return false;
 }
 
-bool api_may_call(struct api_ctx *x, struct slice subject)
+bool api_may_call(struct api_ctx *x, struct slice subject, bool is_import)
 {
     bool is_standby = x->token && x->token->bounds.role == ACCESS_ROLE_STANDBY;
     if (x->route->handle == api_get_connection && caller_has_entered(&x->caller) && !is_standby)
@@ -155,7 +155,7 @@ bool api_may_call(struct api_ctx *x, struct slice subject)
     const char *why = api_denial(x, need, name);
     if (why && need.resource == ACCESS_SUBJECT)
         why = api_type_denial(x, need, name, why);
-    if (!why || api_serves_itself(x, name) || api_asks_for_import(x))
+    if (!why || api_serves_itself(x, name) || is_import)
         return true;
     api_problem(x, 403, "access.denied", "%s%s", why, api_self_service_advice(x, name));
     return false;
