@@ -3,9 +3,9 @@
 #include "mirror/standby/barrier.h"
 
 #include "base/mem.h"
+#include "base/minmax.h"
 #include "catalogue/partition_history.h"
 #include "catalogue/standby/checkpoint.h"
-#include "base/minmax.h"
 #include "mirror/standby/site_ends.h"
 
 struct barrier {
