@@ -119,6 +119,10 @@ static void resync(struct plan *p)
     if (p->r->site.saved_ms == 0)
         (void)plan_guard(p, -1, GUARD_LOSES_RECORDS, "", "%s",
                          "the surplus is discarded; writ link resync --save keeps it");
+    if (p->v->restore != RESTORE_NONE) { /* it can never finish here, and would pause the link */
+        struct row ended = meta_row(META_KEY_RESTORING, RESTORE_NONE, SLICE_LIT(""));
+        facts_put_any(&p->facts, &ended);
+    }
     put_status(p, s, false);
 }
 

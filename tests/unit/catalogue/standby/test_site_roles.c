@@ -163,9 +163,25 @@ static void a_large_takeover_is_staged(void **state)
     }
 }
 
+static void test_a_resync_ends_an_interrupted_restore(void **state)
+{
+    struct world *a = *state, *b = a + 1;
+    sites_copy(a, b);
+    struct request *r = world_request(a, REQUEST_RESTORE);
+    r->restore.step = RESTORE_STEP_BEGIN;
+    r->restore.backup_id = SLICE_LIT("backup");
+    cluster_do(a, r, true);
+    sites_fail_over(b);
+    sites_resync(a, b);
+    const struct view *v = catalogue_view(a->a);
+    assert_int_equal(v->restore, RESTORE_NONE);
+    view_unref(v);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        PAIR(test_a_resync_ends_an_interrupted_restore),
         PAIR(a_switchover_takes_its_steps_in_order),
         PAIR(a_failover_changes_histories_and_skips_ids),
         PAIR(a_failover_after_yielding_outranks_the_other_site),
