@@ -350,11 +350,17 @@ struct deeds {
     struct map by_key; /* key -> index in item, plus one */
 };
 
+static struct slice deed_key(struct api_ctx *x, const struct deed *d,
+                             enum access_operation operation)
+{
+    return slice_str(arena_printf(x->arena, "%d %d %d %.*s\n%.*s", operation, d->q.need.resource,
+                                  d->q.name.p != NULL, SLICE_FMT(d->q.principal),
+                                  SLICE_FMT(d->q.name)));
+}
+
 static void add_deed(struct api_ctx *x, struct deeds *all, const struct deed *d)
 {
-    struct slice key = slice_str(arena_printf(x->arena, "%d %d %d %.*s\n%.*s", d->q.need.operation,
-                                              d->q.need.resource, d->q.name.p != NULL,
-                                              SLICE_FMT(d->q.principal), SLICE_FMT(d->q.name)));
+    struct slice key = deed_key(x, d, d->q.need.operation);
     uintptr_t at = (uintptr_t)map_get(&all->by_key, key);
     if (!at) {
         MEM_ROOM(all->item, all->n, all->cap, 64);
@@ -366,6 +372,24 @@ static void add_deed(struct api_ctx *x, struct deeds *all, const struct deed *d)
     known->times += d->times;
     if (slice_cmp(known->last, d->last) < 0)
         known->last = d->last;
+}
+
+/* Clients describe what they read or write, and those permissions imply it. Returns how many
+ * operations that only describe are left. Nothing can be added afterwards. */
+static size_t drop_implied_describes(struct api_ctx *x, struct deeds *all)
+{
+    size_t kept = 0, describes = 0;
+    for (size_t i = 0; i < all->n; i++) {
+        const struct deed *d = &all->item[i];
+        if (d->q.need.operation == ACCESS_DESCRIBE &&
+            (map_get(&all->by_key, deed_key(x, d, ACCESS_READ)) ||
+             map_get(&all->by_key, deed_key(x, d, ACCESS_WRITE))))
+            continue;
+        describes += access_only_describes(d->q.need);
+        all->item[kept++] = *d;
+    }
+    all->n = kept;
+    return describes;
 }
 
 static int compare_deeds(const void *a, const void *b)
@@ -460,7 +484,7 @@ static void on_deeds(struct api_ctx *x, struct api_pending *p, const struct api_
                 continue;
             d.q.rules = rules;
             judge(x, &d);
-            seen++;
+            seen += !access_only_describes(d.q.need);
             if (slice_eq_str(d.q.principal, "anonymous") && slice_cmp(anonymous, d.last) < 0)
                 anonymous = d.last;
             if (!d.answer.allowed)
@@ -468,6 +492,7 @@ static void on_deeds(struct api_ctx *x, struct api_pending *p, const struct api_
         }
         json_free(&doc);
     }
+    seen += drop_implied_describes(x, &refused);
     if (refused.n)
         qsort(refused.item, refused.n, sizeof *refused.item, compare_deeds);
     struct json_writer w;
