@@ -6,7 +6,6 @@
 #include "base/codec.h"
 #include "base/log.h"
 #include "base/mem.h"
-#include "httpclient/url.h"
 #include "main/node.h"
 #include "threads/thread.h"
 
@@ -86,18 +85,6 @@ static int64_t lifetime_ms(const struct config *c, const struct conf_listener *l
 static const enum tlsproxy_certificates wanted[] = {
     TLSPROXY_CERTIFICATES_NONE, TLSPROXY_CERTIFICATES_OPTIONAL, TLSPROXY_CERTIFICATES_REQUIRED};
 
-/* `advertise` is an address, a URL or "". */
-static void set_advertised(const struct node *n, const char *advertise, struct tlsproxy_listener *l)
-{
-    struct web_url url;
-    struct err err;
-    const char *host = conf_is_any_host(l->host) ? n->kafka_host : l->host;
-    if (strstr(advertise, "://") ? web_url_parse(&url, advertise, &err) == 0
-                                 : address_split(advertise, url.host, &(int){0}))
-        host = url.host;
-    (void)snprintf(l->advertised, sizeof l->advertised, "%s", host);
-}
-
 static void add_admin(struct node *n, char host[256], struct tlsproxy_listener *out)
 {
     const struct config *c = &n->config;
@@ -114,7 +101,6 @@ static void add_admin(struct node *n, char host[256], struct tlsproxy_listener *
                                       .enter = enter_admin,
                                       .arg = n};
     address_split(c->admin_listen, host, &out->port);
-    set_advertised(n, c->admin_advertise, out);
 }
 
 static size_t add_events(struct node *n, struct tlsproxy_listener door[])
@@ -123,21 +109,28 @@ static size_t add_events(struct node *n, struct tlsproxy_listener door[])
     size_t count = 0;
     for (size_t i = 0; i < e->n; i++) {
         e->listener[i] = (struct events_listener){.node = n, .tag = (unsigned)i + 1};
-        if (!e->set[i].tls)
-            continue;
-        door[count] = (struct tlsproxy_listener){.host = e->set[i].host,
-                                                 .port = e->set[i].port,
-                                                 .whom = "events over HTTP",
-                                                 .use = SOCKETS_HTTP,
-                                                 .direct = true,
-                                                 .waits = true,
-                                                 .certificates = wanted[e->set[i].certificates],
-                                                 .lifetime_ms = n->config.login_lifetime_ms,
-                                                 .enter = enter_events,
-                                                 .arg = &e->listener[i]};
-        set_advertised(n, e->set[i].advertise, &door[count++]);
+        if (e->set[i].tls)
+            door[count++] =
+                (struct tlsproxy_listener){.host = e->set[i].host,
+                                           .port = e->set[i].port,
+                                           .whom = "events over HTTP",
+                                           .use = SOCKETS_HTTP,
+                                           .direct = true,
+                                           .waits = true,
+                                           .certificates = wanted[e->set[i].certificates],
+                                           .lifetime_ms = n->config.login_lifetime_ms,
+                                           .enter = enter_events,
+                                           .arg = &e->listener[i]};
     }
     return count;
+}
+
+/* Only Kafka clients have to use the advertised host. HTTP clients can use any name of the node. */
+static void set_advertised(const struct node *n, const char *advertise, struct tlsproxy_listener *l)
+{
+    if (!address_split(advertise, l->advertised, &(int){0}))
+        (void)snprintf(l->advertised, sizeof l->advertised, "%s",
+                       conf_is_any_host(l->host) ? n->kafka_host : l->host);
 }
 
 static size_t add_kafka(struct node *n, struct tlsproxy_listener door[], size_t of[])
