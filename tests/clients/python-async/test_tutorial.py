@@ -1,7 +1,6 @@
 """The Python tutorial works as written. test_kills.py tests the installation."""
 import os
 import re
-import sys
 
 from pages import assert_in_order, blocks, typed, with_free_ports
 
@@ -13,7 +12,7 @@ def test_the_page(tmp_path):
     assert re.search(r"<<'PYTHON'\n(.*)^PYTHON", lines, re.DOTALL | re.MULTILINE)[1].count("\n") <= 30
     install = "python3 -m venv venv\nvenv/bin/pip install ./contracts fastapi uvicorn\n"
     assert install in lines
-    lines = lines.replace(install, "export PYTHONPATH=$PWD/contracts\n").replace("venv/bin/python", sys.executable)
+    lines = lines.replace(install, "export PYTHONPATH=$PWD/contracts\n").replace("venv/bin/python", "python")
     told = typed(with_free_ports(lines), os.fspath(tmp_path))
     assert_in_order((*blocks(PAGE, "text"), '"removed":true'), told)
     assert "Traceback" not in told, told
