@@ -107,7 +107,9 @@ void rules_open(struct moving *m)
 
 const char *rules_link_members(void)
 {
-    return rules.moving ? ",'registry':'https://registry.example','follow':['acls','schemas']" : "";
+    return rules.moving ? ",'registry':'https://registry.example','follow':['acls','schemas'],"
+                          "'shared':{'users':['anonymous']}"
+                        : "";
 }
 
 /* ---- Checks ---- */
