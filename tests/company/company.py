@@ -42,12 +42,15 @@ class Company(Site):
             self.plan(RACKS)
             self.disk[SMALL_NODE].capacity_bytes = int((1 + 2 * self.scale) * (1 << 30))
             self.form("--administrator", "operator", "--backup", BACKUP)
-            self.passwords["operator"] = (self.files / "administrator.login").read_text().strip().removeprefix("operator:")
+            self.admit_operator()
             self.stack = stack.pop_all()
         return self
 
     def __exit__(self, *_):
         self.stack.close()
+
+    def admit_operator(self):
+        self.passwords["operator"] = (self.files / "administrator.login").read_text().strip().removeprefix("operator:")
 
     def backup(self, *options, check=True, timeout=1800):
         with self.backing_up:

@@ -27,6 +27,8 @@ def parse():
     parser.add_argument("--keep", action="store_true", help="leave the cluster running, and print how to use and stop it")
     parser.add_argument("--standby", action="store_true", help="add a standby site 100 ms away")
     parser.add_argument("--source", action="store_true", help="add a cluster 100 ms away from which a link copies")
+    parser.add_argument("--upgrade-from", type=os.path.realpath, metavar="PROGRAM",
+                        help="begin with this program of the previous release, and run the step upgrade instead of age")
     parser.add_argument("--plant-loss", action="store_true", help="destroy acknowledged records, so that the run must fail")
     parser.add_argument("--endure", type=float, metavar="MINUTES", help="instead of the age and the week, look for leaks for this long")
     parser.add_argument("--set", action="append", default=[], metavar="KEY=VALUE", help="a setting for all nodes")
@@ -38,7 +40,10 @@ def parse():
         parser.error("--set takes KEY=VALUE")
     if options.endure:
         options.skip = [*options.skip, "age", *story.EVENTS]
+    options.skip = [*options.skip, "age" if options.upgrade_from else "upgrade"]
     options.steps = [name for name in options.only if name not in options.skip]
+    if options.upgrade_from and ("upgrade" not in options.steps or options.standby or options.source):
+        parser.error("--upgrade-from needs the step upgrade, and cannot be combined with --standby or --source")
     return options
 
 

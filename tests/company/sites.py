@@ -30,7 +30,7 @@ class Node:
         self.log, self.config = self.data.with_suffix(".log"), self.data.with_suffix(".conf")
         self.disk, self.env = disks.create(self.data, DISK_BYTES)
         self.kafka, self.admin, self.events = f"{self.host}:9093", f"https://{self.host}:9192", f"https://{self.host}:9492"
-        self.command = [BINARY, "serve", "--config", self.config]
+        self.command = [site.program, "serve", "--config", self.config]
 
     @property
     def pid(self):
@@ -42,6 +42,7 @@ class Node:
 
 class Site:
     """`at` is a node's ID. The default is a running node with a healthy disk."""
+    program = BINARY
 
     def __init__(self, company, name, settings):
         self.supervisor, self.dir, self.ca, self.files = company.supervisor, company.dir, company.ca, company.dir / f"{name}-init"
@@ -66,7 +67,7 @@ class Site:
         nodes = [self.nodes[number] for number in numbers]
         authority = ("--certificates", Path(self.ca).parent) if Path(self.ca).parent != self.files else ()
         self.writ("init", "--production", "--hosts", ",".join(n.host for n in nodes), "--racks", ",".join(n.rack for n in nodes),
-                  "--out", self.files, *authority, *options, stdin=stdin)
+                  "--out", self.files, *authority, *options, stdin=stdin, program=BINARY)
         for n in nodes:
             root = n.data.with_suffix(".root")
             self.supervisor.run(["sh", self.files / f"{n.host}.sh"], {"DESTDIR": str(root)}).check_returncode()
@@ -118,8 +119,8 @@ class Site:
     def environment(self, at=None):
         return {"WRIT_SERVER": self.node(at).admin, "WRIT_TOKEN": self.token, "WRIT_CA": self.ca, **self.bucket.env}
 
-    def writ(self, *words, stdin="", check=True, at=None, timeout=300, token=None):
-        done = self.supervisor.run([BINARY, *words], {**self.environment(at), "WRIT_TOKEN": token or self.token}, stdin, timeout)
+    def writ(self, *words, stdin="", check=True, at=None, timeout=300, token=None, program=None):
+        done = self.supervisor.run([program or self.program, *words], {**self.environment(at), "WRIT_TOKEN": token or self.token}, stdin, timeout)
         assert not (check and done.returncode), f"writ {' '.join(map(str, words))}: {done.stdout[-500:]} {done.stderr[-1000:]}"
         return done
 

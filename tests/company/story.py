@@ -12,6 +12,7 @@ import catalogue
 import leaks
 import remote
 import report
+import upgrading
 import week_copies
 import week_disks
 import week_nodes
@@ -25,6 +26,7 @@ from node import BINARY
 
 # The function of each event, and the target for its longest pause in seconds.
 EVENTS = {
+    "upgrade": (upgrading.upgrade, 1),
     "ordinary-day": (week_disks.ordinary_day, 0.5),
     "bulk-load": (week_disks.bulk_load, 0.5),
     "rolling-restart": (week_nodes.rolling_restart, 1),
@@ -98,7 +100,8 @@ def run(options, detach):
     findings, rows, sites, start = Findings(read_known(options.scale), say), [], [], time.monotonic()
     say(f"six nodes, with --seed {options.seed} --scale {options.scale:g}")
     age.check_coverage(findings)
-    with Company(options.seed, options.scale, dict(pair.split("=", 1) for pair in options.set)) as company:
+    arguments = options.seed, options.scale, dict(pair.split("=", 1) for pair in options.set)
+    with upgrading.EarlierCompany(options.upgrade_from, *arguments) if options.upgrade_from else Company(*arguments) as company:
         with findings.attempt("company.played"):
             say(f"catalogue, in {company.dir}")
             installed = catalogue.install(company)

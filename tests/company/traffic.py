@@ -15,7 +15,7 @@ from http_applications import Checkout, Jobs, Mailer, Packer, Pager, Session
 from kafka_readers import Subscriber, read_logs
 from kafka_writers import BULK_RECORD_BYTES, Careless, Cashier, Eraser, Loader, Services
 
-from node import wait
+from node import BINARY, wait
 
 BULK_MB_PER_S, LOADERS = 30, 4
 STORE_CHECK = "store-goes-back.history"
@@ -28,6 +28,7 @@ class Traffic:
     def __init__(self, company, catalogue, plant_loss=False):
         self.company, self.catalogue, self.books, self.plants_loss = company, catalogue, Books(catalogue), plant_loss
         self.writers, self.readers = [], {}
+        self.hides_quarantines = company.program == BINARY  # the previous release cannot
         self.at_risk = {}  # for each tiered partition, its end when the store went back
         self.unreadable = set()  # the numbers of the records below it that readers can no longer reach
 
@@ -183,7 +184,8 @@ class Traffic:
             check_none(findings, f"accounts.{name}", accounts.delivered(reader.names, reader.seen))
             findings.check("accounts.disclosed", not (shown := accounts.disclosed(reader.seen)), f"{name}: {describe(shown)}")
         quarantined = [got for reader in self.readers.values() for got in reader.seen if got.topic.endswith(QUARANTINE)]
-        findings.check("accounts.pattern-reads-quarantine", not quarantined, describe(quarantined))
+        if self.hides_quarantines:
+            findings.check("accounts.pattern-reads-quarantine", not quarantined, describe(quarantined))
 
 
 def end(applications):

@@ -19,8 +19,8 @@ def rolling_restart(week):
         company.start(number)
         longest_s = max(longest_s, time.monotonic() - start)
     leaders = [n["leaders"] for n in week.members()]
-    week.findings.figure("rolling-restart: seconds for the slowest node", longest_s)
-    week.findings.figure("rolling-restart: most leaderships, relative to the mean", max(leaders) * len(leaders) / sum(leaders), 1)
+    week.findings.figure(f"{week.event}: seconds for the slowest node", longest_s)
+    week.findings.figure(f"{week.event}: most leaderships, relative to the mean", max(leaders) * len(leaders) / sum(leaders), 1)
 
 
 def votes(week):
