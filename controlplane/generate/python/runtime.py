@@ -90,7 +90,7 @@ class Topic(Generic[T]):
             return typing.cast(bytes, value)
         text = _text(_plain(value))
         self.check(json.loads(text, parse_float=Decimal))
-        return text.encode()
+        return bytes(text, "utf-8")
 
     def decode(self, data: bytes, written: str | None = None) -> T:
         """What encode was given. Raises Invalid for a value that is not of the type. written: the schema that an

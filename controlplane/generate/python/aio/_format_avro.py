@@ -4,7 +4,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import Any
 
-from . import _avro
+from ._avro import Codec as AvroCodec
 from ._errors import Rejected, Undecodable
 from ._models import AvroRecord
 from ._topic import Codec, Framing
@@ -20,7 +20,7 @@ class Avro(Codec):
     def __init__(self, annotation: Any, *, framing: Framing = "none", schema: str,
                  records: Sequence[type[AvroRecord]] = ()) -> None:
         super().__init__(annotation, framing=framing, schema=schema)
-        self._records, self._codec = records, _avro.Codec(schema, records, uuids=True)
+        self._records, self._codec = records, AvroCodec(schema, records, uuids=True)
 
     def event_classes(self) -> list[type]:
         return [kind for kind in self._records if kind in self.alternatives]
@@ -31,7 +31,7 @@ class Avro(Codec):
 
     def encode(self, value: Any) -> bytes:
         try:
-            return self._codec.encode(value)
+            return bytes(self._codec.encode(value))
         except Invalid as error:
             raise Rejected(error.code, error.why, error.path, "value.schema") from None
 

@@ -69,7 +69,7 @@ class Json(Codec):
         try:
             return _dumps(plain).encode()
         except _HasDecimal:
-            return _text(plain, _dumps).encode()
+            return bytes(_text(plain, _dumps), "utf-8")
 
     def _parse(self, data: bytes) -> Any:
         return parse_json(data.decode())

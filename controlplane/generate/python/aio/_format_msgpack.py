@@ -38,8 +38,8 @@ def _convert(value: object) -> Any:
     return float(value)
 
 
-@_as_string.register(bytes)
-@_as_string.register(msgpack.Timestamp)
+@_as_string.register(bytes)  # type: ignore[untyped-decorator,unused-ignore]
+@_as_string.register(msgpack.Timestamp)  # type: ignore[untyped-decorator,unused-ignore]
 def _json_equivalent(value: Any) -> Any:
     if isinstance(value, dict):
         return {_member_name(name): _json_equivalent(item) for name, item in value.items()}
