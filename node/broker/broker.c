@@ -334,6 +334,7 @@ static void broker_route(struct broker *b, const struct event *ev)
     case EVENT_SPACE:
         b->free_bytes = (int64_t)ev->free_bytes;
         b->total_bytes = (int64_t)ev->total_bytes;
+        b->reserved_bytes = (int64_t)ev->reserved_bytes;
         store_set_free_bytes(
             b->store, ev->free_bytes + tier_space_observe(b, ev->free_bytes, ev->watermark_bytes),
             ev->watermark_bytes);

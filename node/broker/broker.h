@@ -129,6 +129,7 @@ struct event {
     struct result *result;   /* CATALOGUE: taken */
     struct slice group;      /* GROUP_DELETE: borrowed during the step */
     uint64_t free_bytes, total_bytes, watermark_bytes; /* SPACE: of the volume */
+    uint64_t reserved_bytes;                           /* SPACE: see struct volume_space */
     uint64_t sync_ns;                                  /* SPACE: store_set_sync_ns */
     int32_t node;    /* CONN_OPEN: PEER_*; PEER_*: the other node */
     int64_t boot_ms; /* CLOCK_BOOTTIME of this step, read right before it: leases are compared

@@ -65,6 +65,7 @@ struct broker {
     char host[256];
     char log_dir[4096];              /* for DescribeLogDirs */
     int64_t free_bytes, total_bytes; /* of its volume, -1: not known yet */
+    int64_t reserved_bytes;          /* of the total: neither used nor available to the node */
     struct disk *disk;               /* borrowed */
     struct store *store;
     const struct view *view; /* owned reference; NULL before the first EVENT_VIEW */

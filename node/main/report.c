@@ -3,14 +3,13 @@
 #include "address/address.h"
 #include "admin/admin.h"
 #include "connect/description.h"
+#include "disk/volume.h"
 #include "doctor/node_report.h"
 #include "main/conf_report.h"
 #include "main/connection.h"
 #include "main/expiries.h"
 #include "main/node.h"
 #include "threads/thread.h"
-
-#include <sys/statvfs.h>
 
 enum { REPORTED_LISTENERS_MAX = CONF_LISTENERS_MAX + GATEWAY_LISTENERS_MAX + 4 };
 
@@ -87,14 +86,13 @@ void report_usage(void *node, struct usage out[USAGE_LIMITS])
     const struct config *c = &n->config;
     const struct view *v = admin_view(n->admin);
     struct control_facts facts;
-    struct statvfs disk;
+    struct volume_space disk;
     control_facts(n->control, &facts);
     usage_of_catalogue(v, facts.state_bytes, thread_time_ms(), out);
     view_unref(v);
-    if (fstatvfs(n->folder.dir_fd, &disk) == 0)
-        out[USAGE_DISK] =
-            usage_of_disk((int64_t)(disk.f_blocks * disk.f_frsize),
-                          (int64_t)(disk.f_bavail * disk.f_frsize), c->free_space_min_bytes);
+    if (volume_measure(n->folder.dir_fd, &disk))
+        out[USAGE_DISK] = usage_of_disk((int64_t)(disk.total_bytes - disk.reserved_bytes),
+                                        (int64_t)disk.free_bytes, c->free_space_min_bytes);
     if (n->events_http.gateway)
         measure_gateway(n, out);
     out[USAGE_CONNECTIONS].most = n->max_connections;

@@ -5,6 +5,7 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "disk/limits.h"
+#include "disk/volume.h"
 #include "kafka/kafka.h"
 #include "log/tail.h"
 #include "net/limits.h"
@@ -15,7 +16,6 @@
 
 #include <stdio.h>
 #include <sys/random.h>
-#include <sys/statvfs.h>
 
 /* ---- The world's callbacks ---- */
 
@@ -143,12 +143,13 @@ static void on_check(uv_check_t *h)
 
 static void tell_space(struct runtime *rt)
 {
-    struct statvfs v;
-    if (fstatvfs(rt->config.root->dir_fd, &v) < 0)
+    struct volume_space space;
+    if (!volume_measure(rt->config.root->dir_fd, &space))
         return;
     struct event ev = {.kind = EVENT_SPACE,
-                       .free_bytes = (uint64_t)v.f_bavail * v.f_frsize,
-                       .total_bytes = (uint64_t)v.f_blocks * v.f_frsize,
+                       .free_bytes = space.free_bytes,
+                       .total_bytes = space.total_bytes,
+                       .reserved_bytes = space.reserved_bytes,
                        .watermark_bytes = rt->config.watermark_bytes,
                        .sync_ns = atomic_exchange(&rt->watch.quickest_ns, 0)};
     runtime_step(rt, &ev);

@@ -509,6 +509,17 @@ void world_set_space(struct world *w, uint64_t free_bytes, uint64_t watermark_by
                                    .watermark_bytes = watermark_bytes});
 }
 
+void world_set_volume(struct world *w, uint64_t total_bytes, uint64_t reserved_bytes,
+                      uint64_t free_bytes)
+{
+    w->free_bytes = free_bytes;
+    world_event(w, &(struct event){.kind = EVENT_SPACE,
+                                   .free_bytes = free_bytes,
+                                   .total_bytes = total_bytes,
+                                   .reserved_bytes = reserved_bytes,
+                                   .watermark_bytes = w->watermark_bytes});
+}
+
 void world_set_lease(struct world *w, int64_t until_ms)
 {
     world_event(w, &(struct event){.kind = EVENT_LEASE, .lease_until_ms = until_ms});

@@ -82,6 +82,9 @@ struct sim_disk *world_disk(struct world *w);
 const struct view *world_view(struct world *w); /* the caller gets a reference */
 /* How much the disk has left, as the runtime reports it. */
 void world_set_space(struct world *w, uint64_t free_bytes, uint64_t watermark_bytes);
+/* Reports a volume of which the file system reserves a part. */
+void world_set_volume(struct world *w, uint64_t total_bytes, uint64_t reserved_bytes,
+                      uint64_t free_bytes);
 
 /* Until when the view counts as confirmed. The world's boot clock is its wall clock. */
 void world_set_lease(struct world *w, int64_t until_ms);

@@ -84,10 +84,10 @@ static void usage_report_disk(struct broker *b, struct usage_report *out)
     out->disk_bytes = out->other_bytes = 0;
     if (b->total_bytes <= 0 || b->free_bytes < 0)
         return;
-    int64_t other_bytes = b->total_bytes - b->free_bytes - all->held_bytes;
+    out->disk_bytes = b->total_bytes - b->reserved_bytes;
+    int64_t other_bytes = out->disk_bytes - b->free_bytes - all->held_bytes;
     if (b->now_ms < all->freeing_until_ms)
         other_bytes = min_i64(other_bytes, all->other_bytes);
-    out->disk_bytes = b->total_bytes;
     out->other_bytes = all->other_bytes = other_bytes;
 }
 

@@ -282,6 +282,21 @@ static void test_usage_reports_only_what_changed(void **state)
     world_free(w);
 }
 
+static void test_usage_omits_the_reserve_of_the_file_system(void **state)
+{
+    static struct usage_replica x[USAGE_REPLICAS_MAX];
+    const uint64_t gib = 1 << 30;
+    struct usage_report r = {.replica = x};
+    uint64_t c;
+    struct world *w = world_with_topic(&c);
+    (void)state;
+    world_set_volume(w, 100 * gib, 70 * gib, 20 * gib);
+    broker_usage(world_broker(w), USAGE_CURSOR_FIRST, &r);
+    assert_int_equal(r.disk_bytes, 30 * gib);
+    assert_int_equal(r.held_bytes + r.other_bytes, 10 * gib);
+    world_free(w);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -289,6 +304,7 @@ int main(void)
         cmocka_unit_test(test_local_offsets),
         cmocka_unit_test(test_log_dirs),
         cmocka_unit_test(test_usage_reports_only_what_changed),
+        cmocka_unit_test(test_usage_omits_the_reserve_of_the_file_system),
         cmocka_unit_test(test_no_moves),
         cmocka_unit_test(test_moves_that_make_no_sense),
         cmocka_unit_test(test_placed_by_hand),

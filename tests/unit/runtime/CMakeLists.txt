@@ -3,6 +3,7 @@ writ_test(NAME runtime_fair SOURCES test_fair.c USES runtime base LIBS libuv LAB
 writ_test(NAME runtime_folder SOURCES test_folder.c USES runtime base)
 writ_test(NAME runtime_files SOURCES test_files.c USES runtime base)
 writ_test(NAME runtime_bypass SOURCES test_bypass.c USES runtime base WRAP pwritev)
+writ_test(NAME runtime_volume SOURCES test_volume.c USES runtime base WRAP fstatvfs)
 writ_test(NAME runtime_threads SOURCES test_threads.c USES runtime base LIBS libuv LABELS threads)
 writ_test(NAME runtime_worker SOURCES test_worker.c USES runtime base LABELS threads)
 writ_test(NAME runtime_peers SOURCES test_peers.c pair.c certificates.c
