@@ -132,12 +132,13 @@ def records(bootstrap, topic, partition=0):
     return r.data[r.at:r.at + max(size, 0)]
 
 
-def first_batch(bootstrap, topic, partition=0):
-    """{codec, producer_id, records} of the first batch of a partition as stored, or None when it is empty."""
-    r = Reader(records(bootstrap, topic, partition))
-    if len(r.data) < 61:
-        return None
-    _, _, _, magic, _, attributes, _, _, _, producer, _, _, count = r.take("qiibIhiqqqhii")
-    if magic != 2:
-        raise NotThere(f"a batch of version {magic}")
-    return {"codec": CODECS[attributes & 7], "producer_id": producer, "records": count}
+def batches(bootstrap, topic, partition=0):
+    """{codec, producer_id} of each batch in the first megabyte of a partition, as stored."""
+    data, at, found = records(bootstrap, topic, partition), 0, []
+    while at + 61 <= len(data):
+        _, length, _, magic, _, attributes, _, _, _, producer = struct.unpack_from(">qiibIhiqqq", data, at)
+        if magic != 2:
+            raise NotThere(f"a batch of version {magic}")
+        found.append({"codec": CODECS[attributes & 7], "producer_id": producer})
+        at += 12 + length
+    return found
