@@ -366,7 +366,7 @@ def test_clocks_and_certificates() -> set[str]:
             p.fire("WritBackupOld", "WritClockDoubted", "WritClockOff", "WritClockUnguarded", by=lambda: n.set(2 * DAY, 1))
             n.set(0, 1)
             p.end("WritBackupOld", "WritClockDoubted", "WritClockOff", "WritClockUnguarded")
-            p.fire("WritClientCertificateEnds", by=lambda: os.replace(Authority(directory).issue("node", ends_in_s=600), file))
+            p.fire("WritClientCertificateEnds", by=lambda: os.replace(Authority(directory).issue("node", "127.0.0.1", ends_in_s=600), file))
             p.fire("WritTlsReloadFailed", by=lambda: Path(file).write_text("no certificate", "utf-8"))
             tls = tls_settings(directory, 90)[1]
             nobody = f"http://127.0.0.1:{node.port_stem()}1"
