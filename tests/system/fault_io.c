@@ -4,7 +4,8 @@
  * FAULT_TRIGGER names it; its text is "<call> <word> <errno>", for example "fdatasync journal 5".
  * FAULT_SYNC_US: by how much each fdatasync takes longer. FAULT_HIDDEN: a path that fopen does not
  * find. FAULT_STALL names a file with eight bytes, a time of CLOCK_MONOTONIC in milliseconds: every
- * write and sync of a regular file waits until then. */
+ * write and sync of a regular file waits until then. FAULT_FREE_BYTES: the free space that every
+ * volume reports. */
 #include <dlfcn.h>
 #include <errno.h>
 #include <fcntl.h>
@@ -14,6 +15,7 @@
 #include <string.h>
 #include <sys/mman.h>
 #include <sys/stat.h>
+#include <sys/statvfs.h>
 #include <sys/uio.h>
 #include <time.h>
 #include <unistd.h>
@@ -158,4 +160,16 @@ FILE *fopen(const char *path, const char *mode)
         return real(path, mode);
     errno = ENOENT;
     return NULL;
+}
+
+int fstatvfs(int fd, struct statvfs *out)
+{
+    static int (*real)(int, struct statvfs *);
+    const char *free_bytes = getenv("FAULT_FREE_BYTES");
+    if (!real)
+        *(void **)&real = dlsym(RTLD_NEXT, "fstatvfs");
+    int rc = real(fd, out);
+    if (rc == 0 && free_bytes)
+        out->f_bfree = out->f_bavail = strtoull(free_bytes, NULL, 10) / out->f_frsize;
+    return rc;
 }

@@ -1,6 +1,6 @@
 """Backups of tiered topics, and clusters that share a store."""
 import concurrent.futures
-import shutil
+import os
 import sys
 
 from object_stores import SmallStore
@@ -65,11 +65,13 @@ def test_local_records_are_saved_while_the_store_fails() -> None:
 def test_a_restore_waits_for_uploads_on_a_nearly_full_disk() -> None:
     """The disk has more than free-space-min, but less than twice as much."""
     with SmallStore() as store, TierNode(store) as first, concurrent.futures.ThreadPoolExecutor(1) as pool:
-        place, least = f"{first.base}/backup", shutil.disk_usage(first.base).free * 2 // 3
+        place = f"{first.base}/backup"
         first.make_tiered(TOPIC, retention=STAYS)
         first.produce(TOPIC, lines(range(100), 100000))
         first.command("backup", place)
-        with TierNode(store, "--set", f"free-space-min={least >> 20}MiB") as second:
+        second = TierNode(store, "--set", "free-space-min=256MiB")
+        second.env["DEV_CLUSTER_WRAP"] = f"env LD_PRELOAD={os.environ['FAULT_IO']} FAULT_FREE_BYTES={384 << 20}"
+        with second:
             second.make_topic("shop.live")
             node.wait(lambda: second.metric("writ_tier_store_ready"), 120)
             store.server.denied.add("put")
