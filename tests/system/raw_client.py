@@ -4,8 +4,6 @@ import struct
 import time
 from typing import Self
 
-from kafka.record.default_records import DefaultRecordBatchBuilder
-
 import node
 
 PRODUCE, OFFSET_COMMIT, FIND_COORDINATOR, DELETE_TOPICS, DELETE_RECORDS = 0, 8, 10, 20, 21
@@ -85,6 +83,8 @@ class Client:
 
 def batch(records: list[tuple[bytes | None, bytes | None]], time_ms: int | None = None,
           producer: tuple[int, int, int] = (-1, -1, -1)) -> bytes:
+    # Not at the top: the tests that run in the environment of another client have no kafka-python.
+    from kafka.record.default_records import DefaultRecordBatchBuilder
     builder = DefaultRecordBatchBuilder(2, 0, producer[0] >= 0, *producer, 1 << 24)
     for i, (key, value) in enumerate(records):
         builder.append(i, time_ms or int(time.time() * 1000), key, value, [])
