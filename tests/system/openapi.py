@@ -38,6 +38,7 @@ BODIES: dict[str, dict[str, Any]] = {
     "LinkSecret": {"secret": "x"}, "LinkCommand": {"topics": ["none"]}, "LinkResync": {"topics": ["none"]},
     "SiteCommand": {}, "ErasureExport": {"format": 1, "erasures": []},
     "AccessRequest": {"access": "off"}, "TokenRequest": {"name": "ci", "role": "viewer"},
+    "TokenExport": {"name": "restored", "role": "viewer", "sha256": "0" * 64, "expires_ms": 0},
     "TopicAccessRequest": {"reason": "for invoices"}, "PasswordChange": {"old_password": "correct horse", "password": "battery staple"},
     "UserRequest": {"password": "correct horse"}, "UserExport": {"users": []},
     "KeyRequest": {"id": "k2", "public_key": KEY}, "RevokeRequest": {"reason": "lost"},
@@ -59,7 +60,12 @@ BEYOND = re.compile(r"must be at (least|most)|more than the \d|min is longer|lat
                     r"to the whole cluster|exactly one of|up to 24h|must be an IP address|must be a host name|"
                     r"needs topics|is required: label or mask|either subject or subjects|"
                     r"does not decrypt|no finding with this code|the code of a finding|a sunset or both|applies only to|"
-                    r"limits nothing|needs a subject|not a safe|regular expression|leave it out|valid Ed25519|up to 7d|twice|is not valid under")
+                    r"limits nothing|needs a subject|not a safe|regular expression|leave it out|valid Ed25519|up to 7d|twice|is not valid under|"
+                    r"specify what identifies|has no meaning (unless|without)|set both or neither|requires partition|"
+                    r"/defaults/|comes from policy_defaults")
+# Parameters whose syntax the document gives only in words. They are tried with these values.
+SPELLED = {"from": ["earliest", "latest", "10m", "2026-12-01T00:00:00Z"], "wait": ["0s"], "heartbeat": ["10s"], "lock": ["30s"],
+           "delay": ["10s"], "key_base64": ["eA=="], "where": ["/a=b"], "release": ["0.4.0"], "receipt": [], "ticket": []}
 VALUES = [None, True, 0, 1, 1.5, 10 ** 12, "", "x", "..", "off", "1h", "forever", "2026-12-01T00:00:00Z", "eA==", KEY,
           "x" * 5000, [], ["a", "a"], [1], [{}], ["/x"], {"a": 1}, {"a": "b"}]
 
@@ -124,33 +130,40 @@ class Judge:
     """Sends requests and collects where the document and the API say different things."""
 
     def __init__(self, api: Api) -> None:
-        self.api, self.sent = api, 0
+        self.api, self.sent, self.token = api, 0, api.node.status["token"]
         self.wrong: list[str] = []
         self.line = http.client.HTTPConnection(api.node.me["admin"].split("//")[1], timeout=60)
 
     def ask(self, allowed: bool, method: str, path: str, body: Any = None,
             headers: dict[str, str] | None = None) -> None:
         text = None if body is None else json.dumps(body)
-        self.line.request(method, path, text, {"Authorization": "Bearer " + self.api.node.status["token"],
+        self.line.request(method, path, text, {"Authorization": "Bearer " + self.token,
                                                "Content-Type": "application/json",
                                                **(headers or {})})
         answer = self.line.getresponse()
         status, told = answer.status, node.parse(answer.read())
         self.sent += 1
+        if path.startswith("/v1/rotate/token") and status == 200:
+            self.token = told["token"]
         errors = told.get("errors", []) if isinstance(told, dict) else []
         codes = {told.get("code")} | {e.get("code") for e in errors} if isinstance(told, dict) else set()
         refused = status in (400, 413, 422) and bool(codes & FORM)
         detail = json.dumps(told)
-        if status >= 500 and status not in (501, 503):
+        # With a rejected token, the remaining requests would test nothing. A session has a login of its own.
+        if (status == 401 and path != "/v1/session") or (status >= 500 and status not in (501, 503)):
             self.wrong.append(f"{status}: {method} {path} {text}")
         elif allowed and refused and not BEYOND.search(detail):
-            self.wrong.append(f"refused, and allowed: {method} {path} {headers or ''} {str(text)[:300]} -> {detail[:300]}")
+            self.wrong.append(f"refused, and allowed: {method} {path} {headers or ''} {str(text)[:300]} -> {json.dumps(errors or told)[:300]}")
         elif not allowed and status < 300:
             self.wrong.append(f"taken, and forbidden: {method} {path} {headers or ''} {str(text)[:300]}")
 
 
 def query(values: dict[str, str]) -> str:
     return "&".join(f"{name}={urllib.parse.quote(value)}" for name, value in values.items())
+
+
+def is_free_text(schema: dict[str, Any]) -> bool:
+    return not schema.get("items", schema).keys() & {"pattern", "enum", "format", "minimum"}
 
 
 def try_parameters(judge: Judge, method: str, path: str, about: dict[str, Any], body: Any) -> None:
@@ -160,8 +173,8 @@ def try_parameters(judge: Judge, method: str, path: str, about: dict[str, Any], 
         kind = p["schema"].get("type")
         values = list(p["schema"].get("enum", [])) + ["x", "0", "1001", "-1", "true", "ASC", "*", '"3"', 'W/"3"',
                                                       "2026-12-01T00:00:00Z", "2026-12-01"]
-        for value in values:
-            typed: Any = value
+        for value in SPELLED.get(p["name"], values) if is_free_text(p["schema"]) else values:
+            typed: Any = [value] if kind == "array" else value
             if kind == "integer" and re.fullmatch(r"-?\d+", value):
                 typed = int(value)
             elif kind == "boolean" and value in ("true", "false"):
