@@ -363,6 +363,7 @@ static void broker_route(struct broker *b, const struct event *ev)
         }
         break;
     case EVENT_STOP:
+        conn_stop_all(b);
         store_save_watermarks(b->store);
         store_sync_soon(b->store);
         break;

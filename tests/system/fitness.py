@@ -1,6 +1,9 @@
 """A node whose disk hangs gives up its roles and returns, and a turn to restart names the topics that it interrupts."""
+import concurrent.futures
 import json
 import os
+import re
+import signal
 import struct
 import sys
 import time
@@ -8,6 +11,7 @@ from typing import Any
 
 from cluster import Cluster
 from deleting import apply
+from raw_client import Client
 
 import node
 
@@ -62,6 +66,29 @@ def test_a_controller_with_a_hung_disk_gives_up_every_role() -> None:
         finally:
             c.stall(ill, 0)
         node.wait(lambda: all(len(isr) == 3 for isr in in_sync(well)))
+
+
+def test_a_stopping_node_keeps_no_client_waiting_for_its_disk() -> None:
+    def received_bytes() -> int:
+        return int(re.search(r"(?m)^writ_kafka_received_bytes_total (\d+)", c.http("GET", "/metrics")[1])[1])
+
+    for cores in 2, 16:  # the second has network threads
+        with Stallable("--nodes", "1", "--governance", "off", "--set", f"cores={cores}", "--set", "stop-grace=5m",
+                       "--set", "log-level=error") as c, Client(c) as idle, Client(c) as busy, \
+                concurrent.futures.ThreadPoolExecutor(1) as pool:
+            c.produce("t", ["creates the topic"])
+            idle.produce("t", 0, [(None, b"first")])
+            before = received_bytes()
+            c.stall(1, 600)
+            try:
+                written = pool.submit(busy.produce, "t", 0, [(None, b"x" * 5000)])
+                node.wait(lambda before=before: received_bytes() > before + 5000)
+                os.kill(c.pid(), signal.SIGTERM)
+                assert idle.socket.recv(1) == b"" and not written.done()
+            finally:
+                c.stall(1, 0)
+            written.result()
+            assert busy.socket.recv(1) == b""
 
 
 def test_a_turn_names_the_topics_that_it_interrupts() -> None:

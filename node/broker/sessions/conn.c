@@ -126,6 +126,22 @@ static void row_begin(struct broker *b, struct request_row *row)
     row->handler->begin(b, row);
 }
 
+static void conn_emit_close(struct broker *b, struct conn *c, const char *why)
+{
+    struct effect *e = broker_effect(b, EFFECT_CLOSE);
+    e->conn = c->id;
+    e->message = why;
+    c->closing = true;
+}
+
+/* A stopping node reads no more requests, but its disk can keep it running for long. A client
+ * whose connection stayed open would wait all that time instead of asking another node. */
+static void conn_close_if_finished(struct broker *b, struct conn *c)
+{
+    if (b->sessions.is_stopping && c->node == PEER_CLIENT && !c->first && !c->closing)
+        conn_emit_close(b, c, "this node is stopping");
+}
+
 /* Sends what is ready from the head of the line, and begins what waited for its turn. */
 static void conn_pump(struct broker *b, struct conn *c)
 {
@@ -152,6 +168,7 @@ static void conn_pump(struct broker *b, struct conn *c)
         row_free(b, row);
     }
     c->pumping = false;
+    conn_close_if_finished(b, c);
 }
 
 void row_begin_answer(struct broker *b, const struct request_row *row)
@@ -239,11 +256,16 @@ static void conn_send_aside(struct broker *b, uint64_t id, struct buf *frame)
 
 void conn_end(struct broker *b, struct conn *c, const char *why)
 {
-    c->closing = true;
     b->metrics.conns_refused++;
-    struct effect *e = broker_effect(b, EFFECT_CLOSE);
-    e->conn = c->id;
-    e->message = why;
+    conn_emit_close(b, c, why);
+}
+
+void conn_stop_all(struct broker *b)
+{
+    size_t at = 0;
+    b->sessions.is_stopping = true;
+    for (struct conn *c; (c = idmap_next(&b->sessions.conns, &at));)
+        conn_close_if_finished(b, c);
 }
 
 /* While a backup is restored into an empty cluster clients find it as if it were not there yet:

@@ -128,6 +128,8 @@ void conn_close(struct broker *b, struct conn *c, const char *why); /* EFFECT_CL
 /* The same without a protocol violation; the caller does the logging. `why` must outlive the
  * step. */
 void conn_end(struct broker *b, struct conn *c, const char *why);
+/* Closes each client's connection as soon as its requests have been answered. */
+void conn_stop_all(struct broker *b);
 void conn_expire_rows(struct broker *b); /* those whose deadline has passed */
 void conn_free_all(struct broker *b);
 /* Returns CLUSTER_AUTHORIZATION_FAILED (31) if a client claims to be a replica. Only nodes may,

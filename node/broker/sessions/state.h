@@ -44,6 +44,7 @@ struct sessions {
     struct request_row *free_rows;
     size_t free_rows_n;
     uint64_t next_row_id;
+    bool is_stopping;                              /* conn_stop_all was called */
     struct deadlines deadlines;                    /* of rows */
     size_t fetch_sessions_n, fetch_sessions_bytes; /* of consumers */
     struct map shares;                             /* share sessions, by group and member */
