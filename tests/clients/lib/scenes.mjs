@@ -285,8 +285,9 @@ class Group {
     this.needs(1);
     const ends = Object.fromEntries(await Promise.all(ALL.map(async (p) => [p, await this.client.end(this.topic, p)])));
     const want = JSON.stringify(ends);
-    await until(async () => JSON.stringify(await this.client.offsets(this.id, this.topic)) === want,
-      `the committed offsets are the ends ${want}`, 20);
+    let seen;
+    await until(async () => (seen = JSON.stringify(await this.client.offsets(this.id, this.topic))) === want,
+      `the committed offsets are the ends ${want}`, 20).catch((e) => check(false, `${e.message}; they are ${seen}`));
     return 'every partition is committed up to its end';
   }
 

@@ -98,6 +98,7 @@ const client = {
         const stream = await mine.consume({topics: [topic], mode: MessagesStreamModes.COMMITTED,
           fallbackMode: 'earliest', autocommit: 500});
         stream.on('data', (m) => onRecord(m.partition, m.offset, m.value));
+        stream.on('autocommit', (e) => e && console.error('autocommit:', told(e)));
         stream.on('error', again);
       } catch (e) {
         await again(e);
