@@ -76,7 +76,7 @@ struct layout_node {
     bool is_draining;
     bool is_lost;               /* down for so long that its replicas are rebuilt */
     int32_t sending, receiving; /* slots of the moves in progress */
-    int64_t disk_bytes;         /* size of its volume; 0: unknown */
+    int64_t disk_bytes;         /* of its volume, less the file system's reserve; 0: unknown */
     int64_t other_bytes;        /* used on the volume by anything but replicas */
     int64_t leaving_bytes;      /* of replicas that moves in progress will remove */
 };

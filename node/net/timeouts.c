@@ -95,8 +95,9 @@ static bool waits_for_quota(struct conn *c)
 static const char *overdue(struct conn *c, uint64_t now_ms)
 {
     const struct net_config *k = &c->net->config;
+    /* A halted node discards no input, so closing would reset the connection and lose output. */
     if (c->draining)
-        return now_ms - c->active_ms > DRAIN_MS ? "peer does not close" : NULL;
+        return !c->net->halted && now_ms - c->active_ms > DRAIN_MS ? "peer does not close" : NULL;
     if (c->proving && c->kind == CONN_REPLICA)
         return now_ms - c->active_ms > conn_proof_timeout_ms(c->net) && !conn_is_progressing(c)
                    ? "the handshake timed out"

@@ -520,6 +520,11 @@ void world_set_volume(struct world *w, uint64_t total_bytes, uint64_t reserved_b
                                    .watermark_bytes = w->watermark_bytes});
 }
 
+void world_begin_stop(struct world *w)
+{
+    world_event(w, &(struct event){.kind = EVENT_STOP});
+}
+
 void world_set_lease(struct world *w, int64_t until_ms)
 {
     world_event(w, &(struct event){.kind = EVENT_LEASE, .lease_until_ms = until_ms});

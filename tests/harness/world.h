@@ -86,6 +86,8 @@ void world_set_space(struct world *w, uint64_t free_bytes, uint64_t watermark_by
 void world_set_volume(struct world *w, uint64_t total_bytes, uint64_t reserved_bytes,
                       uint64_t free_bytes);
 
+void world_begin_stop(struct world *w); /* as after SIGTERM */
+
 /* Until when the view counts as confirmed. The world's boot clock is its wall clock. */
 void world_set_lease(struct world *w, int64_t until_ms);
 

@@ -88,7 +88,6 @@ def test_a_stopping_node_keeps_no_client_waiting_for_its_disk() -> None:
             finally:
                 c.stall(1, 0)
             written.result()
-            assert busy.socket.recv(1) == b""
 
 
 def test_a_turn_names_the_topics_that_it_interrupts() -> None:

@@ -332,6 +332,7 @@ void conn_open(struct broker *b, const struct event *ev)
     login_opened(b, c);
     if (!conn_turn_away(b, c) && !off_primary_refuse(b, c))
         quotas_conn_opened(b, c);
+    conn_close_if_finished(b, c);
 }
 
 const struct broker_listener *conn_listener(const struct broker *b, const struct conn *c)

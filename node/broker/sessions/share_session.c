@@ -94,7 +94,8 @@ void share_sessions_lose(struct broker *b, struct conn *c)
 {
     for (struct share_session *s = LIST_FIRST(&c->shares), *next; s; s = next) {
         next = LIST_NEXT(s, link);
-        if (b->fx) /* otherwise the broker itself is being freed */
+        /* The member is not at fault if the broker stops, or is being freed. */
+        if (b->fx && !b->sessions.is_stopping)
             s->lost(b, s);
         share_session_close(b, s);
     }

@@ -286,6 +286,27 @@ static void test_a_lost_connection_counts_and_a_close_does_not(void **state)
     world_free(w);
 }
 
+static void test_a_stop_disconnects_members_without_failing_their_records(void **state)
+{
+    (void)state;
+    uint64_t c;
+    struct world *w = open_queue(3, &c);
+    struct member *holder = member_new(w, "holder"), *waiter = member_new(w, "waiter");
+    assert_acquired(w, fetch(holder), "0-2x1");
+    waiter->req.max_wait_ms = 2000;
+    send_fetch(waiter);
+    world_run_ms(w, 100);
+    world_begin_stop(w);
+    uint64_t late = world_connect(w);
+    world_run_ms(w, 1000);
+    assert_true(world_closed(w, holder->c) && world_closed(w, late));
+    assert_false(world_closed(w, waiter->c));
+    assert_acquired(w, partition_of(world_receive(w, waiter->c)), "");
+    world_run_ms(w, 100);
+    assert_true(world_closed(w, waiter->c));
+    world_free(w);
+}
+
 static void test_a_fetch_waits(void **state)
 {
     (void)state;
@@ -669,6 +690,7 @@ int main(void)
         cmocka_unit_test(test_a_new_group_starts_by_its_setting),
         cmocka_unit_test(test_sessions),
         cmocka_unit_test(test_a_lost_connection_counts_and_a_close_does_not),
+        cmocka_unit_test(test_a_stop_disconnects_members_without_failing_their_records),
         cmocka_unit_test(test_a_fetch_waits),
         cmocka_unit_test(test_fetched_bytes_count_against_the_quota),
         cmocka_unit_test(test_offsets_are_described_altered_and_deleted),

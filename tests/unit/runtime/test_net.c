@@ -704,6 +704,21 @@ static void test_close_after_answer(void **state)
     tear_down(&w);
 }
 
+/* It reads nothing, so the unread input would make the kernel drop the rest of a response. */
+static void test_a_halted_node_only_shuts_its_side(void **state)
+{
+    (void)state;
+    struct world w;
+    uint8_t byte;
+    set_up(&w, 64 << 20, 1000);
+    net_halt(w.net);
+    net_close(w.net, w.conn, "test");
+    spin_ms(&w, 2500);
+    assert_int_equal(read(w.peer, &byte, 1), 0);
+    assert_int_equal(w.closed, 0);
+    tear_down(&w);
+}
+
 /* Thousands of small requests in one read: a part of them each turn, all in the end. */
 static void test_many_small_requests(void **state)
 {
@@ -754,6 +769,7 @@ int main(void)
         cmocka_unit_test(test_never_reading_peer_is_closed_while_it_rests),
         cmocka_unit_test(test_unread_answers_are_dropped_for_room),
         cmocka_unit_test(test_close_after_answer),
+        cmocka_unit_test(test_a_halted_node_only_shuts_its_side),
         cmocka_unit_test(test_many_small_requests),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
