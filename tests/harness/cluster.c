@@ -260,6 +260,8 @@ static void node_arm_tick(struct cluster *c, struct sim_node *n)
                  at_us - c->now_us);
 }
 
+const struct cluster *cluster_stepping;
+
 void cluster_event(struct cluster *c, struct sim_node *n, struct event *ev)
 {
     struct effects fx = n->fx; /* the list in use; steps do not nest */
@@ -270,6 +272,7 @@ void cluster_event(struct cluster *c, struct sim_node *n, struct event *ev)
     cluster_note(c, &c->now_us, sizeof c->now_us);
     cluster_note(c, &ev->kind, sizeof ev->kind);
     c->stepping = n->at;
+    cluster_stepping = c;
     struct batch_notes *notes = NULL; /* about every other frame comes from a network thread */
     if (ev->frame && c->now_us % 2)
         ev->notes = notes = broker_inspect(buf_bytes(ev->frame), ev->kind == EVENT_PEER_RESPONSE);

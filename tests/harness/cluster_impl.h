@@ -515,6 +515,8 @@ void cluster_add_standby(struct cluster *c, const struct cluster_options *o,
 void cluster_open_apart(struct cluster *c, const struct cluster *source,
                         const struct cluster_options *o, const struct workload *workload);
 void cluster_close_apart(struct cluster *c); /* frees it */
+/* The cluster whose broker made the latest step, which can be one that was opened apart. */
+extern const struct cluster *cluster_stepping;
 void cluster_until(struct cluster *c, int64_t until_us);
 struct store_config cluster_store_config(const struct sim_node *n);
 

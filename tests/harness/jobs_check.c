@@ -54,7 +54,7 @@ bool job_may_be_finished(const struct jobs *j, const struct job *job)
 struct observation observation_of(const struct queue *core)
 {
     struct observation o = {.c = observed_cluster};
-    if (!observed)
+    if (!observed || cluster_stepping != observed_cluster)
         return o;
     o.node = &o.c->node[o.c->stepping];
     o.queue = LIST_FIRST(&o.node->broker->queues.led);
@@ -90,7 +90,7 @@ void jobs_observe_open(const struct queue_state *state, struct queue_time time)
     struct jobs *j = observed;
     while (j && !slice_eq_str(state->name.group, j->group))
         j = j->next;
-    if (!j)
+    if (!j || cluster_stepping != observed_cluster)
         return;
     const struct sim_node *n = &observed_cluster->node[observed_cluster->stepping];
     const struct partition *p =
