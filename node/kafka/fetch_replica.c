@@ -1,5 +1,6 @@
 /* Fetch: followers. Who may call itself one, whether its log is a beginning of this one, and how
  * far it is. */
+#include "broker/lease.h"
 #include "broker/partitions/isr.h"
 #include "broker/partitions/offsets.h"
 #include "broker/partitions/standby/standby.h"
@@ -98,6 +99,12 @@ bool fetch_has_parted(struct broker *b, struct fetch_part *part)
     const struct partition *p = part->partition;
     if (part->last_epoch < 0)
         return false;
+    /* The standby may have copied these records from a leader that has replaced this one. */
+    if (part->last_epoch > p->leader_epoch && fetch_is_by_standby(fetch_row(part)) &&
+        !lease_confirmed(b)) {
+        part->error = WIRE_E_NOT_LEADER_OR_FOLLOWER;
+        return true;
+    }
     plog_epoch_end(p->log, part->last_epoch, &part->diverging_epoch, &part->diverging_end);
     part->diverges = replica_diverges(part->last_epoch, part->offset, part->diverging_epoch,
                                       part->diverging_end);

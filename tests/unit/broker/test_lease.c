@@ -2,6 +2,8 @@
  * whose view was not confirmed in time. */
 #include "governed.h"
 
+#include "kafka/fetch.h"
+
 static const char good[] = "{\"id\":\"a\",\"total\":3}";
 
 static void assert_stale(const struct client_outcome *o)
@@ -138,6 +140,30 @@ static void test_before_acknowledgement(void **state)
     bytes_free(&batch);
 }
 
+/* The standby may have its last record from the leader that has replaced this one. */
+static void test_a_standby_is_ahead(void **state)
+{
+    (void)state;
+    struct world *w = world_new(
+        &(struct world_options){.seed = 2, .lease_checked = true, .governance_off = true});
+    uint64_t c = world_connect(w);
+    client_create_topic(w, c, "plain", 1);
+    assert_int_equal(client_produce_text(w, c, "plain", 0, "x").error, 0);
+    struct partition *p = topic_by_name(world_broker(w), SLICE_LIT("plain"))->partition[0];
+    struct conn conn = {.is_link = true};
+    struct request_row row = {.conn = &conn};
+    struct fetch_work work = {.owner = &row, .follower = -1};
+    for (int has_lease = 0; has_lease < 2; has_lease++) {
+        struct fetch_part part = {
+            .work = &work, .partition = p, .offset = 2, .last_epoch = p->leader_epoch + 1};
+        world_set_lease(w, has_lease ? INT64_MAX : world_now_ms(w) - 1);
+        assert_true(fetch_has_parted(world_broker(w), &part));
+        assert_int_equal(part.diverges, has_lease);
+        assert_int_equal(part.error, has_lease ? 0 : WIRE_E_NOT_LEADER_OR_FOLLOWER);
+    }
+    world_free(w);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -146,6 +172,7 @@ int main(void)
         cmocka_unit_test(test_rights),
         cmocka_unit_test(test_before_append),
         cmocka_unit_test(test_before_acknowledgement),
+        cmocka_unit_test(test_a_standby_is_ahead),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
