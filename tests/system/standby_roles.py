@@ -212,6 +212,29 @@ def test_a_primary_without_a_link_is_deposed():
         assert write_error(a, "t") == NOT_ENOUGH_REPLICAS and values(a, "t") == ["x"]
 
 
+def test_a_resync_hides_the_surplus_until_it_is_removed():
+    """The primary's catalogue arrives first, and may lack the masks of those records."""
+    with balanced() as (a, b):
+        a.produce("t", ["old"])
+        b.await_records(a, "t")
+        b.kill()
+        a.produce("t", ["surplus"])
+        a.kill()
+        b.start()
+        b.fail_over()
+        b.produce("t", ["new"])
+        b.new_topic("later")
+        b.balancer.stalled_topic = topic_id(b, "t")
+        a.start()
+        a.await_role("deposed")
+        assert values(a, "t") == ["old", "surplus"]
+        a.command("link", "resync", "site", "--save", f"{a.base}/surplus")
+        wait(lambda: a.http("GET", "/v1/topics/later/partitions")[0] == 200, seen=a.link_status)
+        assert values(a, "t") == ["old"]
+        b.balancer.stalled_topic = None
+        a.await_records(b, "t")
+
+
 def test_a_primary_outlasts_its_standby():
     with pair() as (a, b):
         a.produce("t", ["x"])

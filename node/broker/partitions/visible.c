@@ -2,13 +2,16 @@
 #include "broker/partitions/visible.h"
 #include "broker/partitions/retry_delay.h"
 #include "broker/partitions/standby/checkpoint_hold.h"
+#include "broker/partitions/standby/standby.h"
 #include "broker/partitions/transactions/stable.h"
+
+#include "base/minmax.h"
 
 int64_t visible_offset(const struct broker *b, bool skips_delay, struct partition *p,
                        bool committed)
 {
     if (committed && checkpoint_held_offset(p) < INT64_MAX)
         p->checkpoint.has_readers = true;
-    return ladder_bound(b, p, skips_delay,
-                        committed ? partition_stable_offset(p) : p->high_watermark);
+    int64_t end = committed ? partition_stable_offset(p) : p->high_watermark;
+    return ladder_bound(b, p, skips_delay, min_i64(end, standby_hidden_from(b, p)));
 }

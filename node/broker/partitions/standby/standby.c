@@ -1,5 +1,6 @@
 #include "broker/partitions/standby/standby.h"
 
+#include "base/minmax.h"
 #include "catalogue/links/links.h"
 #include "log/clean.h"
 
@@ -47,6 +48,17 @@ int64_t standby_replaced_from(const struct partition *p)
     (void)history_locate(view_history(p->topic->view, p->index), plog_end_offset(p->log),
                          standby_last_epoch(p), &offset);
     return offset;
+}
+
+int64_t standby_hidden_from(const struct broker *b, const struct partition *p)
+{
+    if (!site_copies(&b->view->site) || b->view->site.status.resynced_ms == 0)
+        return INT64_MAX;
+    int32_t last_epoch = standby_last_epoch(p);
+    if (!standby_is_from_before_resync(b, p, plog_end_offset(p->log), last_epoch))
+        return INT64_MAX;
+    int64_t from = standby_is_saved_namesake(b, p, last_epoch) ? 0 : standby_replaced_from(p);
+    return max_i64(from, partition_start(p));
 }
 
 /* In each case the leader may be copying the log again, and so have less than any follower. */

@@ -31,6 +31,9 @@ bool standby_surplus_is_saved(const struct broker *b, const struct partition *p,
                               int32_t last_epoch);
 /* The offset from which the primary's changes of history have replaced this log, or its end. */
 int64_t standby_replaced_from(const struct partition *p);
+/* The offset from which clients may not read, or INT64_MAX. A resync brings the primary's catalogue
+ * before the surplus is removed, and that may lack the masks and Grants which protected it. */
+int64_t standby_hidden_from(const struct broker *b, const struct partition *p);
 /* On the leader: may a follower with this log delete acknowledged records that the leader lacks? */
 bool standby_accepts_loss(const struct broker *b, const struct partition *p, int64_t end,
                           int32_t last_epoch);
