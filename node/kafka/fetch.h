@@ -16,6 +16,14 @@ static inline bool fetch_is_by_standby(const struct request_row *row)
     return row->conn && row->conn->is_link;
 }
 
+/* c is NULL if the connection is gone. */
+static inline enum audience fetch_audience(const struct conn *c, bool searches)
+{
+    if (c && c->backs_up)
+        return AUDIENCE_BACKUP;
+    return searches || (c && !conn_is_application(c)) ? AUDIENCE_TOOL : AUDIENCE_APPLICATION;
+}
+
 /* ---- fetch_response.c ---- */
 
 /* Looks up the requested topic by name or ID. */

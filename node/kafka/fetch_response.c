@@ -99,8 +99,8 @@ static void fetch_fill(const struct broker *b, const struct fetch_part *part,
     const struct fetch_work *work = part->work;
     o->high_watermark = o->last_stable_offset = p->high_watermark;
     if (work->follower < 0) {
-        o->high_watermark = visible_offset(b, work->skips_delay, part->partition, false);
-        o->last_stable_offset = visible_offset(b, work->skips_delay, part->partition, true);
+        o->high_watermark = visible_offset(b, work->audience, part->partition, false);
+        o->last_stable_offset = visible_offset(b, work->audience, part->partition, true);
     }
     o->log_start_offset = p->lead || work->has_rack ? start_for_clients(p) : -1;
     if (work->follower >= 0 && p->lead) {

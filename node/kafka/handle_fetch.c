@@ -515,7 +515,7 @@ static void fetch_begin(struct broker *b, struct request_row *row)
     work->reports_withheld = conn_has_private_apis(row->conn);
     /* Only the search for a key's records (events/keys) fetches like this. */
     bool searches = row->conn->by_gateway && req->reports_state && !work->committed;
-    work->skips_delay = !conn_is_application(row->conn) || searches;
+    work->audience = fetch_audience(row->conn, searches);
     work->has_rack = follower < 0 && req->rack_id.n > 0;
     work->broker_epoch = (uint64_t)req->replica_state.replica_epoch;
     work->view_version = work->clearance_version = b->view->version;

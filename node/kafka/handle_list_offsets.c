@@ -9,6 +9,7 @@
 #include "broker/partitions/visible.h"
 #include "broker/sessions/off_primary.h"
 #include "kafka/clearance.h"
+#include "kafka/fetch.h"
 #include "kafka/handlers.h"
 #include "kafka/restoring.h"
 
@@ -36,8 +37,7 @@ static int16_t list_not_known(int16_t version)
 static int64_t list_end(const struct broker *b, const struct request_row *row, struct partition *p)
 {
     const struct wire_list_offsets_request *req = row->request;
-    return visible_offset(b, row->conn && !conn_is_application(row->conn), p,
-                          req->isolation_level != 0);
+    return visible_offset(b, fetch_audience(row->conn, false), p, req->isolation_level != 0);
 }
 
 /* Hides offsets beyond the visible end. A new leader does not yet know the previous high

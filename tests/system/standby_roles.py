@@ -231,6 +231,7 @@ def test_a_resync_hides_the_surplus_until_it_is_removed():
         a.command("link", "resync", "site", "--save", f"{a.base}/surplus")
         wait(lambda: a.http("GET", "/v1/topics/later/partitions")[0] == 200, seen=a.link_status)
         assert values(a, "t") == ["old"]
+        assert "1 record" in a.command("link", "resync", "site", "--save", f"{a.base}/again").stdout
         b.balancer.stalled_topic = None
         a.await_records(b, "t")
 

@@ -14,7 +14,7 @@ int64_t fetch_limit(const struct broker *b, const struct fetch_part *part)
     const struct fetch_work *work = part->work;
     struct partition *p = part->partition;
     return work->follower >= 0 ? plog_written_offset(p->log)
-                               : visible_offset(b, work->skips_delay, p, work->committed);
+                               : visible_offset(b, work->audience, p, work->committed);
 }
 
 static void fetch_find_local(struct broker *b, struct fetch_part *part, int64_t limit, uint64_t max)

@@ -7,6 +7,7 @@
 #define BROKER_PARTITIONS_FETCH_WAIT_H
 
 #include "broker/partitions/masks/redact.h"
+#include "broker/partitions/visible.h"
 #include "log/gaps.h"
 
 struct fetch_session;
@@ -68,9 +69,9 @@ struct fetch_work {
     struct arena *arena;       /* borrowed */
     struct broker_timer timer; /* must run while parts are linked; the owner sets `fire` */
     int32_t min_bytes;         /* appends resume it only when so many may be available */
-    bool skips_delay;          /* sees records of a retry topic that are not yet due */
-    bool dirty;                /* on the list of reads to resume before the step ends */
-    bool is_only_invited;      /* on that list because of fetch_invite alone */
+    enum audience audience;
+    bool dirty;           /* on the list of reads to resume before the step ends */
+    bool is_only_invited; /* on that list because of fetch_invite alone */
     struct fetch_work *dirty_next;
     struct fetch_part *part;
     uint32_t parts_n, parts_cap;

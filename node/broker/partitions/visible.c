@@ -7,11 +7,13 @@
 
 #include "base/minmax.h"
 
-int64_t visible_offset(const struct broker *b, bool skips_delay, struct partition *p,
+int64_t visible_offset(const struct broker *b, enum audience audience, struct partition *p,
                        bool committed)
 {
     if (committed && checkpoint_held_offset(p) < INT64_MAX)
         p->checkpoint.has_readers = true;
     int64_t end = committed ? partition_stable_offset(p) : p->high_watermark;
-    return ladder_bound(b, p, skips_delay, min_i64(end, standby_hidden_from(b, p)));
+    if (audience != AUDIENCE_BACKUP)
+        end = min_i64(end, standby_hidden_from(b, p));
+    return ladder_bound(b, p, audience != AUDIENCE_APPLICATION, end);
 }

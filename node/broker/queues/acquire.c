@@ -289,8 +289,9 @@ void led_queue_acquire(struct broker *b, struct queue_take_part *part, struct qu
         queue_clear_keys(q->core, b->now_ms);
     if (!queue_claim_admits(b, q, take, budget))
         return;
-    queue_reader_init(&a.reader, q,
-                      visible_offset(b, false, q->partition, take->settings.committed));
+    queue_reader_init(
+        &a.reader, q,
+        visible_offset(b, AUDIENCE_APPLICATION, q->partition, take->settings.committed));
     int64_t due_in_ms = ladder_due_in_ms(b, q->partition);
     if (due_in_ms != INT64_MAX)
         led_queue_wake_in(b, q, due_in_ms > 0 ? due_in_ms : 1);

@@ -227,7 +227,7 @@ static void batch_build(struct broker *b, struct led_queue *q)
         writer->failing_ms = 0;
         return;
     }
-    queue_reader_init(&reader, q, visible_offset(b, true, q->partition, false));
+    queue_reader_init(&reader, q, visible_offset(b, AUDIENCE_TOOL, q->partition, false));
     for (size_t i = 0; i < letters.n && found == QUEUE_READ_FOUND; i++) {
         int64_t offset = letters.letter[i].offset;
         bool is_first = writer->builder.records_count == 0;

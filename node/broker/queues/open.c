@@ -172,7 +172,8 @@ static int64_t start_of(struct broker *b, struct partition *p, struct slice grou
         !(webhook_name_of_group(group).n ? partition_find_time(b, p, start_ms, &found) == TIER_FOUND
                                          : find_record(b, p, start_ms, search, &found)))
         return -1;
-    return found.offset >= 0 ? found.offset : visible_offset(b, false, p, s->committed);
+    return found.offset >= 0 ? found.offset
+                             : visible_offset(b, AUDIENCE_APPLICATION, p, s->committed);
 }
 
 /* Without a start, only an existing queue can be opened, which thus does not wait for the tier. */

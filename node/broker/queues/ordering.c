@@ -44,7 +44,7 @@ void led_queue_update_keys(struct broker *b, struct led_queue *q)
     struct queue_reader reader;
     (void)led_queue_policy(b, q);
     if (q->ordered) {
-        queue_reader_init(&reader, q, visible_offset(b, false, q->partition, false));
+        queue_reader_init(&reader, q, visible_offset(b, AUDIENCE_APPLICATION, q->partition, false));
         (void)led_queue_read_keys(b, &reader);
     } else if (q->has_worker) { /* otherwise the group's takes may still ask for ordering */
         queue_clear_keys(q->core, b->now_ms);

@@ -149,7 +149,7 @@ void queues_serve_ask(struct broker *b, struct peer_incoming *in)
         return;
     }
     struct led_queue *q = led_queue_find(p, name.group);
-    be64_put(end, (uint64_t)visible_offset(b, false, p, q && q->settings.committed));
+    be64_put(end, (uint64_t)visible_offset(b, AUDIENCE_APPLICATION, p, q && q->settings.committed));
     if (q && in->payload.p[0] == QUEUE_ASK_CLOSE)
         led_queue_close(b, q, WIRE_E_NOT_LEADER_OR_FOLLOWER);
     else if (!q && in->payload.p[0] == QUEUE_ASK_OPEN)

@@ -2,6 +2,7 @@
 
 #include "base/minmax.h"
 #include "catalogue/links/links.h"
+#include "catalogue/standby/checkpoint.h"
 #include "log/clean.h"
 
 /* A failover changes the history of all partitions, and later ones begin in an epoch of its term.
@@ -52,7 +53,8 @@ int64_t standby_replaced_from(const struct partition *p)
 
 int64_t standby_hidden_from(const struct broker *b, const struct partition *p)
 {
-    if (!site_copies(&b->view->site) || b->view->site.status.resynced_ms == 0)
+    /* Once the site has caught up, a log that predates a change of history is the primary's. */
+    if (!site_copies(&b->view->site) || view_checkpoint(b->view)->state != CHECKPOINT_AWAITED)
         return INT64_MAX;
     int32_t last_epoch = standby_last_epoch(p);
     if (!standby_is_from_before_resync(b, p, plog_end_offset(p->log), last_epoch))
