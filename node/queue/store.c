@@ -122,7 +122,8 @@ static void page_set(struct stored_queue *row, int64_t number, struct slice byte
 static int64_t unfinished_below(const struct stored_queue *row, int64_t front)
 {
     int64_t n = 0;
-    for (const struct stored_page *page = row->page; page < row->page + row->pages_n; page++) {
+    for (size_t i = 0; i < row->pages_n; i++) {
+        const struct stored_page *page = &row->page[i];
         struct slice bytes = slice_of(page->bytes, page->n);
         struct queue_stored_span span;
         int64_t left = front - page->number * QUEUE_PAGE_OFFSETS;
