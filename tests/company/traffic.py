@@ -70,6 +70,16 @@ class Traffic:
         """For each everyday record that was sent in this period, the seconds until its acknowledgement, or until now."""
         return waits_of(r for r in self.books.sent.copy() if r.producer == "services" and since <= r.sent_at <= until)
 
+    def describe_waits(self, since, least_s):
+        """Describes the everyday records that were sent since then and have waited that long, with times as in the nodes' logs."""
+        def clock(at):
+            return time.strftime("%T", time.gmtime(time.time() - time.monotonic() + min(at, time.monotonic())))
+
+        records = [r for r in self.books.sent.copy() if r.producer == "services" and since <= r.sent_at and waits_of([r])[0] >= least_s]
+        places = {(r.topic, r.partition) for r in records}
+        first = ", ".join(f"{r.topic}/{r.partition} from {clock(r.sent_at)} to {clock(r.acknowledged_at)}" for r in records[:10])
+        return f"{len(records)} everyday records in {len(places)} partitions waited {least_s} s or more: {first}"
+
     def pending(self, until):
         """Describes the everyday records that were sent before this time and are not acknowledged yet."""
         places = [(r.topic, r.partition) for r in self.books.sent.copy()

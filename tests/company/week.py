@@ -119,4 +119,5 @@ class Week:
         self.rows.append(row)
         self.company.say(f"  longest pause {row.pause_s:.1f} s; {row.status}")
         if self.is_timed:
-            self.check("pause", row.pause_s < PAUSE_MAX_S, f"a write waited {row.pause_s:.1f} s")
+            self.check("pause", row.pause_s < PAUSE_MAX_S,
+                       f"a write waited {row.pause_s:.1f} s; {self.traffic.describe_waits(start, PAUSE_MAX_S / 2)}")
