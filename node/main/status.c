@@ -15,6 +15,7 @@
 #include "base/json.h"
 #include "base/version.h"
 #include "catalogue/changes.h"
+#include "disk/volume.h"
 #include "oidc/oidc.h"
 #include "otlp/otlp.h"
 #include "policy/personal.h"
@@ -24,16 +25,13 @@
 #include <dirent.h>
 #include <inttypes.h>
 #include <stdio.h>
-#include <sys/statvfs.h>
 #include <time.h>
 #include <unistd.h>
 
 static uint64_t free_bytes(const struct node *n)
 {
-    struct statvfs v;
-    if (fstatvfs(n->folder.dir_fd, &v) < 0)
-        return 0;
-    return (uint64_t)v.f_bavail * v.f_frsize;
+    struct volume_space space;
+    return volume_measure(n->folder.dir_fd, &space) ? space.free_bytes : 0;
 }
 
 static bool lacks_space(const struct node *n)

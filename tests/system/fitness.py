@@ -2,7 +2,6 @@
 import concurrent.futures
 import json
 import os
-import re
 import signal
 import struct
 import sys
@@ -11,6 +10,7 @@ from typing import Any
 
 from cluster import Cluster
 from deleting import apply
+from disk import metric
 from raw_client import Client
 
 import node
@@ -69,20 +69,18 @@ def test_a_controller_with_a_hung_disk_gives_up_every_role() -> None:
 
 
 def test_a_stopping_node_keeps_no_client_waiting_for_its_disk() -> None:
-    def received_bytes() -> int:
-        return int(re.search(r"(?m)^writ_kafka_received_bytes_total (\d+)", c.http("GET", "/metrics")[1])[1])
-
+    received = "writ_kafka_received_bytes_total"
     for cores in 2, 16:  # the second has network threads
         with Stallable("--nodes", "1", "--governance", "off", "--set", f"cores={cores}", "--set", "stop-grace=5m",
                        "--set", "log-level=error") as c, Client(c) as idle, Client(c) as busy, \
                 concurrent.futures.ThreadPoolExecutor(1) as pool:
             c.produce("t", ["creates the topic"])
             idle.produce("t", 0, [(None, b"first")])
-            before = received_bytes()
+            before = metric(c, received)
             c.stall(1, 600)
             try:
                 written = pool.submit(busy.produce, "t", 0, [(None, b"x" * 5000)])
-                node.wait(lambda before=before: received_bytes() > before + 5000)
+                node.wait(lambda c=c, before=before: metric(c, received) > before + 5000)
                 os.kill(c.pid(), signal.SIGTERM)
                 assert idle.socket.recv(1) == b"" and not written.done()
             finally:
