@@ -61,9 +61,9 @@ BEYOND = re.compile(r"must be at (least|most)|more than the \d|min is longer|lat
                     r"needs topics|is required: label or mask|either subject or subjects|"
                     r"does not decrypt|no finding with this code|the code of a finding|a sunset or both|applies only to|"
                     r"limits nothing|needs a subject|not a safe|regular expression|leave it out|valid Ed25519|up to 7d|twice|is not valid under|"
-                    r"specify what identifies|has no meaning (unless|without)|set both or neither|requires partition|"
+                    r"specify what identifies|has no meaning (unless|without)|set both or neither|"
                     r"/defaults/|comes from policy_defaults")
-# Parameters whose syntax the document gives only in words. They are tried with these values.
+# Parameters whose syntax the document gives only in words. These values must be accepted, and no other may cause a 5xx.
 SPELLED = {"from": ["earliest", "latest", "10m", "2026-12-01T00:00:00Z"], "wait": ["0s"], "heartbeat": ["10s"], "lock": ["30s"],
            "delay": ["10s"], "key_base64": ["eA=="], "where": ["/a=b"], "release": ["0.4.0"], "receipt": [], "ticket": []}
 VALUES = [None, True, 0, 1, 1.5, 10 ** 12, "", "x", "..", "off", "1h", "forever", "2026-12-01T00:00:00Z", "eA==", KEY,
@@ -134,7 +134,7 @@ class Judge:
         self.wrong: list[str] = []
         self.line = http.client.HTTPConnection(api.node.me["admin"].split("//")[1], timeout=60)
 
-    def ask(self, allowed: bool, method: str, path: str, body: Any = None,
+    def ask(self, allowed: bool | None, method: str, path: str, body: Any = None,
             headers: dict[str, str] | None = None) -> None:
         text = None if body is None else json.dumps(body)
         self.line.request(method, path, text, {"Authorization": "Bearer " + self.token,
@@ -149,12 +149,12 @@ class Judge:
         codes = {told.get("code")} | {e.get("code") for e in errors} if isinstance(told, dict) else set()
         refused = status in (400, 413, 422) and bool(codes & FORM)
         detail = json.dumps(told)
-        # With a rejected token, the remaining requests would test nothing. A session has a login of its own.
-        if (status == 401 and path != "/v1/session") or (status >= 500 and status not in (501, 503)):
+        # With a rejected token, the remaining requests would test nothing. Sessions and tickets are credentials of their own.
+        if (status == 401 and path != "/v1/session" and "ticket=" not in path) or (status >= 500 and status not in (501, 503)):
             self.wrong.append(f"{status}: {method} {path} {text}")
         elif allowed and refused and not BEYOND.search(detail):
             self.wrong.append(f"refused, and allowed: {method} {path} {headers or ''} {str(text)[:300]} -> {json.dumps(errors or told)[:300]}")
-        elif not allowed and status < 300:
+        elif allowed is False and status < 300:
             self.wrong.append(f"taken, and forbidden: {method} {path} {headers or ''} {str(text)[:300]}")
 
 
@@ -173,13 +173,14 @@ def try_parameters(judge: Judge, method: str, path: str, about: dict[str, Any], 
         kind = p["schema"].get("type")
         values = list(p["schema"].get("enum", [])) + ["x", "0", "1001", "-1", "true", "ASC", "*", '"3"', 'W/"3"',
                                                       "2026-12-01T00:00:00Z", "2026-12-01"]
-        for value in SPELLED.get(p["name"], values) if is_free_text(p["schema"]) else values:
+        valid = SPELLED.get(p["name"]) if is_free_text(p["schema"]) else None
+        for value in values + (valid or []):
             typed: Any = [value] if kind == "array" else value
             if kind == "integer" and re.fullmatch(r"-?\d+", value):
                 typed = int(value)
             elif kind == "boolean" and value in ("true", "false"):
                 typed = value == "true"
-            allowed = judge.api.allows(p["schema"], typed)
+            allowed = judge.api.allows(p["schema"], typed) if valid is None or value in valid else None
             if p["in"] == "header":
                 judge.ask(allowed, method, f"{path}?{query(required)}".rstrip("?"), body, {p["name"]: value})
             else:
