@@ -95,7 +95,8 @@ static bool waits_for_quota(struct conn *c)
 static const char *overdue(struct conn *c, uint64_t now_ms)
 {
     const struct net_config *k = &c->net->config;
-    /* A halted node discards no input, so closing would reset the connection and lose output. */
+    /* A stopping node leaves input unread. Closing such a socket resets the connection, and the
+     * client loses the responses that it has not received yet. */
     if (c->draining)
         return !c->net->halted && now_ms - c->active_ms > DRAIN_MS ? "peer does not close" : NULL;
     if (c->proving && c->kind == CONN_REPLICA)

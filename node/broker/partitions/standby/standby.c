@@ -53,7 +53,8 @@ int64_t standby_replaced_from(const struct partition *p)
 
 int64_t standby_hidden_from(const struct broker *b, const struct partition *p)
 {
-    /* Once the site has caught up, a log that predates a change of history is the primary's. */
+    /* Only until the standby has caught up. The tests below can also match records that both sites
+     * have, which would otherwise stay hidden. */
     if (!site_copies(&b->view->site) || view_checkpoint(b->view)->state != CHECKPOINT_AWAITED)
         return INT64_MAX;
     int32_t last_epoch = standby_last_epoch(p);
