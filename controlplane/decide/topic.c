@@ -6,7 +6,7 @@
 #include "decide/assign.h"
 #include "decide/placing.h"
 #include "decide/soft_delete.h"
-#include "decide/standby/decide_site.h"
+#include "decide/standby/first_epoch.h"
 #include "policy/quarantine.h"
 
 #include <sodium.h>
@@ -250,9 +250,7 @@ void topic_put_partitions(struct plan *p, struct slice id, const struct view_top
 {
     const struct request_topic *asked = request_as_topic(p->r);
     struct assign *a = plan_assign(p);
-    /* The primary of an earlier term may have created a partition with the same number. */
-    int32_t epoch = (int32_t)max_i64(
-        p->first_epoch, min_i64(p->v->site.status.term * SITE_EPOCH_JUMP, INT32_MAX / 2));
+    int32_t epoch = (int32_t)max_i64(p->first_epoch, site_first_epoch(p->v, old));
     struct partition_state s = {.leader_epoch = epoch, .partition_epoch = epoch};
     int32_t from = old ? old->partitions_n : 0;
     int32_t wanted = replicas;

@@ -5,6 +5,7 @@
 #include "base/codec.h"
 #include "decide/placing.h"
 #include "decide/recovery/recover.h"
+#include "decide/standby/first_epoch.h"
 
 static struct slice saved_name(const struct catalogue_salvage *s, const struct topic_id *id)
 {
@@ -57,6 +58,7 @@ static void complete_topic(struct plan *p, const struct topic_id *id, int32_t n)
         placing_touch(p, t);
     else
         put_topic(p, id);
+    s.leader_epoch = s.partition_epoch = site_first_epoch(p->v, t);
     node_set_add(&s.replicas, node);
     node_set_add(&s.isr, node);
     for (int32_t k = t ? t->partitions_n : 0; k < n; k++) {

@@ -1,6 +1,9 @@
 /* The view moves while work is under way: contracts appear, change and go. */
 #include "governed.h"
 
+#include "broker/partitions/standby/standby.h"
+#include "catalogue/links/links.h"
+
 static const char good[] = "{\"id\":\"a\",\"total\":1}";
 
 static void apply(struct shop *s, const char *documents)
@@ -161,9 +164,30 @@ static void test_many_views(void **state)
     world_free(s.w);
 }
 
+/* Release 0.4.0 has added partition 1 after the failover, but in a lower epoch. */
+static void test_a_resync_does_not_cover_a_later_election(void **state)
+{
+    (void)state;
+    const int32_t epoch = 2 * SITE_EPOCH_JUMP;
+    const struct history_change failover = {3 * SITE_EPOCH_JUMP, HISTORY_BY_FAILOVER, 7, 1000};
+    const struct history_change election = {epoch + 1, HISTORY_BY_ELECTION, 5, 3000};
+    const struct partition_history history[] = {{.change = &failover, .n = 1},
+                                                {.change = &election, .n = 1}};
+    const struct view_topic topic = {.partitions_n = 2, .history = history};
+    struct view view = {.site.status = {.role = SITE_STANDBY, .term = 2, .resynced_ms = 2000}};
+    struct topic_row row = {.view = &topic};
+    const struct partition p = {.topic = &row, .index = 1};
+    const struct broker b = {.view = &view};
+    assert_false(standby_surplus_is_saved(&b, &p, 9, epoch));
+    assert_true(standby_surplus_is_saved(&b, &p, 9, SITE_EPOCH_JUMP)); /* the deposed site's own */
+    view.site.status.resynced_ms = 4000;
+    assert_true(standby_surplus_is_saved(&b, &p, 9, epoch));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_a_resync_does_not_cover_a_later_election),
         cmocka_unit_test(test_a_name_space_becomes_governed),
         cmocka_unit_test(test_removal_under_load),
         cmocka_unit_test(test_window_grows),

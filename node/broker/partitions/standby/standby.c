@@ -5,13 +5,16 @@
 #include "catalogue/standby/checkpoint.h"
 #include "log/clean.h"
 
-/* A failover changes the history of all partitions, and later ones begin in an epoch of its term.
- */
+/* A failover changes the history of all partitions, and later ones begin in the same jump of
+ * epochs as partition 0, or above it (site_first_epoch). */
 bool standby_is_saved_namesake(const struct broker *b, const struct partition *p,
                                int32_t last_epoch)
 {
     struct partition_history first = view_history(p->topic->view, 0);
     struct partition_history own = view_history(p->topic->view, p->index);
+    /* Release 0.4.0 could begin them lower. A change shows which epochs the primary's has had. */
+    if (own.n > 0 && own.change[0].leader_epoch / SITE_EPOCH_JUMP == last_epoch / SITE_EPOCH_JUMP)
+        return false;
     for (int32_t i = 0; i < first.n && last_epoch >= 0 && own.n < HISTORY_CHANGES_MAX; i++) {
         const struct history_change *c = &first.change[i];
         if (c->cause == HISTORY_BY_FAILOVER && c->time_ms <= b->view->site.status.resynced_ms &&

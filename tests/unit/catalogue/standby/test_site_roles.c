@@ -1,6 +1,9 @@
 /* The transitions of a site's role. SITE_TOPICS sets the size of the large takeover. */
 #include "../sites.h"
 
+#include "catalogue/links/links.h"
+#include "decide/recovery/recover.h"
+
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdio.h>
@@ -98,6 +101,55 @@ static void failovers_without_a_copy_outrank_each_other(void **state)
     }
 }
 
+static int32_t add_second_partition(struct world *w)
+{
+    struct request *r = named(w, REQUEST_PARTITIONS_ADD, "t", NULL, NULL);
+    r->topic.partitions = 2;
+    cluster_do(w, r, true);
+    return cluster_partition(w, "t", 1)->leader_epoch;
+}
+
+static void an_added_partition_begins_between_two_failovers(void **state)
+{
+    struct world *a = *state, *b = a + 1;
+    cluster_topic(a, "t", 1, 3, 0);
+    sites_yield(a, b);
+    cluster_do(b, sites_request(b, SITE_TAKE_OVER), true);
+    sites_fail_over(a);
+    sites_resync(b, a);
+    (void)sites_copy(a, b);
+    int32_t epoch = add_second_partition(a);
+    assert_true(epoch >= changes_of(a, 0).change[0].leader_epoch);
+    sites_fail_over(b);
+    int32_t next = changes_of(b, 0).change[1].leader_epoch;
+    assert_true(epoch / SITE_EPOCH_JUMP < next / SITE_EPOCH_JUMP);
+    assert_true(add_second_partition(b) >= next);
+    assert_int_not_equal(epoch, status_of(b).term * SITE_EPOCH_JUMP); /* release 0.4.0's choice */
+}
+
+static void a_salvaged_partition_begins_after_the_failover(void **state)
+{
+    struct world *a = *state, *b = a + 1;
+    struct bytes audit = {0};
+    struct err err;
+    cluster_topic(a, "t", 1, 3, 0);
+    sites_yield(a, b);
+    sites_fail_over(a);
+    const struct recover_replica log = {.topic = view_topic_at(cat_view(a->a), 0)->id,
+                                        .partition = 1,
+                                        .epoch = -1,
+                                        .last_epoch = -1};
+    const struct recover_node own = {.id = 1, .replica = &log, .replicas_n = 1};
+    const struct catalogue_salvage salvage = {.node.id = 1};
+    const struct recovery recovery = {.salvage = &salvage, .survivor = &own, .survivors_n = 1};
+    struct request *r = world_request(a, REQUEST_RECOVER);
+    assert_int_equal(recover_catalogue(a->a, &recovery, r, &audit, &err), 0);
+    assert_true(cluster_partition(a, "t", 1)->leader_epoch >=
+                changes_of(a, 0).change[0].leader_epoch);
+    request_free(r);
+    bytes_free(&audit);
+}
+
 static void fail_over_at(struct world *w, int64_t offset, int32_t last_epoch)
 {
     cluster_do(w, sites_request(w, SITE_FAILOVER), true);
@@ -186,6 +238,8 @@ int main(void)
         PAIR(a_failover_changes_histories_and_skips_ids),
         PAIR(a_failover_after_yielding_outranks_the_other_site),
         PAIR(failovers_without_a_copy_outrank_each_other),
+        PAIR(an_added_partition_begins_between_two_failovers),
+        PAIR(a_salvaged_partition_begins_after_the_failover),
         PAIR(a_failover_knows_where_an_untruncated_log_branched),
         PAIR(a_standby_manages_its_own_nodes),
         PAIR(a_large_takeover_is_staged),
