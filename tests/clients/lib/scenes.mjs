@@ -2,6 +2,7 @@
 //
 // A program's object has (everything may be asynchronous):
 //   lacks              {step: why}: what this client has no words for
+//   dropsStaleCommits  true if it does not repeat a commit after STALE_MEMBER_EPOCH
 //   create(topic, partitions, config)   topics() -> names   describe(topic) -> number of partitions
 //   configs(topic) -> {name: text}      alter(topic, {name: text})         remove(topic)
 //   produce(topic, records, {codec, partition, idempotent}): waits for all, throws what went wrong;
@@ -170,8 +171,11 @@ export function queue() {
 async function newProtocol(client) {
   if (client.lacks['new-protocol']) throw new Skip(client.lacks['new-protocol']);
   const group = new Group(client, true), said = [];
+  // If the client drops a commit that races with a new epoch, everything is committed before a member
+  // leaves. The other member then gets new records, so that it must commit all partitions in the new epoch.
+  const leave = client.dropsStaleCommits ? ['commits', 'leave', 'consumeAlone'] : ['leave'];
   try {
-    for (const act of ['join', 'rebalance', 'consume', 'leave', 'commits']) said.push(await group[act]());
+    for (const act of ['join', 'rebalance', 'consume', ...leave, 'commits']) said.push(await group[act]());
   } finally {
     for (const member of group.members) await Promise.race([member.close(), steps.sleep(10000)]);
   }
@@ -239,6 +243,12 @@ class Group {
     await this.send(RECORDS);
     await this.allRead();
     return `${RECORDS} records read by two members`;
+  }
+
+  async consumeAlone() {
+    await this.send(RECORDS);
+    await this.allRead();
+    return `${RECORDS} more records read`;
   }
 
   async nodeKilled() {
@@ -337,6 +347,9 @@ export async function play(client) {
   await step('refusal', () => refusal(client));
   await step('quarantine', () => quarantine(client));
   await step('transactions', () => transactions(client));
+  // This must precede group-node-killed. The restarted node gets its groups back some seconds later, and
+  // @platformatic/kafka keeps committing at the old coordinator after NOT_COORDINATOR.
+  await step('new-protocol', () => newProtocol(client));
   const group = new Group(client);
   await step('group-join', () => group.join());
   await step('group-rebalance', () => group.rebalance());
@@ -346,7 +359,6 @@ export async function play(client) {
   await step('group-commits', () => group.commits());
   await step('admin-groups', () => group.admin());
   for (const member of group.members) await Promise.race([member.close(), steps.sleep(10000)]);
-  await step('new-protocol', () => newProtocol(client));
   await Promise.race([client.close(), steps.sleep(5000)]);
   process.exit(0); // some clients leave a timer behind
 }

@@ -31,6 +31,11 @@ const client = {
   lacks: typeof (await import('node:zlib')).zstdCompressSync === 'function' ? {} :
     {'codec-zstd': `needs node 22.15 or later, this is ${process.version}`},
 
+  // A fetch that was sent before a rebalance still delivers the revoked partitions, and their offsets join the
+  // next automatic commit. If that commit races with the heartbeat that returns those partitions, Writ and Kafka
+  // answer STALE_MEMBER_EPOCH. The client keeps its positions, but does not send the offsets again.
+  dropsStaleCommits: true,
+
   create: (topic, partitions, config) => admin.createTopics({topics: [topic], partitions, replicas: 3,
     configs: Object.entries(config).map(([name, value]) => ({name, value}))}),
   topics: () => admin.listTopics(),
