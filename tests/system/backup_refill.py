@@ -132,7 +132,7 @@ def test_after_a_recovery_from_an_outdated_survivor() -> None:
         writ("backup", old, "--data", c.node(2)["data"])
         c.call("kill", "2", "3")
         writ("recover", "--data", data, "--accept", "loses-records")
-        c.call("start", "1")
+        c.call("start", "1", "--wait")
         c.produce(TOPIC, lines(range(100, 110)))
         done = writ("restore", old, "--beside", "--data", data)
         assert f"Left as it is: {TOPIC}/0" in done.stderr, done

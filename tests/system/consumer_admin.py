@@ -38,7 +38,7 @@ def consume(n, group, topic):
 
 @contextlib.contextmanager
 def kcat(n, *args):
-    with subprocess.Popen(["kcat", "-b", n.kafka, *args], stdin=subprocess.PIPE, stdout=subprocess.DEVNULL,
+    with subprocess.Popen(["kcat", "-b", n.kafka, "-m", "60", *args], stdin=subprocess.PIPE, stdout=subprocess.DEVNULL,
                           stderr=subprocess.DEVNULL, text=True) as process:
         try:
             yield process

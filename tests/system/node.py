@@ -120,7 +120,8 @@ class Node:
         return response[1]
 
     def kcat(self, *args, stdin="", check=True, timeout=120):
-        done = subprocess.run(["kcat", "-b", self.kafka, *args], input=stdin, text=True,
+        patience = ["-m", "60"] if check else []  # by default, kcat waits 5 s for metadata or a transaction's coordinator
+        done = subprocess.run(["kcat", "-b", self.kafka, *patience, *args], input=stdin, text=True,
                               stdout=subprocess.PIPE, stderr=subprocess.PIPE, timeout=timeout)
         if check and done.returncode:
             raise AssertionError(f"kcat {args}: {done.stderr}")

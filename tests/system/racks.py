@@ -15,7 +15,7 @@ def served_as_follower(c: Cluster, node: int) -> int:
 
 def leave_open(c: Cluster) -> None:
     """A producer dies in its transaction. It sends much, because kcat reads its input in blocks."""
-    with subprocess.Popen(["kcat", "-P", "-b", c.kafka, "-t", "t", "-p", "0", "-X", "transactional.id=x"],
+    with subprocess.Popen(["kcat", "-P", "-b", c.kafka, "-t", "t", "-p", "0", "-m", "60", "-X", "transactional.id=x"],
                           stdin=subprocess.PIPE, text=True) as producer:
         try:
             print("never\n" * 2000, file=producer.stdin, flush=True)

@@ -147,7 +147,7 @@ def test_one_survivor():
         c.write(1, "shop.orders", ["a"], "-X", "enable.idempotence=true")
         c.write(1, "shop.single", ["s"])
         assert c.group_reads(1) == of_each("a")
-        c.write(1, "shop.orders", ["b"], "-X", "transactional.id=t")
+        c.write(1, "shop.orders", ["b"], "-m", "60", "-X", "transactional.id=t")
         c.sh(1, "writ backup hourly --data /var/lib/writ")
         c.call("kill", "2", "3")
         c.sh(1, "writ read shop.orders --from start", 3)

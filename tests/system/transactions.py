@@ -225,6 +225,10 @@ class Run:
     def offsets(self) -> dict[int, int]:
         return {o["partition"]: o["committed"] for o in self.get(1, "/v1/groups/workers")["offsets"]}
 
+    def acknowledged(self) -> dict[int, list[int]]:
+        """The writer's numbers. A consumer could stop before the last ones, because a new leader's high watermark lags."""
+        return {p: sorted(int(row.split()[1]) for row in rows) for p, rows in by_partition(self.text("acked")).items()}
+
     def unfinished(self) -> list[str]:
         return [f"node {n}: {line}" for n in NODES for line in self.get(n, "/metrics").splitlines()
                 if re.fullmatch(r"writ_transactions_(open|ending) [1-9].*", line)]
@@ -232,7 +236,7 @@ class Run:
     def check(self) -> dict[str, Any]:
         self.helpers[0].terminate()
         assert self.helpers[0].wait(PATIENCE_S) == 0, self.text("writer.log")[-2000:]
-        given = self.read("in")
+        given = self.acknowledged()
         self.wait(lambda: self.offsets() == {p: len(given[p]) for p in given}, self.offsets)
         self.wait(lambda: not self.unfinished(), self.unfinished)
         for p in given:  # seen only when no transaction before it is open
@@ -244,10 +248,10 @@ class Run:
             assert rows[-1] == "end", f"partition {p} is held up behind {rows[-1]}"
             for source in (p, (p - 1) % PARTITIONS):
                 found = [int(row.split()[1]) for row in rows if row.startswith(f"{source} ")]
-                for at, (due, got) in enumerate(itertools.zip_longest((3 * int(n) + 1 for n in given[source]), found)):
+                for at, (due, got) in enumerate(itertools.zip_longest((3 * n + 1 for n in given[source]), found)):
                     assert due == got, f"partition {p}, result {at} of {source}: {got} instead of {due}"
             total += sum(int(row.split()[1]) for row in rows[:-1])
-        assert total == 2 * sum(3 * int(n) + 1 for rows in given.values() for n in rows) > 0
+        assert total == 2 * sum(3 * n + 1 for rows in given.values() for n in rows) > 0
         assert by_partition(self.text("along")) == results, "who has read along has seen something else"
         count = sum(map(len, results.values()))
         hidden = sum(map(len, self.read("out", "read_uncommitted").values())) - count
