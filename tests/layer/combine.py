@@ -67,7 +67,7 @@ def main() -> None:
     alone = set(sys.argv[2:])
     files = [file for file in map(Path, set(sys.stdin.read().splitlines()))
              if alone.isdisjoint(map("".join, EXTERNAL.findall(file.read_text("utf-8"))))]
-    for group in Tree(Path(sys.argv[1])).groups(files):
+    for group in Tree(Path(sys.argv[1])).groups(files, renamed="main"):
         print(*group, sep="\t")
 
 
