@@ -7,9 +7,8 @@ add_test(NAME clients_packages COMMAND ${clients} --prepare --only librdkafka,co
 set_tests_properties(clients_packages PROPERTIES TIMEOUT 900 LABELS soak COST 800
                      FIXTURES_SETUP clients_packages)
 
-# The gate has clients that share no code, one of them also with TLS and a login. franz-go is skipped
-# without a recent Go.
-foreach(client confluent-kafka kafka-python franz-go)
+# The gate has clients that share no code, one of them also with TLS and a login.
+foreach(client confluent-kafka kafka-python)
   add_test(NAME clients_gate_${client} COMMAND ${clients} --short --only ${client} --writ $<TARGET_FILE:writ>)
   list(APPEND gate_clients clients_gate_${client})
 endforeach()

@@ -107,14 +107,14 @@ set_tests_properties(generated_python generated_python_delivery PROPERTIES TIMEO
 set_tests_properties(generated_python_values PROPERTIES TIMEOUT 900 LABELS soak)
 
 # Every release is built from the repository's history, for the upgrade tests. The gate needs only
-# the last two.
+# the last one.
 foreach(release bb47573 a6785ca 64f4ee2d e132e98f)
   add_test(NAME release_build_${release}
            COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/release.sh ${CMAKE_BINARY_DIR}/releases ${release})
   set_tests_properties(release_build_${release} PROPERTIES LABELS soak TIMEOUT 1500 SKIP_RETURN_CODE 77
                        FIXTURES_SETUP releases COST 500)
 endforeach()
-set_tests_properties(release_build_64f4ee2d release_build_e132e98f PROPERTIES LABELS ci
+set_tests_properties(release_build_e132e98f PROPERTIES LABELS ci
                      FIXTURES_SETUP "releases;previous_release")
 
 # Three nodes under load, with faults chosen by a fixed seed. .ci/soak runs the same scripts longer

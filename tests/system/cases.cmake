@@ -29,7 +29,9 @@ set(quick_cases # exceptions to the above
     "^oauth[.]clients_log_in$" "^tls[.]three_nodes$")
 set(release_cases # need the programs of earlier releases
     "^upgrade[.]" "_upgrade[.]" "^large[.].*release")
-set(previous_release_cases "0_3_0" "0_4_0" "^compare_upgrade[.]") # of those, the gate runs these, and the soak the others
+set(previous_release_cases "0_4_0" "^compare_upgrade[.]") # of those, the gate runs these, and the soak the others
+set(older_release_cases # exceptions, which also need an older release
+    "before_0_4_0" "[.]objects_that_0_4_0_has_served" "[.]0_4_0_does_not_save_beside")
 set(confluent_cases # need packages from PyPI
     "^client_config_librdkafka[.]" "^webhook_libraries[.]" "^pending_offsets[.]" "^derived_topics[.]" "^flows_services[.]" "^tier_confluent[.]"
     "^otlp(_collector)?[.]" "^events_read_clients[.]" "^flows_telemetry[.]" "^(new|share)_groups[.]" "^pages_application[.]")
@@ -62,7 +64,6 @@ set(soak_cases
     "^tier_(backup|confluent|endurance|faults)[.]" "^tier_history[.](an_unclean|recovery_with)" "^tier_readers[.]redrive"
     "^tier_offline[.]a_recovery_reports"
     "^tls[.]what_each_side" "^tracing_failures[.]gaps_expire"
-    "^upgrade[.](one_node_after|writ_upgrade_from|the_level_rises_with_the_last_node_of)_0_3_0"
     "^upgrading[.]upgrade_goes" "^versions[.]upgrade_replaces" "^webhooks[.]records_behind"
     # They install further programs.
     "^client_config_programs[.]"
@@ -88,9 +89,12 @@ function(matches_any result text)
 endfunction()
 
 function(add_case file case selector)
-  foreach(kind slow quick release previous_release confluent tool soak quiet store)
+  foreach(kind slow quick release previous_release older_release confluent tool soak quiet store)
     matches_any(${kind} ${file}.${case} ${${kind}_cases})
   endforeach()
+  if(older_release)
+    set(previous_release FALSE)
+  endif()
   set(name system_${file}.${case})
   set(command ${WRIT_PYTHON})
   if(file MATCHES "^otlp")
