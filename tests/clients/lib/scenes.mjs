@@ -3,6 +3,7 @@
 // A program's object has (everything may be asynchronous):
 //   lacks              {step: why}: what this client has no words for
 //   dropsStaleCommits  true if it does not repeat a commit after STALE_MEMBER_EPOCH
+//   keepsCoordinator   true if its consumers do not follow a coordinator that moves
 //   create(topic, partitions, config)   topics() -> names   describe(topic) -> number of partitions
 //   configs(topic) -> {name: text}      alter(topic, {name: text})         remove(topic)
 //   produce(topic, records, {codec, partition, idempotent}): waits for all, throws what went wrong;
@@ -170,24 +171,39 @@ export function queue() {
 
 async function newProtocol(client) {
   if (client.lacks['new-protocol']) throw new Skip(client.lacks['new-protocol']);
-  const group = new Group(client, true), said = [];
   // If the client drops a commit that races with a new epoch, everything is committed before a member
   // leaves. The other member then gets new records, so that it must commit all partitions in the new epoch.
   const leave = client.dropsStaleCommits ? ['commits', 'leave', 'consumeAlone'] : ['leave'];
-  try {
-    for (const act of ['join', 'rebalance', 'consume', ...leave, 'commits']) said.push(await group[act]());
-  } finally {
-    for (const member of group.members) await Promise.race([member.close(), steps.sleep(10000)]);
-  }
+  const said = await new Group(client, 'new-', true).play(['join', 'rebalance', 'consume', ...leave, 'commits']);
   return said.join('; ');
+}
+
+async function failoverApart(client) {
+  const said = await new Group(client, 'failover-').play(['join', 'rebalance', 'consume', 'nodeKilled']);
+  return said.at(-1);
 }
 
 // Two members of one group over six partitions, and what they have read.
 class Group {
-  constructor(client, isNew = false) {
-    const name = PREFIX + (isNew ? 'new-' : '');
+  constructor(client, kind = '', isNew = false) {
+    const name = PREFIX + kind;
     Object.assign(this, {client, isNew, topic: name + 'group', id: name + 'readers'});
     Object.assign(this, {seen: new Map(), sent: 0, members: []});
+  }
+
+  // Calls the named methods, closes the members, and returns what the methods have returned.
+  async play(acts) {
+    const said = [];
+    try {
+      for (const act of acts) said.push(await this[act]());
+    } finally {
+      await this.close();
+    }
+    return said;
+  }
+
+  async close() {
+    await Promise.race([Promise.allSettled(this.members.map((m) => m.close())), steps.sleep(10000)]);
   }
 
   async add() {
@@ -261,26 +277,12 @@ class Group {
       await this.allRead();
       await until(() => this.sharedOut(), 'two members share the partitions again');
       whole = since(began);
-    } catch (e) {
+    } finally {
       await steps.hurt('start');
-      await this.afresh();
-      throw e;
     }
-    await steps.hurt('start');
     const places = [...this.seen.values()].reduce((n, p) => n + p.size, 0);
     return `node ${node}, the coordinator, killed: ${RECORDS} more sent within ${sent} s, all read within ` +
       `${whole} s, ${places - this.sent} stored twice`;
-  }
-
-  // Another group with two members, so that the steps that follow do not suffer from this one.
-  async afresh() {
-    const old = this.members;
-    this.members = [];
-    this.id += '.afresh';
-    await Promise.race([Promise.allSettled(old.map((m) => m.close())), steps.sleep(5000)]);
-    await this.add();
-    await this.add();
-    await until(() => this.sharedOut(), 'two new members share the partitions').catch(console.error);
   }
 
   async leave() {
@@ -347,18 +349,18 @@ export async function play(client) {
   await step('refusal', () => refusal(client));
   await step('quarantine', () => quarantine(client));
   await step('transactions', () => transactions(client));
-  // This must precede group-node-killed. The restarted node gets its groups back some seconds later, and
-  // @platformatic/kafka keeps committing at the old coordinator after NOT_COORDINATOR.
-  await step('new-protocol', () => newProtocol(client));
   const group = new Group(client);
   await step('group-join', () => group.join());
   await step('group-rebalance', () => group.rebalance());
   await step('group-consume', () => group.consume());
-  await step('group-node-killed', () => group.nodeKilled());
+  if (!client.keepsCoordinator) await step('group-node-killed', () => group.nodeKilled());
   await step('group-leave', () => group.leave());
   await step('group-commits', () => group.commits());
   await step('admin-groups', () => group.admin());
-  for (const member of group.members) await Promise.race([member.close(), steps.sleep(10000)]);
+  await group.close();
+  await step('new-protocol', () => newProtocol(client));
+  // No step may follow: coordinators move again some seconds after the node has restarted.
+  if (client.keepsCoordinator) await step('group-node-killed', () => failoverApart(client));
   await Promise.race([client.close(), steps.sleep(5000)]);
   process.exit(0); // some clients leave a timer behind
 }

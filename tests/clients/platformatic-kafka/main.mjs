@@ -35,6 +35,7 @@ const client = {
   // next automatic commit. If that commit races with the heartbeat that returns those partitions, Writ and Kafka
   // answer STALE_MEMBER_EPOCH. The client keeps its positions, but does not send the offsets again.
   dropsStaleCommits: true,
+  keepsCoordinator: true,
 
   create: (topic, partitions, config) => admin.createTopics({topics: [topic], partitions, replicas: 3,
     configs: Object.entries(config).map(([name, value]) => ({name, value}))}),
