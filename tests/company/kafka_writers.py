@@ -8,7 +8,7 @@ from application import PATIENCE_S, Application, client_config
 from catalogue import CREDITS, DEBITS, ORDERS, PRICES, REVIEWS, WRITER
 from confluent_kafka import KafkaError, KafkaException, Producer
 
-RECORDS_PER_S, MIN_RECORDS_PER_S, HOT_SHARE = 60, 20, 0.8
+RECORDS_PER_S, MIN_RECORDS_PER_S, HOT_SHARE, SERVICES = 60, 20, 0.8, 4
 BULK_RECORD_BYTES, BULK_PENDING_RECORDS = 16000, 250
 
 
@@ -41,26 +41,35 @@ class Writer(Application):
         assert not left, f"{left} records were not acknowledged in {PATIENCE_S} s"
 
 
-class Services(Writer):
-    """The skewed everyday load. It does not slow down when the cluster does, so its waits show every pause."""
+class Service(Writer):
+    """The part of the skewed everyday load that goes to some topics. It does not slow down when the cluster does, so its waits
+    show every pause.
+
+    An idempotent librdkafka producer has at most five requests in flight to a node, each for one partition. A single one would
+    fall behind at round trips of half a second, and its waits would then measure its own queue.
+    """
     period_s = 0.1
 
-    def __init__(self, traffic):
-        super().__init__(traffic)
+    def __init__(self, traffic, number):
+        super().__init__(traffic, f"service-{number}")
         self.hot = [topic.name for topic in self.catalogue.topics.values() if topic.is_hot]
         self.all = list(self.catalogue.topics)
+        self.own = set(sorted(self.all, key=self.hot.__contains__)[number::SERVICES])
 
     def fill(self):
         """Gives each partition its first record, dated yesterday."""
-        for place in self.catalogue.partitions:
-            self.send(*place, age_s=86400)
-        self.finish()
+        for topic, partition in self.catalogue.partitions:
+            if topic in self.own:
+                self.send(topic, partition, age_s=86400)
 
     def step(self):
-        for _ in range(round(self.period_s * max(MIN_RECORDS_PER_S, RECORDS_PER_S * self.company.scale))):
-            self.send(*self.any_partition(self.choice.choice(self.hot if self.choice.random() < HOT_SHARE else self.all)))
+        count = round(self.period_s * max(MIN_RECORDS_PER_S, RECORDS_PER_S * self.company.scale))
+        topics = [self.choice.choice(self.hot if self.choice.random() < HOT_SHARE else self.all) for _ in range(count)]
         if self.steps % 5 == 0:
-            self.send(*self.any_partition(PRICES))
+            topics.append(PRICES)
+        for topic in topics:
+            if topic in self.own:
+                self.send(*self.any_partition(topic))
         self.poll_until(time.monotonic() + self.period_s)
 
 

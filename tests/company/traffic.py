@@ -13,7 +13,7 @@ from confluent_kafka import OFFSET_BEGINNING
 from findings import Findings
 from http_applications import Checkout, Jobs, Mailer, Packer, Pager, Session
 from kafka_readers import Subscriber, read_logs
-from kafka_writers import BULK_RECORD_BYTES, Careless, Cashier, Eraser, Loader, Services
+from kafka_writers import BULK_RECORD_BYTES, SERVICES, Careless, Cashier, Eraser, Loader, Service
 
 from node import BINARY, wait
 
@@ -34,9 +34,12 @@ class Traffic:
 
     def start(self):
         """Returns when every partition has a record, every group exists and every application has worked."""
-        services = Services(self)
-        services.fill()
-        self.writers = [services, *(kind(self) for kind in (Careless, Cashier, Eraser, Jobs, Checkout))]
+        services = [Service(self, number) for number in range(SERVICES)]
+        for service in services:
+            service.fill()
+        for service in services:
+            service.finish()
+        self.writers = [*services, *(kind(self) for kind in (Careless, Cashier, Eraser, Jobs, Checkout))]
         self.readers = {"queue": Packer(self), "webhook": Mailer(self), "pages": Pager(self),
                         "classic-group": Subscriber(self, "warehouse", r"^shop\..*", "classic"),
                         "consumer-group": Subscriber(self, "dashboard", r"^team[1-4]\..*", "consumer")}
@@ -66,24 +69,28 @@ class Traffic:
         for application in self.applications:
             application.ending.set()
 
+    def everyday(self, since=0, until=NEVER):
+        """The records that the services sent in this period."""
+        names = {writer.name for writer in self.writers if isinstance(writer, Service)}
+        return [r for r in self.books.sent.copy() if r.producer in names and since <= r.sent_at <= until]
+
     def waits(self, since, until):
         """For each everyday record that was sent in this period, the seconds until its acknowledgement, or until now."""
-        return waits_of(r for r in self.books.sent.copy() if r.producer == "services" and since <= r.sent_at <= until)
+        return waits_of(self.everyday(since, until))
 
     def describe_waits(self, since, least_s):
         """Describes the everyday records that were sent since then and have waited that long, with times as in the nodes' logs."""
         def clock(at):
             return time.strftime("%T", time.gmtime(time.time() - time.monotonic() + min(at, time.monotonic())))
 
-        records = [r for r in self.books.sent.copy() if r.producer == "services" and since <= r.sent_at and waits_of([r])[0] >= least_s]
+        records = [r for r in self.everyday(since) if waits_of([r])[0] >= least_s]
         places = {(r.topic, r.partition) for r in records}
         first = ", ".join(f"{r.topic}/{r.partition} from {clock(r.sent_at)} to {clock(r.acknowledged_at)}" for r in records[:10])
         return f"{len(records)} everyday records in {len(places)} partitions waited {least_s} s or more: {first}"
 
     def pending(self, until):
         """Describes the everyday records that were sent before this time and are not acknowledged yet."""
-        places = [(r.topic, r.partition) for r in self.books.sent.copy()
-                  if r.producer == "services" and r.sent_at <= until and r.acknowledged_at == NEVER]
+        places = [(r.topic, r.partition) for r in self.everyday(until=until) if r.acknowledged_at == NEVER]
         return places and f"{len(places)} records wait in {len(set(places))} partitions, first in {places[:5]}"
 
     def bulk_load(self, seconds, mb_per_s=None):
