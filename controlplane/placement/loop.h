@@ -40,6 +40,7 @@ struct placement_loop {
     uint64_t uneven_nodes;   /* which nodes were serving then */
     enum move_reason reason; /* of the first of those moves */
     uint32_t asked;          /* moves since then */
+    int64_t paced_until_ms;  /* the moves for balance so far have used up the time until then */
 
     struct {
         int64_t round_ms; /* of the next periodic check */

@@ -13,6 +13,10 @@ enum {
     PARTITIONS_PER_MS = 200, /* plans are further apart in a larger cluster */
     REVIEW_MS = 10000,       /* least time between plans for changes that seldom need a move */
     PERIOD_MOST_MS = 60000,  /* of the average of traffic */
+    /* Each move changes the catalogue of every node, and creates and removes files beside the
+     * clients' records. Without a pace, moves of small replicas would take all spare capacity. */
+    PACE_MOVE_MS = 50,
+    PACE_AHEAD_MS = 2000, /* lets a few moves begin without any delay */
     /* Usage has changed if it differs from that of the last plan by both a share and an amount. */
     DRIFT_SHARE = 32,
     DRIFT_DISK_SHARE = 200,
@@ -140,6 +144,12 @@ static bool plan_is_due(struct controller *c)
 
 /* ---- From the plan to a request ---- */
 
+static bool is_reordering(const struct layout *l, const struct layout_move *m)
+{
+    const struct layout_partition *p = &l->partition[m->partition];
+    return memchr(l->replica + p->first, m->to, p->n) != NULL;
+}
+
 /* Returns how many of the plan's moves may begin now. */
 static size_t admit_moves(struct controller *c, const struct layout *l,
                           const struct layout_plan *plan)
@@ -162,10 +172,14 @@ static size_t admit_moves(struct controller *c, const struct layout *l,
     }
     if (!wait_is_over(c, c->now_ms))
         return urgent;
-    if (c->now_ms < c->pause_until_ms) {
+    if (c->now_ms < max_i64(c->pause_until_ms, loop->paced_until_ms - PACE_AHEAD_MS)) {
         loop->is_due = true;
         return urgent;
     }
+    loop->paced_until_ms = max_i64(loop->paced_until_ms, c->now_ms);
+    for (size_t i = urgent; i < plan->n; i++)
+        if (!is_reordering(l, &plan->move[i]))
+            loop->paced_until_ms += PACE_MOVE_MS;
     loop->asked += (uint32_t)(plan->n - urgent);
     return plan->n;
 }

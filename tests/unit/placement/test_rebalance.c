@@ -37,6 +37,28 @@ static void test_a_new_node_is_filled(void **state)
     close_stage(&s);
 }
 
+/* Followers catch up at once here, so only the pace limits the moves. A drain has none. */
+static void test_moves_for_balance_are_paced(void **state)
+{
+    struct stage s;
+    (void)state;
+    open_stage(&s, 8, REBALANCE);
+    cluster_topic(&s.w, "a", 400, 2, 0);
+    for (int32_t id = 9; id <= 16; id++)
+        join(&s, id);
+    run_for(&s, BALANCE + REBALANCE + 6000);
+    assert_in_range(s.moves, 100, 200);
+    struct request *r = cluster_about(&s.w, REQUEST_NODE_DRAIN, 2);
+    r->node.drain = true;
+    cluster_do(&s.w, r, true);
+    run_for(&s, 3000);
+    assert_int_equal(count(&s, 2, false), 0);
+    run_for(&s, 30000);
+    assert_in_range(count(&s, 16, false), 48, 58);
+    assert_null(job_of(&s, "rebalance"));
+    close_stage(&s);
+}
+
 static void test_it_can_be_switched_off(void **state)
 {
     struct stage s;
@@ -369,6 +391,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_a_new_node_is_filled),
+        cmocka_unit_test(test_moves_for_balance_are_paced),
         cmocka_unit_test(test_it_can_be_switched_off),
         cmocka_unit_test(test_a_fenced_node_takes_no_part),
         cmocka_unit_test(test_a_drained_node_is_filled_again),
