@@ -180,6 +180,8 @@ static void test_a_resync_does_not_cover_a_later_election(void **state)
     const struct broker b = {.view = &view};
     assert_false(standby_surplus_is_saved(&b, &p, 9, epoch));
     assert_true(standby_surplus_is_saved(&b, &p, 9, SITE_EPOCH_JUMP)); /* the deposed site's own */
+    /* Also its own, if it runs this release and has skipped the first half of the same jump. */
+    assert_true(standby_surplus_is_saved(&b, &p, 9, epoch + SITE_EPOCH_JUMP / 2));
     view.site.status.resynced_ms = 4000;
     assert_true(standby_surplus_is_saved(&b, &p, 9, epoch));
 }

@@ -12,8 +12,10 @@ bool standby_is_saved_namesake(const struct broker *b, const struct partition *p
 {
     struct partition_history first = view_history(p->topic->view, 0);
     struct partition_history own = view_history(p->topic->view, p->index);
-    /* Release 0.4.0 could begin them lower. A change shows which epochs the primary's has had. */
-    if (own.n > 0 && own.change[0].leader_epoch / SITE_EPOCH_JUMP == last_epoch / SITE_EPOCH_JUMP)
+    /* Release 0.4.0 could begin a partition lower. If the primary's partition has a change of
+     * history in the log's range of epochs, the log is a copy of that partition. */
+    const int32_t range = SITE_EPOCH_JUMP / 2; /* a partition can begin in the middle of a jump */
+    if (own.n > 0 && own.change[0].leader_epoch / range == last_epoch / range)
         return false;
     for (int32_t i = 0; i < first.n && last_epoch >= 0 && own.n < HISTORY_CHANGES_MAX; i++) {
         const struct history_change *c = &first.change[i];
