@@ -13,7 +13,15 @@ from confluent_kafka import OFFSET_BEGINNING
 from findings import Findings
 from http_applications import Checkout, Jobs, Mailer, Packer, Pager, Session
 from kafka_readers import Subscriber, read_logs
-from kafka_writers import BULK_RECORD_BYTES, SERVICES, Careless, Cashier, Eraser, Loader, Service
+from kafka_writers import (
+    BULK_RECORD_BYTES,
+    SERVICES,
+    Careless,
+    Cashier,
+    Eraser,
+    Loader,
+    Service,
+)
 
 from node import BINARY, wait
 
