@@ -301,6 +301,8 @@ def check_records(bootstrap, acked_file):
         for line in f:
             p, offset, value = line.split()
             acked += 1
+            if int(offset) < 0:  # librdkafka has only the success of a later batch; each number belongs at its own offset
+                offset = value
             if rows[int(p)].get(int(offset)) != value:
                 wrong.append(f"partition {p}, offset {offset}: {value} was acknowledged, "
                              f"{rows[int(p)].get(int(offset))} is there")

@@ -420,12 +420,12 @@ def test_a_restart_knows_who_was_replaced():
             schema = {"type": "object", "description": os.urandom(150000).hex()}
             topic = {"kind": "Topic", "name": "b.t", "team": "b", "replicas": 3,
                      "value": {"format": "json", "compatibility": "NONE", "schema": schema}}
-            answer = c.http("POST", "/v1/apply", {"documents": [{"kind": "Team", "name": "b"}, topic]})
-            assert answer[0] == 200, answer
+            c.change("POST", "/v1/apply", {"documents": [{"kind": "Team", "name": "b"}, topic]})
             if all(n["raft"]["snapshot_index"] for n in c.http("GET", "/v1/status")[1]["nodes"]):
                 break
         else:
             raise AssertionError("no snapshot")
+        wait(lambda: c.call("status") and c.status["controller"] in (1, 2, 3))
         leader = c.status["controller"]
         emptied, other = (n for n in (1, 2, 3) if n != leader)
         c.call("kill", str(emptied))

@@ -45,7 +45,7 @@ MEASURED = [
     ("Kafka Site", "/level"),
     ("DescribeQuorum", "/(high_watermark|log_end_offset)"),
     (f"{STATUS}|{NODES}", "/(raft_id|raft_behind|heard_ago_ms|lease_left_ms|broker_epoch)"),
-    (STATUS, "/(pid|uptime_s|free_bytes|contact_age_ms)|/(commit|applied|last|match)_index|/link/(sent|received|dropped)"),
+    (STATUS, "/(pid|uptime_s|free_bytes|contact_age_ms)|/(commit|applied|last|match)_index|/link/(sent|received|dropped|refused)"),
     (STATUS, "/catalogue/(version|state_bytes|audit_records)|/raft/term"),
     (LINKS, "age_seconds|/uncopied/seconds|/partner/level"),
     ("/records", "/retry/json"),
