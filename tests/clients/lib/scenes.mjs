@@ -179,8 +179,13 @@ async function newProtocol(client) {
 }
 
 async function failoverApart(client) {
-  const said = await new Group(client, 'failover-').play(['join', 'rebalance', 'consume', 'nodeKilled']);
-  return said.at(-1);
+  const group = new Group(client, 'failover-');
+  try {
+    for (const act of ['join', 'rebalance', 'consume']) await group[act]();
+    return await group.nodeKilled();
+  } finally {
+    await group.close().catch(console.error); // such a client tries to leave at the old coordinator
+  }
 }
 
 // Two members of one group over six partitions, and what they have read.
@@ -203,7 +208,7 @@ class Group {
   }
 
   async close() {
-    await Promise.race([Promise.allSettled(this.members.map((m) => m.close())), steps.sleep(10000)]);
+    for (const member of this.members) await Promise.race([member.close(), steps.sleep(10000)]);
   }
 
   async add() {
