@@ -163,7 +163,7 @@ def skip_without_direct_io(n):
 def test_what_nobody_reads_goes_past_the_cache():
     """Until a consumer is behind. All of it is there after a kill."""
     with node.Node("--governance", "off", "--set", "cache-bypass-from=1KiB", "--set", "journal-total=32MiB",
-                   "--set", "journal-file=8MiB") as n:
+                   "--set", "journal-file=8MiB", *node.WRITTEN_ONCE) as n:
         lines = []
 
         def bypassed():
@@ -184,7 +184,7 @@ def test_what_nobody_reads_goes_past_the_cache():
 def test_a_consumer_at_the_end_is_served_past_the_cache():
     """On three nodes, so that the followers read the same batches over TLS."""
     with node.Node("--nodes", "3", "--governance", "off", "--set", "cache-bypass-from=1KiB", "--set", "journal-total=32MiB",
-                   "--set", "journal-file=8MiB") as n:
+                   "--set", "journal-file=8MiB", *node.WRITTEN_ONCE) as n:
         skip_without_direct_io(n)
         lines = ["first"]
         n.produce("t", lines)

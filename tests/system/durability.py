@@ -31,7 +31,7 @@ def test_kill_while_producing():
 
 def test_kill_while_producing_much():
     """The same with records that are written once, to their segments."""
-    with node.Node("--governance", "off") as n:
+    with node.Node("--governance", "off", *node.WRITTEN_ONCE) as n:
         n.produce("t", ["first"])
         for round_ in range(3):
             lines = (f"r{round_} {i} " + "x" * 600_000 for i in range(40))
@@ -42,10 +42,12 @@ def test_kill_while_producing_much():
             assert all(len(x) > 600_000 for x in got)
             order = [int(x.split()[1]) for x in dict.fromkeys(got)]
             assert order == sorted(order)
-        for _ in range(4): # one after the other: the first begins the journal's file
+
+        def referred_bytes():  # none until a checkpoint covers the segment
             n.produce("t", ["y" * 600_000])
-        referred = [x for x in n.http("GET", "/metrics")[1].splitlines() if x.startswith("writ_journal_referred_bytes_total")]
-        assert int(referred[0].split()[1]) > 600_000, referred
+            metrics = n.http("GET", "/metrics")[1].splitlines()
+            return next(int(x.split()[1]) for x in metrics if x.startswith("writ_journal_referred_bytes_total"))
+        node.wait(lambda: referred_bytes() > 600_000)
 
 
 def test_many_partitions_and_restart_in_order():

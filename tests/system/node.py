@@ -22,6 +22,8 @@ os.environ["WRIT_BINARY"] = BINARY
 CHECK_SPEED = "WRIT_CHECK_SPEED" in os.environ  # see tests/lib/speed.h
 ELECTION_CODES = ("controller.elsewhere", "controller.moved", "controller.new", "controller.unavailable", "controller.unknown",
                   "outcome.unknown")
+# Records of 256 KiB or more bypass the journal on any disk: slow syncs raise this threshold at most 32 times.
+WRITTEN_ONCE = ("--set", "written-once-from=8KiB")
 
 
 class Node:
