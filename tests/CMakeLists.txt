@@ -9,8 +9,9 @@ endif()
 # In a sanitizer build, these unit tests belong to the soak.
 set(WRIT_LONG_WITH_SANITIZERS
     broker_crash broker_groups_nodes broker_replicas_random broker_time broker_transactions_log broker_views
-    catalogue_archive catalogue_random catalogue_site_copy catalogue_staged catalogue_subject_edges
-    json_hostile link_messages log_clean_crash log_crash log_crash_faults log_damage queue_sim raft_sim tier_manifest)
+    catalogue_archive catalogue_erasure_archive catalogue_random catalogue_site_copy catalogue_staged catalogue_subject_edges
+    json_compare json_hostile link_messages log_clean_crash log_crash log_crash_faults log_damage
+    placement_planner queue_sim raft_sim tier_manifest)
 
 # Most test code runs for less time than optimising it takes. Simulators and benchmarks ask for more.
 if(NOT WRIT_FUZZ OR NOT WRIT_FUZZ_COVERAGE)

@@ -179,7 +179,7 @@ foreach(first 5 34 63 92)
            COMMAND cluster_sim --mix --seed ${first} --count 29 ${coverage_from_${first}} --all-pairs --quiet)
   set_tests_properties(cluster_sim_from_${first} PROPERTIES TIMEOUT 1200 LABELS "unit;slow" COST 50)
 endforeach()
-set_property(TEST cluster_sim_from_63 cluster_sim_from_92 APPEND PROPERTY LABELS soak)
+set_property(TEST cluster_sim_from_34 cluster_sim_from_63 cluster_sim_from_92 APPEND PROPERTY LABELS soak)
 
 # No seed chooses --link or --power by itself, and --erase has unclean elections only when it is alone.
 add_test(NAME cluster_sim_link COMMAND cluster_sim --link --mix --count 6 --quiet)
