@@ -16,6 +16,7 @@
 #include "wire/message.h"
 
 #include <arpa/inet.h>
+#include <errno.h>
 #include <setjmp.h>
 #include <signal.h>
 #include <stdarg.h>
@@ -253,6 +254,8 @@ static void read_all(int fd, uint8_t *p, size_t n)
 {
     while (n) {
         ssize_t got = recv(fd, p, n, 0);
+        if (got < 0 && errno == EINTR) /* a call with a timeout is never restarted */
+            continue;
         if (got <= 0)
             fail_msg("no answer");
         p += got;
