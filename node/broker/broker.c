@@ -119,6 +119,9 @@ int broker_new(struct broker **out, const struct broker_config *config, struct d
         b->config.transaction_timeout_max_ms = BROKER_TXN_TIMEOUT_MAX_MS;
     struct broker_seeds seeds = broker_draw_seeds(b);
     broker_flows_init(b);
+    b->teams.by_principal.seed = seeds.quotas ^ 2;
+    b->account = account_new(seeds.quotas ^ 3, principal_teams_find, &b->teams);
+    b->memory = share_new(b->account, "memory-limit", INT64_MAX);
     sessions_init(b, &seeds);
     queues_init(&b->queues);
     partitions_init(b, &seeds, &coordinator_hooks, &queue_hooks);
@@ -160,6 +163,9 @@ void broker_free(struct broker *b)
     bytes_free(&b->out);
     view_unref(b->view);
     store_close(b->store);
+    share_free(b->memory);
+    account_free(b->account);
+    principal_teams_free(&b->teams);
     mem_free(b);
 }
 
@@ -278,6 +284,8 @@ static void broker_switch_view(struct broker *b, const struct view *view)
     bool is_first = !b->view;
     struct view_site before = is_first ? view->site : b->view->site;
     bool erases = !is_first && view_erasure_sequence(view) != view_erasure_sequence(b->view);
+    if (principal_teams_follow(&b->teams, view))
+        account_regroup(b->account);
     nodes_note_left(b, view);
     sessions_forget_topic_lists(b);
     topics_switch_view(b, view);

@@ -24,6 +24,7 @@
 #include "broker/queues/state.h"
 #include "broker/sessions/state.h"
 #include "broker/watch.h"
+#include "catalogue/access/principal_teams.h"
 #include "group/group.h"
 #include "quota/quota.h"
 #include "replica/follower.h"
@@ -34,6 +35,7 @@
 #include "txn/post.h"
 #include "txn/producer.h"
 #include "txn/replay.h"
+#include "usage/share.h"
 #include "wire/api.h"
 #include "wire/batch.h"
 #include "wire/error.h"
@@ -106,6 +108,11 @@ struct broker {
 
     struct broker_site site;
     struct broker_flows flows;
+
+    /* What clients use. The four parts count into it. */
+    struct account *account;
+    struct principal_teams teams;
+    struct share *memory; /* the bytes of all state that clients leave behind */
 
     /* The four parts. */
     struct sessions sessions;

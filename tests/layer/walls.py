@@ -22,6 +22,7 @@ ROOMS = {
     "proof": ("governance", True, ["base", "schema", "sign", "policy", "audit"]),
     "flows": ("governance", True, ["base", "policy"]),
     "alarm": ("governance", True, ["base"]),
+    "usage": ("governance", True, ["base"]),
     "catalogue": ("controlplane", True, ["base", "access", "schema", "sign", "sasl", "policy", "audit"]),
     "decide": ("controlplane", True, ["base", "access", "protovalidate", "schema", "sign", "sasl", "policy", "audit", "proof", "catalogue"]),
     "placement": ("controlplane", True, ["base", "schema", "sign", "policy", "catalogue"]),
@@ -59,9 +60,9 @@ ROOMS = {
     "queue": ("node", True, ["base", "timer"]),
     "group": ("node", True, ["base", "timer", "wire"]),
     "broker": ("node", True, ["alarm", "base", "flows", "access", "schema", "sign", "sasl", "policy", "audit", "catalogue", "wire",
-                              "log", "txn", "admit", "replica", "timer", "quota", "objects", "group", "queue", "tier"]),
+                              "log", "txn", "admit", "replica", "timer", "quota", "usage", "objects", "group", "queue", "tier"]),
     "kafka": ("node", True, ["base", "flows", "access", "policy", "catalogue", "wire", "log", "txn", "replica", "timer",
-                             "quota", "group", "queue", "tier", "broker"]),
+                             "quota", "usage", "group", "queue", "tier", "broker"]),
     "events": ("node", True, ["base", "json", "schema", "sign", "policy", "catalogue", "wire", "timer", "queue",
                               "access", "flows", "objects", "quota", "routes"]),
     "webhook": ("node", True, ["base", "schema", "sign", "policy", "catalogue", "wire", "events", "queue"]),
@@ -123,7 +124,7 @@ def module_of(path: str) -> str:
 
 
 # node and controlplane meet in these headers only (design: the view, a request, a report).
-MEETING_HEADERS = {"catalogue/view.h", "catalogue/deferral.h", "catalogue/fitness.h", "catalogue/view_defaults.h", "catalogue/view_groups.h", "catalogue/history_chain.h", "catalogue/erasure/erasures.h", "catalogue/erasure/erased_identity.h", "catalogue/erasure/erasure_site.h", "catalogue/access/view_permits.h", "catalogue/masks/view_mask.h", "catalogue/masks/view_personal.h", "catalogue/masks/view_redact.h", "catalogue/links/links.h", "catalogue/origin.h", "catalogue/skips.h", "catalogue/standby/audit_copies.h", "catalogue/standby/checkpoint.h", "catalogue/standby/site.h", "catalogue/standby/site_addresses.h", "catalogue/standby/site_histories.h", "catalogue/access/tokens.h", "catalogue/access/disclosure.h", "catalogue/request.h", "catalogue/report.h", "catalogue/usage_report.h"}
+MEETING_HEADERS = {"catalogue/view.h", "catalogue/deferral.h", "catalogue/fitness.h", "catalogue/view_defaults.h", "catalogue/view_groups.h", "catalogue/history_chain.h", "catalogue/erasure/erasures.h", "catalogue/erasure/erased_identity.h", "catalogue/erasure/erasure_site.h", "catalogue/access/view_permits.h", "catalogue/masks/view_mask.h", "catalogue/masks/view_personal.h", "catalogue/masks/view_redact.h", "catalogue/links/links.h", "catalogue/origin.h", "catalogue/skips.h", "catalogue/standby/audit_copies.h", "catalogue/standby/checkpoint.h", "catalogue/standby/site.h", "catalogue/standby/site_addresses.h", "catalogue/standby/site_histories.h", "catalogue/access/tokens.h", "catalogue/access/principal_teams.h", "catalogue/access/disclosure.h", "catalogue/request.h", "catalogue/report.h", "catalogue/usage_report.h"}
 MEETING_ROOMS = {"admit", "broker", "kafka"}
 
 # The parts of node/broker, each a subdirectory with a field of its name in struct broker, and the headers of other

@@ -327,6 +327,7 @@ void conn_open(struct broker *b, const struct event *ev)
     else if (who->principal.n && !caller_enter(&c->caller, CALLER_CERTIFICATE, who->principal))
         conn_close(b, c, "no principal can have the name in the certificate");
     caller_set_address(&c->caller, c->peer);
+    conn_set_holder(b, c);
     idmap_put(&b->sessions.conns, c->id, c);
     c->order = ++b->metrics.conns_opened;
     login_opened(b, c);
@@ -369,6 +370,7 @@ static void conn_free(struct broker *b, struct conn *c)
     share_sessions_lose(b, c);
     rights_free(b, c);
     idmap_remove(&b->sessions.conns, c->id);
+    holder_unref(c->holder);
     mem_free((void *)c->peer.p);
     mem_free(c);
 }

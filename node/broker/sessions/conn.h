@@ -13,19 +13,20 @@ struct share_session;
 
 struct conn {
     uint64_t id;
-    uint64_t order;       /* higher for one that was opened later */
-    int32_t node;         /* PEER_CLIENT, PEER_UNPROVEN, or the node of a replica connection */
-    struct slice peer;    /* owned text */
-    struct caller caller; /* the only principal and credential, however authenticated (login.h) */
-    int64_t expires_ms;   /* of that credential, as Unix time; 0: never */
-    uint32_t listener;    /* as in broker_visitor.listener */
-    bool login_needed;    /* only login requests are served until it logs in */
-    bool by_gateway;      /* on behalf of an HTTP client, or of the gateway itself */
-    bool by_api;          /* handed over by the admin listener */
-    bool backs_up;        /* as in broker_visitor */
-    bool is_link;         /* of the other site: backs_up, with a token of the role standby */
-    bool administers;     /* by_api, and an administrator in the current view */
-    struct login *login;  /* owned; NULL: no login has begun */
+    uint64_t order;        /* higher for one that was opened later */
+    int32_t node;          /* PEER_CLIENT, PEER_UNPROVEN, or the node of a replica connection */
+    struct slice peer;     /* owned text */
+    struct caller caller;  /* the only principal and credential, however authenticated (login.h) */
+    struct holder *holder; /* to which its usage is charged; a reference (conn_set_holder) */
+    int64_t expires_ms;    /* of that credential, as Unix time; 0: never */
+    uint32_t listener;     /* as in broker_visitor.listener */
+    bool login_needed;     /* only login requests are served until it logs in */
+    bool by_gateway;       /* on behalf of an HTTP client, or of the gateway itself */
+    bool by_api;           /* handed over by the admin listener */
+    bool backs_up;         /* as in broker_visitor */
+    bool is_link;          /* of the other site: backs_up, with a token of the role standby */
+    bool administers;      /* by_api, and an administrator in the current view */
+    struct login *login;   /* owned; NULL: no login has begun */
     struct deadline login_by;
     int64_t login_until_ms;                          /* deadline to reauthenticate; 0: none */
     uint32_t login_requests;                         /* requests received before the login */
@@ -61,6 +62,14 @@ static inline bool conn_is_application(const struct conn *c)
 static inline bool conn_has_private_apis(const struct conn *c)
 {
     return c->by_api || c->by_gateway;
+}
+
+/* Call when the connection's caller has been set or has changed. */
+static inline void conn_set_holder(struct broker *b, struct conn *c)
+{
+    struct holder *former = c->holder;
+    c->holder = account_client(b->account, conn_principal(c), access_host(c->peer));
+    holder_unref(former);
 }
 
 enum row_state {

@@ -203,6 +203,7 @@ static void succeed(struct broker *b, struct request_row *row, const struct chec
     b->metrics.logins++;
     rights_free(b, c); /* cached decisions are those of the previous principal */
     c->caller = caller;
+    conn_set_holder(b, c);
     if (k)
         c->caller.groups = k->groups;
     c->expires_ms = view_caller_expires_ms(b->view, &caller);

@@ -1,0 +1,1 @@
+writ_test(NAME usage_share SOURCES test_share.c USES usage base)
