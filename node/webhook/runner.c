@@ -289,7 +289,8 @@ static void warn_of_skipped(struct webhook_runner *r, struct item_ref item)
               LOG_I("offset", item.record->offset));
 }
 
-static void add_record(struct webhook_runner *r, const struct holder *holder, struct item_ref item)
+static void add_record(struct webhook_runner *r, const struct receipt_holder *holder,
+                       struct item_ref item)
 {
     const struct view_topic *t = view_topic_by_id(gateway_view(r->gateway), &r->topic);
     int64_t since_ms = item.record->time_ms > r->document->updated_ms ? item.record->time_ms

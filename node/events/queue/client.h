@@ -35,7 +35,7 @@ struct take_result {
     enum call_status status;
     int16_t error;   /* with CALL_OK: a Kafka error that is not temporary, or 0 */
     const char *why; /* NULL: success */
-    struct holder holder;
+    struct receipt_holder holder;
     int32_t lock_ms;
     /* One for each partition with records, which have their `deliveries`. The callback may keep a
      * chunk by setting its element to NULL, and then calls chunk_free. */

@@ -66,8 +66,8 @@ static void respond_broker_error(struct exchange *x, int16_t error, const char *
 
 /* ---- Taking ---- */
 
-static void put_item(struct json_writer *w, struct item_ref ref, const struct holder *holder,
-                     bool raw)
+static void put_item(struct json_writer *w, struct item_ref ref,
+                     const struct receipt_holder *holder, bool raw)
 {
     struct slice json = raw ? item_json_raw(ref) : item_json(ref);
     char receipt[RECEIPT_SIZE];

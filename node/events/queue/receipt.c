@@ -5,10 +5,10 @@
 #include <inttypes.h>
 #include <stdio.h>
 
-struct holder holder_of(const uint8_t random[HOLDER_RANDOM_BYTES])
+struct receipt_holder holder_of(const uint8_t random[HOLDER_RANDOM_BYTES])
 {
     static const char digit[] = "0123456789abcdef";
-    struct holder h;
+    struct receipt_holder h;
     for (size_t i = 0; i < HOLDER_RANDOM_BYTES; i++) {
         h.id[2 * i] = digit[random[i] >> 4];
         h.id[2 * i + 1] = digit[random[i] & 15];

@@ -13,12 +13,12 @@ enum {
 };
 
 /* Names the records of one take to the brokers: random hexadecimal digits, not terminated. */
-struct holder {
+struct receipt_holder {
     char id[HOLDER_LENGTH];
 };
 
 struct receipt {
-    struct holder holder;
+    struct receipt_holder holder;
     int32_t partition;
     int64_t offset;
 };
@@ -32,9 +32,9 @@ struct acknowledgement {
     struct slice reason; /* for a dead letter; may be SLICE_NULL */
 };
 
-struct holder holder_of(const uint8_t random[HOLDER_RANDOM_BYTES]);
+struct receipt_holder holder_of(const uint8_t random[HOLDER_RANDOM_BYTES]);
 
-static inline struct slice holder_text(const struct holder *h)
+static inline struct slice holder_text(const struct receipt_holder *h)
 {
     return slice_of((const uint8_t *)h->id, sizeof h->id);
 }
