@@ -76,7 +76,7 @@ ROOMS = {
     "net": ("node", False, ["base", "policy", "address", "wire", "log", "broker", "threads", "disk"]),
     "runtime": ("node", False, ["base", "threads", "disk", "net", "schema", "sign", "policy", "audit", "catalogue", "raft",
                                 "address", "http", "api", "wire", "log", "txn", "admit", "replica", "timer",
-                                "quota", "group", "broker", "kafka", "tier", "tierstore"]),
+                                "quota", "usage", "group", "broker", "kafka", "tier", "tierstore"]),
     "tlsproxy": ("node", False, ["base", "os", "policy", "address", "httpclient", "threads"]),
     "oidc": ("node", False, ["base", "jwt", "httpclient", "threads"]),
     "otlp": ("node", False, ["base", "policy", "httpclient", "wire", "broker", "threads"]),

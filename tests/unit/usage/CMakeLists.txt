@@ -1,1 +1,2 @@
 writ_test(NAME usage_share SOURCES test_share.c USES usage base)
+writ_test(NAME usage_account SOURCES test_account.c USES usage base)
