@@ -3,6 +3,7 @@
 A missed target is only reported. The run fails if a send fails or an acknowledged record is missing.
 """
 import argparse
+import collections
 import contextlib
 import pathlib
 import shutil
@@ -13,8 +14,18 @@ import time
 from hosts import Network, run
 from nodes import NODES, Cluster, host_name
 from scenarios import SCENARIOS
-from traffic import LIBRARIES, TOPICS, WORK, Traffic
+from traffic import TOPICS, Traffic
 
+HERE = pathlib.Path(__file__).resolve().parent
+WORK = HERE.parents[1] / "build/network"
+PYTHON = (WORK / "venv/bin/python", "-B", HERE / "clients.py")
+# The network caches names for all libraries alike, so the JVM's own cache of 30 s is off.
+JAVA = ("java", "-Xmx256m", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-XX:-UsePerfData", "-Dsun.net.inetaddr.ttl=0",
+        "-Dorg.slf4j.simpleLogger.showDateTime=true", "-Dorg.slf4j.simpleLogger.dateTimeFormat=HH:mm:ss.SSS",
+        "-cp", f"{WORK}/java/classes:{WORK}/java/lib/*", "Clients")
+Library = collections.namedtuple("Library", "command format")
+LIBRARIES = {"java": Library(JAVA, "java"), "librdkafka": Library((*PYTHON, "librdkafka"), "librdkafka"),
+             "aiokafka": Library((*PYTHON, "aiokafka"), "json")}
 MEMORY = pathlib.Path("/run")  # a tmpfs of this run, so that the machine's disk does not count
 
 
@@ -47,7 +58,8 @@ def measure(name, options):
         cluster.form(TOPICS)
         controller = cluster.controller()
         victim = controller if options.controller else max(set(NODES) - {controller})
-        traffic = opened(Traffic(cluster, network.hosts["clients"], victim, options.library or list(LIBRARIES)))
+        libraries = {library: LIBRARIES[library] for library in options.library or LIBRARIES}
+        traffic = opened(Traffic(cluster, network.hosts["clients"], victim, libraries))
         traffic.start(scenario.uses_client_config or options.client_config)
         traffic.rest()
         print(f"\n{name}: {scenario.title}\nbegins at {time.strftime('%T')}; controller: node {controller}; coordinator: node {victim}; logs: {logs}", flush=True)

@@ -6,23 +6,12 @@ import collections
 import dataclasses
 import itertools
 import json
-import pathlib
 import subprocess
 import threading
 import time
 
 from nodes import NODES, PARTITIONS, holds_within, wait
 
-HERE = pathlib.Path(__file__).resolve().parent
-WORK = HERE.parents[1] / "build/network"
-PYTHON = (WORK / "venv/bin/python", "-B", HERE / "clients.py")
-# The network caches names for all libraries alike, so the JVM's own cache of 30 s is off.
-JAVA = ("java", "-Xmx256m", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-XX:-UsePerfData", "-Dsun.net.inetaddr.ttl=0",
-        "-Dorg.slf4j.simpleLogger.showDateTime=true", "-Dorg.slf4j.simpleLogger.dateTimeFormat=HH:mm:ss.SSS",
-        "-cp", f"{WORK}/java/classes:{WORK}/java/lib/*", "Clients")
-Library = collections.namedtuple("Library", "command format")
-LIBRARIES = {"java": Library(JAVA, "java"), "librdkafka": Library((*PYTHON, "librdkafka"), "librdkafka"),
-             "aiokafka": Library((*PYTHON, "aiokafka"), "json")}
 BUSY, IDLE = TOPICS = ("test.busy", "test.idle")
 SEND_EVERY_S = 0.12
 DRAIN_S = 90
@@ -56,10 +45,10 @@ class Traffic:
         self.sender = threading.Thread(target=self.send, daemon=True)
 
     def start(self, uses_client_config):
-        for library in self.libraries:
+        for library, (command, form) in self.libraries.items():
             settings = self.cluster.logs / f"{library}.settings"
-            settings.write_text(self.settings(LIBRARIES[library].format, uses_client_config))
-            words = [*LIBRARIES[library].command, settings, *(f"{g.topic}:{g.name}" for g in self.groups if g.library == library)]
+            settings.write_text(self.settings(form, uses_client_config))
+            words = [*command, settings, *(f"{g.topic}:{g.name}" for g in self.groups if g.library == library)]
             with (self.cluster.logs / f"{library}.log").open("w") as log:
                 self.processes[library] = self.host.start(words, stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=log, text=True, bufsize=1)
             threading.Thread(target=self.listen, args=[self.processes[library].stdout], daemon=True).start()
