@@ -136,7 +136,7 @@ static const struct {
      "the preferred replica (the first one) is not in sync, or its node is not in service"},
     {"draining",
      "the node of the preferred replica is being drained; cancel that with writ node undrain"},
-    {"unfit", "the node of the preferred replica is slow or its disk is full: see writ status"},
+    {"unfit", "the node of the preferred replica is on probation: see writ node list -o json"},
     {"conflict", "the replicas have conflicting records: name the node whose records to keep"},
     {"node-unavailable", "that node holds no replica of the partition, or is not in service"},
     {"no-eligible",

@@ -15,6 +15,8 @@ static const char *const fact_names[] = {"alive",
                                          "digest_differs",
                                          "raft_role",
                                          "raft_behind"};
+/* These are left out instead. */
+static const char *const optional_names[] = {"slow_reason", "probation", "probation_left_ms"};
 
 /* facts: an array of objects with "id"; NULL: nothing is known. */
 static uint32_t facts_of(const struct json_doc *f, int32_t node)
@@ -117,10 +119,16 @@ void api_begin_node(struct json_writer *w, const struct view *v, const struct vi
         else
             json_put_raw(w, json_raw(f, value));
     }
-    uint32_t reason = told == JSON_NONE ? JSON_NONE : json_get(f, told, "slow_reason");
-    if (reason != JSON_NONE) {
-        json_name(w, "slow_reason");
-        put_quoted(w, json_raw(f, reason));
+    for (size_t i = 0; told != JSON_NONE && i < sizeof optional_names / sizeof *optional_names;
+         i++) {
+        uint32_t value = json_get(f, told, optional_names[i]);
+        if (value == JSON_NONE)
+            continue;
+        json_name(w, optional_names[i]);
+        if (json_type(f, value) == JSON_STRING)
+            put_quoted(w, json_raw(f, value));
+        else
+            json_put_raw(w, json_raw(f, value));
     }
 }
 

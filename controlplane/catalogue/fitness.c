@@ -10,10 +10,19 @@ enum fitness_rank exclusions_rank(const struct exclusions *e, int32_t node)
     return FITNESS_FIT;
 }
 
+enum fitness_rank exclusions_leader_rank(const struct exclusions *e, int32_t node)
+{
+    for (size_t i = 0; i < e->n; i++)
+        if (e->item[i].node == node)
+            return e->item[i].rank == FITNESS_FIT ? FITNESS_RECOVERING : e->item[i].rank;
+    return FITNESS_FIT;
+}
+
 bool exclusions_equal(const struct exclusions *a, const struct exclusions *b)
 {
     for (size_t i = 0; i < a->n; i++)
-        if (exclusions_rank(b, a->item[i].node) != a->item[i].rank)
+        if (exclusions_rank(b, a->item[i].node) != a->item[i].rank ||
+            exclusions_leader_rank(b, a->item[i].node) == FITNESS_FIT)
             return false;
     return a->n == b->n;
 }

@@ -17,21 +17,27 @@ enum fitness_rank {
     FITNESS_HUNG, /* its disk has completed nothing for the liveness timeout */
 };
 
-/* The nodes that are not fit. Zero-initialize it. */
+/* The nodes that are on probation (placement/probation.h), except those whose only fault is a full
+ * disk. Those without a symptom have the rank FITNESS_FIT. Zero-initialize it. */
 struct exclusions {
     size_t n;
     struct exclusion {
         int32_t node;
         enum fitness_rank rank;
+        bool has_new_address;
     } item[CATALOGUE_NODES_MAX];
 };
 
 enum fitness_rank exclusions_rank(const struct exclusions *e, int32_t node);
+/* The rank as a leader, in which every probation counts at least as a recovery. */
+enum fitness_rank exclusions_leader_rank(const struct exclusions *e, int32_t node);
 bool exclusions_equal(const struct exclusions *a, const struct exclusions *b);
 /* Should the node be outside this ISR? It may or may not be a member. One rule decides both
  * leaving and joining, so the two cannot alternate. */
 bool exclusions_keep_out(const struct exclusions *e, int32_t node, const int32_t *isr,
                          int32_t isr_n, int32_t min_insync);
+
+enum { MOVE_SLOWDOWN_MAX = 4 }; /* halvings of the pace of moves */
 
 enum { RECENT_SECONDS = 10 };
 

@@ -45,6 +45,21 @@ static bool is_free(struct plan *p, const struct row *turn, int32_t node)
     return true;
 }
 
+/* The node's partitions could otherwise pass to a leader that clients cannot reach yet. */
+static bool addresses_are_known(struct plan *p, int32_t node)
+{
+    const struct exclusions *e = &p->c->exclusions;
+    for (const struct exclusion *x = e->item; x < e->item + e->n; x++) {
+        if (!x->has_new_address || x->node == node)
+            continue;
+        outcome_set(p->out, ERR_CONFLICT, "turn.taken",
+                    "node %d has a new address, and clients may still have cached the old one",
+                    x->node);
+        return false;
+    }
+    return true;
+}
+
 /* A majority of voters must remain. If all other voters are serving, waiting would not help. */
 static bool voters_spare(struct plan *p, const struct view_node *node)
 {
@@ -104,7 +119,8 @@ void decide_node_turn(struct plan *p)
     }
     struct row turn;
     bool found = meta_get(p->c, meta_name(row_key), &turn);
-    if ((found && !is_free(p, &turn, n->id)) || !voters_spare(p, n) || !replicas_spare(p, n->id))
+    if ((found && !is_free(p, &turn, n->id)) || !voters_spare(p, n) || !replicas_spare(p, n->id) ||
+        !addresses_are_known(p, n->id))
         return;
     struct row row = meta_row(row_key, r->now_ms + TURN_MS, claim_of(p, n));
     facts_put(&p->facts, &row, found ? turn.rev : 0);

@@ -6,8 +6,8 @@ static int32_t least_ill(const struct placing *g, const struct partition_state *
     const struct exclusions *e = &g->p->c->exclusions;
     int32_t best = s->leader;
     for (int32_t i = 0; i < s->isr.n; i++) {
-        enum fitness_rank rank = exclusions_rank(e, s->isr.id[i]);
-        if (rank != FITNESS_FIT && rank < exclusions_rank(e, best) &&
+        enum fitness_rank rank = exclusions_leader_rank(e, s->isr.id[i]);
+        if (rank != FITNESS_FIT && rank < exclusions_leader_rank(e, best) &&
             members_serves(&g->members, s->isr.id[i]))
             best = s->isr.id[i];
     }

@@ -1,6 +1,7 @@
 /* How the two ends of a connection prove who they are (frame.h). */
 #include "link/internal.h"
 
+#include "base/codec.h"
 #include "base/log.h"
 
 #include <sodium.h>
@@ -22,11 +23,26 @@ static void tell_refused(struct link *l, int32_t peer, enum link_refusal why)
         l->hooks.refused(l->hooks.arg, peer, why);
 }
 
+/* The node's own name would not do: its resolver may have cached the former address too. */
+static void note_own_address(const struct conn *c)
+{
+    uint8_t digest[crypto_generichash_BYTES_MIN];
+    nng_sockaddr a;
+    if (c->l->own_address || !c->dialled ||
+        nng_stream_get_addr(c->stream, NNG_OPT_LOCADDR, &a) != 0)
+        return;
+    struct slice ip = a.s_family == NNG_AF_INET6 ? slice_of(a.s_in6.sa_addr, sizeof a.s_in6.sa_addr)
+                                                 : slice_of(&a.s_in.sa_addr, sizeof a.s_in.sa_addr);
+    crypto_generichash(digest, sizeof digest, ip.p, ip.n, NULL, 0);
+    c->l->own_address = be32_get(digest) | 1;
+}
+
 static void open_sessions(struct conn *c)
 {
     const uint8_t *key = c->peer->key;
     frame_session_init(&c->send, c->dialled, key, c->challenge, c->hello.nonce);
     frame_session_init(&c->receive, !c->dialled, key, c->challenge, c->hello.nonce);
+    note_own_address(c);
     pace_note_delay(c->peer, c->ticks);
     c->state = CONN_OPEN;
     c->ticks = 0;

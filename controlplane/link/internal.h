@@ -234,6 +234,7 @@ struct link {
     struct link_answer *answers;
     size_t answers_n;
 
+    uint32_t own_address; /* link_own_address */
     struct link_stats stats;
     int32_t caller; /* link_unknown_caller */
     int64_t called_ms;

@@ -346,6 +346,11 @@ bool link_hears(const struct link *l, int32_t node_id)
     return p && p->lane[LINK_FAST].in;
 }
 
+uint32_t link_own_address(const struct link *l)
+{
+    return l->own_address;
+}
+
 int32_t link_unknown_caller(const struct link *l)
 {
     return l->called_ms && link_now(l) - l->called_ms < LINK_CALLER_MS ? l->caller : -1;

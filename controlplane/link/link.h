@@ -174,6 +174,8 @@ bool link_hears(const struct link *l, int32_t node_id); /* that node is connecte
 /* A node that knows this data folder and is not known here has tried to connect in the last
  * seconds: its number, else -1. Its word only, for a message to people. */
 int32_t link_unknown_caller(const struct link *l);
+/* A digest of the IP address from which this node first reached a peer; 0: it has reached none. */
+uint32_t link_own_address(const struct link *l);
 /* That peer's incarnation as set or seen first; 0: not known yet, or no such peer. */
 uint64_t link_incarnation(const struct link *l, int32_t node_id);
 

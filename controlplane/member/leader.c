@@ -20,7 +20,6 @@ enum {
     SLOW_MS = 2000,     /* stall limit for a data thread or a disk */
     BALANCE_MS = 10000, /* interval between leader balance checks */
     MOVES_PER_NODE = 4,
-    INHERIT_MS = 10000, /* older diagnoses are not passed to a new controller */
     RESIGN_AGAIN_MS = 600,
     SUCCESSOR_SILENT_MS = 400,
 };
@@ -28,7 +27,8 @@ enum {
 struct leader {
     int64_t beat_ms, heard_ms; /* heard_ms: the controller's last response */
     int64_t lease_until_ms, clock_ahead_ms;
-    int64_t lost_ms; /* when the controller's connection broke; 0: it did not */
+    int64_t longest_lease_ms; /* of any controller's setting */
+    int64_t lost_ms;          /* when the controller's connection broke; 0: it did not */
     int32_t lost_node;
     int32_t told_node;                   /* controller as reported by another node; -1: none */
     int32_t last_node;                   /* last node probed while no controller is known */
@@ -43,6 +43,7 @@ struct leader {
     int64_t expire_ms;
     bool raising; /* a REQUEST_LEVEL is pending */
     struct diagnoses diagnoses;
+    int64_t diagnosed_ms;
     int64_t resign_ms; /* of the next attempt */
 };
 
@@ -97,15 +98,19 @@ static void take_answer(struct member *m, int32_t from, const struct heartbeat_a
     }
     m->hint = from;
     l->heard_ms = m->now.boot_ms;
-    if (a->has_diagnoses)
+    if (a->has_diagnoses) {
         l->diagnoses = a->diagnoses;
+        l->diagnosed_ms = m->now.boot_ms;
+    }
     heartbeat_clock_ahead(a, m->now.boot_ms, m->now.wall_ms, &l->clock_ahead_ms);
     if (a->wall_ms) {
         struct member_effect *e = do_put(m, MEMBER_DO_TIME);
         e->node = from;
         e->until_ms = a->wall_ms;
     }
-    int64_t until_ms = a->granted ? lease_end_ms(a->sent_boot_ms, m->config.lease_ms) : 0;
+    l->longest_lease_ms = max_i64(l->longest_lease_ms, a->lease_ms);
+    int64_t lease_ms = a->lease_ms ? min_i64(a->lease_ms, m->config.lease_ms) : m->config.lease_ms;
+    int64_t until_ms = a->granted ? lease_end_ms(a->sent_boot_ms, lease_ms) : 0;
     if (until_ms > l->lease_until_ms)
         l->lease_until_ms = do_put(m, MEMBER_DO_LEASE)->until_ms = until_ms;
     if (a->version > m->view->version)
@@ -160,6 +165,9 @@ static void fill(const struct member *m, struct heartbeat *h)
     if (!h->has_vitals)
         return;
     int64_t heard_ms = m->leader->heard_ms;
+    h->has_probation = view_allows(m->view, FEATURE_PROBATION);
+    h->address = m->now.address;
+    h->write_delay_ms = m->now.write_delay_ms;
     h->vitals = m->now.vitals;
     h->vitals.unanswered_ms =
         heard_ms && !m->controller ? (uint32_t)min_i64(m->now.boot_ms - heard_ms, UINT32_MAX) : 0;
@@ -260,6 +268,7 @@ static void begin(struct member *m)
                                        .term = m->now.raft.term,
                                        .liveness_ms = m->config.liveness_ms,
                                        .lease_ms = m->config.lease_ms,
+                                       .former_lease_ms = m->leader->longest_lease_ms,
                                        .slow_ms = SLOW_MS,
                                        .balance_ms = BALANCE_MS,
                                        .moves_per_node = MOVES_PER_NODE,
@@ -268,8 +277,8 @@ static void begin(struct member *m)
                                        .seed = seed};
     m->controller = controller_new(&config, m->view, m->now.boot_ms);
     standby_leases_begin(m);
-    if (m->now.boot_ms - m->leader->heard_ms <= INHERIT_MS)
-        controller_inherit(m->controller, &m->leader->diagnoses);
+    controller_inherit(m->controller, &m->leader->diagnoses,
+                       m->now.boot_ms - m->leader->diagnosed_ms);
     for (size_t i = 0; m->config.linked && i < m->view->nodes_n; i++) {
         int32_t id = m->view->node[i].id;
         if (id != who_self(m) && find_connected(m->leader, id) == m->leader->connected_n)
@@ -292,22 +301,29 @@ void leader_change(struct member *m)
     }
 }
 
-/* The fit voter with the longest log among those that respond; -1: none. */
+/* The voter with the longest log among those that respond and are not slow, if possible one that is
+ * not on probation; -1: none. */
 static int32_t find_successor(const struct member *m)
 {
     int32_t unfit[MEMBER_NODES_MAX];
     size_t unfit_n = controller_unfit(m->controller, unfit, MEMBER_NODES_MAX);
-    const struct member_server *best = NULL;
+    const struct member_server *best[2] = {NULL, NULL}; /* by whether it is on probation */
+    struct exclusions excluded;
+    controller_exclusions(m->controller, &excluded);
     for (size_t i = 0; i < m->now.raft.servers_n; i++) {
         const struct member_server *s = &m->now.raft.server[i];
         const struct view_node *n = who_is(m, s->node);
+        bool is_unfit = view_ids_have(unfit, (int32_t)unfit_n, s->node);
+        bool is_merely_on_probation =
+            exclusions_rank(&excluded, s->node) < exclusions_leader_rank(&excluded, s->node);
         if (s->self || !s->votes || s->silent_ms < 0 || s->silent_ms > SUCCESSOR_SILENT_MS || !n ||
-            n->fenced || view_ids_have(unfit, (int32_t)unfit_n, s->node))
+            n->fenced || (is_unfit && !is_merely_on_probation))
             continue;
-        if (!best || s->match_index > best->match_index)
-            best = s;
+        if (!best[is_unfit] || s->match_index > best[is_unfit]->match_index)
+            best[is_unfit] = s;
     }
-    return best ? best->node : -1;
+    const struct member_server *s = best[false] ? best[false] : best[true];
+    return s ? s->node : -1;
 }
 
 /* A transfer needs no write on this node, so it also works if the disk hangs. Its result is

@@ -1,5 +1,15 @@
 /* Lease rules: when a lease is granted, how long it lasts, and which version a node reports as
- * enforced. See invariants 36 to 39. */
+ * enforced. See invariants 36 to 39.
+ *
+ * No lease lasts longer than a controller assumes:
+ * - The holder counts from its heartbeat, which precedes the response from which the grantor
+ * counts.
+ * - The holder uses the shorter of its own duration and the grantor's. Measured delays lengthen
+ *   only the time until a node is fenced, and never a lease.
+ * - A replaced controller soon stops granting (lease_may_be_granted). Its successor allows for
+ *   that, and for the longest duration of which it has heard (takeover_ms).
+ * Release 0.5.0 neither sends nor reads the duration, and a node can be elected before it has heard
+ * one. In these cases the argument needs the same catalogue-lease on all nodes. */
 #include "member/internal.h"
 
 enum {

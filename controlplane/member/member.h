@@ -67,6 +67,7 @@ struct member_now {
     uint32_t data_age_ms, disk_age_ms; /* as in a heartbeat */
     bool full;
     struct vitals_report vitals;
+    uint32_t address, write_delay_ms; /* likewise */
 };
 
 /* ---- Events ---- */

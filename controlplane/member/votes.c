@@ -346,7 +346,7 @@ static bool votes_may_move(const struct member *m)
 
 void votes_announce_stop(struct member *m)
 {
-    if (!votes_may_move(m) || !m->broker_epoch)
+    if (!m->config.linked || !view_allows(m->view, FEATURE_PLACEMENT) || !m->broker_epoch)
         return;
     struct member_effect *e = do_put(m, MEMBER_DO_SEND);
     e->message = MEMBER_STOPPING;
@@ -443,9 +443,6 @@ static bool end_handover(struct member *m)
 
 static struct vote_move plan_vote(struct member *m, struct electorate *e)
 {
-    for (size_t i = 0; i < m->votes->stopped_n; i++)
-        controller_expect_restart(m->controller, m->votes->stopped[i].node,
-                                  m->votes->stopped[i].broker_epoch);
     list_electorate(m, e, false);
     if (!voters_plan(e->node, e->n).from)
         return (struct vote_move){0};
@@ -508,6 +505,8 @@ static void look(struct member *m)
 void votes_tick(struct member *m)
 {
     struct votes *v = m->votes;
+    for (size_t i = 0; m->controller && i < v->stopped_n; i++)
+        controller_expect_restart(m->controller, v->stopped[i].node, v->stopped[i].broker_epoch);
     if (!m->controller && v->change.number)
         finish(m, ERR_UNAVAILABLE, "leadership moved in the meantime: try again");
     if (!m->controller) {

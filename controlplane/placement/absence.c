@@ -89,15 +89,17 @@ void controller_expect_restart(struct controller *c, int32_t node, uint64_t brok
         w->stopped_epoch = broker_epoch;
 }
 
+bool absence_is_planned(const struct controller *c, const struct view_node *n)
+{
+    const struct watched_node *w = watched(c, n->id);
+    return w && w->stopped_epoch && w->stopped_epoch >= n->served_epoch;
+}
+
 /* When the waits for a fenced node begin. */
 static int64_t missed_ms(const struct controller *c, const struct view_node *n)
 {
     const struct member *m = controller_member_of(c, n->id);
-    const struct watched_node *w = watched(c, n->id);
-    if (!m || !w)
-        return c->now_ms;
-    return m->fenced_ms +
-           (w->stopped_epoch && w->stopped_epoch >= n->served_epoch ? RESTART_MS : 0);
+    return m ? m->fenced_ms + (absence_is_planned(c, n) ? RESTART_MS : 0) : c->now_ms;
 }
 
 /* The wait begins again after an outage, because its nodes do not all return at the same moment. */
@@ -157,7 +159,7 @@ bool node_may_lead(const struct controller *c, int32_t node)
 bool node_can_receive(const struct controller *c, const struct view_node *n)
 {
     const struct member *m = controller_member_of(c, n->id);
-    return !n->fenced && !n->draining && !(m && m->full);
+    return !n->fenced && !n->draining && !(m && member_is_full(m));
 }
 
 void controller_judge_voter(const struct controller *c, struct voter_facts *facts)

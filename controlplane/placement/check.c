@@ -42,8 +42,12 @@ static void check_member(const struct controller *c, const struct member *m)
     ASSERT(m->heard_ms >= 0 || (!m->ready && m->lease_until_ms == 0));
     ASSERT(m->heard_ms < 0 || m->lease_until_ms <= m->heard_ms + c->config.lease_ms);
     ASSERT(m->heard_ms < 0 || !n || m->broker_epoch == n->broker_epoch);
-    ASSERT(m->ban_ms <= BAN_MOST_MS && m->banned_until_ms <= c->now_ms + BAN_MOST_MS);
-    ASSERT(!member_is_unfit(m) || m->ban_ms >= BAN_FIRST_MS);
+    for (const struct probation_term *t = m->probation.term;
+         t < m->probation.term + PROBATION_CAUSES; t++) {
+        ASSERT(t->length_ms <= PROBATION_MAX_MS && (!t->length_ms || t->seen_ms <= c->now_ms));
+        ASSERT(!t->is_running || t->length_ms >= PROBATION_FIRST_MS);
+    }
+    ASSERT(member_is_slow(m) == (m->fitness.rank != FITNESS_FIT));
 }
 
 static void check_loop(const struct controller *c)

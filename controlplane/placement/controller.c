@@ -30,6 +30,25 @@ static void tick(struct controller *c, int64_t now_ms)
         c->now_ms = now_ms;
 }
 
+static void note_delays(struct controller *c)
+{
+    int64_t lateness_ms[NODES_MAX], write_delay_ms = 0;
+    size_t n = 0;
+    if (c->now_ms < c->delays_ms)
+        return;
+    c->delays_ms = c->now_ms + TICK_MS;
+    for (const struct member *m = c->member; m < c->member + c->members_n; m++) {
+        if (m->fenced_ms >= 0)
+            continue;
+        lateness_ms[n++] = m->lateness_ms;
+        write_delay_ms = max_i64(write_delay_ms, m->write_delay_ms);
+    }
+    c->lateness_ms = lateness_shared_ms(lateness_ms, n);
+    if (c->moving > 0)
+        move_pace_note_move(&c->pace, c->now_ms);
+    move_pace_step(&c->pace, write_delay_ms, c->now_ms);
+}
+
 /* ---- members ---- */
 
 static void take_members(struct controller *c)
@@ -42,6 +61,10 @@ static void take_members(struct controller *c)
             *m = (struct member){
                 .id = n->id, .heard_ms = -1, .fenced_ms = -1, .healthy_since_ms = c->now_ms};
         }
+        if (n->fenced && m->fenced_ms < 0)
+            diagnoses_note_fenced(c, m, n);
+        else if (!n->fenced && m->fenced_ms >= 0)
+            diagnoses_note_unfenced(c, m);
         if (!n->fenced || m->fenced_ms < 0)
             m->fenced_ms = n->fenced ? c->now_ms : -1;
         if (m->heard_ms >= 0 && m->broker_epoch != n->broker_epoch) {
@@ -49,7 +72,7 @@ static void take_members(struct controller *c)
              * lease runs on: the process of that life may still be there. */
             m->heard_ms = c->now_ms;
             m->broker_epoch = n->broker_epoch;
-            m->lost_ms = 0;
+            m->lost_ms = m->lateness_ms = 0;
             m->enforced_version = m->applied_version = 0;
             m->ready = m->stopping = false;
             /* The new process may be of the previous release. Only its heartbeat tells. */
@@ -93,8 +116,10 @@ static uint64_t required_version(const struct controller *c)
 static void take_moves(struct controller *c)
 {
     int32_t moving = c->view->moving;
-    if (moving > c->moving)
+    if (moving > c->moving) {
         c->moving_total += moving - c->moving;
+        move_pace_note_move(&c->pace, c->now_ms); /* it may end before the next heartbeat */
+    }
     if (moving < c->moving && c->scan_ms > c->now_ms + DRAIN_SCAN_MS)
         c->scan_ms = c->now_ms + DRAIN_SCAN_MS;
     if (moving == 0)
@@ -155,7 +180,7 @@ size_t controller_unfit(const struct controller *c, int32_t *out, size_t cap)
 {
     size_t n = 0;
     for (size_t i = 0; i < c->members_n && n < cap; i++)
-        if (member_is_unfit(&c->member[i]))
+        if (probation_is_running(&c->member[i].probation))
             out[n++] = c->member[i].id;
     return n;
 }
@@ -231,6 +256,10 @@ void controller_heard(struct controller *c, const struct heartbeat *h, int64_t n
     int64_t gap_ms = m->heard_ms < 0 ? INT64_MAX : now_ms - m->heard_ms;
     if (gap_ms > c->config.liveness_ms)
         m->healthy_since_ms = now_ms;
+    if (m->heard_ms >= 0)
+        m->lateness_ms = lateness_next_ms(m->lateness_ms, gap_ms, c->config.liveness_ms);
+    m->write_delay_ms = h->write_delay_ms;
+    m->is_known = true;
     m->heard_ms = now_ms;
     m->lost_ms = 0;
     m->broker_epoch = h->broker_epoch;
@@ -243,12 +272,15 @@ void controller_heard(struct controller *c, const struct heartbeat *h, int64_t n
     m->level = h->level;
     m->stopping = h->stopping;
     diagnoses_hear(c, m, h, gap_ms);
+    note_delays(c);
     note_digest(c, m, h);
     memcpy(m->digest, h->digest, sizeof m->digest);
     out->fenced = n->fenced;
     out->has_diagnoses = h->has_vitals;
+    out->has_probation = h->has_probation;
+    out->lease_ms = (uint32_t)c->config.lease_ms;
     if (out->has_diagnoses)
-        controller_diagnoses(c, &out->diagnoses);
+        diagnoses_list(c, slice_eq_str(n->role, "voter"), &out->diagnoses);
     out->granted = m->ready && m->enforced_version >= required_version(c);
     if (out->granted)
         m->lease_until_ms = now_ms + c->config.lease_ms;
@@ -269,12 +301,18 @@ void controller_lost(struct controller *c, int32_t node, int64_t now_ms)
  */
 static int64_t takeover_ms(const struct controller *c)
 {
-    return c->start_ms + c->config.lease_ms + 2 * c->grace_ms;
+    return c->start_ms + max_i64(c->config.lease_ms, c->config.former_lease_ms) + 2 * c->grace_ms;
 }
 
 static int64_t lapses_ms(const struct controller *c, const struct member *m)
 {
     return m->lease_until_ms > takeover_ms(c) ? m->lease_until_ms : takeover_ms(c);
+}
+
+int64_t controller_lease_end_ms(const struct controller *c, int32_t node)
+{
+    const struct member *m = controller_member_of(c, node);
+    return m ? lapses_ms(c, m) : takeover_ms(c);
 }
 
 bool controller_enforced(const struct controller *c, uint64_t version, int64_t now_ms)
@@ -327,13 +365,19 @@ static bool leads_replaceable(const struct controller *c, int32_t node)
     return false;
 }
 
+/* Fencing a busy node passes its work to the others, so a node gets more time if it, or most of the
+ * cluster, has been late. A busy node also closes connections that seem dead to it. No lease
+ * depends on this time. */
 static int64_t silent_at_ms(const struct controller *c, const struct member *m)
 {
     int64_t since = m->heard_ms > c->start_ms ? m->heard_ms : c->start_ms;
-    int64_t at_ms = since + c->config.liveness_ms, pause_until_ms = c->pause_until_ms;
+    int64_t lateness_ms = max_i64(m->lateness_ms, c->lateness_ms);
+    int64_t liveness_ms = c->config.liveness_ms, pause_until_ms = c->pause_until_ms;
+    int64_t at_ms =
+        since + lateness_patience_ms(lateness_ms, liveness_ms, LIVENESS_FACTOR_MAX * liveness_ms);
     if (m->lost_ms) {
-        int64_t short_ms = min_i64(c->config.liveness_ms, GRACE_MS);
-        at_ms = since + short_ms / 4;
+        int64_t short_ms = min_i64(liveness_ms, GRACE_MS);
+        at_ms = since + lateness_patience_ms(lateness_ms, short_ms / 4, liveness_ms);
         pause_until_ms = min_i64(pause_until_ms, c->resumed_ms + short_ms);
     }
     return c->now_ms < pause_until_ms && at_ms < pause_until_ms ? pause_until_ms : at_ms;
@@ -391,7 +435,7 @@ static enum request_kind wanted(const struct controller *c, const struct view_no
             return m->whole && misses_another(c, n->id) ? REQUEST_KINDS : REQUEST_NODE_FENCE;
         if (m->stopping && !leads_replaceable(c, n->id))
             return REQUEST_NODE_FENCE;
-        if ((m->stopping || m->full || n->draining) && leads_replaceable(c, n->id))
+        if ((m->stopping || n->draining) && leads_replaceable(c, n->id))
             return REQUEST_NODE_DEMOTE;
         return REQUEST_KINDS;
     }
@@ -440,7 +484,6 @@ size_t controller_nodes(const struct controller *c, int64_t now_ms, struct contr
             .id = v->id,
             .alive = m->heard_ms >= 0 && now_ms <= silent_at_ms(c, m),
             .fenced = v->fenced && !view_node_is_gone(v),
-            .full = m->full,
             .heard_ago_ms = m->heard_ms < 0 ? -1 : now_ms - m->heard_ms,
             .lease_left_ms = m->lease_until_ms > now_ms ? m->lease_until_ms - now_ms : 0,
             .applied_version = m->applied_version,

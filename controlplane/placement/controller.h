@@ -16,13 +16,14 @@ struct controller;
 struct controller_config {
     int32_t node_id;
     uint64_t term;
-    int64_t liveness_ms;    /* not heard for so long: fenced. Default 3000 */
+    int64_t liveness_ms;    /* not heard for so long: fenced, unless it is late. Default 3000 */
     int64_t lease_ms;       /* default 2000 */
     int64_t slow_ms;        /* data thread or disk stuck for so long: the node is ill */
     int64_t balance_ms;     /* how often leaders are balanced; 0: never */
     int32_t moves_per_node; /* large replicas that a node receives, and sends, at one time */
     int64_t rebalance_ms;   /* an imbalance that lasts this long is corrected; 0: never */
     int64_t replace_ms; /* the replicas of a node that is down this long are rebuilt; 0: never */
+    int64_t former_lease_ms; /* the longest lease that an earlier controller is known to grant */
     uint64_t seed;
 };
 
@@ -54,11 +55,16 @@ void controller_asked(struct controller *c, const struct result *r, int64_t now_
  * changes, which wait for nobody. */
 bool controller_enforced(const struct controller *c, uint64_t version, int64_t now_ms);
 
+/* No lease of the node lasts longer, whichever controller has granted it. */
+int64_t controller_lease_end_ms(const struct controller *c, int32_t node);
+
 /* As others see the cluster: per node, for status, /v1/nodes and metrics. */
 struct controller_node {
     int32_t id;
     bool alive, fenced;
     bool slow, full; /* it has a symptom; its disk takes no records. Or so until lately */
+    bool on_probation[PROBATION_CAUSES];
+    int64_t probation_left_ms; /* of the longest term */
     enum fitness_rank rank;
     struct symptom evidence; /* if slow */
     int64_t heard_ago_ms;    /* -1: never */
@@ -80,13 +86,13 @@ struct controller_job {
     char message[1024];
 };
 size_t controller_jobs(const struct controller *c, struct controller_job *out, size_t cap);
-/* The slow and full nodes, for catalogue_set_unfit. Returns how many. */
+/* The nodes that are on probation, for catalogue_set_unfit. Returns how many. */
 size_t controller_unfit(const struct controller *c, int32_t *out, size_t cap);
-/* The slow ones with their ranks. Both are empty without FEATURE_FITNESS. */
+/* With their ranks and records. Both are empty without FEATURE_FITNESS. */
 void controller_diagnoses(const struct controller *c, struct diagnoses *out);
 void controller_exclusions(const struct controller *c, struct exclusions *out);
-/* Starts a new controller from the diagnoses of its predecessor. */
-void controller_inherit(struct controller *c, const struct diagnoses *from);
+/* Starts a new controller from what its predecessor said age_ms ago. */
+void controller_inherit(struct controller *c, const struct diagnoses *from, int64_t age_ms);
 /* This node is ill, so a fit voter should become the controller. */
 bool controller_should_resign(const struct controller *c);
 /* The nodes that have not reported support for this level or, if the cluster has yet to reach it,

@@ -19,7 +19,7 @@ bool controller_prefers(const struct controller *c, int32_t node)
     const struct view_node *n = view_node_by_id(c->view, node);
     const struct member *m = controller_member_of(c, node);
     return n && m && !n->fenced && !n->draining && !m->stopping && m->heard_ms >= 0 &&
-           c->now_ms - m->heard_ms <= c->grace_ms && !member_is_unfit(m);
+           c->now_ms - m->heard_ms <= c->grace_ms && !probation_is_running(&m->probation);
 }
 
 struct request *controller_request(struct controller *c, enum request_kind kind, int32_t node)

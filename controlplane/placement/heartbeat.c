@@ -1,18 +1,23 @@
 #include "placement/heartbeat.h"
 
 #include "base/codec.h"
+#include "base/minmax.h"
 
 #include <string.h>
 
 enum {
     VERSION = 1,
-    VERSION_FITNESS = 2, /* vitals or diagnoses follow the fields of version 1 */
+    VERSION_FITNESS = 2,   /* vitals or diagnoses follow the fields of version 1 */
+    VERSION_PROBATION = 3, /* further fields come between those two parts */
     HEARTBEAT_BYTES = 1 + 4 + 7 * 8 + 32 + 4 * 4,
     ANSWER_BYTES = 1 + 4 + 4 * 8 + 4,
     VITALS_BYTES = 5 * 4,
     LINK_FAULT_BYTES = 3 * 4,
     DIAGNOSES_BYTES = 2 * 4,
     DIAGNOSIS_BYTES = 8 * 4,
+    HEARTBEAT_PROBATION_BYTES = 2 * 4,
+    ANSWER_PROBATION_BYTES = 3 * 4,
+    RECORD_BYTES = 3 * 4 + PROBATION_CAUSES * 3 * 4,
     READY = 1,
     STOPPING = 2,
     FULL = 4,
@@ -124,11 +129,69 @@ static bool take_diagnoses(struct cursor *c, size_t size_bytes, struct diagnoses
     return true;
 }
 
+static void put_records(const struct heartbeat_answer *a, struct bytes *out)
+{
+    const struct diagnoses *all = &a->diagnoses;
+    bytes_add_be32(out, a->lease_ms);
+    bytes_add_be32(out, all->move_slowdown);
+    bytes_add_be32(out, (uint32_t)all->records_n);
+    for (const struct node_record *r = all->record; r < all->record + all->records_n; r++) {
+        bytes_add_be32(out, (uint32_t)r->node);
+        bytes_add_be32(out, r->address);
+        bytes_add_be32(out, r->lateness_ms);
+        for (int cause = 0; cause < PROBATION_CAUSES; cause++) {
+            const struct probation_term *t = &r->probation.term[cause];
+            bytes_add_be32(out, t->is_running);
+            bytes_add_be32(out, (uint32_t)t->length_ms);
+            bytes_add_be32(out, (uint32_t)min_i64(-t->seen_ms, UINT32_MAX));
+        }
+    }
+}
+
+static bool take_records(struct cursor *c, size_t size_bytes, struct heartbeat_answer *a)
+{
+    struct diagnoses *all = &a->diagnoses;
+    if (size_bytes < ANSWER_PROBATION_BYTES)
+        return false;
+    a->lease_ms = take32(c);
+    all->move_slowdown = take32(c);
+    size_t n = take32(c);
+    if (all->move_slowdown > MOVE_SLOWDOWN_MAX || n > CATALOGUE_NODES_MAX ||
+        size_bytes < ANSWER_PROBATION_BYTES + n * RECORD_BYTES)
+        return false;
+    for (; all->records_n < n; all->records_n++) {
+        struct node_record *r = &all->record[all->records_n];
+        r->node = (int32_t)take32(c);
+        r->address = take32(c);
+        r->lateness_ms = take32(c);
+        for (int cause = 0; cause < PROBATION_CAUSES; cause++) {
+            struct probation_term *t = &r->probation.term[cause];
+            t->is_running = take32(c) != 0;
+            t->length_ms = min_i64(take32(c), PROBATION_MAX_MS);
+            t->seen_ms = -(int64_t)take32(c);
+        }
+    }
+    return true;
+}
+
 void diagnoses_exclusions(const struct diagnoses *v, struct exclusions *out)
 {
     out->n = v->n;
     for (size_t i = 0; i < v->n; i++)
         out->item[i] = (struct exclusion){.node = v->item[i].node, .rank = v->item[i].rank};
+    for (const struct node_record *r = v->record; r < v->record + v->records_n; r++) {
+        bool has_new_address = r->probation.term[PROBATION_ADDRESS].is_running;
+        size_t at = 0;
+        if (!has_new_address && !r->probation.term[PROBATION_ABSENCE].is_running)
+            continue;
+        while (at < out->n && out->item[at].node != r->node)
+            at++;
+        if (at == CATALOGUE_NODES_MAX)
+            continue;
+        if (at == out->n)
+            out->item[out->n++] = (struct exclusion){.node = r->node};
+        out->item[at].has_new_address = has_new_address;
+    }
 }
 
 bool diagnoses_want_probes(const struct diagnoses *v, int32_t node)
@@ -141,12 +204,26 @@ bool diagnoses_want_probes(const struct diagnoses *v, int32_t node)
 
 static bool has_known_form(struct slice in, size_t fixed_bytes)
 {
-    return in.n >= fixed_bytes && in.p[0] == (in.n > fixed_bytes ? VERSION_FITNESS : VERSION);
+    if (in.n <= fixed_bytes)
+        return in.n == fixed_bytes && in.p[0] == VERSION;
+    return in.p[0] == VERSION_FITNESS || in.p[0] == VERSION_PROBATION;
+}
+
+static uint8_t version_of(bool has_fitness, bool has_probation)
+{
+    if (!has_fitness)
+        return VERSION;
+    return has_probation ? VERSION_PROBATION : VERSION_FITNESS;
+}
+
+static size_t left_bytes(struct slice in, const struct cursor *c)
+{
+    return in.n - (size_t)(c->p - in.p);
 }
 
 void heartbeat_encode(const struct heartbeat *h, struct bytes *out)
 {
-    bytes_add_u8(out, h->has_vitals ? VERSION_FITNESS : VERSION);
+    bytes_add_u8(out, version_of(h->has_vitals, h->has_probation));
     bytes_add_be32(out, (uint32_t)h->node_id);
     bytes_add_be64(out, h->incarnation);
     bytes_add_be64(out, h->raft_id);
@@ -161,6 +238,10 @@ void heartbeat_encode(const struct heartbeat *h, struct bytes *out)
     bytes_add_be32(out, h->leaderships | level_bits(h->level));
     bytes_add_be32(out,
                    (h->ready ? READY : 0u) | (h->stopping ? STOPPING : 0u) | (h->full ? FULL : 0u));
+    if (h->has_vitals && h->has_probation) {
+        bytes_add_be32(out, h->address);
+        bytes_add_be32(out, h->write_delay_ms);
+    }
     if (h->has_vitals)
         put_vitals(&h->vitals, out);
 }
@@ -194,20 +275,29 @@ bool heartbeat_decode(struct slice in, struct heartbeat *out)
     out->stopping = flags & STOPPING;
     out->full = flags & FULL;
     out->has_vitals = in.n > HEARTBEAT_BYTES;
-    if (out->has_vitals && !take_vitals(&c, in.n - HEARTBEAT_BYTES, &out->vitals))
+    out->has_probation = in.p[0] == VERSION_PROBATION;
+    if (out->has_probation) {
+        if (left_bytes(in, &c) < HEARTBEAT_PROBATION_BYTES)
+            return false;
+        out->address = take32(&c);
+        out->write_delay_ms = take32(&c);
+    }
+    if (out->has_vitals && !take_vitals(&c, left_bytes(in, &c), &out->vitals))
         return false;
     return flags <= (READY | STOPPING | FULL);
 }
 
 void heartbeat_answer_encode(const struct heartbeat_answer *a, struct bytes *out)
 {
-    bytes_add_u8(out, a->has_diagnoses ? VERSION_FITNESS : VERSION);
+    bytes_add_u8(out, version_of(a->has_diagnoses, a->has_probation));
     bytes_add_be32(out, (uint32_t)a->controller);
     bytes_add_be64(out, a->term);
     bytes_add_be64(out, a->version);
     bytes_add_be64(out, (uint64_t)a->sent_boot_ms);
     bytes_add_be64(out, (uint64_t)a->wall_ms);
     bytes_add_be32(out, (a->granted ? GRANTED : 0u) | (a->fenced ? FENCED : 0u));
+    if (a->has_diagnoses && a->has_probation)
+        put_records(a, out);
     if (a->has_diagnoses)
         put_diagnoses(&a->diagnoses, out);
 }
@@ -227,7 +317,10 @@ bool heartbeat_answer_decode(struct slice in, struct heartbeat_answer *out)
     out->granted = flags & GRANTED;
     out->fenced = flags & FENCED;
     out->has_diagnoses = in.n > ANSWER_BYTES;
-    if (out->has_diagnoses && !take_diagnoses(&c, in.n - ANSWER_BYTES, &out->diagnoses))
+    out->has_probation = in.p[0] == VERSION_PROBATION;
+    if (out->has_probation && !take_records(&c, left_bytes(in, &c), out))
+        return false;
+    if (out->has_diagnoses && !take_diagnoses(&c, left_bytes(in, &c), &out->diagnoses))
         return false;
     return flags <= (GRANTED | FENCED);
 }

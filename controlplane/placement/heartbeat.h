@@ -5,6 +5,7 @@
 
 #include "base/bytes.h"
 #include "base/slice.h"
+#include "placement/probation.h"
 #include "placement/symptoms.h"
 
 /* The controller's exclusions. Every node holds them, so that its broker can respect them and so
@@ -18,6 +19,16 @@ struct diagnoses {
         struct symptom evidence;
         uint32_t ban_ms, left_ms; /* how long it must be without symptoms, and the rest of that */
     } item[CATALOGUE_NODES_MAX];
+
+    /* The rest is sent only with FEATURE_PROBATION. Voters get the records of all nodes, and
+     * observers those of the nodes that are on probation. */
+    uint32_t move_slowdown; /* move_pace.slowdown */
+    size_t records_n;
+    struct node_record {
+        int32_t node;
+        uint32_t address, lateness_ms;
+        struct probation probation; /* its times count from the response, so none is positive */
+    } record[CATALOGUE_NODES_MAX];
 };
 void diagnoses_exclusions(const struct diagnoses *v, struct exclusions *out);
 bool diagnoses_want_probes(const struct diagnoses *v, int32_t node); /* of that node's disk */
@@ -41,6 +52,9 @@ struct heartbeat {
     uint32_t level;         /* the highest cluster level that it supports (enum view_level) */
     bool has_vitals;        /* only with FEATURE_FITNESS: older releases reject them */
     struct vitals_report vitals;
+    bool has_probation;      /* likewise with FEATURE_PROBATION, for the following members */
+    uint32_t address;        /* a digest of its IP address; 0: unknown */
+    uint32_t write_delay_ms; /* vitals.write_delay_ms */
 };
 
 struct heartbeat_answer {
@@ -52,6 +66,8 @@ struct heartbeat_answer {
     bool granted;         /* the lease runs from sent_boot_ms */
     bool fenced;          /* as the controller sees the node now */
     bool has_diagnoses;   /* only in response to a heartbeat with vitals */
+    bool has_probation;   /* as the heartbeat */
+    uint32_t lease_ms;    /* the controller's setting; sent only with has_probation */
     struct diagnoses diagnoses;
 };
 

@@ -3,20 +3,20 @@
 #define PLACEMENT_INTERNAL_H
 
 #include "placement/controller.h"
+#include "placement/delays.h"
 #include "placement/loop.h"
 
 enum {
     ASKS_MAX = 8,
     NODES_MAX = 128,
-    VERSIONS_MAX = 64,    /* of the catalogue, remembered with the time they came */
-    TICK_MS = 50,         /* the controller is called at least this often, unless it stalls */
-    GRACE_MS = 500,       /* see grace_of */
-    RETRY_MS = 200,       /* after a request that was refused or lost */
-    DRAIN_SCAN_MS = 50,   /* after a view that may have ended moves of a drain */
-    SCAN_MS = 1000,       /* how often partitions are looked at for moves and balance */
-    UNFIT_BEATS = 2,      /* heartbeats in a row that say so */
-    BAN_FIRST_MS = 5000,  /* a node that was unfit counts as such for so long after it, */
-    BAN_MOST_MS = 300000, /* longer each time */
+    VERSIONS_MAX = 64,       /* of the catalogue, remembered with the time they came */
+    TICK_MS = 50,            /* the controller is called at least this often, unless it stalls */
+    GRACE_MS = 500,          /* see grace_of */
+    RETRY_MS = 200,          /* after a request that was refused or lost */
+    DRAIN_SCAN_MS = 50,      /* after a view that may have ended moves of a drain */
+    SCAN_MS = 1000,          /* how often partitions are looked at for moves and balance */
+    LIVENESS_FACTOR_MAX = 3, /* of the timeout of a node that is late */
+    UNFIT_BEATS = 2,         /* heartbeats in a row that say so */
 };
 
 /* diagnoses.c */
@@ -47,8 +47,10 @@ struct member {
     uint32_t level; /* the highest cluster level that it supports */
     unsigned full_beats;
     struct member_fitness fitness;
-    bool slow, full; /* either: unfit to lead. Until banned_until_ms, which moves on with it */
-    int64_t healthy_since_ms, banned_until_ms, ban_ms;
+    struct probation probation;
+    bool is_known;                    /* this controller or its predecessor has heard it */
+    uint32_t address, write_delay_ms; /* as in a heartbeat */
+    int64_t lateness_ms, healthy_since_ms;
     bool asking; /* a request about it is under way */
     int64_t retry_ms;
     uint32_t drain_total; /* replicas that it had when its draining began */
@@ -76,6 +78,8 @@ struct controller {
         struct symptom symptom[NODES_MAX];
         int64_t compare_ms, probes_until_ms;
     } fitness;
+    int64_t lateness_ms, delays_ms; /* that most nodes have; when to update it and the pace */
+    struct move_pace pace;
     struct asked asked[ASKS_MAX];
     uint64_t next_id;
     int64_t scan_ms; /* next */
@@ -91,21 +95,29 @@ struct member *controller_member(struct controller *c, int32_t id); /* NULL: not
 const struct member *controller_member_of(const struct controller *c, int32_t id);
 /* Registers the request as under way; NULL when too many are. */
 struct request *controller_request(struct controller *c, enum request_kind kind, int32_t node);
-static inline bool member_is_unfit(const struct member *m)
+static inline bool member_is_slow(const struct member *m)
 {
-    return m->slow || m->full;
+    return m->probation.term[PROBATION_SLOW].is_running;
+}
+static inline bool member_is_full(const struct member *m)
+{
+    return m->probation.term[PROBATION_FULL].is_running;
 }
 
 /* diagnoses.c. gap_ms is the time since the node's previous heartbeat. */
 void diagnoses_hear(struct controller *c, struct member *m, const struct heartbeat *h,
                     int64_t gap_ms);
 void diagnoses_forget(struct controller *c, struct member *m); /* another process has registered */
-/* Is the node ill, with a role that a better node could fill? */
+void diagnoses_note_fenced(struct controller *c, struct member *m, const struct view_node *n);
+void diagnoses_note_unfenced(struct controller *c, struct member *m);
+/* Is the node on probation, with a role that a better node could fill? */
 bool diagnoses_find_role(struct controller *c, struct member *m);
+/* Without has_all, only the nodes that are on probation get a record. */
+void diagnoses_list(const struct controller *c, bool has_all, struct diagnoses *out);
 void diagnoses_describe(const struct controller *c, const struct member *m,
                         struct controller_node *out);
 
-/* Fit to lead by choice: heard, not fenced, not unfit, not on its way out. */
+/* Fit to lead by choice: heard, not fenced, not on probation, not on its way out. */
 bool controller_prefers(const struct controller *c, int32_t node);
 
 #endif

@@ -41,6 +41,8 @@ struct placement_loop {
     enum move_reason reason; /* of the first of those moves */
     uint32_t asked;          /* moves since then */
     int64_t paced_until_ms;  /* the moves for balance so far have used up the time until then */
+    int64_t slowed_until_ms; /* likewise all moves, while they delay writes */
+    int64_t held_until_ms;   /* the pace has held moves back, and admits none before then */
 
     struct {
         int64_t round_ms; /* of the next periodic check */
@@ -64,6 +66,7 @@ void absence_update(struct controller *c);
 enum absence absence_of(const struct controller *c, const struct view_node *n);
 /* When the replicas of a fenced node are rebuilt; INT64_MAX: never. */
 int64_t absence_rebuild_ms(const struct controller *c, const struct view_node *n);
+bool absence_is_planned(const struct controller *c, const struct view_node *n);
 int32_t absence_replicas(const struct controller *c, int32_t node); /* watched_node.replicas */
 /* Down for longer than a restart takes, so that a move does not count on it. */
 bool absence_is_long(const struct controller *c, int32_t node);

@@ -16,7 +16,8 @@ enum {
     /* Each move changes the catalogue of every node, and creates and removes files beside the
      * clients' records. Without a pace, moves of small replicas would take all spare capacity. */
     PACE_MOVE_MS = 50,
-    PACE_AHEAD_MS = 2000, /* lets a few moves begin without any delay */
+    PACE_AHEAD_MS = 2000,   /* lets a few moves begin without any delay */
+    PACE_SLOWED_MOVES = 32, /* in one request, if they delay writes; halved with the pace */
     /* Usage has changed if it differs from that of the last plan by both a share and an amount. */
     DRIFT_SHARE = 32,
     DRIFT_DISK_SHARE = 200,
@@ -150,15 +151,39 @@ static bool is_reordering(const struct layout *l, const struct layout_move *m)
     return memchr(l->replica + p->first, m->to, p->n) != NULL;
 }
 
-/* Returns how many of the plan's moves may begin now. */
-static size_t admit_moves(struct controller *c, const struct layout *l,
-                          const struct layout_plan *plan)
+static void hold_until(struct placement_loop *loop, int64_t until_ms)
+{
+    loop->is_due = true;
+    loop->held_until_ms = until_ms;
+}
+
+/* Of the plan's first n moves, returns how many may begin while moves delay writes. A partition
+ * that is in danger does not wait. */
+static size_t admit_slowly(struct controller *c, const struct layout *l,
+                           const struct layout_plan *plan, size_t n)
+{
+    struct placement_loop *loop = &c->loop;
+    size_t admitted = 0;
+    for (size_t i = 0; i < n; i++)
+        if (l->partition[plan->move[i].partition].is_endangered &&
+            plan->move[i].reason == MOVE_REBUILD)
+            admitted = i + 1;
+    if (n > 0 && c->now_ms >= loop->slowed_until_ms) {
+        int64_t batch = min_i64((int64_t)n, PACE_SLOWED_MOVES >> c->pace.slowdown);
+        loop->slowed_until_ms = c->now_ms + (batch * PACE_MOVE_MS << c->pace.slowdown);
+        admitted = (size_t)max_i64((int64_t)admitted, batch);
+    }
+    if (admitted < n)
+        hold_until(loop, loop->slowed_until_ms);
+    return admitted;
+}
+
+/* Returns how many of the plan's moves are due. The first `urgent` ones always are. */
+static size_t count_due_moves(struct controller *c, const struct layout *l,
+                              const struct layout_plan *plan, size_t urgent)
 {
     struct placement_loop *loop = &c->loop;
     uint64_t serving = serving_mark(c->view);
-    size_t urgent = 0;
-    while (urgent < plan->n && plan->move[urgent].reason < MOVE_RACKS)
-        urgent++;
     if (urgent == plan->n) {
         if (!l->has_moves && plan->n == 0)
             loop->uneven_ms = -1;
@@ -172,16 +197,30 @@ static size_t admit_moves(struct controller *c, const struct layout *l,
     }
     if (!wait_is_over(c, c->now_ms))
         return urgent;
-    if (c->now_ms < max_i64(c->pause_until_ms, loop->paced_until_ms - PACE_AHEAD_MS)) {
-        loop->is_due = true;
-        return urgent;
-    }
-    loop->paced_until_ms = max_i64(loop->paced_until_ms, c->now_ms);
-    for (size_t i = urgent; i < plan->n; i++)
+    int64_t earliest_ms = max_i64(c->pause_until_ms, loop->paced_until_ms - PACE_AHEAD_MS);
+    if (c->now_ms >= earliest_ms)
+        return plan->n;
+    hold_until(loop, urgent > 0 ? 0 : earliest_ms);
+    return urgent;
+}
+
+/* Returns how many of the plan's moves may begin now. */
+static size_t admit_moves(struct controller *c, const struct layout *l,
+                          const struct layout_plan *plan)
+{
+    struct placement_loop *loop = &c->loop;
+    size_t urgent = 0;
+    while (urgent < plan->n && plan->move[urgent].reason < MOVE_RACKS)
+        urgent++;
+    size_t n = count_due_moves(c, l, plan, urgent);
+    if (c->pace.slowdown > 0)
+        n = admit_slowly(c, l, plan, n);
+    for (size_t i = urgent; i < n; i++) {
         if (!is_reordering(l, &plan->move[i]))
-            loop->paced_until_ms += PACE_MOVE_MS;
-    loop->asked += (uint32_t)(plan->n - urgent);
-    return plan->n;
+            loop->paced_until_ms = max_i64(loop->paced_until_ms, c->now_ms) + PACE_MOVE_MS;
+        loop->asked++;
+    }
+    return n;
 }
 
 static int32_t node_id_at(const struct view *v, uint8_t position)
@@ -230,6 +269,7 @@ static struct request *plan_moves(struct controller *c)
                             loop->uneven_nodes == serving_mark(c->view);
     planner_plan(&s.layout, &plan);
     loop->is_due = false;
+    loop->held_until_ms = 0;
     size_t n = admit_moves(c, &s.layout, &plan);
     struct request *r = n ? controller_request(c, REQUEST_REASSIGN, 0) : NULL;
     if (r) {
@@ -261,6 +301,9 @@ static bool is_pending(const struct controller *c, enum request_kind kind)
 struct request *moves_next(struct controller *c)
 {
     int64_t earliest_ms = c->loop.planned_ms + c->view->partitions_n / PARTITIONS_PER_MS;
+    /* Planning is costly, so while moves are held it only looks for more urgent ones. */
+    earliest_ms =
+        max_i64(earliest_ms, min_i64(c->loop.held_until_ms, c->loop.planned_ms + SCAN_MS));
     bool is_reassigning = is_pending(c, REQUEST_REASSIGN),
          is_electing = is_pending(c, REQUEST_ELECT);
     struct request *r = NULL;

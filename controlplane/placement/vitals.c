@@ -73,6 +73,17 @@ static void take_samples(struct vitals *v, const struct vitals_input *in)
         add_sample(v, &v->journal, &in->journal, v->sampled_ms);
 }
 
+static void sample_writes(struct vitals *v, const struct vitals_input *in)
+{
+    if (v->now_ms - v->writes_sampled_ms < SAMPLE_MS)
+        return;
+    uint64_t writes = in->writes - v->writes;
+    v->write_delay_ms = writes ? (uint32_t)((in->writes_ms - v->writes_ms) / writes) : 0;
+    v->writes = in->writes;
+    v->writes_ms = in->writes_ms;
+    v->writes_sampled_ms = v->now_ms;
+}
+
 static bool is_probe_due(const struct vitals *v, const struct vitals_input *in)
 {
     if (in->probe.age_ms || v->now_ms - v->probed_ms < SAMPLE_MS)
@@ -98,6 +109,7 @@ bool vitals_step(struct vitals *v, const struct vitals_input *in, int64_t now_ms
     v->disk_age_ms = running_age_ms(
         v->disk_age_ms, (uint32_t)max_i64(in->journal.age_ms, in->probe.age_ms), gap_ms);
     take_samples(v, in);
+    sample_writes(v, in);
     if (!is_probe_due(v, in))
         return false;
     v->probed_ms = now_ms;

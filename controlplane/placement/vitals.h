@@ -33,19 +33,23 @@ struct vitals_input {
     /* Of a write to a segment or to Raft's log. These can be slow on a good disk, so they only
      * start probes. */
     int64_t other_age_ms;
-    bool is_suspected; /* the controller wants probes from this node */
+    uint64_t writes, writes_ms; /* Produce requests since the start, and their total duration */
+    bool is_suspected;          /* the controller wants probes from this node */
 };
 
 /* Zero-initialize it. */
 struct vitals {
     /* Results. The ages exclude time in which this process did not run. */
     uint32_t data_age_ms, disk_age_ms, probe_age_ms, sync_us, paused_s, starved_ms;
+    uint32_t write_delay_ms; /* the mean of the last half second; 0: there were no writes */
 
     int64_t now_ms, sampled_ms, probed_ms, paused_ms;
     struct disk_timings journal, probe; /* as of the last sample of each */
     uint32_t sample_us[VITALS_SAMPLES]; /* newest first */
     size_t samples_n;
     struct recent_seconds pauses;
+    uint64_t writes, writes_ms; /* as of writes_sampled_ms */
+    int64_t writes_sampled_ms;
 };
 
 /* Call it about every 50 ms. Returns true if a probe should start now. */

@@ -3,6 +3,17 @@
 #include "catalogue/access/tokens.h"
 #include "threads/thread.h"
 
+static void put_probation(struct json_writer *w, const struct controller_node *n)
+{
+    for (enum probation_cause cause = 0; cause < PROBATION_CAUSES; cause++) {
+        if (!n->on_probation[cause])
+            continue;
+        json_member_cstr(w, "probation", probation_cause_name(cause));
+        json_member_int(w, "probation_left_ms", n->probation_left_ms);
+        return;
+    }
+}
+
 static void put_node(struct json_writer *w, const struct controller_node *n)
 {
     char evidence[SYMPTOM_TEXT_BYTES];
@@ -14,6 +25,7 @@ static void put_node(struct json_writer *w, const struct controller_node *n)
     if (*evidence)
         json_member_cstr(w, "slow_reason", evidence);
     json_member_bool(w, "disk_full", n->full);
+    put_probation(w, n);
     put_known(w, "heard_ago_ms", n->heard_ago_ms >= 0, n->heard_ago_ms);
     put_known(w, "lease_left_ms", n->lease_left_ms >= 0, n->lease_left_ms);
     put_known(w, "applied_version", n->heard_ago_ms >= 0, (int64_t)n->applied_version);

@@ -11,5 +11,9 @@ struct broker;
 void broker_set_exclusions(struct broker *b, const struct exclusions *e);
 /* The connections to leaders that have missing or late responses, as of the last step. */
 void broker_link_faults(const struct broker *b, struct link_faults *out);
+/* Halves the rate of copies for moves this many times, at most MOVE_SLOWDOWN_MAX. */
+void broker_set_move_slowdown(struct broker *b, uint32_t slowdown);
+/* The Produce requests since the start, and their total duration. */
+void broker_write_timings(const struct broker *b, uint64_t *writes, uint64_t *writes_ms);
 
 #endif

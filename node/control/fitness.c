@@ -18,13 +18,16 @@ struct fitness_watch {
     struct vitals vitals;
     struct disk_probe *probe;
     struct link_faults links;
+    uint64_t writes, writes_ms;
     bool is_full;
     bool is_exchanging; /* the data thread owns `exchange` */
     int64_t exchange_ms;
     int64_t committed_ms; /* when Raft last had no uncommitted entry */
     struct {
         struct exclusions exclusions;
+        uint32_t move_slowdown;
         struct link_faults links;
+        uint64_t writes, writes_ms;
     } exchange;
 };
 
@@ -44,6 +47,8 @@ static void on_exchanged(struct control *c, void *arg)
 {
     (void)arg;
     c->fitness->links = c->fitness->exchange.links;
+    c->fitness->writes = c->fitness->exchange.writes;
+    c->fitness->writes_ms = c->fitness->exchange.writes_ms;
     c->fitness->is_exchanging = false;
 }
 
@@ -55,6 +60,8 @@ static void exchange_with_broker(void *arg, struct broker *b)
         return;
     broker_set_exclusions(b, &c->fitness->exchange.exclusions);
     broker_link_faults(b, &c->fitness->exchange.links);
+    broker_set_move_slowdown(b, c->fitness->exchange.move_slowdown);
+    broker_write_timings(b, &c->fitness->exchange.writes, &c->fitness->exchange.writes_ms);
     control_task(c, on_exchanged, NULL);
 }
 
@@ -67,6 +74,7 @@ static void begin_exchange(struct control *c, const struct exclusions *e, int64_
     w->is_exchanging = true;
     w->exchange_ms = now_ms + EXCHANGE_MS;
     w->exchange.exclusions = *e;
+    w->exchange.move_slowdown = member_diagnoses(c->member)->move_slowdown;
     c->config.hooks.with_broker(c->config.hooks.arg, exchange_with_broker, c);
 }
 
@@ -87,6 +95,8 @@ void fitness_tick(struct control *c, int64_t now_ms)
         .data_age_ms = health.data_age_ms,
         .other_age_ms = max_i64(health.files_age_ms, now_ms - w->committed_ms),
         .journal = {health.disk_age_ms, health.syncs, health.sync_ns},
+        .writes = w->writes,
+        .writes_ms = w->writes_ms,
     };
     disk_probe_timings(w->probe, &in.probe);
     bool has_peers = member_view(c->member)->nodes_n > 1;
@@ -105,6 +115,8 @@ void fitness_look(const struct control *c, struct member_now *now)
     now->data_age_ms = w->vitals.data_age_ms;
     now->disk_age_ms = w->vitals.disk_age_ms;
     now->full = w->is_full;
+    now->address = c->link ? link_own_address(c->link) : 0;
+    now->write_delay_ms = w->vitals.write_delay_ms;
     now->vitals = (struct vitals_report){.sync_us = w->vitals.sync_us,
                                          .paused_s = w->vitals.paused_s,
                                          .links = w->links,

@@ -226,6 +226,17 @@ static void add_slow_nodes(const struct control_facts *f, struct metric_set *out
     }
 }
 
+static void add_probations(const struct control_facts *f, struct metric_set *out)
+{
+    for (const struct controller_node *n = f->node; n < f->node + f->nodes_n; n++) {
+        char id[12];
+        (void)snprintf(id, sizeof id, "%d", n->id);
+        for (enum probation_cause cause = 0; cause < PROBATION_CAUSES; cause++)
+            if (n->on_probation[cause])
+                METRIC_ADD(out, 1, slice_str(id), slice_str(probation_cause_name(cause)));
+    }
+}
+
 void control_metrics(struct control *c, struct metric_set *out)
 {
     struct control_facts f;

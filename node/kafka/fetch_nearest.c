@@ -68,6 +68,7 @@ static int32_t nearest_follower(const struct broker *b, const struct fetch_part 
     for (int32_t i = 0; i < p->view->replicas_n; i++) {
         const struct view_node *n = view_node_by_id(b->view, p->view->replicas[i]);
         if (stands_in(n, req->rack_id) && !n->fenced && !n->draining &&
+            exclusions_leader_rank(&b->partitions.exclusions, n->id) == FITNESS_FIT &&
             keeps_up(b, p, n->id, part->offset) && nodes_reached(b, fetch_row(part)->conn, n))
             return n->id;
     }

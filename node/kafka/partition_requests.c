@@ -62,7 +62,7 @@ static const struct reason {
     {"not-needed", 0, "the partition already has the requested leader"},
     {"preferred-unavailable", 0,
      "the preferred replica (the first one) is not in sync, or its node is not in service"},
-    {"unfit", 0, "the node of the preferred replica is slow or its disk is full"},
+    {"unfit", 0, "the node of the preferred replica is slow, full or otherwise on probation"},
     {"no-eligible", 0,
      "no replica that has every acknowledged record is in service; bring its node back"},
 };

@@ -224,7 +224,8 @@ GUARD("cluster-tls", cluster_tls, BOOL, "on", 0, 0, NULL,                       
     "on all nodes.")                                                                               \
 KEY("liveness-timeout", liveness_ms, DURATION, "3s", 100, SECONDS(60), NULL,                       \
     "If the controller does not hear from a node for this long, the node is fenced and stops "     \
-    "leading partitions. A node whose process has ended is fenced sooner.")                        \
+    "leading partitions. A node whose process has ended is fenced sooner, and one that has been " \
+    "responding late gets up to three times as long.") \
 KEY("catalogue-lease", lease_ms, DURATION, "2s", 500, SECONDS(600), NULL,                          \
     "A node whose catalogue has not been confirmed for this long rejects writes to governed "      \
     "topics. This limits how long a revocation waits for an unreachable node. Must be the "        \

@@ -269,6 +269,8 @@ static void alarm_nodes(struct alarms *out, const struct control_facts *f)
             ALARM_RAISE(DISK_FULL, out, n->id);
         else if (n->alive && n->slow)
             alarm_slow(out, n);
+        if (n->on_probation[PROBATION_ABSENCE])
+            ALARM_RAISE(NODE_FLAPS, out, n->id);
     }
 }
 

@@ -213,10 +213,29 @@ static void compare(struct cluster *c, struct sim_node *n)
                           (unsigned long long)index);
 }
 
+/* 36: no lease lasts longer than the newest controller assumes. */
+static void check_leases(struct cluster *c, const struct sim_node *stepped)
+{
+    const struct sim_node *at = c->leader >= 0 ? &c->node[c->leader] : NULL;
+    const struct controller *k = at && at->core ? member_clockwork(at->core) : NULL;
+    for (const struct sim_node *n = c->node; k && n < c->node + c->nodes; n++) {
+        struct member_facts facts;
+        if (!n->core || (n != stepped && at != stepped))
+            continue;
+        member_facts(n->core, &facts);
+        int64_t held_ms = facts.lease_until_ms - node_boot_ms(c, n);
+        int64_t assumed_ms = controller_lease_end_ms(k, n->at + 1) - node_boot_ms(c, at);
+        if (held_ms > 0 && held_ms > assumed_ms)
+            cluster_violation(c, "the lease of node %d lasts %lld ms, but node %d assumes %lld",
+                              n->at + 1, (long long)held_ms, at->at + 1, (long long)assumed_ms);
+    }
+}
+
 static void after_step(struct cluster *c, struct sim_node *n)
 {
     member_check_invariants(n->core);
     compare(c, n);
+    check_leases(c, n);
     if (member_is_busy(n->core) && !n->turns) {
         n->turns = true;
         cluster_push(c, (struct item){.kind = ITEM_TURN, .node = n->at, .life = n->life},
@@ -308,7 +327,7 @@ void control_start(struct cluster *c, struct sim_node *n)
                                    .linked = true,
                                    .has_tier_store = c->tiered || c->plain_store,
                                    .liveness_ms = LIVENESS_MS,
-                                   .lease_ms = LEASE_MS,
+                                   .lease_ms = illness_lease_ms(n),
                                    .bootstrap = bootstrap(c)};
     int32_t known[CLUSTER_NODES_MAX];
     for (size_t i = 0; i < sizeof config.seed; i++)

@@ -1,6 +1,7 @@
 /* One illness for each history, chosen by the seed. The first KINDS seeds, and every second run of
  * KINDS seeds after them, have no other fault and check progress (invariants 130 to 132). The
- * others keep all faults and check that exclusions break no other invariant. */
+ * others keep all faults and check that exclusions break no other invariant. Their nodes also
+ * change their addresses, and differ in their leases or in the form of their heartbeats. */
 #include "harness/illness.h"
 #include "harness/cluster_plant.h"
 #include "harness/workload.h"
@@ -24,6 +25,10 @@ enum {
     RETRANSMIT_US = 200000,
     MACHINE_PAUSE_US = 1000000,
     MACHINE_PAUSE_EVERY_US = 1700000,
+    DOWN_US = 1000000, /* these count from the onset of a probation's cause */
+    KILL_EVERY_US = 3000000,
+    PROBATION_FROM_US = 5000000,
+    PROBATION_TO_US = 13000000,
 };
 
 enum illness_kind {
@@ -34,12 +39,22 @@ enum illness_kind {
     BLOCKED_LISTENER,
     ALL_DISKS_SLOW,
     MACHINE_PAUSES,
+    NEW_ADDRESS,
+    FLAPPING,
     KINDS
 };
 
-static const char *const kind_name[KINDS] = {
-    "the controller's disk hangs",   "a disk hangs",       "a disk is slow",    "packets are lost",
-    "a replica listener is blocked", "all disks are slow", "the machine pauses"};
+enum node_mix { SAME_NODES, SHORT_LEASES, FORMER_HEARTBEATS, MIXES }; /* of every second node */
+
+static const char *const kind_name[KINDS] = {"the controller's disk hangs",
+                                             "a disk hangs",
+                                             "a disk is slow",
+                                             "packets are lost",
+                                             "a replica listener is blocked",
+                                             "all disks are slow",
+                                             "the machine pauses",
+                                             "a node has a new address",
+                                             "a node fails twice"};
 
 struct patient {
     uint64_t life;
@@ -52,7 +67,8 @@ struct patient {
 static struct illness {
     enum illness_kind kind;
     bool checks_progress;
-    int victim;
+    enum node_mix mix;
+    int victim, kills;
     int64_t onset_us, pause_us, excluded_us, longest_wait_us;
     unsigned looks, slow_looks;
     struct patient patient[CLUSTER_NODES_MAX];
@@ -106,6 +122,11 @@ bool illness_blocks(const struct cluster *c, const struct sim_conn *k)
     return is_active(c) && illness->kind == BLOCKED_LISTENER && k->server == illness->victim;
 }
 
+static bool is_probation(void)
+{
+    return illness->kind == NEW_ADDRESS || illness->kind == FLAPPING;
+}
+
 static void begin_illness(struct cluster *c)
 {
     const struct view_partition *p = truth(c, 0);
@@ -114,6 +135,7 @@ static void begin_illness(struct cluster *c)
     int any = p->replicas[cluster_random(c, (uint64_t)p->replicas_n)] - 1;
     illness->victim = illness->kind == HUNG_CONTROLLER    ? c->leader
                       : illness->kind == BLOCKED_LISTENER ? p->leader - 1
+                      : is_probation()                    ? p->replicas[0] - 1
                                                           : any;
     illness->onset_us = c->now_us;
     cluster_trace(c, "%s (node %d)", kind_name[illness->kind], illness->victim + 1);
@@ -126,6 +148,58 @@ static void pause_machine(struct cluster *c)
     illness->pause_us = c->now_us + MACHINE_PAUSE_EVERY_US;
     for (int i = 0; i < c->nodes; i++)
         c->node[i].still_us = c->node[i].stalled_until_us = c->now_us + MACHINE_PAUSE_US;
+}
+
+/* The victim fails once or twice, and then the controller does. */
+static void kill_nodes(struct cluster *c)
+{
+    int step = illness->kills;
+    if (step > 2 || c->leader < 0 || c->now_us < illness->onset_us + (int64_t)step * KILL_EVERY_US)
+        return;
+    struct sim_node *n = &c->node[step == 2 ? c->leader : illness->victim];
+    illness->kills++;
+    if (!n->up || (step == 1 && illness->kind == NEW_ADDRESS))
+        return;
+    node_kill(c, n, false);
+    cluster_push(c, (struct item){.kind = ITEM_START, .node = n->at}, DOWN_US);
+}
+
+/* ---- Differences between nodes ---- */
+
+static bool is_mixed(enum node_mix mix, int32_t node)
+{
+    return illness && illness->mix == mix && node % 2 == 0;
+}
+
+int64_t illness_lease_ms(const struct sim_node *n)
+{
+    return is_mixed(SHORT_LEASES, n->at + 1) ? LEASE_MS / 2 : LEASE_MS;
+}
+
+static uint32_t address_of(const struct sim_node *n)
+{
+    if (!illness->checks_progress)
+        return 1 + (uint32_t)n->life / 2;
+    return illness->kind == NEW_ADDRESS && n->at == illness->victim ? 2 : 1;
+}
+
+/* These nodes hold and grant leases with the messages of release 0.5.0. */
+WRAPPED(void, heartbeat_encode, const struct heartbeat *h, struct bytes *out)
+{
+    struct heartbeat sent = *h;
+    sent.has_probation &= !is_mixed(FORMER_HEARTBEATS, h->node_id);
+    __real_heartbeat_encode(&sent, out);
+}
+
+WRAPPED(void, heartbeat_answer_encode, const struct heartbeat_answer *a, struct bytes *out)
+{
+    if (!is_mixed(FORMER_HEARTBEATS, a->controller)) {
+        __real_heartbeat_answer_encode(a, out);
+        return;
+    }
+    struct heartbeat_answer sent = *a;
+    sent.has_probation = false;
+    __real_heartbeat_answer_encode(&sent, out);
 }
 
 /* ---- Measurements ---- */
@@ -182,6 +256,7 @@ void illness_look(const struct sim_node *n, struct member_now *now)
     const struct patient *p = illness ? &illness->patient[n->at] : NULL;
     if (!p || p->life != n->life)
         return;
+    now->address = address_of(n);
     now->disk_age_ms = p->vitals.disk_age_ms;
     now->vitals = (struct vitals_report){.sync_us = p->vitals.sync_us,
                                          .paused_s = p->vitals.paused_s,
@@ -220,6 +295,15 @@ static void check_progress(struct cluster *c)
     }
 }
 
+static void check_probation(struct cluster *c)
+{
+    const struct view_partition *p = truth(c, 0);
+    int64_t since_us = c->now_us - illness->onset_us;
+    if (since_us > PROBATION_FROM_US && since_us < PROBATION_TO_US &&
+        p->leader == illness->victim + 1 && p->isr_n > 1)
+        cluster_violation(c, "node %d leads although %s", p->leader, kind_name[illness->kind]);
+}
+
 static void check_illness_end(struct cluster *c)
 {
     if (!illness->checks_progress || affects_all())
@@ -241,6 +325,9 @@ static void open_illness(struct cluster *c)
     illness->checks_progress = (o->seed - 1) / KINDS % 2 == 0;
     illness->victim = -1;
     c->faults_end_us = c->now_us + (int64_t)HISTORY_MS * 1000;
+    illness->mix = illness->checks_progress ? SAME_NODES : (enum node_mix)(o->seed % MIXES);
+    if (illness->mix == SHORT_LEASES) /* a restarted node forgets the durations (member/lease.c) */
+        o->crash_ms = o->wipe_ms = 0;
     if (illness->checks_progress)
         o->crash_ms = o->cut_ms = o->stall_ms = o->wipe_ms = o->clock_ms = o->loss_ppm = 0;
 }
@@ -262,8 +349,12 @@ static void tick_illness(struct cluster *c)
         begin_illness(c);
     if (is_active(c) && illness->kind == MACHINE_PAUSES)
         pause_machine(c);
+    if (is_active(c) && is_probation())
+        kill_nodes(c);
     if (is_active(c) && illness->checks_progress)
         check_progress(c);
+    if (is_active(c) && illness->checks_progress && is_probation())
+        check_probation(c);
 }
 
 static bool illness_is_over(struct cluster *c, char *why, size_t size)
@@ -287,11 +378,12 @@ static void close_illness(struct cluster *c)
 
 /* ---- Planted bugs ---- */
 
-enum { PLANT_ILL_STAYS_IN_SYNC = 1300, PLANT_ILL_CONTROLLER_STAYS };
+enum { PLANT_ILL_STAYS_IN_SYNC = 1300, PLANT_ILL_CONTROLLER_STAYS, PLANT_PROBATION_FORGOTTEN };
 
 static const struct cluster_plant illness_plants[] = {
     {PLANT_ILL_STAYS_IN_SYNC, "130", "an ill node stays in the in-sync sets"},
     {PLANT_ILL_CONTROLLER_STAYS, "130", "a controller with a hung disk keeps its role"},
+    {PLANT_PROBATION_FORGOTTEN, "133", "a new controller knows of no probation"},
     {0},
 };
 
@@ -306,6 +398,13 @@ WRAPPED(bool, controller_should_resign, const struct controller *c)
 {
     return !cluster_planted((enum plant)PLANT_ILL_CONTROLLER_STAYS) &&
            __real_controller_should_resign(c);
+}
+
+WRAPPED(void, controller_inherit, struct controller *c, const struct diagnoses *from,
+        int64_t age_ms)
+{
+    if (!cluster_planted((enum plant)PLANT_PROBATION_FORGOTTEN))
+        __real_controller_inherit(c, from, age_ms);
 }
 
 const struct workload workload_illness = {

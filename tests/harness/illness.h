@@ -13,5 +13,6 @@ bool illness_blocks(const struct cluster *c, const struct sim_conn *k);
 /* These two do what node/control/fitness.c does in a real node. */
 void illness_measure(struct cluster *c, struct sim_node *n);
 void illness_look(const struct sim_node *n, struct member_now *now);
+int64_t illness_lease_ms(const struct sim_node *n); /* its setting */
 
 #endif

@@ -541,6 +541,26 @@ def test_cluster_has_a_hung_disk() -> set[str]:
 
 
 @suite("soak")
+@fires("WritNodeFlapping")
+def test_cluster_has_a_flapping_node() -> set[str]:
+    with Cluster(*settings()) as c, watch(c) as p:
+        flapping = others(c.status["controller"])[0]
+
+        def crash() -> None:
+            c.call("kill", str(flapping))
+            c.call("start", str(flapping), "--wait")
+
+        crash()
+        p.scrape()
+        p.fire("WritNodeFlapping", by=crash)
+        assert "has failed repeatedly" in c.writ("status", check=False).stdout
+        for step in ("term", str(flapping)), ("start", str(flapping), "--wait"):
+            c.call(*step)
+        p.end("WritNodeFlapping")
+        return p.fired
+
+
+@suite("soak")
 @fires("WritDamageNotRepaired", "WritAcknowledgedRecordsTakenBack")
 def test_cluster_loses_records() -> set[str]:
     with Cluster(*settings(scrub_rate=0)) as c, watch(c) as p:

@@ -7,13 +7,39 @@
  * next one's. Rounds get shorter while producers are slower than the copy. One that is longer than
  * half of that before it is the last that would be held: either they are down to a few records, or
  * producers write so fast that the copy would hardly arrive. */
+#include "broker/fitness.h"
 #include "broker/partitions/fetcher.h"
+
+#include "base/minmax.h"
 
 enum {
     COPY_FETCHES = 64, /* a second, when one partition has all of the rate: a Fetch stays small, */
     COPY_FETCH_LEAST = 64 << 10, /* within these */
     COPY_FETCH_MOST = 1 << 20,
+    COPY_SLOWED_LEAST = 4 << 20, /* bytes a second */
 };
+
+void broker_set_move_slowdown(struct broker *b, uint32_t slowdown)
+{
+    b->partitions.copy_slowdown = slowdown;
+}
+
+void broker_write_timings(const struct broker *b, uint64_t *writes, uint64_t *writes_ms)
+{
+    const struct metric_histogram *h = &b->metrics.api[WIRE_SLOT((int)WIRE_PRODUCE)].latency;
+    *writes = h->count;
+    *writes_ms = h->sum_ms;
+}
+
+/* In bytes a second. A partition that is in danger does not yield to writes. */
+static int64_t copy_rate(const struct broker *b, const struct partition *p)
+{
+    int64_t most = b->config.copy_bytes;
+    if (p->view->isr_n < p->view->replicas_n - p->view->adding_n &&
+        p->view->isr_n < max_i64(2, p->topic->view->min_insync_replicas))
+        return most;
+    return max_i64(most >> b->partitions.copy_slowdown, min_i64(most, COPY_SLOWED_LEAST));
+}
 
 static bool is_held(const struct broker *b, const struct partition *p)
 {
@@ -26,7 +52,7 @@ static bool is_held(const struct broker *b, const struct partition *p)
 
 int32_t copy_max_bytes(const struct broker *b, const struct partition *p)
 {
-    int64_t all = b->config.replica_fetch_max_bytes / 2, n = b->config.copy_bytes / COPY_FETCHES;
+    int64_t all = b->config.replica_fetch_max_bytes / 2, n = copy_rate(b, p) / COPY_FETCHES;
     if (!is_held(b, p))
         return (int32_t)all;
     n = n < COPY_FETCH_LEAST ? COPY_FETCH_LEAST : n > COPY_FETCH_MOST ? COPY_FETCH_MOST : n;
@@ -54,7 +80,7 @@ void copy_took(struct broker *b, struct partition *p, size_t n)
     int64_t now_us = b->now_ms * 1000;
     if (b->partitions.copy_paid_us < now_us)
         b->partitions.copy_paid_us = now_us;
-    b->partitions.copy_paid_us += (int64_t)((double)n * 1e6 / (double)b->config.copy_bytes);
+    b->partitions.copy_paid_us += (int64_t)((double)n * 1e6 / (double)copy_rate(b, p));
     if (b->partitions.copy_paid_us >= now_us + 1000)
         fetcher_rest(b, p, b->partitions.copy_paid_us / 1000);
 }

@@ -99,6 +99,7 @@ struct partitions {
     struct fetcher *fetchers;
     bool fetchers_dirty;        /* within a step: some may have something to send */
     int64_t copy_paid_us;       /* what copies have fetched is within the rate from then on */
+    uint32_t copy_slowdown;     /* broker_set_move_slowdown */
     struct arena replica_arena; /* scratch for one response of a leader */
 
     /* Leading other nodes. */

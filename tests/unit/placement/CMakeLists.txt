@@ -12,5 +12,7 @@ writ_test(NAME placement_loop SOURCES test_loop.c ../catalogue/cluster.c ../cata
           USES placement decide catalogue sign base LIBS libsodium WRAP view_topic_at)
 writ_test(NAME placement_planner SOURCES test_planner.c USES placement base)
 writ_test(NAME placement_voters SOURCES test_voters.c USES placement base)
+writ_test(NAME placement_probation SOURCES test_probation.c ../catalogue/cluster.c ../catalogue/help.c
+          USES placement decide catalogue sign base LIBS libsodium)
 writ_test(NAME placement_fitness SOURCES test_fitness.c ../catalogue/cluster.c ../catalogue/help.c
           USES placement decide catalogue sign base LIBS libsodium)

@@ -273,7 +273,7 @@ static void test_return_is_more_cautious_each_time(void **state)
     controller_diagnoses(s.c, &told);
     controller_free(s.c);
     s.c = new_controller(&s, 2);
-    controller_inherit(s.c, &told);
+    controller_inherit(s.c, &told, 0);
     assert_only_excluded(&s, 3, "has not completed");
     assert_int_equal(hang_and_return_ms(&s, 3), 20000);
     close_stage(&s);
