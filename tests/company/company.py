@@ -24,12 +24,12 @@ class Company(Site):
     """with Company(seed, scale) as company: six running nodes from writ init --production, with the administrator `operator`."""
     say = staticmethod(say)
 
-    def __init__(self, seed, scale, settings=None, edition=None):
-        self.edition = edition
+    def __init__(self, seed, scale, settings=None, edition=None, is_timed=False):
+        self.edition, self.is_timed = edition, is_timed or scale >= 1
         self.seed, self.scale, self.passwords, self.backing_up = seed, scale, {}, threading.RLock()
-        self.replace_after_s = 25 if scale >= 1 else 3  # stands for ten minutes
-        self.settings = {"tier-upload-after": "10s" if scale >= 1 else "1s", "replace-after": f"{self.replace_after_s}s", **(settings or {})}
-        if scale < 1:
+        self.replace_after_s = 25 if self.is_timed else 3  # stands for ten minutes
+        self.settings = {"tier-upload-after": "10s" if self.is_timed else "1s", "replace-after": f"{self.replace_after_s}s", **(settings or {})}
+        if not self.is_timed:
             self.settings = {"journal-file": "4MiB", "journal-total": "32MiB", "journal-group": "1MiB",
                              "group-initial-rebalance-delay": "0ms", "rebalance-after": "2s", **self.settings}
 

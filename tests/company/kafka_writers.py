@@ -55,7 +55,7 @@ class Service(Writer):
     def __init__(self, traffic, number):
         super().__init__(traffic, f"service-{number}")
         self.hot = [topic.name for topic in self.catalogue.topics.values() if topic.is_hot]
-        self.all = list(self.catalogue.topics)
+        self.traffic, self.all = traffic, list(self.catalogue.topics)
         self.own = set(sorted(self.all, key=self.hot.__contains__)[number::SERVICES])
 
     def fill(self):
@@ -65,7 +65,8 @@ class Service(Writer):
                 self.send(topic, partition, age_s=86400)
 
     def step(self):
-        count = round(self.period_s * max(MIN_RECORDS_PER_S, RECORDS_PER_S * self.company.scale))
+        mean = self.period_s * max(MIN_RECORDS_PER_S, RECORDS_PER_S * self.company.scale) * self.traffic.everyday_factor
+        count = round((self.steps + 1) * mean) - round(self.steps * mean)
         topics = [self.choice.choice(self.hot if self.choice.random() < HOT_SHARE else self.all) for _ in range(count)]
         if self.steps % 5 == 0:
             topics.append(PRICES)
@@ -76,7 +77,7 @@ class Service(Writer):
 
 
 class Loader(Writer):
-    """One producer of the bulk load. It writes to its partitions in turn, and to each at least once.
+    """One producer of the bulk load. It writes to its partitions in turn, and at the full rate to each at least once.
 
     librdkafka sends a request for each partition. With a backlog, it passes over some partitions for seconds while the cluster
     responds promptly to the others, so the cluster is judged by the round trips of the requests.
@@ -86,7 +87,7 @@ class Loader(Writer):
     def __init__(self, traffic, name, partitions, bytes_per_s):
         self.round_trips_s = []
         super().__init__(traffic, name, {"statistics.interval.ms": 2000, "stats_cb": self._note_round_trips})
-        self.places, self.partition_count = itertools.cycle(self.choice.sample(partitions, len(partitions))), len(partitions)
+        self.places, self.partition_count = itertools.cycle(self.choice.sample(partitions, len(partitions))), 0 if traffic.bulk_factor else len(partitions)
         self.records_per_s, self.records, self.began = bytes_per_s / BULK_RECORD_BYTES, [], time.monotonic()
 
     def step(self):

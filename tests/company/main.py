@@ -22,6 +22,8 @@ def parse():
                                      epilog=f"The steps are {', '.join(story.STEPS)}. WRIT_BINARY names the program to test.")
     parser.add_argument("--seed", type=int, default=1, help="chooses the catalogue, the traffic and the nodes that fail (default: 1)")
     parser.add_argument("--scale", type=float, default=1, help="1 (default) is 6,000 partitions; 0.02 takes a few minutes")
+    parser.add_argument("--idle", type=float, metavar="SHARE",
+                        help="choose the largest load that leaves this share of the processors idle, and play the events at full length")
     parser.add_argument("--only", type=step_names, default=story.STEPS, metavar="STEP,...", help="run only these steps")
     parser.add_argument("--skip", type=step_names, default=[], metavar="STEP,...", help="leave out these steps")
     parser.add_argument("--keep", action="store_true", help="leave the cluster running, and print how to use and stop it")
@@ -37,6 +39,8 @@ def parse():
     options = parser.parse_args()
     if not 0 < options.scale <= 100:
         parser.error("--scale must be above 0 and at most 100")
+    if options.idle is not None and not 0 < options.idle < 1:
+        parser.error("--idle must be between 0 and 1")
     if not all("=" in pair for pair in options.set):
         parser.error("--set takes KEY=VALUE")
     if options.endure:

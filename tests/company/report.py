@@ -3,7 +3,7 @@ import collections
 
 from findings import LIST
 
-Row = collections.namedtuple("Row", "event seconds pause_s target_s p99_s status")
+Row = collections.namedtuple("Row", "event seconds pause_s target_s p99_s status idle", defaults=[None])
 
 
 def quantile(values, share):
@@ -15,11 +15,11 @@ def duration(seconds):
 
 
 def show_table(rows):
-    lines = [("EVENT", "LASTED", "LONGEST PAUSE", "TARGET", "", "99TH PERCENTILE", "WRIT STATUS")]
-    lines += [(row.event, *map(duration, row[1:4]), "missed" if row.target_s and row.pause_s > row.target_s else "", duration(row.p99_s), row.status)
-              for row in rows]
+    lines = [("EVENT", "LASTED", "LONGEST PAUSE", "TARGET", "", "99TH PERCENTILE", "IDLE", "WRIT STATUS")]
+    lines += [(row.event, *map(duration, row[1:4]), "missed" if row.target_s and row.pause_s > row.target_s else "", duration(row.p99_s),
+               "-" if row.idle is None else f"{row.idle:.0%}", row.status) for row in rows]
     for line in lines if rows else ():
-        print("{:17} {:>8} {:>14} {:>7} {:6} {:>16}  {}".format(*line))
+        print("{:17} {:>8} {:>14} {:>7} {:6} {:>16} {:>5}  {}".format(*line))
 
 
 def show_targets(findings):

@@ -5,6 +5,7 @@ import ctypes
 import errno
 import functools
 import io
+import math
 import os
 import re
 import subprocess
@@ -15,6 +16,7 @@ import time
 from pathlib import Path
 
 import disks
+import load
 import report
 from bucket import Bucket
 from findings import Findings, read_list
@@ -175,6 +177,11 @@ def test_missed_targets_are_printed_as_missed():
         "met    b.x: 1 (target: 1); listed as missed", "MISSED a.x: 2 (target: 1); expected",
         "MISSED c.x: 3 (target: 1); not in tests/expected-failures.txt"], lines
     assert lines[-1].startswith("ok:") and lines[-1].endswith("missed targets: 2 of 3"), lines
+
+
+def test_the_load_leaves_the_wanted_share_idle():
+    for wanted, factor in (0.5, 2.5), (0.9, 1), (0.1, 4):
+        assert math.isclose(load.largest_factor((1, 2, 4), lambda f: 1 - f / 5, wanted), factor)
 
 
 def test_the_bucket_goes_back():

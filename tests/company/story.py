@@ -10,6 +10,7 @@ import paths
 import age
 import catalogue
 import leaks
+import load
 import remote
 import report
 import upgrading
@@ -46,6 +47,8 @@ RUN_MINUTES = 20
 
 def play_week(week, options, sites):
     company, findings = week.company, week.findings
+    if options.idle:
+        load.choose(week, options.idle)
     with company.backup_job(week.seconds(60, 10)) as backups:
         if options.endure:
             week.play("endurance", lambda _: leaks.endure(week, sites, options.endure), None)
@@ -102,7 +105,7 @@ def run(options, detach):
     findings, rows, sites, start = Findings(read_list(), options.scale, say), [], [], time.monotonic()
     say(f"six nodes, with --seed {options.seed} --scale {options.scale:g}")
     age.check_coverage(findings)
-    arguments = options.seed, options.scale, dict(pair.split("=", 1) for pair in options.set), options.edition
+    arguments = options.seed, options.scale, dict(pair.split("=", 1) for pair in options.set), options.edition, bool(options.idle)
     with upgrading.EarlierCompany(options.upgrade_from, *arguments) if options.upgrade_from else Company(*arguments) as company:
         with findings.attempt("company.played"):
             say(f"catalogue, in {company.dir}")

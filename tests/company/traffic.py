@@ -22,6 +22,7 @@ from kafka_writers import (
     Loader,
     Service,
 )
+from load import EVERYDAY_FACTORS
 
 from node import wait
 
@@ -36,6 +37,7 @@ class Traffic:
     def __init__(self, company, catalogue, plant_loss=False):
         self.company, self.catalogue, self.books, self.plants_loss = company, catalogue, Books(catalogue), plant_loss
         self.writers, self.readers = [], {}
+        self.everyday_factor, self.bulk_factor = 1, None  # load.choose() sets them
         self.at_risk = {}  # for each tiered partition, its end when the store went back
         self.unreadable = set()  # the numbers of the records below it that readers can no longer reach
 
@@ -101,13 +103,17 @@ class Traffic:
         return places and f"{len(places)} records wait in {len(set(places))} partitions, first in {places[:5]}"
 
     def bulk_load(self, seconds, mb_per_s=None):
-        offered, partitions = mb_per_s or BULK_MB_PER_S * self.company.scale, self.catalogue.partitions
+        offered, partitions = mb_per_s or BULK_MB_PER_S * self.company.scale * (self.bulk_factor or 1), self.catalogue.partitions
         share, began = -(-len(partitions) // LOADERS), time.monotonic()
         loaders = [Loader(self, f"loader-{began:.0f}-{i}", partitions[i * share:][:share], 1e6 * offered / LOADERS) for i in range(LOADERS)]
+        usual_factor = self.everyday_factor
+        if self.bulk_factor:
+            self.everyday_factor = EVERYDAY_FACTORS[0]
         for loader in loaders:
             loader.start()
         time.sleep(seconds)
         end(loaders)
+        self.everyday_factor = usual_factor
         records = [record for loader in loaders for record in loader.records]
         stored_mb = sum(record.acknowledged_at < NEVER for record in records) * BULK_RECORD_BYTES / 1e6
         return {"offered_mb_s": offered, "mb_s": stored_mb / (time.monotonic() - began), "waits": waits_of(records),

@@ -6,6 +6,7 @@ import random
 import threading
 import time
 
+from load import idle_share_since, processor_ticks
 from probes import ARCHIVE, PULSE, QUIET, Probes
 from report import Row, duration, quantile
 from sites import PATIENCE_S
@@ -19,7 +20,7 @@ SEVERITIES = ("ok", "idle", "unknown", "warning", "no response", "critical")
 class Week:
     def __init__(self, company, catalogue, traffic, findings):
         self.company, self.catalogue, self.traffic, self.findings = company, catalogue, traffic, findings
-        self.random, self.is_timed = random.Random(company.seed), company.scale >= 1
+        self.random, self.is_timed = random.Random(company.seed), company.is_timed
         self.rows, self.event, self.verdicts, self.more_waits = [], "", [], []
         self.ordinary_p90_s = None  # of the waits on the ordinary day
         self.probes = Probes(company)
@@ -108,7 +109,7 @@ class Week:
         return time.monotonic()
 
     def play(self, name, event, target_s):
-        start = self.begin(name)
+        start, ticks = self.begin(name), processor_ticks()
         with self.findings.attempt(f"{name}.played"), self.watching_status():
             event(self)
             if not self.verdicts:
@@ -119,7 +120,7 @@ class Week:
             settled_at = time.monotonic()  # a backlog must not count against the next event
             wait(lambda: not self.traffic.pending(settled_at), PATIENCE_S, lambda: self.traffic.pending(settled_at))
         waits = self.waits(start) + self.more_waits
-        row = Row(name, time.monotonic() - start, max(waits, default=0), target_s, quantile(waits, 0.99), self.worst_status())
+        row = Row(name, time.monotonic() - start, max(waits, default=0), target_s, quantile(waits, 0.99), self.worst_status(), idle_share_since(ticks))
         self.rows.append(row)
         self.company.say(f"  longest pause {row.pause_s:.1f} s; {row.status}")
         if target_s:
