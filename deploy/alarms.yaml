@@ -16,6 +16,10 @@ groups:
         for: 1m
         labels: {severity: ticket}
         annotations: {summary: "node {{ $labels.peer }} is slow ({{ $labels.symptom }}), and other nodes take its roles where possible"}
+      - alert: WritNodeFlapping
+        expr: max by (job, peer) (writ_node_probation{cause="repeated absence"}) > 0
+        labels: {severity: ticket}
+        annotations: {summary: "node {{ $labels.peer }} has failed repeatedly, and other nodes lead where possible"}
       - alert: WritPartitionsOffline
         expr: max by (job) (writ_partitions_offline) > 0
         for: 10s
