@@ -92,6 +92,8 @@ void http_server_resume(struct http_server *s, struct http_client *client);
 /* Adds a listener, whose requests carry the tag. *got receives its port. */
 int http_server_listen(struct http_server *s, const char *address, int port, unsigned tag, int *got,
                        struct err *err);
+/* Changes http_limits.max_bodies_bytes and max_queued_bytes. */
+void http_server_set_memory(struct http_server *s, size_t bodies_bytes, size_t queued_bytes);
 int http_server_port(const struct http_server *s);
 void http_answer(struct http_server *s, uint64_t request_id, struct http_response *resp);
 /* The result of http_limits.identify. */

@@ -171,6 +171,12 @@ static void flush(struct http_conn *c)
         http_conn_resume_input(c);
 }
 
+void http_server_set_memory(struct http_server *s, size_t bodies_bytes, size_t queued_bytes)
+{
+    s->limits.max_bodies_bytes = bodies_bytes;
+    s->limits.max_queued_bytes = queued_bytes;
+}
+
 bool http_server_is_congested(const struct http_server *s)
 {
     return s->limits.totals->queued_bytes > s->limits.max_queued_bytes;

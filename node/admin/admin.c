@@ -16,7 +16,6 @@
 
 enum {
     BODY_MAX_BYTES = 64 << 20,     /* 20,000 documents of 3 KB */
-    BODIES_MAX_BYTES = 160 << 20,  /* of all connections together */
     STRANGE_BODY_BYTES = 16 << 10, /* unauthenticated; a joining node sends about 2 KB */
     STRANGE_LARGE_BYTES = 1 << 20, /* a schema is rarely larger than this */
     CONNECTIONS_MAX = 1000,
@@ -499,6 +498,7 @@ static void on_head(void *arg, const struct http_request *head)
     struct api_call call;
     struct flight *f = receive_request(a, head, &call);
     const struct view *v = admin_view(a);
+    http_server_set_memory(a->http, admin_bodies_bytes(a), 0);
     f->head_only = true;
     call.now_ms = thread_time_ms();
     if (!a->running || !basic_check(f, &call, v))
@@ -547,7 +547,7 @@ static void shape_error(struct slice target, struct http_response *r)
 static int listen_http(struct admin *a, struct err *err)
 {
     struct http_limits limits = {.max_body_bytes = BODY_MAX_BYTES,
-                                 .max_bodies_bytes = BODIES_MAX_BYTES,
+                                 .max_bodies_bytes = admin_bodies_bytes(a),
                                  .identify = on_head,
                                  .shape_error = shape_error,
                                  .is_foreign = is_for_gateway,

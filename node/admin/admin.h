@@ -89,6 +89,8 @@ void admin_renew(struct admin *a, const char *ca_cert_pem, const char *cert_pem)
 void admin_set_view(struct admin *a, const struct view *v);
 /* Reports that the view includes this start of the node. Callable from any thread. */
 void admin_set_registered(struct admin *a);
+/* Lowers the memory for request bodies. Callable from any thread. */
+void admin_set_memory(struct admin *a, int64_t bytes);
 /* Accepts a call forwarded by another node. Called on the control thread; the response is sent
  * by control_http_answer. */
 struct link_answer;

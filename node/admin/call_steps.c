@@ -11,8 +11,8 @@
 #include <sys/random.h>
 
 enum {
-    MOVED_MAX = 20,                /* restarts of a call after concurrent changes */
-    WAITING_MAX_BYTES = 160 << 20, /* of the bodies of all calls that wait for the worker */
+    BODIES_MAX_BYTES = 160 << 20,
+    MOVED_MAX = 20, /* restarts of a call after concurrent changes */
 };
 
 /* ---- After a result or a reply ---- */
@@ -247,11 +247,22 @@ static void begin_done(void *arg)
     mem_free(s);
 }
 
+void admin_set_memory(struct admin *a, int64_t bytes)
+{
+    a->memory_bytes = bytes < BODIES_MAX_BYTES ? (size_t)bytes : 0;
+}
+
+size_t admin_bodies_bytes(const struct admin *a)
+{
+    size_t bytes = a->memory_bytes;
+    return bytes ? bytes : BODIES_MAX_BYTES;
+}
+
 void flight_begin(struct flight *f, const struct api_call *call)
 {
     struct admin *a = f->admin;
     if (a->waiting_bytes > 0 && call->body.n > 0 &&
-        a->waiting_bytes + call->body.n > WAITING_MAX_BYTES) {
+        a->waiting_bytes + call->body.n > admin_bodies_bytes(a)) {
         struct api_response busy;
         api_refuse(503, "busy", "too many large requests are under way: try again", &busy);
         flight_finish(f, &busy);

@@ -86,10 +86,11 @@ struct admin {
     int port;
     struct sock *sock, *admin_sock;
     struct proxies proxies;
-    struct api *api;          /* the worker's; the API thread reads only its settings */
-    pthread_mutex_t api_lock; /* held to change those settings, and in a probe's step */
-    struct worker *worker;    /* NULL: not running */
-    size_t waiting_bytes;     /* total body size of the worker's calls */
+    struct api *api;             /* the worker's; the API thread reads only its settings */
+    pthread_mutex_t api_lock;    /* held to change those settings, and in a probe's step */
+    struct worker *worker;       /* NULL: not running */
+    _Atomic size_t memory_bytes; /* for bodies, under memory-limit; 0: the default */
+    size_t waiting_bytes;        /* total body size of the worker's calls */
     struct passwords *passwords;
     struct operations *operations; /* NULL: there are none */
     unsigned issuer_steps;         /* in progress */
@@ -132,6 +133,8 @@ void flight_correlate(struct flight *f, struct slice id); /* generates one if id
 /* call_steps.c */
 /* Copies the call and runs it; time, random, controller and correlation id are filled in here. */
 void flight_begin(struct flight *f, const struct api_call *call);
+/* The memory for the bodies of all connections, and likewise of the calls that await the worker. */
+size_t admin_bodies_bytes(const struct admin *a);
 /* Continues the call when f->result (MESSAGE_RESULT) or f->reply (MESSAGE_REPLY) has arrived. */
 void flight_resume(struct flight *f, enum admin_message kind);
 

@@ -1,6 +1,7 @@
 /* Stage 2: every record of a batch against the contract. All or nothing: one refused record refuses
  * the batch, and each refused record is described. */
 #include "admit/scratch.h"
+#include "admit/within.h"
 
 #include "admit/written_back.h"
 #include "base/mem.h"
@@ -391,20 +392,29 @@ static void judge_structure(struct admit_job *job, const struct wire_batch *batc
         job->error = judge_batch_error(job, batch->records_count);
 }
 
-static void judge_job(struct admit_job *job, struct admit_scratch *scratch)
+static bool judge_job(struct admit_job *job, struct admit_scratch *scratch, size_t max_bytes)
 {
+    enum { RESULT_BYTES = sizeof(struct judge_signature) + sizeof(struct admit_id) };
+    bool is_limited = max_bytes < ADMIT_RECORDS_MAX_BYTES;
     struct wire_batch batch;
     struct slice records;
     struct err err = {0};
     int code = job->stored ? admit_leave_out(job, scratch, &err) : 0;
     if (!code)
         code = wire_batch_parse(job->batch, &batch, &err);
-    if (!code)
-        code = wire_batch_records(&batch, ADMIT_RECORDS_MAX_BYTES, scratch->codec,
-                                  &scratch->records[0], &records, &err);
+    if (!code && is_limited && job->topic->governed &&
+        batch.records_count > (int64_t)(max_bytes / RESULT_BYTES))
+        return false;
+    if (!code) {
+        bool is_plain = wire_batch_codec(&batch) == WIRE_CODEC_NONE;
+        code = wire_batch_records(&batch, is_plain ? ADMIT_RECORDS_MAX_BYTES : max_bytes,
+                                  scratch->codec, &scratch->records[0], &records, &err);
+        if (code == ERR_LIMIT && is_limited)
+            return false;
+    }
     if (code) {
         admit_fail(job, judge_error_of(code), err.msg);
-        return;
+        return true;
     }
     if (view_is_ladder(job->topic))
         admit_ladder(job, &batch, records, scratch);
@@ -417,15 +427,32 @@ static void judge_job(struct admit_job *job, struct admit_scratch *scratch)
         judge_structure(job, &batch, records);
     if (!job->error && view_attachments_of(job->view, job->topic))
         admit_list_objects(job, &batch, records);
+    return true;
 }
 
-void admit_judge(struct admit_job *job, struct admit_scratch *scratch)
+bool admit_judge_within(struct admit_job *job, struct admit_scratch *scratch, size_t max_bytes)
 {
     job->max_timestamp_ms = -1;
-    judge_job(job, scratch);
+    bool is_judged = judge_job(job, scratch, max_bytes);
     record_ids_free(job->ids);
     job->ids = NULL;
     /* One huge batch (or bomb) must not hold its memory for the life of the thread. */
     if (scratch->records[0].cap > ADMIT_SCRATCH_KEEP_BYTES)
         bytes_free(&scratch->records[0]);
+    return is_judged;
+}
+
+void admit_judge(struct admit_job *job, struct admit_scratch *scratch)
+{
+    (void)admit_judge_within(job, scratch, ADMIT_RECORDS_MAX_BYTES);
+}
+
+void admit_exceeds(struct admit_job *job, size_t max_bytes)
+{
+    struct err why;
+    err_set(&why, ERR_LIMIT,
+            "the batch decompresses to more than is allowed, or has too many records: the node's "
+            "memory-limit leaves %zu bytes for a batch; send smaller batches",
+            max_bytes);
+    admit_fail(job, WIRE_E_MESSAGE_TOO_LARGE, why.msg);
 }

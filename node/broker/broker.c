@@ -30,6 +30,7 @@
 #include "broker/partitions/start.h"
 #include "broker/partitions/tier/space.h"
 #include "broker/partitions/tier/tiering.h"
+#include "broker/partitions/topic_memory.h"
 #include "broker/partitions/topics.h"
 #include "broker/partitions/waiters.h"
 #include "broker/queues/acknowledge.h"
@@ -122,6 +123,7 @@ int broker_new(struct broker **out, const struct broker_config *config, struct d
     b->teams.by_principal.seed = seeds.quotas ^ 2;
     b->account = account_new(seeds.quotas ^ 3, principal_teams_find, &b->teams);
     b->memory = share_new(b->account, "memory-limit", INT64_MAX);
+    broker_budgets_init(b);
     sessions_init(b, &seeds);
     queues_init(&b->queues);
     partitions_init(b, &seeds, &coordinator_hooks, &queue_hooks);
@@ -202,6 +204,7 @@ static void broker_check_store(struct broker *b)
 
 static void broker_tick(struct broker *b)
 {
+    broker_budgets_step(b);
     conn_expire_rows(b);
     broker_site_step(b);
     broker_timers_fire(b);
@@ -229,6 +232,7 @@ static void broker_second(struct broker *b)
         return;
     sequence_tick(b);
     txn_replay_tick(b->partitions.replay, b->early_ms);
+    signatures_expire(b, b->early_ms);
     rebuild_second(b);
     txn_replay_stats(b->partitions.replay, &stats);
     b->second_at_ms = b->now_ms + 1000;

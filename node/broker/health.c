@@ -28,9 +28,10 @@ static void alarm_replay(const struct broker *b, struct broker_health *h, struct
 {
     struct txn_replay_stats replay;
     txn_replay_stats(b->partitions.replay, &replay);
-    if (replay.full_refusals > h->replay_full)
+    uint64_t refusals = replay.full_refusals + b->partitions.replay_refusals;
+    if (refusals > h->replay_full)
         h->replay_full_until_ms = b->now_ms + FULL_ALARM_MS;
-    h->replay_full = replay.full_refusals;
+    h->replay_full = refusals;
     if (b->now_ms < h->replay_full_until_ms)
         ALARM_RAISE(REPLAY_MEMORY_FULL, out);
 }

@@ -13,6 +13,7 @@
 #include "base/mem.h"
 #include "base/random.h"
 #include "broker/broker.h"
+#include "broker/budgets.h"
 #include "broker/coordinators/state.h"
 #include "broker/flows.h"
 #include "broker/idmap.h"
@@ -113,6 +114,7 @@ struct broker {
     struct account *account;
     struct principal_teams teams;
     struct share *memory; /* the bytes of all state that clients leave behind */
+    struct broker_budgets budgets;
 
     /* The four parts. */
     struct sessions sessions;

@@ -112,6 +112,11 @@ void gateway_set_lease(struct gateway_threads *g, int64_t until_boot_ms)
     atomic_store(&g->lease_until_ms, until_boot_ms);
 }
 
+void gateway_set_memory(struct gateway_threads *g, int64_t bytes)
+{
+    g->memory_bytes = bytes < GATEWAY_BODIES_MAX_BYTES ? (size_t)bytes : 0;
+}
+
 bool gateway_has_site_lease(const struct gateway_threads *g)
 {
     return thread_boot_ms() < atomic_load(&g->site_lease_until_ms);

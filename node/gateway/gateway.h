@@ -64,6 +64,8 @@ void gateway_inspect_source(struct gateway_threads *g, const struct inspect_requ
 void gateway_ask_webhook(struct gateway_threads *g, const struct webhook_question *q);
 void gateway_set_view(struct gateway_threads *g, const struct view *v); /* takes the reference */
 void gateway_set_lease(struct gateway_threads *g, int64_t until_boot_ms);
+/* Lowers the memory for request bodies, and the other budgets in proportion. */
+void gateway_set_memory(struct gateway_threads *g, int64_t bytes);
 bool gateway_has_lease(const struct gateway_threads *g);
 bool gateway_has_site_lease(const struct gateway_threads *g); /* from the primary of a standby */
 void gateway_renew(struct gateway_threads *g, const struct runtime_tls *tls); /* copies */

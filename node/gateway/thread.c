@@ -6,6 +6,7 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "events/loop/placement.h"
+#include "events/loop/shared.h"
 #include "gateway/relay.h"
 #include "mirror/migrate/census.h"
 #include "mirror/mirror.h"
@@ -104,6 +105,11 @@ static void on_prepare(uv_prepare_t *prepare)
 {
     struct gateway_thread *g = prepare->data;
     bool busy = true;
+    if (g->core.shared->memory_bytes != g->all->memory_bytes)
+        g->core.shared->memory_bytes = g->all->memory_bytes;
+    if (g->http)
+        http_server_set_memory(g->http, 0,
+                               gateway_budget(g->core.shared, GATEWAY_OUTPUT_MAX_BYTES));
     for (int round = 0; busy && round < ROUNDS_PER_ITERATION; round++) {
         busy = gateway_fire_timers(&g->core);
         if (g->http && http_server_flush(g->http))

@@ -35,7 +35,8 @@ struct gateway_threads {
     struct http_totals totals;
     struct link_monitor links;
     _Atomic int64_t lease_until_ms, site_lease_until_ms;
-    pthread_mutex_t core_lock; /* gateway_lock */
+    _Atomic size_t memory_bytes; /* for gateway_shared, which may not exist yet */
+    pthread_mutex_t core_lock;   /* gateway_lock */
 
     pthread_mutex_t lock; /* protects the fields of this paragraph */
     const struct view *newest_view;

@@ -306,3 +306,8 @@ bool store_range_read(const struct store *s, const struct plog_range *range, uin
 {
     return store_segment_read(s, range->path, range->segment, position, to, size) == (int64_t)size;
 }
+
+void store_limit_tails(struct store *s, uint64_t bytes)
+{
+    s->config.tail_bytes = bytes < LOG_TAIL_MAX_BYTES ? bytes : LOG_TAIL_MAX_BYTES;
+}

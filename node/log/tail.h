@@ -29,4 +29,7 @@ int64_t store_segment_read(const struct store *s, const char *path, uint64_t seg
 bool store_range_read(const struct store *s, const struct plog_range *range, uint64_t position,
                       void *to, size_t size);
 
+/* Sets store_config.tail_bytes, up to its default. Tails that exist drain as they are read. */
+void store_limit_tails(struct store *s, uint64_t bytes);
+
 #endif

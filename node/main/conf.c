@@ -496,6 +496,7 @@ static const struct {
     {conf_check_edition, "edition"},
     {check_log, "log-level"},
     {check_request, "request-max memory"},
+    {conf_check_memory, "memory-limit memory request-max compaction-memory tier-cache"},
     {check_journal, "journal-total journal-file"},
     {check_journal_group, "journal-group journal-file"},
     {check_sessions, "group-max-session-timeout group-min-session-timeout"},
@@ -561,6 +562,7 @@ void conf_warnings(const struct config *c, struct bytes *out)
     warn_advertised("replica", c->replica_listen, c->replica_advertise, "nodes", out);
     warn_advertised("admin", "", c->admin_advertise, "clients", out);
     conf_tier_warnings(c, out);
+    conf_memory_warnings(c, out);
 }
 
 /* Is one of the words among the refused keys? */

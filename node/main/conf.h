@@ -65,6 +65,7 @@ struct config {
     int64_t group_consumer_session_timeout_ms, group_consumer_heartbeat_interval_ms;
     int64_t request_max_bytes, fetch_max_bytes, memory_bytes, replay_memory_bytes;
     int64_t once_memory_bytes;
+    int64_t memory_total_bytes; /* memory-limit (memory_watch.h) */
     int64_t idempotency_window_ms;
     int64_t client_telemetry_ms;
     int64_t compaction_memory_bytes;

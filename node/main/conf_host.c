@@ -20,6 +20,9 @@ enum {
     FORMATION_PORT = 9592,
     ADDRESS_BYTES = 256,
     DEFAULTS_NEED_MIB = 1024, /* the default budgets, the rest of the node and some page cache */
+    CONNECTION_BYTES = 8 << 10,
+    TLS_CONNECTION_BYTES = 48 << 10,
+    CONNECTIONS_PART = 4, /* of memory-limit */
 };
 
 struct conf_host conf_this_host(void)
@@ -214,6 +217,71 @@ static void fit_tier_cache(struct config *c)
         c->tier_cache_bytes = min_i64(c->tier_cache_bytes, most);
 }
 
+static struct memory_setting setting(const struct config *c, const char *key, int64_t bytes)
+{
+    return (struct memory_setting){bytes, is_given(c, key)};
+}
+
+struct memory_settings conf_memory_settings(const struct config *c)
+{
+    return (struct memory_settings){
+        .requests = setting(c, "memory", c->memory_bytes),
+        .compaction = setting(c, "compaction-memory", c->compaction_memory_bytes),
+        .tier_cache = setting(c, "tier-cache", *c->tier_store ? c->tier_cache_bytes : 0),
+        .request_max_bytes = c->request_max_bytes};
+}
+
+/* Lowers the defaults that cannot change while the node runs. */
+static void fit_memory_limit(struct config *c)
+{
+    if (c->memory_total_bytes == 0)
+        return;
+    struct memory_settings s = conf_memory_settings(c);
+    c->memory_bytes = memory_divide(&s, c->memory_total_bytes, 0).requests_bytes;
+    int64_t each = strstr(c->listener, " tls=on") ? TLS_CONNECTION_BYTES : CONNECTION_BYTES;
+    if (!is_given(c, "max-connections"))
+        c->max_connections =
+            min_i64(c->max_connections, c->memory_total_bytes / CONNECTIONS_PART / each);
+}
+
+int conf_check_memory(const struct config *c, struct err *err)
+{
+    struct memory_settings s = conf_memory_settings(c);
+    int64_t least = memory_least_total(&s);
+    if (c->memory_total_bytes == 0 || c->memory_total_bytes >= least)
+        return 0;
+    return err_set(err, ERR_INVALID,
+                   "memory-limit must be at least %lldMiB with these settings; raise it, or lower "
+                   "request-max%s%s%s",
+                   (long long)(least >> 20), s.requests.is_given ? " or memory" : "",
+                   s.compaction.is_given ? " or compaction-memory" : "",
+                   s.tier_cache.is_given && s.tier_cache.bytes ? " or tier-cache" : "");
+}
+
+void conf_memory_warnings(const struct config *c, struct bytes *out)
+{
+    if (c->memory_total_bytes == 0)
+        return;
+    if (c->memory_limit_bytes > 0 && c->memory_total_bytes > c->memory_limit_bytes)
+        bytes_printf(out, "memory-limit: it exceeds the limit of the cgroup, %lldMiB\n",
+                     (long long)(c->memory_limit_bytes >> 20));
+    struct memory_settings s = conf_memory_settings(c);
+    struct memory_plan plan = memory_divide(&s, c->memory_total_bytes, 0);
+    int64_t state = memory_state_ceiling(&plan, 0);
+    const struct {
+        const char *key;
+        int64_t bytes;
+    } table[] = {{"replay-memory", c->replay_memory_bytes},
+                 {"once-memory", c->once_memory_bytes},
+                 {"group-memory", c->group_memory_bytes}};
+    for (size_t i = 0; i < sizeof table / sizeof *table; i++)
+        if (is_given(c, table[i].key) && table[i].bytes > state)
+            bytes_printf(out,
+                         "%s: it cannot be reached, because memory-limit leaves less than %lldMiB "
+                         "for the state of clients\n",
+                         table[i].key, (long long)(state >> 20) + 1);
+}
+
 int conf_derive(struct config *c, const struct conf_host *host, struct err *err)
 {
     int rc = 0;
@@ -225,6 +293,7 @@ int conf_derive(struct config *c, const struct conf_host *host, struct err *err)
         rc = take_advertise_host(c, err);
     fit_memory(c, host->memory_limit_bytes);
     fit_tier_cache(c);
+    fit_memory_limit(c);
     return rc;
 }
 

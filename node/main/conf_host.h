@@ -5,6 +5,7 @@
 
 #include "identity/discovery.h"
 #include "main/conf.h"
+#include "usage/memory_plan.h"
 
 struct conf_host {
     char *(*variable)(const char *name); /* as getenv */
@@ -19,6 +20,11 @@ struct conf_host conf_this_host(void);
 int conf_derive(struct config *c, const struct conf_host *host, struct err *err);
 /* Is WRIT_ADVERTISE_HOST the only reason why the admin listener is on all addresses? */
 bool conf_variable_opens_admin(const struct config *c);
+
+/* The settings that must fit into memory-limit. */
+struct memory_settings conf_memory_settings(const struct config *c);
+int conf_check_memory(const struct config *c, struct err *err);
+void conf_memory_warnings(const struct config *c, struct bytes *out);
 
 /* Validates cluster-nodes and the settings that go with it. */
 int conf_check_formation(const struct config *c, struct err *err);

@@ -293,6 +293,9 @@ KEY("transaction-max-timeout", transaction_max_timeout_ms, DURATION, "15m", 1000
     "Maximum transaction timeout that a producer may request. An open transaction blocks "         \
     "read_committed consumers of its partitions.")                                                 \
 SECTION("Limits")                                                                                  \
+KEY("memory-limit", memory_total_bytes, SIZE, "0", 0, INT64_MAX, NULL,                             \
+    "Total memory of the node. The other memory budgets fit into it, unless they are set. 0: "     \
+    "under edition 2027, three quarters of the cgroup's limit, and otherwise no limit.")           \
 KEY("memory", memory_bytes, SIZE, "128MiB", MIB(8), INT64_MAX, NULL,                               \
     "Memory budget for requests. When it is exhausted, the node stops reading from "               \
     "connections.")                                                                                \

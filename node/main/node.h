@@ -10,6 +10,7 @@
 #include "main/conf.h"
 #include "main/events.h"
 #include "main/expiries.h"
+#include "main/memory_watch.h"
 #include "main/status_waiting.h"
 #include "runtime/runtime.h"
 #include "trace/thread/tracer.h"
@@ -30,7 +31,8 @@ enum {
     NODE_REGISTERED = 1, /* first_view and broker_epoch are there: the data thread may run */
     NODE_SERVING = 2,
     NODE_LEFT = 4,
-    NODE_ENDED = 8, /* it must stop: why is in end_why, end_do */
+    NODE_ENDED = 8,    /* it must stop: why is in end_why, end_do */
+    NODE_EDITION = 16, /* memory_watch.has_default has changed */
 };
 
 struct node {
@@ -55,6 +57,7 @@ struct node {
     struct oidc *oidc;   /* NULL: no tokens of an issuer are taken */
     struct doors *doors; /* owned */
     struct events events_http;
+    struct memory_watch memory;
     char kafka_host[256], kafka_address[300], admin_url[300], admin_local[300], peer_address[300];
     char replica_host[256], replica_address[300];
     int kafka_port, replica_port;

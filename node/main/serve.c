@@ -210,7 +210,7 @@ static int run(struct node *n, int signal_fd, struct err *err)
     struct pollfd fd[2] = {{.fd = signal_fd, .events = POLLIN},
                            {.fd = n->event_fd, .events = POLLIN}};
     for (;;) {
-        if (poll(fd, 2, -1) <= 0)
+        if (poll(fd, 2, memory_watch_step(n)) <= 0)
             continue;
         if (fd[0].revents && !take_signal(signal_fd))
             return 0;

@@ -36,6 +36,7 @@
 #include "main/start_identity.h"
 #include "os/resources.h"
 #include "otlp/otlp.h"
+#include "policy/edition.h"
 #include "policy/limits.h"
 #include "threads/cores.h"
 #include "threads/logger.h"
@@ -104,11 +105,22 @@ static void on_fatal(void *arg, const char *why)
     node_fatal(arg, why);
 }
 
+static void tell_main(struct node *n, unsigned event)
+{
+    uint64_t one = 1;
+    atomic_fetch_or(&n->events, event);
+    ssize_t written = write(n->event_fd, &one, sizeof one);
+    ASSERT(written == sizeof one);
+}
+
 static void on_view(void *arg, const struct view *v)
 {
     struct node *n = arg;
     admin_set_view(n->admin, view_ref(v)); /* first: who is told of the change sees it */
     gateway_set_view(n->events_http.gateway, view_ref(v));
+    bool limits_memory = edition_has(v->edition, EDITION_LIMITS_MEMORY);
+    if (atomic_exchange(&n->memory.has_default, limits_memory) != limits_memory)
+        tell_main(n, NODE_EDITION);
     tracer_note_view(n->tracer, v, (int32_t)n->config.node);
     if (v->version >= n->audit_indexed_version + AUDIT_INDEX_EVERY) {
         n->audit_indexed_version = v->version;
@@ -121,14 +133,6 @@ static void on_view(void *arg, const struct view *v)
 }
 
 /* ---- What the main thread waits for ---- */
-
-static void tell_main(struct node *n, unsigned event)
-{
-    uint64_t one = 1;
-    atomic_fetch_or(&n->events, event);
-    ssize_t written = write(n->event_fd, &one, sizeof one);
-    ASSERT(written == sizeof one);
-}
 
 static void on_registered(void *arg, const struct view *v, uint64_t broker_epoch)
 {

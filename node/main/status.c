@@ -516,18 +516,6 @@ void status_write(struct node *n, struct bytes *out)
 
 /* ---- Metrics ---- */
 
-static double resident_bytes(void)
-{
-    long total = 0, resident = 0;
-    FILE *f = fopen("/proc/self/statm", "r");
-    if (!f)
-        return 0;
-    if (fscanf(f, "%ld %ld", &total, &resident) != 2)
-        resident = 0;
-    fclose(f);
-    return (double)resident * (double)sysconf(_SC_PAGESIZE);
-}
-
 static double open_descriptors(void)
 {
     double n = -3; /* ".", ".." and the folder itself */

@@ -25,8 +25,8 @@ uint64_t budget_used(const struct budget *b)
 
 bool budget_has(const struct budget *b, uint64_t size_bytes)
 {
-    uint64_t used = budget_used(b);
-    return used <= b->limit_bytes && size_bytes <= b->limit_bytes - used;
+    uint64_t used = budget_used(b), limit = b->limit_bytes;
+    return used <= limit && size_bytes <= limit - used;
 }
 
 static void budget_release(struct buf *buf, void *arg)

@@ -10,7 +10,7 @@
 
 struct budget {
     _Atomic uint64_t used_bytes;
-    uint64_t limit_bytes;
+    _Atomic uint64_t limit_bytes;
     atomic_bool waiting; /* someone wants to be told when bytes come back */
     atomic_bool waiting_large;
     void (*wake)(void *arg); /* from any thread; must only enqueue */

@@ -3,6 +3,7 @@
 #include "base/check.h"
 #include "base/mem.h"
 #include "disk/files.h"
+#include "runtime/batch_memory.h"
 #include "runtime/limits.h"
 #include "sign/cache.h"
 #include "threads/worker.h"
@@ -16,6 +17,7 @@ struct task {
 struct pool {
     struct pool_config config;
     struct pool_stats stats;
+    struct batch_memory memory;
     struct sign_roots *roots; /* shared by the threads; allocated with the first job */
     struct worker worker;     /* of struct task */
 };
@@ -31,7 +33,7 @@ static void judge(struct pool *p, struct admit_job *job, struct admit_scratch **
         admit_scratch_share(*scratch, p->roots);
     }
     uint64_t start_ns = thread_clock_ns(), start_cpu_ns = thread_cpu_ns();
-    admit_judge(job, *scratch);
+    batch_memory_judge(&p->memory, job, *scratch);
     job->took_ns = thread_cpu_ns() - start_cpu_ns;
     histogram_add(&p->stats.judge, thread_clock_ns() - start_ns);
     atomic_fetch_add_explicit(&p->stats.jobs, 1, memory_order_relaxed);
@@ -78,6 +80,7 @@ int pool_start(struct pool **out, const struct pool_config *config, struct err *
     ASSERT(config->threads >= 1 && config->threads <= POOL_THREADS_MAX);
     struct pool *p = MEM_NEW(struct pool);
     p->config = *config;
+    p->memory = BATCH_MEMORY_INIT;
     worker_init(&p->worker, WORKER_UNLIMITED);
     for (unsigned i = 0; i < config->threads; i++) {
         int rc = worker_start(&p->worker, "writ-judge", pool_main, p, err);
@@ -105,6 +108,11 @@ void pool_push(struct pool *p, struct admit_job *job)
 void pool_push_work(struct pool *p, struct work *work)
 {
     push(p, (struct task){.work = work});
+}
+
+void pool_set_memory(struct pool *p, const struct memory_plan *plan)
+{
+    batch_memory_set(&p->memory, plan, p->config.threads);
 }
 
 const struct pool_stats *pool_stats(const struct pool *p)

@@ -10,6 +10,7 @@
 #include "threads/inbox.h"
 
 struct files_root;
+struct memory_plan;
 
 struct pool_config {
     unsigned threads;
@@ -28,6 +29,7 @@ struct pool;
 int pool_start(struct pool **out, const struct pool_config *config, struct err *err);
 void pool_push(struct pool *p, struct admit_job *job);  /* takes it */
 void pool_push_work(struct pool *p, struct work *work); /* likewise */
+void pool_set_memory(struct pool *p, const struct memory_plan *plan);
 const struct pool_stats *pool_stats(const struct pool *p);
 void pool_stop(struct pool *p); /* does what is queued, joins, frees */
 

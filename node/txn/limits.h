@@ -4,8 +4,8 @@
 
 enum {
     TXN_BATCHES = 5, /* remembered per producer (KIP-98: max.in.flight of an idempotent one) */
-    TXN_PRODUCERS_MAX = 16384, /* of one partition, when the caller does not say */
-    /* So many are remembered though they are silent; of more, and in the note, the last ones. */
+    TXN_PRODUCERS_MAX = 16384, /* of one partition, without the reserves */
+    /* So many are remembered though they are silent; of more, those that may retry. */
     TXN_PRODUCERS_KEPT = 4096,
     /* Longer silent than clients go on sending a batch again (librdkafka: 5 minutes). */
     TXN_RETRY_MS = 6 * 60000,

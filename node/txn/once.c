@@ -6,6 +6,7 @@
 #include "base/check.h"
 #include "base/map.h"
 #include "base/mem.h"
+#include "base/minmax.h"
 
 struct entry {
     uint8_t id[TXN_ONCE_ID_BYTES];
@@ -17,13 +18,12 @@ struct entry {
 enum {
     ONCE_FIRST = 64,
     ONCE_MOST = 1 << 30,
-    SHARE_TO_FREE = 8, /* a topic may use this many times what remains free */
     PLACE_BYTES = sizeof(struct entry) + sizeof(uint32_t)
 };
 
 struct txn_once {
     struct txn_once_budget *budget;
-    uint64_t *topic_bytes;
+    struct txn_once_topic *topic;
     uint64_t seed;
     size_t match_bytes;
     struct entry *ring; /* owned */
@@ -32,11 +32,12 @@ struct txn_once {
     uint32_t first; /* number of the entry at head */
 };
 
-struct txn_once *txn_once_new(struct txn_once_budget *budget, uint64_t *topic_bytes, uint64_t seed)
+struct txn_once *txn_once_new(struct txn_once_budget *budget, struct txn_once_topic *topic,
+                              uint64_t seed)
 {
     struct txn_once *m = MEM_NEW(struct txn_once);
     m->budget = budget;
-    m->topic_bytes = topic_bytes;
+    m->topic = topic;
     m->seed = seed;
     m->match_bytes = TXN_ONCE_ID_BYTES;
     return m;
@@ -48,12 +49,17 @@ void txn_once_match_prefix(struct txn_once *m, size_t n)
     m->match_bytes = n;
 }
 
+static void count_places(struct txn_once *m, int64_t change)
+{
+    share_add(m->budget->share, m->topic->holder, change * PLACE_BYTES);
+    m->topic->bytes += change * PLACE_BYTES;
+}
+
 void txn_once_free(struct txn_once *m)
 {
     if (!m)
         return;
-    m->budget->bytes -= (uint64_t)m->cap * PLACE_BYTES;
-    *m->topic_bytes -= (uint64_t)m->cap * PLACE_BYTES;
+    count_places(m, -(int64_t)m->cap);
     m->budget->entries -= m->n;
     mem_free(m->ring);
     mem_free(m->bucket);
@@ -82,58 +88,66 @@ static void push(struct txn_once *m, const struct entry *e)
     *bucket = m->first + m->n++;
 }
 
+/* In place, because a copy of a large table would need as much memory again. */
 static void resize(struct txn_once *m, uint32_t cap)
 {
-    struct txn_once next = {.budget = m->budget,
-                            .topic_bytes = m->topic_bytes,
-                            .seed = m->seed,
-                            .match_bytes = m->match_bytes,
-                            .cap = cap,
-                            .first = 1};
-    if (cap) {
-        next.ring = mem_alloc((size_t)cap * sizeof *next.ring);
-        next.bucket = mem_zalloc(cap, sizeof *next.bucket);
-    }
-    for (uint32_t i = 0; cap && i < m->n; i++)
-        push(&next, entry_at(m, i));
-    uint64_t change = ((uint64_t)cap - m->cap) * PLACE_BYTES; /* wraps around when it shrinks */
-    m->budget->bytes += change;
-    *m->topic_bytes += change;
-    mem_free(m->ring);
+    uint32_t n = m->n, to_end = m->cap - m->head < n ? m->cap - m->head : n;
+    uint32_t head = to_end < n ? cap - to_end : 0;
+    if (cap > m->cap)
+        m->ring = mem_realloc(m->ring, (size_t)cap * sizeof *m->ring);
+    if (n > 0)
+        memmove(m->ring + head, m->ring + m->head, (size_t)to_end * sizeof *m->ring);
+    if (cap < m->cap)
+        m->ring = mem_realloc(m->ring, (size_t)cap * sizeof *m->ring);
     mem_free(m->bucket);
-    *m = next;
+    m->bucket = mem_zalloc(cap, sizeof *m->bucket);
+    count_places(m, (int64_t)cap - m->cap);
+    m->cap = cap;
+    m->head = head;
+    m->first = 1;
+    for (m->n = 0; m->n < n;)
+        push(m, entry_at(m, m->n));
 }
 
-/* Grows by `step`, but by at most half of the remaining slots unless more are needed, because
- * other partitions need space too. */
-static bool grow(struct txn_once *m, size_t n, uint64_t step, uint64_t left)
+static int64_t free_places(const struct share *s)
 {
-    uint64_t need = (uint64_t)m->n + n;
-    if (need > m->cap + left || need > ONCE_MOST)
-        return false;
-    uint64_t cap = m->cap + (step < left / 2 ? step : left / 2);
-    cap = cap < ONCE_MOST ? cap : ONCE_MOST;
-    resize(m, (uint32_t)(cap > need ? cap : need));
-    return true;
-}
-
-static uint64_t free_places(const struct txn_once *m)
-{
-    return (m->budget->max_bytes - m->budget->bytes) / PLACE_BYTES;
+    return (share_limit(s) - share_used(s)) / PLACE_BYTES;
 }
 
 bool txn_once_reserve(struct txn_once *m, size_t n)
 {
-    if ((uint64_t)m->n + n <= m->cap)
+    struct txn_once_budget *b = m->budget;
+    int64_t need = (int64_t)m->n + (int64_t)n - m->cap, most = ONCE_MOST - (int64_t)m->cap;
+    if (need <= 0)
         return true;
-    uint64_t used = *m->topic_bytes / PLACE_BYTES, most = SHARE_TO_FREE * free_places(m);
-    uint64_t left = most > used ? (most - used) / (SHARE_TO_FREE + 1) : 0;
-    return grow(m, n, m->cap / 2 > ONCE_FIRST ? m->cap / 2 : ONCE_FIRST, left);
+    b->refusing =
+        need > most ? b->share : share_refuses(b->share, m->topic->holder, need * PLACE_BYTES);
+    if (b->refusing)
+        return false;
+    /* A table takes at most half of what is left, because other partitions need space too. */
+    int64_t step = min_i64(max_i64(m->cap / 2, ONCE_FIRST), most);
+    int64_t left = min_i64(free_places(b->share), free_places(b->total));
+    if (left >= need)
+        step = min_i64(step, left / 2);
+    while (left < need && step > need &&
+           share_refuses(b->share, m->topic->holder, 2 * step * PLACE_BYTES))
+        step /= 2;
+    resize(m, (uint32_t)(m->cap + max_i64(step, need)));
+    return true;
 }
 
 bool txn_once_reserve_stored(struct txn_once *m, size_t n)
 {
-    return txn_once_reserve(m, n) || grow(m, n, m->cap / 64, free_places(m));
+    if (txn_once_reserve(m, n))
+        return true;
+    const struct share *s = m->budget->share;
+    int64_t need = (int64_t)m->n + (int64_t)n - m->cap;
+    int64_t left = min_i64((share_ceiling(share_limit(s)) - share_used(s)) / PLACE_BYTES,
+                           ONCE_MOST - (int64_t)m->cap);
+    if (need > left)
+        return false;
+    resize(m, (uint32_t)(m->cap + max_i64(min_i64(m->cap / 64, left / 2), need)));
+    return true;
 }
 
 void txn_once_add(struct txn_once *m, const uint8_t *id, int64_t offset, int64_t stored_ms)

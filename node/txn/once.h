@@ -2,33 +2,40 @@
  * in offset order. The oldest expire, and the newest are removed when the log is truncated. An ID
  * has at least 96 bits of a hash, because a collision would lose a record.
  *
- * All tables on a node share one memory budget. A topic's tables grow only while an eighth of
- * their size remains free, so that no topic takes the whole budget. Nothing is evicted to make
- * space; txn_once_reserve fails instead. An ID may be added again if its first copy was aborted,
+ * All tables on a node share one memory budget (usage/share.h). Nothing is evicted to make space;
+ * txn_once_reserve fails instead. An ID may be added again if its first copy was aborted,
  * and lookups then find the newest entry. */
 #ifndef TXN_ONCE_H
 #define TXN_ONCE_H
 
-#include "base/slice.h"
+#include "usage/share.h"
 
 enum { TXN_ONCE_ID_BYTES = 16 };
 
 struct txn_once_budget {
-    uint64_t max_bytes, bytes, entries;
+    struct share *share, *total; /* of bytes; the first is nested in the second */
+    struct share *refusing;      /* the one that made txn_once_reserve fail */
+    uint64_t entries;
+};
+
+/* What the tables of a topic have in common. */
+struct txn_once_topic {
+    struct holder *holder;
+    int64_t bytes;
 };
 
 struct txn_once;
 
-/* `budget` and `topic_bytes`, the total size of the topic's tables, are borrowed for the table's
- * lifetime. */
-struct txn_once *txn_once_new(struct txn_once_budget *budget, uint64_t *topic_bytes, uint64_t seed);
+/* `budget` and `topic` are borrowed for the table's lifetime. */
+struct txn_once *txn_once_new(struct txn_once_budget *budget, struct txn_once_topic *topic,
+                              uint64_t seed);
 /* For an empty table: only the first n bytes identify an ID, and the rest is the caller's data. */
 void txn_once_match_prefix(struct txn_once *m, size_t n);
 void txn_once_free(struct txn_once *m); /* NULL is allowed */
 
-/* Reserves space for n more IDs. Returns false if the topic's share of the budget is used up. */
+/* Reserves space for n more IDs. Returns false if the topic must give way. */
 bool txn_once_reserve(struct txn_once *m, size_t n);
-/* The same for IDs that are already in the log; may exceed the topic's share. */
+/* The same for IDs that are already in the log; they may use both reserves, whoever holds them. */
 bool txn_once_reserve_stored(struct txn_once *m, size_t n);
 /* Space must have been reserved, and the offset must be above all others. */
 void txn_once_add(struct txn_once *m, const uint8_t *id, int64_t offset, int64_t stored_ms);

@@ -1,49 +1,11 @@
 #include "txn/producer.h"
 #include "txn/last_offset.h"
-#include "txn/skips.h"
+#include "txn/producer_holders.h"
+#include "txn/producer_table.h"
 
 #include "base/check.h"
 #include "base/codec.h"
-#include "base/map.h"
 #include "base/mem.h"
-
-/* A batch in memory. */
-struct stored {
-    int32_t base_sequence;
-    int32_t records_n;
-    int64_t base_offset;
-    int64_t append_time_ms;
-};
-
-struct producer {
-    int64_t id;
-    int64_t last_ms;  /* of its last committed batch, or of its first sight; broker's clock */
-    int16_t epoch;    /* committed; -1: nothing is */
-    uint8_t first, n; /* ring of stored */
-    struct stored stored[TXN_BATCHES];
-    bool early;   /* it wrote before this node led, and many others after it (txn_lead) */
-    bool refused; /* a batch was refused for good since the last one was stored */
-    bool ahead;   /* batches came ahead of their turn since then; of the first in sequence: */
-    int32_t ahead_sequence;
-    int64_t ahead_first_ms, ahead_last_ms;
-    struct rejected { /* the sequences from first up to next, in a transaction (txn_rejected_in) */
-        int64_t transaction;
-        int32_t first, next; /* equal: none */
-        int16_t epoch;
-    } rejected;
-    /* The cause applies until so many more batches are stored, for those that were in flight. */
-    uint8_t gap_batches;
-    enum txn_gap_cause gap_cause;
-    struct txn_unstored *unstored; /* owned; NULL: this leader has rejected nothing */
-    /* All producers, the longest silent first. */
-    struct producer *older, *younger;
-};
-
-struct txn_producers {
-    struct txn_config config;
-    struct map by_id; /* allocates with the first entry */
-    struct producer *oldest, *youngest;
-};
 
 struct txn_producers *txn_producers_new(const struct txn_config *config)
 {
@@ -53,7 +15,7 @@ struct txn_producers *txn_producers_new(const struct txn_config *config)
         t->config.expiry_ms = TXN_EXPIRY_DEFAULT_MS;
     }
     if (!t->config.producers_max) {
-        t->config.producers_max = TXN_PRODUCERS_MAX;
+        t->config.producers_max = (size_t)share_ceiling(TXN_PRODUCERS_MAX);
     }
     map_init(&t->by_id, config->seed);
     return t;
@@ -87,6 +49,7 @@ static void list_push(struct txn_producers *t, struct producer *p)
 
 static void drop(struct txn_producers *t, struct producer *p)
 {
+    producers_count(t, p, -1);
     list_remove(t, p);
     map_remove(&t->by_id, id_key(&p->id));
     mem_free(p->unstored);
@@ -98,17 +61,18 @@ static bool is_expired(const struct txn_producers *t, const struct producer *p, 
     return now_ms - p->last_ms > t->config.expiry_ms;
 }
 
-void txn_expire(struct txn_producers *t, int64_t now_ms)
-{
-    while (t->oldest && is_expired(t, t->oldest, now_ms)) { /* the list is in order of silence */
-        drop(t, t->oldest);
-    }
-}
-
 /* Most producers come once, send something and go: they must not keep others away. */
 static void forget_silent(struct txn_producers *t, int64_t now_ms)
 {
     while (t->by_id.n >= TXN_PRODUCERS_KEPT && now_ms - t->oldest->last_ms > TXN_RETRY_MS) {
+        drop(t, t->oldest);
+    }
+}
+
+void txn_expire(struct txn_producers *t, int64_t now_ms)
+{
+    forget_silent(t, now_ms);
+    while (t->oldest && is_expired(t, t->oldest, now_ms)) { /* the list is in order of silence */
         drop(t, t->oldest);
     }
 }
@@ -138,7 +102,8 @@ static bool has_room(struct txn_producers *t, int64_t now_ms)
 
 void txn_lead(struct txn_producers *t)
 {
-    size_t beyond = t->by_id.n > TXN_PRODUCERS_KEPT ? t->by_id.n - TXN_PRODUCERS_KEPT : 0;
+    size_t admitted = t->config.producers_max - t->config.producers_max / 6;
+    size_t beyond = t->by_id.n > admitted ? t->by_id.n - admitted : 0;
     for (struct producer *p = t->oldest; p && beyond > 0; p = p->younger, beyond--) {
         p->early = true;
     }
@@ -167,6 +132,7 @@ static struct producer *make(struct txn_producers *t, int64_t id, int64_t now_ms
     p->last_ms = list_time(t, now_ms);
     map_put(&t->by_id, id_key(&p->id), p);
     list_push(t, p);
+    producers_count(t, p, 1);
     return p;
 }
 
@@ -175,6 +141,38 @@ static struct producer *find_or_make(struct txn_producers *t, int64_t id, int64_
 {
     struct producer *p = find(t, id);
     return p || !has_room(t, now_ms) ? p : make(t, id, now_ms);
+}
+
+/* ---- producer_holders.h ---- */
+
+struct share *txn_refuses(struct txn_producers *t, int64_t producer_id, struct holder *h)
+{
+    return find(t, producer_id) ? NULL : producers_refusing_share(t, h);
+}
+
+void txn_charge(struct txn_producers *t, int64_t producer_id, struct slice holder_name)
+{
+    struct producer *p = find(t, producer_id);
+    if (!p || p->holder || !holder_name.n || !t->config.usage) {
+        return;
+    }
+    struct holder *h = account_holder(t->config.usage->account, holder_name);
+    if (!p->n && producers_refusing_share(t, h)) {
+        drop(t, p);
+    } else {
+        producers_set_holder(t, p, h);
+    }
+    holder_unref(h);
+}
+
+void txn_forget_silent(struct txn_producers *t, const struct holder *h, int64_t now_ms)
+{
+    for (struct producer *p = t->oldest, *next; p && now_ms - p->last_ms > TXN_RETRY_MS; p = next) {
+        next = p->younger;
+        if (!p->holder || p->holder == h) {
+            drop(t, p);
+        }
+    }
 }
 
 /* ---- sequences ---- */
@@ -565,7 +563,8 @@ void txn_encode_keeping(const struct txn_producers *t, bool (*keeps)(void *arg, 
     size_t room = max_bytes > NOTE_HEADER_BYTES ? max_bytes - NOTE_HEADER_BYTES : 0, n = 0;
     size_t most = room / (NOTE_PRODUCER_BYTES + NOTE_BATCH_BYTES);
     for (const struct producer *p = t->youngest; p && n < most; p = p->older) {
-        if (p->n && (n < TXN_PRODUCERS_KEPT || (keeps && keeps(arg, p->id)))) {
+        bool may_retry = t->youngest->last_ms - p->last_ms <= TXN_RETRY_MS;
+        if (p->n && (n < TXN_PRODUCERS_KEPT || may_retry || (keeps && keeps(arg, p->id)))) {
             taken[n++] = p;
         }
     }
@@ -587,6 +586,7 @@ void txn_encode_before(const struct txn_producers *t, int64_t offset, size_t max
                        struct bytes *out)
 {
     struct txn_producers *then = txn_producers_new(&t->config);
+    then->config.usage = NULL;
     for (const struct producer *p = t->oldest; p; p = p->younger) {
         for (uint8_t i = 0; i < p->n; i++) {
             const struct stored *s = stored_at(p, i);

@@ -18,11 +18,14 @@
 
 struct txn_producers; /* of one partition; costs nothing until the first producer */
 
+struct txn_usage;
+
 struct txn_config {
     int64_t expiry_ms;    /* forget a producer that was silent this long; 0: 7 days. Must be longer
                              than records are kept where duplicates matter */
-    size_t producers_max; /* 0: TXN_PRODUCERS_MAX */
+    size_t producers_max; /* with the reserves; 0: those of TXN_PRODUCERS_MAX */
     uint64_t seed;        /* of the hash */
+    struct txn_usage *usage; /* borrowed (producer_holders.h); NULL: nothing is counted */
 };
 
 struct txn_producers *txn_producers_new(const struct txn_config *config);
@@ -90,7 +93,8 @@ void txn_record(struct txn_producers *t, const struct txn_batch *b, int64_t base
                 int64_t append_time_ms, int64_t now_ms);
 
 /* This node begins to lead. Producers of batches that were read from a log all at once look as if
- * they had just written: beyond the last TXN_PRODUCERS_KEPT they go when new ones need their room.
+ * they had just written: those beyond what a leader admits, its reserve included, must be older
+ * than any retry, and go when new ones need their room.
  * Earlier refusals explain no gap any more: batches may have been sent away since. */
 void txn_lead(struct txn_producers *t);
 
@@ -120,8 +124,9 @@ int16_t txn_epoch(const struct txn_producers *t, int64_t producer_id, int16_t un
 
 /* The memory as bytes: version 1, see docs/internals/formats.md. */
 void txn_encode(const struct txn_producers *t, struct bytes *out);
-/* Beside the last TXN_PRODUCERS_KEPT, those for which `keeps` says so. Where max_bytes are too few,
- * the older ones have only their last batch, and then the oldest are left out. */
+/* Beside the last TXN_PRODUCERS_KEPT and all that may still retry, those for which `keeps` says so.
+ * Where max_bytes are too few, the older ones have only their last batch, and then the oldest are
+ * left out. */
 void txn_encode_keeping(const struct txn_producers *t, bool (*keeps)(void *arg, int64_t id),
                         void *arg, size_t max_bytes, struct bytes *out);
 /* The memory as it was before the batch at `offset`, for a replica whose log begins there. A

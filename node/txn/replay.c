@@ -145,6 +145,10 @@ static void slot_put(struct shard *s, struct slot t)
 static bool grow(struct txn_replay *r, struct shard *s)
 {
     uint32_t cap = s->cap ? s->cap + s->cap / 2 : SHARD_FIRST;
+    uint64_t even = r->max_bytes / TXN_REPLAY_SHARDS / sizeof(struct slot);
+    if (s->cap && s->cap < even && even < cap) { /* the last step uses up the budget */
+        cap = (uint32_t)even;
+    }
     uint64_t more = (uint64_t)(cap - s->cap) * sizeof(struct slot);
     if (r->bytes + more > r->max_bytes) {
         return false;
@@ -216,7 +220,7 @@ enum txn_replay_answer txn_replay_insert(struct txn_replay *r, const struct txn_
     return TXN_REPLAY_NEW;
 }
 
-void txn_replay_remove(struct txn_replay *r, const struct txn_replay_key *key)
+bool txn_replay_remove(struct txn_replay *r, const struct txn_replay_key *key)
 {
     uint64_t f = fingerprint_of(r, key);
     struct shard *s = shard_of(r, f);
@@ -224,6 +228,7 @@ void txn_replay_remove(struct txn_replay *r, const struct txn_replay_key *key)
     if (i != UINT32_MAX) {
         slot_remove(s, i);
     }
+    return i != UINT32_MAX;
 }
 
 void txn_replay_tick(struct txn_replay *r, int64_t now_ms)

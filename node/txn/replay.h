@@ -42,8 +42,8 @@ enum txn_replay_answer txn_replay_insert(struct txn_replay *r, const struct txn_
                                          int64_t now_ms, int64_t *seen_offset);
 bool txn_replay_find(const struct txn_replay *r, const struct txn_replay_key *key,
                      int64_t end_offset, int64_t now_ms, int64_t *seen_offset);
-/* Takes an insert back: another record of the same batch was refused. */
-void txn_replay_remove(struct txn_replay *r, const struct txn_replay_key *key);
+/* Takes an insert back: another record of the same batch was refused. False: it was absent. */
+bool txn_replay_remove(struct txn_replay *r, const struct txn_replay_key *key);
 /* Forgets a part of what has expired; call once a second. */
 void txn_replay_tick(struct txn_replay *r, int64_t now_ms);
 

@@ -61,6 +61,10 @@ bool principal_teams_follow(struct principal_teams *t, const struct view *v)
 struct slice principal_teams_find(void *arg, struct slice principal)
 {
     const struct principal_teams *t = arg;
+    if (slice_take(&principal, "team:")) {
+        const uint8_t *slash = memchr(principal.p, '/', principal.n);
+        return slash ? slice_of(principal.p, (size_t)(slash - principal.p)) : principal;
+    }
     struct slice own = t->has_team_logins ? team_login_team(principal) : SLICE_NULL;
     if (own.n)
         return own;

@@ -1,6 +1,6 @@
 /* The one team to which a principal's usage is charged, whether or not access control is on: the
  * team whose login it is, or else the first Team by name that lists it, or else the team of the
- * first Producer that does. */
+ * first Producer that does. The holders "team:NAME" and "team:NAME/TOPIC" belong to that team. */
 #ifndef CATALOGUE_PRINCIPAL_TEAMS_H
 #define CATALOGUE_PRINCIPAL_TEAMS_H
 

@@ -63,6 +63,8 @@ webIdentity:
   audience: sts.amazonaws.com
   endpoint: "" # of an STS other than Amazon's
 
+# Under edition 2027, a node keeps its memory within three quarters of limits.memory. The setting
+# memory-limit chooses another total, with or without the edition.
 resources:
   requests: {cpu: 500m, memory: 1Gi}
   limits: {memory: 2Gi}

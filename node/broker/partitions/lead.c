@@ -56,6 +56,7 @@ void lead_assign(struct broker *b, struct partition *p)
 void lead_end(struct partition *p)
 {
     start_resign(p);
+    txn_resign(p->producers);
     replica_leader_free(p->lead);
     p->lead = NULL;
     p->link_session = 0;

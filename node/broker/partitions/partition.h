@@ -28,7 +28,8 @@ struct topic_row {
     uint32_t spared_told;
     struct rule_counts *rule_counts;      /* owned; NULL: no rule has been violated */
     int64_t record_limit_bytes;           /* the contract's, when last compared with the node's */
-    uint64_t once_bytes;                  /* once-memory used by its local replicas */
+    struct txn_once_topic once;           /* of its local replicas (topic_memory.h) */
+    struct topic_signatures *signatures;  /* likewise; NULL: none is remembered */
     int64_t once_full_ms, once_logged_ms; /* last time once-memory was full; 0: never */
     bool wants_deferral;                  /* deferred_sync.h */
     uint64_t ended_deferral;              /* the version of the last one that was given up */

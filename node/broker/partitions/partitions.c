@@ -14,6 +14,7 @@
 #include "broker/partitions/repair/scrub.h"
 #include "broker/partitions/standby/positions_ask.h"
 #include "broker/partitions/tier/tiering.h"
+#include "broker/partitions/topic_memory.h"
 #include "broker/partitions/topics.h"
 #include "broker/partitions/transactions/txn_gate.h"
 #include "broker/partitions/transactions/txn_markers.h"
@@ -37,9 +38,9 @@ void partitions_init(struct broker *b, const struct broker_seeds *seeds,
     arena_init(&all->replica_arena, 0);
     /* A response that is meant for an earlier run of this node must match no request. */
     all->txn.next_question = (uint64_t)b->now_ms << 20;
-    all->replay = txn_replay_new(config->replay_memory_bytes, seeds->replay);
-    all->once.budget.max_bytes =
-        config->once_memory_bytes ? config->once_memory_bytes : BROKER_ONCE_MEMORY_BYTES;
+    all->producers = (struct txn_usage){.account = b->account, .memory = b->memory};
+    topic_memory_init(b);
+    signatures_begin(b, seeds->replay);
 }
 
 void partitions_free(struct broker *b)
@@ -60,6 +61,7 @@ void partitions_free(struct broker *b)
     mem_free(all->isr_wish);
     mem_free(all->positions.call);
     arena_free(&all->replica_arena);
+    topic_memory_free(b);
     txn_replay_free(all->replay);
     admit_scratch_free(all->scratch);
     idmap_free(&all->judging);

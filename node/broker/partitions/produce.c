@@ -79,6 +79,7 @@ void produce_store(struct broker *b, struct produce_part *part, struct buf *buf,
     part->base_offset = store_append(b->store, p->log, &in, p->leader_epoch, b->now_ms);
     part->needed_offset = part->base_offset + in.records_n;
     sequence_appended(b, p, batch, part->base_offset);
+    sequence_charge(p, batch, part->append);
     rebuild_appended(b, p, batch->bytes.n);
     t->counters.batches_in++;
     t->counters.records_in += (uint64_t)batch->records_count;
@@ -191,7 +192,6 @@ static bool part_check_replay(struct broker *b, struct produce_part *part, bool 
                                part->job->refusals_n);
         return true;
     case REPLAY_FULL:
-        produce_log_limit(part, "replay-memory", "the memory for signatures is full");
         part_put_off(b, part, "the memory for signatures is full; try again");
         return true;
     case REPLAY_OPEN:
@@ -345,7 +345,7 @@ static int16_t part_sequence(struct broker *b, struct produce_part *part, struct
     }
     if (!part->job->error)
         produce_tell_returned(part);
-    return sequence_returned(b, part->partition, &part->batch, stored, message);
+    return sequence_returned(b, part, stored, message);
 }
 
 /* 0: it is in no transaction and need not be, or in one that may write here. */

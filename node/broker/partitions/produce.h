@@ -101,6 +101,10 @@ void produce_leave_pool(struct broker *b, const struct partition *p);
 void produce_wait(struct broker *b, struct produce_part *part);
 void produce_acknowledge(struct broker *b, struct partition *p); /* parts whose offset is reached */
 
+/* ---- produce_limit.c ---- */
+
+void produce_log_share(const struct produce_part *part, struct share *refusing, const char *why);
+
 /* ---- produce_response.c: outcomes, in the response and in the ledger ---- */
 
 /* Sets the outcome of a part that is no longer in any queue. If error is 0, base_offset is set.

@@ -41,8 +41,10 @@ void produce_answer(struct broker *b, struct produce_part *part, int16_t error)
         b->metrics.produce_error[error]++;
     if (dooms(part) || error == WIRE_E_MESSAGE_TOO_LARGE || error == WIRE_E_INVALID_TIMESTAMP)
         sequence_rejected_in_transaction(b, p, &part->batch);
-    if (error)
+    if (error) {
         rejected_note(b, p, part);
+        sequence_charge(p, &part->batch, part->append); /* that may have made an entry */
+    }
     if (part->gate.question)
         gate_leave(b, &part->gate);
     if (part->gate.id.p && !part->gate.joins && dooms(part))

@@ -5,6 +5,7 @@
 #include "broker/partitions/rebuild.h"
 #include "broker/partitions/once/once_memory.h"
 #include "broker/partitions/sequence.h"
+#include "broker/partitions/topic_memory.h"
 #include "broker/partitions/transactions/stable.h"
 
 #include "base/codec.h"
@@ -120,7 +121,8 @@ static void memories_empty(struct broker *b, struct partition *p)
 {
     txn_producers_free(p->producers);
     txn_outcomes_free(p->outcomes);
-    p->producers = txn_producers_new(&(struct txn_config){.seed = broker_random(b)});
+    p->producers = txn_producers_new(
+        &(struct txn_config){.seed = broker_random(b), .usage = &b->partitions.producers});
     p->outcomes = NULL;
     p->incomplete = false;
     p->checkpoint.first_held = 0;
@@ -163,12 +165,12 @@ static bool is_in_transaction(void *arg, int64_t producer_id)
 static bool note_encode(const struct broker *b, struct partition *p, struct bytes *note)
 {
     struct bytes outcomes = {0};
-    if (!p->outcomes) {
-        txn_encode(p->producers, note);
-        return true;
-    }
     size_t most = store_room_max(b->store) < LOG_NOTE_MAX_BYTES ? store_room_max(b->store)
                                                                 : LOG_NOTE_MAX_BYTES;
+    if (!p->outcomes) {
+        txn_encode_keeping(p->producers, NULL, NULL, most, note);
+        return true;
+    }
     txn_outcomes_encode(p->outcomes, &outcomes);
     size_t used = NOTE_HEAD_BYTES + outcomes.n;
     bytes_add_be64(note, (uint64_t)NOTE_WITH_OUTCOMES << 32);
@@ -287,7 +289,8 @@ static void rebuild_signature(void *arg, int32_t offset_delta, const struct judg
     memcpy(key.jti, s->jti, sizeof key.jti);
     if (expires <= r->b->early_ms)
         return;
-    txn_replay_remove(r->b->partitions.replay, &key); /* the window may have grown */
+    if (!txn_replay_remove(r->b->partitions.replay, &key)) /* the window may have grown */
+        signatures_count(r->b, r->p->topic, 1, expires, r->p->replay_window_ms);
     r->records++;
     partition_signed(r->p, expires);
     if (txn_replay_insert(r->b->partitions.replay, &key, offset, expires, end, r->b->early_ms,
@@ -419,8 +422,7 @@ void rebuild_replay(struct broker *b, struct partition *p)
 void rebuild_replays(struct broker *b)
 {
     struct map_iter it = {0};
-    txn_replay_free(b->partitions.replay);
-    b->partitions.replay = txn_replay_new(b->config.replay_memory_bytes, broker_random(b));
+    signatures_begin(b, broker_random(b));
     while (map_next(&b->partitions.topics_by_id, &it)) {
         const struct topic_row *t = it.value;
         for (int32_t i = 0; i < t->partitions_n; i++) {

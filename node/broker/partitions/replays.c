@@ -3,7 +3,9 @@
  * stored without it. Anything else that shows the same key id and jti is refused
  * (docs/reference/signatures.md). */
 #include "broker/partitions/replays.h"
+#include "base/minmax.h"
 #include "broker/partitions/outcomes.h"
+#include "broker/partitions/topic_memory.h"
 #include "broker/partitions/transactions/txn_outcome.h"
 #include "log/tail.h"
 
@@ -107,7 +109,7 @@ static void replay_refuse(struct replay_compare *rc, struct produce_part *part, 
 
 /* What the memory said about each record of the batch. */
 struct replay_found {
-    size_t seen, too_old;
+    size_t inserted, seen, too_old;
     bool full;
     bool open;    /* a first copy is in the open transaction of another producer */
     int64_t most; /* stored offset of those seen, the batch's own left out */
@@ -122,6 +124,27 @@ static bool replay_is_void(struct broker *b, struct partition *p, int64_t offset
     enum txn_outcome outcome = txn_outcome_of(b, p, offset, asker);
     f->open |= outcome == TXN_OUTCOME_OPEN;
     return outcome == TXN_OUTCOME_ABORTED;
+}
+
+/* One that comes back is late, and may lie in the quarantine twice. */
+static int64_t replay_expiry_ms(const struct broker *b, const struct produce_part *part,
+                                const struct judge_signature *s)
+{
+    return (part_is_redrive(part) ? b->early_ms : s->iat_ms) + part->partition->replay_window_ms;
+}
+
+/* Counts the batch's signatures (1), or takes that back (-1). */
+static void replay_count(struct broker *b, const struct produce_part *part, int64_t change)
+{
+    const struct admit_job *job = part->job;
+    int64_t n = 0, expires_ms = 0;
+    for (size_t i = 0; i < job->signatures_n; i++) {
+        if (!job->signature[i].present)
+            continue;
+        n += change;
+        expires_ms = max_i64(expires_ms, replay_expiry_ms(b, part, &job->signature[i]));
+    }
+    signatures_count(b, part->partition->topic, n, expires_ms, part->partition->replay_window_ms);
 }
 
 static struct replay_found replay_insert_all(struct broker *b, struct produce_part *part,
@@ -140,9 +163,7 @@ static struct replay_found replay_insert_all(struct broker *b, struct produce_pa
             continue;
         struct txn_replay_key key = replay_key(p, s);
         int64_t seen = -1;
-        /* One that comes back is late, and may lie in the quarantine twice. */
-        int64_t from_ms = part_is_redrive(part) ? b->early_ms : s->iat_ms;
-        int64_t expires_ms = from_ms + p->replay_window_ms;
+        int64_t expires_ms = replay_expiry_ms(b, part, s);
         partition_signed(part->partition, expires_ms);
         enum txn_replay_answer answer = txn_replay_insert(
             b->partitions.replay, &key, base + (int64_t)i, expires_ms, end, b->early_ms, &seen);
@@ -154,6 +175,7 @@ static struct replay_found replay_insert_all(struct broker *b, struct produce_pa
         switch (answer) {
         case TXN_REPLAY_NEW:
             offset[i] = REPLAY_INSERTED;
+            f.inserted++;
             break;
         case TXN_REPLAY_SEEN:
             offset[i] = seen;
@@ -260,6 +282,16 @@ void replays_forget(struct broker *b, const struct produce_part *part)
         struct txn_replay_key key = replay_key(part->partition, &job->signature[i]);
         txn_replay_remove(b->partitions.replay, &key);
     }
+    if (job->topic->governed)
+        replay_count(b, part, -1);
+}
+
+static enum replay_result replay_is_full(struct broker *b, const struct produce_part *part,
+                                         struct share *refusing)
+{
+    produce_log_share(part, refusing ? refusing : b->partitions.signatures,
+                      "the memory for signatures is full");
+    return REPLAY_FULL;
 }
 
 enum replay_result replays_check(struct broker *b, struct produce_part *part)
@@ -268,11 +300,20 @@ enum replay_result replays_check(struct broker *b, struct produce_part *part)
     if (!job || job->signatures_n == 0 || !job->topic->governed)
         return REPLAY_NONE;
     if (b->early_ms < part->partition->replay_blind_until_ms)
-        return REPLAY_FULL;
+        return replay_is_full(b, part, NULL);
     int64_t *offset = arena_alloc(part->append->arena, job->signatures_n * sizeof *offset);
     struct replay_found f = replay_insert_all(b, part, offset);
-    if (!f.full && f.seen == 0 && f.too_old == 0)
+    bool all_new = !f.full && f.seen == 0 && f.too_old == 0;
+    struct share *refusing =
+        all_new && f.inserted > 0
+            ? signatures_refused(b, part->partition->topic, (int64_t)f.inserted)
+            : NULL;
+    if (all_new && !refusing) {
+        replay_count(b, part, 1);
         return REPLAY_NONE;
+    }
     replay_take_back(b, part, offset);
-    return f.full ? REPLAY_FULL : replay_judge(b, part, offset, &f);
+    b->partitions.replay_refusals += refusing != NULL;
+    return f.full || refusing ? replay_is_full(b, part, refusing)
+                              : replay_judge(b, part, offset, &f);
 }

@@ -19,6 +19,8 @@
 #include "base/log.h"
 #include "txn/last_offset.h"
 
+#include <stdio.h>
+
 void sequence_put_off(const struct broker *b, struct partition *p, const struct wire_batch *batch,
                       int16_t error)
 {
@@ -134,6 +136,38 @@ bool sequence_is_stored(const struct broker *b, struct partition *p, const struc
     return classify_batch(b, p, &t, stored) == TXN_DUPLICATE;
 }
 
+/* Returns the error for a new producer that has no room, or 0. */
+static int16_t check_room(struct broker *b, const struct produce_part *part, enum txn_answer answer,
+                          const char **message)
+{
+    struct partition *p = part->partition;
+    bool may_be_new = answer == TXN_UNKNOWN_PRODUCER || part->batch.base_sequence == 0;
+    if (answer == TXN_FULL) {
+        *message = "too many producers write to this partition; try again";
+        log_limit("broker", "producers of a partition", "too many producers write to the partition",
+                  LOG_S("topic", p->topic->name), LOG_I("partition", p->index),
+                  LOG_I("most", TXN_PRODUCERS_MAX));
+        return WIRE_E_NOT_ENOUGH_REPLICAS;
+    }
+    if (!may_be_new)
+        return 0;
+    struct holder *h = account_holder(b->account, part->append->holder_name);
+    struct share *refusing = txn_refuses(p->producers, part->batch.producer_id, h);
+    if (refusing) {
+        const char *why = refusing == b->memory ? "the node has no memory for more producers"
+                                                : "too many producers write to this partition";
+        char text[200];
+        (void)snprintf(
+            text, sizeof text,
+            "%s, and yours use %lld entries on this node; reuse producers, and try again", why,
+            (long long)h->used[USAGE_PRODUCERS]);
+        *message = arena_strdup(part->append->arena, slice_str(text));
+        produce_log_share(part, refusing, why);
+    }
+    holder_unref(h);
+    return refusing ? WIRE_E_NOT_ENOUGH_REPLICAS : 0;
+}
+
 int16_t sequence_check(struct broker *b, const struct produce_part *part, struct txn_stored *stored,
                        const char **message)
 {
@@ -145,6 +179,11 @@ int16_t sequence_check(struct broker *b, const struct produce_part *part, struct
         "earlier batches of this producer have not arrived yet; send this one again after them";
     struct txn_batch t = sequence_batch(batch);
     enum txn_answer answer = classify_batch(b, p, &t, stored);
+    int16_t full = check_room(b, part, answer, message);
+    if (full) {
+        sequence_put_off(b, p, batch, full);
+        return full;
+    }
     if (answer == TXN_OUT_OF_ORDER || answer == TXN_UNKNOWN_PRODUCER) {
         int64_t transaction = transaction_of(p, batch);
         if (txn_follows_rejected(p->producers, &t, transaction))
@@ -184,25 +223,26 @@ int16_t sequence_check(struct broker *b, const struct produce_part *part, struct
         *message = early;
         return may_begin_here(b, p, &t) ? 0 : WIRE_E_NOT_LEADER_OR_FOLLOWER;
     case TXN_FULL:
-        log_limit("broker", "producers of a partition", "too many producers write to the partition",
-                  LOG_S("topic", p->topic->name), LOG_I("partition", p->index),
-                  LOG_I("most", TXN_PRODUCERS_MAX));
-        sequence_put_off(b, p, batch, WIRE_E_NOT_ENOUGH_REPLICAS);
-        *message = "too many producers write to this partition; try again";
-        return WIRE_E_NOT_ENOUGH_REPLICAS;
+        break;
     }
     UNREACHABLE();
 }
 
-int16_t sequence_returned(struct broker *b, struct partition *p, const struct wire_batch *batch,
+int16_t sequence_returned(struct broker *b, const struct produce_part *part,
                           struct txn_stored *stored, const char **message)
 {
+    struct partition *p = part->partition;
+    const struct wire_batch *batch = &part->batch;
     if (batch->producer_id < 0) {
         *message = "a redriven batch needs a producer id, by which a repetition is recognized";
         return WIRE_E_INVALID_RECORD;
     }
     struct txn_batch t = sequence_batch(batch);
-    switch (txn_check(p->producers, &t, b->now_ms, stored)) {
+    enum txn_answer answer = txn_check(p->producers, &t, b->now_ms, stored);
+    int16_t full = check_room(b, part, answer, message);
+    if (full)
+        return full;
+    switch (answer) {
     case TXN_DUPLICATE:
         return -1;
     case TXN_NEXT:
@@ -213,10 +253,8 @@ int16_t sequence_returned(struct broker *b, struct partition *p, const struct wi
             return 0;
         break;
     case TXN_INVALID_EPOCH:
-        break;
     case TXN_FULL:
-        *message = "too many producers write to this partition; try again";
-        return WIRE_E_NOT_ENOUGH_REPLICAS;
+        break;
     }
     *message = "these records were already redriven: another redrive is running";
     return WIRE_E_OUT_OF_ORDER_SEQUENCE_NUMBER;
@@ -241,11 +279,23 @@ void sequence_appended(struct broker *b, struct partition *p, const struct wire_
         txn_outcomes_batch(partition_outcomes(b, p), batch->producer_id, base_offset, b->now_ms);
 }
 
+void sequence_charge(struct partition *p, const struct wire_batch *batch, const struct append *a)
+{
+    if (batch->producer_id >= 0 && p->lead)
+        txn_charge(p->producers, batch->producer_id, a->holder_name);
+}
+
 void sequence_tick(struct broker *b)
 {
     if (b->now_ms < b->partitions.expire_at_ms)
         return;
     b->partitions.expire_at_ms = b->now_ms + BROKER_PRODUCER_EXPIRY_EVERY_MS;
+    /* When memory is short, those who give way keep no producer longer than necessary. */
+    int64_t used = share_used(b->memory) + b->partitions.producers.unheld_bytes;
+    bool is_short = b->budgets.state_bytes > 0 && used > b->budgets.state_bytes / 4 * 3;
+    struct holder *largest = is_short ? share_largest(b->memory) : NULL;
+    if (largest)
+        holder_ref(largest);
     struct map_iter it = {0};
     while (map_next(&b->partitions.topics_by_id, &it)) {
         const struct topic_row *t = it.value;
@@ -253,8 +303,11 @@ void sequence_tick(struct broker *b)
             const struct partition *p = t->partition[i];
             if (p)
                 txn_expire(p->producers, b->now_ms);
+            if (p && is_short)
+                txn_forget_silent(p->producers, largest, b->now_ms);
             if (p && p->outcomes)
                 txn_outcomes_expire(p->outcomes, b->now_ms);
         }
     }
+    holder_unref(largest);
 }

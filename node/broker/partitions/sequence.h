@@ -4,6 +4,7 @@
 
 #include "broker/partitions/partition.h"
 
+struct append;
 struct produce_part;
 
 static inline struct txn_batch sequence_batch(const struct wire_batch *batch)
@@ -26,10 +27,12 @@ int16_t sequence_check(struct broker *b, const struct produce_part *part, struct
                        const char **message);
 /* Like sequence_check, for a batch redriven from the quarantine. Gaps are allowed, and no batch
  * is stored twice. */
-int16_t sequence_returned(struct broker *b, struct partition *p, const struct wire_batch *batch,
+int16_t sequence_returned(struct broker *b, const struct produce_part *part,
                           struct txn_stored *stored, const char **message);
 void sequence_appended(struct broker *b, struct partition *p, const struct wire_batch *batch,
                        int64_t base_offset);
+/* On a leader: charges the batch's producer to the sender, unless it has a holder. */
+void sequence_charge(struct partition *p, const struct wire_batch *batch, const struct append *a);
 void sequence_tick(struct broker *b);
 /* Records that a batch was deferred with this retriable error. Later batches of the partition
  * get the same error until it has been resent. */

@@ -12,6 +12,7 @@
 #include "broker/pending.h"
 #include "catalogue/fitness.h"
 #include "timer/deadline.h"
+#include "txn/producer_holders.h"
 
 #include <sys/queue.h>
 
@@ -89,6 +90,10 @@ struct partitions {
     struct admit_scratch *scratch; /* broker_scratch */
     struct txn_replay *replay;     /* owned; one for all partitions */
     uint64_t next_replay_id;
+    struct share *signatures; /* owned; replay-memory (topic_memory.h) */
+    LIST_HEAD(, topic_signatures) signed_topics;
+    uint64_t replay_refusals; /* batches */
+    struct txn_usage producers;
     struct once_state once;
     struct partition_txns txn;
     struct partition *unnoted; /* written to since their producer state was saved */

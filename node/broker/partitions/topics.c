@@ -13,6 +13,7 @@
 #include "broker/partitions/standby/checkpoint_hold.h"
 #include "broker/partitions/tier/report.h"
 #include "broker/partitions/tier/tiering.h"
+#include "broker/partitions/topic_memory.h"
 #include "broker/partitions/waiters.h"
 
 #include "base/log.h"
@@ -149,6 +150,7 @@ static void topic_apply(struct broker *b, struct topic_row *t, const struct view
     topic_note_layout(b, t, v);
     topic_shrink(b, t, v->partitions_n);
     t->view = v;
+    topic_memory_follow(b, t);
     topic_check_record_limit(b, t);
     deferred_sync_look(b, t);
     if (v->partitions_n > t->partitions_n) {
@@ -218,6 +220,7 @@ static void topic_remove(struct broker *b, struct topic_row *t)
         if (t->partition[i])
             partition_remove(b, t->partition[i], WIRE_E_UNKNOWN_TOPIC_OR_PARTITION, false);
     waiters_topic_gone(b, view_topic_name(t->view));
+    topic_memory_forget(t);
     mem_free(t->partition);
     mem_free((void *)t->name.p);
     mem_free(t->rule_counts);
@@ -317,6 +320,7 @@ void topics_free_all(struct broker *b)
         for (int32_t i = 0; i < t->partitions_n; i++)
             if (t->partition[i])
                 partition_free(b, t->partition[i]);
+        topic_memory_forget(t);
         mem_free(t->partition);
         mem_free((void *)t->name.p);
         mem_free(t->rule_counts);

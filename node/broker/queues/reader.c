@@ -214,7 +214,7 @@ static const struct queue_decoded *decoded_use(struct broker *b, struct led_queu
     d->used_ms = b->now_ms;
     d->kept_bytes = d->stored.cap + d->plain.cap + d->records_cap * sizeof *d->record;
     all->decoded_bytes += d->kept_bytes;
-    while (all->decoded_bytes > QUEUE_DECODED_BYTES && !TAILQ_EMPTY(&all->decoded))
+    while (all->decoded_bytes > b->budgets.decoded_bytes && !TAILQ_EMPTY(&all->decoded))
         queue_decoded_free(b, TAILQ_FIRST(&all->decoded));
     TAILQ_INSERT_TAIL(&all->decoded, q, decoded.link);
     return d->is_valid ? d : NULL;

@@ -143,7 +143,7 @@ static struct session_part *session_add(struct broker *b, struct fetch_session *
     size_t bytes = part_bytes(s, 4 + topic.n);
     size_t most = s->consumer ? BROKER_CONSUMER_SESSION_MAX : BROKER_SESSION_PARTITIONS_MAX;
     if (topic.n > BROKER_TOPIC_NAME_MAX || s->parts.n == most ||
-        b->sessions.fetch_sessions_bytes + bytes > BROKER_CONSUMER_SESSIONS_BYTES)
+        (bytes > 0 && b->sessions.fetch_sessions_bytes + bytes > b->budgets.sessions_bytes))
         return NULL;
     uint8_t room[KEY_MAX];
     struct slice key = key_of(room, topic, index);

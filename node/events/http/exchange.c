@@ -85,11 +85,11 @@ struct exchange_state *exchange_new(struct gateway *g, struct http_conn *c,
 bool exchange_add_to_body(struct exchange_state *r, struct slice piece)
 {
     struct gateway *g = r->x.gateway;
-    if (piece.n > 0 &&
-        atomic_fetch_add(&g->shared->bodies_bytes, piece.n) + piece.n > GATEWAY_BODIES_MAX_BYTES) {
+    size_t most = gateway_budget(g->shared, GATEWAY_BODIES_MAX_BYTES);
+    if (piece.n > 0 && atomic_fetch_add(&g->shared->bodies_bytes, piece.n) + piece.n > most) {
         g->shared->bodies_bytes -= piece.n;
         log_limit("gateway", "request bodies in memory", "a request was rejected",
-                  LOG_I("most", GATEWAY_BODIES_MAX_BYTES));
+                  LOG_I("most", most));
         return false;
     }
     bytes_add_slice(&r->body, piece);

@@ -23,6 +23,7 @@ struct gateway_shared {
     struct gateway *loop[GATEWAY_LOOPS_MAX]; /* constant while any loop runs */
     unsigned loops_n;
 
+    _Atomic size_t memory_bytes; /* for bodies, under memory-limit; 0: the default */
     _Atomic size_t bodies_bytes, calls_bytes, pages_bytes, cache_bytes;
     _Atomic uint64_t cache_added_bytes; /* so far */
     _Atomic uint64_t batches;           /* sent so far */
@@ -36,6 +37,12 @@ struct gateway_shared {
 };
 
 struct gateway_shared *gateway_shared(const struct gateway *g);
+/* One of the gateway's memory budgets. All shrink in proportion under memory-limit. */
+static inline size_t gateway_budget(const struct gateway_shared *s, size_t default_bytes)
+{
+    uint64_t bytes = s->memory_bytes;
+    return bytes ? (size_t)(default_bytes * bytes / GATEWAY_BODIES_MAX_BYTES) : default_bytes;
+}
 struct gateway *gateway_first_loop(const struct gateway *g);
 void gateway_lock(const struct gateway *g);
 void gateway_unlock(const struct gateway *g);

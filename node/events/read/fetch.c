@@ -365,7 +365,7 @@ int64_t read_fetcher_work(struct read_fetcher *f)
     int64_t now_ms = gateway_now_ms(f->gateway);
     bool retries = send_demands(f, now_ms);
     share_cache(f);
-    feeds_evict(&f->feeds, FEED_CACHE_BYTES, now_ms);
+    feeds_evict(&f->feeds, gateway_budget(gateway_shared(f->gateway), FEED_CACHE_BYTES), now_ms);
     for (struct read_topic *t = LIST_FIRST(&f->topics), *next; t != NULL; t = next) {
         next = LIST_NEXT(t, link);
         gateway_count(f->gateway, GATEWAY_READ_DECODED, (int64_t)t->decoder.decoded);

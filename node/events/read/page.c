@@ -60,7 +60,8 @@ static bool is_writable(void *arg)
 {
     const struct page *p = arg;
     return p->gaps.n < GAPS_BYTES &&
-           (p->body.n < PIECE_BYTES / 2 || *p->all_bytes < READ_PAGES_BYTES);
+           (p->body.n < PIECE_BYTES / 2 ||
+            *p->all_bytes < gateway_budget(gateway_shared(p->exchange->gateway), READ_PAGES_BYTES));
 }
 
 /* A request without parameters begins a plain listing. Generic clients follow `next` until it is

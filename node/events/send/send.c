@@ -64,17 +64,18 @@ static struct tally_sums set_charge(struct operation *op, size_t bytes)
 /* Sets the charge. Returns false if the memory was used up before that. */
 static bool take_memory(struct operation *op, size_t bytes)
 {
+    size_t most = gateway_budget(op->sender->gateway->shared, SEND_MEMORY_BYTES);
     struct tally_sums used = set_charge(op, bytes);
-    if (used.principal < SEND_MEMORY_BYTES / 2 && used.total < SEND_MEMORY_BYTES)
+    if (used.principal < most / 2 && used.total < most)
         return true;
     set_charge(op, 0);
-    if (used.principal >= SEND_MEMORY_BYTES / 2)
+    if (used.principal >= most / 2)
         return send_reject(&op->request, 429, "requests.too-many",
                            "the caller's requests in progress hold %d MiB; no record was stored",
-                           SEND_MEMORY_BYTES >> 21);
+                           (int)(most >> 21));
     return send_reject(&op->request, 503, "busy",
                        "the requests in progress hold %d MiB; no record was stored",
-                       SEND_MEMORY_BYTES >> 20);
+                       (int)(most >> 20));
 }
 
 /* ---- Completion ---- */

@@ -248,6 +248,19 @@ static void test_budgets_follow_the_memory_limit(void **state)
     limit_bytes = 0;
 }
 
+static void test_settings_fit_into_memory_limit(void **state)
+{
+    (void)state;
+    assert_int_equal(configure("h", LIST("WRIT_MEMORY_LIMIT=512MiB"), NULL), 0);
+    assert_true(c.memory_bytes == 64 << 20 && c.max_connections == 10000);
+    assert_int_equal(configure("h", LIST("WRIT_MEMORY_LIMIT=512MiB"), LIST("--memory=100MiB")), 0);
+    assert_int_equal(c.memory_bytes, 100 << 20);
+    assert_int_equal(
+        configure("h", LIST("WRIT_RACK=r"), LIST("--memory-limit=512MiB", "--memory=1GiB")),
+        ERR_INVALID);
+    assert_non_null(strstr(err.msg, "memory-limit must be at least"));
+}
+
 static void test_the_tier_cache_follows_memory(void **state)
 {
     (void)state;
@@ -265,6 +278,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_flags_and_the_file_win),
+        cmocka_unit_test(test_settings_fit_into_memory_limit),
         cmocka_unit_test(test_the_tier_cache_follows_memory),
         cmocka_unit_test(test_no_key_takes_a_reserved_name),
         cmocka_unit_test(test_unusable_variables_are_ignored),

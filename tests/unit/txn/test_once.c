@@ -19,6 +19,38 @@ static const uint8_t *id_of(uint64_t number, uint8_t id[TXN_ONCE_ID_BYTES])
     return id;
 }
 
+enum { TOPICS = 4 };
+
+struct node {
+    struct account *account;
+    struct txn_once_budget budget;
+    struct txn_once_topic topic[TOPICS];
+};
+
+static struct node node_open(int64_t limit_bytes)
+{
+    struct node n = {.account = account_new(1, NULL, NULL)};
+    n.budget.total = share_new(n.account, "memory-limit", INT64_MAX);
+    n.budget.share = share_new(n.account, "once-memory", limit_bytes);
+    share_nest(n.budget.share, n.budget.total, 1);
+    for (size_t k = 0; k < TOPICS; k++)
+        n.topic[k].holder = account_holder(n.account, slice_of(&"abcd"[k], 1));
+    return n;
+}
+
+static void node_close(struct node *n)
+{
+    assert_int_equal(share_used(n->budget.total), 0);
+    assert_int_equal(n->budget.entries, 0);
+    share_free(n->budget.share);
+    share_free(n->budget.total);
+    for (size_t k = 0; k < TOPICS; k++) {
+        assert_int_equal(n->topic[k].bytes, 0);
+        holder_unref(n->topic[k].holder);
+    }
+    account_free(n->account);
+}
+
 static void test_against_a_list(void **state)
 {
     (void)state;
@@ -26,9 +58,8 @@ static void test_against_a_list(void **state)
         uint64_t number;
         int64_t stored_ms;
     } list[STEPS]; /* by offset */
-    struct txn_once_budget budget = {.max_bytes = 1 << 20};
-    uint64_t topic = 0;
-    struct txn_once *m = txn_once_new(&budget, &topic, 1);
+    struct node node = node_open(1 << 20);
+    struct txn_once *m = txn_once_new(&node.budget, node.topic, 1);
     uint8_t id[TXN_ONCE_ID_BYTES];
     uint64_t rng = 5, found = 0;
     int64_t now_ms = 1700000000000, end = 0;
@@ -52,55 +83,62 @@ static void test_against_a_list(void **state)
             list[end].number = number;
             list[end++].stored_ms = now_ms;
         }
-        assert_int_equal(budget.entries, txn_once_count(m));
+        assert_int_equal(node.budget.entries, txn_once_count(m));
     }
     assert_in_range(found, STEPS / 10, STEPS - STEPS / 10);
     txn_once_expire(m, now_ms + 1);
-    assert_int_equal(budget.bytes + budget.entries, 0);
+    assert_int_equal(node.budget.entries, 0);
     txn_once_free(m);
+    node_close(&node);
 }
 
 static void test_full_forgets_nothing(void **state)
 {
     (void)state;
-    struct txn_once_budget budget = {.max_bytes = 36000};
-    uint64_t topic = 0;
-    struct txn_once *m[2] = {txn_once_new(&budget, &topic, 1), txn_once_new(&budget, &topic, 2)};
+    struct node node = node_open(36000);
+    struct txn_once *m[2] = {txn_once_new(&node.budget, node.topic, 1),
+                             txn_once_new(&node.budget, node.topic, 2)};
     uint8_t id[TXN_ONCE_ID_BYTES];
     int64_t n = 0;
     for (; txn_once_reserve(m[n % 2], 1); n++)
         txn_once_add(m[n % 2], id_of((uint64_t)n, id), n, 1500);
-    assert_in_range(n, 800, 888);
-    assert_true(budget.bytes <= budget.max_bytes);
+    assert_in_range(n, 850, 1000);
+    assert_true(share_used(node.budget.share) <= 36000);
     txn_once_expire(m[0], 1500);
     for (int64_t i = 0; i < n; i++)
         assert_int_equal(txn_once_find(m[i % 2], id_of((uint64_t)i, id), 1500), i);
     txn_once_free(m[0]);
     assert_true(txn_once_reserve(m[1], 400));
     txn_once_free(m[1]);
-    assert_int_equal(budget.bytes + budget.entries + topic, 0);
+    node_close(&node);
 }
 
-/* Each topic that fills its share leaves room for the next one. */
+/* Each topic that takes all it can leaves room for the next one, whichever limit is the lower. */
 static void test_no_topic_takes_all(void **state)
 {
     (void)state;
-    static const int64_t least[] = {8800, 950, 100, 10};
-    struct txn_once_budget budget = {.max_bytes = 360000};
-    struct txn_once *m[4];
-    uint64_t topic[4] = {0};
-    uint8_t id[TXN_ONCE_ID_BYTES];
-    for (size_t k = 0; k < 4; k++) {
-        int64_t n = 0;
-        m[k] = txn_once_new(&budget, &topic[k], k);
-        for (; txn_once_reserve(m[k], 1); n++)
-            txn_once_add(m[k], id_of((uint64_t)n, id), n, 1500);
-        assert_true(n >= least[k]);
+    static const int64_t least[TOPICS] = {10000, 950, 100, 10};
+    for (int total_is_lower = 0; total_is_lower < 2; total_is_lower++) {
+        struct node node = node_open(total_is_lower ? 1 << 30 : 360000);
+        share_set_limit(node.budget.total, total_is_lower ? 360000 : 1 << 30);
+        struct txn_once *m[TOPICS];
+        uint8_t id[TXN_ONCE_ID_BYTES];
+        for (size_t k = 0; k < TOPICS; k++) {
+            int64_t n = 0;
+            m[k] = txn_once_new(&node.budget, &node.topic[k], k);
+            for (; txn_once_reserve(m[k], 1); n++)
+                txn_once_add(m[k], id_of((uint64_t)n, id), n, 1500);
+            assert_true(n >= least[k]);
+        }
+        assert_ptr_equal(node.budget.refusing,
+                         total_is_lower ? node.budget.total : node.budget.share);
+        assert_true(share_used(node.budget.share) <= 450000);
+        assert_true(txn_once_reserve_stored(m[0], 1));
+        assert_int_equal(txn_once_reserve_stored(m[0], 5000), total_is_lower);
+        for (size_t k = 0; k < TOPICS; k++)
+            txn_once_free(m[k]);
+        node_close(&node);
     }
-    assert_true(txn_once_reserve_stored(m[0], 1));
-    assert_false(txn_once_reserve_stored(m[0], 10));
-    for (size_t k = 0; k < 4; k++)
-        txn_once_free(m[k]);
 }
 
 int main(void)

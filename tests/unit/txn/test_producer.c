@@ -9,6 +9,9 @@
 
 #include <cmocka.h>
 
+/* With the reserve for new producers, and with all reserves. */
+enum { ADMITTED = TXN_PRODUCERS_MAX / 4 * 5, CEILING = TXN_PRODUCERS_MAX / 2 * 3 };
+
 static struct txn_producers *table(size_t most)
 {
     struct txn_config c = {.producers_max = most, .expiry_ms = 10000, .seed = 7};
@@ -182,27 +185,27 @@ static void test_producers_that_come_once(void **state)
     while (come_once(t, pid, now_ms) == TXN_NEXT) {
         pid++;
     }
-    assert_int_equal(txn_producers_count(t), TXN_PRODUCERS_MAX);
+    assert_int_equal(txn_producers_count(t), CEILING);
     assert_int_equal(come_once(t, pid, now_ms + TXN_RETRY_MS + 1), TXN_NEXT);
     assert_int_equal(txn_producers_count(t), TXN_PRODUCERS_KEPT);
-    /* The log's word counts also when there is no room; a note has the last ones. */
-    while (txn_producers_count(t) < TXN_PRODUCERS_MAX) {
+    /* The log's word counts also when there is no room; a note has all that may retry. */
+    while (txn_producers_count(t) < CEILING) {
         assert_int_equal(come_once(t, ++pid, now_ms + TXN_RETRY_MS + 1), TXN_NEXT);
     }
     pid++;
     txn_record(t, &(struct txn_batch){pid, 0, 0, 1}, pid, -1, now_ms);
-    assert_int_equal(txn_producers_count(t), TXN_PRODUCERS_MAX);
+    assert_int_equal(txn_producers_count(t), CEILING);
     txn_encode(t, &note);
     txn_producers_free(t);
     t = txn_producers_new(&(struct txn_config){.seed = 8});
     assert_int_equal(txn_decode(t, bytes_slice(&note), now_ms, NULL), 0);
-    assert_int_equal(txn_producers_count(t), TXN_PRODUCERS_KEPT);
+    assert_int_equal(txn_producers_count(t), CEILING);
     assert_int_equal(come_once(t, pid, now_ms), TXN_DUPLICATE);
     bytes_free(&note);
     txn_producers_free(t);
     /* A log with many of them was read at once, by one who leads next. */
     t = txn_producers_new(&(struct txn_config){.seed = 9});
-    for (pid = 0; pid < TXN_PRODUCERS_MAX; pid++) {
+    for (pid = 0; pid < CEILING; pid++) {
         txn_record(t, &(struct txn_batch){pid, 0, 0, 1}, pid, -1, now_ms);
     }
     assert_int_equal(come_once(t, pid, now_ms), TXN_FULL);
@@ -210,8 +213,8 @@ static void test_producers_that_come_once(void **state)
     while (come_once(t, pid, now_ms) == TXN_NEXT) {
         pid++;
     }
-    assert_int_equal(pid, 2 * TXN_PRODUCERS_MAX - TXN_PRODUCERS_KEPT);
-    assert_int_equal(come_once(t, TXN_PRODUCERS_MAX - TXN_PRODUCERS_KEPT, now_ms), TXN_DUPLICATE);
+    assert_int_equal(pid, 2 * CEILING - ADMITTED);
+    assert_int_equal(come_once(t, CEILING - ADMITTED, now_ms), TXN_DUPLICATE);
     txn_producers_free(t);
 }
 
@@ -229,6 +232,8 @@ static void test_a_note_keeps_who_is_asked_for(void **state)
     for (int64_t pid = 0; pid < TXN_PRODUCERS_KEPT + 10; pid++) {
         txn_record(t, &(struct txn_batch){pid, 0, 0, 1}, pid, -1, 0);
     }
+    int64_t last = TXN_PRODUCERS_KEPT + 9; /* it writes again when no other can retry any more */
+    txn_record(t, &(struct txn_batch){last, 0, 1, 1}, last + 1, -1, TXN_RETRY_MS + 1);
     txn_encode_keeping(t, is_third, NULL, SIZE_MAX, &note);
     txn_producers_free(t);
     t = table(0);

@@ -1,4 +1,5 @@
 #include "broker/partitions/once/once_memory.h"
+#include "broker/partitions/topic_memory.h"
 #include "broker/partitions/transactions/txn_outcome.h"
 
 #include "base/codec.h"
@@ -37,8 +38,8 @@ enum { HASH_BYTES = WIRE_IDEMPOTENCY_ID_BYTES };
 static void memory_begin_anew(struct broker *b, struct once_memory *m)
 {
     txn_once_free(m->ids);
-    m->ids = txn_once_new(&b->partitions.once.budget, &m->partition->topic->once_bytes,
-                          broker_random(b));
+    topic_memory_holder(b, m->partition->topic);
+    m->ids = txn_once_new(&b->partitions.once.budget, &m->partition->topic->once, broker_random(b));
     txn_once_match_prefix(m->ids, HASH_BYTES);
     m->known_to = -1;
     m->led_epoch = -1;
@@ -153,7 +154,7 @@ const struct topic_row *once_memory_largest_topic(const struct broker *b)
     const struct topic_row *largest = NULL;
     for (const struct once_memory *m = LIST_FIRST(&b->partitions.once.all); m;
          m = LIST_NEXT(m, link))
-        if (!largest || m->partition->topic->once_bytes > largest->once_bytes)
+        if (!largest || m->partition->topic->once.bytes > largest->once.bytes)
             largest = m->partition->topic;
     return largest;
 }
@@ -175,12 +176,15 @@ void once_memory_note_full(struct broker *b, struct topic_row *t)
     if (t->once_logged_ms && b->now_ms - t->once_logged_ms < BROKER_ONCE_COMPLAIN_MS)
         return;
     t->once_logged_ms = b->now_ms;
+    const struct txn_once_budget *budget = &b->partitions.once.budget;
+    struct share *s = budget->refusing ? budget->refusing : budget->share;
+    const struct holder *largest = share_largest(s);
     log_event(LOG_WARN, "broker", "once-memory is full", LOG_S("topic", t->name),
-              LOG_I("topic_bytes", t->once_bytes),
-              LOG_I("used_bytes", b->partitions.once.budget.bytes),
-              LOG_I("limit_bytes", b->partitions.once.budget.max_bytes),
+              LOG_I("topic_bytes", t->once.bytes), LOG_T("limit", share_name(s)),
+              LOG_I("used_bytes", share_used(s)), LOG_I("limit_bytes", share_limit(s)),
+              LOG_S("largest_holder", largest ? largest->name : SLICE_LIT("")),
               LOG_S("largest_topic", once_memory_largest_topic(b)->name),
-              LOG_T("do", "raise once-memory or shorten once.window"));
+              LOG_T("do", "raise the limit or shorten once.window"));
 }
 
 /* ---- reading the log ---- */
@@ -238,8 +242,7 @@ static void reading_id(void *arg, int32_t offset_delta, const struct admit_id *i
         once_memory_add(r->m, id, r->base_offset + offset_delta, r->stored_ms);
 }
 
-/* A leader that enforces the contract must know all its stored IDs, even beyond its topic's
- * share of the memory. */
+/* A leader that enforces the contract must know all its stored IDs, even if its topic gives way. */
 static int reading_reserve(struct memory_reading *r, size_t n)
 {
     struct partition *p = r->m->partition;
@@ -421,7 +424,7 @@ int64_t once_memory_deadline_ms(const struct broker *b)
     if (b->partitions.once.behind_first)
         return b->partitions.once.read_at_ms;
     bool waits = !LIST_EMPTY(&b->partitions.once.all) &&
-                 (b->partitions.once.budget.bytes > 0 || b->partitions.once.any_stuck);
+                 (share_used(b->partitions.once.budget.share) > 0 || b->partitions.once.any_stuck);
     return waits ? b->partitions.once.expire_at_ms : INT64_MAX;
 }
 
@@ -429,8 +432,8 @@ static void add_topic_memory(const struct broker *b, struct metric_set *out)
 {
     for (struct map_iter it = {0}; map_next(&b->partitions.topics_by_name, &it);) {
         const struct topic_row *t = it.value;
-        if (t->once_bytes)
-            METRIC_ADD(out, t->once_bytes, t->name);
+        if (t->once.bytes)
+            METRIC_ADD(out, t->once.bytes, t->name);
     }
 }
 

@@ -195,19 +195,19 @@ static void test_full(void **state)
 {
     (void)state;
     struct shop s = paid_open(12, BY_KEY);
-    world_set_replay_memory(s.w, 36 * 9);
+    world_set_replay_memory(s.w, 36 * 8);
     restart(&s);
     assert_int_equal(send_to(&s, 0, "abcdefg"), 0);
     assert_int_equal(send_to(&s, 0, "hi"), -WIRE_E_NOT_ENOUGH_REPLICAS);
     assert_int_equal(send_to(&s, 0, "h"), 7);
     assert_int_equal(send_to(&s, 0, "a"), 0);
     assert_true(metric_is(&s, "writ_once_full_total 1\n"));
-    /* What it has stored is loaded beyond its share. */
-    world_set_replay_memory(s.w, 36 * 8);
+    /* What it has stored is loaded into the reserves. */
+    world_set_replay_memory(s.w, 36 * 6);
     restart(&s);
     assert_int_equal(send_to(&s, 0, "h"), 7);
     /* With less memory than its ids need it does not guess. */
-    world_set_replay_memory(s.w, 36 * 7);
+    world_set_replay_memory(s.w, 36 * 5);
     restart(&s);
     assert_int_equal(send_to(&s, 0, "h"), -WIRE_E_NOT_ENOUGH_REPLICAS);
     world_sleep_ms(s.w, HOUR_MS + 120000);
@@ -429,7 +429,7 @@ static void test_a_full_topic_leaves_room_and_raises_an_alarm(void **state)
     shop_apply(&s, ",{\"kind\":\"Topic\",\"name\":\"shop.other\",\"team\":\"orders\","
                    "\"value\":{\"format\":\"bytes\"}," BY_KEY "}");
     assert_int_equal(client_produce(s.w, s.conn, "shop.other", 0, &none, &r, 1).error, 0);
-    assert_true(metric_is(&s, "writ_once_topic_memory_bytes{topic=\"shop.other\"} 36\n"));
+    assert_true(metric_is(&s, "writ_once_topic_memory_bytes{topic=\"shop.other\"} 72\n"));
     world_sleep_ms(s.w, 60000);
     assert_false(has_alarm(&s, alarm));
     world_free(s.w);

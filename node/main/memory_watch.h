@@ -1,0 +1,24 @@
+/* Keeps a node within memory-limit. The main thread measures the resident memory, divides the
+ * total anew (usage/memory_plan.h), and passes the budgets to the threads that use them. */
+#ifndef MAIN_MEMORY_WATCH_H
+#define MAIN_MEMORY_WATCH_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+struct node;
+
+struct memory_watch {
+    _Atomic bool has_default;    /* by the cluster's edition; set by the control thread */
+    _Atomic int64_t total_bytes; /* in force; 0: no limit */
+    /* Main thread: when the budgets were last passed on and the heap was last trimmed, and the
+     * resident memory at those times. */
+    int64_t applied_ms, applied_bytes;
+    int64_t trimmed_ms, trimmed_bytes;
+};
+
+/* Returns the time until the next call, or -1 if none is needed until the edition changes. */
+int memory_watch_step(struct node *n);
+int64_t memory_resident_bytes(void); /* 0: unknown */
+
+#endif
