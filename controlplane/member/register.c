@@ -186,13 +186,19 @@ static bool others_can_lead(const struct member *m)
     return false;
 }
 
-static bool leads_partitions(const struct member *m)
+/* Writes wait for every member of an ISR, so the node keeps following until it has been fenced.
+ * Without a controller, only a leadership is worth waiting for. */
+static bool is_needed(const struct member *m)
 {
+    bool may_be_fenced = member_controller(m) >= 0;
     for (size_t i = 0; i < m->view->topics_all_n; i++) {
         const struct view_topic *t = view_topic_at(m->view, i);
-        for (int32_t p = 0; p < t->partitions_n; p++)
-            if (t->partition[p].leader == who_self(m) && t->partition[p].isr_n > 1)
+        for (int32_t k = 0; k < t->partitions_n; k++) {
+            const struct view_partition *p = &t->partition[k];
+            if (p->isr_n > 1 && (may_be_fenced ? view_ids_have(p->isr, p->isr_n, who_self(m))
+                                               : p->leader == who_self(m)))
                 return true;
+        }
     }
     return false;
 }
@@ -227,7 +233,7 @@ static void leave_tick(struct member *m)
     bool alone = member_controller(m) < 0 && now_ms >= g->leave_began_ms + NOBODY_MS;
     if (now_ms >= g->leave_until_ms || alone) {
         tell_left(m);
-    } else if (!g->handing && (!leads_partitions(m) || !others_can_lead(m))) {
+    } else if (!g->handing && (!is_needed(m) || !others_can_lead(m))) {
         g->handing = true;
         if (m->raft_state == MEMBER_READY && others_can_lead(m))
             g->transfer = do_put(m, MEMBER_DO_TRANSFER)->id = who_next_id(m);

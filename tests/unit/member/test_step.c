@@ -22,7 +22,7 @@ static uint64_t last_index;
 /* How Raft takes what is proposed: at once, not at all, or it comes later (`held`). */
 static enum { COMMITS, REFUSES, HOLDS } raft;
 static uint64_t held, report, call;
-static size_t proposals, carried;
+static size_t proposals, carried, transfers;
 static struct {
     int times;
     enum err_code code;
@@ -89,6 +89,9 @@ static void carry_one(struct member_effect *e)
         break;
     case MEMBER_DO_CALL:
         call = e->id;
+        break;
+    case MEMBER_DO_TRANSFER:
+        transfers++;
         break;
     case MEMBER_DO_REPORT:
         report = e->id;
@@ -472,9 +475,42 @@ static void test_the_clockwork_waits_for_no_timer(void **state)
     assert_true(other_is_fenced());
 }
 
+static void ask_about(enum request_kind kind, int32_t node, size_t who)
+{
+    struct request *r = request_new(kind);
+    r->node.id = node;
+    ask(r, who);
+}
+
+static void test_a_stopping_follower_stays_until_it_is_fenced(void **state)
+{
+    (void)state;
+    struct request *r = request_new(REQUEST_NODE_REGISTER);
+    r->registration.node = row_of(2);
+    ask(r, 1);
+    ask_about(REQUEST_NODE_UNFENCE, 2, 2);
+    r = create("orders");
+    r->topic.replicas = 2;
+    ask(r, 3);
+    ask_about(REQUEST_NODE_DEMOTE, 1, 4);
+    const struct view_partition *p = view_topic_at(member_view(member), 0)->partition;
+    assert_true(p->leader == 2 && p->isr_n == 2);
+    raft = HOLDS;
+    transfers = 0;
+    happens(&(struct member_event){.kind = MEMBER_ON_LEAVE, .within_ms = 10000});
+    ticks(2);
+    assert_true(held && transfers == 0);
+    deliver(member, last_index);
+    outcome(held, MEMBER_APPLIED, last_index);
+    ticks(1);
+    assert_int_equal(transfers, 1);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test_setup_teardown(test_a_stopping_follower_stays_until_it_is_fenced,
+                                        open_stage, close_stage),
         cmocka_unit_test_setup_teardown(test_leadership_goes_while_a_report_is_awaited, open_stage,
                                         close_stage),
         cmocka_unit_test_setup_teardown(test_an_image_comes_while_an_entry_is_applied, open_stage,
