@@ -90,6 +90,8 @@ void attempt_describe(struct api_ctx *x, struct api_attempt *out)
         set_target(out, "Cluster", x->view->cluster_id);
     else if (r->handle == api_delete_group)
         set_target(out, "Group", api_group_name(x));
+    else if (r->handle == api_unused)
+        set_target(out, "Principal", api_query(x, "principal"));
     else if (r->handle == api_registry)
         set_target(out, "Subject", api_registry_subject(x));
     else if (is_under(r, "/v1/users/"))

@@ -350,6 +350,7 @@ bool api_group_state_ok(struct api_ctx *x); /* of the query; false: answered 400
 void api_list_groups(struct api_ctx *x);
 void api_get_group(struct api_ctx *x);
 void api_delete_group(struct api_ctx *x);
+void api_unused(struct api_ctx *x); /* unused.c */
 void api_list_teams(struct api_ctx *x);
 void api_get_team(struct api_ctx *x);
 void api_put_team(struct api_ctx *x);

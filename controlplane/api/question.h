@@ -90,6 +90,12 @@ struct api_skip {
     bool force;
 };
 
+struct api_unused {
+    struct slice principal;
+    int64_t for_ms;
+    bool deletes;
+};
+
 struct api_kafka {
     int32_t node; /* 0: this one */
     bool backs_up;
@@ -134,6 +140,7 @@ struct api_question {
         struct api_scrub scrub;         /* startScrub */
         struct api_source source;       /* checkLink, listLinkAcls */
         struct api_skip skip;           /* skipDamage */
+        struct api_unused unused;       /* getUnused, deleteUnused */
         struct api_kafka kafka;         /* takeKafka */
         struct api_saving saving;       /* getCatalogue, saveCatalogue */
         struct api_promotion promotion; /* promoteNode */

@@ -235,18 +235,7 @@ static const struct api_route routes[] = {
           .query = PARAMS(PARAM_PREFIX), .response = "DeletedTopicList",
           .summary = "List deleted topics that can be restored, with their deadlines"),
 
-    ROUTE("GET", "/v1/groups", api_list_groups, DESCRIBE, GROUP,
-          .operation = "listGroups", .tag = "groups", .status = 200,
-          .query = PARAMS(LIST_QUERY, PARAM_PREFIX, PARAM_STATE, PARAM_PROTOCOL_TYPE, PARAM_SCOPE),
-          .response = "GroupList", .summary = "List consumer groups by name"),
-    ROUTE("GET", "/v1/groups/{name}", api_get_group, DESCRIBE, GROUP,
-          .operation = "getGroup", .tag = "groups", .status = 200,
-          .query = PARAMS(PARAM_GROUP, PARAM_SCOPE), .response = "Group",
-          .summary = "Get a consumer group's members, committed offsets and lag"),
-    ROUTE("DELETE", "/v1/groups/{name}", api_delete_group, DELETE, GROUP,
-          .operation = "deleteGroup", .tag = "groups", .status = 204,
-          .query = PARAMS(PARAM_GROUP, PARAM_SCOPE),
-          .summary = "Delete a consumer group that has no members, with its committed offsets"),
+#include "api/group_routes.def"
 
     ROUTE("GET", "/v1/teams", api_list_teams, DESCRIBE, TEAM,
           .operation = "listTeams", .tag = "teams", .status = 200,

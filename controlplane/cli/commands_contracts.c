@@ -83,6 +83,7 @@ static const struct cli_option delete_options[] = {
     REASON_OPTION,
     ACCEPT_OPTION,
     {"now", 0, NULL, "delete permanently, without a grace period"},
+    {"for", 0, "DURATION", "with the kind unused: how long since the last use, such as 2d"},
     END_OF_OPTIONS,
 };
 static const struct cli_option topic_list_options[] = {
@@ -210,11 +211,15 @@ static const struct cli_command commands[] = {
      "records, or a team that owns something, pass --accept with the guard that the error "
      "names.\n\n"
      "A consumer group is deleted with its committed offsets, and only if it has no members.\n\n"
+     "The kind unused deletes the groups without members and the transactional IDs without a "
+     "transaction of a principal, or of team:NAME. Without --accept loses-offsets it only counts "
+     "them. It needs the alter permission on the cluster.\n\n"
      "If a policy (deletion.grace) or the topic's edition sets a grace period, a deleted topic is "
      "kept for that long and "
      "writ topic undelete restores it.\n\n"
      "  writ delete topic shop.old --accept loses-records\n"
-     "  writ delete group billing\n"},
+     "  writ delete group billing\n"
+     "  writ delete unused ads-report --for 2d\n"},
     {"export", "", 0, 0, export_options, true, true, cli_export, "print the catalogue as documents",
      "Prints YAML, or one JSON object with -o json. writ apply accepts both. If a topic has a "
      "transitive compatibility level, the YAML ends with comments that hold the versions of its "

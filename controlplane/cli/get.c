@@ -7,6 +7,7 @@
 #include "cli/display.h"
 #include "cli/link.h"
 #include "cli/table.h"
+#include "cli/unused.h"
 #include "cli/webhook.h"
 #include "policy/attachments.h"
 
@@ -537,6 +538,10 @@ static cJSON *plan_policy_deletion(const struct cli *c, const char *name)
 
 int cli_delete(struct cli *c)
 {
+    if (strcmp(c->argument[0], "unused") == 0)
+        return cli_delete_unused(c);
+    if (cli_value(c, "for"))
+        return cli_usage(c, "--for applies only to writ delete unused");
     const struct kind *k = kind_find(c, c->argument[0]);
     const char *guard;
     struct bytes path = {0}, accept = {0};

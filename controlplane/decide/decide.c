@@ -120,6 +120,7 @@ static kind_decider *const deciders[] = {
     [REQUEST_GROUPS_DELETED] = decide_groups_deleted,
     [REQUEST_GROUP_RESET] = decide_audited,
     [REQUEST_TRANSACTION_ABORTED] = decide_audited,
+    [REQUEST_UNUSED_DELETED] = decide_audited,
     [REQUEST_LEVEL] = decide_level,
     [REQUEST_DAMAGE] = decide_damage,
     [REQUEST_RECOVER] = decide_recover,

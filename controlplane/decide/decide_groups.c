@@ -37,7 +37,9 @@ void decide_groups_deleted(struct plan *p)
 void decide_audited(struct plan *p)
 {
     const struct request *r = p->r;
-    const char *action = r->kind == REQUEST_GROUP_RESET ? "group.reset" : "transaction.abort";
+    const char *action = r->kind == REQUEST_GROUP_RESET      ? "group.reset"
+                         : r->kind == REQUEST_UNUSED_DELETED ? "unused.delete"
+                                                             : "transaction.abort";
     struct json_writer w;
     struct row now;
     p->action = action;

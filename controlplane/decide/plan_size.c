@@ -70,6 +70,7 @@ static enum room_class request_class(const struct request *r)
     case REQUEST_CUT:
     case REQUEST_CHANGE_REFUSE:
     case REQUEST_GROUPS_DELETED:
+    case REQUEST_UNUSED_DELETED:
     case REQUEST_KEY_REVOKE:
     case REQUEST_TOKEN_REVOKE:
     case REQUEST_FINDING_REVOKE:

@@ -1,4 +1,5 @@
 /* The API thread: receives calls and sends their responses. */
+#include "admin/deletion_audit.h"
 #include "admin/internal.h"
 
 #include "address/address.h"
@@ -110,37 +111,6 @@ static void keep_refusal(struct admin *a, const struct flight *f, const struct a
     arena_free(&arena);
 }
 
-/* On the control thread. */
-static void on_deletion_kept(void *arg, struct result *result)
-{
-    (void)arg;
-    if (result->code)
-        log_event(LOG_WARN, "main", "a deleted group is not in the audit log",
-                  LOG_T("why", result->message));
-    result_free(result);
-    mem_free(result);
-}
-
-/* Reports a group deletion to the audit log. A group is deleted by its coordinator, not by the
- * catalogue, and only the node that received the call knows the caller and the reason. */
-static void keep_deletion(struct admin *a, const struct flight *f, const struct api_response *r)
-{
-    if (r->status != 204 || !f->attempt.action || strcmp(f->attempt.action, "deleteGroup") != 0)
-        return;
-    const char *slash = strchr(f->attempt.target, '/');
-    struct request *told = request_new(REQUEST_GROUPS_DELETED);
-    struct view_config *group = arena_zalloc(&told->arena, 1, sizeof *group);
-    group->name = arena_copy(&told->arena, slice_str(slash ? slash + 1 : ""));
-    told->audit.value = group;
-    told->audit.values_n = 1;
-    told->caller = f->caller;
-    told->principal = arena_copy(&told->arena, caller_principal(&f->caller));
-    told->reason = arena_copy(&told->arena, slice_str(f->reason));
-    told->correlation_id = arena_copy(&told->arena, slice_str(f->correlation_id));
-    told->now_ms = thread_time_ms();
-    control_ask(a->control, told, on_deletion_kept, NULL);
-}
-
 static bool has_challenge(const struct api_response *r)
 {
     for (size_t i = 0; i < r->fields_n; i++)
@@ -159,7 +129,7 @@ static void answer(struct admin *a, const struct flight *f, struct api_response 
                    "a body of this size is read only with a token, a password or a certificate", r);
     }
     keep_refusal(a, f, r);
-    keep_deletion(a, f, r);
+    deletion_audit(a, f, r);
     api_shape(slice_str(f->path), r);
     for (size_t i = 0; i < r->fields_n; i++)
         if (strcmp(r->field[i].name, "X-Request-Id") != 0)

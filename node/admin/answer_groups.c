@@ -47,10 +47,11 @@ void answer_group(struct ask *a)
 }
 
 /* On the data thread. */
-static void with_deleted(void *arg, int16_t error)
+static void with_deleted(void *arg, int16_t error, const struct broker_unused *unused)
 {
     struct ask *a = arg;
     struct err err = {0};
+    (void)unused;
     log_event(LOG_INFO, "main", error ? "group not deleted" : "group deleted",
               LOG_S("group", a->question->name),
               LOG_S("principal", caller_principal(a->question->caller)),
@@ -69,5 +70,5 @@ static void with_deleted(void *arg, int16_t error)
 
 void answer_group_delete(struct ask *a)
 {
-    runtime_delete_group(a->config->runtime, a->question->name, with_deleted, a);
+    runtime_delete_groups(a->config->runtime, a->question->name, NULL, with_deleted, a);
 }

@@ -3,6 +3,7 @@
 #include "broker/coordinators/groups.h"
 #include "broker/coordinators/positions_serve.h"
 #include "broker/coordinators/queue_shard.h"
+#include "broker/coordinators/unused_scan.h"
 #include "broker/partitions/cleaner.h"
 #include "broker/partitions/deferred_sync.h"
 #include "broker/partitions/erasure/erase.h"
@@ -125,7 +126,7 @@ int broker_new(struct broker **out, const struct broker_config *config, struct d
     b->memory = share_new(b->account, "memory-limit", INT64_MAX);
     broker_budgets_init(b);
     sessions_init(b, &seeds);
-    queues_init(&b->queues);
+    queues_init(&b->queues, b->account);
     partitions_init(b, &seeds, &coordinator_hooks, &queue_hooks);
     coordinators_init(b, row_group_reply);
     *out = b;
@@ -151,6 +152,7 @@ void broker_free(struct broker *b)
     topics_forget_batches(b); /* which are in the memory of requests and calls */
     sessions_free(b);
     queues_free(b);
+    unused_scans_free(b);
     groups_free_all(b);
     partitions_free(b);
     broker_flows_free(b);
@@ -362,7 +364,10 @@ static void broker_route(struct broker *b, const struct event *ev)
         peer_calls_closed(b, ev->node);
         break;
     case EVENT_GROUP_DELETE:
-        groups_delete(b, ev->id, ev->group);
+        if (ev->unused)
+            unused_scan_begin(b, ev->id, ev->unused);
+        else
+            groups_delete(b, ev->id, ev->group);
         break;
     case EVENT_LEASE:
         b->lease_until_ms = ev->lease_until_ms;

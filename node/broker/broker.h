@@ -8,6 +8,7 @@
 #include "base/buf.h"
 #include "base/metrics.h"
 #include "broker/listener.h"
+#include "broker/unused.h"
 #include "broker/work.h"
 #include "catalogue/report.h"
 #include "catalogue/request.h"
@@ -128,6 +129,7 @@ struct event {
     const struct view *view; /* VIEW: the reference is taken */
     struct result *result;   /* CATALOGUE: taken */
     struct slice group;      /* GROUP_DELETE: borrowed during the step */
+    struct broker_unused *unused; /* GROUP_DELETE, in place of `group`; borrowed until the effect */
     uint64_t free_bytes, total_bytes, watermark_bytes; /* SPACE: of the volume */
     uint64_t reserved_bytes;                           /* SPACE: see struct volume_space */
     uint64_t sync_ns;                                  /* SPACE: store_set_sync_ns */

@@ -21,6 +21,7 @@ struct lag *lag_new(void)
     arena_init(&l->arena, 0);
     map_init(&l->groups, 0);
     map_init(&l->topics, 0);
+    map_init(&l->holders, 0);
     return l;
 }
 
@@ -31,6 +32,8 @@ void lag_free(struct lag *l)
     arena_free(&l->arena);
     map_free(&l->groups);
     map_free(&l->topics);
+    map_free(&l->holders);
+    mem_free(l->holder);
     mem_free(l->group);
     mem_free(l->topic);
     mem_free(l->row);
@@ -39,16 +42,42 @@ void lag_free(struct lag *l)
 
 /* ---- rows ---- */
 
+void lag_set_holder(struct lag *l, struct slice name)
+{
+    uintptr_t at = (uintptr_t)map_get(&l->holders, name);
+    if (!at) {
+        MEM_ROOM(l->holder, l->holders_n, l->holders_cap, 8);
+        l->holder[l->holders_n] = (struct lag_holder){0};
+        at = ++l->holders_n;
+        map_put(&l->holders, name, (void *)at);
+    }
+    l->adding = (uint32_t)(at - 1);
+}
+
+/* Counts a group or a row for its holder. Returns false if it must be left out. */
+static bool take_room(struct lag *l, enum lag_room kind, bool has_room)
+{
+    if (l->holders_n == 0)
+        lag_set_holder(l, SLICE_LIT(""));
+    struct lag_holder *h = &l->holder[l->adding];
+    has_room = has_room && (!l->is_divided || h->has[kind] < l->holder_max[kind]);
+    h->needs[kind]++;
+    h->has[kind] += has_room;
+    return has_room;
+}
+
 bool lag_add_group(struct lag *l, struct slice id, struct slice protocol_type, const char *state,
                    size_t members)
 {
-    if (l->groups_n == LAG_GROUPS_MAX) {
+    l->skips = !take_room(l, LAG_GROUPS, l->groups_n < LAG_GROUPS_MAX);
+    if (l->skips) {
         l->groups_left_out++;
         return false;
     }
     MEM_ROOM(l->group, l->groups_n, l->groups_cap, 64);
     l->group[l->groups_n++] =
-        (struct lag_group){.id = arena_copy(&l->arena, id),
+        (struct lag_group){.holder = l->adding,
+                           .id = arena_copy(&l->arena, id),
                            .protocol_type = arena_copy(&l->arena, protocol_type),
                            .state = state,
                            .members = (uint32_t)members,
@@ -80,7 +109,7 @@ bool lag_add_row(struct lag *l, uint32_t topic, int32_t partition, int32_t leade
                  int64_t committed_ms)
 {
     ASSERT(l->groups_n > 0 && topic < l->topics_n);
-    if (l->rows_n == LAG_ROWS_MAX) {
+    if (!take_room(l, LAG_ROWS, !l->skips && l->rows_n < LAG_ROWS_MAX)) {
         l->rows_left_out++;
         return false;
     }
@@ -97,17 +126,17 @@ bool lag_add_row(struct lag *l, uint32_t topic, int32_t partition, int32_t leade
     return true;
 }
 
-void lag_remember(struct lag *l, const struct lag *before)
+static void remember_group(struct lag *l, const struct lag_group *g, const struct lag *before)
 {
-    size_t at = 0;
-    for (size_t i = 0; i < l->rows_n && at < before->rows_n; i++) {
-        struct lag_row *r = &l->row[i];
-        size_t end = before->rows_n - at > LOOK_AHEAD ? at + LOOK_AHEAD : before->rows_n;
+    const struct lag_group *old = lag_find_group(before, g->id);
+    size_t at = old ? old->first_row : 0, last = old ? at + old->rows_n : 0;
+    for (size_t i = 0; i < g->rows_n && at < last; i++) {
+        struct lag_row *r = &l->row[g->first_row + i];
+        size_t end = last - at > LOOK_AHEAD ? at + LOOK_AHEAD : last;
         for (size_t k = at; k < end; k++) {
             const struct lag_row *b = &before->row[k];
             if (b->partition != r->partition ||
-                memcmp(before->topic[b->topic].id, l->topic[r->topic].id, 16) != 0 ||
-                !slice_eq(before->group[b->group].id, l->group[r->group].id))
+                memcmp(before->topic[b->topic].id, l->topic[r->topic].id, 16) != 0)
                 continue;
             if (b->time_ms >= 0) {
                 r->first = b->first;
@@ -119,6 +148,12 @@ void lag_remember(struct lag *l, const struct lag *before)
             break;
         }
     }
+}
+
+void lag_remember(struct lag *l, const struct lag *before)
+{
+    for (size_t i = 0; i < l->groups_n; i++)
+        remember_group(l, &l->group[i], before);
 }
 
 void lag_note_progress(struct lag *l, const struct lag *before, int64_t now_ms)
@@ -335,7 +370,7 @@ static uint64_t add_lag(const struct lag *l, enum measure what, int64_t now_ms,
     uint64_t series = 0, folded = 0;
     for (size_t k = 0; k < l->groups_n; k++) {
         const struct lag_group *g = &l->group[k];
-        if (series + g->rows_n > LAG_SERIES_MAX) {
+        if (g->is_folded || series + g->rows_n > LAG_SERIES_MAX) {
             struct lag_sums sums = lag_sum(l, g, now_ms);
             if (sum_of(&sums, what) >= 0)
                 METRIC_ADD(out, (double)sum_of(&sums, what) / unit, g->id);

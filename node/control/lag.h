@@ -22,7 +22,17 @@ enum {
     LAG_TIMES_MAX = 4096,   /* records whose times one question may look up at a leader */
 };
 
+enum lag_room { LAG_GROUPS, LAG_ROWS, LAG_ROOMS };
+
+/* The groups of one principal (lag_division.h). */
+struct lag_holder {
+    uint64_t needs[LAG_ROOMS], has[LAG_ROOMS]; /* with and without what was left out */
+    uint64_t series;
+};
+
 struct lag_group {
+    uint32_t holder; /* index */
+    bool is_folded;  /* its holder has no series left for its partitions */
     struct slice id, protocol_type;
     const char *state; /* static */
     uint32_t members;
@@ -57,11 +67,19 @@ struct lag {
     size_t groups_n, groups_cap, topics_n, topics_cap, rows_n, rows_cap;
     uint64_t groups_left_out, rows_left_out; /* by the limits above */
     struct map groups;                       /* id -> index + 1 */
-    struct map topics;                       /* name -> index + 1 */
+    struct lag_holder *holder;
+    size_t holders_n, holders_cap;
+    struct map holders; /* name -> index + 1 */
+    uint32_t adding;    /* the holder of the groups that are added next */
+    bool skips;         /* the last group was left out, and so are its rows */
+    bool is_divided;
+    uint64_t holder_max[LAG_ROOMS]; /* if so */
+    struct map topics;              /* name -> index + 1 */
 };
 struct lag *lag_new(void);
 void lag_free(struct lag *l); /* NULL allowed */
 
+void lag_set_holder(struct lag *l, struct slice name); /* of the groups that are added next */
 /* Texts are copied. A group comes before its rows. False: beyond the limit, left out. */
 bool lag_add_group(struct lag *l, struct slice id, struct slice protocol_type, const char *state,
                    size_t members);
@@ -71,7 +89,7 @@ uint32_t lag_add_topic(struct lag *l, struct slice name, const uint8_t id[16]);
 bool lag_add_row(struct lag *l, uint32_t topic, int32_t partition, int32_t leader, int64_t offset,
                  int64_t committed_ms);
 /* Times that the look before has found out are not asked for again, and losses are kept. Both walks
- * tell rows in the same order, so that one pass finds most. */
+ * tell a group's rows in the same order, so that one pass finds most. */
 void lag_remember(struct lag *l, const struct lag *before);
 /* A share group has no commits. Compares its progress with that of the previous measurement. */
 void lag_note_progress(struct lag *l, const struct lag *before, int64_t now_ms);

@@ -13,6 +13,7 @@
 #include "broker/health.h"
 #include "broker/lag.h"
 #include "control/group_describe.h"
+#include "control/lag_division.h"
 #include "control/lag_flows.h"
 #include "group/share.h"
 #include "policy/webhook_group.h"
@@ -33,7 +34,6 @@ struct round {
     struct control *control;
     struct lag *lag;
     struct broker_walk walk;
-    bool skips; /* rows of a group that was left out */
     size_t waiting;
     int64_t began_ms;
     /* About one group: */
@@ -268,6 +268,7 @@ static void ask_leaders(struct control *c, struct round *r)
 static void walked(struct control *c, void *arg)
 {
     struct round *r = arg;
+    lag_arrange(r->lag);
     if (c->lagging->last) {
         lag_remember(r->lag, c->lagging->last);
         lag_note_progress(r->lag, c->lagging->last, thread_time_ms());
@@ -288,8 +289,7 @@ static struct lag_row *add_row(struct walk *w, const struct group_offset_fact *o
     struct lag *l = w->round->lag;
     uint8_t id[16];
     int32_t leader;
-    l->rows_left_out += w->round->skips;
-    if (w->round->skips || !broker_lag_place(w->broker, o->topic, o->partition, id, &leader) ||
+    if (!broker_lag_place(w->broker, o->topic, o->partition, id, &leader) ||
         !lag_add_row(l, lag_add_topic(l, o->topic, id), o->partition, leader, o->offset,
                      o->committed_ms))
         return NULL;
@@ -320,10 +320,31 @@ static void walk_queue(void *arg, const struct group_offset_fact *o)
 static void walk_group(void *arg, const struct group_fact *g)
 {
     struct walk *w = arg;
-    w->round->skips =
-        !lag_add_group(w->round->lag, g->id, g->protocol_type, g->state, g->members_n);
+    lag_set_holder(w->round->lag, g->holder);
+    lag_add_group(w->round->lag, g->id, g->protocol_type, g->state, g->members_n);
     if (group_fact_is_share(g))
         broker_group_queues(w->broker, g->id, walk_queue, w);
+}
+
+static struct lag *seeded_lag(void)
+{
+    struct lag *l = lag_new();
+    map_init(&l->groups, thread_clock_ns()); /* clients choose these keys */
+    return l;
+}
+
+/* If not everything has fitted, the walk is repeated with the room divided among the holders. */
+static bool walk_again(struct round *r)
+{
+    struct lag *first = r->lag;
+    if (first->is_divided || first->holders_n < 2 ||
+        first->groups_left_out + first->rows_left_out == 0)
+        return false;
+    r->lag = seeded_lag();
+    r->walk = (struct broker_walk){0};
+    lag_divide(r->lag, first);
+    lag_free(first);
+    return true;
 }
 
 static void walk_step(void *arg, struct broker *b)
@@ -332,7 +353,8 @@ static void walk_step(void *arg, struct broker *b)
     struct control *c = w.round->control;
     if (!b)
         round_free(w.round);
-    else if (broker_groups_walk(b, &w.round->walk, WALK_ROWS, walk_group, walk_offset, &w))
+    else if (broker_groups_walk(b, &w.round->walk, WALK_ROWS, walk_group, walk_offset, &w) ||
+             walk_again(w.round))
         with_broker(c, walk_step, w.round);
     else
         control_task(c, walked, w.round);
@@ -362,8 +384,7 @@ static struct round *round_new(struct control *c)
 {
     struct round *r = MEM_NEW(struct round);
     r->control = c;
-    r->lag = lag_new();
-    map_init(&r->lag->groups, thread_clock_ns()); /* clients choose these keys */
+    r->lag = seeded_lag();
     r->began_ms = thread_boot_ms();
     return r;
 }

@@ -92,7 +92,9 @@ struct group_fact group_fact_of(const struct group *g)
                                .state = g->modern ? modern_state_name(g) : state_name(g->state),
                                .generation = g->generation,
                                .members_n = g->members_n,
-                               .offsets_n = g->committed_n};
+                               .offsets_n = g->committed_n,
+                               .holder = g->holder->name,
+                               .team = g->holder->team};
 }
 
 bool group_find_fact(const struct group_shard *s, struct slice group_id, struct group_fact *out)

@@ -47,6 +47,7 @@ void expire_look_at_clock(struct group_shard *s)
         return;
     for (struct group *g = s->first; g; g = g->next) {
         g->state_since_ms += by_ms;
+        g->used_ms += by_ms;
         for (struct offset_row *row = g->first_row; row; row = row->next)
             if (row->has_committed)
                 row_set_younger(row, by_ms, group_time_ms(s));

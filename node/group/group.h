@@ -30,7 +30,10 @@
 #include "group/kinds.h"
 #include "group/limits.h"
 
+struct account;
 struct group_shard;
+struct holder;
+struct share;
 
 /* What time of the day it is, apart from now_ms of the calls, which only runs: for what is written
  * down, and for the age of offsets. */
@@ -59,6 +62,15 @@ struct group_timing {
 
 struct group_offset_fact;
 
+/* Transactional IDs share the shard's log, but are kept in their own coordinator. */
+struct group_transactional_ids {
+    /* Receives each of their records while the shard loads. `holder` is empty if unknown. */
+    void (*load)(void *arg, struct slice id, struct slice value, struct slice holder);
+    /* Writes the next ID's record again, for a rewrite. Returns false after the last. */
+    bool (*repeat)(void *arg, bool from_start);
+    void *arg;
+};
+
 struct group_config {
     int32_t session_timeout_min_ms;     /* 6 s; outside of min..max: INVALID_SESSION_TIMEOUT */
     int32_t session_timeout_max_ms;     /* 30 min */
@@ -67,7 +79,7 @@ struct group_config {
     int64_t offsets_retention_ms;       /* 7 days: of offsets of a group without members, and of
                                          * topics that its members do not subscribe to */
     int32_t write_timeout_ms;           /* 5 s */
-    uint64_t memory_max_bytes;          /* of one shard: beyond it nothing new is taken */
+    uint64_t memory_max_bytes;          /* of the shard's groups, and again of its entries */
     uint32_t batch_max_bytes;      /* of a batch of several records; 0: GROUP_BATCH_MAX_BYTES */
     uint64_t seed;                 /* of maps, and of member ids */
     const struct group_time *time; /* borrowed; NULL: the calls' now_ms */
@@ -90,6 +102,11 @@ struct group_config {
     /* Adjusts a committed offset to its partition's current history. NULL: none changes. */
     void (*adjust_offset)(const void *arg, struct group_offset_fact *o);
     const void *topics_arg; /* of all these */
+    /* Borrowed: who holds the shard's state, and the node's memory, of which the shard's is a part.
+     * NULL: the shard has an account of its own, and there is no total. */
+    struct account *account;
+    struct share *memory;
+    struct group_transactional_ids ids; /* zeroed: their records are dropped */
 };
 struct group_config group_config_default(void);
 
@@ -122,6 +139,7 @@ struct group_call {
     uint32_t part;    /* likewise, for requests about several groups */
     int16_t version;  /* of the API */
     struct slice client_id, client_host;
+    struct holder *holder; /* borrowed; NULL: unknown */
     /* For patterns of topics: who it is, and whether it may know of one. NULL: of all. */
     struct slice principal;
     bool (*may_describe)(const void *rights, struct slice topic);
@@ -136,8 +154,8 @@ void group_shard_free(struct group_shard *s);
 
 /* One batch of the partition's log, in order. Records of kinds or versions that are not known are
  * skipped and counted (group_shard_stats). ERR_INVALID: not a batch of groups' records, or one of
- * its records is broken (err tells the last); the others were read. ERR_LIMIT: more than
- * memory_max_bytes and a quarter (so that what was taken once can be loaded). */
+ * its records is broken (err tells the last); the others were read. No memory limit
+ * applies to stored state. */
 int group_shard_load(struct group_shard *s, struct slice batch, struct err *err);
 /* All was read. Members start with a whole session timeout. */
 void group_shard_loaded(struct group_shard *s, int64_t now_ms);
@@ -262,15 +280,19 @@ enum group_entry_kind {
     GROUP_ENTRY_OFFSETS = RECORD_TRANSACTION_OFFSETS,
     GROUP_ENTRY_QUEUE = RECORD_QUEUE
 };
-/* While the shard loads: forgets the transactional IDs and their pending offsets so far. */
+/* While the shard loads: forgets the pending offsets of transactions so far. */
 void group_entry_forget_transactions(struct group_shard *s);
 /* value NULL: it goes. Returns the number of its record. */
 uint64_t group_entry_put(struct group_shard *s, enum group_entry_kind kind, struct slice name,
-                         struct slice value);
-/* Ask before what can be refused: is the log keeping up, and is there memory for so many bytes
- * more? Entries may take as much as groups, beside these. */
-bool group_entry_has_room(const struct group_shard *s, size_t more_bytes);
-size_t group_entry_max_bytes(const struct group_shard *s); /* of name and value */
+                         struct slice value, struct holder *holder);
+/* Ask before what can be refused: is the log keeping up, and is there memory for a new entry of
+ * this holder or, if that is NULL, for existing ones to grow? Entries may take as much memory as
+ * groups, beside these. */
+bool group_entry_has_room(struct group_shard *s, struct holder *holder, size_t more_bytes);
+size_t
+group_entry_memory_bytes(size_t bytes); /* of a queue's entry with a name and value so long */
+struct share *group_entry_memory(const struct group_shard *s); /* transactional IDs count in it */
+size_t group_entry_max_bytes(const struct group_shard *s);     /* of name and value */
 void group_entry_each(const struct group_shard *s, enum group_entry_kind kind,
                       void (*visit)(void *arg, struct slice name, struct slice value), void *arg);
 /* The number of the last record of any kind that is committed, and that is written. */
@@ -282,6 +304,15 @@ uint64_t group_shard_written(const struct group_shard *s);
 /* One reply: 0, NON_EMPTY_GROUP, GROUP_ID_NOT_FOUND, or a retriable one. */
 void group_delete(struct group_shard *s, const struct group_call *call, struct slice group_id,
                   int64_t now_ms, struct group_out *out);
+/* The holder of the group, or that of unknown state. The pointer is borrowed. */
+struct holder *group_holder(const struct group_shard *s, struct slice group_id);
+/* Notes that a queue of the group is in use. */
+void group_touch(struct group_shard *s, struct slice group_id);
+/* For how long the group has had no members, commits or workers, at least. Returns -1 if it is in
+ * use or does not exist. */
+int64_t group_unused_ms(const struct group_shard *s, struct slice group_id);
+/* Deletes such a group, without a reply. */
+void group_delete_unused(struct group_shard *s, struct slice group_id, int64_t now_ms);
 /* *resp is filled, arrays in `a`. Not known: state "Dead" and no error, as Kafka up to version 5.
  */
 void group_describe(const struct group_shard *s, struct slice group_id, struct arena *a,
@@ -300,6 +331,7 @@ struct group_fact {
     int32_t generation;
     size_t members_n;
     size_t offsets_n;
+    struct slice holder, team; /* empty: unknown; none */
 };
 /* Facts are valid during the call. */
 void group_each(const struct group_shard *s, void (*visit)(void *arg, const struct group_fact *g),

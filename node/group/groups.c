@@ -14,19 +14,26 @@ struct group *group_find_consumers(const struct group_shard *s, struct slice id)
 
 uint64_t group_cost_bytes(struct slice id)
 {
-    return sizeof(struct group) + 2 * id.n + 64;
+    enum { MAPS = 5, PROTOCOL_BYTES = 64 }; /* of a group that has had members and offsets */
+    return heap_bytes(sizeof(struct group)) + heap_bytes(id.n) + heap_map_entry_bytes(id.n) +
+           MAPS * HEAP_MAP_BYTES + PROTOCOL_BYTES;
 }
 
-struct group *group_create(struct group_shard *s, struct slice id)
+struct group *group_create(struct group_shard *s, struct slice id, struct holder *holder)
 {
-    return group_has_room(s, group_cost_bytes(id)) ? group_add(s, id) : NULL;
+    holder = holder_or_nobody(s, holder);
+    return table_has_room(s, &s->group_memory, holder, group_cost_bytes(id))
+               ? group_add(s, id, holder)
+               : NULL;
 }
 
-struct group *group_add(struct group_shard *s, struct slice id)
+struct group *group_add(struct group_shard *s, struct slice id, struct holder *holder)
 {
     ASSERT(group_find(s, id) == NULL);
     struct group *g = MEM_NEW(struct group);
     g->shard = s;
+    g->holder = holder_ref(holder_or_nobody(s, holder));
+    holder_count(g->holder, USAGE_GROUPS, 1);
     g->id = slice_own(id.p ? id : SLICE_LIT(""));
     g->state_since_ms = group_time_ms(s);
     map_init(&g->offsets, s->groups.seed ^ 1);
@@ -56,8 +63,9 @@ void group_free(struct group *g)
     group_order_remove(g);
     *(g->prev ? &g->prev->next : &s->first) = g->next;
     *(g->next ? &g->next->prev : &s->last) = g->prev;
-    ASSERT(s->bytes >= g->bytes);
-    s->bytes -= g->bytes;
+    group_account(g, -(int64_t)g->bytes);
+    holder_count(g->holder, USAGE_GROUPS, -1);
+    holder_unref(g->holder);
     slice_disown(&g->id);
     mem_free(g);
 }

@@ -196,12 +196,13 @@ static int16_t join(struct beat *b)
 {
     struct group *g = group_find(b->shard, b->req->group_id);
     b->shard->stats.joins++;
-    if (g == NULL && (g = group_create(b->shard, b->req->group_id)) == NULL)
+    if (g == NULL && (g = group_create(b->shard, b->req->group_id, b->call->holder)) == NULL)
         return refuse(b, WIRE_E_COORDINATOR_NOT_AVAILABLE,
                       "the memory for groups is full (group-memory)");
     if (g->share.is)
         return refuse(b, WIRE_E_GROUP_ID_NOT_FOUND,
                       "a share group has this name; a consumer group needs its own");
+    group_note_user(g, b->call->holder, true);
     bool was_modern = g->modern != NULL;
     int16_t error = was_modern ? 0 : check_upgrade(b, g);
     if (!was_modern && !error)

@@ -13,6 +13,8 @@
 #include "base/mem.h"
 #include "group/group.h"
 #include "timer/deadline.h"
+#include "usage/heap.h"
+#include "usage/share.h"
 #include "wire/batch.h"
 #include "wire/error.h"
 
@@ -124,7 +126,10 @@ struct share_state {
 
 struct group {
     struct group_shard *shard;
-    struct slice id; /* owned */
+    struct slice id;       /* owned */
+    struct holder *holder; /* a reference */
+    uint64_t holder_seq;   /* of the last record that named the holder; 0: the next one does */
+    int64_t used_ms;       /* time of day of the last use that left no other trace */
     enum group_state state;
     int64_t state_since_ms;
     int32_t generation;
@@ -168,6 +173,13 @@ struct group {
     uint64_t priority;
 };
 
+/* The memory of the shard's groups, or of its entries. */
+struct table {
+    struct share *share;   /* owned */
+    const char *why;       /* for the log, when it is full */
+    int64_t assured_bytes; /* existing state may always grow up to this size */
+};
+
 struct group_shard {
     struct group_config config;
     int32_t index;
@@ -175,8 +187,11 @@ struct group_shard {
     int64_t now_ms;
     struct map groups; /* by id */
     struct group *first, *last;
-    struct group *ordered; /* root of the tree in order.c */
-    uint64_t bytes;        /* memory used */
+    struct group *ordered;       /* root of the tree in order.c */
+    struct account *own_account; /* owned; NULL: the configuration has one */
+    struct holder *nobody;       /* a reference; holds the state whose holder is unknown */
+    struct table group_memory, entry_memory;
+    uint64_t bytes; /* memory used by groups */
     uint64_t rng;
     struct deadlines sessions, pendings, rebalances, overdue;
     struct group_stats stats;
@@ -208,7 +223,8 @@ struct write_batch {
     struct note *note;                 /* owned; one for each record */
     size_t notes_n, notes_cap;
     uint64_t last_seq;
-    int64_t end_offset; /* after its last record; -1: not appended yet */
+    int64_t end_offset;   /* after its last record; -1: not appended yet */
+    int64_t memory_bytes; /* counted in the node's total */
 };
 
 /* The response that a classic member of a KIP-848 group gets when its record is committed. It is
@@ -258,7 +274,7 @@ struct entries {
     struct map by_key;
     TAILQ_HEAD(, entry) list; /* owned */
     struct entry *rewrite;    /* the next entry for a rewrite to examine */
-    uint64_t memory_bytes, live_bytes;
+    uint64_t live_bytes;
 };
 
 struct waiting_offsets {
@@ -276,6 +292,7 @@ struct assembly {
 };
 
 struct store {
+    struct group_shard *shard;
     struct write_batch *first, *last; /* owned */
     struct write_batch *waiting;      /* the first batch not yet taken */
     struct write_batch *spare;        /* owned; a few batches kept for reuse */
@@ -297,6 +314,7 @@ struct store {
     int64_t rewrite_base;       /* -1: nothing was appended since it began */
     int64_t rewritten;          /* -1: nothing new to report */
     struct cursor rewrite;
+    enum { REWRITE_IDS_FIRST, REWRITE_IDS_NEXT, REWRITE_IDS_DONE } rewrite_ids;
 
     struct cursor expiry;
     int64_t expiry_ms;  /* of the next step */
@@ -335,7 +353,27 @@ struct slice slice_own(struct slice s); /* a heap copy; NULL stays NULL */
 void slice_disown(struct slice *s);
 /* Adds to the memory charged to the group and its shard. `bytes` may be negative. */
 void group_account(struct group *g, int64_t bytes);
-bool group_has_room(const struct group_shard *s, uint64_t bytes);
+void memory_init(struct group_shard *s);
+void memory_free(struct group_shard *s);
+/* Assures running clients of some room beyond the present state and `bytes` more. */
+void table_assure(const struct group_shard *s, struct table *t, uint64_t bytes);
+/* May the holder add a new entry or, if it is NULL, may existing ones grow? Logs a refusal. */
+bool table_has_room(const struct group_shard *s, struct table *t, struct holder *holder,
+                    uint64_t bytes);
+bool group_has_room(struct group_shard *s, uint64_t bytes); /* for an existing group */
+/* Moves the group and its memory to another holder. NULL changes nothing. */
+void group_set_holder(struct group *g, struct holder *holder);
+/* Call for a client's request. The client becomes the holder if the group has none, or if it
+ * `joins` as the first member. */
+void group_note_user(struct group *g, struct holder *holder, bool joins);
+/* The holder that a record names, as a reference; NULL: none. */
+struct holder *record_holder(const struct group_shard *s, const struct wire_record *r);
+#define RECORD_HOLDER_HEADER "holder"
+
+static inline struct holder *holder_or_nobody(const struct group_shard *s, struct holder *holder)
+{
+    return holder ? holder : s->nobody;
+}
 
 /* ---- clock.c ---- */
 /* Corrects a wall-clock time read from the log, so that a wrong clock never expires an offset.
@@ -349,6 +387,7 @@ void clock_read_batch(struct group_shard *s,
 struct offset_row *row_find(const struct group *g, struct slice topic, int32_t partition);
 struct offset_row *row_create(struct group *g, struct slice topic, int32_t partition);
 uint64_t row_cost_bytes(struct slice topic);
+uint64_t metadata_bytes(struct slice metadata);
 /* Frees the row if it has no committed value and no pending records. */
 void row_drop_if_unused(struct offset_row *row);
 void row_free(struct offset_row *row);
@@ -468,9 +507,10 @@ struct group *group_find(const struct group_shard *s, struct slice id);
 /* The same for requests of consumer groups, to which a share group is unknown. */
 struct group *group_find_consumers(const struct group_shard *s, struct slice id);
 uint64_t group_cost_bytes(struct slice id);
-/* Returns NULL if the shard is full. */
-struct group *group_create(struct group_shard *s, struct slice id);
-struct group *group_add(struct group_shard *s, struct slice id); /* ignores the limit */
+/* Returns NULL if the shard has no room for a new group of this holder (NULL: unknown). */
+struct group *group_create(struct group_shard *s, struct slice id, struct holder *holder);
+/* The same, but ignores the limit. */
+struct group *group_add(struct group_shard *s, struct slice id, struct holder *holder);
 void group_free(struct group *g);
 /* Frees an empty group that has no offsets, records or waiters. Called at the end of requests. A
  * group whose deletion is pending stays until that is committed, and a join in the meantime
@@ -520,6 +560,7 @@ void write_await_late(struct group_shard *s, const struct group_call *call,
 /* Writes store.key and the value (NULL: a tombstone) as a record whose commit has no effect.
  * Returns its size. */
 size_t write_plain(struct group_shard *s, struct slice value);
+void write_entry(struct group_shard *s, struct slice value, const struct holder *holder); /* same */
 const struct write_wait *write_wait_first(const struct store *st); /* NULL: no waiters */
 struct write_wait write_wait_pop(struct store *st);
 int64_t write_deadline_ms(const struct store *st);
@@ -537,12 +578,15 @@ void write_check_invariants(const struct group_shard *s);
 bool modern_write_again(struct group *g, uint64_t after_seq, uint64_t *bytes);
 
 /* ---- entry.c ---- */
-int entry_load(struct group_shard *s, struct slice key, struct slice value, struct err *err);
+void entry_load(struct group_shard *s, const struct wire_record *r);
+struct holder *entry_holder(struct group_shard *s, enum group_entry_kind kind, struct slice name);
 void entry_rewrite_next(struct group_shard *s);
-void entry_free_all(struct entries *all);
+void entry_free_all(struct group_shard *s);
 
 /* ---- transaction.c: offsets that wait for the end of a transaction ---- */
-int16_t waiting_offsets_add(struct group_shard *s, const struct group_commit *c);
+int16_t waiting_offsets_add(struct group_shard *s, const struct group_commit *c,
+                            struct holder *holder);
+bool waiting_offsets_name_group(const struct group_shard *s, struct slice group);
 /* Drops offsets that a later commit superseded or that were deleted. NULL and -1 match all. */
 void waiting_offsets_drop(struct group_shard *s, struct slice group, struct slice topic,
                           int32_t partition);
@@ -620,6 +664,7 @@ void members_stored(struct group *g, int32_t generation, bool ok, struct group_o
 struct group_fact group_fact_of(const struct group *g);
 
 /* ---- offsets.c ---- */
+void group_write_deletion(struct group *g);
 void topics_gone_loaded(struct group_shard *s);
 void topics_gone_free(struct store *st);
 

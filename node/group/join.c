@@ -271,11 +271,12 @@ void group_join(struct group_shard *s, const struct group_call *call,
         return;
     }
     if (g == NULL)
-        g = group_create(s, req->group_id);
+        g = group_create(s, req->group_id, call->holder);
     if (g == NULL) {
         join_refuse_call(call, req->member_id, WIRE_E_COORDINATOR_NOT_AVAILABLE, out);
         return;
     }
+    group_note_user(g, call->holder, true);
     if (g->modern && g->members_n > 0) {
         struct member_about about = about_of(call, req, req->member_id);
         mixed_join(g, call, &about, req, out);

@@ -8,6 +8,11 @@ enum {
     GROUP_BATCHES_MAX = 2, /* under way at one time */
     GROUP_PENDING_MAX_BYTES = 8 << 20, /* records that wait; beyond it COORDINATOR_NOT_AVAILABLE */
     GROUP_PENDING_COMMITS_MAX_BYTES = 6 << 20, /* commits leave the rest to groups' own records */
+    GROUP_PENDING_ASSURED_BYTES = 256 << 10,   /* may wait even if the node's memory is full */
+    /* Running clients may use a sixteenth of the shard's limit, up to this size, beyond the state
+     * that was loaded or admitted, however much that is. */
+    GROUP_ASSURED_MAX_BYTES = 1 << 20,
+    GROUP_HOLDER_MAX_BYTES = 1024, /* a longer name is not stored */
     GROUP_ID_MAX_BYTES = 1024,
     GROUP_MEMBER_ID_MAX_BYTES = 512,
     GROUP_METADATA_MAX_BYTES = 4096,  /* of one committed offset (offset.metadata.max.bytes) */

@@ -9,10 +9,18 @@ static bool group_id_fits(struct slice id)
     return id.n <= GROUP_ID_MAX_BYTES;
 }
 
-static int load_full(const struct group_shard *s, struct err *err)
+/* Finds or adds the group. Only some of its records name its holder (write.c). */
+static struct group *group_of_record(struct group_shard *s, struct slice id,
+                                     const struct wire_record *r)
 {
-    return err_set(err, ERR_LIMIT, "the groups of this partition take more than %llu bytes",
-                   (unsigned long long)s->config.memory_max_bytes);
+    struct holder *holder = record_holder(s, r);
+    struct group *g = group_find(s, id);
+    if (g)
+        group_set_holder(g, holder);
+    else
+        g = group_add(s, id, holder);
+    holder_unref(holder);
+    return g;
 }
 
 static int load_offset_gone(struct group_shard *s, const struct wire_offset_commit_key *key)
@@ -37,17 +45,11 @@ static int64_t expiry(int64_t time_ms, int64_t commit_ms, int64_t expire_ms)
 }
 
 static int load_offset(struct group_shard *s, const struct wire_offset_commit_key *key,
-                       int16_t version, const struct wire_offset_commit_value *v, size_t record_n,
-                       struct err *err)
+                       int16_t version, const struct wire_offset_commit_value *v,
+                       const struct wire_record *r)
 {
-    struct group *g = group_find(s, key->group);
-    struct offset_row *row = g ? row_find(g, key->topic, key->partition) : NULL;
-    uint64_t need = v->metadata.n + (g ? 0 : group_cost_bytes(key->group)) +
-                    (row ? 0 : row_cost_bytes(key->topic));
-    if (!group_has_room(s, need))
-        return load_full(s, err);
-    if (g == NULL)
-        g = group_create(s, key->group);
+    struct group *g = group_of_record(s, key->group, r);
+    struct offset_row *row = row_find(g, key->topic, key->partition);
     if (row == NULL)
         row = row_create(g, key->topic, key->partition);
     bool expires = version == OFFSET_VERSION_EXPIRES && v->expire_timestamp >= v->commit_timestamp;
@@ -59,7 +61,7 @@ static int load_offset(struct group_shard *s, const struct wire_offset_commit_ke
         .metadata = v->metadata.n ? slice_own(v->metadata) : SLICE_NULL,
         .expires_ms = expires ? expiry(time_ms, v->commit_timestamp, v->expire_timestamp) : -1};
     row_set_committed(row, &value);
-    row_set_last(row, 0, false, record_n);
+    row_set_last(row, 0, false, r->bytes.n);
     return 0;
 }
 
@@ -75,27 +77,16 @@ static int load_group_gone(struct group_shard *s, const struct wire_group_metada
     return 0;
 }
 
-/* Members take more than their bytes: their rows, and each string's own block. */
-static uint64_t loaded_bytes(size_t value_n, size_t members_n)
-{
-    return 2 * value_n + members_n * (sizeof(struct member) + 256);
-}
-
 static int load_group(struct group_shard *s, const struct wire_group_metadata_key *key,
-                      const struct wire_group_metadata_value *v, struct slice bytes,
-                      size_t record_n, struct err *err)
+                      const struct wire_group_metadata_value *v, const struct wire_record *r,
+                      struct err *err)
 {
-    struct group *g = group_find(s, key->group);
-    uint64_t replaced = g ? loaded_bytes(g->record.n, g->members_n) : 0;
-    uint64_t need = loaded_bytes(bytes.n, (size_t)v->members_n);
-    need = need > replaced ? need - replaced : 0;
-    if (!group_has_room(s, need + (g ? 0 : group_cost_bytes(key->group))))
-        return load_full(s, err);
-    if (g == NULL)
-        g = group_create(s, key->group);
+    struct group *g = group_of_record(s, key->group, r);
     int rv = members_load(g, v, err);
     if (rv == 0)
-        group_set_record(g, bytes, record_n, 0);
+        group_set_record(g, r->value, r->bytes.n, 0);
+    if (g->share.is) /* the log does not show when workers last asked for records */
+        g->used_ms = group_time_ms(s);
     group_drop_if_unused(g);
     return rv;
 }
@@ -136,7 +127,7 @@ static int load_offset_record(struct group_shard *s, const struct wire_record *r
     const struct wire_offset_commit_value *v = value;
     if (v->metadata.n > INT16_MAX)
         return err_set(err, ERR_INVALID, "metadata of %zu bytes", v->metadata.n);
-    return load_offset(s, k, version, v, r->bytes.n, err);
+    return load_offset(s, k, version, v, r);
 }
 
 static int load_group_record(struct group_shard *s, const struct wire_record *r, struct err *err)
@@ -159,7 +150,7 @@ static int load_group_record(struct group_shard *s, const struct wire_record *r,
         s->stats.records_skipped += rv == 0;
         return rv;
     }
-    return load_group(s, k, value, r->value, r->bytes.n, err);
+    return load_group(s, k, value, r, err);
 }
 
 static int load_record(struct group_shard *s, const struct wire_record *r, struct err *err)
@@ -173,8 +164,9 @@ static int load_record(struct group_shard *s, const struct wire_record *r, struc
     if (kind == RECORD_MEMBER)
         return modern_load_record(s, r, err);
     if (kind == GROUP_ENTRY_TRANSACTION || kind == GROUP_ENTRY_OFFSETS || kind == GROUP_ENTRY_QUEUE)
-        return entry_load(s, r->key, r->value, err);
-    s->stats.records_skipped++;
+        entry_load(s, r);
+    else
+        s->stats.records_skipped++;
     return 0;
 }
 
@@ -198,8 +190,6 @@ static int load_records(struct group_shard *s, const struct wire_batch *b, struc
         if (rv == 0)
             continue;
         err_wrap(err, "offset %lld", (long long)wire_record_offset(b, &r));
-        if (rv == ERR_LIMIT)
-            return rv;
         broken = rv;
     }
     return rv != 0 ? rv : broken;

@@ -1,7 +1,8 @@
-/* Memory of groups: heap strings, and accounting against the limit. */
+/* Memory of groups: heap strings, their holders, and the limits. */
 #include "group/internal.h"
 
 #include "base/log.h"
+#include "base/minmax.h"
 
 struct slice slice_own(struct slice s)
 {
@@ -19,20 +20,107 @@ void slice_disown(struct slice *s)
     *s = SLICE_NULL;
 }
 
+/* ---- limits ---- */
+
+static void table_init(const struct group_shard *s, struct table *t, const char *why)
+{
+    t->why = why;
+    t->share = share_new(s->config.account, "group-memory",
+                         (int64_t)min_u64(s->config.memory_max_bytes, INT64_MAX));
+    if (s->config.memory)
+        share_nest(t->share, s->config.memory, 1);
+}
+
+void memory_init(struct group_shard *s)
+{
+    if (!s->config.account)
+        s->config.account = s->own_account = account_new(s->config.seed, NULL, NULL);
+    s->nobody = account_holder(s->config.account, SLICE_LIT(""));
+    table_init(s, &s->group_memory, "the memory for groups and offsets is full");
+    table_init(s, &s->entry_memory, "the memory for transactional IDs and queues is full");
+}
+
+void memory_free(struct group_shard *s)
+{
+    ASSERT(share_used(s->group_memory.share) == 0 && share_used(s->entry_memory.share) == 0);
+    share_free(s->group_memory.share);
+    share_free(s->entry_memory.share);
+    holder_unref(s->nobody);
+    if (s->own_account)
+        account_free(s->own_account);
+}
+
+/* Stored state is loaded whatever the limits, so a failover or a lower limit can leave a share
+ * beyond its reserves. Transactions and rebalances, which free what they take, must go on then. */
+void table_assure(const struct group_shard *s, struct table *t, uint64_t bytes)
+{
+    bytes += min_u64(s->config.memory_max_bytes / 16, GROUP_ASSURED_MAX_BYTES);
+    t->assured_bytes = share_used(t->share) + (int64_t)bytes;
+}
+
+bool table_has_room(const struct group_shard *s, struct table *t, struct holder *holder,
+                    uint64_t bytes)
+{
+    if (!s->loaded)
+        return true;
+    struct share *full = holder ? share_refuses(t->share, holder, (int64_t)bytes)
+                                : share_refuses_growth(t->share, (int64_t)bytes);
+    if (!full)
+        table_assure(s, t, bytes);
+    if (!full || (!holder && share_used(t->share) + (int64_t)bytes <= t->assured_bytes))
+        return true;
+    const struct holder *largest = holder_or_nobody(s, share_largest(full));
+    log_limit("group", share_name(full), t->why, LOG_I("most", share_limit(full)),
+              LOG_S("largest_holder", largest->name), LOG_I("held", share_held(full, largest)));
+    return false;
+}
+
+bool group_has_room(struct group_shard *s, uint64_t bytes)
+{
+    return table_has_room(s, &s->group_memory, NULL, bytes);
+}
+
+/* ---- holders ---- */
+
 void group_account(struct group *g, int64_t bytes)
 {
     ASSERT(bytes >= 0 || g->bytes >= (uint64_t)-bytes);
     g->bytes += (uint64_t)bytes;
     g->shard->bytes += (uint64_t)bytes;
+    share_add(g->shard->group_memory.share, g->holder, bytes);
 }
 
-bool group_has_room(const struct group_shard *s, uint64_t bytes)
+void group_set_holder(struct group *g, struct holder *holder)
 {
-    uint64_t max = s->config.memory_max_bytes;
-    if (!s->loaded) /* headroom, so that accepted state can always be loaded */
-        max += max / 4;
-    if (s->bytes + bytes > max)
-        log_limit("group", "group-memory", "a coordinator's memory for groups and offsets is full",
-                  LOG_I("most", max));
-    return s->bytes + bytes <= max;
+    int64_t bytes = (int64_t)g->bytes;
+    if (!holder || holder == g->holder)
+        return;
+    group_account(g, -bytes);
+    holder_count(g->holder, USAGE_GROUPS, -1);
+    holder_unref(g->holder);
+    g->holder = holder_ref(holder);
+    g->holder_seq = 0;
+    holder_count(holder, USAGE_GROUPS, 1);
+    group_account(g, bytes);
+}
+
+void group_note_user(struct group *g, struct holder *holder, bool joins)
+{
+    if (g->holder == g->shard->nobody || (joins && g->members_n == 0))
+        group_set_holder(g, holder);
+}
+
+struct holder *group_holder(const struct group_shard *s, struct slice group_id)
+{
+    const struct group *g = map_get(&s->groups, group_id);
+    return g ? g->holder : s->nobody;
+}
+
+struct holder *record_holder(const struct group_shard *s, const struct wire_record *r)
+{
+    struct slice name;
+    if (!wire_record_header_find(r, RECORD_HOLDER_HEADER, &name) || name.n == 0 ||
+        name.n > GROUP_HOLDER_MAX_BYTES || memchr(name.p, 0, name.n))
+        return NULL;
+    return account_holder(s->config.account, name);
 }

@@ -46,21 +46,15 @@ static void forget(struct store *st, struct slice key)
     mem_free(old);
 }
 
-static int put_aside(struct group_shard *s, struct slice key, struct slice value,
-                     size_t record_bytes, struct err *err)
+static void put_aside(struct store *st, struct slice key, struct slice value, size_t record_bytes)
 {
-    struct store *st = s->store;
     forget(st, key);
-    if (!group_has_room(s, st->aside_bytes + ASIDE_BYTES + key.n + value.n))
-        return err_set(err, ERR_LIMIT, "the groups of this partition take more than %llu bytes",
-                       (unsigned long long)s->config.memory_max_bytes);
     struct aside *a = mem_alloc(sizeof *a + value.n);
     a->record_bytes = record_bytes;
     a->n = value.n;
     memcpy(a->value, value.p, value.n);
     map_put(&st->aside, key, a);
     st->aside_bytes += ASIDE_BYTES + key.n + value.n;
-    return 0;
 }
 
 int modern_load_record(struct group_shard *s, const struct wire_record *r, struct err *err)
@@ -91,7 +85,8 @@ int modern_load_record(struct group_shard *s, const struct wire_record *r, struc
         return rv;
     if (!is_sound(key, value))
         return err_set(err, ERR_INVALID, "group %.*s: an invalid member", SLICE_FMT(key->group));
-    return put_aside(s, r->key, body, r->bytes.n, err);
+    put_aside(s->store, r->key, body, r->bytes.n);
+    return 0;
 }
 
 void modern_load_free(struct store *st)

@@ -81,9 +81,10 @@ static struct commit_need commit_weigh(const struct group *g, struct group_commi
         need.items_n++;
         need.record_bytes += record_offset_bytes(c->group_id, item->topic, item->metadata.n);
         if (row == NULL)
-            need.memory_bytes += row_cost_bytes(item->topic) + item->metadata.n;
+            need.memory_bytes += row_cost_bytes(item->topic) + metadata_bytes(item->metadata);
         else if (item->metadata.n > row->committed.metadata.n)
-            need.memory_bytes += item->metadata.n - row->committed.metadata.n;
+            need.memory_bytes +=
+                metadata_bytes(item->metadata) - metadata_bytes(row->committed.metadata);
     }
     if (g == NULL && need.items_n > 0)
         need.memory_bytes += group_cost_bytes(c->group_id);
@@ -116,6 +117,15 @@ static void commit_write(struct group *g, const struct group_commit *c)
     waiting_offsets_write(s);
 }
 
+static bool commit_has_room(struct group_shard *s, struct holder *creator,
+                            const struct commit_need *need)
+{
+    return write_has_room(s->store, need->record_bytes, GROUP_PENDING_COMMITS_MAX_BYTES) &&
+           (need->memory_bytes == 0 ||
+            table_has_room(s, &s->group_memory, creator,
+                           need->memory_bytes + s->store->waiting_offsets.reserved_bytes));
+}
+
 void group_offset_commit(struct group_shard *s, const struct group_call *call,
                          struct group_commit *c, int64_t now_ms, struct group_out *out)
 {
@@ -127,23 +137,25 @@ void group_offset_commit(struct group_shard *s, const struct group_call *call,
         group_answer(out, call, error, NULL);
         return;
     }
+    /* A restore or a link commits for somebody else, who becomes the holder later. */
+    struct holder *holder = holder_or_nobody(s, c->restores || c->is_copy ? NULL : call->holder);
     struct commit_need need = commit_weigh(g, c);
+    if (g && need.items_n > 0)
+        group_note_user(g, holder, false);
     if (need.record_bytes > GROUP_PENDING_COMMITS_MAX_BYTES)
         error = group_at_limit(WIRE_E_INVALID_COMMIT_OFFSET_SIZE, c->group_id,
                                "size of an offset commit", "the commit has too many bytes",
                                GROUP_PENDING_COMMITS_MAX_BYTES);
-    else if (!write_has_room(s->store, need.record_bytes, GROUP_PENDING_COMMITS_MAX_BYTES) ||
-             (need.memory_bytes > 0 &&
-              !group_has_room(s, need.memory_bytes + s->store->waiting_offsets.reserved_bytes)))
+    else if (!commit_has_room(s, g ? NULL : holder, &need))
         error = WIRE_E_COORDINATOR_NOT_AVAILABLE;
     else if (c->transactional && need.items_n > 0)
-        error = waiting_offsets_add(s, c);
+        error = waiting_offsets_add(s, c, holder);
     if (error != 0 || need.items_n == 0) {
         group_answer(out, call, error, NULL);
         return;
     }
     if (!c->transactional)
-        commit_write(g ? g : group_create(s, c->group_id), c);
+        commit_write(g ? g : group_add(s, c->group_id, holder), c);
     write_await(s, call);
 }
 
@@ -307,6 +319,19 @@ void topics_gone_free(struct store *st)
     st->gone = NULL;
 }
 
+void group_write_deletion(struct group *g)
+{
+    for (struct offset_row *row = g->first_row; row; row = row->next)
+        write_offset_gone(row);
+    waiting_offsets_drop(g->shard, g->id, SLICE_NULL, -1);
+    waiting_offsets_write(g->shard);
+    write_group_gone(g);
+    if (g->share.is) { /* the name is free for a group of any kind */
+        members_free(g);
+        members_init(g);
+    }
+}
+
 void group_delete(struct group_shard *s, const struct group_call *call, struct slice group_id,
                   int64_t now_ms, struct group_out *out)
 {
@@ -322,15 +347,7 @@ void group_delete(struct group_shard *s, const struct group_call *call, struct s
         group_answer(out, call, WIRE_E_GROUP_ID_NOT_FOUND, NULL);
         return;
     }
-    for (struct offset_row *row = g->first_row; row; row = row->next)
-        write_offset_gone(row);
-    waiting_offsets_drop(s, g->id, SLICE_NULL, -1);
-    waiting_offsets_write(s);
-    write_group_gone(g);
-    if (g->share.is) { /* the name is free for a group of any kind */
-        members_free(g);
-        members_init(g);
-    }
+    group_write_deletion(g);
     write_await(s, call);
 }
 

@@ -22,6 +22,7 @@ void group_shard_rewrite(struct group_shard *s)
     st->rewrite_base = -1;
     cursor_start(&st->rewrite, s);
     st->entries.rewrite = TAILQ_FIRST(&st->entries.list);
+    st->rewrite_ids = s->config.ids.repeat ? REWRITE_IDS_FIRST : REWRITE_IDS_DONE;
 }
 
 static void rewrite_one(struct store *st, uint64_t *bytes)
@@ -35,6 +36,23 @@ static void rewrite_one(struct store *st, uint64_t *bytes)
         write_offset_again(c->row);
     }
     *bytes += st->waiting_bytes - before;
+}
+
+static bool has_entries_left(const struct store *st)
+{
+    return st->entries.rewrite || st->rewrite_ids != REWRITE_IDS_DONE;
+}
+
+static void rewrite_entry(struct group_shard *s)
+{
+    const struct group_transactional_ids *ids = &s->config.ids;
+    struct store *st = s->store;
+    if (st->entries.rewrite)
+        entry_rewrite_next(s);
+    else if (ids->repeat(ids->arg, st->rewrite_ids == REWRITE_IDS_FIRST))
+        st->rewrite_ids = REWRITE_IDS_NEXT;
+    else
+        st->rewrite_ids = REWRITE_IDS_DONE;
 }
 
 void rewrite_step(struct group_shard *s)
@@ -55,13 +73,13 @@ void rewrite_step(struct group_shard *s)
         cursor_next(&st->rewrite);
     }
     uint64_t from = st->waiting_bytes;
-    for (size_t n = 0; n < GROUP_STEP_ROWS && !st->rewrite.group && st->entries.rewrite; n++) {
+    for (size_t n = 0; n < GROUP_STEP_ROWS && !st->rewrite.group && has_entries_left(st); n++) {
         if (st->waiting_bytes - from >= GROUP_REWRITE_STEP_BYTES ||
             !write_has_room(st, GROUP_RECORD_MAX_BYTES, GROUP_PENDING_COMMITS_MAX_BYTES))
             return;
-        entry_rewrite_next(s);
+        rewrite_entry(s);
     }
-    if (st->rewrite.group == NULL && st->entries.rewrite == NULL) {
+    if (st->rewrite.group == NULL && !has_entries_left(st)) {
         st->rewrite_last_seq = st->next_seq - 1;
         rewrite_committed(s);
     }

@@ -68,7 +68,9 @@ struct group_shard *group_shard_new(const struct group_config *config, int32_t i
     s->now_ms = now_ms;
     s->rng = config->seed;
     map_init(&s->groups, random_next(&s->rng));
+    memory_init(s);
     s->store = MEM_NEW(struct store);
+    s->store->shard = s;
     map_init(&s->store->aside, s->groups.seed ^ 3);
     s->store->next_seq = 1;
     map_init(&s->store->entries.by_key, s->groups.seed ^ 3);
@@ -89,7 +91,7 @@ void group_shard_free(struct group_shard *s)
     modern_load_free(s->store);
     pieces_load_end(s->store);
     waiting_offsets_free(s->store);
-    entry_free_all(&s->store->entries);
+    entry_free_all(s);
     while (s->first)
         group_free(s->first);
     map_free(&s->groups);
@@ -102,6 +104,7 @@ void group_shard_free(struct group_shard *s)
     bytes_free(&s->store->key);
     bytes_free(&s->store->value);
     bytes_free(&s->store->unpacked);
+    memory_free(s);
     mem_free(s->store);
     mem_free(s);
 }
@@ -115,8 +118,12 @@ void group_shard_loaded(struct group_shard *s, int64_t now_ms)
     bytes_free(&s->store->unpacked);
     s->store->expiry_ms = now_ms + GROUP_EXPIRE_EVERY_MS;
     s->store->time_off_ms = group_time_ms(s) - now_ms;
+    /* Members take several times as much memory as their records. */
+    table_assure(s, &s->group_memory, 16 * s->store->aside_bytes);
     members_loaded(s);
     waiting_offsets_loaded(s);
+    table_assure(s, &s->group_memory, s->store->waiting_offsets.reserved_bytes);
+    table_assure(s, &s->entry_memory, 0);
     topics_gone_loaded(s);
 }
 
@@ -165,7 +172,7 @@ void group_shard_stats(const struct group_shard *s, struct group_stats *out)
     for (const struct group *g = s->first; g; g = g->next)
         out->members += g->members_n;
     out->pending_records = st->waiting_n;
-    out->memory_bytes = s->bytes + st->waiting_bytes + st->entries.memory_bytes;
+    out->memory_bytes = s->bytes + st->waiting_bytes + (uint64_t)share_used(s->entry_memory.share);
 }
 
 uint64_t group_shard_live_bytes(const struct group_shard *s)
@@ -212,6 +219,7 @@ void group_shard_check_invariants(const struct group_shard *s)
         members_check_invariants(g);
     }
     ASSERT(groups == s->groups.n && bytes == s->bytes);
+    ASSERT(share_used(s->group_memory.share) == (int64_t)bytes);
     ASSERT(committed == s->stats.offsets && live_bytes == s->stats.live_bytes);
     write_check_invariants(s);
 }

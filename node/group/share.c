@@ -35,17 +35,24 @@ static bool is_unused(const struct group *g)
     return g->state == GROUP_EMPTY && g->live_n == 0 && g->pending.n == 0;
 }
 
-int16_t group_share_claim(struct group_shard *s, struct slice group_id, int64_t now_ms)
+int16_t group_share_claim(struct group_shard *s, struct slice group_id, struct holder *holder,
+                          int64_t now_ms)
 {
     s->now_ms = now_ms;
     struct group *g = group_find(s, group_id);
+    if (g && g->share.is && holder && g->holder == s->nobody) {
+        group_set_holder(g, holder);
+        write_group_again(g);
+    }
     if (g && g->share.is)
         return 0;
     if (g && !is_unused(g))
         return WIRE_E_GROUP_ID_NOT_FOUND;
     if (!write_has_room(s->store, record_bytes(group_id.n, 0), GROUP_PENDING_MAX_BYTES) ||
-        (g == NULL && (g = group_create(s, group_id)) == NULL))
+        (g == NULL && (g = group_create(s, group_id, holder)) == NULL))
         return WIRE_E_COORDINATOR_NOT_AVAILABLE;
+    group_set_holder(g, holder);
+    g->used_ms = group_time_ms(s);
     share_begin(g);
     write_group(g, false);
     return 0;
@@ -202,7 +209,8 @@ static int16_t identify(struct beat *b)
 {
     const struct wire_share_group_heartbeat_request *req = b->req;
     bool joins = req->member_epoch == EPOCH_JOIN;
-    int16_t error = joins ? group_share_claim(b->shard, req->group_id, b->shard->now_ms) : 0;
+    int16_t error =
+        joins ? group_share_claim(b->shard, req->group_id, b->call->holder, b->shard->now_ms) : 0;
     b->shard->stats.joins += joins;
     if (error)
         return refuse(b, error,
@@ -210,6 +218,8 @@ static int16_t identify(struct beat *b)
                           ? "a consumer group has this name; a share group needs its own"
                           : "the coordinator is at a limit (group-memory, or pending writes)");
     b->group = group_find(b->shard, req->group_id);
+    if (joins)
+        group_note_user(b->group, b->call->holder, true);
     if (b->group && b->group->share.is)
         b->member = map_get(&b->group->members, req->member_id);
     if (!joins && b->member == NULL)

@@ -22,9 +22,11 @@ void group_share_heartbeat(struct group_shard *s, const struct group_call *call,
 /* ShareGroupDescribe. Any other kind of group is GROUP_ID_NOT_FOUND. Texts point into the shard. */
 void group_share_describe(const struct group_shard *s, struct slice group_id, struct arena *a,
                           struct wire_share_group_describe_response_group *resp);
-/* Creates the share group unless it exists. Returns 0, GROUP_ID_NOT_FOUND if a consumer group with
- * members or offsets has the name, or COORDINATOR_NOT_AVAILABLE at a limit of the shard. */
-int16_t group_share_claim(struct group_shard *s, struct slice group_id, int64_t now_ms);
+/* Creates the share group for the holder (NULL: unknown), unless it exists. Returns 0,
+ * GROUP_ID_NOT_FOUND if a consumer group with members or offsets has the name, or
+ * COORDINATOR_NOT_AVAILABLE at a limit of the shard. */
+int16_t group_share_claim(struct group_shard *s, struct slice group_id, struct holder *holder,
+                          int64_t now_ms);
 /* Returns 0 for a share group without members, NON_EMPTY_GROUP or GROUP_ID_NOT_FOUND. */
 int16_t group_share_idle(const struct group_shard *s, struct slice group_id);
 /* Visits the members that are assigned the partition, or have no assignment yet. */

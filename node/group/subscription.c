@@ -18,8 +18,9 @@ enum {
  * therefore exceed the memory limit, for a log that was written under a larger one. */
 static bool has_room(const struct group *g, uint64_t bytes, bool held)
 {
-    const struct group_shard *s = g->shard;
-    return held ? s->bytes + bytes <= 4 * s->config.memory_max_bytes : group_has_room(s, bytes);
+    struct group_shard *s = g->shard;
+    uint64_t most = (uint64_t)s->group_memory.assured_bytes + 4 * s->config.memory_max_bytes;
+    return held ? s->bytes + bytes <= most : group_has_room(s, bytes);
 }
 
 /* ---- topics ---- */

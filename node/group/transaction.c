@@ -11,7 +11,8 @@ typedef struct wire_txn_offsets_value_item item;
 
 struct waiting {
     int64_t producer_id, number;
-    item *item; /* owned, including their strings */
+    struct holder *holder; /* a reference */
+    item *item;            /* owned, including their strings */
     size_t n, cap, bytes;
     bool changed;       /* since its entry was written */
     uint64_t until_seq; /* after commit: offsets are visible once this record is */
@@ -54,7 +55,15 @@ static size_t item_bytes(const item *i)
 
 static uint64_t item_reserves(const item *i)
 {
-    return row_cost_bytes(i->topic) + i->metadata.n;
+    return row_cost_bytes(i->topic) + metadata_bytes(i->metadata);
+}
+
+/* The item with its strings, and its place. */
+static uint64_t item_memory_bytes(const item *i)
+{
+    return 2 * sizeof *i + heap_bytes(i->group.n) + heap_bytes(i->topic.n) +
+           heap_bytes(i->metadata.n) + heap_map_entry_bytes(item_bytes(i)) +
+           heap_bytes(sizeof(size_t));
 }
 
 static void item_add(struct store *st, struct waiting *w, const item *from)
@@ -67,6 +76,7 @@ static void item_add(struct store *st, struct waiting *w, const item *from)
     i->metadata = slice_own(from->metadata.p ? from->metadata : SLICE_LIT(""));
     w->bytes += item_bytes(i);
     st->waiting_offsets.reserved_bytes += item_reserves(i);
+    share_add(st->shard->entry_memory.share, w->holder, (int64_t)item_memory_bytes(i));
     place_count(st, i, 1);
 }
 
@@ -83,6 +93,7 @@ static bool items_drop(struct store *st, struct waiting *w, struct slice group, 
         place_count(st, i, -1);
         w->bytes -= item_bytes(i);
         st->waiting_offsets.reserved_bytes -= item_reserves(i);
+        share_add(st->shard->entry_memory.share, w->holder, -(int64_t)item_memory_bytes(i));
         slice_disown(&i->group);
         slice_disown(&i->topic);
         slice_disown(&i->metadata);
@@ -94,6 +105,7 @@ static bool items_drop(struct store *st, struct waiting *w, struct slice group, 
 static void waiting_free(struct store *st, struct waiting *w)
 {
     items_drop(st, w, SLICE_NULL, SLICE_NULL, -1);
+    holder_unref(w->holder);
     mem_free(w->item);
     mem_free(w);
 }
@@ -103,11 +115,13 @@ static struct waiting *waiting_find(const struct store *st, int64_t producer_id)
     return map_get(&st->waiting_offsets.by_producer, slice_of(&producer_id, sizeof producer_id));
 }
 
-static struct waiting *waiting_new(struct store *st, int64_t producer_id, int64_t number)
+static struct waiting *waiting_new(struct store *st, int64_t producer_id, int64_t number,
+                                   struct holder *holder)
 {
     struct waiting *w = MEM_NEW(struct waiting);
     w->producer_id = producer_id;
     w->number = number;
+    w->holder = holder_ref(holder);
     map_put(&st->waiting_offsets.by_producer, slice_of(&w->producer_id, sizeof w->producer_id), w);
     return w;
 }
@@ -126,7 +140,7 @@ static uint64_t waiting_write(struct group_shard *s, const struct waiting *w, bo
         ASSERT(code == 0); /* all strings are bounded */
     }
     return group_entry_put(s, GROUP_ENTRY_OFFSETS, slice_of(name, sizeof name),
-                           lives ? bytes_slice(value) : SLICE_NULL);
+                           lives ? bytes_slice(value) : SLICE_NULL, w->holder);
 }
 
 static void shown_release(struct store *st, uint64_t until_seq)
@@ -141,23 +155,29 @@ static void shown_release(struct store *st, uint64_t until_seq)
 
 /* ---- commits ---- */
 
-int16_t waiting_offsets_add(struct group_shard *s, const struct group_commit *c)
+int16_t waiting_offsets_add(struct group_shard *s, const struct group_commit *c,
+                            struct holder *holder)
 {
     struct store *st = s->store;
     struct waiting *w = waiting_find(st, c->producer_id);
     struct slice group = c->group_id.p ? c->group_id : SLICE_LIT("");
     size_t bytes = 0;
+    uint64_t memory = 0;
+    shown_release(st, st->committed_seq);
     if (w && w->number != c->number) /* the previous transaction's marker will be resent */
         return WIRE_E_COORDINATOR_LOAD_IN_PROGRESS;
-    for (size_t k = 0; k < c->items_n; k++)
-        bytes += ITEM_BYTES + group.n + c->item[k].topic.n + c->item[k].metadata.n;
+    for (size_t k = 0; k < c->items_n; k++) {
+        item i = {.group = group, .topic = c->item[k].topic, .metadata = c->item[k].metadata};
+        bytes += item_bytes(&i);
+        memory += item_memory_bytes(&i);
+    }
     if ((w ? w->bytes : 0) + bytes > group_entry_max_bytes(s))
         return group_at_limit(WIRE_E_INVALID_COMMIT_OFFSET_SIZE, group, "offsets in a transaction",
                               "the transaction's offsets have too many bytes",
                               (int64_t)group_entry_max_bytes(s));
-    if (!group_entry_has_room(s, bytes))
+    if (!group_entry_has_room(s, NULL, memory + group_entry_memory_bytes(bytes)))
         return WIRE_E_COORDINATOR_NOT_AVAILABLE;
-    w = w ? w : waiting_new(st, c->producer_id, c->number);
+    w = w ? w : waiting_new(st, c->producer_id, c->number, holder);
     for (const struct group_commit_item *i = c->item; i != c->item + c->items_n; i++) {
         if (i->error)
             continue;
@@ -201,7 +221,7 @@ static void waiting_commit(struct group_shard *s, const struct waiting *w)
         const item *i = &w->item[k];
         struct group *g = group_find(s, i->group);
         struct offset_row *row = g ? row_find(g, i->topic, i->partition) : NULL;
-        g = g ? g : group_add(s, i->group);
+        g = g ? g : group_add(s, i->group, w->holder);
         write_offset(row ? row : row_create(g, i->topic, i->partition),
                      &(struct committed){.offset = i->offset,
                                          .leader_epoch = i->leader_epoch,
@@ -263,6 +283,17 @@ struct slice group_find_unstable(struct group_shard *s, struct slice topic)
     return group;
 }
 
+bool waiting_offsets_name_group(const struct group_shard *s, struct slice group)
+{
+    for (struct map_iter it = {0}; map_next(&s->store->waiting_offsets.by_producer, &it);) {
+        const struct waiting *w = it.value;
+        for (size_t k = 0; k < w->n; k++)
+            if (slice_eq(w->item[k].group, group))
+                return true;
+    }
+    return false;
+}
+
 /* ---- loading and freeing ---- */
 
 static void pending_load(void *arg, struct slice name, struct slice value)
@@ -278,7 +309,8 @@ static void pending_load(void *arg, struct slice name, struct slice value)
         return;
     }
     const struct wire_txn_offsets_value *v = decoded;
-    struct waiting *w = waiting_new(st, (int64_t)be64_get(name.p), v->number);
+    struct waiting *w = waiting_new(st, (int64_t)be64_get(name.p), v->number,
+                                    entry_holder(s, GROUP_ENTRY_OFFSETS, name));
     for (int32_t i = 0; i < v->items_n; i++)
         if (v->items[i].group.n <= GROUP_ID_MAX_BYTES &&
             v->items[i].topic.n <= GROUP_TOPIC_MAX_BYTES)

@@ -29,8 +29,17 @@ static struct write_batch *batch_new(struct store *st)
     return b;
 }
 
-static void batch_free(struct write_batch *b)
+/* Batches belong to no client, and count only in the node's total. */
+static void batch_count(const struct group_shard *s, struct write_batch *b, size_t bytes)
 {
+    if (s->config.memory)
+        share_add(s->config.memory, s->nobody, (int64_t)bytes - b->memory_bytes);
+    b->memory_bytes = (int64_t)bytes;
+}
+
+static void batch_free(const struct store *st, struct write_batch *b)
+{
+    batch_count(st->shard, b, 0);
     wire_batch_builder_free(&b->builder);
     mem_free(b->note);
     mem_free(b);
@@ -46,7 +55,7 @@ static void batch_drop_first(struct store *st)
     b->notes_n = 0;
     if (st->spares_n == SPARES_MAX || b->builder.records.cap > SPARE_MAX_BYTES ||
         b->notes_cap * sizeof *b->note > SPARE_MAX_BYTES) {
-        batch_free(b);
+        batch_free(st, b);
         return;
     }
     b->next = st->spare;
@@ -56,6 +65,9 @@ static void batch_drop_first(struct store *st)
 
 bool write_has_room(const struct store *st, uint64_t bytes, uint64_t max_bytes)
 {
+    struct share *total = st->shard->config.memory;
+    if (total && st->waiting_bytes > GROUP_PENDING_ASSURED_BYTES && share_refuses_growth(total, 0))
+        return false;
     return st->waiting_bytes + bytes <= max_bytes;
 }
 
@@ -65,27 +77,51 @@ static size_t batch_max(const struct group_config *config)
     return asked && asked < GROUP_BATCH_MAX_BYTES ? asked : GROUP_BATCH_MAX_BYTES;
 }
 
+/* Who holds the state in a record. The name is stored in a header, which earlier releases and
+ * Kafka's tools ignore. */
+struct naming {
+    const struct holder *holder; /* NULL: none is named */
+    /* The log starts at a batch, so one record of a group in each batch is enough. This is
+     * group.holder_seq, or NULL if the record must name the holder in any case. */
+    uint64_t *named_seq;
+};
+
+static struct naming naming_of(struct group *g, bool is_tombstone)
+{
+    if (is_tombstone) /* loading it may free the group */
+        g->holder_seq = 0;
+    return is_tombstone ? (struct naming){0} : (struct naming){g->holder, &g->holder_seq};
+}
+
 static struct note *batch_add(struct group_shard *s, struct slice key, struct slice value,
-                              size_t *record_n)
+                              struct naming by, size_t *record_n)
 {
     struct store *st = s->store;
     struct write_batch *b = st->waiting ? st->last : NULL;
-    if (b == NULL || WIRE_BATCH_HEADER_BYTES + b->builder.records.n + record_bytes(key.n, value.n) >
-                         batch_max(&s->config))
+    struct wire_record_header header = {SLICE_LIT(RECORD_HOLDER_HEADER),
+                                        by.holder ? by.holder->name : SLICE_NULL};
+    bool names = header.value.n > 0 && header.value.n <= GROUP_HOLDER_MAX_BYTES;
+    size_t bytes = record_bytes(key.n, value.n) + (names ? header.key.n + header.value.n + 3 : 0);
+    if (b == NULL || WIRE_BATCH_HEADER_BYTES + b->builder.records.n + bytes > batch_max(&s->config))
         b = batch_new(st);
+    names = names && (!by.named_seq || *by.named_seq < st->next_seq - b->notes_n);
+    if (names && by.named_seq)
+        *by.named_seq = st->next_seq;
     size_t before = b->builder.records.n;
-    wire_batch_builder_add(&b->builder, group_time_ms(s), key, value, NULL, 0);
+    wire_batch_builder_add(&b->builder, group_time_ms(s), key, value, &header, names ? 1 : 0);
     *record_n = b->builder.records.n - before;
     st->waiting_bytes += *record_n;
     st->waiting_n++;
     b->last_seq = st->next_seq++;
     MEM_ROOM(b->note, b->notes_n, b->notes_cap, 16);
+    batch_count(s, b, b->builder.records.cap + b->notes_cap * sizeof *b->note);
     struct note *n = &b->note[b->notes_n++];
     *n = (struct note){.kind = NOTE_REPEATED};
     return n;
 }
 
-static struct note *batch_add_pieces(struct group_shard *s, struct slice value, size_t *record_n)
+static struct note *batch_add_pieces(struct group_shard *s, struct slice value,
+                                     const struct holder *holder, size_t *record_n)
 {
     struct bytes key = {0}, piece = {0};
     struct note *last = NULL;
@@ -93,7 +129,8 @@ static struct note *batch_add_pieces(struct group_shard *s, struct slice value, 
     *record_n = 0;
     for (size_t at = 0, n; at < value.n; *record_n += n) {
         at = pieces_encode_value(value, at, batch_max(&s->config) / 8 * 7, &piece);
-        last = batch_add(s, bytes_slice(&key), bytes_slice(&piece), &n);
+        last = batch_add(s, bytes_slice(&key), bytes_slice(&piece),
+                         (struct naming){.holder = holder}, &n);
     }
     s->store->piece_seq = s->store->next_seq - 1;
     bytes_free(&key);
@@ -102,11 +139,13 @@ static struct note *batch_add_pieces(struct group_shard *s, struct slice value, 
 }
 
 /* st->key and the value become a record; its note is the caller's to fill. *record_n: its bytes. */
-static struct note *write_record(struct group_shard *s, struct slice value, size_t *record_n)
+static struct note *write_record(struct group_shard *s, struct slice value, struct naming by,
+                                 size_t *record_n)
 {
     struct slice key = bytes_slice(&s->store->key);
-    return pieces_are_needed(s, record_bytes(key.n, value.n)) ? batch_add_pieces(s, value, record_n)
-                                                              : batch_add(s, key, value, record_n);
+    return pieces_are_needed(s, record_bytes(key.n, value.n))
+               ? batch_add_pieces(s, value, by.holder, record_n)
+               : batch_add(s, key, value, by, record_n);
 }
 
 /* ---- what is written ---- */
@@ -114,8 +153,14 @@ static struct note *write_record(struct group_shard *s, struct slice value, size
 size_t write_plain(struct group_shard *s, struct slice value)
 {
     size_t n;
-    write_record(s, value, &n);
+    write_record(s, value, (struct naming){0}, &n);
     return n;
+}
+
+void write_entry(struct group_shard *s, struct slice value, const struct holder *holder)
+{
+    size_t n;
+    write_record(s, value, (struct naming){.holder = value.p ? holder : NULL}, &n);
 }
 
 static void write_row(struct offset_row *row, const struct committed *value)
@@ -129,7 +174,7 @@ static void write_row(struct offset_row *row, const struct committed *value)
         record_offset_value(&st->value, value);
         bytes = bytes_slice(&st->value);
     }
-    struct note *note = write_record(g->shard, bytes, &n);
+    struct note *note = write_record(g->shard, bytes, naming_of(g, !value), &n);
     note->kind = value ? NOTE_OFFSET : NOTE_OFFSET_GONE;
     note->row = row;
     if (value) {
@@ -155,7 +200,7 @@ void write_offset_gone(struct offset_row *row)
 static size_t write_group_record(struct group *g, struct slice value)
 {
     size_t n;
-    struct note *note = write_record(g->shard, value, &n);
+    struct note *note = write_record(g->shard, value, naming_of(g, !value.p), &n);
     note->kind = NOTE_GROUP;
     note->group = g;
     g->pending_n++;
@@ -179,7 +224,7 @@ void write_offset_again(struct offset_row *row)
     ASSERT(row->pending_n == 0 && row->has_committed);
     record_offset_key(&st->key, row->group->id, row->topic->name, row->partition);
     record_offset_value(&st->value, &row->committed);
-    write_record(row->group->shard, bytes_slice(&st->value), &n);
+    write_record(row->group->shard, bytes_slice(&st->value), naming_of(row->group, false), &n);
 }
 
 void write_group_again(struct group *g)
@@ -187,7 +232,7 @@ void write_group_again(struct group *g)
     struct store *st = g->shard->store;
     size_t n;
     record_group_key(&st->key, g->id);
-    write_record(g->shard, g->record, &n);
+    write_record(g->shard, g->record, naming_of(g, false), &n);
 }
 
 /* ---- who waits ---- */
@@ -237,7 +282,7 @@ void write_await_late(struct group_shard *s, const struct group_call *call,
 /* A record in pieces may exceed the limit on pending records, so the shard's memory bounds it. */
 static bool large_record_fits(const struct group *g, size_t record_n)
 {
-    const struct group_shard *s = g->shard;
+    struct group_shard *s = g->shard;
     size_t value_n = s->store->value.n;
     return record_n <= pieces_limit_bytes(s, GROUP_RECORD_MAX_BYTES) &&
            (value_n <= g->record.n || group_has_room(s, value_n - g->record.n)) &&
@@ -361,11 +406,11 @@ void write_free(struct group_shard *s)
             note_release(&b->note[i]);
             slice_disown(&b->note[i].value.metadata);
         }
-        batch_free(b);
+        batch_free(st, b);
     }
     for (struct write_batch *b = st->spare, *next; b; b = next) {
         next = b->next;
-        batch_free(b);
+        batch_free(st, b);
     }
 }
 

@@ -290,7 +290,7 @@ static void alter_begin(struct broker *b, struct request_row *row)
         }
     }
     if (any_valid) {
-        request->error = group_share_claim(c->shard, req->group_id, b->now_ms);
+        request->error = group_share_claim(c->shard, req->group_id, NULL, b->now_ms);
         if (!request->error)
             request->error = group_share_idle(c->shard, req->group_id);
         groups_called(b, c);

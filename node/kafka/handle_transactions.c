@@ -148,6 +148,14 @@ static void list_filters(struct listing *l)
               by_value);
 }
 
+static bool may_list_finished(const struct listing *l)
+{
+    const struct wire_list_transactions_request *req = l->row->request;
+    unsigned finished = state_bit(SLICE_LIT("Empty")) | state_bit(SLICE_LIT("CompleteCommit")) |
+                        state_bit(SLICE_LIT("CompleteAbort"));
+    return req->duration_filter < 0 && (!req->state_filters_n || (l->states & finished));
+}
+
 static void list_transactions_begin(struct broker *b, struct request_row *row)
 {
     struct listing l = {.b = b, .row = row, .resp = wire_list_transactions_response_default};
@@ -160,7 +168,7 @@ static void list_transactions_begin(struct broker *b, struct request_row *row)
         if (!c->transactions)
             l.resp.error_code = WIRE_E_COORDINATOR_LOAD_IN_PROGRESS;
     for (const struct coordinator *c = b->coordinators.first; c && !l.resp.error_code; c = c->next)
-        txn_each(c->transactions, list_one, &l);
+        (may_list_finished(&l) ? txn_each : txn_each_active)(c->transactions, list_one, &l);
     if (l.work > BROKER_TXN_PATTERN_WORK) {
         l.resp.error_code = WIRE_E_INVALID_REGULAR_EXPRESSION;
         l.resp.transaction_states_n = 0;

@@ -147,7 +147,7 @@ static int16_t abort_at_coordinator(struct broker *b, struct request_row *row,
     struct search s = {.marker = m};
     for (const struct coordinator *c = b->coordinators.first; c; c = c->next)
         if (c->transactions)
-            txn_each(c->transactions, match_ongoing, &s);
+            txn_each_active(c->transactions, match_ongoing, &s);
     if (!s.id.p) /* the client looks up the coordinator and the state again */
         return WIRE_E_NOT_COORDINATOR;
     struct view_config producer = number_value(row, "producer_id", m->producer_id);

@@ -54,6 +54,7 @@ int16_t share_work_begin(const struct broker *b, struct request_row *row, struct
     work->group = work->ack.group = work->take.group = group;
     work->holder = work->take.holder = holder;
     work->settings = queue_settings_of(b, &share);
+    work->settings.client = arena_copy(&row->arena, row->conn->holder->name);
     work->may_renew = !share.value[SHARE_NO_RENEWAL];
     work->ack.principal = arena_copy(&row->arena, conn_principal(row->conn));
     work->ack.owner = work->take.owner = work;

@@ -36,6 +36,7 @@ int16_t transaction_call(struct broker *b, struct request_row *row, struct slice
                               .id = id,
                               .producer_id = producer_id,
                               .epoch = epoch,
+                              .holder = row->conn ? row->conn->holder : NULL,
                               .now = txn_now(b)};
     if (view_allows(b->view, FEATURE_TRANSACTIONS))
         return error ? error : find_unless_draining(b, row, id, c);

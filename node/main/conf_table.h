@@ -281,7 +281,7 @@ KEY("group-max-members", group_max_members, NUMBER, "10000", 1, 1000000, NULL,  
     "Maximum number of members in a group; additional members are rejected.")                      \
 KEY("group-memory", group_memory_bytes, SIZE, "64MiB", MIB(1), GIB(64), NULL,                      \
     "Memory limit for the groups of one partition of __consumer_offsets. When it is reached, "     \
-    "new group state is rejected.")                                                                \
+    "the largest holder can create no more. Transactional IDs and queues have as much again.")     \
 KEY("group-lag-interval", group_lag_ms, DURATION, "5s", 0, SECONDS(3600), NULL,                    \
     "How often a node measures the lag of the groups it coordinates, for metrics. 0: never.")      \
 KEY("client-telemetry-interval", client_telemetry_ms, DURATION, "30s", 0, SECONDS(300), NULL,      \

@@ -41,7 +41,8 @@ struct group_delete {
     struct group_delete *next;
     uint64_t id;
     struct bytes group;
-    void (*done)(void *arg, int16_t error);
+    struct broker_unused *unused; /* owned; may be NULL */
+    runtime_groups_done *done;
     void *arg;
 };
 

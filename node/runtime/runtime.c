@@ -574,11 +574,11 @@ void runtime_renew(struct runtime *rt, const struct runtime_tls *tls)
     runtime_ask_broker(rt, renew, r);
 }
 
-void runtime_delete_group(struct runtime *rt, struct slice group_id,
-                          void (*done)(void *arg, int16_t error), void *arg)
+void runtime_delete_groups(struct runtime *rt, struct slice group_id, struct broker_unused *unused,
+                           runtime_groups_done *done, void *arg)
 {
     struct group_delete *d = MEM_NEW(struct group_delete);
-    *d = (struct group_delete){.done = done, .arg = arg};
+    *d = (struct group_delete){.unused = unused, .done = done, .arg = arg};
     bytes_add_slice(&d->group, group_id);
     post(rt, MESSAGE_GROUP_DELETE, 0, d);
 }
@@ -586,6 +586,7 @@ void runtime_delete_group(struct runtime *rt, struct slice group_id,
 void group_delete_free(struct group_delete *d)
 {
     bytes_free(&d->group);
+    broker_unused_free(d->unused);
     mem_free(d);
 }
 

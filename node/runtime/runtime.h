@@ -127,10 +127,12 @@ void runtime_take_client(struct runtime *rt, int fd, struct slice peer,
  * begin from now on. Copied; from any thread. */
 void runtime_renew(struct runtime *rt, const struct runtime_tls *tls);
 
-/* Deletes a consumer group (copied) if this node coordinates it. done comes on the data thread with
- * the error of EFFECT_GROUP_DONE; not when the thread ends meanwhile. */
-void runtime_delete_group(struct runtime *rt, struct slice group_id,
-                          void (*done)(void *arg, int16_t error), void *arg);
+/* Deletes a consumer group (copied) if this node coordinates it, or carries out `unused` (taken)
+ * if that is not NULL. done comes on the data thread with the error of EFFECT_GROUP_DONE; not when
+ * the thread ends meanwhile. */
+typedef void runtime_groups_done(void *arg, int16_t error, const struct broker_unused *unused);
+void runtime_delete_groups(struct runtime *rt, struct slice group_id, struct broker_unused *unused,
+                           runtime_groups_done *done, void *arg);
 
 /* Stops in order within grace_ms. Nothing acknowledged is lost either way. Answers and views that
  * still come are thrown away. */

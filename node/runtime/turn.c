@@ -50,8 +50,10 @@ static void give_broker(struct broker *b, const struct inbox_message *m)
 
 static void begin_delete(struct runtime *rt, struct group_delete *d)
 {
-    struct event ev = {
-        .kind = EVENT_GROUP_DELETE, .id = ++rt->deletes_n, .group = bytes_slice(&d->group)};
+    struct event ev = {.kind = EVENT_GROUP_DELETE,
+                       .id = ++rt->deletes_n,
+                       .group = bytes_slice(&d->group),
+                       .unused = d->unused};
     d->id = ev.id;
     d->next = rt->deletes;
     rt->deletes = d;
@@ -66,7 +68,7 @@ static void end_delete(struct runtime *rt, const struct effect *fx)
     if (!d)
         return;
     *at = d->next;
-    d->done(d->arg, fx->error);
+    d->done(d->arg, fx->error, d->unused);
     group_delete_free(d);
 }
 

@@ -1,6 +1,8 @@
 /* The coordinator's lifecycle, timeouts and reporting. */
 #include "txn/internal.h"
 
+#include "base/minmax.h"
+
 #define ID_OF(node, field) ((struct txn_id *)((char *)(node)-offsetof(struct txn_id, field)))
 
 struct txn_coordinator *txn_coordinator_new(const struct txn_coordinator_config *config)
@@ -8,6 +10,8 @@ struct txn_coordinator *txn_coordinator_new(const struct txn_coordinator_config 
     struct txn_coordinator *c = MEM_NEW(struct txn_coordinator);
     c->config = *config;
     map_init(&c->ids, config->seed);
+    map_init(&c->tenants, config->seed);
+    c->expiry.earliest_ms = INT64_MAX;
     return c;
 }
 
@@ -26,6 +30,10 @@ void txn_coordinator_free(struct txn_coordinator *c)
     while (map_next(&c->ids, &it))
         id_free(c, it.value);
     doubters_wake(c);
+    tenants_free(c);
+    id_table_free(&c->table);
+    bytes_free(&c->expiry.after);
+    bytes_free(&c->repeated);
     map_free(&c->ids);
     deadlines_free(&c->timers);
     deadlines_free(&c->storing);
@@ -90,13 +98,14 @@ static void id_tick(struct txn_coordinator *c, struct txn_id *t)
         time_out(c, t);
     if (t->tidy_at_ms <= now_ms)
         tidy(c, t);
-    if (t->ending || t->open || t->expire_at_ms > now_ms) {
-        id_schedule(c, t);
+    bool is_due = !t->ending && !t->open && t->finish_at_ms <= now_ms;
+    if (is_due && t->tidy_at_ms == INT64_MAX && id_is_stored(c, t)) {
+        id_finish(c, t);
         return;
     }
-    c->config.put(c->config.arg, t->name, SLICE_NULL);
-    map_remove(&c->ids, t->name);
-    id_free(c, t);
+    if (is_due)
+        t->finish_at_ms = now_ms + TXN_TIDY_MS;
+    id_schedule(c, t);
 }
 
 void txn_coordinator_tick(struct txn_coordinator *c, struct txn_time now)
@@ -105,11 +114,17 @@ void txn_coordinator_tick(struct txn_coordinator *c, struct txn_time now)
     c->now = now;
     for (size_t n = 0; n < TXN_TICK_IDS && (d = deadlines_pop(&c->timers, now.now_ms)); n++)
         id_tick(c, ID_OF(d, timer));
+    expiry_tick(c);
 }
 
 int64_t txn_coordinator_deadline_ms(const struct txn_coordinator *c)
 {
-    return deadlines_next_ms(&c->timers);
+    return min_i64(deadlines_next_ms(&c->timers), expiry_deadline_ms(c));
+}
+
+uint64_t txn_coordinator_live_bytes(const struct txn_coordinator *c)
+{
+    return (uint64_t)c->live_bytes;
 }
 
 /* ---- reporting ---- */
@@ -129,8 +144,17 @@ static struct txn_fact fact_of(const struct txn_id *t)
                              .started_ms = t->open || t->ending ? t->started_ms : -1};
 }
 
-void txn_each(const struct txn_coordinator *c, void (*visit)(void *arg, const struct txn_fact *f),
-              void *arg)
+static struct txn_fact fact_of_finished(const struct txn_coordinator *c, struct slice name,
+                                        struct slice packed)
+{
+    struct finished f = finished_unpack(c, packed);
+    struct txn_id t = {.name = name};
+    id_set_fields(&t, &f.record);
+    return fact_of(&t);
+}
+
+void txn_each_active(const struct txn_coordinator *c,
+                     void (*visit)(void *arg, const struct txn_fact *f), void *arg)
 {
     struct map_iter it = {0};
     while (map_next(&c->ids, &it)) {
@@ -139,16 +163,29 @@ void txn_each(const struct txn_coordinator *c, void (*visit)(void *arg, const st
     }
 }
 
+void txn_each(const struct txn_coordinator *c, void (*visit)(void *arg, const struct txn_fact *f),
+              void *arg)
+{
+    txn_each_active(c, visit, arg);
+    for (struct id_cursor at = {0}; id_table_next(&c->table, &at);) {
+        if (at.value.n == 0)
+            continue;
+        struct txn_fact fact = fact_of_finished(c, at.name, at.value);
+        visit(arg, &fact);
+    }
+}
+
 bool txn_describe(const struct txn_coordinator *c, struct slice id, struct arena *a,
                   struct txn_fact *fact, struct txn_partition **partition, size_t *n)
 {
     const struct txn_id *t = map_get(&c->ids, id);
-    if (!t)
+    struct slice packed = id_table_get(&c->table, id);
+    if (!packed.p)
         return false;
-    *fact = fact_of(t);
-    *partition = arena_zalloc(a, t->places_n, sizeof **partition);
+    *fact = t ? fact_of(t) : fact_of_finished(c, id, packed);
+    *partition = arena_zalloc(a, t ? t->places_n : 0, sizeof **partition);
     *n = 0;
-    for (size_t i = 0; i < t->places_n; i++)
+    for (size_t i = 0; t && i < t->places_n; i++)
         if (t->open ? t->place[i].added : t->place[i].unmarked)
             (*partition)[(*n)++] = t->place[i].at;
     return true;
@@ -158,7 +195,7 @@ void txn_coordinator_stats(const struct txn_coordinator *c, struct txn_stats *ou
 {
     struct map_iter it = {0};
     *out = c->stats;
-    out->ids = c->ids.n;
+    out->ids = c->table.n;
     while (map_next(&c->ids, &it)) {
         const struct txn_id *t = it.value;
         out->open += t->open;
@@ -172,6 +209,8 @@ void txn_coordinator_check_invariants(const struct txn_coordinator *c)
     while (map_next(&c->ids, &it)) {
         const struct txn_id *t = it.value;
         size_t unmarked = 0;
+        struct slice packed = id_table_get(&c->table, t->name);
+        ASSERT(packed.p && packed.n == 0 && t->record.p);
         for (size_t i = 0; i < t->places_n; i++) {
             const struct place *p = &t->place[i];
             ASSERT(place_find(t, &p->at) == p && (!p->added || (p->listed && t->open)));

@@ -8,7 +8,11 @@
 #include "base/mem.h"
 #include "timer/deadline.h"
 #include "txn/coordinator.h"
+#include "txn/id_table.h"
+#include "usage/share.h"
 #include "wire/error.h"
+
+enum { TXN_VALUE_VERSION = 0 };
 
 /* The values of these enums are stored in records. */
 enum result { RESULT_NONE, RESULT_COMMIT, RESULT_ABORT };
@@ -31,8 +35,19 @@ struct place {
     bool sealed;       /* no leader accepts the previous one's batches */
 };
 
+struct tenant {
+    struct holder *holder; /* a reference */
+    size_t index;          /* in txn_coordinator.tenant */
+    int64_t ids, bytes;
+};
+
+/* An ID that has a transaction, or has just been used. */
 struct txn_id {
-    struct slice name; /* owned */
+    struct slice name;   /* owned */
+    struct slice record; /* owned; the value of its latest record */
+    int64_t written_ms;  /* of that record; wall clock */
+    struct tenant *tenant;
+    int64_t memory_bytes; /* counted for the tenant */
     int64_t producer_id, former_id;
     int16_t epoch, former_epoch; /* former_*: may request the current ID and epoch */
     int32_t timeout_ms;
@@ -49,7 +64,7 @@ struct txn_id {
     int64_t started_ms; /* wall clock */
     int64_t decided_ms; /* when `ending` began; INT64_MIN: under another coordinator */
     /* Deadlines on the now_ms clock; INT64_MAX: never. */
-    int64_t timeout_at_ms, tidy_at_ms, mark_at_ms, expire_at_ms;
+    int64_t timeout_at_ms, tidy_at_ms, mark_at_ms, finish_at_ms, expire_at_ms;
     int32_t mark_pause_ms;
     uint64_t needed;   /* record that must be stored before responding */
     uint64_t ended_by; /* the connection of the last EndTxn */
@@ -58,9 +73,33 @@ struct txn_id {
     struct deadline timer, storing; /* nodes in `timers` and `storing` (keyed by `needed`) */
 };
 
+/* Any other ID, unpacked. */
+struct finished {
+    struct wire_txn_state_value record;
+    struct tenant *tenant;
+    int64_t expire_at_ms;
+    uint64_t ended_by;
+    bool is_inherited; /* txn_id.inherited equals the number */
+};
+
+struct expiry {
+    bool is_scanning;
+    struct bytes after;  /* the last name that the scan has examined */
+    int64_t earliest_ms; /* no finished ID expires before this, once the scan has ended */
+    int64_t next_ms;     /* the earliest time of the next step */
+};
+
 struct txn_coordinator {
     struct txn_coordinator_config config;
-    struct map ids;
+    struct id_table table;  /* all IDs; the value is a packed struct finished, or empty */
+    struct map ids;         /* -> struct txn_id, for those with an empty value */
+    struct map tenants;     /* by the holder's name */
+    struct tenant **tenant; /* owned; NULL: an unused index */
+    size_t tenants_n, tenants_cap;
+    size_t tenants_unused; /* no lower index is unused */
+    struct expiry expiry;
+    struct bytes repeated; /* the last name that a rewrite has repeated */
+    int64_t live_bytes;
     struct deadlines timers, storing;
     uint64_t stored;
     /* The number of the pending record that, once stored, confirms that this coordinator still
@@ -80,9 +119,26 @@ static inline bool id_is_stored(const struct txn_coordinator *c, const struct tx
     return t->needed <= c->stored;
 }
 
+/* ---- tenants.c: the holders of IDs ---- */
+/* Finds or creates a tenant. A new one must be given an ID at once. */
+struct tenant *tenant_of(struct txn_coordinator *c, struct slice holder);
+/* Frees the tenant when it has no ID left. */
+void tenant_count(struct txn_coordinator *c, struct tenant *t, int64_t ids, int64_t bytes);
+void tenants_free(struct txn_coordinator *c);
+
 /* ---- state.c: transactional IDs and their records ---- */
-struct txn_id *id_new(struct txn_coordinator *c, struct slice name);
-void id_free(struct txn_coordinator *c, struct txn_id *t);
+struct txn_id *id_new(struct txn_coordinator *c, struct slice name, struct tenant *tenant);
+void id_free(struct txn_coordinator *c, struct txn_id *t); /* leaves `table` and `ids` alone */
+uint64_t id_memory_bytes(size_t name_bytes, size_t record_bytes, size_t places);
+void id_count_memory(struct txn_coordinator *c, struct txn_id *t);
+/* The ID's next record stores the change. */
+void id_set_holder(struct txn_coordinator *c, struct txn_id *t, const struct holder *holder);
+struct wire_txn_state_value id_record(const struct txn_id *t); /* without its partitions */
+/* Sets the fields that a finished ID has too. */
+void id_set_fields(struct txn_id *t, const struct wire_txn_state_value *v);
+/* The result is valid until the next call. */
+struct slice record_encode(struct txn_coordinator *c, const struct wire_txn_state_value *v);
+void id_keep_record(struct txn_coordinator *c, struct txn_id *t, struct slice value);
 void id_schedule(struct txn_coordinator *c, struct txn_id *t); /* call after changing a deadline */
 int16_t id_wait(struct txn_id *t, uint64_t request);
 void id_wake(struct txn_coordinator *c, struct txn_id *t);
@@ -92,6 +148,16 @@ struct place *place_new(struct txn_id *t, const struct txn_partition *at);
 void id_write(struct txn_coordinator *c, struct txn_id *t, bool needed);
 /* Schedules a rewrite of the ID's record, so that it matches the current state exactly. */
 void id_tidy_soon(struct txn_coordinator *c, struct txn_id *t);
+
+/* ---- finished.c: IDs without a transaction ---- */
+struct finished finished_unpack(const struct txn_coordinator *c, struct slice packed);
+void finished_put(struct txn_coordinator *c, struct slice name, const struct finished *f);
+void id_remove(struct txn_coordinator *c, struct slice name); /* of either kind; writes nothing */
+void id_finish(struct txn_coordinator *c, struct txn_id *t);  /* packs it, and frees `t` */
+/* Expands the ID if it is finished. Returns NULL if it does not exist. */
+struct txn_id *id_find(struct txn_coordinator *c, struct slice name);
+int64_t expiry_deadline_ms(const struct txn_coordinator *c);
+void expiry_tick(struct txn_coordinator *c);
 
 /* ---- ending.c: from the decision to the last marker ---- */
 void ending_begin(struct txn_coordinator *c, struct txn_id *t, enum ending ending,

@@ -36,7 +36,9 @@ enum {
     TXN_TIDY_MS = 100,
     TXN_MARK_AGAIN_MS = 100, /* a marker that is not confirmed is asked for again: doubling up to */
     TXN_MARK_AGAIN_MOST_MS = 800,
-    TXN_TICK_IDS = 1024, /* looked at in one step */
+    TXN_TICK_IDS = 1024,          /* looked at in one step */
+    TXN_EXPIRY_STEP_MS = 10,      /* between the steps of a scan for expired IDs */
+    TXN_EXPIRY_EVERY_MS = 600000, /* between two scans, at least */
     /* Whatever the clocks say, a new coordinator leaves an open transaction so long, and an id: */
     TXN_GRACE_MS = 10000,
     TXN_EXPIRY_LEAST_MS = 86400000,

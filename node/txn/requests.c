@@ -8,7 +8,20 @@ enum { ID_BYTES = 128, PLACE_BYTES = 24 }; /* approximate sizes in a record */
 
 static bool has_room(const struct txn_coordinator *c, size_t more_bytes)
 {
-    return c->config.has_room(c->config.arg, more_bytes);
+    return c->config.has_room(c->config.arg, NULL, more_bytes);
+}
+
+static struct slice holder_name(const struct txn_call *call)
+{
+    return call->holder ? call->holder->name : SLICE_LIT("");
+}
+
+static bool has_room_for_id(const struct txn_coordinator *c, const struct txn_call *call)
+{
+    struct holder *h = account_holder(c->config.account, holder_name(call));
+    bool has = c->config.has_room(c->config.arg, h, id_memory_bytes(call->id.n, ID_BYTES, 0));
+    holder_unref(h);
+    return has;
 }
 
 /* These errors are fatal to a producer, and a coordinator that has been replaced without knowing
@@ -21,7 +34,7 @@ static bool is_in_doubt(struct txn_coordinator *c, int16_t error)
         c->now.now_ms < c->confirmed_until_ms)
         return false;
     if (!c->confirming) /* write a tombstone for an impossible ID */
-        c->confirming = c->config.put(c->config.arg, SLICE_LIT(""), SLICE_NULL);
+        c->confirming = c->config.put(c->config.arg, SLICE_LIT(""), SLICE_NULL, NULL);
     return true;
 }
 
@@ -77,6 +90,7 @@ static int16_t init_raise(struct txn_coordinator *c, struct txn_id *t, const str
         init_take_id(t, init);
     else
         t->epoch++;
+    id_set_holder(c, t, call->holder);
     t->former_id = call->producer_id;
     t->former_epoch = call->epoch;
     t->timeout_ms = init->timeout_ms;
@@ -94,8 +108,8 @@ static int16_t init_raise(struct txn_coordinator *c, struct txn_id *t, const str
 static int16_t init_decide(struct txn_coordinator *c, const struct txn_call *call,
                            struct txn_init *init)
 {
-    struct txn_id *t = map_get(&c->ids, call->id);
     c->now = call->now;
+    struct txn_id *t = id_find(c, call->id);
     if (init->timeout_ms > c->config.timeout_max_ms)
         log_limit("txn", "transaction-max-timeout",
                   "the transaction timeout is too long: lower the producer's "
@@ -105,11 +119,11 @@ static int16_t init_decide(struct txn_coordinator *c, const struct txn_call *cal
     if (init->timeout_ms <= 0 || init->timeout_ms > c->config.timeout_max_ms)
         return WIRE_E_INVALID_TRANSACTION_TIMEOUT;
     if (!t) {
-        if (!has_room(c, call->id.n + ID_BYTES))
+        if (!has_room_for_id(c, call))
             return WIRE_E_COORDINATOR_NOT_AVAILABLE;
         if (init->unused_id < 0)
             return TXN_NEEDS_ID;
-        t = id_new(c, call->id);
+        t = id_new(c, call->id, tenant_of(c, holder_name(call)));
         init_take_id(t, init);
         t->former_id = call->producer_id;
         t->former_epoch = call->epoch;
@@ -145,10 +159,11 @@ static int16_t producer_refusal(const struct txn_id *t, int64_t producer_id, int
 static int16_t request_turn(struct txn_coordinator *c, struct txn_id *t,
                             const struct txn_call *call)
 {
-    c->now = call->now;
     int16_t error = producer_refusal(t, call->producer_id, call->epoch);
     if (error)
         return error;
+    if (t->tenant->holder->name.n == 0)
+        id_set_holder(c, t, call->holder);
     /* Requests do not identify their transaction. But a client that has ended one on a later
      * connection has abandoned this connection and all requests on it. */
     if (call->connection < t->ended_by)
@@ -197,7 +212,7 @@ static int16_t add_places(struct txn_coordinator *c, struct txn_id *t,
                   LOG_S("transactional_id", t->name), LOG_I("partitions", places));
         return WIRE_E_POLICY_VIOLATION;
     }
-    if (unlisted && !has_room(c, unknown * PLACE_BYTES))
+    if (unlisted && !has_room(c, unknown * (PLACE_BYTES + 2 * sizeof(struct place))))
         return WIRE_E_COORDINATOR_NOT_AVAILABLE;
     for (size_t i = 0; i < n; i++) {
         struct place *p = place_find(t, &partition[i]);
@@ -214,7 +229,8 @@ static int16_t add_places(struct txn_coordinator *c, struct txn_id *t,
 static int16_t add_decide(struct txn_coordinator *c, const struct txn_call *call,
                           const struct txn_partition *partition, size_t n)
 {
-    struct txn_id *t = map_get(&c->ids, call->id);
+    c->now = call->now;
+    struct txn_id *t = id_find(c, call->id);
     int16_t error = request_turn(c, t, call);
     if (error || (error = add_places(c, t, partition, n)))
         return error;
@@ -240,7 +256,8 @@ int16_t txn_add(struct txn_coordinator *c, const struct txn_call *call,
 
 static int16_t end_decide(struct txn_coordinator *c, const struct txn_call *call, bool commit)
 {
-    struct txn_id *t = map_get(&c->ids, call->id);
+    c->now = call->now;
+    struct txn_id *t = id_find(c, call->id);
     enum result wanted = commit ? RESULT_COMMIT : RESULT_ABORT;
     int16_t error = request_turn(c, t, call);
     if (error)
@@ -330,7 +347,7 @@ void txn_hear(struct txn_coordinator *c, const struct wire_txn_post *post, struc
     if (post->kind == TXN_CANCEL)
         cancel(c, post);
     else if (post->kind >= TXN_ASK && post->kind <= TXN_DOOM)
-        question_answer(c, t, post);
+        question_answer(c, id_find(c, post->transactional_id), post);
     else if (t && post->kind >= TXN_APPENDED && post->kind <= TXN_STORED_EMPTY)
         ending_hear(c, t, post);
 }

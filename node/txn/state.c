@@ -4,20 +4,45 @@
 #include "base/codec.h"
 #include "base/minmax.h"
 #include "txn/state_value.h"
+#include "usage/heap.h"
 
 #include <string.h>
 
-enum { VALUE_VERSION = 0 };
+enum { RECORD_OVERHEAD_BYTES = 40 }; /* of a record in a batch, beside its names and value */
 
-struct txn_id *id_new(struct txn_coordinator *c, struct slice name)
+static struct slice copy_of(struct slice s)
+{
+    return slice_of(memcpy(mem_alloc(s.n), s.p, s.n), s.n);
+}
+
+uint64_t id_memory_bytes(size_t name_bytes, size_t record_bytes, size_t places)
+{
+    return heap_bytes(sizeof(struct txn_id)) + heap_bytes(name_bytes) + heap_bytes(record_bytes) +
+           heap_map_entry_bytes(name_bytes) + id_table_entry_bytes(name_bytes, 0) +
+           heap_bytes(places * sizeof(struct place));
+}
+
+void id_count_memory(struct txn_coordinator *c, struct txn_id *t)
+{
+    int64_t bytes = (int64_t)id_memory_bytes(t->name.n, t->record.n, t->places_cap);
+    tenant_count(c, t->tenant, 0, bytes - t->memory_bytes);
+    t->memory_bytes = bytes;
+}
+
+struct txn_id *id_new(struct txn_coordinator *c, struct slice name, struct tenant *tenant)
 {
     struct txn_id *t = MEM_NEW(struct txn_id);
-    t->name = slice_of(mem_strndup((const char *)name.p, name.n), name.n);
+    t->name = copy_of(name);
+    t->tenant = tenant;
     t->former_id = t->inherited = t->started_ms = -1;
     t->former_epoch = -1;
     t->decided_ms = INT64_MIN;
     t->timeout_at_ms = t->tidy_at_ms = t->mark_at_ms = INT64_MAX;
+    t->finish_at_ms = c->now.now_ms + TXN_TIDY_MS;
     map_put(&c->ids, t->name, t);
+    id_table_put(&c->table, t->name, SLICE_LIT(""));
+    tenant_count(c, tenant, 1, 0);
+    c->live_bytes += (int64_t)(RECORD_OVERHEAD_BYTES + name.n);
     return t;
 }
 
@@ -26,15 +51,28 @@ void id_free(struct txn_coordinator *c, struct txn_id *t)
     id_wake(c, t);
     deadlines_remove(&c->timers, &t->timer);
     deadlines_remove(&c->storing, &t->storing);
+    tenant_count(c, t->tenant, -1, -t->memory_bytes);
+    c->live_bytes -= (int64_t)(RECORD_OVERHEAD_BYTES + t->name.n + t->record.n);
     mem_free((void *)t->name.p);
+    mem_free((void *)t->record.p);
     mem_free(t->place);
     mem_free(t);
+}
+
+void id_set_holder(struct txn_coordinator *c, struct txn_id *t, const struct holder *holder)
+{
+    struct tenant *former = t->tenant;
+    if (!holder || holder == former->holder)
+        return;
+    t->tenant = tenant_of(c, holder->name);
+    tenant_count(c, t->tenant, 1, t->memory_bytes);
+    tenant_count(c, former, -1, -t->memory_bytes);
 }
 
 /* While markers are outstanding, the timeout is checked only when they are resent. */
 void id_schedule(struct txn_coordinator *c, struct txn_id *t)
 {
-    int64_t own = t->ending ? t->mark_at_ms : t->open ? t->timeout_at_ms : t->expire_at_ms;
+    int64_t own = t->ending ? t->mark_at_ms : t->open ? t->timeout_at_ms : t->finish_at_ms;
     int64_t at = min_i64(own, t->tidy_at_ms);
     if (t->timer.place && t->timer.at_ms <= at)
         return; /* the earlier timer will reschedule it */
@@ -125,97 +163,68 @@ static bool places_encode(struct txn_id *t, struct arena *a, struct wire_txn_sta
     return spare;
 }
 
+struct wire_txn_state_value id_record(const struct txn_id *t)
+{
+    return (struct wire_txn_state_value){.producer_id = t->producer_id,
+                                         .epoch = t->epoch,
+                                         .former_id = t->former_id,
+                                         .former_epoch = t->former_epoch,
+                                         .timeout_ms = t->timeout_ms,
+                                         .number = t->number,
+                                         .open = t->open && !t->unsure,
+                                         .doomed = t->doomed,
+                                         .started_ms = t->started_ms,
+                                         .result = (int8_t)t->result,
+                                         .ending = (int8_t)t->ending,
+                                         .written_ms = t->written_ms};
+}
+
+void id_set_fields(struct txn_id *t, const struct wire_txn_state_value *v)
+{
+    t->producer_id = v->producer_id;
+    t->epoch = v->epoch;
+    t->former_id = v->former_id;
+    t->former_epoch = v->former_epoch;
+    t->timeout_ms = v->timeout_ms;
+    t->number = v->number;
+    t->result = (enum result)v->result;
+    t->written_ms = v->written_ms;
+}
+
+struct slice record_encode(struct txn_coordinator *c, const struct wire_txn_state_value *v)
+{
+    bytes_clear(&c->value);
+    bytes_add_be16(&c->value, TXN_VALUE_VERSION);
+    int code = wire_encode_data(WIRE_DATA_txn_state_value, TXN_VALUE_VERSION, v, &c->value);
+    ASSERT(code == 0);
+    return bytes_slice(&c->value);
+}
+
+void id_keep_record(struct txn_coordinator *c, struct txn_id *t, struct slice value)
+{
+    c->live_bytes += (int64_t)value.n - (int64_t)t->record.n;
+    mem_free((void *)t->record.p);
+    t->record = copy_of(value);
+    id_count_memory(c, t);
+}
+
 void id_write(struct txn_coordinator *c, struct txn_id *t, bool needed)
 {
-    struct wire_txn_state_value v = {.producer_id = t->producer_id,
-                                     .epoch = t->epoch,
-                                     .former_id = t->former_id,
-                                     .former_epoch = t->former_epoch,
-                                     .timeout_ms = t->timeout_ms,
-                                     .number = t->number,
-                                     .open = t->open && !t->unsure,
-                                     .doomed = t->doomed,
-                                     .started_ms = t->started_ms,
-                                     .result = (int8_t)t->result,
-                                     .ending = (int8_t)t->ending,
-                                     .written_ms = c->now.day_ms};
+    t->written_ms = c->now.day_ms;
+    struct wire_txn_state_value v = id_record(t);
     arena_reset(&c->arena);
     bool spare = places_encode(t, &c->arena, &v);
-    bytes_clear(&c->value);
-    bytes_add_be16(&c->value, VALUE_VERSION);
-    int code = wire_encode_data(WIRE_DATA_txn_state_value, VALUE_VERSION, &v, &c->value);
-    ASSERT(code == 0);
-    uint64_t number = c->config.put(c->config.arg, t->name, bytes_slice(&c->value));
+    id_keep_record(c, t, record_encode(c, &v));
+    uint64_t number = c->config.put(c->config.arg, t->name, t->record, t->tenant->holder);
     if (needed) {
         t->needed = number;
         if (!t->storing.place)
             deadlines_add(&c->storing, &t->storing, (int64_t)number);
     }
     t->tidy_at_ms = spare ? c->now.now_ms + TXN_TIDY_MS : INT64_MAX;
+    t->finish_at_ms = c->now.now_ms + TXN_TIDY_MS;
     t->expire_at_ms = c->now.now_ms + TXN_EXPIRY_DEFAULT_MS;
     id_schedule(c, t);
-}
-
-/* Returns the remainder of a period of `span_ms` that began at wall-clock time `began_ms`. In
- * case the clock is wrong, the result is at least min(least_ms, span_ms). */
-static int64_t left_ms(struct txn_time now, int64_t began_ms, int64_t span_ms, int64_t least_ms)
-{
-    int64_t passed = began_ms >= 0 && now.day_ms > began_ms ? now.day_ms - began_ms : 0;
-    return span_ms - min_i64(passed, span_ms - min_i64(least_ms, span_ms));
-}
-
-static void places_load(struct txn_id *t, const struct wire_txn_state_value *v)
-{
-    for (int32_t i = 0; i < v->places_n; i++) {
-        struct txn_partition at = {.partition = v->places[i].partition};
-        memcpy(at.topic, v->places[i].topic_id, sizeof at.topic);
-        if (place_find(t, &at))
-            continue;
-        struct place *p = place_new(t, &at);
-        p->listed = p->added = v->places[i].listed;
-        p->unmarked = t->ending && v->places[i].unmarked;
-        p->used = t->number;
-        t->open |= p->added;
-        t->unmarked_n += p->unmarked;
-    }
-}
-
-bool txn_coordinator_load(struct txn_coordinator *c, struct slice id, struct slice value,
-                          struct txn_time now)
-{
-    void *decoded;
-    c->now = now;
-    arena_reset(&c->arena);
-    if (value.n < 2 || be16_get(value.p) != VALUE_VERSION || map_get(&c->ids, id) ||
-        wire_decode_data(WIRE_DATA_txn_state_value, VALUE_VERSION,
-                         slice_of(value.p + 2, value.n - 2), &c->arena, &decoded, NULL))
-        return false;
-    const struct wire_txn_state_value *v = decoded;
-    if (v->producer_id < 0 || v->epoch < 0 || v->timeout_ms <= 0 || v->number < 0 ||
-        v->number > INT64_MAX / 2 || (uint8_t)v->result > RESULT_ABORT ||
-        (uint8_t)v->ending > ENDING_PROBE_FENCE || v->places_n > TXN_PARTITIONS_MAX)
-        return false;
-    struct txn_id *t = id_new(c, id);
-    t->producer_id = v->producer_id;
-    t->epoch = v->epoch;
-    t->former_id = v->former_id;
-    t->former_epoch = v->former_epoch;
-    t->timeout_ms = v->timeout_ms;
-    t->number = t->inherited = v->number;
-    t->result = (enum result)v->result;
-    t->ending = (enum ending)v->ending;
-    t->open = v->open;
-    places_load(t, v);
-    t->unsure = t->open && !v->open;
-    t->doomed = t->open && v->doomed;
-    t->started_ms = t->unsure ? now.day_ms : v->started_ms;
-    t->timeout_at_ms = now.now_ms + left_ms(now, t->started_ms, t->timeout_ms, TXN_GRACE_MS);
-    t->expire_at_ms =
-        now.now_ms + left_ms(now, v->written_ms, TXN_EXPIRY_DEFAULT_MS, TXN_EXPIRY_LEAST_MS);
-    t->mark_at_ms = t->ending ? now.now_ms : INT64_MAX;
-    t->mark_pause_ms = TXN_MARK_AGAIN_MS;
-    id_schedule(c, t);
-    return true;
 }
 
 bool txn_state_is_committing(const struct wire_txn_state_value *v)

@@ -37,6 +37,9 @@ writ_link(bench_broker USES world)
 # The coordinator of groups alone; run by hand: build/release/tests/bench/bench_group
 add_executable(bench_group EXCLUDE_FROM_ALL bench_group.c)
 writ_link(bench_group USES group wire base)
+# The memory of finished transactional IDs; likewise.
+add_executable(bench_transactional_ids EXCLUDE_FROM_ALL bench_transactional_ids.c)
+writ_link(bench_transactional_ids USES txn usage base)
 
 # The store over real files against the floor of the disk; run by hand on the disk in question:
 # build/release/tests/bench/bench_store DIR

@@ -58,7 +58,7 @@ ROOMS = {
     "formation": ("node", True, ["base"]),
     "objects": ("node", True, ["base"]),
     "queue": ("node", True, ["base", "timer"]),
-    "group": ("node", True, ["base", "timer", "wire"]),
+    "group": ("node", True, ["base", "timer", "usage", "wire"]),
     "broker": ("node", True, ["alarm", "base", "flows", "access", "schema", "sign", "sasl", "policy", "audit", "catalogue", "wire",
                               "log", "txn", "admit", "replica", "timer", "quota", "usage", "objects", "group", "queue", "tier"]),
     "kafka": ("node", True, ["base", "flows", "access", "policy", "catalogue", "wire", "log", "txn", "replica", "timer",

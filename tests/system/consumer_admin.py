@@ -1,4 +1,4 @@
-"""writ group reset and writ transaction list|abort, checked with kcat as the consumer and the producer."""
+"""writ group reset, writ transaction list|abort and writ delete unused, checked with kcat as the consumer and the producer."""
 import contextlib
 import json
 import os
@@ -113,6 +113,32 @@ def test_reset():
         assert consume(c, "billing", "orders") == ["0-4", "1-4"]
 
 
+def test_delete_unused():
+    with Cluster(*FLAGS, "--set", "groups-partitions=3") as c:
+        c.create("payments")
+        for run in range(3):
+            c.kcat("-P", "-t", "payments", "-X", f"transactional.id=run-{run}", stdin="x\n")
+            consume(c, f"run-{run}", "payments")
+        command = ["delete", "unused", "anonymous", "--for", "1s"]
+        with open_transaction(c, "open", "payments"), kcat(c, "-G", "run-0", "payments"):
+            def preview():
+                return c.writ(*command, check=False)
+
+            wait(lambda: "groups: 2," in (out := preview().stdout) and "transactional IDs: 3," in out, seen=preview)
+            assert "--accept loses-offsets" in writ(c, *command, code=1)
+            assert c.http("DELETE", "/v1/unused?principal=anonymous&for=1s")[0] == 422
+            assert "groups: 0" in writ(c, "delete", "unused", "anonymous", "--for", "1h")
+            assert "groups: 0" in writ(c, "delete", "unused", "ads", "--for", "1s")
+            writ(c, "delete", "unused", "anonymous", code=2)
+            assert "Deleted 2 groups and 3 transactional IDs" in writ(c, *command, "--accept", "loses-offsets")
+            assert [g["name"] for g in writ(c, "get", "groups", "-o", "json")] == ["run-0"]
+            assert [t["transactional_id"] for t in writ(c, "transaction", "list", "--all", "-o", "json")] == ["open"]
+        wait(lambda: [e["target"] for e in audited(c, "unused.delete")] == ["Principal/anonymous"])
+        c.call("kill", "2")
+        c.call("kill", "3")
+        assert "could not be examined (no response from node 2, 3)" in c.writ(*command, at=1, check=False).stderr
+
+
 def test_abort():
     with Cluster(*FLAGS) as c:
         c.create("payments")
@@ -182,6 +208,8 @@ def test_permissions_over_tls():
             assert "permission" in by("bob", "transaction", "abort", "secret", code=1)
             assert '"alter"' in by("bob", "transaction", "abort", "-t", "mine", "-p", "1", "--start-offset", "0", code=1)
             assert '"alter"' in by("vic", "transaction", "abort", "secret", code=1)
+            assert '"alter"' in by("vic", "delete", "unused", "bob", "--for", "1d", code=1)
+            assert "Deleted 0 groups" in by("otto", "delete", "unused", "bob", "--for", "1d", "--accept", "loses-offsets")
             by("otto", "transaction", "abort", "secret")
             wait(lambda: [e["principal"] for e in audited(n, "transaction.abort")] == ["otto"])
             wait(lambda: {e["action"] for e in writ(n, "audit", "--principal", "vic", "-o", "json")["items"]} >= {"OffsetCommit", "WriteTxnMarkers"},

@@ -130,7 +130,8 @@ static void coordinator_trim(struct broker *b, struct coordinator *c)
     if (start > plog_start_offset(p->log) && plog_delete_before(b->store, p->log, start, &err))
         log_event(LOG_ERROR, "groups", "old records are not dropped", LOG_I("partition", p->index),
                   LOG_T("why", err.msg));
-    uint64_t most = 4 * group_shard_live_bytes(c->shard);
+    uint64_t most =
+        4 * (group_shard_live_bytes(c->shard) + txn_coordinator_live_bytes(c->transactions));
     if (c->since_rewrite_bytes <= (most > BROKER_GROUP_LOG_BYTES ? most : BROKER_GROUP_LOG_BYTES))
         return;
     c->since_rewrite_bytes = 0;
@@ -164,8 +165,10 @@ struct load {
 static void load_reach_epoch(struct coordinator *c, int32_t epoch)
 {
     const struct history_change *failover = partition_failover(c->partition);
-    if (failover && c->loaded_epoch < failover->leader_epoch && epoch >= failover->leader_epoch)
+    if (failover && c->loaded_epoch < failover->leader_epoch && epoch >= failover->leader_epoch) {
         group_entry_forget_transactions(c->shard);
+        txn_shard_begin(c->broker, c);
+    }
     c->loaded_epoch = epoch;
 }
 
@@ -216,11 +219,19 @@ static void load_read_done(struct broker *b, struct broker_read *read, int statu
     coordinator_mark(b, c);
 }
 
+/* All coordinators that are loading do so in the same step, and so they share its work. */
+static uint32_t load_step_bytes(const struct broker *b)
+{
+    uint32_t n = 0;
+    for (const struct coordinator *c = b->coordinators.first; c; c = c->next)
+        n += c->state == COORDINATOR_LOADS;
+    return BROKER_GROUP_LOAD_BYTES / (n > 1 ? n : 1);
+}
+
 static void load_more(struct broker *b, struct coordinator *c, int64_t until)
 {
     struct err err = {0};
-    if (plog_read(b->store, c->partition->log, c->at, BROKER_GROUP_LOAD_BYTES, until, &c->range,
-                  &err)) {
+    if (plog_read(b->store, c->partition->log, c->at, load_step_bytes(b), until, &c->range, &err)) {
         coordinator_fail(b, c, err.msg);
         return;
     }
@@ -266,9 +277,9 @@ static void coordinator_loaded(struct broker *b, struct coordinator *c)
 {
     struct group_stats stats;
     load_reach_epoch(c, c->partition->leader_epoch);
+    txn_shard_loaded(b, c);
     group_shard_loaded(c->shard, b->now_ms);
     c->state = COORDINATOR_SERVES;
-    txn_shard_loaded(b, c);
     queue_shard_loaded(b, c);
     group_origins_loaded(b);
     coordinator_forget_gone(b, c);
@@ -328,8 +339,12 @@ void coordinator_begin(struct broker *b, struct coordinator *c)
     config.time = &b->group_time;
     config.keeps = keeps_topic;
     config.keeps_arg = b;
+    config.account = b->account;
+    config.memory = b->memory;
+    config.ids = txn_shard_hooks(c);
     groups_show_topics(b, &config);
     c->shard = group_shard_new(&config, p->index, b->now_ms);
+    txn_shard_begin(b, c);
     c->state = COORDINATOR_LOADS;
     c->began_ms = b->now_ms;
     c->loaded_epoch = -1;

@@ -23,6 +23,7 @@ struct coordinator {
     struct partition *partition;
     struct group_shard *shard;            /* owned; NULL: failed */
     struct txn_coordinator *transactions; /* owned; while it serves (txn_shard.h) */
+    struct txn_coordinator *loading_ids;  /* owned; the same, while it loads */
     struct queue_store *queues;           /* owned; while it serves (queue_shard.h) */
     TAILQ_HEAD(, queue_wait) queue_waits;
     struct {

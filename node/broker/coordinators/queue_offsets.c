@@ -231,7 +231,8 @@ static int16_t alter(struct broker *b, struct coordinator *c, struct queue_offse
                                          .partitions_n = old ? old->partitions_n : t->partitions_n,
                                          .ordered = old && old->ordered};
     }
-    if (!group_entry_has_room(c->shard, state.pages.n + 1))
+    if (!group_entry_has_room(c->shard, old ? NULL : group_holder(c->shard, state.name.group),
+                              group_entry_memory_bytes(state.pages.n)))
         return WIRE_E_COORDINATOR_NOT_AVAILABLE;
     state.head.leader_epoch = t->partition[item->partition].leader_epoch;
     memcpy(state.head.topic_id, t->id.bytes, sizeof state.head.topic_id);
@@ -267,7 +268,7 @@ void queue_offsets_begin(struct broker *b, struct queue_offsets *request)
     arena_init(&work->arena, 0);
     request->error = groups_find(b, request->group, false, &c);
     if (c && request->action == QUEUE_OFFSETS_ALTER)
-        request->error = queue_shard_claim(b, c, request->group);
+        request->error = queue_shard_claim(b, c, request->group, NULL);
     if (!c || request->error) {
         broker_timer_set(b, &work->timer, 0);
         return;

@@ -3,6 +3,7 @@
 #include "broker/queue_calls.h"
 #include "group/share.h"
 
+#include "base/codec.h"
 #include "base/log.h"
 
 enum {
@@ -128,7 +129,11 @@ void queue_shard_reopen(struct broker *b, struct coordinator *c)
 static void shard_put(void *arg, struct slice key, struct slice value)
 {
     const struct coordinator *c = arg;
-    (void)group_entry_put(c->shard, GROUP_ENTRY_QUEUE, key, value);
+    struct slice rest = key;
+    struct queue_name name = {0};
+    (void)queue_name_get(&rest, &name);
+    (void)group_entry_put(c->shard, GROUP_ENTRY_QUEUE, key, value,
+                          group_holder(c->shard, name.group));
 }
 
 static void shard_load(void *arg, struct slice key, struct slice value)
@@ -178,10 +183,11 @@ void queue_shard_loaded(struct broker *b, struct coordinator *c)
     queue_shard_reopen(b, c);
 }
 
-int16_t queue_shard_claim(struct broker *b, struct coordinator *c, struct slice group)
+int16_t queue_shard_claim(struct broker *b, struct coordinator *c, struct slice group,
+                          struct holder *holder)
 {
     coordinator_mark(b, c);
-    return group_share_claim(c->shard, group, b->now_ms);
+    return group_share_claim(c->shard, group, holder, b->now_ms);
 }
 
 /* ---- calls from leaders ---- */
@@ -220,11 +226,11 @@ static bool is_last_save(const struct peer_incoming *in, const struct view_topic
 /* Returns NULL after it has replied with an error. Tokens keep the state safe. The leader's epoch
  * is checked so that a deposed leader does not take the token from its successor. */
 static struct coordinator *call_accept(struct broker *b, struct peer_incoming *in,
-                                       struct queue_state *state)
+                                       struct slice payload, struct queue_state *state)
 {
     struct coordinator *c = NULL;
     int16_t error = WIRE_E_INVALID_REQUEST;
-    if (queue_state_get(in->payload, state))
+    if (queue_state_get(payload, state))
         error = groups_find(b, state->name.group, false, &c);
     if (!c) {
         peer_reply(b, in, error, SLICE_NULL);
@@ -232,12 +238,14 @@ static struct coordinator *call_accept(struct broker *b, struct peer_incoming *i
     }
     const struct topic_row *t = topic_by_id(b, state->head.topic_id);
     int32_t index = state->name.partition;
+    size_t growth = queue_store_growth(c->queues, state);
+    group_touch(c->shard, state->name.group);
     if (!t || index >= t->view->partitions_n)
         error = WIRE_E_UNKNOWN_TOPIC_OR_PARTITION;
     else if (t->view->partition[index].leader_epoch > state->head.leader_epoch &&
              !is_last_save(in, t->view, state))
         error = WIRE_E_FENCED_LEADER_EPOCH;
-    else if (!group_entry_has_room(c->shard, queue_store_growth(c->queues, state)))
+    else if (!group_entry_has_room(c->shard, NULL, growth ? group_entry_memory_bytes(growth) : 0))
         error = WIRE_E_COORDINATOR_NOT_AVAILABLE;
     if (error)
         peer_reply(b, in, error, SLICE_NULL);
@@ -273,11 +281,39 @@ static bool knows_history(const struct broker *b, const struct queue_state *want
            !history_is_pending(view_history(t, wanted->name.partition));
 }
 
+/* Removes the name of the client, which may precede the state (queue_calls.h). */
+static struct slice take_client(struct slice *payload)
+{
+    enum { HEAD_BYTES = 3 };
+    if (payload->n < HEAD_BYTES || payload->p[0] != 0 ||
+        be16_get(payload->p + 1) > payload->n - HEAD_BYTES)
+        return SLICE_NULL;
+    struct slice name = slice_of(payload->p + HEAD_BYTES, be16_get(payload->p + 1));
+    *payload = slice_from(*payload, HEAD_BYTES + name.n);
+    return memchr(name.p, 0, name.n) ? SLICE_NULL : name;
+}
+
+/* Every new queue is a new entry, also in an existing group, because a group without queues takes
+ * next to nothing. */
+static int16_t claim_for_open(struct broker *b, struct coordinator *c, struct slice group,
+                              struct slice client_name, size_t new_bytes)
+{
+    struct holder *client = client_name.n ? account_holder(b->account, client_name) : NULL;
+    struct holder *holder = group_holder(c->shard, group);
+    int16_t error = WIRE_E_COORDINATOR_NOT_AVAILABLE;
+    if (!new_bytes || group_entry_has_room(c->shard, holder->name.n || !client ? holder : client,
+                                           group_entry_memory_bytes(new_bytes)))
+        error = queue_shard_claim(b, c, group, client);
+    holder_unref(client);
+    return error;
+}
+
 void queue_shard_serve_open(struct broker *b, struct peer_incoming *in)
 {
+    struct slice payload = in->payload, client = take_client(&payload);
     struct queue_state wanted;
     struct bytes state = {0};
-    struct coordinator *c = call_accept(b, in, &wanted);
+    struct coordinator *c = call_accept(b, in, payload, &wanted);
     if (!c)
         return;
     const struct queue_head *head = queue_store_head(c->queues, &wanted.name);
@@ -285,8 +321,8 @@ void queue_shard_serve_open(struct broker *b, struct peer_incoming *in)
     bool exists = head && memcmp(head->topic_id, wanted.head.topic_id, sizeof head->topic_id) == 0;
     if (!exists && wanted.head.partitions_n == QUEUE_OPEN_EXISTING)
         error = QUEUE_E_NO_STATE;
-    else if (head ? knows_history(b, &wanted) : group_entry_has_room(c->shard, in->payload.n))
-        error = queue_shard_claim(b, c, wanted.name.group);
+    else if (!head || knows_history(b, &wanted))
+        error = claim_for_open(b, c, wanted.name.group, client, head ? 0 : payload.n);
     if (error) {
         peer_reply(b, in, error, SLICE_NULL);
         return;
@@ -320,7 +356,7 @@ static void reply_to_save(struct broker *b, struct coordinator *c, struct peer_i
 void queue_shard_serve_save(struct broker *b, struct peer_incoming *in)
 {
     struct queue_state save;
-    struct coordinator *c = call_accept(b, in, &save);
+    struct coordinator *c = call_accept(b, in, in->payload, &save);
     if (c && queue_store_save(c->queues, &save))
         reply_to_save(b, c, in, &save);
     else if (c)

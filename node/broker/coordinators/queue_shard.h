@@ -30,7 +30,8 @@ void queue_shard_reopen(struct broker *b, struct coordinator *c);
 /* Sends a one-way QUEUE_ASK to the leader of the queue's partition. */
 void queue_shard_tell_leader(struct broker *b, const struct queue_name *name, enum queue_ask ask);
 /* Makes the group a share group, unless it is another kind of group. Returns Kafka's error. */
-int16_t queue_shard_claim(struct broker *b, struct coordinator *c, struct slice group);
+int16_t queue_shard_claim(struct broker *b, struct coordinator *c, struct slice group,
+                          struct holder *holder);
 
 void queue_shard_serve_open(struct broker *b, struct peer_incoming *in);
 void queue_shard_serve_save(struct broker *b, struct peer_incoming *in);

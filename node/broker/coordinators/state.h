@@ -21,6 +21,7 @@ struct coordinators {
     struct group_out replies;       /* of one call into a shard; empty between calls */
     struct group_stats groups_gone; /* counters of coordinators that have ended */
     struct txn_stats txns_gone;
+    struct unused_scan *scans; /* owned list */
 };
 
 #endif

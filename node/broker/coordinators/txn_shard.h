@@ -1,11 +1,13 @@
-/* The transaction coordinator that accompanies a group coordinator. It stores its records as
- * entries in the group coordinator's shard, so both share one log and the code that loads,
- * writes and compacts it. */
+/* The transaction coordinator that accompanies a group coordinator. Its records pass through
+ * the group coordinator's shard, so both share one log and the code that loads, writes and
+ * compacts it. */
 #ifndef BROKER_COORDINATORS_TXN_SHARD_H
 #define BROKER_COORDINATORS_TXN_SHARD_H
 
 #include "broker/coordinators/groups.h"
 
+struct group_transactional_ids txn_shard_hooks(struct coordinator *c); /* for c->shard */
+void txn_shard_begin(struct broker *b, struct coordinator *c); /* forgets what has been loaded */
 void txn_shard_loaded(struct broker *b, struct coordinator *c);
 void txn_shard_drop(struct broker *b, struct coordinator *c);           /* waiting requests retry */
 void txn_stats_add(struct txn_stats *to, const struct txn_stats *from); /* counters only */

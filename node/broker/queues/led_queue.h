@@ -78,6 +78,7 @@ struct led_queue {
     LIST_ENTRY(led_queue) link; /* of the broker */
     struct led_queue *sibling;  /* of the partition */
     struct led_queue *marked_next;
+    struct holder *client; /* a reference; it counts in queues.open */
     struct partition *partition;
     struct queue_name name; /* in `text` */
     struct queue *core;     /* owned; NULL while it opens */

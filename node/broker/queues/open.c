@@ -192,6 +192,12 @@ static void open_request_put(struct broker *b, struct led_queue *q,
     memcpy(head.topic_id, p->topic->id.bytes, sizeof head.topic_id);
     q->seeks_start = start < 0 && !settings->must_exist;
     bytes_clear(&q->payload);
+    if (q->client->name.n > 0 && q->client->name.n <= GROUP_HOLDER_MAX_BYTES &&
+        view_allows(b->view, FEATURE_HOLDERS)) {
+        bytes_add_u8(&q->payload, 0);
+        bytes_add_be16(&q->payload, (uint16_t)q->client->name.n);
+        bytes_add_slice(&q->payload, q->client->name);
+    }
     queue_name_put(&q->payload, &q->name);
     queue_head_put(&q->payload, &head);
 }
@@ -346,22 +352,41 @@ static struct led_queue *led_queue_new(struct broker *b, struct partition *p, st
     return q;
 }
 
+static void set_client(struct broker *b, struct led_queue *q, struct slice name)
+{
+    if (q->client)
+        share_add(b->queues.open, q->client, -1);
+    holder_unref(q->client);
+    q->client = account_holder(b->account, name);
+    share_add(b->queues.open, q->client, 1);
+}
+
+static bool has_room_for_queue(struct broker *b, struct slice client_name)
+{
+    struct holder *client = account_holder(b->account, client_name);
+    bool has_room = !share_refuses(b->queues.open, client, 1);
+    holder_unref(client);
+    if (!has_room)
+        log_limit("queues", "queues", "too many groups take records from this node's partitions",
+                  LOG_I("most", QUEUES_MAX),
+                  LOG_S("largest_holder", share_largest(b->queues.open)->name));
+    return has_room;
+}
+
 static int16_t led_queue_open(struct broker *b, struct partition *p, struct slice group,
                               const struct queue_settings *settings)
 {
     if (group.n == 0 || group.n > GROUP_ID_MAX_BYTES)
         return WIRE_E_INVALID_GROUP_ID;
-    if (b->queues.n >= QUEUES_MAX) {
-        log_limit("queues", "queues", "too many groups take records from this node's partitions",
-                  LOG_I("most", QUEUES_MAX));
+    if (!has_room_for_queue(b, settings->client))
         return WIRE_E_COORDINATOR_NOT_AVAILABLE;
-    }
     struct queue_start_search search = {0};
     int64_t start = start_of(b, p, group, settings, &search);
     if (start < 0 && !p->tier && !search.has_begun)
         return WIRE_E_KAFKA_STORAGE_ERROR;
     struct led_queue *q = led_queue_new(b, p, group);
     q->search = search;
+    set_client(b, q, settings->client);
     open_request_put(b, q, settings, start);
     return 0;
 }
@@ -380,7 +405,10 @@ struct led_queue *led_queue_get(struct broker *b, struct partition *p, struct sl
     /* Workers that disagree would otherwise have the keys read again for each take. */
     if (q->settings.ordered && !settings->ordered)
         q->ordered_until_ms = b->now_ms + QUEUE_ORDERED_MS;
+    if (q->client->name.n == 0 && settings->client.n > 0)
+        set_client(b, q, settings->client);
     q->settings = *settings;
+    q->settings.client = SLICE_NULL;
     if (!settings->must_exist)
         q->has_worker = !view_group_webhook(b->view, group, q->name.topic);
     q->used_ms = b->now_ms;

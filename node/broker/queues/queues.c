@@ -19,6 +19,8 @@ static void led_queue_free(struct broker *b, struct led_queue *q)
     queue_letters_free(q);
     queue_releases_clear(&q->releases);
     queue_decoded_free(b, q);
+    share_add(b->queues.open, q->client, -1);
+    holder_unref(q->client);
     bytes_free(&q->payload);
     mem_free(q);
 }
@@ -48,8 +50,9 @@ static void led_queue_close(struct broker *b, struct led_queue *q, int16_t error
     led_queue_free(b, q);
 }
 
-void queues_init(struct queues *all)
+void queues_init(struct queues *all, struct account *account)
 {
+    all->open = share_new(account, "queues", QUEUES_MAX);
     TAILQ_INIT(&all->takes);
     TAILQ_INIT(&all->decoded);
 }
@@ -61,6 +64,7 @@ void queues_free(struct broker *b)
         q->partition->queues = NULL;
         led_queue_free(b, q);
     }
+    share_free(b->queues.open);
     mem_free(b->queues.reservation);
     bytes_free(&b->queues.last_saves);
     if (b->queues.codec)

@@ -9,7 +9,7 @@
 extern const struct queue_hooks queue_hooks;
 
 bool queues_step(struct broker *b); /* before a step ends; false if there was nothing to do */
-void queues_init(struct queues *all);
+void queues_init(struct queues *all, struct account *account);
 void queues_free(struct broker *b);           /* completes nothing */
 void queues_close_all(struct broker *b);      /* before the step ends */
 void queues_erasures_moved(struct broker *b); /* the view has a new step of an erasure */

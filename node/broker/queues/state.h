@@ -16,6 +16,7 @@ struct wire_codec_scratch;
 struct queues {
     LIST_HEAD(, led_queue) led; /* owned list */
     size_t n;
+    struct share *open; /* owned; counts them by client */
     /* What has something to do before the step ends. */
     struct led_queue *marked;
     TAILQ_HEAD(, queue_take) takes;

@@ -16,12 +16,13 @@ struct queue_settings {
     enum queue_start start;
     int64_t start_ms; /* for QUEUE_START_TIME: milliseconds since 1970 */
     int32_t lock_ms;
-    int32_t attempts;  /* share.delivery.count.limit, if the group sets it */
-    int32_t held_max;  /* share.partition.max.record.locks, if the group sets it */
-    bool committed;    /* read_committed */
-    bool ordered;      /* by key; a queue that is created with this keeps it */
-    bool keeps_trying; /* attempts are not limited */
-    bool must_exist;   /* the queue is not created; the part's error is then QUEUE_E_NO_STATE */
+    int32_t attempts;    /* share.delivery.count.limit, if the group sets it */
+    int32_t held_max;    /* share.partition.max.record.locks, if the group sets it */
+    bool committed;      /* read_committed */
+    bool ordered;        /* by key; a queue that is created with this keeps it */
+    bool keeps_trying;   /* attempts are not limited */
+    bool must_exist;     /* the queue is not created; the part's error is then QUEUE_E_NO_STATE */
+    struct slice client; /* borrowed; the holder's name (usage/account.h); empty: unknown */
 };
 
 struct queue_settings queue_settings_of(const struct broker *b, const struct view_share *share);

@@ -85,6 +85,7 @@ struct group_call row_group_call(struct request_row *row, uint32_t part)
         .request = row->id,
         .part = part,
         .version = row->header.api_version,
+        .holder = row->conn ? row->conn->holder : NULL,
         .client_id = client.p ? client : SLICE_LIT(""),
         .client_host = slice_str(arena_printf(&row->arena, "/%.*s", SLICE_FMT(peer))),
     };

@@ -10,6 +10,9 @@ void sessions_init(struct broker *b, const struct broker_seeds *seeds)
     txn_ids_init(&s->ids);
     s->quotas = quota_book_new(seeds->quotas);
     map_init(&s->shares, seeds->quotas ^ 1);
+    s->share_sessions = share_new(b->account, "share sessions", BROKER_SHARE_SESSIONS_MAX);
+    s->share_places =
+        share_new(b->account, "partitions in share sessions", BROKER_SHARE_PARTITIONS_MAX);
     s->logins = logins_new(&b->config, seeds->logins);
 }
 
@@ -28,6 +31,8 @@ void sessions_free(struct broker *b)
     access_seen_free(s->seen);
     quota_book_free(s->quotas);
     map_free(&s->shares);
+    share_free(s->share_sessions);
+    share_free(s->share_places);
     idmap_free(&s->conns);
     idmap_free(&s->rows);
     idmap_free(&s->misdirected);

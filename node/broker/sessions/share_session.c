@@ -34,7 +34,9 @@ void share_session_close(struct broker *b, struct share_session *s)
 {
     LIST_REMOVE(s, link);
     map_remove(&b->sessions.shares, s->key);
-    b->sessions.share_places_n -= s->places_n;
+    share_add(b->sessions.share_sessions, s->holder, -1);
+    share_add(b->sessions.share_places, s->holder, -(int64_t)s->places_n);
+    holder_unref(s->holder);
     mem_free(s->place);
     mem_free((void *)s->key.p);
     mem_free(s);
@@ -46,9 +48,10 @@ struct share_session *share_session_open(struct broker *b, struct conn *c, struc
     struct share_session *s = share_session_find(b, group, member);
     if (s)
         share_session_close(b, s);
-    if (b->sessions.shares.n >= BROKER_SHARE_SESSIONS_MAX) {
+    if (share_refuses(b->sessions.share_sessions, c->holder, 1)) {
         log_limit("broker", "share sessions", "the node has too many share sessions",
-                  LOG_I("most", BROKER_SHARE_SESSIONS_MAX));
+                  LOG_I("most", BROKER_SHARE_SESSIONS_MAX),
+                  LOG_S("largest_holder", share_largest(b->sessions.share_sessions)->name));
         return NULL;
     }
     uint8_t key[KEY_MAX_BYTES];
@@ -58,6 +61,8 @@ struct share_session *share_session_open(struct broker *b, struct conn *c, struc
     s->group = slice_of(s->key.p + KEY_LENGTH_BYTES, group.n);
     s->member = slice_of(s->group.p + group.n, member.n);
     map_put(&b->sessions.shares, s->key, s);
+    s->holder = holder_ref(c->holder);
+    share_add(b->sessions.share_sessions, s->holder, 1);
     attach(s, c);
     return s;
 }
@@ -74,14 +79,19 @@ void share_session_advance(struct share_session *s, struct conn *c)
 bool share_session_set(struct broker *b, struct share_session *s, const struct share_place *place,
                        uint32_t n)
 {
-    size_t all = b->sessions.share_places_n - s->places_n + n;
-    if (n > BROKER_SHARE_SESSION_PARTITIONS_MAX || all > BROKER_SHARE_PARTITIONS_MAX) {
+    struct share *all = b->sessions.share_places;
+    int64_t more = (int64_t)n - s->places_n;
+    if (n > BROKER_SHARE_SESSION_PARTITIONS_MAX ||
+        (more > 0 &&
+         (s->places_n ? share_refuses_growth(all, more) : share_refuses(all, s->holder, more)))) {
+        const struct holder *largest = share_largest(all);
         log_limit("broker", "partitions in share sessions",
                   "a share session, or all of them together, would have too many partitions",
-                  LOG_I("partitions", n), LOG_I("most", BROKER_SHARE_SESSION_PARTITIONS_MAX));
+                  LOG_I("partitions", n), LOG_I("most", BROKER_SHARE_SESSION_PARTITIONS_MAX),
+                  LOG_S("largest_holder", largest ? largest->name : SLICE_LIT("")));
         return false;
     }
-    b->sessions.share_places_n = all;
+    share_add(all, s->holder, more);
     if (n != s->places_n)
         s->place = mem_realloc(s->place, (n + 1) * sizeof *place);
     s->places_n = n;

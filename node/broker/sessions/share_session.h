@@ -20,6 +20,7 @@ struct share_session {
     /* Called when the connection is lost, before the session is freed. */
     void (*lost)(struct broker *b, const struct share_session *s);
     struct conn *conn;
+    struct holder *holder;          /* a reference */
     LIST_ENTRY(share_session) link; /* of the connection */
 };
 

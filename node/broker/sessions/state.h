@@ -48,7 +48,7 @@ struct sessions {
     struct deadlines deadlines;                    /* of rows */
     size_t fetch_sessions_n, fetch_sessions_bytes; /* of consumers */
     struct map shares;                             /* share sessions, by group and member */
-    size_t share_places_n;                         /* their partitions */
+    struct share *share_sessions, *share_places;   /* owned; count them, and their partitions */
 
     struct logins *logins;    /* owned */
     const void *credentials;  /* view_credentials_id when connections were last checked */

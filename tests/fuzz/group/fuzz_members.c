@@ -9,7 +9,7 @@ static struct group *load(struct group_shard *s, int16_t version, struct slice i
     arena_init(&a, 0);
     struct group *g = NULL;
     if (wire_decode_data(WIRE_DATA_group_metadata_value, version, in, &a, &v, &err) == 0) {
-        g = group_create(s, SLICE_LIT("g"));
+        g = group_create(s, SLICE_LIT("g"), NULL);
         int rc = members_load(g, v, &err);
         members_check_invariants(g);
         if (rc != 0)

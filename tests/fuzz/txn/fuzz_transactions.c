@@ -4,6 +4,7 @@
 #include "txn/outcomes.h"
 
 #include "base/check.h"
+#include "usage/share.h"
 
 static struct slice no_list(void *arg, int64_t offset)
 {
@@ -27,10 +28,16 @@ static void read_note(struct slice in)
     txn_outcomes_free(again);
 }
 
-static uint64_t put(void *arg, struct slice id, struct slice value)
+static uint64_t put(void *arg, struct slice id, struct slice value, struct holder *holder)
 {
-    (void)id, (void)value;
+    (void)id, (void)value, (void)holder;
     return ++*(uint64_t *)arg;
+}
+
+static bool has_room(void *arg, struct holder *holder, size_t more_bytes)
+{
+    (void)arg, (void)holder, (void)more_bytes;
+    return true;
 }
 
 static int32_t leader_epoch(void *arg, const uint8_t topic[16], int32_t partition)
@@ -44,9 +51,18 @@ static void read_record(struct slice in)
     struct txn_out out = {0};
     uint64_t written = 0;
     struct txn_time now = {0, 1000000};
-    struct txn_coordinator *c = txn_coordinator_new(&(struct txn_coordinator_config){
-        .out = &out, .arg = &written, .put = put, .leader_epoch = leader_epoch});
-    txn_coordinator_load(c, SLICE_LIT("a"), in, now);
+    struct account *account = account_new(1, NULL, NULL);
+    struct share *memory = share_new(account, "memory", INT64_MAX);
+    struct txn_coordinator *c =
+        txn_coordinator_new(&(struct txn_coordinator_config){.out = &out,
+                                                             .arg = &written,
+                                                             .account = account,
+                                                             .memory = memory,
+                                                             .put = put,
+                                                             .has_room = has_room,
+                                                             .leader_epoch = leader_epoch});
+    txn_coordinator_load(c, SLICE_LIT("a"), in, SLICE_LIT("h"), now);
+    txn_coordinator_loaded(c, now);
     for (int i = 0; i < 6 && txn_coordinator_deadline_ms(c) != INT64_MAX; i++) {
         now.now_ms = txn_coordinator_deadline_ms(c);
         txn_coordinator_tick(c, now);
@@ -54,6 +70,9 @@ static void read_record(struct slice in)
         txn_coordinator_check_invariants(c);
     }
     txn_coordinator_free(c);
+    ASSERT(share_used(memory) == 0);
+    share_free(memory);
+    account_free(account);
     txn_out_free(&out);
 }
 

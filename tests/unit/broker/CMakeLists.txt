@@ -31,6 +31,7 @@ writ_test(NAME broker_views SOURCES test_views.c USES world)
 writ_test(NAME broker_lease SOURCES test_lease.c USES world)
 writ_test(NAME broker_groups SOURCES test_groups.c USES world)
 writ_test(NAME broker_transactions SOURCES transactions/test_transactions.c USES world)
+writ_test(NAME broker_holders SOURCES transactions/test_holders.c USES world)
 writ_test(NAME broker_transactions_log SOURCES transactions/test_transactions_log.c USES world)
 writ_test(NAME broker_tier_copies SOURCES tier/test_copies.c USES world recover
           WRAP tierstore_new tierstore_execute tierstore_free)

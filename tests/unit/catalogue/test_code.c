@@ -126,6 +126,7 @@ static void fill_topic(struct request *r)
     case REQUEST_GROUP_RESET:
     case REQUEST_PERSONAL_READ:
     case REQUEST_TRANSACTION_ABORTED:
+    case REQUEST_UNUSED_DELETED:
         r->name = SLICE_LIT("Group/g");
         r->audit.value = settings;
         r->audit.values_n = 2;

@@ -1,6 +1,7 @@
 /* The lag's tables: what is behind by how much, the question to a leader and its answer, what is
  * known from the look before, and the bound on series. */
 #include "control/lag.h"
+#include "control/lag_division.h"
 
 #include "base/codec.h"
 #include "base/mem.h"
@@ -369,6 +370,43 @@ static void test_a_loss_is_noted_when_it_begins(void **state)
     lag_free(l);
 }
 
+/* The careless holder's groups come first. */
+static void add_two_holders(struct lag *l, int careless_groups, int32_t rows)
+{
+    uint32_t topic = lag_add_topic(l, SLICE_LIT("a"), id_a);
+    for (int i = 0; i < careless_groups + 20; i++) {
+        char name[32];
+        bool is_shop = i >= careless_groups;
+        (void)snprintf(name, sizeof name, "%d", is_shop ? careless_groups - i - 1 : i);
+        lag_set_holder(l, slice_str(is_shop ? "shop" : "ads"));
+        lag_add_group(l, slice_str(name), SLICE_LIT(""), "Empty", 0);
+        for (int32_t k = 0; k < (is_shop ? 200 : rows); k++)
+            lag_add_row(l, topic, k, 1, 0, 5);
+    }
+}
+
+static void test_one_holder_displaces_no_other(void **state)
+{
+    static const int careless[][2] = {{2500, 100}, {LAG_GROUPS_MAX + 1, 1}};
+    (void)state;
+    for (size_t i = 0; i < 2; i++) {
+        struct lag *first = lag_new(), *l = lag_new();
+        add_two_holders(first, careless[i][0], careless[i][1]);
+        lag_divide(l, first);
+        add_two_holders(l, careless[i][0], careless[i][1]);
+        lag_arrange(l);
+        assert_true(l->rows_n == LAG_ROWS_MAX || l->groups_n == LAG_GROUPS_MAX);
+        assert_ptr_equal(lag_find_group(l, SLICE_LIT("-20")), &l->group[19]);
+        for (uint32_t k = 0; k < 20; k++) {
+            const struct lag_group *g = &l->group[k];
+            assert_true(g->id.p[0] == '-' && g->rows_n == 200 && !g->is_folded);
+            assert_true(l->row[g->first_row].group == k && l->row[g->first_row].partition == 0);
+        }
+        lag_free(first);
+        lag_free(l);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -381,6 +419,7 @@ int main(void)
         cmocka_unit_test(test_uncommitted),
         cmocka_unit_test(test_health),
         cmocka_unit_test(test_series_are_bounded),
+        cmocka_unit_test(test_one_holder_displaces_no_other),
         cmocka_unit_test(test_a_webhook_that_has_another_topic),
         cmocka_unit_test(test_a_queue_is_at_risk_until_it_loses_records),
         cmocka_unit_test(test_a_loss_is_noted_when_it_begins),

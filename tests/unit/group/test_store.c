@@ -733,14 +733,11 @@ static void test_full_shard(void **state)
     settle(&f);
     assert_int_equal(answer(&f, again), 0);
 
-    /* Much less memory is not enough for this log. */
-    f.config.memory_max_bytes = 40 << 10;
-    struct group_shard *small = group_shard_new(&f.config, 0, f.now);
-    struct err err;
-    int rv = 0;
-    for (size_t i = 0; i < f.log.n && rv == 0; i++)
-        rv = group_shard_load(small, bytes_slice(&f.log.batch[i].bytes), &err);
-    assert_int_equal(rv, ERR_LIMIT);
+    /* Stored state is loaded whatever the limit. */
+    f.config.memory_max_bytes = 4 << 10;
+    struct group_shard *small = log_load(&f.log, &f.config, 0, f.log.end, f.now);
+    group_shard_stats(small, &st);
+    assert_int_equal(st.groups, n);
     group_shard_check_invariants(small);
     group_shard_free(small);
     close_fixture(&f);

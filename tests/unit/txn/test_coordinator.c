@@ -3,6 +3,7 @@
 #include "txn/coordinator.h"
 #include "txn/limits.h"
 
+#include "usage/share.h"
 #include "wire/error.h"
 
 #include <setjmp.h>
@@ -13,6 +14,8 @@
 
 struct play {
     struct txn_coordinator *c;
+    struct account *account;
+    struct share *memory;
     struct txn_out out;
     struct txn_call call;
     uint64_t written;
@@ -23,16 +26,17 @@ struct play {
 
 static const struct txn_partition place = {.partition = 3};
 
-static uint64_t put(void *arg, struct slice id, struct slice value)
+static uint64_t put(void *arg, struct slice id, struct slice value, struct holder *holder)
 {
     struct play *p = arg;
+    (void)holder;
     p->gone = id.n && !value.p;
     return ++p->written;
 }
 
-static bool has_room(void *arg, size_t bytes)
+static bool has_room(void *arg, struct holder *holder, size_t bytes)
 {
-    (void)arg, (void)bytes;
+    (void)arg, (void)holder, (void)bytes;
     return true;
 }
 
@@ -64,8 +68,12 @@ static void init(struct play *p)
 static void begin(struct play *p)
 {
     *p = (struct play){.call = {.id = SLICE_LIT("a"), .producer_id = -1, .epoch = -1}};
+    p->account = account_new(1, NULL, NULL);
+    p->memory = share_new(p->account, "memory", INT64_MAX);
     p->c = txn_coordinator_new(&(struct txn_coordinator_config){.timeout_max_ms = 1000,
                                                                 .out = &p->out,
+                                                                .account = p->account,
+                                                                .memory = p->memory,
                                                                 .arg = p,
                                                                 .put = put,
                                                                 .has_room = has_room,
@@ -76,6 +84,9 @@ static void begin(struct play *p)
 static void finish(struct play *p)
 {
     txn_coordinator_free(p->c);
+    assert_int_equal(share_used(p->memory), 0);
+    share_free(p->memory);
+    account_free(p->account);
     txn_out_free(&p->out);
 }
 
@@ -187,8 +198,9 @@ static void test_requests_in_doubt_are_bounded_and_woken_on_resignation(void **s
         assert_int_equal(add(&p), TXN_WAIT);
     assert_int_equal(add(&p), WIRE_E_COORDINATOR_NOT_AVAILABLE);
     txn_coordinator_free(p.c);
+    p.c = NULL;
     assert_int_equal(p.out.woken_n, TXN_DOUBTERS_MAX);
-    txn_out_free(&p.out);
+    finish(&p);
 }
 
 static void test_epochs_run_out(void **state)
@@ -226,6 +238,47 @@ static void test_a_deleted_topic_holds_nothing_up_and_ids_expire(void **state)
     finish(&p);
 }
 
+/* Lets the ID shrink. */
+static void rest(struct play *p)
+{
+    for (int i = 0; i < 4; i++, store(p)) {
+        p->call.now.now_ms += TXN_TIDY_MS;
+        txn_coordinator_tick(p->c, p->call.now);
+    }
+    assert_in_range(share_used(p->memory), 1, 64);
+}
+
+static void test_a_finished_id_still_fences_and_repeats_its_commit(void **state)
+{
+    struct play p;
+    (void)state;
+    begin(&p);
+    p.call.connection = 9;
+    commit_one(&p);
+    struct wire_txn_post heard = p.out.post[p.out.posts_n - 1];
+    heard.kind = TXN_STORED;
+    txn_hear(p.c, &heard, p.call.now);
+    rest(&p);
+    uint64_t written = p.written;
+    assert_int_equal(txn_end(p.c, &p.call, true), 0);
+    assert_int_equal(p.written, written);
+    rest(&p);
+    p.call.connection = 8; /* one that the client has abandoned */
+    assert_int_equal(add(&p), TXN_LATE);
+    p.call.connection = 9;
+    rest(&p);
+    struct txn_call zombie = p.call;
+    p.call.producer_id = p.call.epoch = -1;
+    init(&p);
+    assert_true(p.call.producer_id == zombie.producer_id && p.call.epoch == zombie.epoch + 1);
+    rest(&p);
+    zombie.now = p.call.now;
+    assert_int_equal(txn_end(p.c, &zombie, true), TXN_WAIT);
+    store(&p);
+    assert_int_equal(txn_end(p.c, &zombie, true), WIRE_E_PRODUCER_FENCED);
+    finish(&p);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -235,6 +288,7 @@ int main(void)
         cmocka_unit_test(test_a_replaced_one_fences_nobody_at_init_or_end),
         cmocka_unit_test(test_requests_in_doubt_are_bounded_and_woken_on_resignation),
         cmocka_unit_test(test_epochs_run_out),
+        cmocka_unit_test(test_a_finished_id_still_fences_and_repeats_its_commit),
         cmocka_unit_test(test_a_deleted_topic_holds_nothing_up_and_ids_expire),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

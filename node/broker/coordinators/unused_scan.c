@@ -1,0 +1,206 @@
+#include "broker/coordinators/unused_scan.h"
+
+#include "broker/coordinators/group_origins.h"
+#include "broker/coordinators/queue_offsets.h"
+#include "broker/coordinators/queue_shard.h"
+#include "broker/coordinators/txn_shard.h"
+#include "group/share.h"
+
+enum {
+    SCANS_MAX = 4,
+    STEP_ROWS = 4096,     /* IDs or offsets in one step */
+    GROUP_ROWS = 16,      /* a group costs as much as so many */
+    DELETE_MAX_MS = 1000, /* the node that gathers the responses waits 3 s */
+};
+
+struct unused_scan {
+    struct unused_scan *next;
+    struct broker_unused *request; /* borrowed */
+    uint64_t id;
+    int64_t until_ms;
+    int32_t partition; /* of the coordinator that is being examined */
+    enum { SCAN_FIRST_GROUP, SCAN_GROUPS, SCAN_IDS, SCAN_DONE } stage;
+    struct bytes after; /* the last name of this stage */
+    struct broker_timer timer;
+    struct queue_wait wait;
+};
+
+void broker_unused_free(struct broker_unused *u)
+{
+    if (!u)
+        return;
+    for (size_t i = 0; i < BROKER_UNUSED_EXAMPLES; i++) {
+        bytes_free(&u->groups.example[i]);
+        bytes_free(&u->ids.example[i]);
+    }
+    bytes_free(&u->who);
+    mem_free(u);
+}
+
+static void scan_free(struct broker *b, struct unused_scan *s)
+{
+    struct unused_scan **at = &b->coordinators.scans;
+    while (*at != s)
+        at = &(*at)->next;
+    *at = s->next;
+    broker_timer_stop(b, &s->timer);
+    queue_wait_cancel(b, &s->wait);
+    bytes_free(&s->after);
+    mem_free(s);
+}
+
+void unused_scans_free(struct broker *b)
+{
+    while (b->coordinators.scans)
+        scan_free(b, b->coordinators.scans);
+}
+
+/* ---- one step in one coordinator ---- */
+
+static bool is_meant(const struct broker_unused *u, struct slice holder, struct slice team)
+{
+    struct slice who = bytes_slice(&u->who);
+    if (holder.n == 0)
+        return slice_eq_str(who, BROKER_UNUSED_NO_HOLDER);
+    if (slice_take(&who, "team:"))
+        return who.n > 0 && slice_eq(who, team);
+    return slice_eq(who, holder) ||
+           (slice_eq_str(who, "anonymous") && slice_starts(holder, SLICE_LIT("anonymous@")));
+}
+
+static void note_found(struct broker_unused_found *found, struct slice name)
+{
+    if (found->n < BROKER_UNUSED_EXAMPLES)
+        bytes_add_slice(&found->example[found->n], name);
+    found->n++;
+}
+
+static void count_queue(void *arg, const struct queue_progress *q)
+{
+    (void)q;
+    ++*(size_t *)arg;
+}
+
+/* Examines the group s->after. Returns the work that this took beyond that of any group. */
+static size_t examine_group(struct broker *b, struct coordinator *c, struct unused_scan *s,
+                            const struct group_fact *g)
+{
+    struct slice id = bytes_slice(&s->after);
+    bool is_share = group_fact_is_share(g);
+    size_t rows = g->offsets_n;
+    if (!is_meant(s->request, g->holder, g->team))
+        return 0;
+    if ((is_share && groups_webhook(b, id)) || group_unused_ms(c->shard, id) < s->request->for_ms)
+        return rows;
+    note_found(&s->request->groups, id);
+    if (!s->request->deletes)
+        return rows;
+    if (is_share) {
+        queue_offsets_each(c, id, count_queue, &rows);
+        queue_offsets_forget(b, c, id);
+        group_origins_deleted(b, id);
+    }
+    group_delete_unused(c->shard, id, b->now_ms);
+    return rows;
+}
+
+static void step_groups(struct broker *b, struct coordinator *c, struct unused_scan *s)
+{
+    for (size_t rows = 0; rows < STEP_ROWS; rows += GROUP_ROWS) {
+        struct group_fact g;
+        if (!group_next_fact(c->shard, bytes_slice(&s->after), s->stage == SCAN_FIRST_GROUP, &g)) {
+            bytes_clear(&s->after);
+            s->stage = SCAN_IDS;
+            return;
+        }
+        s->stage = SCAN_GROUPS;
+        bytes_clear(&s->after);
+        bytes_add_slice(&s->after, g.id);
+        rows += examine_group(b, c, s, &g);
+    }
+}
+
+static bool examine_id(void *arg, const struct holder *holder, int64_t unused_ms)
+{
+    struct unused_scan *s = arg;
+    if (unused_ms < s->request->for_ms || !is_meant(s->request, holder->name, holder->team))
+        return false;
+    note_found(&s->request->ids, bytes_slice(&s->after));
+    return s->request->deletes;
+}
+
+/* ---- from one step to the next ---- */
+
+static void next_partition(struct unused_scan *s)
+{
+    s->partition++;
+    s->stage = SCAN_FIRST_GROUP;
+    bytes_clear(&s->after);
+}
+
+/* A coordinator that may have been replaced, or that doubts its clock, cannot tell what is
+ * unused. */
+static struct coordinator *usable_coordinator(const struct broker *b, const struct partition *p)
+{
+    struct coordinator *c = p ? p->coordinator : NULL;
+    return c && c->state == COORDINATOR_SERVES && !groups_may_be_old(b, c) && !b->group_time.doubted
+               ? c
+               : NULL;
+}
+
+static void scan_stored(struct broker *b, struct queue_wait *wait, int16_t error)
+{
+    struct unused_scan *s = OWNER_OF(wait, struct unused_scan, wait);
+    if (error)
+        next_partition(s);
+    s->request->has_more = b->now_ms >= s->until_ms;
+    broker_timer_set(b, &s->timer, 0);
+}
+
+static void scan_step(struct broker *b, struct broker_timer *timer)
+{
+    struct unused_scan *s = OWNER_OF(timer, struct unused_scan, timer);
+    const struct topic_row *t = topic_by_name(b, SLICE_LIT(VIEW_GROUPS_TOPIC));
+    struct coordinator *c = NULL;
+    if (s->stage == SCAN_DONE) {
+        s->request->coordinators++;
+        next_partition(s);
+    }
+    while (t && s->partition < t->partitions_n &&
+           !(c = usable_coordinator(b, t->partition[s->partition])))
+        next_partition(s);
+    if (!c || s->request->has_more) {
+        groups_done(b, s->id, 0);
+        scan_free(b, s);
+        return;
+    }
+    uint64_t written = group_shard_written(c->shard);
+    if (s->stage != SCAN_IDS)
+        step_groups(b, c, s);
+    else if (!txn_sweep(c->transactions, &s->after, STEP_ROWS, examine_id, s, txn_now(b)))
+        s->stage = SCAN_DONE;
+    if (group_shard_written(c->shard) != written)
+        queue_wait_begin(b, c, &s->wait);
+    else
+        broker_timer_set(b, timer, 1);
+}
+
+void unused_scan_begin(struct broker *b, uint64_t id, struct broker_unused *request)
+{
+    size_t n = 0;
+    for (const struct unused_scan *s = b->coordinators.scans; s; s = s->next)
+        n++;
+    if (n == SCANS_MAX) {
+        groups_done(b, id, WIRE_E_COORDINATOR_NOT_AVAILABLE);
+        return;
+    }
+    struct unused_scan *s = MEM_NEW(struct unused_scan);
+    *s = (struct unused_scan){.next = b->coordinators.scans,
+                              .request = request,
+                              .id = id,
+                              .until_ms = b->now_ms + DELETE_MAX_MS,
+                              .timer.fire = scan_step,
+                              .wait.done = scan_stored};
+    b->coordinators.scans = s;
+    broker_timer_set(b, &s->timer, 0);
+}

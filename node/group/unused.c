@@ -1,0 +1,31 @@
+/* Groups that nobody uses, which an operator may delete before their offsets expire. */
+#include "group/internal.h"
+
+#include "base/minmax.h"
+
+void group_touch(struct group_shard *s, struct slice group_id)
+{
+    struct group *g = group_find(s, group_id);
+    if (g)
+        g->used_ms = group_time_ms(s);
+}
+
+int64_t group_unused_ms(const struct group_shard *s, struct slice group_id)
+{
+    const struct group *g = group_find(s, group_id);
+    if (!g || g->state != GROUP_EMPTY || g->members_n > 0 || g->pending.n > 0 || g->pending_n > 0 ||
+        waiting_offsets_name_group(s, group_id))
+        return -1;
+    int64_t used_ms = g->used_ms;
+    if (g->protocol_type.n > 0) /* it has had members */
+        used_ms = max_i64(used_ms, g->state_since_ms);
+    for (const struct offset_row *row = g->first_row; row; row = row->next)
+        used_ms = max_i64(used_ms, row->committed.time_ms);
+    return max_i64(group_time_ms(s) - used_ms, 0);
+}
+
+void group_delete_unused(struct group_shard *s, struct slice group_id, int64_t now_ms)
+{
+    s->now_ms = now_ms;
+    group_write_deletion(group_find(s, group_id));
+}
