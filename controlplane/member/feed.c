@@ -26,6 +26,7 @@ enum {
     FEED_BEHIND = 3,
     CALL_MS = 3000,
     PAUSE_MS = 100,
+    SOURCE_MS = 1000,
     RING_ENTRIES = 4096, /* recent entries kept for other nodes */
     RING_BYTES = 8 << 20,
     IMAGE_KEPT_MS = 30000,      /* after the last request for it */
@@ -54,6 +55,8 @@ struct feed {
     uint64_t call; /* ID of the pending call; 0: none */
     bool again;
     int64_t again_ms;
+    int32_t source; /* asked instead of the controller, until source_until_ms */
+    int64_t source_until_ms;
     uint64_t coming_index;
     struct bytes coming; /* the part of an image received so far */
 };
@@ -197,7 +200,7 @@ void feed_asked(struct member *m, const struct member_event *ev)
 static void ask(struct member *m, struct bytes *body)
 {
     struct feed *f = m->feed;
-    int32_t to = member_controller(m);
+    int32_t to = m->now.boot_ms < f->source_until_ms ? f->source : member_controller(m);
     f->again = to < 0 || to == who_self(m);
     if (f->again) {
         bytes_free(body);
@@ -237,6 +240,17 @@ void feed_pull(struct member *m)
         m->feed->again = true;
     else
         ask_entries(m);
+}
+
+/* The source stays the same during a call, because the chunks of an image must come from one. */
+void feed_pull_from(struct member *m, int32_t node)
+{
+    struct feed *f = m->feed;
+    if (!f->call)
+        f->source = node;
+    if (f->source == node)
+        f->source_until_ms = m->now.boot_ms + SOURCE_MS;
+    feed_pull(m);
 }
 
 void feed_pushed(struct member *m, struct slice body)

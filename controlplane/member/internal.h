@@ -4,6 +4,7 @@
  *   register.c        node registration and graceful shutdown
  *   votes.c           Raft membership
  *   leader.c          heartbeats, finding the controller, its periodic work
+ *   contact.c         what a node without a lease learns from the other voters
  *   feed.c            delivery of entries outside Raft
  *   requests.c        catalogue requests that are decided on this node
  *   forward.c         forwarding of requests to the controller
@@ -52,6 +53,7 @@ struct ask_list {
     size_t n;
 };
 
+struct contact;
 struct feed;
 struct leader;
 struct registration;
@@ -100,6 +102,7 @@ struct member {
     bool data_runs, leaving;
 
     struct standby_leases standby;
+    struct contact *contact;
     struct feed *feed;
     struct leader *leader;
     struct registration *registration;
@@ -196,7 +199,16 @@ void feed_asked(struct member *m, const struct member_event *ev);
 void feed_pushed(struct member *m, struct slice body);
 bool feed_returned(struct member *m, const struct member_event *ev); /* false: not our call */
 void feed_pull(struct member *m);                                    /* requests any new entries */
+void feed_pull_from(struct member *m, int32_t node); /* the same, from a node that has them */
 void feed_tick(struct member *m);
+
+/* contact.c */
+struct contact *contact_new(void);
+void contact_confirmed(struct member *m); /* the lease was extended */
+void contact_beat(struct member *m, const struct heartbeat *h);
+void contact_answered(struct member *m, int32_t from, const struct heartbeat_answer *a);
+void contact_tick(struct member *m, int64_t lease_until_ms);
+void contact_facts(const struct member *m, struct member_facts *out);
 
 /* leader.c */
 struct leader *leader_new(void);

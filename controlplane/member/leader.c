@@ -111,8 +111,10 @@ static void take_answer(struct member *m, int32_t from, const struct heartbeat_a
     l->longest_lease_ms = max_i64(l->longest_lease_ms, a->lease_ms);
     int64_t lease_ms = a->lease_ms ? min_i64(a->lease_ms, m->config.lease_ms) : m->config.lease_ms;
     int64_t until_ms = a->granted ? lease_end_ms(a->sent_boot_ms, lease_ms) : 0;
-    if (until_ms > l->lease_until_ms)
+    if (until_ms > l->lease_until_ms) {
         l->lease_until_ms = do_put(m, MEMBER_DO_LEASE)->until_ms = until_ms;
+        contact_confirmed(m);
+    }
     if (a->version > m->view->version)
         feed_pull(m);
 }
@@ -120,8 +122,10 @@ static void take_answer(struct member *m, int32_t from, const struct heartbeat_a
 void leader_answered(struct member *m, int32_t from, struct slice body)
 {
     struct heartbeat_answer a;
-    if (heartbeat_answer_decode(body, &a))
-        take_answer(m, from, &a);
+    if (!heartbeat_answer_decode(body, &a))
+        return;
+    take_answer(m, from, &a);
+    contact_answered(m, from, &a);
 }
 
 const struct diagnoses *member_diagnoses(const struct member *m)
@@ -179,6 +183,7 @@ void leader_beat(struct member *m)
     struct heartbeat h;
     fill(m, &h);
     m->leader->beat_ms = h.sent_boot_ms;
+    contact_beat(m, &h);
     if (to == self) {
         struct heartbeat_answer a = {0};
         if (!m->controller)
@@ -452,6 +457,7 @@ void leader_tick(struct member *m)
     raise_level(m);
     resign_if_ill(m);
     look_at_lost(m);
+    contact_tick(m, l->lease_until_ms);
     if (m->hint >= 0 && m->now.boot_ms - l->heard_ms > HINT_MS)
         m->hint = -1;
     if (m->now.boot_ms - l->beat_ms >= BEAT_MS)

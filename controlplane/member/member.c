@@ -18,6 +18,7 @@ struct member *member_new(const struct member_config *config)
     m->hint = -1;
     memcpy(m->seed, config->seed, sizeof m->seed);
     entries_open(m);
+    m->contact = contact_new();
     m->feed = feed_new();
     m->leader = leader_new();
     m->votes = votes_new();
@@ -51,6 +52,7 @@ void member_free(struct member *m)
     bytes_free(&m->facts);
     feed_free(m->feed);
     votes_free(m);
+    mem_free(m->contact);
     mem_free(m->leader);
     mem_free(m->registration);
     entries_free(m);
@@ -375,6 +377,7 @@ void member_facts(const struct member *m, struct member_facts *out)
     memcpy(out->digest, m->digest, sizeof out->digest);
     register_facts(m, out);
     leader_facts(m, out);
+    contact_facts(m, out);
     votes_facts(m, out);
 }
 

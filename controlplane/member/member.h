@@ -154,7 +154,8 @@ enum member_effect_kind {
     MEMBER_DO_EPOCH,       /* index: new broker epoch after registering again */
     MEMBER_DO_SERVE,       /* the controller has unfenced the node. Once */
     MEMBER_DO_LEFT,        /* leaderships have moved, or timed out. Once */
-    MEMBER_DO_END, /* text, advice: shut down gracefully; yes: and never start again. Once */
+    MEMBER_DO_END,      /* text, advice: shut down gracefully; yes: and never start again. Once */
+    MEMBER_DO_ISOLATED, /* yes: the node has no lease, and reaches no majority of the voters */
 };
 
 struct member_effect {
@@ -248,7 +249,8 @@ struct member_facts {
     int64_t lease_until_ms, clock_ahead_ms;
     uint64_t requests, forwarded;
     size_t waiting;
-    int32_t stuck; /* a removed node that still has its vote; 0: none */
+    int32_t reported_controller; /* by another node, while this one gets no lease; -1: none */
+    int32_t stuck;               /* a removed node that still has its vote; 0: none */
     const char *stuck_why;
 };
 void member_facts(const struct member *m, struct member_facts *out);

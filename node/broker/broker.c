@@ -36,6 +36,7 @@
 #include "broker/partitions/waiters.h"
 #include "broker/queues/acknowledge.h"
 #include "broker/queues/queues.h"
+#include "broker/sessions/isolation.h"
 #include "broker/sessions/login.h"
 #include "broker/sessions/nodes.h"
 #include "broker/sessions/permissions.h"
@@ -309,6 +310,19 @@ static void broker_switch_view(struct broker *b, const struct view *view)
     conn_view_moved(b);
 }
 
+static void broker_set_space(struct broker *b, const struct event *ev)
+{
+    b->free_bytes = (int64_t)ev->free_bytes;
+    b->total_bytes = (int64_t)ev->total_bytes;
+    b->reserved_bytes = (int64_t)ev->reserved_bytes;
+    store_set_free_bytes(
+        b->store, ev->free_bytes + tier_space_observe(b, ev->free_bytes, ev->watermark_bytes),
+        ev->watermark_bytes);
+    store_set_sync_ns(b->store, ev->sync_ns);
+    groups_room(b);
+    produce_room(b);
+}
+
 static void broker_route(struct broker *b, const struct event *ev)
 {
     switch (ev->kind) {
@@ -346,15 +360,7 @@ static void broker_route(struct broker *b, const struct event *ev)
         broker_read_done(b, ev->id, ev->status);
         break;
     case EVENT_SPACE:
-        b->free_bytes = (int64_t)ev->free_bytes;
-        b->total_bytes = (int64_t)ev->total_bytes;
-        b->reserved_bytes = (int64_t)ev->reserved_bytes;
-        store_set_free_bytes(
-            b->store, ev->free_bytes + tier_space_observe(b, ev->free_bytes, ev->watermark_bytes),
-            ev->watermark_bytes);
-        store_set_sync_ns(b->store, ev->sync_ns);
-        groups_room(b);
-        produce_room(b);
+        broker_set_space(b, ev);
         break;
     case EVENT_PEER_RESPONSE:
         broker_peer_response(b, ev->node, ev->frame);
@@ -371,6 +377,9 @@ static void broker_route(struct broker *b, const struct event *ev)
         break;
     case EVENT_LEASE:
         b->lease_until_ms = ev->lease_until_ms;
+        break;
+    case EVENT_ISOLATION:
+        isolation_set(b, ev->id != 0);
         break;
     case EVENT_EPOCH:
         b->broker_epoch = ev->id;

@@ -106,6 +106,7 @@ struct broker {
     /* This node among others. */
     uint64_t broker_epoch;  /* 0: nobody else could tell */
     int64_t lease_until_ms; /* on the clock of boot_ms */
+    bool is_isolated;       /* it has no lease, and reaches no majority of the voters */
 
     struct broker_site site;
     struct broker_flows flows;

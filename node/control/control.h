@@ -40,6 +40,7 @@ struct control_hooks {
     void (*serving)(void *arg);
     /* This node's view counts as confirmed until then, on CLOCK_BOOTTIME. */
     void (*lease)(void *arg, int64_t until_boot_ms);
+    void (*isolated)(void *arg, bool is_isolated); /* MEMBER_DO_ISOLATED */
     void (*health)(void *arg, struct runtime_health *out);
     /* Asks for the broker's facts, to be given to control_report. */
     void (*want_report)(void *arg);
@@ -219,6 +220,14 @@ enum control_clock_guard {
     CONTROL_GUARD_NO_BOOT_ID,
     CONTROL_GUARD_NOT_WRITTEN
 };
+/* The connections of the link to and from a peer. */
+struct control_peer {
+    int32_t node;
+    struct control_lasting {
+        bool is_open, lasts; /* lasts: it has been open, or closed, for several seconds */
+        int64_t since_ms;
+    } out, in;
+};
 struct control_facts {
     enum control_phase phase;
     char waits_for[160];            /* why it does not serve, or has no controller; else "" */
@@ -226,6 +235,8 @@ struct control_facts {
     int32_t controller;             /* -1: none known */
     int64_t no_controller_since_ms; /* thread_boot_ms; 0: there is one */
     bool majority_lost;             /* this node is a voter and is connected to no majority */
+    int32_t unreached_controller;   /* one that only other nodes reach; -1: none */
+    int64_t serves_since_ms;        /* with a controller; thread_boot_ms; 0: it does not */
     bool voter;
     uint64_t version, enforced_version;
     uint8_t digest[32];
@@ -256,6 +267,8 @@ struct control_facts {
     int64_t cert_expires_ms, authority_expires_ms, cert_renewed_ms;
     bool linked; /* there is a link */
     struct link_stats link;
+    struct control_peer peer[LINK_PEERS_MAX];
+    size_t peers_n;
 };
 void control_facts(struct control *c, struct control_facts *out);
 

@@ -151,6 +151,9 @@ static void carry_here(struct control *c, struct member_effect *e)
     case MEMBER_DO_LEASE:
         h->lease(h->arg, e->until_ms);
         break;
+    case MEMBER_DO_ISOLATED:
+        h->isolated(h->arg, e->yes);
+        break;
     case MEMBER_DO_TIME:
         clock_answered(c, e->node, e->until_ms);
         break;

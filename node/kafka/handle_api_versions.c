@@ -1,5 +1,6 @@
 /* ApiVersions (18): what is served. An unknown version is answered in version 0 with error 35 and
  * the list, so that the client can choose again (KIP-511). */
+#include "broker/sessions/isolation.h"
 #include "kafka/handlers.h"
 
 #include <stdio.h>
@@ -108,6 +109,7 @@ static void api_versions_begin(struct broker *b, struct request_row *row)
     struct wire_api_versions_response resp = wire_api_versions_response_default;
     if (row->conn)
         api_versions_remember(row->conn, row->request);
+    isolation_check_client(b, row->conn);
     api_versions_list(b, row, &resp);
     api_versions_features(b, row, &resp);
     row_answer(b, row, &resp);

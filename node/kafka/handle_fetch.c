@@ -12,6 +12,7 @@
 #include "broker/partitions/cleaner.h"
 #include "broker/partitions/retry_delay.h"
 #include "broker/sessions/fetch_session.h"
+#include "broker/sessions/isolation.h"
 #include "broker/sessions/login.h"
 #include "broker/sessions/off_primary.h"
 #include "broker/sessions/quotas.h"
@@ -247,6 +248,7 @@ static void fetch_decide(struct broker *b, struct request_row *row)
         return; /* decide when the reads finish */
     fetch_recheck_clearance(b, work);
     uint64_t found = fetch_look_all(b, row, &wrong);
+    isolation_note_result(b, row->conn, found > 0 || work->tier_waits > 0);
     bool enough = work->is_full || found >= (uint64_t)(req->min_bytes > 0 ? req->min_bytes : 0);
     /* A consumer that closes its session requests no partitions, and waits for the response. */
     bool idle = work->parts_n == 0 && work->follower < 0 && !work->session;

@@ -2,6 +2,7 @@
  * (broker/partitions/append.h), and gathers the results into one response. */
 #include "broker/old_forms.h"
 #include "broker/partitions/rejected.h"
+#include "broker/sessions/isolation.h"
 #include "broker/sessions/nodes.h"
 #include "broker/sessions/off_primary.h"
 #include "catalogue/access/view_permits.h"
@@ -55,7 +56,8 @@ static void produce_tell_leaders(const struct broker *b, struct request_row *row
         for (int32_t j = 0; j < t->partition_responses_n; j++) {
             struct wire_produce_response_partition *o = &t->partition_responses[j];
             if (o->error_code == WIRE_E_NOT_LEADER_OR_FOLLOWER && topic &&
-                !conn_is_off_primary(b, row->conn) && o->index < topic->view->partitions_n)
+                !conn_is_off_primary(b, row->conn) && !b->is_isolated &&
+                o->index < topic->view->partitions_n)
                 tell_leader(&topic->view->partition[o->index], node, n, o, resp);
         }
     }
@@ -69,10 +71,25 @@ static bool produce_any_error(const struct append *a)
     return false;
 }
 
+/* With acks=1 or acks=0, an isolated node stores records that a new leader would never get. */
+static bool produce_is_safe(const struct broker *b, const struct wire_produce_request *req)
+{
+    for (int32_t i = 0; i < req->topic_data_n && req->acks != -1; i++) {
+        const struct wire_produce_request_topic *in = &req->topic_data[i];
+        const struct topic_row *t = topic_by_name(b, in->name);
+        for (int32_t j = 0; t && j < in->partition_data_n; j++)
+            if (t->view->partition[in->partition_data[j].index].isr_n > 1)
+                return false;
+    }
+    return true;
+}
+
 /* An unknown or deleted topic ID has its own error, which makes clients look up the new ID. */
 static int16_t produce_error(const struct broker *b, const struct request_row *row,
                              const struct wire_produce_request_topic *in, int16_t error)
 {
+    if (error == WIRE_E_NOT_ENOUGH_REPLICAS && conn_should_leave(b, row->conn))
+        return WIRE_E_NOT_LEADER_OR_FOLLOWER;
     bool gone = error == WIRE_E_UNKNOWN_TOPIC_OR_PARTITION &&
                 row->header.api_version >= PRODUCE_BY_ID && !topic_by_id_live(b, in->topic_id);
     return gone ? WIRE_E_UNKNOWN_TOPIC_ID : error;
@@ -149,6 +166,9 @@ static void produce_finish(struct broker *b, struct append *a)
 {
     struct request_row *row = OWNER_OF(a, struct produce_work, append)->row;
     const struct wire_produce_request *req = row->request;
+    if (b->is_isolated)
+        isolation_note_result(b, idmap_get(&b->sessions.conns, row->conn_id),
+                              !produce_any_error(a) && produce_is_safe(b, req));
     if (req->acks == 0) {
         /* There is no response, so signal an error by closing the connection, as Kafka does. */
         struct conn *c = idmap_get(&b->sessions.conns, row->conn_id);

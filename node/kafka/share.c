@@ -1,6 +1,7 @@
 #include "kafka/share.h"
 
 #include "broker/lease.h"
+#include "broker/sessions/isolation.h"
 #include "broker/sessions/login.h"
 #include "broker/sessions/quotas.h"
 #include "kafka/clearance.h"
@@ -192,6 +193,7 @@ void share_taken(struct broker *b, struct share_work *work, bool is_unwanted)
                               (struct flow_counts){.records = (uint64_t)part->taken->records_n,
                                                    .bytes = part->taken->size_bytes});
     }
+    isolation_note_result(b, work->row->conn, size_bytes > 0);
     if (size_bytes)
         quotas_charge(b, work->row->conn, QUOTA_FETCH, size_bytes);
 }

@@ -177,6 +177,11 @@ static void on_lease(void *arg, int64_t until_boot_ms)
     gateway_set_lease(n->events_http.gateway, until_boot_ms);
 }
 
+static void on_isolated(void *arg, bool is_isolated)
+{
+    runtime_set_isolated(((struct node *)arg)->runtime, is_isolated);
+}
+
 static void on_health(void *arg, struct runtime_health *out)
 {
     runtime_health(((struct node *)arg)->runtime, out);
@@ -448,6 +453,7 @@ static int start_control(struct node *n, struct err *err)
                   .epoch = on_epoch,
                   .serving = on_serving,
                   .lease = on_lease,
+                  .isolated = on_isolated,
                   .health = on_health,
                   .want_report = on_want_report,
                   .with_broker = on_with_broker,

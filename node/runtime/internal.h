@@ -27,7 +27,8 @@ enum message_kind {
     MESSAGE_BUDGET,
     MESSAGE_LEASE, /* id: until when */
     MESSAGE_EPOCH, /* id */
-    MESSAGE_PING,  /* of runtime_health */
+    MESSAGE_ISOLATION,
+    MESSAGE_PING, /* of runtime_health */
     MESSAGE_STOP,
 };
 

@@ -442,6 +442,11 @@ void runtime_set_lease(struct runtime *rt, int64_t until_boot_ms)
     post(rt, MESSAGE_LEASE, (uint64_t)until_boot_ms, NULL);
 }
 
+void runtime_set_isolated(struct runtime *rt, bool is_isolated)
+{
+    post(rt, MESSAGE_ISOLATION, is_isolated, NULL);
+}
+
 void runtime_set_broker_epoch(struct runtime *rt, uint64_t broker_epoch)
 {
     if (atomic_load(&rt->running))

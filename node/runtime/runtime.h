@@ -86,6 +86,7 @@ void runtime_set_view(struct runtime *rt, const struct view *view); /* takes the
 void runtime_answer(struct runtime *rt, struct result *result);     /* takes it */
 /* This node's view counts as confirmed until then, on CLOCK_BOOTTIME. */
 void runtime_set_lease(struct runtime *rt, int64_t until_boot_ms);
+void runtime_set_isolated(struct runtime *rt, bool is_isolated);
 /* The broker epoch of this life's registration; before runtime_run (by the thread that calls that),
  * and again when the controller has registered the node anew. */
 void runtime_set_broker_epoch(struct runtime *rt, uint64_t broker_epoch);

@@ -177,7 +177,8 @@ void runtime_receive(void *arg, const struct inbox_message *m)
         ev.lease_until_ms = (int64_t)m->id;
         break;
     case MESSAGE_EPOCH:
-        ev.kind = EVENT_EPOCH;
+    case MESSAGE_ISOLATION:
+        ev.kind = m->kind == MESSAGE_EPOCH ? EVENT_EPOCH : EVENT_ISOLATION;
         break;
     case MESSAGE_PING:
         note_health(rt);

@@ -16,7 +16,7 @@ writ_link(writ_world USES harness sim_store kafka broker decide catalogue policy
 add_executable(cluster_sim cluster.c cluster_caller.c cluster_check.c cluster_client.c cluster_clock.c
                cluster_control.c cluster_group.c cluster_group_check.c cluster_ladder.c cluster_link.c cluster_member.c
                cluster_net.c cluster_plant.c cluster_plant_clock.c cluster_plant_group.c cluster_plant_ladder.c cluster_plant_member.c cluster_raft.c cluster_schema.c cluster_sim.c cluster_writer.c)
-target_sources(cluster_sim PRIVATE cluster_consumer.c cluster_invariants.c modes.c workload.c)
+target_sources(cluster_sim PRIVATE cluster_consumer.c cluster_contact.c cluster_invariants.c modes.c workload.c)
 writ_link(cluster_sim USES harness kafka broker member placement replica decide catalogue policy sign LIBS libsodium sqlite3)
 foreach(name IN ITEMS fetcher_follow replica_diverges replica_leader_new replica_leader_assign replica_leader_fetched replica_leader_moved
         replica_leader_propose replica_leader_raise_start decision_begin decision_entry controller_enforced

@@ -137,6 +137,9 @@ static void carry_here(struct cluster *c, struct sim_node *n, struct member_effe
                                           .lease_until_ms =
                                               cluster_planted_lease() ? INT64_MAX : e->until_ms});
         break;
+    case MEMBER_DO_ISOLATED:
+        cluster_event(c, n, &(struct event){.kind = EVENT_ISOLATION, .id = e->yes});
+        break;
     case MEMBER_DO_REPORT:
         report(c, n, e->id);
         break;
@@ -274,6 +277,7 @@ void control_tick(struct cluster *c, struct sim_node *n)
 {
     illness_measure(c, n);
     control_event(c, n, &(struct member_event){.kind = MEMBER_ON_TICK});
+    contact_check(c, n);
     cluster_push(c, (struct item){.kind = ITEM_CONTROL, .node = n->at, .life = n->life},
                  cluster_between(c, TICK_US * 9 / 10, TICK_US * 11 / 10));
 }

@@ -210,9 +210,14 @@ struct sim_node {
     uint64_t compared;    /* entry whose digest was compared */
     struct ask *asks;
     uint64_t connected[CLUSTER_NODES_MAX]; /* to which life of each node; 0: not */
-    int64_t joins_us;                      /* until when it waits to be let in again */
-    char token[96];                        /* with which it joins */
-    int tokens;                            /* asked for; each takes the place of those before */
+    int64_t ticked_us, heard_us;           /* cluster_contact.c */
+    struct sim_contact {
+        int64_t since_us;
+        uint64_t version; /* that the other node had then */
+    } contact[CLUSTER_NODES_MAX];
+    int64_t joins_us; /* until when it waits to be let in again */
+    char token[96];   /* with which it joins */
+    int tokens;       /* asked for; each takes the place of those before */
     uint64_t enforced;
     uint64_t outdated_leaders; /* its broker's metric after the last step */
     uint64_t viewed;           /* the last view that reached the data thread */
@@ -502,6 +507,7 @@ void cluster_trace(const struct cluster *c, const char *format, ...)
     __attribute__((format(printf, 2, 3)));
 void cluster_event(struct cluster *c, struct sim_node *n, struct event *ev);
 bool node_runs(const struct cluster *c, const struct sim_node *n); /* up and not stalled */
+void contact_check(struct cluster *c, struct sim_node *n); /* at each tick of its control plane */
 bool nodes_linked(const struct cluster *c, int from, int to);
 void node_kill(struct cluster *c, struct sim_node *n, bool power);
 void node_start(struct cluster *c, struct sim_node *n);

@@ -8,6 +8,8 @@
 
 #include "base/log.h"
 
+enum { FOLLOWER_MISSED_MS = 2000 };
+
 static struct replica_assignment lead_assignment(const struct broker *b, const struct partition *p)
 {
     const struct view_partition *v = p->view;
@@ -71,4 +73,19 @@ bool lead_is_settled(const struct partition *p)
         if (f[i].in_sync && f[i].end < 0)
             return false;
     return replica_leader_accepts(p->lead);
+}
+
+static bool misses_follower(const struct broker *b, const struct partition *p)
+{
+    struct replica_follower_facts f[REPLICA_SET_MAX];
+    size_t n = replica_leader_facts(p->lead, f, REPLICA_SET_MAX);
+    for (size_t i = 0; i < n && i < REPLICA_SET_MAX; i++)
+        if (f[i].in_sync && b->now_ms - f[i].caught_up_ms > FOLLOWER_MISSED_MS)
+            return true;
+    return false;
+}
+
+bool lead_can_replicate(const struct broker *b, const struct partition *p)
+{
+    return replica_leader_accepts(p->lead) && !(b->is_isolated && misses_follower(b, p));
 }

@@ -12,5 +12,7 @@ void lead_end(struct partition *p);                      /* does nothing if not 
  * fetched in this epoch may hold such records and become the next leader. So may a replica
  * outside the ISR while too few are in sync (KIP-966). */
 bool lead_is_settled(const struct partition *p);
+/* Can a write with acks=all succeed? An isolated node cannot remove a follower from the ISR. */
+bool lead_can_replicate(const struct broker *b, const struct partition *p);
 
 #endif

@@ -8,6 +8,7 @@
  * again, so sequence numbers and offsets follow arrival. */
 #include "broker/lease.h"
 #include "broker/partitions/idempotency.h"
+#include "broker/partitions/lead.h"
 #include "broker/partitions/links/linked.h"
 #include "broker/partitions/objects/claim.h"
 #include "broker/partitions/objects/store.h"
@@ -569,9 +570,7 @@ static int16_t part_check_topic(struct broker *b, struct produce_part *part,
         return WIRE_E_NOT_ENOUGH_REPLICAS;
     }
     *code = VERDICT_ACCEPTED;
-    if (part->acks == -1 && !replica_leader_accepts(part->partition->lead))
-        return WIRE_E_NOT_ENOUGH_REPLICAS;
-    if (store_is_full(b->store))
+    if ((part->acks == -1 && !lead_can_replicate(b, part->partition)) || store_is_full(b->store))
         return WIRE_E_NOT_ENOUGH_REPLICAS;
     return 0;
 }

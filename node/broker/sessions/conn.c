@@ -2,6 +2,7 @@
  * which they came, whatever each of them waits for. */
 #include "broker/catalogue_wait.h"
 #include "broker/sessions/fetch_session.h"
+#include "broker/sessions/isolation.h"
 #include "broker/sessions/login.h"
 #include "broker/sessions/off_primary.h"
 #include "broker/sessions/permissions.h"
@@ -139,8 +140,12 @@ static void conn_emit_close(struct broker *b, struct conn *c, const char *why)
  * whose connection stayed open would wait all that time instead of asking another node. */
 static void conn_close_if_finished(struct broker *b, struct conn *c)
 {
-    if (b->sessions.is_stopping && c->node == PEER_CLIENT && !c->first && !c->closing)
+    if (c->first || c->closing)
+        return;
+    if (b->sessions.is_stopping && c->node == PEER_CLIENT)
         conn_emit_close(b, c, "this node is stopping");
+    else if (c->is_dismissed && c->dismiss_ms)
+        conn_end(b, c, ISOLATION_REASON);
 }
 
 /* Sends what is ready from the head of the line, and begins what waited for its turn. */
@@ -525,6 +530,8 @@ static bool conn_read(struct broker *b, struct conn *c, struct request_row *row,
     conn_remember_client(c, h->client_id);
     if (b->view && conn_is_off_primary(b, c))
         off_primary_note_request(b, c, h->api_key);
+    if (b->is_isolated)
+        isolation_note_request(b, c, h->api_key);
     return !*known || conn_decode(b, c, row);
 }
 

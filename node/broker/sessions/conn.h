@@ -45,6 +45,12 @@ struct conn {
     bool closing;                      /* EFFECT_CLOSE was emitted; nothing more is sent */
     bool hung_up;                      /* the client has closed its side */
     bool pumping;
+
+    /* isolation.h */
+    int64_t dismiss_ms;    /* when it has waited long enough; 0: it does not wait */
+    bool is_dismissed;     /* it is closed when its requests have been answered */
+    bool is_served;        /* its latest read or write was of use */
+    bool has_old_metadata; /* it has asked for them during the isolation */
 };
 
 /* c is NULL if the connection is gone. */

@@ -36,6 +36,8 @@ void sessions_free(struct broker *b)
     idmap_free(&s->conns);
     idmap_free(&s->rows);
     idmap_free(&s->misdirected);
+    for (size_t i = 0; i < SESSIONS_REFUSALS; i++)
+        idmap_free(&s->refused[i]);
     deadlines_free(&s->deadlines);
     deadlines_free(&s->rests);
 }

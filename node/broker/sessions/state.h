@@ -34,6 +34,7 @@ struct denial {
 };
 
 enum { SESSIONS_TOPIC_LISTS = 16 };
+enum { SESSIONS_REFUSALS = 5 };
 
 struct sessions {
     /* Owned: the topics of a full Metadata response under the current view, by the request's
@@ -68,6 +69,10 @@ struct sessions {
     uint32_t closed_listeners; /* a bit for each value of conn.listener */
     struct idmap misdirected;  /* a set of clients, by hash, that the timer disconnects */
     struct broker_timer off_primary_timer;
+
+    /* isolation.h */
+    struct idmap refused[SESSIONS_REFUSALS]; /* sets of clients, by hash; the newest first */
+    struct broker_timer isolation_timer;
 
     /* For the handlers in node/kafka. */
     struct idmap view_polls; /* request rows that are resumed with the next view, by ID */

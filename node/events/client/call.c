@@ -22,7 +22,7 @@ struct gateway_call {
     struct attempt *attempt;
     struct delegated *delegated; /* instead of `attempt` */
     struct gateway_timer timer;
-    int64_t deadline_ms, backoff_ms;
+    int64_t began_ms, deadline_ms, backoff_ms;
     bool pausing;              /* between two attempts */
     struct call_result result; /* of the last attempt */
     char why[160];
@@ -96,7 +96,9 @@ static bool pause_and_retry(struct gateway_call *c)
 {
     ASSERT(c->attempt == NULL);
     struct gateway *g = c->gateway;
-    if (gateway_now_ms(g) + 2 * c->backoff_ms >= c->deadline_ms)
+    bool is_cut_off = gateway_lacks_controller(g) && !gateway_view_is_confirmed(g) &&
+                      gateway_now_ms(g) - c->began_ms >= GATEWAY_CUT_OFF_MS;
+    if (is_cut_off || gateway_now_ms(g) + 2 * c->backoff_ms >= c->deadline_ms)
         return false;
     c->pausing = true;
     gateway_timer_start(g, &c->timer, c->backoff_ms, attempt, c);
@@ -243,6 +245,7 @@ struct gateway_call *gateway_call(struct gateway *g, const struct call_request *
                                .to_leader = request->topic != NULL,
                                .done = done,
                                .arg = arg,
+                               .began_ms = gateway_now_ms(g),
                                .deadline_ms = gateway_now_ms(g) + timeout_ms,
                                .backoff_ms = GATEWAY_BACKOFF_MIN_MS,
                                .result.node = -1};

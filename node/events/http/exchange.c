@@ -234,6 +234,8 @@ static struct http_response response_head(struct exchange_state *r, int status,
     struct exchange *x = &r->x;
     if (status == 429 || status == 503)
         add_default_field(r, "Retry-After", SLICE_LIT("1"));
+    if (status == 503 && gateway_lacks_controller(x->gateway)) /* to be sent to another node */
+        add_default_field(r, "Connection", SLICE_LIT("close"));
     if (status == 401)
         add_default_field(r, "WWW-Authenticate", SLICE_LIT("Bearer"));
     add_default_field(r, "X-Request-Id", x->request_id);

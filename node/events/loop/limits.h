@@ -35,6 +35,7 @@ enum {
     GATEWAY_FRAME_MAX_BYTES = 1 << 30,
     GATEWAY_CALLS_MAX_BYTES = 256 << 20, /* encoded requests that await a response */
     GATEWAY_CALL_TIMEOUT_MS = 30000,
+    GATEWAY_CUT_OFF_MS = 5000,    /* that a client waits on a node without a controller */
     GATEWAY_VIEW_DELAY_MS = 3000, /* for a confirmed view to learn of a new leader */
     GATEWAY_BACKOFF_MIN_MS = 10,
     GATEWAY_BACKOFF_MAX_MS = 500,

@@ -70,6 +70,11 @@ bool gateway_view_is_confirmed(const struct gateway *g)
     return !g->config.lease_checked || g->io->has_lease(g);
 }
 
+bool gateway_lacks_controller(const struct gateway *g)
+{
+    return g->config.lease_checked && g->view && g->view->controller < 0;
+}
+
 struct view_lease gateway_lease(const struct gateway *g)
 {
     return (struct view_lease){.node = gateway_view_is_confirmed(g),

@@ -16,6 +16,7 @@ struct gateway;
 const struct view *gateway_view(const struct gateway *g);
 /* False if the node has lost the controller, so that the view may name former leaders. */
 bool gateway_view_is_confirmed(const struct gateway *g);
+bool gateway_lacks_controller(const struct gateway *g); /* clients may be better served elsewhere */
 struct view_lease gateway_lease(const struct gateway *g);
 /* view_disclose for a client of the gateway. */
 enum disclosure gateway_disclose(const struct gateway *g, const struct caller *c,

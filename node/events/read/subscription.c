@@ -3,6 +3,8 @@
 #include "base/check.h"
 #include "base/codec.h"
 #include "base/mem.h"
+#include "base/minmax.h"
+#include "events/loop/limits.h"
 #include "events/loop/quotas.h"
 #include "events/read/fetch.h"
 #include "events/read/flows.h"
@@ -50,6 +52,7 @@ struct subscription {
     int64_t undecodable; /* records that a filter left out, but could not test with certainty */
     int64_t opened_ms;
     int64_t progress_due_ms, progress_sent_ms, unavailable_since_ms; /* 0: none */
+    int64_t cut_off_since_ms, cut_off_scanned;
     size_t failed_told;
     bool runnable, running, closed;
     bool has_start, started, had_gap;
@@ -312,8 +315,9 @@ static void end_unavailable(struct subscription *s)
 {
     struct read_problem p;
     read_problem_set(&p, 503, "partition.unavailable", "a partition cannot be read now: %s",
-                     seeks_in_tier(s) ? "its leader or the tier store does not respond"
-                                      : s->service->fetcher.why);
+                     seeks_in_tier(s)      ? "its leader or the tier store does not respond"
+                     : s->cut_off_since_ms ? "this node has no contact with a controller"
+                                           : s->service->fetcher.why);
     s->sink->ended(s->arg, &p);
 }
 
@@ -371,6 +375,20 @@ static int64_t tell_progress(struct subscription *s, int64_t now_ms)
     return INT64_MAX;
 }
 
+/* Other nodes may have newer records, or reach the leaders that this one cannot. */
+static int64_t cut_off_deadline_ms(struct subscription *s, int64_t now_ms)
+{
+    bool advances = s->scanned != s->cut_off_scanned && s->scan.failed_n == 0;
+    s->cut_off_scanned = s->scanned;
+    if (!gateway_lacks_controller(s->exchange->gateway)) {
+        s->cut_off_since_ms = 0;
+        return INT64_MAX;
+    }
+    if (s->cut_off_since_ms == 0 || advances)
+        s->cut_off_since_ms = now_ms;
+    return s->cut_off_since_ms + GATEWAY_CUT_OFF_MS;
+}
+
 static void pause_stream(struct subscription *s)
 {
     int64_t now_ms = now_of(s), at_ms = tell_progress(s, now_ms);
@@ -382,6 +400,7 @@ static void pause_stream(struct subscription *s)
         s->unavailable_since_ms = now_ms;
     if (s->unavailable_since_ms != 0 && s->unavailable_since_ms + UNAVAILABLE_MS < at_ms)
         at_ms = s->unavailable_since_ms + UNAVAILABLE_MS;
+    at_ms = min_i64(at_ms, cut_off_deadline_ms(s, now_ms));
     if (at_ms <= now_ms)
         end_unavailable(s);
     else if (at_ms != INT64_MAX)

@@ -716,6 +716,11 @@ void trio_set_full(struct trio *t, int32_t node, bool full)
               .kind = EVENT_SPACE, .free_bytes = full ? 1 : 1u << 30, .watermark_bytes = 2});
 }
 
+void trio_set_isolated(struct trio *t, int32_t node, bool is_isolated)
+{
+    event(t, node, &(struct event){.kind = EVENT_ISOLATION, .id = is_isolated});
+}
+
 void trio_start(struct trio *t, int32_t node)
 {
     if (t->node[node].ahead == 0)

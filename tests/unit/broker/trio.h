@@ -121,6 +121,7 @@ struct trio *trio_new_groups(uint64_t seed, int nodes, int partitions, int32_t m
 void trio_free(struct trio *t);
 /* Its disk takes no records, or does again. */
 void trio_set_full(struct trio *t, int32_t node, bool full);
+void trio_set_isolated(struct trio *t, int32_t node, bool is_isolated);
 bool trio_step(struct trio *t);
 void trio_run_ms(struct trio *t, int64_t ms);
 int64_t trio_now_ms(const struct trio *t);

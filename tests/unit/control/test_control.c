@@ -84,6 +84,12 @@ static void on_lease(void *arg, int64_t until_boot_ms)
     atomic_fetch_add(&((struct node *)arg)->leases, 1);
 }
 
+static void on_isolated(void *arg, bool is_isolated)
+{
+    (void)arg;
+    (void)is_isolated;
+}
+
 static void on_health(void *arg, struct runtime_health *out)
 {
     (void)arg;
@@ -196,6 +202,7 @@ static void begin(struct node *n)
                   .epoch = on_epoch,
                   .serving = on_serving,
                   .lease = on_lease,
+                  .isolated = on_isolated,
                   .health = on_health,
                   .want_report = on_want_report,
                   .with_broker = on_with_broker,

@@ -23,6 +23,8 @@ static uint64_t last_index;
 static enum { COMMITS, REFUSES, HOLDS } raft;
 static uint64_t held, report, call;
 static size_t proposals, carried, transfers;
+static int32_t called;
+static bool is_isolated;
 static struct {
     int times;
     enum err_code code;
@@ -89,6 +91,10 @@ static void carry_one(struct member_effect *e)
         break;
     case MEMBER_DO_CALL:
         call = e->id;
+        called = e->node;
+        break;
+    case MEMBER_DO_ISOLATED:
+        is_isolated = e->yes;
         break;
     case MEMBER_DO_TRANSFER:
         transfers++;
@@ -506,6 +512,49 @@ static void test_a_stopping_follower_stays_until_it_is_fenced(void **state)
     assert_int_equal(transfers, 1);
 }
 
+/* Node 2 responds as a follower of node 3, and even claims that a lease was granted. */
+static void other_responds(uint64_t version)
+{
+    struct bytes body = {0};
+    heartbeat_answer_encode(&(struct heartbeat_answer){.controller = 3,
+                                                       .term = now.raft.term,
+                                                       .version = version,
+                                                       .sent_boot_ms = now.boot_ms,
+                                                       .granted = true},
+                            &body);
+    happens(&(struct member_event){.kind = MEMBER_ON_MESSAGE,
+                                   .node = 2,
+                                   .message = MEMBER_HEARTBEAT_ANSWER,
+                                   .body = bytes_slice(&body)});
+    bytes_free(&body);
+}
+
+static void test_a_node_without_the_controller_asks_the_others(void **state)
+{
+    struct member_facts facts;
+    (void)state;
+    open_with_other();
+    leads(false);
+    ticks(20); /* an election */
+    assert_false(is_isolated);
+    now.boot_ms += 60000; /* the process was frozen */
+    ticks(20);
+    assert_false(is_isolated);
+    ticks(20);
+    assert_true(is_isolated);
+    for (int i = 0; i < 50; i++) {
+        other_responds(member_view(member)->version);
+        ticks(1);
+        assert_false(is_isolated);
+    }
+    called = 0;
+    other_responds(member_view(member)->version + 1);
+    assert_int_equal(called, 2);
+    member_facts(member, &facts);
+    assert_int_equal(facts.reported_controller, 3);
+    assert_true(facts.lease_until_ms < now.boot_ms);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -523,6 +572,7 @@ int main(void)
                                         close_stage),
         cmocka_unit_test_teardown(test_a_cluster_that_cannot_be_made_yet, close_stage),
         cmocka_unit_test_teardown(test_the_clockwork_waits_for_no_timer, close_stage),
+        cmocka_unit_test_teardown(test_a_node_without_the_controller_asks_the_others, close_stage),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,0 +1,41 @@
+"""A node that reaches no other node cannot know whether they are down. tests/network has the real cuts."""
+import struct
+import sys
+import types
+
+from cluster import Cluster
+from raw_client import PRODUCE, Client, batch, produce_request
+from suites import suite
+
+import node
+
+NOT_LEADER = 6
+
+
+@suite("gate")
+def test_the_last_node_serves_stored_records_and_sends_writers_away():
+    with Cluster("--governance", "off", "--set", "liveness-timeout=1500ms") as c:
+        c.create("t")
+        last = c.partition("t")["leader"]
+        address = c.node(last)["kafka"]
+        c.call("kill", *(str(other) for other in (1, 2, 3) if other != last))
+
+        def log():
+            with open(c.node(last)["log"], encoding="utf-8") as f:
+                return f.read()
+
+        node.wait(lambda: "reaches no majority" in log())
+        with Client(types.SimpleNamespace(kafka=address)) as writer:
+            response = writer.send(PRODUCE, 3, produce_request(None, "t", 0, batch([(None, b"second")])))
+            assert struct.unpack_from(">h", response, -22)[0] == NOT_LEADER
+            assert writer.responses.read(1) == b""
+        assert c.kcat("-C", "-b", address, "-t", "t", "-e", "-q").stdout == "first\n"
+        assert "writ recover" in c.writ("status", at=last).stdout
+        c.call("start", "all", "--wait")
+        node.wait(lambda: "in contact with the cluster again" in log())
+        c.kcat("-P", "-t", "t", "-X", "acks=all", stdin="third\n")
+        assert c.kcat("-C", "-t", "t", "-e", "-q").stdout == "first\nthird\n"
+
+
+if __name__ == "__main__":
+    node.main(sys.modules[__name__])
