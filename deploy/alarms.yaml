@@ -30,7 +30,7 @@ groups:
         labels: {severity: page}
         annotations: {summary: "a transaction has been open for {{ $value }} s and is blocking read_committed consumers"}
       - alert: WritNoController
-        expr: writ_controller == -1
+        expr: writ_controller == -1 unless on (job) writ_controller_here == 1
         for: 15s
         labels: {severity: page}
         annotations: {summary: "{{ $labels.instance }} has no controller: a majority of the voters is unreachable"}

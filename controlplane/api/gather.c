@@ -308,14 +308,15 @@ static bool digests_agree(struct api_ctx *x, const struct json_doc *doc, size_t 
     return true;
 }
 
-/* Nodes that neither answer nor are heard by the controller. */
-static void put_away(struct api_ctx *x, struct json_writer *w, const struct api_part *part,
-                     size_t n)
+/* Broken paths, and the nodes that neither answer nor are heard by any other. */
+static void put_away(struct api_ctx *x, struct json_writer *w, const struct health_reach *reach)
 {
+    const struct api_part *part = reach->part;
     struct alarms all = {0};
-    for (size_t i = 0; i < n; i++) {
+    paths_raise(reach->paths, &all);
+    for (size_t i = 0; i < reach->parts_n; i++) {
         const struct view_node *node = view_node_by_id(x->view, part[i].node);
-        if (part[i].status != 200 && node && node->fenced)
+        if (part[i].status != 200 && node && node->fenced && !health_is_cut(reach, node->id))
             ALARM_RAISE(NODE_DOWN, &all, node->id, node->id, node->id);
     }
     alarms_write_texts(&all, "cluster_alarms", w);
@@ -399,12 +400,13 @@ static void on_status(struct api_ctx *x, struct api_pending *p, const struct api
     api_put_missing(&w, part, n);
     json_name(&w, "digests_agree");
     json_put_bool(&w, digests_agree(x, doc, n));
-    put_away(x, &w, part, n);
+    struct health_reach reach = health_reach(x, part, n);
+    health_read_paths(&reach, doc, x->arena);
+    put_away(x, &w, &reach);
     put_idle(x, &w);
     put_stopped_webhooks(x, &w);
     if (view_pending_erasures_n(x->view) > 0)
         json_member_int(&w, "pending_erasures", (int64_t)view_pending_erasures_n(x->view));
-    struct health_reach reach = health_reach(x, part, n);
     health_read_disks(&reach);
     const char *so_far = arena_printf(x->arena, "%s}", bytes_cstr(w.out));
     health_put_cluster(x, &w, &reach, slice_str(so_far));

@@ -137,6 +137,20 @@ static void tell_webhooks(const cJSON *stopped)
         table_note("Further webhooks are disabled or blocked: writ status -o json lists all %d", n);
 }
 
+/* The responding node may be cut off from a controller that the others follow. */
+static const cJSON *knower_of_controller(const cJSON *status)
+{
+    const cJSON *node;
+    if (cJSON_IsNumber(output_member(status, "controller")))
+        return status;
+    cJSON_ArrayForEach(node, output_member(status, "nodes"))
+    {
+        if (cJSON_IsNumber(output_member(node, "controller")))
+            return node;
+    }
+    return status;
+}
+
 static void tell_cluster(const cJSON *status)
 {
     static const struct column columns[] = {{"NODE", "node"},
@@ -154,7 +168,7 @@ static void tell_cluster(const cJSON *status)
                                             {"BUILD", "build"}};
     cJSON *nodes = cJSON_GetObjectItemCaseSensitive(status, "nodes"), *node;
     struct bytes cell = {0};
-    output_cell(status, "controller", &cell);
+    output_cell(knower_of_controller(status), "controller", &cell);
     table_note("Cluster %s, controller: node %s", text_of(status, "cluster_id"), bytes_cstr(&cell));
     cli_site_print_role(output_member(status, "site"));
     if (cJSON_IsFalse(cJSON_GetObjectItemCaseSensitive(status, "digests_agree")))

@@ -188,6 +188,7 @@ void state_tick(struct control *c, int64_t now_ms);
 void state_ask(struct control *c, struct member_effect *e); /* PROPOSE, ADD, ... */
 
 /* status.c */
+void connections_show(const struct control *c, struct control_facts *f, int64_t now_ms);
 void control_show(struct control *c);
 void control_give_cluster(struct control *c,
                           void (*done)(void *arg, const struct control_cluster *cluster),

@@ -37,7 +37,10 @@ static enum control_phase phase_of(const struct control *c, const struct member_
                      : "the catalogue is not here yet");
         return CONTROL_FOLLOWS;
     }
-    if (!voters)
+    if (f->reported_controller >= 0)
+        snprintf(why, 160, "this node has no contact with the controller, node %d",
+                 f->reported_controller);
+    else if (!voters)
         snprintf(why, 160, "waiting for a node of the cluster to respond");
     else if (reached <= voters / 2 && caller >= 0)
         snprintf(why, 160,
@@ -125,6 +128,11 @@ void control_show(struct control *c)
         f->no_controller_since_ms = 0;
     else if (!f->no_controller_since_ms)
         f->no_controller_since_ms = thread_boot_ms();
+    f->unreached_controller = f->controller < 0 ? m.reported_controller : -1;
+    if (f->controller < 0 || !m.serving)
+        f->serves_since_ms = 0;
+    else if (!f->serves_since_ms)
+        f->serves_since_ms = thread_boot_ms();
     f->version = catalogue_version(catalogue);
     f->enforced_version = m.enforced;
     memcpy(f->digest, m.digest, sizeof f->digest);
@@ -144,6 +152,7 @@ void control_show(struct control *c)
     show_clock(c, f);
     show_raft(c, f);
     show_controller(c, f);
+    connections_show(c, f, thread_boot_ms());
     renew_facts(c, f);
     f->linked = c->link != NULL;
     if (c->link)

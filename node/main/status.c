@@ -191,8 +191,9 @@ static void put_partitions(struct json_writer *w, const struct view_counts *c)
     json_end_object(w);
 }
 
-static void put_link(struct json_writer *w, const struct link_stats *s)
+static void put_link(struct json_writer *w, const struct control_facts *f)
 {
+    const struct link_stats *s = &f->link;
     json_name(w, "link");
     json_begin_object(w);
     put_int(w, "peers", s->peers);
@@ -202,6 +203,7 @@ static void put_link(struct json_writer *w, const struct link_stats *s)
     put_int(w, "received", s->received);
     put_int(w, "refused", s->refused);
     put_int(w, "strangers", s->strangers);
+    status_health_peers(f, w);
     json_end_object(w);
 }
 
@@ -499,7 +501,7 @@ void status_write(struct node *n, struct bytes *out)
     put_partitions(&w, &partitions);
     damage_status(n, &w);
     if (f.linked)
-        put_link(&w, &f.link);
+        put_link(&w, &f);
     if (f.linked)
         put_certificate(&w, &f);
     put_int(&w, "free_bytes", free_bytes(n));

@@ -12,5 +12,7 @@ size_t status_health_quarantines(const struct node *n, struct json_writer *w);
 
 void status_health_alarms(const struct node *n, const struct control_facts *f,
                           const struct view *view, uint64_t free_bytes, struct alarms *out);
+/* Writes the members of "link" from which api/health/paths.h derives broken paths. */
+void status_health_peers(const struct control_facts *f, struct json_writer *w);
 
 #endif

@@ -25,6 +25,18 @@ def cut_off(network, cluster, traffic, victim):
     network.heal()
 
 
+def broken_path(network, cluster, traffic, victim):
+    """The path to the controller breaks, or with --controller that to another node."""
+    other = min({cluster.controller()} - {victim} or set(NODES) - {victim})
+    network.cut(cluster.hosts[victim], [cluster.hosts[other]])
+    endure(traffic)
+    for node in NODES:
+        status = cluster.writ("status", node=node)
+        assert f"node {min(victim, other)} cannot reach node {max(victim, other)}, nor the reverse" in status, status
+        assert "writ recover" not in status and "writ node replace" not in status, status
+    network.heal()
+
+
 def silent_host(network, cluster, traffic, victim):
     network.cut(cluster.hosts[victim], network.hosts.values())
     cluster.kill(victim)
@@ -55,6 +67,7 @@ def rolling_update(network, cluster, traffic, _victim):
 Scenario = collections.namedtuple("Scenario", "play target_s uses_client_config title")
 SCENARIOS = {
     "cut-off": Scenario(cut_off, 10, False, "A node is cut off from its peers, with the clients' defaults"),
+    "broken-path": Scenario(broken_path, 10, False, "A node is cut off from the controller only, with the clients' defaults"),
     "silent-host": Scenario(silent_host, 15, True, "A host dies silently, with the settings of writ client-config"),
     "rolling-update": Scenario(rolling_update, 3, False, f"A rolling update with new addresses and {NAME_CACHE_S} s of DNS caching"),
 }

@@ -1,17 +1,24 @@
 #include "api/health/health.h"
 
+#include "base/json_read.h"
+
+bool health_is_cut(const struct health_reach *r, int32_t node)
+{
+    return r->paths && paths_is_cut(r->paths, node);
+}
+
 /* A node of an older release responds with 404 to a route that it lacks. */
 bool health_responds(const struct health_reach *r, int32_t node)
 {
     for (size_t i = 0; i < r->parts_n; i++)
         if (r->part[i].node == node)
-            return r->part[i].status >= 200 && r->part[i].status < 500;
+            return (r->part[i].status >= 200 && r->part[i].status < 500) || health_is_cut(r, node);
     return false;
 }
 
 struct health_reach health_reach(const struct api_ctx *x, const struct api_part *part, size_t n)
 {
-    struct health_reach r = {.view = x->view, .part = part, .parts_n = n};
+    struct health_reach r = {.view = x->view, .part = part, .parts_n = n, .controller = -1};
     r.disk_full = arena_zalloc(x->arena, n + 1, sizeof *r.disk_full);
     size_t voters = 0, responding = 0;
     for (size_t i = 0; i < x->view->nodes_n; i++) {
@@ -23,6 +30,39 @@ struct health_reach health_reach(const struct api_ctx *x, const struct api_part 
     }
     r.has_majority = responding > voters / 2;
     return r;
+}
+
+static void read_observations(struct paths *p, int32_t observer, const struct json_doc *status,
+                              const char *name, enum path_observation what)
+{
+    JSON_EACH (item, status, json_find(status, json_find(status, 0, "link"), name)) {
+        int64_t other;
+        if (json_int64(status, item, &other) && other > 0 && other <= INT32_MAX)
+            paths_observe(p, observer, (int32_t)other, what);
+    }
+}
+
+void health_read_paths(struct health_reach *r, const struct json_doc *status, struct arena *a)
+{
+    struct paths *p = arena_zalloc(a, 1, sizeof *p);
+    int64_t controller = -1;
+    for (size_t i = 0; i < r->parts_n; i++)
+        paths_add_node(p, r->part[i].node);
+    for (size_t i = 0; i < r->parts_n; i++) {
+        if (status[i].n == 0)
+            continue;
+        read_observations(p, r->part[i].node, &status[i], "unreached_nodes", PATH_UNREACHED);
+        read_observations(p, r->part[i].node, &status[i], "unheard_nodes", PATH_UNHEARD);
+        read_observations(p, r->part[i].node, &status[i], "connected_nodes", PATH_CONNECTED);
+        int64_t named;
+        if (json_int64(&status[i], json_find(&status[i], 0, "controller"), &named) && named > 0)
+            controller = named;
+    }
+    r->paths = p;
+    for (size_t i = 0; i < r->parts_n && controller > 0 && r->controller < 0; i++)
+        if (paths_is_cut(p, r->part[i].node))
+            r->controller = (int32_t)controller;
+    r->has_majority |= r->controller > 0;
 }
 
 void health_read_disks(struct health_reach *r)

@@ -7,6 +7,8 @@
 #include "base/map.h"
 #include "base/mem.h"
 
+#include <ctype.h>
+
 enum { NOTICES_OF_A_KIND_MAX = 5 };
 
 struct finding {
@@ -91,7 +93,8 @@ static void assess_catalogue(struct assessment *a)
 {
     bool has_status = status_member(a, 0, "node") != JSON_NONE;
     if (!a->reach->has_majority ||
-        (has_status && status_int(a, status_member(a, 0, "controller")) < 0))
+        (has_status && status_int(a, status_member(a, 0, "controller")) < 0 &&
+         a->reach->controller < 0))
         add_finding(
             a,
             (struct finding){
@@ -154,13 +157,35 @@ static void assess_partitions(struct assessment *a)
     }
 }
 
+static void assess_paths(struct assessment *a)
+{
+    STATUS_EACH (alarm, a, 0, "named_cluster_alarms") {
+        const char *name = status_text(a, status_member(a, alarm, "name"));
+        if (strcmp(name, alarm_name(ALARM_PATH_BROKEN)) != 0)
+            continue;
+        char *text =
+            arena_printf(a->arena, "%s.", status_text(a, status_member(a, alarm, "message")));
+        text[0] = (char)toupper((unsigned char)text[0]);
+        add_finding(a, (struct finding){.code = "alarm",
+                                        .state = HEALTH_WARNING,
+                                        .summary = text,
+                                        .command = "node list",
+                                        .affects = "nodes",
+                                        .alarm = alarm});
+    }
+}
+
 static void assess_nodes(struct assessment *a)
 {
     for (size_t i = 0; i < a->reach->parts_n; i++) {
         int32_t id = a->reach->part[i].node;
         uint32_t node = status_of_node(a, 0, "nodes", id);
         struct finding f = {.state = HEALTH_WARNING, .command = logs_command(a, id), .node = id};
-        if (status_is_true(a, node, "ready"))
+        bool is_explained =
+            health_is_cut(a->reach, id) &&
+            (node == JSON_NONE ||
+             (a->reach->controller > 0 && status_int(a, status_member(a, node, "controller")) < 0));
+        if (status_is_true(a, node, "ready") || is_explained)
             continue;
         if (node == JSON_NONE) {
             f.code = "node.unreachable";
@@ -303,6 +328,9 @@ static struct health health_of_node(const struct assessment *a, const struct vie
         return (struct health){HEALTH_IDLE, "removed", NULL};
     if (slice_eq_str(n->state, "joining"))
         return (struct health){HEALTH_WARNING, "joining", NULL};
+    if (health_is_cut(a->reach, n->id))
+        return (struct health){HEALTH_WARNING, n->fenced ? "cut off" : "active, with an alarm",
+                               NULL};
     if (own == JSON_NONE)
         return (struct health){HEALTH_CRITICAL, n->fenced ? "down" : "unreachable", NULL};
     if (status_is_true(a, heard, "disk_full"))
@@ -404,6 +432,7 @@ void health_put_cluster(struct api_ctx *x, struct json_writer *w, const struct h
     struct json_limits limits = {.max_depth = 16, .allow_duplicates = true};
     if (json_parse(&a.doc, status, &limits, NULL) == 0) {
         assess_catalogue(&a);
+        assess_paths(&a);
         assess_nodes(&a);
         assess_partitions(&a);
         STATUS_EACH (node, &a, 0, "nodes") {

@@ -739,6 +739,24 @@ static void test_nothing_is_healthy_without_a_majority(void **state)
     expect_at(w, "/health/nodes/1/health/label", "unreachable");
 }
 
+/* Node 1 is asked. It has no contact with the controller, node 3, which node 2 follows. */
+static void test_a_broken_path_is_one_problem(void **state)
+{
+    struct world *w = *state;
+    w->told[1] =
+        "{\"node\":1,\"ready\":false,\"controller\":null,\"link\":{\"unreached_nodes\":[3],"
+        "\"unheard_nodes\":[3],\"connected_nodes\":[2]}}";
+    w->told[2] =
+        "{\"node\":2,\"ready\":true,\"controller\":3,\"link\":{\"connected_nodes\":[1,3]}}";
+    call(w, "GET", "/v1/status");
+    expect_at(w, "/named_cluster_alarms/0/cause", "PATH_BROKEN_BOTH_WAYS");
+    expect(w, 200, "Node 1 cannot reach node 3");
+    static const char *const wrong[] = {"NODE_DOWN", "controller.missing", "node.unreachable",
+                                        "node.not-ready", "writ recover"};
+    for (size_t i = 0; i < sizeof wrong / sizeof *wrong; i++)
+        assert_null(strstr(bytes_cstr(&w->text), wrong[i]));
+}
+
 static void test_groups_with_problems_come_first(void **state)
 {
     struct world *w = *state;
@@ -959,6 +977,7 @@ int main(void)
         API_TEST(test_health_of_the_cluster),
         API_TEST(test_alarms_of_other_releases_have_names),
         API_TEST(test_nothing_is_healthy_without_a_majority),
+        API_TEST(test_a_broken_path_is_one_problem),
         API_TEST(test_groups_with_problems_come_first),
         API_TEST(test_jobs),
         API_TEST(test_join_token_options),
