@@ -423,8 +423,11 @@ static void add_body(struct http_conn *c)
         dispatch_without_body(c);
         return;
     }
-    if (c->server->bodies_bytes + c->parser.body.n > l->max_bodies_bytes) {
-        answer_error(c, c->parser.target, 503, "too many request bodies at once; try again");
+    if (n > l->strange_body_bytes &&
+        c->server->bodies_bytes + c->parser.body.n > l->max_bodies_bytes) {
+        answer_error(c, c->parser.target, 503,
+                     n > l->max_bodies_bytes ? "the body needs more memory than memory-limit leaves"
+                                             : "too many request bodies at once; try again");
         return;
     }
     set_body_bytes(c, n);

@@ -109,3 +109,34 @@ int resources_cpus(void)
     lower(&cpus, resources_limits("").cpus);
     return cpus > 0 ? (int)cpus : 1;
 }
+
+static bool read_socket_bytes(const char *root, const char *group, int64_t *out)
+{
+    static const char field[] = "\nsock ";
+    struct bytes path = {0}, text = {0};
+    struct err err;
+    bytes_printf(&path, "%s/sys/fs/cgroup%.*s/memory.stat", root, (int)strcspn(group, "\n"), group);
+    (void)file_read(bytes_cstr(&path), TEXT_MAX_BYTES, &text, &err);
+    const char *at = strstr(bytes_cstr(&text), field);
+    if (at != NULL)
+        *out = strtoll(at + strlen(field), NULL, 10);
+    bytes_free(&path);
+    bytes_free(&text);
+    return at != NULL;
+}
+
+int64_t resources_socket_bytes(const char *root)
+{
+    static const char line[] = "0::";
+    struct bytes path = {0}, text = {0};
+    struct err err;
+    int64_t bytes = 0;
+    bytes_printf(&path, "%s/proc/self/cgroup", root);
+    (void)file_read(bytes_cstr(&path), TEXT_MAX_BYTES, &text, &err);
+    const char *at = strstr(bytes_cstr(&text), line);
+    if (at != NULL && !read_socket_bytes(root, at + strlen(line), &bytes))
+        (void)read_socket_bytes(root, "", &bytes); /* as in read_hierarchy */
+    bytes_free(&path);
+    bytes_free(&text);
+    return bytes;
+}

@@ -13,6 +13,10 @@ struct resource_limits {
  * before /proc and /sys, and is "" except in tests. A file that cannot be read sets no limit. */
 struct resource_limits resources_limits(const char *root);
 
+/* The kernel's socket buffers that count against the memory limit of a cgroup of version 2. In
+ * version 1 they do not count, and the result is 0. */
+int64_t resources_socket_bytes(const char *root);
+
 /* The number of threads that can run at once, given the quota and the CPU affinity; at least 1. */
 int resources_cpus(void);
 

@@ -10,9 +10,11 @@ enum {
     BATCH_COPIES = 3, /* the records, their selection, and the batch that is rebuilt from it */
     REPLICA_FETCH_MOST_BYTES = 16 * MIB,
     REPLICA_FETCHES = 4,
-    ADMIN_COPIES = 4,              /* a body and its parsed forms */
-    GATEWAY_BUDGETS = 4,           /* bodies, sends, calls to brokers, and output */
-    GATEWAY_LEAST_BYTES = 9 * MIB, /* its largest body fits */
+    ADMIN_COPIES = 4,    /* a body and its parsed forms */
+    GATEWAY_BUDGETS = 4, /* bodies, sends, calls to brokers, and output */
+    /* Below a total of 1 GiB, these two exceed what is reserved for them. */
+    ADMIN_LEAST_BYTES = 8 * MIB,    /* the largest schema fits */
+    GATEWAY_LEAST_BYTES = 10 * MIB, /* the largest body fits */
     TIER_CACHE_LEAST_BYTES = 8 * MIB,
     TIER_UPLOADS_BYTES = 64 * MIB,
     PART_MOST_BYTES = 1024 * MIB, /* no budget without a setting needs more */
@@ -40,7 +42,7 @@ static void divide_spare(const struct memory_settings *s, int64_t spare, struct 
 {
     int64_t total = p->total_bytes, each_cache = amount(cache, total, spare);
     p->validations_n = 1 + spare / VALIDATION_OF_SPARE / (BATCH_COPIES * p->batch_bytes);
-    p->admin_bytes = amount(admin, total, spare) / ADMIN_COPIES;
+    p->admin_bytes = max_i64(amount(admin, total, spare) / ADMIN_COPIES, ADMIN_LEAST_BYTES);
     p->gateway_bytes =
         max_i64(amount(gateway, total, spare) / GATEWAY_BUDGETS, GATEWAY_LEAST_BYTES);
     p->sessions_bytes = p->decoded_bytes = each_cache;

@@ -4,6 +4,7 @@
 #include "base/log.h"
 #include "main/conf_host.h"
 #include "main/node.h"
+#include "os/resources.h"
 #include "runtime/memory.h"
 #include "threads/thread.h"
 
@@ -77,12 +78,16 @@ int memory_watch_step(struct node *n)
     int64_t resident = memory_resident_bytes();
     if (resident == 0) /* no descriptor is free */
         resident = w->applied_bytes;
-    struct memory_plan plan = memory_divide(&s, total, resident);
+    if (n->config.memory_limit_bytes > 0 && now_ms - w->sockets_ms >= APPLY_MS) {
+        w->sockets_bytes = resources_socket_bytes("");
+        w->sockets_ms = now_ms;
+    }
+    struct memory_plan plan = memory_divide(&s, total, resident + w->sockets_bytes);
     resident = trim(w, &plan, resident, now_ms);
     if (!is_new && now_ms - w->applied_ms < APPLY_MS &&
         llabs(resident - w->applied_bytes) < APPLY_BYTES)
         return LOOK_MS;
-    plan = memory_divide(&s, total, resident);
+    plan = memory_divide(&s, total, resident + w->sockets_bytes);
     if (is_new)
         log_total(&n->config, &plan);
     w->total_bytes = total;

@@ -15,6 +15,7 @@ struct memory_watch {
      * resident memory at those times. */
     int64_t applied_ms, applied_bytes;
     int64_t trimmed_ms, trimmed_bytes;
+    int64_t sockets_ms, sockets_bytes; /* the last look at the kernel's buffers, in a container */
 };
 
 /* Returns the time until the next call, or -1 if none is needed until the edition changes. */

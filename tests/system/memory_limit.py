@@ -24,7 +24,7 @@ def metric(n: node.Node, name: str) -> float:
 def declare(n: node.Node, mode: str) -> None:
     n.change("POST", "/v1/apply", {"documents": [
         {"kind": "Team", "name": "ads"},
-        {"kind": "Producer", "name": "ads", "team": "ads", "topics": ["ads.*"], "principals": ["anonymous"]},
+        {"kind": "Producer", "name": "ads", "team": "ads", "topics": ["ads.*"], "principals": ["anonymous", "admin"]},
         {"kind": "Topic", "name": "ads.events", "team": "ads", "partitions": 4, "mode": mode,
          "value": {"format": "json", "schema": {"type": "string"}}}]})
 
@@ -50,6 +50,10 @@ def test_a_batch_may_use_a_part_of_the_limit() -> None:
         assert produce(n, 0, compressed(6)) == 0
         assert produce(n, 0, compressed(17)) == MESSAGE_TOO_LARGE
         node.wait(lambda: "memory-limit leaves" in n.log())
+        # The largest request fits if it is alone.
+        lines = ('"' + "x" * (MIB // 2 - 100) + '"\n') * 16
+        sent = n.http("POST", "/v1/topics/ads.events/records", lines, headers={"Content-Type": "application/x-ndjson"})
+        assert sent[0] == 200, sent
 
 
 def send_unfinished_body(n: node.Node, path: str, size: int, held: contextlib.ExitStack) -> None:

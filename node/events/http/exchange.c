@@ -84,8 +84,11 @@ struct exchange_state *exchange_new(struct gateway *g, struct http_conn *c,
 
 bool exchange_add_to_body(struct exchange_state *r, struct slice piece)
 {
+    enum { SMALL_BODY_BYTES = 256 << 10 };
     struct gateway *g = r->x.gateway;
     size_t most = gateway_budget(g->shared, GATEWAY_BODIES_MAX_BYTES);
+    if (most < GATEWAY_BODIES_MAX_BYTES && r->body.n + piece.n > SMALL_BODY_BYTES)
+        most -= most / 8; /* a few large bodies must not keep all others out */
     if (piece.n > 0 && atomic_fetch_add(&g->shared->bodies_bytes, piece.n) + piece.n > most) {
         g->shared->bodies_bytes -= piece.n;
         log_limit("gateway", "request bodies in memory", "a request was rejected",

@@ -61,11 +61,14 @@ static struct tally_sums set_charge(struct operation *op, size_t bytes)
     return tally_add(g, &g->shared->send_bytes, &op->caller, delta);
 }
 
-/* Sets the charge. Returns false if the memory was used up before that. */
+/* Sets the charge. Returns false if other requests have used up the memory. */
 static bool take_memory(struct operation *op, size_t bytes)
 {
     size_t most = gateway_budget(op->sender->gateway->shared, SEND_MEMORY_BYTES);
+    size_t own_bytes = op->charged_bytes;
     struct tally_sums used = set_charge(op, bytes);
+    used.principal -= own_bytes;
+    used.total -= own_bytes;
     if (used.principal < most / 2 && used.total < most)
         return true;
     set_charge(op, 0);

@@ -20,8 +20,9 @@ static int remove_entry(const char *path, const struct stat *s, int type, struct
     return remove(path);
 }
 
-/* `files` has pairs of a path and its contents, and ends with NULL. */
-static void expect(const char *const *files, int64_t cpus, int64_t memory_bytes)
+/* `files` has pairs of a path and its contents, and ends with NULL. Returns the bytes of sockets.
+ */
+static int64_t expect(const char *const *files, int64_t cpus, int64_t memory_bytes)
 {
     char root[] = "/tmp/writ-cgroup-XXXXXX", path[256];
     assert_non_null(mkdtemp(root));
@@ -36,9 +37,29 @@ static void expect(const char *const *files, int64_t cpus, int64_t memory_bytes)
         assert_true(f != NULL && fputs(files[1], f) >= 0 && fclose(f) == 0);
     }
     struct resource_limits limits = resources_limits(root);
+    int64_t socket_bytes = resources_socket_bytes(root);
     assert_int_equal(nftw(root, remove_entry, 8, FTW_DEPTH), 0);
     assert_int_equal(limits.cpus, cpus);
     assert_int_equal(limits.memory_bytes, memory_bytes);
+    return socket_bytes;
+}
+
+static void test_socket_buffers(void **state)
+{
+    static const char *const groups[] = {"0::/pod\n", "0::/\n", "0::/of/the/host\n",
+                                         "4:memory:/\n"};
+    static const int64_t bytes[] = {4096, 8192, 8192, 0};
+    (void)state;
+    for (size_t i = 0; i < sizeof groups / sizeof *groups; i++) {
+        const char *files[] = {"proc/self/cgroup",
+                               groups[i],
+                               "sys/fs/cgroup/pod/memory.stat",
+                               "anon 1\nsock 4096\n",
+                               "sys/fs/cgroup/memory.stat",
+                               "anon 1\nsock 8192\n",
+                               NULL};
+        assert_int_equal(expect(files, 0, 0), bytes[i]);
+    }
 }
 
 static void test_version_2(void **state)
@@ -87,8 +108,8 @@ static void test_affinity(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(test_version_2),
-                                       cmocka_unit_test(test_version_1),
-                                       cmocka_unit_test(test_affinity)};
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_socket_buffers), cmocka_unit_test(test_version_2),
+        cmocka_unit_test(test_version_1), cmocka_unit_test(test_affinity)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -23,7 +23,7 @@ static int64_t work_bytes(const struct memory_plan *p)
 static void test_the_budgets_fit_into_what_is_free(void **state)
 {
     (void)state;
-    for (int64_t total = MIB(576); total < MIB(1 << 20); total += total / 3) {
+    for (int64_t total = MIB(1024); total < MIB(1 << 20); total += total / 3) {
         for (int64_t resident = MIB(32); resident < total; resident += total / 50) {
             struct memory_plan p = memory_divide(&defaults, total, resident);
             assert_true(work_bytes(&p) <= p.reserved_bytes || resident + work_bytes(&p) <= total);
