@@ -21,16 +21,22 @@ void sockets_share(uint64_t total, uint64_t kafka_reserve, uint64_t http_reserve
     reserve_n[SOCKETS_HTTP] = (int64_t)http_reserve;
 }
 
-bool sockets_admit(enum sockets_use use, unsigned n)
+int64_t sockets_spare(enum sockets_use use)
 {
     int own = side_of(use);
-    int64_t wanted = atomic_load(&used_n[own]) + n, other = atomic_load(&used_n[!own]);
-    if (wanted <= reserve_n[own] || (own == SOCKETS_HTTP && wanted <= SOCKETS_HTTP_LEAST))
-        return true;
+    int64_t used = atomic_load(&used_n[own]), other = atomic_load(&used_n[!own]);
     int64_t most = total_n - (other > reserve_n[!own] ? other : reserve_n[!own]);
     if (use == SOCKETS_ADMIN)
         most += SOCKETS_HTTP_LEAST + total_n / ADMIN_EXCESS_PART;
-    if (wanted <= most)
+    most = most > reserve_n[own] ? most : reserve_n[own];
+    if (own == SOCKETS_HTTP && most < SOCKETS_HTTP_LEAST)
+        most = SOCKETS_HTTP_LEAST;
+    return most > used ? most - used : 0;
+}
+
+bool sockets_admit(enum sockets_use use, unsigned n)
+{
+    if (sockets_spare(use) >= n)
         return true;
     log_limit("address", "open files",
               "a new connection was closed because the process may open too few files",

@@ -19,6 +19,8 @@ enum { SOCKETS_HTTP_LEAST = 96 }; /* always available, however low the limit is 
 
 /* Call before any thread accepts connections. Until then there is no limit. */
 void sockets_share(uint64_t total, uint64_t kafka_reserve, uint64_t http_reserve);
+/* The descriptors that new connections of this kind may still take. */
+int64_t sockets_spare(enum sockets_use use);
 /* Whether a new connection may take `n` descriptors. If not, logs why and what to do. */
 bool sockets_admit(enum sockets_use use, unsigned n);
 void sockets_count(enum sockets_use use, int delta);

@@ -60,7 +60,8 @@ void usage_of_catalogue(const struct view *v, uint64_t state_bytes, int64_t now_
     out[USAGE_PARTITIONS] = usage_counted((size_t)v->partitions_n, CATALOGUE_PARTITIONS_MAX);
     out[USAGE_SUBJECTS] = usage_counted(view_subjects_n(v), CATALOGUE_SUBJECTS_MAX + v->topics_n);
     out[USAGE_TEAMS] = usage_of_documents(v, DOCUMENT_TEAM, CATALOGUE_TEAMS_MAX);
-    out[USAGE_PRODUCERS] = usage_of_documents(v, DOCUMENT_PRODUCER, CATALOGUE_PRODUCERS_MAX);
+    out[USAGE_PRODUCER_DOCUMENTS] =
+        usage_of_documents(v, DOCUMENT_PRODUCER, CATALOGUE_PRODUCERS_MAX);
     out[USAGE_POLICIES] = usage_of_documents(v, DOCUMENT_POLICY, CATALOGUE_POLICIES_MAX);
     out[USAGE_GRANTS] = usage_of_documents(v, DOCUMENT_GRANT, CATALOGUE_GRANTS_MAX);
     out[USAGE_QUOTAS] = usage_of_documents(v, DOCUMENT_QUOTA, CATALOGUE_GRANTS_MAX);

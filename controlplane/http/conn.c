@@ -2,7 +2,6 @@
 
 #include "address/sockets.h"
 #include "base/check.h"
-#include "base/log.h"
 #include "base/mem.h"
 
 #include <fcntl.h>
@@ -80,6 +79,7 @@ static void leave_server(struct http_conn *c)
     s->free_slot[s->free_n++] = c->slot;
     s->conns_n--;
     http_conn_unmark(c);
+    http_place_free(http_conn_give_place(c));
     count_open(s, -1);
     if (c->filter && !c->out.n)
         http_filter_end(c);
@@ -88,7 +88,7 @@ static void leave_server(struct http_conn *c)
 
 void http_conn_close(struct http_conn *c)
 {
-    if (c->state == HTTP_CONN_CLOSED)
+    if (!c || c->state == HTTP_CONN_CLOSED)
         return;
     c->server->limits.totals->connections--;
     leave_server(c);
@@ -132,6 +132,7 @@ static void on_shutdown(uv_shutdown_t *req, int status)
 static void linger(struct http_conn *c)
 {
     c->state = HTTP_CONN_LINGER;
+    http_conn_note_leaving(c);
     c->deadline_ms = uv_now(c->server->loop) + LINGER_MS;
     c->linger_end_ms = uv_now(c->server->loop) + LINGER_MAX_MS;
     if (c->filter)
@@ -156,6 +157,7 @@ void http_conn_finish_response(struct http_conn *c)
     }
     c->state = HTTP_CONN_IDLE;
     c->deadline_ms = uv_now(c->server->loop) + c->server->limits.idle_timeout_ms;
+    http_conn_note_busy(c, false);
     http_conn_resume_input(c);
 }
 
@@ -297,6 +299,7 @@ static void hand_over(struct http_conn *c, http_handler handler, bool body_dropp
     }
     c->state = HTTP_CONN_HANDLING;
     c->deadline_ms = UINT64_MAX;
+    http_conn_note_busy(c, true);
     req.body_dropped = body_dropped;
     if (c->server->limits.streams) {
         c->server->limits.streams->head(c->server->arg, c, &req);
@@ -339,6 +342,7 @@ static bool transfer(struct http_conn *c, struct slice rest)
         return true;
     }
     client->totals = s->limits.totals;
+    client->place = http_conn_give_place(c);
     client->placement = c->placement;
     client->filter = c->filter;
     client->wire = c->wire;
@@ -581,15 +585,8 @@ static struct http_conn *conn_new(struct http_server *s)
 static bool enlist(struct http_conn *c, int rc)
 {
     struct http_server *s = c->server;
-    bool is_full = !c->has_moved && s->limits.totals->connections++ >= s->limits.max_connections;
-    if (!rc && is_full)
-        log_limit("http", s->limits.max_connections_name,
-                  "a new connection was closed because the node has too many",
-                  LOG_I("most", s->limits.max_connections),
-                  LOG_T("do", s->limits.streams ? "raise events-max-connections, or add a node"
-                                                : "close idle connections"));
-    if (rc || is_full || s->stopping ||
-        (s->limits.streams && !c->has_moved && !sockets_admit(SOCKETS_HTTP, 1))) {
+    bool fits = c->has_moved || http_server_count_in(s);
+    if (rc || !fits || s->stopping) {
         s->limits.totals->connections--;
         uv_close((uv_handle_t *)&c->tcp, on_refused);
         return false;
@@ -629,6 +626,19 @@ struct http_conn *http_conn_accept(struct http_server *s, struct http_listener *
     return c;
 }
 
+/* The loop may accept many connections before it reads any, and they could displace this one. */
+void http_conn_greet(struct http_conn *c)
+{
+    uv_os_fd_t fd = -1;
+    char *buf = c->server->read_buf;
+    http_conn_close(http_conn_take_place(c));
+    if (!c->place || uv_fileno((uv_handle_t *)&c->tcp, &fd))
+        return;
+    ssize_t n = recv(fd, buf, sizeof c->server->read_buf, MSG_DONTWAIT);
+    if (n > 0)
+        receive(c, slice_of(buf, (size_t)n));
+}
+
 void http_conn_adopt(struct http_server *s, struct http_client *client)
 {
     struct http_conn *c = conn_new(s);
@@ -642,6 +652,9 @@ void http_conn_adopt(struct http_server *s, struct http_client *client)
         memcpy(c->principal, client->principal, sizeof c->principal);
         c->tag = client->tag;
         c->placement = client->placement;
+        c->place = client->place;
+        client->place = NULL;
+        http_conn_close(http_conn_take_place(c));
         c->pending = client->input;
         client->input = (struct bytes){0};
         c->filter = client->filter;
@@ -661,7 +674,7 @@ void http_conn_adopt(struct http_server *s, struct http_client *client)
 
 void http_conn_check_deadline(struct http_conn *c, uint64_t now_ms)
 {
-    if (c->filter && !http_filter_check(c, now_ms)) {
+    if (http_conn_is_displaced(c) || (c->filter && !http_filter_check(c, now_ms))) {
         http_conn_close(c);
         return;
     }

@@ -61,6 +61,7 @@ struct http_conn {
     bool may_wait;    /* the response may take indefinitely long */
     bool half_closed; /* the client has ended its input */
     struct http_placement placement;
+    struct http_place *place; /* owned; NULL without http_limits.admission */
     struct http_stream stream;
     size_t counted_bytes; /* in http_totals.queued_bytes */
     bool marked;
@@ -104,13 +105,14 @@ struct http_server {
     char read_buf[65536]; /* emptied before the read callback returns */
 };
 
-/* NULL: it was closed. */
+/* NULL: it was closed. The caller sets `peer`, and then calls http_conn_greet. */
 struct http_conn *http_conn_accept(struct http_server *s, struct http_listener *listener);
+void http_conn_greet(struct http_conn *c);
 void http_conn_adopt(struct http_server *s, struct http_client *client); /* takes it */
 void http_conn_answer(struct http_conn *c, struct http_response *r);
 void http_conn_read_body(struct http_conn *c, bool known);
 int http_conn_take(struct http_conn *c, const char *protocol, const char *fields); /* http_take */
-void http_conn_close(struct http_conn *c);
+void http_conn_close(struct http_conn *c); /* NULL is allowed */
 /* Called every sweep with the loop's time. */
 void http_conn_check_deadline(struct http_conn *c, uint64_t now_ms);
 void http_server_handle_closed(struct http_server *s);
@@ -148,6 +150,17 @@ void http_filter_end(struct http_conn *c); /* what the socket does not accept st
 bool http_filter_check(struct http_conn *c, uint64_t now_ms);
 bool http_filter_check_moved(struct http_conn *c);
 void http_conn_stop_reading(struct http_conn *c); /* conn.c */
+
+/* admission.c. The first two return another connection that the caller must close, or NULL. */
+struct http_conn *http_conn_take_place(struct http_conn *c); /* it is new, or has moved here */
+struct http_conn *http_conn_admit(struct http_conn *c, struct slice principal, struct slice host);
+struct http_place *http_conn_give_place(struct http_conn *c); /* for a move */
+void http_place_free(struct http_place *p);                   /* NULL is allowed */
+void http_conn_note_busy(const struct http_conn *c, bool is_busy);
+void http_conn_note_leaving(const struct http_conn *c);
+bool http_conn_is_displaced(const struct http_conn *c); /* by another thread: it must be closed */
+/* Counts a connection that is not moving in the totals. False: the server is full. */
+bool http_server_count_in(struct http_server *s);
 
 /* response.c. A negative length is unknown. */
 void http_conn_put_head(const struct http_conn *c, const struct http_response *r, int64_t length,

@@ -12,6 +12,8 @@
 enum { HTTP_PRINCIPAL_MAX = 512 }; /* bytes */
 
 struct filter;
+struct http_admission;
+struct http_place;
 
 /* What the servers of a group, each on its own thread, count against their limits together. */
 struct http_totals {
@@ -35,6 +37,7 @@ struct http_client {
     struct filter *filter; /* owned; NULL: none. With one, the connection stays in its group. */
     struct bytes wire;     /* the filter's unsent output */
     struct http_totals *totals; /* of the group within which it moves, and still counts; or NULL */
+    struct http_place *place;   /* owned; in that group's admission, or NULL */
     struct http_placement placement;
 };
 struct http_client *http_client_new(int fd, unsigned tag, struct slice peer,
@@ -73,6 +76,9 @@ struct http_limits {
     struct http_totals *totals;
     void *(*choose)(void *arg, const struct http_request *head, struct http_placement *placement);
     void (*move)(void *destination, struct http_client *client);
+    /* Decides who gives way below max_connections (admission.h). NULL: whoever comes next. */
+    struct http_admission *admission;
+    bool is_proxied; /* the TLS proxy has two of the SOCKETS_ADMIN for each connection */
     unsigned max_connections;
     const char *max_connections_name; /* for the log; NULL: that of the admin listener */
     unsigned head_timeout_ms, body_min_bytes_per_s, idle_timeout_ms, write_timeout_ms;
@@ -102,6 +108,8 @@ void http_read_body(struct http_server *s, uint64_t request_id, bool known);
  * socket, the caller's from now on; -1: the client has gone, or has not waited, and the request is
  * to be answered. `fields` are further header lines, each with its CRLF. */
 int http_take(struct http_server *s, uint64_t request_id, const char *protocol, const char *fields);
+/* The connection of a request that has no response yet; NULL: it has gone. */
+struct http_conn *http_server_conn(const struct http_server *s, uint64_t request_id);
 unsigned http_server_connections(const struct http_server *s);
 /* Stops accepting, lets running requests end within grace_ms, frees the server, then calls back. A
  * failed start frees by itself, in the next turn of the loop. */

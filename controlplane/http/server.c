@@ -2,6 +2,7 @@
 
 #include "base/check.h"
 #include "base/mem.h"
+#include "http/admission.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -53,8 +54,10 @@ static void on_connection(uv_stream_t *listener, int status)
 {
     struct http_conn *c =
         status ? NULL : http_conn_accept(listener->data, (struct http_listener *)listener);
-    if (c)
-        peer_text(c);
+    if (!c)
+        return;
+    peer_text(c);
+    http_conn_greet(c);
 }
 
 static void on_sweep(uv_timer_t *timer)
@@ -200,6 +203,7 @@ void http_client_free(struct http_client *client)
         close(client->fd);
     if (client->totals)
         client->totals->connections--;
+    http_place_free(client->place);
     filter_free(client->filter);
     bytes_free(&client->wire);
     bytes_free(&client->input);
@@ -256,6 +260,20 @@ static struct http_conn *find(const struct http_server *s, uint64_t request_id)
     uint32_t slot = (uint32_t)request_id, generation = (uint32_t)(request_id >> 32);
     struct http_conn *c = slot < s->limits.max_connections ? s->slot[slot] : NULL;
     return c && c->generation == generation && c->state == HTTP_CONN_HANDLING ? c : NULL;
+}
+
+struct http_conn *http_server_conn(const struct http_server *s, uint64_t request_id)
+{
+    return find(s, request_id);
+}
+
+bool http_admit(struct http_conn *c, struct slice principal, struct slice host, bool is_exempt)
+{
+    http_conn_close(http_conn_admit(c, principal, host));
+    if (is_exempt || !http_needs_admission(c))
+        return true;
+    c->close_after = true;
+    return false;
 }
 
 int http_take(struct http_server *s, uint64_t request_id, const char *protocol, const char *fields)

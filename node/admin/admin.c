@@ -3,23 +3,24 @@
 #include "admin/internal.h"
 
 #include "address/address.h"
+#include "admin/admission.h"
 #include "auditstore/refusals.h"
 #include "base/check.h"
 #include "base/codec.h"
 #include "base/log.h"
 #include "base/mem.h"
+#include "disk/limits.h"
 #include "threads/thread.h"
 
 #include <openssl/sha.h>
 #include <stdio.h>
-#include <sys/random.h>
 #include <unistd.h>
 
 enum {
     BODY_MAX_BYTES = 64 << 20,     /* 20,000 documents of 3 KB */
     STRANGE_BODY_BYTES = 16 << 10, /* unauthenticated; a joining node sends about 2 KB */
     STRANGE_LARGE_BYTES = 1 << 20, /* a schema is rarely larger than this */
-    CONNECTIONS_MAX = 1000,
+    CONNECTIONS_MAX = 1000, /* the rest of DESCRIPTORS_ADMIN is for the reserve and for arrivals */
     HEAD_TIMEOUT_MS = 10000,
     BODY_MIN_BYTES_PER_S = 1024,
     IDLE_TIMEOUT_MS = 60000,
@@ -328,41 +329,6 @@ static void receive(void *arg, const struct inbox_message *m)
 
 /* ---- Calls ---- */
 
-static bool good_id(struct slice id)
-{
-    if (!id.n || id.n >= sizeof((struct flight *)0)->correlation_id)
-        return false;
-    for (size_t i = 0; i < id.n; i++)
-        if (id.p[i] <= ' ' || id.p[i] >= 127 || id.p[i] == '"' || id.p[i] == '\\')
-            return false;
-    return true;
-}
-
-void flight_correlate(struct flight *f, struct slice id)
-{
-    uint8_t random[16];
-    if (good_id(id)) {
-        memcpy(f->correlation_id, id.p, id.n);
-        return;
-    }
-    struct bytes hex = {0};
-    ssize_t got = getrandom(random, sizeof random, 0);
-    ASSERT(got == sizeof random);
-    hex_add(&hex, slice_of(random, sizeof random));
-    memcpy(f->correlation_id, hex.p, hex.n);
-    bytes_free(&hex);
-}
-
-/* Uses the client's X-Request-Id, else the trace ID in its traceparent, else a random ID. */
-static void set_correlation(struct flight *f, const struct http_request *req)
-{
-    struct slice id = http_field_get(req, "x-request-id");
-    struct slice trace = http_field_get(req, "traceparent");
-    if (!good_id(id) && trace.n == 55) /* 00-<32 hex>-<16 hex>-<2 hex>, W3C Trace Context */
-        id = slice_of(trace.p + 3, 32);
-    flight_correlate(f, id);
-}
-
 static bool is_probe(struct slice path)
 {
     return slice_eq_str(path, "/healthz") || slice_eq_str(path, "/readyz") ||
@@ -447,7 +413,7 @@ static struct flight *receive_request(struct admin *a, const struct http_request
         (void)caller_enter(&call->caller, CALLER_CERTIFICATE, req->principal);
     take_bearer(a, req, &call->caller);
     copy_text(f->reason, sizeof f->reason, http_field_get(req, "x-writ-reason"));
-    set_correlation(f, req);
+    flight_correlate_request(f, req);
     return f;
 }
 
@@ -471,7 +437,7 @@ static void on_head(void *arg, const struct http_request *head)
     http_server_set_memory(a->http, admin_bodies_bytes(a), 0);
     f->head_only = true;
     call.now_ms = thread_time_ms();
-    if (!a->running || !basic_check(f, &call, v))
+    if (!a->running || (!basic_check(f, &call, v) && flight_admit(f, &call)))
         flight_read_body(f, api_knows_caller(a->api, v, &call));
     view_unref(v);
     mem_free((void *)(uintptr_t)call.field);
@@ -524,7 +490,9 @@ static int listen_http(struct admin *a, struct err *err)
                                  .transfer = give_to_gateway,
                                  .strange_body_bytes = STRANGE_BODY_BYTES,
                                  .strange_large_bytes = STRANGE_LARGE_BYTES,
-                                 .max_connections = CONNECTIONS_MAX,
+                                 .admission = admission_of_server(a->admission),
+                                 .is_proxied = !a->config.listen,
+                                 .max_connections = DESCRIPTORS_ADMIN,
                                  .head_timeout_ms = HEAD_TIMEOUT_MS,
                                  .body_min_bytes_per_s = BODY_MIN_BYTES_PER_S,
                                  .idle_timeout_ms = IDLE_TIMEOUT_MS,
@@ -557,6 +525,10 @@ int admin_open(struct admin **out, const struct admin_config *config, struct err
     pthread_mutex_init(&a->api_lock, NULL);
     uv_loop_init(&a->loop);
     inbox_init(&a->inbox, &a->loop, receive, a);
+    a->admission = admission_open(
+        &a->loop, &(struct admission_config){.name = "connections to the admin listener",
+                                             .limit = CONNECTIONS_MAX,
+                                             .runtime = config->runtime});
     relay_open(a);
     last_search_open(
         a, (struct last_search_host){admin_view, relay_controller, admin_call, call_itself});
@@ -634,6 +606,7 @@ void admin_free(struct admin *a)
         uv_run(&a->loop, UV_RUN_DEFAULT);
     a->ended = true;
     inbox_drain(&a->inbox);
+    admission_close(a->admission);
     relay_close(a);
     last_search_close(a);
     findings_watch_close(a);

@@ -2,8 +2,10 @@
  * on the API thread. */
 #include "admin/internal.h"
 
+#include "admin/admission.h"
 #include "base/check.h"
 #include "base/mem.h"
+#include "http/admission.h"
 #include "threads/thread.h"
 
 #include <openssl/crypto.h>
@@ -258,9 +260,42 @@ size_t admin_bodies_bytes(const struct admin *a)
     return bytes ? bytes : BODIES_MAX_BYTES;
 }
 
+/* Passwords and certificates have been checked, but not the tokens and sessions of the API. */
+static struct caller identify(const struct admin *a, const struct view *v, struct api_call call)
+{
+    struct caller c = call.caller;
+    call.now_ms = thread_time_ms();
+    for (size_t i = 0; i < call.fields_n && !caller_has_entered(&c); i++)
+        if (slice_eq_str(call.field[i].name, "authorization"))
+            (void)api_identify(a->api, v, call.field[i].value, call.now_ms, &c);
+    if (!caller_has_entered(&c))
+        (void)api_identify_session(a->api, v, &call, &c);
+    return c;
+}
+
+bool flight_admit(struct flight *f, const struct api_call *call)
+{
+    struct admin *a = f->admin;
+    struct http_conn *c = a->http && !f->is_probe ? http_server_conn(a->http, f->http_id) : NULL;
+    if (!c || !http_needs_admission(c))
+        return true;
+    const struct view *v = admin_view(a);
+    struct caller caller = identify(a, v, *call);
+    bool is_admitted = admission_admit(a->admission, c, v, &caller);
+    view_unref(v);
+    if (!is_admitted) {
+        struct api_response full;
+        api_refuse(503, ADMISSION_REFUSED_CODE, ADMISSION_REFUSED_TEXT, &full);
+        flight_finish(f, &full);
+    }
+    return is_admitted;
+}
+
 void flight_begin(struct flight *f, const struct api_call *call)
 {
     struct admin *a = f->admin;
+    if (!flight_admit(f, call))
+        return;
     if (a->waiting_bytes > 0 && call->body.n > 0 &&
         a->waiting_bytes + call->body.n > admin_bodies_bytes(a)) {
         struct api_response busy;

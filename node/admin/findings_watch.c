@@ -39,14 +39,14 @@ struct findings_watch {
 
 /* ---- The use of limits ---- */
 
-static const enum usage_limit limits_of_broker[] = {USAGE_CONNECTIONS, USAGE_REPLAY_MEMORY,
+static const enum usage_limit limits_of_broker[] = {USAGE_KAFKA_CONNECTIONS, USAGE_REPLAY_MEMORY,
                                                     USAGE_ONCE_MEMORY, USAGE_GROUP_MEMORY};
 enum { BROKER_LIMITS = sizeof limits_of_broker / sizeof *limits_of_broker };
 
 static void measure_broker(const struct broker *b, struct usage usage[USAGE_LIMITS])
 {
     struct broker_limits_used used = broker_limits_used(b);
-    usage[USAGE_CONNECTIONS].used = (int64_t)used.connections;
+    usage[USAGE_KAFKA_CONNECTIONS].used = (int64_t)used.connections;
     usage[USAGE_REPLAY_MEMORY].used = (int64_t)used.replay_bytes;
     usage[USAGE_ONCE_MEMORY].used = (int64_t)used.once_bytes;
     usage[USAGE_GROUP_MEMORY].used = (int64_t)used.group_bytes;

@@ -71,6 +71,7 @@ struct flight {
     bool is_probe; /* health, readiness, metrics or status; see flight_work */
 };
 
+struct admission;
 struct operations;
 struct worker;
 struct worker_job;
@@ -83,6 +84,7 @@ struct admin {
     pthread_t thread;
     bool running, stopping, ended;
     struct http_server *http;
+    struct admission *admission;
     int port;
     struct sock *sock, *admin_sock;
     struct proxies proxies;
@@ -128,9 +130,15 @@ void flight_finish(struct flight *f, struct api_response *r);
 /* Ends a flight that is head_only, and lets the HTTP server read the body. */
 void flight_read_body(struct flight *f, bool known);
 struct flight *flight_new(struct admin *a, struct slice method, struct slice path);
+
+/* correlation.c */
 void flight_correlate(struct flight *f, struct slice id); /* generates one if id is invalid */
+/* Uses the client's X-Request-Id, else the trace ID in its traceparent, else a random ID. */
+void flight_correlate_request(struct flight *f, const struct http_request *req);
 
 /* call_steps.c */
+/* Counts the call's connection for its caller. False: it is refused, and the flight has ended. */
+bool flight_admit(struct flight *f, const struct api_call *call);
 /* Copies the call and runs it; time, random, controller and correlation id are filled in here. */
 void flight_begin(struct flight *f, const struct api_call *call);
 /* The memory for the bodies of all connections, and likewise of the calls that await the worker. */

@@ -92,8 +92,9 @@ struct admit_job {
     struct buf *buf;        /* owned reference */
     struct slice batch;
     int64_t now_ms;
-    uint64_t conn_id; /* who sent it */
-    uint64_t took_ns; /* of processor time, noted by whoever calls admit_judge */
+    uint64_t conn_id;    /* who sent it */
+    uint64_t turn_owner; /* equal for the jobs of one holder, which take turns with others' */
+    uint64_t took_ns;    /* of processor time, noted by whoever calls admit_judge */
     /* One for each record: it is stored already, and admit_judge is to leave it out and judge the
      * others, which are then the job's buf and batch. Owned; NULL: none. */
     bool *stored;

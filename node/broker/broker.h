@@ -44,6 +44,8 @@ struct broker_config {
     int32_t default_replicas;  /* 0: as many as there are nodes, at most 3 */
     int64_t max_request_bytes; /* a frame; enforced by the runtime, told in errors */
     int64_t fetch_max_bytes;
+    int64_t max_connections;       /* of clients; 0: no limit */
+    int64_t request_memory_bytes;  /* the runtime's budget for clients' requests; 0: none */
     uint64_t replay_memory_bytes;  /* bound of the replay memory of signed topics */
     uint64_t once_memory_bytes;    /* ... and of the ids that are stored once; 0: 256 MiB */
     bool saves_flows;              /* in the data directory */
@@ -121,15 +123,16 @@ struct event {
     uint64_t conn;                 /* CONN_*, REQUEST: never reused */
     struct slice peer;             /* CONN_OPEN: "127.0.0.1:5000" */
     struct broker_visitor visitor; /* CONN_OPEN: of clients; borrowed during the step */
-    struct buf *frame;       /* REQUEST: one frame without its length; the reference is taken */
-    uint64_t id;             /* DISK_DONE, JUDGED, READ_DONE: the effect's id */
-    int status;              /* DISK_DONE, READ_DONE: 0 or -errno */
-    struct admit_job *job;   /* JUDGED: comes back */
-    struct work *work;       /* WORKED: likewise */
-    struct tier_op *tier_op; /* TIER_DONE: taken */
-    const struct view *view; /* VIEW: the reference is taken */
-    struct result *result;   /* CATALOGUE: taken */
-    struct slice group;      /* GROUP_DELETE: borrowed during the step */
+    int64_t connections_left; /* CONN_OPEN: that descriptors allow, with this one; 0: no limit */
+    struct buf *frame;        /* REQUEST: one frame without its length; the reference is taken */
+    uint64_t id;              /* DISK_DONE, JUDGED, READ_DONE: the effect's id */
+    int status;               /* DISK_DONE, READ_DONE: 0 or -errno */
+    struct admit_job *job;    /* JUDGED: comes back */
+    struct work *work;        /* WORKED: likewise */
+    struct tier_op *tier_op;  /* TIER_DONE: taken */
+    const struct view *view;  /* VIEW: the reference is taken */
+    struct result *result;    /* CATALOGUE: taken */
+    struct slice group;       /* GROUP_DELETE: borrowed during the step */
     struct broker_unused *unused; /* GROUP_DELETE, in place of `group`; borrowed until the effect */
     uint64_t free_bytes, total_bytes, watermark_bytes; /* SPACE: of the volume */
     uint64_t reserved_bytes;                           /* SPACE: see struct volume_space */
@@ -244,6 +247,7 @@ struct effect {
     struct slice host;             /* PEER_SEND: in the effects' arena */
     int32_t port;
     bool no_answer; /* PEER_SEND */
+    bool at_once;   /* CLOSE: at a limit; what has not been sent is dropped */
 };
 
 struct effects {
@@ -272,7 +276,8 @@ int64_t broker_deadline_ms(const struct broker *b); /* when the next EVENT_TICK 
 void broker_check_invariants(const struct broker *b);
 
 /* Requests of a connection that are not answered yet: the shell reads no further beyond a limit.
- * BROKER_CONN_PAUSED: it has used up its quota and is not read from at all, until EFFECT_RESUME. */
+ * BROKER_CONN_PAUSED: it has used up its quota or its share of the request memory, and is not read
+ * from at all, until EFFECT_RESUME. */
 #define BROKER_CONN_PAUSED UINT32_MAX
 uint32_t broker_conn_pending(const struct broker *b, uint64_t conn);
 /* The client has closed its side, so a pause no longer stops reading. Between steps. */

@@ -2,14 +2,14 @@
 
 #include "broker/partitions/tier/state.h"
 #include "broker/queues/led_queue.h"
+#include "broker/sessions/backlog.h"
 #include "log/tail.h"
 #include "usage/memory_plan.h"
 #include "usage/unheld.h"
 
 void broker_budgets_init(struct broker *b)
 {
-    b->budgets = (struct broker_budgets){.sessions_bytes = BROKER_CONSUMER_SESSIONS_BYTES,
-                                         .decoded_bytes = QUEUE_DECODED_BYTES};
+    b->budgets = (struct broker_budgets){.decoded_bytes = QUEUE_DECODED_BYTES};
 }
 
 void broker_budgets_step(struct broker *b)
@@ -41,8 +41,9 @@ static void set_state_limit(struct broker *b, const struct memory_plan *plan)
 void broker_set_memory(struct broker *b, const struct memory_plan *plan)
 {
     set_state_limit(b, plan);
-    b->budgets.sessions_bytes =
-        (uint64_t)min_i64(plan->sessions_bytes, BROKER_CONSUMER_SESSIONS_BYTES);
+    share_set_limit(b->sessions.fetch_sessions, min_i64(share_limit_within(plan->sessions_bytes),
+                                                        BROKER_CONSUMER_SESSIONS_BYTES));
+    backlog_set_budget(b, plan->requests_bytes);
     b->budgets.decoded_bytes = (uint64_t)min_i64(plan->decoded_bytes, QUEUE_DECODED_BYTES);
     b->config.compaction_memory_bytes = (uint64_t)plan->compaction_bytes;
     b->config.replica_fetch_max_bytes = plan->replica_fetch_bytes;

@@ -11,7 +11,7 @@ struct broker_budgets {
     /* The limit of broker.memory, with the state that has no holder; 0: none. It is raised up to
      * state_most_bytes if a failover or a restart has brought more state than that. */
     int64_t state_bytes, state_most_bytes;
-    uint64_t sessions_bytes, decoded_bytes;
+    uint64_t decoded_bytes;
 };
 
 void broker_budgets_init(struct broker *b);

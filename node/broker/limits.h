@@ -21,8 +21,8 @@ enum {
      * librdkafka sends as many as it likes (max.in.flight defaults to a million); their frames
      * count against the runtime's byte budget, so this bounds only the rows. */
     BROKER_PIPELINE_MAX = 65536,
-    /* Batches in the verify pool at one time; further ones wait in the broker, in order. */
-    BROKER_JUDGING_MAX = 1024,
+    /* A connection beyond max-connections is closed this late, to slow down clients that retry. */
+    BROKER_REFUSAL_MS = 100,
     /* Requests to the catalogue under way (topic creation, producer ids, ...). */
     BROKER_CATALOGUE_MAX = 1024,
     /* Refused records of one batch that are described one by one; the rest is counted. */

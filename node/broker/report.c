@@ -284,7 +284,6 @@ static void check_partition(const struct broker *b, const struct partition *p)
     for (const struct produce_part *part = p->admission.first; part; part = part->next) {
         ASSERT(part->partition == p);
         ASSERT(part->state == PART_JUDGING || part->state == PART_JUDGED ||
-               part->state == PART_WAIT_POOL ||
                ((part->state == PART_QUARANTINING || part->state == PART_ASKING) &&
                 part == p->admission.first));
         ASSERT((part->state == PART_QUARANTINING) ==
@@ -326,8 +325,6 @@ void broker_check_invariants(const struct broker *b)
             if (t->partition[i])
                 check_partition(b, t->partition[i]);
     }
-    ASSERT(b->partitions.judging.n <= BROKER_JUDGING_MAX);
-    ASSERT(!b->partitions.pool_first || b->partitions.judging.n == BROKER_JUDGING_MAX);
     ASSERT(!b->partitions.dirty && !b->partitions.changed && (b->ops.n == 0 || b->flush_is_due));
     peer_calls_check_invariants(b);
     groups_check_invariants(b);

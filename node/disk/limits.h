@@ -6,7 +6,7 @@ enum {
     /* Descriptors: main sets the process's limit to max-connections and 4096 if it may */
     DESCRIPTORS_OWN = 64,        /* loops, Raft, ledger, logs, and what is open for a moment */
     DESCRIPTORS_FILES_PART = 6,  /* of the limit, for cached files, up to what the caches take */
-    DESCRIPTORS_ADMIN = 1000,    /* for the doors that are not Kafka's, or what */
+    DESCRIPTORS_ADMIN = 1200,    /* for the doors that are not Kafka's, or what */
     DESCRIPTORS_LINK = 464,      /* address_share_of gives them */
     NET_REPLICAS_MAX = 256,      /* accepted connections of nodes */
     DESCRIPTORS_WAIT_MS = 10000, /* a writer waits for a free one, before it gives up */

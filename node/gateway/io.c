@@ -1,4 +1,5 @@
 /* Connects the gateway's core to the operating system and to the node's other threads. */
+#include "admin/admission.h"
 #include "api/api.h"
 #include "auditstore/ledger.h"
 #include "base/check.h"
@@ -166,6 +167,15 @@ static bool is_congested(const struct gateway *g)
     return http_server_is_congested(thread_of(g)->http);
 }
 
+static bool admit(struct exchange_state *r)
+{
+    struct gateway *g = r->x.gateway;
+    if (admission_admit(thread_of(g)->all->admission, r->conn, g->view, &r->x.caller))
+        return true;
+    exchange_problem(&r->x, 503, ADMISSION_REFUSED_CODE, ADMISSION_REFUSED_TEXT);
+    return false;
+}
+
 const struct gateway_io gateway_thread_io = {
     .now_ms = loop_ms,
     .time_ms = unix_ms,
@@ -180,6 +190,7 @@ const struct gateway_io gateway_thread_io = {
     .note_rejected = note_rejected,
     .audit_read = audit_read,
     .log_in = exchange_log_in,
+    .admit = admit,
     .catalogue = {.ask = catalogue_call_start, .cancel = catalogue_call_cancel},
     .upstream = {.open = open_upstream,
                  .open_foreign = upstream_open_foreign,

@@ -19,6 +19,7 @@ struct relay {
     LIST_ENTRY(relay) link;
     struct relays *all;
     struct relayed_client client;
+    struct holder *holder; /* gateway_hold; NULL for an administrator */
     uv_poll_t poll;
     struct upstream *upstream;
     bool reads_client;   /* the upstream has sent everything */
@@ -42,6 +43,7 @@ static void end(struct relay *r)
 {
     LIST_REMOVE(r, link);
     r->all->n--;
+    gateway_release(r->all->gateway, SHARED_RELAYS, r->holder);
     upstream_close(r->upstream);
     bytes_free(&r->unsent);
     uv_close((uv_handle_t *)&r->poll, on_closed);
@@ -163,7 +165,9 @@ static void close_relays(void *state)
 
 static bool has_room(const struct relays *all, const struct relayed_client *client)
 {
-    size_t most = client->beyond_limit ? 2 * GATEWAY_RELAYS_MAX : GATEWAY_RELAYS_MAX;
+    if (!client->beyond_limit && !gateway_may_hold(all->gateway, SHARED_RELAYS, &client->caller))
+        return false;
+    size_t most = 2 * (size_t)GATEWAY_RELAYS_MAX;
     if (all->n < most)
         return sockets_admit(SOCKETS_ADMIN, 2);
     log_limit("gateway", "relayed connections", "a command's connection to another node was closed",
@@ -186,6 +190,7 @@ void kafka_relay_start(struct gateway *g, const struct relayed_client *client)
     }
     r->all = all;
     r->client = *client;
+    r->holder = client->beyond_limit ? NULL : gateway_hold(g, SHARED_RELAYS, &client->caller);
     r->poll.data = r;
     unsigned flags = FORWARD_BY_API | (client->backs_up ? FORWARD_BACKS_UP : 0U) |
                      (client->beyond_limit ? FORWARD_BEYOND_LIMIT : 0U);

@@ -1,5 +1,6 @@
 /* One gateway thread: its start on first use, its loop, and its shutdown. */
 #include "gateway/thread.h"
+#include "admin/admission.h"
 #include "admin/passwords.h"
 #include "api/api.h"
 #include "base/check.h"
@@ -11,6 +12,8 @@
 #include "mirror/migrate/census.h"
 #include "mirror/mirror.h"
 #include "net/tls.h"
+#include "runtime/publish.h"
+#include "usage/connections.h"
 #include "webhook/webhooks.h"
 
 #include <openssl/sha.h>
@@ -293,6 +296,14 @@ static void move_to_loop(void *destination, struct http_client *client)
     inbox_send(&to->inbox, MESSAGE_CLIENT, 0, client);
 }
 
+static void publish_core_account(void *arg)
+{
+    struct gateway_thread *g = arg;
+    gateway_lock(&g->core);
+    runtime_publish_account(g->all->config.runtime, g->core.shared->account);
+    gateway_unlock(&g->core);
+}
+
 static void open_loop(struct gateway_thread *g)
 {
     static const struct http_stream_hooks hooks = {.head = on_head,
@@ -302,6 +313,13 @@ static void open_loop(struct gateway_thread *g)
                                                    .closed = exchange_on_closed,
                                                    .counted = on_connections};
     struct api_config api = {.token_required = true, .node_id = g->all->config.core.node_id};
+    struct admission_config admission = {.name = "events-max-connections",
+                                         .limit = g->all->config.core.max_connections,
+                                         .runtime = g->all->config.runtime,
+                                         .on_publish = publish_core_account,
+                                         .arg = g};
+    if (g->index == 0)
+        g->all->admission = admission_open(&g->loop, &admission);
     struct http_limits limits = {.streams = &hooks,
                                  .max_queued_bytes = GATEWAY_OUTPUT_MAX_BYTES,
                                  .is_foreign = is_for_admin,
@@ -309,8 +327,9 @@ static void open_loop(struct gateway_thread *g)
                                  .totals = &g->all->totals,
                                  .choose = g->all->n > 1 ? choose_loop : NULL,
                                  .move = move_to_loop,
-                                 .max_connections = g->all->config.core.max_connections,
-                                 .max_connections_name = "events-max-connections",
+                                 .admission = admission_of_server(g->all->admission),
+                                 .max_connections = (unsigned)connections_ceiling(admission.limit),
+                                 .max_connections_name = admission.name,
                                  .head_timeout_ms = GATEWAY_HEAD_TIMEOUT_MS,
                                  .body_min_bytes_per_s = GATEWAY_BODY_MIN_BYTES_PER_S,
                                  .idle_timeout_ms = GATEWAY_IDLE_TIMEOUT_MS,
@@ -369,6 +388,8 @@ void gateway_thread_close(struct gateway_thread *g)
     uv_close((uv_handle_t *)&g->prepare, NULL);
     uv_close((uv_handle_t *)&g->alarm, NULL);
     inbox_drain(&g->inbox);
+    if (g->index == 0)
+        admission_close(g->all->admission);
     inbox_end(&g->inbox);
     api_free(g->api);
     tls_free(g->tls);

@@ -32,6 +32,7 @@ struct gateway_threads {
     struct gateway_thread *thread;
     unsigned n;
     struct passwords *passwords; /* created with the first loop */
+    struct admission *admission; /* likewise */
     struct http_totals totals;
     struct link_monitor links;
     _Atomic int64_t lease_until_ms, site_lease_until_ms;

@@ -320,7 +320,7 @@ KEY("fetch-max", fetch_max_bytes, SIZE, "55MiB", KIB(64), GIB(1), NULL,         
     "Maximum size of a Fetch response, regardless of the client's limit. The first batch is "      \
     "always returned.")                                                                            \
 KEY("max-connections", max_connections, NUMBER, "10000", 1, 1000000, NULL,                         \
-    "Maximum number of Kafka connections; additional ones are closed immediately. The process "    \
+    "Number of Kafka connections beyond which the largest holder gets no more. The process "       \
     "needs this many file descriptors plus 4096. With fewer, it lowers the limit and logs the "    \
     "new one at startup.")                                                                         \
 KEY("max-pending-requests", max_pending_requests, NUMBER, "1000", 1, 60000, NULL,                  \

@@ -6,8 +6,11 @@
 #include "base/codec.h"
 #include "base/log.h"
 #include "base/mem.h"
+#include "disk/limits.h"
 #include "main/node.h"
 #include "threads/thread.h"
+#include "tlsproxy/limits.h"
+#include "usage/connections.h"
 
 #include <limits.h>
 #include <stdio.h>
@@ -165,6 +168,13 @@ static char *absolute(const char *path)
     return mem_strdup(whole);
 }
 
+/* Only a bound: the servers behind the proxy decide who gives way, and must be reached for that. */
+static uint32_t connections_max(const struct node *n, const struct runtime_config *config)
+{
+    int64_t limits = (int64_t)config->max_connections + n->events_http.max_connections;
+    return (uint32_t)connections_ceiling(limits) + DESCRIPTORS_ADMIN + TLSPROXY_HANDSHAKES_MAX;
+}
+
 static int start_proxy(struct node *n, const struct runtime_config *config, struct err *err)
 {
     const struct config *c = &n->config;
@@ -188,10 +198,8 @@ static int start_proxy(struct node *n, const struct runtime_config *config, stru
                                     .rules = c->certificate_principal,
                                     .door = door,
                                     .doors_n = d->tls_n,
-                                    .connections_max = config->max_connections,
+                                    .connections_max = connections_max(n, config),
                                     .cores = config->cores};
-    if (d->tls_n > d->kafka_n)
-        proxy.connections_max += n->events_http.max_connections;
     int rc = tlsproxy_start(&d->proxy, &proxy, err);
     for (size_t i = 0; i < d->kafka_n && !rc; i++)
         d->port[of[i]] = tlsproxy_port(d->proxy, i);

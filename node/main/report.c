@@ -95,7 +95,7 @@ void report_usage(void *node, struct usage out[USAGE_LIMITS])
                                         (int64_t)disk.free_bytes, c->free_space_min_bytes);
     if (n->events_http.gateway)
         measure_gateway(n, out);
-    out[USAGE_CONNECTIONS].most = n->max_connections;
+    out[USAGE_KAFKA_CONNECTIONS].most = n->max_connections;
     out[USAGE_REPLAY_MEMORY].most = c->replay_memory_bytes;
     out[USAGE_ONCE_MEMORY].most = c->once_memory_bytes;
     out[USAGE_GROUP_MEMORY].most = c->group_memory_bytes;

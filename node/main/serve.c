@@ -19,6 +19,7 @@
 #include "threads/cores.h"
 #include "threads/logger.h"
 #include "threads/thread.h"
+#include "usage/connections.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -271,7 +272,8 @@ static int set_process(const struct config *c)
     mallopt(M_MMAP_THRESHOLD, MAP_BYTES);
     /* As many descriptors as the connections need, and some for files; what the system allows. */
     struct rlimit r;
-    rlim_t want = (rlim_t)c->max_connections * doors_descriptors(c) + events_descriptors(c) + 4096;
+    int64_t sockets = c->max_connections * doors_descriptors(c) + (int64_t)events_descriptors(c);
+    rlim_t want = (rlim_t)connections_ceiling(sockets) + 4096;
     if (getrlimit(RLIMIT_NOFILE, &r) == 0 && r.rlim_cur < want) {
         r.rlim_cur = r.rlim_max < want ? r.rlim_max : want;
         setrlimit(RLIMIT_NOFILE, &r);

@@ -388,6 +388,7 @@ static int start_runtime(struct node *n, struct err *err)
         .replica_port = replica_port,
         .replica_tls = c->cluster_tls ? &tls : NULL,
         .max_connections = connections(n),
+        .connection_descriptors = doors_descriptors(c),
         .max_pending = (uint32_t)c->max_pending_requests,
         .frame_timeout_ms = (uint32_t)c->request_timeout_ms,
         .idle_timeout_ms = (uint32_t)c->idle_timeout_ms,

@@ -36,7 +36,8 @@ static void serve_forwarded(struct conn *c, struct slice frame)
     } else {
         conn_become_client(c, &(struct broker_visitor){.caller = &caller,
                                                        .by_gateway = !(flags & FORWARD_BY_API),
-                                                       .backs_up = flags & FORWARD_BACKS_UP});
+                                                       .backs_up = flags & FORWARD_BACKS_UP,
+                                                       .beyond_limit = !is_limited});
     }
 }
 
@@ -90,6 +91,15 @@ static uint32_t frame_max(const struct conn *c)
                                      : k->answer_max_bytes;
 }
 
+/* Whether the rest of a frame that has just begun may not be read for a while. */
+static bool must_pause(struct conn *c, uint32_t size)
+{
+    const struct net_handler *h = &c->net->handler;
+    if (c->half == HALF_SOCKET)
+        return split_is_narrow(c, size) && split_in_transit(c) > 0;
+    return h->pending(h->arg, c->id) == BROKER_CONN_PAUSED;
+}
+
 /* come: bytes of the frame that are here already. */
 static void begin_frame(struct conn *c, uint32_t size, size_t come)
 {
@@ -99,8 +109,7 @@ static void begin_frame(struct conn *c, uint32_t size, size_t come)
     /* A client that has just sent half as much can claim no more by this than by doubling. */
     bool is_usual = cap < size && size / 2 <= c->frame_bytes && c->kind == CONN_CLIENT &&
                     !c->waiting && uv_now(c->net->loop) - c->frame_ended_ms < NET_FRAME_RECENT_MS;
-    bool must_pause = split_is_narrow(c, size) && split_in_transit(c) > 0;
-    c->frame = is_usual && !must_pause ? budget_buf_large(conn_budget(c), size) : NULL;
+    c->frame = is_usual && !must_pause(c, size) ? budget_buf_large(conn_budget(c), size) : NULL;
     if (!c->frame)
         c->frame = budget_buf_forced(conn_budget(c), cap);
     c->frame_bytes = size;

@@ -6,9 +6,10 @@
 
 enum {
     /* Connections */
-    NET_CONNECTIONS_MAX = 1 << 20,      /* bits of a connection id that name its slot */
-    NET_ACCEPT_PAUSE_MS = 100,          /* after EMFILE, ENFILE, ENOMEM */
-    NET_LOOP_BUFFER_BYTES = 256 * 1024, /* shared by all connections of a loop */
+    NET_CONNECTIONS_MAX = 1 << 20,                /* bits of a connection id that name its slot */
+    NET_CLIENTS_MAX = NET_CONNECTIONS_MAX - 4096, /* the other slots are for nodes */
+    NET_ACCEPT_PAUSE_MS = 100,                    /* after EMFILE, ENFILE, ENOMEM */
+    NET_LOOP_BUFFER_BYTES = 256 * 1024,           /* shared by all connections of a loop */
     NET_CHUNK_LEAST_BYTES = 16 * 1024,  /* of one read: grows with what is taken, to the whole */
     NET_FRAME_FIRST_BYTES = 4096,       /* a frame's buffer grows by what came, from here */
     NET_FRAME_RECENT_MS = 1000,         /* a frame this recent predicts the size of the next */

@@ -117,6 +117,15 @@ void net_close(struct net *n, uint64_t conn, const char *why)
     conn_mark(c);
 }
 
+void net_refuse(struct net *n, uint64_t conn)
+{
+    struct conn *c = conn_find(n, conn);
+    if (!c)
+        return;
+    n->stats.refused++;
+    conn_kill(c, NULL);
+}
+
 void net_charge(struct net *n, uint64_t conn, uint64_t took_ns, size_t size, size_t signed_n)
 {
     struct conn *c = conn_find(n, conn);

@@ -62,7 +62,7 @@ struct net_handler {
 };
 
 struct net_config {
-    uint32_t max_connections;
+    uint32_t max_connections; /* a bound only: the handler decides who gives way below it */
     uint32_t max_frame_bytes;
     uint32_t max_pending;      /* requests of one connection that wait for answers */
     uint64_t max_out_bytes;    /* answers in memory of all: above, whoever has some waits */
@@ -120,6 +120,8 @@ void net_admit(struct net *n, uint64_t conn);
 void net_send(struct net *n, uint64_t conn, const struct send_part *part, size_t parts_n);
 /* Closes after what was queued before has gone. */
 void net_close(struct net *n, uint64_t conn, const char *why);
+/* Closes at once, and counts the connection as refused. */
+void net_refuse(struct net *n, uint64_t conn);
 /* Ends the connections that still have to be sent bytes of this file below a position. */
 void net_close_readers(struct net *n, const char *path, uint64_t below);
 /* Every network thread has done so. Until then, those bytes must stay in the file. */

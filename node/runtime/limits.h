@@ -9,7 +9,7 @@ enum {
     TURN_ROUNDS_MAX = 8, /* of the data thread's turn before it looks at the world again */
     POOL_THREADS_MAX = 64,
     POOL_VERIFY_ABOVE_BYTES = 64 << 10, /* a smaller range is not worth the handover */
-    POOL_QUEUE_JOBS = 4096,             /* above: reading stops until the pool has caught up */
+    CONNECTIONS_UNCOUNTED = 1024,       /* beside the broker's: being closed, or beyond the limit */
 };
 
 #endif

@@ -7,10 +7,11 @@
 #include "runtime/limits.h"
 #include "sign/cache.h"
 #include "threads/worker.h"
+#include "usage/turns.h"
 
-/* One of the two. */
 struct task {
-    struct admit_job *job;
+    struct turn turn;      /* must be first */
+    struct admit_job *job; /* one of the two */
     struct work *work;
 };
 
@@ -19,10 +20,12 @@ struct pool {
     struct pool_stats stats;
     struct batch_memory memory;
     struct sign_roots *roots; /* shared by the threads; allocated with the first job */
-    struct worker worker;     /* of struct task */
+    struct worker worker;     /* of one byte for each task that waits */
+    struct turns tasks;       /* under worker.lock */
 };
 
-static void judge(struct pool *p, struct admit_job *job, struct admit_scratch **scratch)
+/* Returns the processor time that it took. */
+static uint64_t judge(struct pool *p, struct admit_job *job, struct admit_scratch **scratch)
 {
     if (!*scratch) {
         pthread_mutex_lock(&p->worker.lock);
@@ -34,11 +37,12 @@ static void judge(struct pool *p, struct admit_job *job, struct admit_scratch **
     }
     uint64_t start_ns = thread_clock_ns(), start_cpu_ns = thread_cpu_ns();
     batch_memory_judge(&p->memory, job, *scratch);
-    job->took_ns = thread_cpu_ns() - start_cpu_ns;
+    uint64_t took_ns = job->took_ns = thread_cpu_ns() - start_cpu_ns;
     histogram_add(&p->stats.judge, thread_clock_ns() - start_ns);
     atomic_fetch_add_explicit(&p->stats.jobs, 1, memory_order_relaxed);
     atomic_fetch_sub_explicit(&p->stats.queued, 1, memory_order_relaxed);
     inbox_send(p->config.inbox, p->config.done_kind, job->id, job);
+    return took_ns;
 }
 
 /* No file stays open, because an idle thread would keep the space of a removed one. */
@@ -57,19 +61,33 @@ static void run_work(const struct pool *p, struct work *work)
     files_free(&files);
 }
 
+static void run_next(struct pool *p, struct admit_scratch **scratch)
+{
+    pthread_mutex_lock(&p->worker.lock);
+    struct task *task = (struct task *)turns_take(&p->tasks);
+    pthread_mutex_unlock(&p->worker.lock);
+    uint64_t took_ns = 0;
+    if (task->job) {
+        took_ns = judge(p, task->job, scratch);
+    } else {
+        uint64_t start_ns = thread_clock_ns();
+        run_work(p, task->work);
+        took_ns = thread_clock_ns() - start_ns;
+        inbox_send(p->config.inbox, p->config.worked_kind, task->work->id, task->work);
+    }
+    pthread_mutex_lock(&p->worker.lock);
+    turns_finish(&p->tasks, &task->turn, took_ns);
+    pthread_mutex_unlock(&p->worker.lock);
+    mem_free(task);
+}
+
 static void *pool_main(void *arg)
 {
     struct pool *p = arg;
     struct admit_scratch *scratch = NULL; /* made with the first job: an idle node stays small */
     thread_yield_to_others();             /* answers and reads of others go before signatures */
-    for (struct task task; worker_take(&p->worker, WORKER_FOREVER, &task, sizeof task);) {
-        if (task.job) {
-            judge(p, task.job, &scratch);
-        } else {
-            run_work(p, task.work);
-            inbox_send(p->config.inbox, p->config.worked_kind, task.work->id, task.work);
-        }
-    }
+    for (char token = 0; worker_take(&p->worker, WORKER_FOREVER, &token, 1);)
+        run_next(p, &scratch);
     if (scratch)
         admit_scratch_free(scratch);
     return NULL;
@@ -93,21 +111,25 @@ int pool_start(struct pool **out, const struct pool_config *config, struct err *
     return 0;
 }
 
-static void push(struct pool *p, struct task task)
+static void push(struct pool *p, uint64_t owner, struct task task)
 {
-    bool queued = worker_push(&p->worker, &task, sizeof task);
+    struct task *own = memcpy(mem_alloc(sizeof task), &task, sizeof task);
+    pthread_mutex_lock(&p->worker.lock);
+    turns_push(&p->tasks, owner, &own->turn);
+    pthread_mutex_unlock(&p->worker.lock);
+    bool queued = worker_push(&p->worker, "", 1);
     ASSERT(queued);
 }
 
 void pool_push(struct pool *p, struct admit_job *job)
 {
     atomic_fetch_add_explicit(&p->stats.queued, 1, memory_order_relaxed);
-    push(p, (struct task){.job = job});
+    push(p, job->turn_owner, (struct task){.job = job});
 }
 
 void pool_push_work(struct pool *p, struct work *work)
 {
-    push(p, (struct task){.work = work});
+    push(p, (uintptr_t)work->run, (struct task){.work = work});
 }
 
 void pool_set_memory(struct pool *p, const struct memory_plan *plan)

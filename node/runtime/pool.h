@@ -1,6 +1,7 @@
 /* The judge pool: threads that run admit_judge, each with its own scratch memory, and post the
- * judged job back; likewise other work that is too long for the data thread. Jobs are taken in
- * order; several finish in any order (the broker puts them in order). */
+ * judged job back; likewise other work that is too long for the data thread. The holders of
+ * jobs, and each kind of other work, take turns (usage/turns.h). Jobs finish in any order, and the
+ * broker puts them in order. */
 #ifndef RUNTIME_POOL_H
 #define RUNTIME_POOL_H
 

@@ -1,5 +1,6 @@
 #include "runtime/internal.h"
 
+#include "address/sockets.h"
 #include "admit/batch_notes.h"
 #include "base/check.h"
 #include "base/log.h"
@@ -13,6 +14,7 @@
 #include "runtime/limits.h"
 #include "threads/cores.h"
 #include "threads/thread.h"
+#include "usage/connections.h"
 
 #include <stdio.h>
 #include <sys/random.h>
@@ -22,9 +24,15 @@
 static void on_opened(void *arg, uint64_t conn, int32_t node, struct slice peer,
                       const struct broker_visitor *visitor)
 {
-    struct event ev = {
-        .kind = EVENT_CONN_OPEN, .conn = conn, .node = node, .peer = peer, .visitor = *visitor};
-    runtime_step(arg, &ev);
+    struct runtime *rt = arg;
+    uint32_t each = rt->config.connection_descriptors;
+    struct event ev = {.kind = EVENT_CONN_OPEN,
+                       .conn = conn,
+                       .node = node,
+                       .peer = peer,
+                       .visitor = *visitor,
+                       .connections_left = 1 + sockets_spare(SOCKETS_KAFKA) / (each ? each : 1)};
+    runtime_step(rt, &ev);
 }
 
 /* On a network thread. */
@@ -204,8 +212,9 @@ static uint32_t answer_max_bytes(const struct broker_config *k)
 static void init_net(struct runtime *rt)
 {
     const struct runtime_config *k = &rt->config;
+    int64_t most = connections_ceiling(k->max_connections) + CONNECTIONS_UNCOUNTED;
     struct net_config config = {
-        .max_connections = k->max_connections,
+        .max_connections = most < NET_CLIENTS_MAX ? (uint32_t)most : NET_CLIENTS_MAX,
         .max_frame_bytes = (uint32_t)k->broker.max_request_bytes,
         .max_pending = k->max_pending,
         .max_out_bytes = k->memory_bytes / 2,
@@ -242,6 +251,8 @@ int runtime_open(struct runtime *rt, struct err *err)
 {
     struct broker_config config = rt->config.broker;
     config.handlers = kafka_handlers;
+    config.max_connections = rt->config.max_connections;
+    config.request_memory_bytes = (int64_t)rt->config.memory_bytes;
     if (rt->config.cores >= CORES_PARALLEL_FROM)
         config.verify_in_pool_above_bytes = POOL_VERIFY_ABOVE_BYTES;
     if (!config.advertised_port)

@@ -61,6 +61,7 @@ struct runtime_config {
     int replica_port;            /* 0: a free one */
     const struct runtime_tls *replica_tls; /* NULL: plain, loopback only */
     uint32_t max_connections, max_pending;
+    uint32_t connection_descriptors; /* the most that one connection takes; 0: one */
     uint32_t frame_timeout_ms, idle_timeout_ms, write_timeout_ms;
     uint64_t memory_bytes; /* the budget of requests in memory */
     unsigned cores;        /* threads/cores.h */

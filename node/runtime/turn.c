@@ -281,7 +281,10 @@ static void execute(struct runtime *rt, struct effect *fx)
         do_send(rt, fx);
         break;
     case EFFECT_CLOSE:
-        net_close(rt->net, fx->conn, fx->message);
+        if (fx->at_once)
+            net_refuse(rt->net, fx->conn);
+        else
+            net_close(rt->net, fx->conn, fx->message);
         break;
     case EFFECT_DISK: /* taken by do_disk */
         if (fx->op.kind == DISK_PUNCH)
@@ -367,16 +370,6 @@ static void arm_tick(struct runtime *rt)
     uv_timer_start(&rt->tick, on_tick, (uint64_t)wait_ms, 0);
 }
 
-static void apply_back_pressure(struct runtime *rt)
-{
-    if (rt->stopping)
-        return;
-    if (rt->judges_under_way > POOL_QUEUE_JOBS)
-        net_pause(rt->net, true);
-    else if (rt->judges_under_way < POOL_QUEUE_JOBS / 2)
-        net_pause(rt->net, false);
-}
-
 bool runtime_quiet(const struct runtime *rt)
 {
     return !rt->disk_under_way && !rt->judges_under_way && !rt->asks_under_way &&
@@ -422,7 +415,6 @@ void runtime_turn(struct runtime *rt, bool looked)
         more |= rt->fx.n > 0;
     }
     submit_punches(rt);
-    apply_back_pressure(rt);
     more = net_flush(rt->net) || more || net_has_waiting(rt->net);
     if (!more)
         broker_idle(rt->broker);

@@ -132,14 +132,25 @@ struct passage *passage_new(SSL_CTX *ctx, BIO_METHOD *method, const struct door 
     address_text(from, s->peer);
     set_options(fd);
     atomic_fetch_add(&door->stats->open, 1);
+    atomic_fetch_add(&door->stats->unserved, 1);
+    atomic_fetch_add(&door->stats->open_by_use[door->is.use], 1);
     s->descriptors = door->is.direct ? 1 : 2; /* the server counts its end of a socket pair */
     sockets_count(door->is.use, s->descriptors);
     return s;
 }
 
+static void note_served(struct passage *s)
+{
+    if (!s->is_served)
+        atomic_fetch_sub(&s->door->stats->unserved, 1);
+    s->is_served = true;
+}
+
 void passage_free(struct passage *s)
 {
+    note_served(s);
     atomic_fetch_sub(&s->door->stats->open, 1);
+    atomic_fetch_sub(&s->door->stats->open_by_use[s->door->is.use], 1);
     sockets_count(s->door->is.use, -s->descriptors);
     SSL_free(s->ssl);
     if (s->client.fd >= 0)
@@ -158,6 +169,7 @@ int passage_take_socket(struct passage *s)
     s->client.fd = -1;
     sockets_count(s->door->is.use, -s->descriptors);
     s->descriptors = 0;
+    note_served(s);
     return fd;
 }
 
@@ -291,6 +303,7 @@ static bool enter(struct passage *s)
                    sizeof unsent_bytes);
     s->inner.fd = pair[0];
     s->state = PASSAGE_OPEN;
+    note_served(s);
     s->deadline_ms = 0;
     door->enter(door->arg, &(struct tlsproxy_client){
                                .fd = pair[1],

@@ -24,7 +24,8 @@ struct scratch {
 
 struct tlsproxy_stats {
     _Atomic uint64_t handshakes, failed, refused, in_bytes, out_bytes;
-    _Atomic uint32_t open;
+    _Atomic uint32_t open, open_by_use[SOCKETS_ADMIN + 1];
+    _Atomic uint32_t unserved; /* not passed to a server yet */
 };
 
 /* The listener state that its connections need. */
@@ -66,6 +67,7 @@ struct passage {
     bool client_told, inner_told;   /* end of stream forwarded to that side */
     bool deaf;                      /* the server no longer reads */
     bool dead;
+    bool is_served;  /* it no longer counts in tlsproxy_stats.unserved */
     int descriptors; /* counted by sockets_count */
     size_t shaken_bytes;
     uint64_t began_ms, deadline_ms; /* deadline_ms: 0: none */
@@ -82,6 +84,12 @@ struct passage {
 static inline unsigned door_descriptors(const struct door *door)
 {
     return door->is.direct ? 1 : 3;
+}
+
+/* Whether the descriptors for clients of this listener are almost used up. */
+static inline bool door_lacks_descriptors(const struct door *door)
+{
+    return sockets_spare(door->is.use) < 2 * (int64_t)door_descriptors(door);
 }
 
 struct passage *passage_new(SSL_CTX *ctx, BIO_METHOD *method, const struct door *door, int fd,

@@ -12,6 +12,8 @@ enum {
     /* Before authentication */
     TLSPROXY_HANDSHAKES_MAX = 512,        /* in progress; accepting pauses at the limit */
     TLSPROXY_HANDSHAKE_PRESSED_MS = 2000, /* timeout while other clients are waiting */
+    TLSPROXY_HELLO_PRESSED_MS = 200,      /* the same for a client that has sent nothing */
+    TLSPROXY_SILENT_PRESSED_MS = 500,     /* until its first data, while descriptors are lacking */
     TLSPROXY_HANDSHAKE_MS = 10000,        /* timeout until the client's first data */
     TLSPROXY_HANDSHAKE_BYTES = 128 << 10, /* maximum input during a handshake */
     TLSPROXY_CERTIFICATES_BYTES = 64 << 10,

@@ -83,22 +83,41 @@ static void on_proven(void *arg, struct passage *s)
     carrier_take(least, s);
 }
 
-/* True if another handshake can start. At the limit, drops the oldest one if it is too slow. */
-static bool has_room(struct tlsproxy *f)
+/* The oldest handshake that is too slow while others wait, or NULL. */
+static struct passage *find_slow(const struct carrier *g)
 {
-    struct carrier *g = &f->greeter;
-    if (atomic_load(&g->passages_n) < TLSPROXY_HANDSHAKES_MAX)
+    for (struct passage *s = TAILQ_FIRST(&g->passages); s; s = TAILQ_NEXT(s, link)) {
+        uint64_t age_ms = g->scratch.now_ms - s->began_ms;
+        if (age_ms < TLSPROXY_HELLO_PRESSED_MS)
+            break;
+        if (!s->shaken_bytes || age_ms >= TLSPROXY_HANDSHAKE_PRESSED_MS)
+            return s;
+    }
+    return NULL;
+}
+
+/* Whether a new client of this listener must wait until others have been served or dropped. */
+static bool is_crowded(const struct tlsproxy *f, const struct door *door)
+{
+    return atomic_load(&f->greeter.passages_n) >= TLSPROXY_HANDSHAKES_MAX ||
+           (atomic_load(&f->stats.unserved) > 0 && door_lacks_descriptors(door));
+}
+
+/* True if another handshake can start. At a limit, drops one that is too slow. */
+static bool has_room(struct tlsproxy *f, const struct door *door)
+{
+    if (!is_crowded(f, door))
         return true;
-    if (g->scratch.now_ms - TAILQ_FIRST(&g->passages)->began_ms < TLSPROXY_HANDSHAKE_PRESSED_MS)
-        return false;
-    carrier_end(g, TAILQ_FIRST(&g->passages), "too many other handshakes are in progress");
-    return true;
+    struct passage *slow = find_slow(&f->greeter);
+    if (slow)
+        carrier_end(&f->greeter, slow, "too many other handshakes are in progress");
+    return slow && sockets_spare(door->is.use) >= door_descriptors(door);
 }
 
 static void accept_one(struct tlsproxy *f, const struct listening *l, int fd,
                        const struct address *from)
 {
-    if (atomic_load(&f->stats.open) >= f->connections_max) {
+    if (atomic_load(&f->stats.open_by_use[f->door[l->door].is.use]) >= f->connections_max) {
         atomic_fetch_add(&f->stats.refused, 1);
         log_limit("front", "max-connections",
                   "a new connection was closed because the node has too many",
@@ -121,7 +140,7 @@ static void on_listening(void *arg, struct side *side)
 {
     struct tlsproxy *f = arg;
     const struct listening *l = (struct listening *)side;
-    for (int i = 0; i < TLSPROXY_ACCEPTS_PER_TURN && has_room(f); i++) {
+    for (int i = 0; i < TLSPROXY_ACCEPTS_PER_TURN && has_room(f, &f->door[l->door]); i++) {
         struct address from = {.size = sizeof from.at};
         int fd = accept4(side->fd, (struct sockaddr *)&from.at, &from.size,
                          SOCK_NONBLOCK | SOCK_CLOEXEC);
@@ -142,14 +161,12 @@ static void on_listening(void *arg, struct side *side)
 static void arm_doors(struct tlsproxy *f)
 {
     const struct carrier *g = &f->greeter;
-    bool rests =
-        g->scratch.now_ms < f->rest_until_ms || atomic_load(&f->stopping) ||
-        (atomic_load(&g->passages_n) >= TLSPROXY_HANDSHAKES_MAX &&
-         g->scratch.now_ms - TAILQ_FIRST(&g->passages)->began_ms < TLSPROXY_HANDSHAKE_PRESSED_MS);
+    bool rests = g->scratch.now_ms < f->rest_until_ms || atomic_load(&f->stopping);
     for (size_t i = 0; i < f->listening_n; i++) {
         struct side *d = &f->listening[i].side;
         size_t door = f->listening[i].door;
-        bool waits = f->door[door].is.waits && !atomic_load(&f->open[door]);
+        bool waits = (f->door[door].is.waits && !atomic_load(&f->open[door])) ||
+                     (is_crowded(f, &f->door[door]) && !find_slow(g));
         uint32_t want = rests || waits ? 0 : EPOLLIN;
         struct epoll_event ev = {.events = want, .data.ptr = d};
         if (want != d->armed &&

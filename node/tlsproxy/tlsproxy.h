@@ -60,7 +60,7 @@ struct tlsproxy_config {
     const char *rules;                    /* principal mapping: policy/mapping.h */
     const struct tlsproxy_listener *door; /* all borrowed during tlsproxy_start */
     size_t doors_n;
-    uint32_t connections_max; /* total for all listeners */
+    uint32_t connections_max; /* for the listeners of each `use` together */
     unsigned cores;           /* 0: the processors available */
 };
 

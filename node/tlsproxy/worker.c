@@ -120,6 +120,13 @@ static bool receive(struct carrier *c)
     return !ending;
 }
 
+static bool is_in_the_way(const struct carrier *c, const struct passage *s)
+{
+    return s->state == PASSAGE_SILENT &&
+           c->scratch.now_ms >= s->began_ms + TLSPROXY_SILENT_PRESSED_MS &&
+           door_lacks_descriptors(s->door);
+}
+
 static void sweep(struct carrier *c)
 {
     if (c->scratch.now_ms - c->swept_ms < TLSPROXY_SWEEP_MS)
@@ -129,7 +136,7 @@ static void sweep(struct carrier *c)
         next = TAILQ_NEXT(s, link);
         if (s->until_ms && c->scratch.now_ms >= s->until_ms && !s->leaves)
             passage_dismiss(s);
-        if (!s->deadline_ms || c->scratch.now_ms < s->deadline_ms)
+        if (!s->deadline_ms || (c->scratch.now_ms < s->deadline_ms && !is_in_the_way(c, s)))
             continue;
         if (s->leaves)
             passage_finish(s);

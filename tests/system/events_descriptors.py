@@ -21,12 +21,12 @@ STREAM = b"GET /v1/topics/shop.t/records HTTP/1.1\r\nHost: writ\r\nAccept: text/
 
 
 def fill(stack: contextlib.ExitStack, connect: Callable[[], socket.socket], request: bytes) -> int:
-    """Opens connections until the node closes one, and returns how many it serves."""
+    """Opens connections until the node refuses one, and returns how many it serves."""
     for count in range(900):
         try:
             s = stack.enter_context(connect())
             s.sendall(request)
-            if not s.recv(4096):
+            if s.recv(4096)[:12] in (b"", b"HTTP/1.1 503"):
                 return count
         except (ConnectionError, ssl.SSLError):
             return count

@@ -137,7 +137,7 @@ def test_events_listener() -> None:
         wait(lambda: n.metric("writ_events_streams") == 1)
 
         with contextlib.ExitStack() as stack:
-            for _ in range(45):
+            for _ in range(100):  # with the reserve and the room for new connections
                 stack.enter_context(raw(url))
             wait(lambda: '"limit":"events-max-connections"' in n.log())
         wait(lambda: once(url).status == 200)

@@ -53,11 +53,12 @@ def spread(n: EventsNode, count: int = 16) -> Iterator[list[http.client.HTTPConn
 def test_connections(n: EventsNode) -> None:
     with spread(n, CONNECTIONS) as clients, contextlib.closing(connect(n.url())) as extra:
         assert n.metric("writ_events_connections") == CONNECTIONS
-        extra.connect()
-        with contextlib.suppress(ConnectionError):
-            raise AssertionError(request(extra, "GET", "/readyz"))
         for c in clients:  # they can still move, all to the same loop
             assert request(c, "POST", "/v1/topics/shop.missing/queues/q/take").status == 404
+        assert request(extra, "GET", "/readyz").status == 200
+        wait(lambda: n.events("POST", path("shop.missing"), "1").status == 404)  # in place of an idle one, on another loop
+        extra.close()
+        wait(lambda: n.metric("writ_events_connections") == CONNECTIONS - 1)
 
 
 def test_streams_and_revocation(n: EventsNode) -> None:

@@ -9,7 +9,7 @@ struct pool_check {
     struct range_check *check;
 };
 
-/* The pool works in order of arrival, and a fetch must not wait for the validation of batches. */
+/* A fetch must not wait for a thread of the pool that is validating a batch. */
 bool pool_check_suits(const struct broker *b, const struct plog_range *r)
 {
     uint64_t above_bytes = b->config.verify_in_pool_above_bytes;

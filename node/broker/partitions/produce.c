@@ -670,7 +670,6 @@ void produce_quarantined(struct broker *b, struct produce_part *part, int16_t er
 
 void produce_fail_all(struct broker *b, struct partition *p, int16_t error)
 {
-    produce_leave_pool(b, p);
     while (p->admission.first) {
         struct produce_part *part = queue_pop(&p->admission);
         idmap_remove(&b->partitions.judging,

@@ -9,7 +9,6 @@
 /* One partition's part of an append, from arrival to result. */
 enum part_state {
     PART_ARRIVED,
-    PART_WAIT_POOL, /* needs validation, but the pool is full */
     PART_JUDGING,
     PART_JUDGED,       /* waits for earlier parts of its partition */
     PART_QUARANTINING, /* waits for the quarantine, and keeps its place */
@@ -27,7 +26,6 @@ struct produce_part {
     struct append *append;
     struct partition *partition; /* NULL once it has a response */
     struct produce_part *next;   /* in the partition's queue */
-    struct produce_part *pool_next;
     enum part_state state;
     struct wire_batch batch; /* slices in the append's buf */
     int16_t acks;
@@ -92,8 +90,6 @@ struct produce_part *produce_take_judged(struct broker *b, struct admit_job *job
 /* Was the batch rejected only because of the clock, while the clock is uncertain or has been set
  * since the validation? */
 bool produce_may_be_in_time(const struct broker *b, const struct admit_job *job);
-/* Removes the partition's batches from the queue for the pool. */
-void produce_leave_pool(struct broker *b, const struct partition *p);
 
 /* ---- produce_ack.c: appended batches, until they are acknowledged ---- */
 

@@ -1,4 +1,5 @@
-/* Validation of produced batches. They are sent to the pool and return in any order. */
+/* Validation of produced batches. They are sent to the pool, where their holders take turns, and
+ * return in any order. Their number is bounded by the memory for requests. */
 #include "broker/partitions/outcomes.h"
 #include "broker/partitions/quarantine.h"
 #include "broker/partitions/span_note.h"
@@ -8,7 +9,7 @@
 
 static void part_send_to_pool(struct broker *b, struct produce_part *part)
 {
-    ASSERT(part->job && b->partitions.judging.n < BROKER_JUDGING_MAX);
+    ASSERT(part->job);
     struct admit_job *job = part->job;
     part->job = NULL;
     part->state = PART_JUDGING;
@@ -45,6 +46,7 @@ void produce_judge(struct broker *b, struct produce_part *part)
         part->job->buf = buf_ref(part->append->buf);
         part->job->batch = part->batch.bytes;
         part->job->conn_id = part->append->payer;
+        part->job->turn_owner = (uintptr_t)part->append->holder;
         snprintf(part->job->principal_text, sizeof part->job->principal_text, "%.*s",
                  SLICE_FMT(part->append->principal));
         part->job->principal = slice_str(part->job->principal_text);
@@ -67,17 +69,7 @@ void produce_judge(struct broker *b, struct produce_part *part)
         k && (k->retention.cleanup != CLEANUP_DELETE || k->event == CONTRACT_CHANGE) &&
         view_allows(b->view, FEATURE_QUARANTINE_OFFSETS);
     part->job->base_offset = part->job->tells_offsets ? plog_end_offset(p->log) : 0;
-    if (b->partitions.judging.n < BROKER_JUDGING_MAX) {
-        part_send_to_pool(b, part);
-        return;
-    }
-    part->state = PART_WAIT_POOL;
-    part->pool_next = NULL;
-    if (b->partitions.pool_last)
-        b->partitions.pool_last->pool_next = part;
-    else
-        b->partitions.pool_first = part;
-    b->partitions.pool_last = part;
+    part_send_to_pool(b, part);
 }
 
 static bool is_by_time(enum verdict_code code)
@@ -111,17 +103,12 @@ bool produce_may_be_in_time(const struct broker *b, const struct admit_job *job)
 struct produce_part *produce_take_judged(struct broker *b, struct admit_job *job)
 {
     struct produce_part *part = idmap_remove(&b->partitions.judging, job->id);
-    while (b->partitions.pool_first && b->partitions.judging.n < BROKER_JUDGING_MAX) {
-        struct produce_part *next = b->partitions.pool_first;
-        b->partitions.pool_first = next->pool_next;
-        if (!b->partitions.pool_first)
-            b->partitions.pool_last = NULL;
-        part_send_to_pool(b, next);
-    }
     if (!part) { /* its partition was removed meanwhile */
         admit_job_free(job);
         return NULL;
     }
+    if (part->append->holder)
+        holder_count(part->append->holder, USAGE_VALIDATION_NS, (int64_t)job->took_ns);
     part->job = job;
     part->job_id = 0;
     part->judged_version = job->view->version;
@@ -134,18 +121,4 @@ struct produce_part *produce_take_judged(struct broker *b, struct admit_job *job
     part->other_time = true;
     produce_judge(b, part);
     return NULL;
-}
-
-void produce_leave_pool(struct broker *b, const struct partition *p)
-{
-    struct produce_part **at = &b->partitions.pool_first;
-    b->partitions.pool_last = NULL;
-    while (*at) {
-        if ((*at)->partition == p) {
-            *at = (*at)->pool_next;
-        } else {
-            b->partitions.pool_last = *at;
-            at = &(*at)->pool_next;
-        }
-    }
 }

@@ -83,9 +83,8 @@ struct partitions {
     struct fetch_work *dirty;  /* reads to resume */
 
     /* Batches in progress, and what is remembered of those that were stored. */
-    struct partition *room_first, *room_last;    /* whose next batch waits for space in the store */
-    struct idmap judging;                        /* job ID -> struct produce_part */
-    struct produce_part *pool_first, *pool_last; /* wait for a place in the pool */
+    struct partition *room_first, *room_last; /* whose next batch waits for space in the store */
+    struct idmap judging;                     /* job ID -> struct produce_part */
     uint64_t next_job_id;
     struct admit_scratch *scratch; /* broker_scratch */
     struct txn_replay *replay;     /* owned; one for all partitions */

@@ -1,6 +1,8 @@
 /* Connections, and the order of answers: Kafka answers the requests of a connection in the order in
  * which they came, whatever each of them waits for. */
 #include "broker/catalogue_wait.h"
+#include "broker/sessions/backlog.h"
+#include "broker/sessions/conn_limit.h"
 #include "broker/sessions/fetch_session.h"
 #include "broker/sessions/isolation.h"
 #include "broker/sessions/login.h"
@@ -43,6 +45,7 @@ static void row_free(struct broker *b, struct request_row *row)
     deadlines_remove(&b->sessions.deadlines, &row->deadline);
     for (size_t i = 0; i < row->send_n; i++)
         buf_unref(row->send[i].buf);
+    backlog_remove(b, row);
     buf_unref(row->frame);
     row->frame = NULL;
     if (b->sessions.free_rows_n < FREE_ROWS_MAX && row->arena.used_bytes <= ROW_ARENA_KEEP_BYTES) {
@@ -339,6 +342,7 @@ void conn_open(struct broker *b, const struct event *ev)
     login_opened(b, c);
     if (!conn_turn_away(b, c) && !off_primary_refuse(b, c))
         quotas_conn_opened(b, c);
+    conn_limit_opened(b, c, ev);
     conn_close_if_finished(b, c);
 }
 
@@ -369,7 +373,9 @@ static void conn_release_rows(struct broker *b, struct conn *c)
 
 static void conn_free(struct broker *b, struct conn *c)
 {
+    backlog_conn_gone(b, c);
     conn_release_rows(b, c);
+    conn_limit_closed(b, c);
     quotas_conn_gone(b, c);
     login_closed(b, c);
     fetch_session_end(b, c);
@@ -571,7 +577,11 @@ void conn_request(struct broker *b, uint64_t id, struct buf *frame)
     row->frame = frame;
     if (!conn_read(b, c, row, &known)) {
         row_free(b, row);
-    } else if (known && row->handler->unanswered && row->handler->unanswered(c, row)) {
+        return;
+    }
+    connection_note(&c->place, b->now_ms, false);
+    backlog_add(b, c, row);
+    if (known && row->handler->unanswered && row->handler->unanswered(c, row)) {
         row->no_answer = true;
         row_begin(b, row);
     } else {
@@ -620,7 +630,9 @@ void conn_expire_rows(struct broker *b)
 uint32_t broker_conn_pending(const struct broker *b, uint64_t conn)
 {
     const struct conn *c = idmap_get(&b->sessions.conns, conn);
-    return !c ? 0 : c->rest.place && !c->hung_up ? BROKER_CONN_PAUSED : c->pending;
+    if (!c)
+        return 0;
+    return (c->rest.place || c->is_backlogged) && !c->hung_up ? BROKER_CONN_PAUSED : c->pending;
 }
 
 void broker_conn_hung_up(struct broker *b, uint64_t conn)

@@ -4,6 +4,7 @@
 
 #include "broker/state.h"
 #include "policy/caller.h"
+#include "usage/connections.h"
 
 #include <sys/queue.h>
 
@@ -51,6 +52,16 @@ struct conn {
     bool is_dismissed;     /* it is closed when its requests have been answered */
     bool is_served;        /* its latest read or write was of use */
     bool has_old_metadata; /* it has asked for them during the isolation */
+
+    /* conn_limit.h */
+    struct connection place;
+    struct broker_timer refusal; /* closes it; `closing` is set already */
+    bool is_beyond_limit;
+
+    /* backlog.h */
+    struct holder *writer; /* NULL before its first write; sessions.backlog has a reference */
+    TAILQ_ENTRY(conn) backlog_link;
+    bool is_backlogged; /* reading is paused */
 };
 
 /* c is NULL if the connection is gone. */
@@ -106,6 +117,8 @@ struct request_row {
     struct send_part *send;        /* the response, in the arena */
     size_t send_n;
     uint64_t send_bytes;
+    struct holder *writer; /* of a write; sessions.backlog has a reference */
+    int64_t backlog_bytes;
 };
 
 /* The callbacks that handle the requests of one Kafka API. */

@@ -35,6 +35,7 @@ struct fetch_session {
     int32_t epoch; /* of the next request */
     bool by_id;    /* how it names topics */
     bool consumer;
+    struct holder *holder; /* a reference */
     struct map parts;
     TAILQ_HEAD(, session_part) list[LISTS_N];
     size_t active_n;
@@ -143,7 +144,7 @@ static struct session_part *session_add(struct broker *b, struct fetch_session *
     size_t bytes = part_bytes(s, 4 + topic.n);
     size_t most = s->consumer ? BROKER_CONSUMER_SESSION_MAX : BROKER_SESSION_PARTITIONS_MAX;
     if (topic.n > BROKER_TOPIC_NAME_MAX || s->parts.n == most ||
-        (bytes > 0 && b->sessions.fetch_sessions_bytes + bytes > b->budgets.sessions_bytes))
+        (bytes > 0 && share_refuses(b->sessions.fetch_sessions, s->holder, (int64_t)bytes)))
         return NULL;
     uint8_t room[KEY_MAX];
     struct slice key = key_of(room, topic, index);
@@ -154,7 +155,7 @@ static struct session_part *session_add(struct broker *b, struct fetch_session *
     sp->session = s;
     map_put(&s->parts, key, sp);
     part_link(s, sp, ACTIVE);
-    b->sessions.fetch_sessions_bytes += bytes;
+    share_add(b->sessions.fetch_sessions, s->holder, (int64_t)bytes);
     return sp;
 }
 
@@ -164,7 +165,7 @@ static void session_forget(struct broker *b, struct fetch_session *s, struct ses
         return;
     map_remove(&s->parts, slice_of(sp->key, sp->key_n));
     part_unlink(s, sp);
-    b->sessions.fetch_sessions_bytes -= part_bytes(s, sp->key_n);
+    share_add(b->sessions.fetch_sessions, s->holder, -(int64_t)part_bytes(s, sp->key_n));
     mem_free(sp);
 }
 
@@ -202,6 +203,7 @@ void fetch_session_end(struct broker *b, struct conn *c)
             session_forget(b, s, TAILQ_FIRST(&s->list[list]));
     b->sessions.fetch_sessions_n -= s->consumer;
     map_free(&s->parts);
+    holder_unref(s->holder);
     mem_free(s);
     c->session = NULL;
 }
@@ -261,6 +263,7 @@ int16_t fetch_session_begin(struct broker *b, struct request_row *row, int32_t f
     s->epoch = 1;
     s->by_id = row->header.api_version >= FETCH_BY_ID;
     s->consumer = follower < 0;
+    s->holder = holder_ref(c->holder);
     b->sessions.fetch_sessions_n += s->consumer;
     map_init(&s->parts, broker_random(b));
     for (int list = 0; list < LISTS_N; list++)

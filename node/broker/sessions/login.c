@@ -8,6 +8,7 @@
 
 #include "base/codec.h"
 #include "base/log.h"
+#include "broker/sessions/conn_limit.h"
 #include "broker/sessions/login_guard.h"
 #include "broker/sessions/permissions.h"
 #include "catalogue/access/tokens.h"
@@ -204,6 +205,8 @@ static void succeed(struct broker *b, struct request_row *row, const struct chec
     rights_free(b, c); /* cached decisions are those of the previous principal */
     c->caller = caller;
     conn_set_holder(b, c);
+    if (c->closing || !conn_limit_admit(b, c))
+        return;
     if (k)
         c->caller.groups = k->groups;
     c->expires_ms = view_caller_expires_ms(b->view, &caller);

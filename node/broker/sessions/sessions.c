@@ -1,4 +1,5 @@
 #include "broker/sessions/sessions.h"
+#include "broker/sessions/backlog.h"
 #include "broker/sessions/login.h"
 #include "broker/sessions/permissions.h"
 
@@ -14,6 +15,11 @@ void sessions_init(struct broker *b, const struct broker_seeds *seeds)
     s->share_places =
         share_new(b->account, "partitions in share sessions", BROKER_SHARE_PARTITIONS_MAX);
     s->logins = logins_new(&b->config, seeds->logins);
+    s->connections =
+        connections_new(b->account, "max-connections",
+                        b->config.max_connections ? b->config.max_connections : INT32_MAX);
+    s->fetch_sessions = share_new(b->account, "fetch sessions", BROKER_CONSUMER_SESSIONS_BYTES);
+    backlog_init(b);
 }
 
 void sessions_forget_topic_lists(struct broker *b)
@@ -27,6 +33,9 @@ void sessions_free(struct broker *b)
     sessions_forget_topic_lists(b);
     struct sessions *s = &b->sessions;
     conn_free_all(b);
+    connections_free(s->connections);
+    share_free(s->fetch_sessions);
+    share_free(s->backlog);
     logins_free(s->logins);
     access_seen_free(s->seen);
     quota_book_free(s->quotas);

@@ -11,6 +11,8 @@
 #include "timer/deadline.h"
 #include "txn/ids.h"
 
+#include <sys/queue.h>
+
 struct request_row;
 
 struct node_left {
@@ -45,11 +47,17 @@ struct sessions {
     struct request_row *free_rows;
     size_t free_rows_n;
     uint64_t next_row_id;
-    bool is_stopping;                              /* conn_stop_all was called */
-    struct deadlines deadlines;                    /* of rows */
-    size_t fetch_sessions_n, fetch_sessions_bytes; /* of consumers */
-    struct map shares;                             /* share sessions, by group and member */
-    struct share *share_sessions, *share_places;   /* owned; count them, and their partitions */
+    bool is_stopping;                            /* conn_stop_all was called */
+    struct deadlines deadlines;                  /* of rows */
+    size_t fetch_sessions_n;                     /* of consumers */
+    struct share *fetch_sessions;                /* owned: their bytes */
+    struct map shares;                           /* share sessions, by group and member */
+    struct share *share_sessions, *share_places; /* owned; count them, and their partitions */
+
+    struct connections *connections; /* owned (conn_limit.h) */
+    struct share *backlog;           /* owned (backlog.h) */
+    int64_t writers_n;               /* connections with conn.writer */
+    TAILQ_HEAD(, conn) backlogged;
 
     struct logins *logins;    /* owned */
     const void *credentials;  /* view_credentials_id when connections were last checked */

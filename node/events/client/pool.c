@@ -1,7 +1,6 @@
 #include "events/client/pool.h"
 
 #include "base/check.h"
-#include "base/log.h"
 #include "base/mem.h"
 #include "events/loop/state.h"
 
@@ -21,8 +20,9 @@ struct channel {
     int32_t node;
     enum pool_lane lane;
     bool exclusive, open;
-    bool retired;  /* takes no further requests, and is closed after the last response */
-    bool reserved; /* it does not count against the node's limit */
+    bool retired;          /* takes no further requests, and is closed after the last response */
+    bool reserved;         /* it does not count against the node's limit */
+    struct holder *holder; /* gateway_hold; NULL: it is reserved, or a webhook's */
     int64_t opened_ms;
     STAILQ_HEAD(, attempt) attempts;
     size_t waiting_n; /* attempts that are not abandoned */
@@ -61,10 +61,6 @@ static void count_channel(const struct channel *c, int delta)
     const struct gateway *g = c->pool->gateway;
     if (c->lane == LANE_WEBHOOK)
         c->pool->webhooks_n += (size_t)delta;
-    else if (!c->reserved)
-        g->shared->channels_n += (size_t)delta;
-    if (c->lane == LANE_EXCLUSIVE && !c->reserved)
-        g->shared->exclusive_n += (size_t)delta;
     if (!c->open && c->node != g->config.node_id)
         g->shared->dials_n += (size_t)delta;
 }
@@ -85,6 +81,9 @@ static void unlist(struct channel *c)
         map_remove(&p->by_key, key);
     TAILQ_REMOVE(&p->by_use, c, by_use);
     count_channel(c, -1);
+    if (c->lane == LANE_EXCLUSIVE)
+        gateway_release(p->gateway, SHARED_EXCLUSIVE, c->holder);
+    gateway_release(p->gateway, SHARED_CHANNELS, c->holder);
 }
 
 static void close_channel(struct channel *c, const char *why)
@@ -212,22 +211,20 @@ static bool evict(struct pool *p, unsigned lanes)
     return false;
 }
 
-/* Long polls may take half of the pool. The gateway's own requests serve many clients, so they may
- * exceed both limits. */
+/* Long polls may take half of the pool. An idle connection is closed before the reserve is used. */
 static bool make_room(struct pool *p, const struct caller *caller, enum pool_lane lane)
 {
     if (lane == LANE_WEBHOOK) /* those without a connection poll */
         return p->webhooks_n < p->channels_max * 3 / 4 || evict(p, 1U << lane);
-    const struct gateway_shared *all = p->gateway->shared;
-    size_t extra = caller->via == CALLER_SOCKET ? p->channels_max / 4 : 0;
-    bool full =
-        lane == LANE_EXCLUSIVE && all->exclusive_n >= p->channels_max / 2 + extra
-            ? !evict(p, 1U << lane)
-            : all->channels_n >= p->channels_max + extra && !evict(p, ~(1U << LANE_WEBHOOK));
-    if (full)
-        log_limit("gateway", "connections to brokers", "a request waits for a free connection",
-                  LOG_I("most", p->channels_max));
-    return !full;
+    const struct gateway *g = p->gateway;
+    if (lane == LANE_EXCLUSIVE && gateway_table_is_full(g, SHARED_EXCLUSIVE)) {
+        if (evict(p, 1U << lane))
+            return true;
+        if (!gateway_may_hold(g, SHARED_EXCLUSIVE, caller))
+            return false;
+    }
+    return !gateway_table_is_full(g, SHARED_CHANNELS) || evict(p, ~(1U << LANE_WEBHOOK)) ||
+           gateway_may_hold(g, SHARED_CHANNELS, caller);
 }
 
 /* A further loop cannot evict the connections of others, so it has those without which its readers
@@ -265,6 +262,10 @@ static struct channel *open_channel(struct pool *p, const struct caller *caller,
     c->upstream = p->gateway->io->upstream.open(p->gateway, node, caller, &handler, c);
     TAILQ_INSERT_TAIL(&p->by_use, c, by_use);
     count_channel(c, 1);
+    if (!reserved && lane != LANE_WEBHOOK)
+        c->holder = gateway_hold(p->gateway, SHARED_CHANNELS, caller);
+    if (!reserved && lane == LANE_EXCLUSIVE)
+        (void)gateway_hold(p->gateway, SHARED_EXCLUSIVE, caller);
     return c;
 }
 
@@ -295,11 +296,9 @@ struct attempt *pool_send(struct pool *p, const struct caller *caller, int32_t n
 
 struct pool *pool_new(struct gateway *g)
 {
-    enum { CHANNELS_LEAST = 8 };
     struct pool *p = MEM_NEW(struct pool);
-    size_t share = CHANNELS_LEAST + g->config.max_connections / 8;
     p->gateway = g;
-    p->channels_max = share < GATEWAY_UPSTREAMS_MAX ? share : GATEWAY_UPSTREAMS_MAX;
+    p->channels_max = gateway_table_limit(g, SHARED_CHANNELS);
     map_init(&p->by_key, g->seed);
     TAILQ_INIT(&p->by_use);
     return p;

@@ -165,6 +165,8 @@ void exchange_logged_in(struct exchange_state *r)
 {
     ASSERT(r->conn != NULL && !r->handled);
     struct exchange *x = &r->x;
+    if (x->gateway->io->admit && !x->gateway->io->admit(r))
+        return;
     if (is_barred(r))
         exchange_problem(x, 403, "access.off",
                          "while access control is off, the admin listener accepts only tokens; use "

@@ -117,6 +117,8 @@ struct gateway_io {
     void (*audit_read)(struct exchange *x, struct slice topic);
     /* Sets the caller and calls exchange_logged_in, or finishes the exchange; now or later. */
     void (*log_in)(struct exchange_state *r, struct slice authorization, struct slice bearer);
+    /* May the caller keep its connection? If not, this finishes the exchange. NULL: it may. */
+    bool (*admit)(struct exchange_state *r);
 
     /* `ask` takes the request. `done` runs once, in bounded time, unless the call is cancelled. */
     struct {

@@ -13,6 +13,8 @@ static void init_loop(struct gateway *g, const struct gateway_io *io,
     gateway_random(g, &g->seed, sizeof g->seed);
     (void)caller_enter(&g->own_caller, CALLER_SOCKET, SLICE_LIT(TAKE_WEBHOOK_PRINCIPAL));
     caller_set_address(&g->own_caller, SLICE_LIT("127.0.0.1:0"));
+    if (shared->loops_n == 1)
+        gateway_tables_open(g);
     gateway_calls_open(g);
 }
 
@@ -34,6 +36,8 @@ void gateway_use_view(struct gateway *g, const struct view *v)
     ASSERT(v != NULL && g->phase != GATEWAY_STOPPED);
     const struct view *old = g->view;
     g->view = v;
+    if (g == gateway_first_loop(g))
+        gateway_tables_view_changed(g);
     gateway_quotas_view_changed(g);
     gateway_calls_view_changed(g);
     gateway_review_credentials(g);
@@ -86,6 +90,7 @@ void gateway_close(struct gateway *g)
         return;
     map_free(&g->shared->streams.by_principal);
     map_free(&g->shared->send_bytes.by_principal);
+    gateway_tables_close(g);
     gateway_quotas_free(&g->shared->quotas);
     mem_free(g->shared);
 }

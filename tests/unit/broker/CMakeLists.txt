@@ -9,6 +9,7 @@ writ_test(NAME broker_page_cost SOURCES test_page_cost.c USES world WRAP view_to
 writ_test(NAME broker_listeners SOURCES test_listeners.c USES world)
 writ_test(NAME broker_quotas SOURCES test_quotas.c USES world)
 writ_test(NAME broker_logins SOURCES test_logins.c USES world)
+writ_test(NAME broker_session_limits SOURCES test_session_limits.c USES world)
 writ_test(NAME broker_fetch SOURCES test_fetch.c USES world)
 writ_test(NAME broker_listing SOURCES test_listing.c USES world)
 writ_test(NAME broker_gaps SOURCES test_gaps.c USES world)

@@ -115,7 +115,7 @@ static void test_session_names_what_is_new(void **state)
         assert_int_equal(r->error_code, 0);
         assert_int_equal(r->session_id, 0);
         assert_int_equal(t->node[1].broker->sessions.fetch_sessions_n, 0);
-        assert_int_equal(t->node[1].broker->sessions.fetch_sessions_bytes, 0);
+        assert_int_equal(share_used(t->node[1].broker->sessions.fetch_sessions), 0);
         trio_free(t);
     }
 }
@@ -210,7 +210,7 @@ static void test_session_is_its_connections(void **state)
     trio_hang_up(t, other);
     trio_run_ms(t, 10);
     assert_int_equal(t->node[1].broker->sessions.fetch_sessions_n, 0);
-    assert_int_equal(t->node[1].broker->sessions.fetch_sessions_bytes, 0);
+    assert_int_equal(share_used(t->node[1].broker->sessions.fetch_sessions), 0);
     trio_free(t);
 }
 
@@ -227,12 +227,13 @@ static void test_sessions_are_bounded(void **state)
     struct wire_fetch_response *r = ask(t, c, (struct ask){.parts_n = MOST + 1});
     assert_int_equal(r->session_id, 0);
     assert_int_equal(named(r), MOST + 1);
-    assert_int_equal(b->sessions.fetch_sessions_bytes, 0);
+    assert_int_equal(share_used(b->sessions.fetch_sessions), 0);
     int32_t id = ask(t, c, (struct ask){.parts_n = 1})->session_id;
     int given = 0;
     while (ask(t, trio_connect(t, 1, PEER_CLIENT), (struct ask){.parts_n = MOST})->session_id)
         assert_true(++given < 10);
-    assert_true(given > 2 && b->sessions.fetch_sessions_bytes <= BROKER_CONSUMER_SESSIONS_BYTES);
+    assert_true(given > 2 &&
+                share_used(b->sessions.fetch_sessions) <= BROKER_CONSUMER_SESSIONS_BYTES);
     /* One that grows beyond what is left ends. */
     assert_int_equal(ask(t, c, (struct ask){0, id, 1, .parts_n = MOST})->error_code,
                      WIRE_E_FETCH_SESSION_ID_NOT_FOUND);

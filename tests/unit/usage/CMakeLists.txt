@@ -1,3 +1,5 @@
 writ_test(NAME usage_share SOURCES test_share.c USES usage base)
 writ_test(NAME usage_account SOURCES test_account.c USES usage base)
 writ_test(NAME usage_memory_plan SOURCES test_memory_plan.c USES usage)
+writ_test(NAME usage_connections SOURCES test_connections.c USES usage base)
+writ_test(NAME usage_turns SOURCES test_turns.c USES usage base)

@@ -1,0 +1,65 @@
+#include "usage/turns.h"
+
+#include <setjmp.h>
+#include <stdarg.h>
+
+#include <cmocka.h>
+
+enum { ITEMS = 1000, COSTLY_NS = 10000000, CHEAP_NS = 100000 };
+
+static void drain(struct turns *q)
+{
+    for (struct turn *item = NULL; (item = turns_take(q));)
+        turns_finish(q, item, 1);
+    assert_true(q->n == 0 && LIST_EMPTY(&q->owners));
+}
+
+static void test_a_newcomer_passes_a_backlog(void **state)
+{
+    (void)state;
+    struct turns q = {0};
+    struct turn backlog[ITEMS], small;
+    for (int i = 0; i < ITEMS; i++)
+        turns_push(&q, 1, &backlog[i]);
+    for (int i = 0; i < 10; i++) {
+        assert_ptr_equal(turns_take(&q), &backlog[i]);
+        turns_push(&q, 2, &small);
+        turns_finish(&q, &backlog[i], COSTLY_NS);
+        assert_ptr_equal(turns_take(&q), &small);
+        turns_finish(&q, &small, CHEAP_NS);
+    }
+    drain(&q);
+}
+
+/* The costly items come one at a time, so their owner is idle between them. */
+static void test_owners_get_equal_time(void **state)
+{
+    (void)state;
+    struct turns q = {0};
+    struct turn cheap[ITEMS], costly;
+    int cheap_n = 0, costly_n = 0;
+    for (int i = 0; i < ITEMS; i++)
+        turns_push(&q, 1, &cheap[i]);
+    turns_push(&q, 2, &costly);
+    while (cheap_n < ITEMS) {
+        struct turn *item = turns_take(&q);
+        turns_finish(&q, item, item == &costly ? COSTLY_NS : CHEAP_NS);
+        if (item != &costly) {
+            assert_ptr_equal(item, &cheap[cheap_n++]);
+            continue;
+        }
+        assert_true(++costly_n <= 11);
+        turns_push(&q, 2, &costly);
+    }
+    assert_true(costly_n >= 9);
+    drain(&q);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_a_newcomer_passes_a_backlog),
+        cmocka_unit_test(test_owners_get_equal_time),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
