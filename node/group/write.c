@@ -5,7 +5,7 @@
 
 enum {
     SPARES_MAX = GROUP_BATCHES_MAX + 1,
-    SPARE_MAX_BYTES = 256 << 10, /* kept by one */
+    SPARE_MAX_BYTES = 32 << 10, /* kept by one, and counted in the node's memory */
 };
 
 /* ---- batches ---- */
@@ -53,8 +53,7 @@ static void batch_drop_first(struct store *st)
     if (st->first == NULL)
         st->last = NULL;
     b->notes_n = 0;
-    if (st->spares_n == SPARES_MAX || b->builder.records.cap > SPARE_MAX_BYTES ||
-        b->notes_cap * sizeof *b->note > SPARE_MAX_BYTES) {
+    if (st->spares_n == SPARES_MAX || b->memory_bytes > SPARE_MAX_BYTES) {
         batch_free(st, b);
         return;
     }

@@ -4,6 +4,7 @@
 
 #include "broker/coordinators/queue_shard.h"
 #include "broker/coordinators/unused_scan.h"
+#include "broker/sessions/share_session.h"
 
 enum { TOTAL_BYTES = 96 << 10, FULL = WIRE_E_COORDINATOR_NOT_AVAILABLE };
 
@@ -124,6 +125,67 @@ static struct worker open_queue(struct world *w, const char *group, const char *
     return k;
 }
 
+static bool opens_session(const struct app *p, const char *member)
+{
+    struct broker *b = world_broker(p->w);
+    struct conn *c = idmap_get(&b->sessions.conns, p->conn);
+    return share_session_open(b, c, SLICE_LIT("g"), slice_str(member)) != NULL;
+}
+
+static void test_open_queues_and_share_sessions_are_shared(void **state)
+{
+    static const char *const names[] = {"a", "b", "c", "d"};
+    struct world *w = small_world(4);
+    struct app ads = app_of(w, "ads", NULL), shop = app_of(w, "shop", NULL);
+    struct worker k;
+    (void)state;
+    share_set_limit(world_broker(w)->queues.open, 4);
+    share_set_limit(world_broker(w)->sessions.share_sessions, 4);
+    for (size_t i = 0; i < 4; i++) {
+        k = open_queue(w, names[i], "ads");
+        assert_true(opens_session(&ads, names[i]));
+    }
+    k.group = "e";
+    take_begin(&k, 1);
+    worker_wait(&k);
+    assert_int_equal(k.part.error, FULL);
+    assert_false(opens_session(&ads, "e"));
+    open_queue(w, "mail", "shop");
+    assert_true(opens_session(&shop, "mail"));
+    world_free(w);
+}
+
+static int16_t join_as(const struct app *p)
+{
+    struct slice topic = SLICE_LIT(T);
+    struct wire_consumer_group_heartbeat_request req =
+        wire_consumer_group_heartbeat_request_default;
+    req.group_id = SLICE_LIT("readers");
+    req.member_id = slice_str(p->id);
+    req.rebalance_timeout_ms = 30000;
+    req.subscribed_topic_names = &topic;
+    req.subscribed_topic_names_n = 1;
+    req.topic_partitions_n = 0;
+    const struct wire_consumer_group_heartbeat_response *r =
+        world_call(p->w, p->conn, WIRE_CONSUMER_GROUP_HEARTBEAT, 1, &req);
+    return r->error_code;
+}
+
+static void test_the_first_member_becomes_the_holder(void **state)
+{
+    struct world *w = small_world(5);
+    struct app admin = app_of(w, "operator", "a"), shop = app_of(w, "shop", "s");
+    (void)state;
+    assert_int_equal(commit_as(&admin, "readers", 0), 0);
+    assert_int_equal(used(w, "operator", USAGE_GROUPS), 1);
+    assert_int_equal(join_as(&shop), 0);
+    assert_int_equal(join_as(&admin), 0);
+    crash(w);
+    assert_int_equal(used(w, "shop", USAGE_GROUPS), 1);
+    assert_int_equal(used(w, "operator", USAGE_GROUPS), 0);
+    world_free(w);
+}
+
 static void test_holders_are_stored(void **state)
 {
     struct world *w = small_world(2);
@@ -212,6 +274,8 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_the_largest_holder_gives_way),
+        cmocka_unit_test(test_open_queues_and_share_sessions_are_shared),
+        cmocka_unit_test(test_the_first_member_becomes_the_holder),
         cmocka_unit_test(test_holders_are_stored),
         cmocka_unit_test(test_only_what_is_unused_is_deleted),
     };
