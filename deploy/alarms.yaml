@@ -181,6 +181,14 @@ groups:
         for: 5m
         labels: {severity: ticket}
         annotations: {summary: "{{ $value }} connections of {{ $labels.instance }} are waiting for memory"}
+      - alert: WritLimitFull
+        expr: writ_limit_full > 0
+        labels: {severity: ticket}
+        annotations: {summary: "{{ $labels.limit }} is full on {{ $labels.instance }}; its largest holder is {{ $labels.principal }} of the team {{ $labels.team }}"}
+      - alert: WritTeamStorageFull
+        expr: max by (job, team) (writ_team_storage_full) > 0
+        labels: {severity: ticket}
+        annotations: {summary: "the topics of the team {{ $labels.team }} reject records: it has reached its storage quota"}
       - alert: WritOnceMemoryNearlyFull
         expr: writ_once_memory_bytes / writ_once_memory_limit_bytes > 0.8
         for: 5m

@@ -24,6 +24,7 @@ static const char *const members[] = {
     "schema_versions",
     "keeps_superseded",
     "default_edition",
+    "usage", /* which writ adds to a team */
 };
 
 /* These repeat a field of the document, so a caller can edit the wrong one of the two. */

@@ -22,6 +22,7 @@
 #include "api/proofs.h"
 #include "api/restore/restore_hold.h"
 #include "api/standby/site_status.h"
+#include "api/team_usage.h"
 #include "api/topic_readers.h"
 #include "api/topic_rules.h"
 #include "api/trace/trace.h"
@@ -252,6 +253,9 @@ static const struct api_route routes[] = {
           .operation = "deleteTeam", .tag = "teams", .status = 204, .where = API_CONTROLLER,
           .conditional = true, .query = PARAMS(PARAM_ACCEPT),
           .summary = "Delete a team that owns nothing"),
+    ROUTE("GET", "/v1/usage", api_list_usage, DESCRIBE, TEAM, .operation = "listUsage",
+          .tag = "teams", .status = 200, .query = PARAMS(LIST_QUERY, PARAM_TEAM),
+          .response = "UsageList", .summary = "List what teams use; for one team, by principal too"),
 
     ROUTE("GET", "/v1/producers", api_list_producers, DESCRIBE, PRODUCER,
           .operation = "listProducers", .tag = "producers", .status = 200,

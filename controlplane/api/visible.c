@@ -1,6 +1,8 @@
 #include "api/visible.h"
 
+#include "base/json_read.h"
 #include "catalogue/schemas/subjects.h"
+#include "catalogue/team_names.h"
 
 static bool names_nothing(const struct document *d)
 {
@@ -32,6 +34,19 @@ bool api_may_see_documents(struct api_ctx *x)
                     "the catalogue includes documents or subjects that %.*s may not view",
                     SLICE_FMT(x->principal));
     return sees;
+}
+
+/* Only a rule for all names matches the empty one. */
+bool api_sees_all_usage(const struct api_ctx *x)
+{
+    return api_sees(x, (struct access_need){ACCESS_DESCRIBE_CONFIGS, ACCESS_CLUSTER}, SLICE_NULL) &&
+           api_sees_topic(x, SLICE_LIT(""));
+}
+
+bool api_sees_usage_of(const struct api_ctx *x, struct slice team)
+{
+    return api_sees_all_usage(x) ||
+           view_team_has_member(x->view, team, caller_principal(&x->caller));
 }
 
 /* ---- JSON that the node has written ---- */
@@ -77,8 +92,24 @@ static void put_text(struct copy *c, struct slice text)
     bytes_free(&out);
 }
 
+/* The element is an item of "named_alarms", or its text in "alarms". */
+static bool is_hidden_alarm(struct copy *c, uint32_t element)
+{
+    const struct json_doc *d = &c->doc;
+    JSON_EACH (alarm, d, json_find(d, 0, "named_alarms")) {
+        uint32_t team = json_find(d, json_find(d, alarm, "subject"), "team");
+        if (json_type(d, team) == JSON_STRING &&
+            (alarm == element || (json_type(d, element) == JSON_STRING &&
+                                  json_equal(d, element, d, json_find(d, alarm, "message")))))
+            return !api_sees_usage_of(c->x, json_string(d, team, c->x->arena));
+    }
+    return false;
+}
+
 static bool is_left_out(struct copy *c, uint32_t element)
 {
+    if (is_hidden_alarm(c, element))
+        return true;
     uint32_t topic = json_type(&c->doc, element) == JSON_OBJECT
                          ? json_get(&c->doc, element, "topic")
                          : JSON_NONE;
@@ -125,7 +156,7 @@ static void copy_value(struct copy *c, uint32_t at, bool is_message)
 void api_put_without_topics(struct api_ctx *x, struct json_writer *w, struct slice json)
 {
     struct copy c = {.x = x, .w = w};
-    if (api_sees_all_topics(x))
+    if (api_sees_all_topics(x) && api_sees_all_usage(x))
         json_put_raw(w, json);
     else if (json_parse(&c.doc, json, &(struct json_limits){.max_depth = COPY_DEPTH_MAX}, NULL) ==
              0)

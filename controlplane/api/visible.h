@@ -14,8 +14,13 @@ void api_write_visible(struct json_writer *w, struct viewer *s, const struct vie
 /* Checks an export, which cannot omit anything. Returns false after responding with 403. */
 bool api_may_see_documents(struct api_ctx *x);
 
+/* Those who may look at the whole cluster see what all teams use, and members what theirs does. */
+bool api_sees_all_usage(const struct api_ctx *x);
+bool api_sees_usage_of(const struct api_ctx *x, struct slice team);
+
 /* Copies a JSON value that the node has written. Hidden topics are replaced in its alarms and
- * messages, and array elements whose "topic" is hidden are left out. */
+ * messages, and array elements whose "topic" is hidden are left out. So are the alarms about
+ * a team whose usage is hidden. */
 void api_put_without_topics(struct api_ctx *x, struct json_writer *w, struct slice json);
 
 #endif

@@ -7,6 +7,7 @@
 #include "cli/display.h"
 #include "cli/link.h"
 #include "cli/table.h"
+#include "cli/team_usage.h"
 #include "cli/unused.h"
 #include "cli/webhook.h"
 #include "policy/attachments.h"
@@ -63,6 +64,8 @@ static const struct column quota_columns[] = {
     {"FETCH", "document.fetch"},
     {"REQUESTS", "document.requests"},
     {"UPDATED", "updated_at"},
+    {"STORAGE", "document.storage"}, /* these two only if a Quota has one of them */
+    {"PARTITIONS", "document.partitions"},
 };
 static const struct column webhook_columns[] = {
     {"NAME", "name"},        {"TEAM", "document.team"}, {"TOPIC", "document.topic"},
@@ -190,10 +193,12 @@ void kind_path(struct bytes *path, const char *many, const char *name)
 
 static void print_table(const cJSON *list, const struct column *columns, size_t n)
 {
-    const cJSON *item = list->child;
-    while (item != NULL && output_member(item, columns[n - 1].path) == NULL)
-        item = item->next;
-    output_table(list, columns, n - (columns == grant_columns && item == NULL));
+    size_t optional = columns == grant_columns ? 1 : columns == quota_columns ? 2 : 0;
+    bool is_used = false;
+    for (const cJSON *item = list->child; item != NULL; item = item->next)
+        for (size_t i = n - optional; i < n; i++)
+            is_used |= output_member(item, columns[i].path) != NULL;
+    output_table(list, columns, is_used ? n : n - optional);
 }
 
 static int get_one(struct cli *c, const struct kind *k, const char *name)
@@ -237,6 +242,8 @@ static int print_list(struct cli *c, const char *path, const struct column *colu
 {
     struct bytes items = {0};
     int rc = answer_list(c, path, &items);
+    if (rc == 0 && c->format == CLI_JSON && columns == team_columns)
+        team_usage_add(c, &items);
     if (rc == 0 && c->format != CLI_TABLE) {
         rc = output_value(c, bytes_slice(&items));
     } else if (rc == 0) {
@@ -485,6 +492,8 @@ int cli_describe(struct cli *c)
         return CLI_USAGE;
     if (strcmp(k->one, "webhook") == 0)
         return cli_describe_webhook(c, name);
+    if (strcmp(k->one, "team") == 0)
+        return cli_describe_team(c, name);
     int rc = describe_object(c, k, name);
     if (rc == 0 && c->format == CLI_TABLE && strcmp(k->one, "link") == 0) {
         (void)putchar('\n');

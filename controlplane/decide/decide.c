@@ -21,6 +21,7 @@
 #include "decide/masks/decide_pseudonyms.h"
 #include "decide/plan_consent.h"
 #include "decide/plan_quarantine.h"
+#include "decide/plan_team_quotas.h"
 #include "decide/plan_waiting.h"
 #include "decide/readers/plan_readers.h"
 #include "decide/recovery/decide_damage.h"
@@ -201,6 +202,7 @@ bool decision_more(struct decision *d, size_t work)
     else if (p->r->kind != REQUEST_SITE_COPY)
         decide_kind(p);
     grants_settle(p);
+    team_quotas_settle(p);
     readers_settle(p);
     logins_check_policies(p);
     consent_ask_policies(p);

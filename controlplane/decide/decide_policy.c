@@ -12,6 +12,7 @@
 #include "decide/plan_caller.h"
 #include "decide/plan_consent.h"
 #include "decide/plan_rules.h"
+#include "decide/plan_team_quotas.h"
 #include "decide/sponsors.h"
 #include "policy/approval.h"
 #include "policy/host.h"
@@ -192,6 +193,8 @@ static bool may_end_administrator(const struct grant *was, const struct grant *n
 void plan_grant(struct plan *p, int index, const struct document *d)
 {
     const struct view_document *old = view_document_by_name(p->v, d->kind, d->name);
+    if (d->kind == DOCUMENT_QUOTA)
+        team_quota_tell_idle(p, &d->quota);
     if (!plan_put_document(p, d)) {
         link_rule_repeats(p, d);
         return;

@@ -39,6 +39,10 @@ static void add_if_approaching(struct examination *e, const struct reported *r,
                   cause.n ? (const char *)cause.p : "", cause.n ? " has " : "",
                   amount_text(e, limit, reported_int(r, "used")),
                   amount_text(e, limit, reported_int(r, "most")), forecast_text(e, r));
+    const char *team = json_get_cstr(r->doc, 0, "largest_team", e->arena);
+    if (limit == USAGE_DISK && *team)
+        entry->detail =
+            arena_printf(e->arena, "%s; the team with the most bytes is %s", entry->detail, team);
     entry->command = usage_row(limit)->command;
     entry->due_ms = left_ms >= 0 && left_ms < INT64_MAX / 2 ? e->now_ms + left_ms : 0;
 }
@@ -72,14 +76,38 @@ static void check_cluster_limit(struct examination *e, enum usage_limit limit)
         add_if_approaching(e, &best, limit, slice_str(usage_row(limit)->name), SLICE_NULL);
 }
 
+static bool is_reported_full(const struct reported *r, enum usage_limit limit)
+{
+    JSON_EACH (item, r->doc, json_find(r->doc, 0, "full_limits"))
+        if (json_string_is(r->doc, json_find(r->doc, item, "name"),
+                           slice_str(usage_row(limit)->name)))
+            return true;
+    return false;
+}
+
+static void check_full_limits(struct examination *e)
+{
+    for (struct reported r = {.list = "full_limits"}; reported_next(e, &r);) {
+        struct finding_entry *entry = entry_add(
+            e, slice_str(reported_text(e, &r, "name")), entry_node_cause(e, r.node),
+            "it is full on node %d, so its largest holder is refused: in the team %s, %s holds "
+            "%lld of %lld",
+            r.node, reported_text(e, &r, "team"), reported_text(e, &r, "holder"),
+            (long long)reported_int(&r, "held"), (long long)reported_int(&r, "most"));
+        entry->command = "writ get teams -o json";
+    }
+}
+
 void check_limits(struct examination *e)
 {
+    check_full_limits(e);
     for (enum usage_limit limit = 0; limit < USAGE_LIMITS; limit++) {
         if (usage_row(limit)->scope == USAGE_OF_CLUSTER)
             check_cluster_limit(e, limit);
         else if (limit != USAGE_DISK)
             for (struct reported r = {.list = "limits"}; next_of_limit(e, &r, limit);)
-                add_if_approaching(e, &r, limit, slice_str(usage_row(limit)->name),
-                                   entry_node_cause(e, r.node));
+                if (!is_reported_full(&r, limit))
+                    add_if_approaching(e, &r, limit, slice_str(usage_row(limit)->name),
+                                       entry_node_cause(e, r.node));
     }
 }

@@ -5,6 +5,8 @@
  *   "listeners"  [{"name", "address", "is_plaintext", "is_anonymous"}]
  *   "expiries"   [{"kind", "name", "end_ms"}]
  *   "limits"     [{"name", "used", "most", "is_near", "is_soon", "left_ms", "observed_ms"}]
+ *   "full_limits"   [{"name", "most", "holder", "team", "held"}]: each with its largest holder
+ *   "largest_team"  the one with the most bytes on the node's disk
  *   "flows"      the flows that the checks need, encoded (flows/encoding.h), in base64url
  *   "has_more_flows"
  *

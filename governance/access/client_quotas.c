@@ -50,7 +50,9 @@ struct quota client_quotas_none(void)
                           .fetch = -1,
                           .requests = -1,
                           .connections = -1,
-                          .mutations = -1};
+                          .mutations = -1,
+                          .partitions = -1,
+                          .storage = -1};
 }
 
 const char *client_quotas_document(const struct quota *q, struct arena *a)

@@ -330,6 +330,8 @@ struct quota {
     int32_t requests;       /* percent of one processor */
     int32_t connections;    /* new ones a second */
     int32_t mutations;      /* partitions made or deleted a second */
+    int32_t partitions;     /* of a team's topics */
+    int64_t storage;        /* bytes of a team's topics */
 };
 
 enum webhook_format { WEBHOOK_VALUE, WEBHOOK_CLOUDEVENT, WEBHOOK_RECORD, WEBHOOK_RAW };

@@ -93,7 +93,8 @@ static const struct field quota_fields[] = {
     {"description", FIELD_TEXT, AT(quota, description), .most = POLICY_TEXT_MAX, .standard = "",
      .about = "The purpose of the document."},
     {"principal", FIELD_TEXT, AT(quota, principal), .most = POLICY_PRINCIPAL_MAX, .standard = "",
-     .about = "The principal to limit, or `*` for each principal without a quota of its own."},
+     .about = "The principal to limit, `*` for each principal without a quota of its own, or "
+              "`team:NAME` for the principals of a team together."},
     {"client_id", FIELD_TEXT, AT(quota, client_id), .most = POLICY_TOPIC_NAME_MAX, .standard = "",
      .about = "The client id to limit, or `*`."},
     {"address", FIELD_TEXT, AT(quota, address), .most = POLICY_HOST_MAX, .standard = "",
@@ -108,6 +109,12 @@ static const struct field quota_fields[] = {
      .standard = "null", .about = "Maximum new connections per second."},
     {"mutations", FIELD_INT, AT(quota, mutations), .least = 1, .most = 100000, .standard = "null",
      .about = "Maximum partitions created or deleted per second."},
+    {"storage", FIELD_SIZE, AT(quota, storage), .least = 1, .most = INT64_MAX, .standard = "null",
+     .later = true, .feature = "TEAM_QUOTAS",
+     .about =
+         "Maximum bytes on disk of the team's topics, counting one replica of each partition."},
+    {"partitions", FIELD_INT, AT(quota, partitions), .least = 1, .most = 100000, .standard = "null",
+     .later = true, .feature = "TEAM_QUOTAS", .about = "Maximum partitions of the team's topics."},
 };
 
 const struct field_table grant_table = {

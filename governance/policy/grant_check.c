@@ -1,5 +1,6 @@
 /* The checks of Grant and Quota documents that their field tables cannot express. */
 #include "policy/parse.h"
+#include "policy/quota.h"
 
 static void check_topics(struct parse *p, const struct name_list *topics)
 {
@@ -76,15 +77,27 @@ void check_grant(struct parse *p, struct grant *g)
     check_names(p, g);
 }
 
+static void check_holdings(struct parse *p, const struct quota *q)
+{
+    const char *field = q->storage > 0 ? "/storage" : "/partitions";
+    if (!quota_team(q).n || !field_name_valid(quota_team(q)))
+        parse_invalid(p, field, "limits the topics of a team: set principal to team:NAME");
+    else if (q->client_id.n + q->address.n > 0)
+        parse_invalid(p, field, "limits the topics of a team: omit client_id and address");
+}
+
 void check_quota(struct parse *p, const struct quota *q)
 {
+    if (quota_limits_holdings(q))
+        check_holdings(p, q);
     if (q->principal.n + q->client_id.n + q->address.n == 0)
         parse_invalid(p, "/principal", "needs a subject: set principal, client_id or address");
     if ((q->connections > 0) != (q->address.n > 0))
         parse_invalid(p, q->address.n ? "/address" : "/connections",
                       "only connections can be limited by address: set both or neither");
-    if (q->produce < 0 && q->fetch < 0 && q->requests < 0 && q->connections < 0 && q->mutations < 0)
+    if (q->produce < 0 && q->fetch < 0 && q->requests < 0 && q->connections < 0 &&
+        q->mutations < 0 && !quota_limits_holdings(q))
         parse_invalid(p, "",
                       "limits nothing: set produce, fetch, requests, connections or "
-                      "mutations");
+                      "mutations, or for a team storage or partitions");
 }

@@ -109,7 +109,10 @@
       "Write to that cluster, or move the topic here with writ link promote.")                     \
     X(RECORD_MASKED, "record.masked",                                                              \
       "The record was masked when it was read, and must not replace a real one.",                  \
-      "Read it with a Grant that has personal: true, or write it to another topic.")
+      "Read it with a Grant that has personal: true, or write it to another topic.")               \
+    X(TOPIC_OVER_QUOTA, "topic.over-quota",                                                        \
+      "The topic's team has reached the storage limit of its Quota.",                              \
+      "Delete records or topics of the team, or ask for a higher limit.")
 
 enum verdict_code {
 #define X(sym, code, cause, remedy) VERDICT_##sym,

@@ -4,6 +4,7 @@
 #include "base/json_read.h"
 #include "base/mem.h"
 #include "base/minmax.h"
+#include "broker/accounting.h"
 #include "broker/broker.h"
 #include "broker/limits_used.h"
 #include "doctor/finding.h"
@@ -117,6 +118,7 @@ static void report_broker(void *arg, struct broker *b)
     struct report_in_progress *r = arg;
     if (b) {
         measure_broker(b, r->usage);
+        accounting_write_findings(b, &r->w);
         finish_node_report(r, broker_flows(b));
     } else {
         flight_drop(r->ask->flight);

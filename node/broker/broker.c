@@ -29,6 +29,7 @@
 #include "broker/partitions/standby/checkpoint_hold.h"
 #include "broker/partitions/standby/positions_ask.h"
 #include "broker/partitions/start.h"
+#include "broker/partitions/team_storage.h"
 #include "broker/partitions/tier/space.h"
 #include "broker/partitions/tier/tiering.h"
 #include "broker/partitions/topic_memory.h"
@@ -68,6 +69,7 @@ static peer_handler *const peer_handlers[PEER_CALL_KINDS] = {
     [PEER_CALL_POSITIONS] = positions_serve,
     [PEER_CALL_QUEUE_ACKS] = queues_serve_acks,
     [PEER_CALL_QUEUE_ALONE] = queues_serve_alone,
+    [PEER_CALL_TEAM_STORAGE] = team_storage_serve,
 };
 
 /* ---- life ---- */
@@ -291,11 +293,14 @@ static void broker_switch_view(struct broker *b, const struct view *view)
     bool is_first = !b->view;
     struct view_site before = is_first ? view->site : b->view->site;
     bool erases = !is_first && view_erasure_sequence(view) != view_erasure_sequence(b->view);
-    if (principal_teams_follow(&b->teams, view))
+    if (principal_teams_follow(&b->teams, view)) {
         account_regroup(b->account);
+        quotas_teams_moved(b);
+    }
     nodes_note_left(b, view);
     sessions_forget_topic_lists(b);
     topics_switch_view(b, view);
+    team_storage_view_moved(b);
     broker_site_view_moved(b, is_first ? NULL : &before);
     if (checkpoint_view_moved(b))
         coordinators_follow_site(b);

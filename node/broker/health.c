@@ -73,6 +73,7 @@ void broker_health(const struct broker *b, struct broker_health *h, struct alarm
     alarms_free(out);
     alarm_once(b, out);
     alarm_replay(b, h, out);
+    accounting_alarms(b, &h->full_limits, out);
     alarm_outdated(b, h, out);
     alarm_compaction(b, out);
     tier_store_alarm(b, out);

@@ -4,6 +4,7 @@
 #define BROKER_HEALTH_H
 
 #include "alarm/alarms.h"
+#include "broker/accounting.h"
 #include "broker/quarantine_report.h"
 
 enum { BROKER_QUEUE_RISK_PERCENT = 80 }; /* of the retention */
@@ -16,6 +17,7 @@ struct broker_health {
     int64_t replay_full_until_ms; /* its alarm lasts until then */
     uint64_t outdated_leaders;    /* likewise */
     int64_t outdated_until_ms;
+    struct accounting_log full_limits;
     size_t quarantines_n; /* including those that do not fit */
     struct quarantine_report quarantine[QUARANTINE_REPORTS_MAX];
 };

@@ -27,6 +27,7 @@ enum peer_call_kind {
     PEER_CALL_QUEUE_ACKS = 13,  /* apply what a member sent to the former leader (queue_calls.h) */
     PEER_CALL_QUEUE_ALONE = 14, /* give this member no records for now */
     PEER_CALL_OBJECT_LOCATE = 15, /* where are this object's chunks? (objects/locate.h) */
+    PEER_CALL_TEAM_STORAGE = 16,  /* how many bytes do teams have there? (team_storage.h) */
     PEER_CALL_KINDS,
 };
 

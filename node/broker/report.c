@@ -1,5 +1,6 @@
 /* What the broker tells about itself: the report for the catalogue's guards, and metrics. */
 #include "broker/partitions/tier/report.h"
+#include "broker/accounting.h"
 #include "broker/coordinators/groups.h"
 #include "broker/damage.h"
 #include "broker/partitions/cleaner.h"
@@ -229,6 +230,7 @@ void broker_metrics(const struct broker *b, struct metric_set *out)
     txn_replay_stats(b->partitions.replay, &replay);
 #include "broker/metrics.def"
     once_memory_metrics(b, out);
+    accounting_metrics(b, out);
     groups_metrics(b, out);
     queues_metrics(b, out);
     transactions_metrics(b, out);

@@ -4,6 +4,7 @@
 #include "auditstore/ledger.h"
 #include "base/check.h"
 #include "base/mem.h"
+#include "broker/accounting.h"
 #include "broker/broker.h"
 #include "broker/trace_note.h"
 #include "events/client/client.h"
@@ -115,8 +116,12 @@ static void change_catalogue(struct gateway *g, struct request *request)
 static void merge(void *arg, struct broker *b)
 {
     struct flows *unreported = arg;
-    for (size_t i = 0; b != NULL && i < flows_size(unreported); i++)
-        flows_merge(broker_flows(b), flows_at(unreported, i));
+    for (size_t i = 0; b != NULL && i < flows_size(unreported); i++) {
+        const struct flow *f = flows_at(unreported, i);
+        flows_merge(broker_flows(b), f);
+        if (f->id.kind == FLOW_HTTP_READER)
+            broker_count_http_read(b, f->id.principal, f->total.bytes);
+    }
     flows_free(unreported);
 }
 

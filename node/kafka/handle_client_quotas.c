@@ -2,6 +2,16 @@
 #include "access/client_quotas.h"
 #include "kafka/admin.h"
 #include "kafka/handlers.h"
+#include "policy/quota.h"
+
+/* Does it have a limit for which Kafka has a name? */
+static bool quota_has_rates(const struct quota *q)
+{
+    for (size_t i = 0; i < CLIENT_QUOTAS_LIMITS; i++)
+        if (client_quotas_get(q, i) >= 0)
+            return true;
+    return false;
+}
 
 /* ---- DescribeClientQuotas ---- */
 
@@ -73,10 +83,11 @@ static void describe_client_quotas_begin(struct broker *b, struct request_row *r
         row_answer(b, row, &resp);
         return;
     }
-    resp.entries = arena_alloc(&row->arena, (b->sessions.quotas_n + 1) * sizeof *resp.entries);
-    for (size_t i = b->view->documents_n - b->sessions.quotas_n; i < b->view->documents_n; i++) {
+    size_t from = 0, n = view_documents_of(b->view, DOCUMENT_QUOTA, &from);
+    resp.entries = arena_alloc(&row->arena, (n + 1) * sizeof *resp.entries);
+    for (size_t i = from; i < from + n; i++) {
         const struct quota *q = &view_document_at(b->view, i)->document->quota;
-        if (quota_is_meant(req, q))
+        if (quota_has_rates(q) && quota_is_meant(req, q))
             quota_describe(&row->arena, q, &resp.entries[resp.entries_n++]);
     }
     row_answer(b, row, &resp);
@@ -113,15 +124,18 @@ static bool quota_same_entity(const struct quota *x, const struct quota *y)
            slice_eq(x->address, y->address);
 }
 
-/* Returns the existing quota for exactly these entity names, or NULL. */
+/* Returns the existing quota for exactly these entity names, or NULL. It prefers one that
+ * DescribeClientQuotas shows. */
 static const struct quota *quota_there(const struct broker *b, const struct quota *q)
 {
-    for (size_t i = b->view->documents_n - b->sessions.quotas_n; i < b->view->documents_n; i++) {
+    const struct quota *found = NULL;
+    size_t from = 0, n = view_documents_of(b->view, DOCUMENT_QUOTA, &from);
+    for (size_t i = from; i < from + n && !(found && quota_has_rates(found)); i++) {
         const struct quota *old = &view_document_at(b->view, i)->document->quota;
         if (quota_same_entity(old, q))
-            return old;
+            found = old;
     }
-    return NULL;
+    return found;
 }
 
 static const char *quota_change(const struct wire_alter_client_quotas_request_op *op,
@@ -178,9 +192,7 @@ static void quota_request(const struct broker *b, const struct request_row *row,
 {
     struct arena *a = &r->arena;
     struct document d = {.kind = DOCUMENT_QUOTA, .quota = *q};
-    bool limits = false;
-    for (size_t i = 0; i < CLIENT_QUOTAS_LIMITS; i++)
-        limits |= client_quotas_get(&d.quota, i) >= 0;
+    bool limits = quota_has_rates(q) || quota_limits_holdings(q);
     struct bytes text = {0};
     d.name = d.quota.name;
     document_write(&d, &text);

@@ -189,10 +189,13 @@ static const struct rate *rule_at(struct quota_book *q, int kind, const struct s
     return r && r->of[kind] > 0 ? r : NULL;
 }
 
+enum { ORDER_ALL = sizeof order / sizeof *order, ORDER_OWN_PRINCIPAL = 3 };
+
+/* Tries the first `steps` of the order. */
 static struct quota_purse *find(struct quota_book *q, int kind, const struct slice *own,
-                                int64_t now_ms)
+                                size_t steps, int64_t now_ms)
 {
-    for (size_t i = 0; kind != QUOTA_CONNECTIONS && i < sizeof order / sizeof *order; i++) {
+    for (size_t i = 0; kind != QUOTA_CONNECTIONS && i < steps; i++) {
         char how[2] = {order[i].principal, order[i].client_id};
         struct slice rule[3] = {asked(how[0], own[0]), asked(how[1], own[1]), SLICE_LIT("")};
         const struct rate *r = rule_at(q, kind, rule);
@@ -225,16 +228,36 @@ void quota_enter(struct quota_book *q, struct quota_payer *p, struct slice princ
     struct slice own[3] = {principal, client_id, address};
     struct quota_payer now = {.edition = q->edition};
     for (int k = 0; k < QUOTA_KINDS; k++)
-        now.purse[k] = find(q, k, own, now_ms);
+        now.purse[k] = find(q, k, own, ORDER_ALL, now_ms);
     quota_leave(p);
     *p = now;
 }
 
+void quota_enter_team(struct quota_book *q, struct quota_payer *p, struct slice team,
+                      struct slice client_id, int64_t now_ms)
+{
+    struct bytes principal = {0};
+    bytes_printf(&principal, "team:%.*s", SLICE_FMT(team));
+    struct slice own[3] = {bytes_slice(&principal), client_id, SLICE_LIT("")};
+    for (int k = 0; k < QUOTA_KINDS; k++)
+        if (k != QUOTA_CONNECTIONS && !p->team[k])
+            p->team[k] = find(q, k, own, ORDER_OWN_PRINCIPAL, now_ms);
+    bytes_free(&principal);
+}
+
+void quota_outdate_payers(struct quota_book *q)
+{
+    q->edition++;
+}
+
 void quota_leave(struct quota_payer *p)
 {
-    for (int k = 0; k < QUOTA_KINDS; k++)
+    for (int k = 0; k < QUOTA_KINDS; k++) {
         if (p->purse[k])
             p->purse[k]->refs--;
+        if (p->team[k])
+            p->team[k]->refs--;
+    }
     *p = (struct quota_payer){0};
 }
 
@@ -246,9 +269,9 @@ static int64_t worth_us(const struct quota_purse *p, enum quota_kind kind, uint6
     return us < (double)DEBT_MAX_US ? (int64_t)us : DEBT_MAX_US;
 }
 
-void quota_charge(struct quota_payer *payer, enum quota_kind kind, uint64_t amount, int64_t now_ms)
+static void purse_charge(struct quota_purse *p, enum quota_kind kind, uint64_t amount,
+                         int64_t now_ms)
 {
-    struct quota_purse *p = payer->purse[kind];
     if (!p)
         return;
     int64_t now_us = now_ms * US_PER_MS, full_us = now_us - QUOTA_BURST_MS * US_PER_MS;
@@ -257,17 +280,30 @@ void quota_charge(struct quota_payer *payer, enum quota_kind kind, uint64_t amou
         p->paid_us = now_us + DEBT_MAX_US;
 }
 
+void quota_charge(struct quota_payer *payer, enum quota_kind kind, uint64_t amount, int64_t now_ms)
+{
+    purse_charge(payer->purse[kind], kind, amount, now_ms);
+    purse_charge(payer->team[kind], kind, amount, now_ms);
+}
+
+static int64_t purse_paid_us(const struct quota_purse *p, int64_t earliest_us)
+{
+    return p && p->paid_us > earliest_us ? p->paid_us : earliest_us;
+}
+
 int64_t quota_pause_ms(const struct quota_payer *payer, unsigned kinds, int64_t now_ms)
 {
     int64_t until_us = now_ms * US_PER_MS;
     for (int k = 0; k < QUOTA_KINDS; k++)
-        if (kinds >> k & 1 && payer->purse[k] && payer->purse[k]->paid_us > until_us)
-            until_us = payer->purse[k]->paid_us;
+        if (kinds >> k & 1)
+            until_us = purse_paid_us(payer->team[k], purse_paid_us(payer->purse[k], until_us));
     return until_us / US_PER_MS - now_ms;
 }
 
 uint64_t quota_most(const struct quota_payer *payer, enum quota_kind kind)
 {
-    const struct quota_purse *p = payer->purse[kind];
+    const struct quota_purse *p = payer->purse[kind], *team = payer->team[kind];
+    if (!p || (team && team->rate < p->rate))
+        p = team;
     return p ? (uint64_t)p->rate * (QUOTA_BURST_MS / 1000) : UINT64_MAX;
 }

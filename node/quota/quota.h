@@ -6,6 +6,9 @@
  * bucket. For each kind of limit, the most specific rule that sets it applies: principal and
  * client ID, then principal, then client ID.
  *
+ * A rule for the principal "team:NAME" applies to the clients of that team together, in addition to
+ * their own rule. No client can have such a name.
+ *
  * A charge never fails: excess usage is paid for by a pause afterwards. A bucket holds
  * QUOTA_BURST_MS worth of its rate, so an idle client may send a burst, as with Kafka's eleven
  * one-second windows. */
@@ -37,6 +40,7 @@ struct quota_purse;
 /* The buckets that one connection is charged to. Zero-initialize; release with quota_leave. */
 struct quota_payer {
     struct quota_purse *purse[QUOTA_KINDS]; /* references; NULL: no limit */
+    struct quota_purse *team[QUOTA_KINDS];  /* likewise */
     uint64_t edition;                       /* version of the rules used; 0: none yet */
 };
 
@@ -52,6 +56,11 @@ bool quota_is_empty(const struct quota_book *q);
  * caller must first set p->edition to 0. */
 void quota_enter(struct quota_book *q, struct quota_payer *p, struct slice principal,
                  struct slice client_id, struct slice address, int64_t now_ms);
+/* Call after quota_enter for a client that has a team. */
+void quota_enter_team(struct quota_book *q, struct quota_payer *p, struct slice team,
+                      struct slice client_id, int64_t now_ms);
+/* Makes all payers look up their buckets again, because their teams may have changed. */
+void quota_outdate_payers(struct quota_book *q);
 bool quota_is_current(const struct quota_book *q, const struct quota_payer *p);
 void quota_leave(struct quota_payer *p);
 

@@ -256,8 +256,9 @@ static bool has_sent_all_calls(void)
 {
     bool all = true;
     for (int kind = PEER_CALL_NONE + 1; kind < PEER_CALL_KINDS; kind++) {
-        /* No workload erases attachments. */
-        if (coverage->call_kinds >> kind & 1 || kind == PEER_CALL_OBJECT_LOCATE)
+        /* No workload erases attachments, or limits a team's storage. */
+        if (coverage->call_kinds >> kind & 1 || kind == PEER_CALL_OBJECT_LOCATE ||
+            kind == PEER_CALL_TEAM_STORAGE)
             continue;
         printf("no history sends peer call %d (enum peer_call_kind) to another node\n", kind);
         all = false;

@@ -21,6 +21,7 @@ SECTIONS = {  # in the page's order, with their introductions
     "Connections and network": "",
     "Requests": "",
     "Logins and quotas": "",
+    "Usage by team": "Add up the nodes with `sum by (team)`. The label is `(none)` for [usage](../how-to/permissions.md#see-what-teams-use) without a team.",
     "TLS and OAuth": "These metrics exist only when the corresponding feature is configured.",
     "Topics": "",
     "Queues": "The metrics with labels cover the partitions that the node leads.",

@@ -279,6 +279,18 @@ def test_consumers_miss_withheld_records() -> set[str]:
 
 
 @suite("soak")
+@fires("WritLimitFull", "WritTeamStorageFull")
+def test_teams() -> set[str]:
+    with node.Node(*settings(max_connections=20)) as n, watch(n) as p, contextlib.ExitStack() as stack:
+        declare(n, topic("logs"), {"kind": "Quota", "name": "shop", "principal": "team:shop", "storage": "1KiB"})
+        p.fire("WritTeamStorageFull", by=lambda: n.produce("logs", ["x" * 2000]))
+        p.fire("WritLimitFull", by=lambda: [stack.enter_context(Client(n)) for _ in range(30)])
+        node.wait(lambda: all("anonymous@127.0.0.1 holds" in str(n.http("GET", path)[1]) for path in ("/v1/status", "/v1/findings")))
+        assert '"a limit is full"' in n.log()
+        return p.fired
+
+
+@suite("soak")
 @fires("WritOnceMemoryFull", "WritOnceMemoryNearlyFull", "WritReplayMemoryFull", "WritCatalogueNearlyFull", "WritMemoryUsedUp",
        "WritHeavyRequests", "WritRefusalsNotWritten")
 def test_limits() -> set[str]:

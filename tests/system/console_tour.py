@@ -36,6 +36,7 @@ VIEWS = {
     "changes/edit?topic=sales.orders": "Retention",
     "cluster": "127.0.0.1",
     "cluster/partitions": "affected partition",
+    "cluster/teams": "(none)",
     "cluster/logs": "ready",
     "cluster/keys": "storefront",
     "cluster/access": "Permissions",

@@ -140,6 +140,8 @@ def test_access_pages():
 
         page = "docs/how-to/permissions.md"
         assert n.http("PUT", "/v1/teams/shop", {"members": ["ada"]})[0] == 201
+        pathlib.Path(n.base, "quotas.yaml").write_text(example(page, "team-quota"))
+        assert "500GiB" in run("writ apply -f quotas.yaml >/dev/null; writ get quotas")
         pathlib.Path(n.base, "permissions.yaml").write_text("---\n".join(examples(page, "grants")))
         run(example(page, "enable"))
         assert "shop-readers" in run(example(page, "can"))

@@ -35,6 +35,7 @@ struct topic_row {
     uint64_t ended_deferral;              /* the version of the last one that was given up */
     uint64_t described_in;                /* request row that already lists it; avoids duplicates */
     struct early_producers early;
+    struct team_storage *storage; /* NULL: its team has no limit (team_storage.h) */
 };
 
 struct produce_queue {

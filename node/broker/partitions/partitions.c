@@ -13,6 +13,7 @@
 #include "broker/partitions/repair/repair.h"
 #include "broker/partitions/repair/scrub.h"
 #include "broker/partitions/standby/positions_ask.h"
+#include "broker/partitions/team_storage.h"
 #include "broker/partitions/tier/tiering.h"
 #include "broker/partitions/topic_memory.h"
 #include "broker/partitions/topics.h"
@@ -51,6 +52,7 @@ void partitions_free(struct broker *b)
     tiering_free(b);
     redact_free(b);
     topics_free_all(b);
+    team_storage_free(b);
     cleaner_free(all->cleaner);
     repairs_free(all->repairs);
     scrubber_free(all->scrubber);

@@ -18,12 +18,14 @@
 #include "broker/partitions/outcomes.h"
 #include "broker/partitions/produce_flows.h"
 #include "broker/partitions/produce_queue.h"
+#include "broker/partitions/produce_room.h"
 #include "broker/partitions/quarantine.h"
 #include "broker/partitions/rebuild.h"
 #include "broker/partitions/replays.h"
 #include "broker/partitions/restore/restore.h"
 #include "broker/partitions/sequence.h"
 #include "broker/partitions/standby/produce_site.h"
+#include "broker/partitions/team_storage.h"
 #include "broker/partitions/unstored.h"
 #include "policy/personal.h"
 #include "policy/quarantine.h"
@@ -254,37 +256,6 @@ static bool part_check_objects(struct broker *b, struct produce_part *part, bool
     return *append || claimed == OBJECT_CLAIM_FAILED;
 }
 
-/* Batches wait for room in the order of their arrival. An error would make the client send them
- * again, and those behind would overtake them (librdkafka without idempotence has many under way).
- */
-static void partition_wait_room(struct broker *b, struct partition *p)
-{
-    if (p->waits_room)
-        return;
-    p->waits_room = true;
-    p->room_next = NULL;
-    if (b->partitions.room_last)
-        b->partitions.room_last->room_next = p;
-    else
-        b->partitions.room_first = p;
-    b->partitions.room_last = p;
-}
-
-static void partition_forget_room(struct broker *b, struct partition *p)
-{
-    struct partition *before = NULL;
-    for (struct partition **at = &b->partitions.room_first; *at; at = &(*at)->room_next) {
-        if (*at == p) {
-            *at = p->room_next;
-            if (b->partitions.room_last == p)
-                b->partitions.room_last = before;
-            break;
-        }
-        before = *at;
-    }
-    p->waits_room = false;
-}
-
 static const char disk_full[] = "the disk is full; try again";
 static const char not_enough_replicas[] =
     "fewer replicas are in sync than min.insync.replicas; try again";
@@ -315,6 +286,9 @@ static bool part_store(struct broker *b, struct produce_part *part)
 {
     const struct admit_job *job = part->job;
     bool append;
+    enum storage_decision storage = team_storage_check(b, part);
+    if (storage != STORAGE_ADMIT)
+        return storage == STORAGE_FULL;
     if (!part_check_objects(b, part, &append) || (append && !part_check_once(b, part, &append)))
         return false;
     if (append && job && job->away && part->away_set != job->away_set) {
@@ -416,6 +390,9 @@ static bool part_decide_unvalidated(struct broker *b, struct produce_part *part)
 {
     struct partition *p = part->partition;
     bool decided;
+    enum storage_decision storage = team_storage_check(b, part);
+    if (storage != STORAGE_ADMIT)
+        return storage == STORAGE_FULL;
     once_memory_bypassed(p);
     if (part->append->origin == APPEND_RESTORE)
         decided = restore_decide(b, part);

@@ -117,6 +117,7 @@ struct partitions {
     struct positions_inquiry positions;
 
     struct usage_state usage;
+    struct storage_rounds *storage;  /* owned; NULL: no team has had a limit (team_storage.h) */
     struct broker_timer stores_look; /* erase_stores.c */
 };
 

@@ -1,6 +1,8 @@
 #include "broker/sessions/quotas.h"
 
+#include "catalogue/access/team_quotas.h"
 #include "policy/host.h"
+#include "wire/queue_take.h"
 
 /* Clients abandon a request after 30 s, so any longer delay is carried over to later pauses. */
 enum { PAUSE_MAX_MS = 25000 };
@@ -32,12 +34,26 @@ static struct quota_payer *payer_of(struct broker *b, struct conn *c)
     char address[HOST_TEXT_BYTES];
     quota_enter(b->sessions.quotas, &c->payer, conn_principal(c), slice_str(c->client_id),
                 host_normalize(access_host(c->peer), address), b->now_ms);
+    if (c->holder->team.n)
+        quota_enter_team(b->sessions.quotas, &c->payer, c->holder->team, slice_str(c->client_id),
+                         b->now_ms);
     return &c->payer;
+}
+
+/* The gateway reports by itself what its readers receive of the fetches that they share. */
+static bool carries_client_traffic(const struct conn *c)
+{
+    return c && c->node == PEER_CLIENT && !c->is_link &&
+           !(c->by_gateway && c->caller.via == CALLER_SOCKET &&
+             strcmp(c->caller.principal, TAKE_WEBHOOK_PRINCIPAL) == 0);
 }
 
 void quotas_charge(struct broker *b, struct conn *c, enum quota_kind kind, uint64_t amount)
 {
     struct quota_payer *p = payer_of(b, c);
+    if ((kind == QUOTA_PRODUCE || kind == QUOTA_FETCH) && carries_client_traffic(c))
+        holder_count(c->holder, kind == QUOTA_PRODUCE ? USAGE_BYTES_IN : USAGE_BYTES_OUT,
+                     (int64_t)amount);
     if (p)
         quota_charge(p, kind, amount, b->now_ms);
 }
@@ -141,19 +157,29 @@ void quotas_view_moved(struct broker *b)
         const struct view_document *d = view_document_at(v, i);
         newest = d->version > newest ? d->version : newest;
     }
-    if (n == b->sessions.quotas_n && newest == b->sessions.quotas_newest)
+    if (n == b->sessions.quotas_n && newest == b->sessions.quotas_newest &&
+        v->edition == b->sessions.quotas_edition)
         return;
     struct quota_rule *rule = mem_zalloc(n + 1, sizeof *rule);
     char *address = mem_zalloc(n + 1, HOST_TEXT_BYTES);
-    for (size_t i = 0; i < n; i++)
-        rule[i] =
-            rule_of(&view_document_at(v, from + i)->document->quota, address + i * HOST_TEXT_BYTES);
-    quota_set_rules(b->sessions.quotas, rule, n, b->now_ms);
+    size_t rules_n = 0;
+    for (size_t i = 0; i < n; i++) {
+        const struct quota *q = &view_document_at(v, from + i)->document->quota;
+        if (view_quota_applies(v, q))
+            rule[rules_n++] = rule_of(q, address + i * HOST_TEXT_BYTES);
+    }
+    quota_set_rules(b->sessions.quotas, rule, rules_n, b->now_ms);
     mem_free(address);
     mem_free(rule);
     b->sessions.quotas_n = n;
     b->sessions.quotas_newest = newest;
+    b->sessions.quotas_edition = v->edition;
     shorten_rests(b);
+}
+
+void quotas_teams_moved(struct broker *b)
+{
+    quota_outdate_payers(b->sessions.quotas);
 }
 
 struct conn *quotas_next_rested(struct broker *b)

@@ -8,7 +8,8 @@
 #include "broker/sessions/conn.h"
 
 void quotas_view_moved(struct broker *b);
-/* Charges this amount to the client. */
+void quotas_teams_moved(struct broker *b); /* clients may belong to other teams now */
+/* Charges this amount to the client's quotas and, if it is bytes, to its account. */
 void quotas_charge(struct broker *b, struct conn *c, enum quota_kind kind, uint64_t amount);
 /* Returns the pause to report in the response to a request of this API; 0: none. */
 int32_t quotas_pause_ms(struct broker *b, struct conn *c, int16_t api_key);

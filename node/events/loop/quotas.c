@@ -1,6 +1,7 @@
 #include "events/loop/quotas.h"
 
 #include "base/mem.h"
+#include "catalogue/access/team_quotas.h"
 #include "events/client/client.h"
 #include "events/loop/shared.h"
 
@@ -8,6 +9,7 @@ void gateway_quotas_init(struct gateway_quotas *q, uint64_t seed)
 {
     q->book = quota_book_new(seed);
     map_init(&q->throttled, seed);
+    map_init(&q->teams.by_principal, seed);
 }
 
 void gateway_quotas_free(struct gateway_quotas *q)
@@ -15,6 +17,7 @@ void gateway_quotas_free(struct gateway_quotas *q)
     for (struct map_iter it = {0}; map_next(&q->throttled, &it);)
         mem_free(it.value);
     map_free(&q->throttled);
+    principal_teams_free(&q->teams);
     quota_book_free(q->book);
 }
 
@@ -34,7 +37,7 @@ static void load_quotas(struct gateway_quotas *q, const struct view *v)
     struct quota_rule *rule = mem_zalloc(n, sizeof *rule);
     for (size_t i = 0; i < n; i++) {
         const struct quota *given = &view_document_at(v, from + i)->document->quota;
-        if (given->fetch <= 0)
+        if (given->fetch <= 0 || !view_quota_applies(v, given))
             continue;
         rule[rules_n] = (struct quota_rule){
             .principal = given->principal, .client_id = given->client_id, .address = SLICE_LIT("")};
@@ -60,8 +63,11 @@ void gateway_quotas_view_changed(struct gateway *g)
             newest = view_document_at(v, from + i)->version;
     struct gateway_quotas *q = lock_quotas(g);
     if (v->version >= q->view_version) {
-        if (n != q->documents_n || newest != q->newest_document)
+        if (n != q->documents_n || newest != q->newest_document || v->edition != q->edition)
             load_quotas(q, v);
+        if (q->limits_fetches && principal_teams_follow(&q->teams, v))
+            quota_outdate_payers(q->book);
+        q->edition = v->edition;
         q->view_version = v->version;
         q->documents_n = n;
         q->newest_document = newest;
@@ -75,8 +81,13 @@ int64_t gateway_charge_fetch(struct gateway *g, struct quota_payer *payer, const
     if (!gateway_shared(g)->quotas.limits_fetches || caller_is_root(c))
         return 0;
     struct gateway_quotas *q = lock_quotas(g);
-    quota_enter(q->book, payer, caller_principal(c), SLICE_LIT(GATEWAY_CLIENT_ID), SLICE_LIT(""),
-                q->now_ms);
+    if (!quota_is_current(q->book, payer)) {
+        struct slice client_id = SLICE_LIT(GATEWAY_CLIENT_ID);
+        struct slice team = principal_teams_find(&q->teams, caller_principal(c));
+        quota_enter(q->book, payer, caller_principal(c), client_id, SLICE_LIT(""), q->now_ms);
+        if (team.n)
+            quota_enter_team(q->book, payer, team, client_id, q->now_ms);
+    }
     quota_charge(payer, QUOTA_FETCH, bytes, q->now_ms);
     int64_t pause_ms = quota_pause_ms(payer, 1U << QUOTA_FETCH, q->now_ms);
     gateway_unlock(g);

@@ -5,6 +5,7 @@
 #define EVENTS_LOOP_QUOTAS_H
 
 #include "base/map.h"
+#include "catalogue/access/principal_teams.h"
 #include "events/loop/loop.h"
 #include "quota/quota.h"
 
@@ -14,7 +15,9 @@ struct gateway_quotas {
     uint64_t newest_document; /* its version */
     int64_t now_ms;           /* the latest of the loops' clocks */
     struct quota_book *book;
-    struct map throttled; /* principal to the time at which its throttling ends */
+    enum edition edition;
+    struct principal_teams teams; /* current only while limits_fetches is set */
+    struct map throttled;         /* principal to the time at which its throttling ends */
     _Atomic bool limits_fetches, has_throttled; /* read without the lock */
 };
 

@@ -3,6 +3,7 @@
 #include "mirror/migrate/follow_documents.h"
 #include "mirror/migrate/follow_rules.h"
 #include "mirror/migrate/residents.h"
+#include "policy/quota.h"
 #include "wire/api.h"
 
 enum { QUOTA_COUNT_MAX = 100000 }; /* of the limits that are not byte rates */
@@ -76,6 +77,8 @@ const char *mirror_convert_quota(const struct wire_describe_client_quotas_respon
             return "its name would stand for other clients here";
         client_quotas_name_set(out, e->entity_type, name);
     }
+    if (quota_team(out).n)
+        return "its name would stand for a team of this cluster";
     for (int32_t i = 0; i < entry->values_n; i++) {
         struct slice key = entry->values[i].key;
         bool is_bytes = slice_eq(key, client_quotas_key(0)) || slice_eq(key, client_quotas_key(1));

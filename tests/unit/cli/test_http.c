@@ -140,8 +140,9 @@ static void test_lists(void **state)
     assert_non_null(strstr(server.asked[1], "GET /v1/teams?prefix=a%2Fb&cursor=orders HTTP/1.1"));
 
     /* For programs the node's own text: no number is rounded. */
-    start(2, reply("200 OK", "{\"items\":[" TEAM "],\"next\":\"orders\"}"),
-          reply("200 OK", "{\"items\":[],\"next\":null}"));
+    start(3, reply("200 OK", "{\"items\":[" TEAM "],\"next\":\"orders\"}"),
+          reply("200 OK", "{\"items\":[],\"next\":null}"),
+          reply("404 Not Found", "{}")); /* a release without /v1/usage */
     help_expect("get teams -o json", 0, "[" TEAM "]\n", "");
     stop();
     one(reply("200 OK", "{\"items\":[],\"next\":null}"), "get topics", 0, "", "No topics.");
