@@ -278,14 +278,21 @@ void broker_spared(const struct broker *b, struct store_spared *out)
     store_spared(b->store, out);
 }
 
-static void broker_peer_response(struct broker *b, int32_t node, struct buf *frame)
+/* A node's fetcher and the calls to it share one connection. */
+static void broker_peer_event(struct broker *b, const struct event *ev)
 {
-    if (!peer_is_response(buf_bytes(frame))) {
-        fetcher_response(b, node, frame);
-        return;
+    if (ev->kind == EVENT_PEER_CLOSED) {
+        fetcher_closed(b, ev->node);
+        peer_calls_closed(b, ev->node);
+    } else if (ev->kind == EVENT_PEER_RECEIVING) {
+        fetcher_link_receiving(b, ev->node);
+        peer_calls_receiving(b, ev->node);
+    } else if (peer_is_response(buf_bytes(ev->frame))) {
+        peer_calls_response(b, ev->node, buf_bytes(ev->frame));
+        buf_unref(ev->frame);
+    } else {
+        fetcher_response(b, ev->node, ev->frame);
     }
-    peer_calls_response(b, node, buf_bytes(frame));
-    buf_unref(frame);
 }
 
 static void broker_switch_view(struct broker *b, const struct view *view)
@@ -347,6 +354,7 @@ static void broker_route(struct broker *b, const struct event *ev)
         waiters_tell(b);
         groups_room(b);
         produce_room(b);
+        fetchers_room(b);
         break;
     case EVENT_JUDGED:
         broker_conn_took(b, ev->job->conn_id, ev->job->took_ns);
@@ -368,11 +376,9 @@ static void broker_route(struct broker *b, const struct event *ev)
         broker_set_space(b, ev);
         break;
     case EVENT_PEER_RESPONSE:
-        broker_peer_response(b, ev->node, ev->frame);
-        break;
+    case EVENT_PEER_RECEIVING:
     case EVENT_PEER_CLOSED:
-        fetcher_closed(b, ev->node);
-        peer_calls_closed(b, ev->node);
+        broker_peer_event(b, ev);
         break;
     case EVENT_GROUP_DELETE:
         if (ev->unused)

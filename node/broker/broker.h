@@ -104,6 +104,7 @@ enum event_kind {
     EVENT_STOP,         /* the node is stopping: what is stored late is stored now */
     EVENT_TIER_DONE,    /* tier_op, with its result */
     EVENT_ISOLATION,    /* id: 1 if the node has no lease and reaches no majority, else 0 */
+    EVENT_PEER_RECEIVING, /* node: more of a long response has arrived */
 };
 
 /* Who is at the other end of a connection (EVENT_CONN_OPEN, event.node). */

@@ -93,6 +93,7 @@ void peer_call(struct broker *b, struct peer_call *call, const struct peer_reque
     call->kind = request->kind;
     call->old_form = needs_old_form(b);
     call->timer.fire = call_expired;
+    call->latest_ms = b->now_ms + request->timeout_ms + PEER_CALL_EXTENSION_MAX_MS;
     idmap_put(&calls->pending, (uint64_t)call->id, call);
     broker_timer_set(b, &call->timer, request->timeout_ms);
     int16_t error = call_send(b, request, -call->id);
@@ -121,6 +122,17 @@ void peer_calls_response(struct broker *b, int32_t node, struct slice frame)
         response = slice_of(frame.p + RESPONSE_HEAD_BYTES, frame.n - RESPONSE_HEAD_BYTES);
     }
     call_complete(b, call, error, response);
+}
+
+/* A call's response may be the one that is arriving, or be queued behind it. */
+void peer_calls_receiving(struct broker *b, int32_t node)
+{
+    int64_t until_ms = b->now_ms + PEER_CALL_RECEIVING_MS;
+    size_t at = 0;
+    struct peer_call *call;
+    while ((call = idmap_next(&b->peers.pending, &at)))
+        if (call->node == node && call->timer.due.at_ms < until_ms && until_ms <= call->latest_ms)
+            broker_timer_set(b, &call->timer, PEER_CALL_RECEIVING_MS);
 }
 
 bool peer_calls_step(struct broker *b)

@@ -34,7 +34,9 @@ enum peer_call_kind {
 enum {
     PEER_CALL_VERSION = 0,
     PEER_CALL_PRINCIPAL_MAX = 256,
-    PEER_CALLS_SERVED_MAX = 65536, /* received and not yet replied to */
+    PEER_CALL_RECEIVING_MS = 1000, /* no call expires this soon after bytes of a long response */
+    PEER_CALL_EXTENSION_MAX_MS = 30000, /* of its timeout, for that reason */
+    PEER_CALLS_SERVED_MAX = 65536,      /* received and not yet replied to */
 };
 
 /* ---- the caller: peer_call.c ---- */
@@ -62,6 +64,7 @@ struct peer_call {
     enum peer_call_kind kind;
     bool old_form; /* sent as 0.2.0 sends it (old_forms.h) */
     struct broker_timer timer;
+    int64_t latest_ms; /* to which the timer may be extended */
 };
 
 void peer_call(struct broker *b, struct peer_call *call, const struct peer_request *request);
@@ -78,6 +81,7 @@ static inline bool peer_call_is_pending(const struct peer_call *call)
 /* Calls have negative correlation IDs, and a follower's Fetch requests have positive ones. */
 bool peer_is_response(struct slice frame);
 void peer_calls_response(struct broker *b, int32_t node, struct slice frame);
+void peer_calls_receiving(struct broker *b, int32_t node);
 void peer_calls_closed(struct broker *b, int32_t node);
 /* Completes the calls whose results came from this node. Returns false if there were none. */
 bool peer_calls_step(struct broker *b);

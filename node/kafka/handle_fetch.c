@@ -128,6 +128,7 @@ static uint64_t fetch_look_all(struct broker *b, struct request_row *row, bool *
         room = (uint64_t)most;
     uint64_t quota = row->conn ? quotas_fetch_most(b, row->conn) : UINT64_MAX;
     room = room < quota ? room : quota;
+    bool wants_batch = work->follower < 0 || room > 0; /* even if it exceeds the limits */
     work->room = room;
     work->pieces = work->searches = work->tiered_n = work->tier_waits = 0;
     work->is_full = false;
@@ -137,7 +138,7 @@ static uint64_t fetch_look_all(struct broker *b, struct request_row *row, bool *
         if (part->is_masked && left + to_mask > REDACT_STORED_BYTES)
             left = to_mask < REDACT_STORED_BYTES ? REDACT_STORED_BYTES - to_mask : 0;
         if (part->partition && !part->error && fetch_is_served(b, part))
-            fetch_look(b, part, left, found == 0);
+            fetch_look(b, part, left, found == 0 && wants_batch);
         if (part->error || part->diverges || part->sent_on) {
             part->range.size_bytes = 0; /* discard the result of an earlier pass */
             *wrong = true;

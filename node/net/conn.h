@@ -73,6 +73,7 @@ struct conn {
     uint32_t frame_bytes;    /* between frames, of the last one */
     uint64_t frame_began_ms; /* loop time */
     uint64_t frame_ended_ms; /* of the last one */
+    uint64_t reported_ms;    /* DIALLED: when the handler was last told that a frame is arriving */
     uint64_t stalled_ms;     /* since when the budget has let it read nothing; 0: it does */
     struct buf *rest;        /* read, but more frames than one turn takes; owned */
     size_t rest_at;          /* taken from it */
@@ -260,6 +261,7 @@ void peer_proven(struct conn *c);
 /* The dialled connection is dead. */
 void peer_conn_gone(struct conn *c);
 /* An answer has come. False: nothing was asked. */
+void peer_receiving(const struct conn *c);
 bool peer_answered(struct conn *c);
 void peer_tell_lost(struct net *n); /* tells the handler */
 void peer_init(struct net *n);

@@ -306,6 +306,20 @@ static bool accept_bytes(struct conn *c, size_t got)
     return !c->dead && !c->rest;
 }
 
+/* The first bytes of a frame prove nothing: a path that loses large packets lets them pass. */
+static void report_receiving(struct conn *c)
+{
+    uint64_t now_ms = uv_now(c->net->loop);
+    if (now_ms < c->frame_began_ms + PEER_RECEIVING_MS ||
+        now_ms < c->reported_ms + PEER_RECEIVING_MS)
+        return;
+    c->reported_ms = now_ms;
+    if (c->half == HALF_SOCKET)
+        split_mail(c, MAIL_RECEIVING);
+    else
+        peer_receiving(c);
+}
+
 static void throw_away(struct conn *c)
 {
     for (int i = 0; i < NET_READS_PER_TURN; i++) {
@@ -415,6 +429,8 @@ void conn_read(struct conn *c)
             (uint64_t)got;
         c->active_ms = uv_now(c->net->loop);
         c->stalled_ms = 0;
+        if (c->kind == CONN_DIALLED && c->frame)
+            report_receiving(c);
         if (!accept_bytes(c, (size_t)got) || (size_t)got < asked)
             break;
         if (c->chunk_bytes < NET_LOOP_BUFFER_BYTES) /* it has much to say, and it is taken */

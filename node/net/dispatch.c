@@ -149,6 +149,9 @@ static void receive_for_conn(struct conn *c, const struct mail *m)
     case MAIL_IDLE:
         timeouts_close_if_idle(c);
         break;
+    case MAIL_RECEIVING:
+        peer_receiving(c);
+        break;
     case MAIL_HANGUP:
     case MAIL_EOF:
         loop_note_hangup(c);

@@ -29,6 +29,7 @@ enum mail_kind {
     MAIL_WARM,    /* part, cold_ns */
     MAIL_FOLLOW,  /* part */
     MAIL_IDLE,
+    MAIL_RECEIVING,
     MAIL_HANGUP, /* the peer has closed, and input may be unread */
     MAIL_EOF,    /* all input has been passed on */
     MAIL_ENDED,  /* why; the last message of a connection */

@@ -55,6 +55,8 @@ struct net_handler {
     bool (*idle)(void *arg);
     /* One answer of a node that was dialled; takes the reference. */
     void (*response)(void *arg, int32_t node, struct buf *frame);
+    /* More of a response has arrived that began at least PEER_RECEIVING_MS ago. May be NULL. */
+    void (*receiving)(void *arg, int32_t node);
     /* All that was sent to the node before this call and has no answer yet gets none. */
     void (*peer_closed)(void *arg, int32_t node);
     /* Asked at the idle timeout, which starts again if this returns true. May be NULL. */

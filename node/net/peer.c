@@ -223,6 +223,13 @@ void peer_conn_gone(struct conn *c)
         try_next(p, why);
 }
 
+void peer_receiving(const struct conn *c)
+{
+    const struct net_handler *h = &c->net->handler;
+    if (c->peer && h->receiving)
+        h->receiving(h->arg, c->node);
+}
+
 bool peer_answered(struct conn *c)
 {
     if (!c->peer || !c->peer->unanswered)

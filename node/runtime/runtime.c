@@ -65,6 +65,12 @@ static void on_response(void *arg, int32_t node, struct buf *frame)
     runtime_step(rt, &ev);
 }
 
+static void on_receiving(void *arg, int32_t node)
+{
+    struct event ev = {.kind = EVENT_PEER_RECEIVING, .node = node};
+    runtime_step(arg, &ev);
+}
+
 static void on_peer_closed(void *arg, int32_t node)
 {
     struct event ev = {.kind = EVENT_PEER_CLOSED, .node = node};
@@ -243,6 +249,7 @@ static void init_net(struct runtime *rt)
                                   .follow = on_follow,
                                   .idle = on_idle,
                                   .response = on_response,
+                                  .receiving = on_receiving,
                                   .peer_closed = on_peer_closed};
     net_new(&rt->net, &rt->loop, &config, &handler);
 }

@@ -85,19 +85,30 @@ int fetched_append_one(struct broker *b, struct partition *p, struct buf *frame,
     return 0;
 }
 
-static void fetched_append(struct broker *b, struct partition *p, struct slice records,
-                           struct buf *frame)
+/* A full disk is not waited for: only a Fetch reports it, and learns what may be deleted. */
+static bool fetched_must_wait(const struct broker *b, struct slice records)
+{
+    struct wire_batch batch;
+    uint64_t room = store_room(b->store);
+    return records.n > room && !store_is_full(b->store) &&
+           wire_batch_parse(records, &batch, NULL) == 0 && batch.bytes.n > room &&
+           batch.bytes.n <= store_room_max(b->store);
+}
+
+/* Returns the batches that must wait for room in the journal. */
+static struct slice fetched_append(struct broker *b, struct partition *p, struct slice records,
+                                   struct buf *frame)
 {
     struct err err = {0};
     int code = 0;
     bool any = false;
     size_t size_bytes = records.n;
-    while (records.n > 0 && code == 0) {
+    while (records.n > 0 && code == 0 && !fetched_must_wait(b, records)) {
         code = fetched_append_one(b, p, frame, &records, &err);
         any |= code == 0;
     }
     b->metrics.replica_bytes_in += size_bytes - records.n;
-    if (code == ERR_UNAVAILABLE) { /* the disk is behind: the rest is asked for again */
+    if (code == ERR_UNAVAILABLE) { /* the rest is asked for again */
         if (!any)
             fetcher_pause(b, p);
     } else if (code) {
@@ -112,6 +123,58 @@ static void fetched_append(struct broker *b, struct partition *p, struct slice r
     }
     if (any)
         fetcher_appended(b, p);
+    return code ? SLICE_NULL : records;
+}
+
+/* ---- the backlog ---- */
+
+static void fetched_keep(struct partition *p, struct slice records, struct buf *frame)
+{
+    struct fetcher *f = p->fetcher;
+    if (records.n == 0)
+        return;
+    MEM_ROOM(f->backlog, f->backlog_n, f->backlog_cap, 8);
+    f->backlog[f->backlog_n++] = (struct fetch_backlog){.topic = p->topic->id,
+                                                        .index = p->index,
+                                                        .leader_epoch = p->leader_epoch,
+                                                        .offset = plog_end_offset(p->log),
+                                                        .frame = buf_ref(frame),
+                                                        .records = records};
+}
+
+static struct partition *fetched_followed(const struct fetcher *f, const struct topic_row *t,
+                                          int32_t index)
+{
+    struct partition *p = t && index >= 0 && index < t->partitions_n ? t->partition[index] : NULL;
+    return p && p->fetcher == f && p->asked && !p->barred ? p : NULL;
+}
+
+/* Returns false if some of the batches must go on waiting. */
+static bool fetched_append_kept(struct broker *b, struct fetcher *f, struct fetch_backlog *kept)
+{
+    struct partition *p = fetched_followed(f, topic_by_id(b, kept->topic.bytes), kept->index);
+    if (!p || p->leader_epoch != kept->leader_epoch || plog_end_offset(p->log) != kept->offset)
+        return true;
+    kept->records = fetched_append(b, p, kept->records, kept->frame);
+    kept->offset = plog_end_offset(p->log);
+    return kept->records.n == 0;
+}
+
+void fetched_append_backlog(struct broker *b, struct fetcher *f)
+{
+    size_t done = 0;
+    while (done < f->backlog_n && fetched_append_kept(b, f, &f->backlog[done]))
+        buf_unref(f->backlog[done++].frame);
+    f->backlog_n -= done;
+    if (done > 0)
+        memmove(f->backlog, f->backlog + done, f->backlog_n * sizeof *f->backlog);
+}
+
+void fetched_free_backlog(struct fetcher *f)
+{
+    for (size_t i = 0; i < f->backlog_n; i++)
+        buf_unref(f->backlog[i].frame);
+    mem_free(f->backlog);
 }
 
 /* ---- truncation ---- */
@@ -193,10 +256,9 @@ static bool fetched_needs_consent(struct broker *b, struct partition *p)
 static struct partition *fetched_partition(const struct fetcher *f, int32_t correlation_id,
                                            const struct topic_row *t, int32_t index)
 {
-    struct partition *p = t && index >= 0 && index < t->partitions_n ? t->partition[index] : NULL;
-    bool same = p && p->fetcher == f && p->asked &&
-                (int32_t)((uint32_t)correlation_id - (uint32_t)p->asked_in) >= 0 &&
-                plog_end_offset(p->log) == p->told_end && !p->barred && p->fetch_again_ms == 0;
+    struct partition *p = fetched_followed(f, t, index);
+    bool same = p && (int32_t)((uint32_t)correlation_id - (uint32_t)p->asked_in) >= 0 &&
+                plog_end_offset(p->log) == p->told_end && p->fetch_again_ms == 0;
     return same ? p : NULL;
 }
 
@@ -275,7 +337,7 @@ static void fetched_one(struct broker *b, struct partition *p,
     switch (d.step) {
     case REPLICA_APPEND:
         p->standing.exempt = !view_allows(b->view, FEATURE_HISTORY);
-        fetched_append(b, p, in->records, frame);
+        fetched_keep(p, fetched_append(b, p, in->records, frame), frame);
         if (in->high_watermark >= 0)
             p->leader_high_watermark = in->high_watermark;
         copy_took(b, p, in->records.n);

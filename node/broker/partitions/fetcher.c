@@ -9,7 +9,8 @@
 /* Is so much on its way to the disk that fetching more has to wait? */
 static bool fetcher_holds(const struct broker *b, const struct fetcher *f)
 {
-    return f->unsynced_n > 0 && store_room(b->store) < store_room_max(b->store) / 2;
+    return f->backlog_n > 0 ||
+           (f->unsynced_n > 0 && store_room(b->store) < store_room_max(b->store) / 2);
 }
 
 /* ---- failures ---- */
@@ -102,8 +103,10 @@ static void fetcher_step(struct broker *b, struct fetcher *f)
 {
     if (f->sent_n > 0 && b->now_ms >= f->sent[0].deadline_ms)
         fetcher_fail(b, f, "timed out waiting for a response", true);
+    fetched_append_backlog(b, f);
     int64_t pause_ms = fetcher_end_pauses(b, f);
-    bool may = f->sent_n == 0 || (f->sent_n < FETCHER_SENT_MAX && f->changed);
+    bool may =
+        f->sent_n == 0 || (f->sent_n < FETCHER_SENT_MAX && f->changed && !f->sent[0].no_records);
     const struct view_node *to = view_node_by_id(b->view, f->node);
     f->wake_ms = f->sent_n > 0 ? f->sent[0].deadline_ms : INT64_MAX;
     if (f->partitions_n > 0 && may && !fetcher_holds(b, f)) {
@@ -123,6 +126,22 @@ static void fetcher_step(struct broker *b, struct fetcher *f)
         f->wake_ms = f->sent[0].deadline_ms;
     if (pause_ms < f->wake_ms)
         f->wake_ms = pause_ms;
+    if (f->backlog_n > 0) /* deleting a log also makes room */
+        f->wake_ms = earlier_ms(f->wake_ms, b->now_ms + REPLICA_BACKOFF_MOST_MS);
+}
+
+void fetchers_room(struct broker *b)
+{
+    for (struct fetcher *f = b->partitions.fetchers; f; f = f->next)
+        if (f->backlog_n > 0)
+            f->wake_ms = b->now_ms;
+}
+
+static void fetcher_free(struct fetcher *f)
+{
+    fetched_free_backlog(f);
+    mem_free(f->gone);
+    mem_free(f);
 }
 
 void fetchers_step(struct broker *b)
@@ -136,8 +155,7 @@ void fetchers_step(struct broker *b)
         if (f->partitions_n == 0 && f->sent_n == 0 && !fetcher_link_probe(b, f)) {
             broker_effect(b, EFFECT_PEER_CLOSE)->node = f->node; /* not needed */
             *at = f->next;
-            mem_free(f->gone);
-            mem_free(f);
+            fetcher_free(f);
             continue;
         }
         at = &f->next;
@@ -157,7 +175,6 @@ void fetchers_free(struct broker *b)
     while (b->partitions.fetchers) {
         struct fetcher *f = b->partitions.fetchers;
         b->partitions.fetchers = f->next;
-        mem_free(f->gone);
-        mem_free(f);
+        fetcher_free(f);
     }
 }

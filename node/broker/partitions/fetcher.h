@@ -14,13 +14,24 @@ struct fetch_gone {
 struct fetch_sent {
     int32_t correlation_id;
     int64_t sent_ms, deadline_ms;
-    bool full; /* it names all and begins a session */
+    bool full;       /* it names all and begins a session */
+    bool no_records; /* it only ends the wait of the one before it */
+};
+
+/* Received batches for which the journal had no room yet. */
+struct fetch_backlog {
+    struct topic_id topic;
+    int32_t index, leader_epoch;
+    int64_t offset;       /* the log end after which they belong */
+    struct buf *frame;    /* owned */
+    struct slice records; /* in the frame */
 };
 
 /* All that this node follows from one other node. One Fetch is under way, also while what the last
  * one brought is written and synced; a second one only to tell the leader of partitions that the
- * first, which waits there, does not name: the leader then answers the first at once. How far the
- * disk is, a message without an answer tells meanwhile. */
+ * first, which waits there, does not name: the leader then answers the first at once. The second
+ * asks for no records, because they would repeat those of the first. How far the disk is, a message
+ * without an answer tells meanwhile. */
 enum { FETCHER_SENT_MAX = 2 };
 struct fetcher {
     struct fetcher *next; /* in the broker's list */
@@ -36,6 +47,8 @@ struct fetcher {
     int32_t session_epoch;        /* of the next Fetch */
     struct fetch_gone *gone;      /* owned */
     size_t gone_n, gone_cap;
+    struct fetch_backlog *backlog; /* owned; nothing is fetched until it is empty */
+    size_t backlog_n, backlog_cap;
     struct fetch_sent sent[FETCHER_SENT_MAX];
     size_t sent_n;
     int32_t correlation_id;
@@ -44,6 +57,7 @@ struct fetcher {
     int64_t wake_ms;   /* when to look at it again; INT64_MAX: when something happens */
     uint32_t failures; /* of the connection, in a row */
     int64_t unanswered_since_ms; /* of the first request that failed since the last response */
+    int64_t receiving_ms;        /* when a part of a long response last arrived */
     struct recent_seconds late;
     uint32_t timeouts; /* since the leader was last prompt for a while */
     int64_t slow_ms;   /* when a response was last slow or missing */
@@ -71,6 +85,7 @@ struct fetcher *fetcher_of(struct broker *b, int32_t node); /* NULL: nothing is 
 
 void fetcher_closed(struct broker *b, int32_t node);
 void fetcher_response(struct broker *b, int32_t node, struct buf *frame); /* takes it */
+void fetchers_room(struct broker *b); /* the journal may have more room */
 void fetchers_step(struct broker *b); /* before the end of each step: sends what can be sent */
 int64_t fetchers_deadline_ms(const struct broker *b);
 void fetchers_free(struct broker *b);
@@ -98,6 +113,7 @@ int64_t fetcher_link_deadline_ms(const struct broker *b, const struct fetcher *f
 void fetcher_link_answered(const struct broker *b, struct fetcher *f, const struct fetch_sent *sent,
                            int32_t held_ms, size_t size_bytes);
 void fetcher_link_failed(const struct broker *b, struct fetcher *f); /* before `sent` is emptied */
+void fetcher_link_receiving(struct broker *b, int32_t node);         /* EVENT_PEER_RECEIVING */
 /* For a fetcher with neither partitions nor requests. Returns true if it must be kept. */
 bool fetcher_link_probe(struct broker *b, struct fetcher *f);
 
@@ -109,5 +125,8 @@ int fetched_append_one(struct broker *b, struct partition *p, struct buf *frame,
 /* correlation_id: of the request. False: the answer makes no sense. */
 bool fetched_take(struct broker *b, struct fetcher *f, int32_t correlation_id,
                   const struct wire_fetch_response *resp, struct buf *frame);
+/* Appends what fits now, and drops what no longer belongs to its log. */
+void fetched_append_backlog(struct broker *b, struct fetcher *f);
+void fetched_free_backlog(struct fetcher *f);
 
 #endif

@@ -44,6 +44,16 @@ void fetcher_link_failed(const struct broker *b, struct fetcher *f)
     }
 }
 
+void fetcher_link_receiving(struct broker *b, int32_t node)
+{
+    struct fetcher *f = fetcher_of(b, node);
+    if (!f)
+        return;
+    f->receiving_ms = b->now_ms;
+    for (size_t i = 0; i < f->sent_n; i++)
+        f->sent[i].deadline_ms = fetcher_link_deadline_ms(b, f);
+}
+
 /* A leader that cannot be reached loses its partitions. Its former followers keep trying, or the
  * symptom would end although the fault has not. */
 bool fetcher_link_probe(struct broker *b, struct fetcher *f)
@@ -64,7 +74,7 @@ static uint32_t overdue_ms(const struct broker *b, const struct fetcher *f)
         return 0;
     if (!since_ms)
         since_ms = f->sent[0].sent_ms;
-    int64_t ms = b->now_ms - since_ms - b->config.replica_wait_ms;
+    int64_t ms = b->now_ms - max_i64(since_ms, f->receiving_ms) - b->config.replica_wait_ms;
     return ms < LATE_MS ? 0 : (uint32_t)min_i64(ms, UINT32_MAX);
 }
 

@@ -3,6 +3,8 @@
  * that it is to forget. The first one of a connection names all. */
 #include "broker/partitions/fetcher.h"
 
+#include "base/minmax.h"
+
 /* The partitions of a request, neighbours of one topic together. */
 struct request_parts {
     struct wire_fetch_request *req;
@@ -183,15 +185,18 @@ void fetcher_send(struct broker *b, struct fetcher *f, const struct view_node *t
         .sent_ms = b->now_ms,
         .deadline_ms = fetcher_link_deadline_ms(b, f),
         .full = f->session_id == 0,
+        .no_records = f->sent_n > 0,
     };
     if (sent.full)
         request_fill_all(b, f, &req);
     else
         request_fill_news(b, f, &req);
     stale_clear(f);
-    req.max_wait_ms = (int32_t)b->config.replica_wait_ms;
+    int64_t max_bytes =
+        min_i64(b->config.replica_fetch_max_bytes, (int64_t)store_room_max(b->store));
+    req.max_wait_ms = sent.no_records ? 0 : (int32_t)b->config.replica_wait_ms;
     req.min_bytes = 1;
-    req.max_bytes = (int32_t)b->config.replica_fetch_max_bytes;
+    req.max_bytes = sent.no_records || store_is_full(b->store) ? 0 : (int32_t)max_bytes;
     f->sent[f->sent_n++] = sent;
     request_send(b, f, to, &req);
 }

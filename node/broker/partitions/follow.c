@@ -66,7 +66,7 @@ void fetcher_changed(struct broker *b, struct fetcher *f)
 /* Notes that a partition in the leader's session is no longer followed. */
 static void fetcher_gone(struct fetcher *f, const struct partition *p)
 {
-    if (f->session_id == 0)
+    if (f->session_id == 0 && f->sent_n == 0)
         return; /* the next Fetch is a full one */
     MEM_ROOM(f->gone, f->gone_n, f->gone_cap, 8);
     f->gone[f->gone_n++] = (struct fetch_gone){.topic = p->topic->id, .index = p->index};

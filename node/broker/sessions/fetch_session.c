@@ -217,6 +217,8 @@ void fetch_session_tell(struct fetch_session *s, const struct wire_fetch_request
             struct session_part *sp = session_find(s, topic, t->partitions[j].partition);
             if (!sp)
                 continue;
+            if (sp->asked.fetch_offset != t->partitions[j].fetch_offset)
+                sp->told_watermark = NOT_TOLD; /* as in session_take */
             sp->asked = t->partitions[j];
             part_activate(s, sp);
         }

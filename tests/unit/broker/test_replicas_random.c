@@ -262,6 +262,8 @@ static uint64_t acked_in_all;
 static uint64_t play(uint64_t seed, bool loud, uint64_t garble)
 {
     struct history *h = MEM_NEW(struct history);
+    if (getenv("TRIO_SEEDS"))
+        print_message("seed %llu\n", (unsigned long long)seed);
     h->rng = seed ^ 0x5bd1e995;
     h->t = trio_new(seed, NODES, PARTS, 2);
     h->t->garble = garble;
@@ -296,11 +298,8 @@ static uint64_t seeds = 40, first = 1;
 static void test_histories(void **state)
 {
     (void)state;
-    for (uint64_t seed = first; seed < first + seeds; seed++) {
-        if (getenv("TRIO_SEEDS"))
-            print_message("seed %llu\n", (unsigned long long)seed);
+    for (uint64_t seed = first; seed < first + seeds; seed++)
         play(seed, seeds == 1, 0);
-    }
     assert_true(acked_in_all > seeds * 50); /* something happened */
 }
 

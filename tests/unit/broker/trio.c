@@ -397,6 +397,18 @@ static struct buf *gather(struct trio *t, int32_t node, const struct effect *e)
     return out;
 }
 
+/* The response occupies its connection, and the receiver is told as node/net tells it. */
+static void occupy_link(struct trio *t, struct trio_conn *c, size_t size_bytes)
+{
+    enum { REPORT_US = 100000 };
+    struct trio_item report = {
+        .kind = TRIO_RECEIVING, .node = c->from, .life = t->node[c->from].life, .conn = c->id};
+    int64_t from_us = max_i64(c->returns_us, t->now_us);
+    c->returns_us = from_us + (int64_t)size_bytes * 1000000 / t->link_bytes_per_s;
+    for (int64_t at_us = from_us + REPORT_US; at_us < c->returns_us; at_us += REPORT_US)
+        push(t, report, at_us - t->now_us);
+}
+
 static void effect_send(struct trio *t, int32_t node, const struct effect *e)
 {
     struct trio_conn *c = conn_of(t, e->conn);
@@ -407,6 +419,9 @@ static void effect_send(struct trio *t, int32_t node, const struct effect *e)
         MEM_ROOM(c->answer, c->answers_n, c->answers_cap, 8);
         c->answer[c->answers_n++] = frame;
     } else {
+        t->response_bytes += frame->n;
+        if (t->link_bytes_per_s)
+            occupy_link(t, c, frame->n);
         if (t->response_delay_ms)
             c->returns_us = max_i64(c->returns_us, t->now_us + t->response_delay_ms * 1000);
         push(t,
@@ -436,7 +451,8 @@ static void effect_disk(struct trio *t, int32_t node, struct effect *e)
     e->op.part = NULL;
     e->op.parts_n = 0;
     push(t, (struct trio_item){.kind = TRIO_DISK, .node = node, .life = t->node[node].life},
-         syncs ? 500 + (int64_t)trio_random(t, 1000) : 20 + (int64_t)trio_random(t, 100));
+         syncs ? t->sync_delay_ms * 1000 + 500 + (int64_t)trio_random(t, 1000)
+               : 20 + (int64_t)trio_random(t, 100));
 }
 
 static void effect_one(struct trio *t, int32_t node, struct effect *e)
@@ -462,7 +478,8 @@ static void effect_one(struct trio *t, int32_t node, struct effect *e)
         break;
     case EFFECT_PEER_CLOSE:
         c = conn_between(t, node, e->node);
-        if (c && t->response_delay_ms) /* its own close does not wait for the responses */
+        if (c && (t->response_delay_ms ||
+                  t->link_bytes_per_s)) /* its own close does not wait for the responses */
             c->returns_us = t->now_us;
         if (c)
             conn_end(t, c);
@@ -555,12 +572,14 @@ static void damage(struct trio *t, struct buf *frame)
 static void play_frame(struct trio *t, struct trio_item *item)
 {
     struct trio_conn *c = conn_of(t, item->conn);
-    bool back = item->kind == TRIO_RESPONSE;
+    bool back = item->kind != TRIO_FRAME;
     int32_t from = back ? c->to : c->from, to = back ? c->from : c->to;
     if (c->from > 0 && t->cut[from][to])
         c->broken = true; /* what was lost is missed by all that follows */
     if (!c->open || c->broken) {
         buf_unref(item->frame);
+    } else if (item->kind == TRIO_RECEIVING) {
+        event(t, item->node, &(struct event){.kind = EVENT_PEER_RECEIVING, .node = c->to});
     } else if (back) {
         damage(t, item->frame);
         event(t, item->node,
@@ -603,6 +622,7 @@ static void play(struct trio *t, struct trio_item *item)
         break;
     case TRIO_FRAME:
     case TRIO_RESPONSE:
+    case TRIO_RECEIVING:
         play_frame(t, item);
         break;
     case TRIO_PEER_GONE:

@@ -36,6 +36,7 @@ enum trio_kind {
     TRIO_OPEN,
     TRIO_FRAME,    /* to a broker, on a connection */
     TRIO_RESPONSE, /* to a broker that dialled */
+    TRIO_RECEIVING,
     TRIO_PEER_GONE,
     TRIO_CONN_GONE,
     TRIO_VIEW,
@@ -106,6 +107,9 @@ struct trio {
     uint64_t garbled;
     int64_t lag_ms;
     int64_t response_delay_ms; /* of responses to other brokers */
+    int64_t link_bytes_per_s;  /* of each connection's responses to other brokers; 0: no limit */
+    uint64_t response_bytes;   /* that have been sent to other brokers */
+    int64_t sync_delay_ms;
     bool lease_checked;
     bool older;  /* not all nodes run this program: view.level is 0 */
     bool groups; /* the topic is __consumer_offsets; a topic "t" is known beside it */

@@ -133,6 +133,12 @@ static void on_response(void *arg, int32_t node, struct buf *frame)
     buf_unref(frame);
 }
 
+static void on_receiving(void *arg, int32_t node)
+{
+    assert_int_equal(node, OTHER);
+    ((struct side *)arg)->receiving++;
+}
+
 static void on_peer_closed(void *arg, int32_t node)
 {
     assert_int_equal(node, OTHER);
@@ -190,6 +196,7 @@ static void make_side(struct world *w, struct side *s, int32_t node, uint32_t li
                                   .tail_ref = on_tail_ref,
                                   .warm = on_warm,
                                   .response = on_response,
+                                  .receiving = on_receiving,
                                   .peer_closed = on_peer_closed};
     net_new(&s->net, &w->loop, &config, &handler);
     assert_int_equal(net_listen(s->net, "127.0.0.1", 0, NULL), 0);

@@ -22,7 +22,7 @@ struct side {
     struct net *net;
     struct tls *tls;
     struct budget budget, replica_budget;
-    uint32_t opened, closed, requests, pending, answers, peer_closed;
+    uint32_t opened, closed, requests, pending, answers, receiving, peer_closed;
     int32_t node;        /* of the last connection opened */
     uint64_t conn;       /* the last opened */
     struct bytes got;    /* requests' bytes */

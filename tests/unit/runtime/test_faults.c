@@ -190,6 +190,29 @@ static void test_no_descriptors(void **state)
     pair_tear_down(&w);
 }
 
+static void test_slow_response_is_reported(void **state)
+{
+    (void)state;
+    for (int secure = 0; secure <= 1; secure++) {
+        struct world world, *w = &world;
+        struct proxy proxy, *p = &proxy;
+        pair_set_up(w, secure);
+        proxy_open(p, net_replica_port(w->b.net));
+        p->done = true;
+        w->b.answer_bytes = 10 * (size_t)ANSWER;
+        pair_send_to(w, "127.0.0.1", p->port, 700);
+        PROXY_UNTIL(net_stats(w->a.net)->replica_in_bytes >= ANSWER / 2, LIMIT_MS);
+        SPIN_UNTIL(w, false, 2 * PEER_RECEIVING_MS);
+        w->a.receiving = 0;
+        PROXY_UNTIL(w->a.answers, LIMIT_MS);
+        assert_true(w->a.receiving > 0);
+        pair_check_answer(&w->a, w->b.answer_bytes);
+        proxy_end(p, false);
+        close(p->listener);
+        pair_tear_down(w);
+    }
+}
+
 /* ---- Keys that change ---- */
 
 struct client {
@@ -261,6 +284,7 @@ static void test_key_updates(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_slow_response_is_reported),
         cmocka_unit_test(test_breaks_at_each_place),
         cmocka_unit_test(test_no_descriptors),
         cmocka_unit_test(test_key_updates),
