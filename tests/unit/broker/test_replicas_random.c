@@ -195,6 +195,14 @@ static void produce(struct history *h, int part)
 
 /* ---- the end ---- */
 
+static bool has_broken_connection(const struct trio *t)
+{
+    for (size_t i = 0; i < t->conns_n; i++)
+        if (t->conn[i].open && t->conn[i].broken)
+            return true;
+    return false;
+}
+
 static void heal(struct history *h)
 {
     struct trio *t = h->t;
@@ -209,6 +217,8 @@ static void heal(struct history *h)
     }
     elect_all(h);
     int64_t until = trio_now_ms(t) + 20000;
+    while (has_broken_connection(t) && trio_now_ms(t) < until) /* timeouts double, up to 12 s */
+        trio_run_ms(t, 100);
     for (int part = 0; part < PARTS; part++)
         while (t->part[part].isr.n < NODES) {
             if (trio_now_ms(t) > until)
@@ -216,7 +226,7 @@ static void heal(struct history *h)
                          t->part[part].isr.n, t->part[part].leader);
             trio_run_ms(t, 10);
         }
-    trio_run_ms(t, 4000); /* connections that were cut are given up after two seconds */
+    trio_run_ms(t, 4000);
 }
 
 static void check_partition_log(struct history *h, int part)

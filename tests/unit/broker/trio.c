@@ -238,10 +238,11 @@ static void decide_damage_event(struct trio *t, const struct request *r)
         trio_elect(t, rp->partition, rp->replica[0]);
 }
 
-/* No disk is put back here, so only a longer log can make a leader yield. */
+/* No disk is put back here, so only a longer log can make a leader yield, or a high watermark
+ * that was garbled in transit. */
 static void decide_yield(struct trio *t, const struct request *r)
 {
-    assert_int_equal(r->partitions.cause, YIELD_TO_LONGER);
+    assert_true(r->partitions.cause == YIELD_TO_LONGER || t->garbled);
     for (size_t i = 0; i < r->partitions.n; i++) {
         const struct request_partition *rp = &r->partitions.item[i];
         struct trio_part *p = &t->part[rp->partition];
