@@ -97,13 +97,24 @@ bool standby_lacks_erasure_start(const struct broker *b, const struct partition 
            !history_changed_since(view_history(t, p->index), e->start.leader_epoch);
 }
 
+/* Such a truncation would leave only records of the abandoned history. Their transactions would
+ * stay open after the records have expired. */
+static bool keeps_only_abandoned(const struct broker *b, const struct partition *p,
+                                 const struct replica_decision *d, int64_t leader_start)
+{
+    int64_t end = plog_end_offset(p->log);
+    return d->step == REPLICA_TRUNCATE && d->offset == leader_start && d->offset < end &&
+           plog_start_offset(p->log) < leader_start && site_copies(&b->view->site) &&
+           standby_is_from_before_resync(b, p, end, standby_last_epoch(p));
+}
+
 /* A replica that was down may learn of a resync only when its site is the primary again. Records
  * below the start matter most where a rewrite or the tier was to replace them. */
 bool standby_start_is_outdated(const struct broker *b, const struct partition *p,
                                const struct replica_decision *d, int64_t leader_start)
 {
     if (leader_start < 0 || plog_start_wanted(p->log) <= leader_start)
-        return false;
+        return keeps_only_abandoned(b, p, d, leader_start);
     const struct view_topic *t = p->topic->view;
     bool is_in_sync = view_ids_have(p->view->isr, p->view->isr_n, b->config.node_id);
     if (d->step != REPLICA_TRUNCATE && d->step != REPLICA_APPEND)
