@@ -1,14 +1,18 @@
-"""The tutorial's service, installed as users do it, while its processes and the nodes are killed."""
+"""The tutorial's service, installed as users do it, while its processes and the nodes are killed; and a node that hangs."""
+import asyncio
 import concurrent.futures
 import contextlib
 import http.client
+import importlib
 import itertools
 import json
 import os
 import re
+import signal
 import subprocess
 import sys
 import threading
+from unittest import mock
 
 import pytest
 from cluster import Cluster
@@ -122,3 +126,44 @@ def test_exactly_the_stored_orders_are_confirmed_and_handled(way, tmp_path):
         assert rejected == {number: "/total" for number in results if number % 100 == 7} != {}
         wait(lambda: billed() == set(confirmed), 240, lambda: billed() ^ set(confirmed))
         print(f"{way}: {len(confirmed)} orders were stored and handled, {len(rejected)} rejected")
+
+
+async def outlive_a_hung_node(package, status):
+    """The node probably coordinates some of the groups. No request times out, so only the other nodes can end a wait."""
+    events, patient = importlib.import_module("hung.t"), {"request_timeout_ms": 3_600_000}
+    victim = next(node for node in status["nodes"] if node["id"] != status["controller"])
+    seen = {f"group-{number}": set() for number in range(9)}
+
+    def consumer(group):
+        async def handle(event):
+            seen[group].add(event.id)
+        member = package.Consumer(status, group=group, **patient)
+        member.on(events.TOPIC)(handle)
+        return member
+
+    async def exchange(producer, numbers):
+        await asyncio.gather(*(producer.send(events.Order(id=number), key=str(number)) for number in numbers))
+        while not all(got >= set(numbers) for got in seen.values()):
+            await asyncio.sleep(0.1)
+
+    async with contextlib.AsyncExitStack() as stack, asyncio.timeout(240):
+        *early, late = seen
+        producer, *_ = await asyncio.gather(*map(stack.enter_async_context, [package.Producer(status, **patient), *map(consumer, early)]))
+        seen[late].update(range(24))
+        await exchange(producer, range(24))
+        os.kill(victim["pid"], signal.SIGSTOP)
+        stack.callback(os.kill, victim["pid"], signal.SIGCONT)
+        with mock.patch("random.shuffle"):
+            starting = await stack.enter_async_context(package.Producer(status | {"bootstrap": f"{victim['kafka']},{status['bootstrap']}"}, **patient))
+        await asyncio.gather(exchange(producer, range(24, 48)), exchange(starting, range(48, 72)), stack.enter_async_context(consumer(late)))
+
+
+def test_a_hung_node_is_left(tmp_path, monkeypatch):
+    topic = {"kind": "Topic", "name": "t", "team": "t", "type": "Order", "partitions": 6, "replicas": 3,
+             "value": {"format": "json", "schema": {"type": "object", "properties": {"id": {"type": "integer"}}}}}
+    documents = [{"kind": "Team", "name": "t"}, topic, {"kind": "Producer", "name": "p", "team": "t", "topics": ["t"], "principals": ["anonymous"]}]
+    with Cluster("--set", "group-initial-rebalance-delay=0s") as c:
+        c.writ("apply", "-f", "-", stdin="\n---\n".join(map(json.dumps, documents)))
+        c.writ("generate", "python", tmp_path, "--package", "hung", "--asyncio")
+        monkeypatch.syspath_prepend(tmp_path)
+        asyncio.run(outlive_a_hung_node(importlib.import_module("hung"), c.status))

@@ -103,7 +103,7 @@ def test_records_that_a_failed_fetch_has_dropped_are_not_committed(m, error):
     async def handle(position, records):
         position.next = records[-1].offset + 1
 
-    with mock.patch.object(m.member, "AIOKafkaConsumer", return_value=kafka), pytest.raises(error):
+    with mock.patch.object(m.member, "GroupConsumer", return_value=kafka), pytest.raises(error):
         asyncio.run(m.member.Member({}, ["t"], 60, handle).run())
     kafka.commit.assert_awaited_with({partition: 1})
 

@@ -7,7 +7,9 @@ import logging
 from collections.abc import Awaitable, Callable, Sequence
 from typing import Any
 
-from aiokafka import AIOKafkaConsumer, ConsumerRebalanceListener, errors  # type: ignore[import-untyped,unused-ignore]
+from aiokafka import ConsumerRebalanceListener, errors  # type: ignore[import-untyped,unused-ignore]
+
+from ._client import GroupConsumer
 
 COMMIT_INTERVAL_SECONDS = 0.2
 LAST_STEP_SECONDS = 10  # for each of: a cancelled handler, the last commit, and leaving the group
@@ -44,7 +46,7 @@ class Member(ConsumerRebalanceListener):  # type: ignore[misc,unused-ignore]
                  handle: Callable[[Position, Sequence[Any]], Awaitable[None]]) -> None:
         own = {"fetch_max_bytes": FETCH_BYTES_MAX, "rebalance_timeout_ms": int(1000 * (grace + 2 * LAST_STEP_SECONDS))}
         own["request_timeout_ms"] = own["rebalance_timeout_ms"] + 1000 * LAST_STEP_SECONDS  # JoinGroup waits that long
-        self._kafka = AIOKafkaConsumer(**(DEFAULTS | own | options), enable_auto_commit=False)
+        self._kafka = GroupConsumer(**(DEFAULTS | own | options), enable_auto_commit=False)
         self.topics = topics  # may be replaced at any time
         self._subscribe()
         self._grace, self._handle = grace, handle

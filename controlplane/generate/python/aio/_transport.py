@@ -3,15 +3,15 @@ from __future__ import annotations
 
 import asyncio
 import dataclasses
-import inspect
 import logging
 from typing import Any
 
-from aiokafka import AIOKafkaClient, TopicPartition, errors  # type: ignore[import-untyped,unused-ignore]
+from aiokafka import TopicPartition, errors  # type: ignore[import-untyped,unused-ignore]
 from aiokafka.conn import create_conn  # type: ignore[import-untyped,unused-ignore]
 from aiokafka.protocol.metadata import MetadataRequest  # type: ignore[import-untyped,unused-ignore]
 from aiokafka.protocol.transaction import InitProducerIdRequest  # type: ignore[import-untyped,unused-ignore]
 
+from ._client import Client, accepted_by
 from ._errors import NotSent, Rejected
 from ._wire import Partition, ProduceRequest, Result
 
@@ -27,7 +27,6 @@ NOT_CONNECTED = -100  # the request was not sent
 NO_RESPONSE = -101
 
 _LOGIN_ERRORS = (errors.SaslAuthenticationFailed, errors.UnsupportedSaslMechanismError, errors.IllegalSaslStateError)
-_CONNECTION_OPTIONS = inspect.signature(create_conn).parameters
 _log = logging.getLogger(__package__)
 
 
@@ -40,14 +39,14 @@ class _Request:
 
 class Transport:
     def __init__(self, options: dict[str, Any]) -> None:
-        self._client = AIOKafkaClient(**{"request_timeout_ms": REQUEST_TIMEOUT_MS, **options})
+        self._client = Client(**{"request_timeout_ms": REQUEST_TIMEOUT_MS, **options})
         self._client.cluster.add_listener(self._count_partitions)
         self._filling: dict[tuple[int, bool], _Request] = {}
         self._tasks: set[asyncio.Task[Any]] = set()
         self._responsive: int | None = None  # the node that `existing` tries first
         self._producer_id = -1
         self._producer_id_lock = asyncio.Lock()
-        self._login = {name: value for name, value in options.items() if name in _CONNECTION_OPTIONS}
+        self._login = accepted_by(create_conn, options)
         self._login_checks: dict[tuple[str, int], tuple[float, str]] = {}
         self.partition_counts: dict[str, int] = {}
 
@@ -95,18 +94,14 @@ class Transport:
         """Returns those of a topic's retry topics that this client can use. The request creates those that the
         contract requires. Raises PermissionError if the login fails, or ConnectionError."""
         self._client.add_topic(parent)  # a client without topics would keep fetching the metadata of all
-        for node in dict.fromkeys([self._responsive, *(broker.nodeId for broker in self._client.cluster.brokers())]):
-            if node is None:
-                continue
-            try:
-                response = await self._client.send(node, MetadataRequest(topics, allow_auto_topic_creation=False))
-            except errors.KafkaError:
-                continue
-            self._responsive = node
-            return sorted(name for error, name, *_ in response.topics if error in (0, errors.LeaderNotAvailableError.errno))
-        if rejection := await self.login_rejection():
-            raise PermissionError(rejection)
-        raise ConnectionError("no node responds")
+        request = MetadataRequest(topics, allow_auto_topic_creation=False)
+        try:
+            self._responsive, response = await self._client.send_to_any(request, self._responsive)
+        except errors.KafkaError:
+            if rejection := await self.login_rejection():
+                raise PermissionError(rejection) from None
+            raise ConnectionError("no node responds") from None
+        return sorted(name for error, name, *_ in response.topics if error in (0, errors.LeaderNotAvailableError.errno))
 
     async def close(self) -> None:
         for task in self._tasks:
@@ -151,7 +146,7 @@ class Transport:
         async with self._producer_id_lock:
             if self._producer_id in (-1, used_up):
                 try:
-                    response = await self._client.send(self._client.get_random_node(), InitProducerIdRequest(None, 2**31 - 1))
+                    _, response = await self._client.send_to_any(InitProducerIdRequest(None, 2**31 - 1))
                 except errors.KafkaError:
                     return -1
                 if response.error_code == errors.ClusterAuthorizationFailedError.errno:

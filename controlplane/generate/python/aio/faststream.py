@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import asyncio
 import copy
+import functools
 from collections.abc import Awaitable, Callable
 from typing import Any, TypeVar
 
@@ -15,6 +16,7 @@ from faststream.exceptions import IgnoredException
 from faststream.kafka import KafkaBroker
 
 from . import _config
+from ._client import GroupConsumer
 from ._consumer import check_handler
 from ._errors import Undecodable
 from ._member import DEFAULTS, is_cancellation
@@ -123,6 +125,12 @@ class Broker(KafkaBroker):
             registered: F = subscriber(handler)
             return registered
         return register
+
+    async def _connect(self) -> Any:
+        builder = await super()._connect()
+        if isinstance(builder, functools.partial):
+            builder = self.config.broker_config.builder = functools.partial(GroupConsumer, **builder.keywords)
+        return builder
 
     async def start(self) -> None:
         for subscription in self._writ_subscriptions.values():
