@@ -420,6 +420,8 @@ static int deliver_settings(struct client_job *j)
     struct bytes text = {0};
     struct err err = {0};
     int rc = 0;
+    j->client.has_short_timeouts =
+        edition_has((enum edition)j->cluster.edition, EDITION_CONFIGURES_TIMEOUTS);
     for (size_t i = 0; i < sizeof steps / sizeof *steps && !rc; i++)
         rc = steps[i](j);
     if (!rc && connect_format(&j->client, (enum connect_format)j->format, &j->arena, &text, &err))

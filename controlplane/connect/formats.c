@@ -101,6 +101,8 @@ static int add_lines(const struct connect_client *c, bool is_kcat, struct arena 
         const char *name = s.item[i].name;
         struct slice value = slice_str(s.item[i].value);
         size_t most_bytes = KCAT_LINE_MAX_BYTES - strlen(name) - 1;
+        if (is_kcat && strcmp(name, CONNECT_SETUP_TIMEOUT) == 0)
+            continue;
         if (is_kcat && strcmp(name, "bootstrap.servers") == 0)
             value = first_servers(value, most_bytes);
         if (!fits_line(value))
@@ -165,6 +167,28 @@ static void put_http(struct json_writer *w, const struct connect_client *c, stru
     json_end_object(w);
 }
 
+/* Keyword arguments. aiokafka may ask a silent node for metadata after a request to it has timed
+ * out, so it gets half the timeout of the others. Without idempotence, records would expire with
+ * it. A member keeps its partitions if its session outlasts the search for the new coordinator. */
+static void put_aiokafka(struct json_writer *w)
+{
+    enum { TIMEOUT_MS = 5000, SESSION_MS = 20000, FETCH_BYTES = 8 << 20 };
+    json_name(w, "aiokafka");
+    json_begin_object(w);
+    json_name(w, "producer");
+    json_begin_object(w);
+    json_member_int(w, "request_timeout_ms", TIMEOUT_MS);
+    json_member_bool(w, "enable_idempotence", true);
+    json_end_object(w);
+    json_name(w, "consumer");
+    json_begin_object(w);
+    json_member_int(w, "request_timeout_ms", TIMEOUT_MS);
+    json_member_int(w, "session_timeout_ms", SESSION_MS);
+    json_member_int(w, "fetch_max_bytes", FETCH_BYTES);
+    json_end_object(w);
+    json_end_object(w);
+}
+
 static void add_json(const struct connect_client *c, struct arena *a, struct bytes *out)
 {
     struct connect_security used = {.tls = c->listener->security.tls, .mechanisms = c->logs_in};
@@ -194,6 +218,8 @@ static void add_json(const struct connect_client *c, struct arena *a, struct byt
     put_http(&w, c, a);
     json_member_cstr(&w, "partitioner", partitioner_name(c->partitioner));
     put_settings(&w, "librdkafka", &librdkafka);
+    if (c->has_short_timeouts)
+        put_aiokafka(&w);
     put_settings(&w, "schema_registry", &registry);
     json_end_object(&w);
     bytes_add_u8(out, '\n');

@@ -4,6 +4,11 @@
 
 #define JAVA_SECURITY "org.apache.kafka.common.security."
 
+/* A silent node loses its partitions within about 4 s, but a client waits for its own timeout. The
+ * largest response shrinks with that timeout, so that it still arrives in time on a slow link. */
+#define SHORT_TIMEOUT_MS  "10000"
+#define SHORT_FETCH_BYTES "16777216"
+
 /* Omits a setting without a value. */
 static void set(struct connect_settings *s, const char *name, const char *value)
 {
@@ -179,6 +184,11 @@ void connect_java_settings(const struct connect_client *c, struct arena *a,
     set_listener(c, a, out);
     if (c->partitioner == PARTITIONER_MURMUR2) /* the default, which hashes keys by murmur2 */
         set(out, "partitioner.ignore.keys", "false");
+    if (c->has_short_timeouts) { /* JoinGroup has a longer one, and a quota's pause is not counted
+                                  */
+        set(out, "request.timeout.ms", SHORT_TIMEOUT_MS);
+        set(out, "fetch.max.bytes", SHORT_FETCH_BYTES);
+    }
     if (c->logs_in)
         set(out, "sasl.jaas.config", jaas_config(c, a));
     if (connect_uses_oauth(c)) {
@@ -203,6 +213,13 @@ void connect_librdkafka_settings(const struct connect_client *c, struct arena *a
         [PARTITIONER_MURMUR2] = "murmur2_random", [PARTITIONER_CRC32] = "consistent_random"};
     set_listener(c, a, out);
     set(out, "partitioner", partitioners[c->partitioner]);
+    if (c->has_short_timeouts) { /* Fetch adds its wait to it, and JoinGroup has a longer one */
+        set(out, "socket.timeout.ms", SHORT_TIMEOUT_MS);
+        set(out, CONNECT_SETUP_TIMEOUT, SHORT_TIMEOUT_MS);
+        set(out, "fetch.max.bytes", SHORT_FETCH_BYTES);
+        /* It sends during a quota's pause, and repeats what times out meanwhile. */
+        set(out, "enable.idempotence", "true");
+    }
     if (connect_uses_oauth(c)) {
         set(out, "sasl.oauthbearer.method", "oidc");
         set(out, "sasl.oauthbearer.token.endpoint.url", c->token_endpoint);

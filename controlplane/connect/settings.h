@@ -19,9 +19,13 @@ struct connect_client {
     const char *authorities, *authorities_file;
     const char *certificate_file, *key_file; /* in PEM; for Java they are the same file */
     enum contract_partitioner partitioner;   /* Java has no setting for crc32 */
+    bool has_short_timeouts;
 };
 
-enum { CONNECT_SETTINGS_MAX = 24 };
+enum { CONNECT_SETTINGS_MAX = 28 };
+
+/* librdkafka before 1.9 rejects this setting, and kcat is often linked with such a version. */
+#define CONNECT_SETUP_TIMEOUT "socket.connection.setup.timeout.ms"
 
 struct connect_settings {
     struct connect_setting {

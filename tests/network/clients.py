@@ -47,10 +47,11 @@ async def run_aiokafka(text, subscriptions):
 
     logging.basicConfig(level=logging.INFO, format="%(asctime)s %(name)s %(message)s")
     described = json.loads(text)
-    settings = {"bootstrap_servers": described["bootstrap_servers"], **described.get("aiokafka", {})}
+    settings = {kind: {"bootstrap_servers": described["bootstrap_servers"], **described.get("aiokafka", {}).get(kind, {})}
+                for kind in ("producer", "consumer")}
 
     async def consume(topic, group):
-        async with aiokafka.AIOKafkaConsumer(topic, group_id=group, auto_offset_reset="earliest", **settings) as consumer:
+        async with aiokafka.AIOKafkaConsumer(topic, group_id=group, auto_offset_reset="earliest", **settings["consumer"]) as consumer:
             async for message in consumer:
                 report("read", int(message.value), group)
 
@@ -62,7 +63,7 @@ async def run_aiokafka(text, subscriptions):
             report("failed", number, type(error).__name__)
 
     # With its default of acks=1, an acknowledgement would promise nothing.
-    producers = {topic: aiokafka.AIOKafkaProducer(acks="all", **settings) for topic in dict(subscriptions)}
+    producers = {topic: aiokafka.AIOKafkaProducer(acks="all", **settings["producer"]) for topic in dict(subscriptions)}
     for producer in producers.values():
         await producer.start()
     commands = asyncio.StreamReader()

@@ -109,6 +109,7 @@ def test_client_settings_and_generated_code(n: EventsNode) -> None:
                        ("java", "partitioner.ignore.keys=false"), ("spring", "partitioner.ignore.keys=false")):
         assert line in writ(n, "client-config", form).stdout
         assert line not in writ(n, "client-config", form, "--topic", "unset").stdout
+        assert "timeout.ms" in writ(n, "client-config", form, "--topic", "unset").stdout
     settings = pathlib.Path(n.base, "kcat.conf")
     settings.write_text(writ(n, "client-config", "kcat").stdout)
     n.produce("set", [f"k{i}:1" for i in range(20)], "-K:", "-F", str(settings))

@@ -88,9 +88,35 @@ static void test_no_login_goes_to_a_registry_without_tls(void **state)
     assert_true(has(&s, CONNECT_JAVA, "basic.auth.user.info=token:t\n"));
 }
 
+static void test_short_timeouts(void **state)
+{
+    static const char *const lines[] = {
+        [CONNECT_JAVA] = "\nrequest.timeout.ms=10000\n",
+        [CONNECT_SPRING] = "\nspring.kafka.properties.request.timeout.ms=10000\n",
+        [CONNECT_LIBRDKAFKA] = "\nsocket.connection.setup.timeout.ms=10000\n",
+        [CONNECT_KCAT] =
+            "\nsocket.timeout.ms=10000\nfetch.max.bytes=16777216\nenable.idempotence=true\n",
+        [CONNECT_JSON] = "\"producer\":{\"request_timeout_ms\":5000,\"enable_idempotence\":true}"};
+    struct scene s;
+    (void)state;
+    make_scene(&s, "p");
+    s.client.mechanism = CONNECT_OAUTHBEARER; /* with the most settings */
+    s.client.token_endpoint = s.client.scope = s.client.authorities = "x";
+    s.client.certificate_file = s.client.key_file = "x";
+    s.client.partitioner = PARTITIONER_MURMUR2;
+    s.registry[0].certificates = CONNECT_CERTIFICATES_REQUIRED;
+    for (enum connect_format format = CONNECT_JAVA; format <= CONNECT_JSON; format++) {
+        s.client.has_short_timeouts = false;
+        assert_false(has(&s, format, "timeout"));
+        s.client.has_short_timeouts = true;
+        assert_true(has(&s, format, lines[format]));
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_short_timeouts),
         cmocka_unit_test(test_java_escapes),
         cmocka_unit_test(test_lines_without_escapes),
         cmocka_unit_test(test_no_login_goes_to_a_registry_without_tls),
