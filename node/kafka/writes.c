@@ -13,7 +13,6 @@ struct append writes_new_append(struct request_row *row, const struct conn *c)
         .buf = row->frame,
         .arena = &row->arena,
         .principal = arena_copy(&row->arena, conn_principal(c)), /* outlives the connection */
-        .holder_name = c && c->holder ? arena_copy(&row->arena, c->holder->name) : SLICE_NULL,
         .client_id = row->header.client_id,
         .holder = row->writer,
         .payer = row->conn_id,

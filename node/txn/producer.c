@@ -150,19 +150,17 @@ struct share *txn_refuses(struct txn_producers *t, int64_t producer_id, struct h
     return find(t, producer_id) ? NULL : producers_refusing_share(t, h);
 }
 
-void txn_charge(struct txn_producers *t, int64_t producer_id, struct slice holder_name)
+void txn_charge(struct txn_producers *t, int64_t producer_id, struct holder *h)
 {
     struct producer *p = find(t, producer_id);
-    if (!p || p->holder || !holder_name.n || !t->config.usage) {
+    if (!p || p->holder || !h || !t->config.usage) {
         return;
     }
-    struct holder *h = account_holder(t->config.usage->account, holder_name);
     if (!p->n && producers_refusing_share(t, h)) {
         drop(t, p);
     } else {
         producers_set_holder(t, p, h);
     }
-    holder_unref(h);
 }
 
 void txn_forget_silent(struct txn_producers *t, const struct holder *h, int64_t now_ms)

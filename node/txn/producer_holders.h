@@ -17,9 +17,9 @@ struct txn_usage {
 
 /* Returns the share that refuses this producer, or NULL if it is known or may be added. */
 struct share *txn_refuses(struct txn_producers *t, int64_t producer_id, struct holder *h);
-/* Gives the producer this holder, if it is known and has none. A producer of which nothing is
- * stored is forgotten instead if the holder has no room for it. */
-void txn_charge(struct txn_producers *t, int64_t producer_id, struct slice holder_name);
+/* Gives the producer this holder (NULL: none), if it is known and has none. A producer of which
+ * nothing is stored is forgotten instead if the holder has no room for it. */
+void txn_charge(struct txn_producers *t, int64_t producer_id, struct holder *h);
 /* The node no longer leads: forgets all holders. */
 void txn_resign(struct txn_producers *t);
 /* Forgets the producers of this holder, and those without one, that can no longer retry. */

@@ -44,7 +44,6 @@ struct append {
     struct buf *buf;     /* holds the batches, whose headers are patched in place */
     struct arena *arena; /* for the parts and their results */
     struct slice principal, client_id;
-    struct slice holder_name;      /* of its producers (usage/account.h); empty: unknown */
     struct holder *holder;         /* NULL: the cluster itself */
     struct slice transactional_id; /* NULL: none */
     uint64_t payer;                /* the sender's connection, which pays for validation; 0: none */

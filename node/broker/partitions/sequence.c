@@ -149,9 +149,9 @@ static int16_t check_room(struct broker *b, const struct produce_part *part, enu
                   LOG_I("most", TXN_PRODUCERS_MAX));
         return WIRE_E_NOT_ENOUGH_REPLICAS;
     }
-    if (!may_be_new)
+    struct holder *h = part->append->holder;
+    if (!may_be_new || !h)
         return 0;
-    struct holder *h = account_holder(b->account, part->append->holder_name);
     struct share *refusing = txn_refuses(p->producers, part->batch.producer_id, h);
     if (refusing) {
         const char *why = refusing == b->memory ? "the node has no memory for more producers"
@@ -164,7 +164,6 @@ static int16_t check_room(struct broker *b, const struct produce_part *part, enu
         *message = arena_strdup(part->append->arena, slice_str(text));
         produce_log_share(part, refusing, why);
     }
-    holder_unref(h);
     return refusing ? WIRE_E_NOT_ENOUGH_REPLICAS : 0;
 }
 
@@ -282,7 +281,7 @@ void sequence_appended(struct broker *b, struct partition *p, const struct wire_
 void sequence_charge(struct partition *p, const struct wire_batch *batch, const struct append *a)
 {
     if (batch->producer_id >= 0 && p->lead)
-        txn_charge(p->producers, batch->producer_id, a->holder_name);
+        txn_charge(p->producers, batch->producer_id, a->holder);
 }
 
 void sequence_tick(struct broker *b)

@@ -46,7 +46,7 @@ static bool write_batch(struct node *n, struct holder *h, int64_t id, int32_t se
     if (txn_check(n->t, &b, n->now_ms, NULL) != TXN_NEXT || txn_refuses(n->t, id, h))
         return false;
     txn_record(n->t, &b, offset++, -1, n->now_ms);
-    txn_charge(n->t, id, h->name);
+    txn_charge(n->t, id, h);
     return true;
 }
 
@@ -110,7 +110,7 @@ static void test_the_memory_of_the_node_is_shared(void **state)
     assert_int_equal(start(&n, n.shop, 1), 1);
     /* A rejected batch leaves nothing behind for a holder that has no room. */
     txn_rejected_in(n.t, &(struct txn_batch){1000, 0, 0, 1}, 0, 0);
-    txn_charge(n.t, 1000, n.ads->name);
+    txn_charge(n.t, 1000, n.ads);
     assert_int_equal(txn_producers_count(n.t), 17);
     txn_forget_silent(n.t, n.ads, TXN_RETRY_MS);
     assert_all_remembered(&n);
