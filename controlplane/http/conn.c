@@ -531,7 +531,7 @@ void http_conn_resume_input(struct http_conn *c)
         set_reading(c, true);
 }
 
-static void receive(struct http_conn *c, struct slice in)
+void http_conn_receive(struct http_conn *c, struct slice in)
 {
     if (c->filter && !http_filter_decode(c, &in))
         http_conn_close(c);
@@ -560,7 +560,7 @@ static void on_read(uv_stream_t *stream, ssize_t n, const uv_buf_t *buf)
         c->deadline_ms = idle_ms < c->linger_end_ms ? idle_ms : c->linger_end_ms;
         return;
     }
-    receive(c, slice_of(buf->base, (size_t)n));
+    http_conn_receive(c, slice_of(buf->base, (size_t)n));
 }
 
 static void on_refused(uv_handle_t *h)
@@ -626,19 +626,6 @@ struct http_conn *http_conn_accept(struct http_server *s, struct http_listener *
     return c;
 }
 
-/* The loop may accept many connections before it reads any, and they could displace this one. */
-void http_conn_greet(struct http_conn *c)
-{
-    uv_os_fd_t fd = -1;
-    char *buf = c->server->read_buf;
-    http_conn_close(http_conn_take_place(c));
-    if (!c->place || uv_fileno((uv_handle_t *)&c->tcp, &fd))
-        return;
-    ssize_t n = recv(fd, buf, sizeof c->server->read_buf, MSG_DONTWAIT);
-    if (n > 0)
-        receive(c, slice_of(buf, (size_t)n));
-}
-
 void http_conn_adopt(struct http_server *s, struct http_client *client)
 {
     struct http_conn *c = conn_new(s);
@@ -663,7 +650,7 @@ void http_conn_adopt(struct http_server *s, struct http_client *client)
         client->wire = (struct bytes){0};
         begin(c);
         if (c->filter && !c->has_moved)
-            receive(c, SLICE_LIT(""));
+            http_conn_receive(c, SLICE_LIT(""));
         else if (c->filter && !http_filter_check_moved(c))
             http_conn_close(c);
         else

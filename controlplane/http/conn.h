@@ -105,9 +105,9 @@ struct http_server {
     char read_buf[65536]; /* emptied before the read callback returns */
 };
 
-/* NULL: it was closed. The caller sets `peer`, and then calls http_conn_greet. */
+/* NULL: it was closed. The caller sets `peer`, and then calls http_conn_take_place. */
 struct http_conn *http_conn_accept(struct http_server *s, struct http_listener *listener);
-void http_conn_greet(struct http_conn *c);
+void http_conn_receive(struct http_conn *c, struct slice in);            /* bytes from the socket */
 void http_conn_adopt(struct http_server *s, struct http_client *client); /* takes it */
 void http_conn_answer(struct http_conn *c, struct http_response *r);
 void http_conn_read_body(struct http_conn *c, bool known);

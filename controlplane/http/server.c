@@ -50,6 +50,19 @@ static void peer_text(struct http_conn *c)
     snprintf(c->peer, sizeof c->peer, "%s:%d", ip, port);
 }
 
+/* The loop may accept many connections before it reads any, and they could displace this one. */
+static void greet(struct http_conn *c)
+{
+    uv_os_fd_t fd = -1;
+    char *buf = c->server->read_buf;
+    http_conn_close(http_conn_take_place(c));
+    if (!c->place || uv_fileno((uv_handle_t *)&c->tcp, &fd))
+        return;
+    ssize_t n = recv(fd, buf, sizeof c->server->read_buf, MSG_DONTWAIT);
+    if (n > 0)
+        http_conn_receive(c, slice_of(buf, (size_t)n));
+}
+
 static void on_connection(uv_stream_t *listener, int status)
 {
     struct http_conn *c =
@@ -57,7 +70,7 @@ static void on_connection(uv_stream_t *listener, int status)
     if (!c)
         return;
     peer_text(c);
-    http_conn_greet(c);
+    greet(c);
 }
 
 static void on_sweep(uv_timer_t *timer)

@@ -16,7 +16,7 @@ from revocation import writ
 from suites import suite
 from tls_door import Authority
 
-from node import main
+from node import main, wait
 
 PASSWORD, LEAKED = "words of a user", 130
 LIMITED = "prlimit --nofile=1200:1200"  # the admin listener gets 75 connections
@@ -81,6 +81,8 @@ def check_admin(s: Scene) -> None:
     assert {s.get(s.admin, "/subjects", "ads") for _ in range(LEAKED)} <= {200, 503}
     others_get_through()
     assert "ads" in s.largest_holders("open files")
+    wait(lambda: any(line.startswith("writ_limit_full") and "admin listener" in line and '"ads"' in line
+                     for line in s.n.http("GET", "/metrics")[1].splitlines()))
     for greets, begun in (False, b""), (True, b"GET /subjects HTTP/1.1\r\n"), (True, b""):
         for _ in range(LEAKED):
             s.dial(s.admin, greets).sendall(begun)
