@@ -24,6 +24,7 @@ struct contact {
     } answered[MEMBER_SERVERS_MAX]; /* of the voters that responded last */
     int32_t controller;             /* as another node reported it */
     int64_t controller_ms;
+    size_t pulled; /* the position of the node that was last asked for the feed unprompted */
     bool is_isolated;
 };
 
@@ -98,11 +99,26 @@ static bool reaches_majority(const struct member *m, int64_t since_ms)
     return reached > voters / 2;
 }
 
+/* A call is answered on this node's own connection, so it works even if no node can reach this one.
+ */
+static void pull_from_next_voter(struct member *m)
+{
+    for (size_t i = 0; i < m->view->nodes_n; i++) {
+        const struct view_node *n = &m->view->node[++m->contact->pulled % m->view->nodes_n];
+        if (is_voter(n) && n->id != who_self(m)) {
+            feed_pull_from(m, n->id);
+            return;
+        }
+    }
+}
+
 void contact_beat(struct member *m, const struct heartbeat *h)
 {
     if (!is_unconfirmed(m) || m->now.boot_ms - m->contact->asked_ms < ASK_EVERY_MS)
         return;
     m->contact->asked_ms = m->now.boot_ms;
+    if (m->contact->is_isolated)
+        pull_from_next_voter(m);
     for (size_t i = 0; i < m->view->nodes_n; i++) {
         const struct view_node *n = &m->view->node[i];
         if (!is_voter(n) || n->id == who_self(m) || n->id == member_controller(m))

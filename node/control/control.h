@@ -235,6 +235,7 @@ struct control_facts {
     int32_t controller;             /* -1: none known */
     int64_t no_controller_since_ms; /* thread_boot_ms; 0: there is one */
     bool majority_lost;             /* this node is a voter and is connected to no majority */
+    bool is_unreachable;            /* it reaches a majority, but no majority reaches it */
     int32_t unreached_controller;   /* one that only other nodes reach; -1: none */
     int64_t serves_since_ms;        /* with a controller; thread_boot_ms; 0: it does not */
     bool voter;

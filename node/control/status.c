@@ -92,15 +92,18 @@ static void show_raft(struct control *c, struct control_facts *f)
         raft_node_metrics(c->raft, &f->raft);
         f->members_n = raft_node_members(c->raft, f->member, RAFT_NODE_MEMBERS_MAX);
     }
-    size_t voters = 0, reached = 0;
+    size_t voters = 0, reached = 0, heard = 0;
     for (size_t i = 0; i < f->members_n; i++) {
         const struct raft_node_member *m = &f->member[i];
         f->member_node[i] = member_node_of(c->member, m->id, m->address);
         voters += m->role == RAFT_NODE_VOTER;
         reached += m->role == RAFT_NODE_VOTER &&
                    (m->self || (c->link && link_connected(c->link, f->member_node[i])));
+        heard += m->role == RAFT_NODE_VOTER &&
+                 (m->self || (c->link && link_hears(c->link, f->member_node[i])));
     }
     f->majority_lost = f->voter && reached <= voters / 2;
+    f->is_unreachable = reached > voters / 2 && heard <= voters / 2;
 }
 
 /* The lease is read anew, because c->shown is outdated when a frozen process resumes. */

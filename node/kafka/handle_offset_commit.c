@@ -1,6 +1,8 @@
 /* OffsetCommit (8): answered when the offsets stand on all in-sync replicas. A partition that does
  * not exist is refused alone (3). */
 #include "broker/coordinators/groups.h"
+#include "broker/partitions/lead.h"
+#include "broker/sessions/isolation.h"
 #include "broker/sessions/off_primary.h"
 #include "kafka/audit.h"
 #include "kafka/handlers.h"
@@ -135,6 +137,9 @@ static void commit_begin(struct broker *b, struct request_row *row)
         error = WIRE_E_OPERATION_NOT_ATTEMPTED;
     if (!error && work->n > GROUP_ITEMS_MAX)
         error = WIRE_E_INVALID_COMMIT_OFFSET_SIZE;
+    /* The member's heartbeats would wait behind the commit until the connection is closed. */
+    if (!error && conn_should_leave(b, row->conn) && !lead_can_replicate(b, c->partition))
+        error = WIRE_E_COORDINATOR_NOT_AVAILABLE;
     if (error) {
         commit_answer(b, row, error);
         return;

@@ -11,7 +11,8 @@ static void alarm_majority(const struct control_facts *f, struct alarms *out)
 {
     bool lasts =
         f->no_controller_since_ms && thread_boot_ms() - f->no_controller_since_ms >= ELECTION_MS;
-    if (f->unreached_controller < 0 && (lasts || (f->controller < 0 && f->majority_lost)))
+    bool is_only_here = f->unreached_controller >= 0 || f->is_unreachable;
+    if (!is_only_here && (lasts || (f->controller < 0 && f->majority_lost)))
         ALARM_RAISE(NO_CONTROLLER, out);
 }
 

@@ -3,7 +3,8 @@ import struct
 import sys
 import types
 
-from cluster import Cluster
+from events_node import EventsCluster
+from events_reader import Stream
 from raw_client import PRODUCE, Client, batch, produce_request
 from suites import suite
 
@@ -14,10 +15,12 @@ NOT_LEADER = 6
 
 @suite("gate")
 def test_the_last_node_serves_stored_records_and_sends_writers_away():
-    with Cluster("--governance", "off", "--set", "liveness-timeout=1500ms") as c:
+    with EventsCluster("--governance", "off", "--set", "liveness-timeout=1500ms") as c:
         c.create("t")
         last = c.partition("t")["leader"]
         address = c.node(last)["kafka"]
+        stream = Stream(c, "t", at=last, from_=0, partition=0)
+        assert stream.next().name == ""
         c.call("kill", *(str(other) for other in (1, 2, 3) if other != last))
 
         def log():
@@ -30,6 +33,9 @@ def test_the_last_node_serves_stored_records_and_sends_writers_away():
             assert struct.unpack_from(">h", response, -22)[0] == NOT_LEADER
             assert writer.responses.read(1) == b""
         assert c.kcat("-C", "-b", address, "-t", "t", "-e", "-q").stdout == "first\n"
+        sent = c.events("POST", "/v1/topics/t/records", "1", at=last)
+        assert sent.status == 503 and sent.headers["Connection"] == "close", sent
+        assert stream.ending() == 503
         assert "writ recover" in c.writ("status", at=last).stdout
         c.call("start", "all", "--wait")
         node.wait(lambda: "in contact with the cluster again" in log())

@@ -212,6 +212,12 @@ static void test_cut_off_shows_nothing_old(void **state)
     assert_int_equal(commit(t, c2, "g", 2), 0);
     assert_int_equal(trio_part(t, 1, 0)->role, ROLE_LEADER);
     assert_int_equal(committed(t, c1, "g", &offset), WIRE_E_NOT_COORDINATOR);
+    /* Once it is isolated, a commit does not hold up the heartbeats behind it. */
+    trio_set_isolated(t, 1, true);
+    trio_run_ms(t, 100);
+    int64_t end = trio_end(t, 1, 0);
+    assert_int_equal(commit(t, c1, "g", 3), WIRE_E_COORDINATOR_NOT_AVAILABLE);
+    assert_int_equal(trio_end(t, 1, 0), end);
     trio_free(t);
 }
 

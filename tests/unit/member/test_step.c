@@ -540,13 +540,17 @@ static void test_a_node_without_the_controller_asks_the_others(void **state)
     now.boot_ms += 60000; /* the process was frozen */
     ticks(20);
     assert_false(is_isolated);
+    called = 0;
     ticks(20);
     assert_true(is_isolated);
+    assert_int_equal(called, 2); /* its calls may be answered although no message arrives */
+    happens(&(struct member_event){.kind = MEMBER_ON_RETURN, .id = call, .code = ERR_UNAVAILABLE});
     for (int i = 0; i < 50; i++) {
         other_responds(member_view(member)->version);
         ticks(1);
         assert_false(is_isolated);
     }
+    happens(&(struct member_event){.kind = MEMBER_ON_RETURN, .id = call, .code = ERR_UNAVAILABLE});
     called = 0;
     other_responds(member_view(member)->version + 1);
     assert_int_equal(called, 2);
