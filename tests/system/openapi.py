@@ -62,7 +62,7 @@ BEYOND = re.compile(r"must be at (least|most)|more than the \d|min is longer|lat
                     r"needs topics|is required: label or mask|either subject or subjects|"
                     r"does not decrypt|no finding with this code|the code of a finding|a sunset or both|applies only to|"
                     r"limits nothing|needs a subject|not a safe|regular expression|leave it out|valid Ed25519|up to 7d|twice|is not valid under|"
-                    r"specify what identifies|has no meaning (unless|without)|set both or neither|"
+                    r"specify what identifies|has no meaning (unless|without)|set both or neither|topics of a team|"
                     r"/defaults/|comes from policy_defaults")
 # Parameters whose syntax the document gives only in words. These values must be accepted, and no other may cause a 5xx.
 SPELLED = {"from": ["earliest", "latest", "10m", "2026-12-01T00:00:00Z"], "wait": ["0s"], "heartbeat": ["10s"], "lock": ["30s"],

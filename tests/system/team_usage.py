@@ -46,12 +46,16 @@ def post(n, who, size):
                     {**login(who), "Content-Type": "application/octet-stream"})
 
 
+def read(n, who):
+    return n.events("GET", "/v1/topics/ads.clicks/records?from=earliest", headers=login(who)).status
+
+
 def test_a_team_sees_its_own_usage_and_limit():
     with EventsNode() as n:
         set_up(n, "ann sam root", admins("root"), team("ads", "ann"), team("shop", "sam"), writer("ann"), quota(storage="100KiB"),
                topic("ads.clicks", "ads", attachments={"max_size": "1MiB"}))
         assert post(n, "ann", 60000).status == 200
-        assert n.events("GET", "/v1/topics/ads.clicks/records?from=earliest", headers=login("ann")).status == 200
+        assert read(n, "ann") == 200
         wait(lambda: usage(n, who="ann")["out_bytes"])
         [ann] = usage(n, who="ann")["principals"]
         assert ann["principal"] == "ann" and 60000 < ann["in_bytes"] < 61000 and 60000 < ann["out_bytes"] < 61000, ann
@@ -78,11 +82,12 @@ def test_a_team_sees_its_own_usage_and_limit():
         writ(n, "topic", "cut", "ads.clicks", "--before", "end", "--accept", "loses-records")
         wait(lambda: post(n, "ann", 1).status == 200)
 
-        apply(n, None, quota(fetch="1KiB", partitions=100))
+        apply(n, None, quota(fetch="1KiB"))
         assert post(n, "ann", 60000).status == 200
-        read = [n.events("GET", "/v1/topics/ads.clicks/records?from=earliest", headers=login("ann"))
-                for _ in range(2)]
-        assert [r.status for r in read] == [200, 429], read
+        assert [read(n, "ann"), read(n, "ann")] == [200, 200]
+        n.change("PUT", "/v1/cluster/edition", {"edition": 2027})
+        wait(lambda: read(n, "ann") == 429)
+        assert "quota.idle" not in plan(n, quota(fetch="1KiB"))
 
 
 def test_plans():
@@ -128,26 +133,30 @@ def fill_all(c, partitions):
         w.join()
 
 
+def check_the_storage_limit(replicas):
+    with Cluster() as c:
+        apply(c, None, team("ads"), writer("anonymous"), quota(storage="4MiB"),
+              topic("ads.clicks", "ads", partitions=3, replicas=replicas))
+        fill_all(c, range(3))
+        stored = usage(c)["stored_bytes"]
+        assert 4 * MIB <= stored < 4 * MIB * 1.02 + 3 * 10100, stored
+        wait(lambda: usage(c)["disk_bytes"] == replicas * stored)
+
+        lost = c.status["controller"]
+        c.call("kill", lost)
+        wait(lambda: all(c.partition("ads.clicks", number=p)["leader"] != lost for p in range(3)))
+        fill_all(c, [p for p in range(3) if c.partition("ads.clicks", number=p)["leader"] not in (None, -1)])
+        assert c.http("GET", "/v1/usage")[1]["missing"] == [lost]
+        c.call("start", "all", "--wait")
+        wait(lambda: c.settled(3) and all(c.partition("ads.clicks", number=p)["leader"] not in (None, -1) for p in range(3)))
+        fill_all(c, range(3))
+        wait(lambda: usage(c)["stored_bytes"] == stored, seen=lambda: (usage(c), stored))
+
+
 @suite("soak")
 def test_the_storage_limit_holds_across_nodes():
-    for replicas in 1, 3:
-        with Cluster() as c:
-            apply(c, None, team("ads"), writer("anonymous"), quota(storage="4MiB"),
-                  topic("ads.clicks", "ads", partitions=3, replicas=replicas))
-            fill_all(c, range(3))
-            stored = usage(c)["stored_bytes"]
-            assert 4 * MIB <= stored < 4 * MIB * 1.02 + 3 * 10100, stored
-            wait(lambda: usage(c)["disk_bytes"] == replicas * stored)
-
-            lost = c.status["controller"]
-            c.call("kill", lost)
-            wait(lambda: all(c.partition("ads.clicks", number=p)["leader"] != lost for p in range(3)))
-            fill_all(c, [p for p in range(3) if c.partition("ads.clicks", number=p)["leader"] not in (None, -1)])
-            assert c.http("GET", "/v1/usage")[1]["missing"] == [lost]
-            c.call("start", "all", "--wait")
-            wait(lambda: c.settled(3) and all(c.partition("ads.clicks", number=p)["leader"] not in (None, -1) for p in range(3)))
-            fill_all(c, range(3))
-            wait(lambda: usage(c)["stored_bytes"] == stored, seen=lambda: (usage(c), stored))
+    check_the_storage_limit(replicas=1)
+    check_the_storage_limit(replicas=3)
 
 
 if __name__ == "__main__":
