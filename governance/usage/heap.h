@@ -17,6 +17,4 @@ static inline uint64_t heap_map_entry_bytes(size_t key_bytes)
     return heap_bytes(32 + key_bytes) + 12;
 }
 
-enum { HEAP_MAP_BYTES = 144 }; /* the first buckets of a map that has had an entry */
-
 #endif

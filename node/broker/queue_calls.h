@@ -2,13 +2,15 @@
  *
  *   QUEUE_OPEN  To the coordinator: a state without pages (queue/format.h), whose head applies if
  *               the queue is new. The response is the whole state. If the head's partitions_n is
- *               QUEUE_OPEN_EXISTING, a new queue fails with QUEUE_E_NO_STATE. With FEATURE_HOLDERS,
- *               the state may follow a zero byte, a length (2) and the client's name in the
- * account. QUEUE_SAVE  To the coordinator: a save. FENCED_LEADER_EPOCH if its token is no longer
- * valid. One without changes may have QUEUE_SAVE_ASKS_MEMBERS as its partitions_n. The response is
- * then a zero byte, and the queue_holder (8 bytes) of each member that reads the partition. This
- * needs FEATURE_STORED_LOCKS. QUEUE_ASK   To the leader: a queue_ask (1 byte) and a name. The
- * response is the offset up to which the partition can be read (8 bytes).
+ *               QUEUE_OPEN_EXISTING, a new queue fails with QUEUE_E_NO_STATE.
+ *               With FEATURE_HOLDERS, a zero byte, a length (2 bytes) and the name of the client's
+ *               holder may precede the state.
+ *   QUEUE_SAVE  To the coordinator: a save. FENCED_LEADER_EPOCH if its token is no longer valid.
+ *               One without changes may have QUEUE_SAVE_ASKS_MEMBERS as its partitions_n. The
+ *               response is then a zero byte, and the queue_holder (8 bytes) of each member that
+ *               reads the partition. This needs FEATURE_STORED_LOCKS.
+ *   QUEUE_ASK   To the leader: a queue_ask (1 byte) and a name. The response is the offset up to
+ *               which the partition can be read (8 bytes).
  *
  * These need FEATURE_STORED_LOCKS, as does a one-way QUEUE_SAVE, the last of a former leader:
  *

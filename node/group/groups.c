@@ -14,9 +14,7 @@ struct group *group_find_consumers(const struct group_shard *s, struct slice id)
 
 uint64_t group_cost_bytes(struct slice id)
 {
-    enum { MAPS = 5, PROTOCOL_BYTES = 64 }; /* of a group that has had members and offsets */
-    return heap_bytes(sizeof(struct group)) + heap_bytes(id.n) + heap_map_entry_bytes(id.n) +
-           MAPS * HEAP_MAP_BYTES + PROTOCOL_BYTES;
+    return sizeof(struct group) + 2 * id.n + 64;
 }
 
 struct group *group_create(struct group_shard *s, struct slice id, struct holder *holder)

@@ -387,7 +387,6 @@ void clock_read_batch(struct group_shard *s,
 struct offset_row *row_find(const struct group *g, struct slice topic, int32_t partition);
 struct offset_row *row_create(struct group *g, struct slice topic, int32_t partition);
 uint64_t row_cost_bytes(struct slice topic);
-uint64_t metadata_bytes(struct slice metadata);
 /* Frees the row if it has no committed value and no pending records. */
 void row_drop_if_unused(struct offset_row *row);
 void row_free(struct offset_row *row);

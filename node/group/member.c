@@ -3,7 +3,7 @@
 
 #include "base/random.h"
 
-enum { ENTRY_BYTES = 96 }; /* of a map and of the allocations that go with it, beside the key */
+enum { ENTRY_BYTES = 64 }; /* of a map, beside the key */
 
 void members_init(struct group *g)
 {

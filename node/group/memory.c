@@ -22,22 +22,24 @@ void slice_disown(struct slice *s)
 
 /* ---- limits ---- */
 
-static void table_init(const struct group_shard *s, struct table *t, const char *why)
+static void table_init(const struct group_shard *s, struct table *t, int64_t weight,
+                       const char *why)
 {
     t->why = why;
     t->share = share_new(s->config.account, "group-memory",
                          (int64_t)min_u64(s->config.memory_max_bytes, INT64_MAX));
     if (s->config.memory)
-        share_nest(t->share, s->config.memory, 1);
+        share_nest(t->share, s->config.memory, weight);
 }
 
+/* group-memory counts groups without the allocator's overhead, which can double their size. */
 void memory_init(struct group_shard *s)
 {
     if (!s->config.account)
         s->config.account = s->own_account = account_new(s->config.seed, NULL, NULL);
     s->nobody = account_holder(s->config.account, SLICE_LIT(""));
-    table_init(s, &s->group_memory, "the memory for groups and offsets is full");
-    table_init(s, &s->entry_memory, "the memory for transactional IDs and queues is full");
+    table_init(s, &s->group_memory, 2, "the memory for groups and offsets is full");
+    table_init(s, &s->entry_memory, 1, "the memory for transactional IDs and queues is full");
 }
 
 void memory_free(struct group_shard *s)

@@ -81,10 +81,9 @@ static struct commit_need commit_weigh(const struct group *g, struct group_commi
         need.items_n++;
         need.record_bytes += record_offset_bytes(c->group_id, item->topic, item->metadata.n);
         if (row == NULL)
-            need.memory_bytes += row_cost_bytes(item->topic) + metadata_bytes(item->metadata);
+            need.memory_bytes += row_cost_bytes(item->topic) + item->metadata.n;
         else if (item->metadata.n > row->committed.metadata.n)
-            need.memory_bytes +=
-                metadata_bytes(item->metadata) - metadata_bytes(row->committed.metadata);
+            need.memory_bytes += item->metadata.n - row->committed.metadata.n;
     }
     if (g == NULL && need.items_n > 0)
         need.memory_bytes += group_cost_bytes(c->group_id);

@@ -3,7 +3,10 @@
 
 #include "base/codec.h"
 
-enum { KEY_BYTES = 4 + GROUP_TOPIC_MAX_BYTES };
+enum {
+    MAP_ENTRY_BYTES = 40, /* of a map, without the key */
+    KEY_BYTES = 4 + GROUP_TOPIC_MAX_BYTES,
+};
 
 static struct slice row_key(uint8_t buf[KEY_BYTES], struct slice topic, int32_t partition)
 {
@@ -29,23 +32,17 @@ struct topic_row *topic_row_find(const struct group *g, struct slice topic)
 
 static int64_t topic_bytes(struct slice name)
 {
-    return (int64_t)(heap_bytes(sizeof(struct topic_row)) + heap_bytes(name.n) +
-                     heap_map_entry_bytes(name.n));
+    return (int64_t)(sizeof(struct topic_row) + 2 * name.n + MAP_ENTRY_BYTES);
 }
 
 static int64_t row_bytes(struct slice topic)
 {
-    return (int64_t)(heap_bytes(sizeof(struct offset_row)) + heap_map_entry_bytes(4 + topic.n));
+    return (int64_t)(sizeof(struct offset_row) + topic.n + 4 + MAP_ENTRY_BYTES);
 }
 
 uint64_t row_cost_bytes(struct slice topic)
 {
     return (uint64_t)(topic_bytes(topic) + row_bytes(topic));
-}
-
-uint64_t metadata_bytes(struct slice metadata)
-{
-    return metadata.n ? heap_bytes(metadata.n) : 0;
 }
 
 static struct topic_row *topic_row_create(struct group *g, struct slice name)
@@ -135,7 +132,7 @@ void row_clear_committed(struct offset_row *row)
 {
     if (!row->has_committed)
         return;
-    group_account(row->group, -(int64_t)metadata_bytes(row->committed.metadata));
+    group_account(row->group, -(int64_t)row->committed.metadata.n);
     slice_disown(&row->committed.metadata);
     row->has_committed = false;
     row->group->committed_n--;
@@ -147,7 +144,7 @@ void row_set_committed(struct offset_row *row, struct committed *value)
     row_clear_committed(row);
     row->committed = *value;
     value->metadata = SLICE_NULL;
-    group_account(row->group, (int64_t)metadata_bytes(row->committed.metadata));
+    group_account(row->group, (int64_t)row->committed.metadata.n);
     row->has_committed = true;
     row->group->committed_n++;
     row->group->shard->stats.offsets++;

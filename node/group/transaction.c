@@ -55,7 +55,7 @@ static size_t item_bytes(const item *i)
 
 static uint64_t item_reserves(const item *i)
 {
-    return row_cost_bytes(i->topic) + metadata_bytes(i->metadata);
+    return row_cost_bytes(i->topic) + i->metadata.n;
 }
 
 /* The item with its strings, and its place. */

@@ -230,7 +230,7 @@ static void test_memory_bound(void **state)
         group_shard_check_invariants(f.s);
     }
     assert_int_equal(error, WIRE_E_COORDINATOR_NOT_AVAILABLE);
-    assert_true(n > 130 && n < 200);
+    assert_true(n > 150 && n < 250);
     struct group_stats st = stats_of(&f);
     assert_true(st.memory_bytes <= f.config.memory_max_bytes);
     assert_int_equal(st.members, n - 1);
