@@ -36,7 +36,7 @@ struct share {
     struct slot *largest;    /* NULL: to be searched */
     uint64_t grouping;       /* the account's, when the parties were formed */
     uint64_t overflow;       /* rises whenever the table returns to its limit */
-    bool is_full;
+    bool is_full, is_quiet;
     LIST_ENTRY(share) full;
 };
 
@@ -160,7 +160,7 @@ static void note_change(struct share *s, const struct slot *slot, int64_t amount
 
 static void set_full(struct share *s, bool is_full)
 {
-    if (is_full == s->is_full)
+    if (is_full == s->is_full || s->is_quiet)
         return;
     s->is_full = is_full;
     if (is_full)
@@ -218,6 +218,12 @@ void share_set_limit(struct share *s, int64_t limit)
     ASSERT(limit >= 0);
     s->limit = limit < LIMIT_MAX ? limit : LIMIT_MAX;
     note_level(s);
+}
+
+void share_set_quiet(struct share *s)
+{
+    set_full(s, false);
+    s->is_quiet = true;
 }
 
 void share_nest(struct share *s, struct share *total, int64_t weight)

@@ -19,6 +19,9 @@ struct share;
 struct share *share_new(struct account *a, const char *name, int64_t limit);
 void share_free(struct share *s); /* releases what is still held; NULL is allowed */
 void share_set_limit(struct share *s, int64_t limit);
+/* Keeps the share out of share_next_full. This is for a table that ordinary load fills, and that
+ * only delays its holders. */
+void share_set_quiet(struct share *s);
 /* Makes each unit of the empty share `s` also count as `weight` units of `total`, which must
  * outlive it. Both then have to admit an addition. */
 void share_nest(struct share *s, struct share *total, int64_t weight);

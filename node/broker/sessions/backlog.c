@@ -16,6 +16,7 @@ void backlog_set_budget(struct broker *b, int64_t requests_bytes)
 void backlog_init(struct broker *b)
 {
     b->sessions.backlog = share_new(b->account, "memory", INT64_MAX);
+    share_set_quiet(b->sessions.backlog);
     backlog_set_budget(b, b->config.request_memory_bytes);
     TAILQ_INIT(&b->sessions.backlogged);
 }

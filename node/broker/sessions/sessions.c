@@ -19,6 +19,7 @@ void sessions_init(struct broker *b, const struct broker_seeds *seeds)
         connections_new(b->account, "max-connections",
                         b->config.max_connections ? b->config.max_connections : INT32_MAX);
     s->fetch_sessions = share_new(b->account, "fetch sessions", BROKER_CONSUMER_SESSIONS_BYTES);
+    share_set_quiet(s->fetch_sessions);
     backlog_init(b);
 }
 

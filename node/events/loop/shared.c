@@ -62,6 +62,8 @@ void gateway_tables_open(struct gateway *g)
     s->table[SHARED_CHANNELS] = share_new(s->account, "connections to brokers", channels);
     s->table[SHARED_EXCLUSIVE] = share_new(s->account, "connections to brokers", channels / 2);
     s->table[SHARED_RELAYS] = share_new(s->account, "relayed connections", GATEWAY_RELAYS_MAX);
+    share_set_quiet(s->table[SHARED_CHANNELS]); /* idle connections stay open */
+    share_set_quiet(s->table[SHARED_EXCLUSIVE]);
 }
 
 void gateway_tables_view_changed(struct gateway *g)

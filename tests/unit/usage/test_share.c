@@ -82,6 +82,14 @@ static void the_largest_gives_way(void **state)
     assert_int_equal(fill(f, "ads/job", 5000), 180);
 }
 
+static void a_quiet_share_is_not_reported(void **state)
+{
+    struct fixture *f = *state;
+    share_set_quiet(f->share);
+    assert_int_equal(fill(f, "ads/job", 5000), LIMIT);
+    assert_null(share_next_full(f->account, NULL));
+}
+
 static void further_careless_teams_leave_a_reserve(void **state)
 {
     struct fixture *f = *state;
@@ -169,6 +177,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         CASE(the_largest_gives_way),
+        CASE(a_quiet_share_is_not_reported),
         CASE(further_careless_teams_leave_a_reserve),
         CASE(a_team_does_not_hide_behind_many_principals),
         CASE(existing_entries_have_their_own_reserve),
