@@ -52,6 +52,11 @@ void connections_free(struct connections *t)
     mem_free(t);
 }
 
+void connections_set_limit(struct connections *t, int64_t limit)
+{
+    t->limit = limit;
+}
+
 static void count(struct connections *t, const struct connection *c, int64_t delta)
 {
     t->n[c->state] += delta;

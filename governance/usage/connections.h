@@ -49,7 +49,8 @@ int64_t connections_ceiling(int64_t limit);
 
 /* `name` must outlive the table, and names the limit to operators. */
 struct connections *connections_new(struct account *a, const char *name, int64_t limit);
-void connections_free(struct connections *t); /* it must be empty */
+void connections_free(struct connections *t);                     /* it must be empty */
+void connections_set_limit(struct connections *t, int64_t limit); /* from the next arrival on */
 
 /* Adds an arrival from `host`. `spare` more connections can be opened after it. Returns another
  * connection that must be closed, or NULL. */

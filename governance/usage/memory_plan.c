@@ -26,7 +26,7 @@ struct part {
     int64_t of_total, of_spare; /* divisors */
 };
 static const struct part admin = {32, 4}, gateway = {16, 4}, cache = {128, 16};
-enum { VALIDATION_OF_SPARE = 4 };
+enum { VALIDATION_OF_SPARE = 4, CONNECTIONS_OF_TOTAL = 4 };
 
 static int64_t amount(struct part part, int64_t total, int64_t spare)
 {
@@ -74,6 +74,7 @@ struct memory_plan memory_divide(const struct memory_settings *s, int64_t total_
         return (struct memory_plan){.requests_bytes = s->requests.bytes,
                                     .batch_bytes = BATCH_MOST_BYTES,
                                     .replica_fetch_bytes = REPLICA_FETCH_MOST_BYTES,
+                                    .connections_n = INT64_MAX,
                                     .free_bytes = INT64_MAX,
                                     .validations_n = INT64_MAX,
                                     .admin_bytes = INT64_MAX,
@@ -87,6 +88,8 @@ struct memory_plan memory_divide(const struct memory_settings *s, int64_t total_
         .requests_bytes = unless_given(s->requests, max_i64(total / 8, 2 * s->request_max_bytes)),
         .batch_bytes = min_i64(max_i64(total / 16, MIB), BATCH_MOST_BYTES),
         .replica_fetch_bytes = min_i64(max_i64(total / 64, MIB), REPLICA_FETCH_MOST_BYTES),
+        .connections_n =
+            s->connection_bytes ? total / CONNECTIONS_OF_TOTAL / s->connection_bytes : INT64_MAX,
         .free_bytes = total - resident_bytes};
     divide_spare(s, 0, &p);
     p.reserved_bytes = sum_reserved(&p);

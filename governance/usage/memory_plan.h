@@ -19,6 +19,7 @@ struct memory_settings {
     struct memory_setting requests, compaction;
     struct memory_setting tier_cache; /* 0 bytes without a tier store */
     int64_t request_max_bytes;
+    int64_t connection_bytes; /* what a Kafka connection takes; 0: max-connections is given */
 };
 
 struct memory_plan {
@@ -29,6 +30,7 @@ struct memory_plan {
     int64_t requests_bytes;      /* the setting `memory` */
     int64_t batch_bytes;         /* the decompressed records of one batch */
     int64_t replica_fetch_bytes; /* one response of a leader */
+    int64_t connections_n;       /* of Kafka clients */
 
     /* These also depend on what is free. */
     int64_t free_bytes;       /* of the total; negative if it is exceeded */

@@ -44,6 +44,9 @@ void broker_set_memory(struct broker *b, const struct memory_plan *plan)
     share_set_limit(b->sessions.fetch_sessions, min_i64(share_limit_within(plan->sessions_bytes),
                                                         BROKER_CONSUMER_SESSIONS_BYTES));
     backlog_set_budget(b, plan->requests_bytes);
+    if (b->config.max_connections > 0)
+        connections_set_limit(b->sessions.connections,
+                              min_i64(b->config.max_connections, plan->connections_n));
     b->budgets.decoded_bytes = (uint64_t)min_i64(plan->decoded_bytes, QUEUE_DECODED_BYTES);
     b->config.compaction_memory_bytes = (uint64_t)plan->compaction_bytes;
     b->config.replica_fetch_max_bytes = plan->replica_fetch_bytes;

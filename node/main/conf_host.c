@@ -22,7 +22,6 @@ enum {
     DEFAULTS_NEED_MIB = 1024, /* the default budgets, the rest of the node and some page cache */
     CONNECTION_BYTES = 8 << 10,
     TLS_CONNECTION_BYTES = 48 << 10,
-    CONNECTIONS_PART = 4, /* of memory-limit */
 };
 
 struct conf_host conf_this_host(void)
@@ -224,24 +223,24 @@ static struct memory_setting setting(const struct config *c, const char *key, in
 
 struct memory_settings conf_memory_settings(const struct config *c)
 {
+    int64_t each = strstr(c->listener, " tls=on") ? TLS_CONNECTION_BYTES : CONNECTION_BYTES;
     return (struct memory_settings){
         .requests = setting(c, "memory", c->memory_bytes),
         .compaction = setting(c, "compaction-memory", c->compaction_memory_bytes),
         .tier_cache = setting(c, "tier-cache", *c->tier_store ? c->tier_cache_bytes : 0),
-        .request_max_bytes = c->request_max_bytes};
+        .request_max_bytes = c->request_max_bytes,
+        .connection_bytes = is_given(c, "max-connections") ? 0 : each};
 }
 
-/* Lowers the defaults that cannot change while the node runs. */
+/* Lowers the defaults at the start, so that the doctor and the log have those in force. */
 static void fit_memory_limit(struct config *c)
 {
     if (c->memory_total_bytes == 0)
         return;
     struct memory_settings s = conf_memory_settings(c);
-    c->memory_bytes = memory_divide(&s, c->memory_total_bytes, 0).requests_bytes;
-    int64_t each = strstr(c->listener, " tls=on") ? TLS_CONNECTION_BYTES : CONNECTION_BYTES;
-    if (!is_given(c, "max-connections"))
-        c->max_connections =
-            min_i64(c->max_connections, c->memory_total_bytes / CONNECTIONS_PART / each);
+    struct memory_plan plan = memory_divide(&s, c->memory_total_bytes, 0);
+    c->memory_bytes = plan.requests_bytes;
+    c->max_connections = min_i64(c->max_connections, plan.connections_n);
 }
 
 int conf_check_memory(const struct config *c, struct err *err)

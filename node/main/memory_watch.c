@@ -2,6 +2,7 @@
 
 #include "admin/admin.h"
 #include "base/log.h"
+#include "base/minmax.h"
 #include "main/conf_host.h"
 #include "main/node.h"
 #include "os/resources.h"
@@ -38,7 +39,7 @@ static void log_total(const struct config *c, const struct memory_plan *plan)
 {
     log_event(LOG_INFO, "main", "memory limit", LOG_I("memory_limit", plan->total_bytes),
               LOG_I("memory", plan->requests_bytes), LOG_I("batch_bytes", plan->batch_bytes),
-              LOG_I("max_connections", c->max_connections));
+              LOG_I("max_connections", min_i64(c->max_connections, plan->connections_n)));
     if (c->memory_total_bytes == 0 && plan->total_bytes > c->memory_limit_bytes)
         log_event(LOG_WARN, "main", "the container has less memory than the node may need",
                   LOG_I("container", c->memory_limit_bytes), LOG_I("needed", plan->total_bytes),

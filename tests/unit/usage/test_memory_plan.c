@@ -78,6 +78,16 @@ static void test_totals(void **state)
     assert_true(none.requests_bytes == MIB(128) && none.compaction_bytes == MIB(128));
 }
 
+static void test_connections_take_a_quarter(void **state)
+{
+    (void)state;
+    struct memory_settings s = defaults;
+    assert_int_equal(memory_divide(&s, MIB(512), 0).connections_n, INT64_MAX);
+    s.connection_bytes = 64 << 10;
+    assert_int_equal(memory_divide(&s, MIB(512), 0).connections_n, 2048);
+    assert_int_equal(memory_divide(&s, 0, 0).connections_n, INT64_MAX);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -85,6 +95,7 @@ int main(void)
         cmocka_unit_test(test_state_gets_what_is_really_free),
         cmocka_unit_test(test_given_settings_are_reserved),
         cmocka_unit_test(test_totals),
+        cmocka_unit_test(test_connections_take_a_quarter),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
