@@ -184,8 +184,7 @@ void connect_java_settings(const struct connect_client *c, struct arena *a,
     set_listener(c, a, out);
     if (c->partitioner == PARTITIONER_MURMUR2) /* the default, which hashes keys by murmur2 */
         set(out, "partitioner.ignore.keys", "false");
-    if (c->has_short_timeouts) { /* JoinGroup has a longer one, and a quota's pause is not counted
-                                  */
+    if (c->has_short_timeouts) { /* JoinGroup has a longer one; a quota's pause is not counted */
         set(out, "request.timeout.ms", SHORT_TIMEOUT_MS);
         set(out, "fetch.max.bytes", SHORT_FETCH_BYTES);
     }

@@ -260,8 +260,8 @@ void peer_connected(struct conn *c);
 void peer_proven(struct conn *c);
 /* The dialled connection is dead. */
 void peer_conn_gone(struct conn *c);
+void peer_receiving(const struct conn *c); /* more of a long response has arrived */
 /* An answer has come. False: nothing was asked. */
-void peer_receiving(const struct conn *c);
 bool peer_answered(struct conn *c);
 void peer_tell_lost(struct net *n); /* tells the handler */
 void peer_init(struct net *n);

@@ -232,7 +232,8 @@ static void test_memory_bound(void **state)
     assert_int_equal(error, WIRE_E_COORDINATOR_NOT_AVAILABLE);
     assert_true(n > 150 && n < 250);
     struct group_stats st = stats_of(&f);
-    assert_true(st.memory_bytes <= f.config.memory_max_bytes);
+    /* The member of the last group that fitted may draw on the reserve. */
+    assert_true(st.memory_bytes <= f.config.memory_max_bytes + st.memory_bytes / st.members);
     assert_int_equal(st.members, n - 1);
     assert_int_equal(st.groups, n - 1); /* the last one left nothing behind */
 

@@ -98,13 +98,14 @@ static void test_every_route(void **state)
         bool signs_out = !strcmp(route[i].path, "/v1/session");
         if (!signs_out && (!strcmp(route[i].method, "PUT") || !strcmp(route[i].method, "DELETE")))
             assert_int_not_equal(route[i].need.operation, ACCESS_DESCRIBE);
-        /* Some responses have secrets, and the list of damage names every topic. */
+        /* Some responses have secrets, and others name any topic or group. */
         bool privileged = route[i].handle == api_export_users ||
                           !strcmp(route[i].path, "/v1/restore/catalogue") ||
                           !strcmp(route[i].path, "/v1/erasures/export") ||
                           !strcmp(route[i].path, "/v1/webhooks/{name}/secret") ||
                           !strcmp(route[i].path, "/v1/links/{name}/acls") ||
                           !strcmp(route[i].path, "/v1/links/{name}/histories") ||
+                          !strcmp(route[i].path, "/v1/unused") ||
                           !strcmp(route[i].path, "/v1/damage");
         if (reads && privileged)
             assert_int_equal(route[i].need.operation, ACCESS_ALTER);
