@@ -11,7 +11,6 @@ import signal
 import subprocess
 import sys
 import threading
-from unittest import mock
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.realpath(__file__)), "..", "system"))
 import confluent_kafka
@@ -196,13 +195,6 @@ def test_a_timeout_names_the_records(n):
         finally:
             os.kill(n.pid(), signal.SIGCONT)
     assert [i for _, _, i in stored(n, "slow")] == [1]
-
-
-def test_a_hung_node_is_left_before_a_flush_times_out(n):
-    package, _ = modules(n, "slow")
-    for own, expected in ({}, 30_000), ({"socket.timeout.ms": 90_000}, 90_000), ({"enable.idempotence": False}, None):
-        with mock.patch("confluent_kafka.Producer", wraps=confluent_kafka.Producer) as made, package.Producer({"bootstrap.servers": n.kafka, **own}):
-            assert made.call_args.args[0].get("socket.timeout.ms") == expected
 
 
 def test_greenlets_run_while_a_record_waits(n):

@@ -124,9 +124,6 @@ class Outbox:
     def __init__(self, settings: Mapping[str, Any], producer: object) -> None:
         self._producer = weakref.ref(producer)
         self._settings = {"enable.idempotence": True, **settings}
-        if "enable.idempotence" not in settings:
-            # Longer than a quota's pause. With librdkafka's 60 s, a flush would end before the client leaves a node that hangs.
-            self._settings.setdefault("socket.timeout.ms", 30_000)
         self._settings.update(self._settings.pop("default.topic.config", {}))
         for name in "partitioner", "message.timeout.ms", "delivery.timeout.ms":  # librdkafka also accepts them with a prefix
             if "topic." + name in self._settings:
