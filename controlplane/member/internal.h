@@ -217,6 +217,9 @@ void leader_peer(struct member *m, int32_t node, bool connected);
 void leader_heard(struct member *m, int32_t from, struct slice body);
 void leader_answered(struct member *m, int32_t from, struct slice body);
 void leader_beat(struct member *m); /* sends a heartbeat now */
+/* Sends one to a node that acts as the controller, although this node knows of another or none. A
+ * replaced controller with a hung disk goes on responding, so its nodes would not look further. */
+void leader_probe(struct member *m, int32_t node);
 void leader_view(struct member *m);
 void leader_adopted(struct member *m, const struct result *r);
 void leader_expired(struct member *m, const struct result *r);

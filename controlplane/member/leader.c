@@ -94,6 +94,8 @@ static void take_answer(struct member *m, int32_t from, const struct heartbeat_a
     l->term = a->term;
     if (a->controller != from) {
         l->told_node = a->controller; /* probe it next; only its own claim is trusted */
+        if (m->hint == from)
+            m->hint = -1;
         return;
     }
     m->hint = from;
@@ -177,6 +179,21 @@ static void fill(const struct member *m, struct heartbeat *h)
         heard_ms && !m->controller ? (uint32_t)min_i64(m->now.boot_ms - heard_ms, UINT32_MAX) : 0;
 }
 
+static void send_heartbeat(struct member *m, int32_t to, const struct heartbeat *h)
+{
+    struct member_effect *e = do_put(m, MEMBER_DO_SEND);
+    e->node = to;
+    e->message = MEMBER_HEARTBEAT;
+    heartbeat_encode(h, &e->body);
+}
+
+void leader_probe(struct member *m, int32_t node)
+{
+    struct heartbeat h;
+    fill(m, &h);
+    send_heartbeat(m, node, &h);
+}
+
 void leader_beat(struct member *m)
 {
     int32_t to = member_controller(m), self = who_self(m);
@@ -194,12 +211,8 @@ void leader_beat(struct member *m)
     }
     if (to < 0)
         to = next_known(m);
-    if (to < 0 || !m->config.linked)
-        return;
-    struct member_effect *e = do_put(m, MEMBER_DO_SEND);
-    e->node = to;
-    e->message = MEMBER_HEARTBEAT;
-    heartbeat_encode(&h, &e->body);
+    if (to >= 0 && m->config.linked)
+        send_heartbeat(m, to, &h);
 }
 
 void leader_heard(struct member *m, int32_t from, struct slice body)

@@ -212,6 +212,8 @@ static void on_message(struct member *m, const struct member_event *ev)
         controller_take_usage(m->controller, ev->node, ev->body, m->now.boot_ms);
     else if (ev->message == MEMBER_MOVED && ev->node == member_controller(m))
         feed_pushed(m, ev->body);
+    else if (ev->message == MEMBER_MOVED)
+        leader_probe(m, ev->node);
 }
 
 static void on_ask(struct member *m, const struct member_event *ev)

@@ -23,6 +23,7 @@ static uint64_t last_index;
 static enum { COMMITS, REFUSES, HOLDS } raft;
 static uint64_t held, report, call;
 static size_t proposals, carried, transfers;
+static int32_t beaten; /* the receiver of the last heartbeat */
 static int32_t called;
 static bool is_isolated;
 static struct {
@@ -95,6 +96,10 @@ static void carry_one(struct member_effect *e)
         break;
     case MEMBER_DO_ISOLATED:
         is_isolated = e->yes;
+        break;
+    case MEMBER_DO_SEND:
+        if (e->message == MEMBER_HEARTBEAT)
+            beaten = e->node;
         break;
     case MEMBER_DO_TRANSFER:
         transfers++;
@@ -559,9 +564,38 @@ static void test_a_node_without_the_controller_asks_the_others(void **state)
     assert_true(facts.lease_until_ms < now.boot_ms);
 }
 
+static void responds(int32_t from, int32_t controller, uint64_t term)
+{
+    struct bytes body = {0};
+    heartbeat_answer_encode(&(struct heartbeat_answer){.controller = controller, .term = term},
+                            &body);
+    happens(&(struct member_event){.kind = MEMBER_ON_MESSAGE,
+                                   .node = from,
+                                   .message = MEMBER_HEARTBEAT_ANSWER,
+                                   .body = bytes_slice(&body)});
+    bytes_free(&body);
+}
+
+static void test_a_new_controller_is_found_at_once(void **state)
+{
+    (void)state;
+    leads(false);
+    responds(2, 2, 10);
+    happens(&(struct member_event){.kind = MEMBER_ON_MESSAGE, .node = 3, .message = MEMBER_MOVED});
+    assert_int_equal(beaten, 3);
+    responds(3, 3, 11);
+    responds(2, 2, 10); /* it does not know yet */
+    assert_int_equal(member_controller(member), 3);
+    responds(3, 4, 12);
+    ticks(2);
+    assert_int_equal(beaten, 4);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test_setup_teardown(test_a_new_controller_is_found_at_once, open_stage,
+                                        close_stage),
         cmocka_unit_test_setup_teardown(test_a_stopping_follower_stays_until_it_is_fenced,
                                         open_stage, close_stage),
         cmocka_unit_test_setup_teardown(test_leadership_goes_while_a_report_is_awaited, open_stage,
