@@ -172,6 +172,14 @@ set_tests_properties(cluster_sim_edition PROPERTIES TIMEOUT 600 LABELS "unit;slo
 add_test(NAME cluster_sim_rejections COMMAND cluster_sim --rejections --count 8 --quiet)
 set_tests_properties(cluster_sim_rejections PROPERTIES TIMEOUT 600 LABELS "unit;slow")
 
+# One client fills the tables that all share.
+target_sources(cluster_sim PRIVATE careless.c careless_jobs.c)
+foreach(name IN ITEMS share_refuses txn_producers_new)
+  target_link_options(cluster_sim PRIVATE "LINKER:--wrap=${name}")
+endforeach()
+add_test(NAME cluster_sim_careless COMMAND cluster_sim --careless --count 2 --quiet)
+set_tests_properties(cluster_sim_careless PROPERTIES TIMEOUT 600 LABELS "unit;slow")
+
 # Each seed chooses its own features. The first ones are played twice, which checks determinism, and
 # some of them once more with sanitizers. The others are divided so that they run side by side.
 set(first_seeds --count 4 --twice)

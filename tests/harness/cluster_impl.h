@@ -138,6 +138,7 @@ struct sim_conn {
     int writer, reader;            /* or -1 */
     struct sim_caller *caller;     /* or NULL */
     struct broker_visitor visitor; /* may be set before the first request */
+    const char *address;           /* likewise; NULL: the one that most clients share */
     struct upstream *upstream;     /* of the node's gateway; NULL: the client is no gateway */
     struct caller forwarded;       /* for whom the gateway acts */
     struct sim_node *remote;       /* the gateway's node, if that is at the other site */

@@ -229,7 +229,7 @@ static void net_greet(struct cluster *c, struct sim_conn *k)
     cluster_event(c, &c->node[k->server],
                   &(struct event){.kind = EVENT_CONN_OPEN,
                                   .conn = k->id,
-                                  .peer = SLICE_LIT("10.0.0.1:1000"),
+                                  .peer = slice_str(k->address ? k->address : "10.0.0.1:1000"),
                                   .visitor = k->visitor,
                                   .node = is_of_brokers(k) ? k->client + 1 : PEER_CLIENT});
 }

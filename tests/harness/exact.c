@@ -78,6 +78,7 @@ bool line_ask(struct cluster *c, struct line *l, int node, int16_t api, int16_t 
         caller_again(c, &l->at, 0);
         k = net_open(c, node, -1);
         k->caller = &l->at;
+        k->address = l->address;
         l->at.conn = k->id;
     }
     l->at.hear = line_hear;

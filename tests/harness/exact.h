@@ -28,6 +28,7 @@ struct exact_value {
 /* A client's connection, with one request at a time. */
 struct line {
     struct sim_caller at; /* the first member */
+    const char *address;  /* as in struct sim_conn */
     int16_t api, version;
     /* The decoded answer; NULL: the connection is lost, and nobody knows what became of it. */
     void (*heard)(struct cluster *c, struct line *l, void *answer);

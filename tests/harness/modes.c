@@ -15,6 +15,7 @@ enum {
     ANY_WORKLOAD = (1 << WORKLOADS) - 1,
     MAIN_WORKLOADS = MODE_BIT(basic) | MODE_BIT(exact) | MODE_BIT(compact) | MODE_BIT(losses),
     WITHOUT_RECORDS = MODE_BIT(access) | MODE_BIT(backup), /* they need those of other clients */
+    NEED_OTHERS = WITHOUT_RECORDS | MODE_BIT(careless),
     /* The main workloads cost the most, so the others meet each other mostly without them. */
     WITHOUT_MAIN_ONE_IN = 3,
     AMONG_OTHERS_ONE_IN = 2,
@@ -34,7 +35,7 @@ const char *mode_option(int mode)
 
 uint32_t modes_complete(uint32_t modes)
 {
-    return !(modes & ANY_WORKLOAD & ~(uint32_t)WITHOUT_RECORDS) ||
+    return !(modes & ANY_WORKLOAD & ~(uint32_t)NEED_OTHERS) ||
                    modes & (MODE_BIT(ladder) | MODE_BIT(illness))
                ? modes | MODE_BIT(basic)
                : modes;
