@@ -14,6 +14,7 @@ import load
 import remote
 import report
 import upgrading
+import week_careless
 import week_copies
 import week_disks
 import week_nodes
@@ -30,6 +31,7 @@ EVENTS = {
     "upgrade": (upgrading.upgrade, 1),
     "ordinary-day": (week_disks.ordinary_day, 0.5),
     "bulk-load": (week_disks.bulk_load, week_disks.BULK_PAUSE_S),
+    "careless-team": (week_careless.careless_team, 1),
     "rolling-restart": (week_nodes.rolling_restart, 1),
     "slow-disk": (week_disks.slow_disk, 5),
     "hung-leader": (week_disks.hung_leader, 5),
@@ -105,7 +107,8 @@ def run(options, detach):
     findings, rows, sites, start = Findings(read_list(), options.scale, say), [], [], time.monotonic()
     say(f"six nodes, with --seed {options.seed} --scale {options.scale:g}")
     age.check_coverage(findings)
-    arguments = options.seed, options.scale, dict(pair.split("=", 1) for pair in options.set), options.edition, bool(options.idle)
+    settings = (week_careless.SETTINGS if "careless-team" in options.steps else {}) | dict(pair.split("=", 1) for pair in options.set)
+    arguments = options.seed, options.scale, settings, options.edition, bool(options.idle)
     with upgrading.EarlierCompany(options.upgrade_from, *arguments) if options.upgrade_from else Company(*arguments) as company:
         with findings.attempt("company.played"):
             say(f"catalogue, in {company.dir}")
