@@ -44,7 +44,7 @@ set_tests_properties(governed_guide PROPERTIES TIMEOUT 300 LABELS "layer")
 add_test(NAME once_clients
          COMMAND ${WRIT_PYTHON} -B ${CMAKE_CURRENT_SOURCE_DIR}/once/run $<TARGET_FILE:writ> ${CMAKE_BINARY_DIR}/clients)
 add_test(NAME once_flink
-         COMMAND ${WRIT_PYTHON} -B ${CMAKE_CURRENT_SOURCE_DIR}/once/run $<TARGET_FILE:writ> ${CMAKE_BINARY_DIR}/clients flink)
+         COMMAND ${WRIT_PYTHON} -B ${CMAKE_CURRENT_SOURCE_DIR}/once/run $<TARGET_FILE:writ> ${CMAKE_BINARY_DIR}/clients flink flink-ids)
 set_tests_properties(once_clients once_flink PROPERTIES RESOURCE_LOCK once TIMEOUT 900 LABELS soak SKIP_RETURN_CODE 77)
 
 # The reason for a rejection in Spark's log.

@@ -17,7 +17,7 @@ import org.apache.flink.streaming.api.environment.StreamExecutionEnvironment;
 public class FlinkInvoices {
     public static void main(String[] words) throws Exception {
         Path folder = Path.of(words[1]);
-        Map<String, String> settings = new HashMap<>(Map.of("parallelism.default", "2",
+        Map<String, String> settings = new HashMap<>(Map.of("parallelism.default", System.getProperty("subtasks", "2"),
             "execution.checkpointing.interval", "500 ms", "execution.checkpointing.dir", folder.toUri().toString(),
             "execution.checkpointing.externalized-checkpoint-retention", "RETAIN_ON_CANCELLATION"));
         try (var files = Files.walk(folder)) {
