@@ -26,6 +26,7 @@
 #include "decide/readers/plan_readers.h"
 #include "decide/recovery/decide_damage.h"
 #include "decide/recovery/decide_recover.h"
+#include "decide/restore/decide_hold.h"
 #include "decide/restore/decide_restore.h"
 #include "decide/soft_delete.h"
 #include "decide/standby/decide_audit_copy.h"
@@ -212,6 +213,7 @@ bool decision_more(struct decision *d, size_t work)
     plan_tell_production_values(p);
     departures_settle(p);
     acceptances_follow_deletions(p);
+    hold_guard(p);
     site_guard(p);
     site_note_restart(p);
     plan_finish(p, &d->last);

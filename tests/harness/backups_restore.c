@@ -135,7 +135,8 @@ static const char *restore_line(const struct empty_restore *e)
         arena_printf(&backups->arena, "%s/" ERASING_FILE, backups_location(backups->location));
     const struct sim_object *o = sim_store_find(&backups->store.objects, list);
     bool needs_list = !e->is_latest && o && !o->is_lost;
-    return arena_printf(&backups->arena, "restore %s --hold-retention%s%s%s%s", e->location,
+    return arena_printf(&backups->arena, "restore %s --hold-retention%s%s%s%s",
+                        backups_first_in(e->location),
                         e->choice.takes_last_history ? " --history latest" : "",
                         e->choice.takes_cut ? " --with-cut" : "", needs_list ? " --erasures " : "",
                         needs_list ? list : "");
@@ -153,6 +154,21 @@ static void check_nothing_else(struct cluster *c, const struct record_set *saved
         if (source ? backups_is_erased(source, backups->last_site, UINT64_MAX)
                    : backups_may_be_erased(r))
             records_violation(c, r, "a restore returns the erased record");
+    }
+}
+
+static void open_restored(struct sim_process *p)
+{
+    const struct view *v = catalogue_view(p->c->truth);
+    if (v->hold.cluster != HOLD_ALL)
+        cluster_violation(p->c, "a restore under the edition does not end held");
+    view_unref(v);
+    for (int i = 0; process_command(restore_run, "restore --open") != CLI_DONE; i++) {
+        if (i == RESTORE_ATTEMPTS_MAX) {
+            cluster_violation(p->c, "a restored cluster cannot be opened: %s", p->output);
+            return;
+        }
+        process_sleep(RESTORE_POLL_US, 2 * RESTORE_POLL_US);
     }
 }
 
@@ -174,6 +190,8 @@ static void restore_everything(struct sim_process *p)
     p->calls_left = 0;
     if (exit != CLI_DONE)
         cluster_violation(p->c, "%s cannot be restored: %s", e->location, p->output);
+    else if (backups_have_edition())
+        open_restored(p);
     e->has_ended = true;
     while (e->reader.fiber)
         process_sleep(RESTORE_POLL_US, RESTORE_POLL_US);
@@ -274,9 +292,11 @@ static bool fill_own_topic(struct sim_process *p)
 
 static bool delete_own_topic(struct sim_process *p)
 {
+    const char *target = backups_have_edition() ? "/v1/topics/" OWN_TOPIC
+                                                  "?accept=loses-records,no-grace"
+                                                : "/v1/topics/" OWN_TOPIC "?accept=loses-records";
     struct admin_request request = {.method = SLICE_LIT("DELETE"),
-                                    .target =
-                                        SLICE_LIT("/v1/topics/" OWN_TOPIC "?accept=loses-records"),
+                                    .target = slice_str(target),
                                     .authorization = SLICE_LIT("Bearer " SIM_ADMIN_TOKEN)};
     while (backups_topic(p->c, OWN_TOPIC) && !backups->first->ending) {
         struct sim_node *n = &p->c->node[cluster_random(p->c, (uint64_t)p->c->nodes)];
@@ -307,9 +327,9 @@ static void restore_own_topic(struct sim_process *p, const char *location)
             return;
         }
         backups_perhaps_kill(p);
-        exit = process_command(
-            restore_run,
-            arena_printf(&backups->arena, "restore %s --beside --topic " OWN_TOPIC, location));
+        exit = process_command(restore_run, arena_printf(&backups->arena,
+                                                         "restore %s --beside --topic " OWN_TOPIC,
+                                                         backups_first_in(location)));
     }
     if (exit != CLI_DONE)
         cluster_violation(p->c, "a deleted topic cannot be restored: %s", p->output);

@@ -150,7 +150,7 @@ def test_backups() -> None:
         saved = {"old": None, "new": 2027}
         for flags, where in ((), after), (EDITION, after), (EDITION, before):
             with SiteNode(*OPTIONAL, *flags) as n:
-                n.command("restore", where)
+                assert "The cluster is held" in n.command("restore", where).stderr
                 assert edition_of(n) == 2027 and editions(n) == (saved if where == after else {"old": None})
                 apply(n, contract("plain"), contract("later"))
                 assert (editions(n)["plain"], editions(n)["later"]) == (None, 2027), (flags, where)

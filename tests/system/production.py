@@ -214,7 +214,7 @@ def test_long_changes_outlast_restarts_replacements_and_restores():
         root = "--server https://broker-5:9192 --ca new/ca.crt --token-file new/admin.token"
         wait(lambda: m.type(f"writ node list {root}").count("active") == 3, PATIENCE_S)
         assert m.get(5, "/v1/topics", ca="new/ca.crt") == 401 and not re.search("enable.*timer", (m.of(5) / "systemctl.log").read_text())
-        m.type(f"writ restore /mnt/backup/writ {root}")
+        m.type(f"writ restore /mnt/backup/writ {root} && writ restore --open {root}")
         assert state("broker-5", "new") == changed
 
 

@@ -1,6 +1,9 @@
 #include "decide/restore/decide_hold.h"
 
 #include "catalogue/access/disclosure.h"
+#include "catalogue/access/tokens.h"
+#include "catalogue/access/users.h"
+#include "catalogue/restore/view_hold.h"
 #include "catalogue/standby/site_rows.h"
 #include "catalogue/values.h"
 #include "decide/decide_level.h"
@@ -42,6 +45,8 @@ static void set_scope(struct plan *p, enum view_restore kind,
 {
     struct view_hold h = p->v->hold;
     size_t i = find_restore(&h, mark);
+    if (view_hold_protects(p->v))
+        return; /* everything is held, and is_restored needs the row's revision */
     if (kind == RESTORE_ALONE) {
         h.cluster = scope;
     } else if (i == HOLD_RESTORES_MAX) {
@@ -68,13 +73,13 @@ bool hold_begin_restore(struct plan *p, enum view_restore kind, uint64_t restore
             HOLD_RESTORES_MAX);
         return false;
     }
-    if (p->r->restore.holds && !plan_needs(p, FEATURE_HOLD))
+    bool holds = p->r->restore.holds ||
+                 (kind == RESTORE_ALONE && edition_has(v->edition, EDITION_HOLDS_RESTORE));
+    if (holds && !plan_needs(p, FEATURE_HOLD))
         return false;
     /* A standby copies the restored topics and the hold, but does not know of the restore. */
     bool protects_standby = view_has_partner(v) && view_allows(v, FEATURE_HOLD);
-    enum hold_scope scope = p->r->restore.holds ? HOLD_ALL
-                            : protects_standby  ? HOLD_REFUSING
-                                                : HOLD_NOTHING;
+    enum hold_scope scope = holds ? HOLD_ALL : protects_standby ? HOLD_REFUSING : HOLD_NOTHING;
     if (scope > scope_of_restore(v, kind, mark))
         set_scope(p, kind, mark, scope);
     return true;
@@ -126,4 +131,89 @@ void hold_open(struct plan *p)
                     "a restore is in progress: finish it, or end it with writ restore --give-up");
     else if (hold_exists(&p->v->hold))
         put_hold(p, (struct view_hold){0});
+}
+
+/* ---- Restored credentials ---- */
+
+/* A restored row is written after the hold has begun, but has an earlier time. */
+static bool is_restored(struct plan *p, uint64_t rev, int64_t time_ms)
+{
+    struct row hold = meta_row(META_KEY_HOLD, 0, SLICE_NULL);
+    return rev >= rows_rev(&p->c->rows, &hold) && time_ms < p->v->hold.since_ms;
+}
+
+static bool has_restored_token(struct plan *p)
+{
+    const struct view_token *t = view_token_by_name(p->v, slice_str(p->r->caller.token));
+    struct row row = row_new(TABLE_ACCESS_TOKEN);
+    row.cell[ACCESS_TOKEN_NAME].b = slice_str(p->r->caller.token);
+    return !t || is_restored(p, rows_rev(&p->c->rows, &row), t->created_ms);
+}
+
+static bool has_restored_password(struct plan *p)
+{
+    bool has_password = false;
+    for (int hash = SCRAM_SHA_256; hash <= SCRAM_SHA_512; hash++) {
+        const struct view_credential *c =
+            view_credential(p->v, caller_principal(&p->r->caller), (enum scram_hash)hash);
+        if (c && is_restored(p, c->rev, c->updated_ms))
+            return true;
+        has_password |= c != NULL;
+    }
+    return !has_password;
+}
+
+static bool has_restored_credential(struct plan *p)
+{
+    switch (p->r->caller.via) {
+    case CALLER_NAMED_TOKEN:
+        return has_restored_token(p);
+    case CALLER_SCRAM_SHA_256:
+    case CALLER_SCRAM_SHA_512:
+    case CALLER_PLAIN:
+        return has_restored_password(p);
+    case CALLER_OAUTH:
+    case CALLER_CERTIFICATE:
+        return true; /* their permissions come from restored Grants */
+    case CALLER_LISTENER:
+    case CALLER_TOKEN:
+    case CALLER_SOCKET:
+    case CALLER_NODE:
+        break;
+    }
+    return false;
+}
+
+/* These requests only record what has happened, or are a part of logging in, reading or writing. */
+static bool is_bookkeeping(const struct request *r)
+{
+    switch (r->kind) {
+    case REQUEST_RESTORE:
+        return r->restore.step == RESTORE_STEP_SAVED;
+    case REQUEST_AUDIT_READ:
+    case REQUEST_RECORDS_READ:
+    case REQUEST_PERSONAL_READ:
+    case REQUEST_GROUP_RESET:
+    case REQUEST_GROUPS_DELETED:
+    case REQUEST_UNUSED_DELETED:
+    case REQUEST_TRANSACTION_ABORTED:
+    case REQUEST_SESSION_END:
+    case REQUEST_LINK_USE:
+    case REQUEST_PRODUCER_IDS:
+    case REQUEST_GROUPS_TOPIC:
+        return true;
+    default:
+        return false;
+    }
+}
+
+void hold_guard(struct plan *p)
+{
+    if (!view_hold_protects(p->v) || p->r->dry_run || is_bookkeeping(p->r) ||
+        !has_restored_credential(p))
+        return;
+    document_errors_free(&p->out->violations);
+    outcome_set(p->out, ERR_CONFLICT, "restore.held",
+                "the cluster is held after a restore, and this credential may have been revoked "
+                "since the backup: use the admin token until writ restore --open");
 }

@@ -13,6 +13,7 @@
 #include "broker/partitions/unfinished.h"
 
 #include "base/log.h"
+#include "catalogue/restore/view_hold.h"
 
 int64_t start_told(const struct partition *p)
 {
@@ -117,7 +118,7 @@ void start_retain(struct broker *b)
                 int64_t offset =
                     unfinished_limit_start(b, p, plog_retention_look(b->store, p->log, b->now_ms));
                 int64_t stable = partition_stable_offset(p); /* an open transaction stays whole */
-                if (!link_suspends_retention(t->view->link))
+                if (!view_suspends_retention(b->view, t->view))
                     start_wish(b, p, offset < stable ? offset : stable);
                 start_wish(b, p, start_cut(p));
             }

@@ -17,7 +17,7 @@ static int begin(struct restore *r)
     json_begin_object(&w);
     json_member_cstr(&w, "backup", r->m.id);
     json_member_bool(&w, "clients_stay", r->beside);
-    if (cli_flag(r->c, "hold")) /* earlier releases reject the member */
+    if (cli_flag(r->c, "hold") || restore_ends_held(r)) /* earlier releases reject the member */
         json_member_bool(&w, "hold", true);
     json_end_object(&w);
     int exit = answer_get(r->c, "POST", "/v1/restore", &body, &a);
@@ -128,8 +128,11 @@ static int finish(struct restore *r, int exit)
         exit = restore_import_erasures(r);
     if (exit == 0 && ended == 0)
         tell_done(r);
-    if (ended == 0 && !r->dry_run && !stays_open)
-        (void)restore_hold_tell(r->c);
+    if (ended == 0 && !r->dry_run && !stays_open && restore_hold_tell(r->c) && restore_ends_held(r))
+        (void)fputs(
+            "Until then, retention pauses, and restored users and tokens can change "
+            "nothing. writ restore --open --dry-run lists what will expire or has no mask.\n",
+            stderr);
     if (exit == 0 && r->failures > 0)
         exit = cli_fail(r->unreachable == r->failures ? CLI_UNREACHABLE : CLI_REFUSED,
                         "the restore is incomplete: %zu %s named above %s be restored", r->failures,
@@ -182,7 +185,6 @@ static int restore_all(struct restore *r)
         (struct archive_selection){.topic = cli_value(r->c, "topic") != NULL ? is_selected : NULL,
                                    .arg = r->c,
                                    .no_permissions = cli_flag(r->c, "no-permissions")};
-    kept_tell_successors(r->l.place, r->c->argument[0]);
     int exit = kept_select(&r->m, r->c);
     if (exit == 0)
         exit = restore_check(r);
@@ -230,6 +232,7 @@ static int read_manifest(struct restore *r, const char *where)
 int restore_run(struct cli *c)
 {
     struct restore r = {.c = c, .beside = cli_flag(c, "beside"), .dry_run = cli_flag(c, "dry-run")};
+    struct arena names;
     struct err err;
     if (cli_flag(c, "open"))
         return restore_hold_open(c);
@@ -241,11 +244,17 @@ int restore_run(struct cli *c)
         return give_up(c);
     if (c->arguments_n == 0)
         return cli_usage(c, "name the directory or bucket of the backup");
-    if (place_open_when_free(c, c->argument[0], &r.l.place, &err) != 0)
+    arena_init(&names, 0);
+    bool names_first = restore_names_first(c, &names);
+    if (place_open_when_free(c, c->argument[0], &r.l.place, &err) != 0) {
+        arena_free(&names);
         return cli_fail(err.code == ERR_INVALID ? CLI_USAGE : CLI_REFUSED, "%s", err.msg);
+    }
     manifest_init(&r.m);
     map_init(&r.removed, 0);
     int exit = read_manifest(&r, c->argument[0]);
+    if (exit == 0 && !names_first)
+        exit = restore_check_successors(&r);
     if (exit == 0 && cli_value(c, "token-out") != NULL)
         exit = secrets_restore(r.l.place, &r.m, c);
     else if (exit == 0)
@@ -262,5 +271,6 @@ int restore_run(struct cli *c)
     mem_free(r.added);
     bytes_free(&r.held_others);
     bytes_free(&r.l.data);
+    arena_free(&names);
     return exit;
 }

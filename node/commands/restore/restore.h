@@ -5,6 +5,7 @@
 #include "commands/backup/histories.h"
 #include "commands/backup/saved.h"
 #include "commands/restore/load.h"
+#include "policy/edition.h"
 
 /* The restore state of a topic in the manifest. */
 enum restore_topic {
@@ -19,10 +20,11 @@ enum restore_topic {
 struct restore {
     struct cli *c;
     bool beside, dry_run;
-    bool older_cluster; /* it cannot hold partitions for a refill */
-    bool imports_last;  /* restore_imports_last */
-    bool half_loaded;   /* a topic created by this restore lacks records that a rerun can add */
-    bool was_ended;     /* by another command */
+    enum edition edition; /* the cluster's or the backup's, whichever is later */
+    bool older_cluster;   /* it cannot hold partitions for a refill */
+    bool imports_last;    /* restore_imports_last */
+    bool half_loaded;     /* a topic created by this restore lacks records that a rerun can add */
+    bool was_ended;       /* by another command */
     struct load l;
     struct reach reach;
     struct manifest m;
@@ -46,6 +48,20 @@ struct restore {
 /* restore_check.c: runs all checks that are possible before anything is changed, and applies the
  * options to the archive. */
 int restore_check(struct restore *r);
+
+/* Whether the edition makes this restore end held, as with --hold. */
+static inline bool restore_ends_held(const struct restore *r)
+{
+    return !r->beside && edition_has(r->edition, EDITION_HOLDS_RESTORE);
+}
+
+/* restore_location.c */
+/* If the argument is LOCATION/successor-0, the location's first backup, replaces it with LOCATION
+ * and returns true. The new argument is allocated in `a`. */
+bool restore_names_first(struct cli *c, struct arena *a);
+/* Names the location's successors. Fails if the edition of the cluster or of any of the backups
+ * requires the choice of one. */
+int restore_check_successors(struct restore *r);
 
 /* restore_histories.c */
 /* Whether the histories show that the last offset which the partition and the backup have in common

@@ -4,6 +4,7 @@
 #include "commands/restore/restore.h"
 
 #include "base/codec.h"
+#include "commands/restore/restore_hold.h"
 
 #include <fnmatch.h>
 
@@ -170,9 +171,10 @@ static void check_retention(struct restore *r)
                       "To release them, apply their contracts again or set retention.ms.\n");
     else if (n > 0)
         (void)fprintf(stderr,
-                      "Retention will delete the expired records of %zu %s within minutes of the "
-                      "restore. --hold-retention keeps them.\n",
-                      n, n == 1 ? "topic" : "topics");
+                      "Retention will delete the expired records of %zu %s within minutes of %s. "
+                      "--hold-retention keeps them.\n",
+                      n, n == 1 ? "topic" : "topics",
+                      restore_ends_held(r) ? "writ restore --open" : "the restore");
 }
 
 int restore_check(struct restore *r)
@@ -193,6 +195,8 @@ int restore_check(struct restore *r)
         exit = parts_fail(&err);
     if (exit == 0)
         exit = ask_cluster(r, &governance);
+    if (exit == 0)
+        exit = restore_ask_edition(r->c, &r->edition);
     if (exit != 0)
         return exit;
     int64_t since_ms = 0;
@@ -203,6 +207,8 @@ int restore_check(struct restore *r)
     if (rc != 0 || saved_try(&r->saved, r->l.place, &r->m, &r->selection, governance, &err) != 0 ||
         saved_add_masks(&r->saved, &err) != 0)
         return parts_fail(&err);
+    if (r->saved.view->edition > r->edition)
+        r->edition = r->saved.view->edition;
     exit = check_patterns(r);
     if (exit == 0)
         exit = check_nodes(r);

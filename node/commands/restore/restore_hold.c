@@ -1,14 +1,139 @@
 #include "commands/restore/restore_hold.h"
 
+#include "base/codec.h"
+#include "catalogue/masks/view_personal.h"
+#include "cli/edition_choice.h"
 #include "commands/backup/backup.h"
 #include "commands/restore/restore.h"
+#include "decide/restore/archive_trial.h"
+
+int restore_ask_edition(const struct cli *c, enum edition *out)
+{
+    struct answer a = {0};
+    int exit = answer_get(c, "GET", "/v1/cluster", NULL, &a);
+    *out = cli_edition_of(a.json);
+    answer_free(&a);
+    return exit;
+}
+
+/* ---- What opening the cluster affects ---- */
+
+static bool tell_unmasked(const struct view *v, const struct view_topic *t)
+{
+    const char *why = view_would_not_mask(v, t->contract) ? "access control is off"
+                      : contract_has_personal_data(t->contract) && !contract_masks(t->contract)
+                          ? "its contract does not have personal.mode: mask"
+                          : NULL;
+    if (why != NULL)
+        (void)printf("No mask: %.*s has personal data, and %s.\n", SLICE_FMT(t->name), why);
+    return why != NULL;
+}
+
+/* Whether the partition begins with a record from before that time. */
+static int has_expired(struct kafka *k, struct slice topic, int32_t partition, int64_t time_ms,
+                       bool *out, struct err *err)
+{
+    int64_t first = -1, kept = -1;
+    int rc = kafka_offset(k, topic, partition, 0, &first, err);
+    if (rc == 0 && first >= 0)
+        rc = kafka_offset(k, topic, partition, time_ms, &kept, err);
+    *out = rc == 0 && kept != first;
+    return rc;
+}
+
+static bool tell_expired(struct kafka *k, const struct view_topic *t)
+{
+    int64_t time_ms = t->retention_ms < 0 ? 0 : clock_now_ms() - t->retention_ms;
+    char retention[TIME_TEXT_SIZE];
+    bool expires = false;
+    struct err err;
+    int rc = 0;
+    if (time_ms <= 0 || t->cleanup == CLEANUP_COMPACT)
+        return false;
+    for (int32_t i = 0; i < t->partitions_n && rc == 0 && !expires; i++)
+        rc = has_expired(k, t->name, i, time_ms, &expires, &err);
+    duration_text(t->retention_ms, retention);
+    if (rc != 0)
+        (void)printf("May expire: %.*s has a retention of %s, and could not be checked: %s.\n",
+                     SLICE_FMT(t->name), retention, err.msg);
+    else if (expires)
+        (void)printf("Will expire: %.*s has records that are older than its retention of %s.\n",
+                     SLICE_FMT(t->name), retention);
+    return rc != 0 || expires;
+}
+
+static int tell_topics(const struct cli *c, const struct view *v)
+{
+    struct kafka k = {0};
+    struct err err;
+    size_t n = 0;
+    int exit = kafka_open(&k, cli_nodes(c));
+    k.backs_up = true;
+    if (exit == 0 && kafka_metadata(&k, true, &err) != 0)
+        exit = parts_fail(&err);
+    for (size_t i = 0; i < v->topics_n && exit == 0; i++) {
+        const struct view_topic *t = view_topic_at(v, i);
+        n += !t->internal && tell_expired(&k, t);
+        n += tell_unmasked(v, t);
+    }
+    if (exit == 0 && n == 0)
+        (void)puts("No records have expired, and all declared personal data is masked.");
+    kafka_close(&k);
+    return exit;
+}
+
+static void ignore_response(void *arg, struct slice response)
+{
+    (void)arg;
+    (void)response;
+}
+
+/* Reads the current catalogue, which the operator may have changed since the restore. */
+static int tell_effects(const struct cli *c)
+{
+    struct answer a = {0};
+    struct archive *archive = NULL;
+    const struct view *v = NULL;
+    struct err err;
+    int exit = answer_get(c, "GET", "/v1/restore/catalogue", NULL, &a);
+    if (exit == 0 && (archive_open(bytes_slice(&a.body), clock_now_ms(), &archive, &err) != 0 ||
+                      archive_try(archive, &(struct archive_selection){.no_permissions = true},
+                                  GOVERNANCE_ON, ignore_response, NULL, &v, &err) != 0))
+        exit = parts_fail(&err);
+    if (exit == 0)
+        exit = tell_topics(c, v);
+    if (v != NULL)
+        view_unref(v);
+    archive_free(archive);
+    answer_free(&a);
+    return exit;
+}
+
+/* ---- The hold ---- */
+
+/* Whether the whole cluster is known to be held under an edition. */
+static bool is_protected(const struct cli *c)
+{
+    struct answer a = {0};
+    enum edition edition;
+    bool is_held = answer_any(c, "GET", "/v1/restore/hold", NULL, &a) == 0 &&
+                   strcmp(answer_text(a.json, "cluster"), "all") == 0;
+    answer_free(&a);
+    return is_held && restore_ask_edition(c, &edition) == 0 &&
+           edition_has(edition, EDITION_HOLDS_RESTORE);
+}
 
 int restore_hold_open(const struct cli *c)
 {
     struct answer a = {0};
     if (c->arguments_n > 0 || cli_flag(c, "hold") || cli_flag(c, "give-up") ||
-        cli_flag(c, "dry-run") || cli_flag(c, "beside") || cli_value(c, "topic") != NULL)
-        return cli_usage(c, "--open opens everything that is held, and takes no backup or options");
+        cli_flag(c, "beside") || cli_value(c, "topic") != NULL)
+        return cli_usage(c, "--open opens everything that is held, and takes no backup, and no "
+                            "option but --dry-run");
+    if (cli_flag(c, "dry-run"))
+        return tell_effects(c);
+    if (is_protected(c) && tell_effects(c) != 0) /* its failure must not keep a cluster closed */
+        (void)fputs("Warning: what will expire or has no mask could not be listed.\n", stderr);
     int exit = answer_get(c, "DELETE", "/v1/restore/hold", NULL, &a);
     if (exit == 0)
         (void)puts(cJSON_IsTrue(cJSON_GetObjectItemCaseSensitive(a.json, "was_held"))

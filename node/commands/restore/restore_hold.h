@@ -2,11 +2,13 @@
 #ifndef COMMANDS_RESTORE_HOLD_H
 #define COMMANDS_RESTORE_HOLD_H
 
-#include <stdbool.h>
+#include "policy/edition.h"
 
 struct cli;
 int restore_hold_open(const struct cli *c); /* returns an exit code */
 /* After a restore has ended. Returns whether anything is held. */
 bool restore_hold_tell(const struct cli *c);
+/* The cluster's edition. Returns an exit code. */
+int restore_ask_edition(const struct cli *c, enum edition *out);
 
 #endif

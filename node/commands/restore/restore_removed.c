@@ -5,6 +5,7 @@
 #include "audit/terms.h"
 #include "base/codec.h"
 #include "base/minmax.h"
+#include "catalogue/access/tokens.h"
 #include "cli/internal.h"
 
 #include <string.h>
@@ -17,6 +18,7 @@ static const struct removable {
     {ARCHIVE_USER, "credential", "users"},
     {"Grant", "document", "grants"},
     {"Producer", "producer", "producers"},
+    {ARCHIVE_TOKEN, "access_token", "tokens"},
 };
 enum { REMOVABLES = sizeof removables / sizeof *removables };
 
@@ -28,6 +30,10 @@ static int64_t permission_updated_ms(const struct view *v, const char *kind, str
     if (document_kind_parse(slice_str(kind), &document)) {
         const struct view_document *d = view_document_by_name(v, document, name);
         return d != NULL ? d->updated_ms : -1;
+    }
+    if (strcmp(kind, ARCHIVE_TOKEN) == 0) {
+        const struct view_token *t = view_token_by_name(v, name);
+        return t != NULL && !view_token_is_revoked(t) ? t->created_ms : -1;
     }
     for (int hash = SCRAM_SHA_256; hash <= SCRAM_SHA_512; hash++) {
         const struct view_credential *c = view_credential(v, name, (enum scram_hash)hash);
@@ -57,6 +63,20 @@ static void note_removal(struct restore *r, const char *kind, struct slice name,
     }
 }
 
+/* The catalogue remembers a revoked token only until it needs the name or the room. */
+static void note_revocations(struct restore *r, const cJSON *entry, int64_t time_ms)
+{
+    struct slice token = slice_str(answer_text(entry, "target"));
+    const cJSON *item;
+    if (strcmp(answer_text(entry, "action"), "token.revoke") == 0 && slice_take(&token, "Token/"))
+        note_removal(r, ARCHIVE_TOKEN, token, time_ms);
+    cJSON_ArrayForEach(item, output_member(entry, "detail.revoked_tokens"))
+    {
+        if (cJSON_IsString(item))
+            note_removal(r, ARCHIVE_TOKEN, slice_str(item->valuestring), time_ms);
+    }
+}
+
 static void note_removals(struct restore *r, const cJSON *entry, bool *has_lost)
 {
     const char *action = answer_text(entry, "action");
@@ -69,6 +89,8 @@ static void note_removals(struct restore *r, const cJSON *entry, bool *has_lost)
         return;
     *has_lost |=
         strcmp(action, AUDIT_ACTION_RECOVER) == 0 || strcmp(action, AUDIT_ACTION_FAILOVER) == 0;
+    if (edition_has(r->edition, EDITION_KEEPS_REMOVED))
+        note_revocations(r, entry, ms);
     cJSON_ArrayForEach(item, output_member(entry, "detail.changes"))
     {
         if (strcmp(answer_text(item, "action"), "delete") == 0)
@@ -111,35 +133,38 @@ static int read_removals(struct restore *r, bool *has_lost)
     return exit;
 }
 
-static bool has_removables(const struct view *v)
+static bool has_removables(const struct restore *r)
 {
+    const struct view *v = r->saved.view;
     size_t from;
-    return view_credentials_n(v) > 0 || view_documents_of(v, DOCUMENT_GRANT, &from) > 0 ||
+    return (v->tokens_n > 0 && edition_has(r->edition, EDITION_KEEPS_REMOVED)) ||
+           view_credentials_n(v) > 0 || view_documents_of(v, DOCUMENT_GRANT, &from) > 0 ||
            view_documents_of(v, DOCUMENT_PRODUCER, &from) > 0;
 }
 
-/* In a cluster that has lost nothing, undoing deletions is all that a plain --beside can be for. */
+/* Without an edition, a plain --beside undoes the deletions of a cluster that has lost nothing. */
 int restore_find_removed(struct restore *r)
 {
     if (!r->beside || r->selection.topic != NULL || cli_flag(r->c, "with-removed") ||
-        !has_removables(r->saved.view))
+        !has_removables(r))
         return 0;
-    bool repairs = !slice_eq_str(r->l.k.metadata->cluster_id, r->m.cluster_id) ||
-                   cli_value(r->c, "erasures") != NULL || cli_flag(r->c, "secrets");
-    int exit = read_removals(r, &repairs);
+    bool keeps = edition_has(r->edition, EDITION_KEEPS_REMOVED) ||
+                 !slice_eq_str(r->l.k.metadata->cluster_id, r->m.cluster_id) ||
+                 cli_value(r->c, "erasures") != NULL || cli_flag(r->c, "secrets");
+    int exit = read_removals(r, &keeps);
     if (exit != 0)
         return cli_fail((enum cli_exit)exit,
                         "without the audit log, removed permissions cannot be told from lost ones; "
                         "--with-removed restores both, and --topic '*' neither");
-    if (!repairs)
+    if (!keeps)
         map_free(&r->removed);
     for (struct map_iter it = {0}; map_next(&r->removed, &it);) {
         struct answer a = {0};
-        if (answer_any(r->c, "GET", it.value, NULL, &a) != 0 || a.status != 200)
-            (void)fprintf(stderr,
-                          "Left out: %.*s: it was removed after the backup; --with-removed "
-                          "restores it.\n",
-                          SLICE_FMT(it.key));
+        struct slice key = it.key;
+        bool is_token = slice_take(&key, ARCHIVE_TOKEN " ");
+        if (is_token || answer_any(r->c, "GET", it.value, NULL, &a) != 0 || a.status != 200)
+            (void)fprintf(stderr, "Left out: %.*s: it was removed after the backup%s.\n",
+                          SLICE_FMT(it.key), is_token ? "" : "; --with-removed restores it");
         answer_free(&a);
     }
     return 0;

@@ -6,6 +6,7 @@
 #include "base/codec.h"
 #include "base/log.h"
 #include "base/minmax.h"
+#include "catalogue/restore/view_hold.h"
 
 enum {
     CALL_TIMEOUT_MS = 10000,
@@ -342,7 +343,7 @@ int64_t object_removal_step(struct broker *b, struct object_keeper *k)
                     (!k->sweeping && object_sweep_is_settled(k->index))))
         return object_erase_step(b, k, erasure);
     /* After a resync, the link has yet to copy the records that name the objects. */
-    if (!erasure && link_suspends_retention(owner->link))
+    if (!erasure && view_suspends_retention(b->view, owner))
         return suspend_sweeps(b, k);
     return sweep_step(b, k, owner);
 }

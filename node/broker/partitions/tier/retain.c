@@ -8,6 +8,7 @@
 #include "broker/partitions/unfinished.h"
 
 #include "base/minmax.h"
+#include "catalogue/restore/view_hold.h"
 #include "policy/contract.h"
 
 /* While an unfinished record is only in the tier, or has expired, all records wait with it. */
@@ -24,7 +25,7 @@ void tier_retain(struct broker *b, struct tier_leader *l)
     struct partition *p = l->partition;
     const struct view_topic *t = p->topic->view;
     bool originates = site_originates(&b->view->site);
-    bool keeps_all = !originates || link_suspends_retention(t->link);
+    bool keeps_all = !originates || view_suspends_retention(b->view, t);
     int64_t keep_ms = keeps_all ? -1 : time_to_keep(b, p);
     int64_t keep_bytes = keeps_all ? -1 : t->retention_bytes;
     int64_t base = tier_upload_base(l), local = plog_start_wanted(p->log);

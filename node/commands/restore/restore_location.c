@@ -1,0 +1,109 @@
+/* Chooses among the backups of one location: the first one, and its successors. */
+#include "commands/restore/restore.h"
+
+#include "base/codec.h"
+#include "commands/backup/kept.h"
+#include "commands/restore/restore_hold.h"
+
+#include <string.h>
+
+static struct slice without_slashes(struct slice path)
+{
+    while (path.n > 0 && path.p[path.n - 1] == '/')
+        path.n--;
+    return path;
+}
+
+bool restore_names_first(struct cli *c, struct arena *a)
+{
+    struct slice path = without_slashes(slice_str(c->argument[0]));
+    struct slice end = slice_str(arena_printf(a, "/" KEPT_SUCCESSOR, 0));
+    if (path.n <= end.n || !slice_eq(slice_from(path, path.n - end.n), end))
+        return false;
+    c->argument[0] = arena_strdup(a, slice_of(path.p, path.n - end.n));
+    return true;
+}
+
+/* A damaged catalogue states no edition. */
+static bool needs_choice(struct place *place, const char *directory, struct manifest *m)
+{
+    struct bytes text = {0};
+    struct json_doc doc = {0};
+    struct err ignored;
+    enum edition edition = EDITION_NONE;
+    if (place_get_known(place, arena_printf(&m->arena, "%s%s", directory, m->catalogue.name),
+                        m->catalogue.size_bytes, m->catalogue.sha256, &text, &ignored) == 0 &&
+        json_parse(&doc, bytes_slice(&text), NULL, NULL) == 0 &&
+        json_get(&doc, 0, "edition") != JSON_NONE)
+        (void)edition_parse(json_raw(&doc, json_get(&doc, 0, "edition")), &edition);
+    json_free(&doc);
+    bytes_free(&text);
+    return edition_has(edition, EDITION_RESTORES_NAMED_BACKUP);
+}
+
+/* Appends a space and the word, quoted for a shell if necessary. */
+static void add_word(struct bytes *out, const char *word)
+{
+    bool is_plain = *word != '\0' && word[strspn(word, "abcdefghijklmnopqrstuvwxyz"
+                                                       "ABCDEFGHIJKLMNOPQRSTUVWXYZ"
+                                                       "0123456789/.,:=@+_-")] == '\0';
+    bytes_add_str(out, is_plain ? " " : " '");
+    for (; *word != '\0'; word++)
+        if (*word == '\'')
+            bytes_add_str(out, "'\\''");
+        else
+            bytes_add_u8(out, (uint8_t)*word);
+    bytes_add_str(out, is_plain ? "" : "'");
+}
+
+static void add_command(struct bytes *out, const struct cli *c, int number, struct manifest *m)
+{
+    bytes_printf(out, "  As of %s%s:\n    writ restore", TIME_TEXT(m->finished_ms),
+                 number == 0 ? ", with the records that a later cluster may have lost" : "");
+    add_word(out, arena_printf(&m->arena, "%.*s/" KEPT_SUCCESSOR,
+                               SLICE_FMT(without_slashes(slice_str(c->argument[0]))), number));
+    for (size_t i = 0; i < c->given_n; i++) {
+        bytes_printf(out, " --%s", c->given[i].option->name);
+        if (c->given[i].option->value != NULL)
+            add_word(out, c->given[i].value);
+    }
+    bytes_add_u8(out, '\n');
+}
+
+int restore_check_successors(struct restore *r)
+{
+    struct bytes commands = {0};
+    bool must_choose = false;
+    int rc = 0, found = 0, exit = 0;
+    add_command(&commands, r->c, 0, &r->m);
+    while (rc == 0 && found < KEPT_SUCCESSORS_MAX) {
+        struct manifest m;
+        struct err ignored;
+        manifest_init(&m);
+        const char *directory = arena_printf(&m.arena, KEPT_SUCCESSOR "/", found + 1);
+        rc = manifest_read(r->l.place, arena_printf(&m.arena, "%s" MANIFEST_DONE, directory), &m,
+                           &ignored);
+        if (rc == 0) {
+            must_choose = must_choose || needs_choice(r->l.place, directory, &m);
+            add_command(&commands, r->c, ++found, &m);
+        }
+        manifest_free(&m);
+    }
+    bool has_cluster = cli_value(r->c, "token-out") == NULL;
+    enum edition edition = EDITION_NONE;
+    if (found > 0 && !must_choose && has_cluster)
+        exit = restore_ask_edition(r->c, &edition);
+    if (found > 0 && exit == 0 &&
+        (must_choose || edition_has(edition, EDITION_RESTORES_NAMED_BACKUP) ||
+         needs_choice(r->l.place, "", &r->m))) {
+        exit = cli_fail(CLI_REFUSED,
+                        "%s has %d backups, because its cluster was recovered, restored or "
+                        "replaced. Nothing was changed; name one of them",
+                        r->c->argument[0], found + 1);
+        (void)fputs(bytes_cstr(&commands), stderr);
+    } else if (found > 0 && exit == 0 && has_cluster) {
+        (void)kept_tell_successors(r->l.place, r->c->argument[0]);
+    }
+    bytes_free(&commands);
+    return exit;
+}
