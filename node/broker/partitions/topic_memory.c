@@ -27,6 +27,7 @@ void topic_memory_init(struct broker *b)
         share_new(b->account, "once-memory", ids ? (int64_t)ids : BROKER_ONCE_MEMORY_BYTES);
     all->signatures =
         share_new(b->account, "replay-memory", (int64_t)b->config.replay_memory_bytes);
+    share_set_quiet(all->once.budget.share); /* its own alarm names the largest topic */
     share_nest(all->once.budget.share, b->memory, 1);
     share_nest(all->signatures, b->memory, 1);
 }

@@ -138,6 +138,8 @@ static const char *asked_by(struct api *api, const struct view *view, const stru
                             .controller = 1};
     if (!strcmp(r->method, "DELETE") && !strcmp(r->path, "/v1/damage"))
         call.query = SLICE_LIT("scope=node&topic=t&partition=0&accept=loses-records");
+    if (!strcmp(r->path, "/v1/unused"))
+        call.query = SLICE_LIT("scope=node&principal=p&for=1d&accept=loses-offsets");
     if (!strcmp(r->operation, "getLinkHistories"))
         call.path = SLICE_LIT("/v1/links/site/histories");
     if (!strcmp(r->path, "/v1/audit/statement"))
@@ -148,7 +150,7 @@ static const char *asked_by(struct api *api, const struct view *view, const stru
     call.passed_on = strstr(r->path, "/v1/flows") || strstr(r->path, "/v1/asyncapi") ||
                      strstr(r->path, "/v1/activity") || strstr(r->path, "/v1/operations") ||
                      !strcmp(r->path, "/v1/erasures") || !strcmp(r->path, "/v1/findings") ||
-                     !strcmp(r->operation, "getLinkApplications");
+                     !strcmp(r->path, "/v1/usage") || !strcmp(r->operation, "getLinkApplications");
     struct api_outcome out;
     api_call(api, view, &call, &out);
     const char *operation = out.next == API_QUESTION ? out.question->operation : NULL;
