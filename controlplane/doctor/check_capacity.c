@@ -41,8 +41,7 @@ static void add_if_approaching(struct examination *e, const struct reported *r,
                   amount_text(e, limit, reported_int(r, "most")), forecast_text(e, r));
     const char *team = json_get_cstr(r->doc, 0, "largest_team", e->arena);
     if (limit == USAGE_DISK && *team)
-        entry->detail =
-            arena_printf(e->arena, "%s; the team with the most bytes is %s", entry->detail, team);
+        entry->usage = arena_printf(e->arena, "; the team with the most bytes is %s", team);
     entry->command = usage_row(limit)->command;
     entry->due_ms = left_ms >= 0 && left_ms < INT64_MAX / 2 ? e->now_ms + left_ms : 0;
 }
@@ -88,12 +87,13 @@ static bool is_reported_full(const struct reported *r, enum usage_limit limit)
 static void check_full_limits(struct examination *e)
 {
     for (struct reported r = {.list = "full_limits"}; reported_next(e, &r);) {
-        struct finding_entry *entry = entry_add(
-            e, slice_str(reported_text(e, &r, "name")), entry_node_cause(e, r.node),
-            "it is full on node %d, so its largest holder is refused: in the team %s, %s holds "
-            "%lld of %lld",
-            r.node, reported_text(e, &r, "team"), reported_text(e, &r, "holder"),
-            (long long)reported_int(&r, "held"), (long long)reported_int(&r, "most"));
+        struct finding_entry *entry =
+            entry_add(e, slice_str(reported_text(e, &r, "name")), entry_node_cause(e, r.node),
+                      "it is full on node %d, so its largest holder is refused", r.node);
+        entry->usage =
+            arena_printf(e->arena, ": in the team %s, %s holds %lld of %lld",
+                         reported_text(e, &r, "team"), reported_text(e, &r, "holder"),
+                         (long long)reported_int(&r, "held"), (long long)reported_int(&r, "most"));
         entry->command = "writ get teams -o json";
     }
 }

@@ -16,6 +16,7 @@ struct finding_entry {
     struct slice topic;          /* a topic that the entry names besides its object; may be empty */
     struct slice group;          /* likewise a group */
     const struct document *user; /* likewise a document that uses the topic; may be NULL */
+    const char *usage;           /* follows the detail for those who may see all teams; or NULL */
     int64_t due_ms; /* when it expires, or the estimated time at which a limit is reached; or 0 */
     const struct view_acceptance *acceptance; /* NULL: it is not accepted */
 };

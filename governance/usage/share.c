@@ -264,6 +264,12 @@ void share_add(struct share *s, struct holder *h, int64_t amount)
     holder_unref(h);
 }
 
+void share_forget_draws(struct share *s)
+{
+    for (; s; s = s->total)
+        s->overflow++;
+}
+
 /* ---- deciding ---- */
 
 static bool admits_entry(struct share *s, const struct holder *h, int64_t amount)

@@ -30,6 +30,9 @@ void share_nest(struct share *s, struct share *total, int64_t weight);
  * state must be accepted whatever the limit. */
 void share_add(struct share *s, struct holder *h, int64_t amount);
 
+/* Call after loading stored state, which would otherwise count as drawn by whoever came last. */
+void share_forget_draws(struct share *s);
+
 /* May the holder add a new entry of this size? Returns NULL if so, and otherwise the share that
  * refuses: `s` or a total. */
 struct share *share_refuses(struct share *s, struct holder *h, int64_t amount);

@@ -86,7 +86,9 @@ struct group_config {
     /* Has the topic been deleted in a way that can be undone? Its offsets do not expire meanwhile.
      * NULL: none has. */
     bool (*keeps)(const void *arg, struct slice topic);
-    const void *keeps_arg;
+    /* Might release 0.5.0, which loads only up to its limit, take the shard over? NULL: no. */
+    bool (*has_older_nodes)(const void *arg);
+    const void *keeps_arg; /* of both */
     /* Of members of the new protocol, who do not choose them. */
     int32_t consumer_session_timeout_ms;    /* 45 s */
     int32_t consumer_heartbeat_interval_ms; /* 5 s; some are asked to come sooner */

@@ -357,6 +357,7 @@ void memory_init(struct group_shard *s);
 void memory_free(struct group_shard *s);
 /* Assures running clients of some room beyond the present state and `bytes` more. */
 void table_assure(const struct group_shard *s, struct table *t, uint64_t bytes);
+bool table_is_crowded(const struct table *t, uint64_t bytes); /* beyond half of the reserve */
 /* May the holder add a new entry or, if it is NULL, may existing ones grow? Logs a refusal. */
 bool table_has_room(const struct group_shard *s, struct table *t, struct holder *holder,
                     uint64_t bytes);

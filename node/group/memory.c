@@ -60,6 +60,12 @@ void table_assure(const struct group_shard *s, struct table *t, uint64_t bytes)
     t->assured_bytes = share_used(t->share) + (int64_t)bytes;
 }
 
+bool table_is_crowded(const struct table *t, uint64_t bytes)
+{
+    int64_t limit = share_limit(t->share);
+    return share_used(t->share) + (int64_t)bytes > limit + limit / 8;
+}
+
 bool table_has_room(const struct group_shard *s, struct table *t, struct holder *holder,
                     uint64_t bytes)
 {
@@ -67,6 +73,9 @@ bool table_has_room(const struct group_shard *s, struct table *t, struct holder 
         return true;
     struct share *full = holder ? share_refuses(t->share, holder, (int64_t)bytes)
                                 : share_refuses_growth(t->share, (int64_t)bytes);
+    if (!full && table_is_crowded(t, bytes) && s->config.has_older_nodes &&
+        s->config.has_older_nodes(s->config.keeps_arg))
+        full = t->share;
     if (!full)
         table_assure(s, t, bytes);
     if (!full || (!holder && share_used(t->share) + (int64_t)bytes <= t->assured_bytes))

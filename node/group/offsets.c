@@ -116,9 +116,14 @@ static void commit_write(struct group *g, const struct group_commit *c)
     waiting_offsets_write(s);
 }
 
-static bool commit_has_room(struct group_shard *s, struct holder *creator,
+/* Offsets outlive their members, so the largest holder must not fill the reserves with them. */
+static bool commit_has_room(struct group_shard *s, const struct group *g, struct holder *holder,
                             const struct commit_need *need)
 {
+    struct holder *creator = g ? NULL : holder;
+    if (g && need->memory_bytes > 0 && table_is_crowded(&s->group_memory, 0) &&
+        share_largest(s->group_memory.share) == g->holder)
+        creator = g->holder;
     return write_has_room(s->store, need->record_bytes, GROUP_PENDING_COMMITS_MAX_BYTES) &&
            (need->memory_bytes == 0 ||
             table_has_room(s, &s->group_memory, creator,
@@ -145,7 +150,7 @@ void group_offset_commit(struct group_shard *s, const struct group_call *call,
         error = group_at_limit(WIRE_E_INVALID_COMMIT_OFFSET_SIZE, c->group_id,
                                "size of an offset commit", "the commit has too many bytes",
                                GROUP_PENDING_COMMITS_MAX_BYTES);
-    else if (!commit_has_room(s, g ? NULL : holder, &need))
+    else if (!commit_has_room(s, g, holder, &need))
         error = WIRE_E_COORDINATOR_NOT_AVAILABLE;
     else if (c->transactional && need.items_n > 0)
         error = waiting_offsets_add(s, c, holder);

@@ -124,6 +124,8 @@ void group_shard_loaded(struct group_shard *s, int64_t now_ms)
     waiting_offsets_loaded(s);
     table_assure(s, &s->group_memory, s->store->waiting_offsets.reserved_bytes);
     table_assure(s, &s->entry_memory, 0);
+    share_forget_draws(s->group_memory.share);
+    share_forget_draws(s->entry_memory.share);
     topics_gone_loaded(s);
 }
 

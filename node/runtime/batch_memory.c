@@ -19,7 +19,9 @@ void batch_memory_judge(struct batch_memory *m, struct admit_job *job,
                         struct admit_scratch *scratch)
 {
     size_t small_bytes = m->small_bytes;
-    if (admit_judge_within(job, scratch, small_bytes ? small_bytes : ADMIT_RECORDS_MAX_BYTES))
+    bool is_rebuilt = small_bytes && job->stored; /* which decompresses it without this limit */
+    if (!is_rebuilt &&
+        admit_judge_within(job, scratch, small_bytes ? small_bytes : ADMIT_RECORDS_MAX_BYTES))
         return;
     pthread_mutex_lock(&m->lock);
     while (m->large_n >= m->large_max)

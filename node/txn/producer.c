@@ -163,9 +163,10 @@ void txn_charge(struct txn_producers *t, int64_t producer_id, struct holder *h)
     }
 }
 
-void txn_forget_silent(struct txn_producers *t, const struct holder *h, int64_t now_ms)
+void txn_forget_silent(struct txn_producers *t, const struct holder *h, size_t kept, int64_t now_ms)
 {
-    for (struct producer *p = t->oldest, *next; p && now_ms - p->last_ms > TXN_RETRY_MS; p = next) {
+    for (struct producer *p = t->oldest, *next;
+         p && t->by_id.n > kept && now_ms - p->last_ms > TXN_RETRY_MS; p = next) {
         next = p->younger;
         if (!p->holder || p->holder == h) {
             drop(t, p);

@@ -22,7 +22,9 @@ struct share *txn_refuses(struct txn_producers *t, int64_t producer_id, struct h
 void txn_charge(struct txn_producers *t, int64_t producer_id, struct holder *h);
 /* The node no longer leads: forgets all holders. */
 void txn_resign(struct txn_producers *t);
-/* Forgets the producers of this holder, and those without one, that can no longer retry. */
-void txn_forget_silent(struct txn_producers *t, const struct holder *h, int64_t now_ms);
+/* While the table has more than `kept`, forgets the producers of this holder, and those without
+ * one, that can no longer retry. */
+void txn_forget_silent(struct txn_producers *t, const struct holder *h, size_t kept,
+                       int64_t now_ms);
 
 #endif

@@ -1,6 +1,7 @@
 /* GET /v1/findings. Nodes send each other their reports unfiltered, and the node that responds
  * applies the caller's permissions. */
 #include "api/findings/findings.h"
+#include "api/visible.h"
 
 #include "base/json_read.h"
 #include "base/json_write.h"
@@ -97,7 +98,10 @@ static void put_finding_entry(struct api_ctx *x, struct json_writer *w,
     json_begin_object(w);
     json_member_string(w, "name", e->name);
     json_member_text(w, "cause", e->cause);
-    json_member_cstr(w, "detail", e->detail);
+    json_member_cstr(w, "detail",
+                     e->usage && api_sees_all_usage(x)
+                         ? arena_printf(x->arena, "%s%s", e->detail, e->usage)
+                         : e->detail);
     json_member_cstr(w, "command", finding_entry_command(e, x->arena));
     json_member_time_if(w, "due_at", e->due_ms != 0, e->due_ms);
     json_end_object(w);

@@ -328,6 +328,12 @@ static bool keeps_topic(const void *arg, struct slice topic)
     return view_topic_kept(b->view, topic) != NULL;
 }
 
+static bool has_older_nodes(const void *arg)
+{
+    const struct broker *b = arg;
+    return !view_allows(b->view, FEATURE_HOLDERS);
+}
+
 void coordinator_begin(struct broker *b, struct coordinator *c)
 {
     struct group_config config = b->config.groups;
@@ -338,6 +344,7 @@ void coordinator_begin(struct broker *b, struct coordinator *c)
     config.seed = broker_random(b);
     config.time = &b->group_time;
     config.keeps = keeps_topic;
+    config.has_older_nodes = has_older_nodes;
     config.keeps_arg = b;
     config.account = b->account;
     config.memory = b->memory;

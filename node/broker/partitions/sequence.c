@@ -21,6 +21,9 @@
 
 #include <stdio.h>
 
+/* In place of TXN_PRODUCERS_KEPT. Only short-lived producers make a partition's table larger. */
+enum { PRODUCERS_KEPT_IF_SHORT = 256 };
+
 void sequence_put_off(const struct broker *b, struct partition *p, const struct wire_batch *batch,
                       int16_t error)
 {
@@ -303,7 +306,7 @@ void sequence_tick(struct broker *b)
             if (p)
                 txn_expire(p->producers, b->now_ms);
             if (p && is_short)
-                txn_forget_silent(p->producers, largest, b->now_ms);
+                txn_forget_silent(p->producers, largest, PRODUCERS_KEPT_IF_SHORT, b->now_ms);
             if (p && p->outcomes)
                 txn_outcomes_expire(p->outcomes, b->now_ms);
         }

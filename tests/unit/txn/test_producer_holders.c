@@ -112,9 +112,10 @@ static void test_the_memory_of_the_node_is_shared(void **state)
     txn_rejected_in(n.t, &(struct txn_batch){1000, 0, 0, 1}, 0, 0);
     txn_charge(n.t, 1000, n.ads);
     assert_int_equal(txn_producers_count(n.t), 17);
-    txn_forget_silent(n.t, n.ads, TXN_RETRY_MS);
+    txn_forget_silent(n.t, n.ads, 0, TXN_RETRY_MS);
+    txn_forget_silent(n.t, n.ads, 17, TXN_RETRY_MS + 1);
     assert_all_remembered(&n);
-    txn_forget_silent(n.t, n.ads, TXN_RETRY_MS + 1);
+    txn_forget_silent(n.t, n.ads, 0, TXN_RETRY_MS + 1);
     assert_int_equal(txn_producers_count(n.t), 2);
     node_close(&n);
 }

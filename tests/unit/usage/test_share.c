@@ -82,6 +82,16 @@ static void the_largest_gives_way(void **state)
     assert_int_equal(fill(f, "ads/job", 5000), 180);
 }
 
+static void loaded_state_is_not_drawn(void **state)
+{
+    struct fixture *f = *state;
+    add(f, "ads/job", LIMIT);
+    add(f, "shop/api", RESERVE * 3 / 4);
+    assert_int_equal(fill(f, "shop/api", 10), 0);
+    share_forget_draws(f->share);
+    assert_int_equal(fill(f, "shop/api", 10), 10);
+}
+
 static void a_quiet_share_is_not_reported(void **state)
 {
     struct fixture *f = *state;
@@ -177,6 +187,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         CASE(the_largest_gives_way),
+        CASE(loaded_state_is_not_drawn),
         CASE(a_quiet_share_is_not_reported),
         CASE(further_careless_teams_leave_a_reserve),
         CASE(a_team_does_not_hide_behind_many_principals),

@@ -114,6 +114,26 @@ static void test_the_largest_holder_gives_way(void **state)
     }
 }
 
+static void test_existing_groups_do_not_take_the_reserves(void **state)
+{
+    (void)state;
+    struct world *w = world_new(&(struct world_options){
+        .seed = 1, .governance_off = true, .groups_partitions = 1, .unchecked = true});
+    world_broker(w)->config.groups.memory_max_bytes = TOTAL_BYTES;
+    client_create_topic(w, world_connect(w), T, 3);
+    producer(w, "creates the coordinator");
+    struct app ads = app_of(w, "ads", NULL), shop = app_of(w, "shop", NULL);
+    int groups = leave_behind(ads, true, 9000);
+    for (int i = 0; i < 2 * groups; i++, world_forget(w)) {
+        char name[32];
+        (void)snprintf(name, sizeof name, "run-%d", i / 2);
+        (void)commit_as(&ads, name, 1 + i % 2);
+    }
+    assert_int_equal(commit_as(&ads, "run-0", 0), 0);
+    assert_int_equal(commit_as(&shop, "new", 0), 0);
+    world_free(w);
+}
+
 static struct worker open_queue(struct world *w, const char *group, const char *client)
 {
     struct worker k = worker_of(w, "worker");
@@ -274,6 +294,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_the_largest_holder_gives_way),
+        cmocka_unit_test(test_existing_groups_do_not_take_the_reserves),
         cmocka_unit_test(test_open_queues_and_share_sessions_are_shared),
         cmocka_unit_test(test_the_first_member_becomes_the_holder),
         cmocka_unit_test(test_holders_are_stored),
