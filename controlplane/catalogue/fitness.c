@@ -14,7 +14,7 @@ enum fitness_rank exclusions_leader_rank(const struct exclusions *e, int32_t nod
 {
     for (size_t i = 0; i < e->n; i++)
         if (e->item[i].node == node)
-            return e->item[i].rank == FITNESS_FIT ? FITNESS_RECOVERING : e->item[i].rank;
+            return probation_leader_rank(e->item[i].rank, e->item[i].is_full);
     return FITNESS_FIT;
 }
 
@@ -22,7 +22,8 @@ bool exclusions_equal(const struct exclusions *a, const struct exclusions *b)
 {
     for (size_t i = 0; i < a->n; i++)
         if (exclusions_rank(b, a->item[i].node) != a->item[i].rank ||
-            exclusions_leader_rank(b, a->item[i].node) == FITNESS_FIT)
+            exclusions_leader_rank(b, a->item[i].node) !=
+                exclusions_leader_rank(a, a->item[i].node))
             return false;
     return a->n == b->n;
 }

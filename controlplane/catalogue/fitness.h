@@ -17,19 +17,25 @@ enum fitness_rank {
     FITNESS_HUNG, /* its disk has completed nothing for the liveness timeout */
 };
 
-/* The nodes that are on probation (placement/probation.h), except those whose only fault is a full
- * disk. Those without a symptom have the rank FITNESS_FIT. Zero-initialize it. */
+/* The nodes that are on probation (placement/probation.h). Those without a symptom have the rank
+ * FITNESS_FIT. Zero-initialize it. */
 struct exclusions {
     size_t n;
     struct exclusion {
         int32_t node;
         enum fitness_rank rank;
-        bool has_new_address;
+        bool has_new_address, is_full;
     } item[CATALOGUE_NODES_MAX];
 };
 
 enum fitness_rank exclusions_rank(const struct exclusions *e, int32_t node);
-/* The rank as a leader, in which every probation counts at least as a recovery. */
+/* The rank as a leader. Every probation counts at least as a recovery, and a full disk as an
+ * illness. */
+static inline enum fitness_rank probation_leader_rank(enum fitness_rank rank, bool is_full)
+{
+    enum fitness_rank least = is_full ? FITNESS_ILL : FITNESS_RECOVERING;
+    return rank > least ? rank : least;
+}
 enum fitness_rank exclusions_leader_rank(const struct exclusions *e, int32_t node);
 bool exclusions_equal(const struct exclusions *a, const struct exclusions *b);
 /* Should the node be outside this ISR? It may or may not be a member. One rule decides both

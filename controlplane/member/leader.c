@@ -333,7 +333,8 @@ static int32_t find_successor(const struct member *m)
         const struct view_node *n = who_is(m, s->node);
         bool is_unfit = view_ids_have(unfit, (int32_t)unfit_n, s->node);
         bool is_merely_on_probation =
-            exclusions_rank(&excluded, s->node) < exclusions_leader_rank(&excluded, s->node);
+            exclusions_rank(&excluded, s->node) == FITNESS_FIT &&
+            exclusions_leader_rank(&excluded, s->node) == FITNESS_RECOVERING;
         if (s->self || !s->votes || s->silent_ms < 0 || s->silent_ms > SUCCESSOR_SILENT_MS || !n ||
             n->fenced || (is_unfit && !is_merely_on_probation))
             continue;

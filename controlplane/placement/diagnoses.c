@@ -355,8 +355,9 @@ bool controller_should_resign(const struct controller *c)
 /* As exclusions_leader_rank. */
 static enum fitness_rank leader_rank(const struct member *m)
 {
-    bool is_otherwise_fit = m->fitness.rank == FITNESS_FIT && probation_is_running(&m->probation);
-    return is_otherwise_fit ? FITNESS_RECOVERING : m->fitness.rank;
+    return probation_is_running(&m->probation)
+               ? probation_leader_rank(m->fitness.rank, member_is_full(m))
+               : FITNESS_FIT;
 }
 
 /* The nodes to which m may hand a leadership. Returns how many. */

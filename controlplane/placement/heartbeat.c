@@ -180,9 +180,8 @@ void diagnoses_exclusions(const struct diagnoses *v, struct exclusions *out)
     for (size_t i = 0; i < v->n; i++)
         out->item[i] = (struct exclusion){.node = v->item[i].node, .rank = v->item[i].rank};
     for (const struct node_record *r = v->record; r < v->record + v->records_n; r++) {
-        bool has_new_address = r->probation.term[PROBATION_ADDRESS].is_running;
         size_t at = 0;
-        if (!has_new_address && !r->probation.term[PROBATION_ABSENCE].is_running)
+        if (!probation_is_running(&r->probation))
             continue;
         while (at < out->n && out->item[at].node != r->node)
             at++;
@@ -190,7 +189,8 @@ void diagnoses_exclusions(const struct diagnoses *v, struct exclusions *out)
             continue;
         if (at == out->n)
             out->item[out->n++] = (struct exclusion){.node = r->node};
-        out->item[at].has_new_address = has_new_address;
+        out->item[at].has_new_address = r->probation.term[PROBATION_ADDRESS].is_running;
+        out->item[at].is_full = r->probation.term[PROBATION_FULL].is_running;
     }
 }
 

@@ -71,19 +71,6 @@ static bool produce_any_error(const struct append *a)
     return false;
 }
 
-/* With acks=1 or acks=0, an isolated node stores records that a new leader would never get. */
-static bool produce_is_safe(const struct broker *b, const struct wire_produce_request *req)
-{
-    for (int32_t i = 0; i < req->topic_data_n && req->acks != -1; i++) {
-        const struct wire_produce_request_topic *in = &req->topic_data[i];
-        const struct topic_row *t = topic_by_name(b, in->name);
-        for (int32_t j = 0; t && j < in->partition_data_n; j++)
-            if (t->view->partition[in->partition_data[j].index].isr_n > 1)
-                return false;
-    }
-    return true;
-}
-
 /* An unknown or deleted topic ID has its own error, which makes clients look up the new ID. */
 static int16_t produce_error(const struct broker *b, const struct request_row *row,
                              const struct wire_produce_request_topic *in, int16_t error)
@@ -168,7 +155,7 @@ static void produce_finish(struct broker *b, struct append *a)
     const struct wire_produce_request *req = row->request;
     if (b->is_isolated)
         isolation_note_result(b, idmap_get(&b->sessions.conns, row->conn_id),
-                              !produce_any_error(a) && produce_is_safe(b, req));
+                              !produce_any_error(a));
     if (req->acks == 0) {
         /* There is no response, so signal an error by closing the connection, as Kafka does. */
         struct conn *c = idmap_get(&b->sessions.conns, row->conn_id);

@@ -16,7 +16,8 @@ static void alarm_majority(const struct control_facts *f, struct alarms *out)
         ALARM_RAISE(NO_CONTROLLER, out);
 }
 
-/* Replicas that are being moved here, or have no leader, are not expected to be in sync. */
+/* Replicas that are being moved here, or have no leader, are not expected to be in sync, and a
+ * partition's only replica always is. */
 static size_t count_if_none_in_sync(const struct view *v, int32_t node)
 {
     size_t n = 0;
@@ -24,7 +25,8 @@ static size_t count_if_none_in_sync(const struct view *v, int32_t node)
         const struct view_topic *t = view_topic_at(v, i);
         for (const struct view_partition *p = t->partition; p < t->partition + t->partitions_n;
              p++) {
-            if (p->leader < 0 || !view_ids_have(p->replicas, p->replicas_n - p->adding_n, node))
+            int32_t placed = p->replicas_n - p->adding_n;
+            if (p->leader < 0 || placed < 2 || !view_ids_have(p->replicas, placed, node))
                 continue;
             if (view_ids_have(p->isr, p->isr_n, node))
                 return 0;

@@ -64,14 +64,15 @@ static void test_writers_are_sent_away(void **state)
     TRIO_UNTIL(t, SOON_MS, !is_open(t, early) && !is_open(t, late));
 }
 
-/* The others may be down, so the write is accepted as before. */
-static void test_a_writer_with_acks_1_is_served_and_sent_away(void **state)
+/* The others may be down. Closing the connection would lose unread requests with acks=0. */
+static void test_a_writer_with_acks_1_is_served(void **state)
 {
     struct trio *t = *state;
     uint64_t conn = trio_connect(t, 1, PEER_CLIENT);
     isolate(t);
     assert_int_equal(trio_put(t, conn, 0, 1, -1, 0, "b")->error_code, 0);
-    TRIO_UNTIL(t, SOON_MS, !is_open(t, conn));
+    trio_run_ms(t, 2 * SOON_MS);
+    assert_true(is_open(t, conn));
 }
 
 static void test_stored_records_are_served(void **state)
@@ -124,10 +125,8 @@ static void test_java_cannot_return_at_once(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        CASE(test_writers_are_sent_away),
-        CASE(test_a_writer_with_acks_1_is_served_and_sent_away),
-        CASE(test_stored_records_are_served),
-        CASE(test_nobody_is_sent_away_before_or_after),
+        CASE(test_writers_are_sent_away),      CASE(test_a_writer_with_acks_1_is_served),
+        CASE(test_stored_records_are_served),  CASE(test_nobody_is_sent_away_before_or_after),
         CASE(test_java_cannot_return_at_once),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

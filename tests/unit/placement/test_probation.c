@@ -16,7 +16,7 @@ enum { NODES_MOST = 5, STEP_MS = 100, LIVENESS_MS = 3000 };
 struct machine {
     int64_t silent_until_ms;
     uint32_t address, disk_age_ms, write_delay_ms;
-    bool is_stopping;
+    bool is_stopping, is_full;
 };
 
 struct stage {
@@ -61,6 +61,7 @@ static void beat(struct stage *s, int32_t id)
                           .disk_age_ms = m->disk_age_ms,
                           .ready = true,
                           .stopping = m->is_stopping,
+                          .full = m->is_full,
                           .level = VIEW_LEVEL_LAST,
                           .has_vitals = true,
                           .has_probation = true,
@@ -205,6 +206,18 @@ static void test_new_address_outlasts_controllers(void **state)
     run_for(s, 2500);
     assert_int_equal(leader(s), 3);
     assert_turn(s, 2, true);
+    close_stage(s);
+}
+
+static void test_full_disks_yield_to_a_new_address(void **state)
+{
+    struct stage *s = open_stage(3);
+    (void)state;
+    restart(s, true, 999);
+    assert_int_equal(leader(s), 2);
+    s->at[1].is_full = s->at[2].is_full = true;
+    run_for(s, 2000);
+    assert_int_equal(leader(s), 3);
     close_stage(s);
 }
 
@@ -376,6 +389,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_planned_restarts_bring_no_probation),
         cmocka_unit_test(test_new_address_outlasts_controllers),
+        cmocka_unit_test(test_full_disks_yield_to_a_new_address),
         cmocka_unit_test(test_only_replica_in_sync_leads_until_another_can),
         cmocka_unit_test(test_dead_node_with_new_address_delays_no_turn_for_long),
         cmocka_unit_test(test_flapping_node_stops_leading),
