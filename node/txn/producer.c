@@ -100,9 +100,22 @@ static bool has_room(struct txn_producers *t, int64_t now_ms)
     return t->by_id.n < t->config.producers_max;
 }
 
+static size_t most_admitted(const struct txn_producers *t)
+{
+    return t->config.producers_max - t->config.producers_max / 6;
+}
+
+/* Each new leader has a reserve of its own. Beyond the first, it would admit producers for which
+ * the next leader has to forget others that may still retry. */
+static bool admits_new(struct txn_producers *t, int64_t now_ms)
+{
+    return has_room(t, now_ms) &&
+           (!t->config.usage || t->by_id.n < most_admitted(t) || t->oldest->early);
+}
+
 void txn_lead(struct txn_producers *t)
 {
-    size_t admitted = t->config.producers_max - t->config.producers_max / 6;
+    size_t admitted = most_admitted(t);
     size_t beyond = t->by_id.n > admitted ? t->by_id.n - admitted : 0;
     for (struct producer *p = t->oldest; p && beyond > 0; p = p->younger, beyond--) {
         p->early = true;
@@ -248,7 +261,7 @@ enum txn_answer txn_check(struct txn_producers *t, const struct txn_batch *b, in
         return TXN_OUT_OF_ORDER;
     }
     if (!p) {
-        return !has_room(t, now_ms)    ? TXN_FULL
+        return !admits_new(t, now_ms)  ? TXN_FULL
                : b->base_sequence != 0 ? TXN_UNKNOWN_PRODUCER
                                        : TXN_NEXT;
     }

@@ -98,6 +98,20 @@ static void test_a_new_leader_admits_others_and_forgets_nobody(void **state)
     node_close(&n);
 }
 
+static void test_repeated_failovers_forget_nobody(void **state)
+{
+    (void)state;
+    struct node n;
+    node_open(&n);
+    for (int i = 0; i < 10; i++) {
+        start(&n, n.ads, 1000);
+        txn_resign(n.t);
+        txn_lead(n.t);
+    }
+    assert_all_remembered(&n);
+    node_close(&n);
+}
+
 static void test_the_memory_of_the_node_is_shared(void **state)
 {
     (void)state;
@@ -125,6 +139,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_the_largest_holder_gives_way),
         cmocka_unit_test(test_a_new_leader_admits_others_and_forgets_nobody),
+        cmocka_unit_test(test_repeated_failovers_forget_nobody),
         cmocka_unit_test(test_the_memory_of_the_node_is_shared),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
