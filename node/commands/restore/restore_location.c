@@ -2,10 +2,9 @@
 #include "commands/restore/restore.h"
 
 #include "base/codec.h"
+#include "base/shell_word.h"
 #include "commands/backup/kept.h"
 #include "commands/restore/restore_hold.h"
-
-#include <string.h>
 
 static struct slice without_slashes(struct slice path)
 {
@@ -41,19 +40,10 @@ static bool needs_choice(struct place *place, const char *directory, struct mani
     return edition_has(edition, EDITION_RESTORES_NAMED_BACKUP);
 }
 
-/* Appends a space and the word, quoted for a shell if necessary. */
 static void add_word(struct bytes *out, const char *word)
 {
-    bool is_plain = *word != '\0' && word[strspn(word, "abcdefghijklmnopqrstuvwxyz"
-                                                       "ABCDEFGHIJKLMNOPQRSTUVWXYZ"
-                                                       "0123456789/.,:=@+_-")] == '\0';
-    bytes_add_str(out, is_plain ? " " : " '");
-    for (; *word != '\0'; word++)
-        if (*word == '\'')
-            bytes_add_str(out, "'\\''");
-        else
-            bytes_add_u8(out, (uint8_t)*word);
-    bytes_add_str(out, is_plain ? "" : "'");
+    bytes_add_u8(out, ' ');
+    shell_add_word(out, slice_str(word));
 }
 
 static void add_command(struct bytes *out, const struct cli *c, int number, struct manifest *m)
