@@ -111,10 +111,12 @@ static bool survey_tail(struct node_survey *s, struct partition *p)
     s->report.has_unexplained_offsets |=
         t->offsets && !s->checkpoint->is_exact && plog_start_offset(p->log) > p->checkpoint.end;
     survey_commits(s, t);
+    bool may_be_abandoned =
+        s->checkpoint->state == CHECKPOINT_AWAITED && s->broker->view->site.status.resynced_ms > 0;
+    if (t->offsets ? p->outcomes || may_be_abandoned : t->commits_n > 0)
+        survey_add_partition(s, p);
     if (!p->outcomes)
         return true;
-    if (t->offsets || t->commits_n > 0)
-        survey_add_partition(s, p);
     txn_outcomes_each_ended(p->outcomes, 0, survey_producer, s);
     txn_outcomes_each_open(p->outcomes, survey_open, s);
     return true;

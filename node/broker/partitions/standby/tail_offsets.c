@@ -1,10 +1,13 @@
 #include "broker/partitions/standby/tail_offsets.h"
+#include "broker/failover.h"
 #include "broker/partitions/rebuild.h"
+#include "broker/partitions/standby/abandoned_positions.h"
 #include "broker/site.h"
 
 #include "base/codec.h"
 #include "base/minmax.h"
 #include "group/kinds.h"
+#include "queue/format.h"
 #include "txn/state_value.h"
 
 enum {
@@ -13,7 +16,8 @@ enum {
     RESTORED_BATCH_BYTES = 64 << 10,
 };
 
-/* The offset of one group in one partition. In the slices, p == NULL means that it has none. */
+/* The offset of one group in one partition, or in an abandoned log a record of a queue. In the
+ * slices, p == NULL means that it has no value. */
 struct offset_slot {
     struct slice key;
     struct bytes value;
@@ -21,6 +25,7 @@ struct offset_slot {
     int64_t written_offset;
     bool has_gap; /* it was written after a gap in the log */
     struct slice before_gap;
+    struct abandoned_position *abandoned; /* NULL unless the abandoned history has written it */
     uint64_t reported_in; /* the last report that has a commit of it beyond the whole ones */
     bool is_wanted;
     struct slice wanted;
@@ -45,6 +50,8 @@ struct tail_offsets {
     int64_t final_end;
     int32_t first_epoch; /* coordinators have forgotten the entries of earlier epochs */
     bool has_gap;
+    int64_t abandoned_from; /* see abandoned_positions.h */
+    int32_t failover_epoch;
     struct arena arena, scratch;
     struct bytes key;
     struct map slots, pending, states; /* by the key after its kind */
@@ -73,6 +80,8 @@ struct tail_offsets *tail_offsets_new(struct broker *b, const struct partition *
     t->at = (struct checkpoint_place){p->topic->id, p->index};
     t->final_end = p->checkpoint.holds ? p->checkpoint.end : INT64_MAX;
     t->first_epoch = previous_failover_epoch(b, p);
+    t->abandoned_from = abandoned_positions_from(b, p);
+    t->failover_epoch = t->abandoned_from < INT64_MAX ? partition_failover(p)->leader_epoch : -1;
     arena_init(&t->arena, 0);
     arena_init(&t->scratch, 0);
     map_init(&t->slots, broker_random(b));
@@ -171,9 +180,15 @@ static struct slice slot_safe_value(struct tail_offsets *t, const struct offset_
     return slot->exists ? arena_copy(&t->arena, bytes_slice(&slot->value)) : SLICE_NULL;
 }
 
-static void take_offset_record(struct tail_offsets *t, const struct wire_record *r, int64_t offset)
+static void take_offset_record(struct tail_offsets *t, const struct wire_record *r, int64_t offset,
+                               int32_t epoch)
 {
     struct offset_slot *slot = slot_by_key(t, r->key);
+    if (offset >= t->abandoned_from && epoch < t->failover_epoch && !slot->abandoned) {
+        slot->abandoned = arena_alloc(&t->arena, sizeof *slot->abandoned);
+        *slot->abandoned = (struct abandoned_position){
+            .key = slot->key, .shared = slot_safe_value(t, slot), .epoch = epoch};
+    }
     if (t->has_gap) {
         slot->before_gap = slot_safe_value(t, slot);
         slot->has_gap = true;
@@ -244,8 +259,9 @@ void tail_offsets_take(struct tail_offsets *t, const struct wire_batch *batch)
     wire_record_iter_init(&it, batch->records, batch, false);
     while (wire_record_next(&it, &r, NULL) == 1) {
         int kind = r.key.n >= KIND_BYTES ? be16_get(r.key.p) : -1;
-        if (kind == RECORD_OFFSET)
-            take_offset_record(t, &r, wire_record_offset(batch, &r));
+        if (kind == RECORD_OFFSET || (kind == RECORD_QUEUE && t->abandoned_from < INT64_MAX &&
+                                      r.key.n > KIND_BYTES + sizeof(int64_t)))
+            take_offset_record(t, &r, wire_record_offset(batch, &r), batch->partition_leader_epoch);
         else if (kind == RECORD_TRANSACTION_OFFSETS && r.key.n == KIND_BYTES + sizeof(int64_t))
             take_pending_record(t, &r, batch->partition_leader_epoch);
         else if (kind == RECORD_TRANSACTION)
@@ -368,9 +384,38 @@ static void want_pending(const struct broker *b, struct tail_offsets *t, int64_t
     bytes_free(&value);
 }
 
-/* The first wish for an offset counts, so that in doubt work is repeated rather than skipped. */
-static void choose_offsets(const struct broker *b, struct tail_offsets *t)
+/* The key of a queue's record ends in the number of its page. */
+static const struct offset_slot *head_of_queue(struct tail_offsets *t,
+                                               const struct offset_slot *slot)
 {
+    bytes_clear(&t->key);
+    bytes_add(&t->key, slot->key.p, slot->key.n - sizeof(int64_t));
+    bytes_add_be64(&t->key, (uint64_t)QUEUE_HEAD_PAGE);
+    return map_get(&t->slots, bytes_slice(&t->key));
+}
+
+static void rewind_if_abandoned(const struct broker *b, const struct partition *p,
+                                struct tail_offsets *t, struct offset_slot *slot)
+{
+    bool is_queue = be16_get(slot->key.p) == RECORD_QUEUE;
+    const struct offset_slot *owner = is_queue ? head_of_queue(t, slot) : slot;
+    if (!owner || !owner->abandoned)
+        return;
+    if (owner != slot) {
+        slot_want(slot, SLICE_NULL);
+        return;
+    }
+    slot->abandoned->current = slot_safe_value(t, slot);
+    slot_want(slot, is_queue ? abandoned_queue_rewind(slot->abandoned, &t->arena)
+                             : abandoned_offset_rewind(b, p, slot->abandoned, &t->arena));
+}
+
+/* The first wish for an offset counts, so that in doubt work is repeated rather than skipped. */
+static void choose_offsets(const struct broker *b, const struct partition *p,
+                           struct tail_offsets *t)
+{
+    for (struct map_iter it = {0}; t->abandoned_from < INT64_MAX && map_next(&t->slots, &it);)
+        rewind_if_abandoned(b, p, t, it.value);
     for (const struct offset_commit *c = t->commit; t->commits_n && c < t->commit + t->commits_n;
          c++)
         if (!checkpoint_keeps(view_checkpoint(b->view), c->producer_id, c->number))
@@ -419,7 +464,7 @@ bool tail_offsets_apply(struct broker *b, struct partition *p, struct tail_offse
     size_t most_bytes = min_u64(RESTORED_BATCH_BYTES, store_room_max(b->store) / 4);
     bool has_more = true, has_room = true;
     if (!t->has_chosen)
-        choose_offsets(b, t);
+        choose_offsets(b, p, t);
     while (has_more && has_room) {
         struct map_iter it = t->next_slot;
         struct wire_batch_builder bb;
