@@ -1,4 +1,5 @@
 /* Builds the Fetch response. Records are sent as segment file ranges between the encoded fields. */
+#include "broker/partitions/cleaner.h"
 #include "broker/partitions/standby/standby.h"
 #include "broker/partitions/start.h"
 #include "broker/partitions/transactions/stable.h"
@@ -114,6 +115,8 @@ static void fetch_fill(const struct broker *b, const struct fetch_part *part,
     const struct conn *c = fetch_row(part)->conn;
     if (work->follower >= 0 || (c && (c->backs_up || c->administers)))
         o->purged_offset = plog_purged_offset(p->log);
+    if (p->lead && fetch_is_by_standby(fetch_row(part)))
+        o->compacted_end = cleaner_compacted_end(p);
     const struct wire_fetch_request *req = fetch_row(part)->request;
     if (req->reports_state && p->lead) {
         int64_t begun = replica_leader_epoch_start(p->lead);

@@ -346,6 +346,17 @@ void cleaner_standby_fetched(const struct broker *b, struct partition *p, int64_
     p->standby_until_ms = b->now_ms + HOLD_MS;
 }
 
+/* What this replica has copied may have been compacted by an earlier leader. */
+int64_t cleaner_compacted_end(const struct partition *p)
+{
+    int64_t end = plog_purged_offset(p->log);
+    if (p->outcomes)
+        end = max_i64(end, plog_cleaned_offset(p->log));
+    if (p->outcomes && p->topic->view->compaction.on)
+        end = max_i64(end, replica_leader_epoch_start(p->lead));
+    return end;
+}
+
 /* ---- metrics ---- */
 
 static void gauges_add(const struct broker *b, const struct partition *p, struct cleaner_gauges *g)

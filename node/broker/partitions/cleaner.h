@@ -27,6 +27,9 @@ bool cleaner_has_missed(struct broker *b, struct partition *p, int64_t leader_pu
 void cleaner_lead(struct broker *b, struct partition *p);
 /* On a leader: keeps the tombstones and markers from this offset on for some minutes. */
 void cleaner_standby_fetched(const struct broker *b, struct partition *p, int64_t offset);
+/* On a leader: below this offset, compaction may have changed the batches of transactions, or
+ * removed tombstones and markers. */
+int64_t cleaner_compacted_end(const struct partition *p);
 
 struct cleaner_gauges {
     uint64_t dirty_bytes, due, failing, late_ms;

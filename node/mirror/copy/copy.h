@@ -28,6 +28,9 @@ struct copy_exact {
     int64_t rewrite_start,
         rewrite_end; /* the log may start at the first once it has reached the second */
     int64_t redriven_start, redriven_ms; /* a start that waits for the barrier of that moment */
+    /* The checkpoint has been marked as not exact for each compacted_end below the first, and the
+     * request in flight does so below the second. */
+    int64_t marked_end, marking_end;
 };
 
 /* The source's log had this end at this time. */
@@ -196,5 +199,11 @@ void copy_admit(struct copy_lane *l); /* reads a held response, if its time has 
 struct copy_topic *copy_find_topic(const struct copy_lane *l,
                                    const struct wire_fetch_response_topic *got); /* or NULL */
 enum copy_admission copy_admit_by_rules(struct copy_lane *l, struct mirror_problem *why);
+
+/* ---- standby/copy_compacted.c ---- */
+/* Has the primary dropped tombstones or markers that this copy lacks? */
+bool copy_may_have_missed(const struct copy_partition *p, int64_t purged_offset);
+/* Returns true while the lane's response must wait for the checkpoint to be marked as not exact. */
+bool copy_awaits_inexact_checkpoint(struct copy_lane *l);
 
 #endif

@@ -84,6 +84,11 @@ static enum copy_admission admit(struct copy_lane *l, struct mirror_problem *why
     }
     if (l->is_dependent)
         return admit_groups(l);
+    if (view_allows(view, FEATURE_WHOLE_TRANSACTIONS) && copy_awaits_inexact_checkpoint(l)) {
+        mirror_problem_set(why, "link.catalogue",
+                           "compacted records wait for a change of this site's checkpoint");
+        return COPY_HOLD;
+    }
     if (l->copier->unacknowledged_bytes >= l->copier->kind->unacknowledged_bytes) {
         mirror_problem_set(why, "link.local", "earlier records are still being replicated");
         return COPY_HOLD;
@@ -179,13 +184,6 @@ static void take_batches(struct copy_partition *p, const struct wire_fetch_respo
 
 /* ---- Logs that cannot simply be continued ---- */
 
-/* As cleaner_has_missed, which decides. */
-static bool may_have_missed(const struct copy_partition *p, int64_t purged_offset)
-{
-    int64_t own = p->exact.purged_offset;
-    return purged_offset != own && max_i64(purged_offset, own) > p->next;
-}
-
 /* The old state of the groups stays until the new one is complete. */
 static bool continues_after_gap(const struct copy_partition *p,
                                 const struct wire_fetch_response_partition *got)
@@ -245,7 +243,7 @@ static bool check_position(struct copy_partition *p,
     if (p->exact.own_start <= got->log_start_offset)
         p->exact.own_start = 0;
     if (!is_out_of_range && got->diverging_epoch.end_offset < 0 && p->exact.own_start == 0 &&
-        !may_have_missed(p, got->purged_offset) && (!was_after_gap || got->records.n > 0))
+        !copy_may_have_missed(p, got->purged_offset) && (!was_after_gap || got->records.n > 0))
         return true;
     if (is_out_of_range && awaits_redrive(p, got))
         return false;
