@@ -45,6 +45,14 @@ void cli_site_tell_shared(const cJSON *site)
                    output_member(site, "shared_addresses"));
 }
 
+void cli_site_tell_incomplete(const cJSON *site)
+{
+    tell_site_list("warning: this site has not caught up with the primary. After a failover, old "
+                   "records can be missing too, and not only the newest. Keep any backup that a "
+                   "resync has saved. These topics are incomplete: ",
+                   output_member(site, "uncopied.incomplete_topics"));
+}
+
 void cli_site_print_role(const cJSON *site)
 {
     struct bytes text = {0};

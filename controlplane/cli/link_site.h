@@ -16,7 +16,8 @@ void cli_site_print_cuts(const cJSON *result, bool is_done);
 /* link_site.c. `site` is the member of that name in a link's or node's status, and may be NULL. */
 bool cli_site_is(const cJSON *site, const char *role);
 void cli_site_print_role(const cJSON *site);
-void cli_site_tell_shared(const cJSON *site); /* its shared addresses, on standard error */
+void cli_site_tell_shared(const cJSON *site);     /* its shared addresses, on standard error */
+void cli_site_tell_incomplete(const cJSON *site); /* its incomplete topics, likewise */
 void cli_site_print_pair(const cJSON *link_status);
 void cli_site_print_loss(const cJSON *link_status);
 /* Has the primary lost what this standby has? Only a resync or a failover ends that. */

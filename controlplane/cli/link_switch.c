@@ -330,6 +330,7 @@ static int fail_over(struct role_change *s)
                       "warning: the primary responded %.1f s ago. If it is still running, writ "
                       "link switchover loses nothing.\n",
                       cJSON_GetNumberValue(output_member(s->site, "partner.age_seconds")));
+    cli_site_tell_incomplete(s->site);
     if (!is_dry_run && cli_value(s->c, "accept") == NULL)
         return cli_fail(CLI_REFUSED, "a failover loses what has not been copied: see --dry-run, "
                                      "and then add --accept loses-records");

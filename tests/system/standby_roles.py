@@ -1,6 +1,8 @@
 """The roles of two sites: the transport, what a standby refuses, switchovers, failovers and fencing."""
+import concurrent.futures
 import contextlib
 import json
+import os
 import pathlib
 import struct
 import sys
@@ -236,6 +238,52 @@ def test_a_resync_hides_the_surplus_until_it_is_removed():
         assert "1 record" in a.command("link", "resync", "site", "--save", f"{a.base}/again").stdout
         b.balancer.stalled_topic = None
         a.await_records(b, "t")
+
+
+def test_a_resync_saves_what_it_copies_again():
+    """A compacted log that has diverged is emptied, and the primary is lost before it is copied again."""
+    with balanced() as (a, b):
+        a.new_topic("table", 1, {"cleanup.policy": "compact"})
+        a.produce("table", ["k:old"], "-K:")
+        a.produce("t", ["old"])
+        for topic in "table", "t":
+            b.await_records(a, topic)
+        b.kill()
+        a.produce("table", ["l:surplus"], "-K:")
+        a.produce("t", ["surplus"])
+        a.kill()
+        b.start()
+        b.fail_over()
+        b.balancer.stalled_topic = topic_id(b, "table")
+        a.start()
+        a.await_role("deposed")
+        saved = json.loads(a.command("link", "resync", "site", "--save", f"{a.base}/surplus", "-o", "json").stdout)
+        whole = saved["recopied"]
+        assert saved["records"] == 2, saved
+        assert [(p["topic"], p["first_offset"], p["records"]) for p in whole["partitions"]] == [("table", 0, 2)], saved
+        b.kill()
+        for words in ["--dry-run"], ["--accept", "loses-records"]:
+            said = a.command("link", "failover", "site", *words).stderr
+            assert "old records can be missing" in said and "table" in said, said
+        assert "Whole" in a.command("backup", saved["saved_to"], "--verify").stdout
+        with SiteNode() as temporary:
+            temporary.command("restore", whole["saved_to"])
+            assert values(temporary, "table") == ["old", "surplus"]
+
+
+def test_a_backup_fails_if_a_resync_overtakes_it():
+    """The run is held while it reads its passphrase."""
+    with pair() as (a, b), concurrent.futures.ThreadPoolExecutor() as pool:
+        a.produce("t", ["x"])
+        b.await_records(a, "t")
+        b.fail_over()
+        a.await_role("deposed")
+        os.mkfifo(passphrase := f"{a.base}/passphrase")
+        run = pool.submit(a.command, "backup", f"{a.base}/backup", "--secrets", "--passphrase-file", passphrase, code=None)
+        with open(passphrase, "w", encoding="utf-8") as pipe:
+            a.follow_again()
+            pipe.write("a passphrase that is long enough")
+        assert run.result().returncode != 0 and "resynced during this run" in run.result().stderr, run.result()
 
 
 def test_a_primary_outlasts_its_standby():

@@ -321,6 +321,17 @@ static void put_topic_status(struct json_writer *w, const struct topic_status *t
     json_end_object(w);
 }
 
+/* What the nodes have reached is only in their memory, so after a restart it names too many. */
+static void put_incomplete_topics(struct json_writer *w, const struct merged_status *s)
+{
+    json_name(w, "incomplete_topics");
+    json_begin_array(w);
+    for (size_t i = 0; i < s->topics_n && !site_has_caught_up(s->x->view); i++)
+        if (s->topic[i]->reached < s->topic[i]->topic->partitions_n)
+            json_put_string(w, s->topic[i]->name);
+    json_end_array(w);
+}
+
 /* The lag of a partition that has never been complete counts from the start of its copy, and so
  * says nothing about the age of the missing records. */
 static void put_uncopied(struct json_writer *w, const struct merged_status *s)
@@ -340,6 +351,7 @@ static void put_uncopied(struct json_writer *w, const struct merged_status *s)
                       : versions > 0         ? versions
                                              : 0);
     json_member_int(w, "unknown_partitions", unknown_n);
+    put_incomplete_topics(w, s);
     json_end_object(w);
 }
 

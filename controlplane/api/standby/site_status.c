@@ -9,6 +9,13 @@ bool site_is_reported(const struct view *v)
     return v && (v->site.status.role != SITE_PRIMARY || view_site_link(v));
 }
 
+/* A site without a checkpoint has copied nothing, or has handed over complete logs. */
+bool site_has_caught_up(const struct view *v)
+{
+    const struct site_checkpoint *c = view_checkpoint(v);
+    return c->state == CHECKPOINT_NONE ? v->site.status.has_yielded : c->is_exact;
+}
+
 void site_put_members(struct json_writer *w, const struct view *v)
 {
     const struct site_status *s = &v->site.status;
@@ -21,6 +28,7 @@ void site_put_members(struct json_writer *w, const struct view *v)
     json_member_bool(w, "is_resyncing",
                      s->role == SITE_STANDBY && s->resynced_ms > 0 &&
                          view_checkpoint(v)->state == CHECKPOINT_AWAITED);
+    json_member_time_if(w, "resynced_until", s->resynced_ms > 0, s->resynced_ms);
     json_member_int(w, "version", (int64_t)v->site.version);
     json_member_time_if(w, "since", v->site.changed_ms > 0, v->site.changed_ms);
     json_member_text(w, "link", link ? link->name : SLICE_NULL);

@@ -3,6 +3,7 @@
 #include "base/codec.h"
 #include "base/minmax.h"
 #include "catalogue/links/links.h"
+#include "catalogue/standby/checkpoint.h"
 #include "catalogue/standby/site_rows.h"
 #include "decide/decide_history.h"
 #include "decide/decide_level.h"
@@ -95,6 +96,9 @@ static void fail_over(struct plan *p)
         return;
     const char *loss = "records and changes that have not been copied from the other site are "
                        "missing afterwards, and their offsets are used again";
+    if (view_checkpoint(p->v)->state == CHECKPOINT_AWAITED)
+        loss = arena_printf(
+            &p->arena, "%s; this site has not caught up, so old records can be missing too", loss);
     plan_impact(p, IMPACT_RECORDS_LOST, DOCUMENT_LINK, p->r->name, -1, "%s", loss);
     (void)plan_guard(p, -1, GUARD_LOSES_RECORDS, "", "%s", loss);
     /* The other site may already have taken the term that this one has offered. */

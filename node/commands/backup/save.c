@@ -160,6 +160,8 @@ static int save_all(struct save *s, const char *where)
         rc = save_audit(s, &err);
     if (rc == 0)
         rc = save_records(s, &err);
+    if (rc == 0)
+        rc = save_check_resync(s, &err);
     if (rc == 0 && s->surplus != NULL)
         surplus_withhold(s);
     progress_end(&s->progress);

@@ -35,10 +35,11 @@ struct save {
     struct manifest_partition *current, before;
     /* When save_copying_has_stopped last asked, and since when the link has failed; 0: never. */
     int64_t link_asked_ms, link_failing_ms;
-    bool transaction_hung;  /* a wait timed out; do not wait for other transactions */
-    bool waited_for_repair; /* in vain; do not wait at other damaged ranges */
-    bool storage_failed;    /* in the last save_read, the leader could not read the records */
-    bool audit_incomplete;  /* cuts may be unknown */
+    const char *resynced_until; /* of the site when the run began; NULL without a standby */
+    bool transaction_hung;      /* a wait timed out; do not wait for other transactions */
+    bool waited_for_repair;     /* in vain; do not wait at other damaged ranges */
+    bool storage_failed;        /* in the last save_read, the leader could not read the records */
+    bool audit_incomplete;      /* cuts may be unknown */
     struct histories histories;
     struct save_ahead *ahead; /* save_ahead.c; NULL outside save_records */
     struct save_tip *tip;     /* save_tips.c: for each element of `bound`; or NULL */
@@ -101,6 +102,8 @@ bool save_site_is(struct save *s, const char *role); /* false for a cluster with
 bool save_copying_has_stopped(struct save *s);
 /* Waits until a resynced site has replaced what it discards. Returns an exit code. */
 int save_await_resync(struct save *s);
+/* Fails if the site has been resynced since then, which can have emptied a log during the run. */
+int save_check_resync(struct save *s, struct err *err);
 void save_read_changes(struct save *s);
 /* Lowers a position from before a change of history, as the coordinator does when it is asked. */
 void save_rewind_offset(struct save *s, struct offset *o);

@@ -60,7 +60,11 @@ int save_await_resync(struct save *s)
     int64_t until_ms = clock_monotonic_ms() + RESYNC_WAIT_MS;
     for (bool waits = false;; waits = true) {
         struct answer a = {0};
-        bool is_resyncing = cJSON_IsTrue(output_member(get_site(s, &a), "is_resyncing"));
+        const cJSON *site = get_site(s, &a);
+        bool is_resyncing = cJSON_IsTrue(output_member(site, "is_resyncing"));
+        if (cJSON_IsObject(site))
+            s->resynced_until =
+                arena_strdup(&s->notes, slice_str(answer_text(site, "resynced_until")));
         bool is_unknown = waits && a.status != 200;
         answer_free(&a);
         if (!is_resyncing && !is_unknown)
@@ -73,6 +77,21 @@ int save_await_resync(struct save *s)
                             "resync discards: see writ link status, or back up the primary");
         clock_pause_ms(RESYNC_PAUSE_MS);
     }
+}
+
+int save_check_resync(struct save *s, struct err *err)
+{
+    if (s->resynced_until == NULL)
+        return 0;
+    struct answer a = {0};
+    const cJSON *site = get_site(s, &a);
+    bool was_resynced = cJSON_IsTrue(output_member(site, "is_resyncing")) ||
+                        strcmp(answer_text(site, "resynced_until"), s->resynced_until) > 0;
+    answer_free(&a);
+    return was_resynced ? err_set(err, ERR_UNAVAILABLE,
+                                  "the site was resynced during this run, which may therefore "
+                                  "lack records: repeat the command")
+                        : 0;
 }
 
 void save_read_changes(struct save *s)

@@ -2,6 +2,7 @@
 #include "base/minmax.h"
 #include "cli/link.h"
 #include "commands/migrate/surplus.h"
+#include "commands/migrate/surplus_recopied.h"
 
 enum { SETTLE_MS = 15000, SETTLE_PAUSE_MS = 250, SURPLUS_SOURCE_SIZE = 128 };
 
@@ -119,6 +120,36 @@ static void warn_of_erasures(const struct cli *c, const char *where)
     answer_free(&a);
 }
 
+/* Saves the logs that the run for the surplus has chosen, if there are any. */
+static int save_recopied(struct cli *c, const char *where, const struct surplus *first,
+                         cJSON *result)
+{
+    if (first->recopied->chosen_n == 0)
+        return 0;
+    const char *inner = arena_printf(&first->recopied->arena, "%s%s" SURPLUS_RECOPIED, where,
+                                     where[strlen(where) - 1] == '/' ? "" : "/");
+    cJSON *saved = cJSON_AddObjectToObject(result, "recopied");
+    cJSON_AddStringToObject(saved, "saved_to", inner);
+    struct surplus u = {.sites = first->sites,
+                        .is_deposed = first->is_deposed,
+                        .source = first->source,
+                        .recopied = first->recopied,
+                        .saves_recopied = true,
+                        .partitions = cJSON_AddArrayToObject(saved, "partitions")};
+    int exit = surplus_save(c, inner, &u);
+    surplus_free(&u);
+    if (exit != 0)
+        return exit;
+    cJSON_AddNumberToObject(saved, "records", (double)u.records);
+    (void)fprintf(stderr,
+                  "Saved to %s: all records of %zu %s that this site empties and copies again. "
+                  "Delete that backup when the site has caught up.\n",
+                  inner, u.recopied->chosen_n,
+                  u.recopied->chosen_n == 1 ? "partition" : "partitions");
+    warn_of_erasures(c, inner);
+    return 0;
+}
+
 static int save_and_follow(struct cli *c, const char *where, const cJSON *sites, int64_t saved_ms,
                            cJSON *result)
 {
@@ -134,12 +165,18 @@ static int save_and_follow(struct cli *c, const char *where, const cJSON *sites,
         (void)fprintf(stderr, "An earlier run has already saved the surplus to %s.\n", where);
         return 0;
     }
+    struct recopied recopied;
+    recopied_init(&recopied, sites);
+    u.recopied = &recopied;
     u.partitions = cJSON_AddArrayToObject(result, "partitions");
     int exit = surplus_save(c, where, &u);
     surplus_free(&u);
     if (exit == 0 && u.deleted_n > 0 && cli_value(c, "accept") == NULL)
         exit = cli_fail(CLI_REFUSED, "the deleted topics named above may have records that the "
                                      "primary lacks: give them up with --accept loses-records");
+    if (exit == 0)
+        exit = save_recopied(c, where, &u, result);
+    recopied_free(&recopied);
     if (exit != 0) {
         (void)fprintf(stderr, "The site is unchanged.\n");
         return exit;

@@ -8,6 +8,7 @@
 #include "catalogue/skips.h"
 #include "cli/internal.h"
 #include "commands/migrate/surplus_objects.h"
+#include "commands/migrate/surplus_recopied.h"
 #include "policy/attachments.h"
 #include "txn/marker.h"
 #include "wire/site.h"
@@ -201,11 +202,18 @@ static bool read_history(const cJSON *topic, int32_t partition, struct history_l
 
 /* Sets out->shared_end, and clears out->skips if the primary continues this log. */
 static int find_shared_end(struct save *s, const cJSON *local, const cJSON *partner,
-                           const struct bound *b, struct surplus_log *out, struct err *err)
+                           const struct save_topic *t, size_t k, struct err *err)
 {
+    const struct bound *b = &t->bound[k];
+    struct surplus_log *out = &s->surplus->log[b - s->bound];
     struct history_list here, there;
     struct manifest_tip tip = {0};
     int64_t end = b->offset[BOUND_END];
+    if (s->surplus->saves_recopied) {
+        out->shared_end = recopied_is_chosen(s->surplus->recopied, t, b) ? 0 : end;
+        out->skips = SLICE_NULL;
+        return 0;
+    }
     int rc = end > b->offset[BOUND_START] ? save_read_tip(s, b, end, &tip, err) : 0;
     (void)read_history(local, b->partition, &here);
     struct local_log log = {history_of(&here), end, tip.end > 0 ? tip.epoch : -1,
@@ -215,6 +223,8 @@ static int find_shared_end(struct save *s, const cJSON *local, const cJSON *part
                           : 0;
     if (out->shared_end >= end && !history_changed_since(history_of(&there), log.last_epoch))
         out->skips = SLICE_NULL;
+    else if (rc == 0)
+        recopied_consider(s->surplus->recopied, t, b, out->shared_end);
     return rc;
 }
 
@@ -355,7 +365,8 @@ static int find_in_partition(struct save *s, const struct save_topic *t, size_t 
                              struct surplus_log *log, struct err *err)
 {
     struct bound *b = &t->bound[k];
-    add_cuts(s->surplus, b, log);
+    if (!s->surplus->saves_recopied)
+        add_cuts(s->surplus, b, log);
     int rc = search_parts(s, b, log, err);
     if (rc != 0)
         return rc;
@@ -405,7 +416,7 @@ static int select_uploads(struct save *s, const struct save_topic *t, const cJSO
         int64_t start = b->offset[BOUND_START], end = b->offset[BOUND_END];
         if (b->unreachable != NULL)
             continue;
-        int rc = find_shared_end(s, local, partner, b, &log[k], err);
+        int rc = find_shared_end(s, local, partner, t, k, err);
         if (rc == 0)
             rc = scan_log(s, b, max_i64(start, log[k].shared_end), end, note_unshared_part, err);
         if (rc == 0 && k == OBJECT_INDEX_PARTITION)
@@ -431,7 +442,7 @@ static int find_in_topic(struct save *s, const struct save_topic *t, const cJSON
         log->partition = b->partition;
         log->skips = skips;
         log->first_skipped = INT64_MAX;
-        int rc = find_shared_end(s, local, partner, b, log, err);
+        int rc = find_shared_end(s, local, partner, t, k, err);
         if (rc == 0)
             rc = find_in_partition(s, t, k, log, err);
         if (rc == ERR_UNAVAILABLE)
@@ -546,11 +557,13 @@ int surplus_find(struct save *s, struct err *err)
         u->objects = is_store(&s->topic[i]) ? surplus_objects_new() : NULL;
     for (size_t i = 0; i < u->logs_n; i++)
         u->log[i].objects = u->objects;
+    if (!u->saves_recopied)
+        recopied_ask_leaders(u->recopied, s);
     /* The object stores come last, when the objects that records name are known. */
     int rc = find_in_topics(s, false, &local, &partner, err);
     if (rc == 0)
         rc = find_in_topics(s, true, &local, &partner, err);
-    if (rc == 0)
+    if (rc == 0 && !u->saves_recopied)
         find_in_deleted(s, &local, &partner);
     map_free(&local);
     map_free(&partner);

@@ -9,7 +9,9 @@
 struct surplus {
     const cJSON *sites; /* LinkHistories */
     bool is_deposed;
-    const char *source; /* for the manifest: names the state of both sites */
+    const char *source;        /* for the manifest: names the state of both sites */
+    struct recopied *recopied; /* borrowed; the run chooses these logs */
+    bool saves_recopied;       /* instead, it saves the chosen ones whole, and no other surplus */
     /* Results: */
     cJSON *partitions; /* an array; receives an object for each partition with a surplus */
     size_t deleted_n; /* topics in their grace period that may have a surplus, which is not saved */

@@ -76,6 +76,26 @@ static void put_cuts(const struct inspection *x, struct json_writer *w)
     json_end_array(w);
 }
 
+/* The log starts above 0, by "ID/PARTITION". Only a deposed site has asked for them. */
+static void put_starts(const struct inspection *x, struct json_writer *w)
+{
+    struct bytes name = {0};
+    json_name(w, "starts");
+    json_begin_object(w);
+    for (size_t i = 1; i < x->histories.n; i++) {
+        const struct wire_site_response *r = x->histories.item[i].reply->response;
+        for (int32_t k = 0; k < r->ends_n; k++) {
+            bytes_clear(&name);
+            base64url_add(&name, slice_of(r->ends[k].topic_id, sizeof r->ends[k].topic_id));
+            bytes_printf(&name, "/%d", r->ends[k].partition);
+            if (r->ends[k].start_offset > 0)
+                json_member_int(w, bytes_cstr(&name), r->ends[k].start_offset);
+        }
+    }
+    json_end_object(w);
+    bytes_free(&name);
+}
+
 /* A retained topic is left out, because a resync does not change it. */
 static void put_deleted_topics(const struct view *v, struct json_writer *w)
 {
@@ -117,6 +137,7 @@ void inspect_write_histories(struct inspection *x, struct json_writer *w)
     const struct wire_site_response *r = x->histories.item->reply->response;
     begin_site(w, "partner", (enum site_role)r->role, r->term);
     json_put_raw(w, r->page);
+    put_starts(x, w);
     json_end_object(w);
     put_cuts(x, w);
 }

@@ -52,6 +52,15 @@ static struct replica_decision widen_truncation(const struct partition *p, int64
     return (struct replica_decision){.step = REPLICA_TRUNCATE, .offset = offset};
 }
 
+/* The prediction of tiered_end_to_keep and widen_truncation. */
+int64_t standby_emptied_below(const struct partition *p)
+{
+    struct partition_tier row = partition_tier_row(p);
+    if (row.version > 0)
+        return p->outcomes ? row.end : row.start;
+    return p->topic->view->compaction.on ? INT64_MAX : plog_cleaned_offset(p->log);
+}
+
 static bool truncate_log(struct broker *b, struct partition *p, int64_t offset)
 {
     bool are_gone = rebuild_before_truncation(b, p, offset);
