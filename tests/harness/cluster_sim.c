@@ -1,7 +1,7 @@
 /* Plays histories of the simulated cluster.
  *
  *   cluster_sim [--seed FIRST] [--count N] [--plant NUMBER] [--nodes N] [--trace] [--twice]
- *               [--mix] [--all-calls] [--all-pairs] [--expect FAULT] [MODE...]
+ *               [--mix] [--all-calls] [--all-pairs] [--expect FAULT] [--script NAME] [MODE...]
  *
  * With --mix, each seed chooses its own clients and further features.
  * A history that breaks a rule or crashes is named with the command that plays it again; exit
@@ -11,7 +11,7 @@
  * every kind of peer call. With --all-pairs, each two of MODES_OF_COPIES must take effect in one
  * history; if N are too few for that, further seeds are played, but only those that may help.
  * --expect plays the case of a known fault (known_faults.h), and the exit status is 0 only when an
- * invariant reports that fault in one of the histories. */
+ * invariant reports that fault in one of the histories. --script plays that of a fixed fault. */
 #include "harness/known_faults.h"
 #include "harness/modes.h"
 
@@ -39,6 +39,7 @@ struct arguments {
     unsigned plant, nodes;
     uint32_t modes;
     enum known_fault expected;
+    const struct fixed_case *fixed;
     bool trace, twice, plants, quiet, mix, all_calls, all_pairs;
 };
 
@@ -54,7 +55,7 @@ static int usage(const char *what)
     fprintf(stderr,
             "cluster_sim: %s\nusage: cluster_sim [--seed N] [--count N] [--plant N] [--nodes N] "
             "[--trace] [--twice] [--mix] [--all-calls] [--all-pairs] [--plants] [--quiet] "
-            "[--expect FAULT]",
+            "[--expect FAULT] [--script NAME]",
             what);
     for (int i = 0; i < MODES; i++)
         fprintf(stderr, " [%s]", mode_option(i));
@@ -107,12 +108,16 @@ static bool read_arguments(int argc, char **argv, struct arguments *a)
             a->nodes = (unsigned)n;
         else if (!strcmp(argv[i], "--expect") && known_fault_case(known_fault_named(argv[i + 1])))
             a->expected = known_fault_named(argv[i + 1]);
+        else if (!strcmp(argv[i], "--script") && fixed_case_named(argv[i + 1]))
+            a->fixed = fixed_case_named(argv[i + 1]);
         else
             return false;
         i++;
     }
     if (a->expected != KNOWN_FAULTS)
         a->modes |= known_fault_case(a->expected)->modes;
+    if (a->fixed)
+        a->modes |= a->fixed->modes;
     if (a->count == 0 || (a->plant && !add_modes_of_plant(a)) || !modes_go_together(a->modes))
         return false;
     return a->nodes == 0 || (a->nodes >= 3 && a->nodes <= CLUSTER_NODES_MAX);
@@ -129,7 +134,7 @@ static struct cluster_result play(const struct arguments *a, uint64_t seed)
         o.clock_ms = o.drift_ppm = 0;
     if (a->nodes)
         o.nodes = a->nodes;
-    known_faults_begin(a->expected);
+    known_faults_begin(a->expected, a->fixed);
     cluster_run(&o, &r);
     if (!a->twice || r.violated)
         return r;
@@ -246,6 +251,8 @@ static void tell_again(const struct arguments *a, uint64_t seed)
            seed);
     if (a->nodes)
         printf(" --nodes %u", a->nodes);
+    if (a->fixed)
+        printf(" --script %s", a->fixed->name);
     for (int i = 0; i < MODES; i++)
         if (a->modes & 1u << i)
             printf(" %s", mode_option(i));

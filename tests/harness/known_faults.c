@@ -20,14 +20,8 @@ static const struct fault_case cases[KNOWN_FAULTS] = {
     [FAULT_snapshot_loss_unrecorded] = {MODE_BIT(losses), "history does not say so", NULL},
     [FAULT_orphan_in_store] = {MODE_BIT(tier), "an orphan remains", NULL},
     [FAULT_offsets_of_deleted_topic] = {MODE_BIT(link), "of a deleted topic", NULL},
-    [FAULT_compacted_transaction_split] = {MODE_BIT(standby), "its transaction",
-                                           script_fail_over_after_compaction},
-    [FAULT_inexact_failover_split] = {MODE_BIT(standby), "its transaction", script_fail_back_early},
-    [FAULT_failback_skips_records] = {MODE_BIT(standby), "of p.log/", script_fail_back_early},
     [FAULT_failback_skips_input] = {MODE_BIT(standby), "without its record",
                                     script_fail_back_early},
-    [FAULT_failback_loses_dead_letter] = {MODE_BIT(standby), "of p.jobs/0 is not consumed",
-                                          script_fail_back_early},
     [FAULT_failover_revives_contract] = {MODE_BIT(standby), "of a refusing contract",
                                          script_fail_over_when_cut_off},
     [FAULT_commit_after_failover_undone] = {MODE_BIT(standby), "a switchover takes",
@@ -44,7 +38,13 @@ static const struct fault_case cases[KNOWN_FAULTS] = {
                                           script_diverge_below_log_start},
 };
 
+static const struct fixed_case fixed_cases[] = {
+    {"fail-back-early", MODE_BIT(standby), script_fail_back_early},
+    {"fail-over-after-compaction", MODE_BIT(standby), script_fail_over_after_compaction},
+};
+
 /* One history is played at a time. */
+static void (*script)(struct cluster *c);
 static enum known_fault played = KNOWN_FAULTS;
 static uint64_t exempted;
 
@@ -66,8 +66,17 @@ const struct fault_case *known_fault_case(enum known_fault fault)
     return fault < KNOWN_FAULTS && cases[fault].report ? &cases[fault] : NULL;
 }
 
-void known_faults_begin(enum known_fault expected)
+const struct fixed_case *fixed_case_named(const char *name)
 {
+    for (size_t i = 0; i < sizeof fixed_cases / sizeof *fixed_cases; i++)
+        if (strcmp(fixed_cases[i].name, name) == 0)
+            return &fixed_cases[i];
+    return NULL;
+}
+
+void known_faults_begin(enum known_fault expected, const struct fixed_case *fixed)
+{
+    script = expected != KNOWN_FAULTS ? cases[expected].script : fixed ? fixed->script : NULL;
     played = expected;
     exempted = 0;
 }
@@ -90,7 +99,7 @@ bool known_fault_is_played(void)
 
 bool known_fault_has_script(void)
 {
-    return known_fault_is_played() && cases[played].script;
+    return script != NULL;
 }
 
 void known_fault_play(struct cluster *c)
@@ -100,7 +109,7 @@ void known_fault_play(struct cluster *c)
     struct cluster_options *o = &c->options;
     o->crash_ms = o->cut_ms = o->stall_ms = o->wipe_ms = o->clock_ms = 0;
     c->faults_end_us = INT64_MAX;
-    cases[played].script(c);
+    script(c);
     c->faults_end_us = c->now_us;
 }
 

@@ -20,12 +20,21 @@ struct fault_case {
     void (*script)(struct cluster *c);
 };
 
+/* The script of a fault that has been fixed. found_seeds.txt plays it with --script NAME. */
+struct fixed_case {
+    const char *name;
+    uint32_t modes;
+    void (*script)(struct cluster *c);
+};
+const struct fixed_case *fixed_case_named(const char *name); /* NULL: there is none */
+
 const char *known_fault_name(enum known_fault fault);
 enum known_fault known_fault_named(const char *name);              /* KNOWN_FAULTS: there is none */
 const struct fault_case *known_fault_case(enum known_fault fault); /* NULL: it has none */
 
-/* Begins a history. `expected` is the fault whose case is played, or KNOWN_FAULTS. */
-void known_faults_begin(enum known_fault expected);
+/* Begins a history. `expected` is the fault whose case is played, or KNOWN_FAULTS. `fixed` may be
+ * NULL. */
+void known_faults_begin(enum known_fault expected, const struct fixed_case *fixed);
 /* Every exemption from an invariant goes through this function, once the check has found the
  * invariant violated in the way of this fault. It returns false only in the fault's own case. */
 bool known_fault_is_exempt(enum known_fault fault);

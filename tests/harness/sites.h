@@ -72,9 +72,8 @@ struct site_entry {
     bool is_revoked;          /* a commit marker, in the final history */
     bool is_superseded;       /* by a later record of its key, in any history */
     bool is_consumed, is_aborted;
-    uint64_t rejected_terms; /* a bit for each in which the worker has rejected it */
-    unsigned erasure;        /* the request that names it, which may have failed; 0: none */
-    int64_t erased[SITES];   /* the sequence of the first step with it at each site; 0: none */
+    unsigned erasure;      /* the request that names it, which may have failed; 0: none */
+    int64_t erased[SITES]; /* the sequence of the first step with it at each site; 0: none */
 };
 
 static inline bool site_entry_is_erased(const struct site_entry *e)
@@ -110,8 +109,7 @@ struct site_transaction {
     const struct site_producer *producer;
     /* One more than the last era in which the producer has found its offset, or an earlier one. */
     int64_t resumed_era, repeated_era;
-    bool is_visible;             /* some record of it is, in the final history */
-    bool is_visible_uncompacted; /* likewise, apart from those that arrived compacted */
+    bool is_visible; /* some record of it is, in the final history */
 };
 
 struct site_record {

@@ -174,7 +174,6 @@ static void worker_heard(struct cluster *c, struct line *l, void *response)
             struct site_entry *e = entry_in(c, PLACE_QUEUE, p->records, at);
             ASSERT(e && w->held_n < SITES_HELD_MAX);
             e->is_consumed = e->tag % REJECTED_ONE_IN != 0;
-            e->rejected_terms |= (uint64_t)!e->is_consumed << sites->site[c->site].led_term;
             w->held[w->held_n++] = e;
         }
     }

@@ -66,21 +66,12 @@ static bool is_dead_letter(const struct cluster *c, int32_t tag)
     return e != NULL;
 }
 
-static bool may_lack_letter(const struct site_entry *e)
-{
-    for (int64_t term = 0; term < sites->newest_term; term++)
-        if (e->rejected_terms >> term & 1 && sites_has_failed_back(term))
-            return known_fault_is_exempt(FAULT_failback_loses_dead_letter);
-    return false;
-}
-
 static const char *unconsumed(struct cluster *c, enum site_place place)
 {
     const struct site_address *at = &site_places[place];
     for (const struct site_entry *e = final_entry(site_topic(c, place), at->partition); e;
          e = e->parent)
-        if (e->tag && !e->is_consumed && !e->erasure && !is_dead_letter(c, e->tag) &&
-            !may_lack_letter(e))
+        if (e->tag && !e->is_consumed && !e->erasure && !is_dead_letter(c, e->tag))
             return arena_printf(&c->arena, "offset %" PRId64 " of %s/%d is not consumed", e->offset,
                                 at->topic, at->partition);
     return NULL;

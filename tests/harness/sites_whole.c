@@ -1,5 +1,5 @@
 /* 108: a failover keeps each transaction whole or not at all, with its offset, and takes back
- * nothing that readers at the standby could see. */
+ * nothing that readers at the standby could see, unless it reports that risk. */
 #include "harness/sites.h"
 
 #include "base/codec.h"
@@ -67,8 +67,8 @@ void sites_note_resumed(const struct site_producer *p, int32_t shown_tag, int64_
     }
 }
 
-/* A site that says that it is not sure may have split what was written before. */
-static bool may_be_split(const struct site_record *r)
+/* A failover that reports that it is not exact may have split what was written before. */
+static bool risk_was_reported(const struct site_record *r)
 {
     for (int64_t term = r->entries->append->term + 1; term <= sites->newest_term; term++)
         if (sites->term[term].primary && sites_era(term) == term && !sites->term[term].is_exact)
@@ -82,7 +82,7 @@ static bool is_deleted(const struct site_record *r)
     return r->entries->offset < site_log_of(t, site_places[r->place].partition)->start;
 }
 
-static const char *split_of(const struct site_record *r, bool shows_others)
+static const char *split_of(const struct site_record *r)
 {
     const struct site_transaction *t = r->transaction;
     int64_t era = sites_era(sites->newest_term) + 1;
@@ -90,30 +90,21 @@ static const char *split_of(const struct site_record *r, bool shows_others)
         return "its transaction is visible without its offset";
     if (!r->is_visible && t->resumed_era == era)
         return "its transaction has left its offset, but not this record";
-    return !r->is_visible && shows_others ? "its transaction is visible without this record" : NULL;
-}
-
-static bool split_is_exempt(const struct site_record *r)
-{
-    if (may_be_split(r))
-        return known_fault_is_exempt(FAULT_inexact_failover_split);
-    return (r->arrived_compacted || !split_of(r, r->transaction->is_visible_uncompacted)) &&
-           known_fault_is_exempt(FAULT_compacted_transaction_split);
+    return !r->is_visible && t->is_visible ? "its transaction is visible without this record"
+                                           : NULL;
 }
 
 void sites_check_whole(struct cluster *c)
 {
     const struct site_record *end = sites->record + sites->tags_n + 1;
     for (const struct site_record *r = sites->record; r < end; r++)
-        if (r->transaction && r->is_visible && !is_deleted(r)) {
+        if (r->transaction && r->is_visible && !is_deleted(r))
             r->transaction->is_visible = true;
-            r->transaction->is_visible_uncompacted |= !r->arrived_compacted;
-        }
     for (const struct site_record *r = sites->record; r < end; r++)
-        if (r->transaction && r->is_acknowledged && split_of(r, r->transaction->is_visible) &&
-            !is_deleted(r) && !split_is_exempt(r))
+        if (r->transaction && r->is_acknowledged && split_of(r) && !is_deleted(r) &&
+            !risk_was_reported(r))
             cluster_violation(c, "offset %" PRId64 " of %s/%d, from term %" PRId64 ": %s",
                               r->entries->offset, site_places[r->place].topic,
                               site_places[r->place].partition, r->entries->append->term,
-                              split_of(r, r->transaction->is_visible));
+                              split_of(r));
 }
