@@ -60,7 +60,8 @@ def unlimited(counts):
 class CarelessTeam:
     """Starts the process.
 
-    kafka, registry: the addresses to use. ca: of TLS, or None. rates: for each pattern of PATTERNS, its attempts a second.
+    kafka, registry: the addresses to which it leaks connections. bootstrap: that of another node.
+    ca: of TLS, or None. rates: for each pattern of PATTERNS, its attempts a second.
     leaks_max: the most connections to leak, for each of the two patterns that do.
     id_bytes, group_metadata: the length of a transactional ID's random part, and of each offset's metadata.
     """
@@ -211,29 +212,40 @@ class Pattern(threading.Thread):
         due = 0
         while True:
             began, due = time.monotonic(), due % 1 + self.rate * ROUND_S
-            try:
-                if due >= 1:
+            if due >= 1:
+                with self.using(self.plan.bootstrap):
                     self.attempt(int(due))
-            except OSError as error:
-                self.counts[type(error).__name__] += 1
-                while self.connections:
-                    self.connections.popitem()[1].socket.close()
             time.sleep(max(0, began + ROUND_S - time.monotonic()))
+
+    @contextlib.contextmanager
+    def using(self, address):
+        """A node that refuses the team's connections does not stop the pattern on the others."""
+        try:
+            yield
+        except OSError as error:
+            self.counts[type(error).__name__] += 1
+            if address in self.connections:
+                self.connections.pop(address).socket.close()
 
     def note(self, errors):
         self.counts.update(f"error {error}" if error else "accepted" for error in errors)
 
     def at(self, address=None):
-        address = address or self.plan.kafka[0]
+        address = address or self.plan.bootstrap
         if address not in self.connections:
             self.connections[address] = Connection(self.plan, address)
         return self.connections[address]
 
     def call(self, key, version, bodies):
         """`bodies` has a list for each address. The nodes work at the same time."""
+        responses = []
         for address, some in bodies.items():
-            self.at(address).send(key, version, some)
-        return [response for address, some in bodies.items() for response in self.at(address).receive(len(some))]
+            with self.using(address):
+                self.at(address).send(key, version, some)
+        for address in bodies.keys() & self.connections.keys():
+            with self.using(address):
+                responses += self.connections[address].receive(len(bodies[address]))
+        return responses
 
     def ask_coordinators(self, key_type, names, key, version, rest):
         bodies = collections.defaultdict(list)

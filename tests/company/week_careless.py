@@ -55,8 +55,10 @@ def careless_team(week):
     with week.findings.attempt("careless-team.quota"):
         company.apply([{"kind": "Quota", "name": TEAM, "principal": f"team:{TEAM}", "storage": "20MiB"}])
     target = company.node()
+    other = next(n for n in company.nodes.values() if n is not target)
     with contextlib.closing(CarelessTeam(company.spawn, kafka=[target.kafka], registry=[target.admin.removeprefix("https://")], ca=company.ca,
-                                         password=company.passwords[USER], rates=RATES, leaks_max=1600, id_bytes=960, group_metadata=4000)) as team:
+                                         bootstrap=other.kafka, password=company.passwords[USER], rates=RATES,
+                                         leaks_max=1600, id_bytes=960, group_metadata=4000)) as team:
         # No setting lowers the number of producers in a partition.
         week.expect("limits", 180, lambda: set(unlimited(team.counts())) - {"producers"})
         week.expect_writes(5)
