@@ -7,11 +7,13 @@ static const struct cli_option backup_options[] = {
     {"repair", 0, NULL, "also read every file, and save again what is damaged or missing"},
     {"secrets", 0, NULL, "also save the admin token and the secret of pseudonyms, encrypted"},
     {"passphrase-file", 0, "FILE", "read the passphrase from this file instead of the terminal"},
+    {"forget", 0, "NAME",
+     "remove what only the backup has of this topic, or the fallback release-VERSION; may be "
+     "repeated"},
     {"forget-deleted", 0, NULL,
-     "remove deleted topics, and records that were cut, from the backup"},
+     "remove the deleted topics and cut records among the selected topics"},
     {"forget-lost", 0, NULL,
-     "remove the records that the cluster has lost (earlier histories of partitions) from the "
-     "backup"},
+     "remove the earlier histories of the selected topics, which the cluster has lost"},
     {"forget-fallback", 0, NULL, "remove the backups that are kept for earlier releases"},
     {"cut-records", 0, "MODE", "keep or forget records that were cut, in this and later runs"},
     {"erasures", 0, "FILE", "only remove the records that this list erases; needs no node"},
@@ -23,7 +25,9 @@ static const struct cli_option restore_options[] = {
     {"beside", 0, NULL, "add what a cluster in use lacks, while its clients continue"},
     {"accept", 0, "GUARD", "loses-records: also refill the partitions that have no leader"},
     {"dry-run", 0, NULL, "show what would be restored, and change nothing"},
-    {"topic", 't', "PATTERN", "restore matching topics only, and no permissions; may be repeated"},
+    {"topic", 't', "PATTERN",
+     "restore matching topics only, or the deleted topic NAME@ID, and no permissions; may be "
+     "repeated"},
     {"no-permissions", 0, NULL, "restore no Grants, users or tokens"},
     {"with-removed", 0, NULL,
      "with --beside: also restore the users, Grants and Producers that were removed"},

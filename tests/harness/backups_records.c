@@ -245,8 +245,8 @@ static void collect_histories(struct place *place, const struct manifest_topic *
         .out = out,
         .common = {.topic = known_topic(slice_str(t->name)), .partition = (int32_t)index}};
     for (const struct manifest_partition *p = &t->partition[index]; p; p = p->next) {
-        k.common.is_in_first_history = p == &t->partition[index];
-        k.common.is_in_last_history = !p->next;
+        k.common.is_in_first_history = !t->owner_id && p == &t->partition[index];
+        k.common.is_in_last_history = !t->owner_id && !p->next;
         k.common.was_cut = false;
         k.from = p->start;
         k.below = INT64_MAX;
@@ -270,9 +270,9 @@ static void collect_location(struct backup_store *store, const char *location,
     manifest_init(&m);
     bool is_usable = manifest_read(place, MANIFEST_DONE, &m, &err) == 0 &&
                      manifest_get(place, &m.catalogue, &catalogue, &err) == 0;
-    for (size_t i = 0; is_usable && i < m.topics_n; i++)
-        for (size_t k = 0; k < m.topic[i].partitions_n; k++)
-            collect_histories(place, &m.topic[i], k, out);
+    for (size_t i = 0; is_usable && i < manifest_all_topics_n(&m); i++)
+        for (size_t k = 0; k < manifest_topic_at(&m, i)->partitions_n; k++)
+            collect_histories(place, manifest_topic_at(&m, i), k, out);
     manifest_free(&m);
     bytes_free(&catalogue);
     place->close(place);

@@ -343,12 +343,11 @@ def test_a_topic_made_anew_leaves_the_old_records():
         admin.delete_topics(["orders"])
         n.produce("orders", ["new"])
         n.produce("other", ["four"])
-        told = backup(n, place / "b", check=False)
-        assert told.returncode == 1 and "orders, which was deleted and created again" in told.stderr, told
-        assert "4 records" in writ("backup", place / "b", "--verify").stdout
+        old = backup(n, place / "b").stderr.split("kept here: ")[1].split(".")[0]
+        assert "5 records" in writ("backup", place / "b", "--verify").stdout
         admin.delete_topics(["orders"])
         admin.close()
-        restore(n, place / "b", "--beside")
+        restore(n, place / "b", "--beside", "--topic", old)
         assert n.consume("orders") == ["one", "two"] and n.consume("other") == ["three", "four"]
         n.produce("orders", ["five"])
         assert "1 new records" in backup(n, place / "b").stdout  # what was restored is the same topic

@@ -259,15 +259,15 @@ def test_giving_up_names_the_unfinished_topics(n: node.Node) -> None:
         assert n.consume("given-up") == ["one"]
 
 
-def test_patterns_limit_a_restore_but_not_forget_deleted(n: node.Node) -> None:
+def test_patterns_limit_a_restore_and_forget_deleted(n: node.Node) -> None:
     with Place() as place:
         for topic in "kept", "erased":
             n.produce(topic, ["old"])
         backup(n, place / "b")
         n.produce("unsaved", ["new"])
         delete(n, "erased")
-        assert "whatever --topic selects" in backup(n, place / "b", "--topic", "kept").stderr
-        assert "removed from the backup: erased." in backup(n, place / "b", "--topic", "kept", "--forget-deleted").stderr
+        assert "removed from" not in backup(n, place / "b", "--topic", "kept", "--forget-deleted").stderr
+        assert "removed from the backup: erased." in backup(n, place / "b", "--topic", "erased", "--forget-deleted").stderr
         delete(n, "kept", "unsaved")
         done = restore(n, place / "b", "--beside", "-t", "kept", "-t", "erased", "-t", "unsaved")
         assert "matches --topic erased" in done.stderr and "start empty: unsaved." in done.stderr, done

@@ -157,8 +157,7 @@ class History:
             self.n.http("DELETE", path)
 
     def step_backup(self) -> None:
-        done = backup(self.n, self.place / "b", *(["--forget-deleted"] if self.chance.random() < .3 else []), check=False)
-        assert done.returncode == 0 or "deleted and created again" in done.stderr, done.stderr
+        backup(self.n, self.place / "b", *(["--forget-deleted"] if self.chance.random() < .3 else []))
         writ("backup", self.place / "b", "--verify")
 
     def play(self) -> None:

@@ -1,6 +1,7 @@
 """A backup keeps the records that its cluster has lost, and goes on saving the others."""
 import os
 import pathlib
+import re
 import shutil
 import signal
 import subprocess
@@ -320,8 +321,8 @@ def test_cut_records_that_cannot_be_compared_do_not_stop_later_runs() -> None:
         cut(n, "other", "end")
         produce("emptied", "rec", 3, 5)
         for _ in range(2):
-            done = backup(n, place / "b", check=False)
-            assert done.stderr.count("Not saved") == 1 and "Not saved: other" in done.stderr, done
+            done = backup(n, place / "b")
+            assert re.findall(r"kept here: (\w+)@", done.stderr) == ["other"], done
         delete(n, "emptied", "gap")
         restore(n, place / "b", "--beside", "--topic", "emptied", "--topic", "gap", "--with-cut")
         found = n.consume("emptied"), n.consume("gap")

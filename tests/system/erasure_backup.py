@@ -220,7 +220,7 @@ def test_long_an_earlier_topic_of_the_name():
         n.command("delete", "topic", "shop.people", *ACCEPT)
         make(n, "shop.people", **SUBJECT)
         n.command("erase", "--subject", "ada", "--topic", "shop.people", "--reference", "DSR-1", *ACCEPT)
-        backup(n, place / "b", check=False)  # it keeps the old topic
+        backup(n, place / "b")  # it keeps the old topic
         assert ["shop.other" in str(path) for path in files_with(MARKER, place / "b")] == [True]
         n.command("delete", "topic", "shop.people", *ACCEPT)
         restore(n, place / "old", "--beside")

@@ -135,6 +135,24 @@ def test_a_fallback_for_0_4_0_ignores_the_cut_of_an_earlier_topic() -> None:
         assert has(place / "b/release-0.4.0", ADA)
 
 
+@needs("0.5.0")
+def test_0_5_0_restores_but_does_not_save_beside_an_earlier_topic() -> None:
+    with Place() as place, Upgraded(1, "0.5.0") as n:
+        where = place / "b"
+        fill(n)
+        run("0.5.0", n, "backup", where)
+        run(MAIN, n, "delete", "topic", "shop.people", *ACCEPT)
+        apply(n, PEOPLE)
+        n.produce("shop.people", [CY])
+        run("0.5.0", n, "backup", where, code=1)
+        run(MAIN, n, "backup", where)
+        assert "later release" in run("0.5.0", n, "backup", where, code=1).stderr
+        assert restored("0.5.0", where) == [CY] and has(where, ADA)
+        run(MAIN, n, "backup", where, "--forget", "shop.people")
+        run("0.5.0", n, "backup", where)
+        assert restored("0.5.0", where) == [CY] and not has(where, ADA)
+
+
 @needs("0.3.0", "0.4.0")
 def test_0_4_0_does_not_save_beside_a_fallback() -> None:
     with Place() as place, Upgraded(1, "0.3.0") as n:

@@ -314,6 +314,8 @@ int catalogue_save_for(struct catalogue *c, struct archive_readers readers, stru
     if (rc != 0)
         return rc;
     out->n--; /* remove the closing brace */
+    if (cat_view(c)->edition != EDITION_NONE)
+        bytes_printf(out, ",\"edition_since_ms\":%lld", (long long)cat_view(c)->edition_since_ms);
     put_restoring(cat_view(c), out);
     put_erasures(cat_view(c), out);
     origin_save_groups(cat_view(c), out);

@@ -5,7 +5,7 @@
 #include "commands/backup/erasing.h"
 #include "commands/backup/parts.h"
 
-#define DIRECTORY "release-%s"
+#define DIRECTORY FALLBACK_PREFIX "%s"
 
 struct walk {
     struct place *place;
@@ -196,9 +196,9 @@ void fallback_tell(struct place *p, const char *where)
             (void)fprintf(stderr,
                           "Note: %s is the last backup that release %s can restore, as of %s. Its "
                           "records do not expire, and DeleteRecords does not apply to them; "
-                          "writ backup --forget-fallback removes it.\n",
+                          "writ backup --forget " DIRECTORY " removes it.\n",
                           fallback_location(where, level, &m.arena), level_release(level),
-                          TIME_TEXT(m.finished_ms));
+                          TIME_TEXT(m.finished_ms), level_release(level));
         manifest_free(&m);
     }
 }

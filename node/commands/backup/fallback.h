@@ -6,6 +6,8 @@
 
 #include "commands/backup/manifest.h"
 
+#define FALLBACK_PREFIX "release-"
+
 /* Release 0.1.0 has no backups. */
 #define EACH_FALLBACK(level)                                                                       \
     for (enum view_level level = VIEW_LEVEL_ONCE; (level) < VIEW_LEVEL_LAST; (level)++)

@@ -101,7 +101,8 @@ void kept_expire_cut(struct manifest *m, struct manifest_partition *p, int64_t b
     for (; n < cut->chunks_n; n++) {
         const struct manifest_chunk *c = &cut->chunk[n];
         bytes -= size_added(cut, n);
-        if (c->newest_ms >= before_ms && (retention_bytes < 0 || bytes < (uint64_t)retention_bytes))
+        if ((c->newest_ms == 0 || c->newest_ms >= before_ms) &&
+            (retention_bytes < 0 || bytes < (uint64_t)retention_bytes))
             break;
         manifest_throw(m, c->file.name);
     }
@@ -142,10 +143,40 @@ struct manifest_partition kept_with_cut(const struct manifest_partition *p)
     return all;
 }
 
-/* ---- messages ---- */
+/* ---- deleted topics ---- */
+
+bool kept_expires(const struct manifest_topic *t)
+{
+    for (size_t k = 0; k < t->partitions_n; k++)
+        if (t->partition[k].next != NULL)
+            return false;
+    return t->deleted && t->expires_ms > 0;
+}
+
+const char *kept_name(const struct manifest_topic *t, struct arena *a)
+{
+    return t->owner_id != NULL ? arena_printf(a, "%s@%s", t->name, t->id) : t->name;
+}
+
+/* ---- the list ---- */
+
+static void tell_date(const char *what, int64_t time_ms)
+{
+    if (time_ms > 0)
+        (void)fprintf(stderr, " %s %s.", what, TIME_TEXT(time_ms));
+}
+
+static void tell_deleted(const struct manifest_topic *t, const char *name)
+{
+    (void)fprintf(stderr, "Deleted in the cluster, kept here: %s.", name);
+    tell_date("Since", t->deleted_ms);
+    tell_date("Expires", kept_expires(t) ? t->expires_ms : 0);
+    (void)fputc('\n', stderr);
+}
 
 static void tell_histories(const char *topic, size_t index, const struct manifest_partition *p)
 {
+    int64_t since_ms = p->replaced_ms;
     (void)fprintf(stderr, "%s/%zu has lost records that this backup keeps:", topic, index);
     for (int number = 1; p != NULL; p = p->next, number++) {
         (void)fprintf(stderr, "%s history %d", number > 1 ? "," : "", number);
@@ -155,41 +186,66 @@ static void tell_histories(const char *topic, size_t index, const struct manifes
         else
             (void)fprintf(stderr, " is empty");
     }
-    (void)fprintf(stderr, ".\n");
+    (void)fputc('.', stderr);
+    tell_date("Since", since_ms);
+    (void)fputc('\n', stderr);
 }
 
 static void tell_cut(const char *topic, size_t index, const struct manifest_partition *p)
 {
     /* A restore from another backup may have returned the last of these offsets. */
     int64_t end = p->cut->start < p->start && p->start < p->cut->end ? p->start : p->cut->end;
-    (void)fprintf(stderr, "Cut in the cluster, kept here: %s/%zu, offsets %lld-%lld.\n", topic,
-                  index, (long long)p->cut->start, (long long)end - 1);
+    (void)fprintf(stderr, "Cut in the cluster, kept here: %s/%zu, offsets %lld-%lld.", topic, index,
+                  (long long)p->cut->start, (long long)end - 1);
+    tell_date("Since", p->cut_ms);
+    (void)fputc('\n', stderr);
 }
 
-size_t kept_tell(const struct manifest *m, const struct cli *c)
+struct told {
+    size_t max; /* lines of each kind */
+    size_t deleted, earlier, changed, cuts;
+};
+
+static void tell_options(const struct told *n)
 {
-    size_t changed = 0, cuts = 0;
-    for (size_t i = 0; i < m->topics_n; i++) {
-        const struct manifest_topic *t = &m->topic[i];
-        bool selected = parts_selected(c, t->name) || parts_owner_selected(c, t->name);
-        for (size_t k = 0; selected && k < t->partitions_n; k++) {
+    if (n->deleted > n->max || n->changed > n->max || n->cuts > n->max)
+        (void)fprintf(stderr,
+                      "In all, %zu topics were deleted, %zu partitions have lost records and %zu "
+                      "were cut; writ backup --verify lists them.\n",
+                      n->deleted, n->changed, n->cuts);
+    if (n->earlier > 0)
+        (void)fprintf(stderr, "  writ restore --topic NAME@ID restores such a topic instead of the "
+                              "later one of its name\n");
+    if (n->cuts > 0)
+        (void)fprintf(stderr, "  writ restore --with-cut restores the records that were cut\n");
+    if (n->changed > 0)
+        (void)fprintf(stderr, "  writ restore takes history 1, and with --history latest the "
+                              "records that the cluster has now\n");
+    if (n->deleted + n->cuts + n->changed > 0)
+        (void)fprintf(stderr, "  writ backup --forget NAME removes what is kept of one topic\n");
+}
+
+size_t kept_tell(struct manifest *m, const struct cli *c, enum kept_list list)
+{
+    struct told n = {.max = list == KEPT_LIST_ALL ? SIZE_MAX : TOLD_MAX};
+    for (size_t i = 0; i < manifest_all_topics_n(m); i++) {
+        const struct manifest_topic *t = manifest_topic_at(m, i);
+        bool is_earlier = t->owner_id != NULL;
+        if (!parts_selected(c, t->name) && !parts_owner_selected(c, t->name))
+            continue;
+        n.earlier += is_earlier;
+        if ((list == KEPT_LIST_RESTORE ? is_earlier : t->deleted) && n.deleted++ < n.max)
+            tell_deleted(t, kept_name(t, &m->arena));
+        for (size_t k = 0; !is_earlier && k < t->partitions_n; k++) {
             const struct manifest_partition *p = kept_latest(&t->partition[k]);
-            if (p != &t->partition[k] && changed++ < TOLD_MAX)
+            if (p != &t->partition[k] && n.changed++ < n.max)
                 tell_histories(t->name, k, &t->partition[k]);
-            if (p->cut != NULL && p->cut->end <= p->cut_before && cuts++ < TOLD_MAX)
+            if (p->cut != NULL && p->cut->end <= p->cut_before && n.cuts++ < n.max)
                 tell_cut(t->name, k, p);
         }
     }
-    if (changed > TOLD_MAX || cuts > TOLD_MAX)
-        (void)fprintf(stderr, "In all, %zu partitions have lost records and %zu were cut.\n",
-                      changed, cuts);
-    if (cuts > 0)
-        (void)fprintf(stderr, "  writ restore --with-cut restores the records that were cut; writ "
-                              "backup --forget-deleted removes them from the backup\n");
-    if (changed > 0)
-        (void)fprintf(stderr, "  writ restore takes history 1, and with --history latest the "
-                              "records that the cluster has now\n");
-    return changed;
+    tell_options(&n);
+    return n.changed;
 }
 
 int kept_tell_successors(struct place *place, const char *where)
@@ -244,7 +300,7 @@ int kept_select(struct manifest *m, const struct cli *c)
     long history = latest ? KEPT_LATEST : given != NULL ? strtol(given, &rest, 10) : 1;
     if (history < 1 || history > KEPT_LATEST || (rest != NULL && *rest != '\0'))
         return cli_usage(c, "--history takes a number from 1 to %d, or latest", KEPT_LATEST);
-    (void)kept_tell(m, c);
+    (void)kept_tell(m, c, KEPT_LIST_RESTORE);
     for (size_t i = 0; i < m->topics_n; i++)
         for (size_t k = 0; k < m->topic[i].partitions_n; k++)
             select_partition(m, &m->topic[i].partition[k], (int)history, cli_flag(c, "with-cut"));

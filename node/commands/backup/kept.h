@@ -1,5 +1,5 @@
-/* Records that a backup keeps although their partition no longer has them: earlier histories, and
- * what writ topic cut has removed. */
+/* Records that only the backup has: deleted topics, earlier histories, and what writ topic cut has
+ * removed. */
 #ifndef BACKUP_KEPT_H
 #define BACKUP_KEPT_H
 
@@ -7,6 +7,7 @@
 
 #define KEPT_SUCCESSOR "successor-%d" /* the backup of a later cluster, within a location */
 enum { KEPT_SUCCESSORS_MAX = 100, KEPT_LATEST = MANIFEST_HISTORIES_MAX };
+#define KEPT_EXPIRY_MAX_MS (INT64_C(1000) * 365 * 86400000) /* a longer period never ends */
 
 /* The history with this number, counted from 1, or the latest if there are fewer. */
 struct manifest_partition *kept_history(struct manifest_partition *p, int number);
@@ -25,8 +26,18 @@ void kept_expire_cut(struct manifest *m, struct manifest_partition *p, int64_t b
  * pointers are borrowed. */
 struct manifest_partition kept_with_cut(const struct manifest_partition *p);
 
+/* Whether a run removes the topic at t->expires_ms. Earlier histories prevent that. */
+bool kept_expires(const struct manifest_topic *t);
+/* The name by which the list and the options refer to the topic. */
+const char *kept_name(const struct manifest_topic *t, struct arena *a);
+
+enum kept_list {
+    KEPT_LIST_SHORT,
+    KEPT_LIST_ALL,
+    KEPT_LIST_RESTORE, /* short, and without the deleted topics that a restore loads */
+};
 /* Prints what the selected topics keep. Returns the number of partitions with several histories. */
-size_t kept_tell(const struct manifest *m, const struct cli *c);
+size_t kept_tell(struct manifest *m, const struct cli *c, enum kept_list list);
 /* Prints the backups of later clusters that the location has, and returns their number. */
 int kept_tell_successors(struct place *place, const char *where);
 /* For writ restore: applies --history and --with-cut, which leaves each partition with one list of

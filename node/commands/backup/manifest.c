@@ -62,13 +62,14 @@ static void free_topic(struct manifest_topic *t)
 
 void manifest_free(struct manifest *m)
 {
-    for (size_t i = 0; i < m->topics_n; i++)
-        free_topic(&m->topic[i]);
+    for (size_t i = 0; i < manifest_all_topics_n(m); i++)
+        free_topic(manifest_topic_at(m, i));
     free_partition(&m->audit);
     for (size_t i = 0; i < m->sites_n; i++)
         free_partition(&m->site[i].audit);
     mem_free(m->site);
     mem_free(m->topic);
+    mem_free(m->earlier);
     mem_free(m->garbage);
     mem_free(m->missing);
     mem_free(m->erased);
@@ -84,6 +85,35 @@ struct manifest_topic *manifest_topic(struct manifest *m, const char *name)
                 (void *)(uintptr_t)(m->indexed_n + 1));
     uintptr_t at = (uintptr_t)map_get(&m->by_name, slice_str(name));
     return at > 0 ? &m->topic[at - 1] : NULL;
+}
+
+struct manifest_topic *manifest_topic_by_id(struct manifest *m, const char *name, const char *id)
+{
+    struct manifest_topic *t = manifest_topic(m, name);
+    if (t != NULL && strcmp(t->id, id) == 0)
+        return t;
+    for (size_t i = 0; i < m->earlier_n; i++)
+        if (strcmp(m->earlier[i].id, id) == 0 && strcmp(m->earlier[i].name, name) == 0)
+            return &m->earlier[i];
+    return NULL;
+}
+
+size_t manifest_all_topics_n(const struct manifest *m)
+{
+    return m->topics_n + m->earlier_n;
+}
+
+struct manifest_topic *manifest_topic_at(const struct manifest *m, size_t i)
+{
+    return i < m->topics_n ? &m->topic[i] : &m->earlier[i - m->topics_n];
+}
+
+struct manifest_topic *manifest_add_earlier(struct manifest *m)
+{
+    MEM_ROOM(m->earlier, m->earlier_n, m->earlier_cap, 4);
+    struct manifest_topic *t = &m->earlier[m->earlier_n++];
+    *t = (struct manifest_topic){.owner_id = ""};
+    return t;
 }
 
 struct manifest_topic *manifest_add_topic(struct manifest *m)
@@ -152,24 +182,30 @@ void manifest_drop_part(struct manifest *m, struct manifest_partition **part)
     *part = NULL;
 }
 
-void manifest_clear_topic(struct manifest *m, struct manifest_topic *t)
+static void clear_topic(struct manifest *m, struct manifest_topic *t)
 {
     for (size_t i = 0; i < t->partitions_n; i++)
         manifest_clear_partition(m, &t->partition[i]);
     manifest_throw(m, t->definition.name);
     free_topic(t);
-    *t = (struct manifest_topic){.name = t->name, .id = t->id};
+}
+
+/* Returns how many are left. */
+static size_t sweep_list(struct manifest *m, struct manifest_topic *list, size_t n)
+{
+    size_t left = 0;
+    for (size_t i = 0; i < n; i++)
+        if (list[i].forgotten)
+            clear_topic(m, &list[i]);
+        else
+            list[left++] = list[i];
+    return left;
 }
 
 void manifest_sweep(struct manifest *m)
 {
-    size_t n = 0;
-    for (size_t i = 0; i < m->topics_n; i++)
-        if (m->topic[i].forgotten)
-            manifest_clear_topic(m, &m->topic[i]);
-        else
-            m->topic[n++] = m->topic[i];
-    m->topics_n = n;
+    m->topics_n = sweep_list(m, m->topic, m->topics_n);
+    m->earlier_n = sweep_list(m, m->earlier, m->earlier_n);
     m->indexed_n = 0;
     map_free(&m->by_name);
     map_init(&m->by_name, 0);
@@ -185,7 +221,8 @@ static void visit_all(const struct manifest *m, manifest_visit *visit, void *arg
     for (size_t k = 0; k < m->sites_n; k++)
         for (size_t i = 0; i < m->site[k].audit.chunks_n; i++)
             visit_own(&m->site[k].audit.chunk[i].file, visit, arg);
-    for (const struct manifest_topic *t = m->topic; t != NULL && t < m->topic + m->topics_n; t++) {
+    for (size_t i = 0; i < manifest_all_topics_n(m); i++) {
+        const struct manifest_topic *t = manifest_topic_at(m, i);
         visit_own(&t->definition, visit, arg);
         for (size_t k = 0; k < t->partitions_n; k++)
             visit_partition(&t->partition[k], visit, arg);

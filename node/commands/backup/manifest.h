@@ -13,6 +13,7 @@ enum {
     MANIFEST_FORMAT = 1,
     MANIFEST_MAX_BYTES = 256 << 20,
     MANIFEST_HISTORIES_MAX = 16, /* of one partition */
+    MANIFEST_NEVER = -1,
     FILE_NAME_BYTES = 512,
     DIGEST_TEXT_BYTES = PLACE_DIGEST_BYTES,
 };
@@ -60,6 +61,8 @@ struct manifest_partition {
     struct manifest_tip tip;
     const char *history; /* as history_chain_write gives it; NULL: unknown */
     int64_t cut_before;  /* the highest offset that writ topic cut was given */
+    int64_t cut_ms;      /* when that was; 0: unknown */
+    int64_t replaced_ms; /* when a run began `next`; 0: unknown */
     /* The topic was restored, and no run has saved this partition from the log's start since. */
     bool restored;
     /* Owned, or NULL: the files with records that a cut removed. They may overlap or leave gaps. */
@@ -90,6 +93,10 @@ struct manifest_topic {
     /* The topic was deleted in the cluster, or replaced by another one of the same name. */
     bool deleted;
     struct manifest_file definition; /* of a deleted topic: its part of the last catalogue */
+    int64_t deleted_ms; /* when somebody deleted it; 0: unknown, or it went in another way */
+    int64_t expires_ms; /* of a deleted topic, or MANIFEST_NEVER; 0: not determined */
+    /* NULL unless this is an earlier topic. Then the ID of its owner (earlier.h), or "". */
+    const char *owner_id;
     /* Not stored in the manifest: */
     bool seen;      /* this run saves it */
     bool restored;  /* this run has found that it was restored from its latest history */
@@ -123,6 +130,8 @@ struct manifest {
     size_t sites_n, sites_cap;
     struct manifest_topic *topic;
     size_t topics_n, topics_cap;
+    struct manifest_topic *earlier; /* see earlier.h; oldest first */
+    size_t earlier_n, earlier_cap;
     const char **garbage; /* files that the next finished manifest does not need any more */
     size_t garbage_n, garbage_cap;
     const char **missing; /* what the last run could not save, a sentence each */
@@ -139,12 +148,19 @@ void manifest_free(struct manifest *m);
 /* Fails with ERR_NOT_FOUND, ERR_CORRUPT, or ERR_UNSUPPORTED if a later release wrote it. */
 int manifest_read(struct place *p, const char *name, struct manifest *m, struct err *err);
 int manifest_write(struct place *p, const char *name, const struct manifest *m, struct err *err);
-/* Removes MANIFEST_WORK. Beside a fallback, it leaves a marker that stops writ backup of releases
- * before 0.5.0, which would not erase from the fallback. manifest_read takes it for no file. */
+/* Removes MANIFEST_WORK, or leaves a marker there, which manifest_read takes for no file. It stops
+ * writ backup of the releases that would not erase from a fallback, or would lose earlier topics.
+ */
 int manifest_end_work(struct place *p, const struct manifest *m, struct err *err);
 
 struct manifest_topic *manifest_topic(struct manifest *m, const char *name); /* or NULL */
+/* Also finds an earlier topic. */
+struct manifest_topic *manifest_topic_by_id(struct manifest *m, const char *name, const char *id);
+/* These count the topics and then the earlier topics. */
+size_t manifest_all_topics_n(const struct manifest *m);
+struct manifest_topic *manifest_topic_at(const struct manifest *m, size_t i);
 struct manifest_topic *manifest_add_topic(struct manifest *m);
+struct manifest_topic *manifest_add_earlier(struct manifest *m);
 struct manifest_site *manifest_site(struct manifest *m, const char *name); /* adds a missing one */
 struct manifest_chunk *manifest_add_chunk(struct manifest_partition *p);
 void manifest_throw(struct manifest *m, const char *file);
@@ -152,8 +168,6 @@ void manifest_throw(struct manifest *m, const char *file);
 void manifest_clear_partition(struct manifest *m, struct manifest_partition *p);
 /* The same for a partition's `cut` or `next`, which becomes NULL or is so already. */
 void manifest_drop_part(struct manifest *m, struct manifest_partition **part);
-/* Empties the topic and marks its files as garbage. */
-void manifest_clear_topic(struct manifest *m, struct manifest_topic *t);
 /* Removes the forgotten topics, with their files. Pointers to topics become invalid. */
 void manifest_sweep(struct manifest *m);
 /* Takes the files that the manifest names off the list of garbage. */

@@ -8,9 +8,17 @@
 
 #include <stdio.h>
 
-/* Only MANIFEST_WORK has this format. Earlier releases read that file to save, not to restore. */
-enum { FORMAT_WITH_FALLBACK = 2 };
+/* Only MANIFEST_WORK has these formats. Earlier releases read that file to save, not to restore. */
+enum { FORMAT_WITH_FALLBACK = 2, FORMAT_WITH_EARLIER_TOPICS = 3 };
 static const char fallback_marker[] = "{\"writ_backup\":2,\"has_fallback\":true}\n";
+static const char earlier_marker[] = "{\"writ_backup\":3}\n";
+
+static int work_format(const struct manifest *m)
+{
+    return m->earlier_n > 0  ? FORMAT_WITH_EARLIER_TOPICS
+           : m->has_fallback ? FORMAT_WITH_FALLBACK
+                             : MANIFEST_FORMAT;
+}
 
 /* ---- writing ---- */
 
@@ -93,6 +101,10 @@ static void put_history(struct json_writer *w, const struct manifest_partition *
         json_member_cstr(w, "history", p->history);
     if (p->cut_before > 0)
         json_member_int(w, "cut_before", p->cut_before);
+    if (p->cut_ms > 0)
+        json_member_time(w, "cut_at", p->cut_ms);
+    if (p->replaced_ms > 0)
+        json_member_time(w, "replaced_at", p->replaced_ms);
     if (p->restored)
         json_member_bool(w, "restored", true);
     if (p->cut != NULL) {
@@ -148,6 +160,14 @@ static void put_topic(struct json_writer *w, const struct manifest_topic *t)
         json_member_bool(w, "deleted", true);
         put_own_file(w, "definition", &t->definition);
     }
+    if (t->deleted_ms > 0)
+        json_member_time(w, "deleted_at", t->deleted_ms);
+    if (t->expires_ms > 0)
+        json_member_time(w, "expires_at", t->expires_ms);
+    if (t->expires_ms == MANIFEST_NEVER)
+        json_member_bool(w, "never_expires", true);
+    if (t->owner_id != NULL && t->owner_id[0] != '\0')
+        json_member_cstr(w, "owner_id", t->owner_id);
     json_name(w, "settings");
     json_begin_object(w);
     for (size_t i = 0; i < t->settings_n; i++)
@@ -159,6 +179,16 @@ static void put_topic(struct json_writer *w, const struct manifest_topic *t)
         put_partition(w, &t->partition[i]);
     json_end_array(w);
     json_end_object(w);
+}
+
+static void put_topics(struct json_writer *w, const char *name, const struct manifest_topic *list,
+                       size_t n)
+{
+    json_name(w, name);
+    json_begin_array(w);
+    for (size_t i = 0; i < n; i++)
+        put_topic(w, &list[i]);
+    json_end_array(w);
 }
 
 /* The last member, on a line of its own, is the SHA-256 of all bytes before that line. A manifest
@@ -186,9 +216,10 @@ static bool has_wrong_sum(struct slice text)
 
 int manifest_end_work(struct place *p, const struct manifest *m, struct err *err)
 {
-    if (!m->has_fallback)
+    if (work_format(m) == MANIFEST_FORMAT)
         return p->remove(p, MANIFEST_WORK, err);
-    int rc = p->put(p, MANIFEST_WORK, slice_str(fallback_marker), err);
+    const char *marker = m->earlier_n > 0 ? earlier_marker : fallback_marker;
+    int rc = p->put(p, MANIFEST_WORK, slice_str(marker), err);
     return rc == ERR_CONFLICT ? 0 : rc; /* a later run has begun */
 }
 
@@ -198,8 +229,8 @@ int manifest_write(struct place *p, const char *name, const struct manifest *m, 
     struct json_writer w;
     json_writer_init(&w, &text);
     json_begin_object(&w);
-    bool stops_older = m->has_fallback && strcmp(name, MANIFEST_WORK) == 0;
-    json_member_int(&w, "writ_backup", stops_older ? FORMAT_WITH_FALLBACK : MANIFEST_FORMAT);
+    json_member_int(&w, "writ_backup",
+                    strcmp(name, MANIFEST_WORK) == 0 ? work_format(m) : MANIFEST_FORMAT);
     if (m->has_fallback)
         json_member_bool(&w, "has_fallback", true);
     json_member_bool(&w, "is_selective", m->is_selective);
@@ -223,11 +254,9 @@ int manifest_write(struct place *p, const char *name, const struct manifest *m, 
     put_partition(&w, &m->audit);
     if (m->sites_n > 0)
         put_sites(&w, m);
-    json_name(&w, "topics");
-    json_begin_array(&w);
-    for (size_t i = 0; i < m->topics_n; i++)
-        put_topic(&w, &m->topic[i]);
-    json_end_array(&w);
+    put_topics(&w, "topics", m->topic, m->topics_n);
+    if (m->earlier_n > 0)
+        put_topics(&w, "earlier_topics", m->earlier, m->earlier_n);
     put_texts(&w, "missing", m->missing, m->missing_n);
     if (m->erased_n > 0)
         put_texts(&w, "erased", m->erased, m->erased_n);
@@ -349,6 +378,8 @@ static void get_history(struct reader *r, uint32_t object, struct manifest_parti
     if (member(r, object, "history") != JSON_NONE)
         p->history = get_text(r, object, "history");
     p->cut_before = get_optional_int(r, object, "cut_before");
+    p->cut_ms = get_time(r, object, "cut_at");
+    p->replaced_ms = get_time(r, object, "replaced_at");
     p->restored = json_type(d, member(r, object, "restored")) == JSON_TRUE;
     if (member(r, object, "cut") != JSON_NONE) {
         p->cut = MEM_NEW(struct manifest_partition);
@@ -396,16 +427,21 @@ static void get_settings(struct reader *r, uint32_t object, struct manifest_topi
     t->settings_n = n;
 }
 
-static void get_topic(struct reader *r, uint32_t object)
+static void get_topic(struct reader *r, uint32_t object, struct manifest_topic *t)
 {
     const struct json_doc *d = &r->doc;
-    struct manifest_topic *t = manifest_add_topic(r->m);
     uint32_t list = member(r, object, "partitions");
     t->name = get_text(r, object, "name");
     t->id = get_text(r, object, "id");
     t->governed = json_type(d, member(r, object, "governed")) == JSON_TRUE;
     t->replicas = (int32_t)get_int(r, object, "replicas");
     t->deleted = json_type(d, member(r, object, "deleted")) == JSON_TRUE;
+    t->deleted_ms = get_time(r, object, "deleted_at");
+    t->expires_ms = json_type(d, member(r, object, "never_expires")) == JSON_TRUE
+                        ? MANIFEST_NEVER
+                        : get_time(r, object, "expires_at");
+    if (t->owner_id != NULL)
+        t->owner_id = get_optional_text(r, object, "owner_id");
     get_file(r, member(r, object, "definition"), &t->definition);
     get_settings(r, member(r, object, "settings"), t);
     r->bad |= json_type(d, list) != JSON_ARRAY;
@@ -424,7 +460,8 @@ static int read_all(struct reader *r, const char *name, struct err *err)
     if (r->bad)
         return err_set(err, ERR_CORRUPT, "%s is not the manifest of a backup", name);
     m->has_fallback = json_type(d, member(r, 0, "has_fallback")) == JSON_TRUE;
-    if (format != MANIFEST_FORMAT && (format != FORMAT_WITH_FALLBACK || !m->has_fallback))
+    if (format != MANIFEST_FORMAT && format != FORMAT_WITH_EARLIER_TOPICS &&
+        (format != FORMAT_WITH_FALLBACK || !m->has_fallback))
         return err_set(err, ERR_UNSUPPORTED, "%s was written by a later release", name);
     m->id = get_text(r, 0, "id");
     m->cluster_id = get_text(r, 0, "cluster_id");
@@ -450,7 +487,11 @@ static int read_all(struct reader *r, const char *name, struct err *err)
     r->bad |= json_type(d, topics) != JSON_ARRAY || json_type(d, garbage) != JSON_ARRAY;
     for (uint32_t i = r->bad ? JSON_NONE : json_first(d, topics); i != JSON_NONE && !r->bad;
          i = json_sibling(d, topics, i))
-        get_topic(r, i);
+        get_topic(r, i, manifest_add_topic(m));
+    topics = member(r, 0, "earlier_topics");
+    for (uint32_t i = optional_first(r, topics); i != JSON_NONE && !r->bad;
+         i = json_sibling(d, topics, i))
+        get_topic(r, i, manifest_add_earlier(m));
     for (uint32_t i = r->bad ? JSON_NONE : json_first(d, garbage); i != JSON_NONE;
          i = json_sibling(d, garbage, i)) {
         const char *file = json_type(d, i) == JSON_STRING ? json_cstr(d, i, &m->arena) : "";
@@ -471,7 +512,8 @@ int manifest_read(struct place *p, const char *name, struct manifest *m, struct 
     struct bytes text = {0};
     struct reader r = {.m = m};
     int rc = p->get(p, name, MANIFEST_MAX_BYTES, &text, err);
-    if (rc == 0 && slice_eq_str(bytes_slice(&text), fallback_marker))
+    if (rc == 0 && (slice_eq_str(bytes_slice(&text), fallback_marker) ||
+                    slice_eq_str(bytes_slice(&text), earlier_marker)))
         rc = err_set(err, ERR_NOT_FOUND, "%s describes no run", name);
     if (rc == 0 && json_parse(&r.doc, bytes_slice(&text), NULL, err) != 0)
         rc = err_set(err, ERR_CORRUPT, "%s is damaged: %s", name, r.doc.error);

@@ -17,13 +17,20 @@ int64_t parts_number(const cJSON *object, const char *name)
     return cJSON_IsNumber(value) ? (int64_t)value->valuedouble : -1;
 }
 
+bool parts_matches(const char *pattern, const char *topic)
+{
+    const char *at = strchr(pattern, '@');
+    return at != NULL ? slice_eq_str(slice_of(pattern, (size_t)(at - pattern)), topic)
+                      : fnmatch(pattern, topic, 0) == 0;
+}
+
 bool parts_selected(const struct cli *c, const char *topic)
 {
     const char *pattern = cli_value_at(c, "topic", 0);
     if (pattern == NULL)
         return true;
     for (size_t i = 0; (pattern = cli_value_at(c, "topic", i)) != NULL; i++)
-        if (fnmatch(pattern, topic, 0) == 0)
+        if (parts_matches(pattern, topic))
             return true;
     return false;
 }

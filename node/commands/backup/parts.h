@@ -21,6 +21,8 @@ enum {
 int parts_fail(const struct err *err);
 /* A numeric member of a response; -1 if it is missing or null. */
 int64_t parts_number(const cJSON *object, const char *name);
+/* `pattern` is a value of --topic. NAME@ID matches NAME. */
+bool parts_matches(const char *pattern, const char *topic);
 /* Whether the options --topic select this topic; all are selected if there is none. */
 bool parts_selected(const struct cli *c, const char *topic);
 /* Whether the topic is named like the object store, a retry topic or a dead-letter topic of a

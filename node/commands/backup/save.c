@@ -9,7 +9,6 @@
 #include "commands/migrate/surplus.h"
 #include "policy/attachments.h"
 
-#include <fnmatch.h>
 #include <string.h>
 
 enum { CUTS_MAX = 10, NOTE_TIMEOUT_MS = 10000 };
@@ -42,6 +41,7 @@ static void note_restoring(struct save *s)
     uint32_t list = json_get(d, 0, "restoring");
     for (uint32_t i = json_first(d, list); i != JSON_NONE; i = json_sibling(d, list, i))
         map_put(&s->restoring, json_string(d, i, &s->notes), s);
+    s->is_restoring |= list != JSON_NONE;
 }
 
 /* Returns an exit code. */
@@ -128,9 +128,12 @@ static void warn_unmatched(const struct save *s)
     const char *pattern;
     for (size_t i = 0; (pattern = cli_value_at(s->c, "topic", i)) != NULL; i++) {
         size_t k = 0;
-        while (k < s->topics_n && fnmatch(pattern, s->topic[k].name, 0) != 0)
+        while (k < s->topics_n && !parts_matches(pattern, s->topic[k].name))
             k++;
-        if (k == s->topics_n)
+        bool matches = k < s->topics_n;
+        for (k = 0; cli_flag(s->c, "forget-deleted") && k < s->m.topics_n; k++)
+            matches |= parts_matches(pattern, s->m.topic[k].name);
+        if (!matches)
             (void)fprintf(stderr, "Warning: no topic matches --topic %s.\n", pattern);
     }
 }
@@ -146,6 +149,7 @@ static int save_all(struct save *s, const char *where)
     if (s->only == NULL)
         warn_unmatched(s);
     save_read_changes(s);
+    save_read_clock(s);
     if (save_keep_fallback(s, &err) != 0)
         return parts_fail(&err);
     progress_start(&s->progress, "saving records");
@@ -293,7 +297,7 @@ static int claim_backup(struct save *s, const char **where, const char **foreign
  * Until the operator has seen to that, the exit code and the alarm remind them. */
 static int finish(struct save *s, const char *given, const char *where, const char *foreign)
 {
-    size_t changed = kept_tell(&s->m, s->c);
+    size_t changed = kept_tell(&s->m, s->c, KEPT_LIST_SHORT);
     if (foreign != NULL ? !save_was_ever_complete(s) : changed == 0)
         note_complete(s); /* a cluster's first report starts the time for the alarm */
     fallback_tell(s->place, where);
@@ -312,7 +316,8 @@ static int finish(struct save *s, const char *given, const char *where, const ch
         return cli_fail(CLI_REFUSED,
                         "the history of %zu %s named above has changed; the old and the new "
                         "records are saved separately. Keep this backup and start another one in a "
-                        "new location, or give up the old records with --forget-lost",
+                        "new location, or give up the old records with --forget NAME, or all of "
+                        "them with --forget-lost",
                         changed, changed == 1 ? "partition" : "partitions");
     return exit;
 }
@@ -403,6 +408,8 @@ int backup_run(struct cli *c)
         return cli_usage(c, "--cut-records takes keep or forget");
     if (verify && changes_location)
         return cli_usage(c, "--verify cannot be combined with --cut-records or --forget-fallback");
+    if (cli_value(c, "forget") != NULL && (verify || cli_value(c, "erasures") != NULL))
+        return cli_usage(c, "--forget cannot be combined with --verify or --erasures");
     s.only_erases = cli_value(c, "erasures") != NULL;
     if (s.only_erases && (verify || changes_location || cli_flag(c, "repair") ||
                           cli_flag(c, "secrets") || cli_flag(c, "forget-deleted") ||

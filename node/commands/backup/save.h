@@ -31,6 +31,7 @@ struct save {
     uint64_t saved;       /* records */
     uint64_t bytes;       /* written */
     int64_t checkpoint_ms;
+    int64_t cluster_ms; /* the cluster's time; 0: it is unknown, or the node doubts its clock */
     /* The history that is being saved, or NULL, and a copy of its earlier list of files. */
     struct manifest_partition *current, before;
     /* When save_copying_has_stopped last asked, and since when the link has failed; 0: never. */
@@ -39,6 +40,7 @@ struct save {
     bool transaction_hung;      /* a wait timed out; do not wait for other transactions */
     bool waited_for_repair;     /* in vain; do not wait at other damaged ranges */
     bool storage_failed;        /* in the last save_read, the leader could not read the records */
+    bool is_restoring;          /* a restore is open */
     bool audit_incomplete;      /* cuts may be unknown */
     struct histories histories;
     struct save_ahead *ahead; /* save_ahead.c; NULL outside save_records */
@@ -108,16 +110,28 @@ void save_read_changes(struct save *s);
 /* Lowers a position from before a change of history, as the coordinator does when it is asked. */
 void save_rewind_offset(struct save *s, struct offset *o);
 
+/* save_forget.c */
+enum save_kept {
+    KEPT_DELETED, /* the topic if it is deleted, and otherwise all its deleted records */
+    KEPT_CUT,     /* the records that writ topic cut has removed */
+    KEPT_LOST,    /* its earlier histories */
+};
+/* Whether this run is to remove that from the backup. */
+bool save_forgets(struct save *s, const struct manifest_topic *t, enum save_kept what);
+bool save_forgets_fallback(const struct save *s, enum view_level level);
+void save_read_clock(struct save *s);
+/* Once the manifest has the run's catalogue: removes the deleted topics and the earlier histories
+ * that are given up or have expired. Pointers to topics become invalid. */
+void save_forget(struct save *s);
+
 /* save_cut.c */
-/* Whether this run removes the records that writ topic cut has removed. */
-bool save_forgets_cuts(const struct save *s);
 /* Takes note of an entry of the audit log if it concerns cuts. */
 void save_note_cut(struct save *s, const struct json_doc *d, uint32_t entry);
 /* Whether the log starts before the saved start again, as after writ restore --with-cut or a
  * restore from an older backup. */
 bool save_cut_is_undone(const struct manifest_partition *p, const struct bound *b);
 /* Moves the saved start to that of the log, unless a cut is undone. */
-void save_follow_start(struct save *s, struct manifest_partition *p, const struct bound *b);
+void save_follow_start(struct save *s, const struct manifest_topic *t, const struct bound *b);
 /* Appends the batch without its records before `start`. It keeps its offsets. A batch that has
  * `start` but cannot be decoded is appended as it is. */
 void save_trim_batch(const struct wire_batch *b, int64_t start, struct bytes *out);

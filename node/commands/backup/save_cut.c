@@ -3,16 +3,10 @@
  * tells the two apart. */
 #include "commands/backup/save.h"
 
+#include "base/codec.h"
 #include "wire/batch_filter.h"
 
 #include <stdlib.h>
-
-bool save_forgets_cuts(const struct save *s)
-{
-    return cli_flag(s->c, "forget-deleted") ||
-           behaviour_resolve(s->m.cut_records, s->m.origin <= VIEW_LEVEL_THIRD) ==
-               BEHAVIOUR_EARLIER;
-}
 
 void save_note_cut(struct save *s, const struct json_doc *d, uint32_t entry)
 {
@@ -34,8 +28,10 @@ void save_note_cut(struct save *s, const struct json_doc *d, uint32_t entry)
         int64_t before = 0;
         if (created && t->seen && p->cut == NULL) /* earlier cuts concerned another topic */
             p->cut_before = 0;
-        if (i != JSON_NONE && json_int64(d, i, &before) && before > p->cut_before)
+        if (i != JSON_NONE && json_int64(d, i, &before) && before > p->cut_before) {
             p->cut_before = before;
+            (void)time_parse(json_string(d, json_get(d, entry, "time"), &s->arena), &p->cut_ms);
+        }
         i = i != JSON_NONE ? json_sibling(d, list, i) : JSON_NONE;
     }
 }
@@ -78,13 +74,14 @@ bool save_cut_is_undone(const struct manifest_partition *p, const struct bound *
            ((p->cut != NULL && start <= p->cut->start) || (p->restored && p->chunks_n > 0));
 }
 
-void save_follow_start(struct save *s, struct manifest_partition *p, const struct bound *b)
+void save_follow_start(struct save *s, const struct manifest_topic *t, const struct bound *b)
 {
-    int64_t start = b->offset[BOUND_START], now_ms = clock_now_ms(), time_ms = -1, bytes = -1;
+    struct manifest_partition *p = kept_latest(&t->partition[b->partition]);
+    int64_t start = b->offset[BOUND_START], now_ms = s->cluster_ms, time_ms = -1, bytes = -1;
     bool by_cut = start <= p->cut_before || s->audit_incomplete;
     if (save_cut_is_undone(p, b))
         return;
-    if (!by_cut || save_forgets_cuts(s))
+    if (!by_cut || save_forgets(s, t, KEPT_CUT))
         manifest_drop_part(&s->m, &p->cut);
     else
         kept_add_cut(&s->m, p, start, now_ms);
@@ -94,7 +91,7 @@ void save_follow_start(struct save *s, struct manifest_partition *p, const struc
     if (p->cut == NULL)
         return;
     read_retention(s, b->topic, &time_ms, &bytes);
-    kept_expire_cut(&s->m, p, time_ms < 0 ? -1 : now_ms - time_ms, bytes);
+    kept_expire_cut(&s->m, p, time_ms < 0 || now_ms == 0 ? -1 : now_ms - time_ms, bytes);
 }
 
 static int keep_from(void *start, const struct wire_batch *b, const struct wire_record *r,

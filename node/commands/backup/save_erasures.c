@@ -91,6 +91,27 @@ static int rewrite_topic(struct rewrite *w, struct err *err)
     return rc;
 }
 
+/* Each earlier topic is read with its own contract. `name` selects them, unless it is NULL. */
+static int rewrite_earlier(struct rewrite *w, const char *name, struct err *err)
+{
+    struct save *s = w->s;
+    const struct view *view = s->erasing.erased.view;
+    int rc = 0;
+    for (size_t i = 0; rc == 0 && i < s->m.earlier_n; i++) {
+        struct saved saved;
+        w->t = &s->m.earlier[i];
+        if (name != NULL && strcmp(w->t->name, name) != 0)
+            continue;
+        rc = saved_try_earlier(&saved, s->place, &s->m, w->t, err);
+        erased_set_view(&s->erasing.erased, saved.view);
+        if (rc == 0)
+            rc = rewrite_topic(w, err);
+        erased_set_view(&s->erasing.erased, view);
+        saved_close(&saved);
+    }
+    return rc;
+}
+
 static void throw_listed(void *m, const char *name)
 {
     if (fnmatch("*.batches", name, 0) == 0 || fnmatch("*.batches.part", name, 0) == 0)
@@ -123,6 +144,8 @@ static int rewrite_all(struct save *s, bool reads_all, size_t *failures, struct 
     parts_expect_all(s->place, &s->m);
     for (w.t = s->m.topic; rc == 0 && w.t != NULL && w.t < s->m.topic + s->m.topics_n; w.t++)
         rc = rewrite_topic(&w, err);
+    if (rc == 0)
+        rc = rewrite_earlier(&w, NULL, err);
     place_expect_none(s->place);
     progress_end(&s->progress);
     saved_close(&saved);
@@ -180,11 +203,16 @@ int save_erase_former_topics(struct save *s, struct err *err)
     struct rewrite w = {.s = s, .reads_all = true};
     struct saved saved = {0};
     int rc = apply_summaries(s, err);
-    if (rc != 0 || s->erasing.erased.erasures_n == 0 || cli_flag(s->c, "forget-deleted"))
+    if (rc != 0 || s->erasing.erased.erasures_n == 0)
         return rc;
     for (size_t i = 0; rc == 0 && i < s->topics_n; i++) {
         const struct manifest_topic *t = manifest_topic(&s->m, s->topic[i].name);
-        if (t == NULL || t->id == NULL || strcmp(t->id, s->topic[i].id) == 0)
+        if (t != NULL && t->id != NULL && strcmp(t->id, s->topic[i].id) == 0)
+            continue;
+        /* If the catalogue is damaged, save_apply_erasures has the next one. */
+        rc = rewrite_earlier(&w, s->topic[i].name, err);
+        rc = rc == ERR_UNAVAILABLE ? rc : 0;
+        if (rc != 0 || t == NULL || t->id == NULL || save_forgets(s, t, KEPT_DELETED))
             continue;
         if (saved.view == NULL) {
             saved_close(&saved);

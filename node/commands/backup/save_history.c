@@ -116,10 +116,10 @@ static int compare(struct save *s, const struct bound *b, const struct history_c
     return rc;
 }
 
-static void begin_history(struct save *s, struct manifest_partition *first, struct bound *b)
+static void begin_history(struct save *s, const struct manifest_topic *t, struct bound *b)
 {
-    struct manifest_partition *p = kept_latest(first);
-    if (kept_histories(first) == MANIFEST_HISTORIES_MAX && !cli_flag(s->c, "forget-lost")) {
+    struct manifest_partition *first = &t->partition[b->partition], *p = kept_latest(first);
+    if (kept_histories(first) == MANIFEST_HISTORIES_MAX && !save_forgets(s, t, KEPT_LOST)) {
         b->unreachable = "its history has changed too often; see --forget-lost";
         s->refused++;
         return;
@@ -129,6 +129,7 @@ static void begin_history(struct save *s, struct manifest_partition *first, stru
         p = first;
     }
     p->groups = s->m.groups;
+    p->replaced_ms = s->cluster_ms;
     p->next = MEM_NEW(struct manifest_partition);
 }
 
@@ -145,6 +146,7 @@ static int resume_history(struct save *s, struct manifest_partition *first, cons
         manifest_drop_part(&s->m, &before->next);
         manifest_throw(&s->m, before->groups.name);
         before->groups = (struct manifest_file){0};
+        before->replaced_ms = 0;
     }
     return rc;
 }
@@ -164,7 +166,7 @@ static int check_partition(struct save *s, const struct manifest_topic *t, struc
     else
         rc = compare(s, b, &now, p, &like, err);
     if (rc == 0 && like == LIKE_OTHER)
-        begin_history(s, first, b);
+        begin_history(s, t, b);
     else if (rc == 0 && p != first)
         rc = resume_history(s, first, b, &now, err);
     if (rc == 0 && b->unreachable == NULL)
@@ -197,13 +199,6 @@ int save_check_partitions(struct save *s, struct err *err)
         const struct manifest_topic *t = manifest_topic(&s->m, now->name);
         for (size_t k = 0; t != NULL && t->seen && k < now->partitions_n && rc == 0; k++)
             rc = check_reachable(s, t, &now->bound[k], err);
-    }
-    for (size_t i = 0; i < s->m.topics_n && cli_flag(s->c, "forget-lost"); i++) {
-        const struct manifest_topic *t = &s->m.topic[i];
-        if (map_get(&s->restoring, slice_str(t->name)) != NULL)
-            continue; /* the restore needs the lost records */
-        for (size_t k = 0; k < t->partitions_n && (t->seen || parts_selected(s->c, t->name)); k++)
-            kept_forget_histories(&s->m, &t->partition[k]);
     }
     return rc;
 }

@@ -372,7 +372,7 @@ static void skip_deleted(struct copy *c)
 {
     ASSERT(c->deleted_end > 0 && c->records.n == 0);
     if (!c->refetches)
-        kept_add_cut(&c->s->m, c->p, c->deleted_end, clock_now_ms());
+        kept_add_cut(&c->s->m, c->p, c->deleted_end, c->s->cluster_ms);
     c->s->done += (uint64_t)(c->deleted_end - c->chunk.end);
     restart_at(c, c->deleted_end);
 }
@@ -505,8 +505,8 @@ static int repair_partition(struct save *s, const struct manifest_topic *t, size
 static int check_deleted(struct save *s, struct err *err)
 {
     int rc = 0;
-    for (size_t i = 0; i < s->m.topics_n; i++) {
-        const struct manifest_topic *t = &s->m.topic[i];
+    for (size_t i = 0; i < manifest_all_topics_n(&s->m); i++) {
+        const struct manifest_topic *t = manifest_topic_at(&s->m, i);
         bool wanted =
             t->deleted && (parts_selected(s->c, t->name) || parts_owner_selected(s->c, t->name));
         for (size_t k = 0; wanted && k < t->partitions_n && rc == 0; k++)
@@ -597,7 +597,7 @@ static int save_partition(struct save *s, const struct manifest_topic *t, struct
         keep_better(&c, &failure);
     /* An outdated replica starts before the cut too, but may have only some of its records. */
     if (undone && rc == 0 && p->cut != NULL && b->offset[BOUND_START] <= p->cut->start &&
-        (save_forgets_cuts(s) || (p->restored && failure.code == ERR_OK && !has_lost(p))))
+        (save_forgets(s, t, KEPT_CUT) || (p->restored && failure.code == ERR_OK && !has_lost(p))))
         manifest_drop_part(&s->m, &p->cut);
     if (rc == 0 && p->start <= b->offset[BOUND_START])
         p->restored = false;
@@ -640,17 +640,18 @@ static void prepare(struct save *s, const struct manifest_topic *t, const struct
         s->c->unreadable(s->c->unreadable_arg, t->name, b->partition, &sentence))
         save_missing(s, "%s", bytes_cstr(&sentence));
     bytes_free(&sentence);
-    save_follow_start(s, p, b);
+    save_follow_start(s, t, b);
     parts_expect_small(s->place, p, end);
     p->withheld_n = 0; /* committed by the last run's time, so in this cut */
     s->total += (uint64_t)(end > p->end ? end - p->end : 0);
     save_ahead_add(s, b, p);
 }
 
-static bool trims_first_file(const struct save *s, const struct manifest_partition *p)
+static bool trims_first_file(struct save *s, const struct manifest_topic *t, size_t k)
 {
-    return cli_flag(s->c, "forget-deleted") ||
-           (save_forgets_cuts(s) && p->chunks_n > 0 && p->chunk[0].first < p->cut_before);
+    const struct manifest_partition *p = kept_latest(&t->partition[k]);
+    return save_forgets(s, t, KEPT_DELETED) ||
+           (save_forgets(s, t, KEPT_CUT) && p->chunks_n > 0 && p->chunk[0].first < p->cut_before);
 }
 
 int save_records(struct save *s, struct err *err)
@@ -673,7 +674,7 @@ int save_records(struct save *s, struct err *err)
         for (size_t k = 0; t != NULL && t->seen && k < now->partitions_n && rc == 0; k++) {
             if (now->bound[k].unreachable == NULL)
                 rc = save_partition(s, t, &now->bound[k], err);
-            if (rc == 0 && trims_first_file(s, kept_latest(&t->partition[k])))
+            if (rc == 0 && trims_first_file(s, t, k))
                 rc = save_trim_first_file(s, t, (int32_t)k, err);
             tell_lost(s, t, &now->bound[k]);
         }

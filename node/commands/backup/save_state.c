@@ -89,12 +89,13 @@ static int confirm_base(struct save *s, struct err *err)
     int rc = manifest_read(s->place, MANIFEST_DONE, &done, err);
     bool same = strcmp(done.run, s->m.base) == 0;
     s->m.has_fallback |= done.has_fallback;
+    if (!same && (rc == 0 || rc == ERR_NOT_FOUND))
+        (void)manifest_end_work(s->place, done.earlier_n > 0 ? &done : &s->m, err);
     manifest_free(&done);
     if (rc != 0 && rc != ERR_NOT_FOUND)
         return rc;
     if (same)
         return 0;
-    (void)manifest_end_work(s->place, &s->m, err);
     return err_set(
         err, ERR_CONFLICT,
         "another run of writ backup has just finished; this run stops, and the backup is "
@@ -145,6 +146,7 @@ static int write_with_earlier_files(struct save *s, struct err *err)
     *s->current = s->before;
     s->current->cut = partial.cut;
     s->current->cut_before = partial.cut_before;
+    s->current->cut_ms = partial.cut_ms;
     s->current->restored = partial.restored;
     int rc = manifest_write(s->place, MANIFEST_WORK, &s->m, err);
     *s->current = partial;

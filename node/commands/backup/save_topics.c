@@ -4,6 +4,7 @@
 
 #include "base/codec.h"
 #include "base/mem.h"
+#include "commands/backup/earlier.h"
 #include "commands/backup/saved.h"
 #include "group/group.h"
 #include "policy/attachments.h"
@@ -73,15 +74,6 @@ int save_list_topics(struct save *s, struct err *err)
 
 /* ---- existing topics ---- */
 
-static bool has_records(const struct manifest_topic *t)
-{
-    for (size_t i = 0; i < t->partitions_n; i++)
-        if (t->partition[i].chunks_n > 0 || t->partition[i].cut != NULL ||
-            t->partition[i].next != NULL)
-            return true;
-    return false;
-}
-
 /* Whether the cluster's topic was restored from this history of the saved one. If so, notes it in
  * each partition, because this run may fail to save what the restore has returned. */
 static int is_restored(struct save *s, const struct manifest_topic *t, int history,
@@ -103,26 +95,10 @@ static int is_restored(struct save *s, const struct manifest_topic *t, int histo
     return rc;
 }
 
-/* Handles a topic whose ID differs from the one in the backup. It continues the saved topic only
- * if it was restored from it; otherwise the backup has the only copy of the old records. */
-static int adopt(struct save *s, struct manifest_topic *t, const struct save_topic *now, bool *yes,
-                 struct err *err)
+/* Whether the cluster's topic, which has another ID, was restored from the saved one. */
+static int continues(struct save *s, struct manifest_topic *t, const struct save_topic *now,
+                     bool *yes, struct err *err)
 {
-    *yes = cli_flag(s->c, "forget-deleted") || !has_records(t);
-    if (*yes) {
-        if (has_records(t))
-            (void)fprintf(stderr,
-                          "Created again in the cluster, and now replaced in the backup: %s.\n",
-                          t->name);
-        manifest_clear_topic(&s->m, t);
-        return 0;
-    }
-    for (size_t k = 0; k < now->partitions_n; k++)
-        if (now->bound[k].unreachable != NULL) {
-            save_missing(s, "%s: partition %zu cannot be compared with the backup: %s", t->name, k,
-                         now->bound[k].unreachable);
-            return 0;
-        }
     int histories = 1, rc = is_restored(s, t, KEPT_LATEST, now, yes, err);
     t->restored = rc == 0 && *yes;
     for (size_t k = 0; k < t->partitions_n; k++) {
@@ -134,39 +110,89 @@ static int adopt(struct save *s, struct manifest_topic *t, const struct save_top
     }
     for (int history = 1; history < histories && rc == 0 && !*yes; history++)
         rc = is_restored(s, t, history, now, yes, err);
-    if (rc != 0 || *yes)
-        return rc;
-    t->deleted = true;
-    s->refused++;
-    save_missing(s,
-                 "%s, which was deleted and created again. The backup keeps the old topic; "
-                 "--forget-deleted replaces it with the new one, and removes every deleted topic",
-                 t->name);
-    return 0;
+    return rc;
+}
+
+static bool may_be_source(struct save *s, const struct manifest_topic *t,
+                          const struct save_topic *now)
+{
+    return strcmp(t->name, now->name) == 0 && earlier_has_records(t) &&
+           (map_get(&s->restoring, slice_str(now->name)) != NULL ||
+            !save_forgets(s, t, KEPT_DELETED));
+}
+
+/* Whether it is too early to tell if the cluster's topic was restored from this backup. */
+static bool must_wait(struct save *s, const struct manifest_topic *t, const struct save_topic *now)
+{
+    bool has_source = may_be_source(s, t, now);
+    for (size_t i = 0; i < s->m.earlier_n; i++)
+        has_source |= may_be_source(s, &s->m.earlier[i], now);
+    if (!has_source || map_get(&s->restoring, slice_str(now->name)) != NULL)
+        return has_source;
+    for (size_t k = 0; k < now->partitions_n; k++)
+        if (now->bound[k].unreachable != NULL) {
+            save_missing(s, "%s: partition %zu cannot be compared with the backup: %s", t->name, k,
+                         now->bound[k].unreachable);
+            return true;
+        }
+    return false;
+}
+
+/* Handles a topic whose ID is not that of `t`. It continues the saved topic from which it was
+ * restored, if any. Otherwise `t` becomes an earlier topic, and its entry is free for the new one.
+ */
+static int adopt(struct save *s, struct manifest_topic *t, const struct save_topic *now,
+                 struct err *err)
+{
+    struct manifest *m = &s->m;
+    const struct manifest_topic *same = manifest_topic_by_id(m, now->name, now->id);
+    bool found = same != NULL;
+    size_t i = found ? (size_t)(same - m->earlier) : m->earlier_n;
+    int rc = !found && may_be_source(s, t, now) ? continues(s, t, now, &found, err) : 0;
+    while (rc == 0 && !found && i-- > 0)
+        if (may_be_source(s, &m->earlier[i], now))
+            rc = continues(s, &m->earlier[i], now, &found, err);
+    if (rc == 0 && !found)
+        earlier_add(m, t);
+    else if (rc == 0 && i < m->earlier_n)
+        earlier_swap(m, t, i);
+    for (size_t k = 0; rc == 0 && k < t->partitions_n; k++) {
+        struct manifest_file *groups = &kept_latest(&t->partition[k])->groups;
+        manifest_throw(m, groups->name);
+        *groups = (struct manifest_file){0};
+    }
+    return rc;
+}
+
+static void mark_present(struct save *s, struct manifest_topic *t)
+{
+    manifest_throw(&s->m, t->definition.name);
+    t->definition = (struct manifest_file){0};
+    t->deleted = t->forgotten = false;
+    t->deleted_ms = t->expires_ms = 0;
 }
 
 static int take_topic(struct save *s, const struct save_topic *now, struct err *err)
 {
     struct manifest_topic *t = manifest_topic(&s->m, now->name);
-    bool same = true;
     if (map_get(&s->restoring, slice_str(now->name)) != NULL) {
         s->refused++;
         save_missing(s, "the records that an open restore has yet to add to %s", now->name);
-        if (t != NULL && has_records(t) && strcmp(t->id, now->id) != 0)
-            return 0; /* this backup may be the source of that restore */
     }
     if (t == NULL) {
         t = manifest_add_topic(&s->m);
-        t->name = arena_strdup(&s->m.arena, slice_str(now->name));
+        *t = (struct manifest_topic){
+            .name = arena_strdup(&s->m.arena, slice_str(now->name)), .id = "", .forgotten = true};
     }
-    int rc = t->id != NULL && strcmp(t->id, now->id) != 0 ? adopt(s, t, now, &same, err) : 0;
-    if (rc != 0 || !same)
+    bool is_other = strcmp(t->id, now->id) != 0;
+    if (is_other && must_wait(s, t, now))
+        return 0;
+    int rc = is_other ? adopt(s, t, now, err) : 0;
+    if (rc != 0)
         return rc;
-    manifest_throw(&s->m, t->definition.name);
-    t->definition = (struct manifest_file){0};
+    mark_present(s, t);
     t->id = arena_strdup(&s->m.arena, slice_str(now->id));
     t->seen = true;
-    t->deleted = false;
     t->governed = true; /* unless take_settings finds it */
     t->settings_n = 0;
     t->replicas = now->replicas;
@@ -201,26 +227,18 @@ static void take_settings(struct save *s)
 
 /* ---- deleted topics ---- */
 
+/* Includes the topics that --topic excludes from this run. */
 static void mark_deleted(struct save *s)
 {
-    bool forgets = cli_flag(s->c, "forget-deleted");
-    const char *title = forgets ? "Deleted in the cluster, and now removed from the backup:"
-                                : "Deleted in the cluster, kept here:";
-    size_t named = 0;
     for (size_t i = 0; i < s->m.topics_n; i++) {
         struct manifest_topic *t = &s->m.topic[i];
-        if (map_get(&s->present, slice_str(t->name)) != NULL)
-            continue;
-        t->deleted = true;
-        t->forgotten = forgets;
-        (void)fprintf(stderr, "%s %s", named++ == 0 ? title : ",", t->name);
+        const struct wire_metadata_response_topic *now = kafka_topic(&s->k, slice_str(t->name));
+        if (map_get(&s->present, slice_str(t->name)) == NULL ||
+            (now != NULL && !parts_has_id(now, t->id)))
+            t->deleted = true;
+        else if (now != NULL)
+            mark_present(s, t);
     }
-    if (named > 0)
-        (void)fprintf(stderr, "%s.\n",
-                      forgets ? ""
-                              : " (--forget-deleted removes them all from the backup, whatever "
-                                "--topic selects)");
-    manifest_sweep(&s->m);
 }
 
 /* Saves the definitions of deleted topics from the old catalogue, the last one that has them. */
@@ -279,16 +297,6 @@ static void drop_vanished(struct save *s)
         if (map_get(&defined, slice_str(s->m.topic[i].name)) == NULL)
             map_remove(&s->present, slice_str(s->m.topic[i].name));
     map_free(&defined);
-}
-
-/* A topic that --topic excludes from this run may also have been deleted and recreated. */
-static void mark_replaced(struct save *s)
-{
-    for (size_t i = 0; i < s->m.topics_n; i++) {
-        struct manifest_topic *t = &s->m.topic[i];
-        const struct wire_metadata_response_topic *now = kafka_topic(&s->k, slice_str(t->name));
-        t->deleted |= !t->seen && now != NULL && !parts_has_id(now, t->id);
-    }
 }
 
 /* ---- groups ---- */
@@ -350,21 +358,23 @@ static int write_groups(struct save *s, struct err *err)
 
 int save_definitions(struct save *s, struct err *err)
 {
-    int rc = 0;
     drop_vanished(s);
+    mark_deleted(s);
+    int rc = keep_definitions(s, err);
     for (size_t i = 0; i < s->topics_n && rc == 0; i++)
         rc = take_topic(s, &s->topic[i], err);
     if (rc != 0)
         return rc;
+    manifest_sweep(&s->m);
     take_settings(s);
-    mark_deleted(s);
-    mark_replaced(s);
-    rc = keep_definitions(s, err);
-    if (rc == 0) /* while the manifest has the offsets that belong to the saved records */
-        rc = save_check_partitions(s, err);
+    /* While the manifest has the offsets that belong to the saved records. */
+    rc = save_check_partitions(s, err);
     if (rc == 0)
         rc = write_groups(s, err);
-    return rc != 0 ? rc
-                   : manifest_put_own(s->place, &s->m, &s->m.catalogue, "catalogue",
-                                      bytes_slice(&s->catalogue), err);
+    if (rc == 0)
+        rc = manifest_put_own(s->place, &s->m, &s->m.catalogue, "catalogue",
+                              bytes_slice(&s->catalogue), err);
+    if (rc == 0)
+        save_forget(s);
+    return rc;
 }

@@ -66,7 +66,7 @@ int save_keep_fallback(struct save *s, struct err *err)
     struct saved_releases now = current_releases(s);
     enum view_level level = s->m.restorable_by;
     int rc = 0;
-    if (!cli_flag(s->c, "forget-fallback") && level != VIEW_LEVEL_FIRST) {
+    if (level != VIEW_LEVEL_FIRST && !save_forgets_fallback(s, level)) {
         if (now.needed <= level)
             return 0;
         progress_start(&s->progress, "keeping the backup of the earlier release");
@@ -98,19 +98,33 @@ static int cut_partition(struct save *f, struct manifest_topic *t, size_t k,
     return f->place != NULL ? save_trim_first_file(f, t, (int32_t)k, err) : 0;
 }
 
+/* Otherwise the topic only has the same name, and its cuts do not concern `t`. */
+static bool is_restored_from(const struct manifest_topic *now, const struct manifest_topic *t)
+{
+    struct history_chain left, right;
+    if (now->partitions_n == 0 || t->partitions_n == 0)
+        return false;
+    histories_saved(now->partition, &left);
+    histories_saved(t->partition, &right);
+    return history_agreement(&left, &right) != HISTORY_UNKNOWN;
+}
+
 /* Removes from the fallback `f` the cuts and the deleted topics that the run `s` has forgotten. If
  * `f` is not open, only its manifest in memory changes. */
 static int follow_purges(struct save *f, struct save *s, bool *changed, struct err *err)
 {
     int rc = 0;
-    if (s->only_erases || !save_forgets_cuts(s) || strcmp(f->m.id, s->m.id) != 0)
+    if (s->only_erases || strcmp(f->m.id, s->m.id) != 0)
         return 0;
-    for (size_t i = 0; rc == 0 && i < f->m.topics_n; i++) {
-        struct manifest_topic *t = &f->m.topic[i], *now = manifest_topic(&s->m, t->name);
-        t->forgotten =
-            cli_flag(s->c, "forget-deleted") && (now == NULL || strcmp(now->id, t->id) != 0);
+    f->c = s->c;
+    for (size_t i = 0; rc == 0 && i < manifest_all_topics_n(&f->m); i++) {
+        struct manifest_topic *t = manifest_topic_at(&f->m, i),
+                              *now = manifest_topic(&s->m, t->name);
+        const struct manifest_topic *same = manifest_topic_by_id(&s->m, t->name, t->id);
+        t->forgotten = same == NULL && save_forgets(f, t, KEPT_DELETED);
         *changed |= t->forgotten;
-        if (t->forgotten || now == NULL || !now->seen)
+        if (t->forgotten || now == NULL || !now->seen ||
+            (same != now && !is_restored_from(now, t)) || !save_forgets(s, now, KEPT_CUT))
             continue;
         for (size_t k = 0; rc == 0 && k < t->partitions_n && k < now->partitions_n; k++)
             rc = cut_partition(f, t, k, &now->partition[k], changed, err);
@@ -172,7 +186,7 @@ static int update_fallback(struct save *s, enum view_level level, const char *wh
     if (rc == 0)
         rc = follow_purges(&trial, s, &changes, err);
     manifest_free(&trial.m);
-    if (rc == ERR_NOT_FOUND || cli_flag(s->c, "forget-fallback"))
+    if (rc == ERR_NOT_FOUND || save_forgets_fallback(s, level))
         return fallback_remove(s->place, level, err);
     s->m.has_fallback |= rc == 0;
     return rc == 0 && changes ? rewrite_fallback(s, where, err) : rc;

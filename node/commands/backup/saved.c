@@ -1,6 +1,7 @@
 #include "commands/backup/saved.h"
 
 #include "base/mem.h"
+#include "commands/backup/earlier.h"
 #include "commands/backup/histories.h"
 #include "commands/backup/releases.h"
 #include "decide/restore/archive_trial.h"
@@ -127,6 +128,17 @@ int saved_try(struct saved *s, struct place *p, const struct manifest *m,
                                note_failures, s, &s->view, err) != 0)
         return err_wrap(err, "the catalogue of the backup cannot be restored");
     return rc;
+}
+
+int saved_try_earlier(struct saved *s, struct place *p, struct manifest *m,
+                      const struct manifest_topic *t, struct err *err)
+{
+    const struct manifest_topic *owner = earlier_owner(m, t);
+    struct manifest_topic both[] = {owner != NULL ? *owner : *t, *t};
+    struct manifest only = *m;
+    only.topic = both;
+    only.topics_n = owner != NULL ? 2 : 1;
+    return saved_try(s, p, &only, &(struct archive_selection){0}, GOVERNANCE_UNSET, err);
 }
 
 static void ignore_response(void *arg, struct slice response)

@@ -24,6 +24,9 @@ struct saved {
 int saved_try(struct saved *s, struct place *p, const struct manifest *m,
               const struct archive_selection *selection, enum governance governance,
               struct err *err);
+/* The same for everything, with this earlier topic in the place of the later one. */
+int saved_try_earlier(struct saved *s, struct place *p, struct manifest *m,
+                      const struct manifest_topic *t, struct err *err);
 /* After saved_try: lets the cluster check that the restored records stay masked. */
 int saved_add_masks(struct saved *s, struct err *err);
 void saved_close(struct saved *s);

@@ -132,7 +132,7 @@ int verify_run(struct place *p, const struct cli *c)
                      (unsigned long long)v.files, (unsigned long long)v.records, m.topics_n,
                      TIME_TEXT(m.finished_ms));
     saved_tell_missing(&m);
-    (void)kept_tell(&m, c);
+    (void)kept_tell(&m, c, KEPT_LIST_ALL);
     if (v.failure.code == ERR_OK) {
         kept_tell_successors(p, c->argument[0]);
         fallback_tell(p, c->argument[0]);

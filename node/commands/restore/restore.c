@@ -4,6 +4,7 @@
 
 #include "base/mem.h"
 #include "catalogue/masks/pseudonym_secret.h"
+#include "commands/backup/earlier.h"
 #include "commands/backup/kept.h"
 #include "commands/restore/restore.h"
 #include "commands/restore/restore_hold.h"
@@ -257,7 +258,7 @@ int restore_run(struct cli *c)
         exit = restore_check_successors(&r);
     if (exit == 0 && cli_value(c, "token-out") != NULL)
         exit = secrets_restore(r.l.place, &r.m, c);
-    else if (exit == 0)
+    else if (exit == 0 && (exit = earlier_select(&r.m, c)) == 0)
         exit = restore_all(&r);
     r.l.place->close(r.l.place);
     kafka_close(&r.l.k);

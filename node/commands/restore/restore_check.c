@@ -6,8 +6,6 @@
 #include "base/codec.h"
 #include "commands/restore/restore_hold.h"
 
-#include <fnmatch.h>
-
 enum {
     LEVEL_WAIT_MS = 10000, /* new nodes report their release in a heartbeat */
     LEVEL_PAUSE_MS = 200,
@@ -100,7 +98,7 @@ static void warn_unmatched(const struct restore *r)
     const char *pattern;
     for (size_t i = 0; (pattern = cli_value_at(r->c, "topic", i)) != NULL; i++) {
         size_t k = 0;
-        while (k < r->m.topics_n && fnmatch(pattern, r->m.topic[k].name, 0) != 0)
+        while (k < r->m.topics_n && !parts_matches(pattern, r->m.topic[k].name))
             k++;
         if (k == r->m.topics_n)
             (void)fprintf(stderr, "Warning: no saved topic matches --topic %s.\n", pattern);
