@@ -235,7 +235,7 @@ static void put_admin_operation(struct api_ctx *x, struct json_writer *w, const 
         responses[1] =
             (struct route_response){503, "Not ready; the response lists the reasons", content};
     bool optional = !r->request || !strcmp(r->request, "JoinTokenRequest") ||
-                    !strcmp(r->request, "ReplaceRequest") ||
+                    !strcmp(r->request, "ReplaceRequest") || !strcmp(r->request, "BackupReport") ||
                     !strcmp(r->request, "ProposalDecision");
     const char *about =
         strcmp(r->method, "PUT") == 0 && r->request && strstr(r->request, "Document")

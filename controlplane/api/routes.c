@@ -21,6 +21,7 @@
 #include "api/operations.h"
 #include "api/proofs.h"
 #include "api/restore/restore_hold.h"
+#include "api/restore/restore_secrets.h"
 #include "api/standby/site_status.h"
 #include "api/team_usage.h"
 #include "api/topic_readers.h"
@@ -667,7 +668,15 @@ static const struct api_route routes[] = {
                      "is replaced"),
     ROUTE("POST", "/v1/backups", api_note_backup, ALTER, CLUSTER,
           .operation = "noteBackup", .tag = "backup", .status = 204, .where = API_CONTROLLER,
-          .summary = "Record that a complete backup has just finished"),
+          .request = "BackupReport", .summary = "Record that a complete backup has just finished"),
+    ROUTE("POST", "/v1/backups/secrets", api_export_secrets, ALTER, SECRET,
+          .operation = "exportSecrets", .tag = "backup", .status = 200, .where = API_CONTROLLER,
+          .request = "SecretsExport", .response = "SealedSecrets",
+          .summary = "Get the secrets of webhooks and links, encrypted; needs the admin token"),
+    ROUTE("POST", "/v1/restore/secrets", api_import_secret, ALTER, SECRET,
+          .operation = "importSecret", .tag = "backup", .status = 200, .where = API_CONTROLLER,
+          .request = "SecretImport", .response = "SecretImported",
+          .summary = "Give a webhook or link that has no secret a saved one; needs the admin token"),
 
 /* The registry's routes must come last: api.c derives the registry operation from the index. */
 #define REGISTRY_ROUTE(function, method, path, permission, ...) \

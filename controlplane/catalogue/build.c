@@ -396,6 +396,7 @@ static void load_meta(struct catalogue *c, struct view_full *full)
     full->v.cluster_id = slice_str(full->cluster_id);
     secrets_view(c, &full->v.secrets);
     pseudonym_secret_build(c, full);
+    full->backup_lacks_secrets = meta_number(c, meta_name(META_KEY_BACKUP_LACKS_SECRETS), 0) != 0;
     full->has_ticket_key = secrets_ticket_key(c, full->ticket_key);
     if (meta_get(c, meta_name(META_KEY_SESSIONS_ENDED), &r)) {
         full->sessions_floor = (uint64_t)r.cell[META_NUMBER].i;

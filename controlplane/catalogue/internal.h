@@ -167,7 +167,7 @@ struct view_full {
     bool joins_reserved; /* joins.h */
     struct lost_history lost_history;
     struct legacy legacy;
-    bool has_ticket_key, has_pseudonym_secret;
+    bool has_ticket_key, has_pseudonym_secret, backup_lacks_secrets;
     uint8_t pseudonym_secret[PSEUDONYM_SECRET_BYTES];
     uint8_t ticket_key[SECRETS_BYTES];
     uint64_t sessions_floor; /* sessions.h */

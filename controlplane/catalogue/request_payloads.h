@@ -264,6 +264,9 @@ enum restore_step {
     RESTORE_STEP_UNITS,
     RESTORE_STEP_SAVED, /* a complete backup of this cluster has just finished */
     RESTORE_STEP_OPEN,  /* ends all holds (hold.h) */
+    /* Gives the secret `backup_id` (saved_secrets.h) the content `units`. Without a name, it only
+     * records that a backup gets all of them. */
+    RESTORE_STEP_SECRET,
 };
 
 struct request_restore {
@@ -271,7 +274,7 @@ struct request_restore {
     struct slice backup_id; /* BEGIN. In SAVED, the release of the command instead. */
     bool exclusive;         /* BEGIN, and a dry run of UNITS: clients are locked out */
     bool holds;             /* BEGIN: clients stay out until OPEN */
-    struct slice units;     /* UNITS: a JSON array (saved.h) */
+    struct slice units;     /* UNITS: a JSON array (saved.h). SAVED: its secrets' version. */
 };
 
 /* ---- Permissions and secrets ---- */

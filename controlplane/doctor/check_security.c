@@ -4,6 +4,8 @@
 #include "access/rules.h"
 #include "alarm/table.h"
 #include "base/codec.h"
+#include "catalogue/restore/saved_secrets.h"
+#include "policy/edition.h"
 
 void check_access(struct examination *e)
 {
@@ -85,6 +87,15 @@ void check_backup_age(struct examination *e)
     if (backup_ms != 0 && e->now_ms - backup_ms > ALARM_BACKUP_OLD_HOURS * INT64_C(3600000))
         entry_add(e, THE_CLUSTER, SLICE_NULL, "the last one finished at %s, %s ago",
                   TIME_TEXT(backup_ms), entry_duration(e, e->now_ms - backup_ms));
+}
+
+/* Without the edition, a finding would change the exit code of writ doctor --check, so
+ * edition_note reports this instead. */
+void check_backup_secrets(struct examination *e)
+{
+    if (edition_has(e->view->edition, EDITION_SAVES_SECRETS) &&
+        view_backup_lacks_secrets(e->view) && !site_copies(&e->view->site))
+        entry_add(e, THE_CLUSTER, SLICE_NULL, "the last run of writ backup did not use --secrets");
 }
 
 void check_empty_standby(struct examination *e)

@@ -173,6 +173,22 @@ def check_standby(chart):
     assert ("Job", "a-writ-site") not in render(chart, {})
 
 
+def check_backup_secrets(chart):
+    def job(values, **backup):
+        objects = render(chart, {**values, "backup": {"enabled": True, "location": "/backup/b", "existingClaim": "c", **backup}})
+        pod = objects["CronJob", "a-writ-backup"]["spec"]["jobTemplate"]["spec"]["template"]["spec"]
+        return objects, pod, pod["containers"][0]["command"]
+
+    objects, pod, command = job({"edition": "2027"})
+    directory, _, file = command[command.index("--passphrase-file") + 1].rpartition("/")
+    secret = volume_at(pod, directory)["secret"]
+    (item,) = secret["items"]
+    assert "--secrets" in command and item["path"] == file and item["key"] in objects["Secret", secret["secretName"]]["data"]
+    assert volume_at(pod, "/backup")["persistentVolumeClaim"] == {"claimName": "c"}
+    assert job({"edition": "2027"}, arguments=["--secrets"])[2].count("--secrets") == 1
+    assert "passphrase" not in str(job({}))
+
+
 def check_production(chart, scratch):
     objects = render(chart, PRODUCTION)
     files = objects["ConfigMap", "a-writ"]["data"]
@@ -219,6 +235,7 @@ def check(chart, scratch):
     check_customization(chart)
     check_tier(chart)
     check_standby(chart)
+    check_backup_secrets(chart)
     check_production(chart, scratch)
     check_empty_sections(chart)
     assert render(chart, EVERYTHING) == render(chart, EVERYTHING)  # as GitOps tools require

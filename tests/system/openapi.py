@@ -49,6 +49,7 @@ BODIES: dict[str, dict[str, Any]] = {
     "GroupRecordsRequest": {"topic": "t"}, "EraseRequest": {"subject": "c-1", "reference": "r", "dry_run": True},
     "PersonalExportRequest": {"subject": "c-1"},
     "PseudonymSecretExport": {"key": "0" * 64}, "PseudonymSecretImport": {"key": "0" * 64, "sealed": "0" * 112},
+    "SecretsExport": {"key": "0" * 64}, "SecretImport": {"key": "0" * 64, "name": "webhook/mail", "sealed": "0" * 112}, "BackupReport": {},
     "ResetRequest": {"to": "latest"}, "SampleRequest": {"document": WORLD[-1]},
     "ValidateRequest": {"format": "json", "schema": {}, "payload": 1}}
 # Refusals of a request's form; every other one is about what is there, or what it would do.

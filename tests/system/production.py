@@ -36,6 +36,7 @@ PATIENCE_S = 120
 TOOLS = {
     "ssh": r"""export MACHINE=$MACHINES/$1; shift
         mkdir -p "$MACHINE/var/lib"
+        for word; do shift; [ "$word" != /var/lib/writ ] || word=$MACHINE$word; set -- "$@" "$word"; done
         sed -E "s#/(etc/writ|etc/systemd|var/lib/writ)#$MACHINE&#g" | "$@" """,
     "sudo": 'exec "$@"',
     "runuser": 'shift 3; exec "$@"',
@@ -302,6 +303,24 @@ def test_options_reach_the_machines():
         renewed = x509.load_pem_x509_certificate((unpacked(name, "prod/2001:db8::1.renew.sh") / "etc/writ/tls.crt").read_bytes())
         names = renewed.extensions.get_extension_for_class(x509.SubjectAlternativeName).value
         assert [str(each.value) for each in names] == ["2001:db8::1", "kafka.test"]
+
+
+def test_the_timer_of_the_edition_saves_the_secrets():
+    with tempfile.TemporaryDirectory() as name:
+        directory = pathlib.Path(name)
+        words = "--hosts", "a,b,c", "--backup", "/backup"
+        assert "prod/backup.passphrase" in init(directory, *words, "--edition", "2027").stderr
+        kept = directory / "prod/backup.passphrase"
+        assert kept.stat().st_mode & 0o777 == 0o600 and len(passphrase := kept.read_text()) > 32
+        assert init(directory, "--renew", "--hosts", "a").returncode == 0 and kept.read_text() == passphrase
+        assert [path.name for path in directory.glob("prod/*.sh") if passphrase in path.read_text()] == ["a.sh"]
+        first = unpacked(name, "prod/a.sh")
+        installed = first / "etc/writ/backup.passphrase"
+        assert (installed.read_text(), installed.stat().st_mode & 0o777) == (passphrase, 0o640)
+        assert " --secrets --passphrase-file /etc/writ/backup.passphrase\n" in (first / "etc/systemd/system/writ-backup.service").read_text()
+
+        assert "passphrase" not in init(directory, *words, out="plain").stderr
+        assert not any(b"passphrase" in path.read_bytes() or "passphrase" in path.name for path in files_below(unpacked(name, "plain/a.sh")))
 
 
 def test_the_authority_of_a_company():

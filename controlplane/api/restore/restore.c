@@ -2,6 +2,7 @@
  * the caller's permissions, and the restore state, in which records are accepted at their
  * original offsets. */
 #include "api/older_commands.h"
+#include "api/restore/restore_secrets.h"
 #include "api/visible.h"
 #include "base/json_write.h"
 #include "catalogue/access/disclosure.h"
@@ -227,6 +228,7 @@ void api_note_backup(struct api_ctx *x)
     struct request *r = api_request_new(x, REQUEST_RESTORE);
     r->restore.step = RESTORE_STEP_SAVED;
     r->restore.backup_id = slice_str(level_release(api_command_level(x)));
+    r->restore.units = arena_copy(&r->arena, api_saved_secrets_version(x));
     ask_restore(x, r);
 }
 

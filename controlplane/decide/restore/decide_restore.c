@@ -12,6 +12,7 @@
 #include "decide/decide_origin.h"
 #include "decide/erasure/decide_erasure.h"
 #include "decide/restore/decide_hold.h"
+#include "decide/restore/decide_saved_secrets.h"
 #include "decide/restore/restoring.h"
 
 enum {
@@ -200,6 +201,7 @@ static void note_backup(struct plan *p)
 {
     p->action = "backup.complete";
     put_backup_time(p);
+    saved_secrets_note_backup(p);
 }
 
 void decide_restore(struct plan *p)
@@ -208,6 +210,8 @@ void decide_restore(struct plan *p)
         add_units(p);
     else if (p->r->restore.step == RESTORE_STEP_SAVED)
         note_backup(p);
+    else if (p->r->restore.step == RESTORE_STEP_SECRET)
+        saved_secrets_decide(p);
     else if (p->r->restore.step == RESTORE_STEP_OPEN)
         hold_open(p);
     else

@@ -352,7 +352,7 @@ bool restore_document(struct restoring *x, struct row *r)
     if (d && !why)
         put_document(x, r, d);
     const char *note = d && kind == DOCUMENT_LINK && link_needs_secret(&d->link.source)
-                           ? "a backup does not contain its secret: set it with writ link secret"
+                           ? "unless --secrets restores its secret, set it with writ link secret"
                            : NULL;
     if (d && kind == DOCUMENT_TEAM)
         note = team_note(x, &d->team);

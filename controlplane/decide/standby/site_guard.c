@@ -37,7 +37,7 @@ static bool changes_copied_state(struct plan *p)
         return false; /* they are the primary's, and its link has brought them */
     if (r->kind == REQUEST_RECOVER)
         return r->recovery->awaits_restore;
-    if (r->kind == REQUEST_RESTORE)
+    if (r->kind == REQUEST_RESTORE && r->restore.step != RESTORE_STEP_SECRET)
         return r->restore.step != RESTORE_STEP_END && r->restore.step != RESTORE_STEP_SAVED;
     while (facts_next(&reader, &f) == 1)
         if (changes_copied_row(p, &f))

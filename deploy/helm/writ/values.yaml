@@ -30,7 +30,8 @@ initialVoters: 3
 formCluster: "on"
 clusterDomain: cluster.local
 
-# A Secret with the keys cluster-secret and admin-token, and for production also administrator-password.
+# A Secret with the keys cluster-secret and admin-token, for production also administrator-password, and
+# for backups with an edition also backup-passphrase.
 # By default the chart generates one. Set this if the chart is rendered without access to the cluster,
 # as by Argo CD or helm template.
 existingSecret: ""

@@ -65,17 +65,29 @@ bool records_are_same(const struct wire_batch *a, const struct wire_batch *b, in
 int records_compare(struct kafka *k, struct place *place, const struct manifest_partition *p,
                     const struct bound *now, enum likeness *out, struct err *err);
 
-/* secrets.c: the admin token and the secret of pseudonyms, encrypted with a passphrase from a file
- * or the terminal. */
-int secrets_save(struct place *p, struct manifest *m, const struct cli *c);
+/* secrets.c: the admin token and the secrets of pseudonyms, webhooks and links, encrypted with a
+ * passphrase from a file or the terminal. The functions return exit codes. */
+struct secrets_key { /* its owner wipes it */
+    uint8_t salt[16], key[32];
+};
+/* Checks the credentials, and derives a key for one call of secrets_save. */
+int secrets_make_key(const struct cli *c, struct secrets_key *out);
+int secrets_save(struct place *p, struct manifest *m, const struct cli *c,
+                 const struct secrets_key *k);
+/* Appends the body of POST /v1/backups, if the backup can say which secrets it has. */
+void secrets_report(struct place *p, const struct manifest *m, const struct cli *c,
+                    struct bytes *out);
 int secrets_restore(struct place *p, const struct manifest *m, const struct cli *c);
 /* Warns if a contract of the saved catalogue has pseudonyms, and the backup lacks their secret. */
 void secrets_warn_unsaved(struct place *p, const struct manifest *m,
                           const struct json_doc *catalogue);
 /* With --secrets, gives the cluster the saved secret of pseudonyms. `is_needed`: saved contracts
- * have pseudonyms, and the backup is that of another cluster. Returns an exit code. */
+ * have pseudonyms, and the backup is that of another cluster. Sets *key for the next function. */
 int secrets_restore_pseudonyms(struct place *p, const struct manifest *m, const struct cli *c,
-                               bool is_needed);
+                               bool is_needed, struct secrets_key *key);
+/* With --secrets, gives the webhooks and links that have no secret their saved ones. */
+int secrets_restore_documents(struct place *p, const struct manifest *m, const struct cli *c,
+                              const struct secrets_key *key);
 
 /* verify.c: reads and validates every file. Returns an exit code. */
 int verify_run(struct place *p, const struct cli *c);

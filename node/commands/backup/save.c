@@ -138,7 +138,7 @@ static void warn_unmatched(const struct save *s)
     }
 }
 
-static int save_all(struct save *s, const char *where)
+static int save_all(struct save *s, const char *where, const struct secrets_key *key)
 {
     struct err err = {0};
     int exit = save_read_erasures(s);
@@ -152,6 +152,9 @@ static int save_all(struct save *s, const char *where)
     save_read_clock(s);
     if (save_keep_fallback(s, &err) != 0)
         return parts_fail(&err);
+    /* After the catalogue, so that none of its secrets is missing. Exporting them needs a
+     * controller, without which the records must still be saved. */
+    int secrets_exit = cli_flag(s->c, "secrets") ? secrets_save(s->place, &s->m, s->c, key) : 0;
     progress_start(&s->progress, "saving records");
     int rc = save_erase_former_topics(s, &err);
     if (rc == 0 && cli_flag(s->c, "repair"))
@@ -182,24 +185,27 @@ static int save_all(struct save *s, const char *where)
     if (exit != 0)
         return exit;
     (void)save_update_fallbacks(s, where);
-    return save_commit(s, &err) != 0 ? parts_fail(&err) : 0;
+    return save_commit(s, &err) != 0 ? parts_fail(&err) : secrets_exit;
 }
 
 /* Reports the backup to the cluster, for the metric of its age. A failure is only a warning. */
 static void note_complete(struct save *s)
 {
     struct client_target *t = s->c->target;
-    struct bytes response = {0};
+    struct bytes report = {0}, response = {0};
     struct err err = {.msg = "the request was rejected"};
     int status = 0;
     if (s->m.missing_n > 0 || cli_value(s->c, "topic") != NULL || s->c->instead != NULL)
         return;
     t->answer_timeout_ms = NOTE_TIMEOUT_MS;
-    if (client_call(t, "POST", "/v1/backups", NULL, &status, &response, &err) != 0 ||
+    secrets_report(s->place, &s->m, s->c, &report);
+    if (client_call(t, "POST", "/v1/backups", report.n > 0 ? &report : NULL, &status, &response,
+                    &err) != 0 ||
         (status / 100 != 2 && status != 404))
         (void)fprintf(stderr,
                       "Warning: the cluster has not recorded the time of this backup: %s.\n",
                       err.msg);
+    bytes_free(&report);
     bytes_free(&response);
 }
 
@@ -337,12 +343,14 @@ static int save_run(struct save *s, const char *where)
     s->k.backs_up = true;
     s->k.trouble_max_ms = BOUNDS_FAILOVER_MS;
     s->reach.k = &s->k;
-    if (claim_backup(s, &where, &foreign, &err) != 0)
-        return parts_fail(&err);
+    struct secrets_key key = {0};
     if (cli_flag(s->c, "secrets"))
-        exit = secrets_save(s->place, &s->m, s->c);
+        exit = secrets_make_key(s->c, &key);
+    if (exit == 0 && claim_backup(s, &where, &foreign, &err) != 0)
+        exit = parts_fail(&err);
     if (exit == 0)
-        exit = save_all(s, where);
+        exit = save_all(s, where, &key);
+    explicit_bzero(&key, sizeof key);
     return exit != 0 || s->only != NULL || s->surplus != NULL ? exit
                                                               : finish(s, given, where, foreign);
 }

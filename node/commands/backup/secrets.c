@@ -1,7 +1,7 @@
-/* Saves and restores the cluster's admin token and its secret of pseudonyms, so that a new cluster
- * can use the same ones. No other file of a backup contains them. They are encrypted with
- * XSalsa20-Poly1305, under a key that Argon2id derives from a passphrase. The node itself encrypts
- * and decrypts the secret of pseudonyms. */
+/* Saves and restores the cluster's admin token and the secrets of its pseudonyms, webhooks and
+ * links, so that a new cluster can use the same ones. No other file of a backup contains them. They
+ * are encrypted with XSalsa20-Poly1305, under a key that Argon2id derives from a passphrase. The
+ * node itself encrypts and decrypts all but the token. */
 #include "commands/backup/parts.h"
 
 #include "base/codec.h"
@@ -16,7 +16,9 @@
 #include <termios.h>
 #include <unistd.h>
 
-enum { PASSPHRASE_BYTES = 1024, TOKEN_BYTES = 256, SECRETS_MAX_BYTES = 64 << 10 };
+enum { PASSPHRASE_BYTES = 1024, TOKEN_BYTES = 256 };
+_Static_assert(sizeof(struct secrets_key) == crypto_pwhash_SALTBYTES + crypto_secretbox_KEYBYTES,
+               "the sizes of libsodium");
 
 struct sealed {
     uint8_t salt[crypto_pwhash_SALTBYTES], nonce[crypto_secretbox_NONCEBYTES];
@@ -109,7 +111,9 @@ static int derive(const char *text, const uint8_t *salt, uint8_t key[crypto_secr
 
 /* ---- the file ---- */
 
-static int write_sealed(struct place *p, struct manifest *m, const struct sealed *s)
+/* `documents` is the response of the node with the secrets of webhooks and links, or empty. */
+static int write_sealed(struct place *p, struct manifest *m, const struct sealed *s,
+                        struct slice documents)
 {
     struct manifest_file f = {0};
     struct bytes text = {0}, hex = {0};
@@ -124,6 +128,10 @@ static int write_sealed(struct place *p, struct manifest *m, const struct sealed
     json_member_hex(&w, "box", s->box, s->box_n);
     if (s->pseudonyms_n > 0)
         json_member_hex(&w, "pseudonyms", s->pseudonyms, s->pseudonyms_n);
+    if (documents.n > 0) {
+        json_name(&w, "documents");
+        json_put_raw(&w, documents);
+    }
     json_end_object(&w);
     hex_add(&hex, slice_of(s->salt, 8));
     (void)snprintf(f.name, sizeof f.name, "secrets-%s.json", bytes_cstr(&hex));
@@ -137,12 +145,12 @@ static int write_sealed(struct place *p, struct manifest *m, const struct sealed
     return rc == 0 ? 0 : parts_fail(&err);
 }
 
-/* The node gets a key of its own, which does not open the admin token. `s` is NULL for an export.
- */
-static int post_with_key(const struct cli *c, const char *path, const uint8_t *key,
-                         const struct sealed *s, struct answer *a)
+/* The node gets a key for one purpose, which does not open the admin token. `name` and `sealed` are
+ * left out if they are empty. */
+static int post_with_key(const struct cli *c, const char *path, const char *purpose,
+                         const uint8_t *key, struct slice name, struct slice sealed,
+                         struct answer *a)
 {
-    static const char purpose[] = "pseudonyms";
     uint8_t own_key[crypto_secretbox_KEYBYTES];
     struct bytes body = {0};
     struct json_writer w;
@@ -150,9 +158,11 @@ static int post_with_key(const struct cli *c, const char *path, const uint8_t *k
                        crypto_secretbox_KEYBYTES);
     json_writer_init(&w, &body);
     json_begin_object(&w);
+    if (name.n > 0)
+        json_member_text(&w, "name", name);
+    if (sealed.n > 0)
+        json_member_text(&w, "sealed", sealed);
     json_member_hex(&w, "key", own_key, sizeof own_key);
-    if (s != NULL)
-        json_member_hex(&w, "sealed", s->pseudonyms, s->pseudonyms_n);
     json_end_object(&w);
     int rc = answer_any(c, "POST", path, &body, a);
     sodium_memzero(own_key, sizeof own_key);
@@ -164,7 +174,8 @@ static int post_with_key(const struct cli *c, const char *path, const uint8_t *k
 static int fetch_pseudonym_secret(const struct cli *c, const uint8_t *key, struct sealed *s)
 {
     struct answer a = {0};
-    int rc = post_with_key(c, "/v1/personal/secret/export", key, NULL, &a);
+    int rc = post_with_key(c, "/v1/personal/secret/export", "pseudonyms", key, SLICE_NULL,
+                           SLICE_NULL, &a);
     if (rc == 0 && a.status != 200 && a.status != 404) /* earlier releases have no pseudonyms */
         rc = answer_tell(&a);
     else if (rc == 0 && !hex_get(slice_str(answer_text(a.json, "sealed")), s->pseudonyms,
@@ -174,10 +185,24 @@ static int fetch_pseudonym_secret(const struct cli *c, const uint8_t *key, struc
     return rc;
 }
 
-int secrets_save(struct place *p, struct manifest *m, const struct cli *c)
+/* Releases before 0.6.0 do not export them, and leave *out empty. */
+static int fetch_document_secrets(const struct cli *c, const uint8_t *key, struct bytes *out)
 {
-    struct sealed s = {0};
-    uint8_t key[crypto_secretbox_KEYBYTES];
+    struct answer a = {0};
+    int rc = post_with_key(c, "/v1/backups/secrets", "documents", key, SLICE_NULL, SLICE_NULL, &a);
+    if (rc == 0 && a.status != 200 && a.status != 404)
+        rc = answer_tell(&a);
+    else if (rc == 0 && a.status == 200 &&
+             !cJSON_IsArray(cJSON_GetObjectItemCaseSensitive(a.json, "items")))
+        rc = cli_fail(CLI_UNREACHABLE, "the server did not return the secrets of its documents");
+    else if (rc == 0 && a.status == 200)
+        bytes_add_slice(out, bytes_slice(&a.body));
+    answer_free(&a);
+    return rc;
+}
+
+int secrets_make_key(const struct cli *c, struct secrets_key *out)
+{
     char text[PASSPHRASE_BYTES];
     const char *token = c->target->token;
     /* Reject passwords, named tokens, JSON Web Tokens, and client certificates without a token. */
@@ -186,19 +211,28 @@ int secrets_save(struct place *p, struct manifest *m, const struct cli *c)
         return cli_fail(CLI_USAGE, "--secrets saves the cluster's admin token, so it must run with "
                                    "that token; use --data DIR");
     int rc = passphrase(c, true, text, NULL);
-    randombytes_buf(s.salt, sizeof s.salt);
-    randombytes_buf(s.nonce, sizeof s.nonce);
-    s.box_n = strlen(token) + crypto_secretbox_MACBYTES;
+    randombytes_buf(out->salt, sizeof out->salt);
     if (rc == 0)
-        rc = derive(text, s.salt, key);
-    if (rc == 0)
-        rc = fetch_pseudonym_secret(c, key, &s);
-    if (rc == 0) {
-        (void)crypto_secretbox_easy(s.box, (const uint8_t *)token, strlen(token), s.nonce, key);
-        rc = write_sealed(p, m, &s);
-    }
-    sodium_memzero(key, sizeof key);
+        rc = derive(text, out->salt, out->key);
     sodium_memzero(text, sizeof text);
+    return rc;
+}
+
+int secrets_save(struct place *p, struct manifest *m, const struct cli *c,
+                 const struct secrets_key *k)
+{
+    const char *token = c->target->token;
+    struct sealed s = {.box_n = strlen(token) + crypto_secretbox_MACBYTES};
+    struct bytes documents = {0};
+    memcpy(s.salt, k->salt, sizeof s.salt);
+    randombytes_buf(s.nonce, sizeof s.nonce);
+    (void)crypto_secretbox_easy(s.box, (const uint8_t *)token, strlen(token), s.nonce, k->key);
+    int rc = fetch_document_secrets(c, k->key, &documents);
+    if (rc == 0)
+        rc = fetch_pseudonym_secret(c, k->key, &s);
+    if (rc == 0)
+        rc = write_sealed(p, m, &s, bytes_slice(&documents));
+    bytes_free(&documents);
     return rc;
 }
 
@@ -316,11 +350,14 @@ void secrets_warn_unsaved(struct place *p, const struct manifest *m,
 static int import_pseudonym_secret(const struct cli *c, const struct opened *o)
 {
     struct answer a = {0};
+    struct bytes hex = {0};
+    hex_add(&hex, slice_of(o->sealed.pseudonyms, o->sealed.pseudonyms_n));
     int rc = post_with_key(c,
                            cli_flag(c, "replace-secret")
                                ? "/v1/personal/secret/import?accept=changes-pseudonyms"
                                : "/v1/personal/secret/import",
-                           o->key, &o->sealed, &a);
+                           "pseudonyms", o->key, SLICE_NULL, bytes_slice(&hex), &a);
+    bytes_free(&hex);
     if (rc == 0 && a.status / 100 != 2 && strstr(bytes_cstr(&a.body), "changes-pseudonyms") != NULL)
         rc = cli_fail(CLI_REFUSED, "the cluster has another secret of pseudonyms, so all of its "
                                    "pseudonyms would change: add --replace-secret if that is "
@@ -334,7 +371,7 @@ static int import_pseudonym_secret(const struct cli *c, const struct opened *o)
 }
 
 int secrets_restore_pseudonyms(struct place *p, const struct manifest *m, const struct cli *c,
-                               bool is_needed)
+                               bool is_needed, struct secrets_key *key)
 {
     struct opened o = {0};
     if (!cli_flag(c, "secrets")) {
@@ -355,6 +392,81 @@ int secrets_restore_pseudonyms(struct place *p, const struct manifest *m, const 
                                    "pseudonym, and lack its secret: leave out --secrets");
     if (rc == 0 && o.sealed.pseudonyms_n > 0 && !cli_flag(c, "dry-run"))
         rc = import_pseudonym_secret(c, &o);
+    memcpy(key->key, o.key, sizeof key->key);
     sodium_memzero(&o, sizeof o);
+    return rc;
+}
+
+/* ---- the secrets of webhooks and links ---- */
+
+/* Sets *out to the member `documents` of the file, or to NULL. The caller deletes it. */
+static int read_document_secrets(struct place *p, const struct manifest *m, cJSON **out,
+                                 struct err *err)
+{
+    struct bytes text = {0};
+    int rc = m->secrets.name[0] != '\0' ? manifest_get(p, &m->secrets, &text, err) : 0;
+    cJSON *file = rc == 0 ? cJSON_Parse(bytes_cstr(&text)) : NULL;
+    *out = cJSON_DetachItemFromObjectCaseSensitive(file, "documents");
+    cJSON_Delete(file);
+    bytes_free(&text);
+    return rc;
+}
+
+void secrets_report(struct place *p, const struct manifest *m, const struct cli *c,
+                    struct bytes *out)
+{
+    /* The next run of a job with --secrets also saves those that have changed during this one. */
+    const int64_t every_version = INT64_C(1) << 53;
+    struct json_writer w;
+    struct err ignored;
+    cJSON *saved;
+    if (read_document_secrets(p, m, &saved, &ignored) != 0 || saved == NULL)
+        return;
+    json_writer_init(&w, out);
+    json_begin_object(&w);
+    json_member_cstr(&w, "cluster_id", answer_text(saved, "cluster_id"));
+    json_member_int(&w, "secrets_version",
+                    cli_flag(c, "secrets") ? every_version : parts_number(saved, "version"));
+    json_end_object(&w);
+    cJSON_Delete(saved);
+}
+
+static int import_document_secret(const struct cli *c, const uint8_t *key, const cJSON *item,
+                                  size_t *restored)
+{
+    const char *name = answer_text(item, "name");
+    struct answer a = {0};
+    int rc = post_with_key(c, "/v1/restore/secrets", "documents", key, slice_str(name),
+                           slice_str(answer_text(item, "sealed")), &a);
+    if (rc == 0 && (a.status == 409 || a.status == 404))
+        (void)fprintf(stderr, "Left out: the secret %s: %s.\n", name,
+                      a.status == 404 ? "the cluster's release cannot restore it"
+                                      : answer_text(a.json, "detail"));
+    else if (rc == 0 && a.status != 200)
+        rc = answer_tell(&a);
+    *restored += cJSON_IsTrue(cJSON_GetObjectItemCaseSensitive(a.json, "restored")) ? 1 : 0;
+    answer_free(&a);
+    return rc;
+}
+
+int secrets_restore_documents(struct place *p, const struct manifest *m, const struct cli *c,
+                              const struct secrets_key *key)
+{
+    const cJSON *item;
+    cJSON *saved;
+    struct err err;
+    size_t restored = 0;
+    if (!cli_flag(c, "secrets") || cli_flag(c, "dry-run"))
+        return 0;
+    int rc = read_document_secrets(p, m, &saved, &err) != 0 ? parts_fail(&err) : 0;
+    cJSON_ArrayForEach(item, cJSON_GetObjectItemCaseSensitive(saved, "items"))
+    {
+        if (rc == 0)
+            rc = import_document_secret(c, key->key, item, &restored);
+    }
+    if (restored > 0)
+        (void)printf("Restored %zu %s of webhooks and links.\n", restored,
+                     restored == 1 ? "secret" : "secrets");
+    cJSON_Delete(saved);
     return rc;
 }

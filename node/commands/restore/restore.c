@@ -197,7 +197,8 @@ static int restore_all(struct restore *r)
         exit = secrets_restore_pseudonyms(
             r->l.place, &r->m, r->c,
             view_topic_with_pseudonyms(r->saved.view) != NULL &&
-                !slice_eq_str(r->l.k.metadata->cluster_id, r->m.cluster_id));
+                !slice_eq_str(r->l.k.metadata->cluster_id, r->m.cluster_id),
+            &r->secrets_key);
     if (exit == 0 && r->beside)
         exit = refill_find_held(r);
     if (exit == 0 && !r->dry_run)
@@ -212,6 +213,8 @@ static int restore_all(struct restore *r)
         check_cuts(r);
     if (exit == 0 && restore_records(r, &err) != 0)
         exit = parts_fail(&err);
+    if (exit == 0) /* a webhook begins to deliver when it has a secret, so its queue comes first */
+        exit = secrets_restore_documents(r->l.place, &r->m, r->c, &r->secrets_key);
     erasing_tell(&r->l.erasing, "Left out");
     if (exit == 0 && r->beside) {
         restore_tell_lost_tier(r);
@@ -273,5 +276,6 @@ int restore_run(struct cli *c)
     bytes_free(&r.held_others);
     bytes_free(&r.l.data);
     arena_free(&names);
+    explicit_bzero(&r.secrets_key, sizeof r.secrets_key);
     return exit;
 }

@@ -29,6 +29,7 @@ struct restore {
     struct reach reach;
     struct manifest m;
     struct saved saved;
+    struct secrets_key secrets_key;
     struct histories histories; /* the cluster's, once they are needed */
     struct archive_selection selection;
     struct map removed;        /* "KIND NAME" -> API path, of the permissions that stay removed */

@@ -12,6 +12,7 @@
 #include "main/production/script.h"
 #include "main/production/settings.h"
 #include "os/files.h"
+#include "policy/edition.h"
 
 #include <dirent.h>
 #include <errno.h>
@@ -26,11 +27,12 @@ enum {
     STATUS_USAGE = 2,
     INPUT_MAX_BYTES = 1 << 20,
     PASSWORD_RANDOM_BYTES = 24,
-    OUTPUTS_MAX = LINK_VOTERS_MAX + 5,
+    OUTPUTS_MAX = LINK_VOTERS_MAX + 6,
 };
 
-#define SHARED_FILE "cluster.conf"
-#define NAMES_FILE  "names"
+#define SHARED_FILE     "cluster.conf"
+#define NAMES_FILE      "names"
+#define PASSPHRASE_FILE "backup.passphrase"
 
 const char production_help[] =
     "\n"
@@ -63,7 +65,7 @@ struct init_output {
 struct production {
     struct production_options o;
     struct config shared;
-    struct bytes shared_text, trusted, backup_environment, join_token;
+    struct bytes shared_text, trusted, backup_environment, passphrase, join_token;
     struct key_pair authority; /* its key is empty if certificates must be supplied */
     /* The names in a certificate. The first is that of the host whose script is being written. */
     struct production_host name[1 + LINK_VOTERS_MAX];
@@ -88,6 +90,7 @@ static void production_free(struct production *p)
     bytes_free(&p->shared_text);
     bytes_free(&p->trusted);
     erase_text(&p->backup_environment);
+    erase_text(&p->passphrase);
     erase_text(&p->join_token);
     key_pair_free(&p->authority);
     arena_free(&p->paths);
@@ -213,6 +216,20 @@ static void make_login(struct production *p, struct link_production *out)
     sodium_memzero(password, sizeof password);
 }
 
+/* Also without --backup, for a node that joins later with that option. Without the edition, the
+ * timer must not need a file that an existing configuration management does not install. */
+static void make_passphrase(struct production *p)
+{
+    uint8_t random[PASSWORD_RANDOM_BYTES];
+    if (!edition_has((enum edition)p->o.edition_year, EDITION_SAVES_SECRETS))
+        return;
+    randombytes_buf(random, sizeof random);
+    hex_add(&p->passphrase, slice_of(random, sizeof random));
+    bytes_add_u8(&p->passphrase, '\n');
+    bytes_add_slice(add_output(p, PASSPHRASE_FILE, "", 0600), bytes_slice(&p->passphrase));
+    sodium_memzero(random, sizeof random);
+}
+
 static int make_bundles(struct production *p, struct err *err)
 {
     const struct production_options *o = &p->o;
@@ -263,6 +280,7 @@ static int prepare_cluster(struct production *p, struct err *err)
     bytes_add_slice(add_output(p, "ca", ".crt", 0644), bytes_slice(&p->trusted));
     if (!o->certificates)
         bytes_add_slice(add_output(p, "ca", ".key", 0600), bytes_slice(&p->authority.key));
+    make_passphrase(p);
     return 0;
 }
 
@@ -282,6 +300,20 @@ static int read_join_token(struct production *p, struct err *err)
     return rc != 0 ? err_wrap(err, "--join-token-file") : 0;
 }
 
+/* A new timer uses the cluster's passphrase, if it has one. */
+static int read_passphrase(struct production *p, struct err *err)
+{
+    const char *path = path_in(p, p->o.out, PASSPHRASE_FILE, "");
+    char line[1024];
+    if (access(path, F_OK) != 0)
+        return 0;
+    int rc = secret_file_line(path, line, sizeof line, err);
+    if (rc == 0)
+        bytes_printf(&p->passphrase, "%s\n", line);
+    sodium_memzero(line, sizeof line);
+    return rc;
+}
+
 static int load_cluster(struct production *p, struct err *err)
 {
     const struct production_options *o = &p->o;
@@ -296,6 +328,8 @@ static int load_cluster(struct production *p, struct err *err)
         rc = read_certificates(path_in(p, o->out, "ca", ".crt"), &p->trusted, err);
     if (rc == 0)
         rc = read_authority(p, o->certificates ? o->certificates : o->out, err);
+    if (rc == 0 && o->backup)
+        rc = read_passphrase(p, err);
     return rc == 0 && o->join ? read_join_token(p, err) : rc;
 }
 
@@ -319,6 +353,7 @@ static int prepare_script(struct production *p, size_t i, struct err *err)
         .configuration = bytes_slice(&configuration),
         .trusted = bytes_slice(&p->trusted),
         .backup_environment = bytes_slice(&p->backup_environment),
+        .passphrase = bytes_slice(&p->passphrase),
         .secret = bytes_slice(o->join ? &p->join_token : &bundle)};
     if (rc == 0)
         script_write(o, i, &contents,
@@ -398,6 +433,11 @@ static void report_outputs(const struct production *p)
     }
     if (o->action == PRODUCTION_CREATE)
         describe_cluster(o, &text);
+    if (p->passphrase.n > 0)
+        bytes_printf(&text,
+                     "Keep a copy of %s/" PASSPHRASE_FILE " away from the nodes and the backup. "
+                     "Without it, a restore loses the secrets of pseudonyms, webhooks and links.\n",
+                     o->out);
     if (!o->racks && !o->renew)
         bytes_add_str(&text, "Without --racks, each new host is its own rack.\n");
     (void)fflush(stdout);

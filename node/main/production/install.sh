@@ -77,7 +77,7 @@ ReadWritePaths=$data
 
 put_backup_timer() {
     [ -n "$backup" ] || return 0
-    mounts='' writable=''
+    mounts='' writable='' secrets=''
     case $backup in /*)
         # An existing directory may be a network mount, whose owner root cannot change.
         [ -d "$root$backup" ] || own_directory "$backup"
@@ -86,6 +86,10 @@ put_backup_timer() {
         ;;
     esac
     [ -z "$backup_environment" ] || put 600 "$etc/backup.env" "$backup_environment"
+    if [ -n "$passphrase" ]; then
+        put 640 "$etc/backup.passphrase" "$passphrase"
+        secrets=" --secrets --passphrase-file $etc_path/backup.passphrase"
+    fi
     program=/usr/bin/writ
     [ -n "$root" ] || program=$(command -v writ)
     directory "$units"
@@ -101,7 +105,7 @@ Type=oneshot
 User=writ
 Group=writ
 EnvironmentFile=-$etc_path/backup.env
-ExecStart=$program backup $backup --server $servers --ca $etc_path/ca.crt --token-file $data/token
+ExecStart=$program backup $backup --server $servers --ca $etc_path/ca.crt --token-file $data/token$secrets
 UMask=0077
 NoNewPrivileges=yes
 ProtectSystem=strict
@@ -131,6 +135,14 @@ put_files() {
 
 is_running() { has_data && writ status --data "$data" >/dev/null 2>&1; }
 is_settled() { is_running || systemctl is-failed writ.service; }
+# The nodes of a restore are not in sync before it ends.
+is_ready() {
+    if [ -n "$awaits_restore" ]; then
+        writ node list --data "$data" | grep -q "^ *$1 .* active"
+    else
+        writ node wait "$1" --timeout 10s --data "$data"
+    fi
+}
 
 start() {
     [ -z "$root" ] || return 0
@@ -147,7 +159,7 @@ start() {
     rm -f "$secret_file" # the node has its identity, and must never use this again
     say "the node is running"
     for id in $(seq "$awaited_nodes"); do
-        retry 120 writ node wait "$id" --timeout 10s --data "$data" ||
+        retry 120 is_ready "$id" ||
             fail "node $id is not ready yet; has its script been run, and can the nodes reach each other?"
     done
     [ "$awaited_nodes" = 0 ] || say "all $awaited_nodes nodes are ready"

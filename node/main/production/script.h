@@ -9,7 +9,7 @@
 struct script_contents {
     const struct config *shared;
     const struct key_pair *tls;
-    struct slice configuration, trusted, backup_environment;
+    struct slice configuration, trusted, backup_environment, passphrase;
     struct slice secret; /* the bundle or the join token */
 };
 

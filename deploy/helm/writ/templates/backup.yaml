@@ -8,12 +8,22 @@
 {{- with .addressing }}{{ $command = concat $command (list "--s3-addressing" .) }}{{ end }}
 {{- with .encryption }}{{ $command = concat $command (list "--s3-encryption" .) }}{{ end }}
 {{- with .credentialsCommand }}{{ $command = concat $command (list "--s3-credentials-command" .) }}{{ end }}
+{{- $mounts := list }}
+{{- $volumes := list }}
+{{- if and $.Values.edition (not (has "--secrets" (.arguments | default list))) }}
+{{- $command = concat $command (list "--secrets" "--passphrase-file" "/etc/writ/backup/passphrase") }}
+{{- $mounts = append $mounts (dict "name" "passphrase" "mountPath" "/etc/writ/backup" "readOnly" true) }}
+{{- $items := list (dict "key" "backup-passphrase" "path" "passphrase") }}
+{{- $volumes = append $volumes (dict "name" "passphrase" "secret" (dict "secretName" (include "writ.secret" $ | trimAll "\"") "items" $items)) }}
+{{- end }}
 {{- $_ := set $job "command" (concat $command .arguments) }}
 {{- if ($.Values.webIdentity).roleArn }}{{ $_ := set $job "identity" $.Values.webIdentity }}{{ end }}
 {{- with .existingClaim }}
-{{- $_ := set $job "mounts" (list (dict "name" "backup" "mountPath" "/backup")) }}
-{{- $_ := set $job "volumes" (list (dict "name" "backup" "persistentVolumeClaim" (dict "claimName" .))) }}
+{{- $mounts = append $mounts (dict "name" "backup" "mountPath" "/backup") }}
+{{- $volumes = append $volumes (dict "name" "backup" "persistentVolumeClaim" (dict "claimName" .)) }}
 {{- end }}
+{{- $_ := set $job "mounts" $mounts }}
+{{- $_ := set $job "volumes" $volumes }}
 apiVersion: batch/v1
 kind: CronJob
 metadata:
