@@ -69,7 +69,7 @@ QUERIES = names("""
     getProofKey verifyAudit getCatalogue getAsyncApi getAsyncApiYaml exportUsers saveCatalogue listLinks listKeyRecords getRegistry
     getRegistryId getRegistryVersion listSchemaTypes listContexts listSchemas getSchemaById getSchemaTextById listSubjectsById
     listVersionsById listSubjects listVersions getVersion getVersionText listReferrers getRegistryConfig getRegistryMode
-    listPersonalData listErasures exportErasures getHold getStandbyCopy
+    listPersonalData listErasures exportErasures getHold getStandbyCopy listUsage
 """)
 # These change something, or ask for something that the node does not have. They may fail.
 OTHER_ROUTES = names("""
