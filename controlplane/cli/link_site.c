@@ -51,6 +51,9 @@ void cli_site_tell_incomplete(const cJSON *site)
                    "records can be missing too, and not only the newest. Keep any backup that a "
                    "resync has saved. These topics are incomplete: ",
                    output_member(site, "uncopied.incomplete_topics"));
+    if (cJSON_IsTrue(output_member(site, "is_resyncing")))
+        (void)fprintf(stderr, "warning: after a failover before the resync has caught up, "
+                              "transactional groups read all their input again.\n");
 }
 
 void cli_site_print_role(const cJSON *site)

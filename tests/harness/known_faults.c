@@ -20,8 +20,6 @@ static const struct fault_case cases[KNOWN_FAULTS] = {
     [FAULT_snapshot_loss_unrecorded] = {MODE_BIT(losses), "history does not say so", NULL},
     [FAULT_orphan_in_store] = {MODE_BIT(tier), "an orphan remains", NULL},
     [FAULT_offsets_of_deleted_topic] = {MODE_BIT(link), "of a deleted topic", NULL},
-    [FAULT_failback_skips_input] = {MODE_BIT(standby), "without its record",
-                                    script_fail_back_early},
     [FAULT_failover_revives_contract] = {MODE_BIT(standby), "of a refusing contract",
                                          script_fail_over_when_cut_off},
     [FAULT_commit_after_failover_undone] = {MODE_BIT(standby), "a switchover takes",

@@ -253,9 +253,6 @@ struct partition *site_replica(const struct cluster *c, int32_t node_id, const s
                                int32_t partition); /* or NULL */
 struct cluster *sites_primary(void);               /* of the newest term */
 void sites_check_role(struct cluster *c);
-/* Has that term's primary become the primary again by a failover? What it had written itself has
- * passed no barrier, so a position there may be ahead of its results. */
-bool sites_has_failed_back(int64_t term);
 /* Returns the site at which the client may send a request now, or NULL. */
 struct cluster *site_client_turn(struct site_client *k);
 /* After an error, it usually finds the primary. */

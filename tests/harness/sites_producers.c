@@ -223,9 +223,7 @@ static bool is_missing(const struct cluster *c, const struct site_record *r)
     return p && p->lead && r->place < PLACE_COMPACTED && e->offset >= plog_start_offset(p->log) &&
            (e->offset >= plog_end_offset(p->log) ||
             plog_epoch_at(p->log, e->offset) != e->append->epoch ||
-            partition_is_aborted(p, e->producer_id, e->offset)) &&
-           !(sites_has_failed_back(e->append->term) &&
-             known_fault_is_exempt(FAULT_failback_skips_input));
+            partition_is_aborted(p, e->producer_id, e->offset));
 }
 
 static void on_resumed(struct cluster *c, struct site_producer *p,

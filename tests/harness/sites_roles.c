@@ -48,14 +48,6 @@ struct cluster *sites_primary(void)
     return sites->term[sites->newest_term].primary->cluster;
 }
 
-bool sites_has_failed_back(int64_t term)
-{
-    for (int64_t later = term + 1; later <= sites->newest_term; later++)
-        if (sites->term[later].primary == sites->term[term].primary && sites_era(later) == later)
-            return true;
-    return false;
-}
-
 /* ---- Changes of roles ---- */
 
 static void check_switchover(struct cluster *c, int64_t term)

@@ -265,6 +265,7 @@ def test_a_resync_saves_what_it_copies_again():
         for words in ["--dry-run"], ["--accept", "loses-records"]:
             said = a.command("link", "failover", "site", *words).stderr
             assert "old records can be missing" in said and "table" in said, said
+            assert "transactional groups read all their input again" in said, said
         assert "Whole" in a.command("backup", saved["saved_to"], "--verify").stdout
         with SiteNode() as temporary:
             temporary.command("restore", whole["saved_to"])

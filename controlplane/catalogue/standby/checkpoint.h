@@ -45,6 +45,10 @@ struct checkpoint_item {
     uint64_t key; /* of a committed offset: a hash of its group, topic and partition */
 };
 
+/* An ending of this producer, which has no transactions, has the start of a log as its offset. Only
+ * a resynced site that has not caught up lists them, and its transactional groups return there. */
+enum { CHECKPOINT_LOG_START = -1 };
+
 struct site_checkpoint {
     enum checkpoint_state state;
     bool is_exact;    /* a failover splits no transaction, or has split none */

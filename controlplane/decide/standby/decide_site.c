@@ -98,7 +98,8 @@ static void fail_over(struct plan *p)
                        "missing afterwards, and their offsets are used again";
     if (view_checkpoint(p->v)->state == CHECKPOINT_AWAITED)
         loss = arena_printf(
-            &p->arena, "%s; this site has not caught up, so old records can be missing too", loss);
+            &p->arena, "%s; this site has not caught up, so old records can be missing too%s", loss,
+            s->resynced_ms > 0 ? ", and transactional groups read all their input again" : "");
     plan_impact(p, IMPACT_RECORDS_LOST, DOCUMENT_LINK, p->r->name, -1, "%s", loss);
     (void)plan_guard(p, -1, GUARD_LOSES_RECORDS, "", "%s", loss);
     /* The other site may already have taken the term that this one has offered. */

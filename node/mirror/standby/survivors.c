@@ -199,6 +199,9 @@ static void choose_endings(const struct site_checkpoint *c, const struct checkpo
         if ((is_open || !lists_all) && ending_survives(out, all, e))
             list[n++] = *e;
     }
+    for (size_t i = 0; i < all->endings_n; i++) /* last, because a long list is cut off */
+        if (all->ending[i].producer_id == CHECKPOINT_LOG_START)
+            list[n++] = all->ending[i];
     out->ending = list;
     out->endings_n = n;
 }
@@ -212,7 +215,8 @@ static void list_affected(const struct checkpoint_report *all, struct arena *a,
     for (size_t i = 0; i < all->partitions_n; i++)
         list[n++].at = all->partition[i].at;
     for (size_t i = 0; i < out->endings_n; i++)
-        list[n++].at = out->ending[i].at;
+        if (out->ending[i].producer_id != CHECKPOINT_LOG_START)
+            list[n++].at = out->ending[i].at;
     qsort(list, n, sizeof *list, checkpoint_compare_places);
     out->partition = list;
     for (size_t i = 0; i < n; i++)

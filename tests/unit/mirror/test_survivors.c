@@ -130,12 +130,29 @@ static void test_a_commit_with_a_marker_is_finished(void **state)
     arena_free(&a);
 }
 
+static void test_log_starts_are_listed_without_work_for_their_partitions(void **state)
+{
+    const struct checkpoint_item start = {place_of(1), CHECKPOINT_LOG_START, 0, 46, 0};
+    const struct site_checkpoint c = {.state = CHECKPOINT_AWAITED};
+    struct checkpoint_report all = {.ending = &start, .endings_n = 1};
+    struct arena a;
+    (void)state;
+    arena_init(&a, 0);
+    for (int lists_all = 0; lists_all < 2; lists_all++) {
+        struct site_checkpoint decided = survivors_decide(&c, &all, lists_all, &a);
+        assert_true(!decided.is_exact && decided.endings_n == 1 && decided.partitions_n == 0);
+        assert_int_equal(decided.ending->offset, 46);
+    }
+    arena_free(&a);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_exactly_the_dependent_ones_are_left_out),
         cmocka_unit_test(test_what_readers_have_seen_survives),
         cmocka_unit_test(test_a_commit_with_a_marker_is_finished),
+        cmocka_unit_test(test_log_starts_are_listed_without_work_for_their_partitions),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

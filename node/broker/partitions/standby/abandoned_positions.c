@@ -3,6 +3,7 @@
 
 #include "base/codec.h"
 #include "base/minmax.h"
+#include "catalogue/standby/checkpoint.h"
 #include "queue/format.h"
 
 enum { VERSION_BYTES = 2 };
@@ -57,6 +58,18 @@ static struct slice move_value(struct bytes *value, struct arena *a)
     return copy;
 }
 
+/* `commit` was decoded from `old`. */
+static struct slice encode_moved(struct slice old, struct wire_offset_commit_value *commit,
+                                 int64_t offset, struct arena *a)
+{
+    struct bytes value = {0};
+    commit->offset = offset;
+    commit->leader_epoch = -1;
+    bytes_add(&value, old.p, VERSION_BYTES);
+    (void)wire_encode_data(WIRE_DATA_offset_commit_value, (int16_t)be16_get(old.p), commit, &value);
+    return move_value(&value, a);
+}
+
 /* The shared value is preferred, because a transaction's output may be gone although its input is
  * not. Without one, a deletion would let `auto.offset.reset` skip records. */
 struct slice abandoned_offset_rewind(const struct broker *b, const struct partition *p,
@@ -75,13 +88,35 @@ struct slice abandoned_offset_rewind(const struct broker *b, const struct partit
                                           first_missed_change(p, offset->epoch), commit);
     if (lowered == commit->offset)
         return offset->current;
-    struct bytes value = {0};
-    commit->offset = lowered;
-    commit->leader_epoch = -1;
-    bytes_add(&value, offset->current.p, VERSION_BYTES);
-    (void)wire_encode_data(WIRE_DATA_offset_commit_value, (int16_t)be16_get(offset->current.p),
-                           commit, &value);
-    return move_value(&value, a);
+    return encode_moved(offset->current, commit, lowered, a);
+}
+
+void abandoned_list_starts(const struct broker *b, struct map *starts)
+{
+    const struct site_checkpoint *c = view_checkpoint(b->view);
+    for (size_t i = 0; i < c->endings_n; i++)
+        if (c->ending[i].producer_id == CHECKPOINT_LOG_START)
+            map_put(starts, slice_of(&c->ending[i].at, sizeof c->ending[i].at),
+                    (void *)(uintptr_t)&c->ending[i]);
+}
+
+/* An offset below the log start would let `auto.offset.reset` skip records. The new time keeps
+ * earlier changes of history from lowering it. */
+struct slice abandoned_offset_restart(const struct broker *b, const struct map *starts,
+                                      struct slice key, struct slice value, struct arena *a)
+{
+    const struct wire_offset_commit_key *k = decode_versioned(WIRE_DATA_offset_commit_key, key, a);
+    struct wire_offset_commit_value *commit =
+        decode_versioned(WIRE_DATA_offset_commit_value, value, a);
+    const struct view_topic *t = k && commit ? view_topic_by_name(b->view, k->topic) : NULL;
+    if (!t)
+        return SLICE_NULL;
+    struct checkpoint_place at = {t->id, k->partition};
+    const struct checkpoint_item *start = map_get(starts, slice_of(&at, sizeof at));
+    struct partition_history h = view_history(t, k->partition);
+    commit->commit_timestamp = max_i64(b->time_ms, h.n > 0 ? h.change[h.n - 1].time_ms : 0);
+    commit->metadata = SLICE_LIT("");
+    return encode_moved(value, commit, start ? start->offset : 0, a);
 }
 
 /* Even a record that both sites have is delivered again, because its dead letter may be gone. */

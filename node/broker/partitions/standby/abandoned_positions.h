@@ -25,4 +25,14 @@ struct slice abandoned_offset_rewind(const struct broker *b, const struct partit
 /* The new head has no unfinished records, so the caller deletes the queue's pages. */
 struct slice abandoned_queue_rewind(const struct abandoned_position *head, struct arena *a);
 
+/* Such a site cannot show that it has the output of any transaction: a log may be incomplete, or
+ * have a revocation that the log of groups lacks. Only the start of the input is then safe.
+ *
+ * Fills the map with the log starts that the failover has listed, which are borrowed from the view.
+ * It stays empty if the site had no need to list them. */
+void abandoned_list_starts(const struct broker *b, struct map *starts);
+/* Returns the offset's value at the start of its input, as the functions above do. */
+struct slice abandoned_offset_restart(const struct broker *b, const struct map *starts,
+                                      struct slice key, struct slice value, struct arena *a);
+
 #endif

@@ -101,6 +101,13 @@ static bool survey_tail(struct node_survey *s, struct partition *p)
 {
     /* The log is being copied again, and lacks parts of transactions that the others keep. */
     s->items.is_inexact |= !p->checkpoint.is_pending && p->checkpoint.end > plog_end_offset(p->log);
+    bool may_be_abandoned =
+        s->checkpoint->state == CHECKPOINT_AWAITED && s->broker->view->site.status.resynced_ms > 0;
+    if (may_be_abandoned && (partition_start(p) > 0 || p->topic->view->internal))
+        tail_items_add(&s->items, &s->items.endings,
+                       (struct checkpoint_item){.at = s->at,
+                                                .producer_id = CHECKPOINT_LOG_START,
+                                                .offset = partition_start(p)});
     if (!p->outcomes && !p->topic->view->internal)
         return true;
     const struct checkpoint_tail *t = checkpoint_tail_read(s->broker, p, &s->budget_bytes);
@@ -111,8 +118,6 @@ static bool survey_tail(struct node_survey *s, struct partition *p)
     s->report.has_unexplained_offsets |=
         t->offsets && !s->checkpoint->is_exact && plog_start_offset(p->log) > p->checkpoint.end;
     survey_commits(s, t);
-    bool may_be_abandoned =
-        s->checkpoint->state == CHECKPOINT_AWAITED && s->broker->view->site.status.resynced_ms > 0;
     if (t->offsets ? p->outcomes || may_be_abandoned : t->commits_n > 0)
         survey_add_partition(s, p);
     if (!p->outcomes)

@@ -5,6 +5,7 @@
 #include "broker/site.h"
 
 #include "base/codec.h"
+#include "base/log.h"
 #include "base/minmax.h"
 #include "group/kinds.h"
 #include "queue/format.h"
@@ -23,7 +24,8 @@ struct offset_slot {
     struct bytes value;
     bool exists;
     int64_t written_offset;
-    bool has_gap; /* it was written after a gap in the log */
+    int64_t changed_from; /* the record with the value before the last change; -1: none */
+    bool has_gap;         /* it was written after a gap in the log */
     struct slice before_gap;
     struct abandoned_position *abandoned; /* NULL unless the abandoned history has written it */
     uint64_t reported_in; /* the last report that has a commit of it beyond the whole ones */
@@ -50,6 +52,7 @@ struct tail_offsets {
     int64_t final_end;
     int32_t first_epoch; /* coordinators have forgotten the entries of earlier epochs */
     bool has_gap;
+    int64_t complete_from;  /* the log has all records from this offset on */
     int64_t abandoned_from; /* see abandoned_positions.h */
     int32_t failover_epoch;
     struct arena arena, scratch;
@@ -80,6 +83,7 @@ struct tail_offsets *tail_offsets_new(struct broker *b, const struct partition *
     t->at = (struct checkpoint_place){p->topic->id, p->index};
     t->final_end = p->checkpoint.holds ? p->checkpoint.end : INT64_MAX;
     t->first_epoch = previous_failover_epoch(b, p);
+    t->complete_from = plog_start_offset(p->log);
     t->abandoned_from = abandoned_positions_from(b, p);
     t->failover_epoch = t->abandoned_from < INT64_MAX ? partition_failover(p)->leader_epoch : -1;
     arena_init(&t->arena, 0);
@@ -155,7 +159,7 @@ static struct offset_slot *slot_by_key(struct tail_offsets *t, struct slice key)
     if (!slot) {
         slot = arena_zalloc(&t->arena, 1, sizeof *slot);
         slot->key = arena_copy(&t->arena, key);
-        slot->written_offset = -1;
+        slot->written_offset = slot->changed_from = -1;
         map_put(&t->slots, key, slot);
     }
     return slot;
@@ -193,6 +197,8 @@ static void take_offset_record(struct tail_offsets *t, const struct wire_record 
         slot->before_gap = slot_safe_value(t, slot);
         slot->has_gap = true;
     }
+    if (epoch < t->failover_epoch && !slice_eq(bytes_slice(&slot->value), r->value))
+        slot->changed_from = slot->written_offset;
     bytes_clear(&slot->value);
     bytes_add_slice(&slot->value, r->value);
     slot->exists = r->value.n > 0;
@@ -256,6 +262,8 @@ void tail_offsets_take(struct tail_offsets *t, const struct wire_batch *batch)
     if (batch->attributes & WIRE_BATCH_CONTROL)
         return;
     t->has_gap |= batch->records_count == 0 && batch->base_offset >= t->final_end;
+    if (batch->records_count == 0)
+        t->complete_from = wire_batch_last_offset(batch) + 1;
     wire_record_iter_init(&it, batch->records, batch, false);
     while (wire_record_next(&it, &r, NULL) == 1) {
         int kind = r.key.n >= KIND_BYTES ? be16_get(r.key.p) : -1;
@@ -410,6 +418,42 @@ static void rewind_if_abandoned(const struct broker *b, const struct partition *
                              : abandoned_offset_rewind(b, p, slot->abandoned, &t->arena));
 }
 
+/* A rewrite repeats offsets without their transactions. After one, only a new commit shows that a
+ * group uses none. */
+static bool may_be_transactional(const struct partition *p, struct tail_offsets *t,
+                                 const struct offset_slot *slot)
+{
+    const struct wire_offset_commit_key *key =
+        be16_get(slot->key.p) == RECORD_OFFSET ? decode_slot(t, slot) : NULL;
+    return key && (map_get(&t->groups, key->group) ||
+                   (p->outcomes && t->complete_from > 0 && slot->changed_from < t->complete_from));
+}
+
+/* This replaces any earlier wish. */
+static void restart_transactional_groups(const struct broker *b, const struct partition *p,
+                                         struct tail_offsets *t)
+{
+    struct map starts;
+    size_t restarted_n = 0;
+    map_init(&starts, 0);
+    abandoned_list_starts(b, &starts);
+    for (struct map_iter it = {0}; starts.n > 0 && map_next(&t->slots, &it);) {
+        struct offset_slot *slot = it.value;
+        struct slice value = slot->is_wanted ? slot->wanted : bytes_slice(&slot->value);
+        if (value.n == 0 || !may_be_transactional(p, t, slot))
+            continue;
+        slot->wanted = abandoned_offset_restart(b, &starts, slot->key, value, &t->arena);
+        slot->is_wanted = true;
+        restarted_n++;
+    }
+    map_free(&starts);
+    if (restarted_n > 0)
+        log_event(LOG_WARN, "transactions",
+                  "the failover has moved groups to the start of their input, because the output "
+                  "of their transactions may be missing",
+                  LOG_I("partition", p->index), LOG_I("offsets", restarted_n));
+}
+
 /* The first wish for an offset counts, so that in doubt work is repeated rather than skipped. */
 static void choose_offsets(const struct broker *b, const struct partition *p,
                            struct tail_offsets *t)
@@ -428,6 +472,8 @@ static void choose_offsets(const struct broker *b, const struct partition *p,
     }
     for (struct map_iter it = {0}; map_next(&t->pending, &it);)
         want_pending(b, t, (int64_t)be64_get(it.key.p), it.value);
+    if (t->abandoned_from < INT64_MAX)
+        restart_transactional_groups(b, p, t);
     t->has_chosen = true;
 }
 
