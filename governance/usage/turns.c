@@ -7,10 +7,11 @@ struct turn_owner {
     uint64_t key;
     uint64_t used_ns; /* on the scale of turns.level_ns */
     size_t n;         /* items that wait or run */
+    size_t running_n;
     STAILQ_HEAD(, turn) waiting;
 };
 
-void turns_push(struct turns *q, uint64_t owner, struct turn *item)
+bool turns_push(struct turns *q, uint64_t owner, struct turn *item)
 {
     struct turn_owner *o = LIST_FIRST(&q->owners);
     while (o && o->key != owner)
@@ -27,6 +28,12 @@ void turns_push(struct turns *q, uint64_t owner, struct turn *item)
     STAILQ_INSERT_TAIL(&o->waiting, item, link);
     o->n++;
     q->n++;
+    return q->running_max == 0 || o->n <= q->running_max;
+}
+
+static bool may_run(const struct turns *q, const struct turn_owner *o)
+{
+    return !STAILQ_EMPTY(&o->waiting) && (q->running_max == 0 || o->running_n < q->running_max);
 }
 
 /* An owner without items is remembered while it is ahead of the others. Otherwise, one that sends
@@ -46,12 +53,13 @@ struct turn *turns_take(struct turns *q)
 {
     struct turn_owner *least = NULL;
     for (struct turn_owner *o = LIST_FIRST(&q->owners); o; o = LIST_NEXT(o, link))
-        if (!STAILQ_EMPTY(&o->waiting) && (!least || o->used_ns <= least->used_ns))
+        if (may_run(q, o) && (!least || o->used_ns <= least->used_ns))
             least = o;
     if (!least)
         return NULL;
     struct turn *item = STAILQ_FIRST(&least->waiting);
     STAILQ_REMOVE_HEAD(&least->waiting, link);
+    least->running_n++;
     if (least->used_ns > q->level_ns)
         q->level_ns = least->used_ns;
     least->used_ns++; /* so that equal owners alternate even before an item has finished */
@@ -63,6 +71,7 @@ void turns_finish(struct turns *q, struct turn *item, uint64_t took_ns)
 {
     item->owner->used_ns += took_ns;
     item->owner->n--;
+    item->owner->running_n--;
     if (--q->n == 0)
         forget_idle(q, UINT64_MAX);
 }

@@ -4,6 +4,7 @@
 #ifndef USAGE_TURNS_H
 #define USAGE_TURNS_H
 
+#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <sys/queue.h>
@@ -17,12 +18,14 @@ struct turn {
 /* Zero-initialize. It holds no memory while no item waits or runs. */
 struct turns {
     LIST_HEAD(, turn_owner) owners;
-    uint64_t level_ns; /* the time that the owner of the last item taken had used */
-    size_t n;          /* items that wait or run */
+    uint64_t level_ns;  /* the time that the owner of the last item taken had used */
+    size_t n;           /* items that wait or run */
+    size_t running_max; /* items of one owner; 0: any number */
 };
 
-void turns_push(struct turns *q, uint64_t owner, struct turn *item);
-/* NULL: no item waits. The cost is linear in the number of owners that are active. */
+/* Returns false if the item cannot be taken before another one of its owner has finished. */
+bool turns_push(struct turns *q, uint64_t owner, struct turn *item);
+/* NULL: no item may run. The cost is linear in the number of owners that are active. */
 struct turn *turns_take(struct turns *q);
 /* Call once for each item that was taken. */
 void turns_finish(struct turns *q, struct turn *item, uint64_t took_ns);

@@ -20,7 +20,7 @@ struct pool {
     struct pool_stats stats;
     struct batch_memory memory;
     struct sign_roots *roots; /* shared by the threads; allocated with the first job */
-    struct worker worker;     /* of one byte for each task that waits */
+    struct worker worker;     /* of bytes, each of which makes a thread look for tasks */
     struct turns tasks;       /* under worker.lock */
 };
 
@@ -61,11 +61,14 @@ static void run_work(const struct pool *p, struct work *work)
     files_free(&files);
 }
 
-static void run_next(struct pool *p, struct admit_scratch **scratch)
+/* Returns false if no task may run. */
+static bool run_next(struct pool *p, struct admit_scratch **scratch)
 {
     pthread_mutex_lock(&p->worker.lock);
     struct task *task = (struct task *)turns_take(&p->tasks);
     pthread_mutex_unlock(&p->worker.lock);
+    if (!task)
+        return false;
     uint64_t took_ns = 0;
     if (task->job) {
         took_ns = judge(p, task->job, scratch);
@@ -79,6 +82,7 @@ static void run_next(struct pool *p, struct admit_scratch **scratch)
     turns_finish(&p->tasks, &task->turn, took_ns);
     pthread_mutex_unlock(&p->worker.lock);
     mem_free(task);
+    return true;
 }
 
 static void *pool_main(void *arg)
@@ -87,7 +91,8 @@ static void *pool_main(void *arg)
     struct admit_scratch *scratch = NULL; /* made with the first job: an idle node stays small */
     thread_yield_to_others();             /* answers and reads of others go before signatures */
     for (char token = 0; worker_take(&p->worker, WORKER_FOREVER, &token, 1);)
-        run_next(p, &scratch);
+        while (run_next(p, &scratch))
+            continue;
     if (scratch)
         admit_scratch_free(scratch);
     return NULL;
@@ -100,7 +105,8 @@ int pool_start(struct pool **out, const struct pool_config *config, struct err *
     p->config = *config;
     p->memory = BATCH_MEMORY_INIT;
     worker_init(&p->worker, WORKER_UNLIMITED);
-    for (unsigned i = 0; i < config->threads; i++) {
+    p->tasks.running_max = config->threads;
+    for (unsigned i = 0; i < config->threads + 1; i++) {
         int rc = worker_start(&p->worker, "writ-judge", pool_main, p, err);
         if (rc) {
             pool_stop(p);
@@ -115,9 +121,10 @@ static void push(struct pool *p, uint64_t owner, struct task task)
 {
     struct task *own = memcpy(mem_alloc(sizeof task), &task, sizeof task);
     pthread_mutex_lock(&p->worker.lock);
-    turns_push(&p->tasks, owner, &own->turn);
+    bool may_run = turns_push(&p->tasks, owner, &own->turn);
     pthread_mutex_unlock(&p->worker.lock);
-    bool queued = worker_push(&p->worker, "", 1);
+    /* Otherwise the thread that finishes one of the owner's tasks takes the next. */
+    bool queued = !may_run || worker_push(&p->worker, "", 1);
     ASSERT(queued);
 }
 

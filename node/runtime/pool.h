@@ -14,6 +14,8 @@ struct files_root;
 struct memory_plan;
 
 struct pool_config {
+    /* For one holder. The pool has one more, so that a small job need not wait for the end of
+     * another holder's long ones. */
     unsigned threads;
     struct inbox *inbox;
     int done_kind;           /* message: id = job->id, p = job */

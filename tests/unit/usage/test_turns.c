@@ -55,9 +55,32 @@ static void test_owners_get_equal_time(void **state)
     drain(&q);
 }
 
+static void test_one_owner_leaves_a_thread_to_the_others(void **state)
+{
+    (void)state;
+    struct turns q = {.running_max = 2};
+    struct turn backlog[3], small;
+    assert_true(turns_push(&q, 1, &backlog[0]));
+    assert_true(turns_push(&q, 1, &backlog[1]));
+    assert_false(turns_push(&q, 1, &backlog[2]));
+    assert_ptr_equal(turns_take(&q), &backlog[0]);
+    assert_ptr_equal(turns_take(&q), &backlog[1]);
+    assert_null(turns_take(&q));
+    assert_true(turns_push(&q, 2, &small));
+    assert_ptr_equal(turns_take(&q), &small);
+    turns_finish(&q, &small, CHEAP_NS);
+    assert_null(turns_take(&q));
+    turns_finish(&q, &backlog[1], COSTLY_NS);
+    assert_ptr_equal(turns_take(&q), &backlog[2]);
+    turns_finish(&q, &backlog[0], COSTLY_NS);
+    turns_finish(&q, &backlog[2], COSTLY_NS);
+    assert_int_equal(q.n, 0);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_one_owner_leaves_a_thread_to_the_others),
         cmocka_unit_test(test_a_newcomer_passes_a_backlog),
         cmocka_unit_test(test_owners_get_equal_time),
     };
