@@ -121,13 +121,13 @@ static bool commit_has_room(struct group_shard *s, const struct group *g, struct
                             const struct commit_need *need)
 {
     struct holder *creator = g ? NULL : holder;
-    if (g && need->memory_bytes > 0 && table_is_crowded(&s->group_memory, 0) &&
+    uint64_t reserved_bytes = s->store->waiting_offsets.reserved_bytes;
+    if (g && need->memory_bytes > 0 && table_is_crowded(&s->group_memory, reserved_bytes) &&
         share_largest(s->group_memory.share) == g->holder)
         creator = g->holder;
     return write_has_room(s->store, need->record_bytes, GROUP_PENDING_COMMITS_MAX_BYTES) &&
            (need->memory_bytes == 0 ||
-            table_has_room(s, &s->group_memory, creator,
-                           need->memory_bytes + s->store->waiting_offsets.reserved_bytes));
+            table_has_room(s, &s->group_memory, creator, need->memory_bytes + reserved_bytes));
 }
 
 void group_offset_commit(struct group_shard *s, const struct group_call *call,
