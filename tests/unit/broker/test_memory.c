@@ -48,7 +48,7 @@ static void test_a_producer_for_each_message_stops_only_its_holder(void **state)
         "\",\"team\":\"pay\",\"value\":{\"format\":\"bytes\"}}");
     int64_t id = 100;
     for (int64_t run = 0; run < 2; run++) {
-        limit_state(&s, 32 << 10);
+        limit_state(&s, 128 << 10);
         uint64_t ads = connect_as(&s, "ads"), pay = connect_as(&s, "pay");
         id = flood(&s, ads, id);
         assert_int_equal(write_as(&s, pay, run, 0).error, 0);
@@ -58,7 +58,7 @@ static void test_a_producer_for_each_message_stops_only_its_holder(void **state)
         world_kill(s.w);
         world_start(s.w, NULL);
     }
-    limit_state(&s, 32 << 10);
+    limit_state(&s, 128 << 10);
     id = flood(&s, connect_as(&s, "ads"), id);
     world_sleep_ms(s.w, TXN_RETRY_MS + 2 * BROKER_PRODUCER_EXPIRY_EVERY_MS);
     assert_int_equal(write_as(&s, connect_as(&s, "ads"), id, 0).error, 0);
