@@ -47,6 +47,8 @@ void recopied_ask_leaders(struct recopied *r, struct save *s)
         const struct wire_site_response *got = response;
         for (int32_t k = 0; rc == 0 && k < got->ends_n; k++) {
             const struct wire_site_response_end *e = &got->ends[k];
+            if (e->emptied_below == 0) /* release 0.5.0 does not report it */
+                continue;
             int64_t *below = arena_alloc(&r->arena, sizeof *below);
             *below = e->emptied_below;
             bytes_clear(&id);
