@@ -141,7 +141,7 @@ void pool_push_work(struct pool *p, struct work *work)
 
 void pool_set_memory(struct pool *p, const struct memory_plan *plan)
 {
-    batch_memory_set(&p->memory, plan, p->config.threads);
+    batch_memory_set(&p->memory, plan, p->config.threads + 1);
 }
 
 const struct pool_stats *pool_stats(const struct pool *p)
