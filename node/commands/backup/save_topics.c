@@ -191,7 +191,11 @@ static int take_topic(struct save *s, const struct save_topic *now, struct err *
     if (rc != 0)
         return rc;
     mark_present(s, t);
-    t->id = arena_strdup(&s->m.arena, slice_str(now->id));
+    const char *id = arena_strdup(&s->m.arena, slice_str(now->id));
+    for (size_t i = 0; is_other && *t->id != '\0' && i < s->m.earlier_n; i++)
+        if (strcmp(s->m.earlier[i].owner_id, t->id) == 0) /* it was restored, with a new ID */
+            s->m.earlier[i].owner_id = id;
+    t->id = id;
     t->seen = true;
     t->governed = true; /* unless take_settings finds it */
     t->settings_n = 0;
