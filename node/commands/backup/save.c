@@ -7,6 +7,7 @@
 #include "commands/backup/successors.h"
 #include "commands/migrate/resync.h"
 #include "commands/migrate/surplus.h"
+#include "commands/migrate/surplus_recopied.h"
 #include "policy/attachments.h"
 
 #include <string.h>
@@ -355,6 +356,19 @@ static int save_run(struct save *s, const char *where)
                                                               : finish(s, given, where, foreign);
 }
 
+static void warn_of_recopied(struct save *s, const char *where)
+{
+    struct manifest m;
+    struct err ignored;
+    manifest_init(&m);
+    if (manifest_read(s->place, SURPLUS_RECOPIED "/" MANIFEST_DONE, &m, &ignored) == 0)
+        (void)fprintf(stderr,
+                      "Warning: %s/" SURPLUS_RECOPIED " is a separate backup. Repeat the command "
+                      "for it, or delete it.\n",
+                      where);
+    manifest_free(&m);
+}
+
 /* writ backup --erasures. Returns an exit code. */
 static int save_only_erase(struct save *s, const char *where)
 {
@@ -387,6 +401,7 @@ static int save_only_erase(struct save *s, const char *where)
     if (kept_tell_successors(s->place, where) > 0)
         (void)fprintf(stderr, "Warning: the list was not applied to the successors named above. "
                               "Repeat the command for each of them.\n");
+    warn_of_recopied(s, where);
     n = erasing_count_chosen(&s->erasing);
     (void)printf("Applied %zu %s to %s.\n", n, n == 1 ? "erasure" : "erasures", where);
     return failures > 0 ? cli_fail(CLI_REFUSED, "the files named above could not be rewritten")
