@@ -267,6 +267,8 @@ def test_a_resync_saves_what_it_copies_again():
             assert "old records can be missing" in said and "table" in said, said
             assert "transactional groups read all their input again" in said, said
         assert "Whole" in a.command("backup", saved["saved_to"], "--verify").stdout
+        pathlib.Path(a.base, "list").write_text(a.command("erase", "export").stdout)
+        assert "recopied is a separate" in a.command("backup", saved["saved_to"], "--erasures", f"{a.base}/list").stderr
         with SiteNode() as temporary:
             temporary.command("restore", whole["saved_to"])
             assert values(temporary, "table") == ["old", "surplus"]
