@@ -88,6 +88,24 @@ def test_an_earlier_topic_keeps_its_contract_and_is_erased() -> None:
         assert n.consume("shop.orders") == ['{"who":"ada"}'] and n.consume("shop.orders.quarantine") == ['{"invalid":1}']
 
 
+def test_an_earlier_quarantine_is_forgotten_with_its_restored_topic() -> None:
+    with Place() as place, node.Node() as n:
+        where = place / "b"
+        apply(n, TEAM, WEB, ORDERS)
+        n.produce("shop.orders", ['{"id":1}', "first invalid"])
+        backup(n, where)
+        apply(n, {**ORDERS, "mode": "enforce"})
+        delete(n, "shop.orders.quarantine")
+        apply(n, ORDERS)
+        backup(n, where)
+        assert earlier(where, "shop.orders.quarantine")
+        delete(n, "shop.orders")
+        restore(n, where, "--beside", "--topic", "shop.orders")
+        backup(n, where)
+        backup(n, where, "--forget", "shop.orders")
+        assert not has(where, "first invalid")
+
+
 @suite("soak")
 def test_deleted_topics_expire_under_the_edition_by_the_clusters_clock() -> None:
     n = Faulty("--governance", "optional")
