@@ -2,6 +2,7 @@
  * job. The holder is told only of those that it receives, and the others are settled here. */
 #include "base/minmax.h"
 #include "catalogue/erasure/erasures.h"
+#include "catalogue/masks/view_personal.h"
 #include "kafka/clearance.h"
 #include "kafka/share.h"
 #include "log/clean.h"
@@ -216,7 +217,9 @@ static void add_part(struct broker *b, struct share_work *work, struct redact_jo
 {
     const struct queue_take_part *taken = work->part[i].taken;
     const struct partition *p = partition_of(b, &work->part[i]);
-    struct redact_item *item = redact_job_add(job, p, share_is_masked(b, work, p->topic));
+    /* A topic without masks can also be withheld. may_be_sent then rejects the result. */
+    bool masks = share_is_masked(b, work, p->topic) && view_mask_origin(b->view, p->topic->view);
+    struct redact_item *item = redact_job_add(job, p, masks);
     enum redact_copy copied = REDACT_COPIED;
     if (!item)
         return;
