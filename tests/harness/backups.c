@@ -147,8 +147,10 @@ static void backups_tick(struct cluster *c)
 static bool backups_are_done(struct cluster *c, char *why, size_t size)
 {
     const struct sim_process *p = backups->restorer.fiber ? &backups->restorer : &backups->job;
-    (void)c;
-    backups->wants_last_run = backups->has_started && !backups->restorer.fiber;
+    if (!backups->wants_last_run && backups->has_started && !backups->restorer.fiber) {
+        backups->wants_last_run = true;
+        backups->first->last_stage_us = c->now_us;
+    }
     (void)snprintf(why, size, "%s does not succeed: %.150s",
                    p == &backups->job ? "writ backup" : "writ restore", p->output);
     return backups->has_started && !p->fiber;

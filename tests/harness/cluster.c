@@ -844,7 +844,8 @@ void cluster_run(const struct cluster_options *options, struct cluster_result *r
         cluster_until(c, c->now_us + STEP_MS * 1000);
         if (damage_is_healed(c, why, sizeof why) && workloads_are_done(c, why, sizeof why))
             break;
-        if (c->now_us - healed_us > WHOLE_MS * 1000)
+        if (c->now_us - healed_us > WHOLE_MS * 1000 &&
+            c->now_us - c->last_stage_us > WHOLE_MS * 1000)
             cluster_violation(c, "not whole %d s after the last fault: %s", WHOLE_MS / 1000, why);
     }
     result->end_ms = (c->now_us - healed_us) / 1000;

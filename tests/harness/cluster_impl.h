@@ -415,6 +415,7 @@ struct cluster {
     struct cluster_result *result;
     uint64_t rng;
     int64_t now_us, began_us, faults_end_us;
+    int64_t last_stage_us; /* when work began that had to wait for all other workloads */
     uint64_t order;
     struct item *heap;
     size_t heap_n, heap_cap;
