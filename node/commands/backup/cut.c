@@ -26,6 +26,19 @@ static int read_some(struct cut *c, struct bound *s, int64_t end, struct err *er
     return rc == 0 && *next == before ? err_set(err, ERR_UNAVAILABLE, "no records arrive") : rc;
 }
 
+/* A transaction that was open at a failover never gets its marker in this log. */
+static bool waits_in_vain(struct cut *c, const struct bound *s)
+{
+    struct history_list changes;
+    if (!c->histories.was_asked)
+        histories_read(&c->histories, c->cli, false);
+    histories_changes(&c->histories, s->topic, s->partition, &changes);
+    for (int32_t i = 0; i < changes.n; i++)
+        if (changes.change[i].cause == HISTORY_BY_FAILOVER)
+            cut_log_forget_before(&c->log, s->partition, changes.change[i].leader_epoch);
+    return !cut_log_waits(&c->log, s->partition);
+}
+
 static int read_shard(struct cut *c, struct bound *s, struct err *err)
 {
     int64_t since_ms = 0;
@@ -40,7 +53,8 @@ static int read_shard(struct cut *c, struct bound *s, struct err *err)
         /* While waiting for a marker, other records do not count as progress. */
         if (rc == 0 && behind)
             since_ms = 0;
-        else if (rc == 0 && !cut_log_waits(&c->log, s->partition))
+        else if ((rc == 0 && !cut_log_waits(&c->log, s->partition)) ||
+                 (!behind && since_ms != 0 && waits_in_vain(c, s)))
             break;
         else if (!c->overtaken && !kafka_again(c->reach->k, rc ? rc : ERR_UNAVAILABLE, &since_ms)) {
             s->unreachable = behind ? "its log cannot be read"
@@ -84,9 +98,9 @@ static int refresh(struct kafka *k, struct err *err)
     return rc;
 }
 
-int cut_begin(struct cut *c, struct reach *reach, struct err *err)
+int cut_begin(struct cut *c, struct reach *reach, const struct cli *cli, struct err *err)
 {
-    *c = (struct cut){.reach = reach, .is_copy = kafka_has_other_primary(reach->k)};
+    *c = (struct cut){.reach = reach, .cli = cli, .is_copy = kafka_has_other_primary(reach->k)};
     cut_log_init(&c->log);
     int rc = refresh(reach->k, err);
     if (rc == 0)
@@ -112,6 +126,7 @@ void cut_free(struct cut *c)
 {
     if (c->reach != NULL)
         cut_log_free(&c->log);
+    histories_free(&c->histories);
     mem_free(c->shard);
     *c = (struct cut){0};
 }

@@ -5,9 +5,12 @@
 
 #include "commands/backup/bounds.h"
 #include "commands/backup/cut_log.h"
+#include "commands/backup/histories.h"
 
 struct cut {
     struct reach *reach;
+    const struct cli *cli;
+    struct histories histories; /* read when a marker does not arrive at once */
     struct cut_log log;
     struct bound *shard; /* partitions of __consumer_offsets; offset[BOUND_START] is read next */
     size_t shards_n;
@@ -18,7 +21,7 @@ struct cut {
 
 /* Decides what is in the cut. The caller then fixes the ends of the topics, and calls cut_finish.
  * A shard that cannot be reached is marked, and is no error. Call cut_free in any case. */
-int cut_begin(struct cut *c, struct reach *reach, struct err *err);
+int cut_begin(struct cut *c, struct reach *reach, const struct cli *cli, struct err *err);
 int cut_finish(struct cut *c, struct err *err);
 void cut_free(struct cut *c);
 

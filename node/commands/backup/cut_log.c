@@ -14,7 +14,7 @@ enum { OFFSET_KEY_VERSION = 1, OFFSET_VERSION_LAST = 4, WAITING_KEY_BYTES = 12 }
 /* The offsets of one transaction in one partition of __consumer_offsets. */
 struct cut_waiting {
     int64_t time_ms; /* of its marker */
-    int32_t partition;
+    int32_t partition, leader_epoch;
     int64_t producer_id, number;
     struct bytes value; /* of its record */
     struct cut_waiting *next;
@@ -144,8 +144,10 @@ static void read_transaction_offsets(struct cut_log *c, int32_t partition, struc
     if (v == NULL)
         return;
     struct cut_waiting *w = MEM_NEW(struct cut_waiting);
-    *w = (struct cut_waiting){
-        .partition = partition, .producer_id = producer_id, .number = v->number};
+    *w = (struct cut_waiting){.partition = partition,
+                              .leader_epoch = c->leader_epoch,
+                              .producer_id = producer_id,
+                              .number = v->number};
     bytes_add_slice(&w->value, value);
     map_put(&c->waiting, waiting_key(partition, producer_id, room), w);
 }
@@ -211,6 +213,7 @@ void cut_log_take(struct cut_log *c, int32_t partition, const struct wire_batch 
     struct wire_record_iter it;
     struct wire_record r;
     struct txn_marker m;
+    c->leader_epoch = b->partition_leader_epoch;
     if (txn_marker_read(b, &m))
         take_marker(c, partition, &m, b->max_timestamp);
     if ((b->attributes & WIRE_BATCH_CONTROL) != 0 || wire_batch_codec(b) != WIRE_CODEC_NONE)
@@ -230,6 +233,15 @@ bool cut_log_waits(const struct cut_log *c, int32_t partition)
             return true;
     }
     return false;
+}
+
+void cut_log_forget_before(struct cut_log *c, int32_t partition, int32_t leader_epoch)
+{
+    for (struct map_iter it = {0}; map_next(&c->waiting, &it);) {
+        struct cut_waiting *w = it.value;
+        if (w->partition == partition && w->leader_epoch < leader_epoch)
+            w->number = INT64_MAX; /* no marker ends it, and no cut has it */
+    }
 }
 
 void cut_log_finish(struct cut_log *c)

@@ -21,6 +21,7 @@ struct cut_waiting;
 
 struct cut_log {
     enum cut_phase phase;
+    int32_t leader_epoch; /* of the batch that is being read */
     struct offsets offsets;
     struct queue_store *queues; /* owned; as of the first phase */
     struct map producers;       /* producer id -> struct cut_producer */
@@ -35,6 +36,9 @@ void cut_log_free(struct cut_log *c);
 /* The next batch of this partition of __consumer_offsets. Records that the coordinator would skip
  * are skipped. */
 void cut_log_take(struct cut_log *c, int32_t partition, const struct wire_batch *b);
+/* Drops the offsets that have waited since an earlier epoch, as a coordinator does at a failover.
+ */
+void cut_log_forget_before(struct cut_log *c, int32_t partition, int32_t leader_epoch);
 /* Whether offsets of a transaction in the cut still wait for their marker in this partition. */
 bool cut_log_waits(const struct cut_log *c, int32_t partition);
 /* Adds the late offsets of the cut, and the queues, to c->offsets. */

@@ -108,7 +108,7 @@ static int take_cut(struct save *s, struct err *err)
             return err_set(err, ERR_UNAVAILABLE,
                            "the offsets of the groups change faster than they can be read");
         cut_free(&s->cut);
-        rc = cut_begin(&s->cut, &s->reach, err);
+        rc = cut_begin(&s->cut, &s->reach, s->c, err);
         s->cut.is_final = s->surplus != NULL;
         if (rc == 0)
             rc = save_list_topics(s, err);
