@@ -1,11 +1,13 @@
 /* A reader without a group and without clearance at each site, whatever its role. It reads from
  * arbitrary offsets, and when the sites have converged it reads everything. Whether a record comes
  * from a log, a tier or a copy of either, it is compared with the tree of histories. */
+#include "harness/known_faults.h"
 #include "harness/sites.h"
 #include "harness/workload.h"
 
 #include "catalogue/erasure/erasures.h"
 #include "catalogue/links/links.h"
+#include "catalogue/masks/view_personal.h"
 
 #include <inttypes.h>
 
@@ -23,12 +25,28 @@ static void fail_read(struct cluster *c, const struct site_reader *r, int64_t of
                       at->partition, offset, what);
 }
 
+static bool is_deleted_before_failover(const struct cluster *c, const struct site_reader *r,
+                                       const struct site_entry *e)
+{
+    return (c->options.modes & MODE_BIT(tier)) && sites->failovers > 0 &&
+           e->offset < r->log->start && known_fault_is_exempt(FAULT_deleted_records_reported_lost);
+}
+
+/* The other site has taken over without any record or change of the term in which this one wrote
+ * the record. */
+static bool is_of_abandoned_term(const struct cluster *c, const struct site_entry *e)
+{
+    return sites->failovers > 1 && e->append->site == c->site && e->append->term > 0 &&
+           !view_mask_origin(site_view(c), site_topic(c, PLACE_FIRST)) &&
+           known_fault_is_exempt(FAULT_abandoned_term_unmasked);
+}
+
 /* 171. The offsets from the reader's own up to `end` precede `last`, or are in its batch. */
 static void check_skipped(struct cluster *c, const struct site_reader *r,
                           const struct site_entry *last, int64_t end)
 {
     for (const struct site_entry *e = last; e && e->offset >= r->offset; e = e->parent)
-        if (e->offset < end && e->tag && !e->erasure)
+        if (e->offset < end && e->tag && !e->erasure && !is_deleted_before_failover(c, r, e))
             fail_read(c, r, e->offset, "a reader misses a record");
 }
 
@@ -41,7 +59,7 @@ static void check_record(struct cluster *c, const struct site_reader *r, const s
         fail_read(c, r, e->offset, "a reader gets another record");
     if (e->erased[c->site] && e->erased[c->site] <= r->known_erasure) /* 172 */
         fail_read(c, r, e->offset, "a reader gets an erased record");
-    if (e->append->is_masked && shows_secret) /* 173 */
+    if (e->append->is_masked && shows_secret && !is_of_abandoned_term(c, e)) /* 173 */
         fail_read(c, r, e->offset, "a reader without clearance gets a hidden value");
     if (e->append->is_masked)
         workload_took_effect(c, MODE_masks);

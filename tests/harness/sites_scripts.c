@@ -1,6 +1,7 @@
 /* The scripts of the known faults of a pair of sites. `a` is the first primary. */
 #include "harness/sites.h"
 
+#include "catalogue/masks/view_personal.h"
 #include "catalogue/standby/checkpoint.h"
 
 static bool has_exact_checkpoint(struct cluster *a)
@@ -130,6 +131,83 @@ void script_fail_back_early(struct cluster *a)
         }
     }
     pause_consumers(false);
+}
+
+/* ---- Records of a primary whose whole term is abandoned ---- */
+
+static bool has_mask(struct cluster *c)
+{
+    return view_mask_origin(site_view(c), site_topic(c, PLACE_FIRST)) != NULL;
+}
+
+/* The first primary returns with a longer log and without the mask. Its change of history then lies
+ * above the other site's records, which stay until their leader can fetch. */
+void script_abandon_masked_term(struct cluster *a)
+{
+    struct cluster *b = a->other;
+    if (!script_await(a, has_exact_checkpoint) || has_mask(a))
+        return;
+    cut_sites(a, true);
+    script_wait(a, 2000);
+    if (has_mask(a) || !fail_over_to(b))
+        return;
+    for (int tries = 0; tries < 10 && !has_mask(b); tries++) {
+        sites_change_topic(b, PLACE_FIRST);
+        script_wait(a, 100);
+    }
+    script_wait(a, 1000);
+    cut_sites(a, false);
+    if (!script_await(a, has_resynced))
+        return;
+    cut_sites(a, true);
+    if (!fail_over_to(a))
+        return;
+    int32_t leader = site_topic(b, PLACE_FIRST)->partition[0].leader;
+    if (leader > 0)
+        b->wan.is_cut[leader - 1] = true;
+    cut_sites(a, false);
+    if (script_await(b, has_resynced))
+        script_wait(a, 3000);
+}
+
+/* ---- A copy that begins again beyond its tier ---- */
+
+static const struct partition *trimmed_leader(struct cluster *c)
+{
+    const struct view_topic *t = site_topic(c, PLACE_TRIMMED);
+    return t && t->partition[0].leader > 0 ? site_replica(c, t->partition[0].leader, t, 0) : NULL;
+}
+
+static bool has_tiered_records(struct cluster *c)
+{
+    const struct partition *p = trimmed_leader(c);
+    return p && partition_tier_row(p).end > partition_tier_row(p).start;
+}
+
+static bool begins_beyond_tier(struct cluster *c)
+{
+    const struct partition *p = trimmed_leader(c);
+    return p && plog_start_offset(p->log) > partition_tier_row(p).end;
+}
+
+/* The leader is lost before it has committed the new start to the tier. */
+void script_lose_leader_after_reset(struct cluster *a)
+{
+    struct cluster *b = a->other;
+    if (!script_await(a, has_exact_checkpoint) || !script_await(b, has_tiered_records))
+        return;
+    cut_sites(a, true);
+    script_wait(a, 8000);
+    cut_sites(a, false);
+    if (!script_await(b, begins_beyond_tier))
+        return;
+    script_wait(a, cluster_between(a, 1, 20));
+    cut_sites(a, true);
+    int32_t leader = site_topic(b, PLACE_TRIMMED)->partition[0].leader;
+    if (leader > 0)
+        node_kill(b, &b->node[leader - 1], false);
+    if (fail_over_to(b))
+        script_wait(a, 8000);
 }
 
 /* ---- A commit that the clocks put before a failover ---- */
