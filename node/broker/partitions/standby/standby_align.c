@@ -24,7 +24,12 @@ static struct replica_decision decide(const struct partition *p,
                               .end = plog_end_offset(p->log),
                               .last_epoch = standby_last_epoch(p)};
     plog_epoch_end(p->log, a.diverging_epoch, &log.own_epoch, &log.own_end);
-    return replica_follower_decide(&a, &log);
+    struct replica_decision d = replica_follower_decide(&a, &log);
+    /* The logs diverge somewhere in the tier, whose epochs this log does not have. */
+    if (d.step == REPLICA_TRUNCATE && d.offset == log.end && log.start == log.end &&
+        log.own_epoch < 0 && a.diverging_epoch >= 0 && log.last_epoch > a.diverging_epoch)
+        d.offset = min_i64(d.offset, partition_tier_row(p).start);
+    return d;
 }
 
 /* Objects list the aborted transactions, and one that spans the cut may now end differently. */
