@@ -160,7 +160,12 @@ def test_a_consumer_continues_at_the_end_of_a_refill(c: Readers) -> None:
     wait(lambda: c.committed(topic) == (10, 0))
 
 
-def test_a_cursor_of_epoch_0_that_is_committed_after_a_change_skips_nothing(c: Readers) -> None:
+def test_a_cursor_of_epoch_0_that_is_committed_after_a_change_skips_nothing() -> None:
+    with shared() as c:  # of its own: after the other cases, node 3 is on probation and gets no new topic
+        commit_a_cursor_of_epoch_0(c)
+
+
+def commit_a_cursor_of_epoch_0(c: Readers) -> None:
     for topic in (f"shop.zero{i}" for i in range(50)):  # a move to node 3 would raise the epoch
         c.make_topic(topic, replicas=1)
         c.produce(topic, lines(range(10)))
