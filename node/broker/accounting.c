@@ -72,6 +72,7 @@ static struct usage_sum *sum_of(struct usage_sums *s, struct slice name)
         sum = arena_zalloc(&s->arena, 1, sizeof *sum);
         sum->name = arena_copy(&s->arena, name);
         map_put(&s->by_name, name, sum);
+        /* NOLINTNEXTLINE(bugprone-sizeof-expression): an array of pointers */
         MEM_ROOM(s->item, s->n, s->cap, 16);
         s->item[s->n++] = sum;
     }
@@ -159,6 +160,7 @@ static void put_principals(const struct broker *b, struct json_writer *w,
         if (r->line[i].holder.n && slice_eq(team_label(r->line[i].team), team))
             sum_line(sum_of(&all, r->line[i].holder), &r->line[i]);
     if (all.n > 0)
+        /* NOLINTNEXTLINE(bugprone-sizeof-expression): an array of pointers */
         qsort((void *)all.item, all.n, sizeof *all.item, compare_principals);
     json_name(w, "principals");
     json_begin_array(w);

@@ -109,6 +109,7 @@ static void block_insert(struct id_table *t, size_t index, struct slice entries)
     struct id_block *b = mem_alloc(capacity_for(entries.n));
     b->n = (uint32_t)entries.n;
     memcpy(b->data, entries.p, entries.n);
+    /* NOLINTNEXTLINE(bugprone-sizeof-expression): an array of pointers */
     MEM_ROOM(t->block, t->blocks_n, t->blocks_cap, 16);
     memmove(t->block + index + 1, t->block + index,
             (t->blocks_n++ - index) * sizeof(struct id_block *));

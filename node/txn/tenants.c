@@ -12,6 +12,7 @@ struct tenant *tenant_of(struct txn_coordinator *c, struct slice holder)
         c->tenants_unused++;
     t->index = c->tenants_unused;
     if (t->index == c->tenants_n) {
+        /* NOLINTNEXTLINE(bugprone-sizeof-expression): an array of pointers */
         MEM_ROOM(c->tenant, c->tenants_n, c->tenants_cap, 8);
         c->tenants_n++;
     }
