@@ -60,7 +60,9 @@ void backup_store_free(struct backup_store *s)
 /* It may go back by a few requests, or by several runs. */
 static void perhaps_take_snapshot(struct cluster *c, struct backup_store *s)
 {
-    if (s->back_us || cluster_random(c, SNAPSHOT_ONE_IN))
+    /* At the usual rate, hundreds of histories can pass before this bug does harm. */
+    bool is_sought = cluster_planted((enum plant)PLANT_STORE_NOT_CHECKED);
+    if (s->back_us || cluster_random(c, is_sought ? SNAPSHOT_ONE_IN / 8 : SNAPSHOT_ONE_IN))
         return;
     sim_store_snapshot(&s->objects, &s->past);
     s->back_us = c->now_us + cluster_between(c, 0, cluster_random(c, 4) ? 20000 : 4000000);
