@@ -97,7 +97,9 @@ static void reply_status(const struct admin_visit *v, struct bytes *out)
     json_writer_init(&w, out);
     json_begin_object(&w);
     json_member_cstr(&w, "peer", "node.example:9292");
-    json_member_int(&w, "lease_left_ms", v->n->broker->lease_until_ms - node_boot_ms(v->c, v->n));
+    int64_t until_ms = v->n->broker->lease_until_ms; /* INT64_MIN before the first lease */
+    json_member_int(&w, "lease_left_ms",
+                    until_ms == INT64_MIN ? 0 : until_ms - node_boot_ms(v->c, v->n));
     if (site_is_reported(view)) {
         json_name(&w, "site");
         json_begin_object(&w);
