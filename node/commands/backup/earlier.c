@@ -76,6 +76,7 @@ void earlier_swap(struct manifest *m, struct manifest_topic *t, size_t index)
     earlier_add(m, t);
     move_topic(t, &m->earlier[index]);
     t->owner_id = NULL;
+    m->earlier[index].owner_id = ""; /* every earlier topic has one, also before the sweep */
 }
 
 /* ---- writ restore ---- */
