@@ -603,7 +603,7 @@ int auditlog_verify(int dir_fd, const struct audit_head *head, bool *ok, struct 
         rc = err_set(&why, ERR_CORRUPT,
                      "the file ends at record %" PRIu64 ", the catalogue has %" PRIu64, at.seq,
                      head->seq);
-    if (!rc && memcmp(at.hash, head->hash, sizeof at.hash))
+    if (!rc && memcmp(at.hash, head->hash, sizeof at.hash) != 0)
         rc = err_set(&why, ERR_CORRUPT,
                      "record %" PRIu64
                      " has a different hash than the catalogue: the file was rewritten",

@@ -139,8 +139,7 @@ static void store_peers(struct control *c, const struct view *old)
         memcpy(p->link_public, n->link_key, sizeof p->link_public);
         memcpy(p->former, former_key(c, old, n), sizeof p->former);
     }
-    now->version = c->peering->peers.version;
-    if (!memcmp(now, &c->peering->peers, sizeof *now)) {
+    if (cluster_peers_same(now, &c->peering->peers)) {
         mem_free(now);
         return;
     }

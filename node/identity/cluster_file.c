@@ -227,6 +227,19 @@ int peers_read(struct slice text, struct cluster_peers *out, struct err *err)
     return ok ? 0 : err_set(err, ERR_INVALID, "not a list of nodes");
 }
 
+bool cluster_peers_same(const struct cluster_peers *a, const struct cluster_peers *b)
+{
+    bool same = a->n == b->n;
+    for (size_t i = 0; same && i < a->n; i++) {
+        const struct cluster_peer *x = &a->peer[i], *y = &b->peer[i];
+        same = x->node_id == y->node_id && x->incarnation == y->incarnation &&
+               x->raft_id == y->raft_id && strcmp(x->address, y->address) == 0 &&
+               memcmp(x->link_public, y->link_public, sizeof x->link_public) == 0 &&
+               memcmp(x->former, y->former, sizeof x->former) == 0;
+    }
+    return same;
+}
+
 void peers_file_load(int dir_fd, struct cluster_peers *out)
 {
     struct bytes text = {0};

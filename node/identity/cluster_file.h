@@ -33,6 +33,8 @@ struct cluster_peers {
     struct cluster_peer peer[CLUSTER_PEERS_MAX];
     size_t n;
 };
+/* Whether both list the same peers in the same order, whatever their versions. */
+bool cluster_peers_same(const struct cluster_peers *a, const struct cluster_peers *b);
 
 /* *found false: there is none. ERR_IO, ERR_CORRUPT. */
 int cluster_file_load(int dir_fd, struct link_bundle *out, bool *found, struct err *err);
