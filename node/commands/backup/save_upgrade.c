@@ -2,6 +2,7 @@
  * for that release, and removes erased and purged records from the fallbacks. */
 #include "commands/backup/save.h"
 
+#include "base/mem.h"
 #include "base/minmax.h"
 #include "commands/backup/fallback.h"
 #include "commands/backup/releases.h"
@@ -179,13 +180,14 @@ static int rewrite_fallback(struct save *s, const char *where, struct err *err)
 static int update_fallback(struct save *s, enum view_level level, const char *where,
                            struct err *err)
 {
-    struct save trial = {0};
-    manifest_init(&trial.m);
-    int rc = fallback_read(s->place, level, &trial.m, err);
-    bool changes = trial.m.garbage_n > 0 || !erasing_is_completed(&s->erasing, &trial.m);
+    struct save *trial = MEM_NEW(struct save); /* the stack already holds two */
+    manifest_init(&trial->m);
+    int rc = fallback_read(s->place, level, &trial->m, err);
+    bool changes = trial->m.garbage_n > 0 || !erasing_is_completed(&s->erasing, &trial->m);
     if (rc == 0)
-        rc = follow_purges(&trial, s, &changes, err);
-    manifest_free(&trial.m);
+        rc = follow_purges(trial, s, &changes, err);
+    manifest_free(&trial->m);
+    mem_free(trial);
     if (rc == ERR_NOT_FOUND || save_forgets_fallback(s, level))
         return fallback_remove(s->place, level, err);
     s->m.has_fallback |= rc == 0;
