@@ -66,9 +66,12 @@ class Probes:
             self.archived_at = time.monotonic()
         return offsets
 
-    def waits(self, since, until):
+    def spans(self, since, until):
         spans = self.times + [(sent, time.monotonic()) for sent in list(self.pending.values())]
-        return [end - sent for sent, end in spans if since <= sent <= until]
+        return [(sent, end) for sent, end in spans if since <= sent <= until]
+
+    def waits(self, since, until):
+        return [end - sent for sent, end in self.spans(since, until)]
 
     def _delivered(self, error, message):
         if error:

@@ -23,6 +23,7 @@ from kafka_writers import (
     Service,
 )
 from load import EVERYDAY_FACTORS
+from pause_profile import clock
 
 from node import wait
 
@@ -89,12 +90,10 @@ class Traffic:
 
     def describe_waits(self, since, least_s):
         """Describes the everyday records that were sent since then and have waited that long, with times as in the nodes' logs."""
-        def clock(at):
-            return time.strftime("%T", time.gmtime(time.time() - time.monotonic() + min(at, time.monotonic())))
-
         records = [r for r in self.everyday(since) if waits_of([r])[0] >= least_s]
         places = {(r.topic, r.partition) for r in records}
-        first = ", ".join(f"{r.topic}/{r.partition} from {clock(r.sent_at)} to {clock(r.acknowledged_at)}" for r in records[:10])
+        first = ", ".join(f"{r.topic}/{r.partition} from {clock(r.sent_at)} to {clock(min(r.acknowledged_at, time.monotonic()))}"
+                          for r in records[:10])
         return f"{len(records)} everyday records in {len(places)} partitions waited {least_s} s or more: {first}"
 
     def pending(self, until):
@@ -117,6 +116,7 @@ class Traffic:
         records = [record for loader in loaders for record in loader.records]
         stored_mb = sum(record.acknowledged_at < NEVER for record in records) * BULK_RECORD_BYTES / 1e6
         return {"offered_mb_s": offered, "mb_s": stored_mb / (time.monotonic() - began), "waits": waits_of(records),
+                "spans": [(r.sent_at, min(r.acknowledged_at, time.monotonic()), f"{r.topic}/{r.partition}") for r in records],
                 "round_trips": [seconds for loader in loaders for seconds in loader.round_trips_s]}
 
     @contextlib.contextmanager

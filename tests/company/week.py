@@ -7,6 +7,7 @@ import threading
 import time
 
 from load import idle_share_since, processor_ticks
+from pause_profile import Profile
 from probes import ARCHIVE, PULSE, QUIET, Probes
 from report import Row, duration, quantile
 from sites import PATIENCE_S
@@ -21,9 +22,9 @@ class Week:
     def __init__(self, company, catalogue, traffic, findings):
         self.company, self.catalogue, self.traffic, self.findings = company, catalogue, traffic, findings
         self.random, self.is_timed = random.Random(company.seed), company.is_timed
-        self.rows, self.event, self.verdicts, self.more_waits = [], "", [], []
+        self.rows, self.event, self.verdicts, self.more_waits, self.more_spans = [], "", [], [], []
         self.ordinary_p90_s = None  # of the waits on the ordinary day
-        self.probes = Probes(company)
+        self.probes, self.profile = Probes(company), Profile(company)
         wait(self.probes.send(ARCHIVE, 100), PATIENCE_S)
         self.settle()
 
@@ -39,6 +40,13 @@ class Week:
 
     def waits(self, since):
         return [*self.traffic.waits(since, time.monotonic()), *self.probes.waits(since, time.monotonic())]
+
+    def explain_longest_wait(self, since):
+        now = time.monotonic()
+        spans = [(r.sent_at, min(r.acknowledged_at, now), f"{r.topic}/{r.partition}") for r in self.traffic.everyday(since)]
+        spans += [(*span, "a probe") for span in self.probes.spans(since, now)]
+        start, end, name = max(spans + self.more_spans, key=lambda span: span[1] - span[0])
+        return f"{name} waited {self.profile.explain(start, end)}"
 
     def check(self, name, ok, detail):
         return self.findings.check(f"{self.event}.{name}", ok, detail)
@@ -105,7 +113,7 @@ class Week:
 
     def begin(self, name):
         self.company.say(name)
-        self.event, self.verdicts, self.more_waits = name, [], []
+        self.event, self.verdicts, self.more_waits, self.more_spans = name, [], [], []
         return time.monotonic()
 
     def play(self, name, event, target_s):
@@ -123,6 +131,8 @@ class Week:
         row = Row(name, time.monotonic() - start, max(waits, default=0), target_s, quantile(waits, 0.99), self.worst_status(), idle_share_since(ticks))
         self.rows.append(row)
         self.company.say(f"  longest pause {row.pause_s:.1f} s; {row.status}")
+        if target_s and row.pause_s > target_s and self.is_timed:
+            self.company.say(f"  {self.explain_longest_wait(start)}")
         if target_s:
             self.target("pause-target", row.pause_s <= target_s, duration(row.pause_s), duration(target_s))
         if self.is_timed:

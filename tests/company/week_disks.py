@@ -27,6 +27,7 @@ def bulk_load(week):
     before = counters()
     load = week.traffic.bulk_load(week.seconds(40, 2))
     seconds, cpu_s, operations, files, lone = (after - first for first, after in zip(before, counters(), strict=True))
+    week.more_spans = load["spans"]
     week.more_waits, rate = load["round_trips"], operations / seconds / len(company.nodes)
     week.target("mb-per-second", load["mb_s"] >= ACCEPTED_SHARE * load["offered_mb_s"], load["mb_s"], load["offered_mb_s"])
     week.target("wait-with-queue", max(load["waits"]) <= BULK_PAUSE_S, duration(max(load["waits"])), duration(BULK_PAUSE_S))
