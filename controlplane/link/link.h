@@ -95,6 +95,8 @@ struct link_hooks {
     /* The peer has closed the fast lane: a hint that its process has ended, not a proof. Comes for
      * each direction, so that it also follows the peer's last message. */
     void (*closed)(void *arg, int32_t node);
+    /* NULL allowed. Nothing listens at the peer's address. Comes for each attempt to connect. */
+    void (*absent)(void *arg, int32_t node);
 };
 
 struct link_config {

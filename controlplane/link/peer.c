@@ -78,6 +78,8 @@ static void dialled(struct link_io *io)
     if (!stream) {
         lane->stalls = rv == NNG_ETIMEDOUT ? lane->stalls : 0;
         cannot_dial(lane, nng_strerror(rv));
+        if (rv == NNG_ECONNREFUSED && !where_more(lane) && l->hooks.absent)
+            l->hooks.absent(l->hooks.arg, p->node_id);
         return;
     }
     lane->out = link_conn_new(l, stream, p, lane->lane);

@@ -289,6 +289,10 @@ static void hear(struct member *m, const struct member_event *ev)
     case MEMBER_ON_PEER:
         leader_peer(m, ev->node, ev->yes);
         break;
+    case MEMBER_ON_ABSENT:
+        if (m->controller)
+            controller_absent(m->controller, ev->node);
+        break;
     case MEMBER_ON_MESSAGE:
         on_message(m, ev);
         break;

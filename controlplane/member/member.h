@@ -96,6 +96,7 @@ enum member_event_kind {
     MEMBER_ON_PROPOSED,  /* id, outcome, index: if applied, follows ON_ENTRY */
     MEMBER_ON_CHANGED,   /* id, outcome: of ADD, REMOVE or TRANSFER */
     MEMBER_ON_PEER,      /* node, yes: connected (false: it closed the connection) */
+    MEMBER_ON_ABSENT,    /* node: nothing listens at its address */
     MEMBER_ON_MESSAGE,   /* node, message, body */
     MEMBER_ON_CALL,      /* node, call, body, to: reply is MEMBER_DO_RETURN */
     MEMBER_ON_RETURN,    /* id, code, body: the response to MEMBER_DO_CALL */

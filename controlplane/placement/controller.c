@@ -74,7 +74,7 @@ static void take_members(struct controller *c)
             m->broker_epoch = n->broker_epoch;
             m->lost_ms = m->lateness_ms = 0;
             m->enforced_version = m->applied_version = 0;
-            m->ready = m->stopping = false;
+            m->ready = m->stopping = m->is_absent = false;
             /* The new process may be of the previous release. Only its heartbeat tells. */
             if (m->level > (uint32_t)c->view->level)
                 m->level = (uint32_t)c->view->level;
@@ -262,6 +262,7 @@ void controller_heard(struct controller *c, const struct heartbeat *h, int64_t n
     m->is_known = true;
     m->heard_ms = now_ms;
     m->lost_ms = 0;
+    m->is_absent = false;
     m->broker_epoch = h->broker_epoch;
     m->applied_version = h->applied_version;
     m->applied_index = h->applied_index;
@@ -292,6 +293,13 @@ void controller_lost(struct controller *c, int32_t node, int64_t now_ms)
     tick(c, now_ms);
     if (m && !m->lost_ms)
         m->lost_ms = now_ms;
+}
+
+void controller_absent(struct controller *c, int32_t node)
+{
+    struct member *m = controller_member(c, node);
+    if (m && m->lost_ms)
+        m->is_absent = true;
 }
 
 /* ---- what is enforced ---- */
@@ -371,7 +379,7 @@ static bool leads_replaceable(const struct controller *c, int32_t node)
 static int64_t silent_at_ms(const struct controller *c, const struct member *m)
 {
     int64_t since = m->heard_ms > c->start_ms ? m->heard_ms : c->start_ms;
-    int64_t lateness_ms = max_i64(m->lateness_ms, c->lateness_ms);
+    int64_t lateness_ms = m->is_absent ? 0 : max_i64(m->lateness_ms, c->lateness_ms);
     int64_t liveness_ms = c->config.liveness_ms, pause_until_ms = c->pause_until_ms;
     int64_t at_ms =
         since + lateness_patience_ms(lateness_ms, liveness_ms, LIVENESS_FACTOR_MAX * liveness_ms);

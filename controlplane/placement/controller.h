@@ -43,6 +43,9 @@ bool controller_admits(struct controller *c, const struct request *r);
 /* The node has closed its connections, so its process has probably ended. It is fenced after 125 ms
  * of silence, or after a quarter of liveness_ms if that is less. */
 void controller_lost(struct controller *c, int32_t node, int64_t now_ms);
+/* Nothing listens at the node's address. If it has also closed its connections, it is not merely
+ * busy, and gets no more time than a prompt node. */
+void controller_absent(struct controller *c, int32_t node);
 
 /* The next thing to ask of the catalogue, or NULL: fence, unfence, demote, elect (balance),
  * reassign, remove. At most CONTROLLER_ASKS_MAX are out; each is reported back by controller_asked

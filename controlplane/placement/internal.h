@@ -36,6 +36,7 @@ struct member {
     int32_t id;
     int64_t heard_ms;  /* -1: not by this controller */
     int64_t lost_ms;   /* its connection broke then; 0: no */
+    bool is_absent;    /* and since then, a connection to it was refused */
     bool whole;        /* a new process of it has asked to register, and has all its records */
     int64_t fenced_ms; /* since then, as far as this controller knows; -1: it is not */
     int64_t lease_until_ms;

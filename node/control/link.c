@@ -112,6 +112,13 @@ static void on_closed(void *arg, int32_t node)
         control_step(c, &(struct member_event){.kind = MEMBER_ON_PEER, .node = node});
 }
 
+static void on_absent(void *arg, int32_t node)
+{
+    struct control *c = arg;
+    if (!c->stopping)
+        control_step(c, &(struct member_event){.kind = MEMBER_ON_ABSENT, .node = node});
+}
+
 static void on_stranger(void *arg, int32_t node, uint64_t incarnation)
 {
     (void)arg;
@@ -167,6 +174,7 @@ int link_begin(struct control *c, struct err *err)
                                            .call = on_call,
                                            .peer = on_peer,
                                            .closed = on_closed,
+                                           .absent = on_absent,
                                            .stranger = on_stranger,
                                            .refused = on_refused}};
     int rc = link_open(&c->link, &c->loop, &config, err);

@@ -54,6 +54,11 @@ static void on_peer_closed(void *arg, int32_t node)
     n->notes_at_close = n->notes;
 }
 
+static void on_absent(void *arg, int32_t node)
+{
+    ((struct ring_node *)arg)->absent_node = node;
+}
+
 static void on_refused(void *arg, int32_t peer, enum link_refusal why)
 {
     struct ring_node *n = arg;
@@ -76,7 +81,8 @@ void ring_node_open_at(struct ring *r, size_t i, int port)
         .identity = n->identity,
         .listen = listen,
         .plain = r->plain,
-        .hooks = {n, on_message, on_call, on_peer, on_stranger, on_refused, on_peer_closed},
+        .hooks = {n, on_message, on_call, on_peer, on_stranger, on_refused, on_peer_closed,
+                  on_absent},
     };
     if (link_open(&n->link, &r->loop, &c, &err))
         fail_msg("%s", err.msg);

@@ -35,6 +35,7 @@ struct ring_node {
     int32_t refused_by;
     enum link_refusal refused_why;
     size_t notes_at_close; /* when a peer last closed a connection */
+    int32_t absent_node;   /* the last one that refused a connection */
     bool closed;
 };
 

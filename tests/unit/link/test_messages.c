@@ -466,6 +466,17 @@ static void test_last_message_is_not_dropped(void **state)
     ring_close(&ring);
 }
 
+static void test_ended_peer_is_reported_as_absent(void **state)
+{
+    (void)state;
+    ring_open(&ring, 2, false);
+    ring_all_peers(&ring);
+    assert_int_equal(ring.node[1].absent_node, 0);
+    ring_node_close(&ring, 0);
+    RING_UNTIL(&ring, 10000, ring.node[1].absent_node == 1);
+    ring_close(&ring);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -478,6 +489,7 @@ int main(void)
         cmocka_unit_test(test_removed),
         cmocka_unit_test(test_restart),
         cmocka_unit_test(test_last_message_is_not_dropped),
+        cmocka_unit_test(test_ended_peer_is_reported_as_absent),
         cmocka_unit_test(test_moved),
         cmocka_unit_test(test_moved_while_connected),
         cmocka_unit_test(test_both_moved),

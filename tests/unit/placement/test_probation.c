@@ -313,6 +313,23 @@ static void test_busy_nodes_are_not_fenced(void **state)
     close_stage(s);
 }
 
+static void test_busy_cluster_fences_an_ended_process_at_once(void **state)
+{
+    struct stage *s = open_stage(5);
+    (void)state;
+    for (int i = 0; i < 3; i++)
+        pause_nodes(s, 2, 5, 2000);
+    run_for(s, STEP_MS);
+    controller_absent(s->c, 3); /* only the path to it is broken */
+    pause_nodes(s, 3, 3, 4000);
+    run_for(s, STEP_MS);
+    assert_int_equal(s->fences, 0);
+    controller_lost(s->c, 4, s->now_ms);
+    controller_absent(s->c, 4);
+    assert_in_range(fenced_after_ms(s, 4), 0, 125 + STEP_MS);
+    close_stage(s);
+}
+
 static void test_one_pause_does_not_delay_a_failover(void **state)
 {
     struct stage *s = open_stage(3);
@@ -394,6 +411,7 @@ int main(void)
         cmocka_unit_test(test_dead_node_with_new_address_delays_no_turn_for_long),
         cmocka_unit_test(test_flapping_node_stops_leading),
         cmocka_unit_test(test_busy_nodes_are_not_fenced),
+        cmocka_unit_test(test_busy_cluster_fences_an_ended_process_at_once),
         cmocka_unit_test(test_one_pause_does_not_delay_a_failover),
         cmocka_unit_test(test_pace_follows_the_delay_of_writes),
         cmocka_unit_test(test_drain_slows_down_and_finishes),
