@@ -89,7 +89,7 @@ static bool take_options(struct api_ctx *x, const struct json_doc *doc, struct r
         api_problem(x, 400, "value.invalid", "\"scope\" must be a string: a name prefix");
         return false;
     }
-    if (r->apply.prune && r->apply.prune_scope.n == 0) {
+    if (r->apply.prune && r->apply.prune_scope.n == 0 && !x->view->development) {
         api_problem(x, 422, "scope.missing",
                     "prune removes documents that are not in the request, so \"scope\" must give "
                     "the name prefix to prune");

@@ -3,6 +3,7 @@
 #include "base/check.h"
 #include "base/mem.h"
 #include "catalogue/acceptances.h"
+#include "catalogue/development.h"
 #include "catalogue/document_row.h"
 #include "catalogue/erasure/erasure_topics.h"
 #include "catalogue/erasure/erasure_view.h"
@@ -379,6 +380,9 @@ static void load_meta(struct catalogue *c, struct view_full *full)
     struct row r;
     int64_t number = meta_number(c, "governance_off", 0);
     full->v.governance = number >= 0 && number <= 2 ? governances[number] : GOVERNANCE_OFF;
+    full->v.development = c->development;
+    if (c->development)
+        full->v.governance = c->development->governance;
     if (meta_get(c, meta_name(META_KEY_EDITION), &r)) {
         full->v.edition = (enum edition)r.cell[META_NUMBER].i;
         full->v.edition_since_ms = slice_to_int(r.cell[META_CONTENT].b, INT64_MAX);

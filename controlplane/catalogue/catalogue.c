@@ -3,6 +3,7 @@
 #include "base/check.h"
 #include "base/codec.h"
 #include "base/mem.h"
+#include "catalogue/development.h"
 #include "catalogue/internal.h"
 #include "catalogue/schemas/schema_history.h"
 #include "catalogue/standby/site_copy.h"
@@ -175,6 +176,13 @@ void catalogue_set_controller(struct catalogue *c, int32_t node_id)
         return; /* the view that comes has it */
     struct touched nothing = {0};
     build_view(c, &nothing, NULL);
+}
+
+void catalogue_set_development(struct catalogue *c, const struct development *d)
+{
+    struct touched all = {.everything = true};
+    c->development = d;
+    build_view(c, &all, NULL);
 }
 
 uint64_t catalogue_version(const struct catalogue *c)

@@ -272,6 +272,7 @@ struct catalogue {
     struct site_journal *journal;          /* owned, or NULL */
     struct site_copy *copy; /* likewise: the pages that a standby's controller has so far */
     bool lacks_tier_store;  /* catalogue_set_tier_store */
+    const struct development *development; /* catalogue_set_development */
 };
 
 static inline const struct view *cat_view(const struct catalogue *c)

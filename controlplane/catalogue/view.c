@@ -464,7 +464,8 @@ const struct producer *view_next_writer(const struct view *v, struct slice princ
 
 bool view_principal_may_write(const struct view *v, struct slice principal, struct slice topic)
 {
-    return view_next_writer(v, principal, topic, &(size_t){0}) != NULL;
+    return view_next_writer(v, principal, topic, &(size_t){0}) != NULL ||
+           (v->development && slice_eq_str(principal, "anonymous"));
 }
 
 bool view_name_internal(struct slice topic_name)

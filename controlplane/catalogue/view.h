@@ -297,6 +297,7 @@ struct view {
     uint64_t tier_store_id;       /* of the store's marker, 63 bits; 0: none yet */
     const struct view_tier_purge *tier_purge; /* sorted by topic ID */
     size_t tier_purges_n;
+    const struct development *development; /* development.h; NULL unless the node is writ dev */
 };
 
 /* The rules of who may do what, as they are or would be were access on; access_unref. */

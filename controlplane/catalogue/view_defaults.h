@@ -26,7 +26,7 @@ static inline struct defaults_source view_defaults(const struct view *v)
                                      .arg = v,
                                      .edition = v->edition,
                                      .precedes_edition = view_topic_precedes_edition};
-    for (size_t i = 0; i < v->nodes_n; i++)
+    for (size_t i = 0; i < v->nodes_n && !v->development; i++) /* none: as in production */
         source.nodes_n += view_node_takes_replicas(&v->node[i]);
     return source;
 }

@@ -44,6 +44,16 @@ static const struct cli_option check_options[] = {
     PARAMETER_OPTION,
     END_OF_OPTIONS,
 };
+static const struct cli_option dev_options[] = {
+    {"file", 'f', "PATH", "a directory or a file of documents; can be repeated"},
+    {"data", 0, "DIR", "keep the data in this directory (default: delete it on exit)"},
+    {"port", 0, "N",
+     "port for Kafka; HTTP uses N+100 and N+400 (default: 9092; 0 selects free ports)"},
+    {"outbound", 0, NULL, "also run the Links and Webhooks that connect to other hosts"},
+    TEAM_OPTION,
+    PARAMETER_OPTION,
+    END_OF_OPTIONS,
+};
 static const struct cli_option export_options[] = {
     {"asyncapi", 0, NULL, "export the topics that have contracts as an AsyncAPI 3.0 document"},
     {"team", 0, "TEAM",
@@ -130,6 +140,15 @@ static const struct cli_option proposal_accept_options[] = {ACCEPT_OPTION, READA
                                                             END_OF_OPTIONS};
 
 static const struct cli_command commands[] = {
+    {"dev", "", 0, 0, dev_options, false, true, NULL, "run a node for development and tests",
+     "Runs one node on loopback with production's documents, applies them again when they change, "
+     "and prints each rejected record. Without -f, topics need no contract.\n\n"
+     "A client without a login may write and read everywhere. To get the permissions of a service, "
+     "log in with its principal and the password dev.\n\n"
+     "With -o json, standard output is one line with the addresses, printed when the node is "
+     "ready. The node stops on SIGINT or SIGTERM, and when the reader of standard output exits.\n\n"
+     "  writ dev -f contracts/\n"
+     "  writ dev -f contracts/ --port 0 -o json\n"},
     {"check", "", 0, 0, check_options, false, true, NULL, "validate documents without a cluster",
      "Validates documents, schemas and examples with the same rules, messages and exit codes as "
      "writ plan. Use it in the CI job of a pull request.\n\n"

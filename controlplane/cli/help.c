@@ -81,8 +81,9 @@ void cli_help_command(const struct cli_command *command, FILE *out)
 /* The commands that a new user needs first, in the order of their use. */
 static void put_first_commands(FILE *out)
 {
-    static const char *const first[] = {"init", "serve", "context",       "whoami", "apply",
-                                        "send", "read",  "client-config", "status", "doctor"};
+    static const char *const first[] = {"dev",           "init",   "serve", "context",
+                                        "whoami",        "apply",  "send",  "read",
+                                        "client-config", "status", "doctor"};
     (void)fputs("\nStart here:\n", out);
     for (size_t i = 0; i < sizeof first / sizeof *first; i++) {
         const struct cli_command *found = command_by_path(first[i]);

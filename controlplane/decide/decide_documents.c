@@ -99,7 +99,7 @@ static bool limits_hold(struct plan *p)
                     p->apply->documents_n, CATALOGUE_DOCUMENTS_MAX);
         return false;
     }
-    if (p->apply->prune && p->apply->prune_scope.n == 0) {
+    if (p->apply->prune && p->apply->prune_scope.n == 0 && !plan_by_developer(p)) {
         outcome_set(p->out, ERR_INVALID, "scope.missing",
                     "prune needs a scope: the prefix of the names that may be removed");
         return false;

@@ -40,6 +40,8 @@ static void check_public(struct plan *p, int index, const char *pointer, struct 
                        "this public key also belongs to %s", other);
         return;
     }
+    if (plan_by_developer(p))
+        return;
     sqlite3_stmt *st =
         rows_query(&p->c->rows, "SELECT * FROM producer_key WHERE public_key=? AND state<>2");
     rows_bind_slice(st, 1, public, false);
@@ -66,7 +68,7 @@ static void check_new_key(struct plan *p, int index, size_t i, struct slice kid,
     key_pointer(i, "/id", pointer);
     struct row r = row_new(TABLE_KEY);
     r.cell[KEY_KID].b = kid;
-    if (rows_rev(&p->c->rows, &r))
+    if (rows_rev(&p->c->rows, &r) && !plan_by_developer(p))
         plan_violation(p, index, VIOLATION_KEY_ID_USED, pointer,
                        "the key id %.*s was used before; ids cannot be reused: choose another",
                        SLICE_FMT(kid));
@@ -85,7 +87,11 @@ static struct producer_key merge_key(struct plan *p, int index, size_t i, struct
 {
     struct producer_key k = *now;
     char pointer[64];
-    if (memcmp(old->public_key, now->public_key, sizeof old->public_key) != 0) {
+    bool is_changed = memcmp(old->public_key, now->public_key, sizeof old->public_key) != 0;
+    if (plan_by_developer(p) && (is_changed || now->state == KEY_ACTIVE) &&
+        sign_public_key_ok(now->public_key))
+        return k;
+    if (is_changed) {
         key_pointer(i, "/public_key", pointer);
         plan_violation(p, index, VIOLATION_KEY_CHANGED, pointer,
                        "the key id %.*s has a different public key; add the new one under a new id",
@@ -170,7 +176,8 @@ static bool same_key(const struct producer_key *a, const struct producer_key *b)
 {
     return a->state == b->state && a->not_before_ms == b->not_before_ms &&
            a->not_after_ms == b->not_after_ms && a->revoked_at_ms == b->revoked_at_ms &&
-           slice_eq(a->reason, b->reason);
+           slice_eq(a->reason, b->reason) &&
+           memcmp(a->public_key, b->public_key, sizeof a->public_key) == 0;
 }
 
 static struct row key_row(struct plan *p, struct slice producer, size_t position,
@@ -199,7 +206,7 @@ static void put_keys(struct plan *p, const struct producer *now, const struct pr
             continue;
         struct row r = key_row(p, now->name, i, &now->key[i]);
         /* The producer's own row guards the keys that it has; a new id must be nobody's. */
-        if (was)
+        if (was || plan_by_developer(p))
             facts_put_any(&p->facts, &r);
         else
             facts_put(&p->facts, &r, 0);

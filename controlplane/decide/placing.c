@@ -219,6 +219,8 @@ void placing_state(struct plan *p, const struct view_topic *t, enum topic_state 
 
 int32_t placing_replicas_here(struct plan *p, int32_t replicas)
 {
+    if (p->v->development)
+        return replicas > 1 ? 1 : replicas;
     if (p->v->site.status.term == 0)
         return replicas;
     int32_t serving, nodes = assign_eligible(plan_assign(p), &serving);

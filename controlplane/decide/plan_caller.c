@@ -26,6 +26,11 @@ struct viewer *plan_viewer(struct plan *p)
     return p->viewer;
 }
 
+bool plan_by_developer(const struct plan *p)
+{
+    return p->v->development && caller_is_root(&p->r->caller);
+}
+
 bool plan_by_administrator(struct plan *p)
 {
     return !p->r->owner_checked &&

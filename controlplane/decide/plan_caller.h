@@ -11,6 +11,8 @@ const struct view_token *plan_token(const struct plan *p);
 /* Determines what the response may reveal to the caller. Owned by the plan. */
 struct viewer *plan_viewer(struct plan *p);
 bool plan_by_administrator(struct plan *p);
+/* Is the caller root on a node of writ dev (catalogue/development.h)? */
+bool plan_by_developer(const struct plan *p);
 /* Is a policy changing a contract because the caller has registered a schema? */
 static inline bool plan_is_by_policy(const struct request *r)
 {

@@ -620,7 +620,8 @@ int documents_add(struct documents *d, const char *path, struct err *err)
         rc = add_put_off(&l, err);
     map_free(&l.used);
     bytes_free(&l.put_off);
-    if (rc == 0 && d->n == before)
+    d->found_none = rc == 0 && d->n == before;
+    if (d->found_none)
         return err_set(err, ERR_NOT_FOUND, "%s contains no documents%s",
                        strcmp(path, "-") == 0 ? "standard input" : path,
                        d->files_n > files_before ? "" : " (files named *.yaml)");

@@ -20,6 +20,7 @@ struct documents {
     struct document_place *place; /* where each stands; owned */
     size_t n;
     size_t files_n;
+    bool found_none;  /* the last documents_add failed only because the path has no documents */
     const char *team; /* of topics in AsyncAPI documents that name none; may be NULL */
     const char
         *parameter[DOCUMENTS_PARAMETERS_MAX]; /* NAME=VALUE, for the addresses of their channels */

@@ -6,6 +6,7 @@
 #include "base/check.h"
 #include "base/codec.h"
 #include "base/mem.h"
+#include "catalogue/development.h"
 #include "catalogue/standby/audit_copies.h"
 
 enum { IMAGE_HEAD_BYTES = 16 };
@@ -23,6 +24,8 @@ void entries_open(struct member *m)
     struct err err;
     int rc = catalogue_open(&m->catalogue, &err);
     ASSERT(rc == 0); /* opens an empty in-memory database */
+    if (m->config.development)
+        catalogue_set_development(m->catalogue, m->config.development);
     m->view = catalogue_view(m->catalogue);
     m->entry_end = &m->entry;
 }

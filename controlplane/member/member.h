@@ -200,6 +200,7 @@ struct member_config {
     bool lost_unsynced;  /* the last run may have lost what it had written but not synced */
     bool linked;         /* there is a link to other nodes */
     bool has_tier_store; /* the node has the setting tier-store */
+    const struct development *development; /* of writ dev, or NULL */
     int64_t liveness_ms, lease_ms, rebalance_ms, replace_ms;
     const struct member_voter *voter; /* initial voters; must outlive the member */
     size_t voters_n;

@@ -40,6 +40,11 @@ void access_set_origins(struct access_builder *b, access_origin_of *origin_of)
     b->rules->origin_of = origin_of;
 }
 
+void access_allow_anonymous(struct access_builder *b)
+{
+    b->rules->allows_anonymous = true;
+}
+
 void access_set_base(struct access_builder *b, const struct access_rules *rules)
 {
     b->rules->base = access_ref(rules->base ? rules->base : rules);

@@ -379,7 +379,8 @@ void access_decide(const struct access_question *question, struct access_answer 
 {
     struct access_question q = settled(question);
     *out = (struct access_answer){.allowed = true, .why = ACCESS_BY_ROOT};
-    if (q.root)
+    if (q.root || (q.rules && with_teams(q.rules)->allows_anonymous && !q.bounds &&
+                   slice_eq_str(q.principal, "anonymous")))
         return;
     *out = (struct access_answer){.why = q.bounds ? ACCESS_BY_TOKEN : ACCESS_BY_NOTHING};
     if (q.bounds && !is_within(q.bounds, &q))

@@ -74,6 +74,7 @@ struct access_rules {
     struct subject *everybody; /* "*"; or NULL */
     size_t items_n;
     bool has_team_logins;      /* a Policy states `team_logins`; kept with the teams */
+    bool allows_anonymous;     /* access_allow_anonymous; kept with the teams */
     struct access_rules *base; /* counted reference; holds the teams and has no base; or NULL */
 };
 

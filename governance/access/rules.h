@@ -41,6 +41,8 @@ typedef struct slice access_origin_of(const struct view *v, struct slice topic, 
 struct access_builder;
 struct access_builder *access_begin(access_team_of *team_of);
 void access_set_origins(struct access_builder *b, access_origin_of *origin_of);
+/* For writ dev: "anonymous" gets every permission except clearance, despite any deny. */
+void access_allow_anonymous(struct access_builder *b);
 /* The new rules extend `rules`, and Teams must not be added to them. Takes a reference. If
  * `rules` has a base itself, that base is used instead, without the additions. */
 void access_set_base(struct access_builder *b, const struct access_rules *rules);

@@ -5,6 +5,7 @@
 #include "base/mem.h"
 #include "broker/sessions/login_guard.h"
 #include "catalogue/access/users.h"
+#include "catalogue/development.h"
 #include "threads/thread.h"
 
 #include <openssl/crypto.h>
@@ -71,8 +72,8 @@ static void wipe(struct bytes *b)
 }
 
 /* Decodes "user:password". Returns false if the field has none. */
-static bool read_pair(struct slice field, struct bytes *pair, struct slice *user,
-                      struct slice *password)
+static bool read_pair(const struct view *v, struct slice field, struct bytes *pair,
+                      struct slice *user, struct slice *password)
 {
     struct slice scheme = SLICE_LIT("basic ");
     if (field.n < scheme.n || field.n > PAIR_MAX ||
@@ -82,6 +83,11 @@ static bool read_pair(struct slice field, struct bytes *pair, struct slice *user
     const uint8_t *colon = slice_find(bytes_slice(pair), ':');
     if (!colon)
         return false;
+    /* An issuer's principals can have colons, and writ dev has only passwords. */
+    const struct slice end = SLICE_LIT(":" DEVELOPMENT_PASSWORD);
+    if (v->development && pair->n > end.n &&
+        slice_eq(slice_from(bytes_slice(pair), pair->n - end.n), end))
+        colon = pair->p + pair->n - end.n;
     *user = slice_of(pair->p, (size_t)(colon - pair->p));
     *password = slice_of(colon + 1, pair->n - user->n - 1);
     return caller_name_ok(*user);
@@ -182,10 +188,11 @@ enum password_result passwords_check(struct passwords *p, uv_loop_t *loop, const
     struct bytes pair = {0};
     struct slice user, password;
     enum password_result result = PASSWORD_ABSENT;
-    if (view_credentials_n(v) > 0 && read_pair(authorization, &pair, &user, &password)) {
-        const struct view_credential *k = view_credential(v, user, SCRAM_SHA_256);
+    if ((view_credentials_n(v) > 0 || v->development) &&
+        read_pair(v, authorization, &pair, &user, &password)) {
+        const struct view_credential *k = view_login_credential(v, user, SCRAM_SHA_256);
         (void)caller_enter(claimed, k ? CALLER_SCRAM_SHA_256 : CALLER_SCRAM_SHA_512, user);
-        k = k ? k : view_credential(v, user, SCRAM_SHA_512);
+        k = k ? k : view_login_credential(v, user, SCRAM_SHA_512);
         claimed->credential.rev = k ? k->rev : 0;
         claimed->credential.hash = k ? (int)k->keys.hash : 0;
         struct check check = {.passwords = p,

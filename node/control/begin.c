@@ -72,6 +72,7 @@ void begin_core(struct control *c)
         c->voter[i] = (struct member_voter){b->voter[i].node_id, b->voter[i].raft_id};
     struct member_config config = {
         .has_tier_store = c->config.has_tier_store,
+        .development = k->development,
         .self = {.id = control_self(c),
                  .kafka_host = slice_str(k->kafka_host),
                  .kafka_port = k->kafka_port,

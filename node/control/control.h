@@ -69,14 +69,15 @@ struct control_config {
     /* Who this node is: borrowed for the control's life. voters: one (this node alone) or the first
      * voters of the cluster; none: it joined and follows as an observer until it is promoted. */
     const struct link_bundle *bundle;
-    const struct cluster_peers *peers; /* known from before; borrowed during control_open */
-    const char *peer_listen;           /* "": no link, a node that stays alone */
-    const char *peer_advertise;        /* "": peer_listen with the port that was bound */
-    bool plain;                        /* the link without TLS: loopback only */
-    bool governance_off;               /* for the first start of the cluster */
-    bool governance_optional;          /* with governance_off: but contracts count */
-    bool has_tier_store;               /* the node has the setting tier-store */
-    const char *kafka_host;            /* what the node registers as */
+    const struct cluster_peers *peers;     /* known from before; borrowed during control_open */
+    const char *peer_listen;               /* "": no link, a node that stays alone */
+    const char *peer_advertise;            /* "": peer_listen with the port that was bound */
+    bool plain;                            /* the link without TLS: loopback only */
+    bool governance_off;                   /* for the first start of the cluster */
+    bool governance_optional;              /* with governance_off: but contracts count */
+    bool has_tier_store;                   /* the node has the setting tier-store */
+    const struct development *development; /* of writ dev, or NULL */
+    const char *kafka_host;                /* what the node registers as */
     int kafka_port;
     const char *replica_host;
     int replica_port;

@@ -9,6 +9,8 @@ static uint32_t denied_count(struct broker *b, uint64_t principal, uint64_t what
 {
     struct denial *place = NULL;
     unsigned of_principal = 0;
+    if (b->view->development) /* each test must see its own */
+        return 1;
     for (size_t i = 0; i < BROKER_DENIALS; i++) {
         struct denial *d = &b->sessions.denial[i];
         bool recent = d->told_ms && b->now_ms - d->told_ms < BROKER_DENIAL_EVERY_MS;

@@ -9,14 +9,17 @@
 #include "access/seen.h"
 #include "base/log.h"
 
+enum { DEVELOPMENT_EVERY_MS = 500 }; /* each test must see its own */
+
 /* Returns false if this name, or too many others, were reported recently. */
 static bool unknown_topic_is_due(struct broker *b, struct slice name)
 {
     uint64_t hash = hash_bytes(name, 0);
+    int64_t every_ms = b->view->development ? DEVELOPMENT_EVERY_MS : BROKER_UNKNOWN_EVERY_MS;
     struct unknown_topic *free = NULL;
     for (size_t i = 0; i < BROKER_UNKNOWN_TOPICS; i++) {
         struct unknown_topic *v = &b->sessions.unknown[i];
-        bool due = v->told_ms == 0 || b->now_ms - v->told_ms >= BROKER_UNKNOWN_EVERY_MS;
+        bool due = v->told_ms == 0 || b->now_ms - v->told_ms >= every_ms;
         if (v->told_ms && v->name == hash) {
             v->told_ms = due ? b->now_ms : v->told_ms;
             return due;
@@ -119,6 +122,6 @@ void unknown_topic_refused(struct broker *b, const struct request_row *row,
         access_seen_add(b->sessions.seen, &q, 1, b->time_ms);
     bool reads = resource == ACCESS_GROUP ||
                  (row->header.api_key == WIRE_METADATA && is_lookup_of_reader(c, row));
-    if (!reads) /* a producer gets no further than this */
+    if (!reads || b->view->development) /* a producer gets no further than this */
         denied_tell(b, row, ACCESS_DESCRIBE, resource, name);
 }

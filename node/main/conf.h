@@ -88,8 +88,9 @@ struct config {
     char link_token[16 * CONFIG_TEXT_MAX]; /* conf_link.h */
     int64_t ledger_rows, ledger_ms;
     int64_t stop_grace_ms;
-    bool borrowed;               /* not a key: the temporary node of offline.h */
-    int64_t memory_limit_bytes;  /* not a key: of the control group; 0: none */
+    bool borrowed;                         /* not a key: the temporary node of offline.h */
+    const struct development *development; /* not a key: set only by writ dev */
+    int64_t memory_limit_bytes;            /* not a key: of the control group; 0: none */
     bool given[CONFIG_ROWS_MAX]; /* for each row of the table: was it set, or has it its default? */
     bool from_variable[CONFIG_ROWS_MAX];
     char ignored[8 * CONFIG_TEXT_MAX]; /* a line for each ignored variable (conf_variables.h) */

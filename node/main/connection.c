@@ -143,7 +143,7 @@ static void describe_http(const struct node *n, struct arena *a, struct connect_
                               .url = n->admin_url,
                               .is_known = true,
                               .tls = !doors_admin_is_plain(n),
-                              .anonymous = v && !v->access,
+                              .anonymous = n->config.development || (v && !v->access),
                               .certificates = described_certificates(certificates)};
     if (v)
         view_unref(v);

@@ -15,6 +15,8 @@
 #include "main/check.h"
 #include "main/conf.h"
 #include "main/conf_variables.h"
+#include "main/dev/command.h"
+#include "main/dev/directory.h"
 #include "main/init.h"
 #include "main/offline.h"
 #include "main/production/command.h"
@@ -59,6 +61,8 @@ static int run_serve(int argc, char **argv)
     struct conf_host host = conf_this_host();
     if (conf_args(&config, argc, argv, &err) || conf_settle(&config, &host, &err))
         return complain("serve", &err, EXIT_USAGE);
+    if (dev_directory_refuse(config.data, &err))
+        return complain("serve", &err, EXIT_REFUSED);
     return serve(&config);
 }
 
@@ -199,6 +203,7 @@ int main(int argc, char **argv)
     }
     static const struct cli_tool tools[] = {{"plan", plan_run},
                                             {"check", check_run},
+                                            {"dev", dev_run},
                                             {"delete", delete_run},
                                             {"backup", run_backup},
                                             {"restore", restore_run},

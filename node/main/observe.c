@@ -15,7 +15,7 @@ void observe_open(struct node *n)
 {
     process_logs = n->logs = logstore_new();
     logger_set_tap(LOGGER_STORE, logstore_add, n->logs);
-    n->otlp = n->config.borrowed ? NULL : otlp_new();
+    n->otlp = n->config.borrowed || n->config.development ? NULL : otlp_new();
     if (n->otlp != NULL)
         logger_set_tap(LOGGER_EXPORT, otlp_add_line, n->otlp);
 }

@@ -334,7 +334,7 @@ int serve(const struct config *config)
         log_event(LOG_ERROR, "main", *n->end_why ? "the node stops" : "the node cannot start",
                   LOG_T("why", err.msg));
         if (isatty(2) || *config->log_file)
-            fprintf(stderr, "writ serve: %s\n", err.msg);
+            fprintf(stderr, "writ %s: %s\n", config->development ? "dev" : "serve", err.msg);
     }
     int status = rc ? exit_status(n, &err) : 0;
     observe_flush();

@@ -442,6 +442,7 @@ static int start_control(struct node *n, struct err *err)
         .listeners = n->doors->others_told,
         .rack = c->rack,
         .has_tier_store = *c->tier_store != '\0',
+        .development = c->development,
         .liveness_ms = c->liveness_ms,
         .rebalance_ms = c->rebalance_ms,
         .replace_ms = c->replace_ms,

@@ -68,6 +68,8 @@ static void write_note(const struct node *n, const struct view *v, const struct 
                        char out[IDENTITY_NOTE_BYTES])
 {
     *out = 0;
+    if (n->config.development)
+        return;
     if (!v || v->nodes_n <= 1) /* who has taken others in is meant to be a cluster */
         identity_note(n->bundle, thread_wall_ms(), out);
     if (counts->short_of_replicas && v && !site_copies(&v->site))

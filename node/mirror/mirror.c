@@ -2,6 +2,7 @@
 
 #include "base/check.h"
 #include "base/mem.h"
+#include "catalogue/development.h"
 #include "catalogue/erasure/erasures.h"
 #include "events/loop/state.h"
 #include "mirror/check.h"
@@ -157,9 +158,10 @@ static void begin_link(struct mirror *m, const struct view_document *d)
     LIST_INSERT_HEAD(&m->links, l, list);
 }
 
-static bool suits_site(const struct view *v, const struct view_document *d)
+static bool may_run(const struct view *v, const struct view_document *d)
 {
-    return is_between_sites(&d->document->link) || site_accepts_writes(&v->site);
+    return (is_between_sites(&d->document->link) || site_accepts_writes(&v->site)) &&
+           development_runs_link(v->development, &d->document->link);
 }
 
 /* Returns false if the link has changed or is gone. */
@@ -168,7 +170,7 @@ static bool continue_link(struct running_link *l, const struct view *v)
     const struct view *old = l->run.view;
     const struct view_document *d = view_document_by_name(v, DOCUMENT_LINK, l->run.name);
     struct view_link state = view_link_of(v, l->run.name);
-    if (!d || !suits_site(v, d) || d->version != l->run.version ||
+    if (!d || !may_run(v, d) || d->version != l->run.version ||
         !slice_eq(state.secret, l->run.state.secret) ||
         !slice_eq(state.cluster_id, l->run.state.cluster_id))
         return false;
@@ -200,7 +202,7 @@ static void update_links(void *state)
             end_link(l);
     }
     for (size_t i = first; i < first + n; i++)
-        if (suits_site(v, view_document_at(v, i)) && !find_link(m, view_document_at(v, i)->name))
+        if (may_run(v, view_document_at(v, i)) && !find_link(m, view_document_at(v, i)->name))
             begin_link(m, view_document_at(v, i));
 }
 
@@ -278,7 +280,7 @@ void mirror_check_invariants(struct gateway *g)
     for (size_t i = first; i < first + n; i++) {
         const struct view_document *d = view_document_at(v, i);
         const struct running_link *l = find_link(m, d->name);
-        ASSERT((l != NULL) == (!m->is_stopped && v->restore == RESTORE_NONE && suits_site(v, d)));
+        ASSERT((l != NULL) == (!m->is_stopped && v->restore == RESTORE_NONE && may_run(v, d)));
         if (l)
             check_link(l, d);
         running_n -= l != NULL;

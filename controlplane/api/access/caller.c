@@ -4,6 +4,7 @@
 #include "api/access/sessions.h"
 
 #include "base/codec.h"
+#include "catalogue/development.h"
 
 #include <openssl/crypto.h>
 #include <openssl/sha.h>
@@ -44,11 +45,22 @@ bool api_enter_sealed(const struct api_ctx *x, enum seal_purpose purpose, struct
     return true;
 }
 
+/* writ dev needs no login, except from the pages of other sites, including those whose names
+ * resolve to a loopback address. The registry needs none anyway, and would trust a caller that has
+ * one with changing contracts. */
+static bool enter_without_login(const struct api_ctx *x, struct caller *c)
+{
+    return x->view->development && !(x->route && x->route->need.resource == ACCESS_SUBJECT) &&
+           !caller_has_entered(c) && development_is_local(api_header(x->call, "host")) &&
+           !cookie_is_foreign(x->call) && development_enter(x->view, c);
+}
+
 static bool enter_by_session(const struct api_ctx *x, struct caller *c)
 {
     struct slice cookie = cookie_get(x, COOKIE_SESSION);
-    return cookie.n && cookie_origin_is_own(x->call) &&
-           api_enter_sealed(x, SEAL_SESSION, cookie, c);
+    return (cookie.n && cookie_origin_is_own(x->call) &&
+            api_enter_sealed(x, SEAL_SESSION, cookie, c)) ||
+           enter_without_login(x, c);
 }
 
 /* Accepts the admin token, a named token, or the token of an operation. */

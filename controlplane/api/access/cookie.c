@@ -66,14 +66,17 @@ bool cookie_origin_is_own(const struct api_call *call)
     return !origin.p || names_host(origin, api_header(call, "host"));
 }
 
-bool cookie_is_foreign_change(const struct api_call *call)
+bool cookie_is_foreign(const struct api_call *call)
 {
     struct slice site = api_header(call, "sec-fetch-site"), origin = api_header(call, "origin");
-    if (is_read(call))
-        return false;
     if (site.p)
         return !slice_eq_str(site, "same-origin") && !slice_eq_str(site, "none");
     return origin.p && !names_host(origin, api_header(call, "host"));
+}
+
+bool cookie_is_foreign_change(const struct api_call *call)
+{
+    return !is_read(call) && cookie_is_foreign(call);
 }
 
 void cookie_reject_origin(struct api_ctx *x)

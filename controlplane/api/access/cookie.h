@@ -17,6 +17,7 @@ void cookie_set(struct api_ctx *x, const char *name, struct slice value, int64_t
 bool cookie_origin_is_own(const struct api_call *call);
 /* Whether a browser says that a page of another origin has sent this request, which is no read. */
 bool cookie_is_foreign_change(const struct api_call *call);
-void cookie_reject_origin(struct api_ctx *x); /* responds with 403 */
+bool cookie_is_foreign(const struct api_call *call); /* the same, whatever the method */
+void cookie_reject_origin(struct api_ctx *x);        /* responds with 403 */
 
 #endif

@@ -45,6 +45,8 @@ struct access_builder *view_access_begin(void)
 struct access_rules *view_access_rules(const struct view *v)
 {
     struct access_builder *b = view_access_begin();
+    if (v->development)
+        access_allow_anonymous(b);
     for (size_t i = 0; i < v->documents_n; i++)
         access_add(b, view_document_at(v, i)->document);
     return access_end(b);

@@ -2,6 +2,7 @@
 #include "catalogue/access/sessions.h"
 #include "catalogue/access/tokens.h"
 #include "catalogue/access/users.h"
+#include "catalogue/development.h"
 #include "catalogue/view.h"
 #include "policy/caller.h"
 
@@ -25,7 +26,7 @@ static const struct view_token *named_token(const struct view *v, const struct c
 static bool password_is_current(const struct view *v, const struct caller *c)
 {
     const struct view_credential *k =
-        view_credential(v, caller_principal(c), (enum scram_hash)c->credential.hash);
+        view_login_credential(v, caller_principal(c), (enum scram_hash)c->credential.hash);
     return k && k->rev == c->credential.rev;
 }
 

@@ -5,6 +5,7 @@
 #include "base/map.h"
 #include "catalogue/access/disclosure.h"
 #include "catalogue/access/view_permits.h"
+#include "catalogue/development.h"
 #include "catalogue/internal.h"
 #include "catalogue/masks/view_mask.h"
 #include "catalogue/masks/view_personal.h"
@@ -190,6 +191,8 @@ int view_webhook_check(const struct view *v, const struct webhook *w, struct err
     enum destination_verdict verdict = destination_check_url(&rules, w->url);
     if (verdict != DESTINATION_ALLOWED)
         return err_set(err, ERR_DENIED, "the destination %s", destination_explain(verdict));
+    if (!development_runs_webhook(v->development, w))
+        return err_set(err, ERR_DENIED, "writ dev connects to other hosts only with --outbound");
     if (!view_team_may_read(v, w->team, w->topic))
         return err_set(err, ERR_DENIED,
                        "the team %.*s lacks the permission to read %.*s; it needs a Grant to "

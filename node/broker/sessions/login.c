@@ -12,6 +12,7 @@
 #include "broker/sessions/login_guard.h"
 #include "broker/sessions/permissions.h"
 #include "catalogue/access/tokens.h"
+#include "catalogue/development.h"
 
 enum {
     REMEMBERED = 1024, /* cached correct passwords, and as many wrong ones */
@@ -322,8 +323,8 @@ static void remember(struct logins *all, const struct token_row *t, bool is_righ
  * old. */
 static void password_keys(const struct broker *b, struct login *l)
 {
-    const struct view_credential *a = view_credential(b->view, user_of(l), SCRAM_SHA_256);
-    const struct view_credential *z = view_credential(b->view, user_of(l), SCRAM_SHA_512);
+    const struct view_credential *a = view_login_credential(b->view, user_of(l), SCRAM_SHA_256);
+    const struct view_credential *z = view_login_credential(b->view, user_of(l), SCRAM_SHA_512);
     const struct view_credential *k = !a || (z && z->rev > a->rev) ? z : a;
     l->rev = k ? k->rev : 0;
     if (k)
@@ -364,7 +365,7 @@ static void challenge(struct broker *b, struct request_row *row)
     struct logins *all = b->sessions.logins;
     struct login *l = row->conn->login;
     enum scram_hash hash = l->sasl.mechanism == SASL_SCRAM_SHA_512 ? SCRAM_SHA_512 : SCRAM_SHA_256;
-    const struct view_credential *k = view_credential(b->view, user_of(l), hash);
+    const struct view_credential *k = view_login_credential(b->view, user_of(l), hash);
     struct scram_keys keys;
     uint8_t random[SCRAM_KEY_MAX], count[8];
     struct bytes nonce = {0};
@@ -450,6 +451,8 @@ unsigned login_offers(const struct broker *b, const struct conn *c)
 {
     const struct broker_listener *listener = conn_listener(b, c);
     unsigned offers = listener ? listener->logins : 0;
+    if (!listener && b->view && b->view->development && !c->by_api && !c->by_gateway)
+        offers = LOGIN_PLAIN | LOGIN_SCRAM_SHA_256 | LOGIN_SCRAM_SHA_512;
     return b->config.tokens.check ? offers : offers & ~(unsigned)LOGIN_OAUTHBEARER;
 }
 

@@ -1,4 +1,4 @@
-"""The fixture `writ` is the one of the manual."""
+"""The fixture `writ` is that of the package writ-broker."""
 import os
 import pathlib
 import sys
@@ -7,9 +7,8 @@ import pytest
 
 ROOT = pathlib.Path(__file__).resolve().parents[3]
 sys.path.insert(0, str(ROOT / "tests/system"))
-from examples import example
-
-exec(example("docs/how-to/client-config.md", "pytest"))  # noqa: S102
+sys.path.insert(0, str(ROOT / "deploy/wheel"))
+from writ_broker.pytest_plugin import writ  # noqa: F401
 
 
 @pytest.fixture(scope="session", autouse=True)

@@ -50,7 +50,7 @@ def package(writ, tmp_path_factory):
                  *({"kind": "Topic", "name": name, "team": "t", "value": {"format": "json", "schema": ORDER}} | fields
                    for name, fields in TOPICS.items())]
     (directory / "all.yaml").write_text("\n---\n".join(map(json.dumps, documents)))
-    env = os.environ | {"WRIT_SERVER": writ["admin"][0], "WRIT_TOKEN": writ["token"]}
+    env = os.environ | {"WRIT_SERVER": writ["admin"], "WRIT_TOKEN": writ["token"]}
     for words in ("access on --accept no-administrator", "apply -f all.yaml", "generate python shop --asyncio"):
         subprocess.run(["writ", *words.split()], cwd=directory, env=env, check=True, timeout=120)
     sys.path.insert(0, str(directory / "shop"))
@@ -173,7 +173,7 @@ async def until(condition):
 
 
 def test_retry_topics_are_those_of_the_cluster(shop, writ, monkeypatch):
-    changing, env = module("changing"), os.environ | {"WRIT_SERVER": writ["admin"][0], "WRIT_TOKEN": writ["token"]}
+    changing, env = module("changing"), os.environ | {"WRIT_SERVER": writ["admin"], "WRIT_TOKEN": writ["token"]}
     monkeypatch.setattr(module("_consumer"), "LOOKUP_INTERVAL_SECONDS", 0.1)
 
     def command(words, text=None):

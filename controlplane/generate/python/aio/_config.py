@@ -42,7 +42,7 @@ class Config:
     """How to reach a cluster.
 
     `source` is the file that `writ client-config json` writes, or its parsed content. In tests, it can also be the
-    status that `writ-dev-cluster up` prints, which is the value of the pytest fixture `writ`.
+    pytest fixture `writ`, or the status that `writ-dev-cluster up` prints.
     """
 
     def __init__(self, source: str | os.PathLike[str] | Mapping[str, Any]) -> None:

@@ -1,0 +1,74 @@
+#include "catalogue/development.h"
+
+#include "catalogue/view.h"
+#include "policy/destination.h"
+
+#define SALT "writ development"
+
+enum { ITERATIONS = 4096 }; /* the fewest that clients accept */
+
+void development_init(struct development *d, enum governance governance, bool outbound)
+{
+    *d = (struct development){.governance = governance, .outbound = outbound};
+    for (size_t i = 0; i < 2; i++) {
+        struct view_credential *k = &d->credential[i];
+        k->rev = 1;
+        k->keys = (struct scram_keys){.hash = i == 0 ? SCRAM_SHA_256 : SCRAM_SHA_512,
+                                      .iterations = ITERATIONS,
+                                      .salt = SALT,
+                                      .salt_n = sizeof SALT - 1};
+        scram_keys_of_password(&k->keys, SLICE_LIT(DEVELOPMENT_PASSWORD));
+    }
+}
+
+const struct view_credential *view_login_credential(const struct view *v, struct slice user,
+                                                    enum scram_hash hash)
+{
+    const struct development *d = v->development;
+    if (!d || view_credential(v, user, SCRAM_SHA_256) || view_credential(v, user, SCRAM_SHA_512))
+        return view_credential(v, user, hash);
+    return &d->credential[hash == SCRAM_SHA_512];
+}
+
+bool development_enter(const struct view *v, struct caller *c)
+{
+    const struct slice name = SLICE_LIT("anonymous");
+    const struct view_credential *k =
+        v->development ? view_login_credential(v, name, SCRAM_SHA_256) : NULL;
+    if (!k || !caller_enter(c, CALLER_PLAIN, name))
+        return false;
+    c->credential = (struct caller_credential){.rev = k->rev, .hash = SCRAM_SHA_256};
+    return true;
+}
+
+static bool is_local_host(struct slice host)
+{
+    return slice_eq_nocase(host, SLICE_LIT("localhost")) ||
+           host_matches(SLICE_LIT("127.0.0.0/8"), host) || host_matches(SLICE_LIT("::1"), host);
+}
+
+bool development_is_local(struct slice authority)
+{
+    return is_local_host(authority) || is_local_host(access_host(authority));
+}
+
+static bool is_local_url(struct slice text)
+{
+    struct destination_url url;
+    return destination_parse(text, &url) == NULL && is_local_host(url.host);
+}
+
+bool development_runs_webhook(const struct development *d, const struct webhook *w)
+{
+    return !d || d->outbound || is_local_url(w->url);
+}
+
+bool development_runs_link(const struct development *d, const struct link_document *l)
+{
+    if (!d || d->outbound)
+        return true;
+    for (size_t i = 0; i < l->source.servers.n; i++)
+        if (!development_is_local(l->source.servers.item[i]))
+            return false;
+    return l->source.kind == LINK_KIND_KAFKA && (l->registry.n == 0 || is_local_url(l->registry));
+}

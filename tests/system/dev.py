@@ -1,0 +1,268 @@
+"""writ dev: production's files on one node, their changes, and the end of the process and its data."""
+import base64
+import contextlib
+import http.server
+import json
+import os
+import pathlib
+import signal
+import socket
+import subprocess
+import sys
+import tempfile
+import threading
+import urllib.error
+import urllib.request
+
+from node import BINARY, is_free, main, parse, wait
+
+ORDERS = """kind: Topic
+name: shop.orders
+team: shop
+value: {format: json, schema: ../schemas/order.json}
+partitions: 2
+replicas: 3
+min_insync_replicas: 2
+flush: replicated
+retention: {time: 30d, local: 1d}
+"""
+SCHEMA = {"type": "object", "required": ["total"], "properties": {"total": {"type": "number", "minimum": 0}}}
+KEYS = "11qYAYKxCrfVS_7TyWQHOg7hcvPapiMlrwIaaPcHURo", "PUAXw-hDiVqStwqnTRt-vJyYLM8uxJaMwM1V8Sr0Zgw"  # RFC 8032, 7.1
+WEB = "{kind: Producer, name: web, team: shop, topics: [shop.*], principals: [web, 'system:web'], keys: [{id: k1, public_key: %s}]}"
+PLATFORM = """{kind: Team, name: shop, members: [ada]}
+---
+kind: Policy
+name: all
+replicas: {min: 3}
+min_insync_replicas: {min: 2}
+deletion: {approval: independent, grace: 7d}
+safeguards: {permissions: true, schemas: true, changes: true}
+---
+{kind: Grant, name: administrators, principals: [ada], role: administrator}
+---
+{kind: Grant, name: nobody-else, principals: [anonymous], effect: deny, operations: [all], topics: ["*"]}
+---
+{kind: Grant, name: support, principals: [support], role: consumer, topics: [shop.*], groups: [support], personal: true}
+---
+{kind: Quota, name: shop, principal: "team:shop", storage: 1GiB, partitions: 100}
+---
+kind: Topic
+name: shop.people
+team: shop
+mode: quarantine
+value: {format: json, schema: {type: object, properties: {email: {type: string}}}}
+personal: {mode: mask, fields: [/email]}
+---
+{kind: Topic, name: shop.signed, team: shop, value: {format: bytes}, signing: {required: true}}
+---
+{kind: Topic, name: shop.paid, team: shop, value: {format: avro, schema: {type: record, name: Paid, fields: [{name: cents, type: long}]}}}
+"""
+
+
+class Dev:
+    def __init__(self, root, *arguments):
+        self.root = root
+        (root / "output").write_text("")
+        with open(root / "output", "ab") as output:
+            self.process = subprocess.Popen([BINARY, "dev", "--port", "0", "-o", "json", *arguments], cwd=root, stdout=subprocess.PIPE,
+                                            stderr=output, env=dict(os.environ, TMPDIR=str(root / "tmp")))
+        self.at = json.loads(self.process.stdout.readline() or "null")
+        assert self.at, self.output()
+
+    def __enter__(self):
+        return self
+
+    def __exit__(self, *error):
+        with self.process:
+            self.process.terminate()
+        if error[0]:
+            print(self.output())
+
+    def output(self):
+        return (self.root / "output").read_text()
+
+    def call(self, path, body=None, user=None, at="admin", headers=()):
+        fields = {"Content-Type": "application/json", **dict(headers)}
+        if user:
+            fields["Authorization"] = "Basic " + base64.b64encode(f"{user}:dev".encode()).decode()
+        request = urllib.request.Request(self.at[at] + path, None if body is None else json.dumps(body).encode(), fields)
+        try:
+            with urllib.request.urlopen(request, timeout=60) as response:
+                return response.status, parse(response.read())
+        except urllib.error.HTTPError as error:
+            return error.code, parse(error.read())
+
+    def send(self, topic, value, user=None):
+        """The code of the rejection, or None."""
+        status, body = self.call(f"/v1/topics/{topic}/records", value, user, "events")
+        return None if status < 300 else body["code"]
+
+    def read(self, topic, user=None):
+        status, body = self.call(f"/v1/topics/{topic}/records?from=earliest", None, user, "events")
+        return [item["value"] for item in body["items"]] if status == 200 else body["code"]
+
+    def kcat(self, value, user=None, mechanism="PLAIN"):
+        login = ["security.protocol=SASL_PLAINTEXT", f"sasl.mechanism={mechanism}", f"sasl.username={user}", "sasl.password=dev"]
+        return subprocess.run(["kcat", "-P", "-b", self.at["bootstrap"], "-t", "shop.orders", *(f"-X{x}" for x in login if user)],
+                              input=value, text=True, capture_output=True, timeout=60, check=False).returncode == 0
+
+    def change(self, name, text, awaited="Applied:"):
+        """Writes or removes a file, and returns what the command prints in response."""
+        before = len(self.output())
+        if text is None:
+            (self.root / name).unlink()
+        else:
+            (self.root / ".new").write_text(text)
+            (self.root / ".new").rename(self.root / name)
+        wait(lambda: awaited in self.output()[before:], seen=self.output)
+        return self.output()[before:]
+
+
+@contextlib.contextmanager
+def project():
+    with tempfile.TemporaryDirectory() as name:
+        root = pathlib.Path(name)
+        for directory in "contracts", "schemas", "tmp":
+            (root / directory).mkdir()
+        (root / "contracts/orders.yaml").write_text(ORDERS)
+        (root / "contracts/web.yaml").write_text(WEB % KEYS[0])
+        (root / "contracts/platform.yaml").write_text(PLATFORM)
+        (root / "schemas/order.json").write_text(json.dumps(SCHEMA))
+        yield root
+
+
+def refusal(root, *arguments):
+    done = subprocess.run([BINARY, *arguments], cwd=root, capture_output=True, text=True, timeout=60, check=False,
+                          env=dict(os.environ, TMPDIR=str(root / "tmp")))
+    assert done.returncode != 0 and not list((root / "tmp").iterdir()), done
+    return done.stderr
+
+
+def test_verdicts_and_logins():
+    with project() as root, Dev(root, "-f", "contracts") as dev:
+        assert dev.call("/v1/topics/shop.orders")[1]["document"]["replicas"] == 3
+        assert dev.kcat('{"total": 1}') and not dev.kcat('{"total": -1}')
+        assert all(dev.kcat('{"total": 1}', "web", mechanism) for mechanism in ("PLAIN", "SCRAM-SHA-256", "SCRAM-SHA-512"))
+        assert not dev.kcat('{"total": 1}', "support") and not dev.kcat('{"total": 1}', "ada")
+        users = None, "web", "system:web", "ada", "stranger"
+        assert [dev.send("shop.orders", {"total": 2}, user) for user in users] == [None, None, None, "write.not-granted", "access.denied"]
+        assert len(dev.read("shop.orders")) == 7 and dev.read("shop.orders", "web") == "access.denied"
+        assert dev.send("shop.signed", {}) == "signature.missing" and dev.send("shop.paid", {"cents": "x"}) == "payload.invalid"
+        assert dev.send("shop.unknown", {}) == "topic.unknown"
+        assert dev.send("shop.people", {"email": "a@example.com"}) is None and dev.send("shop.people", {"email": 1}) is None
+        assert dev.read("shop.people", "support") == [{"email": "a@example.com"}] != dev.read("shop.people")
+        for line in ("rejected shop.orders: payload.invalid at /total: must be >= 0 (from anonymous)", "access.denied: support lacks",
+                     "write.not-granted", "rejected shop.signed: signature.missing", "rejected shop.paid", "quarantined shop.people"):
+            wait(lambda line=line: line in dev.output(), seen=dev.output)
+        assert dev.call("/v1/session")[1]["administrator"] and dev.call("", at="console")[0] == 200
+        for command in ["status", "--check"], ["read", "shop.orders"], ["get", "topics"]:
+            subprocess.run([BINARY, *command, "--server", dev.at["admin"]], stdout=subprocess.DEVNULL, timeout=60, check=True)
+        for headers in {"Origin": "https://example.com"}, {"Sec-Fetch-Site": "cross-site"}, {"Host": "example.com"}:
+            assert dev.call("/v1/topics", headers=headers)[0] == dev.call("/v1/topics/shop.orders/records", headers=headers)[0] == 401
+
+
+def test_changed_files():
+    with project() as root, Dev(root, "-f", "contracts") as dev:
+        assert dev.send("shop.orders", {"total": 1}) is None
+        for name in ".orders.yaml.swp", "orders.yaml~", "#orders.yaml#", ".#orders.yaml", "4913":
+            (root / "contracts" / name).write_text("{")
+        assert "breaks-schema" in dev.change("schemas/order.json", json.dumps(SCHEMA | {"required": ["total", "id"]}))
+        assert dev.send("shop.orders", {"total": 1}) == "payload.invalid"
+        dev.change("schemas/order.json", json.dumps(SCHEMA))
+        assert "orders.yaml" in dev.change("contracts/orders.yaml", "kind: [", "stay in force")
+        smaller = ORDERS.replace("partitions: 2", "partitions: 1")
+        assert "orders.yaml:6 /replicas" in dev.change("contracts/orders.yaml", smaller.replace("replicas: 3", "replicas: 2"), "stay in force")
+        dev.change("contracts/orders.yaml", ORDERS.replace("30d", "2d"))
+        assert len(dev.read("shop.orders")) == 1
+        assert "Deleted Topic shop.orders and its records" in dev.change("contracts/orders.yaml", smaller)
+        assert dev.send("shop.orders", {"total": 1}) is None
+        dev.change("contracts/orders.yaml", "{kind: Topic, name: shop.orders, team: shop, value: {format: avro, schema: '\"long\"'}}")
+        assert dev.send("shop.orders", 5) is None and dev.read("shop.orders") == [5]
+
+
+def test_removed_files():
+    with project() as root, Dev(root, "-f", "contracts") as dev:
+        by_hand = {"kind": "Topic", "name": "other", "team": "shop", "value": {"format": "bytes"}}
+        assert dev.call("/v1/apply", {"documents": [by_hand]})[0] == 200 and dev.send("shop.orders", {"total": 1}) is None
+        dev.change("contracts/web.yaml", WEB % KEYS[1])
+        assert KEYS[1] in str(dev.call("/v1/producers/web")[1])
+        (root / "contracts").rename(root / "away")
+        (root / "contracts").mkdir()
+        wait(lambda: [topic["name"] for topic in dev.call("/v1/topics")[1]["items"]] == ["other"], seen=dev.output)
+        assert dev.send("shop.orders", {"total": 1}, "web") == "access.denied"
+        (root / "away").rename(root / "contracts")
+        wait(lambda: dev.send("shop.orders", {"total": 1}, "web") is None, seen=dev.output)
+
+
+def test_other_hosts():
+    received = []
+
+    class Receiver(http.server.BaseHTTPRequestHandler):
+        def do_POST(self):
+            received.append(json.loads(self.rfile.read(int(self.headers["Content-Length"]))))
+            self.send_response(204)
+            self.end_headers()
+
+    with project() as root, http.server.HTTPServer(("127.0.0.1", 0), Receiver) as server:
+        threading.Thread(target=server.serve_forever, daemon=True).start()
+        # Nothing is written to the topic of the remote webhook, so it connects nowhere even with --outbound.
+        (root / "contracts/hooks.yaml").write_text(f"""
+{{kind: Policy, name: hooks, prefix: shop., webhooks: {{hosts: [hooks.invalid], networks: [127.0.0.1]}}}}
+---
+{{kind: Webhook, name: remote, team: shop, topic: shop.paid, url: "https://hooks.invalid/"}}
+---
+{{kind: Webhook, name: local, team: shop, topic: shop.orders, url: "http://127.0.0.1:{server.server_port}/"}}""")
+        with Dev(root, "-f", "contracts", "--data", "data", "--outbound") as dev:
+            assert dev.call("/v1/webhooks/remote")[0] == 200
+        (root / "contracts/link.yaml").write_text("{kind: Link, name: old, source: {servers: ['kafka.invalid:9092']}, topics: [old.*]}")
+        with Dev(root, "-f", "contracts", "--data", "data") as dev:
+            assert "Webhook remote is off" in dev.output() and "Link old is off" in dev.output()
+            assert dev.call("/v1/webhooks/remote")[0] == dev.call("/v1/links/old")[0] == 404
+            assert dev.send("shop.orders", {"total": 1}) is None
+            wait(lambda: received == [{"total": 1}])
+        server.shutdown()
+
+
+def test_temporary_data():
+    with project() as root:
+        for number in signal.SIGINT, signal.SIGTERM, signal.SIGKILL, None:
+            with Dev(root) as dev:
+                assert dev.kcat("topics need no contract") and list((root / "tmp").iterdir())
+                if number:
+                    dev.process.send_signal(number)
+                else:
+                    dev.process.stdout.close()
+                assert dev.process.wait(60) == (-number if number == signal.SIGKILL else 0)
+                wait(lambda: is_free(int(dev.at["bootstrap"].split(":")[1])) and not list((root / "tmp").iterdir()))
+
+
+def test_refusals_and_kept_data():
+    with project() as root, socket.create_server(("127.0.0.1", 0)) as taken:
+        assert "--port 0" in refusal(root, "dev", "--port", str(taken.getsockname()[1]))
+        assert "did not create" in refusal(root, "dev", "--port", "0", "--data", "schemas")
+        assert [file.name for file in (root / "schemas").iterdir()] == ["order.json"]
+        assert "missing" in refusal(root, "dev", "--port", "0", "-f", "missing")
+        with Dev(root, "-f", "contracts", "--data", "data") as dev:
+            assert dev.send("shop.orders", {"total": 1}) is None and dev.send("shop.orders", {}) == "payload.invalid"
+            assert "another writ dev" in refusal(root, "dev", "--port", "0", "--data", "data")
+        with Dev(root, "-f", "contracts", "--data", "data") as dev:
+            assert dev.read("shop.orders") == [{"total": 1}] and "payload.invalid" not in dev.output()
+        for data in "data", "data/node":
+            assert "belongs to writ dev" in refusal(root, "serve", "--data", data)
+        assert "did not create" in refusal(root, "dev", "--port", "0", "--data", "data/node")
+
+        (root / "data/node").rename(root / "moved")
+        with subprocess.Popen([BINARY, "serve", "--data", root / "moved", "--kafka-listen", "127.0.0.1:0", "--admin-listen", "127.0.0.1:0"],
+                              stderr=subprocess.PIPE, text=True) as node:
+            try:
+                ready = next(line for line in map(json.loads, node.stderr) if line["event"] == "ready")
+                dev.at = {"admin": ready["admin"], "events": ready["admin"], "bootstrap": ready["kafka"]}
+                assert dev.call("/v1/topics")[0] == dev.call("/v1/topics", user="ada")[0] == 401 and not dev.kcat('{"total": 1}')
+            finally:
+                node.kill()
+        (root / "contracts/web.yaml").write_text("{kind: Producer, name: web, team: shop, topcs: []}")
+        assert "web.yaml:1 /topcs" in refusal(root, "dev", "--port", "0", "-f", "contracts")
+
+
+if __name__ == "__main__":
+    main(sys.modules[__name__])
