@@ -1,11 +1,19 @@
 #include "catalogue/development.h"
 
+#include "base/check.h"
+#include "base/codec.h"
 #include "catalogue/view.h"
 #include "policy/destination.h"
 
 #define SALT "writ development"
 
 enum { ITERATIONS = 4096 }; /* the fewest that clients accept */
+
+/* PBKDF2 of DEVELOPMENT_PASSWORD with these parameters, which would take a tenth of the start. */
+static const char *const salted_hex[] = {
+    "35df79978b952ea70012b3328d9fa30a824913a01bcf77e79b41b45209256344",
+    ("cf0540fcefe8708d6e51ed5eb41f9a7624b2ab38f106251351d9b5e59d34c6c0"
+     "a4cbe3801822dabcb6b6d652e229120b5913dcead8189fdaf0a1206d42611981")};
 
 void development_init(struct development *d, enum governance governance, bool outbound)
 {
@@ -17,7 +25,11 @@ void development_init(struct development *d, enum governance governance, bool ou
                                       .iterations = ITERATIONS,
                                       .salt = SALT,
                                       .salt_n = sizeof SALT - 1};
-        scram_keys_of_password(&k->keys, SLICE_LIT(DEVELOPMENT_PASSWORD));
+        uint8_t salted[SCRAM_KEY_MAX];
+        size_t n = 0;
+        bool ok = hex_get(slice_str(salted_hex[i]), salted, sizeof salted, &n) &&
+                  scram_keys_of_salted(&k->keys, slice_of(salted, n));
+        ASSERT(ok);
     }
 }
 

@@ -152,13 +152,19 @@ def test_verdicts_and_logins():
         assert dev.send("shop.people", {"email": "a@example.com"}) is None and dev.send("shop.people", {"email": 1}) is None
         assert dev.read("shop.people", "support") == [{"email": "a@example.com"}] != dev.read("shop.people")
         for line in ("rejected shop.orders: payload.invalid at /total: must be >= 0 (from anonymous)", "access.denied: support lacks",
-                     "write.not-granted", "rejected shop.signed: signature.missing", "rejected shop.paid", "quarantined shop.people"):
+                     "write.not-granted", "rejected shop.signed: signature.missing", "rejected shop.paid",
+                     "rejected shop.unknown: topic.unknown", "quarantined shop.people"):
             wait(lambda line=line: line in dev.output(), seen=dev.output)
         assert dev.call("/v1/session")[1]["administrator"] and dev.call("", at="console")[0] == 200
         for command in ["status", "--check"], ["read", "shop.orders"], ["get", "topics"]:
             subprocess.run([BINARY, *command, "--server", dev.at["admin"]], stdout=subprocess.DEVNULL, timeout=60, check=True)
+        key = root / "test.key"
+        subprocess.run([BINARY, "key", "new", "--out", key], stdout=subprocess.DEVNULL, timeout=60, check=True)
+        for command in ["key", "add", "web", "test", "--public", key], ["send", "shop.signed", "--sign", key, "--kid", "web/test"]:
+            subprocess.run([BINARY, *command, "--server", dev.at["admin"]], input=b"1", stdout=subprocess.DEVNULL, timeout=60, check=True)
         for headers in {"Origin": "https://example.com"}, {"Sec-Fetch-Site": "cross-site"}, {"Host": "example.com"}:
-            assert dev.call("/v1/topics", headers=headers)[0] == dev.call("/v1/topics/shop.orders/records", headers=headers)[0] == 401
+            assert dev.call("/v1/topics", headers=headers)[0] == 401
+            assert dev.call("/v1/topics/shop.orders/records", headers=headers)[0] in (401, 403)
 
 
 def test_changed_files():

@@ -166,6 +166,9 @@ static const char *why_text(struct api_ctx *x, struct viewer *s, const struct ac
     case ACCESS_BY_TEAM:
         return arena_printf(x->arena, "it is a member of the team %s, which owns it", rule);
     case ACCESS_BY_ROOT:
+        if (x->view->development)
+            return "writ dev allows it without a login";
+        break;
     case ACCESS_BY_TOKEN:
     case ACCESS_BY_NOTHING:
         break;

@@ -372,25 +372,31 @@ static void on_created(void *arg, const struct call_result *result)
     on_prepared(op);
 }
 
-static void create_and_prepare(struct operation *op)
+static void ask_for_topic(struct operation *op, struct slice name, struct call_request call,
+                          call_done *done)
 {
     struct gateway *g = op->sender->gateway;
     struct wire_metadata_request_topic topic = wire_metadata_request_topic_default;
     struct wire_metadata_request request = wire_metadata_request_default;
-    topic.name = op->awaited;
+    topic.name = name;
     request.topics = &topic;
     request.topics_n = 1;
     request.allow_auto_topic_creation = true;
+    call.caller = &op->caller;
+    call.node = gateway_node_id(g);
+    call.api_key = WIRE_METADATA;
+    call.version = METADATA_VERSION;
+    call.body = &request;
+    gateway_call(g, &call, done, op);
+}
+
+static void create_and_prepare(struct operation *op)
+{
     set_charge(op, sizeof *op + op->in.body.n);
-    gateway_call(g,
-                 &(struct call_request){.caller = &op->caller,
-                                        .node = gateway_node_id(g),
-                                        .api_key = WIRE_METADATA,
-                                        .version = METADATA_VERSION,
-                                        .body = &request,
-                                        .timeout_ms = CREATE_TIMEOUT_MS,
-                                        .should_retry = is_still_awaited},
-                 on_created, op);
+    ask_for_topic(
+        op, op->awaited,
+        (struct call_request){.timeout_ms = CREATE_TIMEOUT_MS, .should_retry = is_still_awaited},
+        on_created);
 }
 
 /* ---- Admission ---- */
@@ -455,6 +461,15 @@ static bool admit(struct operation *op, struct slice name)
     return take_memory(op, 0);
 }
 
+/* writ dev shows every rejection. The broker enters this one in the ledger when it is asked for a
+ * topic that it may not create. */
+static bool reports_unknown_topic(const struct operation *op, struct slice name)
+{
+    const struct view *v = op->in.view;
+    return v->development && (!op->in.topic || op->in.topic->deleted) &&
+           !view_name_ungoverned(v, name) && !view_adopting(v, name);
+}
+
 static void proceed(struct operation *op)
 {
     struct sender *s = op->sender;
@@ -493,6 +508,9 @@ static void start(struct gateway *g, const struct caller *caller, struct slice t
         deny(op, topic);
     else if (admit(op, topic))
         proceed(op);
+    else if (reports_unknown_topic(op, topic))
+        ask_for_topic(op, topic, (struct call_request){.timeout_ms = DENIED_TIMEOUT_MS},
+                      on_denial_reported);
     else
         finish_soon(op);
 }
