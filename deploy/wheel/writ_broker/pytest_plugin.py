@@ -15,7 +15,7 @@ from typing import TYPE_CHECKING, Any
 import pytest
 
 if TYPE_CHECKING:
-    from .node import Node
+    from writ_broker.node import Node
 
 REPORTED_MAX = 50
 
@@ -56,7 +56,7 @@ class _Reporter:
     def __init__(self, node: Node) -> None:
         self._node = node
 
-    @pytest.hookimpl(tryfirst=True)
+    @pytest.hookimpl(tryfirst=True)  # type: ignore[untyped-decorator,unused-ignore]
     def pytest_runtest_setup(self) -> None:
         try:
             self._node.forget_rejections()
@@ -75,7 +75,7 @@ class _Reporter:
             lines[REPORTED_MAX:] = [f"and {len(lines) - REPORTED_MAX} more"]
         return "\n".join(lines)
 
-    @pytest.hookimpl(hookwrapper=True)
+    @pytest.hookimpl(hookwrapper=True)  # type: ignore[untyped-decorator,unused-ignore]
     def pytest_runtest_makereport(self) -> Generator[None, Any, None]:
         report = (yield).get_result()
         text = self._text() if report.failed and not self._node.is_closed else ""
@@ -85,12 +85,12 @@ class _Reporter:
             report.sections.append(("Writ rejections", text))
 
 
-@pytest.fixture(scope="session")
+@pytest.fixture(scope="session")  # type: ignore[untyped-decorator,unused-ignore]
 def writ(pytestconfig: pytest.Config) -> Iterator[Node]:
     """A Writ node with the contracts of [tool.writ] in pyproject.toml. Each xdist worker has its own."""
-    from .node import Node, StartError
+    from writ_broker.node import Node, StartError
 
-    program = os.environ.get("WRIT_BINARY") or importlib.import_module(__name__.rpartition(".")[0]).program()
+    program = os.environ.get("WRIT_BINARY") or importlib.import_module("writ_broker").program()
     try:
         file, settings = _find_settings(pytestconfig)
         node = Node(os.path.abspath(program), _arguments(file, settings), file.parent)
