@@ -29,6 +29,8 @@ bool consent_for_loss(struct plan *p, struct slice topic)
 
 static void ask_second(struct plan *p, const struct need *n)
 {
+    if (plan_by_developer(p))
+        return;
     plan_impact(p, IMPACT_NEEDS_CONSENT, n->kind, n->name, -1,
                 "a policy requires a second person: this change waits for approval");
     waiting_need(p, n);

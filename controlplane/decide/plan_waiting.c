@@ -147,8 +147,6 @@ static void note_open_team(struct plan *p, struct slice team)
 
 void waiting_need(struct plan *p, const struct need *n)
 {
-    if (plan_by_developer(p))
-        return;
     const struct view_change *v = view_change_by_id(p->v, p->r->consent.change);
     const char *shown = n->shown ? n->shown : n->what;
     struct bytes text = {0};
