@@ -140,15 +140,6 @@ static const struct cli_option proposal_accept_options[] = {ACCEPT_OPTION, READA
                                                             END_OF_OPTIONS};
 
 static const struct cli_command commands[] = {
-    {"dev", "", 0, 0, dev_options, false, true, NULL, "run a node for development and tests",
-     "Runs one node on loopback with production's documents, applies them again when they change, "
-     "and prints each rejected record. Without -f, topics need no contract.\n\n"
-     "A client without a login may write and read everywhere. To get the permissions of a service, "
-     "log in with its principal and the password dev.\n\n"
-     "With -o json, standard output is one line with the addresses, printed when the node is "
-     "ready. The node stops on SIGINT or SIGTERM, and when the reader of standard output exits.\n\n"
-     "  writ dev -f contracts/\n"
-     "  writ dev -f contracts/ --port 0 -o json\n"},
     {"check", "", 0, 0, check_options, false, true, NULL, "validate documents without a cluster",
      "Validates documents, schemas and examples with the same rules, messages and exit codes as "
      "writ plan. Use it in the CI job of a pull request.\n\n"
@@ -160,6 +151,15 @@ static const struct cli_command commands[] = {
      "with --strict.\n\n"
      "  writ check -f contracts/\n"
      "  writ check -f contracts/ --against export.yaml\n"},
+    {"dev", "", 0, 0, dev_options, false, true, NULL, "run a node for development and tests",
+     "Runs one node on loopback with production's documents, applies them again when they change, "
+     "and prints each rejected record. Without -f, topics need no contract.\n\n"
+     "A client without a login may write and read everywhere. To get the permissions of a service, "
+     "log in with its principal and the password dev.\n\n"
+     "With -o json, standard output is one line with the addresses, printed when the node is "
+     "ready. The node stops on SIGINT or SIGTERM, and when the reader of standard output exits.\n\n"
+     "  writ dev -f contracts/\n"
+     "  writ dev -f contracts/ --port 0 -o json\n"},
     {"plan", "", 0, 0, plan_options, true, true, cli_plan, "preview what writ apply would change",
      "Reads the documents (all .yaml files in a directory and its subdirectories) and shows what "
      "applying them would do. Nothing is changed. Errors name the file, the line and the field.\n\n"

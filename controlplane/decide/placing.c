@@ -233,7 +233,8 @@ int32_t placing_replicas_here(struct plan *p, int32_t replicas)
 int32_t placing_replicas_of(const struct plan *p, const struct view_topic *t)
 {
     int32_t placed = partition_replicas_wanted(&t->partition[0]);
-    return p->v->site.status.term > 0 && t->replicas_wanted > placed ? t->replicas_wanted : placed;
+    bool may_lack = p->v->site.status.term > 0 || p->v->development;
+    return may_lack && t->replicas_wanted > placed ? t->replicas_wanted : placed;
 }
 
 void placing_want(struct plan *p, const struct view_topic *t, int32_t replicas)

@@ -174,7 +174,7 @@ def test_changed_files():
             (root / "contracts" / name).write_text("{")
         assert "breaks-schema" in dev.change("schemas/order.json", json.dumps(SCHEMA | {"required": ["total", "id"]}))
         assert dev.send("shop.orders", {"total": 1}) == "payload.invalid"
-        dev.change("schemas/order.json", json.dumps(SCHEMA))
+        assert "0 created, 1 updated" in dev.change("schemas/order.json", json.dumps(SCHEMA))
         assert "orders.yaml" in dev.change("contracts/orders.yaml", "kind: [", "stay in force")
         smaller = ORDERS.replace("partitions: 2", "partitions: 1")
         assert "orders.yaml:6 /replicas" in dev.change("contracts/orders.yaml", smaller.replace("replicas: 3", "replicas: 2"), "stay in force")
@@ -208,6 +208,9 @@ def test_other_hosts():
             received.append(json.loads(self.rfile.read(int(self.headers["Content-Length"]))))
             self.send_response(204)
             self.end_headers()
+
+        def log_message(self, *arguments):
+            pass
 
     with project() as root, http.server.HTTPServer(("127.0.0.1", 0), Receiver) as server:
         threading.Thread(target=server.serve_forever, daemon=True).start()

@@ -183,7 +183,7 @@ static void test_kinds_and_verbs_in_either_order(void **state)
         if (strcmp(found, cases[i][1]) != 0)
             fail_msg("%s: %s", cases[i][0], found);
     }
-    help_expect("--help", 0, "[options]\n\nStart here:\n  init ", "");
+    help_expect("--help", 0, "[options]\n\nStart here:\n  dev ", "");
     help_expect("topic describe --help", 0, "Usage: writ describe KIND NAME", "");
     help_expect("team --help", 0, "writ team delete NAME", "");
     help_expect("group", 2, "", "writ group list");
