@@ -70,12 +70,12 @@ foreach(framework pytest junit)
 endforeach()
 
 # The package of `writ generate python --asyncio`, and the Python tutorial.
-foreach(suite runtime tutorial features kills)
+foreach(suite runtime tutorial features services kills)
   add_test(NAME python_async_${suite}
            COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/python-async/run $<TARGET_FILE:writ> ${CMAKE_BINARY_DIR}/clients ${suite})
 endforeach()
 set_tests_properties(python_async_runtime python_async_tutorial PROPERTIES TIMEOUT 900 LABELS ci)
-set_tests_properties(python_async_features python_async_kills PROPERTIES TIMEOUT 1800 LABELS soak)
+set_tests_properties(python_async_features python_async_services python_async_kills PROPERTIES TIMEOUT 1800 LABELS soak)
 
 # The programs of docs/how-to/contracts-in-git.md and docs/how-to/frameworks.md.
 foreach(tool python go opentofu)

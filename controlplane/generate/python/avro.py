@@ -60,7 +60,10 @@ def _parse(schema: Any, space: str, named: dict[str, _Type]) -> _Type:
     if isinstance(schema, list):
         return _Type("union", "union", parts=[_parse(branch, space, named) for branch in schema])
     if isinstance(schema, str):
-        return _Type(schema, schema) if schema in _PRIMITIVES else named.get(f"{space}.{schema}") or named[schema]
+        known = _Type(schema, schema) if schema in _PRIMITIVES else named.get(f"{space}.{schema}") or named.get(schema)
+        if known is None:
+            raise ValueError(f"the schema does not define the type {schema}")
+        return known
     kind = "record" if schema["type"] == "error" else schema["type"]
     if kind in ("array", "map"):
         return _Type(kind, kind, schema, [_parse(schema["items" if kind == "array" else "values"], space, named)])

@@ -123,10 +123,10 @@ class Registry:
         return b"\0" + number.to_bytes(4, "big") + data
 
     def schema(self, name: int | uuid.UUID) -> str:
-        """The text of any schema, by its number or GUID."""
+        """The text of any schema, by its number or GUID. An Avro schema includes the types that it refers to."""
         path = f"/schemas/ids/{name}" if isinstance(name, int) else f"/schemas/guids/{name}"
         if path not in self._schemas:
-            self._schemas[path] = self._ask(path)["schema"]
+            self._schemas[path] = self._ask(path + "?format=resolved")["schema"]
         return self._schemas[path]
 
 

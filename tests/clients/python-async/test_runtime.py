@@ -1,9 +1,12 @@
 """The runtime's modules without a cluster: a scripted transport stands for the leader."""
 import asyncio
+import functools
 import importlib
 import json
 import subprocess
 import sys
+import threading
+import time
 import types
 from decimal import Decimal
 from unittest import mock
@@ -27,7 +30,7 @@ def m(tmp_path_factory):
     subprocess.run(["writ", "generate", "python", "unit", "--asyncio", "-f", "t.json"], cwd=directory, check=True, timeout=60)
     sys.path.insert(0, str(directory / "unit"))
     return types.SimpleNamespace(**{name.strip("_"): importlib.import_module("unit." + name)
-                                    for name in ("t", "_partition", "_wire", "_errors", "_member")})
+                                    for name in ("t", "_partition", "_wire", "_errors", "_member", "_consumer", "_handlers", "_producer")})
 
 
 def deliver(m, values, script, timeout=60, quarantines=False):
@@ -106,6 +109,97 @@ def test_records_that_a_failed_fetch_has_dropped_are_not_committed(m, error):
     with mock.patch.object(m.member, "GroupConsumer", return_value=kafka), pytest.raises(error):
         asyncio.run(m.member.Member({}, ["t"], 60, handle).run())
     kafka.commit.assert_awaited_with({partition: 1})
+
+
+def handle_records(m, handler, count, partitions=1):
+    """Returns the positions that the partitions have reached, or their exceptions."""
+    async def hand_back(_topic, _group, _raw, error):
+        raise error
+
+    async def one(consumer, turns, partition):
+        position = m.member.Position()
+        await consumer._handle(types.SimpleNamespace(hand_back=hand_back), turns, position, [
+            types.SimpleNamespace(topic="t", partition=partition, offset=n, headers=(), value=b'{"id":"%d"}' % partition) for n in range(count)])
+        return position.next
+
+    async def main():
+        consumer, turns = m.consumer.Consumer({}, group="g"), m.handlers.Turns()
+        consumer.on(m.t.TOPIC)(handler)
+        return await asyncio.gather(*(one(consumer, turns, partition) for partition in range(partitions)), return_exceptions=True)
+    return asyncio.run(main())
+
+
+def test_blocking_handlers_take_turns_with_other_tasks(m):
+    events = []
+
+    def request(steps):
+        if steps:
+            asyncio.get_running_loop().call_soon(request, steps - 1)
+        else:
+            events.append("r")
+
+    async def handler(order):
+        events.append(order.id)
+        request(5)
+        time.sleep(m.handlers.TURN_SECONDS)  # noqa: ASYNC251
+    assert handle_records(m, handler, 3, partitions=3) == [3] * 3
+    assert set(events[1::2]) == {"r"} and "2" in events[:8]
+
+
+def test_def_handlers_of_partitions_run_in_threads_at_once(m):
+    both = threading.Barrier(2, timeout=60)
+
+    class Service:
+        def handle(self, _order):
+            both.wait()
+
+    def function(_order):
+        both.wait()
+    for handler in (function, Service().handle, functools.partial(function), lambda _: both.wait()):
+        assert handle_records(m, handler, 3, partitions=2) == [3, 3]
+    assert [type(error) for error in handle_records(m, lambda _: next(iter(())), 1)] == [RuntimeError]
+
+
+def test_handlers_that_return_an_awaitable_are_awaited(m):
+    seen = []
+
+    async def work(order):
+        seen.append(order.id)
+
+    @functools.wraps(work)
+    def decorated(order):
+        return asyncio.create_task(work(order))
+    for handler in (decorated, lambda order: work(order), lambda order: asyncio.get_running_loop().create_task(work(order))):
+        seen.clear()
+        assert handle_records(m, handler, 3) == [3] and seen == ["0"] * 3
+
+
+def test_a_cancelled_thread_ends_before_its_partition_goes_on(m):
+    began, release, seen = threading.Event(), threading.Event(), []
+
+    def handler(n):
+        began.set()
+        assert n or release.wait(60)
+        seen.append(n)
+
+    async def main():
+        call = m.handlers.ThreadedHandler(handler)
+        first = asyncio.create_task(call("p", 0))
+        await asyncio.to_thread(began.wait, 60)
+        first.cancel()
+        second = asyncio.create_task(call("p", 1))
+        await call("other", 2)
+        release.set()
+        await second
+    asyncio.run(main())
+    assert seen == [2, 0, 1]
+
+
+def test_an_unusable_codec_is_reported_at_once(m):
+    with pytest.raises(ValueError, match="gzip, snappy, lz4, zstd"):
+        m.producer.Producer({}, compression_type="brotli")
+    with mock.patch("aiokafka.codec.has_zstd", return_value=False), pytest.raises(ImportError, match=r"aiokafka\[zstd\]"):
+        m.producer.Producer({}, compression_type="zstd")
 
 
 def test_json_has_defaults_and_keeps_what_it_read(m):

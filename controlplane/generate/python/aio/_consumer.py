@@ -6,6 +6,7 @@ import contextlib
 import functools
 import inspect
 import logging
+import threading
 import types
 import typing
 from collections.abc import AsyncIterator, Awaitable, Callable, Sequence
@@ -13,19 +14,20 @@ from typing import Any, NamedTuple, Protocol, Self, TypeVar, overload
 
 from . import _config
 from ._errors import Undecodable
+from ._handlers import ThreadedHandler, Turns, is_async
 from ._member import Member, Position, is_cancellation
 from ._reader import Reader, Record
+from ._signals import stopping_on_sigterm
 from ._topic import Topic
 from ._tracing import MASKED_HEADER, Handling
 
-RECORDS_PER_TURN = 512  # handlers that never wait must not keep heartbeats and other tasks from running
 LOOKUP_INTERVAL_SECONDS = 10  # of the retry topics
 
 A = TypeVar("A")
 B = TypeVar("B")
 C = TypeVar("C")
 D = TypeVar("D")
-R = TypeVar("R", bound=Awaitable[object])
+R = TypeVar("R")
 _log = logging.getLogger(__package__)
 
 
@@ -42,23 +44,26 @@ class _Subscription(NamedTuple):
     takes_record: bool
 
 
-def _accepts_none(handler: Callable[..., object], parameter: str) -> bool:
+def _accepts_none(handler: Callable[..., object], parameter: str, is_batch: bool) -> bool:
     try:
         hint = typing.get_type_hints(handler).get(parameter, Any)
     except (NameError, TypeError):  # the annotations cannot be evaluated
         return True
+    if is_batch:
+        hint = next(iter(typing.get_args(hint)), Any)
     is_union = typing.get_origin(hint) in (typing.Union, types.UnionType)
     return any(kind in (Any, object, type(None)) for kind in (typing.get_args(hint) if is_union else (hint,)))
 
 
-def check_handler(handler: Callable[..., object], topics: Sequence[Topic[Any]]) -> list[inspect.Parameter]:
+def check_handler(handler: Callable[..., object], topics: Sequence[Topic[Any]], *,
+                  is_batch: bool = False) -> list[inspect.Parameter]:
     """Returns the handler's positional parameters. Raises TypeError if it cannot take the topics' events."""
     parameters = [parameter for parameter in inspect.signature(handler).parameters.values()
                   if parameter.kind in (parameter.POSITIONAL_ONLY, parameter.POSITIONAL_OR_KEYWORD)]
     if not topics or not parameters:
         raise TypeError("a handler needs at least one topic, and a parameter for the event")
     for topic in topics:
-        if topic.tombstones and not _accepts_none(handler, parameters[0].name):
+        if topic.tombstones and not _accepts_none(handler, parameters[0].name, is_batch):
             raise TypeError(f"{topic.name} has tombstones, so the annotation of `{parameters[0].name}` must allow None")
     return parameters
 
@@ -79,6 +84,8 @@ class Consumer:
         self._member: Member | None = None
         self._is_joining = self._stops = self._is_locked_out = False
         self._background: asyncio.Task[None] | None = None
+        self._loop: asyncio.AbstractEventLoop | None = None
+        self._thread = threading.current_thread()  # that of the loop
 
     @overload
     def on(self, a: Topic[A], /) -> Decorator[A]: ...
@@ -92,20 +99,21 @@ class Consumer:
     def on(self, *topics: Topic[Any]) -> Decorator[Any]: ...
 
     def on(self, *topics: Topic[Any]) -> Any:
-        """Decorates the handler of these topics: `async def handler(event)` or `async def handler(event, record)`."""
-        def register(handler: Callable[..., Awaitable[object]]) -> Callable[..., Awaitable[object]]:
+        """Decorates the handler of these topics: `handler(event)` or `handler(event, record)`. Unless it is
+        `async def`, it runs in a thread."""
+        def register(handler: Callable[..., Any]) -> Callable[..., Any]:
             parameters = check_handler(handler, topics)
-            layers = (handler, inspect.unwrap(handler))
-            if inspect.isfunction(handler) and handler.__name__ != "<lambda>" and not any(map(inspect.iscoroutinefunction, layers)):
-                raise TypeError(f"the handler {handler.__name__} must be defined with `async def`")
+            if inspect.isgeneratorfunction(handler) or inspect.isasyncgenfunction(handler):
+                raise TypeError("a handler cannot be a generator")
             if self._member or self._is_joining:
                 raise RuntimeError("handlers must be added before the consumer runs")
             takes_record = len(parameters) > 1 and parameters[1].default is inspect.Parameter.empty
+            called = handler if is_async(handler) else ThreadedHandler(handler)
             for topic in topics:
                 if topic.name in self._subscriptions:
                     raise ValueError(f"{topic.name} already has a handler in the group {self._group}")
                 for name in (topic.name, *topic.retry_topics(self._group)):
-                    self._subscriptions[name] = _Subscription(topic, handler, takes_record)
+                    self._subscriptions[name] = _Subscription(topic, called, takes_record)
             return handler
         return register
 
@@ -115,14 +123,21 @@ class Consumer:
         return self._member is not None and not self._is_locked_out
 
     async def run(self) -> None:
-        """Handles records until `stop` is called or the task is cancelled."""
-        await self._serve(*await self._join())
+        """Handles records until `stop` is called or the task is cancelled.
+
+        Unless the program handles SIGTERM itself, that signal stops the consumer before it ends the process."""
+        member, reader = await self._join()
+        with stopping_on_sigterm(functools.partial(asyncio.get_running_loop().call_soon_threadsafe, member.stop)):
+            await self._serve(member, reader)
 
     def stop(self) -> None:
-        """Makes `run` return once the running handlers have finished. A handler may call it."""
+        """Makes `run` return once the running handlers have finished. A handler or another thread may call it."""
         self._stops = True
-        if self._member:
-            self._member.stop()
+        member = self._member
+        if member and self._loop and threading.current_thread() is not self._thread:
+            self._loop.call_soon_threadsafe(member.stop)
+        elif member:
+            member.stop()
 
     async def __aenter__(self) -> Self:
         """Runs the consumer in the background. An error that ends it is logged, and raised at the end of the block."""
@@ -150,9 +165,10 @@ class Consumer:
                        if name in connection or name.startswith(("sasl_", "ssl_"))}
         reader = Reader(config, connection)
         self._is_joining, self._stops, self._is_locked_out = True, False, False
+        self._loop, self._thread = asyncio.get_running_loop(), threading.current_thread()
         try:
             member = Member(connection | self._options | {"group_id": self._group}, await self._find_sources(reader),
-                            self._grace, functools.partial(self._handle, reader))
+                            self._grace, functools.partial(self._handle, reader, Turns()))
             await member.join()
         except BaseException:
             await reader.close()
@@ -188,24 +204,26 @@ class Consumer:
             self._member = None
             await reader.close()
 
-    async def _handle(self, reader: Reader, position: Position, records: Sequence[Any]) -> None:
+    async def _handle(self, reader: Reader, turns: Turns, position: Position, records: Sequence[Any]) -> None:
         subscription = self._subscriptions[records[0].topic]
         topic, handler, takes_record = subscription
+        if isinstance(handler, ThreadedHandler):
+            handler = functools.partial(handler, (records[0].topic, records[0].partition))
+            subscription = subscription._replace(handler=handler)
         decode, is_plain = topic.value.decode, topic.value.framing == "none" and not takes_record
-        for start in range(0, len(records), RECORDS_PER_TURN):
-            if start:
-                await asyncio.sleep(0)
-            for raw in records[start:start + RECORDS_PER_TURN]:
-                if position.is_ending:
-                    return
-                if is_plain and not raw.headers and raw.value is not None:
-                    try:
-                        await handler(decode(raw.value))
-                    except (Exception, asyncio.CancelledError) as error:  # noqa: BLE001
-                        await self._hand_back(reader, topic, raw, error)
-                else:
-                    await self._handle_record(reader, subscription, raw)
-                position.next = raw.offset + 1
+        for raw in records:
+            if turns.is_over():
+                await turns.wait()
+            if position.is_ending:
+                return
+            if is_plain and not raw.headers and raw.value is not None:
+                try:
+                    await handler(decode(raw.value))
+                except (Exception, asyncio.CancelledError) as error:  # noqa: BLE001
+                    await self._hand_back(reader, topic, raw, error)
+            else:
+                await self._handle_record(reader, subscription, raw)
+            position.next = raw.offset + 1
 
     async def _handle_record(self, reader: Reader, subscription: _Subscription, raw: Any) -> None:
         topic, handler, takes_record = subscription

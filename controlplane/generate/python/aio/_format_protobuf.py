@@ -34,8 +34,11 @@ def _index_of(descriptor: Any) -> bytes:
 @functools.lru_cache(SCHEMAS_CACHED)
 def _name_at(serialized_file: str, index: bytes) -> str:
     file = descriptor_pb2.FileDescriptorProto.FromString(base64.b64decode(serialized_file))
-    name = file.message_type[_read_index(io.BytesIO(index))[0]].name
-    return f"{file.package}.{name}" if file.package else str(name)
+    names, declared = [file.package] if file.package else [], file.message_type
+    for position in _read_index(io.BytesIO(index)):
+        names.append(declared[position].name)
+        declared = declared[position].nested_type
+    return ".".join(names)
 
 
 class Protobuf(Codec):

@@ -15,6 +15,8 @@ from ._topic import Codec, Header
 SCHEMAS_CACHED = 1024
 _ID_BYTES = 5  # 0x00 and the schema's ID
 _GUID_BYTES = 17  # 0x01 and the schema's GUID
+# With these forms, a reader need not fetch the subjects that a schema refers to, and needs no permission on them.
+_SCHEMA_QUERIES = {"AVRO": "?format=resolved", "PROTOBUF": "?format=serialized"}
 
 
 def schema_header(part: str) -> str:
@@ -104,5 +106,5 @@ class Registry:
             path, index, data = f"/schemas/ids/{int.from_bytes(data[1:_ID_BYTES], 'big')}", data[_ID_BYTES:end], data[end:]
         else:
             raise Undecodable(f"the {part} does not name its schema")
-        query = "?format=serialized" if codec.schema_type == "PROTOBUF" else ""
+        query = _SCHEMA_QUERIES.get(codec.schema_type, "")
         return codec.decode_framed(data, await self._schema(path + query) if codec.needs_writer_schema else "", index)

@@ -95,8 +95,9 @@ class PartitionWriter:
     """Without `lists_outcomes`, or while the cluster denies them, each record has a batch of its own. That is not
     enough to learn whether a record was quarantined, so a topic that `quarantines` is not written then."""
 
-    def __init__(self, transport: Transport, partition: Partition, *, lists_outcomes: bool, quarantines: bool) -> None:
-        self._transport, self._partition = transport, partition
+    def __init__(self, transport: Transport, partition: Partition, *, lists_outcomes: bool, quarantines: bool,
+                 codec: int = 0) -> None:
+        self._transport, self._partition, self._codec = transport, partition, codec
         self._lists_outcomes, self._quarantines = lists_outcomes, quarantines
         self._loop = asyncio.get_running_loop()
         self._task: asyncio.Task[None] | None = None
@@ -173,7 +174,7 @@ class PartitionWriter:
 
     def _build(self, limit: int) -> bytes:
         """Moves records from the queue to `_batch`, and returns their encoding."""
-        builder = DefaultRecordBatchBuilder(2, 0, 0, self._producer_id, self._epoch, self._sequence, 2**31 - 1)
+        builder = DefaultRecordBatchBuilder(2, self._codec, 0, self._producer_id, self._epoch, self._sequence, 2**31 - 1)
         queue, batch, size = self.queue, self._batch, 0
         while queue and len(batch) < limit:
             size += queue[0].size

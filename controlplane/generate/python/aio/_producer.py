@@ -13,7 +13,7 @@ from . import _config, _tracing
 from ._errors import NotSent, Rejected
 from ._framing import Encoder, Registry
 from ._partition import Offset
-from ._sender import Sender, TopicWriter
+from ._sender import Sender, TopicWriter, codec_number
 from ._sign import SIGNATURE_HEADER, Signer
 from ._topic import Header, Topic, topic_of
 
@@ -58,11 +58,13 @@ class Producer:
     """Sends events to any topics. All tasks of one event loop can share it.
 
     `config` is what Config accepts, and is read by `start`. With `key_file`, from `writ key new`, all records are
-    signed. A record is retried for `timeout` seconds. `options` go to aiokafka's client, such as `client_id`.
+    signed. A record is retried for `timeout` seconds. `compression_type` is gzip, snappy, lz4 or zstd. `options` go to
+    aiokafka's client, such as `client_id`.
     """
 
     def __init__(self, config: _config.ConfigSource, *, key_file: str | os.PathLike[str] | None = None,
-                 timeout: float = 60, **options: Any) -> None:
+                 timeout: float = 60, compression_type: str | None = None, **options: Any) -> None:
+        self._codec = codec_number(compression_type)
         self._source, self._key_file, self._timeout, self._options = config, key_file, timeout, options
         self._connection: tuple[Sender, Registry] | None = None
         self._signer: Signer | None = None
@@ -152,8 +154,7 @@ class Producer:
             raise NotSent("the producer has stopped")
         return task.result()
 
-    @staticmethod
-    async def _open(topic: Topic[Any], sender: Sender, registry: Registry) -> _Route:
-        writer = await sender.open(topic.name, partitioner=topic.partitioner, quarantines=topic.quarantines)
+    async def _open(self, topic: Topic[Any], sender: Sender, registry: Registry) -> _Route:
+        writer = await sender.open(topic.name, partitioner=topic.partitioner, quarantines=topic.quarantines, codec=self._codec)
         return _Route(writer, await registry.encoder(topic.name, "key", topic.key),
                       await registry.encoder(topic.name, "value", topic.value))

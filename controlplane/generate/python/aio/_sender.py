@@ -7,6 +7,7 @@ import zlib
 from collections.abc import Callable
 from typing import Any
 
+import aiokafka.codec  # type: ignore[import-untyped,unused-ignore]
 from aiokafka.partitioner import murmur2  # type: ignore[import-untyped,unused-ignore]
 
 from ._errors import NotSent
@@ -16,13 +17,25 @@ from ._transport import Transport
 from ._wire import OUTCOME_RECORDS_MAX
 
 _HASHES: dict[str, Callable[[bytes], int]] = {"murmur2": lambda key: murmur2(key) & 0x7FFFFFFF, "crc32": zlib.crc32}
+_CODECS = ("none", "gzip", "snappy", "lz4", "zstd")  # by their numbers in a batch
+
+
+def codec_number(name: str | None) -> int:
+    """Raises ValueError for an unknown name, and ImportError if the codec's library is missing."""
+    if name is None or name == "none":
+        return 0
+    if name not in _CODECS:
+        raise ValueError(f"compression_type must be one of {', '.join(_CODECS)}, not {name!r}")
+    if not getattr(aiokafka.codec, f"has_{name}")():
+        raise ImportError(f"the library for {name} compression is missing; run: pip install 'aiokafka[{name}]'")
+    return _CODECS.index(name)
 
 
 class TopicWriter:
     def __init__(self, transport: Transport, name: str, timeout: float, *, partitioner: str = "murmur2",
-                 lists_outcomes: bool = True, quarantines: bool = False) -> None:
+                 lists_outcomes: bool = True, quarantines: bool = False, codec: int = 0) -> None:
         self._transport, self._name, self._timeout, self._hash = transport, name, timeout, _HASHES[partitioner]
-        self._options = {"lists_outcomes": lists_outcomes, "quarantines": quarantines}
+        self._options: dict[str, Any] = {"lists_outcomes": lists_outcomes, "quarantines": quarantines, "codec": codec}
         self._loop = asyncio.get_running_loop()
         self._keyless = random.randrange(transport.partition_counts[name])
         self.partitions: dict[int, PartitionWriter] = {}
