@@ -13,8 +13,9 @@ void api_check_action(struct api_ctx *x);
 const char *api_lacks(struct api_ctx *x, struct access_need need, struct slice name);
 const char *api_denial(struct api_ctx *x, struct access_need need, struct slice name);
 bool api_is_unchanged(struct api_ctx *x, const struct document *d);
-/* registry.c: is the call about a file that a contract imports, from a producer of its topic? */
-bool api_asks_for_import(struct api_ctx *x);
+/* registry.c: is the call about a file that a contract imports, from a producer of its topic, or
+ * about a version that a schema of the caller refers to? */
+bool api_registry_admits(struct api_ctx *x);
 /* change.c: may the caller change only what its teams own? */
 bool api_checks_owner(const struct api_ctx *x);
 /* waiting.c */

@@ -142,7 +142,7 @@ static bool may_call(struct api_ctx *x)
     struct slice subject = registry ? api_registry_subject(x) : SLICE_NULL;
     if (registry)
         record_for_preview(x, subject);
-    return api_may_call(x, subject, registry && api_asks_for_import(x));
+    return api_may_call(x, subject, registry && api_registry_admits(x));
 }
 
 static void route_call(struct api_ctx *x)

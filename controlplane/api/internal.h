@@ -192,7 +192,7 @@ struct access_question api_access_question(const struct api_ctx *x, struct acces
 /* ---- access.c ---- */
 bool api_route_is_open(const struct api_ctx *x); /* it needs no login */
 /* May the caller do what the route declares, to the resource that the path names? false: answered
- * 403. subject: that of the schema registry which it is about. is_import: api_asks_for_import. */
+ * 403. subject: that of the schema registry which it is about. is_import: api_registry_admits. */
 bool api_may_call(struct api_ctx *x, struct slice subject, bool is_import);
 /* May it write this document, which came among others? */
 bool api_may_write(struct api_ctx *x, const struct document *d);

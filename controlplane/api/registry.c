@@ -3,6 +3,7 @@
  * clients expect. */
 #include "api/internal.h"
 
+#include "access/rules.h"
 #include "api/access/record_subjects.h"
 #include "api/access/self_service.h"
 #include "api/actions.h"
@@ -52,6 +53,23 @@ static bool may_register_under(void *arg, struct slice subject)
     return api_denial(arg, (struct access_need){ACCESS_WRITE, ACCESS_SUBJECT}, subject) == NULL;
 }
 
+/* A deny to read counts too, although it does not withdraw a permission to describe. */
+static enum registry_reading reading_of_subject(void *arg, struct slice subject)
+{
+    struct access_question q =
+        api_access_question(arg, (struct access_need){ACCESS_DESCRIBE, ACCESS_SUBJECT}, subject);
+    if (sees(arg, subject) || api_type_allows(arg, &q))
+        return REGISTRY_READS;
+    bool is_denied = access_denies(&q);
+    q.need.operation = ACCESS_READ;
+    return is_denied || access_denies(&q) ? REGISTRY_READS_NONE : REGISTRY_READS_SHARED;
+}
+
+static bool caller_administers(void *arg)
+{
+    return api_is_administrator(arg);
+}
+
 static struct registry_call call_of(struct api_ctx *x)
 {
     struct registry_call call = {.operation = (enum registry_operation)x->registry_row,
@@ -62,7 +80,9 @@ static struct registry_call call_of(struct api_ctx *x)
                                  .now_ms = x->call->now_ms,
                                  .sees = api_sees_all_topics(x) ? NULL : sees,
                                  .sees_arg = x,
-                                 .may_write = may_register_under};
+                                 .may_write = may_register_under,
+                                 .reading = reading_of_subject,
+                                 .administers = caller_administers};
     for (size_t i = 0; i < REGISTRY_PARAMS_MAX && i < API_PARAMS_MAX; i++)
         if (x->param[i].p)
             call.param[i] = percent_decode(x->param[i], false, x->arena);
@@ -81,19 +101,29 @@ struct slice api_registry_subject(struct api_ctx *x)
                                                : SLICE_NULL;
 }
 
-bool api_asks_for_import(struct api_ctx *x)
+bool api_registry_admits(struct api_ctx *x)
 {
     if (x->route->handle != api_registry)
         return false;
     struct registry_call call = call_of(x);
-    return registry_is_import(x->view, &call, x->arena);
+    return registry_is_import(x->view, &call, x->arena) ||
+           registry_asks_for_shared(x->view, &call, x->arena);
 }
 
-/* A caller that was admitted only for an import never reaches the subject itself. */
+/* A caller that was admitted only for an import or a shared version never reaches the subject
+ * itself. */
 static void call_registry(struct api_ctx *x, struct registry_answer *answer)
 {
     struct registry_call call = call_of(x);
-    if (!registry_is_import(x->view, &call, x->arena)) {
+    bool is_import = registry_is_import(x->view, &call, x->arena);
+    if (call.operation == REGISTRY_find_schema &&
+        registry_asks_for_shared(x->view, &call, x->arena)) {
+        registry_find_shared(x->view, &call, x->arena, answer);
+        if (answer->status == 200 || !is_import)
+            return;
+        bytes_free(&answer->body);
+    }
+    if (!is_import) {
         registry_call(x->view, &call, x->arena, answer);
         return;
     }

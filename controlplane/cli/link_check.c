@@ -92,6 +92,7 @@ static void add_findings(struct checking *k, const char *name, const cJSON *chec
                     answer_text(finding, "detail"));
         k->fails |= must_work && strcmp(severity, "error") == 0;
     }
+    cli_tell_notices(check);
 }
 
 static int check_link(struct checking *k, struct slice json)

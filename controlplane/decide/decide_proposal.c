@@ -184,7 +184,7 @@ static void keep_retired(struct plan *p, const struct view_topic *t)
         return;
     struct subject_edit s = subject_open(p, SLICE_NULL, now->subject->name);
     struct row row = version_row(&s, now);
-    row.cell[VERSION_SINCE].i = now->version;
+    version_set_since(&row, now->version);
     facts_put_any(&p->facts, &row);
     subject_close(p, &s, s.is->versions_n);
 }

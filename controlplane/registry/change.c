@@ -23,8 +23,25 @@ void registry_change(struct registry_ctx *x, enum subject_change change, struct 
         q->options = registry_options(x, name.context, r);
         q->reference = r->reference;
         q->references_n = r->references_n;
+        q->shares_references = change == SUBJECT_REGISTER && r->references_n > 0 &&
+                               ((r->id && x->call->administers &&
+                                 x->call->administers(x->call->sees_arg)) || /* an import */
+                                registry_may_share(x, name.context, r->reference, r->references_n));
         q->metadata = r->metadata;
         q->rules = r->rules;
     }
     x->out->change = q;
+}
+
+void registry_register_again(struct registry_ctx *x, const struct view_version *known)
+{
+    const struct view_schema *s = known->schema;
+    const struct registration r = {.format = s->format,
+                                   .text = view_schema_text(s, x->arena),
+                                   .reference = (struct view_reference *)(uintptr_t)s->reference,
+                                   .references_n = s->references_n,
+                                   .metadata = s->metadata,
+                                   .rules = s->rules};
+    const struct registry_name name = {.context = s->context, .name = known->subject->name};
+    registry_change(x, SUBJECT_REGISTER, name, known->subject, &r);
 }

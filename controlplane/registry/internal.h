@@ -209,10 +209,20 @@ bool registry_adds_tags(struct registry_ctx *x, const struct view_subject *s,
 bool registry_check_metadata_tags(struct registry_ctx *x, struct registry_name name,
                                   const struct registration *r);
 
+/* ---- references.c ---- */
+bool registry_may_read(const struct registry_ctx *x, const struct view_version *v);
+/* May the caller read all versions that these references lead to? False if there are none. */
+bool registry_may_share(const struct registry_ctx *x, struct slice context,
+                        const struct view_reference *reference, size_t n);
+/* Would the caller's registration make this existing version share its references? */
+bool registry_begins_sharing(const struct registry_ctx *x, const struct view_version *known);
+
 /* ---- change.c ---- */
 /* Sets out->change to a catalogue request that the caller may complete. r and s may be NULL. */
 void registry_change(struct registry_ctx *x, enum subject_change change, struct registry_name name,
                      const struct view_subject *s, const struct registration *r);
+/* The same, to register the schema of a version in its subject again. */
+void registry_register_again(struct registry_ctx *x, const struct view_version *known);
 
 /* ---- register.c ---- */
 /* Registers a new version of a subject that has no contract, or responds with an error. */

@@ -260,15 +260,7 @@ bool registry_keep_again(struct registry_ctx *x, const struct view_version *know
                                           : NULL;
         if (writer == NULL || type_list_judge(&u.list, u.name, writer, false) == TYPE_UNKNOWN)
             continue;
-        const struct registration r = {.format = s->format,
-                                       .text = view_schema_text(s, x->arena),
-                                       .reference =
-                                           (struct view_reference *)(uintptr_t)s->reference,
-                                       .references_n = s->references_n,
-                                       .metadata = s->metadata,
-                                       .rules = s->rules};
-        const struct registry_name name = {.context = SLICE_LIT(""), .name = u.subject};
-        registry_change(x, SUBJECT_REGISTER, name, known->subject, &r);
+        registry_register_again(x, known);
         return true;
     }
     return false;

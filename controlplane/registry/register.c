@@ -40,6 +40,32 @@ void registry_find_schema(struct registry_ctx *x)
         registry_fail(x, SCHEMA_UNKNOWN, "Schema not found");
 }
 
+/* The response does not tell whether the subject has the schema in a version that is not shared. */
+void registry_find_shared(const struct view *v, const struct registry_call *call, struct arena *a,
+                          struct registry_answer *out)
+{
+    struct registry_ctx x = {.view = v, .call = call, .arena = a, .out = out};
+    struct registry_name name;
+    struct registration r;
+    struct schema *compiled = NULL;
+    *out = (struct registry_answer){0};
+    const struct view_subject *s = registry_find_subject(&x, &name, true);
+    if (s == NULL || !registry_read(&x, name.context, &r) ||
+        !registry_compile(&x, name.context, &r, &compiled))
+        return;
+    const struct registry_search search = {
+        .schema = &r, .compiled = compiled, .deleted = registry_flag(&x, "deleted")};
+    const struct view_version *found = registry_known(&x, s, &search);
+    schema_unref(compiled);
+    if (found != NULL && registry_may_read(&x, found))
+        registry_put_version(&x, found->subject, found);
+    else
+        registry_fail(&x, SUBJECT_DENIED,
+                      "Of the subject %.*s, you may read only the versions that your topics' "
+                      "schemas refer to, and none of them has this schema",
+                      SLICE_FMT(registry_name_text(name.context, name.name, a)));
+}
+
 /* ---- Compatibility ---- */
 
 static void answer_compatible(struct registry_ctx *x, struct registry_name name,
@@ -263,6 +289,19 @@ static bool returns_to(struct registry_ctx *x, struct registry_name name,
            view_topic_takes(x->view, t, is_key, v->schema, &unused) == VIEW_RETIRED;
 }
 
+/* A version that does not share its references begins to, if this registrant may read them. */
+static void answer_known(struct registry_ctx *x, const struct view_version *known)
+{
+    registry_put_version(x, known->subject, known);
+    if (!registry_begins_sharing(x, known))
+        return;
+    x->out->done = arena_copy(x->arena, bytes_slice(&x->out->body));
+    bytes_free(&x->out->body);
+    x->out->status = 0;
+    registry_register_again(x, known);
+    x->out->change->version = known->version;
+}
+
 void registry_add_version(struct registry_ctx *x)
 {
     struct registry_name name;
@@ -297,7 +336,7 @@ void registry_add_version(struct registry_ctx *x)
     if (same && returns_to(x, name, same))
         propose(x, name, s, &r, newer);
     else if (same && !registry_keep_again(x, same))
-        registry_put_version(x, same->subject, same);
+        answer_known(x, same);
     else if (!same && registry_is_valid(x, name, s, &r) && !registry_add_type(x, name, &r, newer))
         add_new(x, name, s, &r, newer);
     schema_unref(newer);

@@ -21,6 +21,13 @@ enum registry_operation {
 #define REGISTRY_OTHER_CONTENT_TYPE "application/vnd.schemaregistry+json"
 enum { REGISTRY_PARAMS_MAX = 2 };
 
+/* Which versions of a subject the caller may read. */
+enum registry_reading {
+    REGISTRY_READS,        /* all */
+    REGISTRY_READS_SHARED, /* those that another version shares with it (references.c) */
+    REGISTRY_READS_NONE,   /* a Grant denies it */
+};
+
 struct registry_call {
     enum registry_operation operation;
     struct slice context;                    /* from /contexts/{context}; NULL: none */
@@ -35,6 +42,8 @@ struct registry_call {
     /* Do the caller's own permissions allow registering under this subject? NULL: they allow all.
      */
     bool (*may_write)(void *sees_arg, struct slice subject);
+    enum registry_reading (*reading)(void *sees_arg, struct slice subject); /* NULL: it reads all */
+    bool (*administers)(void *sees_arg); /* is the caller an administrator? NULL: no */
 };
 
 struct registry_answer {
@@ -71,6 +80,14 @@ void registry_result(const struct view *v, const struct request_subject *change,
 bool registry_is_import(const struct view *v, const struct registry_call *call, struct arena *a);
 /* Responds to such a call from the contracts' files. It never asks for a change. */
 void registry_call_import(const struct view *v, const struct registry_call *call, struct arena *a,
+                          struct registry_answer *out);
+
+/* Does the call ask for a version that the caller may read only because another refers to it? For
+ * a lookup: does the subject have such a version? registry_find_shared must then respond. */
+bool registry_asks_for_shared(const struct view *v, const struct registry_call *call,
+                              struct arena *a);
+/* Looks a schema up among those versions. It never asks for a change. */
+void registry_find_shared(const struct view *v, const struct registry_call *call, struct arena *a,
                           struct registry_answer *out);
 
 /* Does the path belong to the registry, so that errors must use its format? */

@@ -9,9 +9,7 @@
 
 #define BIT(operation) (UINT32_C(1) << (operation))
 
-/* Returns the topic of a registry subject. ":context:shop.orders-value" belongs to shop.orders,
- * and so does "shop.orders-value/money.proto", a file of its contract. */
-static struct slice topic_of_subject(struct slice name)
+struct slice access_topic_of_subject(struct slice name)
 {
     if (name.n > 1 && name.p[0] == ':') {
         const uint8_t *end = memchr(name.p + 1, ':', name.n - 1);
@@ -37,7 +35,7 @@ static struct access_question settled(const struct access_question *q)
     struct access_question out = *q;
     if (q->need.resource == ACCESS_SUBJECT) {
         out.need.resource = ACCESS_TOPIC;
-        out.name = q->name.p ? topic_of_subject(q->name) : SLICE_NULL;
+        out.name = q->name.p ? access_topic_of_subject(q->name) : SLICE_NULL;
         if (!out.name.n &&
             (q->need.operation == ACCESS_ALTER || q->need.operation == ACCESS_DELETE))
             out.need = (struct access_need){ACCESS_ALTER, ACCESS_POLICY};

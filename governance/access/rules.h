@@ -75,6 +75,10 @@ struct slice access_login_team(const struct access_rules *r, struct slice princi
 /* Are all these topic names or prefixes within a named token's bounds? */
 bool access_bounds_cover(const struct access_bounds *b, const struct name_list *topics);
 
+/* Returns the topic of a registry subject. ":context:shop.orders-value" belongs to shop.orders,
+ * and so does "shop.orders-value/money.proto", a file of its contract. */
+struct slice access_topic_of_subject(struct slice name);
+
 /* The resource type that controls access to this kind of document. */
 enum access_resource access_resource_of(enum document_kind kind);
 

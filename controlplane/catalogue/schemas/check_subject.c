@@ -28,7 +28,7 @@ static void check_subject(const struct view *v, const struct leaf_subject *s,
         ASSERT(x->version == y->version && x->deleted == y->deleted && x->since == y->since);
         ASSERT(x->version <= s->last && x->since <= x->version && x->subject == &s->v);
         ASSERT(i == 0 || s->v.version[i - 1].version < x->version);
-        ASSERT(x->schema->id == y->schema->id);
+        ASSERT(x->schema->id == y->schema->id && x->shares_references == y->shares_references);
         ASSERT(view_schema_by_id(v, s->v.context, x->schema->id) != NULL);
         living += !x->deleted;
     }

@@ -78,6 +78,8 @@ static void put_subject(struct json_writer *w, const struct view *view,
             json_member_int(w, "since", v->since);
         if (v->deleted)
             json_member_bool(w, "deleted", true);
+        if (v->shares_references)
+            json_member_bool(w, "shares_references", true);
         json_member_int(w, "time_ms", v->time_ms);
         if (view_allows(view, FEATURE_LEGACY_END))
             json_member_bool(w, "legacy", view_version_is_legacy(view, v));

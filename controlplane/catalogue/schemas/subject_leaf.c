@@ -141,8 +141,11 @@ static size_t read_versions(sqlite3_stmt *st, bool *more, struct slice key, stru
         rows_column_row(st, TABLE_VERSION, &r);
         if (!slice_eq(r.cell[VERSION_SUBJECT].b, key))
             break;
+        int64_t since = r.cell[VERSION_SINCE].i;
         const struct view_version v = {.version = (int32_t)r.cell[VERSION_NUMBER].i,
-                                       .since = (int32_t)r.cell[VERSION_SINCE].i,
+                                       .since = (int32_t)(since & ~VERSION_SHARES_REFERENCES),
+                                       .shares_references =
+                                           (since & VERSION_SHARES_REFERENCES) != 0,
                                        .deleted = r.cell[VERSION_DELETED].i != 0,
                                        .time_ms = r.cell[VERSION_TIME].i};
         int32_t id = (int32_t)r.cell[VERSION_SCHEMA].i;

@@ -32,6 +32,9 @@ struct view_version {
     int32_t version; /* from 1; not reused while the subject has others */
     int32_t since;   /* contracts: the oldest version it can read; else 0 */
     bool deleted;    /* soft-deleted: found by ID or with deleted=true */
+    /* Its registrant could read all that it refers to, directly or not, or a Link has copied it.
+     * This belongs to the version, because anyone can register another subject's schema. */
+    bool shares_references;
     int64_t time_ms; /* when it was registered */
     const struct view_schema *schema;
     const struct view_subject *subject;
@@ -214,7 +217,8 @@ struct request_subject {
     uint64_t options;  /* schema_custom_options of text */
     const struct view_reference *reference;
     size_t references_n;
-    uint8_t guid[16]; /* REGISTER in mode IMPORT: the GUID; zeros: generate */
+    bool shares_references; /* REGISTER: as in view_version; also for an existing version */
+    uint8_t guid[16];       /* REGISTER in mode IMPORT: the GUID; zeros: generate */
     struct slice metadata, rules, client;
     int32_t level;
     struct slice config;

@@ -124,10 +124,14 @@ static void follow_deletions(struct subject_follow *f, bool is_complete)
         const uint8_t *identity = ((const struct leaf_schema *)local->schema)->identity;
         bool deleted =
             !source || source->is_deleted || (local->deleted && has_local_twin(f, identity));
-        if (!is_complete || deleted == local->deleted)
-            continue;
         struct row r = version_row(&f->edit, local);
-        r.cell[VERSION_DELETED].i = deleted;
+        /* An earlier release may have copied it. */
+        bool begins_sharing = source && local->schema->references_n > 0 &&
+                              !local->shares_references && version_share_references(f->p, &r);
+        if (is_complete && deleted != local->deleted)
+            r.cell[VERSION_DELETED].i = deleted;
+        else if (!begins_sharing)
+            continue;
         facts_put_any(&f->p->facts, &r);
         f->has_changed = true;
     }
@@ -174,14 +178,18 @@ static bool put_source_schema(struct subject_follow *f, int32_t id, const struct
 }
 
 /* Returns the identity of the version's schema, or NULL after rejecting the plan. */
-static const uint8_t *provide_schema(struct subject_follow *f, const struct listed_version *v)
+static const uint8_t *provide_schema(struct subject_follow *f, const struct listed_version *v,
+                                     bool *has_references)
 {
     struct plan *p = f->p;
     const struct leaf_schema *known = schema_leaf(p->v, f->context, v->id);
-    if (v->schema == JSON_NONE && known && known->text.n > 0)
+    if (v->schema == JSON_NONE && known && known->text.n > 0) {
+        *has_references = known->v.references_n > 0;
         return known->identity;
+    }
     struct source_schema *s = arena_alloc(&p->arena, sizeof *s);
     const char *why = source_schema_read(f->doc, v->schema, f->context, &p->arena, s);
+    *has_references = !why && s->references_n > 0;
     enum schema_presence presence = view_schema_presence(p->v, f->context, v->id, s->identity);
     struct slice mark = slice_str(arena_printf(&p->arena, "~schema/%d", v->id));
     if (why)
@@ -213,7 +221,8 @@ static bool add_source_version(struct subject_follow *f, const struct listed_ver
                     CATALOGUE_SUBJECT_VERSIONS_MAX);
         return false;
     }
-    const uint8_t *identity = provide_schema(f, v);
+    bool has_references = false;
+    const uint8_t *identity = provide_schema(f, v, &has_references);
     if (!identity)
         return false;
     struct row r = row_new(TABLE_VERSION);
@@ -222,6 +231,8 @@ static bool add_source_version(struct subject_follow *f, const struct listed_ver
     r.cell[VERSION_SCHEMA].i = v->id;
     r.cell[VERSION_DELETED].i = v->is_deleted || has_local_twin(f, identity);
     r.cell[VERSION_TIME].i = p->r->now_ms;
+    if (has_references)
+        (void)version_share_references(p, &r);
     facts_put(&p->facts, &r, 0);
     *last = number > *last ? number : *last;
     bytes_add_str(&f->owned, ownership_item(f, (int32_t)number, v->id));

@@ -246,6 +246,8 @@ static bool read_version(struct import *im, uint32_t of, const struct subject_ed
     im->failed |= r->cell[VERSION_NUMBER].i < 1 || r->cell[VERSION_SINCE].i < 0 ||
                   r->cell[VERSION_NUMBER].i > s->row.cell[SUBJECT_LAST].i ||
                   r->cell[VERSION_SINCE].i > r->cell[VERSION_NUMBER].i;
+    if (json_type(im->doc, json_get(im->doc, of, "shares_references")) == JSON_TRUE)
+        (void)version_share_references(im->p, r);
     return read_schema(im, of, context, &v->schema);
 }
 

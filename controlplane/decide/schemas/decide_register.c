@@ -209,6 +209,15 @@ static bool pick_version(struct plan *p, const struct request_subject *r, struct
     return true;
 }
 
+static void share_known(struct plan *p, struct subject_edit *s, const struct view_version *v)
+{
+    struct row row = version_row(s, v);
+    if (v->shares_references || !version_share_references(p, &row))
+        return;
+    facts_put_any(&p->facts, &row);
+    subject_close(p, s, s->is->versions_n);
+}
+
 void subject_register(struct plan *p)
 {
     struct request_subject *r = p->r->subject;
@@ -219,6 +228,8 @@ void subject_register(struct plan *p)
     subject_prepare(r);
     const struct view_version *same = same_version(p, s.is, r);
     if (same) {
+        if (r->shares_references)
+            share_known(p, &s, same);
         record_types_register(p, same->schema->id, false);
         answer(p, same->schema->id, same->version, same->schema->guid);
         return;
@@ -238,6 +249,8 @@ void subject_register(struct plan *p)
     row.cell[VERSION_NUMBER].i = version;
     row.cell[VERSION_SCHEMA].i = id;
     row.cell[VERSION_TIME].i = p->r->now_ms;
+    if (r->shares_references)
+        (void)version_share_references(p, &row);
     facts_put(&p->facts, &row, 0);
     subject_close(p, &s, 1);
     record_types_register(p, id, true);

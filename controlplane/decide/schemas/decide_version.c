@@ -382,13 +382,13 @@ static bool take_over(struct plan *p, struct subject_edit *s, const struct contr
             break;
         *since = v->version;
         struct row row = version_row(s, v);
-        row.cell[VERSION_SINCE].i = v->version;
+        version_set_since(&row, v->version);
         if (v != latest || !is_there)
             facts_put_any(&p->facts, &row);
     }
     if (is_there) {
         struct row row = version_row(s, latest);
-        row.cell[VERSION_SINCE].i = *since;
+        version_set_since(&row, *since);
         facts_put_any(&p->facts, &row);
     }
     return is_there;

@@ -27,7 +27,7 @@ static struct keeper keeper_open(struct plan *p, struct slice topic)
 }
 
 /* An adopted schema is marked by a `since` other than 0. */
-static void keeper_add(struct keeper *k, int32_t id, bool is_adopted)
+static void keeper_add(struct keeper *k, int32_t id, bool is_adopted, bool shares_references)
 {
     struct slice key = slice_of(&id, sizeof id);
     if (view_kept_type(k->p->v, k->topic, id) != NULL || map_get(&k->added, key) != NULL)
@@ -42,6 +42,8 @@ static void keeper_add(struct keeper *k, int32_t id, bool is_adopted)
     row.cell[VERSION_SCHEMA].i = id;
     row.cell[VERSION_SINCE].i = is_adopted ? version : 0;
     row.cell[VERSION_TIME].i = k->p->r->now_ms;
+    if (shares_references)
+        (void)version_share_references(k->p, &row);
     facts_put(&k->p->facts, &row, 0);
     (void)map_put(&k->added, key, k);
     k->versions_n++;
@@ -97,7 +99,7 @@ static void keep_subject(struct keeper *k, const struct type_list *l, struct sli
             is_undecided(k, v->schema->id, name) ? type_list_compile(l, v->schema) : NULL;
         if (writer != NULL && schema_writes_type(writer, name) &&
             (is_first || type_list_judge(l, name, writer, false) != TYPE_UNKNOWN))
-            keeper_add(k, v->schema->id, i < older_n && !v->deleted);
+            keeper_add(k, v->schema->id, i < older_n && !v->deleted, v->shares_references);
     }
 }
 
@@ -180,7 +182,7 @@ static void offer_to_users(struct registered_type *x, struct slice subject)
             continue;
         if (type_list_judge(&u.list, u.name, writer, false) != TYPE_UNKNOWN) {
             struct keeper k = keeper_open(x->p, topic);
-            keeper_add(&k, x->id, false);
+            keeper_add(&k, x->id, false, x->p->r->subject->shares_references);
             keeper_close(&k);
             (void)map_put(&x->settled, topic, x);
         } else if (u.topic->governed && x->lacking_n < PROPOSED_TOPICS_MAX) {

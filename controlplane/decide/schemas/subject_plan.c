@@ -46,10 +46,24 @@ struct row version_row(const struct subject_edit *s, const struct view_version *
     r.cell[VERSION_SUBJECT].b = s->row.cell[SUBJECT_KEY].b;
     r.cell[VERSION_NUMBER].i = v->version;
     r.cell[VERSION_SCHEMA].i = v->schema->id;
-    r.cell[VERSION_SINCE].i = v->since;
+    r.cell[VERSION_SINCE].i = v->since | (v->shares_references ? VERSION_SHARES_REFERENCES : 0);
     r.cell[VERSION_DELETED].i = v->deleted;
     r.cell[VERSION_TIME].i = v->time_ms;
     return r;
+}
+
+void version_set_since(struct row *version, int32_t since)
+{
+    int64_t *cell = &version->cell[VERSION_SINCE].i;
+    *cell = (*cell & VERSION_SHARES_REFERENCES) | since;
+}
+
+bool version_share_references(const struct plan *p, struct row *version)
+{
+    if (!view_allows(p->v, FEATURE_SHARED_REFERENCES))
+        return false;
+    version->cell[VERSION_SINCE].i |= VERSION_SHARES_REFERENCES;
+    return true;
 }
 
 bool schema_let_go(struct plan *p, const struct view_schema *s, const struct view_subject *of,

@@ -48,6 +48,7 @@ static void respond(struct inspection *x)
         inspect_write_histories(x, &w);
     else
         json_member_known(&w, "topics", x->topics_n);
+    inspect_write_subjects(x, &w);
     json_name(&w, "findings");
     findings_write(&x->findings, &w);
     json_end_object(&w);

@@ -82,6 +82,10 @@ void inspect_read_registry(struct inspection *x);
 void inspect_read_quotas(struct inspection *x);
 void inspect_followed_acls(struct inspection *x, const struct wire_describe_acls_response *r);
 
+/* inspect_subjects.c */
+void inspect_write_subjects(struct inspection *x,
+                            struct json_writer *w); /* a member of LinkCheck */
+
 /* inspect_acls.c */
 void inspect_ask_acls(struct inspection *x);
 void inspect_read_acls(struct inspection *x);
