@@ -169,3 +169,16 @@ struct slice taking_avro(struct taking *t, const struct taking_schema *schema, s
     bytes_free(&whole);
     return found;
 }
+
+struct slice taking_avro_named(struct taking *t, struct slice name)
+{
+    const struct avro_source source = {.find = find_type, .arg = t};
+    struct bytes whole = {0};
+    struct slice text;
+    if (!find_type(t, name, &text))
+        return SLICE_NULL;
+    if (avro_bundle(text, &source, &whole))
+        text = arena_copy(&t->out->arena, bytes_slice(&whole));
+    bytes_free(&whole);
+    return text;
+}

@@ -222,17 +222,11 @@ static void put_schema(struct bundle *b, struct part of, bool is_choice, struct 
     copy_until(&c, end_of(b->t->doc, of.node));
 }
 
-static struct slice last_word(struct slice text)
-{
-    const uint8_t *slash = text.n > 0 ? memrchr(text.p, '/', text.n) : NULL;
-    return slash ? slice_of(slash + 1, (size_t)(slice_end(text) - slash) - 1) : text;
-}
-
 /* Writes the discriminator values that select the branch: those in the mapping, or else the
  * branch's name. */
 static void put_selectors(struct taking *t, uint32_t mapping, uint32_t branch, struct bytes *out)
 {
-    struct slice name = last_word(taking_text(t, branch, "$ref"));
+    struct slice name = taking_after(taking_text(t, branch, "$ref"), '/');
     struct json_writer w;
     bool mapped = false;
     json_writer_init(&w, out);
@@ -241,7 +235,7 @@ static void put_selectors(struct taking *t, uint32_t mapping, uint32_t branch, s
     for (uint32_t i = json_first(t->doc, mapping); i != JSON_NONE;
          i = json_sibling(t->doc, mapping, i + 1)) {
         if (json_type(t->doc, i + 1) != JSON_STRING ||
-            !slice_eq(last_word(json_string(t->doc, i + 1, &t->out->arena)), name))
+            !slice_eq(taking_after(json_string(t->doc, i + 1, &t->out->arena), '/'), name))
             continue;
         json_put_string(&w, json_string(t->doc, i, &t->out->arena));
         mapped = true;
@@ -549,7 +543,7 @@ static void put_whole(struct bundle *b, struct slice own, struct bytes *out)
     bytes_free(&parts);
 }
 
-struct slice taking_json(struct taking *t, const struct taking_schema *schema, size_t n, bool own)
+struct slice taking_json(struct taking *t, struct taking_schema *schema, size_t n, bool own)
 {
     struct bundle b = {
         .t = t, .root = n == 1 ? schema->node : JSON_NONE, .own = own, .container = "definitions"};
@@ -565,11 +559,14 @@ struct slice taking_json(struct taking *t, const struct taking_schema *schema, s
     for (size_t i = 0; i < n; i++) {
         const struct part part = {.node = schema[i].node,
                                   .openapi = taking_has(schema[i].format, "openapi")};
-        if (n == 1)
+        if (n == 1) {
             put_schema(&b, part, false, &root);
-        else
-            bytes_printf(&root, "%s{\"$ref\":\"#/%s/%s\"}%s", i == 0 ? "{\"anyOf\":[" : ",",
-                         b.container, part_of(&b, part), i + 1 == n ? "]}" : "");
+            break;
+        }
+        const char *place = arena_printf(&t->out->arena, "#/%s/%s", b.container, part_of(&b, part));
+        schema[i].place = slice_str(place);
+        bytes_printf(&root, "%s{\"$ref\":\"%s\"}%s", i == 0 ? "{\"anyOf\":[" : ",", place,
+                     i + 1 == n ? "]}" : "");
     }
     put_whole(&b, bytes_slice(&root), &text);
     struct slice found = arena_copy(&t->out->arena, bytes_slice(&text));

@@ -1,11 +1,14 @@
-/* Exports a topic's contract as a channel with one message. */
+/* Exports a topic's contract as a channel. */
 #include "asyncapi/internal.h"
 
 #include "base/codec.h"
 #include "base/json.h"
 #include "base/json_read.h"
+#include "base/json_value.h"
 #include "base/json_write.h"
 #include "policy/rule_json.h"
+
+#define SHARED_SCHEMA "x-writ-schema"
 
 struct channel {
     const struct view *view;
@@ -14,7 +17,9 @@ struct channel {
     const struct contract *contract;
     struct json_writer *w;
     struct arena arena;
-    bool schema_exact; /* the schema can be recovered from the payload */
+    struct asyncapi_listed listed;
+    const struct asyncapi_message *message; /* the one that is being written */
+    bool schema_exact;                      /* the schema can be recovered from the payload */
     bool examples_exact;
 };
 
@@ -49,6 +54,52 @@ static const char *content_type(enum schema_format f)
     return types[f];
 }
 
+static bool has_several(const struct channel *c)
+{
+    return c->listed.n > 1;
+}
+
+/* Several JSON messages share definitions, so their payloads refer into the whole schema. */
+static void put_shared_schema(struct channel *c)
+{
+    const struct contract *k = c->contract;
+    struct bytes text = {0};
+    if (!has_several(c) || k->value.format == SCHEMA_AVRO || c->message->file.n)
+        return;
+    json_name(c->w, SHARED_SCHEMA);
+    if (k->value.format == SCHEMA_PROTOBUF) {
+        json_put_string(c->w, k->value.schema_text);
+        return;
+    }
+    const char *place =
+        arena_printf(&c->arena, "/channels/%.*s/" SHARED_SCHEMA, SLICE_FMT(k->name));
+    (void)asyncapi_embed(k->value.schema_text, slice_str(place), &text);
+    json_put_raw(c->w, bytes_slice(&text));
+    bytes_free(&text);
+}
+
+static void put_part_of_schema(struct channel *c)
+{
+    const struct contract *k = c->contract;
+    struct slice place = c->message->place;
+    c->schema_exact = false;
+    if (k->value.format == SCHEMA_AVRO) {
+        asyncapi_put_avro_record(c->w, k->value.schema_text, place);
+        return;
+    }
+    if (c->message->file.n) {
+        json_put_string(c->w, c->message->file);
+        return;
+    }
+    if (!slice_take(&place, "#"))
+        place = SLICE_LIT("");
+    json_begin_object(c->w);
+    json_member_cstr(c->w, "$ref",
+                     arena_printf(&c->arena, "#/channels/%.*s/" SHARED_SCHEMA "%.*s",
+                                  SLICE_FMT(k->name), SLICE_FMT(place)));
+    json_end_object(c->w);
+}
+
 static void put_payload(struct channel *c)
 {
     const struct contract *k = c->contract;
@@ -60,12 +111,14 @@ static void put_payload(struct channel *c)
     json_begin_object(c->w);
     json_member_cstr(c->w, "schemaFormat", format);
     json_name(c->w, "schema");
-    if (k->value.format == SCHEMA_PROTOBUF) {
+    if (has_several(c)) {
+        put_part_of_schema(c);
+    } else if (k->value.format == SCHEMA_PROTOBUF) {
         json_put_string(c->w, k->value.schema_text);
     } else {
         struct bytes text = {0};
         const char *place = arena_printf(&c->arena, "/channels/%.*s/messages/%.*s/payload/schema",
-                                         SLICE_FMT(k->name), SLICE_FMT(k->name));
+                                         SLICE_FMT(k->name), SLICE_FMT(c->message->key));
         c->schema_exact = asyncapi_embed(k->value.schema_text, slice_str(place), &text);
         json_put_raw(c->w, bytes_slice(&text));
         bytes_free(&text);
@@ -73,8 +126,24 @@ static void put_payload(struct channel *c)
     json_end_object(c->w);
 }
 
-static void put_header(struct json_writer *w, struct slice name, const char *description)
+static void put_constant_headers(struct channel *c)
 {
+    const struct json_doc *doc = &c->listed.doc;
+    uint32_t all = c->message->headers;
+    for (uint32_t i = json_first(doc, all); i != JSON_NONE; i = json_sibling(doc, all, i + 1)) {
+        json_name_slice(c->w, json_string(doc, i, &c->arena));
+        json_begin_object(c->w);
+        json_member_cstr(c->w, "type", "string");
+        json_member_string(c->w, "const", json_string_or_null(doc, i + 1, &c->arena));
+        json_end_object(c->w);
+    }
+}
+
+static void put_header(struct channel *c, struct slice name, const char *description)
+{
+    struct json_writer *w = c->w;
+    if (json_get_slice(&c->listed.doc, c->message->headers, name) != JSON_NONE)
+        return;
     json_name_slice(w, name);
     json_begin_object(w);
     json_member_cstr(w, "type", "string");
@@ -84,7 +153,7 @@ static void put_header(struct json_writer *w, struct slice name, const char *des
 }
 
 /* Not in `required`, or import would add them to headers.required. */
-static void put_cloudevent_id(struct json_writer *w, const struct contract *k)
+static void put_cloudevent_id(struct channel *c, const struct contract *k)
 {
     static const char *const names[] = {"ce_source", "ce_id"};
     for (size_t n = 0; n < sizeof names / sizeof *names; n++) {
@@ -92,7 +161,7 @@ static void put_cloudevent_id(struct json_writer *w, const struct contract *k)
         while (i < k->headers_required.n && !slice_eq_str(k->headers_required.item[i], names[n]))
             i++;
         if (i == k->headers_required.n)
-            put_header(w, slice_str(names[n]),
+            put_header(c, slice_str(names[n]),
                        "Required: an event is stored once for each source and id");
     }
 }
@@ -104,7 +173,7 @@ static void put_headers(struct channel *c)
     bool id = k->once.id == ONCE_HEADER, listed = false;
     bool attached = id && slice_eq_str(k->once.header, ATTACHMENT_HEADER);
     if (!k->headers_required.n && !k->signing.required && !id && k->once.id != ONCE_CLOUDEVENT &&
-        !attachments_are_allowed(k))
+        !attachments_are_allowed(k) && c->message->headers == JSON_NONE)
         return;
     for (size_t i = 0; i < k->headers_required.n; i++) {
         listed |= slice_eq(k->headers_required.item[i], k->once.header);
@@ -122,19 +191,20 @@ static void put_headers(struct channel *c)
     json_end_array(w);
     json_name(w, "properties");
     json_begin_object(w);
+    put_constant_headers(c);
     for (size_t i = 0; i < k->headers_required.n; i++)
-        put_header(w, k->headers_required.item[i], NULL);
+        put_header(c, k->headers_required.item[i], NULL);
     if (id && !listed) /* not in `required`, or import would add it to headers.required */
-        put_header(w, k->once.header,
+        put_header(c, k->once.header,
                    "The record's id (required): a record is stored once, however often it is sent");
     if (k->once.id == ONCE_CLOUDEVENT)
-        put_cloudevent_id(w, k);
+        put_cloudevent_id(c, k);
     if (attachments_are_allowed(k) && !attached)
-        put_header(w, SLICE_LIT(ATTACHMENT_HEADER),
+        put_header(c, SLICE_LIT(ATTACHMENT_HEADER),
                    "The record's attachments, separated by commas: sha256:DIGEST for an object at "
                    "/v1/topics/{topic}/objects/{digest}, or URL#sha256=DIGEST");
     if (k->signing.required)
-        put_header(w, SLICE_LIT(ASYNCAPI_SIGNATURE),
+        put_header(c, SLICE_LIT(ASYNCAPI_SIGNATURE),
                    "The record's signature: a detached JWS with an Ed25519 key");
     json_end_object(w);
     json_end_object(w);
@@ -144,7 +214,7 @@ static void put_examples(struct channel *c)
 {
     const struct name_list *examples = &c->contract->value.examples;
     size_t n = 0;
-    c->examples_exact = true;
+    c->examples_exact = !has_several(c);     /* an example does not say which message it is */
     for (size_t i = 0; i < examples->n; i++) /* a reader would follow a "$ref" */
         c->examples_exact &= !asyncapi_has_reference(examples->item[i]);
     if (!examples->n || !c->examples_exact)
@@ -178,7 +248,7 @@ static void put_key(struct channel *c)
         struct bytes text = {0};
         const char *place =
             arena_printf(&c->arena, "/channels/%.*s/messages/%.*s/bindings/kafka/key",
-                         SLICE_FMT(k->name), SLICE_FMT(k->name));
+                         SLICE_FMT(k->name), SLICE_FMT(c->message->key));
         (void)asyncapi_embed(schema, slice_str(place), &text); /* x-writ keeps the original */
         json_name(c->w, "key");
         json_put_raw(c->w, bytes_slice(&text));
@@ -199,7 +269,10 @@ static void put_message_binding(struct channel *c)
         json_member_cstr(c->w, "schemaIdLocation", payload ? "payload" : "header");
         if (payload)
             json_member_cstr(c->w, "schemaIdPayloadEncoding", "confluent");
-        json_member_cstr(c->w, "schemaLookupStrategy", "TopicNameStrategy");
+        json_member_cstr(c->w, "schemaLookupStrategy",
+                         has_several(c) && c->contract->value.subjects == SUBJECTS_RECORD
+                             ? "TopicRecordNameStrategy"
+                             : "TopicNameStrategy");
     }
     json_member_cstr(c->w, "bindingVersion", "0.5.0");
     json_end_object(c->w);
@@ -210,20 +283,29 @@ static void put_message(struct channel *c)
 {
     const struct contract *k = c->contract;
     struct json_writer *w = c->w;
-    json_name(w, "messages");
+    struct slice name = has_several(c) ? c->message->name : k->type;
+    json_name_slice(w, c->message->key);
     json_begin_object(w);
-    json_name_slice(w, k->name);
-    json_begin_object(w);
-    if (k->type.n) {
-        json_member_string(w, "name", k->type);
-    }
+    if (name.n)
+        json_member_string(w, "name", name);
     json_member_cstr(w, "contentType", content_type(k->value.format));
     put_payload(c);
     put_headers(c);
     put_examples(c);
     put_message_binding(c);
     json_end_object(w);
-    json_end_object(w);
+}
+
+static void put_messages(struct channel *c)
+{
+    json_name(c->w, "messages");
+    json_begin_object(c->w);
+    for (size_t i = 0; i < c->listed.n; i++) {
+        c->message = &c->listed.message[i];
+        put_message(c);
+    }
+    json_end_object(c->w);
+    put_shared_schema(c);
 }
 
 static void put_tag(struct channel *c, struct slice name, struct slice value, struct slice about)
@@ -284,8 +366,8 @@ static void put_bindings(struct channel *c)
 
 static bool is_elsewhere(struct slice name)
 {
-    static const char *const names[] = {"kind",    "name",       "description", "type",
-                                        "headers", "partitions", "replicas",    "retention"};
+    static const char *const names[] = {"kind",       "name",     "description", "headers",
+                                        "partitions", "replicas", "retention"};
     for (size_t i = 0; i < sizeof names / sizeof names[0]; i++)
         if (slice_eq_str(name, names[i]))
             return true;
@@ -351,6 +433,8 @@ static void put_rest(struct channel *c)
         k->value.schema_text = SLICE_NULL;
     if (c->examples_exact)
         k->value.examples.n = 0;
+    if (!has_several(c))
+        k->type = SLICE_NULL;           /* it is the message's name */
     k->defaults = (struct defaults){0}; /* they concern only this cluster */
     document_write(&rest, &text);
     json_name(c->w, "x-writ");
@@ -395,12 +479,14 @@ void asyncapi_put_channel(struct json_writer *w, const struct view *v, const str
     if (c.contract->description.n) {
         json_member_string(w, "description", c.contract->description);
     }
-    put_message(&c);
+    asyncapi_list_messages(c.contract, &c.arena, &c.listed);
+    put_messages(&c);
     put_tags(&c);
     asyncapi_put_deprecation(w, c.contract, deprecations);
     put_bindings(&c);
     put_rest(&c);
     put_inherited_rules(&c);
     json_end_object(w);
+    json_free(&c.listed.doc);
     arena_free(&c.arena);
 }

@@ -93,6 +93,45 @@ static struct required required_by(struct taking *t, const struct taking_message
     return r;
 }
 
+/* Headers are text, so a number or a boolean is kept as it is written. */
+static void put_constants(struct taking *t, uint32_t source, struct map *seen,
+                          struct json_writer *w)
+{
+    uint32_t all = json_get(t->doc, source, "properties");
+    all = json_type(t->doc, all) == JSON_OBJECT ? all : JSON_NONE;
+    for (uint32_t i = json_first(t->doc, all); i != JSON_NONE;
+         i = json_sibling(t->doc, all, i + 1)) {
+        struct slice name = json_string(t->doc, i, &t->out->arena);
+        uint32_t value = taking_constant(t, i + 1);
+        enum json_type type = json_type(t->doc, value);
+        if (type == JSON_NULL || type == JSON_ARRAY || type == JSON_OBJECT ||
+            map_put(seen, name, t) != NULL)
+            continue;
+        json_name_slice(w, name);
+        json_put_string(w, type == JSON_STRING ? taking_word(t, value) : json_raw(t->doc, value));
+    }
+}
+
+struct slice taking_header_constants(struct taking *t, const struct taking_message *message)
+{
+    struct bytes text = {0};
+    struct map seen = {0};
+    struct json_writer w;
+    json_writer_init(&w, &text);
+    json_begin_object(&w);
+    for (size_t layer = 0; layer < message->n; layer++) {
+        struct sources s = {.n = 0};
+        gather(t, json_get(t->doc, message->layer[layer], "headers"), &s);
+        for (size_t k = 0; k < s.n; k++)
+            put_constants(t, s.node[k], &seen, &w);
+    }
+    json_end_object(&w);
+    struct slice found = arena_copy(&t->out->arena, bytes_slice(&text));
+    map_free(&seen);
+    bytes_free(&text);
+    return found;
+}
+
 bool taking_is_plain(struct taking *t, uint32_t schema)
 {
     static const char *const known[] = {"description", "title", "examples", "example"};

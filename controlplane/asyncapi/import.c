@@ -4,6 +4,7 @@
 #include "base/json_value.h"
 #include "base/mem.h"
 #include "base/uri.h"
+#include "policy/edition.h"
 
 #include <stdarg.h>
 #include <stdio.h>
@@ -91,6 +92,61 @@ uint32_t taking_follow(struct taking *t, uint32_t node)
     }
     taking_note(t, node, true, "circular references");
     return JSON_NONE;
+}
+
+uint32_t taking_peek(struct taking *t, uint32_t node)
+{
+    for (int i = 0; i < REFERENCES_MAX; i++) {
+        if (!taking_text(t, node, "$ref").p)
+            return node;
+        node = taking_target(t, node);
+    }
+    return JSON_NONE;
+}
+
+uint32_t taking_member(struct taking *t, const struct taking_message *m, const char *const *path)
+{
+    uint32_t node = JSON_NONE;
+    for (size_t i = 0; i < m->n && node == JSON_NONE; i++) {
+        node = m->layer[i];
+        for (size_t k = 0; path[k]; k++)
+            node = json_get(t->doc, taking_follow(t, node), path[k]);
+    }
+    return node;
+}
+
+struct slice taking_word(struct taking *t, uint32_t node)
+{
+    if (json_type(t->doc, node) == JSON_NUMBER)
+        return json_raw(t->doc, node);
+    return json_string_or_null(t->doc, node, &t->out->arena);
+}
+
+struct slice taking_key(struct taking *t, uint32_t node)
+{
+    bool is_member = node != JSON_NONE && node > 0 && t->doc->node[node - 1].is_name;
+    return is_member ? json_string(t->doc, node - 1, &t->out->arena) : SLICE_NULL;
+}
+
+struct slice taking_after(struct slice text, char separator)
+{
+    const uint8_t *last = text.n > 0 ? memrchr(text.p, separator, text.n) : NULL;
+    return last ? slice_from(text, (size_t)(last - text.p) + 1) : text;
+}
+
+bool taking_is_binary(const struct taking_values *v)
+{
+    return strcmp(v->format, "avro") == 0 || strcmp(v->format, "protobuf") == 0;
+}
+
+bool taking_has_edition(struct taking *t, const struct taking_values *v)
+{
+    enum edition edition = EDITION_NONE;
+    if (v->edition.n)
+        (void)edition_parse(v->edition, &edition); /* the plan reports any other value */
+    else if (t->options.edition_of)
+        edition = t->options.edition_of(t->options.context, v->topic);
+    return edition_has(edition, EDITION_IMPORTS_MESSAGES);
 }
 
 uint32_t taking_file_of(const struct taking *t, uint32_t node)

@@ -3,6 +3,7 @@
 #define ASYNCAPI_INTERNAL_H
 
 #include "asyncapi/write.h"
+#include "schema/messages.h"
 
 /* For mapping between a topic's records, its contract and the AsyncAPI document: */
 #define ASYNCAPI_SIGNATURE "x-jws-signature" /* the header required by signing.required */
@@ -12,6 +13,22 @@ enum { ASYNCAPI_DEPTH_MAX = 512 }; /* more than any schema or example may have *
 /* channel.c: one topic's channel. `deprecations` is that of the scope, and may be NULL. */
 void asyncapi_put_channel(struct json_writer *w, const struct view *v, const struct view_topic *t,
                           const struct json_doc *deprecations);
+
+/* listed.c: the messages that a contract's schema lists (schema/messages.h). A schema without a
+ * list has one, whose key is the topic's name. */
+struct asyncapi_listed {
+    struct json_doc doc; /* the list */
+    struct asyncapi_message {
+        struct slice key, name, place;
+        struct slice file; /* Protobuf: its own schema, if every message has one */
+        uint32_t headers;  /* an object in `doc`, or JSON_NONE */
+    } message[SCHEMA_MESSAGES_MAX];
+    size_t n;
+};
+/* The caller frees out->doc. */
+void asyncapi_list_messages(const struct contract *k, struct arena *a, struct asyncapi_listed *out);
+/* Writes the record with this full name as a self-contained schema, or else the whole schema. */
+void asyncapi_put_avro_record(struct json_writer *w, struct slice schema, struct slice name);
 
 /* Writes the "tags" of a topic's channel or operation, which generated documentation displays. */
 void asyncapi_put_tags(struct json_writer *w, const struct view *v, const struct contract *k);

@@ -9,13 +9,6 @@ enum { EXAMPLES_MAX = 16 };
 
 #define COUNT(a) (sizeof(a) / sizeof((a)[0]))
 
-/* The format and schema of a topic's values. */
-struct values {
-    const char *format;  /* value.format; NULL: Writ cannot validate it */
-    struct slice schema; /* empty: none, or given in x-writ */
-    bool own;            /* the channel was exported by Writ */
-};
-
 /* Later traits override earlier ones. The message itself has the highest precedence in AsyncAPI
  * 3 and the lowest in AsyncAPI 2. */
 void taking_message(struct taking *t, uint32_t node, struct taking_message *out)
@@ -37,28 +30,6 @@ void taking_message(struct taking *t, uint32_t node, struct taking_message *out)
         out->layer[out->n++] = trait[--n];
     if (last)
         out->layer[out->n++] = node;
-}
-
-/* Looks up a NULL-terminated path of names as if the traits were merged into the message:
- * objects member by member, lists as a whole (RFC 7386). */
-static uint32_t member_at(struct taking *t, const struct taking_message *m, const char *const *path)
-{
-    uint32_t node = JSON_NONE;
-    for (size_t i = 0; i < m->n && node == JSON_NONE; i++) {
-        node = m->layer[i];
-        for (size_t k = 0; path[k]; k++)
-            node = json_get(t->doc, taking_follow(t, node), path[k]);
-    }
-    return node;
-}
-#define MEMBER(t, m, ...) member_at(t, m, (const char *const[]){__VA_ARGS__, NULL})
-
-/* Returns a string's value, or a number's text as written. */
-static struct slice word_of(struct taking *t, uint32_t node)
-{
-    if (json_type(t->doc, node) == JSON_NUMBER)
-        return json_raw(t->doc, node);
-    return json_string_or_null(t->doc, node, &t->out->arena);
 }
 
 /* The format of values without a schema, or under a JSON Schema. */
@@ -93,8 +64,8 @@ static void find_behind(struct taking *t, uint32_t node, bool own, struct taking
 static const char *find_schema(struct taking *t, const struct taking_message *message, bool own,
                                struct taking_schema *out)
 {
-    struct slice type = word_of(t, MEMBER(t, message, "contentType"));
-    out->format = word_of(t, MEMBER(t, message, "schemaFormat")); /* AsyncAPI 2 */
+    struct slice type = taking_word(t, TAKING_MEMBER(t, message, "contentType"));
+    out->format = taking_word(t, TAKING_MEMBER(t, message, "schemaFormat")); /* AsyncAPI 2 */
     find_behind(t, json_get(t->doc, message->node, "payload"), own, out);
     if (!type.n)
         type = taking_text(t, 0, "defaultContentType");
@@ -109,30 +80,87 @@ static const char *find_schema(struct taking *t, const struct taking_message *me
     return taking_is_json_format(out->format) ? format_of_type(type) : NULL;
 }
 
-static struct slice protobuf_of(struct taking *t, uint32_t node)
-{
-    node = taking_unwrap(t, node, NULL);
-    if (json_type(t->doc, node) == JSON_STRING)
-        return json_string(t->doc, node, &t->out->arena);
-    if (node != JSON_NONE)
-        taking_note(t, node, true, "a Protobuf schema must be a string or a .proto file");
-    return SLICE_LIT("");
-}
-
-static struct slice schema_text(struct taking *t, const char *format,
-                                const struct taking_schema *schema, size_t n, bool own)
+static struct slice schema_text(struct taking *t, const char *format, struct taking_schema *schema,
+                                size_t n, bool own)
 {
     if (strcmp(format, "avro") == 0)
         return taking_avro(t, schema, n);
-    if (strcmp(format, "protobuf") != 0)
-        return taking_json(t, schema, n, own);
-    struct slice text = protobuf_of(t, schema[0].node);
-    for (size_t i = 1; i < n; i++)
-        if (!slice_eq(protobuf_of(t, schema[i].node), text))
-            taking_note(t, schema[i].node, true,
-                        "the messages have different Protobuf schemas, but a topic has only one; "
-                        "use one message with a oneof");
-    return text;
+    if (strcmp(format, "protobuf") == 0)
+        return taking_protobuf_text(t, schema->node);
+    return taking_json(t, schema, n, own);
+}
+
+/* Finds the Avro record or the Protobuf message of each payload. */
+static void find_types(struct taking *t, struct taking_values *v)
+{
+    for (size_t i = 0; i < v->n; i++) {
+        struct taking_schema *p = &v->payload[i];
+        struct slice text = schema_text(t, v->format, p, 1, v->own);
+        struct bytes name = {0};
+        if (strcmp(v->format, "protobuf") == 0) {
+            p->place = taking_protobuf_type(t, text, v->name[i]);
+            v->needs_types |= !slice_eq(text, v->schema);
+        } else if (avro_type_name(text, &name)) {
+            p->place = arena_copy(&t->out->arena, bytes_slice(&name));
+        }
+        bytes_free(&name);
+    }
+}
+
+/* The contract's `type` selects a channel's single Protobuf message. Without an edition, only the
+ * message's `name` sets that field. */
+static void select_message(struct taking *t, struct settings *s, struct taking_values *v)
+{
+    struct slice type = settings_word(s, "type");
+    type = type.n ? type : taking_word(t, TAKING_MEMBER(t, v->message[0], "name"));
+    struct slice selected = taking_protobuf_type(t, v->schema, type);
+    if (!type.n && !slice_eq(selected, v->payload[0].place) && taking_has_edition(t, v))
+        settings_put_text(s, "type", v->payload[0].place);
+    else
+        v->payload[0].place = selected;
+}
+
+static bool has_annotation(const struct taking_values *v)
+{
+    enum schema_format format;
+    return schema_format_parse(slice_str(v->format), &format) &&
+           schema_messages_find(format, v->schema).p != NULL;
+}
+
+static void take_schema(struct taking *t, struct settings *s, struct taking_values *v)
+{
+    v->is_export = settings_have(s, "value.schema");
+    if (v->is_export)
+        return;
+    v->schema = schema_text(t, v->format, v->payload, v->n, v->own);
+    v->is_export = v->own && v->n == 1 &&
+                   (slice_eq(taking_key(t, v->message[0]->node), v->topic) || has_annotation(v));
+    if (!v->is_export)
+        taking_names(t, v);
+    if (!v->is_export && taking_is_binary(v))
+        find_types(t, v);
+    if (!v->is_export && v->n == 1 && strcmp(v->format, "protobuf") == 0)
+        select_message(t, s, v);
+    if (v->needs_types)
+        v->schema = taking_protobuf_list(t, v);
+    settings_put_text(s, "value.schema", v->schema);
+}
+
+static void take_identities(struct taking *t, struct settings *s, struct taking_values *v)
+{
+    enum schema_format format;
+    struct bytes text = {0};
+    if (!v->format || v->is_export || !schema_format_parse(slice_str(v->format), &format))
+        return;
+    v->lists_types = settings_is(s, "value.subjects", "record");
+    struct slice list = taking_identities(t, v);
+    if (list.n && t->options.lists_messages)
+        settings_put(s, SCHEMA_MESSAGES, list);
+    if (list.n && v->schema.n && (v->needs_types || taking_has_edition(t, v))) {
+        schema_messages_set(format, v->schema, list, &text);
+        settings_replace_text(s, "value.schema", bytes_slice(&text));
+    }
+    bytes_free(&text);
 }
 
 static bool is_format(const char *a, const char *b)
@@ -140,49 +168,46 @@ static bool is_format(const char *a, const char *b)
     return a == b || (a && b && strcmp(a, b) == 0);
 }
 
-static struct values take_value(struct taking *t, struct settings *s, uint32_t channel,
-                                const struct taking_message *message, size_t n)
+static void take_value(struct taking *t, struct settings *s, const struct taking_message *message,
+                       size_t n, struct taking_values *v)
 {
-    struct taking_schema schema[TAKING_MESSAGES_MAX];
-    struct values v = {.format = "bytes", .own = settings_have(s, "value.format")};
     uint32_t without = JSON_NONE;
-    size_t found = 0;
+    v->format = "bytes";
     for (size_t i = 0; i < n; i++) {
-        const char *format = find_schema(t, &message[i], v.own, &schema[found]);
+        const char *format = find_schema(t, &message[i], v->own, &v->payload[v->n]);
         if (is_format(format, "bytes")) {
             without = message[i].node;
-        } else if (found++ > 0 && !is_format(format, v.format)) {
-            taking_note(t, channel, true,
+        } else if (v->n > 0 && !is_format(format, v->format)) {
+            taking_note(t, v->channel, true,
                         "the messages have different formats, but a topic has only one");
-            return (struct values){0};
+            v->format = NULL;
+            return;
         } else {
-            v.format = format;
+            v->format = format;
+            v->message[v->n++] = &message[i];
         }
     }
-    if (!v.format)
+    if (!v->format)
         taking_note(t, message[0].node, false,
                     "its payload is not imported: values of this type cannot be validated, so any "
                     "bytes are accepted");
-    else if (!v.own && found == 0)
-        taking_note(t, n ? message[0].node : channel, false,
+    else if (!v->own && v->n == 0)
+        taking_note(t, n ? message[0].node : v->channel, false,
                     "there is no payload here, so any bytes are accepted");
-    else if (found > 0 && without != JSON_NONE)
+    else if (v->n > 0 && without != JSON_NONE)
         taking_note(
             t, without, false,
             "this message has no payload; values must match one of the channel's other messages");
-    settings_put_text(s, "value.format", slice_str(v.format ? v.format : "bytes"));
-    if (found == 0)
-        v.format = NULL;
-    if (v.format && !settings_have(s, "value.schema")) {
-        v.schema = schema_text(t, v.format, schema, found, v.own);
-        settings_put_text(s, "value.schema", v.schema);
-    }
-    return v;
+    settings_put_text(s, "value.format", slice_str(v->format ? v->format : "bytes"));
+    if (v->n == 0)
+        v->format = NULL;
+    if (v->format)
+        take_schema(t, s, v);
 }
 
 /* Returns NULL if there is no schema to validate examples with, or if it does not compile, which
  * the plan will report. */
-static struct schema *compile(const struct values *v, struct slice type)
+static struct schema *compile(const struct taking_values *v, struct slice type)
 {
     const struct schema_options options = {.type = type};
     enum schema_format format;
@@ -214,7 +239,7 @@ static uint32_t follow_if_possible(struct taking *t, uint32_t node)
     return to != JSON_NONE ? to : node;
 }
 
-static void take_examples(struct taking *t, struct settings *s, const struct values *v,
+static void take_examples(struct taking *t, struct settings *s, const struct taking_values *v,
                           struct slice type, const struct taking_message *message, size_t n)
 {
     static const char *const known[] = {"name", "summary", "payload"};
@@ -225,13 +250,13 @@ static void take_examples(struct taking *t, struct settings *s, const struct val
     json_writer_init(&w, &text);
     json_begin_array(&w);
     for (size_t k = 0; k < n; k++) {
-        uint32_t list = MEMBER(t, &message[k], "examples");
+        uint32_t list = TAKING_MEMBER(t, &message[k], "examples");
         for (uint32_t i = json_first(t->doc, list); i != JSON_NONE;
              i = json_sibling(t->doc, list, i)) {
             uint32_t example = follow_if_possible(t, i);
             uint32_t payload = follow_if_possible(t, json_get(t->doc, example, "payload"));
             taking_note_others(t, example, known, COUNT(known));
-            if (payload == JSON_NONE)
+            if (payload == JSON_NONE || v->needs_types) /* an example cannot name its type */
                 continue;
             struct slice raw = json_verbatim(t->doc, payload);
             if (seen++ == 0)
@@ -251,52 +276,6 @@ static void take_examples(struct taking *t, struct settings *s, const struct val
     bytes_free(&text);
 }
 
-/* Returns value.framing according to the message's binding, or NULL if Writ does not support it. */
-static const char *framing_of(struct taking *t, const struct taking_message *message)
-{
-    struct slice place = word_of(t, MEMBER(t, message, "bindings", "kafka", "schemaIdLocation"));
-    struct slice how =
-        word_of(t, MEMBER(t, message, "bindings", "kafka", "schemaIdPayloadEncoding"));
-    if (!place.n && !how.n)
-        return "none";
-    if (how.n && !slice_eq_str(how, "confluent") && !slice_eq_str(how, "4")) /* ID length */
-        return NULL;
-    if (slice_eq_str(place, "header"))
-        return "header";
-    return !place.n || slice_eq_str(place, "payload") ? "confluent" : NULL;
-}
-
-/* judged: the values have a schema that a framing could identify. Returns the framing that was
- * set, or NULL. */
-static const char *take_framing(struct taking *t, struct settings *s,
-                                const struct taking_message *message, size_t n, bool judged)
-{
-    const char *framing = framing_of(t, message), *why = NULL;
-    uint32_t strategy = MEMBER(t, message, "bindings", "kafka", "schemaLookupStrategy");
-    if (settings_have(s, "value.framing"))
-        return NULL;
-    for (size_t i = 0; i < n && !why; i++) {
-        const char *other = framing_of(t, &message[i]);
-        if (!framing || !other)
-            why = "only the framings of Confluent's serializers are supported";
-        else if (strcmp(framing, other) != 0)
-            why = "the messages differ in this, but a topic has one framing";
-    }
-    if (!why && strcmp(framing, "none") == 0)
-        return NULL;
-    if (why || !judged) {
-        taking_note(t, message->node, false, "the location of the schema id is not imported: %s",
-                    why ? why : "the values have no schema");
-        return NULL;
-    }
-    settings_put_text(s, "value.framing", slice_str(framing));
-    if (strategy != JSON_NONE && !slice_starts(word_of(t, strategy), SLICE_LIT("TopicName")) &&
-        !slice_starts(word_of(t, strategy), SLICE_LIT("TopicId")))
-        taking_note(t, strategy, false,
-                    "schemaLookupStrategy is not imported: the subject is named after the topic");
-    return framing;
-}
-
 struct key {
     uint32_t node;      /* JSON_NONE: the message defines no key */
     const char *format; /* key.format; NULL: any bytes */
@@ -304,7 +283,7 @@ struct key {
 };
 
 /* The binding has no schemaFormat of its own: the key of an Avro message may be Avro. */
-static bool is_avro_key(struct taking *t, uint32_t key, const struct values *v)
+static bool is_avro_key(struct taking *t, uint32_t key, const struct taking_values *v)
 {
     static const char *const types[] = {"int", "long", "float", "double", "bytes"};
     bool found = json_type(t->doc, key) == JSON_STRING || json_type(t->doc, key) == JSON_ARRAY ||
@@ -315,10 +294,11 @@ static bool is_avro_key(struct taking *t, uint32_t key, const struct values *v)
 }
 
 static struct key key_of(struct taking *t, const struct taking_message *message,
-                         const struct values *v)
+                         const struct taking_values *v)
 {
     struct taking_schema schema = {0};
-    schema.node = taking_unwrap(t, MEMBER(t, message, "bindings", "kafka", "key"), &schema.format);
+    schema.node =
+        taking_unwrap(t, TAKING_MEMBER(t, message, "bindings", "kafka", "key"), &schema.format);
     struct key key = {.node = schema.node};
     struct slice type = taking_text(t, key.node, "type");
     if (key.node == JSON_NONE)
@@ -352,7 +332,7 @@ static void note_bindings(struct taking *t, const struct taking_message *message
 
 /* `framing` is that of the values. Serializers use the same one for Avro and Protobuf keys. */
 static void take_key(struct taking *t, struct settings *s, const struct taking_message *message,
-                     size_t n, const struct values *v, const char *framing)
+                     size_t n, const struct taking_values *v, const char *framing)
 {
     struct key key = {.node = JSON_NONE};
     n = t->options.legacy ? 1 : n;
@@ -386,15 +366,20 @@ void taking_messages(struct taking *t, struct settings *s, uint32_t channel,
     for (size_t i = 0; i < n; i++)
         for (size_t k = 0; k < message[i].n; k++)
             taking_note_others(t, message[i].layer[k], known, COUNT(known));
-    struct values v = take_value(t, s, channel, message, n);
+    struct taking_values v = {.channel = channel,
+                              .topic = settings_word(s, "name"),
+                              .edition = settings_word(s, "edition"),
+                              .own = settings_have(s, "value.format")};
+    take_value(t, s, message, n, &v);
     if (!n)
         return;
-    struct slice name = n == 1 ? word_of(t, MEMBER(t, message, "name")) : SLICE_NULL;
+    struct slice name = n == 1 ? taking_word(t, TAKING_MEMBER(t, message, "name")) : SLICE_NULL;
     if (name.n)
         settings_put_text(s, "type", name);
     take_examples(t, s, &v, name, message, n);
     taking_headers(t, s, message, n);
-    const char *framing = take_framing(t, s, message, n, v.format != NULL);
+    const char *framing = taking_framing(t, s, &v, message, n);
+    take_identities(t, s, &v);
     for (size_t i = 0; i < n; i++)
         note_bindings(t, &message[i]);
     take_key(t, s, message, n, &v, framing);

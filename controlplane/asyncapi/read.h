@@ -5,6 +5,7 @@
 
 #include "base/arena.h"
 #include "base/json.h"
+#include "policy/contract.h"
 
 /* A note about one node of the document. */
 struct asyncapi_note {
@@ -41,6 +42,12 @@ struct asyncapi_options {
      * schemas, headers in allOf, and {schemaFormat, schema} other than as a payload. The topics and
      * their order are the same. */
     bool legacy;
+    /* For code generators: a topic also gets the member SCHEMA_MESSAGES (schema/messages.h), which
+     * is no field of a contract, whether or not its schema has that list. */
+    bool lists_messages;
+    /* Returns the edition of a topic whose channel states none. NULL: it has none. */
+    enum edition (*edition_of)(void *context, struct slice topic);
+    void *context;
 };
 
 bool asyncapi_is(const struct json_doc *doc, uint32_t node);

@@ -13,6 +13,21 @@ bool settings_have(const struct settings *s, const char *path)
     return have(s, slice_str(path));
 }
 
+struct slice settings_word(const struct settings *s, const char *path)
+{
+    for (size_t i = 0; i < s->n; i++) {
+        struct slice json = s->field[i].json;
+        if (slice_eq_str(s->field[i].path, path))
+            return json.p[0] == '"' ? slice_of(json.p + 1, json.n - 2) : json;
+    }
+    return SLICE_NULL;
+}
+
+bool settings_is(const struct settings *s, const char *path, const char *word)
+{
+    return slice_eq_str(settings_word(s, path), word);
+}
+
 static void put(struct settings *s, struct slice path, struct slice json)
 {
     if (s->n == SETTINGS_MAX || have(s, path))
@@ -34,6 +49,15 @@ void settings_put_text(struct settings *s, const char *path, struct slice text)
     json_put_string(&w, text);
     put(s, slice_str(path), bytes_slice(&json));
     bytes_free(&json);
+}
+
+void settings_replace_text(struct settings *s, const char *path, struct slice text)
+{
+    struct settings one = {.arena = s->arena};
+    settings_put_text(&one, path, text);
+    for (size_t i = 0; i < s->n; i++)
+        if (slice_eq_str(s->field[i].path, path))
+            s->field[i].json = one.field[0].json;
 }
 
 void settings_put_bool(struct settings *s, const char *path, bool v)

@@ -17,8 +17,13 @@ struct settings {
 };
 
 bool settings_have(const struct settings *s, const char *path);
+/* Returns the field's value, without the quotes of a string, or SLICE_NULL. */
+struct slice settings_word(const struct settings *s, const char *path);
+bool settings_is(const struct settings *s, const char *path, const char *word);
 void settings_put(struct settings *s, const char *path, struct slice json); /* copied */
 void settings_put_text(struct settings *s, const char *path, struct slice text);
+/* Replaces the value of a field that is set, which keeps its position. */
+void settings_replace_text(struct settings *s, const char *path, struct slice text);
 void settings_put_bool(struct settings *s, const char *path, bool v);
 /* Copies a value from the document unchanged; does nothing if node is JSON_NONE. */
 void settings_put_node(struct settings *s, const char *path, const struct json_doc *doc,

@@ -150,6 +150,26 @@ static void add_observed_id(struct bytes *id, struct slice topic, const struct o
                  (uint32_t)hash_bytes(o->name, hash_bytes(o->kind, hash_bytes(topic, 0))));
 }
 
+static void put_message_references(struct json_writer *w, const struct view_topic *t)
+{
+    struct asyncapi_listed listed;
+    struct arena a;
+    arena_init(&a, 0);
+    asyncapi_list_messages(&view_topic_document(t, &a)->topic, &a, &listed);
+    json_name(w, "messages");
+    json_begin_array(w);
+    for (size_t i = 0; i < listed.n; i++) {
+        json_begin_object(w);
+        json_member_cstr(w, "$ref",
+                         arena_printf(&a, "#/channels/%.*s/messages/%.*s", SLICE_FMT(t->name),
+                                      SLICE_FMT(listed.message[i].key)));
+        json_end_object(w);
+    }
+    json_end_array(w);
+    json_free(&listed.doc);
+    arena_free(&a);
+}
+
 /* `o` is NULL for the two operations that every topic has. */
 static void put_operation(struct document_writer *d, const struct view *v,
                           const struct view_topic *t, const char *action, const struct observed *o)
@@ -166,13 +186,7 @@ static void put_operation(struct document_writer *d, const struct view *v,
     bytes_printf(&to, "#/channels/%.*s", SLICE_FMT(topic));
     json_member_text(&w, "$ref", bytes_slice(&to));
     json_end_object(&w);
-    json_name(&w, "messages");
-    json_begin_array(&w);
-    json_begin_object(&w);
-    bytes_printf(&to, "/messages/%.*s", SLICE_FMT(topic));
-    json_member_text(&w, "$ref", bytes_slice(&to));
-    json_end_object(&w);
-    json_end_array(&w);
+    put_message_references(&w, t);
     asyncapi_put_tags(&w, v, t->contract);
     bytes_printf(&name, "%s.%.*s", action, SLICE_FMT(topic));
     if (o)

@@ -1,7 +1,7 @@
 /* Exports the catalogue as an AsyncAPI 3.0 document. Each node becomes several servers, and each
- * topic with a contract becomes a channel with one message and two operations. Fields that AsyncAPI
- * cannot express go into the channel's "x-writ", in the form of a Topic document, so that read.h
- * recovers the same contract. */
+ * topic with a contract becomes a channel with its messages and two operations. Fields that
+ * AsyncAPI cannot express go into the channel's "x-writ", in the form of a Topic document, so that
+ * read.h recovers the same contract. */
 #ifndef ASYNCAPI_WRITE_H
 #define ASYNCAPI_WRITE_H
 

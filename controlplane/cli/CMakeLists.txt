@@ -4,7 +4,7 @@ writ_room(NAME cli
                   access.c access_request.c display.c fields.c fields_avro.c fields_json.c fields_protobuf.c summary.c table.c group.c
                   command_words.c commands_context.c context_add.c context_list.c context_store.c whoami.c
                   doctor.c doctor_bundle.c
-                  plan_warnings.c upgrade_edition.c
+                  import_edition.c plan_warnings.c upgrade_edition.c
                   user_file.c user_file_kafka.c user_import.c user_list.c
                   adopt.c client_config.c client_files.c client_partitioner.c console.c prove.c trace.c webhook.c
                   commands_personal.c erase.c erasure.c subjects_file.c personal.c

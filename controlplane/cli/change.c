@@ -2,6 +2,7 @@
 #include "cli/edition_choice.h"
 #include "cli/export_history.h"
 #include "cli/export_team.h"
+#include "cli/import_edition.h"
 #include "cli/internal.h"
 #include "cli/legacy_import.h"
 #include "cli/load.h"
@@ -129,15 +130,23 @@ static int load_files(const struct cli *c, struct documents *d)
 {
     struct cli direct = *c;
     struct legacy_import legacy = {.c = &direct};
+    bool is_offline = strcmp(c->command->path, "check") == 0;
+    struct import_edition editions = {.c = is_offline ? c : &direct};
     const char *path;
     int rc = 0;
     direct.instead = NULL;
-    d->keeps_legacy = strcmp(c->command->path, "check") != 0 ? legacy_import_keeps : NULL;
+    d->keeps_legacy = is_offline ? NULL : legacy_import_keeps;
     d->context = &legacy;
+    d->asyncapi.edition_of = import_edition_of;
+    d->asyncapi.context = &editions;
     for (size_t i = 0; rc == 0 && (path = cli_value_at(c, "file", i)) != NULL; i++)
-        rc = cli_load(c, d, path) != 0 ? CLI_USAGE : legacy.status;
+        rc = cli_load(c, d, path) != 0 ? CLI_USAGE
+             : legacy.status           ? legacy.status
+                                       : editions.status;
     d->keeps_legacy = NULL;
     d->context = NULL;
+    d->asyncapi = (struct asyncapi_options){0};
+    import_edition_free(&editions);
     return rc;
 }
 

@@ -20,6 +20,11 @@ static int fetch(struct cli *c, struct bytes *out)
     struct asyncapi_reading r;
     struct json_doc doc = {0};
     struct bytes path = {0};
+    for (size_t i = 0; cli_value_at(c, "topic", i + 1) != NULL; i++)
+        (void)fprintf(stderr,
+                      "note: --topic %s is ignored, because only the last --topic applies; use a "
+                      "pattern such as 'shop.*', or --team\n",
+                      cli_value_at(c, "topic", i));
     bytes_add_str(&path, "/v1/asyncapi.json");
     query_add(&path, "team", cli_value(c, "team"));
     query_add(&path, "topic", cli_value(c, "topic"));
@@ -44,7 +49,7 @@ static int fetch(struct cli *c, struct bytes *out)
 
 static int read_files(struct cli *c, struct bytes *out)
 {
-    struct documents d = {0};
+    struct documents d = {.asyncapi.lists_messages = true};
     const char *path;
     int rc = 0;
     if (cli_value(c, "topic") != NULL)
@@ -232,8 +237,7 @@ int cli_generate_python(struct cli *c)
             generate_python_async(&doc, name, &all);
         else
             generate_python(&doc, name, behaviour, g);
-        for (size_t i = 0; i < g->notes_n; i++)
-            (void)fprintf(stderr, "%s\n", g->note[i]);
+        (void)fputs(bytes_cstr(&g->notes), stderr);
         rc = all.error ? cli_fail(CLI_REFUSED, "%s", all.error)
              : g->topics_n > 0
                  ? write_all(folder, &all)

@@ -344,7 +344,10 @@ static struct slice choose_contract(struct loading *l, struct slice contract, st
 
 static int add_channels(struct loading *l, const struct asyncapi_files *f, struct err *err)
 {
-    struct asyncapi_options options = {l->d->team, l->d->parameter, l->d->parameters_n, false};
+    struct asyncapi_options options = l->d->asyncapi;
+    options.team = l->d->team;
+    options.parameter = l->d->parameter;
+    options.parameters_n = l->d->parameters_n;
     struct asyncapi_reading r, legacy = {0};
     const char *file = l->file;
     bool refused = false;

@@ -2,6 +2,7 @@
 #ifndef DOCUMENTS_DOCUMENTS_H
 #define DOCUMENTS_DOCUMENTS_H
 
+#include "asyncapi/read.h"
 #include "base/bytes.h"
 #include "base/err.h"
 #include "documents/bundle.h"
@@ -32,6 +33,7 @@ struct documents {
      * that release's contract, or NULL. Both contracts are JSON. May be NULL. */
     const char *(*keeps_legacy)(void *context, struct slice contract, struct slice legacy);
     void *context;
+    struct asyncapi_options asyncapi; /* its team and parameters are replaced by those above */
 };
 
 /* Adds what path holds: a file, "-" for standard input, or a folder with all .yaml and .yml files

@@ -8,13 +8,13 @@ endfunction()
 embed(runtime ${CMAKE_CURRENT_SOURCE_DIR}/python/runtime.py)
 embed(registry ${CMAKE_CURRENT_SOURCE_DIR}/python/registry.py)
 embed(avro ${CMAKE_CURRENT_SOURCE_DIR}/python/avro.py)
-foreach(name fields loops outbox progress routing sending validation values)
+foreach(name fields loops messages outbox progress routing sending validation values)
   embed(${name} ${CMAKE_CURRENT_SOURCE_DIR}/python/${name}.py)
 endforeach()
 embed(sign ${CMAKE_SOURCE_DIR}/governance/clients/python/writ_sign.py)
 
 include(async_runtime.cmake)
 
-writ_room(NAME generate PURE SOURCES async_topic.c models.c module.c names.c proto_files.c python.c python_async.c python_avro.c python_json.c
+writ_room(NAME generate PURE SOURCES async_topic.c messages.c models.c module.c names.c proto_files.c python.c python_async.c python_avro.c python_json.c
           USES base protobuf schema)
 target_include_directories(writ_generate PRIVATE ${CMAKE_CURRENT_BINARY_DIR})

@@ -1,7 +1,7 @@
 #include "generate/async_topic.h"
 
 #include "base/json_value.h"
-#include "generate/module.h"
+#include "generate/messages.h"
 #include "schema/files.h"
 
 enum { TOPIC_DESCRIPTION_BYTES_MAX = 1000 };
@@ -11,6 +11,8 @@ static const char *const format_names[ASYNC_FORMATS] = {"avro", "json", "msgpack
 struct topic_module {
     struct async_topics *all;
     struct module m;
+    struct messages messages;
+    const char *declared; /* the expression for the messages, or NULL */
     const struct json_doc *doc;
     uint32_t contract;
     struct slice name;
@@ -63,19 +65,21 @@ static void declare_models(struct topic_module *t, struct topic_part *p, enum as
     struct json_doc tree = {0};
     struct module *m = &t->m;
     size_t first_class = m->classes.n;
+    bool is_key = strcmp(p->group, "key") == 0;
     if (p->schema.n == 0 || json_parse(&tree, p->schema, &limits, NULL) != 0) {
         t->error = arena_printf(m->arena, "%s.schema is missing or is not JSON", p->group);
     } else if (format == ASYNC_AVRO) {
         p->codec_class = "_format_avro.Avro";
-        p->type = type_of_avro(m, &tree, t->name);
+        p->type = is_key ? type_of_avro(m, &tree, t->name)
+                         : messages_type_of(&t->messages, &tree, true, t->name);
         bytes_add_str(&p->arguments, "    records=[");
         for (size_t i = first_class; i < m->classes.n; i++)
             bytes_printf(&p->arguments, "%s%.*s", i > first_class ? ", " : "",
                          SLICE_FMT(m->classes.item[i]));
         bytes_add_str(&p->arguments, "],\n");
     } else {
-        bool is_key = strcmp(p->group, "key") == 0;
-        p->type = type_of_json(m, &tree, is_key ? SLICE_LIT("Key") : root_class_name(t, &tree));
+        p->type = is_key ? type_of_json(m, &tree, SLICE_LIT("Key"))
+                         : messages_type_of(&t->messages, &tree, false, root_class_name(t, &tree));
         p->codec_class = format == ASYNC_MSGPACK ? "_format_msgpack.Msgpack" : "_format_json.Json";
     }
     json_free(&tree);
@@ -102,6 +106,17 @@ static const char *use_proto_class(struct topic_module *t, const struct proto_cl
         bytes_printf(&t->aliases, "%.*s%s", SLICE_FMT(alias), definition);
     }
     return name;
+}
+
+/* Returns the name under which use_proto_class has exported the expression. */
+static struct slice exported_name(const struct topic_module *t, const char *expression)
+{
+    const char *definition = arena_printf(t->m.arena, " = %s\n", expression);
+    const uint8_t *end = memmem(t->aliases.p, t->aliases.n, definition, strlen(definition));
+    const uint8_t *start = end;
+    while (start > t->aliases.p && start[-1] != '\n')
+        start--;
+    return slice_of(start, (size_t)(end - start));
 }
 
 /* Writes one of the files that a schema embeds as a schema of its own, with the others in it. */
@@ -147,6 +162,8 @@ static void declare_messages(struct topic_module *t, struct topic_part *p, struc
     for (size_t i = 0; i < classes.values_n; i++) {
         const char *name = use_proto_class(t, &classes.value[i]);
         bytes_printf(&type, "%s%s", i ? " | " : "", name);
+        if (strcmp(p->group, "value") == 0)
+            messages_bind(&t->messages, classes.value[i].full_name, exported_name(t, name));
         if (!r.lists_types || !classes.value[i].imported.n)
             continue;
         bytes_printf(&p->arguments, "%s%s: ", has_imported ? ", " : "    imported={", name);
@@ -239,6 +256,7 @@ static void put_imports(const struct topic_module *t, struct bytes *out)
     for (size_t i = 0; i < ASYNC_FORMATS; i++)
         if (t->uses[i])
             bytes_printf(out, "_format_%s, ", format_names[i]);
+    bytes_add_str(out, t->declared ? "_messages, " : "");
     bytes_add_str(out, t->m.runtime ? "_models, _topic\n" : "_topic\n");
     bytes_add_slice(out, bytes_slice(&t->proto_imports));
 }
@@ -289,8 +307,10 @@ const char *async_topic_write(struct async_topics *all, const struct json_doc *d
                              .name = json_get_text(doc, contract, "name", all->arena)};
     for (size_t i = 0; i < sizeof taken / sizeof *taken; i++)
         (void)name_choose(&t.m.classes, NAME_CLASS, slice_str(taken[i]), all->arena);
+    messages_open(&t.messages, &t.m, doc, contract);
     const char *type = declare_part(&t, "value", "_VALUE", module_name);
     (void)declare_part(&t, "key", "_KEY", module_name);
+    t.declared = t.error ? NULL : messages_declare(&t.messages);
     if (allows_tombstones(&t) && strcmp(type_or_none(type, &t.m), "Any") != 0)
         type = type_or_none(type, &t.m);
     put_imports(&t, out);
@@ -302,7 +322,10 @@ const char *async_topic_write(struct async_topics *all, const struct json_doc *d
     put_text_argument(out, "name", t.name);
     bytes_add_str(out, "    value=_VALUE,\n    key=_KEY,\n");
     put_settings(&t, out);
+    if (t.declared)
+        bytes_printf(out, "    messages=%s,\n", t.declared);
     bytes_add_str(out, ")\n");
+    all->notes = messages_finish(&t.messages, out);
     names_free(&t.m.classes);
     bytes_free(&t.m.text);
     bytes_free(&t.proto_imports);

@@ -11,6 +11,7 @@ enum async_format { ASYNC_AVRO, ASYNC_JSON, ASYNC_MSGPACK, ASYNC_PROTOBUF, ASYNC
 struct async_topics {
     struct arena *arena;
     struct proto_files protos;
+    struct slice notes; /* lines for the user about the latest module */
     bool uses[ASYNC_FORMATS];
 };
 

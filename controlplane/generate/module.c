@@ -92,6 +92,16 @@ void module_use(struct module *m, const char *type)
     m->uuid |= has_word(type, "UUID");
 }
 
+struct slice class_name_choose(struct module *m, uint32_t node, struct slice hint,
+                               struct slice full_name)
+{
+    struct module_class *c = arena_alloc(m->arena, sizeof *c);
+    *c = (struct module_class){node, name_choose(&m->classes, NAME_CLASS, hint, m->arena),
+                               full_name, m->made};
+    m->made = c;
+    return c->name;
+}
+
 void class_begin(struct module *m, struct bytes *out, struct slice name, const char *base,
                  struct slice about)
 {

@@ -5,10 +5,18 @@
 #include "base/json.h"
 #include "generate/names.h"
 
+/* A class that was generated for a node of a schema. */
+struct module_class {
+    uint32_t node;
+    struct slice name, full_name; /* the latter is Avro's */
+    const struct module_class *next;
+};
+
 struct module {
     struct arena *arena;
     struct names classes;
-    struct bytes text; /* source of the classes */
+    const struct module_class *made; /* the latest first */
+    struct bytes text;               /* source of the classes */
     /* The imports that it needs. */
     bool any, literal, class_var, date, datetime, decimal, field, runtime, uuid;
     bool models;       /* pydantic models (models.h) instead of dataclasses */
@@ -30,6 +38,9 @@ const char *type_or_none(const char *type, struct module *m);
 /* Adds the imports that an annotation needs. */
 void module_use(struct module *m, const char *type);
 
+/* Chooses the name of a new class, and adds it to m->made. */
+struct slice class_name_choose(struct module *m, uint32_t node, struct slice hint,
+                               struct slice full_name);
 /* Writes the start of a class. base: the class that it extends, or NULL. */
 void class_begin(struct module *m, struct bytes *out, struct slice name, const char *base,
                  struct slice about);
@@ -40,6 +51,9 @@ void class_field(struct module *m, struct bytes *out, struct names *scope, struc
 /* python_json.c, python_avro.c: returns the type of a schema's values and adds its classes to
  * the module. hint: the name to use if the schema has none. */
 const char *type_of_json(struct module *m, const struct json_doc *schema, struct slice hint);
+/* Also stores the type of each node that has one in `known`, which must be zeroed. */
+const char *types_of_json(struct module *m, const struct json_doc *schema, struct slice hint,
+                          const char **known);
 const char *type_of_avro(struct module *m, const struct json_doc *schema, struct slice hint);
 
 #endif

@@ -292,7 +292,7 @@ static bool find_by_full_name(const struct source *s, struct slice name, struct 
         if (is_googles(f) || !slice_starts(name, package) ||
             !has_message(f->descriptor, FILE_MESSAGE, slice_from(name, package.n)))
             continue;
-        *out = (struct proto_class){f->module, slice_from(name, package.n),
+        *out = (struct proto_class){f->module, slice_from(name, package.n), name,
                                     i + 1 < s->n ? f->name : SLICE_NULL};
         return true;
     }
@@ -337,7 +337,8 @@ static void find_classes(const struct source *s, const struct proto_request *r,
     for (uint64_t number = FILE_MESSAGE; number <= FILE_ENUM; number++)
         for (struct slice rest = own->descriptor, type; next_numbered(&rest, number, &type);)
             out->declared[out->declared_n++] =
-                (struct proto_class){own->module, first_numbered(type, ANY_NAME), SLICE_NULL};
+                (struct proto_class){own->module, first_numbered(type, ANY_NAME),
+                                     qualified(s, own, first_numbered(type, ANY_NAME)), SLICE_NULL};
     out->value = out->declared;
     out->values_n = r->lists_types || messages_n == 0 ? messages_n : 1;
     if (find_by_type(s, r->type, &out->declared[most])) {

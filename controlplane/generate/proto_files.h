@@ -22,6 +22,7 @@ struct proto_files {
 
 struct proto_class {
     struct slice module, path; /* "money", "Outer.Inner" */
+    struct slice full_name;    /* as in the schema */
     struct slice imported;     /* the name of its file, unless that is the schema's own */
 };
 

@@ -3,7 +3,7 @@
 #include "base/codec.h"
 #include "base/json_value.h"
 #include "base/mem.h"
-#include "generate/module.h"
+#include "generate/messages.h"
 #include "generate/python_async.h"
 
 /* Generated at build time from python/ and the signing helper. */
@@ -21,6 +21,9 @@ static const uint8_t fields_text[] = {
 };
 static const uint8_t loops_text[] = {
 #include "loops.inc"
+};
+static const uint8_t messages_text[] = {
+#include "messages.inc"
 };
 static const uint8_t outbox_text[] = {
 #include "outbox.inc"
@@ -44,7 +47,7 @@ static const uint8_t sign_text[] = {
 #include "sign.inc"
 };
 
-enum { FIXED_FILES_MAX = 20 }; /* beside the topics' modules */
+enum { FIXED_FILES_MAX = 24 }; /* beside the topics' modules */
 
 struct package {
     struct generated *out;
@@ -60,10 +63,19 @@ static void add_file(struct package *p, const char *name, struct slice text)
         (struct generated_file){arena_printf(&g->arena, "%.*s/%s", SLICE_FMT(p->name), name), text};
 }
 
+void generated_note(struct generated *g, struct slice topic, struct slice lines)
+{
+    while (lines.n > 0) {
+        const uint8_t *end = slice_find(lines, '\n');
+        size_t n = end ? (size_t)(end - lines.p) : lines.n;
+        bytes_printf(&g->notes, "%.*s: %.*s\n", SLICE_FMT(topic), (int)n, (const char *)lines.p);
+        lines = slice_from(lines, end ? n + 1 : n);
+    }
+}
+
 static void add_note(struct package *p, struct slice topic, const char *text)
 {
-    p->out->note[p->out->notes_n++] =
-        arena_printf(&p->out->arena, "%.*s: %s", SLICE_FMT(topic), text);
+    generated_note(p->out, topic, slice_str(text));
 }
 
 /* ---- A contract's fields ---- */
@@ -100,6 +112,33 @@ static void put_names(const struct json_doc *doc, uint32_t list, struct slice mo
     bytes_add_str(out, n == 1 ? ",),\n" : "),\n");
 }
 
+/* A file that states an edition need not repeat its default. */
+static struct slice partitioner_of(const struct json_doc *doc, uint32_t k, struct arena *a)
+{
+    struct slice hash = json_string_or_null(doc, field(doc, k, "key", "partitioner"), a);
+    uint32_t edition = json_get(doc, k, "edition");
+    bool has_edition =
+        json_type(doc, edition) != JSON_NULL && !json_string_is(doc, edition, SLICE_LIT("none"));
+    return !hash.n && has_edition ? SLICE_LIT("murmur2") : hash;
+}
+
+void generated_note_partitioner(struct generated *g, const struct json_doc *doc, uint32_t contract)
+{
+    struct arena *a = &g->arena;
+    struct slice hash = partitioner_of(doc, contract, a);
+    struct slice format = json_string_or_null(doc, field(doc, contract, "key", "format"), a);
+    struct slice cleanup =
+        json_string_or_null(doc, field(doc, contract, "retention", "cleanup"), a);
+    bool is_keyed = (format.n && !slice_eq_str(format, "any") && !slice_eq_str(format, "none")) ||
+                    is_true(doc, field(doc, contract, "key", "required")) ||
+                    slice_starts(cleanup, SLICE_LIT("compact"));
+    if (is_keyed && (!hash.n || slice_eq_str(hash, "any")))
+        generated_note(g, json_get_text(doc, contract, "name", a),
+                       SLICE_LIT("it has keys but no key.partitioner, so one key can go to two "
+                                 "partitions: the default package hashes keys with CRC-32, and "
+                                 "the package for asyncio with murmur2"));
+}
+
 /* Writes the rules that the producer checks in addition to a record's value. */
 static void put_rules(const struct json_doc *doc, uint32_t k, struct arena *a, struct bytes *out)
 {
@@ -123,13 +162,13 @@ static void put_rules(const struct json_doc *doc, uint32_t k, struct arena *a, s
     if (tombstones.n ? slice_eq_str(tombstones, "allow")
                      : slice_starts(cleanup, SLICE_LIT("compact")))
         bytes_add_str(out, "    deletes=True,\n");
-    struct slice hash = json_string_or_null(doc, field(doc, k, "key", "partitioner"), a);
+    struct slice hash = partitioner_of(doc, k, a);
     if (slice_eq_str(hash, "murmur2") || slice_eq_str(hash, "crc32"))
         bytes_printf(out, "    partitioner=\"%.*s\",\n", SLICE_FMT(hash));
 }
 
 static void put_head(const struct module *m, struct slice topic, struct slice about,
-                     struct bytes *out)
+                     bool has_messages, struct bytes *out)
 {
     bytes_printf(out, "\"\"\"Topic %.*s", SLICE_FMT(topic));
     bytes_add_str(out, about.n ? ": " : "");
@@ -155,7 +194,10 @@ static void put_head(const struct module *m, struct slice topic, struct slice ab
     if (m->classes.n || m->date || m->datetime || m->decimal || m->any || m->class_var ||
         m->literal)
         bytes_add_u8(out, '\n');
-    bytes_printf(out, "%sfrom ._writ import Topic\n", m->runtime ? "from . import _writ\n" : "");
+    if (has_messages || m->runtime)
+        bytes_printf(out, "from . import %s%s%s\n", has_messages ? "_messages" : "",
+                     has_messages && m->runtime ? ", " : "", m->runtime ? "_writ" : "");
+    bytes_add_str(out, "from ._writ import Topic\n");
 }
 
 /* "com.example.shop.OrderPlaced" -> OrderPlaced. Falls back to the topic's name. */
@@ -193,15 +235,19 @@ static struct coding coding_of(const struct json_doc *doc, uint32_t k, const cha
     return c;
 }
 
-/* Sets c->type, adds its classes to the module, and notes which runtime files it needs. */
-static void find_type(struct package *p, struct module *m, struct coding *c, struct slice hint)
+/* Sets c->type, adds its classes to the module, and notes which runtime files it needs.
+ * `messages` is NULL for keys. */
+static void find_type(struct package *p, struct module *m, struct coding *c, struct slice hint,
+                      struct messages *messages)
 {
     static const struct json_limits limits = {.max_depth = 512};
     struct json_doc tree = {0};
     bool avro = slice_eq_str(c->format, "avro");
     bool typed = avro || slice_eq_str(c->format, "json");
     if (typed && c->schema.n && !json_parse(&tree, c->schema, &limits, NULL))
-        c->type = avro ? type_of_avro(m, &tree, hint) : type_of_json(m, &tree, hint);
+        c->type = messages ? messages_type_of(messages, &tree, avro, hint)
+                  : avro   ? type_of_avro(m, &tree, hint)
+                           : type_of_json(m, &tree, hint);
     module_use(m, c->type);
     p->avro |= avro;
     p->framed |= c->framing.n > 0;
@@ -232,12 +278,15 @@ static void put_module(struct package *p, const struct json_doc *doc, uint32_t k
     struct module m = {.arena = a};
     struct bytes text = {0};
     struct coding value = coding_of(doc, k, "value", a), key = coding_of(doc, k, "key", a);
-    find_type(p, &m, &value, root_name(json_get_string(doc, k, "type", a), topic));
+    struct messages messages;
+    messages_open(&messages, &m, doc, k);
+    find_type(p, &m, &value, root_name(json_get_string(doc, k, "type", a), topic), &messages);
     if (key.schema.n)
-        find_type(p, &m, &key, SLICE_LIT("Key"));
-    put_head(&m, topic, json_get_string(doc, k, "description", a), &text);
+        find_type(p, &m, &key, SLICE_LIT("Key"), NULL);
+    const char *declared = messages_declare(&messages);
+    put_head(&m, topic, json_get_string(doc, k, "description", a), declared != NULL, &text);
     bytes_add_slice(&text, bytes_slice(&m.text));
-    bytes_printf(&text, "%sTOPIC: Topic[%s] = Topic(\n", m.classes.n ? "\n\n" : "\n", value.type);
+    bytes_printf(&text, "%sTOPIC: Topic[%s] = Topic(\n", m.text.n ? "\n\n" : "\n", value.type);
     put_coding(&value, topic, "    ", &text);
     put_rules(doc, k, a, &text);
     if (key.schema.n) {
@@ -245,7 +294,10 @@ static void put_module(struct package *p, const struct json_doc *doc, uint32_t k
         put_coding(&key, topic, "        ", &text);
         bytes_add_str(&text, "    ),\n");
     }
+    if (declared)
+        bytes_printf(&text, "    messages=%s,\n", declared);
     bytes_add_str(&text, ")\n");
+    generated_note(p->out, topic, messages_finish(&messages, &text));
     struct slice name = name_choose(&p->modules, NAME_MODULE, topic, a);
     add_file(p, arena_printf(a, "%.*s.py", SLICE_FMT(name)), arena_copy(a, bytes_slice(&text)));
     names_free(&m.classes);
@@ -264,6 +316,7 @@ static void put_topic(struct package *p, const struct json_doc *doc, uint32_t k)
                  "its values are bytes here, as Protobuf serializers for registries write them");
     else if (slice_eq_str(format, "protobuf") || slice_eq_str(format, "msgpack"))
         add_note(p, topic, "its values are bytes here: only JSON and Avro become classes");
+    generated_note_partitioner(p->out, doc, k);
     put_module(p, doc, k, topic);
     p->out->topics_n++;
 }
@@ -312,6 +365,7 @@ static void put_rest(struct package *p, enum python_behaviour behaviour)
     add_file(p, "_writ.py", slice_of(runtime_text, sizeof runtime_text));
     add_file(p, "_fields.py", slice_of(fields_text, sizeof fields_text));
     add_file(p, "_loops.py", slice_of(loops_text, sizeof loops_text));
+    add_file(p, "_messages.py", slice_of(messages_text, sizeof messages_text));
     add_file(p, "_outbox.py", slice_of(outbox_text, sizeof outbox_text));
     add_file(p, "_progress.py", slice_of(progress_text, sizeof progress_text));
     add_file(p, "_routing.py", slice_of(routing_text, sizeof routing_text));
@@ -365,7 +419,6 @@ void generate_python(const struct json_doc *documents, struct slice package,
     *out = (struct generated){0};
     arena_init(&out->arena, 0);
     out->file = arena_alloc(&out->arena, (n + FIXED_FILES_MAX) * sizeof *out->file);
-    out->note = arena_alloc(&out->arena, (n + 1) * sizeof *out->note);
     p.name = name_choose(&scope, NAME_MODULE, package, &out->arena);
     for (uint32_t i = json_first(documents, 0); i != JSON_NONE; i = json_sibling(documents, 0, i))
         if (slice_eq_str(json_get_string(documents, i, "kind", &out->arena), "Topic"))
@@ -377,5 +430,6 @@ void generate_python(const struct json_doc *documents, struct slice package,
 
 void generated_free(struct generated *g)
 {
+    bytes_free(&g->notes);
     arena_free(&g->arena);
 }

@@ -12,11 +12,10 @@ struct generated_file {
 };
 
 struct generated {
-    struct arena arena; /* owns all fields below */
+    struct arena arena; /* owns the files */
     struct generated_file *file;
     size_t files_n;
-    const char **note; /* caveats to show to the user */
-    size_t notes_n;
+    struct bytes notes; /* lines with caveats for the user; not in the arena */
     size_t topics_n;
 };
 
@@ -36,6 +35,10 @@ enum python_behaviour python_behaviour_find(struct slice package, python_read_fn
  * name, which is converted to a valid Python name. Free the result with generated_free. */
 void generate_python(const struct json_doc *documents, struct slice package,
                      enum python_behaviour behaviour, struct generated *out);
+/* Adds the lines, each after the topic's name. */
+void generated_note(struct generated *g, struct slice topic, struct slice lines);
+/* Adds a note if the Topic document has keys, but leaves their partitions to each sender. */
+void generated_note_partitioner(struct generated *g, const struct json_doc *doc, uint32_t contract);
 void generated_free(struct generated *g);
 
 #endif

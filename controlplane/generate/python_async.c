@@ -136,6 +136,8 @@ void generate_python_async(const struct json_doc *documents, struct slice packag
         struct slice topic = json_get_text(documents, i, "name", &g->arena);
         struct slice name = name_choose(&modules, NAME_MODULE, topic, &g->arena);
         const char *error = async_topic_write(&all, documents, i, name, &text);
+        generated_note(g, topic, all.notes);
+        generated_note_partitioner(g, documents, i);
         if (error)
             out->error = arena_printf(&g->arena, "%.*s: %s", SLICE_FMT(topic), error);
         add_marked_file(g, path_in(g, package, arena_printf(&g->arena, "%.*s.py", SLICE_FMT(name))),

@@ -140,7 +140,7 @@ static const char *type_of_record(struct typing *t, uint32_t node, struct slice 
     struct module *m = t->m;
     struct names scope = {0};
     struct bytes text = {0};
-    struct slice name = name_choose(&m->classes, NAME_CLASS, last_word(full), m->arena);
+    struct slice name = class_name_choose(m, node, last_word(full), full);
     const char *type = arena_strdup(m->arena, name);
     uint32_t fields = json_get(t->doc, node, "fields");
     remember(t, full, type);

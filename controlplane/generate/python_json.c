@@ -11,7 +11,7 @@ enum { DEPTH_MAX = 60, SOURCES_MAX = 64 };
 struct typing {
     struct module *m;
     const struct json_doc *doc;
-    const char **known; /* types by node, resolved or in progress; owned */
+    const char **known; /* types by node, resolved or in progress */
     unsigned depth;
 };
 
@@ -158,6 +158,28 @@ static uint32_t property_of(const struct typing *t, uint32_t source, struct slic
     return json_type(t->doc, found) == JSON_FALSE ? JSON_NONE : found;
 }
 
+/* A schema that extends an envelope can fix the value of one of its members. */
+static const char *type_narrowed(struct typing *t, const struct sources *s, struct slice name,
+                                 const char *type)
+{
+    struct sources own = {.n = 0};
+    if (strcmp(type, "str") != 0 && strcmp(type, "int") != 0 && strcmp(type, "bool") != 0 &&
+        strcmp(type, "Any") != 0 && strncmp(type, "Literal[", strlen("Literal[")) != 0)
+        return type;
+    for (size_t k = 0; k < s->n; k++)
+        if (s->item[k].sure)
+            gather(t, property_of(t, s->item[k].node, name), true, &own);
+    for (size_t k = 0; k < own.n; k++) {
+        struct choices c = {.n = 0};
+        uint32_t node = own.item[k].node, list = get(t, node, "enum");
+        bool is_constant = get(t, node, "const") != JSON_NONE ||
+                           (list != JSON_NONE && t->doc->node[list].count == 1);
+        if (own.item[k].sure && is_constant && take_literals(t, node, &c))
+            return choices_type(&c, t->m);
+    }
+    return type;
+}
+
 /* A member that is defined only in alternatives gets the union of their types. `first` is the
  * index of its first source. */
 static const char *type_of_member(struct typing *t, const struct sources *s, size_t first,
@@ -166,7 +188,8 @@ static const char *type_of_member(struct typing *t, const struct sources *s, siz
     struct choices c = {.n = 0};
     for (size_t k = first; k < s->n; k++)
         if (s->item[k].sure && property_of(t, s->item[k].node, name) != JSON_NONE)
-            return type_of(t, property_of(t, s->item[k].node, name), name);
+            return type_narrowed(t, s, name,
+                                 type_of(t, property_of(t, s->item[k].node, name), name));
     for (size_t k = first; k < s->n; k++)
         if (property_of(t, s->item[k].node, name) != JSON_NONE)
             choices_add(&c, type_of(t, property_of(t, s->item[k].node, name), name));
@@ -235,7 +258,7 @@ static const char *type_of_object(struct typing *t, uint32_t node, struct slice 
         return arena_printf(t->m->arena, "dict[str, %s]", type);
     }
     struct bytes text = {0};
-    struct slice name = name_choose(&t->m->classes, NAME_CLASS, hint, t->m->arena);
+    struct slice name = class_name_choose(t->m, node, hint, SLICE_NULL);
     struct slice about = text_at(t, node, "description");
     t->known[node] = arena_strdup(t->m->arena, name);
     if (t->m->models)
@@ -367,11 +390,17 @@ static const char *type_of(struct typing *t, uint32_t node, struct slice hint)
     return type;
 }
 
+const char *types_of_json(struct module *m, const struct json_doc *schema, struct slice hint,
+                          const char **known)
+{
+    struct typing t = {.m = m, .doc = schema, .known = known};
+    return type_of(&t, 0, hint);
+}
+
 const char *type_of_json(struct module *m, const struct json_doc *schema, struct slice hint)
 {
-    struct typing t = {.m = m, .doc = schema};
-    t.known = mem_zalloc(schema->n, sizeof *t.known);
-    const char *type = type_of(&t, 0, hint);
-    mem_free(t.known);
+    const char **known = mem_zalloc(schema->n, sizeof *known);
+    const char *type = types_of_json(m, schema, hint, known);
+    mem_free(known);
     return type;
 }

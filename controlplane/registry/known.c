@@ -3,6 +3,7 @@
 
 #include "catalogue/legacy.h"
 #include "policy/policy.h"
+#include "schema/messages.h"
 
 /* Each candidate must be compiled, so only the latest versions are tried, to bound a lookup's
  * cost. */
@@ -22,6 +23,14 @@ static const struct view_version *same_values(struct registry_ctx *x, const stru
         schema_unref(old);
     }
     return found;
+}
+
+/* An import adds the names of messages to a JSON Schema, and the client's lacks them. */
+static bool lists_messages(struct registry_ctx *x, const struct view_subject *s)
+{
+    const struct view_version *v = view_contract_version(s);
+    return v && (v->schema->format == SCHEMA_JSON || v->schema->format == SCHEMA_MSGPACK) &&
+           schema_messages_find(v->schema->format, view_schema_text(v->schema, x->arena)).p;
 }
 
 static bool same_references(const struct registration *r, const struct view_schema *s)
@@ -115,7 +124,8 @@ const struct view_version *registry_known(struct registry_ctx *x, const struct v
     bool is_key;
     const struct view_topic *t = view_subject_topic(x->view, s->context, s->name, &is_key);
     const struct view_version *found = registry_same(x, s, q->schema, q->deleted, OPTIONS_SAME);
-    if (!found && t && q->schema->format == SCHEMA_JSON && q->schema->references_n)
+    if (!found && t &&
+        ((q->schema->format == SCHEMA_JSON && q->schema->references_n) || lists_messages(x, s)))
         found = same_values(x, s, q->compiled);
     if (!found && view_legacy(x->view).direct)
         found = as_before_upgrade(x, s, q, t != NULL);

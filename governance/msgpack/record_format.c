@@ -65,6 +65,11 @@ static bool takes(const void *newer, const void *older, struct schema_conflicts 
     return json_record_format.takes(newer, older, found);
 }
 
+static bool same_values(const void *a, const void *b)
+{
+    return json_record_format.same_values(a, b);
+}
+
 static void *scratch_new(void)
 {
     struct scratch *s = MEM_NEW(struct scratch);
@@ -181,6 +186,7 @@ const struct record_format msgpack_record_format = {
     .normal = normal,
     .reads = reads,
     .takes = takes,
+    .same_values = same_values,
     .scratch_new = scratch_new,
     .scratch_free = scratch_free,
     .judge = judge,

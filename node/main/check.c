@@ -6,6 +6,7 @@
 
 #include "api/api.h"
 #include "base/check.h"
+#include "base/map.h"
 #include "cli/load.h"
 #include "main/check_baseline.h"
 #include "main/check_history.h"
@@ -29,6 +30,8 @@ struct judge {
     struct check_history history;
     enum edition edition;          /* of new topics */
     enum edition baseline_edition; /* of the baseline's contracts that state none */
+    struct json_doc baseline;      /* `before`, while the files are read */
+    struct map topics;             /* the nodes of its topics, by name */
     bool has_history;              /* `history` is open */
     bool is_export;   /* the baseline is one file; nothing else marks an export in YAML */
     bool strict;      /* a schema that cannot be checked completely is a violation */
@@ -95,6 +98,8 @@ static void end(struct judge *j)
     catalogue_close(j->catalogue);
     api_free(j->api);
     bytes_free(&j->before);
+    json_free(&j->baseline);
+    map_free(&j->topics);
     check_history_close(&j->history);
 }
 
@@ -286,6 +291,35 @@ static int tell_unchecked(const struct judge *j)
     return j->strict ? CLI_REFUSED : CLI_DONE;
 }
 
+static void index_baseline(struct judge *j)
+{
+    static const struct json_limits limits = {.max_depth = 512};
+    struct json_doc *doc = &j->baseline;
+    if (json_parse(doc, bytes_slice(&j->before), &limits, NULL) != 0)
+        return;
+    uint32_t list = json_get(doc, 0, "documents");
+    JSON_EACH (i, doc, list) {
+        uint32_t name = json_get(doc, i, "name");
+        if (name != JSON_NONE && json_string_is(doc, json_get(doc, i, "kind"), SLICE_LIT("Topic")))
+            map_put(&j->topics, json_raw(doc, name), &doc->node[i]);
+    }
+}
+
+/* Responds to what cli/import_edition.c asks: the edition of a topic, or of the cluster. */
+static void answer_edition(const struct judge *j, struct slice path, struct answer *a)
+{
+    const struct json_doc *doc = &j->baseline;
+    bool is_topic = slice_take(&path, "/v1/topics/");
+    const struct json_node *topic = is_topic ? map_get(&j->topics, path) : NULL;
+    uint32_t stated = topic ? json_get(doc, (uint32_t)(topic - doc->node), "edition") : JSON_NONE;
+    enum edition edition = is_topic ? j->baseline_edition : j->edition;
+    if (stated != JSON_NONE)
+        (void)edition_parse(json_raw(doc, stated), &edition);
+    a->status = is_topic && !topic ? 404 : 200;
+    bytes_printf(&a->body, is_topic ? "{\"document\":{\"edition\":%d}}" : "{\"edition\":%d}",
+                 (int)edition);
+}
+
 /* Responds to the request as a node would. */
 static int answer(void *of, const char *method, const char *path, const struct bytes *body,
                   struct answer *a)
@@ -294,7 +328,10 @@ static int answer(void *of, const char *method, const char *path, const struct b
     struct api_response r = {0};
     struct bytes now = {0};
     int rc = 0;
-    (void)method;
+    if (strcmp(method, "GET") == 0) {
+        answer_edition(j, slice_str(path), a);
+        return 0;
+    }
     bytes_add_slice(&now, bytes_slice(body));
     if (j->against != NULL)
         baseline_drop_unknown(&j->before, bytes_slice(&now), j->is_export);
@@ -319,16 +356,27 @@ static int answer(void *of, const char *method, const char *path, const struct b
     return rc;
 }
 
+static enum edition edition_of_baseline(void *context, struct slice topic)
+{
+    (void)topic;
+    return *(const enum edition *)context;
+}
+
 static int read_before(struct judge *j, const struct cli *c)
 {
-    struct documents d = {0};
+    enum edition edition = EDITION_NONE;
+    struct documents d = {.asyncapi = {.edition_of = edition_of_baseline, .context = &edition}};
     struct stat st;
+    j->is_export = stat(j->against, &st) != 0 || !S_ISDIR(st.st_mode);
+    if (!j->is_export && cli_value(c, "edition") != NULL) /* choose_editions validates it */
+        (void)edition_parse(slice_str(cli_value(c, "edition")), &edition);
     int rc = cli_load(c, &d, j->against);
-    if (rc == 0)
+    if (rc == 0) {
         bytes_printf(&j->before, "{\"documents\":[%.*s]}", SLICE_FMT(bytes_slice(&d.json)));
+        index_baseline(j);
+    }
     documents_free(&d);
     j->has_history = rc == 0 && check_history_open(&j->history, j->against);
-    j->is_export = stat(j->against, &st) != 0 || !S_ISDIR(st.st_mode);
     return rc;
 }
 

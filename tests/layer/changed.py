@@ -22,7 +22,7 @@ SYSTEM_TESTS = {
     r"console_\w+|sessions|activity|openapi|openapi_clients|probes|registry": "admin",
     r"reading|readable|redrive\w*|retries": "commands admin",
     r"tracing\w*|flows\w*|proofs|logs|public_keys": "admin cli",
-    r"approvals|asyncapi|checking|deleting|evolution|framing|governing|importing|modes|team_files|tier_plan": "admin cli",
+    r"approvals|asyncapi\w*|checking|deleting|evolution|framing|governing|importing|modes|team_files|tier_plan": "admin cli",
     r"compaction|damage|derived_topics|durability|group\w+|new_groups|once|queues|quotas|racks|share_groups|transactions\w*": "admin cli",
     r"oauth|issuers": "oidc admin cli",
     r"otlp\w*": "otlp admin",

@@ -3,12 +3,16 @@
  * two machines whose files differ only in formatting do not overwrite each other's changes. */
 #include "catalogue/schemas/parsed_schemas.h"
 #include "decide/plan.h"
+#include "schema/messages.h"
 
 /* Replaces *text with `old` if they differ but are equivalent. Returns whether it did. */
 static bool keep(const struct plan *p, enum schema_format format, struct slice *text,
                  struct slice old)
 {
     if (slice_eq(*text, old) || !parsed_same_text(p->apply->parsed, format, *text, old))
+        return false;
+    if (format == SCHEMA_PROTOBUF && /* this comment has a meaning */
+        !slice_eq(schema_messages_find(format, *text), schema_messages_find(format, old)))
         return false;
     *text = old;
     return true;

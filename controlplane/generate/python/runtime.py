@@ -29,6 +29,7 @@ from ._behaviour import BEHAVIOUR
 from ._fields import Fields as Fields  # noqa: PLC0414 (exported)
 from ._fields import hide_from_pydantic
 from ._loops import LoopProgress
+from ._messages import Messages
 from ._outbox import FLUSH_S, Outbox, Unsent
 from ._outbox import NotSent as NotSent  # noqa: PLC0414 (exported)
 from ._progress import Progress
@@ -36,7 +37,7 @@ from ._sending import Outgoing
 from ._sign import SIGNATURE_HEADER, Signer
 from ._validation import _validate, _validator_of
 from ._values import Invalid as Invalid  # noqa: PLC0414 (exported)
-from ._values import _classes, _plain, _read, _text
+from ._values import _classes, _plain, _read, _text, _Unfit
 from ._values import _kept as _kept  # noqa: PLC0414 (values that release 0.4.0 has pickled name it)
 
 T = TypeVar("T")
@@ -82,6 +83,7 @@ class Topic(Generic[T]):
     deletes: bool = False
     key: Topic[Any] | None = None  # where keys have a schema: their type, format and framing
     partitioner: str | None = None
+    messages: Messages | None = None  # where the type alone does not identify a message
 
     def encode(self, value: T) -> bytes:
         """The record's value. Raises Invalid where the cluster would refuse it."""
@@ -93,17 +95,21 @@ class Topic(Generic[T]):
         self.check(json.loads(text, parse_float=Decimal))
         return bytes(text, "utf-8")
 
-    def decode(self, data: bytes, written: str | None = None) -> T:
+    def decode(self, data: bytes, written: str | None = None, headers: Sequence[tuple[str, bytes | None]] | None = None) -> T:
         """What encode was given. Raises Invalid for a value that is not of the type. written: the schema that an
-        Avro value names, if it is another one."""
+        Avro value names, if it is another one. headers: the record's, which can identify its message."""
         try:
             if self.format == "avro":
-                return typing.cast(T, self._avro.decode(data, written))
+                value = self._avro.decode(data, written)
+                return typing.cast(T, self.messages.identify(value, headers or ()) if self.messages else value)
             if self.format != "json":
                 return typing.cast(T, data)
             plain = json.loads(data, parse_float=Decimal)
         except ValueError as error:
             raise Invalid("payload.malformed", "", str(error)) from None
+        if self.messages:
+            with contextlib.suppress(_Unfit):
+                return typing.cast(T, self.messages.read(plain, headers or (), functools.partial(_validate, self._validator)))
         return typing.cast(T, _read(self.type, plain, self.check))
 
     @functools.cached_property
@@ -164,6 +170,8 @@ class Producer(contextlib.AbstractContextManager["Producer"]):
         what the cluster refuses all the same is told by flush."""
         pairs = headers.items() if isinstance(headers, Mapping) else headers
         sent = [(name, _bytes(v)) for name, v in pairs]
+        if topic.messages:
+            topic.messages.add_headers(value, sent)
         key_data = self._key(topic, key, sent)
         data = None if value is None else self._encode(topic, "value", value, sent)
         if not all(isinstance(part, (bytes, str, type(None))) for part in (data, *(v for _, v in sent))):
@@ -262,11 +270,11 @@ class Record(Generic[T]):
 
     def _decode(self, topic: Topic[T], part: str, data: bytes) -> T:
         if topic.framing == "none":
-            return topic.decode(data)
+            return topic.decode(data, None, self.headers)
         if topic.format == "avro" and not self.registry:
             raise _needs_registry(topic, part)
         name, data = importlib.import_module("._registry", __package__).split(part, topic.framing, data, self.headers)
-        return topic.decode(data, self.registry.schema(name) if topic.format == "avro" else None)
+        return topic.decode(data, self.registry.schema(name) if topic.format == "avro" else None, self.headers)
 
 
 class Consumer(contextlib.AbstractContextManager["Consumer[T]"], Generic[T]):

@@ -174,8 +174,10 @@ def _validator_of(text: str, formats_count: bool = False) -> Any:
     return kind(schema, format_checker=kind.FORMAT_CHECKER if formats_count else None)
 
 
-def _validate(validator: Any, data: Any) -> None:
-    """Raises Invalid."""
+def _validate(validator: Any, data: Any, part: str = "#") -> None:
+    """Raises Invalid. part: a reference to the part of the schema that applies."""
+    if part != "#":
+        validator = validator.evolve(schema={"$ref": part})
     errors = []
     with contextlib.suppress(re.error):  # a pattern that re cannot read: the cluster judges the rest
         for error in validator.iter_errors(data):

@@ -30,6 +30,13 @@ static void make_python(const struct asyncapi_reading *r)
     bytes_free(&all);
 }
 
+static enum edition last_edition(void *context, struct slice topic)
+{
+    (void)context;
+    (void)topic;
+    return EDITION_LAST;
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
@@ -37,7 +44,10 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     if (!json_parse(&doc, slice_of(data, size), NULL, NULL) && asyncapi_is(&doc, 0)) {
         struct asyncapi_reading r;
         bool refused = false;
-        asyncapi_read(&doc, size % 2 ? "t" : NULL, &r);
+        const struct asyncapi_options options = {.team = size % 2 ? "t" : NULL,
+                                                 .lists_messages = size % 3 == 0,
+                                                 .edition_of = size % 4 == 1 ? last_edition : NULL};
+        asyncapi_read_with(&doc, &options, &r);
         for (size_t i = 0; i < r.notes_n; i++) {
             ASSERT(r.note[i].node < doc.n && r.note[i].text[0]);
             refused |= r.note[i].refused;

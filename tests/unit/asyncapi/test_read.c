@@ -106,12 +106,16 @@ static void test_framing(void **state)
     expect("{'messages':{'m':" BOUND(
                "'schemaIdLocation':'header','schemaLookupStrategy':'RecordNameStrategy'") "}}",
            TOPIC(INT ",'framing':'header'", ""),
-           "schemaLookupStrategy is not imported: the subject is named after the topic;");
+           "schemaLookupStrategy is not imported: the subject is named after the topic, because "
+           "not every payload is a record or has a title;");
     expect("{'messages':{'m':" BOUND("'schemaIdPayloadEncoding':'apicurio-new'") "}}",
            TOPIC(INT, ""),
            NO_FRAMING "only the framings of Confluent's serializers are supported;");
     expect("{'messages':{'m':" BOUND("") ",'n':" BOUND("'schemaIdLocation':'header'") "}}",
-           TOPIC(INT, ""), NO_FRAMING "the messages differ in this, but a topic has one framing;");
+           TOPIC(INT, ""),
+           NO_FRAMING "the messages differ in this, but a topic has one framing;"
+                      "the messages m and n cannot always be told apart; give each a different "
+                      "const in a member or a header;");
     expect("{'messages':{'m':{'bindings':{'kafka':{'schemaIdLocation':'header'}}}}}",
            TOPIC("'format':'bytes'", ""),
            "there is no payload here, so any bytes are accepted;" NO_FRAMING

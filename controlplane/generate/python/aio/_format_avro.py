@@ -36,7 +36,7 @@ class Avro(Codec):
             raise Rejected(error.code, error.why, error.path, "value.schema") from None
 
     def decode(self, data: bytes) -> Any:
-        return self.decode_framed(data, self.schema, b"")
+        return self.identify(self.decode_framed(data, self.schema, b""), ())
 
     def decode_framed(self, data: bytes, writer_schema: str, index: bytes) -> Any:
         try:

@@ -1,19 +1,21 @@
 """JSON values. The cluster validates them, so the schema is needed only for a value that does not fit its type."""
 from __future__ import annotations
 
+import contextlib
 import functools
 import json
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from decimal import Decimal
 from typing import Any
 
 from pydantic_core import to_jsonable_python
 
 from ._errors import Rejected, Undecodable
+from ._messages import Messages
 from ._models import Model, ObjectWithDefaults, parse_json
-from ._topic import Codec, Framing
+from ._topic import Codec, Framing, Header
 from ._validation import _validate, _validator_of
-from ._values import Invalid, _classes, _members, _plain, _read, _text
+from ._values import Invalid, _classes, _members, _plain, _read, _text, _Unfit
 
 
 class _HasDecimal(Exception):
@@ -47,6 +49,12 @@ class Json(Codec):
             if schema and issubclass(kind, ObjectWithDefaults):
                 self._omit_invalid_defaults(kind)
 
+    def declare(self, messages: Messages) -> None:
+        super().declare(messages)
+        for kind in messages.classes():
+            if kind not in self.alternatives and issubclass(kind, ObjectWithDefaults):
+                self._omit_invalid_defaults(kind)
+
     def event_classes(self) -> list[type]:
         return [kind for kind in self.alternatives if isinstance(kind, type) and issubclass(kind, Model)]
 
@@ -59,8 +67,15 @@ class Json(Codec):
             raise Rejected("payload.malformed", str(error), rule="value.format") from error
 
     def decode(self, data: bytes) -> Any:
+        return self.decode_record(data, ())
+
+    def decode_record(self, data: bytes, headers: Sequence[Header]) -> Any:
         try:
-            return _read(self._annotation, self._parse(data), self._check)
+            plain = self._parse(data)
+            if self.messages:
+                with contextlib.suppress(_Unfit):
+                    return self.messages.read(plain, headers, self._check)
+            return _read(self._annotation, plain, self._check)
         except Exception as error:  # jsonschema has its own, such as for a reference that leads nowhere
             raise Undecodable(str(error) or repr(error)) from error
 
@@ -78,8 +93,8 @@ class Json(Codec):
     def _validator(self) -> Any:
         return _validator_of(self.schema or "false")
 
-    def _check(self, data: Any) -> None:
-        _validate(self._validator, _exact(data))
+    def _check(self, data: Any, part: str = "#") -> None:
+        _validate(self._validator, _exact(data), part)
 
     def _omit_invalid_defaults(self, kind: Any) -> None:
         """JSON Schema allows a default that its own schema rejects."""

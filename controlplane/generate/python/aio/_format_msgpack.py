@@ -24,8 +24,8 @@ class Msgpack(Json):
     def _parse(self, data: bytes) -> Any:
         return msgpack.unpackb(data, strict_map_key=False)
 
-    def _check(self, data: Any) -> None:
-        super()._check(_json_equivalent(data))
+    def _check(self, data: Any, part: str = "#") -> None:
+        super()._check(_json_equivalent(data), part)
 
 
 def _convert(value: object) -> Any:

@@ -97,7 +97,7 @@ class Registry:
     async def decode(self, part: str, codec: Codec, data: bytes, headers: Sequence[Header]) -> Any:
         """Raises Undecodable if the record is at fault, and OSError if the registry is."""
         if codec.framing == "none":
-            return codec.decode(data)
+            return codec.decode_record(data, headers)
         frame = dict(headers).get(schema_header(part)) or b""
         if codec.framing == "header" and len(frame) >= _GUID_BYTES and frame[0] == 1:
             path, index = f"/schemas/guids/{uuid.UUID(bytes=frame[1:_GUID_BYTES])}", frame[_GUID_BYTES:]
@@ -106,5 +106,7 @@ class Registry:
             path, index, data = f"/schemas/ids/{int.from_bytes(data[1:_ID_BYTES], 'big')}", data[_ID_BYTES:end], data[end:]
         else:
             raise Undecodable(f"the {part} does not name its schema")
+        if not codec.needs_writer_schema:
+            return codec.decode_record(data, headers)
         query = _SCHEMA_QUERIES.get(codec.schema_type, "")
-        return codec.decode_framed(data, await self._schema(path + query) if codec.needs_writer_schema else "", index)
+        return codec.identify(codec.decode_framed(data, await self._schema(path + query), index), headers)

@@ -114,6 +114,8 @@ class Producer:
         topic = topic or topic_of(value)
         route = self._routes.get(topic) or await self._wait_for_route(topic)
         sent = _headers(headers) if headers else []
+        if topic.messages:
+            topic.messages.add_headers(value, sent)
         _tracing.add_context(topic.name, sent)
         key_data = None if key is None else _encode_key(route.key, key, sent)
         is_tombstone = value is None and (topic.tombstones or type(None) not in topic.value.alternatives)

@@ -6,9 +6,11 @@ import dataclasses
 import re
 import types
 import typing
+from collections.abc import Sequence
 from typing import Any, Generic, Literal, TypeAlias, TypeVar
 
 from ._errors import Undecodable
+from ._messages import Messages
 
 RETRY_TOPICS_MAX = 9
 
@@ -22,6 +24,7 @@ class Codec(abc.ABC):
 
     schema_type = ""  # the format's name in the schema registry
     needs_writer_schema = False  # whether a framed record can be read only with the schema that it names
+    messages: Messages | None = None  # the topic's, for its values
 
     def __init__(self, annotation: Any, *, framing: Framing = "none", schema: str = "") -> None:
         self.framing, self.schema = framing, schema
@@ -35,6 +38,16 @@ class Codec(abc.ABC):
     @abc.abstractmethod
     def decode(self, data: bytes) -> Any:
         """Raises Undecodable."""
+
+    def declare(self, messages: Messages) -> None:
+        self.messages = messages
+
+    def identify(self, value: Any, headers: Sequence[Header]) -> Any:
+        """Returns a decoded value as the message that its record's headers select."""
+        return self.messages.identify(value, headers) if self.messages else value
+
+    def decode_record(self, data: bytes, headers: Sequence[Header]) -> Any:
+        return self.identify(self.decode(data), headers)
 
     def event_classes(self) -> list[type]:
         """Returns the generated classes that a whole value can have."""
@@ -93,9 +106,12 @@ class Topic(Generic[T]):
     has_retry: bool = False
     tombstones: bool = False
     quarantines: bool = False
+    messages: Messages | None = None  # where the type alone does not identify a message
 
     def __post_init__(self) -> None:
-        for kind in self.value.event_classes():
+        if self.messages:
+            self.value.declare(self.messages)
+        for kind in (*self.value.event_classes(), *(self.messages.classes() if self.messages else ())):
             others = [topic for topic in _topics_by_class.get(kind, ()) if topic.name != self.name]
             _topics_by_class[kind] = [*others, self]
 

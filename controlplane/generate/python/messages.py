@@ -1,0 +1,168 @@
+"""Finds the class of a record among the messages of its topic, and the headers of a class. Both kinds of package have
+this file."""
+from __future__ import annotations
+
+import collections
+import contextlib
+import copy
+import dataclasses
+import functools
+import itertools
+import types
+import typing
+from collections.abc import Callable, Mapping, Sequence
+from typing import Any, Literal
+
+from ._values import _is_class, _members, _plain, _typed, _typed_strictly, _Unfit
+
+Header = tuple[str, bytes | None]
+_Rank = tuple[int, ...]
+
+
+def _alternatives(kind: Any) -> tuple[Any, ...]:
+    return typing.get_args(kind) if typing.get_origin(kind) in (typing.Union, types.UnionType) else (kind,)
+
+
+@dataclasses.dataclass(frozen=True, eq=False)
+class Message:
+    """`kind` extends `base` if other messages have the same payload, or if that is a built-in type. `selector` is a
+    discriminator's name, followed by the values that select this message."""
+
+    kind: Any
+    base: Any = None
+    schema: str = "#"
+    headers: Mapping[str, str] = dataclasses.field(default_factory=dict)
+    selector: tuple[str, ...] = ()
+
+    @functools.cached_property
+    def _headers(self) -> dict[str, bytes]:
+        return {name: value.encode() for name, value in self.headers.items()}
+
+    @functools.cached_property
+    def _names(self) -> frozenset[str]:
+        return frozenset(member.name for member in _members(self.kind)) if _is_class(self.kind) else frozenset()
+
+    @functools.cached_property
+    def _constants(self) -> dict[str, Any]:
+        found = {}
+        for member in _members(self.kind) if _is_class(self.kind) else ():
+            kinds = [kind for kind in _alternatives(member.kind) if kind is not type(None)]
+            if len(kinds) == 1 and typing.get_origin(kinds[0]) is Literal and len(typing.get_args(kinds[0])) == 1:
+                found[member.name] = typing.get_args(kinds[0])[0]
+        return found
+
+    def rank(self, data: Mapping[str, Any], headers: Mapping[str, bytes | None]) -> _Rank | None:
+        """None if a constant has another value. Constants that are present count for it, and absent ones against it."""
+        members = 0
+        for name, value in self._constants.items() if data else ():
+            if (given := data.get(name)) is not None:
+                if given != value:
+                    return None
+                members += 1
+        present = [name for name in self._headers if name in headers]
+        if any(headers[name] != self._headers[name] for name in present):
+            return None
+        is_selected = bool(self.selector) and data.get(self.selector[0]) in self.selector[1:]
+        return len(present), is_selected, members, len(present) - len(self._headers), members - len(self._constants)
+
+    def distance(self, data: Any) -> int:
+        return len(data.keys() - self._names) if isinstance(data, dict) else 0
+
+    def own(self, value: Any, rank: _Rank) -> Any:
+        """Returns a value of the base as this message, unless all the headers that would identify it are absent."""
+        if self.base is None:
+            return value
+        if not _is_class(self.base):
+            return self.kind(value) if type(value) is self.kind.__base__ else value
+        if isinstance(value, self.base):
+            object.__setattr__(value, "__class__", self.kind if rank[0] or not self.headers else self.base)
+        return value
+
+
+def _compare_as_base(kind: Any, base: Any) -> None:
+    """A program that knows only the base class finds its values equal, as it did before the subclass existed."""
+    def is_equal(self: Any, other: Any) -> Any:
+        if type(other) is base:
+            self = copy.copy(self)
+            object.__setattr__(self, "__class__", base)
+        return base.__eq__(self, other)
+    kind.__eq__ = is_equal
+
+
+def _read_as_dict(kind: Any) -> None:
+    def delegate(name: str) -> Callable[..., Any]:
+        return lambda self, *arguments: getattr(_plain(self), name)(*arguments)
+    for name in {"__getitem__", "__contains__", "get", "items", "keys", "values"} - {m.attribute for m in _members(kind)}:
+        setattr(kind, name, delegate(name))
+
+
+class Messages:
+    """`were_dicts`: packages of earlier releases delivered the values as dicts, so they can also be read like those."""
+
+    def __init__(self, *messages: Message, were_dicts: bool = False) -> None:
+        self._all: list[Message] = []
+        for message in messages:
+            kinds = _alternatives(message.kind)
+            self._all += [dataclasses.replace(message, kind=kind) for kind in kinds] if all(map(_is_class, kinds)) else [message]
+            if _is_class(message.base):
+                _compare_as_base(message.kind, message.base)
+        self._by_class = {m.kind: m for m in reversed(self._all) if m.base is not None or _is_class(m.kind) or hasattr(m.kind, "DESCRIPTOR")}
+        self._has_headers = any(message.headers for message in self._all)
+        for kind in filter(_is_class, self._by_class) if were_dicts else ():
+            _read_as_dict(kind)
+
+    def classes(self) -> list[type]:
+        return list(self._by_class)
+
+    def add_headers(self, value: object, headers: list[Header]) -> None:
+        """The constants replace other values, which may have been copied from the record of another message."""
+        if not self._has_headers or value is None:
+            return
+        only = self._all[0] if len(self._all) == 1 else None
+        message = next((self._by_class[kind] for kind in type(value).__mro__ if kind in self._by_class), only)
+        if message:
+            headers[:] = [*(header for header in headers if header[0] not in message.headers), *message._headers.items()]
+
+    @functools.cached_property
+    def _index(self) -> tuple[str, dict[Any, list[Message]]]:
+        """The most common constant member, and for each of its values the messages that allow it."""
+        counts = collections.Counter(name for message in self._all for name in message._constants)
+        name = max(counts, key=counts.__getitem__, default="")
+        values = {message._constants[name] for message in self._all if name in message._constants}
+        return name, {value: [m for m in self._all if m._constants.get(name, value) == value] for value in values}
+
+    def _candidates(self, data: Any) -> list[Message]:
+        name, by_value = self._index
+        value = data.get(name) if isinstance(data, dict) else None
+        return by_value.get(value, self._all) if isinstance(value, (str, int)) else self._all
+
+    def _ranked(self, messages: Sequence[Message], data: Any, headers: Sequence[Header]) -> list[tuple[_Rank, Message]]:
+        members, given = data if isinstance(data, dict) else {}, dict(headers)
+        ranked = [(rank, message) for message in messages if (rank := message.rank(members, given)) is not None]
+        return sorted(ranked, key=lambda pair: pair[0], reverse=True)
+
+    def identify(self, value: Any, headers: Sequence[Header]) -> Any:
+        """For formats that say the type of a value: returns it as the message of that type that the headers select."""
+        alike = [m for m in self._all if _is_class(m.base or m.kind) and isinstance(value, m.base or m.kind)]
+        for rank, message in self._ranked(alike, None, headers):
+            return message.own(value, rank)
+        return alike[0].own(value, (0,)) if alike else value
+
+    def read(self, data: Any, headers: Sequence[Header], check: Callable[[Any, str], None]) -> Any:
+        """Returns JSON's data as its message, or raises _Unfit. Constants decide first, then the types of the members,
+        then the messages' schemas, which `check` applies by raising ValueError, and last the unknown members."""
+        for rank, pairs in itertools.groupby(self._ranked(self._candidates(data), data, headers), key=lambda pair: pair[0]):
+            equals = [message for _, message in pairs]
+            if len(equals) > 1:
+                equals.sort(key=lambda message: message.distance(data))
+            fitting = {}
+            for message in equals:
+                with contextlib.suppress(_Unfit):
+                    fitting[message] = _typed_strictly(message.base or message.kind, data, False)
+            for message in (fitting or equals) if len(fitting) != 1 else ():
+                with contextlib.suppress(ValueError):
+                    check(data, message.schema)
+                    return message.own(_typed(message.base or message.kind, data, True), rank)
+            for message, value in fitting.items():
+                return message.own(value, rank)
+        raise _Unfit

@@ -1,0 +1,65 @@
+"""Each message of an AsyncAPI channel arrives as its own class."""
+import asyncio
+import importlib
+import importlib.util
+import json
+import subprocess
+import sys
+
+import pytest
+from message_documents import CHANNELS, VALUES, document, in_version_2
+
+from node import Node
+
+# Only the suite `features` installs the packages for Protobuf and MessagePack.
+HAS_ALL_FORMATS = importlib.util.find_spec("msgpack") is not None
+TOPICS = [name for name in CHANNELS if HAS_ALL_FORMATS or not name.startswith(("protobuf", "msgpack"))]
+OWNERS = [{"kind": "Team", "name": "t"}, {"kind": "Producer", "name": "p", "team": "t", "topics": ["*"], "principals": ["anonymous", "admin"]}]
+
+
+@pytest.fixture(scope="module")
+def cluster():
+    with Node("--set", "group-initial-rebalance-delay=0s", "--set", "groups-partitions=1") as n:
+        yield n
+
+
+async def exchange(package, settings, modules):
+    found = {topic: [] for topic in modules}
+    by_name = {module.TOPIC.name: topic for topic, module in modules.items()}
+    async with package.Producer(settings) as producer:
+        for topic, module in modules.items():
+            for name, given, kind in VALUES[topic]:
+                value = getattr(module, name)(**given) if isinstance(given, dict) else getattr(module, name)(given)
+                await producer.send(value, headers={"kind": "of another record"} if kind else None)
+    consumer = package.Consumer(settings, group=package.__name__)
+
+    @consumer.on(*(module.TOPIC for module in modules.values()))
+    async def handle(event, record):
+        found[by_name[record.topic]].append((type(event), dict(record.headers).get("kind")))
+        if all(len(found[topic]) == len(VALUES[topic]) for topic in found):
+            consumer.stop()
+    await asyncio.wait_for(consumer.run(), 120)
+    return found
+
+
+@pytest.mark.parametrize(("origin", "has_edition", "version"), [("file", False, 3), ("file", True, 2), ("cluster", True, 3)])
+def test_each_message_has_its_class(cluster, tmp_path, origin, has_edition, version):
+    def run(*arguments):
+        subprocess.run(["writ", *arguments], cwd=tmp_path, check=True, timeout=120)
+
+    name, node = f"{origin}{version}", ("--data", cluster.data)
+    # Without an edition, a Protobuf file has one type.
+    topics = [topic for topic in TOPICS if topic != "protobuf-types" or origin == "cluster"]
+    given = document({topic: CHANNELS[topic] for topic in topics}, name + ".")
+    text = json.dumps(in_version_2(given) if version == 2 else given)
+    (tmp_path / "api.json").write_text(text.replace("package ", f"package {name}."))  # a process has one pool of Protobuf types
+    (tmp_path / "owners.json").write_text(json.dumps(OWNERS))
+    run("apply", "-f", "owners.json", "-f", "api.json", "--team", "t", "--edition", "2027" if has_edition else "none", *node)
+    run("generate", "python", name, "--asyncio", "--team", "t", *(("-f", "api.json") if origin == "file" else ("--topic", name + ".*", *node)))
+    sys.path.insert(0, str(tmp_path / name))
+    modules = {topic: importlib.import_module(f"{name}.{name}_{topic.replace('-', '_')}") for topic in topics}
+    assert asyncio.run(exchange(importlib.import_module(name), cluster.status, modules)) == {
+        topic: [(getattr(modules[topic], own), kind and kind.encode()) for own, _, kind in VALUES[topic]] for topic in topics}
+    if HAS_ALL_FORMATS and origin == "cluster":
+        for checker in (("mypy", "--strict", name), ("ruff", "check", "--no-cache", name)):
+            subprocess.run([sys.executable, "-m", *checker], cwd=tmp_path / name, check=True, timeout=600)
