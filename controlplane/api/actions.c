@@ -1,5 +1,6 @@
 #include "api/actions.h"
 
+#include "access/rules.h"
 #include "api/access/self_service.h"
 #include "api/masks/clearance.h"
 #include "base/check.h"
@@ -144,6 +145,15 @@ static const struct {
     {"change.refuse", {ACCESS_DESCRIBE, ACCESS_CLUSTER}, refusal_denial},
 };
 
+/* An approved request would neither override a deny, nor be accepted from a team's login. */
+static bool may_request_reading(const struct api_ctx *x, struct slice topic)
+{
+    const struct access_question q =
+        api_access_question(x, (struct access_need){ACCESS_READ, ACCESS_TOPIC}, topic);
+    return topic.n && api_discovers_topic(x, topic) && !access_denies(&q) &&
+           !access_login_team(q.rules, q.principal).n;
+}
+
 void api_check_action(struct api_ctx *x)
 {
     struct slice action = api_query(x, "action");
@@ -159,5 +169,8 @@ void api_check_action(struct api_ctx *x)
     json_begin_object(&w);
     json_member_bool(&w, "allowed", !why);
     json_member_cstr(&w, "reason", why);
+    if (why && strcmp(actions[i].name, "topic.read") == 0 &&
+        may_request_reading(x, api_query(x, "name")))
+        json_member_bool(&w, "may_request", true);
     json_end_object(&w);
 }

@@ -2,6 +2,7 @@
  * its flows into one series for each name, and the node that responds sums the nodes' series. */
 #include "api/activity.h"
 
+#include "api/access/team_access.h"
 #include "base/codec.h"
 #include "base/compare.h"
 
@@ -51,8 +52,7 @@ static bool is_visible(const struct query *q, const struct flow *f, bool sees_al
             return false;
     }
     return (sees_all_topics || api_sees_topic(q->asker, f->id.topic)) &&
-           (f->id.kind != FLOW_GROUP ||
-            api_sees(q->asker, (struct access_need){ACCESS_DESCRIBE, ACCESS_GROUP}, f->id.name));
+           (f->id.kind != FLOW_GROUP || api_sees_reader(q->asker, f->id.name, f->id.topic));
 }
 
 static void add_flow(const struct query *q, const struct flow *f, struct series *s)

@@ -4,9 +4,11 @@
 #include "api/activity.h"
 #include "api/health/health.h"
 
+#include "api/access/team_access.h"
 #include "base/codec.h"
 #include "base/json_write.h"
 #include "base/map.h"
+#include "catalogue/features.h"
 #include "policy/deprecation.h"
 
 #include <stdlib.h>
@@ -17,8 +19,8 @@ enum { REJECTED_HOUR = ACTIVITY_COUNTS, LAG, LAG_MS, STORED, SIZE, PARTITIONS, V
  * REJECTED_HOUR. For a group it is a hash of the name; then follow the time of the measurement, LAG
  * and LAG_MS. ROW_SIZES is followed by STORED, SIZE and PARTITIONS, for the partitions that the
  * node leads. Older nodes neither request nor send such rows. One byte after the last row means
- * that the disk is full. */
-enum { ROW_SIZES = -1 };
+ * that the disk is full. ROW_HIDDEN stands for a group that the caller may not see. */
+enum { ROW_SIZES = -1, ROW_HIDDEN = -2 };
 enum { ROW_NUMBERS = 5, ROW_KEY_BYTES = FLOW_TOPIC_ID_BYTES + 8 };
 enum { ROW_BYTES = FLOW_TOPIC_ID_BYTES + 8 * ROW_NUMBERS };
 enum { LAG_VALID_MS = 5 * FLOW_MINUTE_MS }; /* measurements stop when a group is deleted */
@@ -59,9 +61,13 @@ static bool fill_row(const struct scan *s, const struct flow *f, int64_t number[
             number[1 + REJECTED_HOUR] += flow_minute_at(f, minute - i).rejected;
         return true;
     }
-    if (f->id.kind != FLOW_GROUP || s->now_ms - f->lag.measured_ms >= LAG_VALID_MS ||
-        !api_sees(s->asker, (struct access_need){ACCESS_DESCRIBE, ACCESS_GROUP}, f->id.name))
+    if (f->id.kind != FLOW_GROUP || s->now_ms - f->lag.measured_ms >= LAG_VALID_MS)
         return false;
+    if (!api_sees_reader(s->asker, f->id.name, f->id.topic)) {
+        number[0] = ROW_HIDDEN; /* which an older node would count as a group */
+        return view_allows(s->asker->view, FEATURE_TEAM_RIGHTS) &&
+               api_sees_topic(s->asker, f->id.topic);
+    }
     number[0] = (int64_t)(hash_bytes(f->id.name, 0) >> 1 | 1);
     number[1] = f->lag.measured_ms;
     number[2] = f->lag.records;
@@ -117,6 +123,7 @@ struct item {
     struct slice team;
     int64_t value[VALUES], groups;
     bool is_discovered; /* the caller may see its contract, but not its activity */
+    bool has_hidden_groups;
 };
 
 /* NAME, NAME=VALUE, or "NAME: VALUE" as in a document. */
@@ -210,6 +217,8 @@ static void add_row(const struct table *topics, const struct table *groups, cons
     if (number_at(row, 0) == 0) {
         for (size_t i = 0; i <= REJECTED_HOUR; i++)
             item->value[i] = activity_sum(item->value[i], number_at(row, 1 + i));
+    } else if (number_at(row, 0) == ROW_HIDDEN) {
+        item->has_hidden_groups = true;
     } else if (number_at(row, 0) == ROW_SIZES) {
         for (size_t i = STORED; i <= PARTITIONS; i++)
             item->value[i] = activity_sum(item->value[i], number_at(row, 1 + i - STORED));
@@ -319,6 +328,10 @@ static void put_item(struct json_writer *w, const struct health_reach *reach,
     activity_put_rates(w, item->value);
     json_member_int(w, "rejected_last_hour", item->value[REJECTED_HOUR]);
     json_member_int(w, "groups", item->groups);
+    if (item->has_hidden_groups || item->is_discovered)
+        json_member_bool(w, "groups_hidden", true);
+    if (item->is_discovered)
+        json_member_bool(w, "discovered", true);
     json_member_bool(w, "behind", health_is_behind(item->value[LAG_MS]));
     json_member_known(w, "lag", item->value[LAG]);
     json_name(w, "lag_seconds");

@@ -85,7 +85,7 @@ static void put_change(struct api_ctx *x, struct json_writer *w, const struct vi
 static bool is_for_some(const struct api_ctx *x)
 {
     const struct access_bounds *b = api_bounds(x);
-    return b && b->topics_n;
+    return b && (b->topics_n || b->team.n);
 }
 
 static bool has_asked_by_token(const struct api_ctx *x, const struct view_change *c)

@@ -56,6 +56,8 @@ enum {
     CATALOGUE_PENDING_MAX = CATALOGUE_CHANGES_MAX + CATALOGUE_ACCESS_REQUESTS_MAX,
     CATALOGUE_OWN_ACCESS_REQUESTS_MAX = 20,       /* of one principal */
     CATALOGUE_ACCESS_REQUEST_MAX_BYTES = 8 << 10, /* of one's call */
+    CATALOGUE_TEAM_TOKENS_MAX = 10,               /* of one team */
+    CATALOGUE_ALL_TEAM_TOKENS_MAX = 800,          /* the rest is left to administrators */
     CATALOGUE_TEAM_LOGINS_MAX = 100,              /* of one team */
     CATALOGUE_CHANGE_MAX_BYTES = 256 << 10,       /* of one's call */
     CATALOGUE_ERASURE_CHANGE_MAX_BYTES = 3 << 20, /* an erasure keeps its digests and ranges */

@@ -462,12 +462,6 @@ const struct producer *view_next_writer(const struct view *v, struct slice princ
     return NULL;
 }
 
-bool view_principal_may_write(const struct view *v, struct slice principal, struct slice topic)
-{
-    return view_next_writer(v, principal, topic, &(size_t){0}) != NULL ||
-           (v->development && slice_eq_str(principal, "anonymous"));
-}
-
 bool view_name_internal(struct slice topic_name)
 {
     return slice_eq_str(topic_name, VIEW_GROUPS_TOPIC);

@@ -74,15 +74,21 @@ static bool begins_token_prefix(const struct viewer *s, struct slice prefix)
     return false;
 }
 
+static bool is_member(const struct viewer *s, struct slice team)
+{
+    return access_bounds_admit_team(s->caller.bounds, team) &&
+           view_team_has_member(s->caller.view, team, s->caller.principal);
+}
+
 static bool is_of_own_team(const struct viewer *s, struct slice pattern)
 {
     const struct view *v = s->caller.view;
     struct slice stem = pattern_stem(pattern);
     const struct team *t = team_of_name(v, stem);
-    bool own = team_has_member(t, s->caller.principal);
+    bool own = t && is_member(s, t->name);
     for (size_t i = 0; !own && pattern_is_prefix(pattern) && (t = team_with_prefix(v, stem, i));
          i++)
-        own = team_has_member(t, s->caller.principal);
+        own = is_member(s, t->name);
     return own;
 }
 
@@ -128,11 +134,6 @@ static bool sees_all_of(struct viewer *s, const struct name_list *topics)
 static enum visibility visibility_of(size_t visible, size_t all)
 {
     return !visible ? VISIBLE_NOT : visible < all ? VISIBLE_PARTLY : VISIBLE_WHOLLY;
-}
-
-static bool is_member(const struct viewer *s, struct slice team)
-{
-    return view_team_has_member(s->caller.view, team, s->caller.principal);
 }
 
 /* The owners of a topic see the services that declare to read it. */

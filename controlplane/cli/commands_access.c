@@ -166,7 +166,9 @@ static const struct cli_command commands[] = {
     {"token add", "NAME", 1, 1, token_add_options, true, true, cli_token_add,
      "create a named token with a role",
      "The token is printed once; the cluster stores only its digest. It permits only the "
-     "operations of its role, and only on topics with the given prefixes.\n\n"
+     "operations of its role, and only on topics with the given prefixes. A member can create a "
+     "token named team/TEAM/NAME, which needs no role and only applies that team's documents.\n\n"
+     "  writ token add team/shop/ci > token\n"
      "  writ token add pull-requests --role viewer --expires 30d > token\n"
      "  writ token add shop-team --role owner --prefix shop.\n"},
     {"token list", "", 0, 0, NULL, true, true, cli_token_list, "list named tokens",

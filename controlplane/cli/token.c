@@ -1,6 +1,15 @@
 /* writ token manages named tokens of the admin API; writ rotate replaces the cluster's secrets. */
 #include "cli/internal.h"
 
+#include "policy/ownership.h"
+
+/* NULL if it is missing. A team's token can have only one role. */
+static const char *role_of(const struct cli *c)
+{
+    const char *role = cli_value(c, "role");
+    return role == NULL && team_login_team(slice_str(c->argument[0])).n > 0 ? "owner" : role;
+}
+
 /* {"name":..,"role":..,"topics":["shop.*"],..} */
 static void make_body(const struct cli *c, struct bytes *body)
 {
@@ -9,7 +18,7 @@ static void make_body(const struct cli *c, struct bytes *body)
     json_writer_init(&w, body);
     json_begin_object(&w);
     json_member_cstr(&w, "name", c->argument[0]);
-    json_member_cstr(&w, "role", cli_value(c, "role"));
+    json_member_cstr(&w, "role", role_of(c));
     json_name(&w, "topics");
     json_begin_array(&w);
     for (size_t i = 0; (prefix = cli_value_at(c, "prefix", i)) != NULL; i++) {
@@ -30,9 +39,10 @@ int cli_token_add(struct cli *c)
 {
     struct bytes body = {0};
     struct answer a;
-    if (cli_value(c, "role") == NULL)
+    if (role_of(c) == NULL)
         return cli_usage(c, "--role is required, for example --role viewer; "
-                            "docs/how-to/permissions.md describes the roles");
+                            "docs/how-to/permissions.md describes the roles. A team's token, "
+                            "named team/TEAM/NAME, needs none");
     make_body(c, &body);
     int rc = answer_get(c, "POST", "/v1/tokens", &body, &a);
     if (rc == 0 && c->format != CLI_TABLE) {

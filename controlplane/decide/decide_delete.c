@@ -4,6 +4,7 @@
 #include "decide/access/departures.h"
 #include "decide/access/plan_logins.h"
 #include "decide/access/prefix_owner.h"
+#include "decide/access/team_tokens.h"
 #include "decide/links/link_rules.h"
 #include "decide/links/plan_link.h"
 #include "decide/masks/plan_personal.h"
@@ -127,6 +128,7 @@ void plan_document_delete(struct plan *p, int index, const struct view_document 
         logins_check_team_deletion(p, index, d->name);
         clearance_check_team(p, &d->document->team, NULL);
         sponsors_note_team(p, &d->document->team, NULL);
+        team_tokens_follow(p, index, &d->document->team, NULL);
         departures_note_team(p, d->name);
         p->strict = true; /* nobody may come to refer to it meanwhile */
         break;

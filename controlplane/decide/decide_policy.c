@@ -5,6 +5,7 @@
 #include "catalogue/risks.h"
 #include "decide/access/former_access.h"
 #include "decide/access/prefix_owner.h"
+#include "decide/access/team_tokens.h"
 #include "decide/decide_adoption.h"
 #include "decide/decide_level.h"
 #include "decide/links/link_rules.h"
@@ -59,6 +60,7 @@ void plan_team(struct plan *p, int index, const struct document *d)
     if (!plan_put_document(p, d))
         return;
     sponsors_note_team(p, old ? &old->document->team : NULL, &d->team);
+    team_tokens_follow(p, index, old ? &old->document->team : NULL, &d->team);
     clearance_check_team(p, old ? &old->document->team : NULL, &d->team);
     if (!exists)
         consent_tell_new_team(p, d->name);

@@ -1,10 +1,12 @@
 /* Contracts: a Topic document against the topic that stands under its name. */
 #include "base/check.h"
 #include "base/codec.h"
+#include "catalogue/access/team_rights.h"
 #include "catalogue/conditions.h"
 #include "catalogue/risks.h"
 #include "decide/access/former_access.h"
 #include "decide/access/prefix_owner.h"
+#include "decide/access/team_tokens.h"
 #include "decide/assign.h"
 #include "decide/decide_deferral.h"
 #include "decide/decide_level.h"
@@ -364,8 +366,10 @@ void topic_tell_nobody(struct plan *p, const struct contract *k)
         !is_granted(p, k->name))
         plan_impact(
             p, IMPACT_GRANT_NONE, DOCUMENT_TOPIC, k->name, -1,
-            "no Producer is granted this topic, so every record %s; for clients that do not sign, "
-            "grant it to one with %s",
+            "no Producer is granted this topic, so every record %s%s; for clients that do not "
+            "sign, grant it to one with %s",
+            p->v->access && team_rights_cover(k) && !k->signing.required ? "from outside its team "
+                                                                         : "",
             k->mode == MODE_SHADOW       ? "will count as a contract violation"
             : k->mode == MODE_QUARANTINE ? "will go to the quarantine"
                                          : "will be rejected",
@@ -405,6 +409,7 @@ static void plan_changed(struct plan *p, int index, const struct request_documen
     if (!old || !old->contract || !slice_eq(old->contract->team, d->topic.team))
         plan_owner(p, index, d->topic.team);
     prefix_check_contract(p, index, &d->topic, old);
+    team_tokens_check_contract(p, index, &d->topic, old);
     int32_t schema_id = put_topic(p, rd, old, pre);
     plan_change(p, old ? "update" : "create", DOCUMENT_TOPIC, d->name,
                 old ? view_topic_document(old, &p->arena) : NULL, d);

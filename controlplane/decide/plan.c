@@ -166,7 +166,9 @@ bool plan_guard(struct plan *p, int index, enum plan_code guard, const char *poi
 
 bool plan_is_member(const struct plan *p, struct slice team, struct slice principal)
 {
-    return view_team_has_member(p->v, team, principal);
+    /* A team's token does not act for the other teams of its principal. */
+    struct slice only = slice_eq(principal, p->r->principal) ? plan_token_team(p) : SLICE_NULL;
+    return (!only.n || slice_eq(only, team)) && view_team_has_member(p->v, team, principal);
 }
 
 bool plan_owner(struct plan *p, int index, struct slice team)
@@ -176,7 +178,11 @@ bool plan_owner(struct plan *p, int index, struct slice team)
     /* Judged by the teams as they are, not as this very request would have them. */
     if (plan_is_member(p, team, p->r->principal))
         return true;
-    if (team.n)
+    if (team.n && plan_token_team(p).n)
+        plan_violation(p, index, VIOLATION_OWNER_REQUIRED, "",
+                       "the token %s does not act for the team %.*s, which owns %s",
+                       p->r->caller.token, SLICE_FMT(team), p->about ? p->about : "this");
+    else if (team.n)
         plan_violation(p, index, VIOLATION_OWNER_REQUIRED, "",
                        "%.*s is not a member of the team %.*s, which owns %s",
                        SLICE_FMT(p->r->principal), SLICE_FMT(team), p->about ? p->about : "this");

@@ -2,11 +2,18 @@
 
 #include "access/rules.h"
 #include "catalogue/access/view_permits.h"
+#include "policy/ownership.h"
 
 const struct view_token *plan_token(const struct plan *p)
 {
     const struct caller *c = &p->r->caller;
     return c->via == CALLER_NAMED_TOKEN ? view_token_by_name(p->v, slice_str(c->token)) : NULL;
+}
+
+struct slice plan_token_team(const struct plan *p)
+{
+    const struct caller *c = &p->r->caller;
+    return c->via == CALLER_NAMED_TOKEN ? team_login_team(slice_str(c->token)) : SLICE_NULL;
 }
 
 struct viewer *plan_viewer(struct plan *p)

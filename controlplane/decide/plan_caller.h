@@ -8,6 +8,8 @@
 
 /* The named token of the request; NULL if the caller authenticated in another way. */
 const struct view_token *plan_token(const struct plan *p);
+/* The team whose token has made the request; else empty. */
+struct slice plan_token_team(const struct plan *p);
 /* Determines what the response may reveal to the caller. Owned by the plan. */
 struct viewer *plan_viewer(struct plan *p);
 bool plan_by_administrator(struct plan *p);

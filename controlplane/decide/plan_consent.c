@@ -223,15 +223,20 @@ static void opens(const struct opening *o, struct slice pattern, const struct vi
             hidden);
 }
 
+/* `t` may be NULL. */
+static bool is_requesters(const struct plan *p, const struct team *t)
+{
+    return t && plan_is_member(p, t->name, p->r->principal);
+}
+
 /* "shop*" would also match the topics that the team shop-payments creates later. */
 static bool reaches_other_team(const struct opening *o, struct slice prefix)
 {
     const struct plan *p = o->p;
     const struct team *t;
     for (size_t i = 0; p->r->owner_checked && (t = team_with_prefix(p->v, prefix, i)); i++)
-        if (prefix.n && !team_has_member(t, p->r->principal) &&
-            team_has_member(team_of_name(p->v, slice_of(t->name.p, t->name.n - 1)),
-                            p->r->principal))
+        if (prefix.n && !is_requesters(p, t) &&
+            is_requesters(p, team_of_name(p->v, slice_of(t->name.p, t->name.n - 1))))
             return true;
     return false;
 }
@@ -301,7 +306,7 @@ static bool are_own(struct plan *p, const struct name_list *names)
 {
     for (size_t i = 0; i < names->n; i++) {
         const struct team *t = owner_at(p, names->item[i], 0);
-        for (size_t k = 1; team_has_member(t, p->r->principal); k++)
+        for (size_t k = 1; is_requesters(p, t); k++)
             if (!(t = owner_at(p, names->item[i], k)))
                 break;
         if (t || !owner_at(p, names->item[i], 0))
@@ -323,7 +328,7 @@ static void ask_name_owners(const struct opening *o, const char *noun,
                                   noun, SLICE_FMT(pattern)),
                      NULL);
         for (size_t k = 1; t; t = owner_at(p, pattern, k++)) {
-            if (team_has_member(t, p->r->principal))
+            if (is_requesters(p, t))
                 continue;
             const char *rest = arena_printf(&p->arena, "%s of the team %.*s, named %.*s", noun,
                                             SLICE_FMT(t->name), SLICE_FMT(pattern));

@@ -45,6 +45,11 @@ void access_allow_anonymous(struct access_builder *b)
     b->rules->allows_anonymous = true;
 }
 
+void access_set_team_rights(struct access_builder *b, access_team_may *team_may)
+{
+    b->rules->team_may = team_may;
+}
+
 void access_set_base(struct access_builder *b, const struct access_rules *rules)
 {
     b->rules->base = access_ref(rules->base ? rules->base : rules);

@@ -250,6 +250,24 @@ static bool by_team(const struct access_question *q, enum access_resource asked,
     return false;
 }
 
+static bool team_may(const struct access_question *q, struct slice team,
+                     enum access_standing standing)
+{
+    return q->view && q->rules->team_may && q->rules->team_may(q, team, standing);
+}
+
+/* The further permissions of members and logins, which depend on the team's topics. */
+static bool by_team_rights(const struct access_question *q, struct access_answer *out)
+{
+    struct slice team = access_login_team(q->rules, q->principal);
+    bool allowed = team.n && team_may(q, team, ACCESS_AS_LOGIN);
+    for (size_t i = 0; !allowed && (team = access_team(q->rules, q->principal, i)).p; i++)
+        allowed = team_may(q, team, ACCESS_AS_MEMBER);
+    if (allowed)
+        *out = (struct access_answer){true, ACCESS_BY_TEAM, team};
+    return allowed;
+}
+
 static void by_rules(const struct access_question *q, enum access_resource asked,
                      struct access_answer *out)
 {
@@ -260,7 +278,7 @@ static void by_rules(const struct access_question *q, enum access_resource asked
     const struct item *it = named ? search_named(q, source, n) : search_any(q, source, n);
     if (it)
         *out = (struct access_answer){!it->deny, it->why, it->rule};
-    else if (!by_team(q, asked, out))
+    else if (!by_team(q, asked, out) && !by_team_rights(q, out))
         *out = (struct access_answer){.why = ACCESS_BY_NOTHING};
 }
 
@@ -332,6 +350,11 @@ bool access_bounds_cover(const struct access_bounds *b, const struct name_list *
     return true;
 }
 
+bool access_bounds_admit_team(const struct access_bounds *b, struct slice team)
+{
+    return !b || !b->team.n || slice_eq(b->team, team);
+}
+
 /* Restricts the role of a token that is limited to certain names. */
 static bool is_within_names(const struct access_bounds *b, const struct access_question *q)
 {
@@ -390,7 +413,10 @@ void access_decide(const struct access_question *question, struct access_answer 
         *out = (struct access_answer){.why = ACCESS_BY_NOTHING};
     if (!q.bounds || (!out->allowed && out->why == ACCESS_BY_GRANT))
         return;
-    *out = (struct access_answer){.allowed = true, .why = ACCESS_BY_TOKEN};
+    /* Unlike other tokens, that of a team has no permission that its principal lacks. */
+    bool allowed =
+        !q.bounds->team.n || (out->allowed && team_may(&q, q.bounds->team, ACCESS_AS_TOKEN));
+    *out = (struct access_answer){.allowed = allowed, .why = ACCESS_BY_TOKEN};
 }
 
 bool access_allows(const struct access_question *q)
@@ -400,7 +426,7 @@ bool access_allows(const struct access_question *q)
         return true;
     if (q->bounds && !q->rules) {
         struct access_question alone = settled(q);
-        return is_within(q->bounds, &alone);
+        return !q->bounds->team.n && is_within(q->bounds, &alone);
     }
     access_decide(q, &answer);
     return answer.allowed;
@@ -417,7 +443,7 @@ void access_decide_clearance(const struct access_question *question, struct acce
     if (q.root || !q.rules || access_login_team(q.rules, q.principal).n)
         return;
     const struct item *it = search_all(&q, source, sources(&q, source), 0);
-    if (q.bounds && !fits_bounds(q.bounds, q.name))
+    if (q.bounds && (q.bounds->team.n || !fits_bounds(q.bounds, q.name)))
         out->why = ACCESS_BY_TOKEN;
     else if (it)
         *out = (struct access_answer){!it->deny, it->why, it->rule};
@@ -436,6 +462,7 @@ bool access_has_cluster_acl(const struct access_question *q)
 {
     const struct part *source[SOURCES_MAX];
     bool applies = q->rules && q->need.resource == ACCESS_CLUSTER &&
+                   !(q->bounds && q->bounds->team.n) &&
                    !access_login_team(q->rules, q->principal).n;
     size_t n = applies ? sources(q, source) : 0;
     for (size_t i = 0; i < n; i++)

@@ -69,6 +69,7 @@ struct access_rules {
     _Atomic uint32_t refs;
     access_team_of *team_of;
     access_origin_of *origin_of;
+    access_team_may *team_may;
     struct arena arena;
     struct map subjects;
     struct subject *everybody; /* "*"; or NULL */

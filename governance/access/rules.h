@@ -38,11 +38,20 @@ typedef struct slice access_team_of(const struct view *v, struct slice topic, bo
  * none. *hands_back: consumers write to it under their permission to read. */
 typedef struct slice access_origin_of(const struct view *v, struct slice topic, bool *hands_back);
 
+/* How a caller belongs to a team. */
+enum access_standing { ACCESS_AS_MEMBER, ACCESS_AS_LOGIN, ACCESS_AS_TOKEN };
+
+/* For members and logins: does the team have this permission although no rule gives it? For a
+ * team's token: may it use this permission of its principal? q->view is not NULL. */
+typedef bool access_team_may(const struct access_question *q, struct slice team,
+                             enum access_standing standing);
+
 struct access_builder;
 struct access_builder *access_begin(access_team_of *team_of);
 void access_set_origins(struct access_builder *b, access_origin_of *origin_of);
 /* For writ dev: "anonymous" gets every permission except clearance, despite any deny. */
 void access_allow_anonymous(struct access_builder *b);
+void access_set_team_rights(struct access_builder *b, access_team_may *team_may);
 /* The new rules extend `rules`, and Teams must not be added to them. Takes a reference. If
  * `rules` has a base itself, that base is used instead, without the additions. */
 void access_set_base(struct access_builder *b, const struct access_rules *rules);
@@ -78,6 +87,9 @@ bool access_bounds_cover(const struct access_bounds *b, const struct name_list *
 /* Returns the topic of a registry subject. ":context:shop.orders-value" belongs to shop.orders,
  * and so does "shop.orders-value/money.proto", a file of its contract. */
 struct slice access_topic_of_subject(struct slice name);
+
+/* False if these are the bounds of another team's token. `b` may be NULL. */
+bool access_bounds_admit_team(const struct access_bounds *b, struct slice team);
 
 /* The resource type that controls access to this kind of document. */
 enum access_resource access_resource_of(enum document_kind kind);

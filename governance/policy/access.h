@@ -91,6 +91,7 @@ struct access_bounds {
     enum access_role role;
     const struct slice *topics; /* patterns */
     size_t topics_n;            /* 0: all */
+    struct slice team;          /* of a team's token (policy/ownership.h); else empty */
 };
 
 struct access_rules; /* access/rules.h */

@@ -16,7 +16,7 @@ bool grant_is_requested(const struct grant *g);
 /* Does the team own a prefix for which `team_logins` is true? */
 bool policy_allows_logins(const struct policy *const *policies, size_t n, struct slice team);
 
-/* A team's login is named team/TEAM/SERVICE. */
+/* A team's login is named team/TEAM/SERVICE, and its token team/TEAM/NAME. */
 #define TEAM_LOGIN_PREFIX "team/"
 /* The TEAM of such a name, whether or not that team exists. Otherwise SLICE_NULL. */
 struct slice team_login_team(struct slice principal);

@@ -181,11 +181,25 @@ bool access_is_own_webhook(const struct broker *b, const struct request_row *row
     return view_is_own_webhook(b->view, &rules, group, topic);
 }
 
+/* Is this the check of access_may_redrive for the first retry topic of the client's own group? The
+ * permission to write there is checked as for any consumer. */
+static bool redrives_to_own_group(const struct asker *a, struct access_need need,
+                                  const struct view_resolved *to)
+{
+    if (need.operation != ACCESS_ALTER || !to->hands_back || to->parent.rung != 1 ||
+        !is_redrive(a->row))
+        return false;
+    const struct view_topic *dead = view_ladder_topic(a->b->view, &to->parent, LADDER_DEAD);
+    return dead && access_may_redrive_own(a->b, a->row, dead->name);
+}
+
 /* A client that may alter and read a topic may redrive the dead letters of all its groups. */
 static bool redrives_ladder(struct asker *a, struct access_need need, struct slice name)
 {
     struct view_resolved r = view_resolve(a->b->view, name);
     if (a->row->header.api_key == WIRE_DELETE_RECORDS && access_may_redrive_own(a->b, a->row, name))
+        return true;
+    if (redrives_to_own_group(a, need, &r))
         return true;
     return r.hands_back &&
            is_step_of_redrive(a->row->header.api_key, need.operation, r.parent.rung) &&

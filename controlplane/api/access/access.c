@@ -3,6 +3,7 @@
 #include "access/rules.h"
 #include "api/access/record_subjects.h"
 #include "api/access/self_service.h"
+#include "api/access/team_access.h"
 #include "api/actions.h"
 #include "api/connection.h"
 #include "policy/plan_code.h"
@@ -35,6 +36,14 @@ static bool is_allowed(const struct api_ctx *x, struct access_need need, struct 
 
 const char *api_lacks(struct api_ctx *x, struct access_need need, struct slice name)
 {
+    if (x->token && x->token->bounds.team.n)
+        return arena_printf(
+            x->arena,
+            "the token %.*s lacks the permission \"%s\" on %s %.*s: it only applies "
+            "its team's documents, and changes only topics that have the edition",
+            SLICE_FMT(x->token->name), access_operation_name(need.operation),
+            access_resource_name(need.resource), (int)(name.n > 250 ? 250 : name.n),
+            name.n ? (const char *)name.p : "");
     if (need.resource == ACCESS_SUBJECT && need.operation == ACCESS_ALTER && !name.n)
         return arena_printf(x->arena,
                             "%.*s is not an administrator, and this request affects all subjects",
@@ -140,6 +149,12 @@ bool api_may_call(struct api_ctx *x, struct slice subject, bool is_import)
         return false;
     if (is_standby && !api_route_is_open(x))
         return may_call_as_standby(x);
+    if (x->token && x->token->bounds.team.n && !api_route_is_open(x) &&
+        !api_route_is_for_team_tokens(x->route)) {
+        api_problem(x, 403, "access.denied",
+                    "a team's token can only plan and apply the team's documents");
+        return false;
+    }
     if (asks_about_itself(x) || (x->route->access == API_OPEN && !api_route_is_open(x)))
         return true; /* the handler checks what the response contains */
     if (api_manages_own_queue(x))

@@ -12,6 +12,7 @@
 #include "base/mem.h"
 #include "catalogue/access/view_permits.h"
 #include "catalogue/masks/view_personal.h"
+#include "catalogue/team_names.h"
 #include "catalogue/webhooks/webhooks.h"
 
 #include <stdlib.h>
@@ -230,13 +231,19 @@ static void put_why(struct api_ctx *x, struct json_writer *w, const struct acces
     else
         json_put_null(w);
     const char *clearance = a->allowed ? put_clearance(x, w, &viewer, *q) : "";
+    struct slice of_login = access_login_team(q->rules, q->principal);
+    const char *why = a->why == ACCESS_BY_TEAM && slice_eq(a->rule, of_login) &&
+                              !view_team_has_member(x->view, of_login, q->principal)
+                          ? arena_printf(x->arena, "it is a login of the team %.*s, which owns it",
+                                         SLICE_FMT(of_login))
+                          : why_text(x, &viewer, a);
     const char *limit =
-        a->why == ACCESS_BY_NOTHING && access_login_team(q->rules, q->principal).n
+        a->why == ACCESS_BY_NOTHING && of_login.n
             ? "; a team's login can only produce and consume, and only where its team may"
             : "";
-    json_member_cstr(w, "why",
-                     arena_printf(x->arena, "%s%s%s", why_text(x, &viewer, a),
-                                  a->allowed ? contract_text(x, q) : limit, clearance));
+    json_member_cstr(
+        w, "why",
+        arena_printf(x->arena, "%s%s%s", why, a->allowed ? contract_text(x, q) : limit, clearance));
 }
 
 struct explaining {

@@ -3,7 +3,9 @@
 #include "api/access/self_service.h"
 
 #include "access/rules.h"
+#include "base/codec.h"
 #include "catalogue/access/team_logins.h"
+#include "catalogue/access/team_rights.h"
 #include "catalogue/schemas/subjects.h"
 #include "policy/ownership.h"
 
@@ -86,6 +88,44 @@ static bool may_have_logins(struct api_ctx *x, struct slice name)
     return team_with_logins(x).n > 0;
 }
 
+/* The first of the caller's teams that has tokens or may create them; SLICE_NULL: none. */
+static struct slice team_with_tokens(const struct api_ctx *x)
+{
+    const struct view *v = x->view;
+    struct slice team;
+    if (access_login_team(v->access, x->principal).n)
+        return SLICE_NULL;
+    for (size_t i = 0; i < v->tokens_n; i++)
+        if (team_manages_token(v, &x->caller, v->token[i].name))
+            return v->token[i].bounds.team;
+    for (size_t i = 0; (team = access_team(v->access, x->principal, i)).p; i++)
+        if (team_may_have_tokens(v, team))
+            break;
+    return team;
+}
+
+static bool may_have_tokens(struct api_ctx *x, struct slice name)
+{
+    (void)name;
+    return team_with_tokens(x).n > 0;
+}
+
+static bool names_own_token(struct api_ctx *x, struct slice name)
+{
+    return team_manages_token(x->view, &x->caller, percent_decode(name, false, x->arena));
+}
+
+/* The handler reports what else is wrong with the body. */
+static bool adds_own_token(struct api_ctx *x, struct slice name)
+{
+    struct json_doc doc = {0};
+    bool is_object =
+        json_parse(&doc, x->call->body, NULL, NULL) == 0 && json_type(&doc, 0) == JSON_OBJECT;
+    name = is_object ? json_string_or_null(&doc, json_get(&doc, 0, "name"), x->arena) : SLICE_NULL;
+    json_free(&doc);
+    return team_manages_token(x->view, &x->caller, name);
+}
+
 static const struct {
     const char *operation;
     bool (*is_open)(struct api_ctx *x, struct slice name);
@@ -117,6 +157,9 @@ static const struct {
     {"getUser", names_own_login},
     {"putUser", names_own_login},
     {"deleteUser", names_own_login},
+    {"listTokens", may_have_tokens},
+    {"addToken", adds_own_token},
+    {"revokeToken", names_own_token},
 };
 
 bool api_serves_itself(struct api_ctx *x, struct slice name)
@@ -141,6 +184,12 @@ const char *api_self_service_advice(struct api_ctx *x, struct slice name)
     if (x->route->need.resource == ACCESS_TOPIC && name.n > 0 && api_only_discovers(x, name))
         return arena_printf(x->arena, "; to ask for access, run writ access request %.*s",
                             SLICE_FMT(name));
+    struct slice of_tokens =
+        strcmp(x->route->operation, "addToken") == 0 ? team_with_tokens(x) : SLICE_NULL;
+    if (of_tokens.n)
+        return arena_printf(x->arena,
+                            "; the tokens of your team are named " TEAM_LOGIN_PREFIX "%.*s/NAME",
+                            SLICE_FMT(of_tokens));
     bool sets_password = strcmp(x->route->operation, "putUser") == 0;
     struct slice team = sets_password ? team_with_logins(x) : SLICE_NULL;
     return team.n ? arena_printf(x->arena,

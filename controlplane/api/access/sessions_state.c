@@ -1,6 +1,7 @@
 /* Creates and describes a session, however the caller has signed in. */
 #include "api/access/sessions.h"
 
+#include "access/rules.h"
 #include "api/access/cookie.h"
 #include "api/access/self_service.h"
 #include "base/codec.h"
@@ -44,6 +45,17 @@ static void put_whom_to_ask(struct api_ctx *x, bool by_issuer, struct json_write
     json_end_object(w);
 }
 
+static void put_teams(const struct api_ctx *x, struct json_writer *w)
+{
+    struct slice team;
+    json_name(w, "teams");
+    json_begin_array(w);
+    for (size_t i = 0; (team = access_team(x->view->access, x->principal, i)).p; i++)
+        if (access_bounds_admit_team(api_bounds(x), team))
+            json_put_string(w, team);
+    json_end_array(w);
+}
+
 /* `r` may be NULL. */
 static void describe(struct api_ctx *x, int status, const struct renewal *r, int64_t now_ms)
 {
@@ -61,6 +73,8 @@ static void describe(struct api_ctx *x, int status, const struct renewal *r, int
     json_member_bool(&w, "administrator",
                      caller_is_root(&x->caller) ||
                          (entered && (bounds || x->view->access) && api_is_administrator(x)));
+    if (entered && x->view->access)
+        put_teams(x, &w);
     session_put_expiry(&w, view_caller_expires_ms(x->view, &x->caller));
     json_member_bool(&w, "access", x->view->access != NULL);
     json_name(&w, "methods");

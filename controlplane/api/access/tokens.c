@@ -3,7 +3,9 @@
 
 #include "base/codec.h"
 #include "base/json_value.h"
+#include "catalogue/access/team_rights.h"
 #include "catalogue/access/tokens.h"
+#include "policy/ownership.h"
 
 #include <openssl/sha.h>
 
@@ -36,10 +38,12 @@ static void put_members(struct api_ctx *x, struct json_writer *w, const struct v
 void api_list_tokens(struct api_ctx *x)
 {
     struct json_writer w;
+    bool sees_all = api_sees(x, (struct access_need){ACCESS_DESCRIBE, ACCESS_SECRET}, SLICE_NULL);
     api_begin_list(x, &w);
     for (size_t i = 0; i < x->view->tokens_n; i++) {
         const struct view_token *t = &x->view->token[i];
-        if (view_token_is_revoked(t))
+        if (view_token_is_revoked(t) ||
+            !(sees_all || team_manages_token(x->view, &x->caller, t->name)))
             continue;
         json_begin_object(&w);
         put_members(x, &w, t);
@@ -123,8 +127,9 @@ static bool take_token(struct api_ctx *x, const struct json_doc *doc, struct req
     struct slice name, role, principal, topics;
     if (!take_text(x, doc, "name", SLICE_NULL, &name) ||
         !take_text(x, doc, "role", SLICE_NULL, &role) ||
-        !take_text(x, doc, "principal", name, &principal) || !take_topics(x, doc, &topics) ||
-        !take_lifetime(x, doc, &r->token.lifetime_ms))
+        !take_text(x, doc, "principal", team_login_team(name).n ? x->principal : name,
+                   &principal) ||
+        !take_topics(x, doc, &topics) || !take_lifetime(x, doc, &r->token.lifetime_ms))
         return false;
     const struct view_config set[] = {
         {SLICE_LIT(TOKEN_SET_PRINCIPAL), arena_copy(&r->arena, principal)},
@@ -245,7 +250,7 @@ void api_revoke_token(struct api_ctx *x)
 {
     struct request *r = api_request_new(x, REQUEST_TOKEN_REVOKE);
     struct api_pending *p = api_pending_new(x);
-    r->name = arena_copy(&r->arena, x->param[0]);
+    r->name = percent_decode(x->param[0], false, &r->arena);
     p->on_result = api_no_content_with_version;
     api_ask_catalogue(x, r, p);
 }

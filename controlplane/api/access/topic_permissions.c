@@ -2,6 +2,9 @@
 #include "access/rules.h"
 #include "api/flows/flows.h"
 #include "base/json_write.h"
+#include "catalogue/access/team_logins.h"
+#include "catalogue/access/team_rights.h"
+#include "policy/ownership.h"
 
 #define BIT(operation) (UINT32_C(1) << ACCESS_##operation)
 
@@ -75,6 +78,11 @@ void api_get_topic_rights(struct api_ctx *x)
     api_begin_list(x, &w);
     for (size_t i = 0; i < x->view->documents_n; i++)
         put_document(&w, view_document_at(x->view, i)->document, t, team);
+    if (team_rights_cover(t->contract) && view_team_logins_n(x->view, team) > 0) {
+        struct slice logins =
+            slice_str(arena_printf(x->arena, TEAM_LOGIN_PREFIX "%.*s/*", SLICE_FMT(team)));
+        put_rule(&w, "Team", team, &(struct name_list){&logins, 1}, BIT(READ) | BIT(WRITE), NULL);
+    }
     json_end_array(&w);
     json_member_cstr(&w, "access", x->view->access ? "on" : "off");
     json_name(&w, "next");

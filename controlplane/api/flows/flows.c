@@ -3,6 +3,7 @@
  * permissions. */
 #include "api/flows/flows.h"
 
+#include "api/access/team_access.h"
 #include "base/codec.h"
 #include "base/minmax.h"
 #include "catalogue/features.h"
@@ -81,8 +82,7 @@ struct api_topic_flows api_flows_of(struct api_ctx *x, struct api_flows *all,
 
 bool api_flow_is_visible(const struct api_ctx *x, const struct flow *f)
 {
-    return f->id.kind != FLOW_GROUP ||
-           api_sees(x, (struct access_need){ACCESS_DESCRIBE, ACCESS_GROUP}, f->id.name);
+    return f->id.kind != FLOW_GROUP || api_sees_reader(x, f->id.name, f->id.topic);
 }
 
 struct slice api_flow_signer(const struct flow *f)

@@ -3,6 +3,7 @@
 #include "api/flows/flows.h"
 
 #include "base/mem.h"
+#include "catalogue/access/team_rights.h"
 #include "catalogue/retired_keys.h"
 
 #define BIT(operation) (UINT32_C(1) << ACCESS_##operation)
@@ -39,7 +40,8 @@ static bool covers(const struct view *v, struct slice entry, struct slice princi
 {
     const struct slice prefix = SLICE_LIT("team:");
     if (slice_starts(entry, prefix) && !slice_eq(entry, principal))
-        return is_member(v, slice_of(entry.p + prefix.n, entry.n - prefix.n), principal);
+        return is_member(v, slice_from(entry, prefix.n), principal) ||
+               team_includes(v, slice_from(entry, prefix.n), principal);
     return slice_eq(entry, principal) || slice_eq_str(entry, "*");
 }
 
@@ -193,7 +195,8 @@ static void compare_flows(struct comparison *c)
         struct slice name = id->name.n ? id->name : id->principal;
         read |= id->kind != FLOW_PRODUCER;
         if (id->kind != FLOW_PRODUCER || c->documented[i] || slice_eq(name, listed) ||
-            is_member(c->x->view, team, id->principal))
+            is_member(c->x->view, team, id->principal) ||
+            team_may_write(c->x->view, id->principal, c->of->topic))
             continue;
         /* Flows do not record groups, but access control has admitted this writer. */
         if (c->groups_write && c->x->view->access)

@@ -3,6 +3,7 @@
 #include "api/health/health.h"
 
 #include "base/codec.h"
+#include "catalogue/access/team_rights.h"
 
 #include <math.h>
 #include <stdio.h>
@@ -91,7 +92,9 @@ static void put_owner(const struct api_ctx *x, struct json_writer *w, const stru
         const struct producer *p = api_flow_producer(x->view, f);
         json_member_text(w, "key_id", f->id.name);
         json_member_text(w, "producer", p ? p->name : api_flow_signer(f));
-        json_member_text(w, "team", p ? p->team : SLICE_NULL);
+        const struct view_topic *t = view_topic_by_name(x->view, f->id.topic);
+        bool is_owner = !f->id.name.n && team_may_write(x->view, f->id.principal, t);
+        json_member_text(w, "team", p ? p->team : is_owner ? t->contract->team : SLICE_NULL);
     } else if (f->id.kind == FLOW_GROUP) {
         const struct team *team = team_of_name(x->view, f->id.name);
         json_member_text(w, "team", team ? team->name : SLICE_NULL);
@@ -124,6 +127,8 @@ static void put_flow(const struct api_ctx *x, struct json_writer *w, const struc
     if (f->total.neighbours > 0)
         json_member_time(w, "neighbours_last_seen", f->neighbours_ms);
     put_rates(w, flow_rates(f, all->now_ms));
+    if (is_group && !api_sees(x, (struct access_need){ACCESS_DESCRIBE, ACCESS_GROUP}, f->id.name))
+        json_member_bool(w, "restricted", true);
     if (is_group) {
         /* Measurements stop when the group is deleted or its coordinator is down. */
         bool current = all->now_ms - f->lag.measured_ms < INT64_C(5) * FLOW_MINUTE_MS;

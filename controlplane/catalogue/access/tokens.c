@@ -3,6 +3,7 @@
 #include "base/mem.h"
 #include "catalogue/internal.h"
 #include "catalogue/part_tokens.h"
+#include "policy/ownership.h"
 
 #include <stdatomic.h>
 
@@ -52,6 +53,7 @@ static void add_row(struct part_tokens *p, const struct row *r)
                              .created_ms = c[ACCESS_TOKEN_CREATED].i,
                              .expires_ms = c[ACCESS_TOKEN_EXPIRES].i};
     t->name = keep(&at, c[ACCESS_TOKEN_NAME].b);
+    t->bounds.team = team_login_team(t->name);
     t->principal = keep(&at, c[ACCESS_TOKEN_PRINCIPAL].b);
     t->created_by = keep(&at, c[ACCESS_TOKEN_BY].b);
     (void)access_role_parse(c[ACCESS_TOKEN_ROLE].b, &t->bounds.role);

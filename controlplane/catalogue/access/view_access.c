@@ -1,5 +1,6 @@
 /* Builds the access rules from the documents of a view. */
 #include "access/rules.h"
+#include "catalogue/access/team_rights.h"
 #include "catalogue/access/view_permits.h"
 #include "catalogue/config.h"
 #include "catalogue/internal.h"
@@ -39,6 +40,7 @@ struct access_builder *view_access_begin(void)
 {
     struct access_builder *b = access_begin(team_of);
     access_set_origins(b, origin_of);
+    access_set_team_rights(b, team_rights_allow);
     return b;
 }
 

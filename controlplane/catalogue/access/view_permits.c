@@ -1,6 +1,7 @@
 #include "catalogue/access/view_permits.h"
 
 #include "access/rules.h"
+#include "catalogue/access/team_rights.h"
 #include "catalogue/access/tokens.h"
 #include "catalogue/team_names.h"
 #include "catalogue/view_groups.h"
@@ -59,9 +60,11 @@ static bool is_of_own_webhook(const struct view *v, const struct permit_rules *r
 bool view_may_redrive_own(const struct view *v, const struct permit_rules *rules, struct slice name)
 {
     struct view_resolved topic = view_resolve(v, name);
-    return v->access && topic.hands_back && topic.kind == TOPIC_DEAD_LETTERS &&
-           policy_resolve(v->policy, v->policies_n, name).deletion_approval <= 0 &&
-           !view_ladder_topic(v, &topic.parent, 1) &&
+    if (!v->access || !topic.hands_back || topic.kind != TOPIC_DEAD_LETTERS)
+        return false;
+    const struct view_topic *first = view_ladder_topic(v, &topic.parent, 1);
+    return policy_resolve(v->policy, v->policies_n, name).deletion_approval <= 0 &&
+           (!first || team_may_redrive(v, rules, first)) &&
            !rules->denies(rules->arg, (struct access_need){ACCESS_READ, ACCESS_TOPIC}, name) &&
            !rules->denies(rules->arg, (struct access_need){ACCESS_DELETE, ACCESS_TOPIC}, name) &&
            !rules->denies(rules->arg, (struct access_need){ACCESS_ALTER, ACCESS_TOPIC},

@@ -48,8 +48,9 @@ bool view_is_own_webhook_group(const struct view *v, const struct permit_rules *
                                struct slice group);
 bool view_is_own_webhook_group_api(const struct access_question *q, struct slice group);
 
-/* Is this the dead-letter topic of a queue that the caller may read as its group, or of a webhook
- * of the caller's team? Then it may redrive them without a permission to alter their topic. */
+/* Is this the dead-letter topic of a group that the caller may read as, or of a webhook of the
+ * caller's team? Then it may redrive them without a permission to alter their topic. For a group
+ * with retry topics, see also team_may_redrive. */
 bool view_may_redrive_own(const struct view *v, const struct permit_rules *rules,
                           struct slice name);
 bool view_may_redrive_own_api(const struct access_question *q, struct slice name);

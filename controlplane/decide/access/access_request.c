@@ -1,6 +1,7 @@
 #include "decide/access/access_request.h"
 
 #include "decide/decide_level.h"
+#include "decide/plan_caller.h"
 #include "policy/ownership.h"
 
 /* The Grant's name identifies the topic and the grantee, and is the only name among the changes. */
@@ -56,7 +57,7 @@ bool access_request_is_own(const struct plan *p, const struct grant *g)
         return false;
     struct slice who = g->principals.item[0];
     return slice_take(&who, "team:") ? plan_is_member(p, who, p->r->principal)
-                                     : slice_eq(who, p->r->principal);
+                                     : slice_eq(who, p->r->principal) && !plan_token_team(p).n;
 }
 
 void access_request_settle(struct plan *p)

@@ -1,10 +1,13 @@
 /* Adds and revokes named tokens of the admin API. */
 #include "decide/access/decide_token.h"
 #include "base/codec.h"
+#include "catalogue/access/team_rights.h"
 #include "catalogue/part_tokens.h"
+#include "catalogue/team_names.h"
 #include "decide/decide_level.h"
 #include "decide/sponsors.h"
 #include "policy/caller.h"
+#include "policy/ownership.h"
 
 enum { TOKEN_TOPICS_MAX = 100 };
 
@@ -47,13 +50,24 @@ static bool refuse_role(struct plan *p, struct slice given)
     return false;
 }
 
+/* The part of the name after team/TEAM/, or all of it. */
+static struct slice own_part(struct slice name)
+{
+    struct slice team = team_login_team(name);
+    return team.n ? slice_from(name, sizeof TEAM_LOGIN_PREFIX + team.n) : name;
+}
+
 static bool token_ok(struct plan *p)
 {
     const struct request *r = p->r;
     enum access_role role;
     char why[128];
-    if (!plan_name_ok(r->name, why) || r->name.n > CALLER_TOKEN_MAX)
-        return refuse(p, "a token's name has 1 to 63 of the characters A-Z a-z 0-9 . _ -");
+    struct slice team = team_login_team(r->name);
+    if (!plan_name_ok(own_part(r->name), why) || (team.n && !plan_name_ok(team, why)) ||
+        r->name.n > CALLER_TOKEN_MAX)
+        return refuse(p, team.n ? "the name team/TEAM/NAME has at most 63 characters, and NAME "
+                                  "only A-Z a-z 0-9 . _ -"
+                                : "a token's name has 1 to 63 of the characters A-Z a-z 0-9 . _ -");
     if (!caller_name_ok(setting(r, TOKEN_SET_PRINCIPAL)))
         return refuse(p, "the token's principal is not a valid name");
     if (!access_role_parse(setting(r, TOKEN_SET_ROLE), &role))
@@ -67,10 +81,102 @@ static bool token_ok(struct plan *p)
     return role != ACCESS_ROLE_STANDBY || plan_needs(p, FEATURE_LINK);
 }
 
+/* A token has no groups, so it would escape such a Grant. */
+static bool is_denied_by_issuer_group(const struct plan *p)
+{
+    struct slice groups = issuer_groups_digests(&p->r->caller.groups);
+    size_t from = 0, n = groups.n ? view_documents_of(p->v, DOCUMENT_GRANT, &from) : 0;
+    for (size_t i = from; i < from + n; i++) {
+        const struct grant *g = &view_document_at(p->v, i)->document->grant;
+        for (size_t k = 0; g->deny && k < g->issuer_groups.n; k++)
+            if ((g->role != ACCESS_ROLE_NONE || g->operations) &&
+                issuer_groups_have(groups, g->issuer_groups.item[k]))
+                return true;
+    }
+    return false;
+}
+
+static bool team_token_ok(struct plan *p, struct slice team)
+{
+    const struct request *r = p->r;
+    struct slice principal = setting(r, TOKEN_SET_PRINCIPAL);
+    if (!slice_eq_nocase(setting(r, TOKEN_SET_ROLE), SLICE_LIT("owner")) ||
+        setting(r, TOKEN_SET_TOPICS).n)
+        return refuse(p, "a team's token has the role owner, and no prefixes");
+    if (r->owner_checked && !slice_eq(principal, r->principal))
+        outcome_set(p->out, ERR_DENIED, "access.denied",
+                    "a team's token acts as the member who creates it");
+    else if (r->owner_checked && is_denied_by_issuer_group(p))
+        outcome_set(p->out, ERR_DENIED, "access.denied",
+                    "a Grant denies something to an issuer's group of %.*s, so another member "
+                    "must create the token",
+                    SLICE_FMT(r->principal));
+    else if (!view_team_has_member(p->v, team, principal))
+        outcome_set(p->out, ERR_INVALID, "value.invalid",
+                    "%.*s is not a member of the team %.*s: give a member as the token's principal",
+                    SLICE_FMT(principal), SLICE_FMT(team));
+    else if (!team_may_have_tokens(p->v, team))
+        outcome_set(p->out, ERR_DENIED, "access.denied",
+                    "a team's token needs access control, and the edition for the cluster or for "
+                    "one of the team's topics");
+    return p->out->code == ERR_OK && plan_needs(p, FEATURE_TEAM_RIGHTS);
+}
+
+static bool may_manage(struct plan *p)
+{
+    return team_manages_token(p->v, &p->r->caller, p->r->name) || plan_owner(p, -1, SLICE_NULL);
+}
+
 static void about_token(struct plan *p, const char *action)
 {
     p->action = action;
     p->target = slice_str(arena_printf(&p->arena, "Token/%.*s", SLICE_FMT(p->r->name)));
+}
+
+/* The tokens that count towards one limit. */
+struct pool {
+    size_t n;
+    const struct view_token *over; /* the one that ended first; NULL: all are valid */
+};
+
+static void pool_add(struct pool *pool, const struct view_token *t, int64_t now_ms)
+{
+    pool->n++;
+    if (!view_token_is_good(t, now_ms) && (!pool->over || t->expires_ms < pool->over->expires_ms))
+        pool->over = t;
+}
+
+static bool evict(struct plan *p, const struct pool *pool, const char *what)
+{
+    if (!pool->over) {
+        outcome_set(p->out, ERR_LIMIT, "limit.tokens", "more than %zu %s", pool->n, what);
+        return false;
+    }
+    struct row row = row_new(TABLE_ACCESS_TOKEN);
+    row.cell[ACCESS_TOKEN_NAME].b = pool->over->name;
+    facts_delete(&p->facts, &row, rows_rev(&p->c->rows, &row));
+    sponsors_forget_token(p, pool->over->name);
+    return true;
+}
+
+/* A team reuses its own places first, so that it cannot displace the revocations of others. */
+static bool make_room(struct plan *p)
+{
+    struct slice team = team_login_team(p->r->name);
+    struct pool all = {0}, of_teams = {0}, own = {0};
+    for (size_t i = 0; i < p->v->tokens_n; i++) {
+        const struct view_token *t = &p->v->token[i];
+        pool_add(&all, t, p->r->now_ms);
+        if (team.n && t->bounds.team.n)
+            pool_add(&of_teams, t, p->r->now_ms);
+        if (team.n && slice_eq(t->bounds.team, team))
+            pool_add(&own, t, p->r->now_ms);
+    }
+    if (own.n >= CATALOGUE_TEAM_TOKENS_MAX)
+        return evict(p, &own, "tokens of one team");
+    if (of_teams.n >= CATALOGUE_ALL_TEAM_TOKENS_MAX)
+        return evict(p, &of_teams, "tokens of teams");
+    return all.n < CATALOGUE_ACCESS_TOKENS_MAX || evict(p, &all, "named tokens");
 }
 
 /* Returns false if the request was rejected. At the limit, an expired or revoked token is
@@ -78,7 +184,7 @@ static void about_token(struct plan *p, const char *action)
 static bool is_free(struct plan *p)
 {
     const struct request *r = p->r;
-    const struct view_token *old = view_token_by_name(p->v, r->name), *over = NULL;
+    const struct view_token *old = view_token_by_name(p->v, r->name);
     const struct view_token *same = view_token_by_digest(p->v, r->token.digest.p);
     if (same && view_token_is_revoked(same)) { /* resubmitted from a backup */
         outcome_set(p->out, ERR_CONFLICT, "token.revoked", "the token %.*s was revoked on %s",
@@ -91,30 +197,15 @@ static bool is_free(struct plan *p)
                     SLICE_FMT(r->name));
         return false;
     }
-    if (old || p->v->tokens_n < CATALOGUE_ACCESS_TOKENS_MAX)
-        return true;
-    for (size_t i = 0; i < p->v->tokens_n; i++) {
-        const struct view_token *t = &p->v->token[i];
-        if (!view_token_is_good(t, r->now_ms) && (!over || t->expires_ms < over->expires_ms))
-            over = t;
-    }
-    if (!over) {
-        outcome_set(p->out, ERR_LIMIT, "limit.tokens", "more than %d named tokens",
-                    CATALOGUE_ACCESS_TOKENS_MAX);
-        return false;
-    }
-    struct row row = row_new(TABLE_ACCESS_TOKEN);
-    row.cell[ACCESS_TOKEN_NAME].b = over->name;
-    facts_delete(&p->facts, &row, rows_rev(&p->c->rows, &row));
-    sponsors_forget_token(p, over->name);
-    return true;
+    return old || make_room(p);
 }
 
 void decide_token_add(struct plan *p)
 {
     const struct request *r = p->r;
     about_token(p, "token.add");
-    if (!plan_owner(p, -1, SLICE_NULL) || !token_ok(p) || !is_free(p))
+    struct slice team = team_login_team(r->name);
+    if (!may_manage(p) || !token_ok(p) || (team.n && !team_token_ok(p, team)) || !is_free(p))
         return;
     enum access_role role = ACCESS_ROLE_NONE;
     (void)access_role_parse(setting(r, TOKEN_SET_ROLE), &role);
@@ -138,7 +229,7 @@ void decide_token_revoke(struct plan *p)
 {
     const struct request *r = p->r;
     about_token(p, "token.revoke");
-    if (!plan_owner(p, -1, SLICE_NULL))
+    if (!may_manage(p))
         return;
     const struct view_token *t = view_token_by_name(p->v, r->name);
     if (!t || view_token_is_revoked(t)) {

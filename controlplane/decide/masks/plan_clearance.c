@@ -14,6 +14,13 @@ void clearance_ask(struct plan *p, enum document_kind kind, struct slice name, c
 {
     if (!p->r->owner_checked)
         return;
+    if (plan_token_team(p).n) {
+        plan_violation(p, -1, VIOLATION_ACCESS_DENIED, "",
+                       "a team's token cannot change who sees personal data, so a member must "
+                       "apply this: %s",
+                       what);
+        return;
+    }
     plan_impact(p, IMPACT_NEEDS_CONSENT, kind, name, -1,
                 "it affects who sees personal data: this change waits for an administrator");
     waiting_need(p, &(struct need){.kind = kind, .name = name, .what = what});

@@ -14,6 +14,8 @@ static bool is_denied_to_caller(struct plan *p, struct slice topic)
     struct access_answer answer;
     q.need = (struct access_need){ACCESS_READ, ACCESS_TOPIC};
     q.name = topic;
+    if (plan_token_team(p).n) /* it reads nothing itself, but applies its team's webhooks */
+        q.bounds = NULL;
     access_decide(&q, &answer);
     return !answer.allowed && answer.why != ACCESS_BY_NOTHING;
 }

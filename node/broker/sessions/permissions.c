@@ -83,7 +83,7 @@ struct access_question rights_question(const struct broker *b, const struct conn
                                 .view = b->view};
     if (c && c->caller.via == CALLER_NAMED_TOKEN) {
         const struct view_token *t = view_token_by_name(b->view, slice_str(c->caller.token));
-        q.bounds = t && !c->closing ? &t->bounds : &nothing;
+        q.bounds = t && !c->closing && !t->bounds.team.n ? &t->bounds : &nothing;
     }
     return q;
 }

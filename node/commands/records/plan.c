@@ -51,7 +51,11 @@ static void add_impact(struct planning *p, enum plan_code code, const char *topi
 static int load_groups(struct planning *p)
 {
     struct bytes list = {0};
-    int rc = answer_list(p->c, "/v1/groups", &list);
+    struct answer first = {0};
+    int rc = answer_any(p->c, "GET", "/v1/groups?limit=1", NULL, &first);
+    if (rc == 0 && first.status != 403) /* else the flows say that groups are hidden */
+        rc = answer_list(p->c, "/v1/groups", &list);
+    answer_free(&first);
     cJSON *names = rc == 0 ? cJSON_ParseWithLength((const char *)list.p, list.n) : NULL;
     const cJSON *group;
     int n = 0;
@@ -94,6 +98,39 @@ static double lag_of(const cJSON *group, const char *topic)
     return lag;
 }
 
+static void put_reader(const cJSON *group, double lag, struct bytes *text)
+{
+    bytes_printf(text, "%s%s", text->n ? ", " : "read by the groups ", answer_text(group, "name"));
+    if (lag > 0)
+        bytes_printf(text, " (has not read %.0f records yet)", lag);
+}
+
+/* Appends the groups that the caller may not describe. The flows name them to the topic's owners,
+ * and tell everyone else that they exist. */
+static int put_other_readers(struct planning *p, const char *topic, struct bytes *text)
+{
+    struct bytes path = {0};
+    struct answer a = {0};
+    bytes_add_str(&path, "/v1/flows");
+    query_add(&path, "topic", topic);
+    int rc = answer_any(p->c, "GET", bytes_cstr(&path), NULL, &a);
+    const cJSON *flows = cJSON_GetArrayItem(output_member(a.json, "items"), 0), *group;
+    cJSON_ArrayForEach(group, output_member(flows, "groups"))
+    {
+        const cJSON *lag = output_member(group, "lag");
+        if (!cJSON_IsTrue(output_member(group, "restricted")))
+            continue;
+        put_reader(group, cJSON_IsNumber(lag) ? lag->valuedouble : 0, text);
+        if (!cJSON_IsNumber(lag)) /* it may have been deleted */
+            bytes_printf(text, " (last seen at %s)", answer_text(group, "last_seen"));
+    }
+    if (cJSON_IsTrue(output_member(flows, "groups_hidden")))
+        bytes_printf(text, "%s groups that are hidden from you", text->n ? ", and by" : "read by");
+    answer_free(&a);
+    bytes_free(&path);
+    return rc;
+}
+
 /* Appends "read by the groups billing, search", or nothing if there are no readers. */
 static int put_readers(struct planning *p, const char *topic, struct bytes *text)
 {
@@ -102,14 +139,10 @@ static int put_readers(struct planning *p, const char *topic, struct bytes *text
     cJSON_ArrayForEach(group, p->groups)
     {
         double lag = lag_of(group, topic);
-        if (lag < 0)
-            continue;
-        bytes_printf(text, "%s%s", text->n ? ", " : "read by the groups ",
-                     answer_text(group, "name"));
-        if (lag > 0)
-            bytes_printf(text, " (has not read %.0f records yet)", lag);
+        if (lag >= 0)
+            put_reader(group, lag, text);
     }
-    return rc;
+    return rc == 0 ? put_other_readers(p, topic, text) : rc;
 }
 
 static int tell_readers(struct planning *p, const char *topic)

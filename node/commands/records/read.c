@@ -156,10 +156,27 @@ static bool is_wanted(void *arg, const struct reader_record *rec)
     return l->key.p == NULL || printer_has_key(&l->p, rec, l->key);
 }
 
+/* Asked only after a refusal, so that a permitted read costs no further request. */
+static bool may_request_access(const struct cli *c)
+{
+    struct bytes path = {0};
+    struct answer a = {0};
+    bytes_add_str(&path, "/v1/access/action?action=topic.read");
+    query_add(&path, "name", c->argument[0]);
+    bool may = answer_any(c, "GET", bytes_cstr(&path), NULL, &a) == 0 &&
+               cJSON_IsTrue(output_member(a.json, "may_request"));
+    answer_free(&a);
+    bytes_free(&path);
+    return may;
+}
+
 static int find_start(struct look *l)
 {
     struct err err = {0};
     int rc = reader_open_some(&l->r, &l->k, l->p.topic, l->partition, &err);
+    if (rc == ERR_NOT_FOUND && may_request_access(l->c)) /* Kafka's metadata hides the topic */
+        return cli_fail(CLI_REFUSED, "you lack the permission \"read\" on topic %s",
+                        l->c->argument[0]);
     if (rc != 0)
         return cli_fail(rc == ERR_UNAVAILABLE ? CLI_UNREACHABLE : CLI_REFUSED, "%s", err.msg);
     if (l->partition >= l->r.partitions_n)
@@ -362,6 +379,9 @@ int read_run(struct cli *c)
             tell_none(&l);
         reader_close(&l.r);
     }
+    if (rc == CLI_REFUSED && stopped == 0 && may_request_access(c))
+        (void)fprintf(stderr, "To ask its team for access: writ access request %s --reason TEXT\n",
+                      c->argument[0]);
     kafka_close(&l.k);
     printer_free(&l.p);
     if (stopped != 0) { /* die by the signal, as the shell expects */

@@ -211,7 +211,7 @@ static void test_token(void **state)
     (void)state;
     struct world w = {0};
     struct slice prefix = SLICE_LIT("shop.*");
-    struct access_bounds b = {ACCESS_ROLE_OWNER, &prefix, 1};
+    struct access_bounds b = {.role = ACCESS_ROLE_OWNER, .topics = &prefix, .topics_n = 1};
     struct access_question q = {.principal = SLICE_LIT("ci"),
                                 .need = {ACCESS_ALTER, ACCESS_TOPIC},
                                 .name = SLICE_LIT("shop.orders"),
@@ -388,7 +388,7 @@ static void test_registry(void **state)
                                          "bank.a-value/shop.a-value"};
     struct world w = {0};
     struct slice prefix = SLICE_LIT("shop.*");
-    struct access_bounds b = {ACCESS_ROLE_ADMINISTRATOR, &prefix, 1};
+    struct access_bounds b = {.role = ACCESS_ROLE_ADMINISTRATOR, .topics = &prefix, .topics_n = 1};
     add(&w, "{\"kind\":\"Team\",\"name\":\"shop\",\"members\":[\"sam\"]}");
     add(&w, GRANT "\"o\",\"principals\":[\"oli\"],\"role\":\"owner\",\"topics\":[\"shop.a\"]}");
     add(&w, GRANT "\"r\",\"principals\":[\"ada\"],\"role\":\"administrator\"}");
@@ -427,7 +427,7 @@ static void test_token_for_some(void **state)
                                                 {ACCESS_WRITE, ACCESS_TRANSACTIONAL_ID}};
     struct world w = {0};
     struct slice prefix = SLICE_LIT("shop.*");
-    struct access_bounds b = {ACCESS_ROLE_NONE, &prefix, 1};
+    struct access_bounds b = {.role = ACCESS_ROLE_NONE, .topics = &prefix, .topics_n = 1};
     struct access_question q = {.principal = SLICE_LIT("ada"), .bounds = &b};
     add(&w, GRANT "\"r\",\"principals\":[\"ada\"],\"role\":\"administrator\"}");
     for (int on = 0; on < 2; on++) {
@@ -483,7 +483,8 @@ static void test_clearance(void **state)
     (void)state;
     const struct access_question plain = {0};
     const struct slice prefix = SLICE_LIT("shop.a*");
-    const struct access_bounds bounds = {ACCESS_ROLE_ADMINISTRATOR, &prefix, 1};
+    const struct access_bounds bounds = {
+        .role = ACCESS_ROLE_ADMINISTRATOR, .topics = &prefix, .topics_n = 1};
     const struct access_question token = {.bounds = &bounds};
     uint8_t digest[ISSUER_GROUP_BYTES];
     struct world w = {0};

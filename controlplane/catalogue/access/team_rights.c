@@ -1,0 +1,201 @@
+#include "catalogue/access/team_rights.h"
+
+#include "catalogue/access/team_logins.h"
+#include "catalogue/internal.h"
+#include "catalogue/team_names.h"
+#include "policy/edition.h"
+#include "policy/limits.h"
+#include "policy/ownership.h"
+#include "policy/webhook_group.h"
+
+#include <stdio.h>
+
+bool team_rights_cover(const struct contract *k)
+{
+    return edition_has(contract_edition(k), EDITION_TEAM_RIGHTS);
+}
+
+/* `t` may be NULL. */
+static bool runs_topic(struct slice team, const struct view_topic *t)
+{
+    return t && !t->deleted && team_rights_cover(t->contract) && slice_eq(t->contract->team, team);
+}
+
+/* Topics are usually named after their team, so the search begins there. */
+static bool runs_any_topic(const struct view *v, struct slice team)
+{
+    size_t n = v->level >= VIEW_LEVEL_SIXTH ? v->topics_n : 0;
+    size_t from = n > 0 ? view_topic_find(v, team) : 0;
+    for (size_t i = 0; i < n; i++)
+        if (runs_topic(team, view_topic_at(v, (from + i) % n)))
+            return true;
+    return false;
+}
+
+/* ---- members and logins ---- */
+
+/* Stricter than team_of_name, because nobody has chosen these names: "shop" does not get the group
+ * "shopping", nor "webhook" those of all webhooks. */
+static bool is_named_after(const struct view *v, struct slice name, struct slice team)
+{
+    if (!slice_starts(name, team) || webhook_name_of_group(name).n > 0)
+        return false;
+    if (name.n > team.n && !slice_find(SLICE_LIT("-._"), (char)name.p[team.n]))
+        return false;
+    const struct team *owner =
+        team_of_name(v, slice_of(name.p, name.n < POLICY_NAME_MAX ? name.n : POLICY_NAME_MAX));
+    return owner && slice_eq(owner->name, team);
+}
+
+static bool is_need_of_clients(struct access_need need)
+{
+    return (access_role_operations(ACCESS_ROLE_PRODUCER, need.resource) |
+            access_role_operations(ACCESS_ROLE_CONSUMER, need.resource)) &
+           1U << need.operation;
+}
+
+static bool client_may(const struct access_question *q, struct slice team, bool is_login)
+{
+    const struct view *v = q->view;
+    if (!is_need_of_clients(q->need))
+        return false;
+    switch (q->need.resource) {
+    case ACCESS_TOPIC: /* members own it in any case */
+        return is_login && (q->name.p ? runs_topic(team, view_topic_by_name(v, q->name))
+                                      : runs_any_topic(v, team));
+    case ACCESS_GROUP:
+    case ACCESS_TRANSACTIONAL_ID:
+        return (!q->name.p || is_named_after(v, q->name, team)) && runs_any_topic(v, team);
+    case ACCESS_CLUSTER: /* idempotent writes */
+        return is_login && runs_any_topic(v, team);
+    default:
+        return false;
+    }
+}
+
+bool team_includes(const struct view *v, struct slice team, struct slice principal)
+{
+    struct slice of_login = team_login_team(principal);
+    return (of_login.n > 0 && slice_eq(of_login, team) && view_has_team_logins(v)) ||
+           view_team_has_member(v, team, principal);
+}
+
+/* Without access control, nothing protects the membership or the passwords. */
+bool team_may_write(const struct view *v, struct slice principal, const struct view_topic *t)
+{
+    return v->access && t && team_rights_cover(t->contract) &&
+           team_includes(v, t->contract->team, principal);
+}
+
+bool view_principal_may_write(const struct view *v, struct slice principal, struct slice topic)
+{
+    return view_next_writer(v, principal, topic, &(size_t){0}) != NULL ||
+           (v->development && slice_eq_str(principal, "anonymous")) ||
+           (v->access && team_may_write(v, principal, view_topic_by_name(v, topic)));
+}
+
+bool team_sees_reader(const struct access_question *q, struct slice group, struct slice topic)
+{
+    const struct view *v = q->view;
+    const struct view_topic *t = q->rules ? view_topic_live(v, topic) : NULL;
+    if (t && view_is_derived(t))
+        t = view_parent(v, t);
+    if (!t || !team_rights_cover(t->contract) ||
+        !view_team_has_member(v, t->contract->team, q->principal) ||
+        !access_bounds_admit_team(q->bounds, t->contract->team))
+        return false;
+    struct access_question of_topic = *q, of_group = *q;
+    of_topic.need = (struct access_need){ACCESS_DESCRIBE, ACCESS_TOPIC};
+    of_topic.name = topic;
+    of_group.need = (struct access_need){ACCESS_DESCRIBE, ACCESS_GROUP};
+    of_group.name = group;
+    /* Another token sees the groups of its role and its prefixes, and no more. */
+    return (!q->bounds || q->bounds->team.n > 0) && access_allows(&of_topic) &&
+           !access_denies(&of_group);
+}
+
+bool team_may_redrive(const struct view *v, const struct permit_rules *rules,
+                      const struct view_topic *first)
+{
+    const struct view_topic *t = view_parent(v, first);
+    return t && team_rights_cover(t->contract) &&
+           !rules->denies(rules->arg, (struct access_need){ACCESS_WRITE, ACCESS_TOPIC},
+                          first->name) &&
+           !rules->denies(rules->arg, (struct access_need){ACCESS_ALTER, ACCESS_TOPIC},
+                          first->name);
+}
+
+/* ---- tokens ---- */
+
+/* Does a Grant give it to the whole team, and not only to the token's principal? */
+static bool is_granted_to_team(const struct access_question *q, struct slice team)
+{
+    char principal[sizeof "team:" + POLICY_NAME_MAX];
+    (void)snprintf(principal, sizeof principal, "team:%.*s", SLICE_FMT(team));
+    struct access_question of_team = *q;
+    of_team.principal = slice_str(principal);
+    of_team.bounds = NULL;
+    return access_allows(&of_team);
+}
+
+static bool token_may_on_topic(const struct access_question *q, struct slice team, bool looks)
+{
+    const struct view *v = q->view;
+    const struct view_topic *live = view_topic_live(v, q->name);
+    const struct view_topic *t = live ? live : view_topic_kept(v, q->name);
+    bool is_own = t && slice_eq(view_topic_team(v, t), team);
+    if (looks)
+        return is_own || is_granted_to_team(q, team);
+    if (q->need.operation == ACCESS_ALTER) /* the catalogue checks the new contract */
+        return is_own || !live;
+    return q->need.operation == ACCESS_DELETE && runs_topic(team, live);
+}
+
+/* The catalogue checks who owns the documents that have no permissions by name. */
+static bool token_may(const struct access_question *q, struct slice team)
+{
+    enum access_operation operation = q->need.operation;
+    bool looks = operation == ACCESS_DESCRIBE || operation == ACCESS_DESCRIBE_CONFIGS;
+    if (!view_team_has_member(q->view, team, q->principal))
+        return false;
+    switch (q->need.resource) {
+    case ACCESS_TOPIC:
+        return q->name.p ? token_may_on_topic(q, team, looks) : looks;
+    case ACCESS_GROUP:
+        return looks && (!q->name.p || is_named_after(q->view, q->name, team) ||
+                         is_granted_to_team(q, team));
+    case ACCESS_PRODUCER:
+    case ACCESS_GRANT:
+    case ACCESS_WEBHOOK:
+        return looks || operation == ACCESS_ALTER || operation == ACCESS_DELETE;
+    case ACCESS_TEAM:
+        return looks || operation == ACCESS_ALTER;
+    case ACCESS_CLUSTER:
+    case ACCESS_POLICY:
+    case ACCESS_QUOTA:
+        return looks;
+    default:
+        return false;
+    }
+}
+
+bool team_rights_allow(const struct access_question *q, struct slice team,
+                       enum access_standing standing)
+{
+    return standing == ACCESS_AS_TOKEN ? token_may(q, team)
+                                       : client_may(q, team, standing == ACCESS_AS_LOGIN);
+}
+
+/* In a cluster with the edition, the team's first topic will have it too. */
+bool team_may_have_tokens(const struct view *v, struct slice team)
+{
+    return v->access && (edition_has(v->edition, EDITION_TEAM_RIGHTS) || runs_any_topic(v, team));
+}
+
+bool team_manages_token(const struct view *v, const struct caller *c, struct slice name)
+{
+    struct slice principal = caller_principal(c);
+    return v->access && caller_has_entered(c) && c->via != CALLER_NAMED_TOKEN &&
+           access_login_team(v->access, principal).n == 0 &&
+           view_team_has_member(v, team_login_team(name), principal);
+}
