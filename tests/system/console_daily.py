@@ -56,6 +56,7 @@ def plan_topic(page, name):
 
 def lose_records(page, verb):
     page.open("topics/shop.orders")
+    page.button("More actions").click()
     page.button(verb + " topic").click()
     page.shows("3 records")
     expect(page.button(verb)).to_be_disabled()
@@ -152,6 +153,8 @@ def test_a_phone_below_a_path_and_a_viewer():
                 ("changes?change=1", "Accept", "Refuse"), ("changes?proposal=1", "Accept", "Refuse"), ("cluster", "Drain"),
                 ("cluster/keys", "Revoke storefront/k1"), ("topics/sales.orders", "Edit", "Empty topic", "Delete topic")):
             page.open(path)
+            if "Delete topic" in buttons:
+                page.button("More actions").click()
             for name in buttons:
                 expect(page.button(name)).to_have_accessible_description(re.compile("Not permitted: .*viewer"))
                 expect(page.button(name)).to_be_disabled()

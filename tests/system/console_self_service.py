@@ -1,11 +1,14 @@
 """A user without any permission finds a topic in the console, asks for it, withdraws the request, and changes her password."""
 import sys
 
-from approvals import admins, set_up, team, topic
+from approvals import admins, request, set_up, team, topic
 from console_browser import browser, expect
 from events_node import EventsCluster
 from rights import PASSWORD, ask, user
+from self_service import grant, policy, producer
 from suites import suite
+from team_member import MemberNode
+from team_rights import JSON, consume, run
 
 from node import main
 
@@ -21,7 +24,7 @@ def test_a_newcomer() -> None:
             page.link("Browse the topics").click()
             page.link("hr.news").click()
             page.shows("Value schema")
-            expect(page.button("Delete topic")).to_have_count(0)
+            expect(page.button("More actions")).to_have_count(0)
             page.button("Request access").click()
             page.field("Reason").fill("For the newsletter")
             page.button("Send request").click()
@@ -45,6 +48,53 @@ def test_a_newcomer() -> None:
             page.open("topics/hr.news")
             page.shows("Value schema")
         assert ask(c, user("nina"), "GET", "/v1/topics")[0] == 401
+
+
+def test_a_member_begins_with_the_team() -> None:
+    with MemberNode("--set", "group-lag-interval=200ms", "--set", "group-initial-rebalance-delay=0ms") as n:
+        set_up(n, "ada sam bob", admins("ada"), team("shop", "sam", "ada"), team("billing", "bob"), topic("billing.bills", "billing"),
+               topic("shop.orders", "shop", value=JSON), topic("shop.old", "shop", edition="none"), producer("p", "shop", "sam", "shop.old"),
+               policy("billing.", discoverable=True), grant("g", "bob", role="consumer", topics=["shop.*"], groups=["billing*"]))
+        for name in "shop.orders", "shop.old":
+            run(n, "sam", "send", name, "{}")
+            consume(n, "bob", "billing-invoices", name)
+        run(n, "sam", "send", "shop.orders", "7", code=1)
+        request(n, "bob", producer("refunds", "billing", "bob", "shop.orders"))
+        with browser(n, user("sam")) as page:
+            page.open("")
+            own = page.get_by_role("table", name="Your topics")
+            expect(own.get_by_role("row").filter(has_text="shop.orders").get_by_role("cell").nth(2)).to_have_text("1")
+            expect(own.get_by_role("row").filter(has_text="shop.old")).to_contain_text("hidden")
+            expect(own).not_to_contain_text("billing.bills")
+            expect(page.link("1 rejected records")).to_be_visible()
+            page.shows("Producer refunds opens shop.orders")
+            page.check("member")
+            page.open("topics")
+            expect(page.row("billing.bills")).to_contain_text("hidden")
+            page.check("member-topics")
+            page.open("topics/shop.orders/usage")
+            expect(page.row("billing-invoices")).to_be_visible()
+
+            expect(page.button("Delete topic")).to_have_count(0)
+            page.button("More actions").focus()
+            for key in "Enter", "ArrowDown", "ArrowDown":
+                page.keyboard.press(key)
+            expect(page.button("Delete topic")).to_be_focused()
+            page.check("member-menu")
+            page.keyboard.press("Enter")
+            expect(page.get_by_role("dialog")).to_contain_text("Delete shop.orders")
+            for keys in ("Escape",), ("ArrowDown", "Tab", "Escape"):
+                for key in keys:
+                    page.keyboard.press(key)
+                expect(page.button("More actions")).to_be_focused()
+                expect(page.button("Empty topic")).to_have_count(0)
+
+            page.sign_in(user("ada"))
+            page.open("")
+            page.shows("Busiest topics")
+            page.check("administrator")
+            page.link("Team shop").click()
+            expect(own).not_to_contain_text("hidden")
 
 
 if __name__ == "__main__":

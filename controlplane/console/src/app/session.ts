@@ -10,6 +10,7 @@ export interface Session {
   via: string | null;
   role: string | null;
   administrator: boolean;
+  teams?: string[];
   /** Whether access control is on. */
   access: boolean;
   methods: ("token" | "password" | "oidc")[];

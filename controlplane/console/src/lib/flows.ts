@@ -18,6 +18,8 @@ export interface Service {
 
 export interface Flow extends Rates {
   name: string;
+  /** A group that the user sees as the topic's owner, but may not open. */
+  restricted?: boolean;
   identified_by: "key" | "principal" | "group";
   producer?: string | null;
   team?: string | null;
@@ -78,6 +80,10 @@ export interface TopicActivity extends Rates {
   deprecated?: Deprecation;
   rejected_last_hour: Num;
   groups: number;
+  /** `groups` and the lag leave out what the user may not see. */
+  groups_hidden?: boolean;
+  /** The user may see the contract, but none of the figures. */
+  discovered?: boolean;
   behind: boolean;
   lag: Num | null;
   lag_seconds: number | null;

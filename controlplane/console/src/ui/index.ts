@@ -7,6 +7,7 @@ export * from "./Download";
 export * from "./Health";
 export * from "./Icon";
 export * from "./Layout";
+export * from "./Menu";
 export * from "./SchemaTable";
 export * from "./States";
 export * from "./Table";

@@ -9,7 +9,7 @@ import { Editor } from "./Editor";
 import { ProposalView, type Proposal } from "./ProposalView";
 import { WaitingView, type WaitingChange } from "./WaitingView";
 
-const PROPOSAL_COLUMNS: Column<Proposal>[] = [
+export const PROPOSAL_COLUMNS: Column<Proposal>[] = [
   {
     id: "topic",
     label: "Proposal",
@@ -31,7 +31,7 @@ const PROPOSAL_COLUMNS: Column<Proposal>[] = [
   },
 ];
 
-const WAITING_COLUMNS: Column<WaitingChange>[] = [
+export const WAITING_COLUMNS: Column<WaitingChange>[] = [
   {
     id: "summary",
     label: "Change",

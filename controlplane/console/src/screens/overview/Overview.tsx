@@ -1,20 +1,19 @@
 // Is the cluster healthy, and what is going on in it?
 import type { Page } from "../../app/api";
 import { POLL_MS, useApi } from "../../app/hooks";
+import { useParam } from "../../app/router";
+import { useSession } from "../../app/session";
 import { rateCurve, type Activity, type TopicActivity } from "../../lib/flows";
 import { bytes, count, duration, plural, rate, UNKNOWN } from "../../lib/format";
-import { urls } from "../../lib/urls";
-import { Card, LinkButton, Loaded, MissingNodes, Notice, Sparkline, Stat, View } from "../../ui";
+import { urls, withQuery } from "../../lib/urls";
+import { Card, LinkButton, Loaded, MissingNodes, Notice, Sparkline, Stat, Tabs, View } from "../../ui";
 import { measured, type GroupSummary } from "../groups/group";
 import { ThroughputChart } from "../topics/activity";
 import { Findings } from "./Findings";
 import { Health } from "./Health";
 import "./overview.css";
-import { BusiestTopics, FurthestBehind, MostRejected, type Ranking } from "./Rankings";
-
-function useRanking<T>(query: string): Ranking<T> {
-  return useApi(`/v1/activity/${query}&limit=5`, { pollMs: POLL_MS });
-}
+import { BusiestTopics, FurthestBehind, MostRejected, useRanking, type Ranking } from "./Rankings";
+import { TeamOverview } from "./TeamOverview";
 
 function Waiting() {
   // A user who may not list them has nothing to decide.
@@ -90,14 +89,14 @@ function Figures({
   );
 }
 
-export function Overview() {
+function ClusterOverview() {
   const activity = useApi<Activity>("/v1/activity", { pollMs: POLL_MS });
   const busiest = useRanking<TopicActivity>("topics?derived=false&sort=records");
   const rejected = useRanking<TopicActivity>("topics?sort=rejected");
   const groups = useRanking<GroupSummary>("groups?sort=lag_seconds&problems_first=true");
   const slowest = useRanking<GroupSummary>("groups?sort=lag_seconds");
   return (
-    <View title="Overview" command={["status"]}>
+    <>
       <Health />
       <Waiting />
       <MissingNodes nodes={activity.data?.missing} effect="the figures and lists below are incomplete" />
@@ -113,6 +112,29 @@ export function Overview() {
         <MostRejected topics={rejected} />
       </div>
       <Findings />
+    </>
+  );
+}
+
+/** No team can have this name. */
+const CLUSTER = "*";
+
+/** Members begin with their first team, and administrators with the cluster. */
+export function Overview() {
+  const { teams = [], administrator } = useSession() ?? {};
+  const [chosen] = useParam("team", administrator ? CLUSTER : teams[0]);
+  const team = teams.find((name) => name === chosen);
+  const tab = (id: string, label: string) => ({ id, label, to: withQuery(urls.overview(), { team: id }) });
+  return (
+    <View title="Overview" command={team ? ["get", "topics", "--team", team] : ["status"]}>
+      {teams.length > 0 && (
+        <Tabs
+          label="Scope of the overview"
+          current={team ?? CLUSTER}
+          tabs={[...teams.map((name) => tab(name, `Team ${name}`)), tab(CLUSTER, "Whole cluster")]}
+        />
+      )}
+      {team ? <TeamOverview key={team} team={team} /> : <ClusterOverview />}
     </View>
   );
 }

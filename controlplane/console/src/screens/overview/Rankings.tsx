@@ -1,6 +1,6 @@
 // The topics and groups that deserve a look first.
 import type { Page } from "../../app/api";
-import type { Resource } from "../../app/hooks";
+import { POLL_MS, useApi, type Resource } from "../../app/hooks";
 import { Link } from "../../app/router";
 import { type TopicActivity } from "../../lib/flows";
 import { urls } from "../../lib/urls";
@@ -12,9 +12,13 @@ import { DeprecatedBadge } from "../topics/Deprecated";
 
 export type Ranking<T> = Resource<Page<T> & { total: number }>;
 
+export function useRanking<T>(query: string, limit = 5): Ranking<T> {
+  return useApi(`/v1/activity/${query}&limit=${limit}`, { pollMs: POLL_MS });
+}
+
 type Named = Pick<TopicActivity, "name" | "deprecated">;
 
-function nameColumn(label: string, url: (name: string) => string): Column<Named> {
+export function nameColumn(label: string, url: (name: string) => string): Column<Named> {
   const cell = ({ name, deprecated }: Named) => (
     <>
       <Link to={url(name)}>
@@ -36,7 +40,7 @@ export function BusiestTopics({ topics }: { topics: Ranking<TopicActivity> }) {
       id: "rate",
       label: "Records",
       numeric: true,
-      cell: (row) => <RateCell topic={row.name} perSecond={row.records_per_second} activity={activity} />,
+      cell: (row) => <RateCell topic={row} activity={activity} />,
     },
   ];
   const empty = (

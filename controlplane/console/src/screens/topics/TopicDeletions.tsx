@@ -5,6 +5,7 @@ import { navigate } from "../../app/router";
 import type { Topic } from "../../lib/contract";
 import type { Num } from "../../lib/json";
 import { topicPath, urls, withQuery } from "../../lib/urls";
+import { Menu } from "../../ui";
 import type { Plan } from "../changes/plan";
 import { PlanDialog, type Planned } from "../changes/PlanDialog";
 import { ActionButton } from "../shared/ActionButton";
@@ -49,12 +50,14 @@ export function TopicDeletions({ name }: { name: string }) {
   };
   return (
     <>
-      <ActionButton need={["topic.delete", name]} onClick={() => setOpen("empty")}>
-        Empty topic
-      </ActionButton>
-      <ActionButton need={["topic.delete", name]} onClick={() => setOpen("delete")}>
-        Delete topic
-      </ActionButton>
+      <Menu label="More actions">
+        <ActionButton need={["topic.delete", name]} kind="quiet" onClick={() => setOpen("empty")}>
+          Empty topic
+        </ActionButton>
+        <ActionButton need={["topic.delete", name]} kind="quiet" onClick={() => setOpen("delete")}>
+          Delete topic
+        </ActionButton>
+      </Menu>
       {open === "empty" && (
         <PlanDialog
           title={`Empty ${name}`}

@@ -30,7 +30,7 @@ import {
   type Sort,
 } from "../../ui";
 import { ActionButton } from "../shared/ActionButton";
-import { Lag, RateCell, RejectedCell, useCurves } from "./activity";
+import { GroupsCell, LagCell, RateCell, RejectedCell, useCurves } from "./activity";
 import { CreateTopic } from "./CreateTopic";
 import { DeprecatedBadge } from "./Deprecated";
 import { ModeBadge } from "./ModeBadge";
@@ -107,7 +107,7 @@ function columns(stale: boolean, activity?: Activity): Column<Row>[] {
       label: "Rate",
       sort: true,
       numeric: true,
-      cell: (row) => <RateCell topic={row.name} perSecond={row.records_per_second} activity={activity} />,
+      cell: (row) => <RateCell topic={row} activity={activity} />,
     },
     {
       id: "rejected",
@@ -116,13 +116,13 @@ function columns(stale: boolean, activity?: Activity): Column<Row>[] {
       numeric: true,
       cell: (row) => <RejectedCell topic={row.name} records={row.rejected_last_hour} />,
     },
-    { id: "groups", label: "Groups", numeric: true, optional: true, cell: (row) => row.groups },
+    { id: "groups", label: "Groups", numeric: true, optional: true, cell: (row) => <GroupsCell topic={row} /> },
     {
       id: "lag_seconds",
       label: "Lag",
       sort: true,
       numeric: true,
-      cell: (row) => <Lag seconds={row.lag_seconds} behind={row.behind} />,
+      cell: (row) => <LagCell topic={row} />,
     },
   ];
 }

@@ -14,7 +14,7 @@ import { Lag, ThroughputChart, useCurves } from "./activity";
 
 function Name({ flow }: { flow: Flow }) {
   const name = <Text clip>{flow.producer ?? flow.name}</Text>;
-  return flow.identified_by === "group" ? <Link to={urls.group(flow.name)}>{name}</Link> : name;
+  return flow.identified_by === "group" && !flow.restricted ? <Link to={urls.group(flow.name)}>{name}</Link> : name;
 }
 
 function Identity({ flow }: { flow: Flow }) {
@@ -74,8 +74,18 @@ const READERS = columns(
   },
 );
 
-function Flows({ title, topic, flows, shown }: { title: string; topic: string; flows: Flow[]; shown: Column<Flow>[] }) {
-  const empty = (
+interface FlowsProps {
+  title: string;
+  topic: string;
+  flows: Flow[];
+  shown: Column<Flow>[];
+  hasHidden?: boolean;
+}
+
+function Flows({ title, topic, flows, shown, hasHidden }: FlowsProps) {
+  const empty = hasHidden ? (
+    <Empty icon="lock" title="Its groups are hidden from you." />
+  ) : (
     <Empty
       title="None is known from the last five weeks."
       action={<LinkButton to={urls.topic(topic, "connect")}>See how to connect</LinkButton>}
@@ -123,6 +133,7 @@ export function Usage({ topic: { name } }: { topic: Topic }) {
               title="Groups and other readers"
               topic={name}
               shown={READERS}
+              hasHidden={own.some((item) => item.groups_hidden)}
               flows={own.flatMap((item) => [...item.groups, ...readersWithoutGroup(item)])}
             />
             {activity && (

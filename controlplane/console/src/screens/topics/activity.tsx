@@ -1,7 +1,7 @@
 // Curves and figures that the Overview and the topics share.
 import { useApi, type Resource } from "../../app/hooks";
 import { Link } from "../../app/router";
-import { idleSteps, rateCurve, type Activity, type Curves } from "../../lib/flows";
+import { idleSteps, rateCurve, type Activity, type Curves, type TopicActivity } from "../../lib/flows";
 import { count, duration, rate, UNKNOWN } from "../../lib/format";
 import type { Num } from "../../lib/json";
 import { urls, withQuery } from "../../lib/urls";
@@ -24,8 +24,31 @@ export function curvesOf(activity: Activity | undefined, name: string): Curves |
   return activity?.items.find((item) => item.name === name);
 }
 
-export function RateCell({ topic, perSecond, activity }: { topic: string; perSecond: number; activity?: Activity }) {
-  const curves = curvesOf(activity, topic);
+function Hidden() {
+  return (
+    <span className="muted" title="You lack the permission to see this.">
+      hidden
+    </span>
+  );
+}
+
+export function GroupsCell({ topic: { groups, groups_hidden: hidden } }: { topic: TopicActivity }) {
+  return (
+    <>
+      {hidden ? groups > 0 && `${groups}, others ` : groups}
+      {hidden && <Hidden />}
+    </>
+  );
+}
+
+export function LagCell({ topic }: { topic: TopicActivity }) {
+  return topic.groups_hidden && !topic.groups ? <Hidden /> : <Lag seconds={topic.lag_seconds} behind={topic.behind} />;
+}
+
+export function RateCell({ topic, activity }: { topic: TopicActivity; activity?: Activity }) {
+  if (topic.discovered) return <Hidden />;
+  const perSecond = topic.records_per_second;
+  const curves = curvesOf(activity, topic.name);
   const values = activity && curves && rateCurve(curves, "records", activity.step_seconds);
   return (
     <span className="with-curve">
