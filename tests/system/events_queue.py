@@ -3,7 +3,6 @@ import concurrent.futures
 import contextlib
 import json
 import sys
-import tempfile
 
 import webhook_receiver as hooks
 from events_node import EventsCluster, EventsNode, connect
@@ -11,6 +10,7 @@ from events_reader import apply, writ
 from examples import example
 from pages import assert_in_order, typed
 from suites import needs, suite
+from team_member import MemberNode
 
 from node import main, wait
 
@@ -167,10 +167,11 @@ def test_group_of_a_webhook(n):
     wait(lambda: n.http("DELETE", "/v1/groups/webhook.gone")[0] == 204)
 
 
-def test_the_page(n):
-    with tempfile.TemporaryDirectory() as directory:
-        server = f"export WRIT_SERVER={n.status['admin'][0]} WRIT_TOKEN={n.status['token']} WRIT_EVENTS={n.url()}\n"
-        told = typed(server + example("docs/how-to/queues.md", "over-http"), directory)
+def test_the_page():
+    page = "docs/how-to/queues.md"
+    with MemberNode() as n:
+        assert "2 created" in typed(example(page, "over-http-team"), n.base, **n.administrator())
+        told = typed(example(page, "over-http"), n.base, **n.admit("shop"))
     assert_in_order(('{"attempt":1,"value":{"to":"ada@example.com"}}', '{"applied":1}', '"lock_ms":600000', '{"applied":1}',
                      '{"applied":1}', '{"value":{"to":"nobody"}', "not an address", '\n{"to":"nobody"}'), told)
 

@@ -8,6 +8,7 @@ import tempfile
 import textwrap
 
 from examples import example, examples
+from team_member import MemberNode
 
 from node import BINARY, ROOT, Node, main, port_stem
 
@@ -29,9 +30,9 @@ def with_free_ports(lines):
     return lines
 
 
-def typed(lines, folder):
+def typed(lines, folder, **variables):
     """What a person sees who types these lines in the project's folder; they write below another one."""
-    env = dict(os.environ, PATH=os.path.dirname(BINARY) + ":" + os.environ["PATH"])
+    env = dict(os.environ, PATH=os.path.dirname(BINARY) + ":" + os.environ["PATH"], **variables)
     lines = BUILDS.sub("", lines).replace("/tmp/", folder + "/")
     done = subprocess.run(["bash", "-m"], input=lines, cwd=ROOT, env=env, text=True, timeout=120,
                           stdout=subprocess.PIPE, stderr=subprocess.STDOUT, check=False)
@@ -106,13 +107,11 @@ def test_topic_of_a_registry():
 
 
 def test_inspect_topics():
-    """The commands list, describe, print and count what the README's example has stored."""
-    with Node() as n, tempfile.TemporaryDirectory() as folder:
-        server = f"export WRIT_SERVER={n.status['admin'][0]} WRIT_TOKEN={n.status['token']} BOOTSTRAP={n.kafka}"
+    """The commands list, describe, print and count what the README's example has stored, for a member of its team."""
+    with MemberNode() as n, tempfile.TemporaryDirectory() as folder:
         send = """echo '{"total": 7}' | kcat -P -b $BOOTSTRAP -t shop.orders -k o-1; echo sent\n"""
-        contract = example("README.md", "contract").replace("demo.orders", "shop.orders")
-        told = typed(f"{server}\n{contract}{send}"
-                     + example("docs/how-to/change-a-contract.md", "inspect"), folder)
+        contract = re.sub(r"\{kind: (Team|Producer).*\n---\n", "", example("README.md", "contract")).replace("demo", "shop")
+        told = typed(contract + send + example("docs/how-to/change-a-contract.md", "inspect"), folder, **n.admit("shop"))
         assert_in_order(("sent\n", "ON_DISK", "shop.orders", "START", *["key o-1"] * 3, "\n1\n"), told)
 
 

@@ -12,7 +12,9 @@ from deleting import apply as apply_documents
 from deleting import writ
 from events_node import EventsCluster
 from examples import example
+from rights import PASSWORD
 from suites import suite
+from team_member import MEMBER, MemberNode
 
 import node
 
@@ -43,7 +45,7 @@ def apply(n: Any, retry: list[str], most: int = 99, **more: Any) -> Any:
     status, body, _ = n.http("POST", "/v1/apply", {"documents": [
         {"kind": "Team", "name": "orders"},
         {"kind": "Producer", "name": "shop", "team": "orders", "topics": ["shop.*"], "principals": ["anonymous"]},
-        {"kind": "Topic", "name": TOPIC, "team": "orders", "value": {"format": "json", "schema": schema},
+        {"kind": "Topic", "name": TOPIC, "team": "orders", "value": {"format": "json", "schema": schema, "compatibility": "NONE"},
          "retry": retry, **more}]})
     assert status == 200, body
     return body
@@ -52,11 +54,14 @@ def apply(n: Any, retry: list[str], most: int = 99, **more: Any) -> Any:
 class Application:
     """with Application(n) as a: the loop of docs/how-to/retries.md in a process of its own."""
 
-    def __init__(self, n: Any) -> None:
+    def __init__(self, n: Any, login: str = "") -> None:
         self.path = os.path.join(n.base, "processed")
         with open(self.path, "a", encoding="utf-8") as out:
             program = example("docs/how-to/retries.md", "consumer") + APPLICATION
-            self.process = subprocess.Popen([sys.executable, "-c", program, n.kafka], stdout=out)
+            if login:
+                program = program.replace("=servers,", "=servers, security_protocol='SASL_PLAINTEXT', sasl_mechanism='PLAIN', "
+                                                       f"sasl_plain_username={login!r}, sasl_plain_password={PASSWORD!r},")
+            self.process = subprocess.Popen([sys.executable, "-c", program, n.inside if login else n.kafka], stdout=out)
 
     def __enter__(self) -> Self:
         return self
@@ -72,8 +77,8 @@ class Application:
         return {x["topic"]: x for x in reversed(lines) if x["key"] == key}
 
 
-def read(n: Any, topic: str) -> list[dict[str, Any]]:
-    records = [json.loads(x) for x in writ(n, "read", topic, "--from", "start", "-o", "json").splitlines()]
+def read(n: Any, topic: str, **who: str) -> list[dict[str, Any]]:
+    records = [json.loads(x) for x in writ(n, "read", topic, "--from", "start", "-o", "json", **who).splitlines()]
     return [r | {h["name"]: h["value"] for h in r["headers"]} for r in records]
 
 
@@ -88,27 +93,31 @@ def climbed(a: Application, key: str, delays_s: list[float]) -> None:
 
 @suite("quick")
 def test_up_the_ladder_and_back() -> None:
-    with node.Node("--set", "group-initial-rebalance-delay=0ms") as n:
+    """As a member of the team billing, which has been given access to another team's topic."""
+    with MemberNode("--set", "group-initial-rebalance-delay=0ms") as n:
         apply(n, ["300ms", "600ms", "200ms"])
-        with Application(n) as a:
+        by = n.admit("billing")["WRIT_TOKEN"]
+        apply_documents(n, {"kind": "Grant", "name": "g", "principals": ["team:billing"], "role": "consumer", "topics": [TOPIC],
+                            "groups": ["billing*"]})
+        with Application(n, MEMBER) as a:
             n.produce(TOPIC, ['a:{"total": 0}', 'b:{"total": 2}', 'c:{"total": 8}', 'd:{"total": 9}'], "-K:")
             climbed(a, "a", [])
             climbed(a, "b", [0.3, 0.6])
             climbed(a, "d", [0.3, 0.6, 0.2])
-            node.wait(lambda: len(n.consume(DEAD)) == 2)
-            dead = read(n, DEAD)[0]
+            node.wait(lambda: len(read(n, DEAD, by=by)) == 2)
+            dead = read(n, DEAD, by=by)[0]
             assert (dead["value"], dead["writ-retry-attempts"], dead["writ-retry-origin"]) == (
                 {"total": 8}, "4", "shop.orders/0/2"), dead
             assert dead["writ-retry-reason"] == "TimeoutError('bank is down')", dead
             assert 'writ_retry_dead_records{topic="shop.orders",group="billing"} 2' in n.http("GET", "/metrics")[1]
 
             apply(n, ["300ms", "600ms", "200ms"], most=8)
-            told = writ(n, "redrive", TOPIC, "--group", "billing")
+            told = writ(n, "redrive", TOPIC, "--group", "billing", by=by)
             assert f"1 record went into {RUNG[0]}, 1 is still refused" in told, told
             node.wait(lambda: "writ-retry-redrives" in Path(a.path).read_text("utf-8"))
         assert [(r["key"], r["writ-retry-refused"].split()[0].rstrip(":")) for r in read(n, DEAD)] == [
             ("d", "payload.invalid")]
-        assert len(n.consume(TOPIC)) == 4
+        assert len(read(n, TOPIC, by=by)) == 4
         audited = n.http("GET", "/v1/audit?action=redrive")[1]["items"]
         assert (audited[0]["target"], audited[0]["detail"]["from"]) == ("Topic/shop.orders", DEAD), audited
 

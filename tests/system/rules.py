@@ -1,7 +1,6 @@
 """Rules in contracts and Policies on a real node (docs/how-to/write-rules.md, docs/reference/rules.md)."""
 import contextlib
 import json
-import os
 import pathlib
 import re
 import sys
@@ -15,6 +14,7 @@ from pages import assert_in_order, typed
 from proofs import next_millisecond, prove
 from signed_groups import PRODUCER, apply, new_key, post, read, signed
 from suites import suite
+from team_member import MemberNode
 
 import node
 
@@ -60,21 +60,27 @@ def test_an_undeclared_property_does_not_avoid_a_policy(n: Any) -> None:
     assert [status < 300 for status in statuses] == [True, True, False], statuses
 
 
-def test_as_the_page_says(n: Any) -> None:
-    contract, tenants = example(PAGE, "contract"), example(PAGE, "tenants")
+def test_as_the_page_says() -> None:
+    with MemberNode() as n:
+        follow_the_page(n, n.admit("billing"))
+
+
+def follow_the_page(n: Any, member: dict[str, str]) -> None:
+    team, contract = example(PAGE, "contract").split("---\n", 1)
+    tenants, by = example(PAGE, "tenants"), member["WRIT_TOKEN"]
+    assert team == "kind: Team\nname: billing\n"
     path = pathlib.Path(n.base, "invoices.yaml")
     path.write_text(contract)
-    os.environ["BASE"] = n.base  # typed() rewrites paths below /tmp
-    start = f'cd "$BASE"; export WRIT_SERVER={n.me["admin"]} WRIT_TOKEN={n.status["token"]}\n'
-    assert_in_order(example(PAGE, "output").splitlines(), typed(start + example(PAGE, "commands"), n.base))
+    told = typed('cd "$BASE"\n' + example(PAGE, "commands"), n.base, BASE=n.base, **member)  # typed() rewrites /tmp
+    assert_in_order(example(PAGE, "output").splitlines(), told)
     path.write_text('{"id": "i", "net": 1000.10, "tax": 0.20, "total": 1000.30}')
-    assert "\naccepted" in writ(n, "explain", "billing.invoices", str(path), "--record-key", "i")
+    assert "\naccepted" in writ(n, "explain", "billing.invoices", str(path), "--record-key", "i", by=by)
     path.write_text(contract.replace("value.total,", "value.totl,"))
-    assert_in_order(["column 32", '"total"', "rule.invalid"], writ(n, "plan", "-f", str(path), code=1))
+    assert_in_order(["column 32", '"total"', "rule.invalid"], writ(n, "plan", "-f", str(path), by=by, code=1))
     path.write_text(contract.replace("< 1000", "< 500"))
-    assert '/small/expression: "value.total < 1000" -> "value.total < 500"' in writ(n, "plan", "-f", str(path))
-    path.write_text(tenants)
-    assert "policy.tenants#own-tenant: records that violate it" in writ(n, "apply", "-f", str(path))
+    assert '/small/expression: "value.total < 1000" -> "value.total < 500"' in writ(n, "plan", "-f", str(path), by=by)
+    path.write_text(tenants.replace("name: tenants", "name: billing\nowner: billing"))  # the prefix has a Policy already
+    assert "policy.billing#own-tenant: records that violate it" in writ(n, "apply", "-f", str(path))
 
 
 def test_common_rules_compile(n: Any) -> None:

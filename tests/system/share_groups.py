@@ -11,6 +11,7 @@ from confluent_kafka import admin
 from examples import example
 from pages import assert_in_order, typed
 from suites import needs
+from team_member import MEMBER, MemberNode, kafka_login
 
 from node import BINARY, Node, main, wait
 
@@ -26,31 +27,31 @@ def writ(*words: str, status: int = 0) -> str:
 
 
 def group(n: Node) -> Any:
-    return n.http("GET", "/v1/groups/resizers")[1]
+    return n.http("GET", "/v1/groups/media-resizers")[1]
 
 
 def check_administration(n: Node) -> None:
     """The group has finished all four records."""
     wait(lambda: group(n)["state"] == "Empty" and group(n)["lag"] == 0, 120, lambda: group(n))
     assert group(n)["group_protocol"] == "share" and group(n)["offsets"][0]["committed"] == 4, group(n)
-    assert "broken.png" in n.consume(f"{TOPIC}.dead.resizers")[0]
+    assert "broken.png" in n.consume(f"{TOPIC}.dead.media-resizers")[0]
     listed = n.http("GET", "/v1/groups?protocol_type=share")[1]["items"]
-    assert [(g["name"], g["offsets"]) for g in listed] == [("resizers", 1)], listed
-    wait(lambda: "resizers" in json.dumps(n.http("GET", f"/v1/flows?topic={TOPIC}")[1]))
+    assert [(g["name"], g["offsets"]) for g in listed] == [("media-resizers", 1)], listed
+    wait(lambda: "media-resizers" in json.dumps(n.http("GET", f"/v1/flows?topic={TOPIC}")[1]))
 
     n.produce(TOPIC, ['{"image": "new.png"}'], "-H", "correlation-id=job-5")
     wait(lambda: "may not have finished it; its first unfinished offset is 4" in writ("trace", "job-5"))
-    writ("group", "reset", "resizers", "--to", "latest", "--execute")
+    writ("group", "reset", "media-resizers", "--to", "latest", "--execute")
     wait(lambda: "skipped or finished it no later than" in writ("trace", "job-5"))
 
-    moved = json.loads(writ("group", "reset", "resizers", "--shift", "-2", "--execute", "-o", "json"))["partitions"]
+    moved = json.loads(writ("group", "reset", "media-resizers", "--shift", "-2", "--execute", "-o", "json"))["partitions"]
     assert [(p["current"], p["new"]) for p in moved] == [(5, 3)], moved
-    wait(lambda: f'writ_group_lag_records{{group="resizers",topic="{TOPIC}",partition="0"}} 2\n' in n.http("GET", "/metrics")[1])
-    writ("delete", "group", "resizers")
-    assert n.http("GET", "/v1/groups/resizers")[0] == 404
-    writ("group", "reset", "resizers", "--topic", TOPIC, "--to", "earliest", "--execute")
+    wait(lambda: f'writ_group_lag_records{{group="media-resizers",topic="{TOPIC}",partition="0"}} 2\n' in n.http("GET", "/metrics")[1])
+    writ("delete", "group", "media-resizers")
+    assert n.http("GET", "/v1/groups/media-resizers")[0] == 404
+    writ("group", "reset", "media-resizers", "--topic", TOPIC, "--to", "earliest", "--execute")
     assert group(n)["group_protocol"] == "classic" and group(n)["lag"] == 5, group(n)
-    assert "is a consumer group" in writ("group", "reset", "resizers", "--share", "--to", "earliest", status=1)
+    assert "is a consumer group" in writ("group", "reset", "media-resizers", "--share", "--to", "earliest", status=1)
 
 
 def check_renewal_can_be_disabled(n: Node) -> None:
@@ -63,17 +64,19 @@ def check_renewal_can_be_disabled(n: Node) -> None:
 
 
 def test_how_to() -> None:
-    """The page's commands are typed and print what it shows. Then the group is administered."""
-    with Node("--set", "group-lag-interval=1s") as n, tempfile.TemporaryDirectory() as directory:
-        os.environ.update(WRIT_SERVER=n.status["admin"][0], WRIT_TOKEN=n.status["token"], BOOTSTRAP=n.kafka,
-                          PYTHON=sys.executable, WORK=directory)
+    """The page's commands are typed by a team's member, and print what it shows. Then the group is administered."""
+    with MemberNode("--set", "group-lag-interval=1s") as n, tempfile.TemporaryDirectory() as directory:
+        os.environ.update(n.administrator(), PYTHON=sys.executable, WORK=directory)
+        assert "2 created" in typed(example(PAGE, "share-group-team"), directory)
         lines = example(PAGE, "share-group").replace("python3 ", '"$PYTHON" ')
-        told = typed('cd "$WORK"\n' + lines, directory)
+        lines = lines.replace("ShareConsumer({", f"ShareConsumer({{**{kafka_login(MEMBER)}, ")
+        told = typed('cd "$WORK"\n' + lines, directory, **n.admit("media"))
         told = re.sub(r"%\d\|[\d.]+\|.*\n", "", told)  # librdkafka's threads may log in the middle of a line
         shown = example(PAGE, "share-group-output")
         assert sorted(line for line in told.splitlines() if " attempt " in line) == sorted(shown.splitlines()), told
-        assert_in_order(("attempt 2 ACCEPT", "resizers", "share", "at the last acknowledgement",
+        assert_in_order(("attempt 2 ACCEPT", "media-resizers", "share", "at the last acknowledgement",
                          "FIRST_UNFINISHED", "UNFINISHED_AT_ACK", TOPIC), told)
+        writ("access", "off")
         check_administration(n)
         check_renewal_can_be_disabled(n)
 

@@ -11,6 +11,7 @@ from events_node import EventsNode
 from examples import example
 from pages_operations import typed
 from suites import needs, suite
+from team_member import MemberNode
 from webhook_receiver import POLICY, Delivery, Receiver, apply, writ
 
 from node import main, port_stem, wait
@@ -37,12 +38,13 @@ def deliveries_during_a_rotation(n: EventsNode, r: Receiver) -> tuple[list[dict[
 
 
 def test_how_to_and_python() -> None:
-    with Receiver() as r, EventsNode() as n:
+    with Receiver() as r, MemberNode() as n:
+        typed(example("docs/how-to/webhooks.md", "administrator"), n.base, **n.administrator())
         lines = example("docs/how-to/webhooks.md", "webhook").replace("8099", f"{port_stem()}1")
         lines = lines.replace("python3 receiver.py", f"{sys.executable} receiver.py >received")
-        shown = typed(lines + "until grep total received; do sleep 0.1; done", n.base, WRIT_SERVER=n.me["admin"],
-                      WRIT_TOKEN=n.status["token"], WRIT_EVENTS=n.status["events"])
+        shown = typed(lines + "until grep total received; do sleep 0.1; done", n.base, **n.admit("shop"))
         assert all(part in shown for part in ("The test was delivered", "webhook.receipts", "received {'total': 9.8}")), shown
+        writ(n, "access", "off")
         writ(n, "delete", "webhook", "receipts")
         writ(n, "delete", "policy", "shop-webhooks")
         keys, deliveries = deliveries_during_a_rotation(n, r)
