@@ -11,9 +11,13 @@ static const struct {
     const char *yes, *no;
     bool is_evident;
 } booleans[] = {
-    {"true", "false", true},      {"wahr", "falsch", true}, {"vrai", "faux", true},
-    {"verdadero", "falso", true}, {"vero", "falso", true},  {"verdadeiro", "falso", true},
-    {"waar", "onwaar", true},     {"yes", "no", false},     {"1", "0", false},
+    {"true", "false", true},  {"wahr", "falsch", true},
+    {"vrai", "faux", true},   {"verdadero", "falso", true},
+    {"vero", "falso", true},  {"verdadeiro", "falso", true},
+    {"waar", "onwaar", true}, {"yes", "no", false},
+    {"1", "0", false},        {"t", "f", false},
+    {"y", "n", false},        {"on", "off", false},
+    {"1.0", "0.0", false},
 };
 
 /* Returns its JSON, or NULL. */
@@ -28,6 +32,18 @@ static const char *find_boolean(struct slice text, bool only_evident)
             return "false";
     }
     return NULL;
+}
+
+unsigned cell_null_word(struct slice text)
+{
+    /* NaN and #N/A are missing here, because they can be the result of a failed calculation. */
+    static const char *const words[] = {"\\N", "NULL", "(null)", "None",
+                                        "NA",  "N/A",  "<NA>",   "NaT"};
+    text = ascii_trim(text);
+    for (unsigned i = 0; i < sizeof words / sizeof *words; i++)
+        if (slice_eq_nocase(text, slice_str(words[i])))
+            return 1U << i;
+    return 0;
 }
 
 static bool put_container(struct slice text, unsigned kinds, struct bytes *out)
@@ -59,6 +75,21 @@ static enum cell_status put_other_than_text(struct slice text, unsigned kinds,
     return boolean || put_container(text, kinds, out) ? CELL_OK : CELL_MISMATCH;
 }
 
+/* The forms that stay text in a field that allows text. */
+static enum cell_status put_rarer_form(struct slice text, unsigned kinds,
+                                       const struct csv_notation *notation, struct bytes *out)
+{
+    struct slice amount = cell_debit_amount(text);
+    struct bytes negative = {0};
+    if (amount.n == 0 || !(kinds & PLACE_NUMBERS))
+        return cell_read_other_date(text, kinds, notation, out);
+    bytes_add_u8(&negative, '-');
+    bytes_add_slice(&negative, amount);
+    enum cell_status status = cell_read_number(bytes_slice(&negative), kinds, notation, out);
+    bytes_free(&negative);
+    return status;
+}
+
 enum cell_status cell_convert(struct slice text, unsigned kinds,
                               const struct csv_notation *notation, struct bytes *out)
 {
@@ -67,7 +98,7 @@ enum cell_status cell_convert(struct slice text, unsigned kinds,
     size_t before = out->n;
     enum cell_status status = put_other_than_text(trimmed, kinds, notation, out);
     if (!(kinds & PLACE_TEXT))
-        return status;
+        return status == CELL_MISMATCH ? put_rarer_form(trimmed, kinds, notation, out) : status;
     if (status != CELL_MISMATCH) {
         /* A time in its standard form is the same JSON in both readings. */
         bool is_same = out->n - before == text.n + 2 && out->p[before] == '"' &&

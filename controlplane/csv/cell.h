@@ -31,6 +31,12 @@ enum cell_status {
 /* `kinds` is a set of place_kind. Appends the JSON to out. */
 enum cell_status cell_convert(struct slice text, unsigned kinds,
                               const struct csv_notation *notation, struct bytes *out);
+/* The same for a list in the notation of PostgreSQL or Python. */
+enum cell_status cell_convert_list(struct slice text, unsigned item_kinds,
+                                   const struct csv_notation *notation, struct bytes *out);
+/* Returns a bit of its own for each word that programs write for a missing value, or else 0. */
+unsigned cell_null_word(struct slice text);
+enum { CELL_NULL_ESCAPE = 1 }; /* the bit of \N, which unlike NULL or NA is nobody's name */
 /* Appends why a cell was not converted and what to do, as the rest of a sentence about it. */
 void cell_explain(enum cell_status status, unsigned kinds, const struct csv_notation *notation,
                   struct bytes *out);
@@ -43,8 +49,14 @@ enum cell_status cell_read_number(struct slice text, unsigned kinds,
 /* `kind` is one of PLACE_TIMES. */
 enum cell_status cell_read_time(struct slice text, enum place_kind kind,
                                 const struct csv_notation *notation, struct bytes *out);
+/* The forms that would be text in a field that allows text: a date with the English name of its
+ * month, 20260131, and a date with the time 00:00. */
+enum cell_status cell_read_other_date(struct slice text, unsigned kinds,
+                                      const struct csv_notation *notation, struct bytes *out);
 /* Is it what a spreadsheet makes of a number of 12 to 20 digits, such as 4.00638E+12? */
 bool cell_is_shortened(struct slice text);
+/* The digits of a negative amount in the forms (12.50) and 12.50-, or else SLICE_NULL. */
+struct slice cell_debit_amount(struct slice text);
 /* Is it a number only if the decimal mark is a comma? */
 bool cell_has_decimal_comma(struct slice text);
 /* Reads a whole text such as "Z", "UTC", "+01:00", "-0500" or "+01". */

@@ -166,3 +166,12 @@ enum cell_status cell_read_number(struct slice text, unsigned kinds,
     bytes_add_slice(out, number_json(fractional));
     return CELL_NEEDS_DECIMAL;
 }
+
+struct slice cell_debit_amount(struct slice text)
+{
+    bool has_brackets = slice_take(&text, "(");
+    if (text.n < 2 || text.p[0] < '0' || text.p[0] > '9' ||
+        text.p[text.n - 1] != (has_brackets ? ')' : '-'))
+        return SLICE_NULL;
+    return slice_of(text.p, text.n - 1);
+}

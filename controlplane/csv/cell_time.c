@@ -5,7 +5,7 @@
 
 #include <stdio.h>
 
-enum { FRACTION_DIGITS_MAX = 9 };
+enum { FRACTION_DIGITS_MAX = 9, MONTH_LETTERS_MIN = 3, COMPACT_DATE_DIGITS = 8 };
 
 /* Returns a negative number unless there are from `least` to `most` digits. */
 static int take_field(struct slice *s, size_t least, size_t most)
@@ -142,5 +142,85 @@ enum cell_status cell_read_time(struct slice text, enum place_kind kind,
     bytes_add_u8(out, '"');
     if (status == CELL_MISMATCH)
         out->n = before;
+    return status;
+}
+
+/* ---- Other forms of dates ---- */
+
+/* Returns 0 unless the text begins with a month's name or an abbreviation of it. */
+static int take_month_name(struct slice *s)
+{
+    static const char *const names[] = {"january",   "february", "march",    "april",
+                                        "may",       "june",     "july",     "august",
+                                        "september", "october",  "november", "december"};
+    size_t n = 0;
+    while (n < s->n && (s->p[n] | 0x20) >= 'a' && (s->p[n] | 0x20) <= 'z')
+        n++;
+    for (size_t i = 0; n >= MONTH_LETTERS_MIN && i < sizeof names / sizeof *names; i++) {
+        if (n <= strlen(names[i]) && slice_eq_nocase(slice_of(s->p, n), slice_of(names[i], n))) {
+            *s = slice_from(*s, n);
+            return (int)i + 1;
+        }
+    }
+    return 0;
+}
+
+static void skip_date_marks(struct slice *s)
+{
+    while (s->n > 0 && slice_find(SLICE_LIT(" -/.,"), (char)s->p[0]))
+        *s = slice_from(*s, 1);
+}
+
+/* Appends the date in its standard form, or nothing if the text does not begin with such a date. */
+static void take_named_date(struct slice *text, struct bytes *out)
+{
+    struct slice s = *text;
+    int month = take_month_name(&s);
+    skip_date_marks(&s);
+    int day = take_field(&s, 1, 2);
+    size_t after_day = s.n;
+    skip_date_marks(&s);
+    month = month ? month : take_month_name(&s);
+    skip_date_marks(&s);
+    int year = s.n < after_day ? take_field(&s, 4, 4) : -1;
+    if (text->n > 0 && text->p[0] >= '0' && is_day(year, month, day)) {
+        bytes_printf(out, "%04d-%02d-%02d", year, month, day);
+        *text = s;
+    }
+}
+
+static enum cell_status read_midnight(struct slice text, const struct csv_notation *notation,
+                                      struct bytes *out)
+{
+    struct bytes time = {0};
+    enum cell_status status = cell_read_time(text, PLACE_LOCAL_TIMESTAMP, notation, &time);
+    const char *json = bytes_cstr(&time), *of_day = strchr(json, 'T');
+    if (of_day && strcmp(of_day + 1 + strspn(of_day + 1, "0:."), "\"") == 0)
+        bytes_printf(out, "%.*s\"", (int)(of_day - json), json);
+    else
+        status = CELL_MISMATCH;
+    bytes_free(&time);
+    return status;
+}
+
+enum cell_status cell_read_other_date(struct slice text, unsigned kinds,
+                                      const struct csv_notation *notation, struct bytes *out)
+{
+    struct bytes usual = {0};
+    enum cell_status status = CELL_MISMATCH;
+    const char *digits = (const char *)text.p;
+    if (text.n == COMPACT_DATE_DIGITS && slice_to_int(text, INT32_MAX) > 0 &&
+        (slice_starts(text, SLICE_LIT("19")) || slice_starts(text, SLICE_LIT("20")))) {
+        bytes_printf(&usual, "%.4s-%.2s-%.2s", digits, digits + 4, digits + 6);
+    } else {
+        take_named_date(&text, &usual);
+        bytes_add_slice(&usual, text);
+    }
+    for (unsigned kind = PLACE_DATE; kind <= PLACE_TIMESTAMP; kind <<= 1)
+        if (status == CELL_MISMATCH && (kinds & kind))
+            status = cell_read_time(bytes_slice(&usual), (enum place_kind)kind, notation, out);
+    if (status == CELL_MISMATCH && (kinds & PLACE_DATE))
+        status = read_midnight(bytes_slice(&usual), notation, out);
+    bytes_free(&usual);
     return status;
 }

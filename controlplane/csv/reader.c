@@ -37,12 +37,20 @@ static char take_declaration(struct slice *text)
     return (char)separator;
 }
 
+/* Removes the lines that have only spaces from the start. */
+static struct slice without_blank_lines(struct slice s)
+{
+    size_t start = 0;
+    for (size_t i = 0; i < s.n && (s.p[i] == ' ' || is_line_end(s.p[i])); i++)
+        start = is_line_end(s.p[i]) ? i + 1 : start;
+    return slice_from(s, start);
+}
+
 /* Finds the separator outside quotes in the first row. Returns false if there are several. */
 static bool find_separator(struct slice s, char *out)
 {
     bool in_quotes = false, may_open = true;
-    while (take_line_end(&s))
-        continue;
+    s = without_blank_lines(s);
     for (size_t i = 0; i < s.n && (in_quotes || !is_line_end(s.p[i])); i++) {
         uint8_t c = s.p[i];
         if (c == '"' && (in_quotes || may_open)) {
@@ -65,6 +73,7 @@ int csv_reader_open(struct csv_reader *r, struct slice text, char separator, str
     r->separator = take_declaration(&r->rest);
     if (separator)
         r->separator = separator;
+    r->is_separator_stated = r->separator != 0;
     if (r->separator || find_separator(r->rest, &r->separator))
         return 0;
     return err_set(err, ERR_INVALID,
@@ -108,12 +117,15 @@ static const char *take_cell(struct csv_reader *r, struct arena *a, struct slice
         n += s.p[n] == '"' ? 2 : 1;
     if (n == s.n)
         return "begins with a quote that is never closed";
-    if (n + 1 < s.n && !ends_cell(r, s.p[n + 1]))
+    size_t end = n + 1;
+    while (end < s.n && s.p[end] == ' ' && !ends_cell(r, ' '))
+        end++;
+    if (end < s.n && !ends_cell(r, s.p[end]))
         return "has text after its closing quote; a quote inside a cell must be doubled";
     *cell = slice_of(s.p, n);
     if (slice_find(*cell, '"'))
         *cell = undouble_quotes(*cell, a);
-    r->rest = slice_from(s, n + 1);
+    r->rest = slice_from(s, end);
     return NULL;
 }
 

@@ -11,9 +11,10 @@ enum { CSV_COLUMNS_MAX = 4096 };
 /* A copy of a reader continues from the same place, and shares its `cell`. */
 struct csv_reader {
     struct slice rest;
-    char separator;     /* 0: the text has a single column */
-    uint64_t row;       /* the number that a spreadsheet shows for the last row read */
-    struct slice *cell; /* of that row; they point into the text or the arena */
+    char separator;           /* 0: the text has a single column */
+    bool is_separator_stated; /* by the caller or by the text, rather than found */
+    uint64_t row;             /* the number that a spreadsheet shows for the last row read */
+    struct slice *cell;       /* of that row; they point into the text or the arena */
     size_t cells_n;
 };
 

@@ -4,12 +4,18 @@
 #include "base/field_path.h"
 #include "base/json.h"
 #include "base/map.h"
+#include "csv/layout.h"
 
 #include <inttypes.h>
 
 #define NO_COLUMN SIZE_MAX
 
-enum { QUOTED_MAX_BYTES = 40, LETTERS = 26 };
+enum {
+    QUOTED_MAX_BYTES = 40,
+    LETTERS = 26,
+    HEADING_ROWS_MAX = 20, /* above the titles */
+    INDEX_COLUMNS_MAX = 4,
+};
 
 /* The columns as a tree. A field has either a column or parts. */
 struct sheet_field {
@@ -17,6 +23,7 @@ struct sheet_field {
     struct value_place place;
     size_t column; /* for a field with parts, that of the first */
     bool is_array;
+    unsigned item_kinds;              /* of a column that holds whole lists */
     struct sheet_field *parts, *next; /* items are in the order of their numbers */
     struct sheet_findings *findings;  /* of a column, if there is no schema */
 };
@@ -179,13 +186,34 @@ static struct sheet_field *add_part(struct sheet *s, struct sheet_field *parent,
     return *at = f;
 }
 
+/* Finds the field that differs from the title only in case and in how its words are joined. */
+static bool find_respelled(struct sheet *s, struct slice title, struct title_path *out)
+{
+    struct slice spelling[LAYOUT_SPELLINGS], found = SLICE_NULL;
+    layout_respell(title, &s->arena, spelling);
+    for (size_t i = 0; i < LAYOUT_SPELLINGS; i++) {
+        if (spelling[i].n == 0 || slice_eq(spelling[i], found))
+            continue;
+        struct title_path path = read_title(s, spelling[i], true);
+        if (!find_place(s, &path, path.n).kinds)
+            continue;
+        if (found.n > 0)
+            return false;
+        found = spelling[i];
+        *out = path;
+    }
+    return found.n > 0;
+}
+
 /* Returns NULL, or why the column cannot be used. */
 static const char *add_column(struct sheet *s, size_t column, bool may_nest)
 {
     struct title_path path = read_title(s, s->title[column], may_nest);
     struct sheet_field *f = s->root;
-    if (!find_place(s, &path, path.n).kinds)
-        return "the contract's schema has no such field; rename or remove the column";
+    if (!find_place(s, &path, path.n).kinds && !find_respelled(s, s->title[column], &path))
+        return layout_title_is_unnamed(s->title[column])
+                   ? NULL
+                   : "the contract's schema has no such field; rename or remove the column";
     for (size_t i = 0; i < path.n; i++) {
         struct sheet_field *part = find_part(f, path.step[i]);
         bool is_item =
@@ -201,6 +229,8 @@ static const char *add_column(struct sheet *s, size_t column, bool may_nest)
         f = part;
     }
     s->leaf[column] = f;
+    if ((f->place.kinds & PLACE_ARRAY) && add_step(&path, SLICE_LIT("0")))
+        f->item_kinds = find_place(s, &path, path.n).kinds;
     return NULL;
 }
 
@@ -243,6 +273,86 @@ static enum csv_step read_row(struct sheet *s)
     return step;
 }
 
+/* Takes the reader's row for the titles. */
+static bool take_titles(struct sheet *s)
+{
+    s->start = s->reader;
+    s->columns_n = s->reader.cells_n;
+    s->title = arena_zalloc(&s->arena, s->columns_n, sizeof *s->title);
+    for (size_t i = 0; i < s->columns_n; i++)
+        s->title[i] = arena_copy(&s->arena, ascii_trim(s->reader.cell[i]));
+    add_columns(s, true);
+    if (s->problems_n > 0 && !s->schema.find)
+        add_columns(s, false);
+    return s->problems_n == 0;
+}
+
+static bool read_first_row(struct sheet *s)
+{
+    enum csv_step step;
+    while ((step = read_row(s)) == CSV_ROW && layout_count_filled(&s->reader) == 0)
+        continue;
+    if (step == CSV_END)
+        add_problem(s, NO_COLUMN, "the input is empty; its first row must name the columns");
+    return step == CSV_ROW && take_titles(s);
+}
+
+/* Looks for a row that names several of the schema's fields and nothing else. Rows above it must be
+ * comments or have fewer cells, so that no record is taken for a heading. */
+static bool find_titles(struct sheet *s)
+{
+    size_t widest = 0;
+    for (size_t n = 0; n <= HEADING_ROWS_MAX && read_row(s) == CSV_ROW; n++) {
+        size_t filled = layout_count_filled(&s->reader);
+        if (filled > 1 && filled > widest && take_titles(s)) {
+            if (widest > 0)
+                bytes_printf(&s->notes,
+                             "row %" PRIu64
+                             " names the columns, so the rows above it are ignored\n",
+                             s->reader.row);
+            return true;
+        }
+        filled = slice_starts(s->reader.cell[0], SLICE_LIT("#")) ? 1 : filled;
+        widest = filled > widest ? filled : widest;
+    }
+    return false;
+}
+
+/* Tries each separator. If none gives titles, the problems of the first row stay. */
+static bool search_titles(struct sheet *s, struct csv_reader top)
+{
+    struct bytes problems = s->problems;
+    uint64_t problems_n = s->problems_n;
+    const char stated[] = {top.separator, '\0'};
+    bool is_found = false;
+    s->problems = (struct bytes){0};
+    for (const char *c = top.is_separator_stated ? stated : ",;\t|"; *c && !is_found; c++) {
+        s->reader = top;
+        s->reader.separator = *c;
+        is_found = find_titles(s);
+    }
+    bytes_free(&s->problems);
+    s->problems = problems;
+    s->problems_n = is_found ? 0 : problems_n;
+    if (is_found)
+        bytes_clear(&s->problems);
+    return is_found;
+}
+
+static bool repeats_titles(const struct sheet *s)
+{
+    for (size_t i = 0; i < s->columns_n && i < s->reader.cells_n; i++)
+        if (!slice_eq(ascii_trim(s->reader.cell[i]), s->title[i]))
+            return false;
+    return s->reader.cells_n == s->columns_n;
+}
+
+/* Is the row no record, unless it can be read as one? */
+static bool may_skip_row(const struct sheet *s)
+{
+    return layout_row_is_filler(&s->reader) || repeats_titles(s);
+}
+
 static bool is_plain_integer(struct slice text)
 {
     (void)slice_take(&text, "-");
@@ -281,29 +391,57 @@ static void note_cell(struct sheet *s, struct sheet_findings *found, struct slic
         found->example = arena_copy(&s->arena, cell);
 }
 
+/* Takes the columns before the first title for row numbers, if their cells allow that. */
+static void find_index_columns(struct sheet *s, const struct layout_numbering *numbering)
+{
+    while (s->index_columns_n < INDEX_COLUMNS_MAX && s->index_columns_n + 1 < s->columns_n &&
+           !s->leaf[s->index_columns_n] && layout_numbers_rows(&numbering[s->index_columns_n])) {
+        put_column(s, s->index_columns_n++, &s->notes);
+        bytes_add_str(&s->notes, " only numbers the rows, and is ignored\n");
+    }
+}
+
+static void survey_row(struct sheet *s, struct layout_numbering *numbering)
+{
+    bool is_data = !may_skip_row(s);
+    if (!is_data && s->reader.cells_n != s->columns_n)
+        return;
+    if (is_data)
+        s->width = s->width == SIZE_MAX || s->width == s->reader.cells_n ? s->reader.cells_n : 0;
+    for (size_t i = 0; i < s->columns_n && i < s->reader.cells_n; i++) {
+        const struct sheet_field *f = s->leaf[i];
+        struct slice cell = ascii_trim(s->reader.cell[i]);
+        if (is_data && !f && i < INDEX_COLUMNS_MAX)
+            layout_numbering_add(&numbering[i], cell);
+        if (!f || cell.n == 0)
+            continue;
+        if (f->findings) {
+            note_cell(s, f->findings, cell);
+        } else if (is_data && !(f->place.kinds & PLACE_TEXT)) {
+            s->null_words |= cell_null_word(cell);
+            cell = cell_debit_amount(cell).n > 0 ? cell_debit_amount(cell) : cell;
+        }
+        if ((f->findings ? f->findings->kinds : f->place.kinds) & PLACE_NUMBERS)
+            s->notation.expects_points &= !cell_has_decimal_comma(cell);
+    }
+}
+
 /* Reads all rows for what single cells cannot show: the decimal mark, and the kinds of columns. */
 static void survey(struct sheet *s)
 {
     struct bytes key = {0};
     struct map by_key;
+    struct layout_numbering numbering[INDEX_COLUMNS_MAX] = {0};
     const char *why = NULL;
     map_init(&by_key, 0);
     if (!s->schema.find)
         share_findings(s, s->root, &key, &by_key);
     map_free(&by_key);
     bytes_free(&key);
+    s->width = SIZE_MAX; /* until the first row of data */
     s->notation.expects_points = s->reader.separator == ',';
     while (csv_reader_next(&s->reader, &s->row_arena, &why) == CSV_ROW) {
-        for (size_t i = 0; i < s->columns_n && i < s->reader.cells_n; i++) {
-            const struct sheet_field *f = s->leaf[i];
-            struct slice cell = ascii_trim(s->reader.cell[i]);
-            if (!f || cell.n == 0)
-                continue;
-            if (f->findings)
-                note_cell(s, f->findings, cell);
-            if ((f->findings ? f->findings->kinds : f->place.kinds) & PLACE_NUMBERS)
-                s->notation.expects_points &= !cell_has_decimal_comma(cell);
-        }
+        survey_row(s, numbering);
         arena_reset(&s->row_arena);
     }
     for (size_t i = 0; i < s->columns_n; i++) {
@@ -311,6 +449,7 @@ static void survey(struct sheet *s)
         if (found && found->kinds)
             s->leaf[i]->place.kinds = found->kinds & PLACE_INTEGER ? PLACE_INTEGER : found->kinds;
     }
+    find_index_columns(s, numbering);
     sheet_rewind(s);
 }
 
@@ -321,19 +460,8 @@ bool sheet_open(struct sheet *s, struct slice text, struct csv_notation notation
     *s = (struct sheet){.notation = notation, .schema = schema};
     if (csv_reader_open(&s->reader, text, notation.separator, &err) != 0)
         add_problem(s, NO_COLUMN, err.msg);
-    else if (read_row(s) == CSV_END)
-        add_problem(s, NO_COLUMN, "the input is empty; its first row must name the columns");
-    if (s->problems_n > 0)
-        return false;
-    s->start = s->reader;
-    s->columns_n = s->reader.cells_n;
-    s->title = arena_zalloc(&s->arena, s->columns_n, sizeof *s->title);
-    for (size_t i = 0; i < s->columns_n; i++)
-        s->title[i] = arena_copy(&s->arena, ascii_trim(s->reader.cell[i]));
-    add_columns(s, true);
-    if (s->problems_n > 0 && !schema.find)
-        add_columns(s, false);
-    if (s->problems_n == 0)
+    struct csv_reader top = s->reader;
+    if ((s->problems_n == 0 && read_first_row(s)) || (schema.find && search_titles(s, top)))
         survey(s);
     return s->problems_n == 0;
 }
@@ -347,6 +475,7 @@ void sheet_close(struct sheet *s)
 {
     csv_reader_close(&s->reader);
     bytes_free(&s->problems);
+    bytes_free(&s->notes);
     arena_free(&s->arena);
     arena_free(&s->row_arena);
 }
@@ -370,6 +499,8 @@ static void put_cell(struct sheet *s, const struct sheet_field *f, struct json_w
     struct slice cell = s->reader.cell[f->column];
     struct bytes text = {0};
     enum cell_status status = cell_convert(cell, f->place.kinds, &s->notation, &text);
+    if (status == CELL_MISMATCH && f->item_kinds)
+        status = cell_convert_list(cell, f->item_kinds, &s->notation, &text);
     if (status == CELL_OK || (!s->schema.find && status != CELL_MISMATCH)) {
         json_put_raw(w, bytes_slice(&text));
         if (!s->schema.find && cell_is_shortened(ascii_trim(cell)))
@@ -441,27 +572,73 @@ static void put_field(struct sheet *s, const struct sheet_field *f, struct json_
     }
 }
 
-enum csv_step sheet_next(struct sheet *s, struct bytes *json)
+/* Empty cells may be missing after the last title. They may be added only if all rows have them,
+ * because a single longer row can also come from a separator that was not quoted. */
+static bool fit_row(struct sheet *s)
 {
-    uint64_t before = s->problems_n;
+    struct csv_reader *r = &s->reader;
+    for (size_t i = r->cells_n; i < s->columns_n; i++) {
+        if (s->leaf[i])
+            return false;
+        r->cell[i] = SLICE_NULL;
+    }
+    for (size_t i = s->columns_n; i < r->cells_n; i++)
+        if (r->cells_n != s->width || ascii_trim(r->cell[i]).n > 0)
+            return false;
+    return true;
+}
+
+static void clear_null_word(struct sheet *s, size_t column)
+{
+    struct slice cell = ascii_trim(s->reader.cell[column]);
+    unsigned word = cell_null_word(cell) & s->null_words;
+    if (word == CELL_NULL_ESCAPE || (word && !(s->leaf[column]->place.kinds & PLACE_TEXT)))
+        s->reader.cell[column] = SLICE_NULL;
+    else if (word)
+        add_problem(s, column,
+                    arena_printf(&s->row_arena,
+                                 "\"%.*s\" is ambiguous: it may be text here, but means a missing "
+                                 "value in another column; write missing values as empty cells",
+                                 SLICE_FMT(cell)));
+}
+
+static void convert_row(struct sheet *s, struct bytes *json)
+{
     struct json_writer w;
-    enum csv_step step = read_row(s);
-    bytes_clear(json);
-    if (step != CSV_ROW)
-        return step;
-    if (s->reader.cells_n != s->columns_n) {
+    if (!fit_row(s)) {
         add_problem(s, NO_COLUMN,
                     arena_printf(&s->row_arena, "has %zu cell%s, but the first row has %zu",
                                  s->reader.cells_n, s->reader.cells_n == 1 ? "" : "s",
                                  s->columns_n));
-        return CSV_MALFORMED;
+        return;
     }
-    for (size_t i = 0; i < s->columns_n; i++)
-        if (!s->leaf[i] && ascii_trim(s->reader.cell[i]).n > 0)
+    for (size_t i = s->index_columns_n; i < s->columns_n; i++)
+        if (s->leaf[i] && s->null_words)
+            clear_null_word(s, i);
+        else if (!s->leaf[i] && ascii_trim(s->reader.cell[i]).n > 0)
             add_problem(s, i, "has a value, but the first row gives the column no name");
     json_writer_init(&w, json);
     put_members(s, s->root, &w);
-    return s->problems_n == before ? CSV_ROW : CSV_MALFORMED;
+}
+
+enum csv_step sheet_next(struct sheet *s, struct bytes *json)
+{
+    const uint64_t before = s->problems_n;
+    const size_t described = s->problems.n;
+    enum csv_step step;
+    bytes_clear(json);
+    while ((step = read_row(s)) == CSV_ROW) {
+        bool may_skip = may_skip_row(s);
+        if (may_skip && s->reader.cells_n != s->columns_n)
+            continue;
+        convert_row(s, json);
+        if (s->problems_n == before || !may_skip)
+            return s->problems_n == before ? CSV_ROW : CSV_MALFORMED;
+        s->problems_n = before;
+        s->problems.n = described;
+        bytes_clear(json);
+    }
+    return step;
 }
 
 void sheet_full_row(struct sheet *s, struct bytes *json)

@@ -1,5 +1,8 @@
 /* Converts the rows of a CSV text to JSON objects. The first row names the field of each column:
- * "total", "customer.name", "lines[0].sku" or a JSON Pointer. */
+ * "total", "customer.name", "lines[0].sku" or a JSON Pointer.
+ *
+ * What programs add to their data (layout.h) is left out only where it could not be read as data.
+ */
 #ifndef CSV_SHEET_H
 #define CSV_SHEET_H
 
@@ -23,11 +26,15 @@ struct sheet {
     size_t columns_n;
     struct bytes problems; /* a line for each, which begins with its row and column */
     uint64_t problems_n;
-    unsigned doubts; /* without a schema: a bit for each cell_status that was not CELL_OK */
+    struct bytes notes; /* a line for each part that was left out and might have been data */
+    unsigned doubts;    /* without a schema: a bit for each cell_status that was not CELL_OK */
 
     struct sheet_schema schema;
     struct csv_reader start; /* after the first row */
     struct sheet_field *root, **leaf;
+    size_t index_columns_n; /* at the start of each row, which only number the rows */
+    size_t width;           /* the number of cells in each row of data; 0 if it varies */
+    unsigned null_words;    /* those of cell_null_word that occur where they cannot be text */
     struct arena arena, row_arena;
 };
 

@@ -70,6 +70,8 @@ def test_cells_are_converted_in_every_format():
         writ(n, "apply", "-f", "-", stdin=writ(n, "new", "topic", "made", "--from", str(path), "--team", "data").stdout)
         writ(n, "send", "made", "--csv", "--file", str(path), "--utc-offset", "+01:00")
         assert values(n, "made")[0] == {**values(n, "json")[0], "id": str(2**53 + 1)}
+        done = writ(n, "send", "json", "--csv", stdin=",ID,note,paid,total\n0,3,x,t,NULL\n   \n")
+        assert "column A only numbers the rows" in done.stderr and values(n, "json")[-1] == {"id": 3, "note": "x", "paid": True}
         sparse = "id,empty,to[0].zip,to[0].n,to[1].zip,to[1].n\n1,,01234,1,99999,\n"
         writ(n, "apply", "-f", "-", stdin=writ(n, "new", "topic", "sparse", "--from", "-", "--team", "data", stdin=sparse).stdout)
         writ(n, "send", "sparse", "--csv", stdin=sparse)

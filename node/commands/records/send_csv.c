@@ -77,6 +77,7 @@ int send_csv_open(struct send_csv *s, const struct send_writer *w)
                    (struct sheet_schema){schema_places_find, &s->places}))
         check_rows(s, w);
     uint64_t n = s->sheet.problems_n;
+    cli_tell_input_problems(name, bytes_slice(&s->sheet.notes));
     if (n == 0)
         return 0;
     cli_tell_input_problems(name, bytes_slice(&s->sheet.problems));

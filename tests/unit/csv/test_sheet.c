@@ -48,6 +48,17 @@ static void test_cells_with_one_reading(void **state)
         {"1/31/2026 12:05:01.5 PM", PLACE_LOCAL_TIMESTAMP, &unknown, "\"2026-01-31T12:05:01.5\""},
         {"1.2.2026 9:30", PLACE_TIMESTAMP, &german, "\"2026-02-01T09:30:00+01:00\""},
         {"2026-02-01 09:30 -0500", PLACE_TIMESTAMP, &german, "\"2026-02-01T09:30:00-05:00\""},
+        {"(1,234.50)", PLACE_DECIMAL, &unknown, "-1234.50"},
+        {"8,25-", PLACE_NUMBER, &unknown, "-8.25"},
+        {"(1)", PLACE_NUMBER | PLACE_TEXT, &unknown, "\"(1)\""},
+        {"t", PLACE_BOOLEAN, &unknown, "true"},
+        {"N", PLACE_BOOLEAN, &unknown, "false"},
+        {"t", PLACE_BOOLEAN | PLACE_TEXT, &unknown, "\"t\""},
+        {"31-JAN-2026", PLACE_DATE, &unknown, "\"2026-01-31\""},
+        {"Sept. 1, 2026 9:30 Z", PLACE_TIMESTAMP, &unknown, "\"2026-09-01T09:30:00Z\""},
+        {"1 May 2026", PLACE_DATE | PLACE_TEXT, &unknown, "\"1 May 2026\""},
+        {"20260131", PLACE_DATE, &unknown, "\"2026-01-31\""},
+        {"2026-01-31 00:00:00.000", PLACE_DATE, &unknown, "\"2026-01-31\""},
         {"[1, 2]", PLACE_ARRAY, &unknown, "[1,2]"},
     };
     (void)state;
@@ -86,6 +97,11 @@ static void test_cells_that_are_rejected(void **state)
         {"31/01/2026", &american, PLACE_DATE, CELL_MISMATCH},
         {"31/01/26", &german, PLACE_DATE, CELL_MISMATCH},
         {"2026-02-29", &unknown, PLACE_DATE, CELL_MISMATCH},
+        {"2026-01-31 00:00:01", &unknown, PLACE_DATE, CELL_MISMATCH},
+        {"01/02/2026 0:00", &unknown, PLACE_DATE, CELL_NEEDS_DATES},
+        {"May 2026", &unknown, PLACE_DATE, CELL_MISMATCH},
+        {"1 May 26", &unknown, PLACE_DATE, CELL_MISMATCH},
+        {"31012026", &unknown, PLACE_DATE, CELL_MISMATCH},
         {"46053", &unknown, PLACE_DATE, CELL_MISMATCH},
         {"2026-01-31", &german, PLACE_TIMESTAMP, CELL_MISMATCH},
         {"2026-01-31 09:30", &unknown, PLACE_TIMESTAMP, CELL_NEEDS_OFFSET},
@@ -103,7 +119,7 @@ static void test_cells_that_are_rejected(void **state)
     }
 }
 
-/* The rows and then the problems must contain `expected`. */
+/* The rows, the problems and a closing "$" must contain `expected`. */
 static void expect_rows(enum schema_format format, const char *schema_text, const char *csv,
                         const char *expected)
 {
@@ -122,6 +138,7 @@ static void expect_rows(enum schema_format format, const char *schema_text, cons
         if (step == CSV_ROW)
             bytes_add_slice(&all, bytes_slice(&row));
     bytes_add_slice(&all, bytes_slice(&sheet.problems));
+    bytes_add_u8(&all, '$');
     if (!strstr(bytes_cstr(&all), expected))
         fail_msg("%s gives %s", csv, bytes_cstr(&all));
     bytes_free(&row);
@@ -141,6 +158,7 @@ static void test_the_structure_of_a_file(void **state)
         {"\"a\";n\n\"1\r\n2\";1\n\n;\nx;y\n", "{\"a\":\"1\\r\\n2\",\"n\":1}row 5, column B"},
         {"a,n\nx,1.234\n", "{\"a\":\"x\",\"n\":1.234}"},
         {"a,n\nx,1.234\nx,\"1,5\"\n", "row 2, column B (n): \"1.234\" is ambiguous"},
+        {"a,n\nx,1.234\nx,\"(1,5)\"\n", "row 2, column B (n): \"1.234\" is ambiguous"},
         {"a,n;l\n", "--separator"},
         {"a,n\n\"x,1\ny,2\n", "row 2, column A (a): begins with a quote"},
         {"a,n\nx,\"1\"2\n", "row 2, column B (n): has text after"},
@@ -160,6 +178,61 @@ static void test_the_structure_of_a_file(void **state)
                     "\"a.b\":{\"enum\":[\"x\"]},\"l\":{\"type\":\"array\",\"items\":{\"type\":"
                     "\"integer\"}}}}",
                     cases[i][0], cases[i][1]);
+}
+
+#define EXPORT_SCHEMA                                                                              \
+    "{\"required\":[\"n\"],\"properties\":{\"a\":{\"type\":\"string\"},\"n\":{\"type\":"           \
+    "\"integer\"},"                                                                                \
+    "\"is_on\":{\"type\":\"boolean\"},\"l\":{\"type\":\"array\",\"items\":{\"type\":\"string\"}}}" \
+    "}"
+
+static void test_what_programs_add_is_left_out(void **state)
+{
+    static const char *const files[] = {
+        ",a,n\n0,x,1\n1,y,2\n",
+        "\"\",\"a\",\"n\"\n\"2\",\"x\",1\n\"1\",\"y\",2\n",
+        ",Unnamed: 0,a,n\n0,3,x,1\n1,17,y,2\n",
+        "  \na;n\nx;1\n \t \n ; \ny;2\n  ",
+        "a,n\nx,1,\ny,2,\n",
+        "a,n,,\nx,1\ny,2,\n",
+        "a|n\nx|1\ny|2\n(2 rows)\n",
+        "a,n\n-,---\nx,1\n# more\na,n\n\"y\" ,2\n\\.\n\x1a",
+        "Sales, May\n# by a; b, c\n\na;n\nx;1\ny;2\n",
+        "A,N,Is On\nx,1,NULL\ny,2,NA\n",
+        "a,n,is_on,l\nx,1,\\N,\\N\ny,2,,\n",
+    };
+    (void)state;
+    for (size_t i = 0; i < sizeof files / sizeof *files; i++)
+        expect_rows(SCHEMA_JSON, EXPORT_SCHEMA, files[i],
+                    "{\"a\":\"x\",\"n\":1}{\"a\":\"y\",\"n\":2}$");
+}
+
+static void test_what_may_be_data_is_not_left_out(void **state)
+{
+    static const char *const cases[][2] = {
+        {",n\no-1,1\n", "row 2, column A: has a value"},
+        {",n\n4711,1\n4712,2\n", "row 2, column A: has a value"},
+        {",n\n5,1\n2,2\n", "row 2, column A: has a value"},
+        {"n,a,is_on\n1,x,\n2,Smith, J,\n", "row 3: has 4 cells"},
+        {"n,a\n1\n", "row 2: has 1 cell"},
+        {"x,1\na,n\ny,2\n", "row 1, column A (x): the contract's schema has no such field"},
+        {"a,n,is_on\nNA,1,NA\n", "row 2, column A (a): \"NA\" is ambiguous"},
+        {"a,n\nNULL,1\n\\N,2\n", "{\"a\":\"NULL\",\"n\":1}{\"a\":\"\\\\N\",\"n\":2}$"},
+        {"a,n,is_on\n\\N,1,\\N\n", "{\"n\":1}$"},
+        {"a,n\nx,NULL\n", "row 2, column B (n): is empty"},
+        {"a\n  \na\n(1 row)\n", "{\"a\":\"  \"}{\"a\":\"a\"}{\"a\":\"(1 row)\"}$"},
+        {"n;l\n1;{x,\"y, \\\"z\"}\n2;{}\n",
+         "{\"n\":1,\"l\":[\"x\",\"y, \\\"z\"]}{\"n\":2,\"l\":[]}$"},
+        {"n;l\n1;['x', \"it's\"]\n", "{\"n\":1,\"l\":[\"x\",\"it's\"]}$"},
+        {"n;l\n1;{x,NULL}\n", "column B (l): \"{x,NULL}\" must be a JSON array"},
+        {"n;l\n1;{\"x\": 1}\n", "must be a JSON array"},
+        {"n;l\n1;[x]\n", "must be a JSON array"},
+    };
+    (void)state;
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++)
+        expect_rows(SCHEMA_JSON, EXPORT_SCHEMA, cases[i][0], cases[i][1]);
+    expect_rows(SCHEMA_JSON, "{\"properties\":{\"id\":true,\"Id\":true}}", "ID\nx\n",
+                "no such field");
 }
 
 static void test_the_places_of_each_format(void **state)
@@ -196,6 +269,8 @@ int main(void)
         cmocka_unit_test(test_cells_with_one_reading),
         cmocka_unit_test(test_cells_that_are_rejected),
         cmocka_unit_test(test_the_structure_of_a_file),
+        cmocka_unit_test(test_what_programs_add_is_left_out),
+        cmocka_unit_test(test_what_may_be_data_is_not_left_out),
         cmocka_unit_test(test_the_places_of_each_format),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
