@@ -7,6 +7,7 @@
 #include "cli/new_topic_cluster.h"
 #include "documents/bundle.h"
 #include "documents/text.h"
+#include "draft/foreign.h"
 
 static const char *const source_kinds[] = {[SOURCE_RECORDS] = "records",
                                            [SOURCE_CSV] = "csv",
@@ -17,8 +18,14 @@ enum { SOURCE_KINDS_N = sizeof source_kinds / sizeof *source_kinds };
 
 static int read_source_text(const char *path, const char *name, struct bytes *text, struct err *err)
 {
-    if (path_ends_with(path, ".yaml") || path_ends_with(path, ".yml"))
-        return bundle_read(path, BUNDLE_JSON_SCHEMA, text, NULL, err);
+    if (path_ends_with(path, ".yaml") || path_ends_with(path, ".yml")) {
+        int rc = bundle_read(path, BUNDLE_JSON_SCHEMA, text, NULL, err);
+        if (rc == ERR_INVALID) { /* the kind of file may still be recognized */
+            bytes_clear(text);
+            (void)bundle_read(path, BUNDLE_TEXT, text, NULL, &(struct err){0});
+        }
+        return rc;
+    }
     int rc = file_read(path, CLI_FILE_MAX_BYTES, text, err);
     return rc != 0 ? rc : text_decode(name, text, err);
 }
@@ -49,19 +56,26 @@ static int read_source(const struct cli *c, char separator, struct draft_source 
     struct err err = {0};
     enum source_kind kind = SOURCE_RECORDS;
     int rc = read_source_text(path, name, &text, &err);
+    bool is_foreign =
+        !given && draft_foreign_explain(slice_str(path), bytes_slice(&text), c->argument[0], &why);
     if (rc == 0 && !given)
         kind = draft_source_detect(slice_str(path), bytes_slice(&text));
     while (given && strcmp(source_kinds[kind], given) != 0)
         kind++;
-    if (rc == 0)
+    if (rc == 0 && !is_foreign)
         rc = include_references(path, kind, &text, &err);
-    if (rc != 0) {
+    if (is_foreign) {
+        rc = cli_fail(CLI_USAGE, "%s %s\nUse --as if the file is something else.", name,
+                      bytes_cstr(&why));
+    } else if (rc != 0) {
         rc = cli_fail(CLI_USAGE, "%s", err.msg);
     } else if (!draft_source_read(out, kind, bytes_slice(&text), separator, cli_value(c, "type"),
                                   &why)) {
         cli_tell_input_problems(name, bytes_slice(&why));
         rc = cli_fail(CLI_USAGE, "%s was read as %s; use --as if it is something else", name,
                       source_kinds[kind]);
+    } else {
+        cli_tell_input_problems(name, bytes_slice(&why));
     }
     bytes_free(&text);
     bytes_free(&why);

@@ -13,7 +13,7 @@ static const struct json_limits source_limits = {.max_depth = 256};
 
 /* ---- Detection ---- */
 
-static bool has_ending(struct slice name, const char *ending)
+bool draft_has_ending(struct slice name, const char *ending)
 {
     size_t n = strlen(ending);
     return name.n >= n && slice_eq_nocase(slice_from(name, name.n - n), slice_str(ending));
@@ -60,6 +60,19 @@ static bool has_subschemas(const struct json_doc *d, uint32_t node)
     return has_keyword;
 }
 
+/* What pydantic writes for a model whose fields accept anything. */
+static bool is_untyped_model(const struct json_doc *d)
+{
+    uint32_t fields = json_find(d, 0, "properties");
+    if (!has_type(d, 0, "object") || !has_member_of(d, 0, "title", JSON_STRING) ||
+        json_type(d, fields) != JSON_OBJECT)
+        return false;
+    for (uint32_t i = json_first(d, fields); i != JSON_NONE; i = json_sibling(d, fields, i + 1))
+        if (!has_member_of(d, i + 1, "title", JSON_STRING))
+            return false;
+    return d->node[fields].count > 0;
+}
+
 static bool is_json_schema(const struct json_doc *d)
 {
     static const char *const lists[] = {"properties", "$defs", "definitions",
@@ -74,7 +87,7 @@ static bool is_json_schema(const struct json_doc *d)
     for (size_t i = 0; i < sizeof lists / sizeof *lists; i++)
         if (has_subschemas(d, json_find(d, 0, lists[i])))
             return true;
-    return false;
+    return is_untyped_model(d);
 }
 
 static enum source_kind detect_json(struct slice text)
@@ -93,7 +106,7 @@ static enum source_kind detect_json(struct slice text)
     return kind;
 }
 
-enum source_kind draft_source_detect(struct slice name, struct slice text)
+static const enum source_kind *kind_of_ending(struct slice name)
 {
     static const struct {
         const char *ending;
@@ -106,10 +119,23 @@ enum source_kind draft_source_detect(struct slice name, struct slice text)
                    {".ndjson", SOURCE_RECORDS},
                    {".schema.json", SOURCE_JSON_SCHEMA}};
     for (size_t i = 0; i < sizeof endings / sizeof *endings; i++)
-        if (has_ending(name, endings[i].ending))
-            return endings[i].kind;
+        if (draft_has_ending(name, endings[i].ending))
+            return &endings[i].kind;
+    return NULL;
+}
+
+bool draft_source_is_named(struct slice name)
+{
+    return kind_of_ending(name) != NULL;
+}
+
+enum source_kind draft_source_detect(struct slice name, struct slice text)
+{
+    const enum source_kind *named = kind_of_ending(name);
+    if (named)
+        return *named;
     text = ascii_trim(text);
-    if (has_ending(name, ".json") || text.n == 0 || text.p[0] == '{' || text.p[0] == '[')
+    if (draft_has_ending(name, ".json") || text.n == 0 || text.p[0] == '{' || text.p[0] == '[')
         return detect_json(text);
     bool begins_as_proto = slice_take(&text, "syntax") || slice_take(&text, "edition") ||
                            slice_take(&text, "package ") ||
@@ -203,7 +229,7 @@ static bool read_rows(struct draft_source *s, struct slice text, char separator,
     if (ok)
         sheet_full_row(&sheet, full_row);
     s->doubts = sheet.doubts;
-    bytes_add_slice(why, bytes_slice(&sheet.problems));
+    bytes_add_slice(why, bytes_slice(ok ? &sheet.notes : &sheet.problems));
     bytes_free(&row);
     sheet_close(&sheet);
     return ok;

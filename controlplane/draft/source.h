@@ -22,12 +22,14 @@ struct draft_source {
     struct arena arena;
 };
 
+bool draft_has_ending(struct slice name, const char *ending); /* in upper or lower case */
+/* Does the file's name alone say what it contains? */
+bool draft_source_is_named(struct slice name);
 /* By the file's name, and else by its contents, which are UTF-8. */
 enum source_kind draft_source_detect(struct slice name, struct slice text);
 /* For a schema, `text` includes the files that it refers to. `separator` is that of CSV, or 0, and
- * `type` may be NULL. Returns false after appending lines to *why. Call draft_source_free in either
- * case.
- */
+ * `type` may be NULL. Returns false after appending lines to *why, or true, perhaps after appending
+ * notes there. Call draft_source_free in either case. */
 bool draft_source_read(struct draft_source *s, enum source_kind kind, struct slice text,
                        char separator, const char *type, struct bytes *why);
 void draft_source_free(struct draft_source *s);

@@ -143,5 +143,31 @@ def test_it_works_without_a_cluster():
         assert why in done.stderr and not done.stdout, (text, done)
 
 
+def test_descriptions_of_records_are_not_taken_for_records():
+    api = {"asyncapi": "3.0.0", "info": {"title": "A", "version": "1"}}
+    odcs = "# Invoices\n---\nkind: 'DataContract'\napiVersion: v3.1.0\nid: a\nschema:\n- name: a\n"
+    python = '"""Models."""\nfrom pydantic import BaseModel\n\nclass Line(BaseModel): ...\n\nclass Order(BaseModel):\n    line: Line\n'
+    foreign = [("a.json", json.dumps(api), "writ apply -f a.json"), ("a.yml", json.dumps(api), "AsyncAPI"),
+               ("-", "asyncapi: '2.6.0'\r\ninfo:\r\n  title: A\r\n", "AsyncAPI"), ("-", odcs, "ODCS"),
+               ("a.yaml", odcs + "extra: !own tag\n", "ODCS"), ("a.json", '{"kind": "DataContract", "schema": []}', "ODCS"),
+               ("models.py", python, "from models import Order;"), ("a.py", "x\n", "model_json_schema"), ("-", python, "Python"),
+               ("a.yaml", "kind: Topic\nname: t\nteam: data\nvalue: {format: json}\n", "already a contract")]
+    records = [("a.json", '{"asyncapi": "3.0.0", "downloads": 7}'), ("a.yaml", "kind: DataContract\nid: 7\nstatus: signed\n"),
+               ("a.json", json.dumps({"document": api})), ("-", f"{json.dumps(api)}\n" * 2), ("a.jsonl", json.dumps(api)),
+               ("-", 'id,code\n1,"import a\nclass A:\n  pass"\n'), ("-", "class ,from \n1,2\n"), ("-", ",a\n0,x\n1,y\n")]
+    with tempfile.TemporaryDirectory() as directory:
+        def run(name, text, *flags):
+            pathlib.Path(directory, name).write_text(text)
+            return subprocess.run([node.BINARY, "new", "topic", "t", "--from", name, "--offline", *flags], input=text, cwd=directory,
+                                  capture_output=True, text=True, timeout=120, check=False)
+
+        for name, text, what in foreign:
+            done = run(name, text)
+            assert (done.returncode, done.stdout) == (2, "") and what in done.stderr, done
+        assert "JSON Schema" in run("-", '{"title": "A", "type": "object", "properties": {"a": {"title": "A"}}}').stdout
+        for case in (*records, ("a.json", json.dumps(api), "--as", "records")):
+            assert "sample record" in run(*case).stdout, case
+
+
 if __name__ == "__main__":
     node.main(sys.modules[__name__])

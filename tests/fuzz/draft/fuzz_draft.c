@@ -5,6 +5,7 @@
 #include "base/mem.h"
 #include "csv/cell.h"
 #include "draft/draft.h"
+#include "draft/foreign.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
@@ -12,6 +13,10 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     struct slice text = slice_of(data, size);
     struct draft_source source = {0};
     struct bytes out = {0};
+    if (utf8_valid(text)) {
+        (void)draft_foreign_explain(SLICE_LIT("-"), text, "a", &out);
+        (void)draft_foreign_explain(text, SLICE_LIT("class A:"), "a", &out);
+    }
     if (utf8_valid(text) && draft_source_read(&source, draft_source_detect(SLICE_LIT("-"), text),
                                               text, 0, NULL, &out)) {
         struct draft *d = MEM_NEW(struct draft);
