@@ -6,6 +6,7 @@
 #include "base/codec.h"
 #include "base/json_write.h"
 #include "cli/user_file.h"
+#include "connect/description.h"
 #include "documents/text.h"
 
 #include <sodium.h>
@@ -25,7 +26,9 @@ struct user_import {
     cJSON *result;               /* a name and an action for each user of the files */
     struct imported_user **sent; /* those to store */
     size_t sent_n, replaced_n, kept_n, short_n;
-    int64_t credentials_n; /* in the cluster afterwards */
+    int64_t credentials_n;   /* in the cluster afterwards */
+    unsigned offered;        /* the mechanisms of all listeners, a bit for each connect_mechanism */
+    struct bytes locked_out; /* a line for each user who has none of them */
 };
 
 static int read_user_files(struct user_import *x)
@@ -45,6 +48,47 @@ static int read_user_files(struct user_import *x)
     return rc;
 }
 
+/* A listener that is not described, as by a node of an earlier release, may offer any mechanism. */
+static void find_offered(struct user_import *x)
+{
+    struct connect_description d;
+    struct answer a;
+    x->offered = CONNECT_WITH_PASSWORD;
+    if (answer_any(x->c, "GET", "/v1/connection", NULL, &a) == 0 && a.status == 200 &&
+        connect_read(bytes_slice(&a.body), &x->list.arena, &d)) {
+        x->offered = 0;
+        for (const struct connect_listener *l = d.listener; l < d.listener + d.listeners_n; l++)
+            x->offered |= l->is_known ? l->security.mechanisms : CONNECT_WITH_PASSWORD;
+    }
+    answer_free(&a);
+}
+
+/* `kept` is the cluster's user if its credentials stay, and otherwise NULL. */
+static void check_login(struct user_import *x, const struct imported_user *u, const cJSON *kept)
+{
+    static const enum connect_mechanism of_hash[] = {
+        [SCRAM_SHA_256] = CONNECT_SCRAM_SHA_256, [SCRAM_SHA_512] = CONNECT_SCRAM_SHA_512};
+    const cJSON *stored = kept ? output_member(kept, "credentials") : NULL, *credential;
+    const char *own[SCRAM_SHA_512 + 1];
+    unsigned usable = 1U << CONNECT_PLAIN;
+    size_t n = 0;
+    for (enum scram_hash hash = SCRAM_SHA_256; hash <= SCRAM_SHA_512; hash++) {
+        const char *name = connect_mechanism_name(of_hash[hash]);
+        bool has_it = !kept && u->credential[hash].is_set;
+        cJSON_ArrayForEach(credential, stored)
+        {
+            has_it |= strcmp(answer_text(credential, "mechanism"), name) == 0;
+        }
+        if (has_it) {
+            usable |= 1U << of_hash[hash];
+            own[n++] = name;
+        }
+    }
+    if (n > 0 && !(usable & x->offered))
+        bytes_printf(&x->locked_out, "  %.*s (%s%s%s)\n", SLICE_FMT(u->name), own[0],
+                     n > 1 ? ", " : "", n > 1 ? own[1] : "");
+}
+
 static void choose_user(struct user_import *x, struct imported_user *u, const cJSON *existing)
 {
     int credentials_n = 0;
@@ -60,6 +104,7 @@ static void choose_user(struct user_import *x, struct imported_user *u, const cJ
     cJSON_AddStringToObject(row, "name", arena_strdup(&x->list.arena, u->name));
     cJSON_AddStringToObject(row, "action", !existing ? "add" : x->replaces ? "replace" : "keep");
     cJSON_AddItemToArray(x->result, row);
+    check_login(x, u, x->replaces ? NULL : existing);
     if (existing && !x->replaces) {
         x->kept_n++;
         return;
@@ -82,6 +127,8 @@ static int choose_users(struct user_import *x)
         map_put(&by_name, slice_str(answer_text(user, "name")), user);
         x->credentials_n += cJSON_GetArraySize(output_member(user, "credentials"));
     }
+    if (rc == 0)
+        find_offered(x);
     x->sent = arena_zalloc(&x->list.arena, x->list.n + 1, sizeof(struct imported_user *));
     for (size_t i = 0; rc == 0 && i < x->list.n; i++)
         choose_user(x, x->list.user[i], map_get(&by_name, x->list.user[i]->name));
@@ -163,6 +210,18 @@ static int store_users(const struct user_import *x)
     return rc;
 }
 
+static void tell_locked_out(const struct user_import *x)
+{
+    if (x->locked_out.n == 0)
+        return;
+    (void)fprintf(stderr,
+                  "warning: these users cannot log in with a Kafka client, because no listener "
+                  "offers their mechanisms or PLAIN. Add a mechanism to login= in each node's "
+                  "setting listener%s:\n%.*s",
+                  x->offered & CONNECT_WITH_PASSWORD ? ", or give the users new passwords" : "",
+                  SLICE_FMT(bytes_slice(&x->locked_out)));
+}
+
 static int tell_import(const struct user_import *x)
 {
     static const struct column columns[] = {{"USER", "name"}, {"ACTION", "action"}};
@@ -170,6 +229,7 @@ static int tell_import(const struct user_import *x)
     if (x->short_n > 0)
         (void)fprintf(stderr, "warning: %zu user%s a password of fewer than %d characters\n",
                       x->short_n, x->short_n == 1 ? " has" : "s have", SHORT_PASSWORD_CHARACTERS);
+    tell_locked_out(x);
     if (x->c->format != CLI_TABLE) {
         char *text = cJSON_PrintUnformatted(x->result);
         int rc = output_value(x->c, slice_str(text));
@@ -215,6 +275,7 @@ int cli_user_import(struct cli *c)
         rc = tell_import(&x);
     cJSON_Delete(x.result);
     cJSON_Delete(x.existing);
+    bytes_free(&x.locked_out);
     user_list_free(&x.list);
     return rc;
 }

@@ -17,7 +17,7 @@ CASE_DEFAULTS = suite("gate")
 
 @contextlib.contextmanager
 def shared():
-    with node.Node() as n:
+    with node.Node("--set", "listener=in=127.0.0.1:0 login=plain") as n:
         yield n
 
 
@@ -59,6 +59,15 @@ def test_passwords(n):
     assert json.loads(run(n, "name,password\nann,another one\ncy,the third one\n", "-o", "json")) == [
         {"name": "ann", "action": "keep"}, {"name": "cy", "action": "add"}]
     assert logs_in(n, "ann", ' a "long", one')
+
+
+def test_users_who_cannot_log_in_are_named():
+    for login, named in (("scram-sha-512", True), ("scram-sha-512,scram-sha-256", False), ("plain", False)):
+        with node.Node("--set", f"listener=in=127.0.0.1:0 login={login}") as n:
+            assert "cannot log in" not in run(n, "name,password\nann,a long password\n")
+            for flags in ("--dry-run",), (), ("-o", "json"):  # the last finds that the user exists
+                said = run(n, dumped("bob", "a long password"), *flags)
+                assert ("cannot log in" in said and "  bob (SCRAM-SHA-256)\n" in said) == named, (login, said)
 
 
 def test_replacing_leaves_no_former_password(n):
