@@ -195,6 +195,7 @@ def check_production(chart, scratch):
     settings = yaml.safe_load(files["writ.conf"]) | yaml.safe_load(files["formation.conf"])
     assert [settings[key] for key in ("kafka-listen", "admin-tls", "metrics-login", "form-production")] == ["off", "on", "on", "on"]
     assert (settings["listener"], settings["replace-after"]) == (["tls=*:9093 tls=on login=scram-sha-512"], "10m")
+    assert "login=scram-sha-512,scram-sha-256" in render(chart, PRODUCTION | {"edition": 2027})["ConfigMap", "a-writ"]["data"]["writ.conf"]
     pod = objects["StatefulSet", "a-writ"]["spec"]["template"]["spec"]
     directory, _, key = settings["first-password-file"].rpartition("/")
     assert key in objects["Secret", volume_at(pod, directory)["secret"]["secretName"]]["data"]

@@ -167,6 +167,7 @@ def test_the_page():
         assert m.get(2, "/metrics", token, job["tls_config"]["ca_file"]) == 200
 
         m.follow("add-production-node", "docs/how-to/run-a-cluster.md")
+        assert all("login=scram-sha-512,scram-sha-256" in (m.of(n) / "etc/writ/writ.conf").read_text() for n in (1, 4))
         assert m.get(4, "/healthz") == 200 and not (m.of(4) / "etc/writ/join-token").exists()
         wait(lambda: json.loads(m.type("writ doctor -o json 2>/dev/null || true"))["items"] == [], PATIENCE_S, lambda: m.type("writ doctor || true"))
 

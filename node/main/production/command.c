@@ -27,10 +27,11 @@ enum {
     STATUS_USAGE = 2,
     INPUT_MAX_BYTES = 1 << 20,
     PASSWORD_RANDOM_BYTES = 24,
-    OUTPUTS_MAX = LINK_VOTERS_MAX + 6,
+    OUTPUTS_MAX = LINK_VOTERS_MAX + 7,
 };
 
 #define SHARED_FILE     "cluster.conf"
+#define EDITION_FILE    "edition"
 #define NAMES_FILE      "names"
 #define PASSPHRASE_FILE "backup.passphrase"
 
@@ -280,6 +281,8 @@ static int prepare_cluster(struct production *p, struct err *err)
     bytes_add_slice(add_output(p, "ca", ".crt", 0644), bytes_slice(&p->trusted));
     if (!o->certificates)
         bytes_add_slice(add_output(p, "ca", ".key", 0600), bytes_slice(&p->authority.key));
+    if (o->edition_year != 0)
+        bytes_printf(add_output(p, EDITION_FILE, "", 0644), "%d\n", (int)o->edition_year);
     make_passphrase(p);
     return 0;
 }
@@ -314,6 +317,17 @@ static int read_passphrase(struct production *p, struct err *err)
     return rc;
 }
 
+/* A node that joins gets the same listener as the first nodes. */
+static int read_edition(struct production *p, struct err *err)
+{
+    const char *path = path_in(p, p->o.out, EDITION_FILE, "");
+    char line[16];
+    if (access(path, F_OK) != 0)
+        return 0;
+    int rc = secret_file_line(path, line, sizeof line, err);
+    return rc != 0 ? rc : conf_parse_edition(path, line, &p->o.edition_year, err);
+}
+
 static int load_cluster(struct production *p, struct err *err)
 {
     const struct production_options *o = &p->o;
@@ -328,6 +342,8 @@ static int load_cluster(struct production *p, struct err *err)
         rc = read_certificates(path_in(p, o->out, "ca", ".crt"), &p->trusted, err);
     if (rc == 0)
         rc = read_authority(p, o->certificates ? o->certificates : o->out, err);
+    if (rc == 0 && o->join)
+        rc = read_edition(p, err);
     if (rc == 0 && o->backup)
         rc = read_passphrase(p, err);
     return rc == 0 && o->join ? read_join_token(p, err) : rc;

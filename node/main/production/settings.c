@@ -3,6 +3,7 @@
 #include "main/conf_events.h"
 #include "main/conf_key.h"
 #include "os/files.h"
+#include "policy/edition.h"
 
 #include <stdio.h>
 #include <sys/stat.h>
@@ -137,6 +138,7 @@ void settings_write_node(const struct production_options *o, size_t i, const str
                          struct bytes *out)
 {
     const struct production_host *host = &o->host[i];
+    bool offers_both = edition_has((enum edition)o->edition_year, EDITION_OFFERS_BOTH_SCRAM);
     char value[CONFIG_TEXT_MAX];
     bytes_printf(out,
                  "# The node on %s. Created by writ init --production.\n"
@@ -151,8 +153,9 @@ void settings_write_node(const struct production_options *o, size_t i, const str
     }
     put_quoted(out, "rack", host->rack);
     conf_line(out, "kafka-listen", "off");
-    (void)snprintf(value, sizeof value, "clients=%s:%d tls=on login=scram-sha-512%s", host->address,
-                   CLIENT_PORT, *shared->oauth_issuer != '\0' ? ",oauthbearer" : "");
+    (void)snprintf(value, sizeof value, "clients=%s:%d tls=on login=scram-sha-512%s%s",
+                   host->address, CLIENT_PORT, offers_both ? ",scram-sha-256" : "",
+                   *shared->oauth_issuer != '\0' ? ",oauthbearer" : "");
     put_quoted(out, "listener", value);
     put_address(out, "admin-listen", host->address, PRODUCTION_ADMIN_PORT);
     conf_line(out, "admin-tls", "on");
