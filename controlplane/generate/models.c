@@ -126,7 +126,9 @@ static const char *literal_default(struct module *m, const struct model_field *f
         const char *text = quoted(m, json_string(f->doc, f->standard, m->arena));
         bool is_symbol = slice_starts(first, SLICE_LIT("Literal[")) &&
                          memmem(first.p, first.n, text, strlen(text));
-        return is_symbol || slice_eq_str(first, "str") ? text : NULL;
+        return is_symbol || slice_eq_str(first, "str") || slice_eq_str(first, "_models.Uuid")
+                   ? text
+                   : NULL;
     }
     case JSON_NULL:
     case JSON_ARRAY:
@@ -153,11 +155,37 @@ static void use_base_with_defaults(struct bytes *out)
     *out = whole;
 }
 
+/* Returns the constant as a Python literal, or NULL. Its type is a Literal or includes one. */
+static const char *constant_literal(struct module *m, const struct model_field *f)
+{
+    enum json_type type = json_type(f->doc, f->constant);
+    struct model_field as_default = *f;
+    as_default.standard = f->constant;
+    if (!slice_starts(slice_str(f->type), SLICE_LIT("Literal[")) || type == JSON_STRING)
+        return literal_default(m, &as_default);
+    if (type == JSON_NUMBER)
+        return arena_strdup(m->arena, json_raw(f->doc, f->constant));
+    return type == JSON_TRUE ? "True" : "False";
+}
+
+static struct declaration declare_constant(struct module *m, const struct model_field *f,
+                                           const char *type, bool is_required)
+{
+    struct declaration d = {.type = arena_printf(m->arena, "_models.Constant[%s]", type),
+                            .literal = constant_literal(m, f),
+                            .omits_none = !is_required};
+    if (!d.literal)
+        d.factory = arena_printf(m->arena, "lambda: _models.json_default(%s, %s)", f->type,
+                                 quoted(m, json_verbatim(f->doc, f->constant)));
+    return d;
+}
+
 void model_json_field(struct module *m, struct bytes *out, struct names *scope,
                       const struct model_field *f, bool is_required)
 {
     const char *optional = type_or_none(f->type, m);
     bool is_nullable = strcmp(optional, f->type) == 0;
+    enum json_type constant = json_type(f->doc, f->constant);
     struct declaration d = {.type = f->type};
     if (json_type(f->doc, f->standard) != JSON_NULL) {
         use_base_with_defaults(out);
@@ -168,6 +196,10 @@ void model_json_field(struct module *m, struct bytes *out, struct names *scope,
                                      quoted(m, text));
             d.omits_none = !is_nullable;
         }
+    } else if (is_required ? constant != JSON_NULL : constant == JSON_STRING && !is_nullable) {
+        /* An optional constant of another type, such as `deleted: true`, means that it is present.
+         */
+        d = declare_constant(m, f, is_required ? f->type : optional, is_required);
     } else if (!is_required) {
         d = (struct declaration){.type = optional, .literal = "None", .omits_none = !is_nullable};
     } else if (f->standard != JSON_NONE && is_nullable) {

@@ -156,8 +156,8 @@ static const char *type_of_record(struct typing *t, uint32_t node, struct slice 
          i = json_sibling(t->doc, fields, i)) {
         struct slice field = text_at(t, i, "name");
         const char *of = type_of(t, json_get(t->doc, i, "type"), space, field);
-        struct model_field f = {field, text_at(t, i, "doc"), of, t->doc,
-                                json_get(t->doc, i, "default")};
+        struct model_field f = {field,  text_at(t, i, "doc"),           of,
+                                t->doc, json_get(t->doc, i, "default"), JSON_NONE};
         if (m->models)
             model_avro_field(m, &text, &scope, &f, full);
         else

@@ -196,17 +196,28 @@ static const char *type_of_member(struct typing *t, const struct sources *s, siz
     return choices_type(&c, t->m);
 }
 
-/* Returns the member's default. Those of alternatives do not count, because they may not apply. */
-static uint32_t default_of(struct typing *t, const struct sources *s, struct slice name)
+/* Returns a keyword of a member. Those of alternatives do not count, because they may not apply. */
+static uint32_t keyword_of(struct typing *t, const struct sources *s, struct slice name,
+                           const char *keyword)
 {
     struct sources own = {.n = 0};
     for (size_t k = 0; k < s->n; k++)
         if (s->item[k].sure)
             gather(t, property_of(t, s->item[k].node, name), true, &own);
     for (size_t k = 0; k < own.n; k++)
-        if (own.item[k].sure && get(t, own.item[k].node, "default") != JSON_NONE)
-            return get(t, own.item[k].node, "default");
+        if (own.item[k].sure && get(t, own.item[k].node, keyword) != JSON_NONE)
+            return get(t, own.item[k].node, keyword);
     return JSON_NONE;
+}
+
+/* Returns the only value that the member can have. An optional enum is a choice even with one. */
+static uint32_t constant_of(struct typing *t, const struct sources *s, struct slice name)
+{
+    uint32_t one = keyword_of(t, s, name, "const"), list = keyword_of(t, s, name, "enum");
+    if (one == JSON_NONE && json_type(t->doc, list) == JSON_ARRAY &&
+        t->doc->node[list].count == 1 && is_required(t, s, name))
+        return json_first(t->doc, list);
+    return one;
 }
 
 static void put_fields(struct typing *t, const struct sources *s, struct bytes *out)
@@ -222,10 +233,11 @@ static void put_fields(struct typing *t, const struct sources *s, struct bytes *
                 const char *type = type_of_member(t, s, k, name);
                 struct slice about = text_at(t, value, "description");
                 if (t->m->models)
-                    model_json_field(
-                        t->m, out, &scope,
-                        &(struct model_field){name, about, type, t->doc, default_of(t, s, name)},
-                        required);
+                    model_json_field(t->m, out, &scope,
+                                     &(struct model_field){name, about, type, t->doc,
+                                                           keyword_of(t, s, name, "default"),
+                                                           constant_of(t, s, name)},
+                                     required);
                 else
                     class_field(t->m, out, &scope, name, required ? type : type_or_none(type, t->m),
                                 required ? NULL : "None", about);
@@ -276,6 +288,8 @@ static const char *type_of_object(struct typing *t, uint32_t node, struct slice 
 static const char *type_of_text(struct typing *t, uint32_t node)
 {
     struct slice format = text_at(t, node, "format");
+    if (t->m->models && slice_starts(format, SLICE_LIT("uuid"))) /* pydantic also has uuid4 */
+        return "_models.Uuid";
     return slice_eq_str(format, "date-time") ? "datetime"
            : slice_eq_str(format, "date")    ? "date"
                                              : "str";

@@ -9,6 +9,7 @@ import sys
 import zlib
 from decimal import Decimal
 
+import own_models
 import pytest
 from client_config_cluster import WAYS, secured, topic_of
 
@@ -37,6 +38,9 @@ TOPICS = {
         "name": "Refund", "fields": AVRO["fields"][:1]}]}},
     "enforced": {"partitions": 3, "key": {"partitioner": "crc32"}}, "quarantined": {"mode": "quarantine"},
     "masked": MASK | RETRY, "masked.trace": MASK, "masked.once": MASK | {"once": {"header": "id"}}, "retried": RETRY, "stream": RETRY, "plain": {},
+    **{f"own.{form}": RETRY | {"value": {"format": form, "framing": framing, "formats": "assert", "schema": own_models.Order.model_json_schema()}}
+       for form, framing in (("json", "none"), ("msgpack", "confluent"))},
+    "own.avro": {"value": {"format": "avro", "schema": AVRO}},
     "unretried": {}, "unretried.retry-1.g": {},
     "changing": RETRY, "shared": {"partitions": 2}, "table": {"retention": {"cleanup": "compact"}, "key": {"format": "string", "required": True}}}
 
@@ -287,6 +291,42 @@ def test_faststream_and_opentelemetry(shop, writ):
     assert seen[1:] == [("EUR", 0, seen[0]), ("EUR", 1, seen[0])]
 
 
+def test_own_models(shop, writ):
+    from pydantic import BaseModel
+
+    class Priced(BaseModel):
+        price: Decimal
+        atTime: datetime.datetime
+
+    sent, seen = own_models.order("12345678901234567890.10"), []
+    topics = module("own.json").TOPIC, module("own.msgpack").TOPIC
+    consumer, broker = shop.Consumer(writ, group="g"), importlib.import_module("shop.faststream").Broker(writ)
+
+    @consumer.on(*topics)
+    async def handle(event: own_models.Order):
+        seen.append(event)
+
+    @broker.on(topics[0], group="stream")
+    async def handle_stream(event: own_models.Order):
+        seen.append(event)
+
+    @consumer.on(module("own.avro").TOPIC)
+    async def handle_avro(event: Priced):
+        seen.append(event)
+
+    async def main():
+        async with shop.Producer(writ) as producer:
+            for topic in topics:
+                await producer.send(sent, topic, key=sent.order_id)
+            await producer.send(module("own.avro").Order(total=1, price=Decimal("0.10")))
+        async with consumer, broker:
+            await broker.start()
+            await until(lambda: len(seen) == 4)
+    run(main())
+    assert [event for event in seen if type(event) is own_models.Order] == [sent] * 3
+    assert [(str(event.price), event.atTime.year) for event in seen if type(event) is Priced] == [("0.10", 1970)]
+
+
 def test_every_login(shop):
     json_codec = importlib.import_module("shop._format_json").Json
     with secured(nodes=1) as s:
@@ -320,7 +360,11 @@ def test_a_failed_login_is_reported_as_such(shop, monkeypatch):
 
 
 def test_types_and_style(package):
-    (package / "usage.py").write_text("""from shop import Consumer, Producer, Record, plain, table
+    (package / "usage.py").write_text("""from uuid import UUID
+
+from pydantic import BaseModel
+
+from shop import Consumer, Producer, Record, own_json, plain, table
 
 consumer = Consumer("client.json", group="g")
 
@@ -332,6 +376,16 @@ async def both(event: plain.Order | table.Order | None, record: Record) -> None:
 
 @consumer.on(table.TOPIC)  # type: ignore[arg-type]
 async def forgets_tombstones(event: table.Order) -> None: ...
+
+
+class Mine(BaseModel):
+    total: int
+
+
+@consumer.on(plain.TOPIC)
+async def mine(event: Mine, record: Record) -> str:
+    await Producer("client.json").send(event, plain.TOPIC)
+    return own_json.Transfer(reference=UUID(int=1)).reference
 """)
     assert [subprocess.run(words, cwd=package, check=False, timeout=600).returncode
             for words in (["ruff", "check", "--no-cache", "."], ["mypy", "--strict", "."])] == [0, 0]

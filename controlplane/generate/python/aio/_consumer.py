@@ -16,6 +16,7 @@ from . import _config
 from ._errors import Undecodable
 from ._handlers import ThreadedHandler, Turns, is_async
 from ._member import Member, Position, is_cancellation
+from ._own import OwnModel, topics_for
 from ._reader import Reader, Record
 from ._signals import stopping_on_sigterm
 from ._topic import Topic
@@ -27,6 +28,7 @@ A = TypeVar("A")
 B = TypeVar("B")
 C = TypeVar("C")
 D = TypeVar("D")
+M = TypeVar("M", bound=OwnModel | None)
 R = TypeVar("R")
 _log = logging.getLogger(__package__)
 
@@ -36,6 +38,10 @@ class Decorator(Protocol[A]):
     def __call__(self, handler: Callable[[A, Record], R], /) -> Callable[[A, Record], R]: ...
     @overload
     def __call__(self, handler: Callable[[A], R], /) -> Callable[[A], R]: ...
+    @overload
+    def __call__(self, handler: Callable[[M, Record], R], /) -> Callable[[M, Record], R]: ...
+    @overload
+    def __call__(self, handler: Callable[[M], R], /) -> Callable[[M], R]: ...
 
 
 class _Subscription(NamedTuple):
@@ -109,7 +115,7 @@ class Consumer:
                 raise RuntimeError("handlers must be added before the consumer runs")
             takes_record = len(parameters) > 1 and parameters[1].default is inspect.Parameter.empty
             called = handler if is_async(handler) else ThreadedHandler(handler)
-            for topic in topics:
+            for topic in topics_for(handler, topics):
                 if topic.name in self._subscriptions:
                     raise ValueError(f"{topic.name} already has a handler in the group {self._group}")
                 for name in (topic.name, *topic.retry_topics(self._group)):
@@ -210,7 +216,7 @@ class Consumer:
         if isinstance(handler, ThreadedHandler):
             handler = functools.partial(handler, (records[0].topic, records[0].partition))
             subscription = subscription._replace(handler=handler)
-        decode, is_plain = topic.value.decode, topic.value.framing == "none" and not takes_record
+        decode, is_plain = topic.value.decode, topic.value.framing == "none" and not takes_record and not topic.convert
         for raw in records:
             if turns.is_over():
                 await turns.wait()

@@ -13,6 +13,9 @@ from pydantic_core import to_jsonable_python
 from ._errors import Rejected, Undecodable
 from ._messages import Messages
 from ._models import Model, ObjectWithDefaults, parse_json
+from ._own import is_own
+from ._own_sending import to_data
+from ._shapes import Schema
 from ._topic import Codec, Framing, Header
 from ._validation import _validate, _validator_of
 from ._values import Invalid, _classes, _members, _plain, _read, _text, _Unfit
@@ -60,7 +63,7 @@ class Json(Codec):
 
     def encode(self, value: Any) -> bytes:
         try:
-            return self._serialize(value)
+            return self._serialize(to_data(value, self._shapes) if is_own(type(value)) else value)
         except Invalid as error:
             raise Rejected(error.code, error.why, error.path, "value.format") from None
         except (ValueError, TypeError, OverflowError) as error:
@@ -92,6 +95,10 @@ class Json(Codec):
     @functools.cached_property
     def _validator(self) -> Any:
         return _validator_of(self.schema or "false")
+
+    @functools.cached_property
+    def _shapes(self) -> Schema:
+        return Schema.parse(self.schema)
 
     def _check(self, data: Any, part: str = "#") -> None:
         _validate(self._validator, _exact(data), part)

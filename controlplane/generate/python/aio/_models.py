@@ -3,11 +3,19 @@ from __future__ import annotations
 
 import datetime
 import json
+import typing
 from collections.abc import Iterator
 from decimal import Decimal
-from typing import Annotated, Any, ClassVar, Self, TypeAlias
+from typing import TYPE_CHECKING, Annotated, Any, ClassVar, Self, TypeAlias
+from uuid import UUID
 
-from pydantic import BaseModel, ConfigDict, PlainSerializer, WithJsonSchema
+from pydantic import (
+    BaseModel,
+    BeforeValidator,
+    ConfigDict,
+    PlainSerializer,
+    WithJsonSchema,
+)
 
 from ._values import _kept, _Member, _members, _typed, _Unfit
 
@@ -25,23 +33,39 @@ def _json_number(value: Decimal) -> Any:
 # A decimal that JSON has as a number. By itself, pydantic would write a string.
 Number: TypeAlias = Annotated[Decimal, PlainSerializer(_json_number, when_used="json"), WithJsonSchema({"type": "number"})]
 
+# A string with the format uuid, for which a UUID can be given. With Any, type checkers allow that and still read a str.
+if TYPE_CHECKING:
+    Uuid: TypeAlias = str | Any
+else:
+    Uuid = Annotated[str, BeforeValidator(lambda value: str(value) if isinstance(value, UUID) else value)]
+
+# A field whose default is the only value that it can have. That applies to new instances, and not to records that lack it.
+_CONSTANT = object()
+_T = typing.TypeVar("_T")
+Constant: TypeAlias = Annotated[_T, _CONSTANT]
+
 
 class Model(BaseModel):  # type: ignore[misc,unused-ignore]
     """Accepts a field under its Python name or its name in the schema, and writes the latter."""
 
     model_config = ConfigDict(validate_by_name=True, serialize_by_alias=True, protected_namespaces=(),
                               ser_json_inf_nan="constants")
+    if TYPE_CHECKING:
+        __pydantic_root_model__: ClassVar[typing.Literal[False]]  # keeps generated classes from passing for an OwnModel
 
     @classmethod
     def _describe(cls) -> Iterator[_Member]:
         cls.model_rebuild()
         for attribute, field in cls.model_fields.items():
             name = attribute if field.serialization_alias is None else field.serialization_alias
-            yield _Member(attribute, name, field.annotation, field.is_required(), field.exclude_if is not None)
+            omits_none = field.exclude_if is not None
+            is_required = field.is_required() or (_CONSTANT in field.metadata and not omits_none)
+            yield _Member(attribute, name, field.annotation, is_required, omits_none)
 
     @classmethod
     def _default(cls, attribute: str) -> Any:
-        return cls.__pydantic_fields__[attribute].get_default(call_default_factory=True)
+        field = cls.__pydantic_fields__[attribute]
+        return None if _CONSTANT in field.metadata else field.get_default(call_default_factory=True)
 
     @classmethod
     def _assemble(cls, given: dict[str, Any], extra: dict[str, Any] | None) -> Self:

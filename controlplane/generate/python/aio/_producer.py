@@ -12,6 +12,7 @@ from typing import Any, NamedTuple, Self, TypeAlias, TypeVar
 from . import _config, _tracing
 from ._errors import NotSent, Rejected
 from ._framing import Encoder, Registry
+from ._own import OwnModel
 from ._partition import Offset
 from ._sender import Sender, TopicWriter, codec_number
 from ._sign import SIGNATURE_HEADER, Signer
@@ -103,7 +104,7 @@ class Producer:
         async with self:
             yield
 
-    async def send(self, value: T, topic: Topic[T] | None = None, *, key: object = None, headers: Headers | None = None,
+    async def send(self, value: T | OwnModel, topic: Topic[T] | None = None, *, key: object = None, headers: Headers | None = None,
                    once_id: str | None = None) -> Offset:
         """Returns the record's offset when it is stored, or raises a SendError.
 

@@ -6,9 +6,11 @@ import dataclasses
 import re
 import types
 import typing
-from collections.abc import Sequence
+import uuid
+from collections.abc import Callable, Sequence
 from typing import Any, Generic, Literal, TypeAlias, TypeVar
 
+from ._drift import differences
 from ._errors import Undecodable
 from ._messages import Messages
 
@@ -71,6 +73,8 @@ class Codec(abc.ABC):
 
 class Bytes(Codec):
     def encode(self, value: Any) -> bytes:
+        if isinstance(value, uuid.UUID):
+            value = str(value)
         if isinstance(value, str):
             return value.encode()
         if isinstance(value, (bytes, bytearray, memoryview)):
@@ -107,8 +111,11 @@ class Topic(Generic[T]):
     tombstones: bool = False
     quarantines: bool = False
     messages: Messages | None = None  # where the type alone does not identify a message
+    convert: Callable[[Any], Any] | None = None  # only in a handler's copy: makes its own model of a decoded value
 
     def __post_init__(self) -> None:
+        if self.convert:
+            return
         if self.messages:
             self.value.declare(self.messages)
         for kind in (*self.value.event_classes(), *(self.messages.classes() if self.messages else ())):
@@ -117,6 +124,16 @@ class Topic(Generic[T]):
 
     def __repr__(self) -> str:
         return f"Topic({self.name!r})"
+
+    def assert_matches(self, model: Any) -> None:
+        """For tests: raises AssertionError with the differences between the contract and your own pydantic model, or
+        a union of models. Titles, descriptions and the order of fields do not count."""
+        __tracebackhide__ = True  # pytest then shows the caller's line
+        if self.value.schema_type not in ("JSON", "MSGPACK"):
+            raise TypeError(f"{self.name} has no JSON Schema to compare a model with")
+        if lines := differences(model, self.value.schema):
+            name = model.__name__ if isinstance(model, type) else "the model"
+            raise AssertionError("\n  ".join([f"{name} differs from the contract of {self.name}:", *lines]))
 
     def retry_topics(self, group: str) -> list[str]:
         """Returns the names that the group's retry topics can have. The cluster knows which of them exist."""

@@ -22,6 +22,7 @@ from ._client import GroupConsumer
 from ._consumer import check_handler
 from ._errors import Undecodable
 from ._member import DEFAULTS, is_cancellation
+from ._own import topics_for
 from ._reader import Reader, Record
 from ._topic import Topic
 from ._tracing import MASKED_HEADER, Handling
@@ -185,6 +186,8 @@ class Broker(KafkaBroker):
             subscriber = self.subscriber(*(topic.name for topic in topics), group_id=group, ack_policy=AckPolicy.NACK_ON_ERROR,
                                          parser=_parse, decoder=subscription.decode, **settings)
             subscription.subscriber = subscriber
+            typed = {topic.name: topic for topic in topics_for(handler, topics, is_batch=bool(options.get("batch")))}
+            subscription.topics = {name: typed[topic.name] for name, topic in subscription.topics.items()}
             self._writ_subscriptions[id(subscriber)] = subscription
             registered: F = subscriber(handler)
             return registered

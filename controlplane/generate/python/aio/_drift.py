@@ -1,0 +1,144 @@
+"""Compares an application's own model with a contract's JSON Schema."""
+from __future__ import annotations
+
+import json
+from collections.abc import Iterator
+from typing import Any, Literal
+
+from pydantic import PydanticInvalidForJsonSchema, TypeAdapter
+from pydantic.json_schema import GenerateJsonSchema
+
+from ._shapes import Schema, Shape
+
+_DECIMAL = "x-decimal"
+# The keywords that decide which values are valid, other than those that contain further schemas.
+_LIMITS = ("format", "pattern", "minimum", "maximum", "exclusiveMinimum", "exclusiveMaximum", "multipleOf", "minLength",
+           "maxLength", "minItems", "maxItems", "uniqueItems", "minProperties", "maxProperties", "dependentRequired", "$ref")
+_CONDITIONS = ("if", "not", "contains", "dependentSchemas")
+
+
+class _MarkingDecimals(GenerateJsonSchema):  # type: ignore[misc,unused-ignore]
+    def decimal_schema(self, schema: Any) -> dict[str, Any]:
+        return {**super().decimal_schema(schema), _DECIMAL: True}
+
+
+def _show(value: Any) -> str:
+    return json.dumps(value, ensure_ascii=False)
+
+
+def _tags(schema: Schema, shape: Shape) -> dict[str, Any]:
+    """Returns the members that are constants, by which a union tells its objects apart."""
+    members = {name: schema.shapes(part) for name, part in shape.get("properties", {}).items()}
+    return {name: found[0]["enum"][0] for name, found in members.items() if len(found) == 1 and len(found[0].get("enum", ())) == 1}
+
+
+def _describe(schema: Schema, shape: Shape) -> str:
+    if "type" not in shape:
+        return "any value"
+    tags = ", ".join(f"{name}={_show(value)}" for name, value in _tags(schema, shape).items())
+    name = tags or (shape.get("title") if "properties" in shape else shape.get("format"))
+    return f"{shape['type']} ({name})" if name else str(shape["type"])
+
+
+def _joined(shapes: list[Shape]) -> list[Shape]:
+    """Makes one shape of the constants of each type, as in a union of Literals."""
+    constants: dict[str, Shape] = {}
+    for shape in shapes:
+        if "enum" in shape:
+            constants[shape["type"]] = shape | {"enum": [*constants.get(shape["type"], {}).get("enum", ()), *shape["enum"]]}
+    return [*(shape for shape in shapes if "enum" not in shape), *constants.values()]
+
+
+class _Comparison:
+    def __init__(self, model: Schema, contract: Schema) -> None:
+        self._model, self._contract = model, contract
+        self._seen: set[tuple[int, int]] = set()  # so that a shared or recursive part is compared once
+
+    def places(self, path: str, ours: Any, theirs: Any, *, is_optional: bool = False) -> Iterator[str]:
+        if (id(ours), id(theirs)) in self._seen and isinstance(ours, dict) and isinstance(theirs, dict):
+            return
+        self._seen.add((id(ours), id(theirs)))
+        model, contract = _joined(self._model.shapes(ours)), _joined(self._contract.shapes(theirs))
+        if is_optional and all(shape.get("type") != "null" for shape in contract):  # a default of None is then left out
+            model = [shape for shape in model if shape.get("type") != "null" or shape.get("default", ...) is not None]
+        ranked = sorted(((self._likeness(a, b), i, k) for i, a in enumerate(model) for k, b in enumerate(contract)
+                         if a.get("type") == b.get("type")), key=lambda entry: entry[0], reverse=True)
+        pairs: dict[int, int] = {}
+        for (agrees, *_), i, k in ranked:
+            if (agrees or len(ranked) == 1) and i not in pairs and k not in pairs.values():
+                pairs[i] = k
+        sends_decimal = any(_DECIMAL in model[i] for i in pairs)  # in whichever of its two forms the contract has
+        only_model = " or ".join(_describe(self._model, shape) for i, shape in enumerate(model)
+                                 if i not in pairs and not (sends_decimal and _DECIMAL in shape))
+        only_contract = " or ".join(_describe(self._contract, shape) for k, shape in enumerate(contract) if k not in pairs.values())
+        if only_model and only_contract:
+            yield f"{path or '/'}: the model has {only_model}, and the contract has {only_contract}"
+        elif only_model or only_contract:
+            yield f"{path or '/'}: only the {'model' if only_model else 'contract'} allows {only_model or only_contract}"
+        for i, k in sorted(pairs.items()):
+            yield from (f"{path or '/'}: {line}" for line in self._limits(model[i], contract[k]))
+            yield from self._parts(path, model[i], contract[k])
+
+    def _likeness(self, ours: Shape, theirs: Shape) -> tuple[bool, int, bool, bool]:
+        tags, others = _tags(self._model, ours), _tags(self._contract, theirs)
+        return (all(others.get(name, value) == value for name, value in tags.items()),
+                -len(ours.get("properties", {}).keys() ^ theirs.get("properties", {}).keys()),
+                not any(self._limits(ours, theirs)), ours.get("title") == theirs.get("title"))
+
+    @staticmethod
+    def _limits(ours: Shape, theirs: Shape) -> Iterator[str]:
+        for side, shape, other in (("model", ours, theirs), ("contract", theirs, ours)):
+            if "enum" in shape and "enum" not in other and shape["type"] != "null":
+                yield f"the {side} allows only {', '.join(map(_show, shape['enum']))}"
+            elif more := [value for value in shape.get("enum", ()) if value not in other.get("enum", [value])]:
+                yield f"only the {side} allows {', '.join(map(_show, more))}"
+            if shape.get("additionalProperties") is False and other.get("additionalProperties") is not False:
+                yield f"only the {side} forbids other fields"
+            yield from (f"only the {side} has the condition `{word}`" for word in _CONDITIONS if word in shape and word not in other)
+        for word in (*_LIMITS, "default"):
+            # A default_factory has no default in the schema, and a contract need not spell out what a decimal is.
+            may_lack = word == "default" or (_DECIMAL in ours and word in ("pattern", "multipleOf", "format"))
+            # JSON Schema has only one format for pydantic's uuid4 and its like.
+            is_uuid = word == "format" and theirs.get(word) == "uuid" == ours.get(word, "")[:-1]
+            if ours.get(word) != theirs.get(word) and not is_uuid and not (may_lack and (word not in ours or word not in theirs)):
+                first, second = (_show(shape[word]) if word in shape else "absent" for shape in (ours, theirs))
+                yield f"{word} is {first} in the model, and {second} in the contract"
+
+    def _parts(self, path: str, ours: Shape, theirs: Shape) -> Iterator[str]:
+        fields, listed = ours.get("properties", {}), theirs.get("properties", {})
+        for name in fields | listed:
+            place = path + "/" + name.replace("~", "~0").replace("/", "~1")
+            if name not in fields or name not in listed:
+                yield f"{place}: only the {'model' if name in fields else 'contract'} has this field"
+                continue
+            is_required, is_optional = name in ours.get("required", ()), name not in theirs.get("required", ())
+            is_constant = name in _tags(self._model, ours)  # which the model always writes
+            if is_required == is_optional and not is_constant:
+                yield f"{place}: only the {'model' if is_required else 'contract'} requires this field"
+            yield from self.places(place, fields[name], listed[name], is_optional=is_optional)
+        for word in ("items", "additionalProperties", "propertyNames"):
+            if ours.get(word) is not False and theirs.get(word) is not False and (word in ours or word in theirs):
+                yield from self.places(f"{path}/*", ours.get(word, True), theirs.get(word, True))
+        patterns, others = ours.get("patternProperties", {}), theirs.get("patternProperties", {})
+        for pattern in patterns | others:
+            yield from self.places(f"{path}/{pattern}", patterns.get(pattern, False), others.get(pattern, False))
+        firsts, seconds = (dict(enumerate(shape.get("prefixItems", ()))) for shape in (ours, theirs))
+        for index in firsts | seconds:
+            yield from self.places(f"{path}/{index}", firsts.get(index, False), seconds.get(index, False))
+
+
+def differences(model: Any, schema_text: str) -> list[str]:
+    """Returns a line for each difference. pydantic has two schemas for a model, and the contract may follow either."""
+    adapter: TypeAdapter[Any] = TypeAdapter(model)
+    contract = Schema.parse(schema_text)
+    modes: tuple[Literal["serialization", "validation"], ...] = ("serialization", "validation")
+    found: list[list[str]] = []
+    for mode in modes:
+        try:
+            own = Schema(json.loads(json.dumps(adapter.json_schema(mode=mode, schema_generator=_MarkingDecimals))))
+        except PydanticInvalidForJsonSchema:  # a custom type may have only one of them
+            if mode == modes[-1] and not found:
+                raise
+        else:
+            found.append(list(dict.fromkeys(_Comparison(own, contract).places("", own.root, contract.root))))
+    return min(found, key=len)

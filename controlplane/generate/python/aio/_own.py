@@ -1,0 +1,190 @@
+"""Gives a handler its events as the application's own pydantic models, if its annotation names those."""
+from __future__ import annotations
+
+import dataclasses
+import datetime
+import functools
+import inspect
+import json
+import logging
+import operator
+import types
+import typing
+from collections.abc import Callable, Iterator, Mapping, Sequence
+from decimal import Decimal
+from typing import Annotated, Any, ClassVar, Protocol, Self
+
+from pydantic import BaseModel, RootModel, TypeAdapter
+
+from ._errors import Undecodable
+from ._models import Model
+from ._topic import Codec, Topic
+from ._values import _plain
+
+_log = logging.getLogger(__package__)
+
+
+class OwnModel(Protocol):
+    """For type checkers: a pydantic model that is not a generated one, in which this attribute has another type."""
+
+    __pydantic_root_model__: ClassVar[bool]
+
+
+def is_own(kind: Any) -> bool:
+    return isinstance(kind, type) and issubclass(kind, BaseModel) and not issubclass(kind, Model)
+
+
+@functools.cache
+def field_names(kind: Any) -> dict[str, tuple[str, list[str]]]:
+    """Returns the attribute and all names of each field, by the name under which the model writes it."""
+    found = {}
+    for attribute, field in kind.model_fields.items():
+        read = getattr(field.validation_alias, "choices", [field.validation_alias])
+        names = [name for name in (field.serialization_alias, *read, attribute) if isinstance(name, str)]
+        found[field.serialization_alias or attribute] = attribute, names
+    for attribute, computed in kind.model_computed_fields.items():
+        found[computed.alias or attribute] = attribute, [computed.alias or attribute]
+    return found
+
+
+def _alternatives(hint: Any) -> Iterator[Any]:
+    origin = typing.get_origin(hint)
+    if origin in (typing.Union, types.UnionType, Annotated):
+        for part in typing.get_args(hint)[:1 if origin is Annotated else None]:
+            yield from _alternatives(part)
+    elif type(hint).__name__ == "TypeAliasType":
+        yield from _alternatives(hint.__value__)
+    else:
+        yield hint
+
+
+def _models_in(hint: Any, found: list[Any]) -> list[Any]:
+    for kind in _alternatives(hint):
+        if is_own(kind) and kind not in found:
+            found.append(kind)
+            for field in kind.model_fields.values():
+                _models_in(field.annotation, found)
+        for argument in typing.get_args(kind):
+            _models_in(argument, found)
+    return found
+
+
+@functools.cache
+def _unread_names(kind: Any) -> dict[str, str | None]:
+    """Returns the names that a model writes but does not read, each with its attribute, or None for a computed field."""
+    return {name: attribute if attribute in kind.model_fields else None
+            for name, (attribute, names) in field_names(kind).items() if name not in names[1:] and
+            (attribute not in kind.model_fields or name != attribute)}
+
+
+def _readable(hint: Any, data: Any) -> Any:
+    """Returns the data with the names that the models read."""
+    kinds = list(_alternatives(hint))
+    if root := next((kind for kind in kinds if is_own(kind) and issubclass(kind, RootModel)), None):
+        return _readable(root.model_fields["root"].annotation, data)
+    if isinstance(data, dict) and (models := [kind for kind in kinds if is_own(kind)]):
+        model = min(models, key=lambda kind: len(data.keys() ^ field_names(kind).keys()))
+        unread = _unread_names(model)
+        hints = {name: model.model_fields[attribute].annotation for attribute, names in field_names(model).values()
+                 if attribute in model.model_fields for name in names}
+        return {unread.get(name, name): _readable(hints.get(name), part) for name, part in data.items() if unread.get(name, True)}
+    for kind in kinds:
+        origin, arguments = typing.get_origin(kind), typing.get_args(kind)
+        if not isinstance(origin, type) or not arguments:
+            continue
+        if isinstance(data, dict) and issubclass(origin, Mapping):
+            return {name: _readable(arguments[-1], part) for name, part in data.items()}
+        if isinstance(data, list) and not issubclass(origin, Mapping):
+            by_position = origin is tuple and len(arguments) == len(data) and ... not in arguments
+            return [_readable(arguments[index if by_position else 0], part) for index, part in enumerate(data)]
+    return data
+
+
+class _Number(float):
+    """A number of JSON with digits that a float lacks. pydantic makes a Decimal from the text of a float."""
+
+    _written: Decimal
+
+    def __new__(cls, exact: Decimal) -> Self:
+        number = super().__new__(cls, exact)
+        number._written = exact
+        return number
+
+    def __str__(self) -> str:
+        return str(self._written)
+
+
+def _with_numbers(data: Any) -> Any:
+    if isinstance(data, dict):
+        return {name: _with_numbers(part) for name, part in data.items()}
+    if isinstance(data, list):
+        return [_with_numbers(part) for part in data]
+    return _Number(data) if isinstance(data, Decimal) else data
+
+
+class _Converter:
+    """Converts a generated event, which has all that its record had, to the annotated type. A model that has the name
+    of a generated class gets the events of that class, and the other models get the rest."""
+
+    def __init__(self, hint: Any, codec: Codec) -> None:
+        kinds = list(_alternatives(hint))
+        names = {kind.__name__ for base in codec.event_classes() for kind in (base, *base.__subclasses__())}
+        targets = {kind.__name__: kind for kind in kinds if is_own(kind) and kind.__name__ in names}
+        if rest := [kind for kind in kinds if is_own(kind) and kind not in targets.values()]:
+            targets[""] = hint if len(rest) == len(kinds) else functools.reduce(operator.or_, rest)
+        self._targets = {name: (target, TypeAdapter(target)) for name, target in targets.items()}
+        self._generated = tuple(kind for kind in kinds if isinstance(kind, type) and issubclass(kind, Model))
+        self._renames = any(map(_unread_names, _models_in(hint, [])))
+        self._is_avro = codec.schema_type == "AVRO"
+
+    def __call__(self, event: Any) -> Any:
+        if event is None or isinstance(event, self._generated):
+            return event
+        names = (*(kind.__name__ for kind in type(event).__mro__), "")
+        target = next((self._targets[name] for name in names if name in self._targets), None)
+        if not target:
+            raise Undecodable(f"the handler's annotation has no model for {type(event).__name__}")
+        hint, adapter = target
+        data = _plain(event, (bytes, datetime.date) if self._is_avro else (bytes,))
+        data = _readable(hint, data) if self._renames else data
+        try:
+            try:
+                text = json.dumps(data, allow_nan=False)
+            except (TypeError, ValueError):  # pydantic's parser of JSON would round the numbers, or has no such values
+                return adapter.validate_python(data if self._is_avro else _with_numbers(data), strict=False, by_name=True)
+            return adapter.validate_json(text, by_name=True)
+        except Exception as error:  # a validator of the model can raise anything
+            raise Undecodable(f"the record does not fit the handler's model: {error}") from error
+
+
+def _event_hint(handler: Callable[..., object]) -> Any:
+    """Evaluates only the first annotation, because others may name what is imported just for type checkers."""
+    function = inspect.unwrap(handler)
+    first = next(iter(inspect.signature(handler).parameters.values()))
+    holder = types.SimpleNamespace(__annotations__={"event": first.annotation})
+    while isinstance(function, functools.partial):
+        function = function.func
+    names = getattr(function, "__globals__", None) or getattr(type(function).__call__, "__globals__", {})
+    try:
+        return typing.get_type_hints(holder, names, include_extras=True)["event"]
+    except (NameError, TypeError, AttributeError, SyntaxError) as error:
+        _log.warning("the handler %r gets the generated classes, because its annotation cannot be evaluated: %s", handler, error)
+        return Any
+
+
+def topics_for(handler: Callable[..., object], topics: Sequence[Topic[Any]], *, is_batch: bool = False) -> tuple[Topic[Any], ...]:
+    """Returns the topics as they deliver to this handler, which takes one event or else a list of them."""
+    hint = _event_hint(handler)
+    hint = next(iter(typing.get_args(hint)), Any) if is_batch else hint
+    kinds = list(_alternatives(hint))
+    if not any(map(is_own, kinds)):
+        return tuple(topics)
+
+    def adapt(topic: Topic[Any]) -> Topic[Any]:
+        if all(kind in kinds for kind in topic.value.alternatives):
+            return topic
+        if topic.value.schema_type not in ("JSON", "MSGPACK", "AVRO"):
+            _log.warning("the handler %r gets no pydantic model for %s, whose format has none", handler, topic.name)
+            return topic
+        return dataclasses.replace(topic, convert=_Converter(hint, topic.value))
+    return tuple(map(adapt, topics))
