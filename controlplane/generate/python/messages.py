@@ -120,6 +120,8 @@ class Messages:
             return
         only = self._all[0] if len(self._all) == 1 else None
         message = next((self._by_class[kind] for kind in type(value).__mro__ if kind in self._by_class), only)
+        # An application's own model stands for the generated class of its name.
+        message = message or next((m for kind, m in self._by_class.items() if kind.__name__ == type(value).__name__), None)
         if message:
             headers[:] = [*(header for header in headers if header[0] not in message.headers), *message._headers.items()]
 

@@ -10,6 +10,7 @@ from uuid import UUID
 
 import jsonschema
 import pytest
+from message_documents import CHANNELS, document
 from own_models import Card, Line, Order, Status, Transfer, order
 from pydantic import BaseModel, Field, SecretStr, create_model
 
@@ -137,3 +138,17 @@ def test_constants_and_uuids_in_generated_models(m):
     with pytest.raises(m.errors.Undecodable):
         codec.decode(b'{"version":2,"id":"A"}')
     assert m.placed.TOPIC.key.encode(one) == str(one).encode()
+
+
+def test_own_models_of_messages_that_a_header_identifies(tmp_path):
+    (tmp_path / "api.json").write_text(json.dumps(document({"headers": CHANNELS["headers"]}, "")))
+    writ("generate", "python", "named", "--asyncio", "-f", "api.json", "--team", "t", cwd=tmp_path)
+    sys.path.insert(0, str(tmp_path / "named"))
+    created, updated = create_model("Created", id=UUID), create_model("Updated", id=UUID)
+
+    def handler(event: created | updated): ...
+    (topic,) = importlib.import_module("named._own").topics_for(handler, [importlib.import_module("named.headers").TOPIC])
+    for event in created(id=UUID(int=1)), updated(id=UUID(int=2)):
+        headers = []
+        topic.messages.add_headers(event, headers)
+        assert topic.convert(topic.value.decode_record(topic.value.encode(event), headers)) == event
