@@ -11,15 +11,17 @@ install(TARGETS writ RUNTIME DESTINATION ${CMAKE_INSTALL_BINDIR} COMPONENT clien
 set(made ${CMAKE_BINARY_DIR}/install)
 file(MAKE_DIRECTORY ${made})
 add_dependencies(writ cli_docs)
+writ_runnable(writ writ)
+writ_runnable(cli_docs cli_docs)
 function(writ_install_text name program)
   install(CODE "execute_process(COMMAND ${program} ${ARGN} OUTPUT_FILE ${made}/${name}
                                 COMMAND_ERROR_IS_FATAL ANY)" COMPONENT client)
 endfunction()
-writ_install_text(writ.1 $<TARGET_FILE:cli_docs> man)
-writ_install_text(writ.bash $<TARGET_FILE:writ> completion bash)
-writ_install_text(_writ $<TARGET_FILE:writ> completion zsh)
-writ_install_text(writ.fish $<TARGET_FILE:writ> completion fish)
-install(CODE "execute_process(COMMAND ${CMAKE_COMMAND} -DPROGRAM=$<TARGET_FILE:writ> -DOUT=${made}/writ.conf.5
+writ_install_text(writ.1 ${cli_docs} man)
+writ_install_text(writ.bash ${writ} completion bash)
+writ_install_text(_writ ${writ} completion zsh)
+writ_install_text(writ.fish ${writ} completion fish)
+install(CODE "execute_process(COMMAND ${CMAKE_COMMAND} -DPROGRAM=${writ} -DOUT=${made}/writ.conf.5
                               -P ${CMAKE_SOURCE_DIR}/deploy/cmake/WritConfManual.cmake
                               COMMAND_ERROR_IS_FATAL ANY)" COMPONENT server)
 install(FILES ${made}/writ.conf.5 DESTINATION ${CMAKE_INSTALL_MANDIR}/man5 COMPONENT server)
@@ -56,20 +58,33 @@ install(DIRECTORY deploy/samples/connectors deploy/samples/contracts deploy/samp
 # libcurl for it.
 get_property(rooms GLOBAL PROPERTY WRIT_ROOMS)
 get_property(re2 GLOBAL PROPERTY WRIT_RE2_ARCHIVES)
-add_executable(writ_portable EXCLUDE_FROM_ALL node/main/main.c controlplane/httpclient/libcurl_linked.c)
-target_include_directories(writ_portable PRIVATE governance controlplane node ${CURL_INCLUDE_DIRS})
-foreach(room IN LISTS rooms)
-  add_dependencies(writ_portable ${room})
-  list(APPEND linked $<TARGET_FILE:${room}>)
-endforeach()
-target_link_libraries(
-  writ_portable PRIVATE build_id
-  -L${CMAKE_SOURCE_DIR}/build/libcjson -L${CMAKE_SOURCE_DIR}/build/libcurl -L${CMAKE_SOURCE_DIR}/build/libraft/lib
-  -static-libgcc -Wl,-z,relro,-z,now,--gc-sections
-  # nng starts threads for each processor of the machine, and has no setting for their number.
-  -Wl,--wrap=nni_plat_ncpu,--undefined=resources_cpus,--defsym=__wrap_nni_plat_ncpu=resources_cpus
-  -Wl,--start-group ${linked}
-  -l:libraft.a -l:libuv_a.a -l:libnng.a -l:libmbedtls.a -l:libmbedx509.a -l:libmbedcrypto.a
-  -l:libsqlite3.a -l:libcjson.a -l:libcurl.a -l:libsodium.a -l:libpcre2-8.a -l:libyaml.a
-  -l:libprotobuf.a ${re2} -l:libz.a -l:libsnappy.a -l:liblz4.a -l:libzstd.a -l:libstdc++.a
-  -Wl,--end-group ssl crypto m)
+set(built ${CMAKE_SOURCE_DIR}/build)
+if(CMAKE_CROSSCOMPILING)
+  set(built ${CMAKE_SYSROOT})
+endif()
+set(uv libuv.a)
+if(EXISTS ${CMAKE_SYSROOT}/usr/lib/${CMAKE_LIBRARY_ARCHITECTURE}/libuv_a.a) # its name in Debian 12
+  set(uv libuv_a.a)
+endif()
+function(writ_packaged_program target)
+  add_executable(${target} EXCLUDE_FROM_ALL node/main/main.c controlplane/httpclient/libcurl_linked.c ${ARGN})
+  target_include_directories(${target} PRIVATE governance controlplane node ${CURL_INCLUDE_DIRS})
+  foreach(room IN LISTS rooms)
+    add_dependencies(${target} ${room})
+    list(APPEND linked $<TARGET_FILE:${room}>)
+  endforeach()
+  target_link_libraries(
+    ${target} PRIVATE build_id -L${built}/libcjson -L${built}/libcurl -L${built}/libraft/lib
+    -Wl,-z,relro,-z,now,--gc-sections
+    # nng starts threads for each processor of the machine, and has no setting for their number.
+    -Wl,--wrap=nni_plat_ncpu,--undefined=resources_cpus,--defsym=__wrap_nni_plat_ncpu=resources_cpus
+    -Wl,--start-group ${linked}
+    -l:libraft.a -l:${uv} -l:libnng.a -l:libmbedtls.a -l:libmbedx509.a -l:libmbedcrypto.a
+    -l:libsqlite3.a -l:libcjson.a -l:libcurl.a -l:libsodium.a -l:libpcre2-8.a -l:libyaml.a
+    -l:libprotobuf.a ${re2} -l:libz.a -l:libsnappy.a -l:liblz4.a -l:libzstd.a -l:libstdc++.a
+    -Wl,--end-group ssl crypto m)
+endfunction()
+writ_packaged_program(writ_portable)
+target_link_options(writ_portable PRIVATE -static-libgcc)
+# The wheel's program uses the system's libgcc_s, because the static one needs glibc 2.35.
+writ_packaged_program(writ_wheel deploy/wheel/bundled_openssl.c)

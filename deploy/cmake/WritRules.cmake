@@ -40,9 +40,12 @@ add_compile_options(-fno-strict-aliasing -fno-common -fstack-protector-strong)
 if(CMAKE_C_COMPILER_ID STREQUAL "GNU") # clang does not know the warning
   add_compile_options(-Wno-format-truncation) # messages are cut to their field on purpose
 endif()
-# x86-64 with SSE4.2 is the floor: CRC32C has an instruction there.
+# x86-64 with SSE4.2 and ARMv8 with the CRC extension are the floor: CRC32C has an instruction there.
 if(CMAKE_SYSTEM_PROCESSOR MATCHES "x86_64|AMD64")
   add_compile_options(-msse4.2)
+elseif(CMAKE_SYSTEM_PROCESSOR MATCHES "aarch64")
+  # All nodes of a cluster must compute the same results, so char and rounding are as on x86-64.
+  add_compile_options(-march=armv8-a+crc -fsigned-char -ffp-contract=off)
 endif()
 if(WRIT_SANITIZE)
   add_compile_options(-fsanitize=${WRIT_SANITIZE} -fno-omit-frame-pointer -fno-sanitize-recover=all)
@@ -159,6 +162,18 @@ function(writ_fuzzer)
   writ_link(fuzz_${A_NAME} USES ${A_USES} LIBS ${A_LIBS})
   target_link_options(fuzz_${A_NAME} PRIVATE -fsanitize=fuzzer)
   set_property(GLOBAL APPEND PROPERTY WRIT_FUZZERS ${A_NAME})
+endfunction()
+
+# Sets RESULT to a path that runs the program TARGET. In a cross build, that is the script emulated/TARGET.
+function(writ_runnable result target)
+  set(path $<TARGET_FILE:${target}>)
+  if(CMAKE_CROSSCOMPILING)
+    list(JOIN CMAKE_CROSSCOMPILING_EMULATOR "' '" emulator)
+    set(script "#!/bin/sh\nexec '${emulator}' '${path}' \"$@\"\n")
+    set(path ${CMAKE_BINARY_DIR}/emulated/${target})
+    file(GENERATE OUTPUT ${path} CONTENT "${script}" FILE_PERMISSIONS OWNER_READ OWNER_WRITE OWNER_EXECUTE)
+  endif()
+  set(${result} ${path} PARENT_SCOPE)
 endfunction()
 
 # Adds every sub-folder of the calling folder that has a CMakeLists.txt, in the order given first,

@@ -1,13 +1,19 @@
 /* CRC32C by the processor's instruction, or by tables. */
 #include "base/crc32c.h"
 
-#include "base/crc32c_tables.h"
-
 #include <string.h>
 
-#ifdef __SSE4_2__
+#if defined(__SSE4_2__)
 #include <nmmintrin.h>
+#define CRC32C_WORD(crc, word) _mm_crc32_u64(crc, word)
+#define CRC32C_BYTE(crc, byte) _mm_crc32_u8(crc, byte)
+#elif defined(__ARM_FEATURE_CRC32) && __BYTE_ORDER__ == __ORDER_LITTLE_ENDIAN__
+#include <arm_acle.h>
+#define CRC32C_WORD(crc, word) __crc32cd((uint32_t)(crc), word)
+#define CRC32C_BYTE(crc, byte) __crc32cb(crc, byte)
 #endif
+
+#include "base/crc32c_tables.h" /* has the tables of the lanes if CRC32C_WORD is defined */
 
 /* Lanes of the hardware path: the tables join them, see base/tools/crc32c_tables.c. */
 #define LONG_BYTES  4096
@@ -38,7 +44,7 @@ uint32_t crc32c_portable(uint32_t crc, const void *data, size_t n)
     return ~crc;
 }
 
-#ifdef __SSE4_2__
+#ifdef CRC32C_WORD
 
 static uint32_t after_zeros(const uint32_t table[4][256], uint32_t crc)
 {
@@ -52,9 +58,9 @@ static uint32_t three_lanes(uint32_t crc, const uint8_t *p, size_t lane,
 {
     uint64_t a = crc, b = 0, c = 0;
     for (size_t i = 0; i < lane; i += 8) {
-        a = _mm_crc32_u64(a, load64(p + i));
-        b = _mm_crc32_u64(b, load64(p + lane + i));
-        c = _mm_crc32_u64(c, load64(p + 2 * lane + i));
+        a = CRC32C_WORD(a, load64(p + i));
+        b = CRC32C_WORD(b, load64(p + lane + i));
+        c = CRC32C_WORD(c, load64(p + 2 * lane + i));
     }
     crc = after_zeros(table, (uint32_t)a) ^ (uint32_t)b;
     return after_zeros(table, crc) ^ (uint32_t)c;
@@ -70,10 +76,10 @@ uint32_t crc32c(uint32_t crc, const void *data, size_t n)
         crc = three_lanes(crc, p, SHORT_BYTES, crc32c_short);
     uint64_t crc64 = crc;
     for (; n >= 8; n -= 8, p += 8)
-        crc64 = _mm_crc32_u64(crc64, load64(p));
+        crc64 = CRC32C_WORD(crc64, load64(p));
     crc = (uint32_t)crc64;
     for (; n > 0; n--, p++)
-        crc = _mm_crc32_u8(crc, *p);
+        crc = CRC32C_BYTE(crc, *p);
     return ~crc;
 }
 

@@ -1,6 +1,6 @@
 /* CRC32C (Castagnoli, RFC 3720 appendix B.4): the checksum of record batches, of the journal and
- * of segments. Uses the SSE4.2 instruction, three lanes interleaved, where the build has it, and
- * tables of eight bytes a step elsewhere. */
+ * of segments. Uses the instruction of SSE4.2 or ARMv8, three lanes interleaved, where the build
+ * has it, and tables of eight bytes a step elsewhere. */
 #ifndef BASE_CRC32C_H
 #define BASE_CRC32C_H
 

@@ -18,9 +18,10 @@ endforeach()
 
 # The JSON reader beside jansson and Python. The target json_verdicts is tests/unit/base's.
 find_package(Python3 COMPONENTS Interpreter REQUIRED)
+writ_runnable(verdicts json_verdicts)
 add_test(NAME json_jansson
          COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/json_jansson.py
-                 $<TARGET_FILE:json_verdicts>)
+                 ${verdicts})
 set_tests_properties(json_jansson PROPERTIES TIMEOUT 300 LABELS "unit")
 
 # Needs PyPI: .ci/run.

@@ -60,7 +60,7 @@ int main(int argc, char **argv)
     fprintf(f, "static const uint32_t crc32c_step[8][256] = {\n");
     for (int k = 0; k < 8; k++)
         write_row(f, step[k]);
-    fprintf(f, "};\n#ifdef __SSE4_2__\n");
+    fprintf(f, "};\n#ifdef CRC32C_WORD\n");
     write_shift(f, "crc32c_long", 4096);
     write_shift(f, "crc32c_short", 256);
     fprintf(f, "#endif\n");
