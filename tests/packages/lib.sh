@@ -35,6 +35,15 @@ mount_system() {
     ln -s fd/0 "$1/dev/stdin"
 }
 
+# share_network ROOT: gives it this machine's name server, proxy for apt and certificates.
+share_network() {
+    cp -L /etc/resolv.conf /etc/hosts "$1/etc"
+    echo "127.0.0.1 $(hostname)" >>"$1/etc/hosts"
+    apt-config dump | grep -E '^Acquire::(https?::Proxy|Check-)' >"$1/etc/apt/apt.conf.d/99host" || true
+    cp /etc/ssl/certs/ca-certificates.crt "$1/etc/host-certificates.crt"
+    printf '[global]\ncert = /etc/host-certificates.crt\n' >"$1/etc/pip.conf"
+}
+
 # make_root SUITE NAME PACKAGES: in $roots/NAME, a minimal Debian with these packages besides. It is kept.
 roots=${XDG_CACHE_HOME:-$HOME/.cache}/writ/roots
 make_root() {
