@@ -8,6 +8,8 @@ import urllib.parse
 
 import pytest
 
+CONTRACT = "{kind: Team, name: shop}\n---\n{kind: Topic, name: orders, team: shop, value: {format: json, schema: {type: object}}}\n"
+
 
 class Empty(http.server.BaseHTTPRequestHandler):
     def do_GET(self):
@@ -30,8 +32,8 @@ def server():
         made.shutdown()
 
 
-def run(*words):
-    return subprocess.run(["writ", *words], capture_output=True, text=True, timeout=120, check=False).stderr
+def run(*words, text=""):
+    return subprocess.run(["writ", *words], input=text, capture_output=True, text=True, timeout=120, check=False).stderr
 
 
 def test_libcurl_trusts_the_systems_authorities(writ, server):
@@ -45,7 +47,7 @@ def test_the_legacy_provider_opens_an_old_key_store(server):
 
 
 def test_wslay_serves_a_websocket(writ):
-    said = run("send", "orders", "1", "--server", writ["admin"])
+    said = run("apply", "-f", "-", "--server", writ["admin"], text=CONTRACT)
     connection = http.client.HTTPConnection(urllib.parse.urlsplit(writ["events"]).netloc, timeout=120)
     connection.request("GET", "/v1/topics/orders/records", headers={
         "Upgrade": "websocket", "Connection": "Upgrade", "Sec-WebSocket-Key": "dGhlIHNhbXBsZSBub25jZQ==", "Sec-WebSocket-Version": "13"})
