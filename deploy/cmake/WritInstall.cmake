@@ -66,6 +66,7 @@ set(uv libuv.a)
 if(EXISTS ${CMAKE_SYSROOT}/usr/lib/${CMAKE_LIBRARY_ARCHITECTURE}/libuv_a.a) # its name in Debian 12
   set(uv libuv_a.a)
 endif()
+list(TRANSFORM PC_liblz4_STATIC_LIBRARIES REPLACE "(.+)" "-l:lib\\1.a" OUTPUT_VARIABLE lz4) # with xxHash in Debian 13
 function(writ_packaged_program target)
   add_executable(${target} EXCLUDE_FROM_ALL node/main/main.c controlplane/httpclient/libcurl_linked.c ${ARGN})
   target_include_directories(${target} PRIVATE governance controlplane node ${CURL_INCLUDE_DIRS})
@@ -81,7 +82,7 @@ function(writ_packaged_program target)
     -Wl,--start-group ${linked}
     -l:libraft.a -l:${uv} -l:libnng.a -l:libmbedtls.a -l:libmbedx509.a -l:libmbedcrypto.a
     -l:libsqlite3.a -l:libcjson.a -l:libcurl.a -l:libsodium.a -l:libpcre2-8.a -l:libyaml.a
-    -l:libprotobuf.a ${re2} -l:libz.a -l:libsnappy.a -l:liblz4.a -l:libzstd.a -l:libstdc++.a
+    -l:libprotobuf.a ${re2} -l:libz.a -l:libsnappy.a ${lz4} -l:libzstd.a -l:libstdc++.a
     -Wl,--end-group ssl crypto m)
 endfunction()
 writ_packaged_program(writ_portable)
