@@ -20,7 +20,7 @@ endforeach()
 find_package(Python3 COMPONENTS Interpreter REQUIRED)
 writ_runnable(verdicts json_verdicts)
 add_test(NAME json_jansson
-         COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/json_jansson.py
+         COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/json_jansson.py
                  ${verdicts})
 set_tests_properties(json_jansson PROPERTIES TIMEOUT 300 LABELS "unit")
 
