@@ -15,7 +15,8 @@ static void submit_edition(struct api_ctx *x, const struct json_doc *doc)
         api_problem(x, 422, "value.invalid", "edition must be " EDITION_CHOICES);
         return;
     }
-    if (json_type(doc, dry_run) > JSON_TRUE) {
+    if (dry_run != JSON_NONE && json_type(doc, dry_run) != JSON_TRUE &&
+        json_type(doc, dry_run) != JSON_FALSE) {
         api_problem(x, 422, "value.invalid", "dry_run must be true or false");
         return;
     }

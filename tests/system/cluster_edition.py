@@ -79,6 +79,7 @@ def test_moving() -> None:
         assert edition_of(n) == n.http("GET", "/v1/cluster")[1]["edition"] == 2027
         assert json.loads(n.call("status").stdout)["nodes"][0]["pid"] == pid
         assert "already" in n.command("upgrade", *EDITION).stdout
+        assert n.http("PUT", "/v1/cluster/edition", {"edition": 2027, "dry_run": None})[1]["code"] == "value.invalid"
         assert n.http("PUT", "/v1/cluster/edition", {"edition": "none"})[1]["code"] == "edition.earlier"
         assert [entry["detail"]["edition"] for entry in n.http("GET", "/v1/audit?action=cluster.edition")[1]["items"]] == [2027]
 
