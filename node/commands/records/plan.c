@@ -107,7 +107,8 @@ static void put_reader(const cJSON *group, double lag, struct bytes *text)
 
 /* Appends the groups that the caller may not describe. The flows name them to the topic's owners,
  * and tell everyone else that they exist. */
-static int put_other_readers(struct planning *p, const char *topic, struct bytes *text)
+static int put_other_readers(struct planning *p, const char *topic, struct bytes *text,
+                             bool *has_hidden)
 {
     struct bytes path = {0};
     struct answer a = {0};
@@ -124,15 +125,19 @@ static int put_other_readers(struct planning *p, const char *topic, struct bytes
         if (!cJSON_IsNumber(lag)) /* it may have been deleted */
             bytes_printf(text, " (last seen at %s)", answer_text(group, "last_seen"));
     }
-    if (cJSON_IsTrue(output_member(flows, "groups_hidden")))
-        bytes_printf(text, "%s groups that are hidden from you", text->n ? ", and by" : "read by");
+    *has_hidden = cJSON_IsTrue(output_member(flows, "groups_hidden"));
     answer_free(&a);
     bytes_free(&path);
     return rc;
 }
 
+static void put_hidden_readers(struct bytes *text)
+{
+    bytes_printf(text, "%s groups that are hidden from you", text->n ? ", and by" : "read by");
+}
+
 /* Appends "read by the groups billing, search", or nothing if there are no readers. */
-static int put_readers(struct planning *p, const char *topic, struct bytes *text)
+static int put_readers(struct planning *p, const char *topic, struct bytes *text, bool *has_hidden)
 {
     const cJSON *group;
     int rc = p->groups ? 0 : load_groups(p);
@@ -142,17 +147,7 @@ static int put_readers(struct planning *p, const char *topic, struct bytes *text
         if (lag >= 0)
             put_reader(group, lag, text);
     }
-    return rc == 0 ? put_other_readers(p, topic, text) : rc;
-}
-
-static int tell_readers(struct planning *p, const char *topic)
-{
-    struct bytes text = {0};
-    int rc = put_readers(p, topic, &text);
-    if (rc == 0 && text.n > 0)
-        add_impact(p, IMPACT_READERS, topic, bytes_cstr(&text), -1);
-    bytes_free(&text);
-    return rc;
+    return rc == 0 ? put_other_readers(p, topic, text, has_hidden) : rc;
 }
 
 /* ---- sampling the last records ---- */
@@ -287,6 +282,24 @@ static void sample_under(struct planning *p, const struct policy *policy)
 }
 
 /* ---- the plan ---- */
+
+/* Without the edition, standard output stays as scripts know it. */
+static int tell_readers(struct planning *p, const char *topic)
+{
+    struct bytes text = {0};
+    bool has_hidden = false;
+    int rc = put_readers(p, topic, &text, &has_hidden);
+    struct document *stored = has_hidden ? load_contract(p, slice_str(topic), NULL) : NULL;
+    if (stored && edition_has(contract_edition(&stored->topic), EDITION_TEAM_RIGHTS))
+        put_hidden_readers(&text);
+    else if (has_hidden)
+        (void)fprintf(stderr, "Topic %s is read by groups that are hidden from you.\n", topic);
+    if (rc == 0 && text.n > 0)
+        add_impact(p, IMPACT_READERS, topic, bytes_cstr(&text), -1);
+    document_free(stored);
+    bytes_free(&text);
+    return rc;
+}
 
 static bool changes(const cJSON *change, const char *pointer)
 {
@@ -568,7 +581,11 @@ int delete_run(struct cli *c)
     c->of = &p;
     int rc = cli_delete(c);
     c->instead = NULL;
-    if (p.loses && put_readers(&p, c->argument[1], &text) == 0 && text.n > 0)
+    bool has_hidden = false;
+    bool knows_readers = p.loses && put_readers(&p, c->argument[1], &text, &has_hidden) == 0;
+    if (has_hidden)
+        put_hidden_readers(&text);
+    if (knows_readers && text.n > 0)
         (void)fprintf(stderr, "It is %s.\n", bytes_cstr(&text));
     cJSON_Delete(p.groups);
     bytes_free(&text);
