@@ -73,11 +73,20 @@ void denied_tell(struct broker *b, const struct request_row *row, enum access_op
         a, "%.*s lacks the permission \"%s\" on %s%s%s%.*s (%s request from %.*s)%s",
         SLICE_FMT(principal), access_operation_name(operation), name.n ? "" : "any ",
         access_resource_name(resource), name.n ? " " : "", SLICE_FMT(name),
-        wire_api_find(row->header.api_key)->name, SLICE_FMT(access_host(c->peer)),
+        b->view->development && c->by_gateway ? "HTTP" : wire_api_find(row->header.api_key)->name,
+        SLICE_FMT(access_host(c->peer)),
         row->header.api_key == WIRE_METADATA
             ? "; the request does not show whether the client wanted to write or to read"
             : ""));
     broker_effect(b, EFFECT_REJECTION)->rejection = j;
+}
+
+void denied_tell_read(struct broker *b, const struct request_row *row, int16_t error,
+                      enum access_resource resource, struct slice name)
+{
+    if (b->view->development &&
+        (error == WIRE_E_TOPIC_AUTHORIZATION_FAILED || error == WIRE_E_GROUP_AUTHORIZATION_FAILED))
+        denied_tell(b, row, ACCESS_READ, resource, name);
 }
 
 void denied_tell_linked(struct broker *b, const struct request_row *row, struct slice topic)

@@ -9,6 +9,9 @@
  * Repeats are aggregated so that one client cannot fill the ledger; see BROKER_DENIALS. */
 void denied_tell(struct broker *b, const struct request_row *row, enum access_operation operation,
                  enum access_resource resource, struct slice name);
+/* Likewise if `error` denies a read, but only in writ dev. */
+void denied_tell_read(struct broker *b, const struct request_row *row, int16_t error,
+                      enum access_resource resource, struct slice name);
 /* Likewise for a topic that a link has closed. */
 void denied_tell_linked(struct broker *b, const struct request_row *row, struct slice topic);
 

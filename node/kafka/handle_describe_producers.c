@@ -1,6 +1,7 @@
 /* DescribeProducers (61): the idempotent producers that a replica remembers, and their open
  * transactions. Followers also respond, as in Kafka. */
 #include "broker/partitions/partition.h"
+#include "kafka/denied.h"
 #include "kafka/handlers.h"
 
 typedef struct wire_describe_producers_response_partition told_partition;
@@ -75,6 +76,7 @@ static void describe_producers_begin(struct broker *b, struct request_row *row)
         const struct wire_describe_producers_request_topic *in = &req->topics[i];
         struct wire_describe_producers_response_topic *o = &resp.topics[i];
         int16_t refused = access_refused(b, row, ACCESS_READ, ACCESS_TOPIC, in->name);
+        denied_tell_read(b, row, refused, ACCESS_TOPIC, in->name);
         o->name = in->name;
         o->partitions_n = in->partition_indexes_n;
         o->partitions = arena_zalloc(&row->arena, (size_t)o->partitions_n, sizeof *o->partitions);

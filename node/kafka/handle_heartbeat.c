@@ -1,5 +1,6 @@
 /* Heartbeat (12). */
 #include "broker/coordinators/groups.h"
+#include "kafka/denied.h"
 #include "kafka/handlers.h"
 
 static void heartbeat_begin(struct broker *b, struct request_row *row)
@@ -8,6 +9,7 @@ static void heartbeat_begin(struct broker *b, struct request_row *row)
     struct wire_heartbeat_response resp = wire_heartbeat_response_default;
     struct coordinator *c;
     resp.error_code = access_group(b, row, ACCESS_READ, req->group_id, false, &c);
+    denied_tell_read(b, row, resp.error_code, ACCESS_GROUP, req->group_id);
     if (c)
         resp.error_code = group_heartbeat(c->shard, req, b->now_ms);
     else if (resp.error_code == WIRE_E_COORDINATOR_LOAD_IN_PROGRESS)

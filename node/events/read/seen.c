@@ -38,7 +38,8 @@ void read_seen_note(struct gateway *g, const struct caller *c, struct access_nee
         gateway_seed(g) + (uint64_t)need.resource * ACCESS_OPERATIONS_END + need.operation;
     uint64_t hash = hash_bytes(name, hash_bytes(caller_principal(c), seed));
     struct noted *slot = (struct noted *)gateway_service(g, &service) + hash % SLOTS;
-    if (slot->hash == hash && gateway_now_ms(g) < slot->until_ms)
+    /* writ dev shows every denial. */
+    if (slot->hash == hash && gateway_now_ms(g) < slot->until_ms && !gateway_view(g)->development)
         return;
     *slot = (struct noted){hash, gateway_now_ms(g) + EVERY_MS};
     /* Without partitions or a member, these requests only check the permission. */
