@@ -43,6 +43,7 @@ void access_set_origins(struct access_builder *b, access_origin_of *origin_of)
 void access_allow_anonymous(struct access_builder *b)
 {
     b->rules->allows_anonymous = true;
+    b->rules->has_team_logins = true; /* writ dev: as view_has_team_logins */
 }
 
 void access_set_team_rights(struct access_builder *b, access_team_may *team_may)

@@ -44,6 +44,8 @@ safeguards: {permissions: true, schemas: true, changes: true}
 ---
 {kind: Grant, name: support, principals: [support], role: consumer, topics: [shop.*], groups: [support], personal: true}
 ---
+{kind: Grant, name: no-producer, principals: [clerk], operations: [write], topics: [shop.orders]}
+---
 {kind: Quota, name: shop, principal: "team:shop", storage: 1GiB, partitions: 100}
 ---
 kind: Topic
@@ -143,10 +145,10 @@ def test_verdicts_and_logins():
         assert dev.call("/v1/topics/shop.orders")[1]["document"]["replicas"] == 3
         assert dev.kcat('{"total": 1}') and not dev.kcat('{"total": -1}')
         assert all(dev.kcat('{"total": 1}', "web", mechanism) for mechanism in ("PLAIN", "SCRAM-SHA-256", "SCRAM-SHA-512"))
-        assert not dev.kcat('{"total": 1}', "support") and not dev.kcat('{"total": 1}', "ada")
-        users = None, "web", "system:web", "ada", "stranger"
-        assert [dev.send("shop.orders", {"total": 2}, user) for user in users] == [None, None, None, "write.not-granted", "access.denied"]
-        assert len(dev.read("shop.orders")) == 7 and dev.read("shop.orders", "web") == "access.denied"
+        assert not dev.kcat('{"total": 1}', "support") and not dev.kcat('{"total": 1}', "clerk")
+        users = None, "web", "system:web", "ada", "clerk", "stranger"
+        assert [dev.send("shop.orders", {"total": 2}, user) for user in users] == [None, None, None, None, "write.not-granted", "access.denied"]
+        assert len(dev.read("shop.orders")) == 8 and dev.read("shop.orders", "web") == "access.denied"
         assert dev.send("shop.signed", {}) == "signature.missing" and dev.send("shop.paid", {"cents": "x"}) == "payload.invalid"
         assert dev.send("shop.unknown", {}) == "topic.unknown"
         assert dev.send("shop.people", {"email": "a@example.com"}) is None and dev.send("shop.people", {"email": 1}) is None
@@ -165,6 +167,23 @@ def test_verdicts_and_logins():
         for headers in {"Origin": "https://example.com"}, {"Sec-Fetch-Site": "cross-site"}, {"Host": "example.com"}:
             assert dev.call("/v1/topics", headers=headers)[0] == 401
             assert dev.call("/v1/topics/shop.orders/records", headers=headers)[0] in (401, 403)
+
+
+def test_one_teams_files():
+    """Production also has the platform's Policies and the Grants of other teams."""
+    with project() as root:
+        (root / "contracts/platform.yaml").write_text(
+            "{kind: Producer, name: app, team: shop, topics: [shop.orders], principals: [app], reads: [{topic: hr.news, fields: [/a]}]}")
+        with Dev(root, "-f", "contracts") as dev:
+            assert dev.send("shop.orders", {"total": 1}, "team/shop/app") is None
+            assert dev.read("shop.orders", "team/shop/app") == [{"total": 1}]
+            assert dev.send("shop.orders", {"total": 1}, "team/hr/app") == "access.denied"
+            for count in 1, 2:
+                assert dev.read("shop.orders", "app") == "access.denied"
+                line = 'app lacks the permission "read" on topic shop.orders (HTTP request'
+                wait(lambda line=line, count=count: dev.output().count(line) == count, seen=dev.output)
+            assert dev.call("/v1/topics/shop.orders/records?group=hr", None, "team/shop/app", "events")[0] == 403
+            wait(lambda: 'team/shop/app lacks the permission "read" on group hr' in dev.output(), seen=dev.output)
 
 
 def test_changed_files():

@@ -9,7 +9,7 @@ bool view_has_team_logins(const struct view *v)
     for (size_t i = 0; i < v->policies_n; i++)
         if (v->policy[i]->team_logins >= 0)
             return true;
-    return false;
+    return v->development != NULL; /* the Policy is usually not among a team's files */
 }
 
 size_t view_team_logins_n(const struct view *v, struct slice team)

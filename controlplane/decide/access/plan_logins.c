@@ -93,7 +93,7 @@ void logins_check_team_deletion(struct plan *p, int index, struct slice team)
 void logins_check_policies(struct plan *p)
 {
     size_t from = 0, teams_n = view_documents_of(p->v, DOCUMENT_TEAM, &from);
-    if (!p->policies_moved || !view_has_team_logins(p->v))
+    if (!p->policies_moved || p->v->development || !view_has_team_logins(p->v))
         return;
     for (size_t i = 0; i < p->policies_n; i++)
         if (p->policy[i]->team_logins >= 0)

@@ -120,7 +120,9 @@ static void check_service(struct declaring *c, int index, const struct producer 
         const struct producer_read *read = &now->reads.item[i];
         bool is_new = !was || !slice_eq(was->team, now->team) ||
                       declares_more(producer_read_of(was, read->topic), read);
-        if (is_new && !may_declare(p, c->after, &c->logins, now, read->topic)) {
+        /* The Grant is usually not among the files of writ dev. */
+        if (is_new && !plan_by_developer(p) &&
+            !may_declare(p, c->after, &c->logins, now, read->topic)) {
             plan_violation(p, index, VIOLATION_ACCESS_DENIED,
                            arena_printf(&p->arena, "/reads/%zu/topic", i),
                            "the team %.*s may not read %.*s, so it cannot declare that it relies "
