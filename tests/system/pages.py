@@ -115,6 +115,29 @@ def test_inspect_topics():
         assert_in_order(("sent\n", "ON_DISK", "shop.orders", "START", *["key o-1"] * 3, "\n1\n"), told)
 
 
+def test_http():
+    """A member sends, reads, commits and traces without a Grant or a Producer."""
+    contract = "{kind: Topic, name: shop.orders, team: shop, value: {format: json, schema: {type: object}}, index: [/id]}"
+    with MemberNode() as n, tempfile.TemporaryDirectory() as folder:
+        told = typed(f"""cd /tmp/; echo '{contract}' | writ apply -f -
+echo '{{"id": "o-2", "total": 3, "customer": {{"id": "c-17"}}}}' >orders.ndjson
+{example("docs/how-to/http.md", "curl").replace("wait=30s", "wait=30s&from=earliest")}
+writ describe group shop-invoices; writ trace o-1 -o json""", folder, **n.admit("shop"))
+        assert_in_order(("1 created", '"offset":0', '"offset":1', "offset 2", '"o-1"', '{"id":"o-2","total":3}', "shop-invoices",
+                         "shop.orders", "shop.orders"), told)
+        assert "denied" not in told and n.http("GET", "/v1/groups/shop-invoices")[1]["offsets"][0]["lag"] == 0, told
+
+
+def test_contracts_in_git():
+    """A member creates the team's token, which applies the repository."""
+    page = "docs/how-to/contracts-in-git.md"
+    with MemberNode() as n, tempfile.TemporaryDirectory() as folder:
+        member = n.admit("orders")
+        n.change("POST", "/v1/apply", {"documents": [{"kind": "Policy", "name": "shop", "prefix": "shop.", "owner": "orders"}]})
+        told = typed(examples(page, "repository")[0] + example(page, "token"), folder, **member)
+        assert_in_order(("create Topic shop.orders.placed", "Applied: 1 created"), told)
+
+
 def test_personal_data():
     """The guide's contract masks its record as its table shows, and its commands export and erase that record."""
     page = "docs/how-to/personal-data.md"
