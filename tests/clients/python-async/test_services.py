@@ -20,11 +20,13 @@ from confluent_kafka.schema_registry import (
 )
 from confluent_kafka.schema_registry.avro import AvroSerializer
 from confluent_kafka.serialization import MessageField, SerializationContext
+from pydantic import BaseModel, Field
 
 ORDER = {"title": "Order", "type": "object", "required": ["total"], "properties": {
     "total": {"type": "integer", "minimum": 0}, "note": {"type": "string"}}}
 CODECS = ("gzip", "snappy", "lz4", "zstd")
 JSON_TOPICS = {"blocking": {}, "threaded": {"retry": ["100ms"]}, "signals": {}, "batches": {"retry": ["100ms"], "mode": "shadow"},
+               "bill": {"retry": ["100ms"]}, "bills": {"retry": ["100ms"]},
                "held": {"partitions": 2, "mode": "shadow"}, **{codec: {} for codec in CODECS}}
 
 
@@ -55,14 +57,14 @@ def avro_schema(subject):
 
 @pytest.fixture(scope="module")
 def registry(writ):
-    return SchemaRegistryClient({"url": writ["admin"][0]})
+    return SchemaRegistryClient({"url": writ["admin"]})
 
 
 @pytest.fixture(scope="module")
 def shop(writ, registry, tmp_path_factory):
     """The package for asyncio. The default one is `blocking_shop`."""
     directory = tmp_path_factory.mktemp("services")
-    env = os.environ | {"WRIT_SERVER": writ["admin"][0], "WRIT_TOKEN": writ["token"]}
+    env = os.environ | {"WRIT_SERVER": writ["admin"], "WRIT_TOKEN": writ["token"]}
     for subject in AVRO:
         registry.register_schema(subject, avro_schema(subject))
     bundle = PROTO["order.proto"] + "".join(f"\n//// file {name}\n{text}" for name, text in PROTO.items() if name != "order.proto")
@@ -118,7 +120,7 @@ async def read(shop, writ, topic, count, group="g"):
 
 def read_blocking(writ, name):
     package, topic = importlib.import_module("blocking_shop"), importlib.import_module("blocking_shop." + name).TOPIC
-    with package.Consumer(writ["bootstrap"], "blocking", topic, registry=writ["admin"][0]) as consumer:
+    with package.Consumer(writ["bootstrap"], "blocking", topic, registry=writ["admin"]) as consumer:
         return consumer.poll(60).value
 
 
@@ -127,7 +129,7 @@ def test_avro_with_references(shop, writ, registry):
     for name, value in (("avro", {"lines": [{"price": money}], "tax": {"due": money}}), ("either", {"price": money})):
         serialize = AvroSerializer(registry, avro_schema(f"{name}-value"), conf={"auto.register.schemas": False})
         data = serialize(value, SerializationContext(name, MessageField.VALUE))
-        with urllib.request.urlopen(f"{writ['admin'][0]}/schemas/ids/{int.from_bytes(data[1:5])}", timeout=60) as response:
+        with urllib.request.urlopen(f"{writ['admin']}/schemas/ids/{int.from_bytes(data[1:5])}", timeout=60) as response:
             assert json.load(response)["references"]
         produce(writ, name, data)
         for event in (*run(read(shop, writ, module(name).TOPIC, 1)), read_blocking(writ, name)):
@@ -156,7 +158,7 @@ def python(program, *arguments):
 
 def test_protobuf_with_references(shop, writ, registry):
     money = {"cents": 5, "at": {"seconds": 7}}
-    lines = subprocess.check_output(**python(SERIALIZER, writ["admin"][0], json.dumps(money)), timeout=120)
+    lines = subprocess.check_output(**python(SERIALIZER, writ["admin"], json.dumps(money)), timeout=120)
     written = [bytes.fromhex(line) for line in lines.split()]
     assert registry.get_schema(int.from_bytes(written[0][1:5])).references
     produce(writ, "protos", *written)
@@ -164,7 +166,7 @@ def test_protobuf_with_references(shop, writ, registry):
     assert run(read(shop, writ, protos.TOPIC, 2)) == [protos.Order(lines=[{"price": money}], tax={"due": money}), protos.Cancelled()]
     assert read_blocking(writ, "protos") == written[0]
 
-    with urllib.request.urlopen(f"{writ['admin'][0]}/schemas/ids/{int.from_bytes(written[0][1:5])}?format=serialized", timeout=60) as response:
+    with urllib.request.urlopen(f"{writ['admin']}/schemas/ids/{int.from_bytes(written[0][1:5])}?format=serialized", timeout=60) as response:
         serialized = json.load(response)["schema"]
     with pytest.raises(shop.Undecodable, match="Cancelled.Why"):
         protos.TOPIC.value.decode_framed(b"", serialized, b"\4\0\0")
@@ -237,7 +239,7 @@ asyncio.run({"alone": consumer.run, "beside": beside_other_work, "server": in_a_
 @pytest.mark.parametrize(("way", "status"), [("alone", -signal.SIGTERM), ("beside", -signal.SIGTERM), ("server", 0)])
 def test_sigterm_lets_the_handler_finish(shop, writ, way, status):
     produce(writ, "signals", *orders(0, 1, 2))
-    with subprocess.Popen(**python(SERVICE, json.dumps(writ), way), stdin=subprocess.PIPE, stdout=subprocess.PIPE) as service:
+    with subprocess.Popen(**python(SERVICE, json.dumps(dict(writ)), way), stdin=subprocess.PIPE, stdout=subprocess.PIPE) as service:
         try:
             assert service.stdout.readline() == "began 0\n"
             service.terminate()
@@ -306,3 +308,36 @@ def test_without_retry_a_bad_record_holds_only_the_rest_of_its_partition(shop, w
             produce(writ, "held", *orders(4), partition=1)
     run(run_batches(shop, writ, held, handle, lambda: 4 in seen))
     assert sorted(seen) == [1, 3, 4]
+
+
+class Bill(BaseModel):
+    total: Decimal = Field(lt=100)
+
+
+@pytest.mark.parametrize("is_batch", [False, True])
+def test_own_models_in_def_handlers(shop, writ, is_batch):
+    topic, group, seen = module("bills" if is_batch else "bill").TOPIC, "f", []
+    produce(writ, topic.name, *orders(1, 100, 2))
+
+    def handle(bill: Bill):
+        seen.append((bill, threading.current_thread() is threading.main_thread()))
+
+    def handle_all(bills: list[Bill]):
+        for bill in bills:
+            handle(bill)
+
+    async def serve():
+        if is_batch:
+            service = importlib.import_module("service_shop.faststream").Broker(writ)
+            service.on(topic, group=group, batch=True)(handle_all)
+        else:
+            service = shop.Consumer(writ, group=group)
+            service.on(topic)(handle)
+        async with service:
+            if is_batch:
+                await service.start()
+            while len(seen) < 2:  # `run` has a time limit
+                await asyncio.sleep(0.05)
+    run(serve())
+    assert seen == [(Bill(total=1), False), (Bill(total=2), False)]
+    assert run(read(shop, writ, shop.Topic(topic.dead_letter_topic(group), topic.key), 1, group)) == orders(100)
