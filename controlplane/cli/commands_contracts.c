@@ -74,8 +74,8 @@ static const struct cli_option generate_options[] = {
     {"package", 0, "NAME", "name of the Python package (default: the directory name)"},
     {"asyncio", 0, NULL, "generate pydantic models, and a producer and a consumer for asyncio"},
     {"behaviour", 0, "RELEASE",
-     "name JSON members and confirm records as 0.4 or 0.5 does (default: as the package in DIR "
-     "does, or else 0.5)"},
+     "behave as a package of 0.4, 0.5 or 0.6 does (default: as the package in DIR does, or else "
+     "0.6)"},
     PARAMETER_OPTION,
     END_OF_OPTIONS,
 };
@@ -254,7 +254,8 @@ static const struct cli_command commands[] = {
      "With behaviour 0.4, which packages of releases before 0.5.0 have, pydantic writes fields by "
      "their Python names, and the consumer confirms the last record of a loop or poll that ends "
      "without an exception. With 0.5, pydantic writes the schema's names, and a program that "
-     "leaves its loop calls commit().\n\n"
+     "leaves its loop calls commit(). With 0.6, every message of an AsyncAPI channel has its class "
+     "and its constants.\n\n"
      "With --asyncio, the cluster validates each record, and each send returns the record's offset "
      "or reports why it was rejected. Protobuf schemas then need protoc, or a python3 that has "
      "grpcio-tools.\n\n"

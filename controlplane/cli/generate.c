@@ -192,9 +192,11 @@ static int choose_behaviour(struct cli *c, struct slice package, enum python_beh
 {
     const char *asked = cli_value(c, "behaviour");
     if (asked != NULL) {
-        *out = strcmp(asked, "0.4") == 0 ? PYTHON_BEHAVIOUR_0_4 : PYTHON_BEHAVIOUR_0_5;
-        if (*out == PYTHON_BEHAVIOUR_0_5 && strcmp(asked, "0.5") != 0)
-            return cli_usage(c, "--behaviour must be 0.4 or 0.5");
+        *out = PYTHON_BEHAVIOUR_0_4;
+        while (*out < PYTHON_BEHAVIOURS && strcmp(asked, python_behaviour_name(*out)) != 0)
+            (*out)++;
+        if (*out == PYTHON_BEHAVIOURS)
+            return cli_usage(c, "--behaviour must be 0.4, 0.5 or 0.6");
         if (*out == PYTHON_BEHAVIOUR_0_4 && cli_flag(c, "asyncio"))
             return cli_usage(c, "a package for asyncio cannot have --behaviour 0.4");
         return 0;
@@ -203,14 +205,16 @@ static int choose_behaviour(struct cli *c, struct slice package, enum python_beh
     arena_init(&e.arena, 0);
     *out = python_behaviour_find(package, read_existing, &e);
     arena_free(&e.arena);
-    if (*out == PYTHON_BEHAVIOUR_0_4 && cli_flag(c, "asyncio"))
+    if (*out == PYTHON_BEHAVIOUR_0_4 && cli_flag(c, "asyncio")) {
+        *out = PYTHON_BEHAVIOUR_0_5;
         *note = "the replaced package had behaviour 0.4, which a package for asyncio cannot keep: "
                 "pydantic now writes JSON with the schema's names";
-    else if (*out == PYTHON_BEHAVIOUR_0_4)
+    } else if (*out == PYTHON_BEHAVIOUR_0_4) {
         *note = "the package keeps the behaviour of releases before 0.5.0: pydantic writes JSON "
                 "with the Python names of fields, and the Consumer confirms the last record of a "
                 "loop or poll that ends without an exception. Use --behaviour 0.5 to change both, "
                 "or --behaviour 0.4 to keep them in any directory";
+    }
     return 0;
 }
 
@@ -222,7 +226,7 @@ int cli_generate_python(struct cli *c)
     struct generated *g = &all.package;
     const char *folder = c->argument[0], *package = cli_value(c, "package");
     struct slice name = package != NULL ? slice_str(package) : last_name(folder);
-    enum python_behaviour behaviour = PYTHON_BEHAVIOUR_0_5;
+    enum python_behaviour behaviour = PYTHON_BEHAVIOUR_0_6;
     const char *note = NULL;
     int rc = choose_behaviour(c, name, &behaviour, &note);
     if (rc != 0)
@@ -234,7 +238,7 @@ int cli_generate_python(struct cli *c)
         rc = cli_fail(CLI_REFUSED, "the documents are nested too deeply");
     if (rc == 0) {
         if (cli_flag(c, "asyncio"))
-            generate_python_async(&doc, name, &all);
+            generate_python_async(&doc, name, behaviour, &all);
         else
             generate_python(&doc, name, behaviour, g);
         (void)fputs(bytes_cstr(&g->notes), stderr);

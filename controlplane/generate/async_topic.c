@@ -300,11 +300,12 @@ const char *async_topic_write(struct async_topics *all, const struct json_doc *d
                               uint32_t contract, struct slice module_name, struct bytes *out)
 {
     static const char *const taken[] = {"Field", "TOPIC", "UUID"};
-    struct topic_module t = {.all = all,
-                             .m = {.arena = all->arena, .models = true},
-                             .doc = doc,
-                             .contract = contract,
-                             .name = json_get_text(doc, contract, "name", all->arena)};
+    struct topic_module t = {
+        .all = all,
+        .m = {.arena = all->arena, .models = true, .keeps_0_5 = all->keeps_0_5},
+        .doc = doc,
+        .contract = contract,
+        .name = json_get_text(doc, contract, "name", all->arena)};
     for (size_t i = 0; i < sizeof taken / sizeof *taken; i++)
         (void)name_choose(&t.m.classes, NAME_CLASS, slice_str(taken[i]), all->arena);
     messages_open(&t.messages, &t.m, doc, contract);

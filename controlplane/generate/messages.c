@@ -234,7 +234,13 @@ const char *messages_type_of(struct messages *ms, const struct json_doc *schema,
     const char **known = (const char **)mem_zalloc(schema->n, sizeof *known);
     const char *type =
         is_avro ? type_of_avro(m, schema, hint) : types_of_json(m, schema, hint, known);
+    bool is_untyped = strcmp(type, "Any") == 0;
     ms->is_json = !is_avro;
+    if (is_untyped && ms->is_json && m->keeps_0_5 && m->made && ms->n > 0) {
+        bytes_add_str(&ms->notes, "its messages arrive as dicts, as before release 0.6.0; with "
+                                  "--behaviour 0.6, each has its own class\n");
+        ms->n = 0;
+    }
     for (size_t i = 0; i < ms->n && !is_avro; i++)
         bind_json(ms, &ms->item[i], schema, known);
     for (const struct module_class *c = m->made; c && ms->n > 0; c = c->next) {
@@ -247,8 +253,7 @@ const char *messages_type_of(struct messages *ms, const struct json_doc *schema,
     if (is_avro && ms->n == 1 && !ms->item[0].type)
         ms->item[0].type = type;
     mem_free((void *)known);
-    ms->were_dicts = ms->n > 1 && strcmp(type, "Any") == 0;
-    return ms->were_dicts ? union_of_messages(ms) : type;
+    return is_untyped && ms->n > 1 ? union_of_messages(ms) : type;
 }
 
 void messages_bind(struct messages *ms, struct slice full_name, struct slice class_name)
@@ -396,8 +401,8 @@ const char *messages_declare(struct messages *ms)
     }
     for (const struct nested_class *c = ms->nested; c; c = c->next)
         name_nested(ms, c, &scope);
-    if (ms->were_dicts && ms->is_json)
-        bytes_add_str(&ms->subtypes, "        were_dicts=True,\n");
+    if (ms->m->keeps_0_5)
+        bytes_add_str(&ms->subtypes, "        keeps_given_headers=True,\n");
     const char *declaration = is_needed && text.n
                                   ? arena_printf(a, "_messages.Messages(\n%s%s    )",
                                                  bytes_cstr(&text), bytes_cstr(&ms->subtypes))

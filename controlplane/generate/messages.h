@@ -26,7 +26,6 @@ struct messages {
     struct message item[SCHEMA_MESSAGES_MAX];
     size_t n;
     bool is_json;
-    bool were_dicts;             /* the schema alone gives the type Any */
     struct nested_class *nested; /* the classes within messages */
     struct bytes subtypes;       /* declarations of the branches that a discriminator selects */
     struct bytes types;          /* assignments for the messages that are no class of their own */

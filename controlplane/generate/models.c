@@ -196,9 +196,7 @@ void model_json_field(struct module *m, struct bytes *out, struct names *scope,
                                      quoted(m, text));
             d.omits_none = !is_nullable;
         }
-    } else if (is_required ? constant != JSON_NULL : constant == JSON_STRING && !is_nullable) {
-        /* An optional constant of another type, such as `deleted: true`, means that it is present.
-         */
+    } else if (constant != JSON_NULL && (is_required || !is_nullable)) {
         d = declare_constant(m, f, is_required ? f->type : optional, is_required);
     } else if (!is_required) {
         d = (struct declaration){.type = optional, .literal = "None", .omits_none = !is_nullable};

@@ -9,7 +9,8 @@ struct model_field {
     const char *type;
     const struct json_doc *doc;
     uint32_t standard; /* the node of the schema's default, or JSON_NONE */
-    uint32_t constant; /* only in JSON Schema: the node of the field's only value, or JSON_NONE */
+    uint32_t constant; /* only in JSON Schema: the node of the value that new instances get, or
+                          JSON_NONE */
 };
 
 /* Writes the start of a class. `base` is a class of python/aio/_models.py. */

@@ -115,8 +115,9 @@ void class_begin(struct module *m, struct bytes *out, struct slice name, const c
     bytes_add_str(out, "\"\"\"\n\n");
 }
 
-void class_field(struct module *m, struct bytes *out, struct names *scope, struct slice name,
-                 const char *type, const char *standard, struct slice about)
+/* Writes a field up to its default. Returns its name in Python. */
+static struct slice field_begin(struct module *m, struct bytes *out, struct names *scope,
+                                struct slice name, const char *type, struct slice about)
 {
     struct slice own = name_choose(scope, NAME_FIELD, name, m->arena);
     module_use(m, type);
@@ -126,7 +127,23 @@ void class_field(struct module *m, struct bytes *out, struct names *scope, struc
         bytes_add_str(out, "\n");
     }
     bytes_printf(out, "    %.*s: %s", SLICE_FMT(own), type);
-    if (slice_eq(own, name)) {
+    return own;
+}
+
+void class_constant(struct module *m, struct bytes *out, struct names *scope, struct slice name,
+                    const char *type, const char *literal, struct slice about)
+{
+    (void)field_begin(m, out, scope, name, type, about);
+    m->field = true;
+    bytes_printf(out, " = field(default=%s, metadata={\"name\": ", literal);
+    python_string(name, out);
+    bytes_add_str(out, ", \"writ_constant\": True})\n");
+}
+
+void class_field(struct module *m, struct bytes *out, struct names *scope, struct slice name,
+                 const char *type, const char *standard, struct slice about)
+{
+    if (slice_eq(field_begin(m, out, scope, name, type, about), name)) {
         bytes_printf(out, "%s%s\n", standard ? " = " : "", standard ? standard : "");
         return;
     }

@@ -19,6 +19,9 @@ struct module {
     struct bytes text;               /* source of the classes */
     /* The imports that it needs. */
     bool any, literal, class_var, date, datetime, decimal, field, runtime, uuid;
+    /* As in release 0.5.0: values without a type are dicts, optional constants have no default, and
+     * the headers that a sender gives are not replaced. */
+    bool keeps_0_5;
     bool models;       /* pydantic models (models.h) instead of dataclasses */
     const char *codec; /* with models: the variable that has the schema's codec */
 };
@@ -47,6 +50,10 @@ void class_begin(struct module *m, struct bytes *out, struct slice name, const c
 /* standard: the default value as Python source; NULL if the field is required. */
 void class_field(struct module *m, struct bytes *out, struct names *scope, struct slice name,
                  const char *type, const char *standard, struct slice about);
+/* Writes an optional field that new instances have with this literal, and records only if they say
+ * so. */
+void class_constant(struct module *m, struct bytes *out, struct names *scope, struct slice name,
+                    const char *type, const char *literal, struct slice about);
 
 /* python_json.c, python_avro.c: returns the type of a schema's values and adds its classes to
  * the module. hint: the name to use if the schema has none. */

@@ -53,6 +53,7 @@ struct package {
     struct generated *out;
     struct slice name;
     struct names modules;
+    enum python_behaviour behaviour;
     bool avro, framed;
 };
 
@@ -275,7 +276,7 @@ static void put_module(struct package *p, const struct json_doc *doc, uint32_t k
                        struct slice topic)
 {
     struct arena *a = &p->out->arena;
-    struct module m = {.arena = a};
+    struct module m = {.arena = a, .keeps_0_5 = p->behaviour < PYTHON_BEHAVIOUR_0_6};
     struct bytes text = {0};
     struct coding value = coding_of(doc, k, "value", a), key = coding_of(doc, k, "key", a);
     struct messages messages;
@@ -352,14 +353,23 @@ static const char behaviour_text[] =
     "\"\"\"`writ generate python` keeps this value, unless it is given --behaviour.\"\"\"\n"
     "BEHAVIOUR: str = \"%s\"\n";
 
-static void put_rest(struct package *p, enum python_behaviour behaviour)
+const char *python_behaviour_name(enum python_behaviour behaviour)
+{
+    static const char *const names[PYTHON_BEHAVIOURS] = {"0.4", "0.5", "0.6"};
+    return names[behaviour];
+}
+
+struct slice python_behaviour_file(enum python_behaviour behaviour, struct arena *a)
+{
+    return slice_str(arena_printf(a, behaviour_text, python_behaviour_name(behaviour)));
+}
+
+static void put_rest(struct package *p)
 {
     struct generated *g = p->out;
     struct bytes text = {0};
     /* First, so that the behaviour is not lost if the remaining files cannot be written. */
-    add_file(p, "_behaviour.py",
-             slice_str(arena_printf(&g->arena, behaviour_text,
-                                    behaviour == PYTHON_BEHAVIOUR_0_4 ? "0.4" : "0.5")));
+    add_file(p, "_behaviour.py", python_behaviour_file(p->behaviour, &g->arena));
     add_file(p, "__init__.py", slice_str(package_text));
     add_file(p, "py.typed", SLICE_LIT(""));
     add_file(p, "_writ.py", slice_of(runtime_text, sizeof runtime_text));
@@ -404,16 +414,20 @@ enum python_behaviour python_behaviour_find(struct slice package, python_read_fn
     names_free(&scope);
     arena_free(&a);
     if (has_text(init, GENERATED_ASYNC_MARK))
-        return PYTHON_BEHAVIOUR_0_5;
+        return has_text(stated, GENERATED_ASYNC_MARK) && has_text(stated, "0.6")
+                   ? PYTHON_BEHAVIOUR_0_6
+                   : PYTHON_BEHAVIOUR_0_5;
     if (has_text(runtime, "class Consumer(") && !has_text(runtime, "._behaviour import"))
         return has_text(runtime, "._progress import") ? PYTHON_BEHAVIOUR_0_5 : PYTHON_BEHAVIOUR_0_4;
-    return has_text(stated, "0.4") ? PYTHON_BEHAVIOUR_0_4 : PYTHON_BEHAVIOUR_0_5;
+    return has_text(stated, "0.4")   ? PYTHON_BEHAVIOUR_0_4
+           : has_text(stated, "0.5") ? PYTHON_BEHAVIOUR_0_5
+                                     : PYTHON_BEHAVIOUR_0_6;
 }
 
 void generate_python(const struct json_doc *documents, struct slice package,
                      enum python_behaviour behaviour, struct generated *out)
 {
-    struct package p = {.out = out};
+    struct package p = {.out = out, .behaviour = behaviour};
     struct names scope = {0};
     size_t n = documents->node[0].count;
     *out = (struct generated){0};
@@ -423,7 +437,7 @@ void generate_python(const struct json_doc *documents, struct slice package,
     for (uint32_t i = json_first(documents, 0); i != JSON_NONE; i = json_sibling(documents, 0, i))
         if (slice_eq_str(json_get_string(documents, i, "kind", &out->arena), "Topic"))
             put_topic(&p, documents, i);
-    put_rest(&p, behaviour);
+    put_rest(&p);
     names_free(&scope);
     names_free(&p.modules);
 }

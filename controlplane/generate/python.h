@@ -20,14 +20,24 @@ struct generated {
 };
 
 /* Releases 0.2.0 to 0.4.0 and later ones differ in the names that pydantic writes, and in whether
- * the Consumer confirms the last record of a loop. A package has one of the two behaviours. */
-enum python_behaviour { PYTHON_BEHAVIOUR_0_5, PYTHON_BEHAVIOUR_0_4 };
+ * the Consumer confirms the last record of a loop. For 0.6, see module.keeps_0_5. */
+enum python_behaviour {
+    PYTHON_BEHAVIOUR_0_4,
+    PYTHON_BEHAVIOUR_0_5,
+    PYTHON_BEHAVIOUR_0_6,
+    PYTHON_BEHAVIOURS
+};
+
+/* Such as "0.5". */
+const char *python_behaviour_name(enum python_behaviour behaviour);
+/* Returns the text of the package's _behaviour.py. */
+struct slice python_behaviour_file(enum python_behaviour behaviour, struct arena *a);
 
 /* Returns the text of a file such as "contracts/_writ.py", or an empty slice if there is none. The
  * text must stay valid until python_behaviour_find returns. */
 typedef struct slice python_read_fn(void *context, const char *path);
 
-/* Returns the behaviour of the existing package of this name, or 0.5 if there is none. */
+/* Returns the behaviour of the existing package of this name, or 0.6 if there is none. */
 enum python_behaviour python_behaviour_find(struct slice package, python_read_fn *read,
                                             void *context);
 

@@ -210,14 +210,63 @@ static uint32_t keyword_of(struct typing *t, const struct sources *s, struct sli
     return JSON_NONE;
 }
 
-/* Returns the only value that the member can have. An optional enum is a choice even with one. */
-static uint32_t constant_of(struct typing *t, const struct sources *s, struct slice name)
+/* Returns the only value that the member can have, or JSON_NONE. */
+static uint32_t only_value_of(struct typing *t, const struct sources *s, struct slice name)
 {
     uint32_t one = keyword_of(t, s, name, "const"), list = keyword_of(t, s, name, "enum");
-    if (one == JSON_NONE && json_type(t->doc, list) == JSON_ARRAY &&
-        t->doc->node[list].count == 1 && is_required(t, s, name))
+    if (one == JSON_NONE && json_type(t->doc, list) == JSON_ARRAY && t->doc->node[list].count == 1)
         return json_first(t->doc, list);
     return one;
+}
+
+/* Is the object one of the whole schema's alternatives, of which another has another constant in
+ * this member? */
+static bool identifies(struct typing *t, uint32_t object, struct slice name, uint32_t value)
+{
+    struct slice ignored = SLICE_NULL;
+    uint32_t root = refers_to(t, 0, &ignored);
+    root = root != JSON_NONE ? root : 0;
+    uint32_t list = get(t, root, get(t, root, "anyOf") != JSON_NONE ? "anyOf" : "oneOf");
+    bool is_alternative = false, has_rival = false;
+    for (uint32_t i = json_first_item(t->doc, list);
+         i != JSON_NONE && !(is_alternative && has_rival); i = json_sibling(t->doc, list, i)) {
+        struct sources s = {.n = 0};
+        gather(t, i, true, &s);
+        for (size_t k = 0; k < s.n; k++)
+            is_alternative |= s.item[k].node == object;
+        uint32_t other = has_rival ? JSON_NONE : only_value_of(t, &s, name);
+        has_rival |= other != JSON_NONE &&
+                     !slice_eq(json_verbatim(t->doc, other), json_verbatim(t->doc, value));
+    }
+    return is_alternative && has_rival;
+}
+
+/* Returns the constant that new instances get, or JSON_NONE. An optional enum is a choice even with
+ * one value, and `deleted: true` says something by being present, unless they identify a message.
+ */
+static uint32_t constant_of(struct typing *t, const struct sources *s, struct slice name)
+{
+    uint32_t value = only_value_of(t, s, name);
+    if (json_type(t->doc, value) == JSON_NULL)
+        return JSON_NONE;
+    if (is_required(t, s, name))
+        return t->m->models ? value : JSON_NONE;
+    if (t->m->keeps_0_5)
+        return JSON_NONE;
+    if (t->m->models && json_type(t->doc, keyword_of(t, s, name, "const")) == JSON_STRING)
+        return value;
+    return is_literal(t->doc, value) && identifies(t, s->item[0].node, name, value) ? value
+                                                                                    : JSON_NONE;
+}
+
+static const char *literal_of(struct typing *t, uint32_t value)
+{
+    struct bytes text = {0};
+    struct choices unused = {.n = 0};
+    add_literal(t, value, &text, &unused);
+    const char *literal = arena_strdup(t->m->arena, bytes_slice(&text));
+    bytes_free(&text);
+    return literal;
 }
 
 static void put_fields(struct typing *t, const struct sources *s, struct bytes *out)
@@ -232,12 +281,16 @@ static void put_fields(struct typing *t, const struct sources *s, struct bytes *
                 bool required = is_required(t, s, name);
                 const char *type = type_of_member(t, s, k, name);
                 struct slice about = text_at(t, value, "description");
+                uint32_t constant = constant_of(t, s, name);
                 if (t->m->models)
                     model_json_field(t->m, out, &scope,
                                      &(struct model_field){name, about, type, t->doc,
                                                            keyword_of(t, s, name, "default"),
-                                                           constant_of(t, s, name)},
+                                                           constant},
                                      required);
+                else if (constant != JSON_NONE)
+                    class_constant(t->m, out, &scope, name, type_or_none(type, t->m),
+                                   literal_of(t, constant), about);
                 else
                     class_field(t->m, out, &scope, name, required ? type : type_or_none(type, t->m),
                                 required ? NULL : "None", about);

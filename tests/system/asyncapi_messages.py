@@ -144,8 +144,8 @@ def test_notes_of_the_generator(n):
         assert len(told) == 2 and "--topic other is ignored" in told[0] and told[1].startswith("keys.loose: it has keys but no key.partitioner"), told
 
 
-def generate(directory, name, given):
-    writ(None, "generate", "python", os.path.join(directory, name), given=given)
+def generate(directory, name, given, *flags):
+    writ(None, "generate", "python", os.path.join(directory, name), *flags, given=given)
     sys.path.insert(0, os.path.join(directory, name))
     return lambda topic: importlib.import_module(f"{name}.{topic.replace('-', '_')}")
 
@@ -184,9 +184,30 @@ def test_former_names():
         assert (b.Payload3, b.Detail3) == (b.Deleted, b.DeletedDetail) and b.DeletedDetail.__name__ == "DeletedDetail"
         assert c.TOPIC.decode(b'{"id":"a"}', headers=[("kind", b"updated")]) == c.Order(id="a") != c.Order(id="b")
         assert type(c.TOPIC.decode(b'{"id":"a"}')) is c.Order and c.Created(id="a") != c.Updated(id="a")
-        assert e.TOPIC.decode(b'{"kind":7}')["kind"] == 7  # a union of so many types gave dicts
+        assert e.TOPIC.decode(b'{"kind":7}') == e.Event7(kind=7)
         assert d.Detail(created="a") and d.DetailMessage is d.Payload
         assert "Payload" not in pathlib.Path(a.__file__).read_text().split("TOPIC")[0]
+
+
+@needs("generated")
+def test_optional_constants_that_identify():
+    with tempfile.TemporaryDirectory() as directory:
+        chat = generate(directory, "optional", document({"chat": CHANNELS["chat"]}))("chat")
+        assert chat.TOPIC.encode(chat.Goodbye()) == b'{"event":"goodbye"}'
+        assert chat.TOPIC.encode(chat.Goodbye(event=None)) == chat.TOPIC.encode(chat.TOPIC.decode(b"{}")) == b"{}"
+
+
+@needs("generated")
+def test_behaviour_0_5():
+    """What a program for that release sends and receives stays the same."""
+    with tempfile.TemporaryDirectory() as directory:
+        topics = ("many", "chat", "headers")
+        many, chat, headers = map(generate(directory, "kept", document({t: CHANNELS[t] for t in topics}), "--behaviour", "0.5"), topics)
+        assert json.dumps(many.TOPIC.decode(b'{"kind":7}')) == '{"kind": 7}'
+        assert chat.TOPIC.encode(chat.Payload2()) == b"{}"
+        received, sent = headers.TOPIC.decode(b'{"id":"a"}', headers=[("kind", b"created")]), [("kind", b"updated")]
+        headers.TOPIC.messages.add_headers(received, sent)
+        assert sent == [("kind", b"updated")]
 
 
 if __name__ == "__main__":

@@ -93,7 +93,7 @@ def test_a_directory_keeps_its_behaviour():
             (package / "_writ.py").write_bytes(subprocess.check_output(
                 ["git", "-C", node.ROOT, "show", f"{commit}:controlplane/generate/python/runtime.py"]))
 
-        assert outcome() == outcome() == ("0.5", False)
+        assert outcome() == outcome() == ("0.6", False)
         for commit in "a6785ca", "64f4ee2d", "e132e98f":
             write_runtime_of(commit)
             assert outcome() == outcome() == ("0.4", True)
@@ -107,6 +107,10 @@ def test_a_directory_keeps_its_behaviour():
         assert "asyncio" in generate(directory, "--behaviour", "0.4", "--asyncio", status=2)
         assert "cannot keep" in generate(directory, "--asyncio") and not generate(directory, "--asyncio")
         assert outcome() == ("0.5", False)
+        assert outcome("--asyncio", "--behaviour", "0.6") == outcome("--asyncio") == outcome() == ("0.6", False)
+        outcome("--asyncio")
+        (package / "_behaviour.py").unlink()  # as in a package of 0.5.0
+        assert outcome("--asyncio") == outcome("--asyncio") == ("0.5", False)
 
 
 def test_pydantic_writes_python_names_and_reads_both(n):

@@ -58,6 +58,8 @@ CHANNELS = {
         "Archived": {"payload": having(id=TEXT), "headers": header("archived")},
         "Ping": {"payload": {"type": "object"}, "headers": header("ping")},
         "Note": {"payload": {"enum": ["a", "b"]}, "headers": header("note")}},
+    "chat": {name.title(): {"payload": {"properties": {"event": {"type": "string", "enum": [name]}, "subtype": {"enum": ["bot"]}}}}
+             for name in ("hello", "goodbye")},
     "pets": {"CatSeen": {"payload": schema("Cat")}, "DogSeen": {"payload": schema("Dog")}},
     "shapes": {"Drawn": {"payload": {"schemaFormat": "application/vnd.oai.openapi;version=3.0.0", "schema": schema("Shape")}}},
     "single": {"OrderShipped": framed(schema("Order")) | {"headers": header("shipped")}},
@@ -78,6 +80,7 @@ VALUES = {
                  ("Expired", {"type": "cancelled", "data": {"by": "timer"}}, None)],
     "inline": [("Deleted", {"kind": "deleted", "detail": {"deleted": "a"}}, None)],
     "headers": [(name, {"id": "a"}, name.lower()) for name in ("Updated", "Archived", "Created", "Ping")] + [("Note", "a", "note")],
+    "chat": [("Goodbye", {}, None), ("Hello", {}, None)],
     "pets": [("DogSeen", {"species": "Dog"}, None), ("CatSeen", {"species": "Cat"}, None)],
     "shapes": [("Circle", {"shape": "round"}, None), ("Square", {"shape": "Square"}, None)],
     "single": [("OrderShipped", {"id": "a"}, "shipped")],

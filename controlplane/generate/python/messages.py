@@ -13,7 +13,7 @@ import typing
 from collections.abc import Callable, Mapping, Sequence
 from typing import Any, Literal
 
-from ._values import _is_class, _members, _plain, _typed, _typed_strictly, _Unfit
+from ._values import _is_class, _members, _typed, _typed_strictly, _Unfit
 
 Header = tuple[str, bytes | None]
 _Rank = tuple[int, ...]
@@ -89,17 +89,10 @@ def _compare_as_base(kind: Any, base: Any) -> None:
     kind.__eq__ = is_equal
 
 
-def _read_as_dict(kind: Any) -> None:
-    def delegate(name: str) -> Callable[..., Any]:
-        return lambda self, *arguments: getattr(_plain(self), name)(*arguments)
-    for name in {"__getitem__", "__contains__", "get", "items", "keys", "values"} - {m.attribute for m in _members(kind)}:
-        setattr(kind, name, delegate(name))
-
-
 class Messages:
-    """`were_dicts`: packages of earlier releases delivered the values as dicts, so they can also be read like those."""
+    """`keeps_given_headers`: programs for earlier releases choose the message by its headers, whatever the value's class."""
 
-    def __init__(self, *messages: Message, were_dicts: bool = False) -> None:
+    def __init__(self, *messages: Message, keeps_given_headers: bool = False) -> None:
         self._all: list[Message] = []
         for message in messages:
             kinds = _alternatives(message.kind)
@@ -108,8 +101,7 @@ class Messages:
                 _compare_as_base(message.kind, message.base)
         self._by_class = {m.kind: m for m in reversed(self._all) if m.base is not None or _is_class(m.kind) or hasattr(m.kind, "DESCRIPTOR")}
         self._has_headers = any(message.headers for message in self._all)
-        for kind in filter(_is_class, self._by_class) if were_dicts else ():
-            _read_as_dict(kind)
+        self._keeps_given_headers = keeps_given_headers
 
     def classes(self) -> list[type]:
         return list(self._by_class)
@@ -121,9 +113,22 @@ class Messages:
         only = self._all[0] if len(self._all) == 1 else None
         message = next((self._by_class[kind] for kind in type(value).__mro__ if kind in self._by_class), only)
         # An application's own model stands for the generated class of its name.
-        message = message or next((m for kind, m in self._by_class.items() if kind.__name__ == type(value).__name__), None)
-        if message:
+        message = message or next((m for own in type(value).__mro__ for kind, m in self._by_class.items()
+                                   if kind.__name__ == own.__name__), None)
+        if not message and not self._keeps_given_headers and hasattr(value, "model_dump") and not _is_class(type(value)):
+            message = self._message_of_model(value, headers)
+        if message and not (self._keeps_given_headers and any(name in message.headers for name, _ in headers)):
             headers[:] = [*(header for header in headers if header[0] not in message.headers), *message._headers.items()]
+
+    def _message_of_model(self, model: Any, headers: Sequence[Header]) -> Message | None:
+        """For a model with another name: returns the message that its constants and the given headers select."""
+        ranked = self._ranked(self._all, model.model_dump(by_alias=True), headers)
+        best = [message for rank, message in ranked if rank[:3] == ranked[0][0][:3]]
+        if any(message.headers != best[0].headers for message in best):
+            names = ", ".join(getattr(message.kind, "__name__", str(message.kind)) for message in best)
+            raise TypeError(f"{type(model).__name__} can be each of {names}; give it one of these names, or pass the "
+                            "headers that identify the message")
+        return best[0] if best else None
 
     @functools.cached_property
     def _index(self) -> tuple[str, dict[Any, list[Message]]]:

@@ -79,13 +79,25 @@ def _members(kind: Any) -> list[_Member]:
         return list(kind._describe())
     hints = typing.get_type_hints(kind)
     return [_Member(f.name, _name(f), hints[f.name],
-                    f.default is dataclasses.MISSING and f.default_factory is dataclasses.MISSING, f.default is None)
+                    f.default is dataclasses.MISSING and f.default_factory is dataclasses.MISSING, _omits_none(f))
             for f in dataclasses.fields(kind)]
+
+
+def _omits_none(field: dataclasses.Field[Any]) -> bool:
+    return field.default is None or "writ_constant" in field.metadata
+
+
+@functools.cache
+def _without_constants(kind: Any) -> dict[str, None]:
+    """The default of an optional constant applies to new instances, and not to records that lack it."""
+    return {f.name: None for f in dataclasses.fields(kind) if "writ_constant" in f.metadata}
 
 
 def _instance(kind: Any, given: dict[str, Any], extra: dict[str, Any] | None = None) -> Any:
     if hasattr(kind, "_assemble"):
         return kind._assemble(given, extra)
+    if absent := _without_constants(kind):
+        given = absent | given
     return kind(**given, extra_=extra) if extra and "extra_" in kind.__dataclass_fields__ else kind(**given)
 
 
@@ -101,7 +113,7 @@ def _plain(value: Any, binary: tuple[type, ...] = ()) -> Any:
         return _plain(value._contents(), binary)
     if dataclasses.is_dataclass(value) and not isinstance(value, type):
         members = ((f, getattr(value, f.name)) for f in dataclasses.fields(value))
-        found = {_name(f): _plain(v, binary) for f, v in members if v is not None or f.default is not None}
+        found = {_name(f): _plain(v, binary) for f, v in members if v is not None or not _omits_none(f)}
         return found | {name: _plain(v, binary) for name, v in getattr(value, "extra_", {}).items() if name not in found}
     written = getattr(value, "_written", None)
     if type(written) in (str, int, Decimal, *binary) and isinstance(value, (float, str, datetime.date)):

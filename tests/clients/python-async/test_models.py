@@ -1,4 +1,5 @@
 """An application's own models, and constants and UUIDs in generated ones, without a cluster."""
+import datetime
 import importlib
 import json
 import subprocess
@@ -10,7 +11,7 @@ from uuid import UUID
 
 import jsonschema
 import pytest
-from message_documents import CHANNELS, document
+from message_documents import CHANNELS, document, record
 from own_models import Card, Line, Order, Status, Transfer, order
 from pydantic import BaseModel, Field, SecretStr, create_model
 
@@ -152,3 +153,34 @@ def test_own_models_of_messages_that_a_header_identifies(tmp_path):
         headers = []
         topic.messages.add_headers(event, headers)
         assert topic.convert(topic.value.decode_record(topic.value.encode(event), headers)) == event
+    other, headers = create_model("Other", id=int)(id=1), [("kind", b"updated")]
+    topic.messages.add_headers(other, headers)
+    assert headers == [("kind", b"updated")]
+    with pytest.raises(TypeError, match="can be each of Created, Updated"):
+        topic.messages.add_headers(other, [])
+
+
+def test_own_models_are_sent_as_avro(tmp_path):
+    money = {"type": "bytes", "logicalType": "decimal", "precision": 6, "scale": 2}
+    fields = {"id": "string", "total": ["null", money], "at": {"type": "long", "logicalType": "timestamp-micros"},
+              "status": {"type": "enum", "name": "Status", "symbols": ["new", "paid"]}, "tags": {"type": "array", "items": "string"},
+              "card": ["null", {"type": "record", "name": "Card", "fields": [{"name": n, "type": "string"} for n in ("kind", "lastDigits")]}]}
+    channels = {"one": {"Sale": {"payload": record("Sale", **fields)}}, "two": CHANNELS["avro-types"], "three": CHANNELS["avro"]}
+    (tmp_path / "api.json").write_text(json.dumps(document(channels, "")))
+    writ("generate", "python", "binary", "--asyncio", "-f", "api.json", "--team", "t", cwd=tmp_path)
+    sys.path.insert(0, str(tmp_path / "binary"))
+    m = types.SimpleNamespace(**{name.strip("_"): importlib.import_module("binary." + name) for name in (*channels, "_own", "_errors")})
+    model = create_model("Mine", id=UUID, total=Decimal | None, at=datetime.datetime, status=Status, tags=frozenset[str], card=Card | None)
+    sale = model(id=UUID(int=1), total="9.90", at="2026-01-31T09:30:00.000005+01:00", status="paid", tags={"a"}, card=Card(lastDigits="0042"))
+    for sent in sale, sale.model_copy(update={"total": None, "card": None}):
+        assert received(m, m.one.TOPIC, model, m.one.TOPIC.value.encode(sent)) == sent
+    for name in "Won", "Lost":
+        assert type(m.two.TOPIC.value.decode(m.two.TOPIC.value.encode(create_model(name, id=str)(id="a")))).__name__ == name
+    refund = create_model("Refunded", total=dict)(total={"cents": 1})
+    assert type(m.three.TOPIC.value.decode(m.three.TOPIC.value.encode(refund))) is m.three.Refunded
+    for topic, sent, why in ((m.two, create_model("Either", id=str)(id="a"), "can be each of"),
+                             (m.one, create_model("Wider", __base__=model, note=(str, ""))(**dict(sale)), "no such field"),
+                             (m.one, sale.model_copy(update={"total": Decimal("0.001")}), "does not fit"),
+                             (m.one, sale.model_copy(update={"at": sale.at.replace(tzinfo=None)}), "without a time zone")):
+        with pytest.raises(m.errors.Rejected, match=why):
+            topic.TOPIC.value.encode(sent)

@@ -18,11 +18,11 @@ static void make_python(const struct asyncapi_reading *r)
     }
     bytes_add_u8(&all, ']');
     if (!json_parse(&doc, bytes_slice(&all), &limits, NULL)) { /* else: too deep, or a name twice */
-        generate_python(&doc, SLICE_LIT("p"), PYTHON_BEHAVIOUR_0_5, &g);
+        generate_python(&doc, SLICE_LIT("p"), PYTHON_BEHAVIOUR_0_6, &g);
         ASSERT(g.files_n > 4);
         generated_free(&g);
         struct generated_async for_asyncio;
-        generate_python_async(&doc, SLICE_LIT("p"), &for_asyncio);
+        generate_python_async(&doc, SLICE_LIT("p"), PYTHON_BEHAVIOUR_0_6, &for_asyncio);
         ASSERT(for_asyncio.package.files_n > 4);
         generated_free(&for_asyncio.package);
     }

@@ -7,6 +7,8 @@ from typing import Any
 from ._avro import Codec as AvroCodec
 from ._errors import Rejected, Undecodable
 from ._models import AvroRecord
+from ._own import is_own
+from ._own_avro import to_avro
 from ._topic import Codec, Framing
 from ._values import Invalid
 
@@ -31,9 +33,16 @@ class Avro(Codec):
 
     def encode(self, value: Any) -> bytes:
         try:
+            if is_own(type(value)):
+                value = to_avro(value, self._codec._type, self._record_named_like(type(value)))
             return bytes(self._codec.encode(value))
         except Invalid as error:
             raise Rejected(error.code, error.why, error.path, "value.schema") from None
+
+    def _record_named_like(self, model: type) -> str | None:
+        kinds: list[Any] = [*self.event_classes(), *(self.messages.classes() if self.messages else ())]
+        return next((kind.AVRO for own in model.__mro__ for kind in kinds
+                     if kind.__name__ == own.__name__ and hasattr(kind, "AVRO")), None)
 
     def decode(self, data: bytes) -> Any:
         return self.identify(self.decode_framed(data, self.schema, b""), ())
