@@ -202,9 +202,10 @@ static void test_tokens_are_held(void **state)
     const struct view *v = catalogue_view(catalogue);
     struct view *view = (struct view *)(uintptr_t)v, before = *v;
     for (size_t i = 0; i < sizeof refused / sizeof *refused; i++) {
-        struct view_token token = {.name = SLICE_LIT("ci"),
-                                   .principal = SLICE_LIT("ci"),
-                                   .bounds = {refused[i].role, &prefix, 1}};
+        struct view_token token = {
+            .name = SLICE_LIT("ci"),
+            .principal = SLICE_LIT("ci"),
+            .bounds = {.role = refused[i].role, .topics = &prefix, .topics_n = 1}};
         struct api_outcome out;
         struct api_call c = {.method = slice_str(refused[i].method),
                              .path = slice_str(refused[i].path),
