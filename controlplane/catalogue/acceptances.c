@@ -5,12 +5,10 @@
 #include "base/mem.h"
 #include "catalogue/internal.h"
 
-#include <stdatomic.h>
 #include <stdlib.h>
 
 /* Immutable once created; shared by views until an acceptance changes. */
 struct part_acceptances {
-    _Atomic uint32_t refs;
     struct view_acceptance *item;
     size_t n, cap;
     struct arena arena;
@@ -96,7 +94,6 @@ struct part_acceptances *part_acceptances_make(struct catalogue *c)
 {
     struct part_acceptances *p = MEM_NEW(struct part_acceptances);
     struct json_doc doc = {0};
-    atomic_init(&p->refs, 1);
     arena_init(&p->arena, 0);
     sqlite3_stmt *st = rows_query(&c->rows, "SELECT * FROM meta WHERE name GLOB 'accepted/*'");
     while (rows_step(st)) {
@@ -111,17 +108,8 @@ struct part_acceptances *part_acceptances_make(struct catalogue *c)
     return p;
 }
 
-struct part_acceptances *part_acceptances_ref(struct part_acceptances *p)
+void part_acceptances_free(struct part_acceptances *p)
 {
-    if (p)
-        atomic_fetch_add_explicit(&p->refs, 1, memory_order_relaxed);
-    return p;
-}
-
-void part_acceptances_unref(struct part_acceptances *p)
-{
-    if (!p || atomic_fetch_sub_explicit(&p->refs, 1, memory_order_acq_rel) != 1)
-        return;
     mem_free(p->item);
     arena_free(&p->arena);
     mem_free(p);
@@ -129,7 +117,7 @@ void part_acceptances_unref(struct part_acceptances *p)
 
 const struct view_acceptance *view_acceptances(const struct view *v, size_t *n)
 {
-    const struct part_acceptances *p = full_of(v)->parts.acceptances;
+    const struct part_acceptances *p = full_of(v)->parts.meta.acceptances;
     *n = p ? p->n : 0;
     return p ? p->item : NULL;
 }

@@ -27,13 +27,8 @@ const struct view_acceptance *view_acceptances(const struct view *v, size_t *n);
 const struct view_acceptance *view_acceptance_of(const struct view *v, struct slice key);
 
 /* For the catalogue and its decisions. */
-struct catalogue;
-struct part_acceptances;
 struct row;
 
 void acceptance_write_row(const struct view_acceptance *a, struct arena *arena, struct row *out);
-struct part_acceptances *part_acceptances_make(struct catalogue *c);
-struct part_acceptances *part_acceptances_ref(struct part_acceptances *p); /* NULL is allowed */
-void part_acceptances_unref(struct part_acceptances *p);                   /* likewise */
 
 #endif

@@ -2,24 +2,19 @@
  * before: a changed topic costs one new leaf and its place in two sorted lists. */
 #include "base/check.h"
 #include "base/mem.h"
-#include "catalogue/acceptances.h"
 #include "catalogue/development.h"
 #include "catalogue/document_row.h"
 #include "catalogue/erasure/erasure_topics.h"
 #include "catalogue/erasure/erasure_view.h"
 #include "catalogue/group_settings.h"
 #include "catalogue/leaf.h"
-#include "catalogue/links/link_rows.h"
 #include "catalogue/masks/pseudonym_secret.h"
-#include "catalogue/origin.h"
 #include "catalogue/part_tokens.h"
 #include "catalogue/retired_keys.h"
 #include "catalogue/schemas/subject.h"
-#include "catalogue/standby/checkpoint_rows.h"
 #include "catalogue/standby/site_rows.h"
 #include "catalogue/ticket_key.h"
 #include "catalogue/tier/tier_rows.h"
-#include "catalogue/webhooks/webhooks.h"
 #include "policy/rule_set.h"
 
 #include <stdatomic.h>
@@ -475,9 +470,9 @@ static struct view_full *build(struct catalogue *c, const struct view_full *old,
     v->documents_n = p->documents->by_name.n;
     build_access(c, full, old, t);
     build_changes(c, full, old, t);
-    tier_build(c, full, old, t);
-    p->checkpoint = checkpoint_build(c, old->parts.checkpoint, t->checkpoint || t->everything);
-    p->links = part_links_build(c, old->parts.links, t->links);
+    p->meta = meta_parts_build(c, &old->parts.meta, t->meta_part);
+    v->tier_purge = part_purges_list(p->meta.purges, &v->tier_purges_n);
+    v->group = part_groups_list(p->meta.groups, &v->groups_n);
     p->erasures = erasures_build(c, old->parts.erasures, t);
     p->topics = SHARE(old->parts.topics);
     view_count_topics(v);
@@ -497,15 +492,6 @@ static struct view_full *build(struct catalogue *c, const struct view_full *old,
                                              : part_tokens_ref(old->parts.tokens);
     p->retired = retired_build(c, old->parts.retired, &t->retired);
     v->token = part_tokens_list(p->tokens, &v->tokens_n);
-    p->groups =
-        t->groups || t->everything ? part_groups_make(c) : part_groups_ref(old->parts.groups);
-    v->group = part_groups_list(p->groups, &v->groups_n);
-    p->webhooks = t->webhooks || t->everything ? part_webhooks_make(c)
-                                               : part_webhooks_ref(old->parts.webhooks);
-    p->origins =
-        t->origins || t->everything ? part_origins_make(c) : part_origins_ref(old->parts.origins);
-    p->acceptances = t->acceptances || t->everything ? part_acceptances_make(c)
-                                                     : part_acceptances_ref(old->parts.acceptances);
     v->node = p->nodes->node;
     v->nodes_n = p->nodes->n;
     return full;

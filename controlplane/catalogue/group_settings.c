@@ -4,12 +4,10 @@
 #include "base/mem.h"
 #include "catalogue/internal.h"
 
-#include <stdatomic.h>
 #include <stdlib.h>
 
 /* Immutable once created; shared by views until a setting changes. */
 struct part_groups {
-    _Atomic uint32_t refs;
     struct view_group *group; /* sorted by ID */
     size_t n;
     struct arena arena;
@@ -24,7 +22,6 @@ struct part_groups *part_groups_make(struct catalogue *c)
 {
     struct part_groups *p = MEM_NEW(struct part_groups);
     size_t cap = 0, skip = sizeof META_GROUP - 1;
-    atomic_init(&p->refs, 1);
     arena_init(&p->arena, 0);
     sqlite3_stmt *st = rows_query(&c->rows, "SELECT * FROM meta WHERE name GLOB '" META_GROUP "*'");
     while (rows_step(st)) {
@@ -44,17 +41,8 @@ struct part_groups *part_groups_make(struct catalogue *c)
     return p;
 }
 
-struct part_groups *part_groups_ref(struct part_groups *p)
+void part_groups_free(struct part_groups *p)
 {
-    if (p)
-        atomic_fetch_add_explicit(&p->refs, 1, memory_order_relaxed);
-    return p;
-}
-
-void part_groups_unref(struct part_groups *p)
-{
-    if (!p || atomic_fetch_sub_explicit(&p->refs, 1, memory_order_acq_rel) != 1)
-        return;
     mem_free(p->group);
     arena_free(&p->arena);
     mem_free(p);

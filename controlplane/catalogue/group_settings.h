@@ -11,12 +11,8 @@
 
 enum { GROUPS_MAX = 10000 }; /* that have settings */
 
-struct catalogue;
 struct part_groups;
 
-struct part_groups *part_groups_make(struct catalogue *c);
-struct part_groups *part_groups_ref(struct part_groups *p); /* NULL is allowed, here and below */
-void part_groups_unref(struct part_groups *p);
 const struct view_group *part_groups_list(const struct part_groups *p, size_t *n);
 
 /* ---- share_settings.c ---- */

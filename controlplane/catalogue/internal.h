@@ -9,6 +9,7 @@
 #include "catalogue/legacy.h"
 #include "catalogue/limits.h"
 #include "catalogue/lost_history.h"
+#include "catalogue/meta_parts.h"
 #include "catalogue/rows.h"
 #include "catalogue/sorted.h"
 #include "policy/pseudonym.h"
@@ -107,10 +108,8 @@ struct part_nodes {
 struct part_subjects; /* subject.h */
 struct part_changes;
 struct touched;
-struct part_users;    /* users.c */
-struct part_tokens;   /* part_tokens.h */
-struct part_groups;   /* group_settings.h */
-struct part_webhooks; /* webhooks.h */
+struct part_users;  /* users.c */
+struct part_tokens; /* part_tokens.h */
 
 struct view_parts {
     struct part_topics *topics, *deleted;
@@ -118,18 +117,12 @@ struct view_parts {
     struct part_nodes *nodes;
     struct part_subjects *subjects; /* NULL: there are none */
     struct access_rules *access;
-    struct part_changes *changes; /* view_changes.c; NULL: there are none */
-    struct part_users *users;     /* likewise */
-    struct part_tokens *tokens;   /* the same */
-    struct part_groups *groups;   /* the same */
-    struct part_webhooks *webhooks;
-    struct part_origins *origins; /* origin.h */
-    struct part_retired *retired; /* retired_keys.c */
-    struct part_purges *purges;   /* tier_rows.c */
-    struct part_checkpoint *checkpoint;
-    struct part_links *links;       /* link_meta.c */
+    struct part_changes *changes;   /* view_changes.c; NULL: there are none */
+    struct part_users *users;       /* likewise */
+    struct part_tokens *tokens;     /* the same */
+    struct part_retired *retired;   /* retired_keys.c */
     struct part_erasures *erasures; /* erasure_view.h; NULL: there are none */
-    struct part_acceptances *acceptances;
+    struct meta_parts meta;
 };
 
 /* The first key cells of the rows that an entry wrote to one table; after touched_settle, sorted
@@ -311,7 +304,8 @@ struct touched {
     size_t tombstones_n, tombstones_cap;
     struct touched_keys users, tokens, retired;
     struct touched_keys erasures; /* whole names of rows */
-    bool nodes, meta, changes, groups, webhooks, origins, links, tier_meta, checkpoint, acceptances;
+    bool nodes, meta, changes;
+    bool meta_part[META_PARTS];
     bool definitions; /* a row that is not a partition */
     bool everything;
     bool settled; /* touched_settle was there */

@@ -4,8 +4,6 @@
 #include "base/mem.h"
 #include "catalogue/internal.h"
 
-#include <stdatomic.h>
-
 /* --- rows --- */
 
 static const char *const kind_names[ORIGIN_KINDS] = {"topic/", "webhook/", "group/", "shard/"};
@@ -40,7 +38,6 @@ enum origin_kind origin_mark_parse(struct slice name, uint8_t key[ORIGIN_KEY_MAX
 
 /* Immutable once created; shared by views until a mark changes. */
 struct part_origins {
-    _Atomic uint32_t refs;
     bool was_created_earlier; /* the cluster, by a release before 0.5.0 */
     struct map marks[ORIGIN_KINDS];
 };
@@ -48,7 +45,6 @@ struct part_origins {
 struct part_origins *part_origins_make(struct catalogue *c)
 {
     struct part_origins *p = MEM_NEW(struct part_origins);
-    atomic_init(&p->refs, 1);
     struct row id = meta_row(META_KEY_CLUSTER_ID, 0, SLICE_LIT(""));
     p->was_created_earlier = rows_get(&c->rows, &id, &c->scratch) && id.cell[META_NUMBER].i == 0;
     for (size_t i = 0; i < ORIGIN_KINDS; i++)
@@ -68,17 +64,8 @@ struct part_origins *part_origins_make(struct catalogue *c)
     return p;
 }
 
-struct part_origins *part_origins_ref(struct part_origins *p)
+void part_origins_free(struct part_origins *p)
 {
-    if (p)
-        atomic_fetch_add_explicit(&p->refs, 1, memory_order_relaxed);
-    return p;
-}
-
-void part_origins_unref(struct part_origins *p)
-{
-    if (!p || atomic_fetch_sub_explicit(&p->refs, 1, memory_order_acq_rel) != 1)
-        return;
     for (size_t i = 0; i < ORIGIN_KINDS; i++)
         map_free(&p->marks[i]);
     mem_free(p);
@@ -88,14 +75,14 @@ void part_origins_unref(struct part_origins *p)
 
 bool view_is_earlier(const struct view *v)
 {
-    const struct part_origins *p = full_of(v)->parts.origins;
+    const struct part_origins *p = full_of(v)->parts.meta.origins;
     return v->level < VIEW_LEVEL_FOURTH && p && p->was_created_earlier;
 }
 
 const struct map *view_origin_marks(const struct view *v, enum origin_kind kind)
 {
     static const struct map none;
-    const struct part_origins *p = full_of(v)->parts.origins;
+    const struct part_origins *p = full_of(v)->parts.meta.origins;
     return p ? &p->marks[kind] : &none;
 }
 

@@ -50,11 +50,4 @@ struct slice origin_shard_key(int32_t shard, uint8_t key[ORIGIN_SHARD_KEY_BYTES]
 /* Returns ORIGIN_KINDS if this is not the name of a mark. */
 enum origin_kind origin_mark_parse(struct slice name, uint8_t key[ORIGIN_KEY_MAX_BYTES], size_t *n);
 
-struct catalogue;
-struct part_origins;
-
-struct part_origins *part_origins_make(struct catalogue *c);
-struct part_origins *part_origins_ref(struct part_origins *p); /* NULL is allowed */
-void part_origins_unref(struct part_origins *p);               /* likewise */
-
 #endif

@@ -3,13 +3,9 @@
 #include "base/mem.h"
 #include "catalogue/document_row.h"
 #include "catalogue/erasure/erasure_view.h"
-#include "catalogue/group_settings.h"
 #include "catalogue/leaf.h"
-#include "catalogue/links/link_rows.h"
 #include "catalogue/retired_keys.h"
 #include "catalogue/schemas/subject.h"
-#include "catalogue/tier/tier_rows.h"
-#include "catalogue/webhooks/webhooks.h"
 
 #include <stdlib.h>
 
@@ -102,15 +98,8 @@ void touched_add(struct touched *t, const struct row *r, bool written)
     case TABLE_META:
         t->meta |= slice_eq_str(name, "governance_off");
         t->everything |= slice_eq_str(name, meta_name(META_KEY_REWOUND));
-        t->groups |= slice_starts(name, SLICE_LIT(META_GROUP));
-        t->acceptances |= slice_starts(name, slice_str(meta_name(META_KEY_ACCEPTED)));
-        t->webhooks |= slice_starts(name, SLICE_LIT(META_WEBHOOK));
-        t->origins |= slice_starts(name, slice_str(meta_name(META_KEY_EARLIER))) ||
-                      slice_eq_str(name, meta_name(META_KEY_CLUSTER_ID));
+        meta_parts_touch(t->meta_part, name);
         erasures_touch(t, r);
-        t->links |= slice_starts(name, SLICE_LIT("link_"));
-        t->tier_meta |= slice_starts(name, slice_str(meta_name(META_KEY_TIER_PURGE)));
-        t->checkpoint |= slice_eq_str(name, meta_name(META_KEY_CHECKPOINT));
         break;
     case TABLE_CONFIG:
         touched_tier(t, r, written); /* settings move together with their topic */

@@ -1,17 +1,10 @@
 #include "access/rules.h"
 #include "base/check.h"
 #include "base/mem.h"
-#include "catalogue/acceptances.h"
 #include "catalogue/erasure/erasure_view.h"
-#include "catalogue/group_settings.h"
 #include "catalogue/limits.h"
-#include "catalogue/links/link_rows.h"
-#include "catalogue/origin.h"
 #include "catalogue/part_tokens.h"
 #include "catalogue/schemas/subject.h"
-#include "catalogue/standby/checkpoint_rows.h"
-#include "catalogue/tier/tier_rows.h"
-#include "catalogue/webhooks/webhooks.h"
 
 #include <stdatomic.h>
 #include <stdlib.h>
@@ -156,15 +149,9 @@ void view_unref(const struct view *v)
     subjects_unref(full->parts.subjects);
     access_unref(full->parts.access);
     users_unref(full->parts.users);
-    part_groups_unref(full->parts.groups);
-    part_acceptances_unref(full->parts.acceptances);
-    part_webhooks_unref(full->parts.webhooks);
-    part_origins_unref(full->parts.origins);
+    meta_parts_unref(&full->parts.meta);
     retired_unref(full->parts.retired);
-    tier_purges_unref(full->parts.purges);
-    checkpoint_unref(full->parts.checkpoint);
     erasures_unref(full->parts.erasures);
-    part_links_unref(full->parts.links);
     part_tokens_unref(full->parts.tokens);
     bytes_free(&full->sessions_ended);
     mem_free(full->load);

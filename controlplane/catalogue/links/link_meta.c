@@ -5,7 +5,6 @@
 #include "catalogue/links/link_scope.h"
 #include "policy/limits.h"
 
-#include <stdatomic.h>
 #include <stdio.h>
 #include <stdlib.h>
 
@@ -18,7 +17,6 @@ struct link_meta {
 
 /* Immutable once created; shared by views until a row changes. */
 struct part_links {
-    _Atomic uint32_t refs;
     struct link_meta *row; /* sorted by name */
     size_t n;
     struct arena arena;
@@ -43,15 +41,10 @@ struct row link_owner_row(enum document_kind kind, struct slice name, struct sli
     return link_meta_row(META_KEY_LINK_OWNER, slice_str(both), link, a);
 }
 
-struct part_links *part_links_build(struct catalogue *c, struct part_links *old, bool touched)
+struct part_links *part_links_make(struct catalogue *c)
 {
-    if (old && !touched) {
-        atomic_fetch_add_explicit(&old->refs, 1, memory_order_relaxed);
-        return old;
-    }
     struct part_links *p = MEM_NEW(struct part_links);
     size_t cap = 0;
-    atomic_init(&p->refs, 1);
     arena_init(&p->arena, 0);
     sqlite3_stmt *st =
         rows_query(&c->rows, "SELECT * FROM meta WHERE name GLOB 'link_*' ORDER BY name");
@@ -67,10 +60,8 @@ struct part_links *part_links_build(struct catalogue *c, struct part_links *old,
     return p;
 }
 
-void part_links_unref(struct part_links *p)
+void part_links_free(struct part_links *p)
 {
-    if (!p || atomic_fetch_sub_explicit(&p->refs, 1, memory_order_acq_rel) != 1)
-        return;
     mem_free(p->row);
     arena_free(&p->arena);
     mem_free(p);
@@ -84,7 +75,7 @@ static int compare_name(const void *name, const void *row)
 static const struct link_meta *find(const struct view *v, enum meta_key key, struct slice link,
                                     struct slice topic)
 {
-    const struct part_links *p = full_of(v)->parts.links;
+    const struct part_links *p = full_of(v)->parts.meta.links;
     char name[ROW_NAME_MAX_BYTES];
     if (!p || !p->n || !link.n)
         return NULL;
@@ -122,7 +113,7 @@ bool link_has_skip_row(const struct view *v, struct slice link, struct slice top
 
 struct name_list link_skipped(const struct view *v, struct slice link, struct arena *a)
 {
-    const struct part_links *p = full_of(v)->parts.links;
+    const struct part_links *p = full_of(v)->parts.meta.links;
     struct slice prefix = link_skip_row(link, SLICE_LIT(""), a).cell[META_NAME].b;
     struct name_list list = {arena_zalloc(a, p->n + 1, sizeof *list.item), 0};
     for (size_t i = 0; i < p->n; i++)

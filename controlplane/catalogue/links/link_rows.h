@@ -31,7 +31,5 @@ struct slice link_meta_content(const struct view *v, enum meta_key key, struct s
 bool link_has_skip_row(const struct view *v, struct slice link, struct slice topic);
 /* The topics that the link skips. The list is in the arena, and the names are the view's. */
 struct name_list link_skipped(const struct view *v, struct slice link, struct arena *a);
-struct part_links *part_links_build(struct catalogue *c, struct part_links *old, bool touched);
-void part_links_unref(struct part_links *p);
 
 #endif

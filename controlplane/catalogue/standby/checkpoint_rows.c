@@ -5,7 +5,6 @@
 #include "catalogue/values.h"
 
 struct part_checkpoint {
-    _Atomic uint32_t refs;
     struct site_checkpoint checkpoint;
     struct arena arena;      /* for its producers and endings */
     struct bytes partitions; /* its partitions */
@@ -14,7 +13,8 @@ struct part_checkpoint {
 const struct site_checkpoint *view_checkpoint(const struct view *v)
 {
     static const struct site_checkpoint none;
-    const struct part_checkpoint *p = v->site.version > 0 ? full_of(v)->parts.checkpoint : NULL;
+    const struct part_checkpoint *p =
+        v->site.version > 0 ? full_of(v)->parts.meta.checkpoint : NULL;
     return p ? &p->checkpoint : &none;
 }
 
@@ -75,16 +75,10 @@ static void read_checkpoint_topics(struct catalogue *c, struct part_checkpoint *
     p->checkpoint.partitions_n = p->partitions.n / sizeof *p->checkpoint.partition;
 }
 
-struct part_checkpoint *checkpoint_build(struct catalogue *c, struct part_checkpoint *old,
-                                         bool has_changed)
+struct part_checkpoint *part_checkpoint_make(struct catalogue *c)
 {
     struct row r;
-    if (old && !has_changed) {
-        atomic_fetch_add_explicit(&old->refs, 1, memory_order_relaxed);
-        return old;
-    }
     struct part_checkpoint *p = MEM_NEW(struct part_checkpoint);
-    atomic_init(&p->refs, 1);
     arena_init(&p->arena, 0);
     if (!meta_get(c, meta_name(META_KEY_CHECKPOINT), &r))
         return p;
@@ -96,10 +90,8 @@ struct part_checkpoint *checkpoint_build(struct catalogue *c, struct part_checkp
     return p;
 }
 
-void checkpoint_unref(struct part_checkpoint *p)
+void part_checkpoint_free(struct part_checkpoint *p)
 {
-    if (!p || atomic_fetch_sub_explicit(&p->refs, 1, memory_order_acq_rel) != 1)
-        return;
     arena_free(&p->arena);
     bytes_free(&p->partitions);
     mem_free(p);

@@ -11,9 +11,4 @@ struct row checkpoint_row(const struct site_checkpoint *c, struct arena *a);
 struct row checkpoint_topic_row(const struct checkpoint_partition *first, size_t n,
                                 struct arena *a);
 
-/* Shares `old`, which may be NULL, unless the rows have changed. */
-struct part_checkpoint *checkpoint_build(struct catalogue *c, struct part_checkpoint *old,
-                                         bool has_changed);
-void checkpoint_unref(struct part_checkpoint *p); /* NULL is allowed */
-
 #endif

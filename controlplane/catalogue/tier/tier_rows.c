@@ -7,7 +7,6 @@
 enum { PACKED_MAX_BYTES = sizeof(struct partition_tier) * 4 / 3 }; /* varints add a quarter */
 
 struct part_purges {
-    _Atomic uint32_t refs;
     struct view_tier_purge *item;
     size_t n;
 };
@@ -69,11 +68,10 @@ struct row tier_purge_row(const struct topic_id *topic, int64_t removed_ms, stru
     return r;
 }
 
-static struct part_purges *purges_read(struct catalogue *c)
+struct part_purges *part_purges_make(struct catalogue *c)
 {
     struct part_purges *p = MEM_NEW(struct part_purges);
     size_t cap = 0, skip = strlen(meta_name(META_KEY_TIER_PURGE)), n;
-    atomic_init(&p->refs, 1);
     sqlite3_stmt *st =
         rows_query(&c->rows, "SELECT * FROM meta WHERE name GLOB 'tier_purge/*' ORDER BY name");
     while (rows_step(st)) {
@@ -90,23 +88,14 @@ static struct part_purges *purges_read(struct catalogue *c)
     return p;
 }
 
-void tier_build(struct catalogue *c, struct view_full *full, const struct view_full *old,
-                const struct touched *t)
+const struct view_tier_purge *part_purges_list(const struct part_purges *p, size_t *n)
 {
-    struct part_purges *p = old->parts.purges;
-    if (p && !t->tier_meta)
-        atomic_fetch_add_explicit(&p->refs, 1, memory_order_relaxed);
-    else
-        p = purges_read(c);
-    full->parts.purges = p;
-    full->v.tier_purge = p->item;
-    full->v.tier_purges_n = p->n;
+    *n = p->n;
+    return p->item;
 }
 
-void tier_purges_unref(struct part_purges *p)
+void part_purges_free(struct part_purges *p)
 {
-    if (!p || atomic_fetch_sub_explicit(&p->refs, 1, memory_order_acq_rel) != 1)
-        return;
     mem_free(p->item);
     mem_free(p);
 }

@@ -19,9 +19,6 @@ void tier_settle(struct leaf_topic *leaf);
 bool tier_was_used(const struct view_topic *t);
 
 struct row tier_purge_row(const struct topic_id *topic, int64_t removed_ms, struct arena *a);
-/* Sets the topics to purge, which are read again only if they were touched. */
-void tier_build(struct catalogue *c, struct view_full *full, const struct view_full *old,
-                const struct touched *t);
-void tier_purges_unref(struct part_purges *p);
+const struct view_tier_purge *part_purges_list(const struct part_purges *p, size_t *n);
 
 #endif

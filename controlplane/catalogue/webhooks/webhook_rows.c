@@ -4,12 +4,10 @@
 #include "catalogue/values.h"
 #include "catalogue/webhooks/webhooks.h"
 
-#include <stdatomic.h>
 #include <stdlib.h>
 
 /* Immutable once created; shared by views until a row changes. */
 struct part_webhooks {
-    _Atomic uint32_t refs;
     struct view_webhook *item; /* sorted by name */
     size_t n;
     struct arena arena;
@@ -35,7 +33,6 @@ struct part_webhooks *part_webhooks_make(struct catalogue *c)
 {
     struct part_webhooks *p = MEM_NEW(struct part_webhooks);
     size_t cap = 0, skip = sizeof META_WEBHOOK - 1;
-    atomic_init(&p->refs, 1);
     arena_init(&p->arena, 0);
     sqlite3_stmt *st = rows_query(&c->rows, "SELECT * FROM meta WHERE name GLOB '" META_WEBHOOK
                                             "*' ORDER BY name");
@@ -55,17 +52,8 @@ struct part_webhooks *part_webhooks_make(struct catalogue *c)
     return p;
 }
 
-struct part_webhooks *part_webhooks_ref(struct part_webhooks *p)
+void part_webhooks_free(struct part_webhooks *p)
 {
-    if (p)
-        atomic_fetch_add_explicit(&p->refs, 1, memory_order_relaxed);
-    return p;
-}
-
-void part_webhooks_unref(struct part_webhooks *p)
-{
-    if (!p || atomic_fetch_sub_explicit(&p->refs, 1, memory_order_acq_rel) != 1)
-        return;
     mem_free(p->item);
     arena_free(&p->arena);
     mem_free(p);
@@ -73,7 +61,7 @@ void part_webhooks_unref(struct part_webhooks *p)
 
 const struct view_webhook *view_webhook_by_name(const struct view *v, struct slice name)
 {
-    const struct part_webhooks *p = full_of(v)->parts.webhooks;
+    const struct part_webhooks *p = full_of(v)->parts.meta.webhooks;
     struct view_webhook key = {.name = name};
     return p && p->n ? bsearch(&key, p->item, p->n, sizeof key, by_name) : NULL;
 }

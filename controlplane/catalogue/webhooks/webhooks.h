@@ -101,15 +101,9 @@ static inline bool webhook_attempts_are_limited(const struct webhook *w, const s
 
 /* ---- For the catalogue and its decisions ---- */
 
-struct catalogue;
-struct part_webhooks;
-
 /* The content of the webhook's row. */
 struct slice webhook_state_encode(const struct view_webhook *w, enum view_level level,
                                   struct arena *a);
-struct part_webhooks *part_webhooks_make(struct catalogue *c);
-struct part_webhooks *part_webhooks_ref(struct part_webhooks *p); /* NULL is allowed */
-void part_webhooks_unref(struct part_webhooks *p);                /* likewise */
 
 /* Identifies the present text of a document: by its time, which a standby copies, or by its local
  * version while a node of an earlier release runs. */

@@ -221,11 +221,12 @@ static void recode_webhook(struct codec_run *run, struct slice in)
         .start = {.time_ms = 11, .topic = {{12}}, .offsets = TEXT("12345678")},
         .held_until_ms = 13,
         .held_version = 14};
-    struct view_full full = {.parts.webhooks = part_webhooks_make(with_row(run, "webhook/w", in))};
+    struct view_full full = {.parts.meta.webhooks =
+                                 part_webhooks_make(with_row(run, "webhook/w", in))};
     const struct view_webhook *v = in.p ? view_webhook_by_name(&full.v, SLICE_LIT("w")) : &example;
     if (v)
         bytes_add_slice(&run->out, webhook_state_encode(v, LEVEL, &run->arena));
-    part_webhooks_unref(full.parts.webhooks);
+    part_webhooks_free(full.parts.meta.webhooks);
 }
 
 static void recode_references(struct codec_run *run, struct slice in)
