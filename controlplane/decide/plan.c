@@ -26,20 +26,22 @@ void plan_open(struct plan *p, struct catalogue *c, const struct request *r, str
     arena_init(&c->report_arena, 0);
     c->report_known = false;
     uint64_t seed = be64_get(r->random);
-    struct map *maps[] = {&p->documents, &p->gone,   &p->claims,  &p->texts,   &p->schemas,
-                          &p->publics,   &p->grants, &p->records, &p->openers, &p->marks};
+    struct map *maps[] = {&p->documents, &p->gone,   &p->claims,  &p->texts,  &p->schemas,
+                          &p->publics,   &p->grants, &p->records, &p->openers};
     for (size_t i = 0; i < sizeof maps / sizeof maps[0]; i++)
         map_init(maps[i], seed);
+    marks_init(&p->marks, seed);
     p->policy = (const struct policy **)(uintptr_t)p->v->policy;
     p->policies_n = p->v->policies_n;
 }
 
 void plan_close(struct plan *p)
 {
-    struct map *maps[] = {&p->documents, &p->gone,   &p->claims,  &p->texts,   &p->schemas,
-                          &p->publics,   &p->grants, &p->records, &p->openers, &p->marks};
+    struct map *maps[] = {&p->documents, &p->gone,   &p->claims,  &p->texts,  &p->schemas,
+                          &p->publics,   &p->grants, &p->records, &p->openers};
     for (size_t i = 0; i < sizeof maps / sizeof maps[0]; i++)
         map_free(maps[i]);
+    marks_free(&p->marks);
     if (p->report_known && !p->c->report_known) {
         arena_free(&p->c->report_arena);
         p->c->report = p->report;

@@ -7,6 +7,7 @@
 #include "catalogue/internal.h"
 #include "catalogue/outcome.h"
 #include "catalogue/view_edition.h"
+#include "decide/plan_marks.h"
 #include "policy/plan_code.h"
 
 struct viewer;
@@ -81,6 +82,7 @@ struct plan {
     bool paused;     /* nodes and partitions may have changed meanwhile */
     uint64_t staged; /* the id under which it travels in parts; 0: it does not */
 
+    struct plan_marks marks;
     struct importing *importing; /* site_import.h */
 
     struct report report; /* the catalogue's, on loan */
@@ -95,7 +97,6 @@ struct plan {
     struct bytes waits;
     struct slice waits_team;
     struct bytes needs;    /* digests of these things, and of those that are approved */
-    struct map marks;      /* a letter and a text -> anything: what has been told or compared */
     const char *not_shown; /* the first one that the approver was not shown; NULL: none */
     const char *no_second; /* why the approver does not count; NULL: nothing is against it */
     struct viewer *viewer; /* plan_caller.h */

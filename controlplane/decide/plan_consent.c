@@ -210,10 +210,9 @@ static void opens(const struct opening *o, struct slice pattern, const struct vi
         plan_impact(p, o->denies ? IMPACT_CLOSES : IMPACT_OPENS, o->kind, o->name, -1,
                     "%s %.*s, a topic of the team %.*s", o->verb, SLICE_FMT(t->name),
                     SLICE_FMT(team));
-    else if (!map_put(&p->marks,
-                      slice_str(arena_printf(&p->arena, "i%d %.*s %s", o->kind, SLICE_FMT(o->name),
-                                             hidden)),
-                      p))
+    else if (marks_add(&p->marks, MARK_HIDDEN_OPENING,
+                       slice_str(arena_printf(&p->arena, "%d %.*s %s", o->kind, SLICE_FMT(o->name),
+                                              hidden))))
         plan_impact(p, o->denies ? IMPACT_CLOSES : IMPACT_OPENS, o->kind, o->name, -1, "%s %s",
                     o->verb, hidden);
     if (p->r->owner_checked && !plan_is_member(p, team, p->r->principal))

@@ -8,13 +8,6 @@
 #include "policy/rule_effect.h"
 #include "protovalidate/protovalidate.h"
 
-/* True the first time in a plan. */
-static bool rules_mark(struct plan *p, struct slice name)
-{
-    const char *key = arena_printf(&p->arena, "#rules %.*s", SLICE_FMT(name));
-    return map_put(&p->marks, slice_str(key), p) == NULL;
-}
-
 /* The API's worker has done the costly part, which this thread must not repeat: the schema's
  * options, and the examples under the contract's own rules. */
 void plan_rules_check(struct plan *p, const struct document *d, struct schema *schema,
@@ -163,7 +156,7 @@ void plan_rules_contract(struct plan *p, int index, const struct request_documen
     const struct contract *k = &d->document->topic;
     struct document_errors errors = {0}, warnings = {0};
     struct rule_set *now = rule_set_new(k, p->policy, p->policies_n);
-    (void)rules_mark(p, k->name);
+    (void)marks_add(&p->marks, MARK_RULES_CHECKED, k->name);
     if (!now)
         return;
     plan_rules_check(p, d->document, d->schema, &errors, &warnings);
@@ -199,7 +192,7 @@ static void rules_check_stored(struct plan *p, const struct view_topic *t,
                         "would not be accepted now: %s %s (%s)", e->pointer, e->detail, e->code);
         else if (plan_shows_topic(p, t->name))
             plan_violation(p, -1, code, "", "Topic %.*s: %s", SLICE_FMT(t->name), e->detail);
-        else if (rules_mark(p, SLICE_LIT("/hidden")))
+        else if (mark_once(&p->marks.reported_hidden_rule))
             plan_violation(p, -1, code, "", "a rule does not fit a topic that you may not see");
     }
     rules_tell_warnings(p, t->name, &warnings);
@@ -228,7 +221,8 @@ void plan_rules_topic(struct plan *p, const struct view_topic *t)
     for (size_t i = 0; i < n && !has_new; i++)
         has_new = !rules_cover(t->rules, &e[i]) ||
                   rules_inherited_copies(now, &e[i]) > rules_inherited_copies(t->rules, &e[i]);
-    if (has_new && !plan_goes(p, DOCUMENT_TOPIC, t->name) && rules_mark(p, t->name))
+    if (has_new && !plan_goes(p, DOCUMENT_TOPIC, t->name) &&
+        marks_add(&p->marks, MARK_RULES_CHECKED, t->name))
         rules_check_stored(p, t, now);
     rule_set_unref(now);
 }
@@ -300,7 +294,7 @@ static void rules_tell_replaced(struct plan *p, struct rule_entry a, struct rule
     const char *text = arena_printf(
         &p->arena, "%s replaces %s, which is not enforced under the prefix \"%.*s\"",
         rule_entry_id(by, by_id), rule_entry_id(replaced, id), SLICE_FMT(by->policy->prefix));
-    if (rules_mark(p, slice_str(text)))
+    if (marks_add(&p->marks, MARK_RULE_REPLACED, slice_str(text)))
         plan_impact(p, IMPACT_RULE_REPLACED, DOCUMENT_POLICY, by->policy->name, -1, "%s", text);
 }
 
@@ -328,7 +322,7 @@ void plan_rules_end(struct plan *p, const struct view_document *policy)
 {
     if (!policy || policy->document->policy.rules.n == 0)
         return;
-    if (rules_mark(p, SLICE_LIT("/history")))
+    if (mark_once(&p->marks.checked_rule_history))
         rule_history_trim(p->c, &p->facts);
     rule_history_add(&p->facts, policy, p->r->now_ms, &p->arena);
 }

@@ -13,35 +13,6 @@
 
 enum { LIFETIME_MS = 7 * 24 * 3600 * 1000, OTHERS_NAMED_MAX = 20, TEAMS_LISTED_MAX_BYTES = 4096 };
 
-/* --- plan.marks --- */
-
-enum mark {
-    MARK_SHOWN = 's',
-    MARK_NAMED = 'n',
-    MARK_LINE = 'l',
-    MARK_COLLECTS = 'C', /* need.is_collected */
-    MARK_ADVANCES = 'A', /* the approver has approved something that was still open */
-    MARK_DELETES = 'X',  /* the change that is being approved deletes it */
-    MARK_GRANTEE = 'G',  /* the terms have its digest */
-    MARK_TEAM = 'T',     /* it must still approve; without a name, the list of them */
-};
-
-static struct slice mark_key(struct plan *p, enum mark mark, struct slice text)
-{
-    return slice_str(arena_printf(&p->arena, "%c%.*s", mark, SLICE_FMT(text)));
-}
-
-/* Returns false if the mark was already set. */
-static bool set_mark(struct plan *p, enum mark mark, struct slice text)
-{
-    return !map_put(&p->marks, mark_key(p, mark, text), p);
-}
-
-static bool has_mark(struct plan *p, enum mark mark, struct slice text)
-{
-    return map_get(&p->marks, mark_key(p, mark, text)) != NULL;
-}
-
 static struct slice title_of(struct plan *p, enum document_kind kind, struct slice name)
 {
     return slice_str(arena_printf(&p->arena, "%s %.*s", document_kind_name(kind), SLICE_FMT(name)));
@@ -62,11 +33,11 @@ static struct slice digest_text(struct plan *p, struct bytes *text)
 static bool was_shown(struct plan *p, const struct view_change *v, struct slice digest)
 {
     const struct slice lists[] = {v->effects, v->needs};
-    bool first = set_mark(p, MARK_SHOWN, SLICE_LIT(""));
+    bool first = mark_once(&p->marks.knows_shown);
     for (size_t i = 0; first && i < sizeof lists / sizeof *lists; i++)
         for (size_t at = 0; at + CHANGE_DIGEST_CHARS <= lists[i].n; at += CHANGE_DIGEST_CHARS)
-            set_mark(p, MARK_SHOWN, slice_of(lists[i].p + at, CHANGE_DIGEST_CHARS));
-    return has_mark(p, MARK_SHOWN, digest);
+            marks_add(&p->marks, MARK_SHOWN, slice_of(lists[i].p + at, CHANGE_DIGEST_CHARS));
+    return marks_have(&p->marks, MARK_SHOWN, digest);
 }
 
 /* Distinguishes a topic from a later one with the same name. Unlike the ID, this survives a
@@ -121,7 +92,7 @@ static bool keep_approval(struct plan *p, const struct view_change *v, const str
     if (!(v && v->has_terms && was_shown(p, v, approval))) {
         if (!is_approved(p, n))
             return false;
-        set_mark(p, MARK_ADVANCES, SLICE_LIT(""));
+        p->marks.approval_advances = true;
     }
     bytes_add_slice(&p->needs, approval);
     return true;
@@ -130,19 +101,17 @@ static bool keep_approval(struct plan *p, const struct view_change *v, const str
 /* The teams that must still approve, each after a space. */
 static const char *open_teams(struct plan *p)
 {
-    const char *list = map_get(&p->marks, mark_key(p, MARK_TEAM, SLICE_LIT("")));
-    return list && has_mark(p, MARK_COLLECTS, SLICE_LIT("")) ? list : "";
+    const char *list = p->marks.open_teams;
+    return list && p->marks.collects_approvals ? list : "";
 }
 
 /* Teams beyond the limit are listed once others have approved. */
 static void note_open_team(struct plan *p, struct slice team)
 {
-    struct slice key = mark_key(p, MARK_TEAM, SLICE_LIT(""));
-    const char *list = map_get(&p->marks, key);
-    if (team.n && (!list || strlen(list) < TEAMS_LISTED_MAX_BYTES) && set_mark(p, MARK_TEAM, team))
-        map_put(&p->marks, key,
-                (void *)(uintptr_t)arena_printf(&p->arena, "%s %.*s", list ? list : "",
-                                                SLICE_FMT(team)));
+    const char *list = p->marks.open_teams;
+    if (team.n && (!list || strlen(list) < TEAMS_LISTED_MAX_BYTES) &&
+        marks_add(&p->marks, MARK_TEAM, team))
+        p->marks.open_teams = arena_printf(&p->arena, "%s %.*s", list ? list : "", SLICE_FMT(team));
 }
 
 void waiting_need(struct plan *p, const struct need *n)
@@ -155,16 +124,16 @@ void waiting_need(struct plan *p, const struct need *n)
         bytes_add_be64(&text, (uint64_t)created_ms(p, n->topic));
     struct slice digest = digest_text(p, &text);
     bytes_add_slice(&p->needs, digest);
-    set_mark(p, MARK_NAMED, title_of(p, n->kind, n->name));
+    marks_add(&p->marks, MARK_NAMED, title_of(p, n->kind, n->name));
     if (v && !p->not_shown &&
         (v->has_terms ? !was_shown(p, v, digest) : n->topic && !has_line(v->summary, n->what)))
         p->not_shown = shown;
     if (n->is_collected)
-        set_mark(p, MARK_COLLECTS, SLICE_LIT(""));
+        p->marks.collects_approvals = true;
     if (keep_approval(p, v, n, digest))
         return;
     note_open_team(p, n->team);
-    if (!set_mark(p, MARK_LINE, slice_str(shown)))
+    if (!marks_add(&p->marks, MARK_LINE, slice_str(shown)))
         return;
     bytes_printf(&p->waits, "%s%s", p->waits.n ? "\n" : "", shown);
     if (!p->waits_team.n)
@@ -232,13 +201,14 @@ static struct effect_list stored_effect(struct plan *p, const struct view_change
 
 bool waiting_deletes(struct plan *p, enum document_kind kind, struct slice name)
 {
-    if (set_mark(p, MARK_DELETES, SLICE_LIT(""))) {
+    if (mark_once(&p->marks.knows_deletes)) {
         struct effect_list shown = stored_effect(p, view_change_by_id(p->v, p->r->consent.change));
         for (size_t i = 0; i < shown.n; i++)
             if (slice_eq_str(shown.item[i].action, "delete"))
-                set_mark(p, MARK_DELETES, title_of(p, shown.item[i].kind, shown.item[i].name));
+                marks_add(&p->marks, MARK_DELETES,
+                          title_of(p, shown.item[i].kind, shown.item[i].name));
     }
-    return has_mark(p, MARK_DELETES, title_of(p, kind, name));
+    return marks_have(&p->marks, MARK_DELETES, title_of(p, kind, name));
 }
 
 static struct effect_list effect_of(struct plan *p)
@@ -329,7 +299,8 @@ static void name_others(struct plan *p, const struct effect_list *effect)
     size_t others = 0;
     for (size_t i = 0; i < effect->n; i++) {
         const struct effect_item *e = &effect->item[i];
-        if (!has_mark(p, MARK_NAMED, title_of(p, e->kind, e->name)) && others++ < OTHERS_NAMED_MAX)
+        if (!marks_have(&p->marks, MARK_NAMED, title_of(p, e->kind, e->name)) &&
+            others++ < OTHERS_NAMED_MAX)
             bytes_printf(&p->waits, "\nalso: %s", effect_text(p, e));
     }
     if (others > OTHERS_NAMED_MAX)
@@ -363,7 +334,7 @@ static void note_grantees(struct plan *p, const struct effect_list *effect)
             plan_document(p, effect->item[i].kind, effect->item[i].name);
         struct name_list names = d ? grantees_of(d->document) : (struct name_list){0};
         for (size_t k = 0; k < names.n; k++)
-            if (set_mark(p, MARK_GRANTEE, names.item[k]))
+            if (marks_add(&p->marks, MARK_GRANTEE, names.item[k]))
                 bytes_add_slice(&p->needs, grantee_digest(p, names.item[k]));
     }
 }
@@ -637,8 +608,7 @@ bool waiting_settle(struct plan *p)
     }
     if (same)
         repeat_change(p, same);
-    else if (p->waits.n && has_mark(p, MARK_COLLECTS, SLICE_LIT("")) &&
-             has_mark(p, MARK_ADVANCES, SLICE_LIT("")))
+    else if (p->waits.n && p->marks.collects_approvals && p->marks.approval_advances)
         advance_change(p);
     else if (p->waits.n && may_wait(p))
         put_change(p);
@@ -652,7 +622,7 @@ bool waiting_settle(struct plan *p)
 
 static void withdraw_once(struct plan *p, const struct view_change *v)
 {
-    if (set_mark(p, MARK_NAMED, slice_str(arena_printf(&p->arena, "Change %d", v->id))))
+    if (marks_add(&p->marks, MARK_NAMED, slice_str(arena_printf(&p->arena, "Change %d", v->id))))
         take_away(p, v);
 }
 

@@ -170,7 +170,7 @@ bool plan_may_prune(struct plan *p, enum document_kind kind, struct slice name)
     const struct access_need need = {ACCESS_DELETE, access_resource_of(kind)};
     bool hidden = is_hidden(p, kind, name);
     if (hidden && !slice_eq(name, p->apply->prune_scope)) {
-        if (!map_put(&p->marks, SLICE_LIT("p"), p))
+        if (mark_once(&p->marks.reported_hidden_prune))
             plan_violation(
                 p, -1, VIOLATION_ACCESS_DENIED, "",
                 "the scope %.*s includes Producers that %.*s may not view or delete: use "

@@ -9,14 +9,9 @@
 #include "policy/quarantine.h"
 #include "policy/retry.h"
 
-static struct slice departure_key(struct plan *p, enum departure what, struct slice name)
-{
-    return slice_str(arena_printf(&p->arena, "%c%.*s", what, SLICE_FMT(name)));
-}
-
 bool departure_is_noted(struct plan *p, enum departure what, struct slice name)
 {
-    return map_get(&p->marks, departure_key(p, what, name)) != NULL;
+    return map_get(&p->marks.departed[what], name) != NULL;
 }
 
 struct slice departure_parent_name(const struct view *v, struct slice name)
@@ -36,13 +31,13 @@ struct slice departure_parent_name(const struct view *v, struct slice name)
 const struct view_topic *departure_of_name(struct plan *p, enum departure what, struct slice name)
 {
     struct slice parent = departure_parent_name(p->v, name);
-    return map_get(&p->marks, departure_key(p, what, parent.n ? parent : name));
+    return map_get(&p->marks.departed[what], parent.n ? parent : name);
 }
 
 static void note(struct plan *p, enum departure what, struct slice name, const void *value)
 {
-    map_put(&p->marks, departure_key(p, what, name), (void *)(uintptr_t)value);
-    map_put(&p->marks, departure_key(p, DEPARTURE_ANY, SLICE_LIT("")), p);
+    map_put(&p->marks.departed[what], name, (void *)(uintptr_t)value);
+    p->marks.has_departures = true;
 }
 
 static void note_principal(struct plan *p, struct slice name)

@@ -5,16 +5,6 @@
 
 #include "decide/plan.h"
 
-/* In plan.marks. */
-enum departure {
-    DEPARTURE_ANY = '0',
-    DEPARTURE_PRINCIPAL = '1',
-    DEPARTURE_TOPIC = '2',
-    /* These two exist only under the cluster's edition, and never for a derived topic. */
-    DEPARTURE_NAME = '3',      /* the name becomes free */
-    DEPARTURE_NAME_KEPT = '4', /* it does so when a grace period ends */
-};
-
 bool departure_is_noted(struct plan *p, enum departure what, struct slice name);
 /* For DEPARTURE_NAME and DEPARTURE_NAME_KEPT: the deleted topic that has this name, or of which a
  * derived topic would have it. NULL: none. */

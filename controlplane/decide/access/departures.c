@@ -236,8 +236,7 @@ static void keep_an_administrator(struct plan *p, struct slice user)
 
 void departures_settle(struct plan *p)
 {
-    if (p->out->code != ERR_OK || p->out->violations.n ||
-        !departure_is_noted(p, DEPARTURE_ANY, SLICE_LIT("")))
+    if (p->out->code != ERR_OK || p->out->violations.n || !p->marks.has_departures)
         return;
     struct slice target = p->target;
     if (p->r->kind == REQUEST_CREDENTIALS) {

@@ -65,7 +65,7 @@ bool erasure_put_step(struct plan *p, const uint8_t key[ERASURE_KEY_BYTES],
     uint8_t hash[ERASURE_HASH_BYTES];
     erasure_step_hash(&step, hash);
     if (erasure_step_find(view_erasure_by_key(p->v, key), hash) != SIZE_MAX ||
-        rows_rev(&p->c->rows, &r) || map_put(&p->marks, r.cell[META_NAME].b, p))
+        rows_rev(&p->c->rows, &r) || map_put(&p->marks.erasure_steps, r.cell[META_NAME].b, p))
         return false;
     facts_put(&p->facts, &r, 0);
     return true;

@@ -6,9 +6,8 @@
 #include "decide/erasure/decide_erasure.h"
 #include "decide/erasure/erasure_archive.h"
 
-/* Values of plan.marks for the name of a step's row: what the copy says about it. */
+/* Values of plan_marks.erasure_steps: what the copy says about a step. */
 static const char step_exists, step_is_gone;
-#define COPY_HAS_ERASURES SLICE_LIT("^copy")
 
 static void set_surplus(struct plan *p, const struct row *step, bool is_surplus)
 {
@@ -35,7 +34,8 @@ static void copy_step(struct plan *p, struct row *r, bool exists)
     uint8_t key[ERASURE_KEY_BYTES], hash[ERASURE_HASH_BYTES];
     if (!erasure_step_name_read(r, key, hash))
         return;
-    map_put(&p->marks, r->cell[META_NAME].b, (void *)(exists ? &step_exists : &step_is_gone));
+    map_put(&p->marks.erasure_steps, r->cell[META_NAME].b,
+            (void *)(exists ? &step_exists : &step_is_gone));
     if (!exists)
         return;
     r->cell[META_NUMBER].i = erasure_next_sequence(p);
@@ -196,7 +196,7 @@ bool erasure_copy_row(struct plan *p, struct row *r, bool exists)
     uint8_t key[ERASURE_KEY_BYTES];
     enum erasure_row kind = erasure_row_kind(r, key);
     if (kind != ERASURE_ROW_NONE)
-        map_put(&p->marks, COPY_HAS_ERASURES, p);
+        p->marks.copy_has_erasures = true;
     if (kind == ERASURE_ROW_STEP)
         copy_step(p, r, exists);
     else if (kind == ERASURE_ROW_PACK)
@@ -227,7 +227,8 @@ static void keep_local(struct plan *p, const struct view_erasure *e)
         return;
     const struct row first =
         erasure_body_of(e)->steps_n ? step_row_at(p, e, 0) : row_new(TABLE_META);
-    bool is_gone = leaves_pack || map_get(&p->marks, first.cell[META_NAME].b) == &step_is_gone;
+    bool is_gone =
+        leaves_pack || map_get(&p->marks.erasure_steps, first.cell[META_NAME].b) == &step_is_gone;
     /* The primary would not take back what a summary supersedes. */
     bool is_obsolete = erasure_has_note(p, NOTE_SUPERSEDED, e->key)
                            ? is_gone || has_surplus(p, e)
@@ -243,7 +244,7 @@ static void keep_local(struct plan *p, const struct view_erasure *e)
     }
     for (size_t i = 0; i < erasure_body_of(e)->steps_n; i++) {
         const struct row r = step_row_at(p, e, i);
-        const char *said = map_get(&p->marks, r.cell[META_NAME].b);
+        const char *said = map_get(&p->marks.erasure_steps, r.cell[META_NAME].b);
         if (leaves_pack ? said != &step_exists : said == &step_is_gone)
             set_surplus(p, &r, true);
     }
@@ -251,7 +252,7 @@ static void keep_local(struct plan *p, const struct view_erasure *e)
 
 void erasure_copy_end(struct plan *p)
 {
-    if (!map_get(&p->marks, COPY_HAS_ERASURES))
+    if (!p->marks.copy_has_erasures)
         return;
     for (size_t i = 0; i < view_erasures_n(p->v); i++) {
         const struct view_erasure *e = view_erasure_at(p->v, i);

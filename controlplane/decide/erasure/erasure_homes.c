@@ -2,27 +2,26 @@
 
 /* --- notes --- */
 
-enum { NOTE_BYTES = 2 + ERASURE_KEY_BYTES };
+enum { NOTE_BYTES = 1 + ERASURE_KEY_BYTES };
 
 static struct slice note_name(uint8_t name[NOTE_BYTES], enum erasure_note note, const uint8_t *key)
 {
-    name[0] = '^';
-    name[1] = (uint8_t)note;
-    memcpy(name + 2, key, ERASURE_KEY_BYTES);
+    name[0] = (uint8_t)note;
+    memcpy(name + 1, key, ERASURE_KEY_BYTES);
     return slice_of(name, NOTE_BYTES);
 }
 
 void erasure_add_note(struct plan *p, enum erasure_note note, const uint8_t key[ERASURE_KEY_BYTES])
 {
     uint8_t name[NOTE_BYTES];
-    map_put(&p->marks, note_name(name, note, key), p);
+    marks_add(&p->marks, MARK_ERASURE_NOTE, note_name(name, note, key));
 }
 
 bool erasure_has_note(const struct plan *p, enum erasure_note note,
                       const uint8_t key[ERASURE_KEY_BYTES])
 {
     uint8_t name[NOTE_BYTES];
-    return map_get(&p->marks, note_name(name, note, key)) != NULL;
+    return marks_have(&p->marks, MARK_ERASURE_NOTE, note_name(name, note, key));
 }
 
 /* --- an erasure's own rows --- */
@@ -103,7 +102,8 @@ void erasure_settle_packs(struct plan *p)
     for (size_t i = 0; i < view_erasures_n(p->v); i++) {
         const struct erasure_home *home = erasure_home_of(view_erasure_at(p->v, i));
         uint8_t name[NOTE_BYTES];
-        if (home->is_packed && map_remove(&p->marks, note_name(name, NOTE_SHRUNK, home->pack)) &&
+        if (home->is_packed &&
+            marks_remove(&p->marks, MARK_ERASURE_NOTE, note_name(name, NOTE_SHRUNK, home->pack)) &&
             !erasure_has_note(p, NOTE_REPLACED, home->pack))
             erasure_put_pack(p, home->pack, erasure_pack_in_view(p, home->pack), true);
     }

@@ -26,8 +26,8 @@ static bool node_may_change(const struct link_status *old, const struct link_sta
 /* Partition -1 stands for the status. */
 static bool is_first_mention(struct plan *p, const struct view_topic *t, int32_t partition)
 {
-    const char *key = arena_printf(&p->arena, "~%.*s/%d", SLICE_FMT(t->name), partition);
-    return map_put(&p->marks, slice_str(key), p) == NULL;
+    const char *key = arena_printf(&p->arena, "%.*s/%d", SLICE_FMT(t->name), partition);
+    return marks_add(&p->marks, MARK_LINK_ITEM, slice_str(key));
 }
 
 static bool item_fits(struct plan *p, const struct view_topic *t,

@@ -35,8 +35,7 @@ static bool put_followed(struct plan *p, const struct link_scope *s, const struc
                          bool is_carried)
 {
     const struct view_document *old = view_document_by_name(p->v, d->kind, d->name);
-    const char *mark = arena_printf(&p->arena, "~rule/%.*s", SLICE_FMT(d->name));
-    if (!is_within_link(s, d, is_carried) || map_put(&p->marks, slice_str(mark), p))
+    if (!is_within_link(s, d, is_carried) || !marks_add(&p->marks, MARK_LINK_DOCUMENT, d->name))
         return reject_rules(p, "the link's topics have changed");
     if (old && !slice_eq(view_link_owner(p->v, d->kind, d->name), s->link->name))
         return reject_rules(p, "a document of this name has been created");
@@ -73,9 +72,9 @@ static void delete_all_followed(struct plan *p, const struct link_scope *s, enum
     for (uint32_t i = json_first_item(doc, list); i != JSON_NONE; i = json_sibling(doc, list, i)) {
         struct slice name = json_string_or_null(doc, i, &p->arena);
         const struct view_document *d = name.n ? view_document_by_name(p->v, kind, name) : NULL;
-        const char *mark = d ? arena_printf(&p->arena, "~rule/%.*s", SLICE_FMT(name)) : NULL;
         if (!d || !slice_eq(view_link_owner(p->v, kind, name), s->link->name) ||
-            !link_scope_follows(s, d->document) || map_put(&p->marks, slice_str(mark), p)) {
+            !link_scope_follows(s, d->document) ||
+            !marks_add(&p->marks, MARK_LINK_DOCUMENT, d->name)) {
             (void)reject_rules(p, "the link's topics have changed");
             return;
         }

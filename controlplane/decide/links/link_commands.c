@@ -338,7 +338,7 @@ static void resync_deleted(struct plan *p, struct slice name)
 
 static bool is_first_match(struct plan *p, const struct view_topic *t)
 {
-    return !map_put(&p->marks, slice_str(arena_printf(&p->arena, "~%.*s", SLICE_FMT(t->name))), p);
+    return marks_add(&p->marks, MARK_LINK_SELECTED, t->name);
 }
 
 static void command_topic(struct plan *p, const struct view_topic *t, bool is_named)

@@ -10,8 +10,7 @@ void link_rules_hand_over(struct plan *p, struct slice link)
     const struct view_document *old =
         link.n ? view_document_by_name(p->v, DOCUMENT_LINK, link) : NULL;
     if (!old || site_role_has_other_primary(p->v->site.status.role) ||
-        map_put(&p->marks, slice_str(arena_printf(&p->arena, "~handover/%.*s", SLICE_FMT(link))),
-                p))
+        !marks_add(&p->marks, MARK_LINK_HANDED_OVER, link))
         return;
     const struct request_document *now = plan_document(p, DOCUMENT_LINK, link);
     const struct link_document *l = &old->document->link;
@@ -48,11 +47,11 @@ static void forget_registry_secret(struct plan *p, struct slice link)
 
 static struct link_scopes *scopes_of_plan(struct plan *p)
 {
-    struct link_scopes *all = map_get(&p->marks, SLICE_LIT("~link scopes"));
+    struct link_scopes *all = p->marks.link_scopes;
     if (!all) {
         all = arena_zalloc(&p->arena, 1, sizeof *all);
         *all = (struct link_scopes){.view = p->v, .arena = &p->arena};
-        map_put(&p->marks, SLICE_LIT("~link scopes"), all);
+        p->marks.link_scopes = all;
     }
     return all;
 }

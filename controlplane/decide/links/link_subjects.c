@@ -191,12 +191,12 @@ static const uint8_t *provide_schema(struct subject_follow *f, const struct list
     const char *why = source_schema_read(f->doc, v->schema, f->context, &p->arena, s);
     *has_references = !why && s->references_n > 0;
     enum schema_presence presence = view_schema_presence(p->v, f->context, v->id, s->identity);
-    struct slice mark = slice_str(arena_printf(&p->arena, "~schema/%d", v->id));
     if (why)
         outcome_set(p->out, ERR_INVALID, "value.invalid", "the schema %d: %s", v->id, why);
     else if (presence == SCHEMA_COLLIDES)
         outcome_set(p->out, ERR_CONFLICT, "id.taken", "another schema has the ID %d here", v->id);
-    else if (presence == SCHEMA_PRESENT || map_put(&p->marks, mark, p) ||
+    else if (presence == SCHEMA_PRESENT ||
+             !marks_add(&p->marks, MARK_LINK_SCHEMA, slice_of(&v->id, sizeof v->id)) ||
              put_source_schema(f, v->id, s))
         return s->identity;
     return NULL;

@@ -111,7 +111,7 @@ static void check_site_link(struct plan *p, int index, const struct document *d,
         plan_violation(p, index, VIOLATION_LINK_KIND, "/source/kind",
                        "the kind of a source cannot change; delete the Link first");
     else if (is_site_link(d) &&
-             (map_put(&p->marks, SLICE_LIT("~site"), p) ||
+             (!mark_once(&p->marks.has_site_link) ||
               (other && other != old && !plan_goes(p, DOCUMENT_LINK, other->name))))
         plan_violation(p, index, VIOLATION_LIMIT_LINKS, "/source/kind",
                        "a cluster can have only one Link of the kind writ");
@@ -223,8 +223,7 @@ void link_history_changed(struct plan *p, const struct view_topic *t, int32_t pa
     row.end_offset = loses_copies ? offset : row.end_offset;
     struct row r = link_partition_row(&t->id, partition, &row, plan_level(p), &p->arena);
     facts_put_any(&p->facts, &r);
-    const char *mark = arena_printf(&p->arena, "~forced/%.*s", SLICE_FMT(t->name));
-    if (!loses_copies || map_put(&p->marks, slice_str(mark), p))
+    if (!loses_copies || !marks_add(&p->marks, MARK_LINK_FORCED, t->name))
         return;
     if (now.status.state == LINK_REVERTING)
         now.status.state = LINK_PROMOTED;

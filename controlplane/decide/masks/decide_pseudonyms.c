@@ -16,7 +16,7 @@ void pseudonyms_provide_secret(struct plan *p, const struct contract *k)
     const struct slice purpose = SLICE_LIT("the secret of pseudonyms"); /* no topic has this name */
     uint8_t secret[PSEUDONYM_SECRET_BYTES];
     if (k->personal.pseudonym_places.n == 0 || view_pseudonym_secret(p->v) ||
-        map_put(&p->marks, purpose, p) || !plan_needs(p, FEATURE_SHOW))
+        !mark_once(&p->marks.has_pseudonym_secret) || !plan_needs(p, FEATURE_SHOW))
         return;
     crypto_generichash(secret, sizeof secret, purpose.p, purpose.n, p->r->random,
                        sizeof p->r->random);

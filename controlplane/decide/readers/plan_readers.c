@@ -5,15 +5,11 @@
 #include "policy/policy.h"
 #include "schema/field_change.h"
 
-static struct slice changed_key(struct plan *p, struct slice topic)
-{
-    return slice_str(arena_printf(&p->arena, "changed contract %.*s", SLICE_FMT(topic)));
-}
-
 const struct request_document *readers_changed_contract(struct plan *p, struct slice topic)
 {
-    return map_get(&p->marks, changed_key(p, topic)) ? plan_document(p, DOCUMENT_TOPIC, topic)
-                                                     : NULL;
+    return marks_have(&p->marks, MARK_READ_CONTRACT, topic)
+               ? plan_document(p, DOCUMENT_TOPIC, topic)
+               : NULL;
 }
 
 /* Are invalid records kept out of the topic? The mode quarantine stores them in another one. */
@@ -40,7 +36,7 @@ void readers_check_contract(struct plan *p, int index, const struct contract *k,
     struct schema *before = NULL;
     if (readers.fields_n == 0)
         return;
-    map_put(&p->marks, changed_key(p, old->name), p);
+    marks_add(&p->marks, MARK_READ_CONTRACT, old->name);
     /* A missing schema or a changed format is a violation already. */
     if (!old->contract || !schema || old->contract->value.format != k->value.format ||
         !view_topic_schema(old, &before))

@@ -144,7 +144,7 @@ static void check_service(struct declaring *c, int index, const struct producer 
 void readers_check_declarations(struct plan *p, const struct reader_access *after)
 {
     struct declaring c = {.p = p, .after = after};
-    map_init(&c.logins, p->marks.seed);
+    map_init(&c.logins, p->documents.seed);
     for (size_t i = 0; i < p->apply->documents_n; i++)
         if (p->apply->documents[i].document->kind == DOCUMENT_PRODUCER)
             check_service(&c, (int)i, &p->apply->documents[i].document->producer);

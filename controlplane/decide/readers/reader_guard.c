@@ -10,25 +10,20 @@ enum { CONTACT_SHOWN_MAX_BYTES = 80, FIELDS_NAMED_MAX = 10 };
 
 struct declared_reads readers_declared(struct plan *p)
 {
-    const struct slice key = SLICE_LIT("declared reads");
-    struct declared_reads *all = map_get(&p->marks, key);
+    struct declared_reads *all = p->marks.declared_reads;
     if (!all) {
         all = arena_alloc(&p->arena, sizeof *all);
         *all = declared_reads_of(p->v, SLICE_NULL, &p->arena);
-        map_put(&p->marks, key, all);
+        p->marks.declared_reads = all;
     }
     return *all;
 }
 
 const struct reader_access *readers_access(struct plan *p)
 {
-    const struct slice key = SLICE_LIT("reader access");
-    struct reader_access *access = map_get(&p->marks, key);
-    if (!access) {
-        access = reader_access_new(p->v, p->v->access, &p->arena);
-        map_put(&p->marks, key, access);
-    }
-    return access;
+    if (!p->marks.reader_access)
+        p->marks.reader_access = reader_access_new(p->v, p->v->access, &p->arena);
+    return p->marks.reader_access;
 }
 
 struct slice readers_owner(struct plan *p, struct slice topic)
@@ -124,9 +119,8 @@ static void ask_reader(struct plan *p, const struct protected_reader *r, const c
     plan_impact(p, IMPACT_READS_BROKEN, DOCUMENT_TOPIC, r->topic, -1, "%s", text);
     if (plan_by_administrator(p) || plan_is_member(p, team, p->r->principal))
         return;
-    const char *told =
-        arena_printf(&p->arena, "reader team %.*s %.*s", SLICE_FMT(team), SLICE_FMT(r->topic));
-    if (!map_put(&p->marks, slice_str(told), p))
+    const char *told = arena_printf(&p->arena, "%.*s %.*s", SLICE_FMT(team), SLICE_FMT(r->topic));
+    if (marks_add(&p->marks, MARK_READER_TEAM, slice_str(told)))
         plan_impact(p, IMPACT_NEEDS_CONSENT, DOCUMENT_TOPIC, r->topic, -1,
                     "it breaks a reader: this change waits for the team %.*s", SLICE_FMT(team));
     waiting_need(p, &(struct need){.kind = DOCUMENT_TOPIC,

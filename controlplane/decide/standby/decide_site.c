@@ -194,8 +194,8 @@ static void lead_topic(struct placing *g, const struct view_topic *t, int64_t st
         (void)placing_put(g, t, i, &old, &now);
         if (p->v->site.status.role == SITE_TAKING_OVER)
             history_failed_over(p, t, i, now.leader_epoch,
-                                map_get(&p->marks, end_key(&(struct request_site_end){
-                                                       .topic = t->id, .partition = i})));
+                                map_get(&p->marks.site_ends, end_key(&(struct request_site_end){
+                                                                 .topic = t->id, .partition = i})));
     }
 }
 
@@ -214,7 +214,7 @@ static void take_over(struct plan *p)
     }
     for (size_t i = 0; i < asked->ends_n; i++)
         if (asked->end[i].offset >= 0 && asked->end[i].offset < INT64_MAX)
-            map_put(&p->marks, end_key(&asked->end[i]), (void *)&asked->end[i]);
+            map_put(&p->marks.site_ends, end_key(&asked->end[i]), (void *)&asked->end[i]);
     put_status(p, status_in(p, SITE_PRIMARY, is_failover ? 0 : 1), false);
     placing_open(&g, p);
     for (size_t i = 0; i < p->v->topics_all_n; i++)

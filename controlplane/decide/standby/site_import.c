@@ -53,9 +53,9 @@ static void check_old_version(struct importing *x, const struct view_version *v)
 static void touch_owner(struct importing *x, enum table_id table, struct slice name)
 {
     struct row r = row_new(table);
-    const char *mark = arena_printf(&x->p->c->scratch, "~%d/%.*s", (int)table, SLICE_FMT(name));
+    const char *mark = arena_printf(&x->p->c->scratch, "%d/%.*s", (int)table, SLICE_FMT(name));
     r.cell[0].b = name;
-    if (!map_put(&x->p->marks, slice_str(mark), x) && import_get(x, &r))
+    if (marks_add(&x->p->marks, MARK_OWNER_WRITTEN, slice_str(mark)) && import_get(x, &r))
         facts_put_any(&x->p->facts, &r);
 }
 

@@ -52,10 +52,10 @@ static void put_item(struct plan *p, const struct view_topic *t,
 
 static bool is_first_mention(struct plan *p, const struct request_tier_item *item)
 {
-    uint8_t key[1 + sizeof item->topic.bytes + sizeof item->partition] = {'~'};
-    memcpy(key + 1, item->topic.bytes, sizeof item->topic.bytes);
-    memcpy(key + 1 + sizeof item->topic.bytes, &item->partition, sizeof item->partition);
-    return map_put(&p->marks, slice_of(key, sizeof key), p) == NULL;
+    uint8_t key[sizeof item->topic.bytes + sizeof item->partition];
+    memcpy(key, item->topic.bytes, sizeof item->topic.bytes);
+    memcpy(key + sizeof item->topic.bytes, &item->partition, sizeof item->partition);
+    return marks_add(&p->marks, MARK_TIER_ITEM, slice_of(key, sizeof key));
 }
 
 /* Returns the number of items that take effect. */

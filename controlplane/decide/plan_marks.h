@@ -1,0 +1,77 @@
+/* What the steps of one decision remember for later steps. */
+#ifndef DECIDE_PLAN_MARKS_H
+#define DECIDE_PLAN_MARKS_H
+
+#include "base/map.h"
+
+/* Each is a separate set of keys. */
+enum plan_mark {
+    /* Approval (plan_waiting.c) */
+    MARK_SHOWN,   /* the digests of what the approver was shown */
+    MARK_NAMED,   /* the titles of the resources that a need names */
+    MARK_LINE,    /* the lines of plan.waits */
+    MARK_DELETES, /* the titles of what the approved change deletes */
+    MARK_GRANTEE, /* the principals whose digests are in the terms */
+    MARK_TEAM,    /* the teams that must still approve */
+
+    /* Impacts that are reported once */
+    MARK_HIDDEN_OPENING,
+    MARK_READER_TEAM,
+    MARK_RULE_REPLACED,
+
+    MARK_RULES_CHECKED, /* topics */
+    MARK_READ_CONTRACT, /* topics with declared readers, whose contracts change */
+    MARK_ERASURE_NOTE,  /* an enum erasure_note and a key */
+    MARK_TIER_ITEM,     /* the partitions that the request has mentioned */
+    MARK_OWNER_WRITTEN, /* the producers and subjects whose rows a copy has rewritten */
+
+    /* Links */
+    MARK_LINK_ITEM,        /* the partitions and statuses that the request has mentioned */
+    MARK_LINK_SELECTED,    /* the topics that a command has selected */
+    MARK_LINK_FORCED,      /* the topics that have lost copied records */
+    MARK_LINK_DOCUMENT,    /* the Grants or Quotas that the request has mentioned */
+    MARK_LINK_SCHEMA,      /* the IDs of the schemas that have been written */
+    MARK_LINK_HANDED_OVER, /* Links */
+    PLAN_MARKS
+};
+
+enum departure {
+    DEPARTURE_PRINCIPAL,
+    DEPARTURE_TOPIC,
+    /* These two exist only under the cluster's edition, and never for a derived topic. */
+    DEPARTURE_NAME,      /* the name becomes free */
+    DEPARTURE_NAME_KEPT, /* it does so when a grace period ends */
+    DEPARTURES
+};
+
+struct plan_marks {
+    struct map set[PLAN_MARKS];
+    struct map departed[DEPARTURES]; /* by name (departure_marks.h) */
+    struct map erasure_steps;        /* by the name of a step's row: it is written or copied */
+    struct map site_ends;            /* topic ID and partition -> struct request_site_end */
+
+    /* In the plan's arena, and NULL until they are first needed. */
+    struct declared_reads *declared_reads;
+    struct reader_access *reader_access;
+    struct link_scopes *link_scopes;
+    const char *open_teams; /* those of MARK_TEAM, each after a space */
+
+    bool knows_shown, knows_deletes; /* MARK_SHOWN and MARK_DELETES have been filled */
+    bool collects_approvals;         /* need.is_collected */
+    bool approval_advances;          /* the approver has approved something that was still open */
+    bool reported_hidden_prune, reported_hidden_rule, checked_rule_history;
+    bool has_departures, has_site_link, has_pseudonym_secret, copy_has_erasures;
+};
+
+void marks_init(struct plan_marks *m, uint64_t seed);
+void marks_free(struct plan_marks *m);
+
+/* Copies the key. Returns false if the set already had it. */
+bool marks_add(struct plan_marks *m, enum plan_mark mark, struct slice key);
+bool marks_have(const struct plan_marks *m, enum plan_mark mark, struct slice key);
+/* Returns false if the set did not have the key. */
+bool marks_remove(struct plan_marks *m, enum plan_mark mark, struct slice key);
+/* Sets the flag. Returns false if it was already set. */
+bool mark_once(bool *flag);
+
+#endif
