@@ -5,8 +5,6 @@
 
 #include "api/internal.h"
 
-void api_check_action(struct api_ctx *x);
-
 /* The checks that it shares with the routes. A denial is a reason in x->arena, or NULL. */
 
 /* access.c */

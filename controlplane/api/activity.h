@@ -7,10 +7,6 @@
 #include "api/internal.h"
 #include "flows/flows.h"
 
-void api_get_activity(struct api_ctx *x);
-void api_list_topic_activity(struct api_ctx *x);
-void api_list_group_activity(struct api_ctx *x);
-
 /* The query of a list. The cursor is the number of items to skip. */
 struct listing {
     struct slice search;

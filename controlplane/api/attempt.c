@@ -2,7 +2,7 @@
  * changes, so that one query finds both. */
 #include "api/attempt.h"
 
-#include "api/edition.h"
+#include "api/internal.h"
 #include "base/json_value.h"
 #include "catalogue/schemas/subjects.h"
 

@@ -4,7 +4,6 @@
 
 #include "api/internal.h"
 
-void api_get_connection(struct api_ctx *x);
 /* Asks every node for its own description. p->on_gathered must be set. */
 void api_connection_gather(struct api_ctx *x, struct api_pending *p);
 /* Appends the cluster's description, as one line of JSON. */

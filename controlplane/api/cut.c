@@ -1,5 +1,5 @@
 /* Deleting the oldest records of a topic, and previews of deletions. */
-#include "api/cut.h"
+#include "api/internal.h"
 
 static void on_result(struct api_ctx *x, struct api_pending *p, const struct result *r)
 {
@@ -58,6 +58,7 @@ void api_cut_topic(struct api_ctx *x)
     cut_topic(x, false);
 }
 
+/* Plans have routes and not a parameter, which an older controller would ignore. */
 void api_plan_cut(struct api_ctx *x)
 {
     cut_topic(x, true);

@@ -1,7 +1,6 @@
 /* Documents as resources: teams, producers, policies, and what topics share with them. */
 #include "api/policy_defaults.h"
 #include "api/visible.h"
-#include "api/webhooks.h"
 
 #include "api/links/link_commands.h"
 #include "base/check.h"

@@ -40,6 +40,13 @@ struct api_ctx;
 struct api_registry_wait;
 typedef void (*api_handler)(struct api_ctx *x);
 
+/* One declaration of the handlers of all routes. The last serves those of registry/routes.def. */
+#define ROUTE(method, path, handler, ...) handler(struct api_ctx *x)
+void
+#include "api/admin_routes.def"
+api_registry(struct api_ctx *x);
+#undef ROUTE
+
 enum api_access { API_TOKEN, API_OPEN };     /* a route requires a token unless it says otherwise */
 enum api_where { API_HERE, API_CONTROLLER }; /* who answers */
 
@@ -292,8 +299,6 @@ void api_begin_node(struct json_writer *w, const struct view *v, const struct vi
 
 /* ---- topics.c ---- */
 const struct view_topic *api_topic_or_404(struct api_ctx *x);
-/* Asks the running node about the topic of the path; the answer is a list. */
-void api_ask_topic(struct api_ctx *x);
 void api_on_list_reply(struct api_ctx *x, struct api_pending *p, const struct api_reply *r);
 /* Answers with the topic p->name as it is after a change, or with why there was none. */
 void api_on_topic_result(struct api_ctx *x, struct api_pending *p, const struct result *r);
@@ -323,8 +328,6 @@ bool api_put_schema(struct api_ctx *x, struct request *r, const struct document 
 void api_registry_path(struct api_ctx *x);
 /* The subject that the path is about, as clients write it; NULL: none. */
 struct slice api_registry_subject(struct api_ctx *x);
-/* Of every route in registry/routes.def. */
-void api_registry(struct api_ctx *x);
 
 /* ---- handlers, one file per resource ---- */
 
@@ -332,120 +335,10 @@ void api_registry(struct api_ctx *x);
  * JSON that the node writes (node/admin/ask.h). */
 void api_ask_node(struct api_ctx *x);
 
-void api_list_topics(struct api_ctx *x);
-void api_get_topic(struct api_ctx *x);
-void api_put_topic(struct api_ctx *x);
-void api_delete_topic(struct api_ctx *x);
-void api_get_partitions(struct api_ctx *x);
 void api_put_history(struct json_writer *w, struct partition_history h); /* the member "history" */
-void api_list_histories(struct api_ctx *x);
-void api_get_offsets(struct api_ctx *x);
-void api_elect_leader(struct api_ctx *x);
-void api_get_damage(struct api_ctx *x);
-void api_skip_damage(struct api_ctx *x);
-void api_start_scrub(struct api_ctx *x);
-void api_get_topic_rejections(struct api_ctx *x);
-void api_explain(struct api_ctx *x);
 bool api_group_state_ok(struct api_ctx *x); /* of the query; false: answered 400 */
-void api_list_groups(struct api_ctx *x);
-void api_get_group(struct api_ctx *x);
-void api_delete_group(struct api_ctx *x);
-void api_unused(struct api_ctx *x); /* unused.c */
-void api_list_teams(struct api_ctx *x);
-void api_get_team(struct api_ctx *x);
-void api_put_team(struct api_ctx *x);
-void api_delete_team(struct api_ctx *x);
-void api_list_producers(struct api_ctx *x);
-void api_get_producer(struct api_ctx *x);
-void api_put_producer(struct api_ctx *x);
-void api_delete_producer(struct api_ctx *x);
-void api_list_policies(struct api_ctx *x);
-void api_get_policy(struct api_ctx *x);
-void api_put_policy(struct api_ctx *x);
-void api_delete_policy(struct api_ctx *x);
-void api_list_grants(struct api_ctx *x);
-void api_get_grant(struct api_ctx *x);
-void api_put_grant(struct api_ctx *x);
-void api_delete_grant(struct api_ctx *x);
-void api_list_quotas(struct api_ctx *x);
-void api_get_quota(struct api_ctx *x);
-void api_put_quota(struct api_ctx *x);
-void api_delete_quota(struct api_ctx *x);
-void api_get_access(struct api_ctx *x);
-void api_put_access(struct api_ctx *x);
-void api_explain_access(struct api_ctx *x);
-void api_preview_access(struct api_ctx *x);
-void api_list_users(struct api_ctx *x);
-void api_get_user(struct api_ctx *x);
-void api_put_user(struct api_ctx *x);
-void api_delete_user(struct api_ctx *x);
-void api_export_users(struct api_ctx *x);
-void api_restore_users(struct api_ctx *x);
-void api_list_keys(struct api_ctx *x);
-void api_get_jwks(struct api_ctx *x);
-void api_get_key(struct api_ctx *x);
-void api_add_key(struct api_ctx *x);
-void api_revoke_key(struct api_ctx *x);
-void api_plan(struct api_ctx *x);
-void api_apply(struct api_ctx *x);
-void api_validate_schema(struct api_ctx *x);
-void api_list_adoptions(struct api_ctx *x);
-void api_list_proposals(struct api_ctx *x);
-void api_get_proposal(struct api_ctx *x);
-void api_accept_proposal(struct api_ctx *x);
-void api_refuse_proposal(struct api_ctx *x);
-void api_list_nodes(struct api_ctx *x);
-void api_get_node(struct api_ctx *x);
-void api_drain_node(struct api_ctx *x);
-void api_undrain_node(struct api_ctx *x);
-void api_promote_node(struct api_ctx *x);
-void api_demote_node(struct api_ctx *x);
-void api_turn_node(struct api_ctx *x);
-void api_remove_node(struct api_ctx *x);
-void api_replace_node(struct api_ctx *x);
-void api_create_join_token(struct api_ctx *x);
-void api_revoke_join_token(struct api_ctx *x);
-void api_join(struct api_ctx *x);
-void api_list_jobs(struct api_ctx *x);
-void api_get_job(struct api_ctx *x);
-void api_get_cluster(struct api_ctx *x);
-void api_get_asyncapi_json(struct api_ctx *x);
-void api_get_asyncapi_yaml(struct api_ctx *x);
-void api_list_rejections(struct api_ctx *x);
-void api_get_catalogue(struct api_ctx *x);
-void api_rotate_token(struct api_ctx *x);
-void api_end_old_token(struct api_ctx *x);
-void api_rotate_authority(struct api_ctx *x);
-void api_put_authorities(struct api_ctx *x, struct json_writer *w); /* of this node */
-void api_list_tokens(struct api_ctx *x);
-void api_add_token(struct api_ctx *x);
-void api_revoke_token(struct api_ctx *x);
-void api_restore_token(struct api_ctx *x);
+void api_put_authorities(struct api_ctx *x, struct json_writer *w);     /* of this node */
 void api_export_tokens(const struct api_ctx *x, struct json_writer *w); /* a member */
-void api_list_audit(struct api_ctx *x);
-void api_list_refusals(struct api_ctx *x);
-void api_verify_audit(struct api_ctx *x);
-void api_take_kafka(struct api_ctx *x);
-void api_begin_restore(struct api_ctx *x);
-void api_restore_registry(struct api_ctx *x);
-void api_save_catalogue(struct api_ctx *x);
-void api_restore_catalogue(struct api_ctx *x);
-void api_note_backup(struct api_ctx *x);
-void api_end_restore(struct api_ctx *x);
-void api_begin_redrive(struct api_ctx *x);
-void api_get_topic_rights(struct api_ctx *x);
-void api_list_flows(struct api_ctx *x);
-void api_list_changes(struct api_ctx *x);
-void api_get_change(struct api_ctx *x);
-void api_accept_change(struct api_ctx *x);
-void api_refuse_change(struct api_ctx *x);
-void api_undelete_topic(struct api_ctx *x);
-void api_compact_topic(struct api_ctx *x);
-void api_list_deleted_topics(struct api_ctx *x);
-void api_get_status(struct api_ctx *x);
-void api_get_metrics(struct api_ctx *x);
-void api_healthz(struct api_ctx *x);
-void api_readyz(struct api_ctx *x);
 
 /* Shared by the document resources (document.c). */
 void api_put_document(struct api_ctx *x, enum document_kind kind);

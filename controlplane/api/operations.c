@@ -1,8 +1,7 @@
 /* Translates a request for an operation into the command that performs it. Values from the request
  * appear only as "--option=VALUE" or after "--", so none can be taken for another option. */
-#include "api/operations.h"
-
 #include "api/access/seal.h"
+#include "api/internal.h"
 #include "api/masks/clearance.h"
 #include "base/codec.h"
 #include "base/json_value.h"

@@ -1,7 +1,6 @@
 /* Signs the statements of a proof. The node that signs a statement has read its contents itself, so
  * a caller cannot obtain a signature for anything else. */
-#include "api/proofs.h"
-
+#include "api/internal.h"
 #include "api/masks/clearance.h"
 #include "base/codec.h"
 #include "catalogue/ticket_key.h"

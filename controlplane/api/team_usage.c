@@ -1,7 +1,6 @@
 /* GET /v1/usage: adds up the accounts of all nodes. Nodes send each other all teams, and the node
  * that responds applies the caller's permissions. */
-#include "api/team_usage.h"
-
+#include "api/internal.h"
 #include "api/visible.h"
 #include "base/codec.h"
 #include "base/json_read.h"

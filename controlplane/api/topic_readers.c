@@ -1,5 +1,5 @@
-#include "api/topic_readers.h"
-
+/* GET /v1/topics/{name}/readers: the services that declare to rely on a topic. */
+#include "api/internal.h"
 #include "base/json_write.h"
 #include "catalogue/declared_reads.h"
 

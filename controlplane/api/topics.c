@@ -148,6 +148,7 @@ void api_on_list_reply(struct api_ctx *x, struct api_pending *p, const struct ap
     api_end_list(&w);
 }
 
+/* Asks the running node about the topic of the path; the answer is a list. */
 void api_ask_topic(struct api_ctx *x)
 {
     if (!api_topic_or_404(x))

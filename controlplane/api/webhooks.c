@@ -1,5 +1,4 @@
 /* A webhook's status, secret, test and resumption. Its document is handled in document.c. */
-#include "api/webhooks.h"
 #include "api/actions.h"
 
 #include "api/visible.h"

@@ -4,7 +4,6 @@
 
 #include "cli/internal.h"
 
-int cli_access_request(struct cli *c);
 /* If the caller may read only the topic's contract, says so and returns true. */
 bool cli_tell_discovered(const struct cli *c, const char *topic);
 

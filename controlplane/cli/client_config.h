@@ -5,6 +5,5 @@
 #include "cli/internal.h"
 
 extern const struct cli_option cli_client_config_options[];
-int cli_client_config(struct cli *c);
 
 #endif

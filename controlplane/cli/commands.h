@@ -8,6 +8,9 @@
 
 #include "cli/internal.h"
 
+/* Each section declares its handlers with this type, and tests/layer checks their definitions. */
+typedef int cli_handler(struct cli *c);
+
 struct cli_section {
     const char *title;
     const struct cli_command *commands;

@@ -1,9 +1,6 @@
 /* Commands for logins, permissions and the audit log. */
-#include "cli/access_request.h"
 #include "cli/client_config.h"
 #include "cli/commands.h"
-#include "cli/prove.h"
-#include "cli/user_import.h"
 
 static const struct cli_option access_options[] = {
     {"accept", 0, "GUARD", "override the named guard: no-administrator or unchecked-changes"},
@@ -80,6 +77,12 @@ static const struct cli_option token_add_options[] = {
     {"principal", 0, "NAME", "principal that the token acts as (default: the token's name)"},
     END_OF_OPTIONS,
 };
+
+cli_handler cli_access_status, cli_access_preview, cli_access_on, cli_access_off,
+    cli_access_request, cli_can, cli_user_add, cli_user_import, cli_user_passwd, cli_user_list,
+    cli_user_remove, cli_client_config, cli_token_add, cli_token_list, cli_token_revoke,
+    cli_rotate_token, cli_rotate_authority, cli_audit, cli_audit_verify, cli_audit_key, cli_prove,
+    cli_verify_proof;
 
 static const struct cli_command commands[] = {
     {"access status", "", 0, 0, NULL, true, true, cli_access_status,

@@ -1,9 +1,5 @@
 /* Commands that operate nodes and the cluster. */
 #include "cli/commands.h"
-#include "cli/console.h"
-#include "cli/doctor.h"
-
-#include "cli/logs.h"
 
 static const struct cli_option elect_options[] = {
     {"unclean", 0, NULL, "allow a replica that may be missing acknowledged records"},
@@ -123,6 +119,11 @@ static const struct cli_command builtin[] = {
     {.path = "check-config", .arguments = "FILE", .about = "validate a configuration file"},
     {0},
 };
+
+cli_handler cli_console, cli_status, cli_doctor, cli_doctor_accept, cli_doctor_revoke, cli_logs,
+    cli_node_list, cli_node_add, cli_node_tokens, cli_node_drain, cli_node_undrain,
+    cli_node_promote, cli_node_demote, cli_node_replace, cli_node_remove, cli_node_wait,
+    cli_node_turn, cli_scrub, cli_topic_skip, cli_topic_elect, cli_upgrade;
 
 static const struct cli_command commands[] = {
     {"console", "", 0, 0, console_options, true, true, cli_console,

@@ -1,6 +1,5 @@
 /* Commands for consumer groups and transactions. */
 #include "cli/commands.h"
-#include "cli/webhook.h"
 
 static const struct cli_option reset_options[] = {
     {"to", 0, "WHERE",
@@ -58,6 +57,9 @@ static const struct cli_option secret_options[] = {
     {"public", 0, NULL, "print the Ed25519 public key instead of the secret"},
     END_OF_OPTIONS,
 };
+
+cli_handler cli_flows, cli_webhook_secret, cli_webhook_test, cli_webhook_headers, cli_webhook_pause,
+    cli_webhook_resume;
 
 static const struct cli_command commands[] = {
     {"flows", "[TOPIC]", 0, 1, flows_options, true, true, cli_flows,

@@ -1,6 +1,5 @@
 /* The commands that choose a cluster and a login. */
 #include "cli/commands.h"
-#include "cli/context_commands.h"
 
 static const struct cli_option context_add_options[] = {
     {"server", 0, "URL", "admin URL of a node, or several separated by commas"},
@@ -16,6 +15,9 @@ static const struct cli_option context_add_options[] = {
     {"use", 0, NULL, "also choose the context"},
     END_OF_OPTIONS,
 };
+
+cli_handler cli_context, cli_context_add, cli_context_use, cli_context_unset, cli_context_remove,
+    cli_whoami;
 
 static const struct cli_command context_commands[] = {
     {"context", "[NAME]", 0, 1, NULL, true, true, cli_context,

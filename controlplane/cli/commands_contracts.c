@@ -1,6 +1,5 @@
 /* Commands that read and change the catalogue. */
 #include "cli/commands.h"
-#include "cli/new.h"
 
 /* clang-format off */
 #define FILE_OPTION {"file", 'f', "PATH", "a directory, a file, or - for standard input; can be repeated"}
@@ -138,6 +137,11 @@ static const struct cli_option proposal_show_options[] = {
 };
 static const struct cli_option proposal_accept_options[] = {ACCEPT_OPTION, READABLE_OPTION,
                                                             END_OF_OPTIONS};
+
+cli_handler cli_plan, cli_apply, cli_diff, cli_new_topic, cli_new_schema, cli_adopt, cli_get,
+    cli_describe, cli_delete, cli_export, cli_generate_python, cli_topic_list, cli_topic_undelete,
+    cli_change_list, cli_change_show, cli_change_accept, cli_change_refuse, cli_proposal_list,
+    cli_proposal_show, cli_proposal_accept, cli_proposal_refuse;
 
 static const struct cli_command commands[] = {
     {"check", "", 0, 0, check_options, false, true, NULL, "validate documents without a cluster",

@@ -1,6 +1,8 @@
 /* Commands that move topics in from another cluster, or move the primary between two sites. */
 #include "cli/commands.h"
-#include "cli/link_site.h"
+
+cli_handler cli_link_list, cli_link_status, cli_link_applications, cli_link_secret,
+    cli_link_switchover, cli_link_revert;
 
 static const struct cli_option link_status_options[] = {
     {"applications", 0, NULL, "show which groups and producers have moved, and what comes next"},

@@ -1,8 +1,5 @@
 /* Commands that find, export and erase personal data. */
 #include "cli/commands.h"
-#include "cli/erase.h"
-#include "cli/erasure.h"
-#include "cli/personal.h"
 
 static const struct cli_option list_options[] = {
     {"team", 0, "TEAM", "only the topics of this team"},
@@ -46,6 +43,9 @@ static const struct cli_option erasures_options[] = {
     {"pending", 0, NULL, "only those that are not done"},
     END_OF_OPTIONS,
 };
+
+cli_handler cli_personal_list, cli_personal_export, cli_erase, cli_erase_status, cli_erase_list,
+    cli_erase_export;
 
 static const struct cli_command commands[] = {
     {"personal list", "[TOPIC]", 0, 1, list_options, true, true, cli_personal_list,

@@ -1,7 +1,5 @@
 /* Commands for records and their signatures. */
 #include "cli/commands.h"
-#include "cli/key_records.h"
-#include "cli/trace.h"
 
 /* clang-format off */
 #define RECORD_OPTIONS \
@@ -149,6 +147,9 @@ static const struct cli_option compact_options[] = {
     {"all", 0, NULL, "all such topics, as listed by writ status"},
     END_OF_OPTIONS,
 };
+
+cli_handler cli_explain, cli_rejections, cli_trace, cli_topic_compact, cli_sign, cli_verify,
+    cli_key_new, cli_key_add, cli_key_list, cli_key_records, cli_key_revoke;
 
 static const struct cli_command records[] = {
     {"send", "TOPIC [VALUE...]", 1, CLI_ARGUMENTS_MAX, send_options, true, true, NULL,

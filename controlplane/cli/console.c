@@ -1,5 +1,5 @@
 /* writ console prints a link that signs a browser in with the command's own credential. */
-#include "cli/console.h"
+#include "cli/internal.h"
 
 #include <stdlib.h>
 #include <unistd.h>

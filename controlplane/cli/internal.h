@@ -165,72 +165,14 @@ void ledger_warn_of_empty_span(const struct cli *c);
 void ledger_tell_missing(const struct answer *a, struct bytes *told);
 
 /* The commands. */
-int cli_adopt(struct cli *c);
-int cli_proposal_list(struct cli *c);
-int cli_proposal_show(struct cli *c);
-int cli_proposal_accept(struct cli *c);
-int cli_proposal_refuse(struct cli *c);
 int cli_plan(struct cli *c);
-int cli_apply(struct cli *c);
-int cli_diff(struct cli *c);
-int cli_export(struct cli *c);
 int cli_export_asyncapi(struct cli *c); /* asyncapi.c */
-int cli_generate_python(struct cli *c);
-int cli_explain(struct cli *c);
 int cli_get(struct cli *c);
-int cli_describe(struct cli *c);
-int cli_flows(struct cli *c);
 int cli_describe_flows(struct cli *c, const char *topic);
 int cli_delete(struct cli *c);
-int cli_user_add(struct cli *c);
-int cli_user_passwd(struct cli *c);
-int cli_user_list(struct cli *c);
-int cli_user_remove(struct cli *c);
-int cli_key_new(struct cli *c);
-int cli_key_add(struct cli *c);
-int cli_key_list(struct cli *c);
-int cli_key_revoke(struct cli *c);
-int cli_sign(struct cli *c);
-int cli_verify(struct cli *c);
-int cli_rejections(struct cli *c);
-int cli_rotate_token(struct cli *c);
-int cli_rotate_authority(struct cli *c);
-int cli_token_add(struct cli *c);
-int cli_token_list(struct cli *c);
-int cli_token_revoke(struct cli *c);
-int cli_audit(struct cli *c);
-int cli_audit_verify(struct cli *c);
-int cli_node_list(struct cli *c);
-int cli_node_add(struct cli *c);
-int cli_node_tokens(struct cli *c);
-int cli_node_drain(struct cli *c);
-int cli_node_undrain(struct cli *c);
-int cli_node_promote(struct cli *c);
-int cli_node_demote(struct cli *c);
-int cli_node_replace(struct cli *c);
-int cli_node_remove(struct cli *c);
-int cli_node_turn(struct cli *c);
-int cli_node_wait(struct cli *c);
-int cli_upgrade(struct cli *c);
-int cli_status(struct cli *c);
 /* Prints what a node reports on its status socket as tables. Returns false, and prints nothing, if
  * standard output is not a terminal or the text is not a status. */
 bool cli_status_local(struct slice json);
-int cli_topic_elect(struct cli *c);
-int cli_topic_skip(struct cli *c);
-int cli_scrub(struct cli *c);
-int cli_access_on(struct cli *c);
-int cli_access_off(struct cli *c);
-int cli_access_status(struct cli *c);
-int cli_access_preview(struct cli *c);
-int cli_can(struct cli *c);
-int cli_topic_list(struct cli *c);
-int cli_change_list(struct cli *c);
-int cli_change_show(struct cli *c);
-int cli_change_accept(struct cli *c);
-int cli_change_refuse(struct cli *c);
-int cli_topic_undelete(struct cli *c);
-int cli_topic_compact(struct cli *c);
 /* Of a topic that was just deleted: whether it can be brought back. */
 void cli_tell_kept(const struct cli *c, const char *topic);
 

@@ -1,5 +1,5 @@
-#include "cli/key_records.h"
-
+/* writ key signed */
+#include "cli/internal.h"
 #include "cli/trace.h"
 
 enum { KEY_PAGE_ITEMS = 1000, KEY_LIMIT_DEFAULT = 100000 };

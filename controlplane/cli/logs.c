@@ -1,7 +1,6 @@
 /* writ logs: the log lines of all nodes, oldest first. */
-#include "cli/logs.h"
-
 #include "base/mem.h"
+#include "cli/internal.h"
 
 #include <stdlib.h>
 

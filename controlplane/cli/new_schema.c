@@ -1,5 +1,5 @@
 /* writ new schema: prints the JSON Schema for editors. */
-#include "cli/new.h"
+#include "cli/internal.h"
 
 #include "draft/editor_schema.h"
 

@@ -1,5 +1,5 @@
 /* writ new topic: reads samples or a schema, and prints a first contract. */
-#include "cli/new.h"
+#include "cli/internal.h"
 
 #include "base/mem.h"
 #include "cli/csv_options.h"

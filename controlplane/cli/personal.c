@@ -1,5 +1,4 @@
-#include "cli/personal.h"
-
+/* writ personal list. */
 #include "cli/table.h"
 
 enum { UNSTATED_NAMED_MAX = 20 };

@@ -1,5 +1,5 @@
-#include "cli/prove.h"
-
+/* writ prove, writ verify-proof and writ audit key. */
+#include "cli/internal.h"
 #include "cli/record.h"
 #include "documents/text.h"
 #include "proof/proof.h"

@@ -4,7 +4,6 @@
 
 #include "cli/internal.h"
 
-int cli_trace(struct cli *c);
 /* Adds the option "since" or "until" to the query, if it was given. Returns 0 or CLI_USAGE. */
 int cli_query_time(const struct cli *c, const char *option, struct bytes *path);
 

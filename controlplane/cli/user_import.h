@@ -7,6 +7,4 @@
 /* The catalogue's limit, which a dry run must apply to all of its requests together. */
 enum { USER_IMPORT_CREDENTIALS_MAX = 20000 };
 
-int cli_user_import(struct cli *c);
-
 #endif

@@ -5,11 +5,6 @@
 struct cli;
 
 int cli_describe_webhook(struct cli *c, const char *name);
-int cli_webhook_secret(struct cli *c);
-int cli_webhook_test(struct cli *c);
-int cli_webhook_headers(struct cli *c);
-int cli_webhook_pause(struct cli *c);
-int cli_webhook_resume(struct cli *c);
 
 struct cJSON;
 

@@ -1,9 +1,9 @@
-#include "decide/decide_acceptance.h"
-
+/* Decides which findings of writ doctor are accepted (catalogue/acceptances.h). */
 #include "catalogue/acceptances.h"
 #include "catalogue/access/tokens.h"
 #include "catalogue/document_row.h"
 #include "decide/decide_level.h"
+#include "decide/plan.h"
 
 static struct slice object_of_acceptance(const struct view_acceptance *a)
 {
@@ -144,6 +144,8 @@ static void note_deleting_fact(struct plan *p, struct map *deleted, const struct
                             slice_str(arena_printf(&p->arena, "%d", (int)r->cell[NODE_ID].i)));
 }
 
+/* Deletes the acceptances of the objects that the plan deletes, so that they do not hide the
+ * findings of a later object with the same name. */
 void acceptances_follow_deletions(struct plan *p)
 {
     size_t n;

@@ -1,6 +1,6 @@
-#include "decide/decide_cut.h"
-
+/* writ topic cut: the catalogue records the offsets, and the leaders raise their log starts. */
 #include "decide/placing.h"
+#include "decide/plan.h"
 #include "decide/plan_consent.h"
 #include "decide/plan_objects.h"
 

@@ -126,6 +126,7 @@ static const char *removed_values(struct plan *p)
     return list;
 }
 
+/* Without an edition, adds a notice if the plan removes values of the production Policy. */
 void plan_tell_production_values(struct plan *p)
 {
     const struct view *v = p->v;

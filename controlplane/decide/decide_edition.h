@@ -7,8 +7,5 @@
 /* Topics that were created before `since_ms` do not take the edition with their first contract. The
  * cluster level must allow FEATURE_EDITION. */
 void plan_put_edition(struct plan *p, enum edition edition, int64_t since_ms);
-void decide_edition(struct plan *p); /* REQUEST_EDITION */
-/* Without an edition, adds a notice if the plan removes values of the production Policy. */
-void plan_tell_production_values(struct plan *p);
 
 #endif

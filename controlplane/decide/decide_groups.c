@@ -1,7 +1,7 @@
 /* Consumer groups are owned by their coordinators. The catalogue is only notified of deletions,
  * so that every node's audit log records who deleted them. */
-#include "decide/decide_groups.h"
 #include "decide/decide_level.h"
+#include "decide/plan.h"
 
 void decide_groups_deleted(struct plan *p)
 {
@@ -34,6 +34,7 @@ void decide_groups_deleted(struct plan *p)
             slice_str(arena_printf(&p->arena, "Group/%.*s", SLICE_FMT(r->audit.value[0].name)));
 }
 
+/* Records a reset of offsets or an aborted transaction, which a broker has carried out. */
 void decide_audited(struct plan *p)
 {
     const struct request *r = p->r;

@@ -14,6 +14,5 @@ bool plan_needs_level(struct plan *p, enum view_level level, const char *what);
 bool plan_allows_document(struct plan *p, const struct request_document *d);
 /* Likewise for the features of a Protobuf schema: release 0.2.0 cannot compile editions. */
 bool plan_takes_protobuf(struct plan *p, struct slice text);
-void decide_level(struct plan *p);
 
 #endif

@@ -17,6 +17,4 @@ void origin_restore(struct plan *p, const struct json_doc *doc, uint32_t unit,
 /* Returns false unless this is a valid unit with ORIGIN_GROUP_UNIT. */
 bool origin_restore_group(struct plan *p, const struct json_doc *doc, uint32_t unit);
 
-void decide_group_origins(struct plan *p);
-
 #endif

@@ -172,36 +172,14 @@ void plan_finish(struct plan *p, struct bytes *entry);
 /* --- the parts of a decision (decide_*.c) --------------------------------------------------------
  */
 
+#define DECIDE(kind, function, size) void function(struct plan *p);
+#define SETTLE(function)             void function(struct plan *p);
+#include "decide/deciders.def"
+
 /* Looks at `work` more documents, topics or policies; false: all has been looked at. */
 bool decide_documents(struct plan *p, size_t work);
-void decide_node_turn(struct plan *p);
-void decide_delete(struct plan *p);
-void decide_key_add(struct plan *p);
-void decide_key_revoke(struct plan *p);
-void decide_topic_create(struct plan *p);
-void decide_access(struct plan *p);
-void decide_grants(struct plan *p);
-void grants_settle(struct plan *p); /* access is on: who could change it then? */
 /* The Grants and Teams as they will be. The caller releases them with access_unref. */
 struct access_rules *plan_access_rules(struct plan *p);
-void decide_groups_topic(struct plan *p);
-void decide_topic_delete(struct plan *p);
-void decide_partitions_add(struct plan *p);
-void decide_config_set(struct plan *p);
-void decide_producer_ids(struct plan *p);
-void decide_node_register(struct plan *p);
-void decide_node_fence(struct plan *p);
-void decide_node_unfence(struct plan *p);
-void decide_node_demote(struct plan *p);
-void decide_node_drain(struct plan *p);
-void decide_node_remove(struct plan *p);
-void decide_node_role(struct plan *p);
-void decide_join_token(struct plan *p);
-void decide_node_join(struct plan *p);
-void decide_partitions(struct plan *p); /* PARTITION_ALTER, ELECT, REASSIGN */
-void decide_history_start(struct plan *p);
-void decide_yield(struct plan *p);
-void decide_deferral(struct plan *p);
 
 /* The row of a node; false: it has none (*out is then empty but for the id). */
 bool node_get(struct plan *p, int32_t id, struct row *out);
@@ -215,15 +193,7 @@ void node_joins(struct plan *p, int32_t id);
 void node_awaited(struct plan *p, const struct view_node *n);
 /* Deletes join tokens that have expired, and those for `node`. How many are left. */
 size_t tokens_sweep(struct plan *p, int32_t node);
-void decide_bootstrap(struct plan *p);
-void decide_subject(struct plan *p);
-void decide_credentials(struct plan *p);
 void plan_put_credential(struct plan *p, const struct request_credential *k); /* without checks */
-void decide_group_settings(struct plan *p);
-void decide_token_add(struct plan *p);
-void decide_token_revoke(struct plan *p);
-void decide_admin_token(struct plan *p);
-void decide_authority(struct plan *p);
 /* Returns true if no rotation of the authority is in progress; otherwise reports that in the
  * result. */
 bool authority_stands(struct plan *p);

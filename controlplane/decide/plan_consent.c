@@ -96,8 +96,9 @@ static void ask_weakened(struct plan *p, const struct policy *at)
                                  .strict = was.deletion_approval == APPROVAL_INDEPENDENT});
 }
 
-/* The rules for a name are those of its longest prefix among the old and new policies, so
- * checking these prefixes covers all names. */
+/* Where a second person is required, removing that requirement or shortening the grace period also
+ * needs a second person. The rules for a name are those of its longest prefix among the old and new
+ * policies, so checking these prefixes covers all names. */
 void consent_ask_policies(struct plan *p)
 {
     if (!p->policies_moved || p->out->violations.n)

@@ -8,9 +8,6 @@
  * (deletion.approval)? */
 bool consent_for_loss(struct plan *p, struct slice topic);
 void consent_ask_second(struct plan *p, const struct view_topic *t, const char *what);
-/* Called after the whole request is planned. Where a second person is required, removing that
- * requirement or shortening the grace period also needs a second person. */
-void consent_ask_policies(struct plan *p);
 /* A document grants access to topics, and each topic of another team needs that team's approval.
  * topics: the patterns that it opens, as in grants; was: those that it opened before. */
 void consent_ask_owners(struct plan *p, enum document_kind kind, struct slice name,

@@ -15,7 +15,6 @@ bool quarantine_is_named(struct plan *p, int index, struct slice name);
 /* May the quarantine be deleted on its own? If its topic needs it, sets the error and returns
  * false. */
 bool quarantine_is_free(struct plan *p, const struct view_topic *t);
-void decide_redrive(struct plan *p);
 /* Is a backup restoring the quarantine of an existing topic? That topic may have another mode by
  * now. */
 bool quarantine_returns(const struct view *v, struct slice name);

@@ -4,45 +4,12 @@
 #include "catalogue/tier/tier_rows.h"
 #include "policy/link.h"
 
-/* Which part of the catalogue's room a request may use. Each class has room that the classes before
- * it cannot take. */
-enum room_class {
-    ROOM_REGISTRY,  /* any client may ask for it */
-    ROOM_ORDINARY,  /* contracts, topics and the like */
-    ROOM_UPKEEP,    /* erasures, and the work that running topics need */
-    ROOM_ENDING,    /* further steps of erasures, which must be able to end */
-    ROOM_ACCESS,    /* changes of permissions, which may be revocations */
-    ROOM_UNLIMITED, /* it adds only rows whose number has a limit of its own */
-};
-
 static enum room_class subject_class(const struct request *r)
 {
     const int change = (int)r->subject->change;
     if (change == SUBJECT_REGISTER || change == SUBJECT_PROPOSE)
         return ROOM_REGISTRY;
     return change == SUBJECT_DELETE || change == SUBJECT_REFUSE ? ROOM_UNLIMITED : ROOM_ORDINARY;
-}
-
-static bool keeps_cluster_running(enum request_kind kind)
-{
-    static const enum request_kind kinds[] = {
-        REQUEST_NODE_REGISTER,   REQUEST_NODE_FENCE,
-        REQUEST_NODE_UNFENCE,    REQUEST_NODE_DEMOTE,
-        REQUEST_NODE_DRAIN,      REQUEST_NODE_REMOVE,
-        REQUEST_NODE_ROLE,       REQUEST_NODE_JOIN,
-        REQUEST_NODE_TURN,       REQUEST_JOIN_TOKEN,
-        REQUEST_AUTHORITY,       REQUEST_LEVEL,
-        REQUEST_ELECT,           REQUEST_PARTITION_ALTER,
-        REQUEST_REASSIGN,        REQUEST_HISTORY_START,
-        REQUEST_YIELD,           REQUEST_DEFERRAL,
-        REQUEST_PRODUCER_IDS,    REQUEST_RECOVER,
-        REQUEST_SITE_COMMAND,    REQUEST_SITE,
-        REQUEST_SITE_CHECKPOINT, REQUEST_SITE_COPY, /* the primary has applied the limit */
-    };
-    for (size_t i = 0; i < sizeof kinds / sizeof *kinds; i++)
-        if (kinds[i] == kind)
-            return true;
-    return false;
 }
 
 static enum room_class request_class(const struct request *r)
@@ -54,38 +21,8 @@ static enum room_class request_class(const struct request *r)
         return r->link.action == LINK_FOLLOW ? ROOM_ORDINARY : ROOM_UPKEEP;
     case REQUEST_LINK_RULES:
         return r->link_rules.rule == LINK_ACLS ? ROOM_ACCESS : ROOM_ORDINARY;
-    case REQUEST_ERASE:
-    case REQUEST_ERASURE_IMPORT:
-    case REQUEST_LINK_COMMAND:
-    case REQUEST_AUDIT_COPY:
-    case REQUEST_GROUP_ORIGINS:
-    case REQUEST_TIER:
-    case REQUEST_DAMAGE:
-        return ROOM_UPKEEP;
-    case REQUEST_ERASURE_EXTEND:
-        return ROOM_ENDING;
-    case REQUEST_DELETE:
-    case REQUEST_TOPIC_DELETE:
-    case REQUEST_EXPIRE:
-    case REQUEST_CUT:
-    case REQUEST_CHANGE_REFUSE:
-    case REQUEST_GROUPS_DELETED:
-    case REQUEST_UNUSED_DELETED:
-    case REQUEST_KEY_REVOKE:
-    case REQUEST_TOKEN_REVOKE:
-    case REQUEST_FINDING_REVOKE:
-    case REQUEST_ADMIN_TOKEN:
-    case REQUEST_SESSION_END:
-    case REQUEST_ACCESS:
-    case REQUEST_WEBHOOK:
-    case REQUEST_LINK_USE:
-    case REQUEST_RECORDS_READ:
-    case REQUEST_PERSONAL_READ:
-    case REQUEST_ERASURE_CONFIRM:
-    case REQUEST_ERASURE_FINISH:
-        return ROOM_UNLIMITED;
     default:
-        return keeps_cluster_running(r->kind) ? ROOM_UNLIMITED : ROOM_ORDINARY;
+        return room_class_of_kind(r->kind);
     }
 }
 

@@ -193,6 +193,8 @@ static bool is_team_growth(const struct plan *p)
            (p->r->kind == REQUEST_TOPIC_CREATE && !view_resolve(p->v, p->r->name).hands_back);
 }
 
+/* Rejects the plan if it adds partitions to a team beyond its Quota. Call it when the plan has all
+ * its facts. */
 void team_quotas_settle(struct plan *p)
 {
     if (!is_team_growth(p))

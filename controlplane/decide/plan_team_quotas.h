@@ -6,8 +6,5 @@
 
 /* Warns of a Quota for a team that has no effect. */
 void team_quota_tell_idle(struct plan *p, const struct quota *q);
-/* Rejects the plan if it adds partitions to a team beyond its Quota. Call it when the plan has all
- * its facts. */
-void team_quotas_settle(struct plan *p);
 
 #endif

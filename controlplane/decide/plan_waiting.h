@@ -32,7 +32,6 @@ void waiting_withdraw(struct plan *p, struct slice user);
  * that would give it a permission. */
 void waiting_withdraw_naming(struct plan *p, struct slice principal);
 
-void decide_change_refuse(struct plan *p);
 void changes_expire(struct plan *p);
 
 #endif

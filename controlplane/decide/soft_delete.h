@@ -20,8 +20,6 @@ const char *soft_delete_says(struct plan *p, struct slice name);
  * case it is removed or the result says what the request lacks. */
 bool soft_delete_emptied(struct plan *p);
 
-void decide_undelete(struct plan *p);
-void decide_expired(struct plan *p);
 /* What a standby puts before the name of a topic that it retains. */
 const char *retained_prefix(struct plan *p, const uint8_t *topic_id);
 /* The key of the claim on a topic's name. */

@@ -11,6 +11,7 @@
   documents  what is generated is up to date
   papers     every page that is named somewhere exists
   disclosure one function decides who gets real data, and one file reads field paths
+  handlers   the handler of each command has the type that its table declares
   paths      every source path that a page names exists
 
 layer.py --update SOURCE BUILD: writes the generated documents anew.
@@ -289,6 +290,14 @@ def check_disclosure(root):
                 yield f"{name} has {found.group()}: {advice}"
 
 
+def check_handlers(root):
+    """A table of commands declares its handlers, so no compiler compares them with their definitions."""
+    code = "".join(code_of(path) for room, path in sources(root) if room == "cli")
+    declared = re.findall(r"\w+", " ".join(re.findall(r"(?m)^cli_handler ([^;]*);", code)))
+    for name in sorted(set(declared) - set(re.findall(r"(?m)^int (\w+)\(struct cli \*\w+\)$", code))):
+        yield f"cli: {name} is not defined as int {name}(struct cli *c)"
+
+
 def check_papers(root):
     """A comment or a page that sends its reader to X.md: there is one of that name."""
     pages, named = set(), []
@@ -352,7 +361,7 @@ def run(root, build):
     checks = [("includes", check_includes(root)), ("parts", check_parts(root)), ("calls", check_calls(build)),
               ("data", check_data(build)), ("names", check_names(build)), ("cycles", check_cycles(root)), ("length", check_length(root)),
               ("documents", check_documents(root, build)), ("papers", check_papers(root)),
-              ("paths", check_paths(root)), ("disclosure", check_disclosure(root))]
+              ("paths", check_paths(root)), ("disclosure", check_disclosure(root)), ("handlers", check_handlers(root))]
     failed = 0
     for name, breaches in checks:
         found = list(breaches)
@@ -399,6 +408,7 @@ def self_test():
             ring(t, room, files)
         walls.CYCLES = {"wire": 9}
         put(t, "node/kafka/own.c", 'view_is_cleared(v, c, t); add("~1");\n')
+        put(t, "controlplane/cli/commands_a.c", "cli_handler a,\n    b;\nint a(struct cli *c)\n{\n}\nvoid b(struct cli *c)\n{\n}\n")
         put(t, "doc.md", "old\n")
         put(t, "docs/page.md", "See [here](../doc.md) and there.md.\n")
         put(t, "docs/paths.md", "`base/up.c`, `node/wire/`, `lo*.c` and `a/b`, but `admit/up.c` and `node/gone`.\n")
@@ -410,6 +420,7 @@ def self_test():
             "cycles": (list(check_cycles(t)), 2), "length": (list(check_length(t)), 2), "documents": (list(check_documents(t, build)), 1),
             "papers": (list(check_papers(t)), 1), "paths": (list(check_paths(t)), 2),
             "parts": (list(check_parts(t)), 2), "disclosure": (list(check_disclosure(t)), 2),
+            "handlers": (list(check_handlers(t)), 1),
         }
     failed = 0
     for name, (found, n) in wanted.items():

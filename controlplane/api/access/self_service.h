@@ -24,7 +24,4 @@ bool api_serves_itself(struct api_ctx *x, struct slice name);
 const char *api_self_service_advice(struct api_ctx *x, struct slice name);
 bool api_manages_login(const struct api_ctx *x, struct slice name);
 
-void api_request_access(struct api_ctx *x);      /* requests.c */
-void api_change_own_password(struct api_ctx *x); /* users.c */
-
 #endif

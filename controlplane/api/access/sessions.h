@@ -5,12 +5,6 @@
 #include "api/access/renewal.h"
 #include "api/internal.h"
 
-void api_get_session(struct api_ctx *x);
-void api_begin_session(struct api_ctx *x);
-void api_end_session(struct api_ctx *x);
-void api_create_link(struct api_ctx *x);
-void api_begin_issuer_sign_in(struct api_ctx *x); /* sessions_issuer.c */
-
 /* caller.c: makes *c the sealed caller, if that is still valid. */
 bool api_enter_sealed(const struct api_ctx *x, enum seal_purpose purpose, struct slice text,
                       struct caller *c);

@@ -36,8 +36,6 @@ struct health health_of_topic(const struct health_reach *r, const struct view_to
 void health_put_partition(struct json_writer *w, const struct health_reach *r,
                           const struct view_topic *t, int32_t index);
 
-/* health_partitions.c: GET /v1/status/partitions. */
-void api_list_affected_partitions(struct api_ctx *x);
 /* health_cluster.c: writes the member "health" for the other members of /v1/status. */
 void health_put_cluster(struct api_ctx *x, struct json_writer *w, const struct health_reach *r,
                         struct slice status);

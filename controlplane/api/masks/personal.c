@@ -1,8 +1,7 @@
 /* GET /v1/personal: for each topic, where it has personal data, how long that stays, and who sees
  * it. A derived topic is listed with its parent. */
-#include "api/masks/personal.h"
-
 #include "access/rules.h"
+#include "api/internal.h"
 #include "api/visible.h"
 #include "catalogue/masks/view_mask.h"
 #include "catalogue/masks/view_personal.h"

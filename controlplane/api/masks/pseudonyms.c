@@ -1,7 +1,6 @@
 /* The secret is encrypted under the caller's key, so that no response, and nothing that records
  * responses, has it. It confirms guesses in all topics, so only the admin token may move it. */
-#include "api/masks/pseudonyms.h"
-
+#include "api/internal.h"
 #include "base/codec.h"
 #include "catalogue/masks/pseudonym_secret.h"
 

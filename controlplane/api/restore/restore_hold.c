@@ -1,5 +1,4 @@
-#include "api/restore/restore_hold.h"
-
+/* The routes that show and end a hold (catalogue/restore/hold.h). */
 #include "api/internal.h"
 #include "base/json_write.h"
 

@@ -5,8 +5,6 @@
 #include "base/bytes.h"
 
 struct api_ctx;
-void api_export_secrets(struct api_ctx *x);
-void api_import_secret(struct api_ctx *x);
 /* For the report of a backup: the version, in decimal, up to which the backup has this cluster's
  * secrets. It is in the call's arena, and empty if the request does not say. */
 struct slice api_saved_secrets_version(struct api_ctx *x);

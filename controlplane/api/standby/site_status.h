@@ -14,7 +14,6 @@ struct api_ctx;
 /* Returns false after it has responded, if the site runs no coordinators. */
 bool site_knows_groups(struct api_ctx *x);
 
-void api_get_standby_copy(struct api_ctx *x);
 /* At a standby: has it had all of the primary's records at some time since it was created or
  * resynced, and since it last began to copy a log again? */
 bool site_has_caught_up(const struct view *v);

@@ -5,8 +5,6 @@
 
 #include "api/internal.h"
 
-void api_get_trace(struct api_ctx *x);
-
 /* What a node reports in the second round: each list has an array of groups for each record. */
 enum trace_list { TRACE_COMMITS, TRACE_UNFINISHED, TRACE_ATTEMPTS, TRACE_LISTS };
 

@@ -60,6 +60,8 @@ bool access_request_is_own(const struct plan *p, const struct grant *g)
                                      : slice_eq(who, p->r->principal) && !plan_token_team(p).n;
 }
 
+/* Called after the whole request is planned. If the same Grant is pending already, the result has
+ * the reason "request.pending" and that change's ID. */
 void access_request_settle(struct plan *p)
 {
     if (!p->apply->requests_access || p->waits.n == 0 || p->r->consent.change ||

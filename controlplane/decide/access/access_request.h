@@ -5,9 +5,6 @@
 
 #include "decide/plan.h"
 
-/* Called after the whole request is planned. If the same Grant is pending already, the result has
- * the reason "request.pending" and that change's ID. */
-void access_request_settle(struct plan *p);
 /* Has an access request given this Grant to the requester or to one of the requester's teams? */
 bool access_request_is_own(const struct plan *p, const struct grant *g);
 

@@ -140,6 +140,7 @@ static void guard(struct plan *p)
                    "members can sign in and administer");
 }
 
+/* Access is on: who could change it then? */
 void grants_settle(struct plan *p)
 {
     if (p->grants_moved && access_has_administrator(p->v->access))

@@ -1,7 +1,7 @@
-#include "decide/access/decide_sessions.h"
-
+/* Browser sessions: signing out, using a sign-in link, and the audit entry for reading records. */
 #include "catalogue/access/sessions.h"
 #include "decide/decide_level.h"
+#include "decide/plan.h"
 
 static uint64_t id_of(struct slice text)
 {

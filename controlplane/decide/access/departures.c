@@ -234,6 +234,7 @@ static void keep_an_administrator(struct plan *p, struct slice user)
     access_unref(rules);
 }
 
+/* Adds the removal of their permissions to the plan. Denials stay. */
 void departures_settle(struct plan *p)
 {
     if (p->out->code != ERR_OK || p->out->violations.n || !p->marks.has_departures)

@@ -10,7 +10,5 @@
 void departures_note_user(struct plan *p, struct slice user);
 void departures_note_team(struct plan *p, struct slice team);
 void departures_note_topic(struct plan *p, const struct view_topic *t, bool is_kept);
-/* Adds the removal of their permissions to the plan. Denials stay. */
-void departures_settle(struct plan *p);
 
 #endif

@@ -6,7 +6,6 @@
 
 /* For CREDENTIALS_BY_TEAM. Returns false with the reason in the result. */
 bool logins_allow_change(struct plan *p, const struct request_credential *k);
-void logins_check_policies(struct plan *p); /* after the whole request is planned */
 void logins_check_team_deletion(struct plan *p, int index, struct slice team);
 
 #endif

@@ -5,11 +5,6 @@
 #include "catalogue/erasure/erasure_view.h"
 #include "decide/plan.h"
 
-void decide_erase(struct plan *p);
-void decide_erasure_extend(struct plan *p);
-void decide_erasure_confirm(struct plan *p);
-void decide_erasure_finish(struct plan *p);
-
 /* The sequence of the steps that this plan adds. */
 int64_t erasure_next_sequence(struct plan *p);
 int64_t erasure_next_id(struct plan *p);
@@ -27,8 +22,6 @@ void erasure_ask_approval(struct plan *p, const struct erasure_topic *topic, str
 struct erasure_topic erasure_topic_of(struct plan *p, const struct view_topic *t,
                                       struct slice kind);
 
-/* erasure_import.c */
-void decide_erasure_import(struct plan *p);
 /* Adds what the cluster lacks of a list. A plan may call this once. */
 void erasure_import(struct plan *p, struct slice list);
 

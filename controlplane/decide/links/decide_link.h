@@ -4,7 +4,6 @@
 
 #include "decide/links/plan_link.h"
 
-void decide_link(struct plan *p);
 void decide_link_follow(struct plan *p, const struct link_document *l); /* link_follow.c */
 void decide_link_command(struct plan *p); /* link_commands.c: promote, revert and resync */
 

@@ -5,7 +5,6 @@
 
 #include "decide/plan.h"
 
-void decide_link_rules(struct plan *p); /* decide_link_rules.c */
 /* link_subjects.c. `doc` is the request's text. */
 void decide_link_subject(struct plan *p, const struct link_document *l, const struct json_doc *doc);
 

@@ -1,5 +1,4 @@
-#include "decide/masks/decide_personal_read.h"
-
+/* The audit record of an export of a person's records, or of a search for them. */
 #include "decide/decide_level.h"
 
 enum { NAMED_TOPICS_MAX = 200 };

@@ -13,7 +13,7 @@ static void put_pseudonym_secret(struct plan *p, struct slice secret)
 
 void pseudonyms_provide_secret(struct plan *p, const struct contract *k)
 {
-    const struct slice purpose = SLICE_LIT("the secret of pseudonyms"); /* no topic has this name */
+    const struct slice purpose = SLICE_LIT("the secret of pseudonyms");
     uint8_t secret[PSEUDONYM_SECRET_BYTES];
     if (k->personal.pseudonym_places.n == 0 || view_pseudonym_secret(p->v) ||
         !mark_once(&p->marks.has_pseudonym_secret) || !plan_needs(p, FEATURE_SHOW))

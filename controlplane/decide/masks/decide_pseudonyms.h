@@ -6,6 +6,5 @@
 
 /* The plan stores this contract. Creates the secret if it is the first to need one. */
 void pseudonyms_provide_secret(struct plan *p, const struct contract *k);
-void decide_pseudonym_secret(struct plan *p);
 
 #endif

@@ -18,11 +18,6 @@ void readers_check_governance(struct plan *p, const struct view_topic *t);
 /* The request's contract for a topic with protected fields; NULL: it does not change. */
 const struct request_document *readers_changed_contract(struct plan *p, struct slice topic);
 
-/* ---- reader_settle.c ---- */
-
-/* After the whole request: what depends on the Grants, Teams and Policies as they will be. */
-void readers_settle(struct plan *p);
-
 /* ---- reader_guard.c ---- */
 
 /* A service that is protected, with the fields that it declares before and after the request. */

@@ -77,6 +77,7 @@ static void settle_topic(struct settling *s, struct declared_reads of_topic)
     }
 }
 
+/* After the whole request: what depends on the Grants, Teams and Policies as they will be. */
 void readers_settle(struct plan *p)
 {
     struct settling s = {.p = p, .moves_grants = p->grants_narrowed || p->grants_moved};

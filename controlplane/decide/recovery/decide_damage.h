@@ -5,7 +5,6 @@
 
 #include "decide/plan.h"
 
-void decide_damage(struct plan *p);
 /* Adds to the topic's list in catalogue/skips.h. At most once for each plan. */
 void damage_note_skip(struct plan *p, const struct view_topic *t, int32_t partition,
                       struct slice offsets);

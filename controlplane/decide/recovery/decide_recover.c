@@ -1,13 +1,12 @@
 /* Decides the change that removes all lost nodes at once. Each partition keeps its surviving
  * replicas, and a topic that lost some records its previous count (view_topic.replicas_wanted). */
-#include "decide/recovery/decide_recover.h"
-
 #include "base/minmax.h"
 #include "catalogue/tier/tier_rows.h"
 #include "decide/decide_conflict.h"
 #include "decide/decide_deferral.h"
 #include "decide/decide_history.h"
 #include "decide/placing.h"
+#include "decide/plan.h"
 #include "decide/recovery/decide_salvage.h"
 #include "decide/recovery/recover.h"
 #include "decide/restore/decide_hold.h"

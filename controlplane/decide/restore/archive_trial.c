@@ -5,7 +5,6 @@
 #include "base/codec.h"
 #include "catalogue/restore/archive_units.h"
 #include "decide/decide.h"
-#include "decide/restore/decide_restore.h"
 
 struct trial {
     struct catalogue *c;

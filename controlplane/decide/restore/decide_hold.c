@@ -207,6 +207,7 @@ static bool is_bookkeeping(const struct request *r)
     }
 }
 
+/* After any decision: rejects it if the hold protects the catalogue from the caller. */
 void hold_guard(struct plan *p)
 {
     if (!view_hold_protects(p->v) || p->r->dry_run || is_bookkeeping(p->r) ||

@@ -10,7 +10,5 @@ bool hold_begin_restore(struct plan *p, enum view_restore kind, uint64_t restore
 void hold_end_restore(struct plan *p); /* the view still has the restore */
 void hold_after_recovery(struct plan *p);
 void hold_open(struct plan *p); /* RESTORE_STEP_OPEN */
-/* After any decision: rejects it if the hold protects the catalogue from the caller. */
-void hold_guard(struct plan *p);
 
 #endif

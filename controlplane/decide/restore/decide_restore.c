@@ -1,8 +1,6 @@
 /* Restores the cluster from a backup. One row marks the restore as in progress. It outlives the
  * restoring process, so that an interrupted restore does not expose half of the records to
  * clients. */
-#include "decide/restore/decide_restore.h"
-
 #include "base/codec.h"
 #include "catalogue/features_used.h"
 #include "catalogue/restore/last_backup.h"

@@ -1,11 +1,12 @@
-#include "decide/standby/decide_audit_copy.h"
-
+/* The audit logs of other sites (catalogue/standby/audit_copies.h). */
 #include "audit/lines.h"
 #include "base/codec.h"
 #include "catalogue/links/link_rows.h"
 #include "catalogue/standby/audit_copies.h"
 #include "decide/decide_level.h"
+#include "decide/plan.h"
 
+/* A shell that keeps an audit log responds by itself. Without one, the result has no page. */
 void decide_audit_read(struct plan *p)
 {
     p->action = "site.audit";

@@ -2,9 +2,9 @@
 #ifndef DECIDE_CHECKPOINT_H
 #define DECIDE_CHECKPOINT_H
 
-#include "decide/standby/decide_site.h"
+#include "catalogue/links/links.h"
+#include "decide/plan.h"
 
-void decide_checkpoint(struct plan *p); /* REQUEST_SITE_CHECKPOINT */
 /* Discards a checkpoint that does not describe the logs any more once the site has this status. */
 void checkpoint_follow_role(struct plan *p, const struct site_status *next);
 

@@ -1,5 +1,4 @@
-#include "decide/standby/decide_site.h"
-
+/* The decisions about a site's role, and what the role forbids. */
 #include "base/codec.h"
 #include "base/minmax.h"
 #include "catalogue/links/links.h"
@@ -9,6 +8,7 @@
 #include "decide/decide_level.h"
 #include "decide/erasure/decide_erasure.h"
 #include "decide/placing.h"
+#include "decide/plan.h"
 #include "decide/restore/restoring.h"
 #include "decide/standby/decide_checkpoint.h"
 #include "decide/standby/own_addresses.h"

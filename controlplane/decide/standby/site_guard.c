@@ -1,9 +1,10 @@
 #include "base/codec.h"
 #include "catalogue/links/link_rows.h"
+#include "catalogue/links/links.h"
 #include "catalogue/standby/copied.h"
 #include "catalogue/standby/site_rows.h"
+#include "decide/plan.h"
 #include "decide/recovery/recover.h"
-#include "decide/standby/decide_site.h"
 
 /* Elections continue in every role. They record changes of history with their effects on links,
  * and write the topic's row unchanged so that the view takes those up. */
@@ -45,6 +46,7 @@ static bool changes_copied_state(struct plan *p)
     return p->waits.n > 0 || r->consent.change != 0 || r->kind == REQUEST_REDRIVE;
 }
 
+/* Rejects the plan if it changes what a standby copies, at a site that accepts no writes. */
 void site_guard(struct plan *p)
 {
     enum site_role role = p->v->site.status.role;
@@ -65,6 +67,7 @@ static void forget_copy(struct plan *p)
     facts_put_any(&p->facts, &row);
 }
 
+/* Extends the lineage (site_rows.h) if the plan follows a restart. */
 void site_note_restart(struct plan *p)
 {
     const struct request *r = p->r;

@@ -4,7 +4,6 @@
 
 #include "decide/plan.h"
 
-void decide_tier(struct plan *p);
 /* The topic is permanently deleted: removes its rows and records that its objects must go. */
 void tier_topic_removed(struct plan *p, const struct view_topic *t);
 

@@ -247,6 +247,7 @@ void plan_webhook_delete(struct plan *p, int index, const struct webhook *w)
     origin_unmark(p, ORIGIN_WEBHOOK, w->name);
 }
 
+/* Reports the webhooks that the new policies would stop. */
 void plan_tell_blocked_webhooks(struct plan *p)
 {
     size_t from = 0, n = p->policies_moved ? view_documents_of(p->v, DOCUMENT_WEBHOOK, &from) : 0;

@@ -12,10 +12,6 @@ enum destination_verdict plan_webhook_verdict(const struct policy *const *policy
 void plan_webhook_delete(struct plan *p, int index, const struct webhook *w);
 /* Generates the first keys and fixes the start. `old` is NULL for a new webhook. */
 void plan_webhook_state(struct plan *p, const struct webhook *w, const struct view_document *old);
-/* Reports the webhooks that the new policies would stop. */
-void plan_tell_blocked_webhooks(struct plan *p);
-void plan_tell_denied_webhooks(struct plan *p);                 /* likewise for permissions */
 void plan_tell_webhooks_of(struct plan *p, struct slice topic); /* which is deleted */
-void decide_webhook(struct plan *p);
 
 #endif

@@ -6,7 +6,6 @@
 #include "catalogue/kinds.h"
 #include "catalogue/restore/archive.h"
 #include "catalogue/restore/saved.h"
-#include "decide/restore/decide_restore.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
