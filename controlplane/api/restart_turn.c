@@ -2,6 +2,7 @@
  * those topics, so they prevent the turn only if the caller asks for that. */
 #include "api/internal.h"
 
+#include "base/name_summary.h"
 #include "catalogue/view.h"
 
 enum { TOPICS_LISTED_MAX = 100, TOPICS_IN_MESSAGE_MAX = 5 };
@@ -45,22 +46,18 @@ static void put_interrupted(struct json_writer *w, const struct view *v, int32_t
 
 static bool reject_interruption(struct api_ctx *x, int32_t node)
 {
-    const char *names = "";
-    size_t total = 0;
+    struct name_summary names = {.arena = x->arena, .shown_max = TOPICS_IN_MESSAGE_MAX};
     for (size_t i = 0; i < x->view->topics_all_n; i++) {
         const struct view_topic *t = view_topic_at(x->view, i);
-        if (interruption_of(t, node) != UNINTERRUPTED && total++ < TOPICS_IN_MESSAGE_MAX)
-            names = arena_printf(x->arena, "%s%s%.*s", names, *names ? ", " : "",
-                                 SLICE_FMT(view_topic_name(t)));
+        if (interruption_of(t, node) != UNINTERRUPTED)
+            name_summary_add(&names, view_topic_name(t));
     }
-    if (total > TOPICS_IN_MESSAGE_MAX)
-        names = arena_printf(x->arena, "%s and %zu more", names, total - TOPICS_IN_MESSAGE_MAX);
-    if (total)
+    if (names.n)
         api_problem(x, 409, "node.needed",
                     "a restart of node %d would interrupt topics that have no replica to spare: "
                     "%s; give them more replicas first",
-                    node, names);
-    return total > 0;
+                    node, name_summary_text(&names));
+    return names.n > 0;
 }
 
 static void on_turn_result(struct api_ctx *x, struct api_pending *p, const struct result *r)

@@ -4,6 +4,7 @@
 #include "base/json_write.h"
 #include "base/mem.h"
 #include "catalogue/internal.h"
+#include "policy/name_list.h"
 
 #include <stdlib.h>
 
@@ -38,10 +39,7 @@ bool acceptance_parse_key(struct slice key, struct view_acceptance *out)
 
 bool acceptance_covers(const struct view_acceptance *a, struct slice cause)
 {
-    for (size_t i = 0; i < a->causes.n; i++)
-        if (slice_eq(a->causes.item[i], cause))
-            return true;
-    return a->causes.n == 0;
+    return a->causes.n == 0 || name_list_has(a->causes, cause);
 }
 
 void acceptance_write_row(const struct view_acceptance *a, struct arena *arena, struct row *out)

@@ -8,6 +8,7 @@
 #include "policy/edition.h"
 #include "policy/frameworks.h"
 #include "policy/limits.h"
+#include "policy/name_list.h"
 #include "policy/quarantine.h"
 #include "policy/rule_json.h"
 #include "schema/bundle.h"
@@ -57,14 +58,6 @@ bool adoption_topic_of(struct slice context, struct slice subject, struct slice 
         *is_key = key;
         return true;
     }
-    return false;
-}
-
-static bool list_has(struct name_list list, const char *text)
-{
-    for (size_t i = 0; i < list.n; i++)
-        if (slice_eq_str(list.item[i], text))
-            return true;
     return false;
 }
 
@@ -418,7 +411,7 @@ void adoption_write(const struct view *v, const struct adoption *of, struct aren
     const struct view_version *value = adoption_version(v, name, false);
     if (policy->adopt.event.n || (value && frameworks_is_debezium(adoption_schema(v, value, a))))
         put_word(w, "event", policy->adopt.event, "change");
-    if (list_has(rules.required_fields, "/type"))
+    if (name_list_has_str(rules.required_fields, "/type"))
         put_type(v, name, a, w);
     put_choice(v, of, "mode", of->mode.n ? of->mode : policy->adopt.mode, "enforce", w);
     put_settings(v, of, &rules, w);

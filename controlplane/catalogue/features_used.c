@@ -9,6 +9,7 @@
 #include "policy/approval.h"
 #include "policy/field_features.h"
 #include "policy/limits.h"
+#include "policy/name_list.h"
 #include "policy/personal.h"
 #include "schema/files.h"
 #include "schema/newer.h"
@@ -45,14 +46,6 @@ static void add_if(struct feature_list *l, bool used, enum feature feature)
         used = l->item[i] != feature;
     if (used)
         l->item[l->n++] = feature;
-}
-
-static bool lists(const struct name_list *list, const char *name)
-{
-    for (size_t i = 0; i < list->n; i++)
-        if (slice_eq_str(list->item[i], name))
-            return true;
-    return false;
 }
 
 /* Defaults are stored as they were written, and releases before 0.6.0 reject these two values. */
@@ -98,11 +91,11 @@ static void add_policy(struct feature_list *l, const struct policy *k)
 {
     add_if(l, k->governance == GOVERNANCE_OPTIONAL, FEATURE_OPTIONAL_GOVERNANCE);
     add_if(l, k->compatibility.n > 0, FEATURE_COMPATIBILITY);
-    add_if(l, lists(&k->allowed_formats, "avro"), FEATURE_AVRO);
-    add_if(l, lists(&k->allowed_formats, "msgpack"), FEATURE_MSGPACK);
-    add_if(l, lists(&k->allowed_formats, "protobuf"), FEATURE_PROTOBUF);
-    add_if(l, lists(&k->modes_allowed, "shadow"), FEATURE_SHADOW);
-    add_if(l, lists(&k->modes_allowed, "quarantine"), FEATURE_QUARANTINE);
+    add_if(l, name_list_has_str(k->allowed_formats, "avro"), FEATURE_AVRO);
+    add_if(l, name_list_has_str(k->allowed_formats, "msgpack"), FEATURE_MSGPACK);
+    add_if(l, name_list_has_str(k->allowed_formats, "protobuf"), FEATURE_PROTOBUF);
+    add_if(l, name_list_has_str(k->modes_allowed, "shadow"), FEATURE_SHADOW);
+    add_if(l, name_list_has_str(k->modes_allowed, "quarantine"), FEATURE_QUARANTINE);
     add_if(l, k->proposals, FEATURE_PROPOSALS);
     add_if(l, k->deletion_grace_ms > 0, FEATURE_DELETION_POLICY);
     add_if(l, k->deletion_approval == APPROVAL_INDEPENDENT, FEATURE_INDEPENDENT_APPROVAL);

@@ -1,13 +1,11 @@
 #include "catalogue/team_names.h"
 
 #include "catalogue/internal.h"
+#include "policy/name_list.h"
 
 bool team_has_member(const struct team *t, struct slice principal)
 {
-    for (size_t i = 0; t && i < t->members.n; i++)
-        if (slice_eq(t->members.item[i], principal))
-            return true;
-    return false;
+    return t && name_list_has(t->members, principal);
 }
 
 bool view_team_has_member(const struct view *v, struct slice team, struct slice principal)

@@ -4,6 +4,7 @@
 #include "base/mem.h"
 #include "cli/context.h"
 #include "cli/edition_choice.h"
+#include "policy/name_list.h"
 #include "policy/plan_code.h"
 #include "policy/policy.h"
 
@@ -64,10 +65,7 @@ static size_t count_nodes(struct cluster_survey *s, const struct cli *c)
 
 static bool lists_principal(struct name_list list, const char *principal)
 {
-    for (size_t i = 0; principal && i < list.n; i++)
-        if (slice_eq_str(list.item[i], principal))
-            return true;
-    return false;
+    return principal && name_list_has_str(list, principal);
 }
 
 static const char *find_only_team(struct cluster_survey *s, const char *principal)

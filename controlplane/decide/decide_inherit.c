@@ -3,15 +3,13 @@
  * masking and encrypting. The metadata comes with it, because it can hold the tags that rules
  * select by. */
 #include "decide/schemas/subject_plan.h"
+#include "policy/name_list.h"
 
 #define DROPS_RULE_SET "drops-rule-set"
 
 static bool drops_rule_set(const struct plan *p)
 {
-    for (size_t i = 0; i < p->r->accept.n; i++)
-        if (slice_eq_str(p->r->accept.item[i], DROPS_RULE_SET))
-            return true;
-    return false;
+    return name_list_has_str(p->r->accept, DROPS_RULE_SET);
 }
 
 /* A restore revives the versions that were deleted with the topic, so these count for it. */

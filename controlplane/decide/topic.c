@@ -9,6 +9,7 @@
 #include "decide/placing.h"
 #include "decide/soft_delete.h"
 #include "decide/standby/first_epoch.h"
+#include "policy/name_list.h"
 #include "policy/quarantine.h"
 
 #include <sodium.h>
@@ -74,10 +75,7 @@ static struct slice claim_of(struct plan *p, struct slice name)
 
 bool soft_delete_waived(const struct plan *p)
 {
-    for (size_t i = 0; i < p->r->accept.n; i++)
-        if (slice_eq_str(p->r->accept.item[i], "no-grace"))
-            return true;
-    return false;
+    return name_list_has_str(p->r->accept, "no-grace");
 }
 
 int64_t soft_delete_time(struct plan *p, struct slice name)

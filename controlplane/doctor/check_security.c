@@ -6,6 +6,7 @@
 #include "base/codec.h"
 #include "catalogue/restore/saved_secrets.h"
 #include "policy/edition.h"
+#include "policy/name_list.h"
 
 void check_access(struct examination *e)
 {
@@ -32,20 +33,12 @@ void check_plaintext_listeners(struct examination *e)
     add_listeners(e, "is_plaintext", "requiring TLS");
 }
 
-static bool names_principal(struct name_list principals, const char *principal)
-{
-    for (size_t i = 0; i < principals.n; i++)
-        if (slice_eq_str(principals.item[i], principal))
-            return true;
-    return false;
-}
-
 void check_anonymous_producers(struct examination *e)
 {
     size_t from = 0, n = view_documents_of(e->view, DOCUMENT_PRODUCER, &from);
     for (size_t i = from; i < from + n; i++) {
         const struct producer *p = &view_document_at(e->view, i)->document->producer;
-        if (p->topics.n > 0 && names_principal(p->principals, "anonymous"))
+        if (p->topics.n > 0 && name_list_has_str(p->principals, "anonymous"))
             entry_add(e, p->name, SLICE_NULL, "its principals include anonymous");
     }
 }
@@ -65,9 +58,9 @@ void check_anonymous_grants(struct examination *e)
         has_anonymous_listener |= reported_is(&r, "is_anonymous");
     for (size_t i = from; i < from + n; i++) {
         const struct grant *g = &view_document_at(e->view, i)->document->grant;
-        if (names_principal(g->principals, "anonymous") && grant_allows_writes(g))
+        if (name_list_has_str(g->principals, "anonymous") && grant_allows_writes(g))
             entry_add(e, g->name, SLICE_NULL, "its principals include anonymous");
-        else if (has_anonymous_listener && names_principal(g->principals, "*") &&
+        else if (has_anonymous_listener && name_list_has_str(g->principals, "*") &&
                  grant_allows_writes(g))
             entry_add(e, g->name, SLICE_NULL,
                       "its principals include *, and a listener requires no login");

@@ -8,6 +8,7 @@
 #include "policy/defaults.h"
 #include "policy/edition.h"
 #include "policy/limits.h"
+#include "policy/name_list.h"
 #include "policy/policy.h"
 
 #define REQUIRED_BY_POLICY "A Policy requires this."
@@ -50,10 +51,7 @@ static bool default_is(struct draft *d, const char *path, const char *word)
 
 static bool is_allowed(struct name_list allowed, const char *word)
 {
-    for (size_t i = 0; i < allowed.n; i++)
-        if (slice_eq_str(allowed.item[i], word))
-            return true;
-    return allowed.n == 0;
+    return allowed.n == 0 || name_list_has_str(allowed, word);
 }
 
 static void choose_team(struct draft *d, const struct policy *limits)

@@ -1,5 +1,7 @@
 #include "policy/frameworks.h"
 
+#include "policy/name_list.h"
+
 #include <string.h>
 
 enum { WINDOW_TIME_BYTES = 8 }; /* milliseconds since 1970, big-endian */
@@ -25,8 +27,5 @@ bool frameworks_is_debezium(struct slice schema_text)
 
 bool contract_is_adopted(const struct contract *c)
 {
-    for (size_t i = 0; i < c->tag_names.n; i++)
-        if (slice_eq_str(c->tag_names.item[i], ADOPTION_TAG))
-            return true;
-    return false;
+    return name_list_has_str(c->tag_names, ADOPTION_TAG);
 }

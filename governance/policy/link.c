@@ -1,5 +1,7 @@
 #include "policy/link.h"
 
+#include "policy/name_list.h"
+
 static bool any_fits(const struct name_list *patterns, struct slice name)
 {
     for (size_t i = 0; i < patterns->n; i++)
@@ -45,10 +47,7 @@ const char *link_rule_name(enum link_rule rule)
 
 bool link_follows(const struct link_document *l, enum link_rule rule)
 {
-    for (size_t i = 0; i < l->follow.n; i++)
-        if (slice_eq_str(l->follow.item[i], link_rule_name(rule)))
-            return true;
-    return false;
+    return name_list_has_str(l->follow, link_rule_name(rule));
 }
 
 bool link_needs_secret(const struct link_source *s)

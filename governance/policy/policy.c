@@ -3,6 +3,7 @@
 #include "base/codec.h"
 #include "base/json_read.h"
 #include "policy/edition.h"
+#include "policy/name_list.h"
 #include "policy/ownership.h"
 #include "policy/pattern.h"
 #include "policy/personal.h"
@@ -144,15 +145,6 @@ const struct policy *policy_adopting(const struct policy *const *policies, size_
     return adopts && (owning == NULL || slice_eq(owning->owner, of->adopt.team)) ? of : NULL;
 }
 
-static bool list_has(struct name_list list, const char *name)
-{
-    for (size_t i = 0; i < list.n; i++) {
-        if (slice_eq_str(list.item[i], name))
-            return true;
-    }
-    return false;
-}
-
 static void list_text(struct name_list list, char *out, size_t size)
 {
     size_t n = 0;
@@ -194,18 +186,18 @@ static void check_values(const struct policy *r, const struct contract *c,
                                              [MODE_OFF] = "off"};
     char allowed[160];
     const char *format = schema_format_name(c->value.format);
-    if (r->allowed_formats.n > 0 && !list_has(r->allowed_formats, format)) {
+    if (r->allowed_formats.n > 0 && !name_list_has_str(r->allowed_formats, format)) {
         list_text(r->allowed_formats, allowed, sizeof allowed);
         document_errors_add(out, VIOLATION_POLICY_FORMAT, "/value/format", "is %s; allowed: %s",
                             format, allowed);
     }
-    if (r->modes_allowed.n > 0 && !list_has(r->modes_allowed, mode_names[c->mode])) {
+    if (r->modes_allowed.n > 0 && !name_list_has_str(r->modes_allowed, mode_names[c->mode])) {
         list_text(r->modes_allowed, allowed, sizeof allowed);
         document_errors_add(out, VIOLATION_POLICY_MODE, "/mode", "is %s; allowed: %s",
                             mode_names[c->mode], allowed);
     }
     const char *flush = c->flush == FLUSH_SYNC ? "sync" : "replicated";
-    if (r->flush_allowed.n > 0 && !list_has(r->flush_allowed, flush)) {
+    if (r->flush_allowed.n > 0 && !name_list_has_str(r->flush_allowed, flush)) {
         list_text(r->flush_allowed, allowed, sizeof allowed);
         document_errors_add(out, VIOLATION_POLICY_FLUSH, "/flush", "is %s; allowed: %s", flush,
                             allowed);
@@ -213,7 +205,7 @@ static void check_values(const struct policy *r, const struct contract *c,
     if (r->stale == STALE_REFUSE && c->stale == STALE_SERVE)
         document_errors_add(out, VIOLATION_POLICY_STALE, "/stale", "is serve; allowed: refuse");
     const char *personal = personal_mode_name(c->personal.mode);
-    if (r->personal_modes.n > 0 && !(personal && list_has(r->personal_modes, personal))) {
+    if (r->personal_modes.n > 0 && !(personal && name_list_has_str(r->personal_modes, personal))) {
         list_text(r->personal_modes, allowed, sizeof allowed);
         document_errors_add(out, VIOLATION_POLICY_PERSONAL, "/personal/mode", "is %s; allowed: %s",
                             personal ? personal : "not stated", allowed);

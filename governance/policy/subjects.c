@@ -3,6 +3,7 @@
 #include "base/codec.h"
 #include "base/field_path.h"
 #include "policy/correlation.h"
+#include "policy/name_list.h"
 #include "policy/parse.h"
 #include "policy/trace_id.h"
 
@@ -216,9 +217,8 @@ struct subject_items subject_items_split(struct slice text)
 static void add_to_index(struct document_errors *errors, struct contract *c, struct slice place,
                          const char *at, struct arena *a)
 {
-    for (size_t i = 0; i < c->index.n; i++)
-        if (slice_eq(c->index.item[i], place))
-            return;
+    if (name_list_has(c->index, place))
+        return;
     if (c->index.n >= INDEX_ITEMS_MAX) {
         document_errors_add(errors, VIOLATION_LIMIT, at,
                             "index and personal.subjects can name %d places together",

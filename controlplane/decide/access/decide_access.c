@@ -2,6 +2,7 @@
 #include "access/rules.h"
 #include "base/check.h"
 #include "base/mem.h"
+#include "base/name_summary.h"
 #include "catalogue/access/view_permits.h"
 #include "decide/decide_level.h"
 #include "decide/links/link_rules.h"
@@ -199,11 +200,10 @@ bool plan_may_prune(struct plan *p, enum document_kind kind, struct slice name)
 /* "ada, team:pay and 3 more" */
 static const char *some_of(struct arena *a, const struct name_list *names)
 {
-    enum { NAMED = 3 };
-    const char *text = "";
-    for (size_t i = 0; i < names->n && i < NAMED; i++)
-        text = arena_printf(a, "%s%s%.*s", text, i ? ", " : "", SLICE_FMT(names->item[i]));
-    return names->n > NAMED ? arena_printf(a, "%s and %zu more", text, names->n - NAMED) : text;
+    struct name_summary summary = {.arena = a, .shown_max = 3};
+    for (size_t i = 0; i < names->n; i++)
+        name_summary_add(&summary, names->item[i]);
+    return name_summary_text(&summary);
 }
 
 static const char *grantees_of(struct arena *a, const struct grant *g)

@@ -11,6 +11,7 @@
 #include "decide/plan_caller.h"
 #include "decide/sponsors.h"
 #include "policy/limits.h"
+#include "policy/name_list.h"
 #include "policy/ownership.h"
 
 /* Replaces the list with a copy. Returns whether that is shorter. */
@@ -152,10 +153,7 @@ static void check_stated_grants(struct plan *p)
 
 static bool grant_lists_principal(const struct grant *g, struct slice name)
 {
-    for (size_t i = 0; i < g->principals.n; i++)
-        if (slice_eq(g->principals.item[i], name))
-            return true;
-    return false;
+    return name_list_has(g->principals, name);
 }
 
 /* Could the user have a permission after its removal? */

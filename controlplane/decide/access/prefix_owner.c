@@ -4,6 +4,7 @@
 #include "catalogue/team_names.h"
 #include "policy/attachments.h"
 #include "policy/edition.h"
+#include "policy/name_list.h"
 #include "policy/ownership.h"
 #include "policy/quarantine.h"
 #include "policy/retry.h"
@@ -80,9 +81,8 @@ static bool acts_for_team(struct plan *p, struct slice team, struct slice topic)
         const struct producer *producer = &view_document_at(p->v, i)->document->producer;
         if (!slice_eq(producer->team, team) || !view_producer_granted(producer, topic))
             continue;
-        for (size_t k = 0; k < producer->principals.n; k++)
-            if (slice_eq(producer->principals.item[k], who))
-                return true;
+        if (name_list_has(producer->principals, who))
+            return true;
     }
     return false;
 }

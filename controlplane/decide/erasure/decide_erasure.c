@@ -2,6 +2,7 @@
 
 #include "base/codec.h"
 #include "base/minmax.h"
+#include "base/name_summary.h"
 #include "catalogue/erasure/erased_identity.h"
 #include "catalogue/erasure/erasure_members.h"
 #include "catalogue/erasure/erasure_progress.h"
@@ -250,7 +251,7 @@ static void check_guards(struct plan *p, const struct view_erasure *e)
         plan_guard(p, -1, GUARD_INCOMPLETE, "",
                    "the search did not cover everything: %.*s (%.*s)%s; records may remain there",
                    SLICE_FMT(e->gap->topic), SLICE_FMT(e->gap->reason),
-                   e->gaps_n > 1 ? arena_printf(&p->arena, " and %zu more", e->gaps_n - 1) : "");
+                   name_summary_rest(&p->arena, e->gaps_n, 1));
     (void)plan_guard(p, -1, GUARD_LOSES_RECORDS, "",
                      "the erasure removes %" PRId64 " record%s for good", records,
                      records == 1 ? "" : "s");

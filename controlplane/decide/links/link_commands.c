@@ -9,6 +9,7 @@
 #include "decide/placing.h"
 #include "decide/plan_consent.h"
 #include "decide/soft_delete.h"
+#include "policy/name_list.h"
 
 enum { TIMEOUT_MAX_MS = 7 * 24 * 3600 * 1000, QUIET_MIN_MS = 1000 };
 
@@ -67,10 +68,7 @@ static void visit_webhooks(struct plan *p, const struct view_topic *t,
 
 static bool accepts_loss(const struct request *r)
 {
-    for (size_t i = 0; i < r->accept.n; i++)
-        if (slice_eq_str(r->accept.item[i], plan_code_name(GUARD_LOSES_RECORDS)))
-            return true;
-    return false;
+    return name_list_has_str(r->accept, plan_code_name(GUARD_LOSES_RECORDS));
 }
 
 static void promote_by_force(struct plan *p, const struct view_topic *t)

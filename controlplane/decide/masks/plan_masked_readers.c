@@ -2,6 +2,7 @@
 #include "decide/masks/plan_personal.h"
 
 #include "access/rules.h"
+#include "base/name_summary.h"
 #include "catalogue/masks/view_mask.h"
 #include "decide/plan_caller.h"
 #include "policy/personal.h"
@@ -14,8 +15,7 @@ struct readers {
     const struct contract *contract;
     const struct view_mask *mask;
     struct map seen;
-    const char *names;
-    size_t n;
+    struct name_summary names;
 };
 
 /* Returns whether the reader lacks clearance. */
@@ -28,8 +28,7 @@ static bool add_if_uncleared(struct readers *r, struct access_question q, const 
     access_decide_clearance(&q, &answer);
     if (answer.allowed || map_put(&r->seen, slice_str(label), r))
         return !answer.allowed;
-    if (r->n++ < NAMED_MAX)
-        r->names = arena_printf(&r->p->arena, "%s%s%s", r->names, *r->names ? ", " : "", label);
+    name_summary_add(&r->names, slice_str(label));
     return true;
 }
 
@@ -96,7 +95,11 @@ static void tell_readers_of(struct plan *p, const struct access_rules *rules,
     const struct contract *k = &rd->document->topic;
     const struct view_topic *old = view_topic_live(p->v, k->name);
     struct view_mask *mask = view_mask_proposed(p->v, old, k, rd->schema);
-    struct readers r = {.p = p, .rules = rules, .contract = k, .mask = mask, .names = ""};
+    struct readers r = {.p = p,
+                        .rules = rules,
+                        .contract = k,
+                        .mask = mask,
+                        .names = {.arena = &p->arena, .shown_max = NAMED_MAX}};
     map_init(&r.seen, 0);
     if (viewer_may(plan_viewer(p), (struct access_need){ACCESS_DESCRIBE, ACCESS_SECRET},
                    SLICE_NULL))
@@ -108,12 +111,10 @@ static void tell_readers_of(struct plan *p, const struct access_rules *rules,
     }
     for (size_t i = 0; i < p->apply->documents_n; i++)
         add_document(&r, p->apply->documents[i].document);
-    if (r.n > NAMED_MAX)
-        r.names = arena_printf(&p->arena, "%s and %zu more", r.names, r.n - NAMED_MAX);
     plan_impact(p, IMPACT_PERSONAL_MASKS, DOCUMENT_TOPIC, k->name, -1,
                 "readers without clearance get masked records without signatures, and their "
                 "backups and links fail%s%s",
-                r.n ? ": " : "", r.names);
+                r.names.n ? ": " : "", name_summary_text(&r.names));
     map_free(&r.seen);
     view_mask_close(mask);
 }

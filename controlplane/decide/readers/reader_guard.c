@@ -5,6 +5,7 @@
 #include "base/codec.h"
 #include "decide/plan_caller.h"
 #include "decide/plan_waiting.h"
+#include "policy/name_list.h"
 
 enum { CONTACT_SHOWN_MAX_BYTES = 80, FIELDS_NAMED_MAX = 10 };
 
@@ -44,10 +45,7 @@ static const struct producer_read *read_after(struct plan *p, const struct decla
 
 static bool declares_field(const struct producer_read *read, struct slice pointer)
 {
-    for (size_t i = 0; i < read->fields.n; i++)
-        if (slice_eq(read->fields.item[i], pointer))
-            return true;
-    return false;
+    return name_list_has(read->fields, pointer);
 }
 
 /* The active declarations or, with `regained`, the others that are active under those rules. */

@@ -2,6 +2,7 @@
 #include "base/field_path.h"
 #include "decide/plan_producers.h"
 #include "decide/schemas/record_types.h"
+#include "policy/name_list.h"
 
 static const char *how_types_are_listed(enum schema_format format)
 {
@@ -31,14 +32,6 @@ static void check_type_names(struct plan *p, int index, const struct type_list *
     map_free(&seen);
 }
 
-static bool list_has_item(const struct name_list *items, struct slice item)
-{
-    for (size_t i = 0; i < items->n; i++)
-        if (slice_eq(items->item[i], item))
-            return true;
-    return false;
-}
-
 /* A record of one type does not contain the list, so a pointer through the list would find nothing:
  * a mask would not hide the field, and an erasure would miss the record. */
 static void check_type_pointers(struct plan *p, int index, const struct type_list *l,
@@ -49,7 +42,7 @@ static void check_type_pointers(struct plan *p, int index, const struct type_lis
         if (!slice_starts(item, SLICE_LIT("/")))
             continue;
         struct slice step = field_path_step(item), rest = slice_from(item, step.n);
-        if (schema_step_names_type(l->schema, slice_from(step, 1)) && !list_has_item(items, rest))
+        if (schema_step_names_type(l->schema, slice_from(step, 1)) && !name_list_has(*items, rest))
             plan_violation(p, index, VIOLATION_VALUE_INVALID, field,
                            "%.*s begins with a type, but with value.subjects: record a pointer "
                            "begins at the fields of each type: list \"%.*s\"",

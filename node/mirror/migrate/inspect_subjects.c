@@ -3,6 +3,7 @@
 #include "mirror/migrate/inspection.h"
 
 #include "access/rules.h"
+#include "base/name_summary.h"
 #include "catalogue/links/link_scope.h"
 #include "policy/edition.h"
 
@@ -49,21 +50,20 @@ static void sort_topics(struct inspection *x, struct map *covered, struct map *o
 static size_t list_uncovered(struct inspection *x, struct bytes *names)
 {
     struct map covered = {0}, others = {0};
-    size_t n = 0;
+    struct name_summary summary = {.arena = &x->task.arena, .shown_max = SUBJECTS_NAMED_MAX};
     sort_topics(x, &covered, &others);
     for (int has_topic = 0; has_topic <= 1; has_topic++) {
         for (size_t i = 0; i < x->subjects->n; i++) {
             struct slice subject = x->subjects->item[i], topic = access_topic_of_subject(subject);
-            if (map_get(&covered, topic) == NULL &&
-                (map_get(&others, topic) != NULL) == has_topic && n++ < SUBJECTS_NAMED_MAX)
-                bytes_printf(names, "%s%.*s", n > 1 ? ", " : "", SLICE_FMT(subject));
+            if (map_get(&covered, topic) == NULL && (map_get(&others, topic) != NULL) == has_topic)
+                name_summary_add(&summary, subject);
         }
     }
-    if (n > SUBJECTS_NAMED_MAX)
-        bytes_printf(names, " and %zu more", n - SUBJECTS_NAMED_MAX);
+    if (summary.n > 0)
+        bytes_add_str(names, name_summary_text(&summary));
     map_free(&covered);
     map_free(&others);
-    return n;
+    return summary.n;
 }
 
 void inspect_write_subjects(struct inspection *x, struct json_writer *w)

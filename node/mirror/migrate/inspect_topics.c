@@ -1,6 +1,7 @@
 /* Checks the selected topics: their ACLs and settings, and the local topics with their names. */
 #include "mirror/migrate/inspection.h"
 
+#include "base/name_summary.h"
 #include "mirror/migrate/settings.h"
 
 enum {
@@ -174,8 +175,7 @@ static void read_settings(struct inspection *x)
             count_settings(x, &r->results[k], &uses);
     }
     for (const struct setting_use *u = STAILQ_FIRST(&uses.all); u; u = STAILQ_NEXT(u, list)) {
-        const char *others =
-            u->topics_n > 1 ? arena_printf(&x->task.arena, " and %zu more", u->topics_n - 1) : "";
+        const char *others = name_summary_rest(&x->task.arena, u->topics_n, 1);
         if (u->difference)
             FINDINGS_WARN(&x->findings, "link.setting", "%s (%.*s%s) %s", u->text,
                           SLICE_FMT(u->first_topic), others, u->difference);
