@@ -137,9 +137,9 @@ bool api_write_resource(struct api_ctx *x, enum document_kind kind, struct slice
             json_member_bool(w, "keeps_superseded", true);
         if (x->call && api_only_discovers(x, name))
             json_member_bool(w, "discovered", true);
-        if (!t->contract && x->view->edition != EDITION_NONE &&
-            !view_topic_precedes_edition(x->view, name))
-            json_member_int(w, "default_edition", x->view->edition);
+        enum edition first = t->contract ? EDITION_NONE : view_default_edition(x->view, name);
+        if (first != EDITION_NONE)
+            json_member_int(w, "default_edition", first);
         schema_history_write(w, x->view, t);
         origin_put_topic(w, x->view, t);
         json_end_object(w);

@@ -162,18 +162,10 @@ struct slice adoption_schema(const struct view *v, const struct view_version *of
 
 /* --- the document --- */
 
-static enum edition edition_taken(const struct view *v, struct slice name)
-{
-    const struct contract *stored = view_stored_contract(v, name);
-    if (stored)
-        return stored->edition;
-    return view_topic_precedes_edition(v, name) ? EDITION_NONE : v->edition;
-}
-
 /* Will the contract take an edition, whose defaults could stop the topic's applications? */
 static bool takes_edition(const struct view *v, struct slice name)
 {
-    return edition_has(edition_taken(v, name), EDITION_ADOPTS_AS_IS);
+    return edition_has(view_default_edition(v, name), EDITION_ADOPTS_AS_IS);
 }
 
 static bool declines_default(const struct view *v, struct slice name, const char *path)
@@ -404,7 +396,7 @@ void adoption_write(const struct view *v, const struct adoption *of, struct aren
     json_member_cstr(w, "kind", "Topic");
     put_word(w, "name", name, "");
     if (!of->by_policy && takes_edition(v, name))
-        json_member_int(w, "edition", edition_taken(v, name));
+        json_member_int(w, "edition", view_default_edition(v, name));
     put_choice(v, of, "team", of->team.n ? of->team : policy->adopt.team, "", w);
     put_choice(v, of, "description", SLICE_NULL, "Adopted from the topic's schemas and settings.",
                w);

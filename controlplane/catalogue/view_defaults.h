@@ -31,6 +31,13 @@ static inline struct defaults_source view_defaults(const struct view *v)
     return source;
 }
 
+/* The edition that the topic's next contract takes unless it states one. */
+static inline enum edition view_default_edition(const struct view *v, struct slice topic)
+{
+    const struct defaults_source source = view_defaults(v);
+    return defaults_edition(&source, topic, view_stored_contract(v, topic));
+}
+
 /* What the Policies supply for a field of the topic's first contract; NULL: for any field. */
 static inline bool view_has_default(const struct view *v, struct slice topic, const char *path)
 {

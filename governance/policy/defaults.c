@@ -265,18 +265,24 @@ static void collect(struct completion *c)
 
 /* ---- The defaults of the edition ---- */
 
+enum edition defaults_edition(const struct defaults_source *source, struct slice topic,
+                              const struct contract *stored)
+{
+    if (stored)
+        return stored->edition;
+    bool is_older = source->precedes_edition && source->precedes_edition(source->arg, topic);
+    return is_older ? EDITION_NONE : source->edition;
+}
+
 /* The parser reports a stated edition that does not exist. */
 static enum edition choose_edition(const struct completion *c)
 {
-    const struct defaults_source *source = c->source;
     uint32_t stated = json_get(c->doc, c->node, "edition");
     enum edition edition = EDITION_NONE;
     if (!is_omitted(c->doc, stated))
         (void)edition_parse(json_raw(c->doc, stated), &edition);
-    else if (c->stored)
-        edition = c->stored->edition;
-    else if (!source->precedes_edition || !source->precedes_edition(source->arg, c->topic))
-        edition = source->edition;
+    else
+        edition = defaults_edition(c->source, c->topic, c->stored);
     return edition;
 }
 

@@ -21,6 +21,11 @@ struct defaults_source {
     int32_t nodes_n; /* that can take replicas; 0: enough */
 };
 
+/* The edition of a contract that states none. `stored` is the topic's contract in force, or NULL.
+ */
+enum edition defaults_edition(const struct defaults_source *source, struct slice topic,
+                              const struct contract *stored);
+
 /* Like document_parse, but completes a Topic with its defaults. */
 struct document *document_parse_with_defaults(const struct json_doc *doc, uint32_t node,
                                               const struct defaults_source *source,
