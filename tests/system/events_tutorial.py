@@ -1,26 +1,36 @@
-"""The web page of the first tutorial, opened from its file in Chromium."""
+"""The web page of the first tutorial, opened in Chromium."""
 import http.server
 import pathlib
 import sys
+import tempfile
 import threading
 
+from dev import Dev
 from events_read_browser import running
-from examples import examples
+from examples import example
 from pages import typed
 from suites import suite
+from tutorials import with_variables
 
-from node import Node, main, wait
+from node import main, wait
 
 CASE_DEFAULTS = suite("soak")
+PAGE = "docs/start/first-contract.md"
 REPORT = """<script>
-setInterval(() => fetch("http://127.0.0.1:%d/", {method: "POST", mode: "no-cors", body: orders.textContent}), 100);
+setInterval(() => fetch("/", {method: "POST", body: orders.textContent}), 100);
 </script>"""
 
 
-def test_page_shows_records() -> None:
+def check_page(root: pathlib.Path) -> None:
     shown = [""]
 
     class Handler(http.server.BaseHTTPRequestHandler):
+        def do_GET(self) -> None:
+            self.send_response(200)
+            self.send_header("Content-Type", "text/html")
+            self.end_headers()
+            self.wfile.write(((root / "shop/orders.html").read_text() + REPORT).encode())
+
         def do_POST(self) -> None:
             shown[0] = self.rfile.read(int(self.headers["Content-Length"])).decode()
             self.send_response(204)
@@ -29,21 +39,24 @@ def test_page_shows_records() -> None:
         def log_message(self, *_: object) -> None:
             pass
 
-    steps = examples("docs/start/first-contract.md", "commands")
-    at = next(i for i, step in enumerate(steps) if "EventSource" in step)
-    with Node() as n, http.server.ThreadingHTTPServer(("127.0.0.1", 0), Handler) as server:
+    (root / "tmp").mkdir()
+    typed(example(PAGE, "contract"), str(root))
+    with Dev(root, "-f", "shop/orders.yaml") as dev, http.server.ThreadingHTTPServer(("127.0.0.1", 0), Handler) as server:
         threading.Thread(target=server.serve_forever, daemon=True).start()
-        variables = (f"export WRIT_SERVER={n.me['admin']} WRIT_TOKEN={n.status['token']} WRIT_EVENTS={n.status['events']}\n"
-                     "records=$WRIT_EVENTS/v1/topics/shop.orders/records\n")
-        typed(variables + "".join(steps[1:at + 1]), n.base)
-        page = pathlib.Path(n.base, "orders.html")
-        page.write_text(page.read_text() + REPORT % server.server_port)
+        variables = {"WRIT_SERVER": dev.at["admin"], "WRIT_EVENTS": dev.at["events"]}
+        typed("cd /tmp/shop\n" + with_variables(example(PAGE, "send") + example(PAGE, "watch")), str(root), **variables)
         with running("chromium", "--headless", "--no-sandbox", "--disable-gpu", "--disable-background-networking", "--no-proxy-server",
-                     "--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1", f"--user-data-dir={n.base}/chromium", page.as_uri()):
+                     "--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1", f"--user-data-dir={root}/chromium",
+                     f"http://127.0.0.1:{server.server_port}/orders.html"):
             wait(lambda: shown[0] == '{"total":9.8}\n', 120, lambda: shown[0])
-            typed(variables + steps[at + 1], n.base)
+            typed(example(PAGE, "send-again"), str(root), **variables)
             wait(lambda: shown[0] == '{"total":9.8}\n{"total":25}\n', 120, lambda: shown[0])
         server.shutdown()
+
+
+def test_page_shows_records() -> None:
+    with tempfile.TemporaryDirectory(ignore_cleanup_errors=True) as root:
+        check_page(pathlib.Path(root))
 
 
 if __name__ == "__main__":

@@ -5,10 +5,10 @@ import re
 import subprocess
 import sys
 import tempfile
-import textwrap
 
 from examples import example, examples
 from team_member import MemberNode
+from tutorials import AWAIT_UPDATE, STOPPED, with_own_node
 
 from node import BINARY, ROOT, Node, main, port_stem
 
@@ -68,15 +68,15 @@ def test_readme():
 
 def test_first_contract():
     """The tutorial, typed from its first command to its last. events_tutorial.py opens its web page."""
-    lines = example("docs/start/first-contract.md", "commands")
+    page, steps = "docs/start/first-contract.md", ("contract", "start", "send", "watch", "send-again", "explain", "change")
+    lines = "".join(example(page, step) for step in steps) + AWAIT_UPDATE + example(page, "finish")
     assert "kcat" not in lines and "BOOTSTRAP" not in lines
     with tempfile.TemporaryDirectory() as folder:
-        told = typed(lines, folder)
-        assert_in_order(("Applied: 2 created", textwrap.indent(example("docs/start/first-contract.md", "schema"), "  ").split("\n", 1)[1],
-                         "Applied: 1 created", '{"records":[{"partition":0,"offset":0}]}', '"status":422', "must be >= 0",
+        told = typed(with_own_node(lines), folder)
+        assert_in_order(('{"records":[{"partition":0,"offset":0}]}', '"status":422', "must be >= 0",
                          "\ndata: {", "9.8}", "stored in partition 0 at offset 1", "payload.invalid",
-                         "must be >= 0", "must be number", "1 updated", "breaks-schema", "fails for 0 of 2 records",
-                         "1 updated", "rule.failed", "must not exceed the total", "admin  apply", '"removed":true'), told)
+                         "must be >= 0", "must be number", "breaks-schema", "fails for 0 of 2 records",
+                         "1 updated", "rule.failed", "must not exceed the total", "admin  apply", STOPPED), told)
 
 
 def test_contracts_and_audit():

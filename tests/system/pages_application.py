@@ -7,6 +7,7 @@ import tempfile
 from examples import example, examples
 from pages import assert_in_order, typed
 from suites import needs
+from tutorials import STOPPED, with_own_node
 
 from node import ROOT, main
 
@@ -19,16 +20,15 @@ def test_signed_records() -> None:
     """The commands are typed, and every output that the page shows appears, in order."""
     lines = example(PAGE, "commands")
     # This program's environment takes the place of a new one. tests/clients/installed tests the helper's package.
-    install = ("python3 -m venv venv\n"
-               f'venv/bin/pip install confluent-kafka=={importlib.metadata.version("confluent-kafka")} "$WRIT_SOURCE/{HELPER}"\n')
+    install = f'pip install confluent-kafka=={importlib.metadata.version("confluent-kafka")} ./{HELPER}\n'
     assert install in lines, "the page installs other packages than the test has"
-    lines = lines.replace(install, "").replace("venv/bin/python", 'PYTHONPATH="$HELPER" "$PYTHON" -B')
+    lines = lines.replace(install, "").replace("\npython ", '\nPYTHONPATH="$HELPER" "$PYTHON" -B ')
     os.environ.update(HELPER=os.path.join(ROOT, HELPER), PYTHON=sys.executable)
     with tempfile.TemporaryDirectory() as directory:
-        told = typed(lines, directory)
+        told = typed(with_own_node(lines), directory)
     produced, consumed, revoked = examples(PAGE, "output")
     assert_in_order((produced, "payload.invalid", "/total", "must be >= 0", consumed, "billing", revoked,
-                     "signature.key-revoked", '"removed":true'), told)
+                     "signature.key-revoked", STOPPED), told)
     assert "Traceback" not in told and "GETSUBSCRIPTIONS" not in told, told
 
 

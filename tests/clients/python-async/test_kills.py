@@ -84,6 +84,7 @@ def place(port, number):
 def test_exactly_the_stored_orders_are_confirmed_and_handled(way, tmp_path):
     contract, package, service = (example(PAGE, name) for name in ("contract", "package", "service"))
     contract = contract.replace("type: Order\n", "type: Order\n      partitions: 3\n      replicas: 3\n      min_insync_replicas: 2\n")
+    contract = contract.replace("/tmp/shop-app", "/tmp/") + "writ apply -f team.yaml -f shop.asyncapi.yaml --team orders\n"
     with Cluster("--set", "group-initial-rebalance-delay=0s") as c, contextlib.ExitStack() as stack:
         server = f"export WRIT_SERVER={c.me['admin']} WRIT_TOKEN={c.status['token']}"
         print(typed(f"cd /tmp/; {server}\n{contract}{package}{service}", os.fspath(tmp_path)))
