@@ -4,5 +4,5 @@ writ_room(NAME json PURE
                   hash.c keywords.c leaf.c lint.c malformed.c metaschema.c number.c object.c ops.c
                   optimise.c place.c plain.c problem.c quick.c record_format.c regex.c run.c scratch.c union.c
                   cursor.c cursor_text.c cursor_types.c terms.c mask.c mask_fill.c mask_outline.c mask_replace.c
-                  gaps.c pattern_match.c mask_scalar.c record_types.c regex_sample.c
+                  gaps.c pattern_match.c pattern_table.c mask_scalar.c record_types.c regex_sample.c
           USES base cel LIBS libpcre2-8)

@@ -128,6 +128,7 @@ bool pattern_for(struct compiler *c, const struct place *at, uint32_t node, stru
         pattern = arena_zalloc(&p->arena, 1, sizeof *pattern);
         pattern->source = source.n ? arena_copy(&p->arena, source) : SLICE_LIT("");
         pattern->code = code;
+        pattern->table = pattern_table_new(source, &p->arena);
         uint32_t options = 0;
         (void)pcre2_pattern_info(code, PCRE2_INFO_ALLOPTIONS, &options);
         pattern->is_anchored = (options & PCRE2_ANCHORED) != 0;

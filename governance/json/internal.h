@@ -11,6 +11,7 @@
 #include "cel/automaton.h"
 #include "json/gaps.h"
 #include "json/limits.h"
+#include "json/pattern_table.h"
 #include "json/program.h"
 #include "json/rules.h"
 
@@ -56,7 +57,8 @@ enum kind {
 struct pattern {
     struct slice source;
     pcre2_code *code;
-    bool is_anchored; /* a match can start only at the beginning of a text */
+    const struct pattern_table *table; /* NULL if it has none */
+    bool is_anchored;                  /* a match can start only at the beginning of a text */
 };
 
 /* A place that $dynamicRef and $recursiveRef look for among the resources being evaluated. */

@@ -86,6 +86,8 @@ static bool is_long_search(const struct pattern *pattern, struct slice subject)
 bool pattern_found_soon(struct json_scratch_run *s, const struct pattern *pattern,
                         struct slice subject)
 {
+    if (pattern_table_accepts(pattern->table, subject))
+        return true;
     /* Most valid texts match near their beginning, and then the rest need not be searched. */
     size_t last_start = is_long_search(pattern, subject) ? JSON_PATTERN_STARTS_FIRST : PCRE2_UNSET;
     pcre2_set_offset_limit(s->context, last_start);
@@ -118,6 +120,8 @@ static enum regex_result match_directly(struct run *v, const struct pattern *pat
                                         struct slice subject)
 {
     struct json_scratch_run *s = v->s;
+    if (pattern_table_accepts(pattern->table, subject))
+        return REGEX_YES;
     uint32_t limit = first_limit(subject);
     enum regex_result result = regex_match(pattern->code, subject, limit, s->match, s->context);
     if (result != REGEX_LIMIT)

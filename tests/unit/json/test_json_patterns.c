@@ -81,6 +81,71 @@ static void automaton_agrees_with_libraries(void **state)
     assert_true(re2 > 10000 && ecma > 10000);
 }
 
+static void plain_patterns_have_tables(void **state)
+{
+    static const char *const plain[][3] = {
+        /* the pattern, a text that its table accepts, and one that it leaves to PCRE2 */
+        {"^[A-Z]{3}$", "EUR", "EUR\n"},
+        {"^[A-Z]{2}-[0-9]{6}$", "AB-012345", "AB-01234"},
+        {"^\\+?\\d{2,4}\\s[\\w.-]{2,}$", "+31 a.-_", "12345 ab"},
+        {"^https?://", "http://é", " http://"},
+        {"^[^-@]+@.*$", "a@", "é@"},
+        {"^a*[ab]$", "aab", "aa"},
+        {"^$", "", "a"},
+    };
+    static const char *const others[] = {"a$",
+                                         "^a|b",
+                                         "^(a)",
+                                         "^a+?",
+                                         "^a{,2}",
+                                         "^[]a]",
+                                         "^[\\w-a]",
+                                         "^a$b",
+                                         "^é",
+                                         "^\\b",
+                                         "^abcdefghijklmnopq"};
+    struct arena arena = {0};
+    (void)state;
+    for (size_t i = 0; i < sizeof plain / sizeof *plain; i++) {
+        const struct pattern_table *t = pattern_table_new(slice_str(plain[i][0]), &arena);
+        assert_true(pattern_table_accepts(t, slice_str(plain[i][1])));
+        assert_false(pattern_table_accepts(t, slice_str(plain[i][2])));
+    }
+    for (size_t i = 0; i < sizeof others / sizeof *others; i++)
+        assert_null(pattern_table_new(slice_str(others[i]), &arena));
+    arena_free(&arena);
+}
+
+static void tables_agree_with_pcre2_on_classes(void **state)
+{
+    static const char *const parts[] = {"a", "z", "0",   "!",   "-",   "-",   "^",   "]",   "[",
+                                        ".", ":", "\\d", "\\w", "\\s", "\\-", "\\]", "\\\\"};
+    struct bytes pattern = {0};
+    struct arena arena = {0};
+    uint32_t seed = 1, compared = 0;
+    (void)state;
+    for (int i = 0; i < 2000; i++) {
+        bytes_clear(&pattern);
+        bytes_add_str(&pattern, "^[");
+        for (uint32_t n = pattern_random(&seed, 6); n > 0; n--)
+            bytes_add_str(&pattern, PATTERN_PICK(&seed, parts));
+        bytes_add_str(&pattern, "]$");
+        void *code = regex_library.compile(bytes_slice(&pattern));
+        if (code == NULL)
+            continue;
+        const struct pattern_table *t = pattern_table_new(bytes_slice(&pattern), &arena);
+        for (uint8_t c = 0; t != NULL && c < 0x80; c++)
+            if (pattern_table_accepts(t, slice_of(&c, 1)) !=
+                regex_library.matches(code, slice_of(&c, 1)))
+                fail_msg("%s on the character %d", bytes_cstr(&pattern), c);
+        compared += t != NULL;
+        regex_library.release(code);
+    }
+    assert_true(compared > 500);
+    bytes_free(&pattern);
+    arena_free(&arena);
+}
+
 static void add_filled(struct bytes *out, const char *start, const char *fill, size_t n,
                        const char *end)
 {
@@ -190,6 +255,8 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(automaton_agrees_with_libraries),
+        cmocka_unit_test(plain_patterns_have_tables),
+        cmocka_unit_test(tables_agree_with_pcre2_on_classes),
         cmocka_unit_test(everyday_patterns_reach_a_verdict),
         cmocka_unit_test(hostile_searches_end),
     };

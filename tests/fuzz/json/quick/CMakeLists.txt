@@ -1,0 +1,1 @@
+writ_fuzzer(NAME json_quick SOURCES fuzz_quick.c USES json)
