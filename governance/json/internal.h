@@ -158,6 +158,12 @@ bool number_in_bounds(const struct rule_number *r, struct slice text, bool integ
                       enum kind *broken);
 bool number_is_multiple(const struct decimal *value, const struct rule_number *r);
 
+/* Does every text of this size have an allowed length? A character takes one to four bytes. */
+static inline bool string_size_fits(const struct rule_string *r, size_t size_bytes)
+{
+    return r->max_length >= size_bytes && r->min_length <= (size_bytes + 3) / 4;
+}
+
 /* slice_eq for texts that are mostly short: a call of memcmp takes longer than these. */
 static inline bool text_eq(struct slice a, struct slice b)
 {

@@ -92,8 +92,7 @@ static struct fault string_fault(const struct rule_string *r, enum kind kind, ui
 
 enum kind string_length_kind(const struct rule_string *r, struct slice text)
 {
-    /* Each character takes one to four bytes: mostly their number is enough. */
-    if (r->max_length >= text.n && r->min_length <= (text.n + 3) / 4)
+    if (string_size_fits(r, text.n))
         return KIND_COUNT;
     uint64_t length = utf8_length(text);
     if (length < r->min_length)

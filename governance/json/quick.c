@@ -15,8 +15,9 @@ struct quick {
 
 /* ---- strings ---- */
 
-/* p points just past the opening quote. Returns the position of the closing quote. */
-static inline const uint8_t *end_of_string(const struct quick *q, const uint8_t *p, bool *escaped)
+/* p points into a string. Returns the position of the closing quote. */
+static __attribute__((noinline)) const uint8_t *end_of_string(const struct quick *q,
+                                                              const uint8_t *p, bool *escaped)
 {
     const char *rule;
     *escaped = false;
@@ -36,17 +37,30 @@ static inline const uint8_t *end_of_string(const struct quick *q, const uint8_t 
     return p != q->end ? p : NULL;
 }
 
+/* plain_text_fits, without a call for a length or for a pattern that has a table. */
+static inline bool string_fits(const struct quick *q, const struct rule *r, struct slice text)
+{
+    const struct rule_string *s = r->string;
+    if (s != NULL && r->values == NULL && r->constant == NULL && string_size_fits(s, text.n) &&
+        (s->pattern == NULL || pattern_table_accepts(s->pattern->table, text)))
+        return s->format == NULL || s->format(text);
+    return plain_text_fits(&q->p, r, text);
+}
+
 static inline const uint8_t *take_string(const struct quick *q, const struct rule *r,
                                          const uint8_t *p)
 {
-    bool escaped;
-    const uint8_t *end = end_of_string(q, p, &escaped);
-    if (end == NULL || (r->types & TYPE_STRING) == 0)
-        return NULL;
-    if ((r->leaf & TYPE_STRING) != 0 &&
-        (escaped || !plain_text_fits(&q->p, r, slice_of(p, (size_t)(end - p)))))
-        return NULL;
-    return end + 1;
+    const uint8_t *end = json_scan_plain(q->begin, p, q->end);
+    bool is_free = (r->free & TYPE_STRING) != 0, escaped;
+    if (end == q->end || *end != '"') {
+        end = end_of_string(q, end, &escaped);
+        if (end == NULL || (escaped && !is_free))
+            return NULL;
+    }
+    return is_free || ((r->types & TYPE_STRING) != 0 &&
+                       string_fits(q, r, slice_of(p, (size_t)(end - p))))
+               ? end + 1
+               : NULL;
 }
 
 /* ---- numbers ---- */
@@ -115,9 +129,11 @@ static inline const uint8_t *take_value(struct quick *q, const struct rule *r, c
 {
     if (p == q->end || r->never)
         return NULL;
-    switch (*p) {
-    case '"':
+    if (*p == '"')
         return take_string(q, r, p + 1);
+    if (*p <= '9')
+        return take_number(q, r, p);
+    switch (*p) {
     case '{':
     case '[':
         return open_container(q, r, p);
@@ -128,7 +144,7 @@ static inline const uint8_t *take_value(struct quick *q, const struct rule *r, c
     case 'n':
         return take_word(q, r, p, "null", 4, TYPE_NULL);
     default:
-        return take_number(q, r, p);
+        return NULL;
     }
 }
 
@@ -171,6 +187,32 @@ static inline const uint8_t *take_name(struct quick *q, const uint8_t *p, const 
     return *r != NULL && p != q->end && *p == ':' ? json_skip_space(p + 1, q->end) : NULL;
 }
 
+/* What usually follows a value: a comma, the expected name and a colon, without white space between
+ * them. Returns NULL for anything else. */
+static inline const struct property *expected_after_comma(const struct quick *q, const uint8_t *p)
+{
+    if (q->end - p < 3 || memcmp(p, ",\"", 2) != 0)
+        return NULL;
+    const struct property *is = plain_expected(&q->p, p + 2, q->end - 1);
+    return is != NULL && memcmp(p + 2 + is->name.n, "\":", 2) == 0 ? is : NULL;
+}
+
+/* Takes a value and the expected members that follow it. Stops if it has opened a container. */
+static inline const uint8_t *take_values(struct quick *q, const struct rule *r, const uint8_t *p)
+{
+    struct plain_level *l = q->p.top;
+    while ((p = take_value(q, r, p)) != NULL && q->p.top == l) {
+        const struct property *is = expected_after_comma(q, p);
+        if (is == NULL)
+            return after_value(q, p);
+        l->n++;
+        p = json_skip_space(p + is->name.n + strlen(",\"\":"), q->end);
+        if ((r = plain_property(&q->p, is)) == NULL)
+            return NULL;
+    }
+    return p;
+}
+
 bool quick_is_valid_json(const struct json_program *program, struct slice payload,
                          struct json_scratch_run *scratch)
 {
@@ -182,10 +224,7 @@ bool quick_is_valid_json(const struct json_program *program, struct slice payloa
     q.end = slice_end(payload);
     const uint8_t *p = json_skip_space(q.begin, q.end);
     for (;;) {
-        const struct plain_level *before = q.p.top;
-        p = take_value(&q, r, p);
-        if (p != NULL && q.p.top == before)
-            p = after_value(&q, p);
+        p = take_values(&q, r, p);
         if (p == NULL)
             return false;
         if (q.p.top == &q.p.level[0])
