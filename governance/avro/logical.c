@@ -3,6 +3,7 @@
 #include "avro/internal.h"
 
 #include "base/codec.h"
+#include "base/uuid_text.h"
 
 enum { DECIMAL_DIGITS_EXACT = 38 }; /* fits in 128 bits; beyond it, bit counts are compared */
 
@@ -135,18 +136,6 @@ bool logical_ignored_differ(const struct avro_schema *a, const struct avro_type 
            !slice_eq(ignored(a, of_a, "scale", "0"), ignored(b, of_b, "scale", "0"));
 }
 
-static bool is_uuid(struct slice s)
-{
-    if (s.n != 36)
-        return false;
-    for (size_t i = 0; i < s.n; i++) {
-        bool dash = i == 8 || i == 13 || i == 18 || i == 23;
-        if (dash ? s.p[i] != '-' : hex_digit(s.p[i]) < 0)
-            return false;
-    }
-    return true;
-}
-
 /* s is a big-endian two's complement integer. */
 static bool fits_precision(struct slice s, uint32_t precision)
 {
@@ -175,7 +164,7 @@ const char *logical_check(const struct avro_type *t, int64_t v, struct slice byt
     case LOGICAL_DECIMAL:
         return fits_precision(bytes, t->precision) ? NULL : "has more digits than its precision";
     case LOGICAL_UUID:
-        return t->kind == AVRO_FIXED || is_uuid(bytes) ? NULL : "is not a UUID";
+        return t->kind == AVRO_FIXED || uuid_text_is_valid(bytes) ? NULL : "is not a UUID";
     case LOGICAL_TIME_MILLIS:
         return v >= 0 && v < DAY_MS ? NULL : "is not a time of day";
     case LOGICAL_TIME_MICROS:

@@ -3,6 +3,7 @@
 #include "json/internal.h"
 
 #include "base/field_path.h"
+#include "base/uuid_text.h"
 #include "json/format.h"
 
 static bool is_digit(uint8_t c)
@@ -138,14 +139,7 @@ static bool is_uuid(struct slice s)
                 return false;
         s = slice_of(s.p + 9, 36);
     }
-    if (s.n != 36)
-        return false;
-    for (size_t i = 0; i < 36; i++) {
-        bool dash = i == 8 || i == 13 || i == 18 || i == 23;
-        if (dash ? s.p[i] != '-' : !format_is_hex(s.p[i]))
-            return false;
-    }
-    return true;
+    return uuid_text_is_valid(s);
 }
 
 /* draft-bhutton-relative-json-pointer-00. */

@@ -73,7 +73,7 @@ bool format_is_email(struct slice s)
             if (p == dot)
                 return false;
             dot = p + 1;
-        } else if (!(char_class(*p) & ATEXT)) {
+        } else if (!is_alnum(*p) && !(char_class(*p) & ATEXT)) {
             return false;
         }
     }

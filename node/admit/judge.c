@@ -333,7 +333,8 @@ static void judge_records(struct admit_job *job, const struct wire_batch *batch,
         }
         if (accepted || !splits) {
             judge_id(job, &was.record);
-            judge_partition(job, batch, &was.record);
+            if (!accepted || !job->rejects_misplaced) /* else judge_accepts has checked the key */
+                judge_partition(job, batch, &was.record);
         }
         if (!splits && t->contract->mode == MODE_SHADOW &&
             verdict.code == VERDICT_WRITE_NOT_GRANTED)

@@ -3,6 +3,7 @@
 #include "base/check.h"
 #include "base/codec.h"
 #include "base/mem.h"
+#include "base/minmax.h"
 #include "wire/deflate.h"
 
 #include <lz4frame.h>
@@ -84,6 +85,15 @@ static uint8_t *sink_room(struct sink *s, size_t *n)
     *n = step < left ? step : left;
     bytes_reserve(s->out, *n);
     return s->out->p + s->out->n;
+}
+
+/* Also offers what the buffer has allocated before, up to the limit. */
+static uint8_t *sink_all_room(struct sink *s, size_t *n)
+{
+    uint8_t *to = sink_room(s, n);
+    if (to != s->spill)
+        *n = min_u64(s->out->cap - s->out->n, s->limit_bytes - sink_used(s));
+    return to;
 }
 
 static int over_limit(const struct sink *s, struct err *err)
@@ -178,7 +188,8 @@ static int unlz4(struct wire_codec_scratch *c, struct slice in, struct sink *s, 
     size_t used = 0;
     for (;;) {
         size_t room, n = in.n - used;
-        uint8_t *to = sink_room(s, &room);
+        /* With less room than a block may need, the library decodes it aside and copies it. */
+        uint8_t *to = sink_all_room(s, &room);
         size_t offered = room;
         size_t hint = LZ4F_decompress(c->lz4, to, &room, in.p + used, &n, NULL);
         if (LZ4F_isError(hint))

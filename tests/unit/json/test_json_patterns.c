@@ -146,6 +146,23 @@ static void tables_agree_with_pcre2_on_classes(void **state)
     arena_free(&arena);
 }
 
+static void the_uuid_format_agrees_with_its_pattern(void **state)
+{
+    uint8_t text[] = "01234567-89ab-cdef-ABCD-EF01234567890";
+    const char *name;
+    format_check is_uuid = format_find(SLICE_LIT("uuid"), &name);
+    void *code =
+        regex_library.compile(SLICE_LIT("^[0-9a-fA-F]{8}(-[0-9a-fA-F]{4}){4}[0-9a-fA-F]{8}$"));
+    (void)state;
+    for (size_t n = 0; n < sizeof text; n++)
+        assert_int_equal(is_uuid(slice_of(text, n)), n == 36);
+    struct slice uuid = slice_of(text, 36);
+    for (size_t at = 0; at < uuid.n; at++)
+        for (int i = 0; i < 256; i++, text[at]++) /* ends with the original byte */
+            assert_int_equal(is_uuid(uuid), regex_library.matches(code, uuid));
+    regex_library.release(code);
+}
+
 static void add_filled(struct bytes *out, const char *start, const char *fill, size_t n,
                        const char *end)
 {
@@ -257,6 +274,7 @@ int main(void)
         cmocka_unit_test(automaton_agrees_with_libraries),
         cmocka_unit_test(plain_patterns_have_tables),
         cmocka_unit_test(tables_agree_with_pcre2_on_classes),
+        cmocka_unit_test(the_uuid_format_agrees_with_its_pattern),
         cmocka_unit_test(everyday_patterns_reach_a_verdict),
         cmocka_unit_test(hostile_searches_end),
     };
