@@ -178,20 +178,15 @@ static int unsnap(struct slice in, struct sink *s, struct err *err)
     return 0;
 }
 
-static int unlz4(struct wire_codec_scratch *c, struct slice in, struct sink *s, struct err *err)
+static int unlz4_frame(LZ4F_dctx *context, struct slice in, struct sink *s, struct err *err)
 {
-    if (!c->lz4) {
-        LZ4F_errorCode_t e = LZ4F_createDecompressionContext(&c->lz4, LZ4F_VERSION);
-        ASSERT(!LZ4F_isError(e));
-    }
-    LZ4F_resetDecompressionContext(c->lz4);
     size_t used = 0;
     for (;;) {
         size_t room, n = in.n - used;
         /* With less room than a block may need, the library decodes it aside and copies it. */
         uint8_t *to = sink_all_room(s, &room);
         size_t offered = room;
-        size_t hint = LZ4F_decompress(c->lz4, to, &room, in.p + used, &n, NULL);
+        size_t hint = LZ4F_decompress(context, to, &room, in.p + used, &n, NULL);
         if (LZ4F_isError(hint))
             return invalid(err, WIRE_CODEC_LZ4, LZ4F_getErrorName(hint));
         used += n;
@@ -206,6 +201,22 @@ static int unlz4(struct wire_codec_scratch *c, struct slice in, struct sink *s, 
     if (used != in.n)
         return invalid(err, WIRE_CODEC_LZ4, "bytes after the frame");
     return 0;
+}
+
+static int unlz4(struct wire_codec_scratch *c, struct slice in, struct sink *s, struct err *err)
+{
+    if (!c->lz4) {
+        LZ4F_errorCode_t e = LZ4F_createDecompressionContext(&c->lz4, LZ4F_VERSION);
+        ASSERT(!LZ4F_isError(e));
+    }
+    int rv = unlz4_frame(c->lz4, in, s, err);
+    /* A reset is not enough: liblz4 1.9.4 would still expect the rest of this frame's declared
+     * size, and reject the following frames that declare none. */
+    if (rv != 0) {
+        LZ4F_freeDecompressionContext(c->lz4);
+        c->lz4 = NULL;
+    }
+    return rv;
 }
 
 /* A frame that tells its size is decompressed in place, without a window. */

@@ -253,12 +253,41 @@ static void wide_windows_are_read(void **state)
     bytes_free(&back);
 }
 
+static void a_damaged_lz4_frame_does_not_affect_the_next(void **state)
+{
+    (void)state;
+    const struct slice text = SLICE_LIT("an order from a customer");
+    const LZ4F_preferences_t with_size = {.frameInfo.contentSize = text.n};
+    struct wire_codec_scratch *scratch = wire_codec_scratch_new();
+    struct bytes valid = {0}, back = {0};
+    uint8_t frame[128];
+    size_t n = LZ4F_compressFrame(frame, sizeof frame, text.p, text.n, &with_size);
+    assert_false(LZ4F_isError(n));
+    assert_int_equal(wire_compress(WIRE_CODEC_LZ4, text, &valid, NULL), 0);
+    for (size_t cut = 1; cut < n; cut++) {
+        bytes_clear(&back);
+        assert_int_equal(
+            wire_decompress(WIRE_CODEC_LZ4, slice_of(frame, cut), 100, scratch, &back, NULL),
+            ERR_INVALID);
+        assert_int_equal(
+            wire_decompress(WIRE_CODEC_LZ4, bytes_slice(&valid), 100, scratch, &back, NULL), 0);
+        assert_true(slice_eq(bytes_slice(&back), text));
+    }
+    wire_codec_scratch_free(scratch);
+    bytes_free(&valid);
+    bytes_free(&back);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(codecs_go_both_ways), cmocka_unit_test(damage_is_refused),
-        cmocka_unit_test(bombs_end_early),     cmocka_unit_test(claims_are_not_believed),
-        cmocka_unit_test(streams_are_read),    cmocka_unit_test(wide_windows_are_read),
+        cmocka_unit_test(codecs_go_both_ways),
+        cmocka_unit_test(damage_is_refused),
+        cmocka_unit_test(bombs_end_early),
+        cmocka_unit_test(claims_are_not_believed),
+        cmocka_unit_test(streams_are_read),
+        cmocka_unit_test(wide_windows_are_read),
+        cmocka_unit_test(a_damaged_lz4_frame_does_not_affect_the_next),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
