@@ -97,3 +97,17 @@ writ_link(bench_rules USES policy schema base)
 # Masks in each format; tests/bench/run_mask.
 add_executable(bench_mask EXCLUDE_FROM_ALL bench_mask.c)
 writ_link(bench_mask USES policy schema base)
+
+# The programs of tests/bench/run_everyday. Validation is compared with simdjson where that is
+# installed (libsimdjson-dev).
+add_executable(bench_everyday EXCLUDE_FROM_ALL bench_everyday.c)
+writ_link(bench_everyday USES base LIBS rdkafka)
+target_link_libraries(bench_everyday PUBLIC Threads::Threads)
+add_executable(bench_validation EXCLUDE_FROM_ALL bench_validation.c)
+writ_link(bench_validation USES schema wire base)
+find_package(simdjson QUIET)
+if(simdjson_FOUND)
+  target_sources(bench_validation PRIVATE bench_simdjson.cc)
+  target_link_libraries(bench_validation PRIVATE simdjson::simdjson)
+  target_compile_definitions(bench_validation PRIVATE HAVE_SIMDJSON)
+endif()

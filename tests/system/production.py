@@ -47,7 +47,7 @@ TOOLS = {
     "systemctl": r"""echo "$*" >>"$MACHINE/systemctl.log"
         case $1 in
         restart) rm -f "$MACHINE/ended"
-            setsid sh -c 'writ serve --config "$0/etc/writ/writ.conf" --journal-file 2MiB --journal-group 1MiB & echo $! >"$0/pid"
+            setsid sh -c 'writ serve --config "$0/etc/writ/writ.conf" $SERVE_FLAGS & echo $! >"$0/pid"
                           wait; rm "$0/pid"; touch "$0/ended"' "$MACHINE" >>"$MACHINE/log" 2>&1 & ;;
         is-failed) test -e "$MACHINE/ended" ;;
         start) $(sed -n 's/^ExecStart=//p' "$MACHINE/etc/systemd/system/$2.service") ;;
@@ -58,12 +58,12 @@ TOOLS = {
 class Machines:
     """broker-1 and so on, and the computer of their administrator."""
 
-    def __init__(self):
+    def __init__(self, serve_flags="--journal-file 2MiB --journal-group 1MiB"):
         self.dir = pathlib.Path(tempfile.mkdtemp(prefix="writ-prod-"))
         self.network = f"127.{200 + os.getpid() // 250 % 50}.{os.getpid() % 250}."  # writ init assigns fixed ports
         (self.dir / "bin").mkdir()
         for name, text in TOOLS.items():
-            (self.dir / "bin" / name).write_text(f"#!/bin/sh\n{text}\n")
+            (self.dir / "bin" / name).write_text(f"#!/bin/sh\n{text}\n".replace("$SERVE_FLAGS", serve_flags))
             (self.dir / "bin" / name).chmod(0o755)
 
     def __enter__(self):
