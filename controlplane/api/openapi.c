@@ -5,6 +5,7 @@
 
 #include "base/check.h"
 #include "base/version.h"
+#include "bodies/bodies.h"
 #include "routes/route.h"
 
 /* An array of objects with components, at their top or in the member `components`. */
@@ -312,8 +313,10 @@ static void put_part(struct api_ctx *x, struct json_writer *w, const struct json
 {
     json_name(w, kind);
     json_begin_object(w);
-    if (strcmp(kind, "schemas") == 0)
+    if (strcmp(kind, "schemas") == 0) {
         put_documents(x, w);
+        body_write_schemas(w);
+    }
     for (uint32_t file = json_first(doc, 0); file != JSON_NONE; file = json_sibling(doc, 0, file)) {
         uint32_t inner = json_get(doc, file, "components");
         uint32_t part = json_get(doc, inner == JSON_NONE ? file : inner, kind);

@@ -22,6 +22,7 @@ void answer_free(struct answer *a)
 {
     cJSON_Delete(a->json);
     bytes_free(&a->body);
+    arena_free(&a->arena);
     *a = (struct answer){0};
 }
 

@@ -3,13 +3,15 @@
 #define APICLIENT_ANSWER_H
 
 #include "apiclient/client.h"
+#include "base/arena.h"
 
 #include <cjson/cJSON.h>
 
 struct answer {
     int status;
     struct bytes body;
-    cJSON *json; /* NULL when the body is not JSON */
+    cJSON *json;        /* NULL when the body is not JSON */
+    struct arena arena; /* for what is read from the body */
 };
 
 /* Sets a->json from a->body. */

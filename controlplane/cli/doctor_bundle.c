@@ -205,13 +205,13 @@ static void fill_bundle(const struct bundle *b, const cJSON *findings)
     clean_json(b->root, "|");
 }
 
-int doctor_write_bundle(const struct cli *c, const char *path, const cJSON *findings)
+int doctor_write_bundle(const struct cli *c, const char *path, const struct answer *findings)
 {
     int fd = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
     if (fd < 0)
         return cli_fail(CLI_REFUSED, "%s cannot be created: %s", path, strerror(errno));
     struct bundle b = {c, cJSON_CreateObject(), cJSON_CreateArray()};
-    fill_bundle(&b, findings);
+    fill_bundle(&b, findings->status == 200 ? findings->json : NULL);
     char *text = cJSON_Print(b.root);
     int error = text && file_write_all(fd, slice_str(text)) && file_write_all(fd, SLICE_LIT("\n"))
                     ? 0

@@ -2,8 +2,8 @@
 
 #include "base/codec.h"
 #include "base/map.h"
+#include "base/minmax.h"
 #include "cli/erasure.h"
-#include "cli/internal.h"
 #include "cli/subjects_file.h"
 #include "policy/erasure_digest.h"
 
@@ -16,16 +16,15 @@ struct searching {
     struct cli *cli;
     const char *path;
     struct bytes subject;
-    struct bytes members; /* of the request: an object that has not been ended */
-    struct bytes token, cursor;
+    struct arena arena;
+    struct body_value request;
+    struct slice *token; /* the request's member "search" */
 };
 
 static void searching_free(struct searching *s)
 {
     bytes_free(&s->subject);
-    bytes_free(&s->members);
-    bytes_free(&s->token);
-    bytes_free(&s->cursor);
+    arena_free(&s->arena);
 }
 
 /* The node checks these too, but records the reason of a request that it rejects. */
@@ -45,7 +44,8 @@ static int check_concealed(const struct cli *c, const struct slice *id, size_t n
     return 0;
 }
 
-static int put_subjects_file(const struct cli *c, struct json_writer *w)
+static int read_subjects_file(const struct cli *c, struct body_subject_id_array *out,
+                              struct arena *a)
 {
     const char *path = cli_value(c, "subjects");
     struct subjects_file f = {0};
@@ -56,11 +56,8 @@ static int put_subjects_file(const struct cli *c, struct json_writer *w)
         rc = cli_fail(CLI_USAGE, "%s", err.msg);
     else
         rc = check_concealed(c, f.id, f.n);
-    json_name(w, "subjects");
-    json_begin_array(w);
     for (size_t i = 0; i < f.n; i++)
-        json_put_string(w, f.id[i]);
-    json_end_array(w);
+        *BODY_ADD(out, a) = arena_copy(a, f.id[i]);
     subjects_file_free(&f);
     return rc;
 }
@@ -86,57 +83,26 @@ static int read_subject_option(struct searching *s)
     return check_concealed(s->cli, &(struct slice){id->p, id->n}, 1);
 }
 
-static void put_repeated(struct json_writer *w, const struct cli *c, const char *option,
-                         const char *member)
+static struct body_slice_array split_option(struct searching *s, const char *option)
 {
+    struct body_slice_array items = {0};
     const char *value;
-    if (!cli_value(c, option))
-        return;
-    json_name(w, member);
-    json_begin_array(w);
-    for (size_t i = 0; (value = cli_value_at(c, option, i)); i++)
+    for (size_t i = 0; (value = cli_value_at(s->cli, option, i)); i++)
         for (size_t n; *value; value += n + (value[n] == ',')) {
             n = strcspn(value, ",");
-            json_put_string(w, slice_of(value, n));
+            *BODY_ADD(&items, &s->arena) = slice_of(value, n);
         }
-    json_end_array(w);
+    return items;
 }
 
-/* Writes whom the request is about. Only erase has the option --subjects. */
-static int put_people(struct searching *s, struct json_writer *w)
+/* Reads whom the request is about. Only erase has the option --subjects. */
+static int read_people(struct searching *s, struct body_subject_id_array *subjects)
 {
-    const struct cli *c = s->cli;
-    bool is_single = cli_value(c, "subject") != NULL;
-    if (cli_value_at(c, "kind", 1))
-        return cli_usage(c, "--kind can be given only once");
-    int rc = is_single ? read_subject_option(s) : put_subjects_file(c, w);
-    if (is_single)
-        json_member_text(w, "subject", bytes_slice(&s->subject));
-    if (cli_value(c, "kind"))
-        json_member_cstr(w, "kind", cli_value(c, "kind"));
-    put_repeated(w, c, "topic", "topics");
-    return rc;
-}
-
-static int post_search(struct searching *s, struct answer *a)
-{
-    struct bytes body = {0};
-    bytes_add_slice(&body, bytes_slice(&s->members));
-    struct json_writer w = {.out = &body, .depth = 1, .need_comma = true};
-    if (s->token.n)
-        json_member_text(&w, "search", bytes_slice(&s->token));
-    if (s->cursor.n)
-        json_member_text(&w, "cursor", bytes_slice(&s->cursor));
-    json_end_object(&w);
-    int rc = answer_any(s->cli, "POST", s->path, &body, a);
-    bytes_free(&body);
-    return rc;
-}
-
-static uint64_t count_in(const cJSON *object, const char *name)
-{
-    const cJSON *n = cJSON_GetObjectItemCaseSensitive(object, name);
-    return cJSON_IsNumber(n) && n->valuedouble > 0 ? (uint64_t)n->valuedouble : 0;
+    if (cli_value_at(s->cli, "kind", 1))
+        return cli_usage(s->cli, "--kind can be given only once");
+    return subjects && !cli_value(s->cli, "subject")
+               ? read_subjects_file(s->cli, subjects, &s->arena)
+               : read_subject_option(s);
 }
 
 /* Repeats the request until its search has ended. Free *a in any case. */
@@ -146,17 +112,18 @@ static int run_search(struct searching *s, struct answer *a)
     int64_t advanced_ms = clock_monotonic_ms();
     int rc, restarts = 0;
     progress_start(&bar, "searching");
-    while ((rc = post_search(s, a)) == 0) {
-        const char *code = answer_text(a->json, "code");
+    while ((rc = answer_send_any(s->cli, "POST", s->path, s->request, a)) == 0) {
+        const char *code = a->status == 503 ? ANSWER_READ(a, problem)->code : "";
         if (a->status == 202) {
-            bytes_clear(&s->token);
-            bytes_add_str(&s->token, answer_text(a->json, "search"));
-            progress_step(&bar, count_in(a->json, "done"), count_in(a->json, "total"));
+            const struct body_search_progress *p = ANSWER_READ(a, search_progress);
+            if (!slice_eq(*s->token, p->search))
+                *s->token = arena_copy(&s->arena, p->search);
+            progress_step(&bar, (uint64_t)p->done, (uint64_t)p->total);
             advanced_ms = clock_monotonic_ms();
         } else if (a->status == 503 && strncmp(code, "search.", strlen("search.")) == 0 &&
                    clock_monotonic_ms() - advanced_ms < BUSY_MAX_MS && restarts < RESTARTS_MAX) {
             if (strcmp(code, "search.outdated") == 0) {
-                bytes_clear(&s->token);
+                *s->token = SLICE_NULL;
                 restarts++;
             }
             clock_pause_ms(BUSY_PAUSE_MS);
@@ -171,12 +138,11 @@ static int run_search(struct searching *s, struct answer *a)
 
 /* ---- writ erase ---- */
 
-static int describe_erasure(struct searching *s)
+static int describe_erasure(struct searching *s, struct body_erase_request *out)
 {
     const struct cli *c = s->cli;
     const char *partition = cli_value(c, "partition"), *offsets = cli_value(c, "offsets");
     bool by_subject = cli_value(c, "subject") || cli_value(c, "subjects");
-    struct json_writer w;
     if (cli_value(c, "subjects") && (cli_value(c, "subject") || cli_value_at(c, "subjects", 1)))
         return cli_usage(c, "give --subjects only once, and not together with --subject");
     if (by_subject ? c->arguments_n || partition || offsets
@@ -193,108 +159,104 @@ static int describe_erasure(struct searching *s)
         return cli_usage(c, "--subject, --partition and --offsets can each be given only once");
     if (by_subject && !cli_value(c, "reference") && !cli_flag(c, "dry-run"))
         return cli_usage(c, "--reference is required, because the ID itself is not recorded");
-    int rc = 0;
-    json_writer_init(&w, &s->members);
-    json_begin_object(&w);
-    if (by_subject) {
-        rc = put_people(s, &w);
-    } else {
-        json_member_cstr(&w, "topic", c->argument[0]);
-        json_member_int(&w, "partition", slice_to_int(slice_str(partition), INT32_MAX));
-        json_member_cstr(&w, "offsets", offsets);
+    int rc = by_subject ? read_people(s, &out->subjects) : 0;
+    struct body_slice_array guards = split_option(s, "accept");
+    out->subject = bytes_slice(&s->subject);
+    out->kind = cli_value(c, "kind");
+    out->has_topics = cli_value(c, "topic") != NULL;
+    out->topics = split_option(s, "topic");
+    if (!by_subject) {
+        out->topic = c->argument[0];
+        out->has_partition = true;
+        out->partition = slice_to_int(slice_str(partition), INT32_MAX);
+        out->offsets = offsets;
     }
-    json_member_cstr(&w, "reference", cli_value(c, "reference"));
-    json_member_bool(&w, "dry_run", cli_flag(c, "dry-run"));
-    put_repeated(&w, c, "accept", "accept");
+    out->reference = cli_value(c, "reference");
+    out->dry_run = cli_flag(c, "dry-run");
+    out->accept = (struct body_erase_guard_array){.item = guards.item, .n = guards.n};
     return rc;
 }
 
-static void tell_out_of_reach(FILE *out, const cJSON *response)
+static void tell_out_of_reach(FILE *out, body_out_of_reach_t copies)
 {
-    const cJSON *item;
-    cJSON_ArrayForEach(item, output_member(response, "out_of_reach"))
-    {
-        (void)fprintf(out, "Out of reach: %s\n", answer_text(item, "detail"));
+    BODY_EACH (item, copies) {
+        (void)fprintf(out, "Out of reach: %s\n", item->detail);
     }
 }
 
-static void tell_without_kind(const cJSON *response)
+static void tell_without_kind(const struct body_erase_result *response)
 {
-    const cJSON *name;
-    cJSON_ArrayForEach(name, output_member(response, "topics_without_kind"))
-    {
-        (void)fprintf(stderr, "Note: %s declares no kinds, so its IDs count as the kind %s.\n",
-                      cJSON_IsString(name) ? name->valuestring : "", answer_text(response, "kind"));
+    BODY_EACH (name, response->topics_without_kind) {
+        (void)fprintf(stderr, "Note: %.*s declares no kinds, so its IDs count as the kind %s.\n",
+                      SLICE_FMT(*name), response->kind);
     }
 }
 
-static void tell_without_records(const cJSON *response)
+static void tell_without_records(const struct body_erase_result *response)
 {
-    unsigned long long n = count_in(response, "subjects_without_records");
+    long long n = response->subjects_without_records;
     if (n > 0)
-        (void)fprintf(stderr, "Note: no record was found for %llu of the %llu IDs.\n", n,
-                      (unsigned long long)count_in(response, "subjects"));
+        (void)fprintf(stderr, "Note: no record was found for %lld of the %lld IDs.\n", n,
+                      (long long)response->subjects);
 }
 
-static void tell_preview(cJSON *preview)
+static void tell_preview(const struct body_erase_result *preview, struct arena *a)
 {
-    static const struct column columns[] = {
-        {"TOPIC", "shown"}, {"PARTITION", "partition"}, {"RECORDS", "records"}, {"OFFSETS", "at"}};
-    const cJSON *gaps = output_member(preview, "not_covered"), *gap;
-    cJSON *partitions = cJSON_GetObjectItemCaseSensitive(preview, "partitions"), *p;
-    unsigned long long records = count_in(preview, "records");
-    struct bytes text = {0};
-    cJSON_ArrayForEach(p, partitions)
-    {
-        bytes_clear(&text);
-        bytes_printf(&text, "%s%s", answer_text(p, "topic"),
-                     cJSON_IsTrue(output_member(p, "topic_deleted")) ? " (deleted)" : "");
-        cJSON_AddStringToObject(p, "shown", bytes_cstr(&text));
-        bytes_clear(&text);
-        bytes_add_str(&text, answer_text(p, "offsets"));
-        if (cJSON_IsTrue(output_member(p, "more_offsets")))
-            bytes_add_str(&text, text.n ? ",..." : "not shown");
-        cJSON_AddStringToObject(p, "at", bytes_cstr(&text));
+    static const struct column columns[] = {{"TOPIC", "topic"},
+                                            {"PARTITION", "partition"},
+                                            {"RECORDS", "records"},
+                                            {"OFFSETS", "offsets"}};
+    struct body_erased_partition_array rows = {0};
+    long long records = preview->records;
+    BODY_EACH (p, preview->partitions) {
+        const char *more = !p->more_offsets ? "" : p->offsets.n ? ",..." : "not shown";
+        *BODY_ADD(&rows, a) = (struct body_erased_partition){
+            .topic = slice_str(arena_printf(a, "%.*s%s", SLICE_FMT(p->topic),
+                                            p->topic_deleted ? " (deleted)" : "")),
+            .partition = p->partition,
+            .records = p->records,
+            .offsets = slice_str(arena_printf(a, "%.*s%s", SLICE_FMT(p->offsets), more))};
     }
-    bytes_free(&text);
     if (records)
-        output_table(partitions, columns, sizeof columns / sizeof *columns);
-    cJSON_ArrayForEach(gap, gaps)
-    {
-        (void)printf("Not covered: %s\n", answer_text(gap, "detail"));
+        output_body_table(BODY_VALUE(erased_partition_array, &rows), columns,
+                          sizeof columns / sizeof *columns);
+    BODY_EACH (gap, preview->not_covered) {
+        (void)printf("Not covered: %s\n", gap->detail);
     }
-    tell_out_of_reach(stdout, preview);
-    (void)printf("%llu record%s would be erased. Nothing was changed.\n", records,
+    tell_out_of_reach(stdout, preview->out_of_reach);
+    (void)printf("%lld record%s would be erased. Nothing was changed.\n", records,
                  records == 1 ? "" : "s");
     (void)printf("The erasure needs --accept loses-records%s%s.\n",
-                 cJSON_GetArraySize(gaps) ? " --accept incomplete" : "",
-                 cJSON_IsTrue(output_member(preview, "needs_approval"))
-                     ? ", and the approval of a second person"
-                     : "");
+                 preview->not_covered.n ? " --accept incomplete" : "",
+                 preview->needs_approval ? ", and the approval of a second person" : "");
 }
 
 int cli_erase(struct cli *c)
 {
-    struct searching s = {.cli = c, .path = "/v1/erasures"};
+    struct body_erase_request request = {0};
+    struct searching s = {.cli = c,
+                          .path = "/v1/erasures",
+                          .request = BODY_VALUE(erase_request, &request),
+                          .token = &request.search};
     struct answer a = {0};
     const char *timeout = cli_value(c, "timeout");
     int64_t timeout_ms = 0;
     if (timeout && (!duration_parse(slice_str(timeout), &timeout_ms) || timeout_ms <= 0))
         return cli_usage(c, "--timeout must be a duration, such as 10m");
-    int rc = describe_erasure(&s);
+    int rc = describe_erasure(&s, &request);
     if (rc == 0)
         rc = run_search(&s, &a);
+    const struct body_erase_result *result = ANSWER_READ(&a, erase_result);
     if (rc == 0) {
-        tell_without_kind(a.json);
-        tell_without_records(a.json);
+        tell_without_kind(result);
+        tell_without_records(result);
     }
     if (rc == 0 && !cli_flag(c, "dry-run"))
-        rc = cli_erasure_follow(c, (int64_t)count_in(a.json, "id"), !cli_flag(c, "no-wait"),
-                                timeout_ms);
+        rc = cli_erasure_follow(c, result->id, !cli_flag(c, "no-wait"), timeout_ms);
     else if (rc == 0 && c->format != CLI_TABLE)
         rc = output_value(c, bytes_slice(&a.body));
     else if (rc == 0)
-        tell_preview(a.json);
+        tell_preview(result, &a.arena);
     answer_free(&a);
     searching_free(&s);
     return rc;
@@ -302,62 +264,43 @@ int cli_erase(struct cli *c)
 
 /* ---- writ personal export ---- */
 
-/* The node's own text keeps 64-bit numbers exact. Returns the number of records, or -1. */
-static int64_t print_export_page(const struct answer *a)
-{
-    static const struct json_limits limits = {.max_depth = 2048, .allow_duplicates = true};
-    struct json_doc page = {0};
-    int64_t n = -1;
-    if (json_parse(&page, bytes_slice(&a->body), &limits, NULL) == 0 &&
-        json_type(&page, json_get(&page, 0, "items")) == JSON_ARRAY) {
-        uint32_t items = json_get(&page, 0, "items");
-        n = page.node[items].count;
-        for (uint32_t i = json_first(&page, items); i != JSON_NONE;
-             i = json_sibling(&page, items, i))
-            (void)printf("%.*s\n", SLICE_FMT(json_raw(&page, i)));
-    }
-    json_free(&page);
-    return n;
-}
-
 /* Several pages may report the same gap. */
-static void tell_new_gaps(const struct answer *a, struct map *told)
+static void tell_new_gaps(const struct body_personal_export_page *page, struct map *told)
 {
-    const cJSON *gap;
     struct bytes key = {0};
-    cJSON_ArrayForEach(gap, output_member(a->json, "not_covered"))
-    {
+    BODY_EACH (gap, page->not_covered) {
         bytes_clear(&key);
-        bytes_printf(&key, "%s %llu %s", answer_text(gap, "topic"),
-                     (unsigned long long)count_in(gap, "partition"), answer_text(gap, "reason"));
+        bytes_printf(&key, "%.*s %lld %.*s", SLICE_FMT(gap->topic),
+                     (long long)max_i64(gap->partition, 0), SLICE_FMT(gap->reason));
         if (!map_put(told, bytes_slice(&key), told))
-            (void)fprintf(stderr, "Not covered: %s\n", answer_text(gap, "detail"));
+            (void)fprintf(stderr, "Not covered: %s\n", gap->detail);
     }
     bytes_free(&key);
 }
 
-static int export_pages(struct searching *s)
+static int export_pages(struct searching *s, struct slice *cursor)
 {
     struct map told;
     int64_t records = 0;
     int rc = 0;
     map_init(&told, 0);
-    for (unsigned page = 0; rc == 0 && page < CLI_PAGES_MAX && (!page || s->cursor.n); page++) {
+    for (unsigned page = 0; rc == 0 && page < CLI_PAGES_MAX && (!page || cursor->n); page++) {
         struct answer a;
         rc = run_search(s, &a);
-        int64_t n = rc == 0 ? print_export_page(&a) : 0;
-        if (n < 0)
+        const struct body_personal_export_page *body = ANSWER_READ(&a, personal_export_page);
+        if (rc == 0 && body->items.json.n == 0)
             rc = cli_fail(CLI_UNREACHABLE, "the node's response cannot be read");
         if (rc == 0) {
-            tell_new_gaps(&a, &told);
-            tell_out_of_reach(stderr, a.json);
+            BODY_EACH (record, body->items) /* the node's own text keeps 64-bit numbers exact */
+                (void)printf("%.*s\n", SLICE_FMT(record->parsed.json));
+            tell_new_gaps(body, &told);
+            tell_out_of_reach(stderr, body->out_of_reach);
         }
-        records += n;
-        bytes_clear(&s->cursor);
-        bytes_add_str(&s->cursor, answer_text(a.json, "next"));
+        records += (int64_t)body->items.n;
+        *cursor = arena_copy(&s->arena, slice_str(body->next));
         answer_free(&a);
     }
-    if (rc == 0 && (told.n || s->cursor.n))
+    if (rc == 0 && (told.n || cursor->n))
         rc = cli_fail(CLI_REFUSED, "%lld record%s exported, but the export is incomplete",
                       (long long)records, records == 1 ? " was" : "s were");
     else if (rc == 0)
@@ -369,17 +312,20 @@ static int export_pages(struct searching *s)
 
 int cli_personal_export(struct cli *c)
 {
-    struct searching s = {.cli = c, .path = "/v1/personal/export"};
-    struct json_writer w;
+    struct body_personal_export_request request = {.kind = cli_value(c, "kind"),
+                                                   .reference = cli_value(c, "reference"),
+                                                   .has_topics = cli_value(c, "topic") != NULL};
+    struct searching s = {.cli = c,
+                          .path = "/v1/personal/export",
+                          .request = BODY_VALUE(personal_export_request, &request),
+                          .token = &request.search};
     if (!cli_value(c, "subject") || cli_value_at(c, "subject", 1))
         return cli_usage(c, "give --subject exactly once");
-    json_writer_init(&w, &s.members);
-    json_begin_object(&w);
-    int rc = put_people(&s, &w);
-    if (cli_value(c, "reference"))
-        json_member_cstr(&w, "reference", cli_value(c, "reference"));
+    int rc = read_people(&s, NULL);
+    request.subject = bytes_slice(&s.subject);
+    request.topics = split_option(&s, "topic");
     if (rc == 0)
-        rc = export_pages(&s);
+        rc = export_pages(&s, &request.cursor);
     searching_free(&s);
     return rc;
 }

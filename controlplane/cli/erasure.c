@@ -24,25 +24,22 @@ static const struct column list_columns[] = {
 
 /* ---- the report ---- */
 
-static void print_member(const char *label, const cJSON *item, const char *path)
+static void print_fact(const char *label, struct slice text, struct arena *a)
 {
-    struct bytes text = {0};
-    if (!cJSON_IsNull(output_member(item, path)))
-        output_cell(item, path, &text);
-    table_fact(label, bytes_cstr(&text));
-    bytes_free(&text);
+    if (text.n > 0)
+        table_fact(label, output_escaped(a, text));
 }
 
-static void print_table(const char *title, const cJSON *items, const struct column *columns,
+static void print_table(const char *title, struct body_value items, const struct column *columns,
                         size_t n)
 {
-    if (cJSON_GetArraySize(items) == 0)
+    if (((const struct body_list *)items.data)->n == 0)
         return;
     (void)printf("\n%s", title);
-    output_table(items, columns, n);
+    output_body_table(items, columns, n);
 }
 
-static void print_topics(const cJSON *erasure)
+static void print_topics(const struct body_erasure *erasure)
 {
     static const struct column topics[] = {
         {"TOPIC", "name"}, {"PARTITIONS", "partitions"}, {"RECORDS", "records"}};
@@ -50,12 +47,14 @@ static void print_topics(const cJSON *erasure)
                                          {"PARTITION", "partition"},
                                          {"REASON", "reason"},
                                          {"RECORDS", "records"}};
-    print_table("", output_member(erasure, "topics"), topics, sizeof topics / sizeof *topics);
+    print_table("", BODY_VALUE(erased_topic_array, &erasure->topics), topics,
+                sizeof topics / sizeof *topics);
     print_table("Not covered, so records may remain there:\n",
-                output_member(erasure, "not_covered"), gaps, sizeof gaps / sizeof *gaps);
+                BODY_VALUE(erasure_gap_array, &erasure->not_covered), gaps,
+                sizeof gaps / sizeof *gaps);
 }
 
-static void print_nodes(const cJSON *erasure)
+static void print_nodes(const struct body_erasure *erasure)
 {
     static const struct column columns[] = {{"NODE", "node"},
                                             {"STATE", "state"},
@@ -64,37 +63,38 @@ static void print_nodes(const cJSON *erasure)
                                             {"ATTACHMENTS", "parts.attachments"},
                                             {"LEDGER", "parts.ledger"},
                                             {"INDEX", "parts.index"}};
-    print_table("Confirmed so far:\n", output_member(erasure, "nodes"), columns,
+    print_table("Confirmed so far:\n", BODY_VALUE(erasure_node_array, &erasure->nodes), columns,
                 sizeof columns / sizeof *columns);
     table_note("A running node that makes no progress gives the reason in writ logs --node NODE.");
 }
 
-static bool is_done(const cJSON *erasure)
+static bool is_done(const struct body_erasure *erasure)
 {
-    return strcmp(answer_text(erasure, "state"), "done") == 0;
+    return strcmp(erasure->summary.state, "done") == 0;
 }
 
-static void print_report(const cJSON *erasure)
+static void print_report(const struct body_erasure *erasure, struct arena *a)
 {
-    static const struct column facts[] = {
-        {"Erasure", "id"},          {"State", "state"},         {"Waits for", "waiting_for"},
-        {"Reference", "reference"}, {"Requester", "requester"}, {"Approver", "approver"},
-        {"Begun", "created_at"},    {"Done", "done_at"},        {"Records", "records"},
-        {"Standby", "standby"}};
-    const cJSON *item;
-    for (size_t i = 0; i < sizeof facts / sizeof *facts; i++)
-        print_member(facts[i].title, erasure, facts[i].path);
-    if (output_member(erasure, "kind"))
-        print_member("Kind", erasure, "kind");
-    if (output_member(erasure, "subjects"))
-        print_member("People", erasure, "subjects");
+    const struct body_erasure_summary *s = &erasure->summary;
+    table_fact("Erasure", arena_printf(a, "%" PRId64, s->id));
+    table_fact("State", s->state);
+    print_fact("Waits for", slice_str(erasure->waiting_for), a);
+    print_fact("Reference", s->reference, a);
+    print_fact("Requester", s->requester, a);
+    print_fact("Approver", s->approver, a);
+    table_fact("Begun", s->created_at);
+    table_fact("Done", s->done_at);
+    table_fact("Records", arena_printf(a, "%" PRId64, s->records));
+    table_fact("Standby", erasure->standby);
+    print_fact("Kind", s->kind, a);
+    if (s->subjects > 0)
+        table_fact("People", arena_printf(a, "%" PRId64, s->subjects));
     print_topics(erasure);
     if (!is_done(erasure))
         print_nodes(erasure);
     (void)printf("\nOut of reach:\n");
-    cJSON_ArrayForEach(item, output_member(erasure, "out_of_reach"))
-    {
-        table_note("- %s", answer_text(item, "detail"));
+    BODY_EACH (item, erasure->out_of_reach) {
+        table_note("- %s", item->detail);
     }
 }
 
@@ -131,20 +131,23 @@ static bool wait_more(struct wait *w, int64_t id, const char *waiting_for)
 static int follow(const struct cli *c, int64_t id, struct wait *w, bool prints)
 {
     char path[48];
-    struct answer a;
+    struct answer a = {0};
+    const struct body_erasure *e;
     int rc;
     (void)snprintf(path, sizeof path, "/v1/erasures/%" PRId64, id);
-    while ((rc = answer_get(c, "GET", path, NULL, &a)) == 0 && w && !is_done(a.json) &&
-           wait_more(w, id, answer_text(a.json, "waiting_for")))
+    do {
         answer_free(&a);
+        rc = answer_get(c, "GET", path, NULL, &a);
+        e = ANSWER_READ(&a, erasure);
+    } while (rc == 0 && w && !is_done(e) && wait_more(w, id, e->waiting_for));
     if (rc == 0 && prints && c->format != CLI_TABLE)
         rc = output_value(c, bytes_slice(&a.body));
     else if (rc == 0 && prints)
-        print_report(a.json);
-    if (rc == 0 && w && !is_done(a.json))
+        print_report(e, &a.arena);
+    if (rc == 0 && w && !is_done(e))
         rc = cli_fail(CLI_REFUSED,
                       "erasure %" PRId64 " is not done yet, and continues: it waits for %s", id,
-                      answer_text(a.json, "waiting_for"));
+                      e->waiting_for);
     answer_free(&a);
     return rc;
 }
@@ -161,27 +164,23 @@ int cli_erasure_follow(const struct cli *c, int64_t id, bool waits, int64_t time
 
 static int follow_pending(const struct cli *c, bool waits, int64_t timeout_ms)
 {
-    struct bytes items = {0};
+    struct answer pending = {0};
     struct wait w = wait_begin(timeout_ms);
-    const cJSON *item;
-    int rc = answer_list(c, "/v1/erasures?state=pending", &items);
-    cJSON *list = rc == 0 ? cJSON_Parse(bytes_cstr(&items)) : NULL;
+    int rc = answer_list(c, "/v1/erasures?state=pending", &pending.body);
+    const struct body_erasure_summary_array *list = ANSWER_READ(&pending, erasure_summary_array);
     bool is_table = c->format == CLI_TABLE;
-    cJSON_ArrayForEach(item, list)
-    {
-        int64_t id = (int64_t)cJSON_GetNumberValue(output_member(item, "id"));
-        if (rc == 0 && is_table && item != list->child)
+    BODY_EACH (item, *list) {
+        if (rc == 0 && is_table && item != list->item)
             (void)putchar('\n');
         if (rc == 0 && (waits || is_table))
-            rc = follow(c, id, waits ? &w : NULL, is_table);
+            rc = follow(c, item->id, waits ? &w : NULL, is_table);
     }
     if (rc == 0 && !is_table)
         rc = output_list(c, "/v1/erasures?state=pending", list_columns, 0);
-    else if (rc == 0 && cJSON_GetArraySize(list) == 0)
+    else if (rc == 0 && list->n == 0)
         (void)printf("No erasure is pending.\n");
-    cJSON_Delete(list);
     bytes_free(&w.told);
-    bytes_free(&items);
+    answer_free(&pending);
     return rc;
 }
 
@@ -214,12 +213,4 @@ int cli_erase_export(struct cli *c)
         rc = cli_fail(CLI_REFUSED, "cannot write the list to standard output");
     answer_free(&a);
     return rc;
-}
-
-void cli_erasure_tell_pending(const cJSON *status)
-{
-    const cJSON *pending = output_member(status, "pending_erasures");
-    if (cJSON_IsNumber(pending))
-        table_note("%d %s not done yet (writ erase status)", pending->valueint,
-                   pending->valueint == 1 ? "erasure is" : "erasures are");
 }

@@ -2,150 +2,158 @@
 #include "cli/link.h"
 
 #include "base/codec.h"
+#include "cli/display.h"
 #include "cli/link_rules.h"
 #include "cli/link_site.h"
 #include "cli/table.h"
 #include "documents/text.h"
+#include "policy/access.h"
 
 #include <unistd.h>
 
 enum { SECRET_FILE_MAX_BYTES = 65536 };
 
-int cli_link_call(const struct cli *c, const char *method, const char *name, const char *below,
-                  const cJSON *body, struct answer *out)
+int cli_link_get(const struct cli *c, const char *name, const char *below, struct answer *out)
 {
-    struct bytes path = {0}, json = {0};
-    char *text = cJSON_PrintUnformatted(body);
-    bytes_add_str(&json, text != NULL ? text : "");
+    struct bytes path = {0};
     kind_path(&path, "links", name);
     bytes_add_str(&path, below);
-    int rc = answer_get(c, method, bytes_cstr(&path), body != NULL ? &json : NULL, out);
-    cJSON_free(text);
-    bytes_free(&json);
+    int rc = answer_get(c, "GET", bytes_cstr(&path), NULL, out);
     bytes_free(&path);
     return rc;
 }
 
-int cli_link_output(const struct cli *c, const cJSON *value)
+int cli_link_send(const struct cli *c, const char *method, const char *below,
+                  struct body_value body, struct answer *out)
 {
-    char *text = cJSON_PrintUnformatted(value);
-    int rc = output_value(c, slice_str(text));
-    cJSON_free(text);
+    struct bytes path = {0};
+    kind_path(&path, "links", c->argument[0]);
+    bytes_add_str(&path, below);
+    int rc = answer_send(c, method, bytes_cstr(&path), body, out);
+    bytes_free(&path);
     return rc;
+}
+
+bool cli_link_selects_group(const struct body_link_document *link, struct slice group)
+{
+    BODY_EACH (pattern, link->groups)
+        if (access_pattern_fits(slice_str(*pattern), group))
+            return true;
+    return !BODY_HAS(link, groups);
 }
 
 /* ---- status ---- */
 
-bool cli_link_topic_is(const cJSON *topic, const char *state)
+bool cli_link_topic_is(const struct body_linked_topic *topic, const char *state)
 {
-    return strcmp(answer_text(topic, "state"), state) == 0;
+    return strcmp(topic->state, state) == 0;
 }
 
-const char *cli_link_topic_note(const cJSON *topic)
+const char *cli_link_topic_note(const struct body_linked_topic *topic)
 {
-    const char *problem = answer_text(output_member(topic, "problem"), "detail");
-    const char *waiting = answer_text(output_member(topic, "waiting"), "detail");
-    return *problem ? problem : *waiting ? waiting : answer_text(topic, "unknown");
+    const char *problem = topic->problem.detail;
+    const char *waiting = topic->waiting.detail;
+    return *problem ? problem : *waiting ? waiting : topic->unknown;
 }
 
-static bool is_copied(const cJSON *topic)
+static bool is_copied(const struct body_linked_topic *topic)
 {
     return cli_link_topic_is(topic, "following") || cli_link_topic_is(topic, "promoting");
 }
 
-static void name_unknown_lag(cJSON *object)
+static struct slice lag_cell(double lag, bool is_expected, struct arena *a)
 {
-    static const char *const members[] = {"lag_seconds", "lag_records"};
-    for (size_t i = 0; i < sizeof members / sizeof *members; i++)
-        if (cJSON_IsNull(output_member(object, members[i])))
-            cJSON_ReplaceItemInObject(object, members[i], cJSON_CreateString("unknown"));
+    return slice_str(lag >= 0      ? arena_printf(a, "%.17g", lag)
+                     : is_expected ? "\"unknown\""
+                                   : "null");
 }
 
-void cli_link_print_topics(const cJSON *topics)
+void cli_link_print_topics(const struct body_linked_topic_array *topics)
 {
-    static const struct column columns[] = {{"TOPIC", "name"},
-                                            {"STATE", "state"},
-                                            {"LAG_SECONDS", "lag_seconds"},
-                                            {"LAG_RECORDS", "lag_records"},
-                                            {"PROBLEM", "problem.code"},
-                                            {"NOTE", "note"}};
-    cJSON *rows = cJSON_Duplicate(topics, true), *row;
-    cJSON_ArrayForEach(row, rows)
-    {
-        if (is_copied(row))
-            name_unknown_lag(row);
-        const char *note = cli_link_topic_note(row);
-        cJSON_AddStringToObject(row, "note",
-                                *note ? note : answer_text(output_member(row, "gaps"), "detail"));
+    static const struct column columns[] = {
+        {"TOPIC", "topic.name"},           {"STATE", "topic.state"},
+        {"LAG_SECONDS", "lag_seconds"},    {"LAG_RECORDS", "lag_records"},
+        {"PROBLEM", "topic.problem.code"}, {"NOTE", "note"}};
+    struct body_linked_topic_row_array rows = {0};
+    struct arena arena = {0};
+    BODY_EACH (t, *topics) {
+        const char *note = cli_link_topic_note(t);
+        *BODY_ADD(&rows, &arena) = (struct body_linked_topic_row){
+            .topic = *t,
+            .lag_seconds = lag_cell(t->lag_seconds, is_copied(t), &arena),
+            .lag_records = lag_cell((double)t->lag_records, is_copied(t), &arena),
+            .note = *note ? note : t->gaps.detail};
     }
-    output_table(rows, columns, sizeof columns / sizeof *columns);
-    cJSON_Delete(rows);
+    output_body_table(BODY_VALUE(linked_topic_row_array, &rows), columns,
+                      sizeof columns / sizeof *columns);
+    arena_free(&arena);
 }
 
-static void print_status(const cJSON *status)
+static void print_status(const struct body_link_status *status)
 {
-    const cJSON *health = output_member(status, "health"),
-                *topics = output_member(status, "topics");
-    const cJSON *problem = output_member(status, "problem");
     struct bytes text = {0};
-    table_fact("Link", answer_text(status, "name"));
-    table_fact("Health", answer_text(health, "label"));
-    table_fact("Note", answer_text(health, "detail"));
-    if (cJSON_IsObject(problem))
-        bytes_printf(&text, "%s (%s)", answer_text(problem, "detail"),
-                     answer_text(problem, "code"));
+    table_fact("Link", status->name);
+    table_fact("Health", status->health.label);
+    table_fact("Note", status->health.detail);
+    if (status->problem.is_present)
+        bytes_printf(&text, "%s (%s)", status->problem.detail, status->problem.code);
     table_fact("Problem", bytes_cstr(&text));
     bytes_clear(&text);
-    if (cJSON_IsNumber(output_member(status, "groups"))) {
-        table_cell(status, "groups", &text);
-        bytes_add_str(&text, ", offsets copied ");
-        table_cell(status, "offsets_age_seconds", &text);
+    if (status->groups >= 0) {
+        bytes_printf(&text, "%lld, offsets copied ", (long long)status->groups);
+        if (status->offsets_age_seconds >= 0)
+            display_duration(status->offsets_age_seconds * 1000, &text);
+        else
+            bytes_add_u8(&text, '-');
         bytes_add_str(&text, " ago");
     }
-    if (cJSON_HasObjectItem(status, "site"))
+    if (status->site.is_present)
         cli_site_print_pair(status);
     else
         table_fact("Groups", text.n > 0 ? bytes_cstr(&text) : "unknown");
     cli_link_print_rules(status);
     bytes_clear(&text);
-    if (cJSON_GetArraySize(output_member(status, "missing")) > 0) {
-        bytes_add_str(&text, "node ");
-        output_cell(status, "missing", &text);
-    }
+    BODY_EACH (node, status->missing)
+        bytes_printf(&text, "%s%lld", text.n > 0 ? "," : "node ", (long long)*node);
     table_fact("No response", bytes_cstr(&text));
     bytes_free(&text);
-    if (cJSON_GetArraySize(topics) > 0) {
+    if (status->topics.n > 0) {
         (void)putchar('\n');
-        cli_link_print_topics(topics);
+        cli_link_print_topics(&status->topics);
     }
 }
 
 int cli_describe_link(struct cli *c, const char *name)
 {
     struct answer a;
-    int rc = cli_link_call(c, "GET", name, "/status", NULL, &a);
+    int rc = cli_link_get(c, name, "/status", &a);
     if (rc == 0 && c->format == CLI_TABLE)
-        print_status(a.json);
+        print_status(ANSWER_READ(&a, link_status));
     else if (rc == 0)
         rc = output_value(c, bytes_slice(&a.body));
     answer_free(&a);
     return rc;
 }
 
-/* The documents, each with the member "status". Delete *links in any case. */
-static int read_links(const struct cli *c, cJSON **links)
+/* All links, with their statuses in the same order. */
+struct links {
+    struct answer list; /* owns the others; free it in any case */
+    const struct body_stored_link_array *stored;
+    struct body_link_status_array statuses;
+};
+
+static int read_links(const struct cli *c, struct links *all)
 {
-    struct bytes items = {0};
-    int rc = answer_list(c, "/v1/links", &items);
-    *links = rc == 0 ? cJSON_Parse(bytes_cstr(&items)) : NULL;
-    for (cJSON *link = cJSON_GetArrayItem(*links, 0); link != NULL && rc == 0; link = link->next) {
+    struct arena *arena = &all->list.arena;
+    int rc = answer_list(c, "/v1/links", &all->list.body);
+    all->stored = ANSWER_READ(&all->list, stored_link_array);
+    for (size_t i = 0; i < all->stored->n && rc == 0; i++) {
         struct answer a;
-        rc = cli_link_call(c, "GET", answer_text(link, "name"), "/status", NULL, &a);
-        cJSON_AddItemToObject(link, "status", a.json);
-        a.json = NULL;
+        rc = cli_link_get(c, all->stored->item[i].name, "/status", &a);
+        *BODY_ADD(&all->statuses, arena) =
+            *BODY_READ(link_status, arena_copy(arena, bytes_slice(&a.body)), arena);
         answer_free(&a);
     }
-    bytes_free(&items);
     return rc;
 }
 
@@ -153,57 +161,63 @@ int cli_link_status(struct cli *c)
 {
     if (c->arguments_n > 0)
         return cli_describe_link(c, c->argument[0]);
-    cJSON *links, *link, *statuses = cJSON_CreateArray();
-    int rc = read_links(c, &links);
-    cJSON_ArrayForEach(link, links)
-        cJSON_AddItemToArray(statuses, cJSON_DetachItemFromObject(link, "status"));
+    struct links all = {0};
+    int rc = read_links(c, &all);
     if (rc == 0 && c->format != CLI_TABLE)
-        rc = cli_link_output(c, statuses);
-    else if (rc == 0 && statuses->child == NULL)
+        rc = output_body(c, BODY_VALUE(link_status_array, &all.statuses));
+    else if (rc == 0 && all.statuses.n == 0)
         (void)printf("There are no links.\n");
-    for (link = statuses->child; link && rc == 0 && c->format == CLI_TABLE; link = link->next) {
-        print_status(link);
-        (void)fputs(link->next != NULL ? "\n" : "", stdout);
+    for (size_t i = 0; i < all.statuses.n && rc == 0 && c->format == CLI_TABLE; i++) {
+        (void)fputs(i > 0 ? "\n" : "", stdout);
+        print_status(&all.statuses.item[i]);
     }
-    cJSON_Delete(statuses);
-    cJSON_Delete(links);
+    answer_free(&all.list);
     return rc;
 }
 
 /* ---- list ---- */
 
-static void add_topic_counts(cJSON *link)
+static struct body_link_row row_of_link(const struct body_stored_link *link,
+                                        const struct body_link_status *status, struct arena *a)
 {
-    const cJSON *topic, *topics = output_member(link, "status.topics");
-    int promoted = 0;
-    cJSON_ArrayForEach(topic, topics)
-    {
+    int64_t promoted = 0;
+    bool copies = false;
+    BODY_EACH (topic, status->topics) {
         promoted += cli_link_topic_is(topic, "promoted");
-        if (is_copied(topic))
-            name_unknown_lag(cJSON_GetObjectItem(link, "status"));
+        copies |= is_copied(topic);
     }
-    cJSON_AddNumberToObject(link, "topics", cJSON_GetArraySize(topics));
-    if (output_member(link, "status.site") == NULL)
-        cJSON_AddNumberToObject(link, "promoted", promoted);
+    return (struct body_link_row){.link = *link,
+                                  .topics = (int64_t)status->topics.n,
+                                  .promoted = status->site.is_present ? -1 : promoted,
+                                  .lag_seconds = lag_cell(status->lag_seconds, copies, a),
+                                  .health = status->health.label};
 }
 
 int cli_link_list(struct cli *c)
 {
-    static const struct column columns[] = {{"NAME", "name"},
-                                            {"SOURCE", "document.source.servers"},
-                                            {"TOPICS", "topics"},
-                                            {"PROMOTED", "promoted"},
-                                            {"LAG_SECONDS", "status.lag_seconds"},
-                                            {"HEALTH", "status.health.label"}};
-    cJSON *links, *link;
-    int rc = read_links(c, &links);
-    if (rc == 0 && c->format != CLI_TABLE) {
-        rc = cli_link_output(c, links);
-    } else if (rc == 0) {
-        cJSON_ArrayForEach(link, links) add_topic_counts(link);
-        output_table(links, columns, sizeof columns / sizeof *columns);
+    static const struct column columns[] = {
+        {"NAME", "link.name"},          {"SOURCE", "link.document.source.servers"},
+        {"TOPICS", "topics"},           {"PROMOTED", "promoted"},
+        {"LAG_SECONDS", "lag_seconds"}, {"HEALTH", "health"}};
+    struct links all = {0};
+    struct arena *arena = &all.list.arena;
+    struct body_link_row_array rows = {0};
+    struct body_json_array items = {0};
+    int rc = read_links(c, &all);
+    for (size_t i = 0; i < all.statuses.n && rc == 0; i++) {
+        const struct body_stored_link *link = &all.stored->item[i];
+        const struct body_link_status *status = &all.statuses.item[i];
+        *BODY_ADD(&rows, arena) = row_of_link(link, status, arena);
+        *BODY_ADD(&items, arena) = output_merged(
+            link->parsed.json,
+            BODY_VALUE(link_listing, &(struct body_link_listing){.status = *status}), arena);
     }
-    cJSON_Delete(links);
+    if (rc == 0 && c->format != CLI_TABLE)
+        rc = output_body(c, BODY_VALUE(json_array, &items));
+    else if (rc == 0)
+        output_body_table(BODY_VALUE(link_row_array, &rows), columns,
+                          sizeof columns / sizeof *columns);
+    answer_free(&all.list);
     return rc;
 }
 
@@ -229,17 +243,14 @@ int cli_link_secret(struct cli *c)
 {
     struct bytes secret = {0};
     struct answer a = {0};
-    cJSON *body = cJSON_CreateObject();
     int rc = read_secret(c, &secret);
-    cJSON_AddStringToObject(body, "secret", bytes_cstr(&secret));
-    if (cli_flag(c, "registry"))
-        cJSON_AddBoolToObject(body, "registry", true);
+    struct body_link_secret body = {.secret = bytes_slice(&secret),
+                                    .registry = cli_flag(c, "registry")};
     if (rc == 0)
-        rc = cli_link_call(c, "PUT", c->argument[0], "/secret", body, &a);
+        rc = cli_link_send(c, "PUT", "/secret", BODY_VALUE(link_secret, &body), &a);
     if (rc == 0)
         (void)printf("Set the secret of %sLink %s.\n",
                      cli_flag(c, "registry") ? "the registry of " : "", c->argument[0]);
-    cJSON_Delete(body);
     answer_free(&a);
     bytes_free(&secret);
     return rc;

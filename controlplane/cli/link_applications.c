@@ -10,190 +10,167 @@ enum {
     STEP_INDENT = 5,
 };
 
-/* Adds a member such as "a, b, c and 12 more". */
-static void add_names(cJSON *row, const char *member, const cJSON *names)
-{
-    struct bytes text = {0};
-    int n = cJSON_GetArraySize(names), shown = n > NAMES_IN_CELL + 1 ? NAMES_IN_CELL : n;
-    for (int i = 0; i < shown; i++)
-        bytes_printf(&text, "%s%s", i > 0 ? ", " : "", cJSON_GetArrayItem(names, i)->valuestring);
-    if (shown < n)
-        bytes_printf(&text, " and %d more", n - shown);
-    cJSON_AddStringToObject(row, member, bytes_cstr(&text));
-    bytes_free(&text);
-}
+/* Topics that are shown in one row. */
+struct topic_set {
+    struct body_application_row row;
+    struct body_slice_array topics, clients;
+};
 
-static void add_name_once(cJSON *names, const char *name)
+/* Such as "a, b, c and 12 more". */
+static const char *some_names(struct body_slice_array names, struct arena *a)
 {
-    const cJSON *known;
-    cJSON_ArrayForEach(known, names) if (strcmp(known->valuestring, name) == 0) return;
-    cJSON_AddItemToArray(names, cJSON_CreateString(name));
+    const char *text = "";
+    size_t shown = names.n > NAMES_IN_CELL + 1 ? NAMES_IN_CELL : names.n;
+    for (size_t i = 0; i < shown; i++)
+        text = arena_printf(a, "%s%s%.*s", text, i > 0 ? ", " : "", SLICE_FMT(names.item[i]));
+    return shown < names.n ? arena_printf(a, "%s and %zu more", text, names.n - shown) : text;
 }
 
 /* An anonymous client is known only by its client ID. */
-static void add_producer_names(cJSON *names, const cJSON *topic)
+static void add_producer_name(struct body_slice_array *names, const struct body_link_producer *p,
+                              struct arena *a)
 {
-    const cJSON *producer;
-    cJSON_ArrayForEach(producer, output_member(topic, "producers_here"))
-    {
-        const char *name = answer_text(producer, "name"), *id = answer_text(producer, "client_id");
-        add_name_once(names, strcmp(name, "anonymous") == 0 && *id ? id : name);
-    }
+    struct slice name =
+        slice_eq_str(p->name, "anonymous") && p->client_id.n ? p->client_id : p->name;
+    BODY_EACH (known, *names)
+        if (slice_eq(*known, name))
+            return;
+    *BODY_ADD(names, a) = name;
 }
 
-static void print_moving_groups(const cJSON *groups)
+static void print_moving_groups(const struct body_link_team *team, struct arena *a)
 {
     static const struct column columns[] = {
-        {"GROUP", "name"}, {"STATE", "state"}, {"TOPICS", "names"}};
-    cJSON *rows = cJSON_Duplicate(groups, true), *row;
-    cJSON_ArrayForEach(row, rows) add_names(row, "names", output_member(row, "topics"));
-    output_table(rows, columns, sizeof columns / sizeof *columns);
-    cJSON_Delete(rows);
+        {"GROUP", "name"}, {"STATE", "state"}, {"TOPICS", "others"}};
+    struct body_application_row_array rows = {0};
+    BODY_EACH (g, team->groups)
+        *BODY_ADD(&rows, a) = (struct body_application_row){.name = arena_strdup(a, g->name),
+                                                            .state = g->state,
+                                                            .others = some_names(g->topics, a)};
+    output_body_table(BODY_VALUE(application_row_array, &rows), columns,
+                      sizeof columns / sizeof *columns);
 }
 
-static bool has_same_states(const cJSON *a, const cJSON *b)
+static bool has_same_states(const struct topic_set *set, const struct body_link_topic_producers *t)
 {
-    return strcmp(answer_text(a, "state"), answer_text(b, "state")) == 0 &&
-           strcmp(answer_text(a, "producers"), answer_text(b, "producers")) == 0;
+    return strcmp(set->row.state, t->state) == 0 && strcmp(set->row.producers, t->producers) == 0;
 }
 
 /* A combined row has the age of the newest record of its topics. */
-static void add_topic_to_row(cJSON *row, const cJSON *topic)
+static void add_topic_to_set(struct topic_set *set, const struct body_link_topic_producers *t,
+                             struct arena *a)
 {
-    const cJSON *age = output_member(topic, "last_record_seconds");
-    const cJSON *least = output_member(row, "last_record_seconds");
-    cJSON_AddItemToArray(cJSON_GetObjectItem(row, "topics"),
-                         cJSON_CreateString(answer_text(topic, "name")));
-    add_producer_names(cJSON_GetObjectItem(row, "clients"), topic);
-    if (cJSON_IsNumber(age) && (!cJSON_IsNumber(least) || age->valuedouble < least->valuedouble))
-        cJSON_ReplaceItemInObject(row, "last_record_seconds", cJSON_Duplicate(age, false));
+    double *least = &set->row.last_record_seconds;
+    *BODY_ADD(&set->topics, a) = t->name;
+    BODY_EACH (producer, t->producers_here)
+        add_producer_name(&set->clients, producer, a);
+    if (t->last_record_seconds >= 0 && (*least < 0 || t->last_record_seconds < *least))
+        *least = t->last_record_seconds;
 }
 
-static void print_moving_topics(const cJSON *topics, bool combines)
+static void print_moving_topics(const struct body_link_team *team, bool combines, struct arena *a)
 {
-    static const struct column columns[] = {{"TOPIC", "names"},
+    static const struct column columns[] = {{"TOPIC", "name"},
                                             {"STATE", "state"},
                                             {"PRODUCERS", "producers"},
                                             {"LAST_RECORD_SECONDS", "last_record_seconds"},
-                                            {"PRODUCERS_HERE", "here"}};
-    cJSON *rows = cJSON_CreateArray(), *row;
-    const cJSON *topic;
-    cJSON_ArrayForEach(topic, topics)
-    {
-        row = combines ? rows->child : NULL;
-        while (row != NULL && !has_same_states(row, topic))
-            row = row->next;
-        if (row == NULL) {
-            row = cJSON_Duplicate(topic, true);
-            cJSON_AddArrayToObject(row, "topics");
-            cJSON_AddArrayToObject(row, "clients");
-            cJSON_AddItemToArray(rows, row);
-        }
-        add_topic_to_row(row, topic);
+                                            {"PRODUCERS_HERE", "others"}};
+    struct topic_set *set = arena_zalloc(a, team->topics.n + 1, sizeof *set);
+    struct body_application_row_array rows = {0};
+    size_t n = 0;
+    BODY_EACH (t, team->topics) {
+        size_t i = combines ? 0 : n;
+        while (i < n && !has_same_states(&set[i], t))
+            i++;
+        if (i == n)
+            set[n++].row = (struct body_application_row){
+                .state = t->state, .producers = t->producers, .last_record_seconds = -1};
+        add_topic_to_set(&set[i], t, a);
     }
-    cJSON_ArrayForEach(row, rows)
-    {
-        add_names(row, "names", output_member(row, "topics"));
-        add_names(row, "here", output_member(row, "clients"));
+    for (size_t i = 0; i < n; i++) {
+        set[i].row.name = some_names(set[i].topics, a);
+        set[i].row.others = some_names(set[i].clients, a);
+        *BODY_ADD(&rows, a) = set[i].row;
     }
-    output_table(rows, columns, sizeof columns / sizeof *columns);
-    cJSON_Delete(rows);
+    output_body_table(BODY_VALUE(application_row_array, &rows), columns,
+                      sizeof columns / sizeof *columns);
 }
 
 /* A command is never wrapped, so that it can be pasted. */
-static void print_next_steps(const char *title, const cJSON *steps)
+static void print_next_steps(const char *title, struct body_link_step_array steps, struct arena *a)
 {
     size_t width = display_columns();
-    struct bytes text = {0};
-    const cJSON *step;
     int number = 0;
-    cJSON_ArrayForEach(step, steps)
-    {
+    BODY_EACH (step, steps) {
         if (number++ == 0)
             (void)printf("\n%s:\n", title);
         (void)printf("%*d. ", STEP_INDENT - 2, number);
-        bytes_clear(&text);
-        output_cell(step, "text", &text);
-        display_wrap(stdout, bytes_slice(&text), STEP_INDENT,
+        display_wrap(stdout, slice_str(output_escaped(a, step->text)), STEP_INDENT,
                      width > (size_t)STEP_INDENT * 2 ? width : SIZE_MAX);
-        bytes_clear(&text);
-        output_cell(step, "command", &text);
-        if (*answer_text(step, "command"))
-            (void)printf("%*s%s\n", STEP_INDENT + 2, "", bytes_cstr(&text));
+        if (step->command.n > 0)
+            (void)printf("%*s%s\n", STEP_INDENT + 2, "", output_escaped(a, step->command));
     }
-    bytes_free(&text);
 }
 
-static void print_move_progress(const char *label, const cJSON *of)
+static const char *progress_text(const struct body_link_progress *p, struct arena *a)
 {
-    const cJSON *progress = output_member(of, "progress");
-    struct bytes text = {0};
-    output_cell(progress, "promoted", &text);
-    bytes_add_str(&text, " of ");
-    output_cell(progress, "topics", &text);
-    bytes_add_str(&text, " topics promoted, ");
-    output_cell(progress, "moved", &text);
-    bytes_add_str(&text, " of ");
-    output_cell(progress, "groups", &text);
-    bytes_add_str(&text, " groups moved");
-    table_fact(label, bytes_cstr(&text));
-    bytes_free(&text);
+    return arena_printf(a, "%lld of %lld topics promoted, %lld of %lld groups moved",
+                        (long long)p->promoted, (long long)p->topics, (long long)p->moved,
+                        (long long)p->groups);
 }
 
-static void print_unknown(const cJSON *item, const char *member)
+/* Returns whether there is a cause. */
+static bool print_unknown(const char *cause, struct arena *a)
 {
-    struct bytes text = {0};
-    output_cell(item, member, &text);
-    table_fact("Unknown", bytes_cstr(&text));
-    bytes_free(&text);
+    if (*cause)
+        table_fact("Unknown", output_escaped(a, slice_str(cause)));
+    return *cause != '\0';
 }
 
 /* One cause usually applies to many groups or topics. */
-static void print_first_unknown(const cJSON *items)
+static void print_first_unknowns(const struct body_link_team *team, struct arena *a)
 {
-    const cJSON *item = cJSON_GetArrayItem(items, 0);
-    while (item != NULL && *answer_text(item, "unknown") == '\0')
-        item = item->next;
-    if (item != NULL)
-        print_unknown(item, "unknown");
+    BODY_EACH (group, team->groups)
+        if (print_unknown(group->unknown, a))
+            break;
+    BODY_EACH (topic, team->topics)
+        if (print_unknown(topic->unknown, a))
+            break;
 }
 
-static void print_moving_team(const cJSON *team, bool lists_all, bool explains)
+static void print_moving_team(const struct body_link_team *team, bool lists_all, bool explains,
+                              struct arena *a)
 {
-    const cJSON *groups = output_member(team, "groups"), *topics = output_member(team, "topics");
-    const char *name = answer_text(team, "team");
     (void)putchar('\n');
-    table_fact("Team", *name ? name : "none (no contract or Policy names an owner)");
-    print_move_progress("Progress", team);
-    if (explains) {
-        print_first_unknown(groups);
-        print_first_unknown(topics);
-    }
-    if (cJSON_IsTrue(output_member(team, "groups_hidden")))
+    table_fact("Team", team->team.n ? arena_strdup(a, team->team)
+                                    : "none (no contract or Policy names an owner)");
+    table_fact("Progress", progress_text(&team->progress, a));
+    if (explains)
+        print_first_unknowns(team, a);
+    if (team->groups_hidden)
         table_fact("Note", "Groups that you may not see also read these topics.");
-    if (cJSON_GetArraySize(groups) > 0) {
+    if (team->groups.n > 0) {
         (void)putchar('\n');
-        print_moving_groups(groups);
+        print_moving_groups(team, a);
     }
     (void)putchar('\n');
-    print_moving_topics(topics, !lists_all && cJSON_GetArraySize(topics) > TOPIC_ROWS_MAX);
-    print_next_steps("Next", output_member(team, "next"));
+    print_moving_topics(team, !lists_all && team->topics.n > TOPIC_ROWS_MAX, a);
+    print_next_steps("Next", team->next, a);
 }
 
-static void print_applications(const cJSON *all, bool lists_all)
+static void print_applications(const struct body_link_applications *all, bool lists_all,
+                               struct arena *a)
 {
-    const cJSON *item;
     bool source_responds = true;
-    table_fact("Link", answer_text(all, "name"));
-    print_move_progress("All teams", all);
-    cJSON_ArrayForEach(item, output_member(all, "unknown"))
-    {
-        source_responds &= strcmp(answer_text(item, "code"), "source") != 0;
-        print_unknown(item, "detail");
+    table_fact("Link", arena_strdup(a, all->name));
+    table_fact("All teams", progress_text(&all->progress, a));
+    BODY_EACH (unknown, all->unknown) {
+        source_responds &= strcmp(unknown->code, "source") != 0;
+        (void)print_unknown(unknown->detail, a);
     }
-    cJSON_ArrayForEach(item, output_member(all, "teams"))
-        print_moving_team(item, lists_all, source_responds);
-    print_next_steps("Finally", output_member(all, "next"));
+    BODY_EACH (team, all->teams)
+        print_moving_team(team, lists_all, source_responds, a);
+    print_next_steps("Finally", all->next, a);
 }
 
 int cli_link_applications(struct cli *c)
@@ -210,11 +187,12 @@ int cli_link_applications(struct cli *c)
     bytes_add_str(&below, "/applications");
     query_add(&below, "team", team);
     query_add(&below, "topic", topic);
-    int rc = cli_link_call(c, "GET", c->argument[0], bytes_cstr(&below), NULL, &a);
-    if (rc == 0 && cJSON_GetArraySize(output_member(a.json, "teams")) == 0)
+    int rc = cli_link_get(c, c->argument[0], bytes_cstr(&below), &a);
+    const struct body_link_applications *all = ANSWER_READ(&a, link_applications);
+    if (rc == 0 && all->teams.n == 0)
         rc = answer_known(c, "teams", team);
     if (rc == 0 && c->format == CLI_TABLE)
-        print_applications(a.json, topic != NULL);
+        print_applications(all, topic != NULL, &a.arena);
     else if (rc == 0)
         rc = output_value(c, bytes_slice(&a.body));
     answer_free(&a);

@@ -6,7 +6,7 @@
 
 /* Appends the findings to `impact`, as items of a plan separated by commas. Sets *fails if a Link
  * that changes, or whose secret was given, would not work. Returns an exit code. */
-int cli_check_links(struct cli *c, const struct json_doc *request, const cJSON *plan,
+int cli_check_links(struct cli *c, const struct json_doc *request, struct answer *plan,
                     struct bytes *impact, bool *fails);
 
 #endif

@@ -16,17 +16,26 @@ enum {
     MOVE_TELL_MS = 2000,
 };
 
+struct selected_topic {
+    const struct body_linked_topic *before; /* the request */
+    struct bytes waited;
+    bool is_reported;
+};
+
 struct move {
     struct cli *c;
     const char *action, *goal; /* "/promote", "promoted" */
     bool is_revert, is_forced, denies_writes;
     int64_t timeout_ms;
-    int64_t quiet_ms;   /* 0: without --when-idle */
-    bool cannot_deny;   /* in the last status, for some topic */
-    cJSON *topics;      /* the selected ones, as they were before the request */
-    struct map by_name; /* into `topics` */
-    cJSON *latest;      /* the same topics from the last status */
-    cJSON *missed; /* from that status: a topic that matches, but was linked after the request */
+    int64_t quiet_ms;                      /* 0: without --when-idle */
+    bool cannot_deny;                      /* in the last status, for some topic */
+    struct answer first, plan, last;       /* own the following */
+    struct body_linked_topic_array topics; /* the selected ones, as they were before the request */
+    struct selected_topic *selected;       /* for each of them */
+    struct map by_name;                    /* into `selected` */
+    struct body_linked_topic_array latest; /* the same topics from the last status */
+    const char
+        *missed; /* from that status: a topic that matches, but was linked after the request */
     struct bytes told; /* the last line of progress */
     int64_t told_ms;
 };
@@ -41,32 +50,34 @@ int cli_link_timeout(const struct cli *c, int64_t *ms)
     return 0;
 }
 
-cJSON *cli_link_new_request(bool accepts_loss, bool is_dry_run)
+struct body_text_array cli_link_guards(bool accepts_loss)
 {
-    cJSON *body = cJSON_CreateObject(), *accept = cJSON_AddArrayToObject(body, "accept");
-    if (accepts_loss)
-        cJSON_AddItemToArray(accept, cJSON_CreateString("loses-records"));
-    cJSON_AddBoolToObject(body, "dry_run", is_dry_run);
-    return body;
+    return (struct body_text_array){.json = slice_str(accepts_loss ? "[\"loses-records\"]" : "[]")};
 }
 
-int cli_link_request(const struct cli *c, const char *action, cJSON *body, struct answer *plan)
+int cli_link_request(const struct cli *c, const char *action, struct body_link_command body,
+                     struct answer *plan)
 {
-    cJSON *patterns = cJSON_AddArrayToObject(body, "topics");
+    struct arena arena = {0};
     const char *pattern;
     for (size_t i = 0; (pattern = cli_value_at(c, "topic", i)) != NULL; i++)
-        cJSON_AddItemToArray(patterns, cJSON_CreateString(pattern));
-    if (patterns->child == NULL)
-        cJSON_AddItemToArray(patterns, cJSON_CreateString("*"));
-    return cli_link_post(c, action, body, plan);
+        *BODY_ADD(&body.topics, &arena) = slice_str(pattern);
+    if (body.topics.n == 0)
+        *BODY_ADD(&body.topics, &arena) = SLICE_LIT("*");
+    int rc = cli_link_post(c, action, BODY_VALUE(link_command, &body), plan);
+    arena_free(&arena);
+    return rc;
 }
 
-int cli_link_post(const struct cli *c, const char *action, cJSON *body, struct answer *plan)
+int cli_link_post(const struct cli *c, const char *action, struct body_value body,
+                  struct answer *plan)
 {
-    int rc = cli_link_call(c, "POST", c->argument[0], action, body, plan);
-    const cJSON *v, *violations = rc == 0 ? output_member(plan->json, "violations") : NULL;
-    cJSON_ArrayForEach(v, violations) rc = cli_fail(CLI_REFUSED, "%s", answer_text(v, "detail"));
-    cJSON_Delete(body);
+    int rc = cli_link_send(c, "POST", action, body, plan);
+    if (rc != 0)
+        return rc;
+    const struct body_plan *result = ANSWER_READ(plan, plan);
+    BODY_EACH (violation, result->violations)
+        rc = cli_fail(CLI_REFUSED, "%s", violation->detail);
     return rc;
 }
 
@@ -98,123 +109,113 @@ static int take_options(struct move *m)
     return rc != 0 ? rc : cli_link_timeout(m->c, &m->timeout_ms);
 }
 
-static void add_duration(cJSON *body, const char *name, int64_t ms)
+static struct slice duration_member(int64_t ms, struct arena *a)
 {
-    char text[32];
-    (void)snprintf(text, sizeof text, "%lldms", (long long)ms);
-    cJSON_AddStringToObject(body, name, text);
+    return ms > 0 ? slice_str(arena_printf(a, "%lldms", (long long)ms)) : SLICE_NULL;
 }
 
 /* Nodes of release 0.4.0 reject the newer members, so each is sent only if it is set. */
-static cJSON *new_move_request(const struct move *m)
+static struct body_link_command new_move_request(const struct move *m, struct arena *a)
 {
-    cJSON *body = cli_link_new_request(m->is_forced, cli_flag(m->c, "dry-run"));
-    add_duration(body, "timeout", m->timeout_ms);
-    if (m->quiet_ms > 0)
-        add_duration(body, "when_idle", m->quiet_ms);
-    if (m->quiet_ms > 0 && cli_flag(m->c, "await-producers"))
-        cJSON_AddTrueToObject(body, "await_producers");
-    if (m->denies_writes)
-        cJSON_AddTrueToObject(body, "deny_writes");
-    if (m->is_revert && cli_flag(m->c, "merge"))
-        cJSON_AddTrueToObject(body, "merge");
-    return body;
+    return (struct body_link_command){.timeout = duration_member(m->timeout_ms, a),
+                                      .accept = cli_link_guards(m->is_forced),
+                                      .dry_run = cli_flag(m->c, "dry-run"),
+                                      .merge = m->is_revert && cli_flag(m->c, "merge"),
+                                      .when_idle = duration_member(m->quiet_ms, a),
+                                      .await_producers =
+                                          m->quiet_ms > 0 && cli_flag(m->c, "await-producers"),
+                                      .deny_writes = m->denies_writes};
 }
 
 /* With --deny-writes, a topic that was promoted before still has to get its ACLs. */
-static bool has_arrived(const struct move *m, const cJSON *t)
+static bool has_arrived(const struct move *m, const struct body_linked_topic *t)
 {
-    return cli_link_topic_is(t, m->goal) &&
-           (!m->denies_writes || cJSON_IsTrue(output_member(t, "writes_denied")) ||
-            cJSON_IsTrue(output_member(t, "forced")));
+    return cli_link_topic_is(t, m->goal) && (!m->denies_writes || t->writes_denied || t->forced);
 }
 
-static bool is_written_at_source(const cJSON *t)
+static bool is_written_at_source(const struct body_linked_topic *t)
 {
-    return strcmp(answer_text(output_member(t, "problem"), "code"), "link.written") == 0;
+    return strcmp(t->problem.code, "link.written") == 0;
 }
 
-static bool is_under_way(const struct move *m, const cJSON *t)
+static bool is_under_way(const struct move *m, const struct body_linked_topic *t)
 {
     return m->is_revert ? cli_link_topic_is(t, "reverting") && !is_written_at_source(t)
                         : cli_link_topic_is(t, "promoting") || cli_link_topic_is(t, "sealed") ||
                               (cli_link_topic_is(t, m->goal) && !has_arrived(m, t));
 }
 
-static bool matches_option(const struct move *m, const cJSON *t)
+static bool matches_option(const struct move *m, const struct body_linked_topic *t)
 {
     const char *pattern;
     for (size_t i = 0; (pattern = cli_value_at(m->c, "topic", i)) != NULL; i++)
-        if (access_pattern_fits(slice_str(pattern), slice_str(answer_text(t, "name"))))
+        if (access_pattern_fits(slice_str(pattern), slice_str(t->name)))
             return true;
     return false;
 }
 
 /* Must the topic be promoted for the command to succeed? */
-static bool must_arrive(const struct move *m, const cJSON *t)
+static bool must_arrive(const struct move *m, const struct body_linked_topic *t)
 {
     return !m->is_revert && !m->is_forced && matches_option(m, t);
 }
 
 /* A real revert waits for partitions, which may have been added since the status was taken. */
-static bool cannot_return(const struct move *m, const cJSON *t)
+static bool cannot_return(const struct move *m, const struct body_linked_topic *t)
 {
-    const char *code = answer_text(output_member(t, "waiting"), "code");
+    const char *code = t->waiting.code;
     return m->is_revert && cli_link_topic_is(t, "promoted") && matches_option(m, t) &&
            (strcmp(code, "link.missing") == 0 || strcmp(code, "link.recreated") == 0 ||
             (strcmp(code, "link.partitions") == 0 && cli_flag(m->c, "dry-run")));
 }
 
 /* The catalogue knows neither the topics that the link has failed to create nor the source's. */
-static int reject_by_status(const struct move *m, const cJSON *topics)
+static int reject_by_status(const struct move *m, const struct body_link_status *status)
 {
-    const cJSON *t;
-    cJSON_ArrayForEach(t, topics)
-    {
+    BODY_EACH (t, status->topics) {
         if (cli_link_topic_is(t, "absent") && must_arrive(m, t))
-            return cli_fail(CLI_REFUSED, "%s is not being copied: %s", answer_text(t, "name"),
+            return cli_fail(CLI_REFUSED, "%s is not being copied: %s", t->name,
                             cli_link_topic_note(t));
         if (cannot_return(m, t))
-            return cli_fail(CLI_REFUSED, "%s cannot be reverted: %s", answer_text(t, "name"),
+            return cli_fail(CLI_REFUSED, "%s cannot be reverted: %s", t->name,
                             cli_link_topic_note(t));
     }
     return 0;
 }
 
 /* A revert by prefix passes over the topics that have never left the source. */
-static void select_topics(struct move *m, const cJSON *changes, const cJSON *before)
+static void select_topics(struct move *m, const struct body_plan *plan,
+                          const struct body_link_status *status)
 {
+    struct arena *arena = &m->plan.arena;
     struct map known;
-    cJSON *item;
     map_init(&known, 0);
-    cJSON_ArrayForEach(item, before) map_put(&known, slice_str(answer_text(item, "name")), item);
-    cJSON_ArrayForEach(item, changes)
-    {
-        struct slice name = slice_str(answer_text(item, "name"));
-        const cJSON *t = map_get(&known, name);
-        if (m->is_revert && strcmp(answer_text(item, "action"), "unchanged") == 0 &&
+    m->selected = arena_zalloc(arena, plan->changes.n + 1, sizeof *m->selected);
+    BODY_EACH (t, status->topics)
+        map_put(&known, slice_str(t->name), t);
+    BODY_EACH (change, plan->changes) {
+        const struct body_linked_topic *t = map_get(&known, slice_str(change->name));
+        t = t != NULL ? t : BODY_READ(linked_topic, change->parsed.json, arena);
+        if (m->is_revert && strcmp(change->action, "unchanged") == 0 &&
             !cli_link_topic_is(t, m->goal) && !is_under_way(m, t))
             continue;
-        cJSON *copy = cJSON_Duplicate(t != NULL ? t : item, true);
-        cJSON_AddItemToArray(m->topics, copy);
-        map_put(&m->by_name, name, copy);
+        m->selected[m->topics.n].before = t;
+        map_put(&m->by_name, slice_str(t->name), &m->selected[m->topics.n]);
+        *BODY_ADD(&m->topics, arena) = *t;
     }
     map_free(&known);
 }
 
-static void warn_of_topics(const struct move *m, const cJSON *plan)
+static void warn_of_topics(const struct move *m, const struct body_plan *plan)
 {
     const char *code =
         plan_code_name(m->is_revert ? IMPACT_LINK_NOT_REVERTED : IMPACT_LINK_SKIPPED);
-    const cJSON *impact;
-    cJSON_ArrayForEach(impact, output_member(plan, "impact"))
-    {
-        if (strcmp(answer_text(impact, "code"), code) == 0)
-            (void)fprintf(stderr, "writ: warning: %s is not %s: %s\n", answer_text(impact, "name"),
-                          m->goal, answer_text(impact, "detail"));
-        else if (strcmp(answer_text(impact, "code"), plan_code_name(IMPACT_LINK_MERGED)) == 0)
-            (void)fprintf(stderr, "writ: warning: %s: %s\n", answer_text(impact, "name"),
-                          answer_text(impact, "detail"));
+    BODY_EACH (impact, plan->impact) {
+        if (strcmp(impact->code, code) == 0)
+            (void)fprintf(stderr, "writ: warning: %s is not %s: %s\n", impact->name, m->goal,
+                          impact->detail);
+        else if (strcmp(impact->code, plan_code_name(IMPACT_LINK_MERGED)) == 0)
+            (void)fprintf(stderr, "writ: warning: %s: %s\n", impact->name, impact->detail);
     }
     if (m->quiet_ms > 0 && !cli_flag(m->c, "await-producers"))
         (void)fprintf(stderr,
@@ -226,8 +227,8 @@ static void warn_of_topics(const struct move *m, const cJSON *plan)
 static void warn_of_changelogs(const struct move *m)
 {
     const struct slice suffix = SLICE_LIT("-changelog");
-    for (const cJSON *t = m->topics->child; t != NULL; t = t->next) {
-        struct slice name = slice_str(answer_text(t, "name"));
+    BODY_EACH (t, m->topics) {
+        struct slice name = slice_str(t->name);
         if (name.n > suffix.n && slice_eq(slice_from(name, name.n - suffix.n), suffix))
             (void)fprintf(stderr,
                           "writ: warning: the records of %.*s can get lower offsets at the source; "
@@ -237,71 +238,56 @@ static void warn_of_changelogs(const struct move *m)
     }
 }
 
-/* `patterns` is NULL if the Link has the default, which selects all groups. */
-static bool selects_group(const cJSON *patterns, const char *group)
-{
-    const cJSON *pattern;
-    cJSON_ArrayForEach(pattern, patterns)
-    {
-        if (access_pattern_fits(slice_str(cJSON_GetStringValue(pattern)), slice_str(group)))
-            return true;
-    }
-    return patterns == NULL;
-}
-
 static void warn_of_group(const struct move *m, const char *name, bool is_share)
 {
     struct bytes path = {0};
-    struct answer group;
-    const cJSON *offset;
+    struct answer a;
     kind_path(&path, "groups", name);
-    (void)answer_get(m->c, "GET", bytes_cstr(&path), NULL, &group);
-    cJSON_ArrayForEach(offset, output_member(group.json, "offsets"))
-    {
-        const char *topic = answer_text(offset, "topic");
+    (void)answer_get(m->c, "GET", bytes_cstr(&path), NULL, &a);
+    const struct body_group *group = ANSWER_READ(&a, group);
+    BODY_EACH (offset, group->offsets) {
+        const char *topic = offset->topic;
         if (map_get(&m->by_name, slice_str(topic)) == NULL)
             continue;
-        bytes_clear(&path);
-        output_cell(group.json, "name", &path);
         (void)fprintf(stderr,
                       "writ: warning: the group %s reads %s, but is %s, "
                       "so its positions are not committed at the source\n",
-                      bytes_cstr(&path), topic,
+                      output_escaped(&a.arena, slice_str(group->name)), topic,
                       is_share ? "a share group" : "not among the Link's groups");
         break;
     }
-    answer_free(&group);
+    answer_free(&a);
     bytes_free(&path);
 }
 
-static void warn_of_groups(const struct move *m, const cJSON *patterns)
+static void warn_of_groups(const struct move *m, const struct body_link_document *link)
 {
-    struct bytes list = {0};
-    cJSON *groups = NULL, *group;
-    if (answer_list(m->c, "/v1/groups", &list) == 0)
-        groups = cJSON_Parse(bytes_cstr(&list));
-    cJSON_ArrayForEach(group, groups)
-    {
-        const char *type = answer_text(group, "protocol_type");
-        const char *name = answer_text(group, "name");
+    struct answer list = {0};
+    struct body_group_array groups = {0};
+    if (answer_list(m->c, "/v1/groups", &list.body) == 0)
+        groups = *ANSWER_READ(&list, group_array);
+    BODY_EACH (group, groups) {
+        const char *type = group->protocol_type;
+        const char *name = group->name;
         bool is_share = strcmp(type, "share") == 0;
         bool is_consumer = *type == '\0' || strcmp(type, "consumer") == 0;
         if (is_share && webhook_name_of_group(slice_str(name)).n > 0)
             continue; /* the plan names the webhook */
-        if (is_share || (is_consumer && !selects_group(patterns, name)))
+        if (is_share || (is_consumer && !cli_link_selects_group(link, slice_str(name))))
             warn_of_group(m, name, is_share);
     }
-    cJSON_Delete(groups);
-    bytes_free(&list);
+    answer_free(&list);
 }
 
 /* A failure is reported, but does not end the command, whose request is already in force. */
 static void warn_of_groups_and_schemas(const struct move *m)
 {
     struct answer link;
-    if (cli_link_call(m->c, "GET", m->c->argument[0], "", NULL, &link) == 0)
-        warn_of_groups(m, output_member(link.json, "document.groups"));
-    if (*answer_text(output_member(link.json, "document"), "registry") != '\0')
+    int rc = cli_link_get(m->c, m->c->argument[0], "", &link);
+    const struct body_link_document *document = &ANSWER_READ(&link, stored_link)->document;
+    if (rc == 0)
+        warn_of_groups(m, document);
+    if (*document->registry != '\0')
         (void)fprintf(stderr,
                       "writ: warning: schemas are not copied back; if records use one that was "
                       "registered here, their applications must keep this cluster as their "
@@ -311,62 +297,61 @@ static void warn_of_groups_and_schemas(const struct move *m)
 
 static int request_move(struct move *m)
 {
-    struct answer status, plan = {0};
-    int rc = cli_link_call(m->c, "GET", m->c->argument[0], "/status", NULL, &status);
+    int rc = cli_link_get(m->c, m->c->argument[0], "/status", &m->first);
+    const struct body_link_status *status = ANSWER_READ(&m->first, link_status);
     if (rc == 0)
-        rc = reject_by_status(m, output_member(status.json, "topics"));
+        rc = reject_by_status(m, status);
     if (rc == 0)
-        rc = cli_link_request(m->c, m->action, new_move_request(m), &plan);
+        rc = cli_link_request(m->c, m->action, new_move_request(m, &m->first.arena), &m->plan);
+    const struct body_plan *plan = ANSWER_READ(&m->plan, plan);
     if (rc == 0)
-        select_topics(m, output_member(plan.json, "changes"), output_member(status.json, "topics"));
-    if (rc == 0 && m->topics->child == NULL)
+        select_topics(m, plan, status);
+    if (rc == 0 && m->topics.n == 0)
         rc = cli_fail(CLI_REFUSED, "none of these topics has been promoted");
     if (rc == 0)
-        warn_of_topics(m, plan.json);
+        warn_of_topics(m, plan);
     if (rc == 0 && m->is_revert) {
         warn_of_changelogs(m);
         warn_of_groups_and_schemas(m);
     }
-    answer_free(&status);
-    answer_free(&plan);
     return rc;
 }
 
 /* ---- Watching ---- */
 
-static cJSON *as_requested(const struct move *m, const cJSON *topic)
+static struct selected_topic *as_requested(const struct move *m,
+                                           const struct body_linked_topic *topic)
 {
-    return map_get(&m->by_name, slice_str(answer_text(topic, "name")));
+    return map_get(&m->by_name, slice_str(topic->name));
 }
 
 /* The node that responds may not have seen the request yet. */
-static bool is_pending(const struct move *m, const cJSON *t)
+static bool is_pending(const struct move *m, const struct body_linked_topic *t)
 {
-    return is_under_way(m, t) ||
-           (!cli_link_topic_is(t, m->goal) &&
-            cJSON_GetNumberValue(output_member(t, "version")) <=
-                cJSON_GetNumberValue(output_member(as_requested(m, t), "version")));
+    const struct body_linked_topic *before = as_requested(m, t)->before;
+    return is_under_way(m, t) || (!cli_link_topic_is(t, m->goal) && BODY_HAS(t, version) &&
+                                  BODY_HAS(before, version) && t->version <= before->version);
 }
 
 /* The nodes forget what a topic has waited for when they give up. */
-static void remember_wait(const struct move *m, const cJSON *status, const cJSON *topic)
+static void remember_wait(const struct move *m, const struct body_link_status *status,
+                          const struct body_linked_topic *topic)
 {
     const char *note = cli_link_topic_note(topic);
-    note = *note ? note : answer_text(output_member(status, "problem"), "detail");
-    note = *note ? note : answer_text(output_member(status, "health"), "detail");
+    note = *note ? note : status->problem.detail;
+    note = *note ? note : status->health.detail;
     if (*note == '\0')
         return;
-    cJSON_DeleteItemFromObject(as_requested(m, topic), "waited");
-    cJSON_AddStringToObject(as_requested(m, topic), "waited", note);
+    bytes_clear(&as_requested(m, topic)->waited);
+    bytes_add_str(&as_requested(m, topic)->waited, note);
 }
 
-static void tell_progress(struct move *m, const cJSON *topic, int arrived)
+static void tell_progress(struct move *m, const struct body_linked_topic *topic, int arrived)
 {
-    const char *note = answer_text(as_requested(m, topic), "waited");
+    const char *note = bytes_cstr(&as_requested(m, topic)->waited);
     struct bytes line = {0};
-    bytes_printf(&line, "%d of %d %s; %s is %s%s%s", arrived, cJSON_GetArraySize(m->topics),
-                 m->goal, answer_text(topic, "name"), answer_text(topic, "state"),
-                 *note ? ": " : "", note);
+    bytes_printf(&line, "%d of %zu %s; %s is %s%s%s", arrived, m->topics.n, m->goal, topic->name,
+                 topic->state, *note ? ": " : "", note);
     if (clock_monotonic_ms() - m->told_ms >= MOVE_TELL_MS &&
         !slice_eq(bytes_slice(&line), bytes_slice(&m->told))) {
         (void)fprintf(stderr, "%s\n", bytes_cstr(&line));
@@ -378,39 +363,38 @@ static void tell_progress(struct move *m, const cJSON *topic, int arrived)
 }
 
 /* A promotion when idle can run for an hour, so each topic is reported when it arrives. */
-static void tell_arrival(const struct move *m, const cJSON *t)
+static void tell_arrival(const struct move *m, const struct body_linked_topic *t)
 {
-    if (m->c->format != CLI_TABLE || cJSON_HasObjectItem(as_requested(m, t), "told"))
+    if (m->c->format != CLI_TABLE || as_requested(m, t)->is_reported)
         return;
-    cJSON_AddTrueToObject(as_requested(m, t), "told");
-    (void)printf("%s is %s: producers can write to it %s.\n", answer_text(t, "name"), m->goal,
+    as_requested(m, t)->is_reported = true;
+    (void)printf("%s is %s: producers can write to it %s.\n", t->name, m->goal,
                  m->is_revert ? "at the source" : "here");
     (void)fflush(stdout);
 }
 
-static bool cannot_deny(const struct move *m, const cJSON *t)
+static bool cannot_deny(const struct move *m, const struct body_linked_topic *t)
 {
-    return m->denies_writes &&
-           strcmp(answer_text(output_member(t, "waiting"), "code"), "link.cannot-deny") == 0;
+    return m->denies_writes && strcmp(t->waiting.code, "link.cannot-deny") == 0;
 }
 
-/* Returns whether a topic is still pending. */
-static bool take_status(struct move *m, const cJSON *status)
+/* Takes over the response. Returns whether a topic is still pending. */
+static bool take_status(struct move *m, struct answer response)
 {
-    const cJSON *topic, *topics = output_member(status, "topics"), *pending = NULL;
+    answer_free(&m->last);
+    m->last = response;
+    const struct body_link_status *status = ANSWER_READ(&m->last, link_status);
+    const struct body_linked_topic *pending = NULL;
     int arrived = 0;
-    cJSON_Delete(m->latest);
-    cJSON_Delete(m->missed);
-    m->latest = cJSON_CreateArray();
+    m->latest = (struct body_linked_topic_array){0};
     m->missed = NULL;
-    cJSON_ArrayForEach(topic, topics)
-    {
+    BODY_EACH (topic, status->topics) {
         if (as_requested(m, topic) == NULL) {
             if (m->missed == NULL && must_arrive(m, topic) && !cli_link_topic_is(topic, m->goal))
-                m->missed = cJSON_Duplicate(topic, true);
+                m->missed = topic->name;
             continue;
         }
-        cJSON_AddItemToArray(m->latest, cJSON_Duplicate(topic, true));
+        *BODY_ADD(&m->latest, &m->last.arena) = *topic;
         arrived += has_arrived(m, topic);
         if (m->quiet_ms > 0 && has_arrived(m, topic))
             tell_arrival(m, topic);
@@ -419,8 +403,8 @@ static bool take_status(struct move *m, const cJSON *status)
         remember_wait(m, status, topic);
         m->cannot_deny |= cannot_deny(m, topic);
         /* The line of progress prefers a topic whose producers are waiting. */
-        if (pending == NULL || (!cJSON_HasObjectItem(pending, "waiting_producer") &&
-                                cJSON_HasObjectItem(topic, "waiting_producer")))
+        if (pending == NULL ||
+            (!pending->waiting_producer.is_present && topic->waiting_producer.is_present))
             pending = topic;
     }
     if (pending != NULL && !m->cannot_deny)
@@ -458,21 +442,21 @@ static int watch_move(struct move *m)
         clock_pause_ms(CLI_JOB_PAUSE_MS);
         rc = cli_link_poll(m->c, &heard_ms, &a);
         if (a.status == 200)
-            waits = take_status(m, a.json) && !m->cannot_deny &&
+            waits = take_status(m, a) && !m->cannot_deny &&
                     heard_ms - began_ms - MOVE_GRACE_MS < m->timeout_ms;
-        answer_free(&a);
+        else
+            answer_free(&a);
     }
     return rc;
 }
 
 /* ---- The result ---- */
 
-static int tell_failure(const struct move *m, const cJSON *t)
+static int tell_failure(const struct move *m, const struct body_linked_topic *t)
 {
-    bool has_cause = strcmp(answer_text(output_member(t, "health"), "state"), "critical") == 0;
-    const char *why =
-        has_cause ? cli_link_topic_note(t) : answer_text(as_requested(m, t), "waited");
-    const char *name = answer_text(t, "name"), *state = answer_text(t, "state");
+    bool has_cause = strcmp(t->health.state, "critical") == 0;
+    const char *why = has_cause ? cli_link_topic_note(t) : bytes_cstr(&as_requested(m, t)->waited);
+    const char *name = t->name, *state = t->state;
     if (is_pending(m, t))
         return cli_fail(CLI_REFUSED, "%s is still %s, and the request remains in force%s%s", name,
                         state, *why ? ": " : "", why);
@@ -484,19 +468,21 @@ static int tell_failure(const struct move *m, const cJSON *t)
 
 static int tell_result(const struct move *m)
 {
-    int rc = m->c->format == CLI_TABLE ? 0 : cli_link_output(m->c, m->latest);
-    for (const cJSON *t = m->latest->child; t != NULL; t = t->next) {
+    int rc = m->c->format == CLI_TABLE
+                 ? 0
+                 : output_body(m->c, BODY_VALUE(linked_topic_array, &m->latest));
+    BODY_EACH (t, m->latest) {
         if (has_arrived(m, t))
             tell_arrival(m, t);
         else
             rc = tell_failure(m, t);
     }
-    if (cJSON_GetArraySize(m->latest) < cJSON_GetArraySize(m->topics))
+    if (m->latest.n < m->topics.n)
         rc = cli_fail(CLI_REFUSED, "a selected topic has been deleted");
     if (m->missed != NULL)
-        rc = cli_fail(CLI_REFUSED,
-                      "%s is new at the source and was not promoted; repeat the command",
-                      answer_text(m->missed, "name"));
+        rc =
+            cli_fail(CLI_REFUSED,
+                     "%s is new at the source and was not promoted; repeat the command", m->missed);
     (void)fflush(stdout);
     return rc;
 }
@@ -504,16 +490,15 @@ static int tell_result(const struct move *m)
 static int tell_dry_run(const struct move *m)
 {
     if (m->c->format != CLI_TABLE)
-        return cli_link_output(m->c, m->topics);
+        return output_body(m->c, BODY_VALUE(linked_topic_array, &m->topics));
     (void)printf("These topics would be %s. Nothing was changed.\n", m->goal);
-    cli_link_print_topics(m->topics);
+    cli_link_print_topics(&m->topics);
     return 0;
 }
 
 static int request_cancellation(const struct cli *c, struct answer *plan)
 {
-    cJSON *body = cli_link_new_request(false, cli_flag(c, "dry-run"));
-    cJSON_AddTrueToObject(body, "cancel");
+    struct body_link_command body = {.dry_run = cli_flag(c, "dry-run"), .cancel = true};
     return cli_link_request(c, "/promote", body, plan);
 }
 
@@ -521,15 +506,14 @@ static int request_cancellation(const struct cli *c, struct answer *plan)
 static int give_up_denial(const struct move *m)
 {
     struct answer plan = {0};
-    const cJSON *t = m->latest->child;
+    const struct body_linked_topic *t = m->latest.item;
     while (!cannot_deny(m, t))
-        t = t->next;
+        t++;
     int rc = request_cancellation(m->c, &plan);
     answer_free(&plan);
     return cli_fail(CLI_REFUSED,
-                    "%s: %s. The request %s; remove the cause, or leave out --deny-writes",
-                    answer_text(t, "name"), answer_text(output_member(t, "waiting"), "detail"),
-                    rc == 0 ? "was withdrawn" : "remains in force");
+                    "%s: %s. The request %s; remove the cause, or leave out --deny-writes", t->name,
+                    t->waiting.detail, rc == 0 ? "was withdrawn" : "remains in force");
 }
 
 static int await_result(struct move *m)
@@ -537,19 +521,20 @@ static int await_result(struct move *m)
     int rc = watch_move(m);
     if (rc == 0 && m->cannot_deny)
         return give_up_denial(m);
-    return rc == 0 && m->latest != NULL ? tell_result(m) : rc;
+    return rc == 0 && m->last.status == 200 ? tell_result(m) : rc;
 }
 
 static int run_move(struct move *m)
 {
-    m->topics = cJSON_CreateArray();
     map_init(&m->by_name, 0);
     int rc = request_move(m);
     if (rc == 0)
         rc = cli_flag(m->c, "dry-run") ? tell_dry_run(m) : await_result(m);
-    cJSON_Delete(m->topics);
-    cJSON_Delete(m->latest);
-    cJSON_Delete(m->missed);
+    for (size_t i = 0; i < m->topics.n; i++)
+        bytes_free(&m->selected[i].waited);
+    answer_free(&m->first);
+    answer_free(&m->plan);
+    answer_free(&m->last);
     map_free(&m->by_name);
     bytes_free(&m->told);
     return rc;
@@ -558,15 +543,15 @@ static int run_move(struct move *m)
 static int cancel_promotions(const struct cli *c)
 {
     struct answer plan = {0};
-    const cJSON *change;
     if (cli_value(c, "topic") == NULL || cli_value(c, "accept") != NULL ||
         cli_flag(c, "when-idle") || cli_flag(c, "deny-writes"))
         return cli_usage(c, "--cancel needs --topic, and goes with no option of a promotion");
     int rc = request_cancellation(c, &plan), n = 0;
-    const cJSON *changes = rc == 0 ? output_member(plan.json, "changes") : NULL;
-    cJSON_ArrayForEach(change, changes) n += strcmp(answer_text(change, "action"), "update") == 0;
+    const struct body_plan_change_array *changes = &ANSWER_READ(&plan, plan)->changes;
+    BODY_EACH (change, *changes)
+        n += strcmp(change->action, "update") == 0;
     if (rc == 0 && c->format != CLI_TABLE)
-        rc = cli_link_output(c, changes);
+        rc = output_body(c, BODY_VALUE(plan_change_array, changes));
     else if (rc == 0)
         (void)printf("The request %s withdrawn for %d topic%s.\n",
                      cli_flag(c, "dry-run") ? "would be" : "was", n, n == 1 ? "" : "s");
@@ -577,10 +562,10 @@ static int cancel_promotions(const struct cli *c)
 static int import_schemas(struct cli *c, cli_schema_import *import, const char *failure)
 {
     struct answer link;
-    int rc = cli_link_call(c, "GET", c->argument[0], "", NULL, &link);
-    const char *registry = answer_text(output_member(link.json, "document"), "registry");
-    if (rc == 0 && *registry != '\0' &&
-        !cli_link_follows(output_member(link.json, "document"), "schemas") &&
+    int rc = cli_link_get(c, c->argument[0], "", &link);
+    const struct body_link_document *document = &ANSWER_READ(&link, stored_link)->document;
+    const char *registry = document->registry;
+    if (rc == 0 && *registry != '\0' && !cli_link_follows(document, "schemas") &&
         import(c, registry) != 0)
         rc = cli_fail(CLI_REFUSED, "%s", failure);
     answer_free(&link);

@@ -1,55 +1,48 @@
 #include "cli/link_rules.h"
 
+#include "cli/display.h"
 #include "cli/table.h"
 
-bool cli_link_follows(const cJSON *document, const char *rule)
+bool cli_link_follows(const struct body_link_document *document, const char *rule)
 {
-    const cJSON *item;
-    cJSON_ArrayForEach(item, output_member(document, "follow"))
-    {
-        if (cJSON_IsString(item) && strcmp(item->valuestring, rule) == 0)
+    BODY_EACH (item, document->follow) {
+        if (strcmp(*item, rule) == 0)
             return true;
     }
     return false;
 }
 
-static void describe_followed(const cJSON *rule, struct bytes *text)
+static void describe_followed(const struct body_link_rule *rule, struct bytes *text)
 {
-    const cJSON *problem = output_member(rule, "problem");
-    if (cJSON_IsTrue(output_member(rule, "finished"))) {
+    if (rule->finished) {
         bytes_add_str(text, "no longer followed, because all topics are promoted");
         return;
     }
-    if (cJSON_IsNumber(output_member(rule, "age_seconds"))) {
-        output_cell(rule, "at_source", text);
-        bytes_add_str(text, " at the source, followed ");
-        table_cell(rule, "age_seconds", text);
+    if (rule->age_seconds >= 0) {
+        bytes_printf(text, "%lld at the source, followed ", (long long)rule->at_source);
+        display_duration(rule->age_seconds * 1000, text);
         bytes_add_str(text, " ago");
     } else {
         bytes_add_str(text, "not followed yet");
     }
-    if (cJSON_GetNumberValue(output_member(rule, "left_out")) > 0) {
-        bytes_add_str(text, ", ");
-        output_cell(rule, "left_out", text);
-        bytes_add_str(text, " left out");
-    }
-    if (cJSON_IsObject(problem))
-        bytes_printf(text, "; %s (%s)", answer_text(problem, "detail"),
-                     answer_text(problem, "code"));
+    if (rule->left_out > 0)
+        bytes_printf(text, ", %lld left out", (long long)rule->left_out);
+    if (rule->problem.is_present)
+        bytes_printf(text, "; %s (%s)", rule->problem.detail, rule->problem.code);
 }
 
-void cli_link_print_rules(const cJSON *status)
+static void print_followed(const char *label, const struct body_link_rule *rule)
 {
-    static const char *const rules[][2] = {
-        {"rules.acls", "ACLs"}, {"rules.quotas", "Quotas"}, {"rules.schemas", "Subjects"}};
     struct bytes text = {0};
-    for (size_t i = 0; i < sizeof rules / sizeof *rules; i++) {
-        const cJSON *rule = output_member(status, rules[i][0]);
-        if (!cJSON_IsObject(rule))
-            continue;
-        bytes_clear(&text);
+    if (rule->is_present)
         describe_followed(rule, &text);
-        table_fact(rules[i][1], bytes_cstr(&text));
-    }
+    table_fact(label, bytes_cstr(&text));
     bytes_free(&text);
+}
+
+void cli_link_print_rules(const struct body_link_status *status)
+{
+    print_followed("ACLs", &status->rules.acls);
+    print_followed("Quotas", &status->rules.quotas);
+    print_followed("Subjects", &status->rules.schemas);
 }

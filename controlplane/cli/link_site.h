@@ -6,21 +6,25 @@
 
 /* link_switch.c */
 int cli_link_switchover(struct cli *c);
-/* Adds the members about transactions to the result of a failover, and carries out --save. */
-typedef int cli_cut_lister(const struct cli *c, cJSON *result);
+/* Sets the members about transactions, and is_present if they are known. Carries out --save. */
+typedef int cli_cut_lister(const struct cli *c, struct body_failover_cuts *result, struct arena *a);
 int cli_link_failover(struct cli *c, cli_cut_lister *list_cut);
 
 /* link_cuts.c */
-void cli_site_print_cuts(const cJSON *result, bool is_done);
+void cli_site_print_cuts(const struct body_failover_cuts *result, bool is_done);
 
-/* link_site.c. `site` is the member of that name in a link's or node's status, and may be NULL. */
-bool cli_site_is(const cJSON *site, const char *role);
-void cli_site_print_role(const cJSON *site);
-void cli_site_tell_shared(const cJSON *site);     /* its shared addresses, on standard error */
-void cli_site_tell_incomplete(const cJSON *site); /* its incomplete topics, likewise */
-void cli_site_print_pair(const cJSON *link_status);
-void cli_site_print_loss(const cJSON *link_status);
+/* link_site.c. `site` is the member of that name in a link's or node's status, and may be absent.
+ */
+bool cli_role_is(const char *role, const char *name);
+/* Has the other site said that it has no Link to this one? */
+bool cli_site_lacks_link_back(const struct body_site *site);
+void cli_site_print_role(const struct body_site *site);
+void cli_site_tell_shared(
+    const struct body_site *site); /* its shared addresses, on standard error */
+void cli_site_tell_incomplete(const struct body_site *site); /* its incomplete topics, likewise */
+void cli_site_print_pair(const struct body_link_status *link_status);
+void cli_site_print_loss(const struct body_link_status *link_status);
 /* Has the primary lost what this standby has? Only a resync or a failover ends that. */
-bool cli_site_has_diverged(const cJSON *link_status);
+bool cli_site_has_diverged(const struct body_link_status *link_status);
 
 #endif

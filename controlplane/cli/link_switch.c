@@ -18,27 +18,23 @@ struct role_change {
     struct cli *c;
     bool is_failover, comes_here;
     int64_t timeout_ms, began_ms, told_ms;
-    struct answer before, latest; /* the link's status */
-    const cJSON *site;            /* of the newer one */
+    struct answer first, last;                      /* own the following */
+    const struct body_link_status *before, *latest; /* the latter is NULL until the first poll */
+    const struct body_site *site;                   /* of the newer one */
     const char *told_step;
     struct bytes waited; /* the last reason; the nodes forget it when they give up */
 };
 
-static bool site_has(const struct role_change *s, const char *path)
+static bool is_handing_over(const char *role)
 {
-    return cJSON_IsTrue(output_member(s->site, path));
-}
-
-static bool is_handing_over(const cJSON *site)
-{
-    return cli_site_is(site, "preparing") || cli_site_is(site, "draining") ||
-           cli_site_is(site, "frozen");
+    return cli_role_is(role, "preparing") || cli_role_is(role, "draining") ||
+           cli_role_is(role, "frozen");
 }
 
 static bool has_arrived(const struct role_change *s)
 {
-    return s->comes_here ? cli_site_is(s->site, "primary")
-                         : cli_site_is(s->site, "standby") && !site_has(s, "has_yielded");
+    return s->comes_here ? cli_role_is(s->site->role, "primary")
+                         : cli_role_is(s->site->role, "standby") && !s->site->has_yielded;
 }
 
 /* ---- The request ---- */
@@ -48,9 +44,10 @@ static int begin_change(struct role_change *s)
     s->timeout_ms = SWITCH_TIMEOUT_MS;
     int rc = cli_link_timeout(s->c, &s->timeout_ms);
     if (rc == 0)
-        rc = cli_link_call(s->c, "GET", s->c->argument[0], "/status", NULL, &s->before);
-    s->site = output_member(s->before.json, "site");
-    if (rc == 0 && !cJSON_IsObject(s->site))
+        rc = cli_link_get(s->c, s->c->argument[0], "/status", &s->first);
+    s->before = ANSWER_READ(&s->first, link_status);
+    s->site = &s->before->site;
+    if (rc == 0 && !s->site->is_present)
         rc = cli_fail(CLI_REFUSED, "the source of Link %s is not a site: see writ link promote",
                       s->c->argument[0]);
     return rc;
@@ -58,22 +55,24 @@ static int begin_change(struct role_change *s)
 
 static void end_change(struct role_change *s)
 {
-    answer_free(&s->before);
-    answer_free(&s->latest);
+    answer_free(&s->first);
+    answer_free(&s->last);
     bytes_free(&s->waited);
 }
 
 static int request_change(const struct role_change *s)
 {
-    cJSON *body = cli_link_new_request(s->is_failover, cli_flag(s->c, "dry-run"));
+    struct body_site_command body = {.accept = cli_link_guards(s->is_failover),
+                                     .dry_run = cli_flag(s->c, "dry-run")};
     struct answer plan;
     char timeout[32];
     (void)snprintf(timeout, sizeof timeout, "%lldms", (long long)s->timeout_ms);
     if (!s->is_failover)
-        cJSON_AddStringToObject(body, "timeout", timeout);
+        body.timeout = slice_str(timeout);
     if (!s->is_failover && cli_value(s->c, "max-pause") != NULL)
-        cJSON_AddStringToObject(body, "max_pause", cli_value(s->c, "max-pause"));
-    int rc = cli_link_post(s->c, s->is_failover ? "/failover" : "/switchover", body, &plan);
+        body.max_pause = slice_str(cli_value(s->c, "max-pause"));
+    int rc = cli_link_post(s->c, s->is_failover ? "/failover" : "/switchover",
+                           BODY_VALUE(site_command, &body), &plan);
     answer_free(&plan);
     return rc;
 }
@@ -82,24 +81,24 @@ static int request_change(const struct role_change *s)
 
 static const char *step_of_change(const struct role_change *s)
 {
-    const cJSON *primary = s->comes_here ? output_member(s->site, "partner") : s->site;
+    const char *primary = s->comes_here ? s->site->partner.role : s->site->role;
     if (s->is_failover)
         return "Taking over";
-    if (cli_site_is(primary, "preparing"))
+    if (cli_role_is(primary, "preparing"))
         return "Waiting for the standby to catch up";
-    if (cli_site_is(primary, "draining"))
+    if (cli_role_is(primary, "draining"))
         return "Writes are paused; ending open transactions";
-    if (cli_site_is(primary, "frozen"))
+    if (cli_role_is(primary, "frozen"))
         return "Writes are paused; copying the last records";
-    return cli_site_is(primary, "standby") ? "Waiting for the new primary to take over"
+    return cli_role_is(primary, "standby") ? "Waiting for the new primary to take over"
                                            : "Waiting for the primary to begin";
 }
 
 static void tell_step(struct role_change *s)
 {
     const char *step = step_of_change(s);
-    const char *why = answer_text(output_member(s->site, "waiting"), "detail");
-    why = *why ? why : answer_text(output_member(s->latest.json, "problem"), "detail");
+    const char *why = s->site->waiting.detail;
+    why = *why ? why : s->latest->problem.detail;
     bool is_news = *why && strcmp(why, bytes_cstr(&s->waited)) != 0 &&
                    (s->waited.n == 0 || clock_monotonic_ms() - s->told_ms >= SWITCH_TELL_MS);
     if (step == s->told_step && !is_news)
@@ -116,19 +115,16 @@ static void tell_step(struct role_change *s)
 static bool was_given_up(const struct role_change *s, int64_t overdue_ms)
 {
     if (s->comes_here)
-        return !s->is_failover && overdue_ms > SWITCH_NOTICE_MS &&
-               site_has(s, "partner.responds") &&
-               cli_site_is(output_member(s->site, "partner"), "primary");
-    return cli_site_is(s->site, "primary") &&
-           cJSON_GetNumberValue(output_member(s->site, "version")) >
-               cJSON_GetNumberValue(output_member(s->before.json, "site.version"));
+        return !s->is_failover && overdue_ms > SWITCH_NOTICE_MS && s->site->partner.responds &&
+               cli_role_is(s->site->partner.role, "primary");
+    return cli_role_is(s->site->role, "primary") && s->site->version > s->before->site.version;
 }
 
 static const char *cause_of_delay(struct role_change *s)
 {
     if (s->waited.n > 0)
         return bytes_cstr(&s->waited);
-    if (!s->is_failover && !site_has(s, "partner.responds"))
+    if (!s->is_failover && !s->site->partner.responds)
         return "the other site does not respond";
     if (!s->is_failover && s->comes_here)
         return "the primary did not begin, for example because a restore is open there; see writ "
@@ -140,7 +136,7 @@ static int judge_progress(struct role_change *s)
 {
     int64_t overdue_ms = clock_monotonic_ms() - s->began_ms - s->timeout_ms;
     const char *why = cause_of_delay(s);
-    if (!s->is_failover && cli_site_is(s->site, "deposed"))
+    if (!s->is_failover && cli_role_is(s->site->role, "deposed"))
         return cli_fail(CLI_REFUSED, "the other site has made a failover: run writ link resync");
     if (was_given_up(s, overdue_ms))
         return cli_fail(CLI_REFUSED,
@@ -152,7 +148,7 @@ static int judge_progress(struct role_change *s)
         return cli_fail(CLI_REFUSED,
                         "the change has not finished, and this site's role is %s: %s. See writ "
                         "link status at both sites",
-                        answer_text(s->site, "role"), why);
+                        s->site->role, why);
     tell_step(s);
     return 0;
 }
@@ -169,9 +165,10 @@ static int watch_change(struct role_change *s)
             answer_free(&a);
             continue;
         }
-        answer_free(&s->latest);
-        s->latest = a;
-        s->site = output_member(a.json, "site");
+        answer_free(&s->last);
+        s->last = a;
+        s->latest = ANSWER_READ(&s->last, link_status);
+        s->site = &s->latest->site;
         rc = has_arrived(s) ? 0 : judge_progress(s);
     }
     return rc;
@@ -179,31 +176,31 @@ static int watch_change(struct role_change *s)
 
 static void print_primary(const struct role_change *s)
 {
-    table_note("%s site is %sthe primary, in term %.0f. Point the clients at it.",
-               s->comes_here ? "This" : "The other", s->latest.json != NULL ? "now " : "already ",
-               cJSON_GetNumberValue(output_member(s->site, "term")));
+    table_note("%s site is %sthe primary, in term %lld. Point the clients at it.",
+               s->comes_here ? "This" : "The other", s->latest != NULL ? "now " : "already ",
+               (long long)s->site->term);
 }
 
 /* ---- switchover ---- */
 
 static int check_partner(const struct role_change *s)
 {
-    const cJSON *partner = output_member(s->site, "partner");
-    const char *problem = answer_text(output_member(s->before.json, "problem"), "detail");
-    if (cli_site_is(s->site, "deposed"))
+    const struct body_site_partner *partner = &s->site->partner;
+    const char *problem = s->before->problem.detail;
+    if (cli_role_is(s->site->role, "deposed"))
         return cli_fail(CLI_REFUSED, "this site is deposed: run writ link resync first");
-    if (!site_has(s, "partner.responds") && *problem)
+    if (!s->site->partner.responds && *problem)
         return cli_fail(CLI_REFUSED,
                         "a switchover needs both sites: %s. If the primary is lost, see writ link "
                         "failover --help",
                         problem);
-    if (cli_site_is(partner, "deposed"))
+    if (cli_role_is(partner->role, "deposed"))
         return cli_fail(CLI_REFUSED, "the other site is deposed: run writ link resync there first");
-    if (cJSON_IsFalse(output_member(partner, "links_back")))
+    if (cli_site_lacks_link_back(s->site))
         return cli_fail(CLI_REFUSED, "the other site has no working Link to this one: apply one "
                                      "there, and set its secret");
-    if (s->comes_here && cli_value(s->c, "max-pause") != NULL &&
-        cJSON_GetNumberValue(output_member(partner, "level")) < SWITCH_PAUSE_LEVEL)
+    if (s->comes_here && cli_value(s->c, "max-pause") != NULL && BODY_HAS(partner, level) &&
+        partner->level < SWITCH_PAUSE_LEVEL)
         return cli_fail(CLI_REFUSED, "--max-pause needs release 0.5.0 or later on all nodes of the "
                                      "primary");
     return 0;
@@ -215,7 +212,7 @@ static int await_new_term(struct role_change *s)
 {
     int64_t heard_ms = clock_monotonic_ms(), until_ms = heard_ms + SWITCH_GRACE_MS;
     int rc = 0;
-    while (rc == 0 && site_has(s, "has_yielded") && site_has(s, "partner.responds") &&
+    while (rc == 0 && s->site->has_yielded && s->site->partner.responds &&
            clock_monotonic_ms() < until_ms) {
         struct answer a;
         clock_pause_ms(SWITCH_POLL_MS);
@@ -224,20 +221,21 @@ static int await_new_term(struct role_change *s)
             answer_free(&a);
             continue;
         }
-        answer_free(&s->before);
-        s->before = a;
-        s->site = output_member(a.json, "site");
+        answer_free(&s->first);
+        s->first = a;
+        s->before = ANSWER_READ(&s->first, link_status);
+        s->site = &s->before->site;
     }
     return rc;
 }
 
 static int switch_over(struct role_change *s, const char *to)
 {
-    bool has_yielded = site_has(s, "has_yielded");
-    bool is_leaving = has_yielded || is_handing_over(s->site);
-    s->comes_here = to ? strcmp(to, "here") == 0 : !is_leaving && !cli_site_is(s->site, "primary");
-    if (s->comes_here ? is_leaving
-                      : has_arrived(s) && is_handing_over(output_member(s->site, "partner")))
+    bool has_yielded = s->site->has_yielded;
+    bool is_leaving = has_yielded || is_handing_over(s->site->role);
+    s->comes_here =
+        to ? strcmp(to, "here") == 0 : !is_leaving && !cli_role_is(s->site->role, "primary");
+    if (s->comes_here ? is_leaving : has_arrived(s) && is_handing_over(s->site->partner.role))
         return cli_fail(CLI_REFUSED, "a switchover in the other direction is under way");
     if (has_arrived(s))
         return 0;
@@ -262,14 +260,14 @@ int cli_link_switchover(struct cli *c)
     if (rc == 0)
         rc = switch_over(&s, to);
     if (rc == 0 && c->format != CLI_TABLE) {
-        rc = cli_link_output(c, s.site);
+        rc = output_body(c, BODY_VALUE(site, s.site));
     } else if (rc == 0 && has_arrived(&s)) {
         print_primary(&s);
         cli_site_tell_shared(s.site);
     } else if (rc == 0) {
         table_note("%s site would become the primary. Nothing was changed.",
                    s.comes_here ? "This" : "The other");
-        cli_site_print_pair(s.before.json);
+        cli_site_print_pair(s.before);
         cli_site_tell_shared(s.site);
         if (s.comes_here)
             status_tell_node_alarms(c);
@@ -282,35 +280,37 @@ int cli_link_switchover(struct cli *c)
 
 /* ---- failover ---- */
 
-static int tell_failover(const struct role_change *s, cli_cut_lister *list_cut)
+static int tell_failover(struct role_change *s, cli_cut_lister *list_cut)
 {
-    const cJSON *before = output_member(s->before.json, "site");
+    const struct body_site *before = &s->before->site;
     bool is_table = s->c->format == CLI_TABLE, is_done = has_arrived(s);
     if (is_table && is_done)
         print_primary(s);
-    if (is_table && !cli_site_is(before, "primary")) {
+    if (is_table && !cli_role_is(before->role, "primary")) {
         table_note("%s", is_done ? "It lacks:" : "Nothing was changed. A failover would lose:");
-        cli_site_print_loss(s->before.json);
+        cli_site_print_loss(s->before);
     }
     (void)fflush(stdout);
-    cJSON *result = cJSON_Duplicate(s->site, true);
-    int listed = list_cut(s->c, result);
-    bool is_known = cJSON_IsArray(output_member(result, "cut_transactions"));
+    struct body_failover_cuts result = {.uncopied = before->uncopied};
+    struct body_unknown_cuts unknown = {.uncopied = before->uncopied};
+    int listed = list_cut(s->c, &result, &s->first.arena);
+    bool is_known = result.is_present;
     if (is_known && is_table)
-        cli_site_print_cuts(result, is_done);
+        cli_site_print_cuts(&result, is_done);
     if (is_table && !is_done)
         status_tell_node_alarms(s->c);
-    cJSON_ReplaceItemInObject(result, "uncopied",
-                              cJSON_Duplicate(output_member(before, "uncopied"), true));
+    struct slice merged = output_merged(s->site->parsed.json,
+                                        is_known ? BODY_VALUE(failover_cuts, &result)
+                                                 : BODY_VALUE(unknown_cuts, &unknown),
+                                        &s->first.arena);
     /* A script must go on to move the clients, so an unknown list is no failure. */
     if (!is_known)
         (void)fprintf(stderr, "warning: the cut transactions are unknown; repeat the command\n");
-    int rc = is_table ? 0 : cli_link_output(s->c, result);
+    int rc = is_table ? 0 : output_value(s->c, merged);
     if (listed != 0 && cli_value(s->c, "save") != NULL)
         rc = cli_fail((enum cli_exit)listed,
                       "%snot all records are saved; repeat the command with a new directory",
                       is_done ? "this site is the primary, but " : "");
-    cJSON_Delete(result);
     return rc;
 }
 
@@ -319,17 +319,17 @@ static int fail_over(struct role_change *s)
     bool is_dry_run = cli_flag(s->c, "dry-run");
     if (has_arrived(s))
         return 0;
-    if (cli_site_is(s->site, "deposed"))
+    if (cli_role_is(s->site->role, "deposed"))
         (void)fprintf(stderr, "warning: this site has copied nothing since it was the primary. To "
                               "lose nothing, run writ link resync and then a switchover.\n");
-    else if (cli_site_has_diverged(s->before.json))
+    else if (cli_site_has_diverged(s->before))
         (void)fprintf(stderr, "warning: the sites have diverged. What the primary has accepted "
                               "since then stays there as its surplus.\n");
-    else if (site_has(s, "partner.responds") && site_has(s, "partner.accepts_writes"))
+    else if (s->site->partner.responds && s->site->partner.accepts_writes)
         (void)fprintf(stderr,
                       "warning: the primary responded %.1f s ago. If it is still running, writ "
                       "link switchover loses nothing.\n",
-                      cJSON_GetNumberValue(output_member(s->site, "partner.age_seconds")));
+                      s->site->partner.age_seconds);
     cli_site_tell_incomplete(s->site);
     if (!is_dry_run && cli_value(s->c, "accept") == NULL)
         return cli_fail(CLI_REFUSED, "a failover loses what has not been copied: see --dry-run, "

@@ -3,7 +3,6 @@
 
 #include "alarm/table.h"
 #include "cli/display.h"
-#include "cli/erasure.h"
 #include "cli/link_site.h"
 #include "cli/status_health.h"
 #include "cli/status_moves.h"
@@ -151,6 +150,24 @@ static const cJSON *knower_of_controller(const cJSON *status)
     return status;
 }
 
+static void print_site_role(const cJSON *site)
+{
+    struct arena arena = {0};
+    char *json = cJSON_PrintUnformatted(site);
+    if (json != NULL)
+        cli_site_print_role(BODY_READ(site, slice_str(json), &arena));
+    cJSON_free(json);
+    arena_free(&arena);
+}
+
+static void print_pending_erasures(const cJSON *status)
+{
+    const cJSON *pending = output_member(status, "pending_erasures");
+    if (cJSON_IsNumber(pending))
+        table_note("%d %s not done yet (writ erase status)", pending->valueint,
+                   pending->valueint == 1 ? "erasure is" : "erasures are");
+}
+
 static void tell_cluster(const cJSON *status)
 {
     static const struct column columns[] = {{"NODE", "node"},
@@ -170,7 +187,7 @@ static void tell_cluster(const cJSON *status)
     struct bytes cell = {0};
     output_cell(knower_of_controller(status), "controller", &cell);
     table_note("Cluster %s, controller: node %s", text_of(status, "cluster_id"), bytes_cstr(&cell));
-    cli_site_print_role(output_member(status, "site"));
+    print_site_role(output_member(status, "site"));
     if (cJSON_IsFalse(cJSON_GetObjectItemCaseSensitive(status, "digests_agree")))
         table_note("ALARM: %s", ALARM_FORMAT(DIGESTS_DIFFER));
     bytes_clear(&cell);
@@ -189,7 +206,7 @@ static void tell_cluster(const cJSON *status)
                      "shows them)\n",
                      cJSON_GetNumberValue(idle));
     tell_webhooks(cJSON_GetObjectItemCaseSensitive(status, "stopped_webhooks"));
-    cli_erasure_tell_pending(status);
+    print_pending_erasures(status);
     tell_waiting(nodes);
     status_tell_quarantines(nodes);
     cJSON_ArrayForEach(node, nodes)
@@ -243,7 +260,7 @@ static void tell_node(const cJSON *nodes, const cJSON *node)
                                           {"LAST_HEARD", "heard_ago_ms"},
                                           {"ENFORCED", "enforced_version"}};
     table_fact("Cluster", answer_text(node, "cluster_id"));
-    cli_site_print_role(output_member(node, "site"));
+    print_site_role(output_member(node, "site"));
     table_fact("Data", answer_text(node, "data"));
     table_fact("Kafka", answer_text(node, "kafka"));
     table_fact("Admin", answer_text(node, "admin"));

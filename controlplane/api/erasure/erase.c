@@ -394,13 +394,9 @@ static bool reveals_masked(const struct api_ctx *x, const struct record_search *
 
 static void begin_erasure(struct api_ctx *x, struct erase_call *c)
 {
-    static const char *const members[] = {"subject", "topics",    "topic",   "partition",
-                                          "offsets", "reference", "dry_run", "accept",
-                                          "search",  "subjects",  "kind"};
     struct search_request r;
     struct request *guards = request_new(REQUEST_ERASE);
-    if (search_request_read(x, members, sizeof members / sizeof *members, &r) &&
-        take_options(x, &r, guards, c) &&
+    if (search_request_read(x, body_erase_request_type, &r) && take_options(x, &r, guards, c) &&
         (r.subjects.n ? take_places_by_subject(x, &r, c) : take_places_by_offsets(x, &r, c))) {
         search_request_add_query(&r, &c->search);
         if (r.is_new && c->dry_run && reveals_masked(x, &c->search))

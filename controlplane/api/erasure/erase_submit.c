@@ -124,55 +124,48 @@ static void read_ends(struct api_ctx *x, struct erase_call *c)
 
 /* ---- the response ---- */
 
-static void put_found(struct api_ctx *x, struct json_writer *w, const struct record_search *s)
+static void add_found(struct api_ctx *x, struct body_erase_result *out,
+                      const struct record_search *s)
 {
-    int64_t records = 0;
-    json_name(w, "partitions");
-    json_begin_array(w);
     for (const struct search_place *p = s->place; p < s->place + s->places_n; p++) {
         const struct view_topic *t = view_topic_by_id(x->view, &p->topic);
         struct search_ranges shown = p->found.ranges;
         struct bytes offsets = {0};
         if (!t || !search_finding_records(&p->found))
             continue;
-        records += search_finding_records(&p->found);
+        out->records += search_finding_records(&p->found);
         shown.n = shown.n < SHOWN_RANGES_MAX ? shown.n : SHOWN_RANGES_MAX;
         if (s->query->has_digest && search_lacks_clearance(x, t))
             shown.n = 0; /* offsets would tell whose masked records these are */
         search_ranges_print(&shown, &offsets);
-        json_begin_object(w);
-        json_member_text(w, "topic", view_topic_name(t));
-        json_member_bool(w, "topic_deleted", t->kept_until_ms || t->deleted);
-        json_member_int(w, "partition", p->partition);
-        json_member_int(w, "records", search_finding_records(&p->found));
-        json_member_text(w, "offsets", bytes_slice(&offsets));
-        json_member_bool(w, "more_offsets", shown.n < p->found.ranges.n || p->found.more_records);
-        json_end_object(w);
+        *BODY_ADD(&out->partitions, x->arena) = (struct body_erased_partition){
+            .topic = view_topic_name(t),
+            .topic_deleted = t->kept_until_ms || t->deleted,
+            .partition = p->partition,
+            .records = search_finding_records(&p->found),
+            .offsets = arena_copy(x->arena, bytes_slice(&offsets)),
+            .more_offsets = shown.n < p->found.ranges.n || p->found.more_records};
         bytes_free(&offsets);
     }
-    json_end_array(w);
-    json_member_int(w, "records", records);
 }
 
 /* The IDs in a topic without kinds may be of another kind, which a dry run should reveal. */
-static void put_kind(struct api_ctx *x, struct json_writer *w, const struct record_search *s)
+static void add_kind(struct api_ctx *x, struct body_erase_result *out,
+                     const struct record_search *s)
 {
-    if (s->query->people > 0) {
-        json_member_int(w, "subjects", s->query->people);
-        json_member_int(w, "subjects_without_records", s->query->people_not_found);
-    }
+    out->has_subjects = s->query->people > 0;
+    out->subjects = s->query->people;
+    out->subjects_without_records = s->query->people_not_found;
     if (!s->query->kind[0])
         return;
-    json_member_cstr(w, "kind", s->query->kind);
-    json_name(w, "topics_without_kind");
-    json_begin_array(w);
+    out->has_kind = true;
+    out->kind = s->query->kind;
     for (const struct search_place *p = s->place; p < s->place + s->places_n; p++) {
         const struct view_topic *t =
             p->partition == 0 ? view_topic_by_id(x->view, &p->topic) : NULL;
         if (t && t->contract && t->contract->personal.subject.n > 0)
-            json_put_string(w, view_topic_name(t));
+            *BODY_ADD(&out->topics_without_kind, x->arena) = view_topic_name(t);
     }
-    json_end_array(w);
 }
 
 static bool impacts_need_approval(const struct json_doc *plan)
@@ -189,7 +182,6 @@ static void on_erase_decided(struct api_ctx *x, struct api_pending *p, const str
 {
     struct erase_call c;
     struct json_doc result = {0};
-    struct json_writer w;
     int64_t id = -1;
     if (r->code) {
         api_problem_result(x, r);
@@ -199,18 +191,18 @@ static void on_erase_decided(struct api_ctx *x, struct api_pending *p, const str
     bool is_parsed = json_parse(&result, bytes_slice(&r->body), NULL, NULL) == 0;
     if (is_parsed && !c.dry_run)
         (void)json_int64(&result, json_get(&result, json_get(&result, 0, "erasure"), "id"), &id);
-    api_json(x, 200, &w);
-    json_begin_object(&w);
-    json_member_cstr(&w, "state", c.dry_run ? "planned" : "begun");
-    json_member_known(&w, "id", id);
-    put_found(x, &w, &c.search);
-    put_kind(x, &w, &c.search);
-    search_gaps_put(&w, &c.gaps, x->arena);
-    if (c.dry_run && c.search.query->has_digest)
-        api_put_unsearchable(x, &w);
-    if (c.dry_run)
-        json_member_bool(&w, "needs_approval", is_parsed && impacts_need_approval(&result));
-    json_end_object(&w);
+    struct body_erase_result body = {.state = c.dry_run ? "planned" : "begun",
+                                     .id = id,
+                                     .not_covered = search_gaps_describe(&c.gaps, x->arena),
+                                     .has_out_of_reach = c.dry_run && c.search.query->has_digest,
+                                     .is_dry_run = c.dry_run,
+                                     .needs_approval =
+                                         c.dry_run && is_parsed && impacts_need_approval(&result)};
+    add_found(x, &body, &c.search);
+    add_kind(x, &body, &c.search);
+    if (body.has_out_of_reach)
+        api_add_unsearchable(x, &body.out_of_reach);
+    api_respond(x, 200, BODY_VALUE(erase_result, &body));
     if (id > 0)
         api_field(x, "Location", ERASURES_PATH "/%lld", (long long)id);
     json_free(&result);

@@ -28,27 +28,25 @@ static void add_name(struct api_ctx *x, struct names *names, struct slice name, 
     names->n++;
 }
 
-static void put_item(struct json_writer *w, const char *code, const char *detail)
+static void add_item(struct api_ctx *x, body_out_of_reach_t *out, const char *code,
+                     const char *detail)
 {
-    json_begin_object(w);
-    json_member_cstr(w, "code", code);
-    json_member_cstr(w, "detail", detail);
-    json_end_object(w);
+    *BODY_ADD(out, x->arena) = (struct body_unreached_copy){.code = code, .detail = detail};
 }
 
-static void put_named(struct api_ctx *x, struct json_writer *w, const char *code, const char *what,
-                      const struct names *names)
+static void add_named(struct api_ctx *x, body_out_of_reach_t *out, const char *code,
+                      const char *what, const struct names *names)
 {
     if (names->n + names->hidden == 0)
         return;
     const char *others = names->hidden ? arena_printf(x->arena, "%s%zu not named here",
                                                       names->n ? ", and " : "", names->hidden)
                                        : "";
-    put_item(w, code,
+    add_item(x, out, code,
              arena_printf(x->arena, "%s: %s%s", what, names->n ? names->text : "", others));
 }
 
-static void put_webhooks(struct api_ctx *x, struct json_writer *w, const struct view_erasure *e)
+static void add_webhooks(struct api_ctx *x, body_out_of_reach_t *out, const struct view_erasure *e)
 {
     struct viewer viewer = api_viewer(x);
     struct names names = {0};
@@ -60,10 +58,10 @@ static void put_webhooks(struct api_ctx *x, struct json_writer *w, const struct 
         if (t && erasure_topic_by_id(e, &t->id))
             add_name(x, &names, d->name, sees && viewer_sees_document(&viewer, d) != VISIBLE_NOT);
     }
-    put_named(x, w, "webhooks", "What the endpoints of these webhooks have received", &names);
+    add_named(x, out, "webhooks", "What the endpoints of these webhooks have received", &names);
 }
 
-static void put_topics(struct api_ctx *x, struct json_writer *w, const struct view_erasure *e)
+static void add_topics(struct api_ctx *x, body_out_of_reach_t *out, const struct view_erasure *e)
 {
     struct names linked = {0}, tiered = {0}, uploading = {0};
     for (size_t i = 0; i < e->topics_n; i++) {
@@ -75,11 +73,11 @@ static void put_topics(struct api_ctx *x, struct json_writer *w, const struct vi
         if (t && e->has_digest && attachments_are_stored(t->contract))
             add_name(x, &uploading, e->topic[i].name, true);
     }
-    put_named(x, w, "link-source", "The source cluster of these linked topics", &linked);
-    put_named(x, w, "object-versions",
+    add_named(x, out, "link-source", "The source cluster of these linked topics", &linked);
+    add_named(x, out, "object-versions",
               "Earlier objects that a versioned or locked bucket keeps of these tiered topics",
               &tiered);
-    put_named(x, w, "unused-uploads",
+    add_named(x, out, "unused-uploads",
               "Until attachments.unused has passed, uploads to these topics that no stored record "
               "has named",
               &uploading);
@@ -97,16 +95,16 @@ bool api_erasure_has_unread_records(const struct view_erasure *e)
 }
 
 /* Only the primary searches, and a standby may have copied records before they were damaged. */
-static void put_standby(const struct view *v, struct json_writer *w, const struct view_erasure *e)
+static void add_standby(struct api_ctx *x, body_out_of_reach_t *out, const struct view_erasure *e)
 {
-    bool is_paired = erasure_needs_standby(v) || !site_role_leads(v->site.status.role);
+    bool is_paired = erasure_needs_standby(x->view) || !site_role_leads(x->view->site.status.role);
     if (is_paired && api_erasure_has_unread_records(e))
-        put_item(w, "standby-copies",
+        add_item(x, out, "standby-copies",
                  "The standby's copies of records that the primary has skipped or could not read, "
                  "unless their topics were since replaced from a backup of the standby");
 }
 
-static void put_backups(struct api_ctx *x, struct json_writer *w, const struct view_erasure *e)
+static void add_backups(struct api_ctx *x, body_out_of_reach_t *out, const struct view_erasure *e)
 {
     int64_t backup_ms = x->view->backup_ms;
     const char *since =
@@ -114,33 +112,33 @@ static void put_backups(struct api_ctx *x, struct json_writer *w, const struct v
             ? arena_printf(x->arena, "the last complete backup finished afterwards, at %s",
                            TIME_TEXT(backup_ms))
             : "no complete backup has run since";
-    put_item(w, "backups",
+    add_item(x, out, "backups",
              arena_printf(x->arena,
                           "Each backup location until writ backup runs there again, or with "
                           "--erasures, and its earlier objects in a versioned or locked bucket; %s",
                           since));
     if (x->view->site.status.term > 0)
-        put_item(w, "resync-surplus",
+        add_item(x, out, "resync-surplus",
                  "Locations that writ link resync --save has written, which are backups too");
 }
 
-static void put_nodes(struct api_ctx *x, struct json_writer *w)
+static void add_nodes(struct api_ctx *x, body_out_of_reach_t *out)
 {
     const struct view *v = x->view;
     struct names gone = {0};
     for (size_t i = 0; i < v->nodes_n; i++)
         if (view_node_is_gone(&v->node[i]))
             add_name(x, &gone, slice_str(arena_printf(x->arena, "%d", v->node[i].id)), true);
-    put_named(x, w, "removed-nodes", "The disks of removed nodes", &gone);
+    add_named(x, out, "removed-nodes", "The disks of removed nodes", &gone);
     struct lost_history lost = view_lost_history(v);
     if (lost.time_ms && lost.cause != LOST_BY_REMOVAL)
-        put_item(w, "former-disks",
+        add_item(x, out, "former-disks",
                  arena_printf(x->arena, "Data directories that are no longer in use: %s",
                               lost_history_text(lost, x->arena)));
-    put_item(w, "disk-blocks", "Freed disk blocks, and snapshots of disks");
+    add_item(x, out, "disk-blocks", "Freed disk blocks, and snapshots of disks");
 }
 
-static void put_unsearchable(struct api_ctx *x, struct json_writer *w)
+void api_add_unsearchable(struct api_ctx *x, body_out_of_reach_t *out)
 {
     struct names names = {0};
     for (size_t i = 0; i < x->view->topics_all_n; i++) {
@@ -149,7 +147,7 @@ static void put_unsearchable(struct api_ctx *x, struct json_writer *w)
             !contract_has_subjects(t->contract))
             add_name(x, &names, view_topic_name(t), api_sees_topic(x, view_topic_name(t)));
     }
-    put_named(x, w, "no-subject",
+    add_named(x, out, "no-subject",
               "These topics, which have personal data but no personal.subject to search by",
               &names);
 }
@@ -171,7 +169,8 @@ static bool has_kind(const struct contract *c, struct slice kind)
 }
 
 /* A topic may have got its subject after the search, as while the erasure awaited approval. */
-static void put_unsearched(struct api_ctx *x, struct json_writer *w, const struct view_erasure *e)
+static void add_unsearched(struct api_ctx *x, body_out_of_reach_t *out,
+                           const struct view_erasure *e)
 {
     struct names names = {0};
     for (size_t i = 0; i < x->view->topics_all_n; i++) {
@@ -180,34 +179,23 @@ static void put_unsearched(struct api_ctx *x, struct json_writer *w, const struc
             !erasure_topic_by_id(e, &t->id))
             add_name(x, &names, view_topic_name(t), api_sees_topic(x, view_topic_name(t)));
     }
-    put_named(x, w, "not-searched",
+    add_named(x, out, "not-searched",
               "These topics, which have personal.subject now but were not searched", &names);
 }
 
-void api_put_unsearchable(struct api_ctx *x, struct json_writer *w)
+void api_add_out_of_reach(struct api_ctx *x, body_out_of_reach_t *out, const struct view_erasure *e)
 {
-    json_name(w, "out_of_reach");
-    json_begin_array(w);
-    put_unsearchable(x, w);
-    json_end_array(w);
-}
-
-void api_put_out_of_reach(struct api_ctx *x, struct json_writer *w, const struct view_erasure *e)
-{
-    json_name(w, "out_of_reach");
-    json_begin_array(w);
-    put_item(w, "consumers", "What consumers have read, and what they wrote to other topics");
+    add_item(x, out, "consumers", "What consumers have read, and what they wrote to other topics");
     if (e->has_digest)
-        put_unsearchable(x, w);
+        api_add_unsearchable(x, out);
     if (was_for_all_topics(e))
-        put_unsearched(x, w, e);
-    put_webhooks(x, w, e);
-    put_topics(x, w, e);
-    put_standby(x->view, w, e);
-    put_backups(x, w, e);
-    put_nodes(x, w);
-    put_item(w, "names",
+        add_unsearched(x, out, e);
+    add_webhooks(x, out, e);
+    add_topics(x, out, e);
+    add_standby(x, out, e);
+    add_backups(x, out, e);
+    add_nodes(x, out);
+    add_item(x, out, "names",
              "IDs that clients put into client IDs, group names or log lines, and the 64-bit "
              "hashes of keys in the state of ordered queues");
-    json_end_array(w);
 }

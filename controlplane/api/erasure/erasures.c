@@ -32,27 +32,36 @@ static bool sees_erasure(const struct api_ctx *x, const struct view_erasure *e)
 
 /* ---- one erasure ---- */
 
-static void put_state(struct json_writer *w, const struct view *v, const struct view_erasure *e)
+static struct body_erasure_summary summary_of(struct api_ctx *x, const struct view_erasure *e)
 {
-    erasure_put_summary(w, e);
-    json_member_cstr(w, "state", erasure_state_name(view_erasure_state(v, e)));
-    json_member_time(w, "created_at", e->created_ms);
-    json_member_time_if(w, "done_at", e->done_ms != 0, e->done_ms);
+    /* A reader of old erasures reuses the memory of `e`. */
+    return (struct body_erasure_summary){
+        .id = e->id,
+        .reference = arena_copy(x->arena, e->reference),
+        .by = e->has_digest ? "subject" : "offsets",
+        .requester = arena_copy(x->arena, e->requester),
+        .approver = arena_copy(x->arena, e->approver),
+        .records = e->records,
+        .kind = arena_copy(x->arena, e->kind),
+        .subjects = e->people,
+        .state = erasure_state_name(view_erasure_state(x->view, e)),
+        .created_at = body_time_if(x->arena, true, e->created_ms),
+        .done_at = body_time_if(x->arena, e->done_ms != 0, e->done_ms)};
 }
 
-static void put_node(struct json_writer *w, const struct view *v, const struct view_erasure *e,
-                     const struct view_node *n)
+static struct body_erasure_node confirmations_of(const struct view *v, const struct view_erasure *e,
+                                                 const struct view_node *n)
 {
-    json_begin_object(w);
-    json_member_int(w, "node", n->id);
-    json_member_text(w, "state", n->state);
-    json_name(w, "parts");
-    json_begin_object(w);
+    bool has[ERASURE_PARTS];
     for (enum erasure_part part = ERASURE_LOGS; part < ERASURE_PARTS; part++)
-        json_member_bool(w, erasure_part_name(part),
-                         e->done_ms || view_erasure_confirmed(v, n->id, part) >= e->sequence);
-    json_end_object(w);
-    json_end_object(w);
+        has[part] = e->done_ms || view_erasure_confirmed(v, n->id, part) >= e->sequence;
+    return (struct body_erasure_node){.node = n->id,
+                                      .state = n->state,
+                                      .parts = {.logs = has[ERASURE_LOGS],
+                                                .tier = has[ERASURE_TIER],
+                                                .attachments = has[ERASURE_ATTACHMENTS],
+                                                .ledger = has[ERASURE_LEDGER],
+                                                .index = has[ERASURE_INDEX]}};
 }
 
 static const char *standby_state(const struct view *v, const struct view_erasure *e)
@@ -64,32 +73,37 @@ static const char *standby_state(const struct view *v, const struct view_erasure
     return api_erasure_has_unread_records(e) ? "incomplete" : "confirmed";
 }
 
-static void put_progress(struct json_writer *w, const struct view *v, const struct view_erasure *e)
+/* The topics and gaps, as the audit record has them. */
+static const struct body_erasure *audited_part(const struct view_erasure *e, struct bytes *text,
+                                               struct arena *a)
 {
-    struct bytes waiting = {0};
-    json_name(w, "nodes");
-    json_begin_array(w);
-    for (size_t i = 0; i < v->nodes_n; i++)
-        if (erasure_needs_node(&v->node[i]))
-            put_node(w, v, e, &v->node[i]);
-    json_end_array(w);
-    json_member_cstr(w, "standby", standby_state(v, e));
-    json_member_cstr(w, "last_search", e->is_checked ? "clean" : "waiting");
-    erasure_describe_waiting(v, e, &waiting);
-    json_member_text(w, "waiting_for", bytes_slice(&waiting));
-    bytes_free(&waiting);
+    struct json_writer w;
+    json_writer_init(&w, text);
+    json_begin_object(&w);
+    erasure_put_topics(&w, e);
+    json_end_object(&w);
+    return BODY_READ(erasure, bytes_slice(text), a);
 }
 
 static void respond_with(struct api_ctx *x, const struct view_erasure *e)
 {
-    struct json_writer w;
-    api_json(x, 200, &w);
-    json_begin_object(&w);
-    put_state(&w, x->view, e);
-    erasure_put_topics(&w, e);
-    put_progress(&w, x->view, e);
-    api_put_out_of_reach(x, &w, e);
-    json_end_object(&w);
+    const struct view *v = x->view;
+    struct bytes waiting = {0}, text = {0};
+    const struct body_erasure *audited = audited_part(e, &text, x->arena);
+    erasure_describe_waiting(v, e, &waiting);
+    struct body_erasure body = {.summary = summary_of(x, e),
+                                .topics = audited->topics,
+                                .not_covered = audited->not_covered,
+                                .standby = standby_state(v, e),
+                                .last_search = e->is_checked ? "clean" : "waiting",
+                                .waiting_for = waiting.n > 0 ? bytes_cstr(&waiting) : NULL};
+    for (size_t i = 0; i < v->nodes_n; i++)
+        if (erasure_needs_node(&v->node[i]))
+            *BODY_ADD(&body.nodes, x->arena) = confirmations_of(v, e, &v->node[i]);
+    api_add_out_of_reach(x, &body.out_of_reach, e);
+    api_respond(x, 200, BODY_VALUE(erasure, &body));
+    bytes_free(&waiting);
+    bytes_free(&text);
 }
 
 void api_get_erasure(struct api_ctx *x)
@@ -139,7 +153,7 @@ void api_list_erasures(struct api_ctx *x)
 {
     const struct view *v = x->view;
     struct slice cursor, state = api_query(x, "state");
-    struct json_writer w;
+    struct body_erasure_list body = {0};
     int32_t limit, taken = 0;
     if (!api_page(x, &limit, &cursor))
         return;
@@ -148,7 +162,6 @@ void api_list_erasures(struct api_ctx *x)
         (void)api_reject_cursor(x);
         return;
     }
-    api_begin_list(x, &w);
     struct erasure_reader *reader =
         erasure_reader_new(v, last, state.n && !slice_eq_str(state, "done"));
     const struct view_erasure *e;
@@ -159,14 +172,10 @@ void api_list_erasures(struct api_ctx *x)
             break;
         if (is_listed || taken < limit)
             last = e->id;
-        if (!is_listed)
-            continue;
-        json_begin_object(&w);
-        put_state(&w, v, e);
-        json_end_object(&w);
+        if (is_listed)
+            *BODY_ADD(&body.items, x->arena) = summary_of(x, e);
     }
-    json_end_array(&w);
-    json_member_cstr(&w, "next", e ? arena_printf(x->arena, "%" PRId64, last) : NULL);
+    body.next = e ? arena_printf(x->arena, "%" PRId64, last) : NULL;
     erasure_reader_free(reader);
-    json_end_object(&w);
+    api_respond(x, 200, BODY_VALUE(erasure_list, &body));
 }

@@ -52,33 +52,26 @@ static bool skip_to_cursor(struct api_ctx *x, struct slice cursor, struct record
 static void put_export_page(struct api_ctx *x, struct erase_call *c, struct search_stop stop)
 {
     const struct record_search *s = &c->search;
-    const char *next = NULL;
-    struct json_writer w;
-    api_json(x, 200, &w);
-    json_begin_object(&w);
-    json_name(&w, "items");
-    json_begin_array(&w);
-    for (size_t i = 0; i < s->places_n && !next; i++) {
+    struct body_personal_export_page page = {.search = c->token};
+    for (size_t i = 0; i < s->places_n && !page.next; i++) {
         const struct search_place *p = &s->place[i];
         const struct view_topic *t = view_topic_by_id(x->view, &p->topic);
         int64_t below = i == stop.place ? stop.offset : INT64_MAX;
         for (size_t k = 0; k < p->found.texts_n && p->found.text[k].offset < below; k++)
-            json_put_raw(&w, bytes_slice(&p->found.text[k].json));
+            BODY_ADD(&page.items, x->arena)->parsed.json = bytes_slice(&p->found.text[k].json);
         if (t && p->found.texts_n && !t->kept_until_ms)
             bytes_printf(&x->resp->topics_read, "%.*s\n", SLICE_FMT(t->name));
         if (below > 0)
             search_gaps_add_place(&c->gaps, x->arena, x->view, p);
         if (t && i == stop.place)
-            next = arena_printf(x->arena, "%d.%lld.%.*s", p->partition, (long long)below,
-                                SLICE_FMT(t->name));
+            page.next = arena_printf(x->arena, "%d.%lld.%.*s", p->partition, (long long)below,
+                                     SLICE_FMT(t->name));
     }
-    json_end_array(&w);
-    search_gaps_put(&w, &c->gaps, x->arena);
-    if (!next)
-        api_put_unsearchable(x, &w);
-    json_member_cstr(&w, "next", next);
-    json_member_text(&w, "search", c->token);
-    json_end_object(&w);
+    page.not_covered = search_gaps_describe(&c->gaps, x->arena);
+    page.is_last = !page.next;
+    if (page.is_last)
+        api_add_unsearchable(x, &page.out_of_reach);
+    api_respond(x, 200, BODY_VALUE(personal_export_page, &page));
 }
 
 static void on_export_searched(struct api_ctx *x, struct api_pending *p,
@@ -101,9 +94,7 @@ static void on_export_searched(struct api_ctx *x, struct api_pending *p,
 static bool take_export(struct api_ctx *x, struct search_request *r, struct erase_call *c,
                         struct slice *cursor)
 {
-    static const char *const members[] = {"subject", "topics", "cursor",
-                                          "search",  "kind",   "reference"};
-    if (!search_request_read(x, members, sizeof members / sizeof *members, r) ||
+    if (!search_request_read(x, body_personal_export_request_type, r) ||
         !search_request_text(x, r, "cursor", cursor) ||
         !search_request_text(x, r, "reference", &r->reference))
         return false;

@@ -1,5 +1,6 @@
 #include "api/erasure/record_gather.h"
 
+#include "api/bodies.h"
 #include "base/mem.h"
 #include "base/minmax.h"
 #include "catalogue/erasure/search_people.h"
@@ -204,7 +205,6 @@ void gathered_fold(struct gathered *g, struct record_search *s)
 
 bool gathered_respond(struct api_ctx *x, const struct gathered *g, struct slice token)
 {
-    struct json_writer w;
     if (g->state == GATHERED_SILENT) {
         api_problem(x, 503, "search.unavailable",
                     "node %d, which has some of the records, does not respond: try again",
@@ -213,13 +213,9 @@ bool gathered_respond(struct api_ctx *x, const struct gathered *g, struct slice 
         api_problem(x, 503, "search.outdated",
                     "a partition has moved during the search: send the request without \"search\"");
     } else if (g->state == GATHERED_RUNNING) {
-        api_json(x, 202, &w);
-        json_begin_object(&w);
-        json_member_cstr(&w, "state", "searching");
-        json_member_text(&w, "search", token);
-        json_member_int(&w, "done", g->done);
-        json_member_int(&w, "total", g->total);
-        json_end_object(&w);
+        struct body_search_progress body = {
+            .state = "searching", .search = token, .done = g->done, .total = g->total};
+        api_respond(x, 202, BODY_VALUE(search_progress, &body));
     }
     return g->state != GATHERED_FINISHED;
 }

@@ -85,11 +85,10 @@ static bool open_token(struct api_ctx *x, struct search_request *r)
     return false;
 }
 
-bool search_request_read(struct api_ctx *x, const char *const *members, size_t n,
-                         struct search_request *r)
+bool search_request_read(struct api_ctx *x, body_type *type, struct search_request *r)
 {
     *r = (struct search_request){0};
-    if (!api_body(x, &r->body) || !api_known_members(x, &r->body, 0, members, n) ||
+    if (!api_body(x, &r->body) || !api_has_known_members(x, &r->body, type) ||
         !search_subjects_read(x, &r->body, &r->subjects) ||
         !search_request_text(x, r, "search", &r->token))
         return false;
@@ -194,22 +193,19 @@ const char *search_gap_detail(const struct search_gap *gap, struct arena *a)
                                        (long long)g->records, SLICE_FMT(gap->offsets)));
 }
 
-void search_gaps_put(struct json_writer *w, const struct search_gaps *gaps, struct arena *a)
+struct body_search_gap_array search_gaps_describe(const struct search_gaps *gaps, struct arena *a)
 {
-    json_name(w, "not_covered");
-    json_begin_array(w);
+    struct body_search_gap_array out = {0};
     for (size_t i = 0; i < gaps->n; i++) {
         const struct search_gap *g = &gaps->item[i];
-        json_begin_object(w);
-        json_member_text(w, "topic", g->gap.topic);
-        json_member_known(w, "partition", g->gap.partition);
-        json_member_text(w, "reason", g->gap.reason);
-        json_member_int(w, "records", g->gap.records);
-        json_member_text(w, "offsets", g->offsets);
-        json_member_cstr(w, "detail", search_gap_detail(g, a));
-        json_end_object(w);
+        *BODY_ADD(&out, a) = (struct body_search_gap){.topic = g->gap.topic,
+                                                      .partition = g->gap.partition,
+                                                      .reason = g->gap.reason,
+                                                      .records = g->gap.records,
+                                                      .offsets = g->offsets,
+                                                      .detail = search_gap_detail(g, a)};
     }
-    json_end_array(w);
+    return out;
 }
 
 /* ---- topics ---- */

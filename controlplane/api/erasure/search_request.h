@@ -4,6 +4,7 @@
 #ifndef API_SEARCH_REQUEST_H
 #define API_SEARCH_REQUEST_H
 
+#include "api/bodies.h"
 #include "api/erasure/record_gather.h"
 #include "api/erasure/search_subjects.h"
 
@@ -19,8 +20,7 @@ struct search_request {
     uint8_t salt[ERASURE_SALT_BYTES]; /* the cluster's, or else a random one */
 };
 /* Free r->body in any case. */
-bool search_request_read(struct api_ctx *x, const char *const *members, size_t n,
-                         struct search_request *r);
+bool search_request_read(struct api_ctx *x, body_type *type, struct search_request *r);
 /* An optional member of the body; *out is in x->arena. */
 bool search_request_text(struct api_ctx *x, const struct search_request *r, const char *member,
                          struct slice *out);
@@ -42,7 +42,7 @@ void search_gaps_add(struct search_gaps *gaps, struct arena *a, struct search_ga
 void search_gaps_add_place(struct search_gaps *gaps, struct arena *a, const struct view *v,
                            const struct search_place *p);
 const char *search_gap_detail(const struct search_gap *gap, struct arena *a);
-void search_gaps_put(struct json_writer *w, const struct search_gaps *gaps, struct arena *a);
+struct body_search_gap_array search_gaps_describe(const struct search_gaps *gaps, struct arena *a);
 
 /* Why the caller may not search the topic, or NULL. */
 typedef const char *search_denial(struct api_ctx *x, const struct view_topic *t);

@@ -2,27 +2,23 @@
 #include "api/findings/findings.h"
 
 #include "api/reason.h"
-#include "base/json_read.h"
 #include "catalogue/acceptances.h"
 
 enum { ACCEPTED_CAUSES_MAX = 1000 };
 
-/* SLICE_NULL unless the member is a string without NUL. */
-static struct slice acceptance_text(struct api_ctx *x, const struct json_doc *doc, uint32_t at)
+/* A member of another type has been read as empty. */
+static bool is_acceptance_text(struct slice text)
 {
-    struct slice text =
-        json_type(doc, at) == JSON_STRING ? json_string(doc, at, x->arena) : SLICE_NULL;
-    return slice_find(text, '\0') ? SLICE_NULL : text;
+    return text.n > 0 && !slice_find(text, '\0');
 }
 
 /* Returns SLICE_NULL after responding with the problem. */
-static struct slice read_acceptance_key(struct api_ctx *x, const struct json_doc *doc)
+static struct slice read_acceptance_key(struct api_ctx *x, struct slice code, struct slice name)
 {
-    struct slice code = acceptance_text(x, doc, json_get(doc, 0, "code"));
-    struct slice name = acceptance_text(x, doc, json_get(doc, 0, "name"));
     const struct finding_row *row = finding_by_code(code);
     struct viewer viewer = api_viewer(x);
-    if (code.n == 0 || name.n == 0 || name.n > ACCEPTANCE_NAME_MAX_BYTES)
+    if (!is_acceptance_text(code) || !is_acceptance_text(name) ||
+        name.n > ACCEPTANCE_NAME_MAX_BYTES)
         api_problem(x, 422, "value.invalid", "code must be a text, and name one of 1 to %d bytes",
                     ACCEPTANCE_NAME_MAX_BYTES);
     else if (!row)
@@ -39,24 +35,22 @@ static struct slice read_acceptance_key(struct api_ctx *x, const struct json_doc
 }
 
 /* Returns false after responding with the problem. */
-static bool read_reason_and_causes(struct api_ctx *x, const struct json_doc *doc, struct request *r)
+static bool read_reason_and_causes(struct api_ctx *x,
+                                   const struct body_finding_accept_request *body,
+                                   struct request *r)
 {
-    struct slice reason = acceptance_text(x, doc, json_get(doc, 0, "reason"));
-    uint32_t causes = json_get(doc, 0, "causes");
-    bool is_valid = causes == JSON_NONE || (json_type(doc, causes) == JSON_ARRAY &&
-                                            doc->node[causes].count <= ACCEPTED_CAUSES_MAX);
-    if (!api_is_reason(reason)) {
+    bool is_valid = !BODY_IS_INVALID(body, causes) && body->causes.n <= ACCEPTED_CAUSES_MAX;
+    if (!is_acceptance_text(body->reason) || !api_is_reason(body->reason)) {
         api_problem(x, 422, "value.invalid", "reason must be one line of 1 to %d characters",
                     API_REASON_MAX);
         return false;
     }
     struct view_config *cause = arena_zalloc(&r->arena, ACCEPTED_CAUSES_MAX, sizeof *cause);
-    r->reason = arena_copy(&r->arena, reason);
+    r->reason = arena_copy(&r->arena, body->reason);
     r->audit.value = cause;
-    JSON_EACH (item, doc, is_valid ? causes : JSON_NONE) {
-        struct slice text = acceptance_text(x, doc, item);
-        is_valid &= text.n > 0;
-        cause[r->audit.values_n++].name = arena_copy(&r->arena, text);
+    for (size_t i = 0; is_valid && i < body->causes.n; i++) {
+        is_valid = is_acceptance_text(body->causes.item[i]);
+        cause[r->audit.values_n++].name = arena_copy(&r->arena, body->causes.item[i]);
     }
     if (!is_valid)
         api_problem(x, 422, "value.invalid", "causes must be a list of at most %d texts",
@@ -64,16 +58,16 @@ static bool read_reason_and_causes(struct api_ctx *x, const struct json_doc *doc
     return is_valid;
 }
 
-static void change_acceptance(struct api_ctx *x, enum request_kind kind)
+/* The members of a revocation are among those of an acceptance. */
+static void change_acceptance(struct api_ctx *x, enum request_kind kind, body_type *type)
 {
-    static const char *const members[] = {"code", "name", "reason", "causes"};
-    bool accepts = kind == REQUEST_FINDING_ACCEPT;
     struct json_doc doc = {0};
-    struct slice key = SLICE_NULL;
-    if (api_body(x, &doc) && api_known_members(x, &doc, 0, members, accepts ? 4 : 2))
-        key = read_acceptance_key(x, &doc);
+    const struct body_finding_accept_request *body = NULL;
+    if (api_body(x, &doc) && api_has_known_members(x, &doc, type))
+        body = API_READ(x, &doc, finding_accept_request);
+    struct slice key = body ? read_acceptance_key(x, body->code, body->name) : SLICE_NULL;
     struct request *r = key.p ? api_request_new(x, kind) : NULL;
-    if (r && (!accepts || read_reason_and_causes(x, &doc, r))) {
+    if (r && (kind == REQUEST_FINDING_REVOKE || read_reason_and_causes(x, body, r))) {
         struct api_pending *p = api_pending_new(x);
         r->name = arena_copy(&r->arena, key);
         p->on_result = api_no_content;
@@ -86,10 +80,10 @@ static void change_acceptance(struct api_ctx *x, enum request_kind kind)
 
 void api_accept_finding(struct api_ctx *x)
 {
-    change_acceptance(x, REQUEST_FINDING_ACCEPT);
+    change_acceptance(x, REQUEST_FINDING_ACCEPT, body_finding_accept_request_type);
 }
 
 void api_revoke_finding(struct api_ctx *x)
 {
-    change_acceptance(x, REQUEST_FINDING_REVOKE);
+    change_acceptance(x, REQUEST_FINDING_REVOKE, body_finding_revoke_request_type);
 }

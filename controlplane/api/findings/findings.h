@@ -2,6 +2,7 @@
 #ifndef API_FINDINGS_H
 #define API_FINDINGS_H
 
+#include "api/bodies.h"
 #include "api/visible.h"
 #include "doctor/finding.h"
 

@@ -5,6 +5,7 @@
 
 #include "base/arena.h"
 #include "base/json.h"
+#include "bodies/bodies.h"
 #include "catalogue/view.h"
 #include "flows/flows.h"
 
@@ -117,9 +118,9 @@ void applications_assess(struct applications *a);
 const char *moving_group_state_name(enum moving_group_state state);
 const char *producers_state_name(enum producers_state state);
 
-/* applications_steps.c: each writes the member "next". */
-void applications_write_steps(const struct applications *a, const struct moving_team *team,
-                              struct json_writer *w);
-void applications_write_last_step(const struct applications *a, struct json_writer *w);
+/* applications_steps.c: the steps are in a->arena. */
+void applications_add_steps(const struct applications *a, const struct moving_team *team,
+                            struct body_link_step_array *next);
+void applications_add_last_step(const struct applications *a, struct body_link_step_array *next);
 
 #endif

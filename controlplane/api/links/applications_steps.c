@@ -179,8 +179,9 @@ static enum moving_step step_of_topic(const struct applications *a, const struct
 /* ---- Writing ---- */
 
 /* `noun` is "group" or "topic". */
-static void write_step(struct json_writer *w, enum moving_step step, const char *noun,
-                       const struct slice *name, size_t n, struct slice command)
+static void add_step(const struct applications *a, struct body_link_step_array *next,
+                     enum moving_step step, const char *noun, const struct slice *name, size_t n,
+                     struct slice command)
 {
     const struct step_text *s = &step_texts[step];
     size_t shown = n > APPLICATIONS_NAMES_IN_TEXT + 1 ? APPLICATIONS_NAMES_IN_TEXT : n;
@@ -193,16 +194,13 @@ static void write_step(struct json_writer *w, enum moving_step step, const char 
     if (shown < n)
         bytes_printf(&text, " and %zu more", n - shown);
     bytes_add_str(&text, s->after);
-    json_begin_object(w);
-    json_member_cstr(w, "code", s->code);
-    json_member_text(w, "text", bytes_slice(&text));
-    json_member_text(w, "command", command);
-    json_name(w, strcmp(noun, "group") == 0 ? "groups" : "topics");
-    json_begin_array(w);
+    struct body_link_step *out = BODY_ADD(next, a->arena);
+    struct body_slice_array *names = strcmp(noun, "group") == 0 ? &out->groups : &out->topics;
+    out->code = s->code;
+    out->text = arena_copy(a->arena, bytes_slice(&text));
+    out->command = arena_copy(a->arena, command);
     for (size_t i = 0; i < n; i++)
-        json_put_string(w, name[i]);
-    json_end_array(w);
-    json_end_object(w);
+        *BODY_ADD(names, a->arena) = name[i];
     bytes_free(&text);
 }
 
@@ -216,7 +214,8 @@ static void begin_link_command(const struct applications *a, enum moving_step st
 
 /* The offsets of a promoted topic, or of one outside this link, can be the only valid ones, so no
  * command deletes them. */
-static void write_deletion(const struct moving_group *g, struct json_writer *w)
+static void add_deletion(const struct applications *a, const struct moving_group *g,
+                         struct body_link_step_array *next)
 {
     struct bytes command = {0};
     bool is_safe = !g->has_other_offsets;
@@ -225,13 +224,14 @@ static void write_deletion(const struct moving_group *g, struct json_writer *w)
     bytes_add_str(&command, slice_starts(g->name, SLICE_LIT("-")) ? "writ delete group -- "
                                                                   : "writ delete group ");
     shell_add_word(&command, g->name);
-    write_step(w, STEP_DELETE_OFFSETS, "group", &g->name, 1,
-               is_safe ? bytes_slice(&command) : SLICE_NULL);
+    add_step(a, next, STEP_DELETE_OFFSETS, "group", &g->name, 1,
+             is_safe ? bytes_slice(&command) : SLICE_NULL);
     bytes_free(&command);
 }
 
-static void write_group_step(const struct applications *a, const struct moving_team *team,
-                             enum moving_step step, struct slice *name, struct json_writer *w)
+static void add_group_step(const struct applications *a, const struct moving_team *team,
+                           enum moving_step step, struct slice *name,
+                           struct body_link_step_array *next)
 {
     struct bytes command = {0};
     size_t n = 0;
@@ -239,13 +239,13 @@ static void write_group_step(const struct applications *a, const struct moving_t
         if (!group_calls_for(team->group[i], step))
             continue;
         if (step == STEP_DELETE_OFFSETS)
-            write_deletion(team->group[i], w);
+            add_deletion(a, team->group[i], next);
         else
             name[n++] = team->group[i]->name;
     }
     begin_link_command(a, step, &command);
     if (n > 0)
-        write_step(w, step, "group", name, n, bytes_slice(&command));
+        add_step(a, next, step, "group", name, n, bytes_slice(&command));
     bytes_free(&command);
 }
 
@@ -294,8 +294,9 @@ static struct slice shared_prefix(const struct applications *a, const struct mov
     return SLICE_NULL;
 }
 
-static void write_topic_step(const struct applications *a, const struct moving_team *team,
-                             enum moving_step step, struct slice *name, struct json_writer *w)
+static void add_topic_step(const struct applications *a, const struct moving_team *team,
+                           enum moving_step step, struct slice *name,
+                           struct body_link_step_array *next)
 {
     const char *options = step_texts[step].options;
     struct topic_stretch stretch = {a->topic, a->topic};
@@ -310,7 +311,7 @@ static void write_topic_step(const struct applications *a, const struct moving_t
         bool needs_pattern = options && !(prefix.p && slice_starts(t->name, prefix));
         if (needs_pattern && patterns_n == APPLICATIONS_PATTERNS_MAX) {
             bytes_add_str(&command, options);
-            write_step(w, step, "topic", name, n, bytes_slice(&command));
+            add_step(a, next, step, "topic", name, n, bytes_slice(&command));
             begin_link_command(a, step, &command);
             n = patterns_n = 0;
         }
@@ -328,21 +329,18 @@ static void write_topic_step(const struct applications *a, const struct moving_t
     }
     bytes_add_str(&command, options ? options : "");
     if (n > 0)
-        write_step(w, step, "topic", name, n, bytes_slice(&command));
+        add_step(a, next, step, "topic", name, n, bytes_slice(&command));
     bytes_free(&command);
 }
 
-void applications_write_steps(const struct applications *a, const struct moving_team *team,
-                              struct json_writer *w)
+void applications_add_steps(const struct applications *a, const struct moving_team *team,
+                            struct body_link_step_array *next)
 {
     struct slice *name = arena_zalloc(a->arena, team->topics_n + team->groups_n, sizeof *name);
-    json_name(w, "next");
-    json_begin_array(w);
     for (enum moving_step step = 0; step < STEP_NONE; step++) {
-        write_group_step(a, team, step, name, w);
-        write_topic_step(a, team, step, name, w);
+        add_group_step(a, team, step, name, next);
+        add_topic_step(a, team, step, name, next);
     }
-    json_end_array(w);
 }
 
 /* A group that is ready may never start again, and keeps its offsets without the link. */
@@ -358,19 +356,13 @@ static bool is_finished(const struct applications *a)
     return finished;
 }
 
-void applications_write_last_step(const struct applications *a, struct json_writer *w)
+void applications_add_last_step(const struct applications *a, struct body_link_step_array *next)
 {
-    json_name(w, "next");
-    json_begin_array(w);
-    if (is_finished(a)) {
-        json_begin_object(w);
-        json_member_cstr(w, "code", "delete-link");
-        json_member_cstr(w, "text",
-                         "All topics are promoted, and no application was seen at the source. "
-                         "Delete the link when you no longer need the way back.");
-        json_member_cstr(w, "command",
-                         arena_printf(a->arena, "writ delete link %.*s", SLICE_FMT(a->link)));
-        json_end_object(w);
-    }
-    json_end_array(w);
+    if (is_finished(a))
+        *BODY_ADD(next, a->arena) = (struct body_link_step){
+            .code = "delete-link",
+            .text = SLICE_LIT("All topics are promoted, and no application was seen at the source. "
+                              "Delete the link when you no longer need the way back."),
+            .command =
+                slice_str(arena_printf(a->arena, "writ delete link %.*s", SLICE_FMT(a->link)))};
 }

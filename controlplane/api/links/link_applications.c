@@ -2,10 +2,10 @@
  * unfiltered, and the caller's permissions are applied here. */
 #include "api/links/link_applications.h"
 
+#include "api/bodies.h"
 #include "api/flows/flows.h"
 #include "api/links/applications.h"
 #include "api/visible.h"
-#include "base/json_write.h"
 #include "catalogue/links/links.h"
 #include "policy/ownership.h"
 
@@ -69,52 +69,41 @@ static const char *gap_text(const char *name)
     return "There are too many groups to examine them all";
 }
 
-static void put_unknown(struct json_writer *w, const char *code, const char *detail)
+static void add_unknowns(struct api_ctx *x, const struct applications *a,
+                         struct body_link_unknown_array *out)
 {
-    json_begin_object(w);
-    json_member_cstr(w, "code", code);
-    json_member_cstr(w, "detail", detail);
-    json_end_object(w);
-}
-
-static void put_unknowns(struct api_ctx *x, struct json_writer *w, const struct applications *a)
-{
-    json_name(w, "unknown");
-    json_begin_array(w);
     for (const struct moving_gap *g = a->gap; g < a->gap + a->gaps_n; g++) {
         const char *cause = problem_text(x, g->problem);
-        put_unknown(w, g->name,
-                    arena_printf(x->arena, "%s%s%s.", gap_text(g->name), cause ? ": " : "",
-                                 cause ? cause : ""));
+        *BODY_ADD(out, x->arena) = (struct body_link_unknown){
+            .code = g->name,
+            .detail = arena_printf(x->arena, "%s%s%s.", gap_text(g->name), cause ? ": " : "",
+                                   cause ? cause : "")};
     }
     if (a->lacks_flows)
-        put_unknown(w, "local-producers",
-                    "Not all nodes have responded, so producers in this cluster may be missing.");
-    json_end_array(w);
+        *BODY_ADD(out, x->arena) = (struct body_link_unknown){
+            .code = "local-producers",
+            .detail = "Not all nodes have responded, so producers in this cluster may be missing."};
 }
 
-static void put_moving_topic(struct api_ctx *x, struct json_writer *w, const struct moving_topic *t)
+static struct body_link_topic_producers describe_moving_topic(struct api_ctx *x,
+                                                              const struct moving_topic *t)
 {
-    json_begin_object(w);
-    json_member_text(w, "name", t->name);
-    json_member_cstr(w, "state", t->link ? link_state_name(t->link->status.state) : "absent");
-    json_member_cstr(w, "producers", producers_state_name(t->producers));
-    json_member_seconds(w, "last_record_seconds", t->newest_age_ms);
-    json_member_cstr(w, "unknown", problem_text(x, t->problem));
-    json_name(w, "producers_here");
-    json_begin_array(w);
+    struct body_link_topic_producers out = {
+        .name = t->name,
+        .state = t->link ? link_state_name(t->link->status.state) : "absent",
+        .producers = producers_state_name(t->producers),
+        .last_record_seconds = (double)t->newest_age_ms / 1000,
+        .unknown = problem_text(x, t->problem)};
     for (const struct moving_producer *p = t->producer; p && p < t->producer + t->producers_n;
          p++) {
         const struct flow_id *id = &p->flow->id;
-        json_begin_object(w);
-        json_member_text(w, "name", id->name.n ? id->name : id->principal);
-        json_member_text(w, "client_id", id->client_id);
-        json_member_cstr(w, "state", producers_state_name(p->state));
-        json_member_time(w, "last_seen", p->flow->last_ms);
-        json_end_object(w);
+        *BODY_ADD(&out.producers_here, x->arena) = (struct body_link_producer){
+            .name = id->name.n ? id->name : id->principal,
+            .client_id = id->client_id,
+            .state = producers_state_name(p->state),
+            .last_seen = body_time_if(x->arena, true, p->flow->last_ms)};
     }
-    json_end_array(w);
-    json_end_object(w);
+    return out;
 }
 
 /* `team` NULL: any. */
@@ -126,36 +115,27 @@ static bool reads_listed_topic(const struct moving_group *g, const struct slice 
     return false;
 }
 
-static void put_moving_group(struct api_ctx *x, struct json_writer *w, const struct moving_group *g,
-                             struct slice team)
+static struct body_link_group describe_moving_group(struct api_ctx *x, const struct moving_group *g,
+                                                    struct slice team)
 {
-    json_begin_object(w);
-    json_member_text(w, "name", g->name);
-    json_member_cstr(w, "state", moving_group_state_name(g->state));
-    json_member_cstr(w, "unknown", problem_text(x, g->problem));
-    json_name(w, "topics");
-    json_begin_array(w);
+    struct body_link_group out = {.name = g->name,
+                                  .state = moving_group_state_name(g->state),
+                                  .unknown = problem_text(x, g->problem)};
     for (size_t i = 0; i < g->topics_n; i++)
         if (g->topic[i]->is_listed && slice_eq(g->topic[i]->team, team))
-            json_put_string(w, g->topic[i]->name);
-    json_end_array(w);
-    json_end_object(w);
+            *BODY_ADD(&out.topics, x->arena) = g->topic[i]->name;
+    return out;
 }
 
-static void put_progress(struct json_writer *w, const struct moving_team *team)
+static struct body_link_progress progress_of(const struct moving_team *team)
 {
-    int64_t promoted = 0, moved = 0;
+    struct body_link_progress out = {.topics = (int64_t)team->topics_n,
+                                     .groups = (int64_t)team->groups_n};
     for (size_t i = 0; i < team->topics_n; i++)
-        promoted += moving_topic_is(team->topic[i], LINK_PROMOTED);
+        out.promoted += moving_topic_is(team->topic[i], LINK_PROMOTED);
     for (size_t i = 0; i < team->groups_n; i++)
-        moved += team->group[i]->state == MOVING_GROUP_MOVED;
-    json_name(w, "progress");
-    json_begin_object(w);
-    json_member_int(w, "topics", (int64_t)team->topics_n);
-    json_member_int(w, "promoted", promoted);
-    json_member_int(w, "groups", (int64_t)team->groups_n);
-    json_member_int(w, "moved", moved);
-    json_end_object(w);
+        out.moved += team->group[i]->state == MOVING_GROUP_MOVED;
+    return out;
 }
 
 /* Returns whether there are others, which the caller may not see. */
@@ -174,25 +154,17 @@ static bool find_groups(const struct applications *a, const struct slice *name,
     return has_hidden;
 }
 
-static void put_moving_team(struct api_ctx *x, struct json_writer *w, const struct applications *a,
-                            struct moving_team *team)
+static void describe_moving_team(struct api_ctx *x, const struct applications *a,
+                                 struct moving_team *team, struct body_link_team *out)
 {
-    json_begin_object(w);
-    json_member_text(w, "team", team->name);
-    json_member_bool(w, "groups_hidden", find_groups(a, &team->name, team));
-    put_progress(w, team);
-    applications_write_steps(a, team, w);
-    json_name(w, "groups");
-    json_begin_array(w);
+    out->team = team->name;
+    out->groups_hidden = find_groups(a, &team->name, team);
+    out->progress = progress_of(team);
+    applications_add_steps(a, team, &out->next);
     for (size_t i = 0; i < team->groups_n; i++)
-        put_moving_group(x, w, team->group[i], team->name);
-    json_end_array(w);
-    json_name(w, "topics");
-    json_begin_array(w);
+        *BODY_ADD(&out->groups, x->arena) = describe_moving_group(x, team->group[i], team->name);
     for (size_t i = 0; i < team->topics_n; i++)
-        put_moving_topic(x, w, team->topic[i]);
-    json_end_array(w);
-    json_end_object(w);
+        *BODY_ADD(&out->topics, x->arena) = describe_moving_topic(x, team->topic[i]);
 }
 
 /* The topics without an owner come last. */
@@ -206,7 +178,8 @@ static int compare_by_team(const void *left, const void *right)
     return order ? order : slice_cmp(a->name, b->name);
 }
 
-static void put_teams(struct api_ctx *x, struct json_writer *w, const struct applications *a)
+static void add_teams(struct api_ctx *x, const struct applications *a,
+                      struct body_link_applications *out)
 {
     struct moving_team all = {
         .topic = (struct moving_topic **)arena_zalloc(x->arena, a->topics_n + 1, sizeof(void *)),
@@ -216,17 +189,14 @@ static void put_teams(struct api_ctx *x, struct json_writer *w, const struct app
             all.topic[all.topics_n++] = &a->topic[i];
     qsort((void *)all.topic, all.topics_n, sizeof(void *), compare_by_team);
     (void)find_groups(a, NULL, &all);
-    put_progress(w, &all);
-    json_name(w, "teams");
-    json_begin_array(w);
+    out->progress = progress_of(&all);
     for (size_t from = 0; from < all.topics_n;) {
         struct moving_team team = {
             .name = all.topic[from]->team, .topic = all.topic + from, .group = all.group};
         for (; from < all.topics_n && slice_eq(all.topic[from]->team, team.name); from++)
             team.topics_n++;
-        put_moving_team(x, w, a, &team);
+        describe_moving_team(x, a, &team, BODY_ADD(&out->teams, x->arena));
     }
-    json_end_array(w);
 }
 
 static void respond_with_applications(struct api_ctx *x, struct api_pending *p,
@@ -234,7 +204,7 @@ static void respond_with_applications(struct api_ctx *x, struct api_pending *p,
 {
     struct api_pending of_flows = *p;
     struct api_flows flows;
-    struct json_writer w;
+    struct body_link_applications body = {.name = p->name};
     struct applications a = {.arena = x->arena,
                              .link = p->name,
                              .producers_wait = link->link.producers == LINK_PRODUCERS_WAIT};
@@ -245,14 +215,11 @@ static void respond_with_applications(struct api_ctx *x, struct api_pending *p,
     applications_read(&a, census);
     add_local_knowledge(x, &a, &flows, p->state);
     applications_assess(&a);
-    api_json(x, 200, &w);
-    json_begin_object(&w);
-    json_member_text(&w, "name", p->name);
-    api_put_missing(&w, p->part, of_flows.parts_n);
-    put_unknowns(x, &w, &a);
-    put_teams(x, &w, &a);
-    applications_write_last_step(&a, &w);
-    json_end_object(&w);
+    body.missing = api_missing_nodes(x, p->part, of_flows.parts_n);
+    add_unknowns(x, &a, &body.unknown);
+    add_teams(x, &a, &body);
+    applications_add_last_step(&a, &body.next);
+    api_respond(x, 200, BODY_VALUE(link_applications, &body));
     api_flows_free(&flows);
 }
 

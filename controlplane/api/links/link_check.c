@@ -1,6 +1,6 @@
 #include "api/links/link_check.h"
 
-#include "base/json_value.h"
+#include "api/bodies.h"
 #include "catalogue/links/links.h"
 
 static bool may_connect(struct api_ctx *x)
@@ -50,27 +50,27 @@ static void inspect_given(struct api_ctx *x, const struct json_doc *doc, uint32_
 
 static void check_body(struct api_ctx *x, const struct json_doc *doc)
 {
-    uint32_t document = json_get(doc, 0, "document"), given = json_get(doc, 0, "secret");
-    struct slice secret = json_string_or_null(doc, given, x->arena);
-    if (given != JSON_NONE &&
-        (secret.n == 0 || secret.n > LINK_SECRET_MAX_BYTES || slice_find(secret, 0)))
+    const struct body_link_check_request *body = API_READ(x, doc, link_check_request);
+    if (!body)
+        return;
+    struct slice secret = BODY_HAS(body, secret) ? body->secret : SLICE_NULL;
+    if (secret.p && (secret.n == 0 || secret.n > LINK_SECRET_MAX_BYTES || slice_find(secret, 0)))
         api_problem(x, 422, "invalid", "secret must be a text of 1 to %d bytes",
                     LINK_SECRET_MAX_BYTES);
-    else if (document == JSON_NONE)
+    else if (!BODY_HAS(body, document))
         inspect_stored(x, secret);
     else
-        inspect_given(x, doc, document, secret);
+        inspect_given(x, doc, json_get(doc, 0, "document"), secret);
 }
 
 void api_check_link(struct api_ctx *x)
 {
-    static const char *const members[] = {"document", "secret"};
     struct json_doc doc = {0};
     if (!may_connect(x))
         return;
     if (x->call->body.n == 0)
         inspect_stored(x, SLICE_NULL);
-    else if (api_body(x, &doc) && api_known_members(x, &doc, 0, members, 2))
+    else if (api_body(x, &doc))
         check_body(x, &doc);
     json_free(&doc);
 }

@@ -1,9 +1,9 @@
 /* A link's secret and commands. Its document is handled in document.c. */
 #include "api/links/link_commands.h"
 
+#include "api/bodies.h"
 #include "api/masks/clearance.h"
 #include "base/codec.h"
-#include "base/json_value.h"
 #include "catalogue/links/links.h"
 
 enum { DEFAULT_TIMEOUT_MS = 60000 };
@@ -16,17 +16,11 @@ static bool invalid(struct api_ctx *x, const char *why)
 
 static bool take_secret(struct api_ctx *x, const struct json_doc *doc, struct request *r)
 {
-    static const char *const members[] = {"secret", "registry"};
-    uint32_t secret = json_get(doc, 0, "secret"), registry = json_get(doc, 0, "registry");
-    if (!api_known_members(x, doc, 0, members, 2))
+    const struct body_link_secret *body = API_READ(x, doc, link_secret);
+    if (!body || !API_CHECK(x, body, secret) || !API_CHECK(x, body, registry))
         return false;
-    if (json_type(doc, secret) != JSON_STRING)
-        return invalid(x, "secret must be a string");
-    if (registry != JSON_NONE && json_type(doc, registry) != JSON_TRUE &&
-        json_type(doc, registry) != JSON_FALSE)
-        return invalid(x, "registry must be true or false");
-    struct slice text = arena_copy(&r->arena, json_string(doc, secret, x->arena));
-    if (json_type(doc, registry) == JSON_TRUE) {
+    struct slice text = arena_copy(&r->arena, body->secret);
+    if (body->registry) {
         r->kind = REQUEST_LINK_RULES;
         r->link_rules = (struct request_link_rules){.sets_secret = true, .text = text};
     } else {
@@ -36,83 +30,74 @@ static bool take_secret(struct api_ctx *x, const struct json_doc *doc, struct re
     return true;
 }
 
-static bool take_patterns(struct api_ctx *x, const struct json_doc *doc, struct request *r)
+static bool take_patterns(const struct body_link_command *body, struct request *r)
 {
-    uint32_t list = json_get(doc, 0, "topics");
     struct name_list *out = &r->link.patterns;
-    if (json_type(doc, list) != JSON_ARRAY || doc->node[list].count > REQUEST_LINK_ITEMS_MAX)
+    if (!BODY_HAS(body, topics) || BODY_IS_INVALID(body, topics) ||
+        body->topics.n > REQUEST_LINK_ITEMS_MAX)
         return false;
-    out->item = arena_zalloc(&r->arena, doc->node[list].count + 1, sizeof *out->item);
-    for (uint32_t i = json_first(doc, list); i != JSON_NONE; i = json_sibling(doc, list, i)) {
-        struct slice text = json_string_or_null(doc, i, x->arena);
-        if (text.n == 0 || slice_find(text, 0))
+    out->item = arena_zalloc(&r->arena, body->topics.n + 1, sizeof *out->item);
+    BODY_EACH (pattern, body->topics) {
+        if (pattern->n == 0 || slice_find(*pattern, 0))
             return false;
-        out->item[out->n++] = arena_copy(&r->arena, text);
+        out->item[out->n++] = arena_copy(&r->arena, *pattern);
     }
     return true;
 }
 
-static bool take_switch(struct api_ctx *x, const struct json_doc *doc, const char *name, bool *out)
+static bool take_timeout(struct api_ctx *x, bool is_given, struct slice text, int64_t *ms)
 {
-    uint32_t at = json_get(doc, 0, name);
-    *out = json_type(doc, at) == JSON_TRUE;
-    return at == JSON_NONE || *out || json_type(doc, at) == JSON_FALSE ||
-           invalid(x, arena_printf(x->arena, "%s must be true or false", name));
+    *ms = DEFAULT_TIMEOUT_MS;
+    return !is_given || duration_parse(text, ms) ||
+           invalid(x, "timeout must be a duration, such as \"5m\"");
 }
 
-static bool take_options(struct api_ctx *x, const struct json_doc *doc, struct request *r,
-                         int64_t *timeout_ms)
-{
-    uint32_t timeout = json_get(doc, 0, "timeout");
-    *timeout_ms = DEFAULT_TIMEOUT_MS;
-    if (timeout != JSON_NONE && (json_type(doc, timeout) != JSON_STRING ||
-                                 !duration_parse(json_string(doc, timeout, x->arena), timeout_ms)))
-        return invalid(x, "timeout must be a duration, such as \"5m\"");
-    return take_switch(x, doc, "dry_run", &r->dry_run) &&
-           api_take_guards(x, doc, json_get(doc, 0, "accept"), r);
-}
-
-static bool take_handover(struct api_ctx *x, const struct json_doc *doc, struct request *r)
+static bool take_handover(struct api_ctx *x, const struct body_link_command *body,
+                          struct request *r)
 {
     struct link_handover *h = &r->link.handover;
-    uint32_t quiet = json_get(doc, 0, "when_idle");
-    if (quiet != JSON_NONE &&
-        (json_type(doc, quiet) != JSON_STRING ||
-         !duration_parse(json_string(doc, quiet, x->arena), &h->quiet_ms) || h->quiet_ms <= 0))
+    if (BODY_HAS(body, when_idle) &&
+        (!duration_parse(body->when_idle, &h->quiet_ms) || h->quiet_ms <= 0))
         return invalid(x, "when_idle must be a duration, such as \"10s\"");
-    return take_switch(x, doc, "await_producers", &h->awaits_producers) &&
-           take_switch(x, doc, "deny_writes", &h->denies_writes) &&
-           take_switch(x, doc, "cancel", &r->link.cancels) &&
-           take_switch(x, doc, "merge", &h->merges);
+    h->awaits_producers = body->await_producers;
+    h->denies_writes = body->deny_writes;
+    h->merges = body->merge;
+    r->link.cancels = body->cancel;
+    return API_CHECK(x, body, await_producers) && API_CHECK(x, body, deny_writes) &&
+           API_CHECK(x, body, cancel) && API_CHECK(x, body, merge);
 }
 
-/* A promotion and a revert share one schema, in which some members apply to only one of them. */
+/* The commands share one table. Its members before merge apply to all, merge only to a revert,
+ * and the rest only to a promotion. */
 static bool has_known_members(struct api_ctx *x, const struct json_doc *doc,
-                              enum link_action action)
+                              const struct body_link_command *body, enum link_action action)
 {
-    static const char *const members[] = {"topics",          "timeout",     "accept",
-                                          "dry_run",         "merge",       "when_idle",
-                                          "await_producers", "deny_writes", "cancel"};
-    enum { COMMON_N = 4, MERGE = COMMON_N, MEMBERS_N = sizeof members / sizeof *members };
-    if (action != LINK_PROMOTE && action != LINK_REVERT)
-        return api_known_members(x, doc, 0, members, COMMON_N);
-    for (size_t i = COMMON_N; i < MEMBERS_N; i++)
-        if (json_get(doc, 0, members[i]) != JSON_NONE && (i == MERGE) != (action == LINK_REVERT))
-            return invalid(x, arena_printf(x->arena, "%s applies only to a %s", members[i],
-                                           i == MERGE ? "revert" : "promotion"));
-    return api_known_members(x, doc, 0, members, MEMBERS_N);
+    const struct body_row *merge = body_member_row(&body->parsed, &body->merge);
+    bool moves = action == LINK_PROMOTE || action == LINK_REVERT;
+    struct body_text_array names = {0};
+    for (const struct body_row *m = body->parsed.type + 1; m->name && (moves || m < merge); m++) {
+        if (m >= merge && json_get(doc, 0, m->name) != JSON_NONE &&
+            (m == merge) != (action == LINK_REVERT))
+            return invalid(x, arena_printf(x->arena, "%s applies only to a %s", m->name,
+                                           m == merge ? "revert" : "promotion"));
+        *BODY_ADD(&names, x->arena) = m->name;
+    }
+    return api_known_members(x, doc, 0, names.item, names.n);
 }
 
 static bool take_command(struct api_ctx *x, const struct json_doc *doc, struct request *r)
 {
-    if (!has_known_members(x, doc, r->link.action) || !take_handover(x, doc, r))
+    const struct body_link_command *body = body_read_doc(body_link_command_type, doc, x->arena);
+    if (!has_known_members(x, doc, body, r->link.action) || !take_handover(x, body, r))
         return false;
-    if (!take_patterns(x, doc, r))
+    if (!take_patterns(body, r))
         return invalid(x, arena_printf(x->arena,
                                        "topics must be a list of at most %d names or "
                                        "prefixes that end in *",
                                        REQUEST_LINK_ITEMS_MAX));
-    return take_options(x, doc, r, &r->link.timeout_ms);
+    r->dry_run = body->dry_run;
+    return take_timeout(x, BODY_HAS(body, timeout), body->timeout, &r->link.timeout_ms) &&
+           API_CHECK(x, body, dry_run) && api_take_guards(x, doc, json_get(doc, 0, "accept"), r);
 }
 
 /* A revert writes the real records to the other cluster. */
@@ -130,39 +115,29 @@ static bool take_revert(struct api_ctx *x, const struct json_doc *doc, struct re
     return ok;
 }
 
-static bool take_number(struct api_ctx *x, const struct json_doc *doc, const char *name,
-                        int64_t *out)
+static bool take_max_pause(struct api_ctx *x, const struct body_site_command *body,
+                           struct request *r)
 {
-    uint32_t at = json_get(doc, 0, name);
-    return at == JSON_NONE || (json_int64(doc, at, out) && *out >= 0) ||
-           invalid(x, arena_printf(x->arena, "%s must be a non-negative integer", name));
-}
-
-static bool take_max_pause(struct api_ctx *x, const struct json_doc *doc, struct request *r)
-{
-    uint32_t at = json_get(doc, 0, "max_pause");
     int64_t *ms = &r->site.status.max_pause_ms;
-    if (at == JSON_NONE)
+    if (!BODY_HAS(body, max_pause))
         return true;
     if (r->site.action != SITE_SWITCHOVER)
         return invalid(x, "max_pause applies only to a switchover");
-    return (json_type(doc, at) == JSON_STRING &&
-            duration_parse(json_string(doc, at, x->arena), ms) && *ms > 0 &&
-            *ms <= SITE_PAUSE_MAX_MS) ||
+    return (duration_parse(body->max_pause, ms) && *ms > 0 && *ms <= SITE_PAUSE_MAX_MS) ||
            invalid(x, "max_pause must be a duration between 1ms and 1d, such as \"20s\"");
 }
 
 static bool take_site_command(struct api_ctx *x, const struct json_doc *doc, struct request *r)
 {
-    static const char *const members[] = {"timeout",      "accept",   "dry_run",
-                                          "site_version", "saved_ms", "max_pause"};
-    int64_t version = 0;
-    if (!api_known_members(x, doc, 0, members, sizeof members / sizeof *members) ||
-        !take_number(x, doc, "site_version", &version) ||
-        !take_number(x, doc, "saved_ms", &r->site.saved_ms) || !take_max_pause(x, doc, r))
+    const struct body_site_command *body = API_READ(x, doc, site_command);
+    if (!body || !API_CHECK(x, body, site_version) || !API_CHECK(x, body, saved_ms) ||
+        !take_max_pause(x, body, r))
         return false;
-    r->site.version = (uint64_t)version;
-    return take_options(x, doc, r, &r->site.timeout_ms);
+    r->site.version = (uint64_t)body->site_version;
+    r->site.saved_ms = body->saved_ms;
+    r->dry_run = body->dry_run;
+    return take_timeout(x, BODY_HAS(body, timeout), body->timeout, &r->site.timeout_ms) &&
+           API_CHECK(x, body, dry_run) && api_take_guards(x, doc, json_get(doc, 0, "accept"), r);
 }
 
 static void on_result(struct api_ctx *x, struct api_pending *p, const struct result *r)

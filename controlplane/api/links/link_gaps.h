@@ -2,9 +2,9 @@
 #ifndef API_LINK_GAPS_H
 #define API_LINK_GAPS_H
 
-#include "base/json.h"
+#include "bodies/bodies.h"
 #include "catalogue/links/links.h"
 
-void link_put_gaps(struct json_writer *w, const struct topic_link *l);
+struct body_link_gaps link_describe_gaps(const struct topic_link *l, struct arena *a);
 
 #endif

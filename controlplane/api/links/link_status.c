@@ -1,18 +1,15 @@
 #include "api/links/link_status.h"
 
+#include "api/bodies.h"
 #include "api/health/health.h"
 #include "api/links/link_gaps.h"
 #include "api/standby/site_status.h"
 #include "api/visible.h"
-#include "base/json_write.h"
 #include "base/mem.h"
+#include "base/minmax.h"
 #include "catalogue/links/links.h"
 
 #include <stdlib.h>
-
-struct reason {
-    const char *code, *detail; /* NULL: there is none */
-};
 
 struct lag {
     int64_t ms, records; /* -1: unknown, or nothing is being copied */
@@ -23,17 +20,10 @@ struct topic_status {
     const struct view_topic *topic; /* NULL: the link has selected it but could not create it */
     int64_t measured, reached;      /* partitions */
     struct lag lag;
-    struct reason problem, waiting;
-    struct slice waiting_producer; /* JSON; empty: none */
-    const char *unknown;           /* why the lag is not known */
+    struct body_link_reason problem, waiting;
+    struct body_waiting_producer waiting_producer;
+    const char *unknown; /* why the lag is not known */
     struct health health;
-};
-
-/* The other site, from the node that has heard from it last. */
-struct partner_status {
-    struct slice json; /* empty: none has */
-    int64_t age_ms, catalogue_version;
-    bool responds, accepts_writes, is_deposed;
 };
 
 struct merged_status {
@@ -41,12 +31,12 @@ struct merged_status {
     struct slice name;
     struct health_reach reach;
     int32_t supervisor;
-    const struct view_site *site; /* NULL: the source is Kafka */
-    struct partner_status partner;
-    int64_t reported_records;
-    struct reason problem, waiting;
+    const struct view_site *site;     /* NULL: the source is Kafka */
+    struct body_site_partner partner; /* from the node that has heard from it last */
+    int64_t partner_age_ms, reported_records;
+    struct body_link_reason problem, waiting;
     int64_t groups, offsets_age_ms;
-    struct slice rules; /* the supervisor's JSON; empty: there is none */
+    struct body_link_rules rules; /* the supervisor's */
     struct map by_name;
     struct topic_status **topic;
     size_t topics_n, topics_cap;
@@ -66,86 +56,51 @@ static struct topic_status *topic_status_of(struct merged_status *s, struct slic
     return s->topic[s->topics_n++] = t;
 }
 
-static uint32_t typed_member(const struct json_doc *d, uint32_t object, const char *name,
-                             enum json_type type)
+static struct body_link_reason reason_of(const char *code, const char *detail)
 {
-    uint32_t at = json_type(d, object) == JSON_OBJECT ? json_get(d, object, name) : JSON_NONE;
-    return json_type(d, at) == type ? at : JSON_NONE;
+    return (struct body_link_reason){.is_present = true, .code = code, .detail = detail};
 }
 
-static int64_t number_or(const struct json_doc *d, uint32_t object, const char *name, int64_t none)
+static void take_reason(const struct body_link_reason *given, struct body_link_reason *out)
 {
-    int64_t value;
-    return json_int64(d, typed_member(d, object, name, JSON_NUMBER), &value) ? value : none;
+    if (!out->code && BODY_HAS(given, code) && BODY_HAS(given, detail) && !given->parsed.invalid)
+        *out = reason_of(given->code, given->detail);
 }
 
-static void take_reason(struct merged_status *s, const struct json_doc *d, uint32_t at,
-                        struct reason *out)
+static void take_topic_report(struct merged_status *s, const struct body_link_topic_report *r)
 {
-    uint32_t code = typed_member(d, at, "code", JSON_STRING);
-    uint32_t detail = typed_member(d, at, "detail", JSON_STRING);
-    if (!out->code && code != JSON_NONE && detail != JSON_NONE)
-        *out = (struct reason){json_cstr(d, code, s->x->arena), json_cstr(d, detail, s->x->arena)};
-}
-
-static void take_topic_report(struct merged_status *s, const struct json_doc *d, uint32_t item)
-{
-    uint32_t name = typed_member(d, item, "name", JSON_STRING);
-    if (name == JSON_NONE)
-        return;
-    struct slice text = json_string(d, name, s->x->arena);
-    struct topic_status *t = s->site ? map_get(&s->by_name, text) : topic_status_of(s, text);
+    struct topic_status *t = s->site ? map_get(&s->by_name, r->name) : topic_status_of(s, r->name);
     if (!t)
         return;
-    int64_t lag_ms = number_or(d, item, "lag_ms", 0);
-    t->measured += number_or(d, item, "measured", 0);
-    t->reached += number_or(d, item, "reached", 0);
-    s->reported_records += number_or(d, item, "lag_records", 0);
-    t->lag.records += number_or(d, item, "lag_records", 0);
-    t->lag.ms = lag_ms > t->lag.ms ? lag_ms : t->lag.ms;
-    take_reason(s, d, json_get(d, item, "problem"), &t->problem);
-    take_reason(s, d, json_get(d, item, "waiting"), &t->waiting);
-    uint32_t producer = typed_member(d, item, "waiting_producer", JSON_OBJECT);
-    if (producer != JSON_NONE)
-        t->waiting_producer = arena_copy(s->x->arena, json_raw(d, producer));
-}
-
-static void take_partner(struct merged_status *s, const struct json_doc *d)
-{
-    uint32_t at = typed_member(d, 0, "partner", JSON_OBJECT);
-    uint32_t role = typed_member(d, at, "role", JSON_STRING);
-    int64_t age_ms = number_or(d, 0, "partner_age_ms", 0);
-    if (role == JSON_NONE || (s->partner.json.n > 0 && s->partner.age_ms <= age_ms))
-        return;
-    s->partner = (struct partner_status){
-        .json = arena_copy(s->x->arena, json_raw(d, at)),
-        .age_ms = age_ms,
-        .catalogue_version = number_or(d, at, "catalogue_version", 0),
-        .responds = typed_member(d, at, "responds", JSON_TRUE) != JSON_NONE,
-        .accepts_writes = typed_member(d, at, "accepts_writes", JSON_TRUE) != JSON_NONE,
-        .is_deposed = json_string_is(d, role, slice_str(site_role_name(SITE_DEPOSED)))};
+    t->measured += r->measured;
+    t->reached += r->reached;
+    s->reported_records += r->lag_records;
+    t->lag.records += r->lag_records;
+    t->lag.ms = max_i64(t->lag.ms, r->lag_ms);
+    take_reason(&r->problem, &t->problem);
+    take_reason(&r->waiting, &t->waiting);
+    if (r->waiting_producer.is_present)
+        t->waiting_producer = r->waiting_producer;
 }
 
 static void take_node_report(struct merged_status *s, const struct api_part *part)
 {
-    struct json_doc d = {0};
-    if (api_part_parse(part, &d)) {
-        uint32_t list = typed_member(&d, 0, "topics", JSON_ARRAY);
-        take_reason(s, &d, json_get(&d, 0, "problem"), &s->problem);
-        take_reason(s, &d, json_get(&d, 0, "waiting"), &s->waiting);
-        take_partner(s, &d);
-        if (part->node == s->supervisor) {
-            s->groups = number_or(&d, 0, "groups", -1);
-            s->offsets_age_ms = number_or(&d, 0, "offsets_age_ms", -1);
-            uint32_t rules = typed_member(&d, 0, "rules", JSON_OBJECT);
-            s->rules =
-                rules != JSON_NONE ? arena_copy(s->x->arena, json_raw(&d, rules)) : SLICE_NULL;
-        }
-        for (uint32_t i = list == JSON_NONE ? JSON_NONE : json_first(&d, list); i != JSON_NONE;
-             i = json_sibling(&d, list, i))
-            take_topic_report(s, &d, i);
+    const struct body_link_report *r =
+        BODY_READ(link_report, bytes_slice(&part->body), s->x->arena);
+    take_reason(&r->problem, &s->problem);
+    take_reason(&r->waiting, &s->waiting);
+    if (*r->partner.role && (!s->partner.is_present || r->partner_age_ms < s->partner_age_ms)) {
+        s->partner = r->partner;
+        s->partner_age_ms = r->partner_age_ms;
     }
-    json_free(&d);
+    if (part->node == s->supervisor) {
+        s->groups = r->groups;
+        s->offsets_age_ms = r->offsets_age_ms;
+        s->rules = r->rules;
+    }
+    BODY_EACH (topic, r->topics)
+        if (topic->name.n > 0)
+            take_topic_report(s, topic);
 }
 
 /* ---- Assessment ---- */
@@ -179,8 +134,8 @@ static void assess_linked_topic(const struct merged_status *s, struct topic_stat
     const struct topic_link *l = !t->topic ? NULL : s->site ? &following : t->topic->link;
     bool has_cause = l && l->status.cause != LINK_CAUSE_NONE, copies = l && link_copies(l);
     if (has_cause)
-        t->problem = (struct reason){link_cause_code(l->status.cause),
-                                     link_cause_text(&l->status, s->x->arena)};
+        t->problem =
+            reason_of(link_cause_code(l->status.cause), link_cause_text(&l->status, s->x->arena));
     t->unknown = copies ? why_lag_is_unknown(s, t) : NULL;
     if (t->unknown || !copies)
         t->lag = (struct lag){-1, -1};
@@ -226,7 +181,7 @@ static struct health health_of_pair(const struct merged_status *s)
                                "The other site has become the primary. Run writ link resync here."};
     if (s->partner.responds && s->partner.accepts_writes && site_accepts_writes(s->site))
         return (struct health){HEALTH_CRITICAL, "two primaries", "Both sites accept writes."};
-    if (s->partner.responds && s->partner.is_deposed)
+    if (s->partner.responds && strcmp(s->partner.role, site_role_name(SITE_DEPOSED)) == 0)
         return (struct health){HEALTH_WARNING, "no standby",
                                "The other site is deposed. Run writ link resync there."};
     if ((role != SITE_PRIMARY && role != SITE_STANDBY) || s->site->status.has_yielded)
@@ -260,143 +215,100 @@ static struct lag lag_of_link(const struct merged_status *s)
 
 /* ---- The response ---- */
 
-static void put_reason(struct json_writer *w, const char *name, struct reason r)
+static struct body_health_verdict verdict_of(struct health h)
 {
-    json_name(w, name);
-    if (!r.code) {
-        json_put_null(w);
-        return;
-    }
-    json_begin_object(w);
-    json_member_cstr(w, "code", r.code);
-    json_member_cstr(w, "detail", r.detail);
-    json_end_object(w);
+    return (struct body_health_verdict){
+        .state = health_state_name(h.state), .label = h.label, .detail = h.detail};
 }
 
-static void put_link_lag(struct json_writer *w, struct lag lag)
-{
-    json_member_seconds(w, "lag_seconds", lag.ms);
-    json_member_known(w, "lag_records", lag.records);
-}
-
-static void put_stored_state(struct json_writer *w, const struct view_topic *t)
+static void add_stored_state(struct body_linked_topic *out, const struct view_topic *t,
+                             struct arena *a)
 {
     const struct link_status *s = &t->link->status;
     bool moves =
         s->state == LINK_PROMOTING || s->state == LINK_SEALED || s->state == LINK_REVERTING;
-    json_member_int(w, "partitions", t->partitions_n);
-    json_member_int(w, "version", (int64_t)t->link->version);
-    json_member_time(w, "since", t->link->changed_ms);
-    json_member_time_if(w, "until", moves && !s->is_forced, s->until_ms);
-    json_member_bool(w, "forced", s->is_forced);
-    link_put_gaps(w, t->link);
-    json_member_bool(w, "writes_denied", s->denial == LINK_DENIAL_IN_FORCE);
-    if (s->cause != LINK_CAUSE_WRITTEN)
-        return;
-    json_name(w, "promoted_offsets");
-    json_begin_array(w);
-    for (int32_t i = 0; i < t->partitions_n; i++)
-        json_put_int(w, link_partition(t->link, i).end_offset);
-    json_end_array(w);
+    out->has_stored_state = true;
+    out->version = (int64_t)t->link->version;
+    out->since = body_time_if(a, true, t->link->changed_ms);
+    out->until = body_time_if(a, moves && !s->is_forced, s->until_ms);
+    out->forced = s->is_forced;
+    out->gaps = link_describe_gaps(t->link, a);
+    out->writes_denied = s->denial == LINK_DENIAL_IN_FORCE;
+    for (int32_t i = 0; s->cause == LINK_CAUSE_WRITTEN && i < t->partitions_n; i++)
+        *BODY_ADD(&out->promoted_offsets, a) = link_partition(t->link, i).end_offset;
 }
 
-static void put_topic_status(struct json_writer *w, const struct topic_status *t, bool is_site)
+static struct body_linked_topic describe_linked_topic(const struct merged_status *s,
+                                                      const struct topic_status *t)
 {
-    json_begin_object(w);
-    json_member_text(w, "name", t->name);
-    json_member_cstr(w, "state", t->health.label);
-    health_put(w, "health", t->health);
-    put_link_lag(w, t->lag);
-    json_member_cstr(w, "unknown", t->unknown);
-    put_reason(w, "problem", t->problem);
-    put_reason(w, "waiting", t->waiting);
-    if (t->waiting_producer.n > 0) {
-        json_name(w, "waiting_producer");
-        json_put_raw(w, t->waiting_producer);
-    }
-    if (t->topic && is_site)
-        json_member_int(w, "partitions", t->topic->partitions_n);
-    else if (t->topic)
-        put_stored_state(w, t->topic);
-    json_end_object(w);
-}
-
-/* What the nodes have reached is only in their memory, so after a restart it names too many. */
-static void put_incomplete_topics(struct json_writer *w, const struct merged_status *s)
-{
-    json_name(w, "incomplete_topics");
-    json_begin_array(w);
-    for (size_t i = 0; i < s->topics_n && !site_has_caught_up(s->x->view); i++)
-        if (s->topic[i]->reached < s->topic[i]->topic->partitions_n)
-            json_put_string(w, s->topic[i]->name);
-    json_end_array(w);
+    struct body_linked_topic out = {.name = arena_strdup(s->x->arena, t->name),
+                                    .state = t->health.label,
+                                    .health = verdict_of(t->health),
+                                    .lag_seconds = (double)t->lag.ms / 1000,
+                                    .lag_records = t->lag.records,
+                                    .unknown = t->unknown,
+                                    .problem = t->problem,
+                                    .waiting = t->waiting,
+                                    .waiting_producer = t->waiting_producer,
+                                    .exists = t->topic != NULL,
+                                    .partitions = t->topic ? t->topic->partitions_n : 0};
+    if (t->topic && !s->site)
+        add_stored_state(&out, t->topic, s->x->arena);
+    return out;
 }
 
 /* The lag of a partition that has never been complete counts from the start of its copy, and so
  * says nothing about the age of the missing records. */
-static void put_uncopied(struct json_writer *w, const struct merged_status *s)
+static struct body_site_uncopied describe_uncopied(const struct merged_status *s)
 {
-    int64_t unknown_n = 0, ms = lag_of_link(s).ms;
+    int64_t ms = lag_of_link(s).ms;
     int64_t versions = s->partner.catalogue_version - (int64_t)s->site->copied_version;
-    for (size_t i = 0; i < s->topics_n; i++)
-        if (s->topic[i]->reached < s->topic[i]->topic->partitions_n)
-            unknown_n += s->topic[i]->topic->partitions_n - s->topic[i]->reached;
-    if (ms >= 0 && s->partner.age_ms > ms)
-        ms = s->partner.age_ms;
-    json_begin_object(w);
-    json_member_seconds(w, "seconds", unknown_n > 0 ? -1 : ms);
-    json_member_int(w, "records", s->reported_records);
-    json_member_known(w, "catalogue_versions",
-                      s->partner.json.n == 0 ? -1
-                      : versions > 0         ? versions
-                                             : 0);
-    json_member_int(w, "unknown_partitions", unknown_n);
-    put_incomplete_topics(w, s);
-    json_end_object(w);
+    struct body_site_uncopied out = {.is_present = true,
+                                     .records = s->reported_records,
+                                     .catalogue_versions =
+                                         s->partner.is_present ? max_i64(versions, 0) : -1};
+    /* What the nodes have reached is only in their memory, so after a restart it names too many. */
+    for (size_t i = 0; i < s->topics_n; i++) {
+        int64_t unknown_n = max_i64(s->topic[i]->topic->partitions_n - s->topic[i]->reached, 0);
+        out.unknown_partitions += unknown_n;
+        if (unknown_n > 0 && !site_has_caught_up(s->x->view))
+            *BODY_ADD(&out.incomplete_topics, s->x->arena) = s->topic[i]->name;
+    }
+    out.seconds =
+        ms < 0 || out.unknown_partitions > 0 ? -1 : (double)max_i64(ms, s->partner_age_ms) / 1000;
+    return out;
 }
 
-static void put_pair(struct json_writer *w, const struct merged_status *s)
+static void describe_pair(const struct merged_status *s, struct body_site *out)
 {
-    json_name(w, "site");
-    json_begin_object(w);
-    site_put_members(w, s->x->view);
-    put_reason(w, "waiting", s->waiting);
-    json_name(w, "partner");
-    json_put_raw(w, s->partner.json.n > 0 ? s->partner.json : slice_str("null"));
-    json_name(w, "uncopied");
+    site_describe(s->x->view, s->x->arena, out);
+    out->is_of_link = true;
+    out->waiting = s->waiting;
+    out->partner = s->partner;
     if (site_copies(s->site))
-        put_uncopied(w, s);
-    else
-        json_put_null(w);
-    json_end_object(w);
+        out->uncopied = describe_uncopied(s);
 }
 
 static void put_link_status(const struct merged_status *s)
 {
-    struct json_writer w;
-    api_json(s->x, 200, &w);
-    json_begin_object(&w);
-    json_member_text(&w, "name", s->name);
-    json_member_text(&w, "source_cluster_id", view_link_of(s->x->view, s->name).cluster_id);
-    json_member_known(&w, "node", s->supervisor);
-    health_put(&w, "health", s->site ? health_of_pair(s) : health_of_link(s));
+    struct lag lag = lag_of_link(s);
+    struct body_link_status body = {
+        .name = arena_strdup(s->x->arena, s->name),
+        .source_cluster_id = view_link_of(s->x->view, s->name).cluster_id,
+        .node = s->supervisor,
+        .health = verdict_of(s->site ? health_of_pair(s) : health_of_link(s)),
+        .problem = s->problem,
+        .lag_seconds = (double)lag.ms / 1000,
+        .lag_records = lag.records,
+        .groups = s->groups,
+        .offsets_age_seconds = (double)s->offsets_age_ms / 1000,
+        .rules = s->rules,
+        .missing = api_missing_nodes(s->x, s->reach.part, s->reach.parts_n)};
     if (s->site)
-        put_pair(&w, s);
-    put_reason(&w, "problem", s->problem);
-    put_link_lag(&w, lag_of_link(s));
-    json_member_known(&w, "groups", s->groups);
-    json_member_seconds(&w, "offsets_age_seconds", s->offsets_age_ms);
-    if (s->rules.n > 0) {
-        json_name(&w, "rules");
-        json_put_raw(&w, s->rules);
-    }
-    api_put_missing(&w, s->reach.part, s->reach.parts_n);
-    json_name(&w, "topics");
-    json_begin_array(&w);
+        describe_pair(s, &body.site);
     for (size_t i = 0; i < s->topics_n; i++)
-        put_topic_status(&w, s->topic[i], s->site != NULL);
-    json_end_array(&w);
-    json_end_object(&w);
+        *BODY_ADD(&body.topics, s->x->arena) = describe_linked_topic(s, s->topic[i]);
+    api_respond(s->x, 200, BODY_VALUE(link_status, &body));
 }
 
 static int compare_topic_statuses(const void *a, const void *b)
@@ -424,7 +336,8 @@ static void on_link_reports(struct api_ctx *x, struct api_pending *p, const stru
             topic_status_of(&s, t->name)->topic = t;
     }
     for (size_t i = 0; i < n; i++)
-        take_node_report(&s, &part[i]);
+        if (part[i].status == 200)
+            take_node_report(&s, &part[i]);
     if (s.topics_n > 0)
         qsort(s.topic, s.topics_n, sizeof(struct topic_status *), compare_topic_statuses);
     for (size_t i = 0; i < s.topics_n; i++)

@@ -1,6 +1,5 @@
 #include "api/standby/site_status.h"
-#include "api/internal.h"
-#include "base/json_write.h"
+#include "api/bodies.h"
 #include "catalogue/standby/checkpoint.h"
 #include "catalogue/standby/site_addresses.h"
 
@@ -16,30 +15,37 @@ bool site_has_caught_up(const struct view *v)
     return c->state == CHECKPOINT_NONE ? v->site.status.has_yielded : c->is_exact;
 }
 
-void site_put_members(struct json_writer *w, const struct view *v)
+void site_describe(const struct view *v, struct arena *a, struct body_site *out)
 {
     const struct site_status *s = &v->site.status;
     const struct view_document *link = view_site_link(v);
     bool is_switching = s->wants_to_lead || (site_role_leads(s->role) && s->role != SITE_PRIMARY);
-    json_member_cstr(w, "role", site_role_name(s->role));
-    json_member_int(w, "term", s->term);
-    json_member_bool(w, "accepts_writes", site_accepts_writes(&v->site));
-    json_member_bool(w, "has_yielded", s->has_yielded);
-    json_member_bool(w, "is_resyncing",
-                     s->role == SITE_STANDBY && s->resynced_ms > 0 &&
-                         view_checkpoint(v)->state == CHECKPOINT_AWAITED);
-    json_member_time_if(w, "resynced_until", s->resynced_ms > 0, s->resynced_ms);
-    json_member_int(w, "version", (int64_t)v->site.version);
-    json_member_time_if(w, "since", v->site.changed_ms > 0, v->site.changed_ms);
-    json_member_text(w, "link", link ? link->name : SLICE_NULL);
-    json_member_seconds(w, "max_pause_seconds", is_switching ? site_max_pause_ms(s) : -1);
-    json_member_bool(w, "has_handed_over", site_has_handed_over(&v->site));
-    json_name(w, "shared_addresses");
-    json_begin_array(w);
+    *out = (struct body_site){.is_present = true,
+                              .role = site_role_name(s->role),
+                              .term = s->term,
+                              .accepts_writes = site_accepts_writes(&v->site),
+                              .has_yielded = s->has_yielded,
+                              .is_resyncing = s->role == SITE_STANDBY && s->resynced_ms > 0 &&
+                                              view_checkpoint(v)->state == CHECKPOINT_AWAITED,
+                              .resynced_until = body_time_if(a, s->resynced_ms > 0, s->resynced_ms),
+                              .version = (int64_t)v->site.version,
+                              .since = body_time_if(a, v->site.changed_ms > 0, v->site.changed_ms),
+                              .link = link ? link->name : SLICE_NULL,
+                              .max_pause_seconds =
+                                  is_switching ? (double)site_max_pause_ms(s) / 1000 : -1,
+                              .has_handed_over = site_has_handed_over(&v->site)};
     for (struct slice list = view_site_addresses(v), address;
          site_addresses_take_client(&list, &address);)
-        json_put_string(w, address);
-    json_end_array(w);
+        *BODY_ADD(&out->shared_addresses, a) = address;
+}
+
+void site_put_members(struct json_writer *w, const struct view *v)
+{
+    struct arena arena = {0};
+    struct body_site site;
+    site_describe(v, &arena, &site);
+    body_write_members(w, BODY_VALUE(site, &site));
+    arena_free(&arena);
 }
 
 bool site_knows_groups(struct api_ctx *x)

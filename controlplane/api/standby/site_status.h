@@ -7,7 +7,10 @@
 
 /* A cluster that is not one of a pair reports nothing about sites. The view may be NULL. */
 bool site_is_reported(const struct view *v);
-/* Writes the members of the schema Site. */
+struct body_site;
+/* Sets the members that a node's status has too. They borrow from the view and the arena. */
+void site_describe(const struct view *v, struct arena *a, struct body_site *out);
+/* Writes those members. */
 void site_put_members(struct json_writer *w, const struct view *v);
 
 struct api_ctx;

@@ -4,47 +4,35 @@
 #include "base/map.h"
 #include "cli/link_rules.h"
 
-static int get(struct cli *c, const char *suffix, struct answer *a)
+static int print_findings(const struct body_link_acls *acls)
 {
-    struct bytes path = {0};
-    kind_path(&path, "links", c->argument[0]);
-    bytes_add_str(&path, suffix);
-    int rc = answer_get(c, "GET", bytes_cstr(&path), NULL, a);
-    bytes_free(&path);
-    return rc;
-}
-
-static int print_findings(const cJSON *findings)
-{
-    const cJSON *f;
     int rc = 0;
-    cJSON_ArrayForEach(f, findings)
-    {
-        if (strcmp(answer_text(f, "severity"), "error") == 0)
-            rc = cli_fail(CLI_REFUSED, "%s (%s)", answer_text(f, "detail"), answer_text(f, "code"));
+    BODY_EACH (f, acls->findings) {
+        if (strcmp(f->severity, "error") == 0)
+            rc = cli_fail(CLI_REFUSED, "%s (%s)", f->detail, f->code);
         else
-            (void)fprintf(stderr, "warning: %s\n", answer_text(f, "detail"));
+            (void)fprintf(stderr, "warning: %s\n", f->detail);
     }
     return rc;
 }
 
 /* The name of such a Grant is a hash, so the plan shows the ACL beside it. */
-static void describe_changes(const cJSON *plan, const cJSON *grants)
+static void describe_changes(struct answer *plan, const struct body_link_acls *acls)
 {
     struct map by_name = {0};
     struct bytes text = {0};
-    cJSON *grant, *change;
-    cJSON_ArrayForEach(grant, grants)
-    {
-        map_put(&by_name, slice_str(answer_text(output_member(grant, "document"), "name")), grant);
-    }
-    cJSON_ArrayForEach(change, output_member(plan, "changes"))
+    cJSON *change;
+    BODY_EACH (grant, acls->grants)
+        map_put(&by_name, slice_str(BODY_READ(grant_document, grant->document, &plan->arena)->name),
+                grant);
+    cJSON_ArrayForEach(change, output_member(plan->json, "changes"))
     {
         const char *name = answer_text(change, "name");
-        if ((grant = map_get(&by_name, slice_str(name))) == NULL)
+        const struct body_link_grant *grant = map_get(&by_name, slice_str(name));
+        if (grant == NULL)
             continue;
         bytes_clear(&text);
-        bytes_printf(&text, "%s for %s", name, answer_text(grant, "acl"));
+        bytes_printf(&text, "%s for %s", name, grant->acl);
         cJSON_ReplaceItemInObjectCaseSensitive(change, "name",
                                                cJSON_CreateString(bytes_cstr(&text)));
     }
@@ -53,68 +41,59 @@ static void describe_changes(const cJSON *plan, const cJSON *grants)
 }
 
 /* In one change, so that no allow is in force without the denies. */
-static int apply_grants(struct cli *c, const cJSON *acls)
+static int apply_grants(struct cli *c, const struct body_link_acls *acls)
 {
-    const cJSON *grants = output_member(acls, "grants");
-    if (cJSON_GetArraySize(grants) == 0) {
+    if (acls->grants.n == 0) {
         (void)printf("There are no ACLs to import.\n");
         return 0;
     }
     bool applies = !cli_flag(c, "dry-run");
-    struct bytes body = {0};
+    struct body_grant_import body = {.imported_for = slice_str(acls->imported_for)};
+    struct arena arena = {0};
     struct answer a = {0};
-    const cJSON *grant;
-    bytes_add_u8(&body, '{');
-    if (*answer_text(acls, "imported_for")) /* earlier releases have no such member */
-        bytes_printf(&body, "\"imported_for\":\"%s\",", answer_text(acls, "imported_for"));
-    bytes_add_str(&body, "\"documents\":[");
-    cJSON_ArrayForEach(grant, grants)
-    {
-        char *document = cJSON_PrintUnformatted(output_member(grant, "document"));
-        bytes_printf(&body, "%s%s", document ? document : "null", grant->next ? "," : "]}");
-        cJSON_free(document);
-    }
-    int rc = answer_any(c, "POST", applies ? "/v1/apply" : "/v1/plan", &body, &a);
+    BODY_EACH (grant, acls->grants)
+        *BODY_ADD(&body.documents, &arena) = grant->document;
+    int rc = answer_send_any(c, "POST", applies ? "/v1/apply" : "/v1/plan",
+                             BODY_VALUE(grant_import, &body), &a);
     if (rc == 0) {
-        describe_changes(a.json, grants);
+        describe_changes(&a, acls);
         rc = cli_tell_change(c, &a, applies);
     }
     answer_free(&a);
-    bytes_free(&body);
+    arena_free(&arena);
     return rc;
 }
 
-static void print_users(const cJSON *users)
+static void print_users(struct body_text_array users)
 {
-    const cJSON *user;
-    if (cJSON_GetArraySize(users) > 0)
+    if (users.n > 0)
         (void)printf("Passwords cannot be copied. Create these users with writ user add, unless "
                      "they log in with a certificate or a token:\n");
-    cJSON_ArrayForEach(user, users)
-    {
-        (void)printf("  %s\n", cJSON_GetStringValue(user));
+    BODY_EACH (user, users) {
+        (void)printf("  %s\n", *user);
     }
 }
 
 /* A failure of one part does not keep the other from being imported. */
-static int import(struct cli *c, const cJSON *link)
+static int import(struct cli *c, const struct body_link_document *link)
 {
-    const char *registry = answer_text(link, "registry");
+    const char *registry = link->registry;
     bool follows_acls = cli_link_follows(link, "acls");
     bool follows_schemas = cli_link_follows(link, "schemas");
     struct answer acls = {0};
-    int rc = get(c, "/acls", &acls);
+    int rc = cli_link_get(c, c->argument[0], "/acls", &acls);
     if (rc == 0) {
-        rc = print_findings(output_member(acls.json, "findings"));
+        const struct body_link_acls *body = ANSWER_READ(&acls, link_acls);
+        rc = print_findings(body);
         if (follows_acls)
             (void)printf("The link follows ACLs, so they need no import.\n");
-        rc = rc || follows_acls ? rc : apply_grants(c, acls.json);
+        rc = rc || follows_acls ? rc : apply_grants(c, body);
         int schemas = *registry && !follows_schemas ? link_import_schemas(c, registry) : 0;
         if (follows_schemas)
             (void)printf("The link follows schemas, so they need no import.\n");
         if (!*registry)
             (void)printf("The Link names no registry, so no schemas are imported.\n");
-        print_users(output_member(acls.json, "users"));
+        print_users(body->users);
         rc = rc ? rc : schemas;
     }
     answer_free(&acls);
@@ -124,9 +103,9 @@ static int import(struct cli *c, const cJSON *link)
 int link_import_run(struct cli *c)
 {
     struct answer link = {0};
-    int rc = get(c, "", &link);
+    int rc = cli_link_get(c, c->argument[0], "", &link);
     if (rc == 0)
-        rc = import(c, output_member(link.json, "document"));
+        rc = import(c, &ANSWER_READ(&link, stored_link)->document);
     answer_free(&link);
     return rc;
 }

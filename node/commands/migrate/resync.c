@@ -4,50 +4,42 @@
 #include "cli/link.h"
 #include "commands/backup/backup.h"
 #include "commands/migrate/surplus.h"
-#include "policy/access.h"
 #include "policy/plan_code.h"
 
-static void warn_of_erased_offsets(const cJSON *impacts)
+static void warn_of_erased_offsets(const struct body_plan *plan)
 {
-    const cJSON *impact;
-    cJSON_ArrayForEach(impact, impacts)
-    {
-        if (plan_code_is(answer_text(impact, "code"), IMPACT_LINK_ERASED))
-            (void)fprintf(stderr, "writ: warning: %s: %s\n", answer_text(impact, "name"),
-                          answer_text(impact, "detail"));
+    BODY_EACH (impact, plan->impact) {
+        if (plan_code_is(impact->code, IMPACT_LINK_ERASED))
+            (void)fprintf(stderr, "writ: warning: %s: %s\n", impact->name, impact->detail);
     }
 }
 
 /* The request names exactly the saved topics, because more may have stopped meanwhile. */
-static int replace_topics(struct resync *r, cJSON *names)
+static int replace_topics(struct resync *r)
 {
-    cJSON *body = cli_link_new_request(true, false);
+    struct body_link_command body = {.topics = r->result.topics, .accept = cli_link_guards(true)};
     struct answer a;
-    cJSON_AddItemReferenceToObject(body, "topics", names);
-    int exit = cli_link_call(r->c, "POST", r->c->argument[0], "/resync", body, &a);
-    for (const cJSON *t = names->child; t && exit == 0 && r->c->format == CLI_TABLE; t = t->next)
-        (void)printf("%s is being copied afresh.\n", t->valuestring);
+    int exit = cli_link_send(r->c, "POST", "/resync", BODY_VALUE(link_command, &body), &a);
+    for (size_t i = 0; i < body.topics.n && exit == 0 && r->c->format == CLI_TABLE; i++)
+        (void)printf("%.*s is being copied afresh.\n", SLICE_FMT(body.topics.item[i]));
     (void)fflush(stdout);
     if (exit == 0)
-        warn_of_erased_offsets(output_member(a.json, "impact"));
+        warn_of_erased_offsets(ANSWER_READ(&a, plan));
     answer_free(&a);
-    cJSON_Delete(body);
     return exit;
 }
 
-static int select_changed(struct resync *r, const cJSON *changes, cJSON *names)
+static int select_changed(struct resync *r, const struct body_plan *plan)
 {
-    cJSON *t;
-    cJSON_ArrayForEach(t, changes)
-    {
-        if (strcmp(answer_text(t, "action"), "unchanged") != 0 &&
-            map_put(&r->names, slice_str(answer_text(t, "name")), t) == NULL)
-            cJSON_AddItemToArray(names, cJSON_CreateString(answer_text(t, "name")));
+    BODY_EACH (t, plan->changes) {
+        if (strcmp(t->action, "unchanged") != 0 &&
+            map_put(&r->names, slice_str(t->name), t) == NULL)
+            *BODY_ADD(&r->result.topics, &r->arena) = slice_str(t->name);
     }
-    if (names->child == NULL)
+    if (r->result.topics.n == 0)
         return cli_fail(CLI_REFUSED, "no selected topic is stopped or reverted; name any other "
                                      "one exactly with --topic");
-    if (cJSON_GetArraySize(names) > REQUEST_LINK_ITEMS_MAX)
+    if (r->result.topics.n > REQUEST_LINK_ITEMS_MAX)
         return cli_fail(CLI_REFUSED, "select at most %d topics with --topic",
                         REQUEST_LINK_ITEMS_MAX);
     return 0;
@@ -57,17 +49,10 @@ static int select_changed(struct resync *r, const cJSON *changes, cJSON *names)
  * copying the group's progress there. */
 static bool has_moved_back(const struct resync *r, const struct offset *o)
 {
-    const cJSON *pattern, *fields = output_member(map_get(&r->names, o->topic), "fields");
-    if (o->queue.n > 0 ||
-        strcmp(answer_text(cJSON_GetArrayItem(fields, 0), "old"), "reverted") != 0)
-        return false;
-    cJSON_ArrayForEach(pattern, r->groups)
-    {
-        if (cJSON_IsString(pattern) &&
-            access_pattern_fits(slice_str(pattern->valuestring), o->group))
-            return true;
-    }
-    return r->groups == NULL;
+    const struct body_plan_change *change = map_get(&r->names, o->topic);
+    return o->queue.n == 0 && change != NULL && change->fields.n > 0 &&
+           strcmp(change->fields.item[0].old, "reverted") == 0 &&
+           cli_link_selects_group(r->link, o->group);
 }
 
 static int save_with_positions(struct resync *r)
@@ -82,24 +67,22 @@ static int save_with_positions(struct resync *r)
     return exit;
 }
 
-static int resync_topics(struct resync *r, const cJSON *changes)
+static int resync_topics(struct resync *r, const struct body_plan *plan)
 {
-    cJSON *result = cJSON_CreateObject(), *names = cJSON_AddArrayToObject(result, "topics");
-    cJSON_AddStringToObject(result, "saved_to", r->where);
-    r->outcomes = cJSON_AddArrayToObject(result, "positions");
-    int exit = select_changed(r, changes, names);
+    r->result.saved_to = r->where;
+    int exit = select_changed(r, plan);
     if (exit == 0)
         exit = save_with_positions(r);
     if (exit != 0)
         (void)fprintf(stderr, "No topic was replaced.\n");
     else
-        exit = replace_topics(r, names);
+        exit = replace_topics(r);
     if (exit == 0) {
         exit = r->positions.n > 0 ? resync_keep_positions(r) : 0;
-        if (r->c->format != CLI_TABLE && cli_link_output(r->c, result) != 0)
+        if (r->c->format != CLI_TABLE &&
+            output_body(r->c, BODY_VALUE(resync_result, &r->result)) != 0)
             exit = CLI_REFUSED;
     }
-    cJSON_Delete(result);
     return exit;
 }
 
@@ -114,16 +97,18 @@ int link_resync_run(struct cli *c)
     offsets_init(&r.positions);
     int exit = cli_link_timeout(c, &r.timeout_ms);
     if (exit == 0)
-        exit = cli_link_call(c, "GET", c->argument[0], "", NULL, &link);
-    r.groups = output_member(link.json, "document.groups");
-    bool is_site =
-        strcmp(answer_text(output_member(link.json, "document.source"), "kind"), "writ") == 0;
+        exit = cli_link_get(c, c->argument[0], "", &link);
+    r.link = &ANSWER_READ(&link, stored_link)->document;
+    bool is_site = strcmp(r.link->source.kind, "writ") == 0;
     if (exit == 0 && is_site)
         exit = resync_site(c, r.where);
     else if (exit == 0)
-        exit = cli_link_request(c, "/resync", cli_link_new_request(true, true), &plan);
+        exit = cli_link_request(
+            c, "/resync",
+            (struct body_link_command){.accept = cli_link_guards(true), .dry_run = true}, &plan);
     if (exit == 0 && !is_site)
-        exit = resync_topics(&r, output_member(plan.json, "changes"));
+        exit = resync_topics(&r, ANSWER_READ(&plan, plan));
+    arena_free(&r.arena);
     offsets_free(&r.positions);
     map_free(&r.names);
     answer_free(&plan);

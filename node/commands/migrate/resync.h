@@ -2,16 +2,18 @@
 #ifndef BACKUP_RESYNC_H
 #define BACKUP_RESYNC_H
 
+#include "bodies/bodies.h"
 #include "commands/backup/parts.h"
 
 struct resync {
     struct cli *c;
     const char *where;
     int64_t timeout_ms;
-    struct map names;         /* of the selected topics, to their changes in the plan */
-    const cJSON *groups;      /* the patterns of the Link; NULL: all */
+    struct map names; /* of the selected topics, to their changes in the plan */
+    const struct body_link_document *link;
     struct offsets positions; /* to keep */
-    cJSON *outcomes;          /* an object for each position */
+    struct body_resync_result result;
+    struct arena arena; /* of the result */
 };
 
 /* Both return exit codes. */

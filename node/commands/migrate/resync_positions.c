@@ -18,21 +18,19 @@ struct keeping {
 };
 
 /* Whether the link is not going to bring more of the records that the source has now. */
-static bool has_copied_all(const cJSON *status, struct slice name)
+static bool has_copied_all(const struct body_link_status *status, struct slice name)
 {
-    const cJSON *t, *topics = output_member(status, "topics");
-    cJSON_ArrayForEach(t, topics)
-    {
-        if (slice_eq_str(name, answer_text(t, "name")))
-            return parts_number(t, "lag_records") == 0 || cli_link_topic_is(t, "stopped") ||
+    BODY_EACH (t, status->topics) {
+        if (slice_eq_str(name, t->name))
+            return t->lag_records == 0 || cli_link_topic_is(t, "stopped") ||
                    cli_link_topic_is(t, "promoted");
     }
     return false;
 }
 
 /* ERR_UNAVAILABLE: it is too early to tell. */
-static int check_position(struct keeping *p, const cJSON *status, const struct offset *o,
-                          bool *is_valid, struct err *err)
+static int check_position(struct keeping *p, const struct body_link_status *status,
+                          const struct offset *o, bool *is_valid, struct err *err)
 {
     const struct manifest_topic *old = manifest_topic(&p->saved, (const char *)o->topic.p);
     const struct wire_metadata_response_topic *now = kafka_topic(&p->k, o->topic);
@@ -80,7 +78,8 @@ static int restart_queue(struct kafka *k, const struct offset *o, struct err *er
     return kafka_error(code, "group", o->group, -1, err);
 }
 
-static const char *settle_position(struct keeping *p, const cJSON *status, struct offset *o)
+static const char *settle_position(struct keeping *p, const struct body_link_status *status,
+                                   struct offset *o)
 {
     struct err err = {0};
     bool is_valid = false;
@@ -102,11 +101,12 @@ static size_t settle_positions(struct keeping *p)
     struct answer status;
     struct err err;
     size_t left = 0;
-    int exit = cli_link_call(p->r->c, "GET", p->r->c->argument[0], "/status", NULL, &status);
+    int exit = cli_link_get(p->r->c, p->r->c->argument[0], "/status", &status);
+    const struct body_link_status *link = ANSWER_READ(&status, link_status);
     bool has_metadata = exit == 0 && kafka_metadata(&p->k, true, &err) == 0;
     for (size_t i = 0; i < all->n && exit == 0; i++) {
         if (p->outcome[i] == NULL && has_metadata)
-            p->outcome[i] = settle_position(p, status.json, all->item[i]);
+            p->outcome[i] = settle_position(p, link, all->item[i]);
         left += p->outcome[i] == NULL;
     }
     p->exit = exit != 0 ? exit : p->exit;
@@ -139,18 +139,18 @@ static void tell_outcomes(struct keeping *p)
     for (size_t i = 0; i < p->r->positions.n; i++) {
         const struct offset *o = p->r->positions.item[i];
         const char *outcome = p->outcome[i] != NULL ? p->outcome[i] : "unchecked";
-        cJSON *row = cJSON_CreateObject();
-        cJSON_AddStringToObject(row, "group", (const char *)o->group.p);
-        cJSON_AddStringToObject(row, "topic", (const char *)o->topic.p);
-        cJSON_AddNumberToObject(row, "partition", o->partition);
-        cJSON_AddNumberToObject(row, "offset", (double)o->offset);
-        cJSON_AddStringToObject(row, "outcome", outcome);
-        cJSON_AddItemToArray(p->r->outcomes, row);
+        *BODY_ADD(&p->r->result.positions, &p->r->arena) =
+            (struct body_resynced_position){.group = (const char *)o->group.p,
+                                            .topic = (const char *)o->topic.p,
+                                            .partition = o->partition,
+                                            .offset = o->offset,
+                                            .outcome = outcome};
         are_kept &= strcmp(outcome, "kept") == 0;
         p->exit = p->exit == 0 && p->outcome[i] == NULL ? CLI_REFUSED : p->exit;
     }
     if (p->r->c->format == CLI_TABLE)
-        output_table(p->r->outcomes, columns, sizeof columns / sizeof *columns);
+        output_body_table(BODY_VALUE(resynced_position_array, &p->r->result.positions), columns,
+                          sizeof columns / sizeof *columns);
     (void)fflush(stdout);
     if (!are_kept)
         (void)fprintf(stderr, "Where a position was not kept, the group has that of the source, or "

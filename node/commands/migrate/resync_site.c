@@ -46,7 +46,7 @@ static int read_sites(struct cli *c, struct answer *sites, int64_t *saved_ms)
     for (int64_t until_ms = clock_monotonic_ms() + SETTLE_MS; clock_monotonic_ms() < until_ms;
          clock_pause_ms(SETTLE_PAUSE_MS)) {
         answer_free(sites);
-        int exit = cli_link_call(c, "GET", c->argument[0], "/histories", NULL, sites);
+        int exit = cli_link_get(c, c->argument[0], "/histories", sites);
         if (exit != 0 || (exit = check_partner(sites->json)) != 0)
             return exit;
         if ((*saved_ms = newest_change_ms(output_member(sites->json, "partner"))) > 0)
@@ -59,15 +59,14 @@ static int read_sites(struct cli *c, struct answer *sites, int64_t *saved_ms)
 /* With `local` NULL, it only asks whether a resync is possible. */
 static int request_resync(struct cli *c, const cJSON *local, int64_t saved_ms)
 {
-    cJSON *body = cli_link_new_request(true, local == NULL);
+    struct body_site_command body = {.accept = cli_link_guards(true),
+                                     .dry_run = local == NULL,
+                                     .has_saved = local != NULL,
+                                     .site_version = parts_number(local, "site_version"),
+                                     .saved_ms = saved_ms};
     struct answer a = {0};
-    if (local != NULL) {
-        cJSON_AddNumberToObject(body, "saved_ms", (double)saved_ms);
-        cJSON_AddNumberToObject(body, "site_version", (double)parts_number(local, "site_version"));
-    }
-    int exit = cli_link_call(c, "POST", c->argument[0], "/resync", body, &a);
+    int exit = cli_link_send(c, "POST", "/resync", BODY_VALUE(site_command, &body), &a);
     answer_free(&a);
-    cJSON_Delete(body);
     return exit;
 }
 
@@ -206,7 +205,7 @@ int resync_site(struct cli *c, const char *where)
     if (exit == 0 && c->format == CLI_TABLE)
         (void)printf("This site follows the primary. writ link status shows its progress.\n");
     else if (exit == 0)
-        exit = cli_link_output(c, result);
+        exit = output_tree(c, result);
     cJSON_Delete(result);
     answer_free(&sites);
     return exit;

@@ -5,25 +5,18 @@
 #include "commands/records/left_out.h"
 #include "commands/records/transactions.h"
 
-static void add_cut(cJSON *list, const struct cut_transaction *t, struct arena *a)
+static struct body_cut_transaction describe_cut(const struct cut_transaction *t, struct arena *a)
 {
-    cJSON *item = cJSON_CreateObject();
-    cJSON_AddItemToArray(list, item);
-    cJSON_AddNumberToObject(item, "producer_id", (double)t->producer_id);
-    if (t->transactional_id.n > 0)
-        cJSON_AddStringToObject(item, "transactional_id", arena_strdup(a, t->transactional_id));
-    else
-        cJSON_AddNullToObject(item, "transactional_id");
-    cJSON_AddStringToObject(item, "topic", arena_strdup(a, t->topic));
-    cJSON_AddNumberToObject(item, "partition", t->partition);
-    if (t->first_offset >= 0)
-        cJSON_AddNumberToObject(item, "first_offset", (double)t->first_offset);
-    else
-        cJSON_AddNullToObject(item, "first_offset");
+    return (struct body_cut_transaction){
+        .producer_id = t->producer_id,
+        .transactional_id = t->transactional_id.n > 0 ? arena_strdup(a, t->transactional_id) : NULL,
+        .topic = arena_strdup(a, t->topic),
+        .partition = t->partition,
+        .first_offset = t->first_offset};
 }
 
 static int save_cuts(struct transactions *t, const char *directory, struct cut_transactions *cuts,
-                     cJSON *result)
+                     struct body_failover_cuts *result)
 {
     struct err err = {0};
     int64_t records_n = 0;
@@ -32,12 +25,13 @@ static int save_cuts(struct transactions *t, const char *directory, struct cut_t
         rc = left_out_save(&t->k, directory, cuts, &records_n, &err);
     if (rc != 0)
         return transactions_fail(rc, &err);
-    cJSON_AddStringToObject(result, "saved_to", directory);
-    cJSON_AddNumberToObject(result, "saved_records", (double)records_n);
+    result->is_saved = true;
+    result->saved_to = directory;
+    result->saved_records = records_n;
     return 0;
 }
 
-static int list_cut(const struct cli *c, cJSON *result)
+static int list_cut(const struct cli *c, struct body_failover_cuts *result, struct arena *a)
 {
     struct transactions t;
     struct cut_transactions cuts = {0};
@@ -45,12 +39,10 @@ static int list_cut(const struct cli *c, cJSON *result)
     int rc = transactions_open(&t, c);
     if (rc == 0)
         rc = transactions_fail(cut_transactions_list(&t.k, &t.arena, &cuts, &err), &err);
-    cJSON *list = rc == 0 ? cJSON_CreateArray() : cJSON_CreateNull();
-    cJSON_AddItemToObject(result, "cut_transactions", list);
-    cJSON_AddItemToObject(result, "whole_transactions",
-                          rc == 0 ? cJSON_CreateBool(cuts.is_exact) : cJSON_CreateNull());
+    result->is_present = rc == 0;
+    result->whole_transactions = cuts.is_exact;
     for (size_t i = 0; i < cuts.n; i++)
-        add_cut(list, &cuts.item[i], &t.arena);
+        *BODY_ADD(&result->cut_transactions, a) = describe_cut(&cuts.item[i], a);
     if (rc == 0 && cli_value(c, "save") != NULL)
         rc = save_cuts(&t, cli_value(c, "save"), &cuts, result);
     transactions_close(&t);

@@ -522,7 +522,7 @@ static int answer(void *of, const char *method, const char *path, const struct b
         sample_linked(p, cJSON_GetObjectItemCaseSensitive(out->json, "impact"), &request);
         tell_observed_users(p, cJSON_GetObjectItemCaseSensitive(out->json, "impact"));
         tell_clients_of_editions(p, out->json);
-        int links = cli_check_links(p->c, &request, out->json, &p->impact, &p->link_fails);
+        int links = cli_check_links(p->c, &request, out, &p->impact, &p->link_fails);
         p->missed = links ? links : p->missed;
         put_impact(p, &out->body);
     }

@@ -1,4 +1,5 @@
 // Health as the API reports it. The console only chooses colours and links.
+import type { Omission, Site } from "./bodies";
 import type { Num } from "./json";
 import { urls } from "./urls";
 
@@ -11,13 +12,6 @@ export interface Health {
 export interface NodeHealth {
   node: number;
   health: Health;
-}
-
-export interface Omission {
-  list: string;
-  subject: string | null;
-  count: number;
-  kind: string;
 }
 
 export interface Problem {
@@ -51,14 +45,6 @@ export interface NodeStatus {
   quarantines?: Quarantine[];
   controller?: number | null;
   partitions?: { total: number };
-}
-
-/** The cluster's part in a pair of sites. */
-export interface Site {
-  role: string;
-  term: number;
-  accepts_writes: boolean;
-  link: string | null;
 }
 
 export interface Status extends NodeStatus {

@@ -1,5 +1,5 @@
 // What a change would do.
-import type { Omission } from "../../lib/health";
+import type { Omission } from "../../lib/bodies";
 import { indentJson, isObject, stringifyJson, type Json, type JsonObject } from "../../lib/json";
 
 export interface FieldChange {

@@ -1,5 +1,6 @@
 // Which groups and producers of a link's topics have moved, and what each team should do next.
 import { useApi } from "../../app/hooks";
+import type { LinkApplications, LinkGroup, LinkStep, LinkTeam, LinkTopicProducers } from "../../lib/bodies";
 import { count, duration } from "../../lib/format";
 import { Badge, Card, Code, Empty, Loaded, Notice, Stat, Table, Text, type Column, type Tone } from "../../ui";
 import { TopicLink } from "../shared/Names";
@@ -7,45 +8,6 @@ import { TopicLink } from "../shared/Names";
 // Each request makes the node log in at the source and read all its groups.
 const APPLICATIONS_POLL_MS = 15_000;
 const NAMES_SHOWN = 3;
-
-interface Step {
-  code: string;
-  text: string;
-  command: string | null;
-}
-
-interface Group {
-  name: string;
-  state: string;
-  unknown: string | null;
-  topics: string[];
-}
-
-interface Topic {
-  name: string;
-  state: string;
-  producers: string;
-  last_record_seconds: number | null;
-  unknown: string | null;
-  producers_here: { name: string | null; client_id: string | null }[];
-}
-
-interface Summary {
-  progress: { topics: number; promoted: number; groups: number; moved: number };
-  next: Step[];
-}
-
-interface Team extends Summary {
-  team: string | null;
-  groups_hidden: boolean;
-  groups: Group[];
-  topics: Topic[];
-}
-
-interface LinkApplications extends Summary {
-  unknown: { code: string; detail: string }[];
-  teams: Team[];
-}
 
 const STATES: Record<string, [string, Tone] | undefined> = {
   source: ["at the source", "neutral"],
@@ -73,17 +35,17 @@ function someNames(names: string[]): string {
   return more > 1 ? `${names.slice(0, NAMES_SHOWN).join(", ")} and ${count(more)} more` : names.join(", ");
 }
 
-function producerNames({ producers_here: producers }: Topic): string[] {
+function producerNames({ producers_here: producers }: LinkTopicProducers): string[] {
   return producers.map(({ name, client_id: id }) => (name === "anonymous" ? (id ?? name) : (name ?? "")));
 }
 
-const GROUP_COLUMNS: Column<Group>[] = [
+const GROUP_COLUMNS: Column<LinkGroup>[] = [
   { id: "name", label: "Group", sort: ({ name }) => name, cell: ({ name }) => <Text>{name}</Text> },
   { id: "state", label: "State", sort: ({ state }) => state, cell: (group) => <State {...group} /> },
   { id: "topics", label: "Topics", optional: true, cell: ({ topics }) => <Text>{someNames(topics)}</Text> },
 ];
 
-const TOPIC_COLUMNS: Column<Topic>[] = [
+const TOPIC_COLUMNS: Column<LinkTopicProducers>[] = [
   {
     id: "name",
     label: "Topic",
@@ -108,7 +70,7 @@ const TOPIC_COLUMNS: Column<Topic>[] = [
   { id: "here", label: "Seen here", optional: true, cell: (topic) => <Text>{someNames(producerNames(topic))}</Text> },
 ];
 
-function Steps({ steps }: { steps: Step[] }) {
+function Steps({ steps }: { steps: LinkStep[] }) {
   return (
     <ol className="stack tight">
       {steps.map(({ code, text, command }) => (
@@ -121,7 +83,7 @@ function Steps({ steps }: { steps: Step[] }) {
   );
 }
 
-function TeamCard({ team: { team, progress, next, groups, topics, groups_hidden: hidden } }: { team: Team }) {
+function TeamCard({ team: { team, progress, next, groups, topics, groups_hidden: hidden } }: { team: LinkTeam }) {
   const owner = team ?? "no owner";
   const promoted = `${count(progress.promoted)} of ${count(progress.topics)} topics promoted`;
   const moved = `${count(progress.moved)} of ${count(progress.groups)} groups moved`;

@@ -1,11 +1,12 @@
 import { useApi } from "../../app/hooks";
 import { useParam } from "../../app/router";
+import type { LinkedTopic, LinkStatus, Site, StoredLink } from "../../lib/bodies";
 import { count, duration } from "../../lib/format";
 import { urls } from "../../lib/urls";
 import { Card, Empty, HealthBadge, Loaded, Notice, Stat, Table, Tabs, Text, View, type Column } from "../../ui";
 import { TopicLink } from "../shared/Names";
 import { Applications } from "./Applications";
-import { useLinkStatus, type ClusterLink, type LinkedTopic, type LinkStatus, type Pair } from "./link";
+import { useLinkStatus } from "./link";
 
 const URGENCY = ["ok", "unknown", "warning", "critical"];
 
@@ -68,7 +69,7 @@ function Migration({ status }: { status: LinkStatus }) {
   );
 }
 
-function Roles({ site: { role, term, partner } }: { site: Pair }) {
+function Roles({ site: { role, term, partner } }: { site: Site }) {
   const silence = partner ? `last responded ${duration(partner.age_seconds)} ago` : "it has not responded";
   return (
     <>
@@ -138,7 +139,7 @@ function Details({ status }: { status: LinkStatus }) {
 
 export function LinkView({ name }: { name: string }) {
   const status = useLinkStatus(name);
-  const link = useApi<ClusterLink>(`/v1/links/${encodeURIComponent(name)}`);
+  const link = useApi<StoredLink>(`/v1/links/${encodeURIComponent(name)}`);
   const [tab] = useParam("tab");
   const showsApplications = tab === "applications";
   return (

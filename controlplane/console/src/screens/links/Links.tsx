@@ -1,9 +1,10 @@
 import { Link, useParam } from "../../app/router";
+import type { StoredLink } from "../../lib/bodies";
 import { duration } from "../../lib/format";
 import { urls } from "../../lib/urls";
 import { Card, Empty, HealthBadge, Text, View, type Column } from "../../ui";
 import { PagedTable } from "../shared/PagedTable";
-import { useLinkStatus, type ClusterLink } from "./link";
+import { useLinkStatus } from "./link";
 import { LinkView } from "./LinkView";
 
 function Summary({ name }: { name: string }) {
@@ -18,7 +19,7 @@ function Summary({ name }: { name: string }) {
   );
 }
 
-const COLUMNS: Column<ClusterLink>[] = [
+const COLUMNS: Column<StoredLink>[] = [
   {
     id: "name",
     label: "Link",

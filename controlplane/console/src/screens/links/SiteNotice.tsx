@@ -1,4 +1,4 @@
-import type { Site } from "../../lib/health";
+import type { Site } from "../../lib/bodies";
 import { urls } from "../../lib/urls";
 import { LinkButton, Notice } from "../../ui";
 

@@ -1,34 +1,11 @@
 // The risks that writ doctor lists.
 import { useApi } from "../../app/hooks";
+import type { Finding, FindingList } from "../../lib/bodies";
 import { count, localTime, plural } from "../../lib/format";
 import { Badge, Card, Command, CopyButton, Loaded, Text } from "../../ui";
 
 const FINDINGS_POLL_MS = 30_000;
 const OBJECTS_SHOWN = 10;
-
-interface Entry {
-  name: string;
-  cause: string | null;
-  detail: string;
-  command: string;
-}
-
-interface Finding {
-  code: string;
-  severity: "critical" | "warning";
-  kind: string;
-  meaning: string;
-  advice: string;
-  objects: Entry[];
-  total: number;
-}
-
-interface FindingList {
-  items: Finding[];
-  accepted: { code: string; kind: string; name: string; reason: string; by: string; at: string; state: string }[];
-  unknown: { node: number; reason: string }[];
-  hidden: number;
-}
 
 function FindingRow({ finding }: { finding: Finding }) {
   const { code, severity, kind, meaning, advice, objects, total } = finding;

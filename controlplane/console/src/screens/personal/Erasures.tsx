@@ -1,41 +1,19 @@
 // The erasures, and how far each one is.
 import { POLL_MS, useApi } from "../../app/hooks";
+import type { Erasure, ErasureSummary } from "../../lib/bodies";
 import { count, plural } from "../../lib/format";
-import type { Num } from "../../lib/json";
 import { Badge, Card, Empty, Facts, Loaded, Progress, Text, Time, type Column } from "../../ui";
 import { PagedTable } from "../shared/PagedTable";
 
-interface Erasure {
-  id: Num;
-  reference: string | null;
-  by: string;
-  requester: string | null;
-  approver: string | null;
-  records: Num;
-  state: "removing" | "checking" | "done";
-  created_at: string;
-  done_at: string | null;
+function useReport({ id, state }: ErasureSummary) {
+  return useApi<Erasure>(`/v1/erasures/${String(id)}`, { pollMs: state === "done" ? undefined : POLL_MS });
 }
 
-interface Report extends Erasure {
-  topics: { name: string; records: Num }[];
-  not_covered: { topic: string | null; partition: number | null; reason: string }[];
-  nodes: { node: number; parts: Record<string, boolean> }[];
-  standby: "confirmed" | "incomplete" | "waiting" | null;
-  last_search: "clean" | "waiting";
-  waiting_for: string | null;
-  out_of_reach: { detail: string }[];
-}
-
-function useReport({ id, state }: Erasure) {
-  return useApi<Report>(`/v1/erasures/${String(id)}`, { pollMs: state === "done" ? undefined : POLL_MS });
-}
-
-function Pending({ erasure }: { erasure: Erasure }) {
+function Pending({ erasure }: { erasure: ErasureSummary }) {
   const { data } = useReport(erasure);
   if (!data) return <Badge tone="warning">{erasure.state}</Badge>;
   const steps = [
-    ...data.nodes.flatMap(({ parts }) => Object.values(parts)),
+    ...data.nodes.flatMap(({ parts }) => Object.values({ ...parts })),
     ...(data.standby ? [data.standby !== "waiting"] : []),
     data.last_search === "clean",
   ];
@@ -50,7 +28,7 @@ function Pending({ erasure }: { erasure: Erasure }) {
   );
 }
 
-function Details({ erasure }: { erasure: Erasure }) {
+function Details({ erasure }: { erasure: ErasureSummary }) {
   const lines = (texts: string[]) => texts.length > 0 && <Text multiline>{texts.join("\n")}</Text>;
   return (
     <Loaded resource={useReport(erasure)} what="the erasure">
@@ -61,7 +39,10 @@ function Details({ erasure }: { erasure: Erasure }) {
             ["Done", report.done_at && <Time value={report.done_at} />],
             ["Found by", report.by],
             ["Approved by", report.approver && <Text>{report.approver}</Text>],
-            ["Topics", lines(report.topics.map(({ name, records }) => `${name}: ${plural(records, "record")}`))],
+            [
+              "Topics",
+              lines(report.topics.map(({ name, records }) => `${String(name)}: ${plural(records, "record")}`)),
+            ],
             [
               "Not covered",
               lines(
@@ -78,7 +59,7 @@ function Details({ erasure }: { erasure: Erasure }) {
   );
 }
 
-const COLUMNS: Column<Erasure>[] = [
+const COLUMNS: Column<ErasureSummary>[] = [
   { id: "id", label: "Erasure", width: "1%", cell: ({ id }) => String(id) },
   { id: "reference", label: "Reference", cell: ({ reference }) => <Text>{reference}</Text> },
   { id: "requester", label: "Requested by", optional: true, cell: ({ requester }) => <Text>{requester}</Text> },

@@ -1,6 +1,6 @@
 // What the lists of a response leave out.
 import { count } from "../../lib/format";
-import type { Omission } from "../../lib/health";
+import type { Omission } from "../../lib/bodies";
 import { Text } from "../../ui";
 
 export function Omitted({ omitted = [] }: { omitted?: readonly Omission[] }) {

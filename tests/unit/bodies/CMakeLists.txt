@@ -1,0 +1,1 @@
+writ_test(NAME bodies SOURCES test_bodies.c USES bodies base)
