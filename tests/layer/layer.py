@@ -13,12 +13,15 @@
   disclosure one function decides who gets real data, and one file reads field paths
   handlers   the handler of each command has the type that its table declares
   paths      every source path that a page names exists
+  bodies     the uses of cJSON and the hand-written schemas only become fewer
 
 layer.py --update SOURCE BUILD: writes the generated documents anew.
 layer.py --self-test: makes each check fire on a small tree made for it.
 """
 import fnmatch
 import functools
+import glob
+import json
 import os
 import re
 import subprocess
@@ -298,6 +301,22 @@ def check_handlers(root):
         yield f"cli: {name} is not defined as int {name}(struct cli *c)"
 
 
+def check_bodies(root):
+    counts = dict.fromkeys(walls.UNTYPED_BODIES, 0)
+    for _, path in sources(root):
+        with open(path, encoding="utf-8") as f:
+            counts["uses of cJSON"] += len(re.findall(r"\bcJSON_\w+\(", f.read()))
+    for path in glob.glob(os.path.join(root, "controlplane", "**", "*.json"), recursive=True):
+        with open(path, encoding="utf-8") as f:
+            fragment = json.load(f)
+        counts["hand-written schemas"] += len(fragment.get("components", fragment).get("schemas", ()))
+    for what, listed in walls.UNTYPED_BODIES.items():
+        if counts[what] > listed:
+            yield f"{counts[what]} {what} (at most {listed}): declare the body in controlplane/bodies"
+        elif counts[what] < listed:
+            yield f"only {counts[what]} {what}: lower its row in UNTYPED_BODIES in walls.py"
+
+
 def check_papers(root):
     """A comment or a page that sends its reader to X.md: there is one of that name."""
     pages, named = set(), []
@@ -361,7 +380,7 @@ def run(root, build):
     checks = [("includes", check_includes(root)), ("parts", check_parts(root)), ("calls", check_calls(build)),
               ("data", check_data(build)), ("names", check_names(build)), ("cycles", check_cycles(root)), ("length", check_length(root)),
               ("documents", check_documents(root, build)), ("papers", check_papers(root)),
-              ("paths", check_paths(root)), ("disclosure", check_disclosure(root)), ("handlers", check_handlers(root))]
+              ("paths", check_paths(root)), ("disclosure", check_disclosure(root)), ("bodies", check_bodies(root)), ("handlers", check_handlers(root))]
     failed = 0
     for name, breaches in checks:
         found = list(breaches)
@@ -409,6 +428,9 @@ def self_test():
         walls.CYCLES = {"wire": 9}
         put(t, "node/kafka/own.c", 'view_is_cleared(v, c, t); add("~1");\n')
         put(t, "controlplane/cli/commands_a.c", "cli_handler a,\n    b;\nint a(struct cli *c)\n{\n}\nvoid b(struct cli *c)\n{\n}\n")
+        put(t, "controlplane/cli/untyped.c", "cJSON_Delete(json);\n")
+        put(t, "controlplane/api/components.json", '{"schemas": {"Thing": {}}}')
+        walls.UNTYPED_BODIES = {"uses of cJSON": 0, "hand-written schemas": 0}
         put(t, "doc.md", "old\n")
         put(t, "docs/page.md", "See [here](../doc.md) and there.md.\n")
         put(t, "docs/paths.md", "`base/up.c`, `node/wire/`, `lo*.c` and `a/b`, but `admit/up.c` and `node/gone`.\n")
@@ -419,7 +441,7 @@ def self_test():
             "data": (list(check_data(build)), 1), "names": (list(check_names(build)), 1),
             "cycles": (list(check_cycles(t)), 2), "length": (list(check_length(t)), 2), "documents": (list(check_documents(t, build)), 1),
             "papers": (list(check_papers(t)), 1), "paths": (list(check_paths(t)), 2),
-            "parts": (list(check_parts(t)), 2), "disclosure": (list(check_disclosure(t)), 2),
+            "parts": (list(check_parts(t)), 2), "disclosure": (list(check_disclosure(t)), 2), "bodies": (list(check_bodies(t)), 2),
             "handlers": (list(check_handlers(t)), 1),
         }
     failed = 0
