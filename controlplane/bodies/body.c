@@ -33,8 +33,9 @@ const char *body_time_if(struct arena *a, bool is_known, int64_t ms)
     return is_known ? time_text(ms, arena_alloc(a, TIME_TEXT_SIZE)) : NULL;
 }
 
-/* ---- Reading. Each function returns whether the value has the declared type. ---- */
+/* ---- Reading ---- */
 
+/* These return whether the value has the declared type. */
 static bool read_value(const struct body_row *row, const struct json_doc *doc, uint32_t at,
                        void *out, struct arena *a);
 
@@ -112,16 +113,34 @@ void *body_read_doc(body_type *type, const struct json_doc *doc, struct arena *a
     return out;
 }
 
-void *body_read_json(body_type *type, struct slice json, struct arena *a)
+/* The document is empty unless the text is valid. A response can contain records. */
+static struct json_doc parse_leniently(struct slice json)
 {
-    /* A response can contain records. */
     static const struct json_limits limits = {.max_depth = 2048, .allow_duplicates = true};
     struct json_doc doc = {0};
     if (json.n > 0 && json_parse(&doc, json, &limits, NULL) != 0)
         doc.n = 0;
+    return doc;
+}
+
+void *body_read_json(body_type *type, struct slice json, struct arena *a)
+{
+    struct json_doc doc = parse_leniently(json);
     void *out = body_read_doc(type, &doc, a);
     json_free(&doc);
     return out;
+}
+
+struct body_entries body_read_entries(struct slice object, struct arena *a)
+{
+    struct json_doc doc = parse_leniently(object);
+    struct body_entries entries = {0};
+    uint32_t at = doc.n > 0 && json_type(&doc, 0) == JSON_OBJECT ? json_first(&doc, 0) : JSON_NONE;
+    for (; at != JSON_NONE; at = json_sibling(&doc, 0, at + 1))
+        *BODY_ADD(&entries, a) =
+            (struct body_entry){json_cstr(&doc, at, a), json_verbatim(&doc, at + 1)};
+    json_free(&doc);
+    return entries;
 }
 
 const struct body_row *body_member_row(const struct body_source *object, const void *member)

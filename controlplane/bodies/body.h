@@ -30,7 +30,8 @@ struct body_row {
     int64_t least, most;
     enum body_kind kind;
     bool is_nullable, is_null_if_empty, is_optional, is_omitted_if_unset, is_embedded, is_large;
-    bool is_non_negative, allows_integer, is_published, is_closed, is_union, is_for_console;
+    bool is_non_negative, allows_integer, is_published, is_closed, is_union, is_opaque,
+        is_for_console;
 };
 
 /* Set by the reader. An object or list that has `json` is written as that text, so that members of
@@ -66,6 +67,14 @@ void *body_read_json(body_type *type, struct slice json, struct arena *a);
 void *body_read_doc(body_type *type, const struct json_doc *doc, struct arena *a);
 #define BODY_READ(type, json, arena)                                                               \
     ((body_##type##_t *)body_read_json(body_##type##_type, json, arena))
+
+/* For an object whose names are data, which a table declares as json. */
+struct body_entry {
+    const char *name;
+    struct slice json;
+};
+BODY_LIST_OF(body_entries, struct body_entry);
+struct body_entries body_read_entries(struct slice object, struct arena *a);
 
 /* For an object that has been read. `member` points into it. */
 const struct body_row *body_member_row(const struct body_source *object, const void *member);

@@ -121,7 +121,7 @@ static void put_keywords(struct json_writer *w, const struct body_row *row, cons
     } else {
         put_keywords(w, row->type(), other_type);
     }
-    if (row->kind == BODY_OBJECT && !row->is_union)
+    if (row->kind == BODY_OBJECT && !row->is_union && !row->is_opaque)
         put_object_keywords(w, row);
     if (row->kind == BODY_LIST) {
         json_name(w, "items");

@@ -15,6 +15,7 @@
 #define PUBLISHED     .is_published = true
 #define CLOSED        .is_closed = true
 #define UNION         .is_union = true
+#define OPAQUE        .is_opaque = true
 #define CONSOLE       .is_for_console = true
 
 /* clang-format off */

@@ -26,19 +26,13 @@ static cJSON *tree_of_body(struct body_value body)
     return tree;
 }
 
-int output_tree(const struct cli *c, const cJSON *tree)
-{
-    char *text = cJSON_PrintUnformatted(tree);
-    int rc = output_value(c, slice_str(text));
-    cJSON_free(text);
-    return rc;
-}
-
 /* The tree spells numbers and escapes as released commands do. */
 int output_body(const struct cli *c, struct body_value body)
 {
     cJSON *tree = tree_of_body(body);
-    int rc = output_tree(c, tree);
+    char *text = cJSON_PrintUnformatted(tree);
+    int rc = output_value(c, slice_str(text));
+    cJSON_free(text);
     cJSON_Delete(tree);
     return rc;
 }
@@ -75,4 +69,15 @@ const char *output_escaped(struct arena *a, struct slice text)
     const char *escaped = arena_strdup(a, bytes_slice(&cell));
     bytes_free(&cell);
     return escaped;
+}
+
+void cli_label_changes(struct answer *plan, const struct map *labels)
+{
+    cJSON *change;
+    cJSON_ArrayForEach(change, output_member(plan->json, "changes"))
+    {
+        const char *label = map_get(labels, slice_str(answer_text(change, "name")));
+        if (label != NULL)
+            cJSON_ReplaceItemInObjectCaseSensitive(change, "name", cJSON_CreateString(label));
+    }
 }

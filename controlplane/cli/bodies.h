@@ -3,6 +3,7 @@
 #ifndef CLI_BODIES_H
 #define CLI_BODIES_H
 
+#include "base/map.h"
 #include "bodies/bodies.h"
 #include "cli/internal.h"
 
@@ -15,11 +16,13 @@ int answer_send(const struct cli *c, const char *method, const char *path, struc
                 struct answer *out);
 
 int output_body(const struct cli *c, struct body_value body); /* as JSON or YAML */
-int output_tree(const struct cli *c, const cJSON *tree);      /* likewise */
 void output_body_table(struct body_value array, const struct column *columns, size_t n);
 /* An object as a node has written it, with the members of `more` replaced or added. */
 struct slice output_merged(struct slice object, struct body_value more, struct arena *a);
 /* As in a table: control characters are escaped, and an empty text is "-". */
 const char *output_escaped(struct arena *a, struct slice text);
+
+/* Makes cli_tell_change show the texts of `labels` instead of the names that are their keys. */
+void cli_label_changes(struct answer *plan, const struct map *labels);
 
 #endif

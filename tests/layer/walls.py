@@ -206,7 +206,7 @@ LONG_FILES: dict[str, int] = {}
 CYCLES: dict[str, int] = {}
 
 # What controlplane/bodies replaces. The numbers only fall: whoever removes some lowers them.
-UNTYPED_BODIES = {"uses of cJSON": 1172, "hand-written schemas": 191}
+UNTYPED_BODIES = {"uses of cJSON": 1140, "hand-written schemas": 191}
 
 # Rules that are implemented once: what shows a second implementation, where it may occur, and what to do instead.
 # Plans and the two routes that explain permissions describe clearance, but return no part of a record.

@@ -20,23 +20,12 @@ static int print_findings(const struct body_link_acls *acls)
 static void describe_changes(struct answer *plan, const struct body_link_acls *acls)
 {
     struct map by_name = {0};
-    struct bytes text = {0};
-    cJSON *change;
-    BODY_EACH (grant, acls->grants)
-        map_put(&by_name, slice_str(BODY_READ(grant_document, grant->document, &plan->arena)->name),
-                grant);
-    cJSON_ArrayForEach(change, output_member(plan->json, "changes"))
-    {
-        const char *name = answer_text(change, "name");
-        const struct body_link_grant *grant = map_get(&by_name, slice_str(name));
-        if (grant == NULL)
-            continue;
-        bytes_clear(&text);
-        bytes_printf(&text, "%s for %s", name, grant->acl);
-        cJSON_ReplaceItemInObjectCaseSensitive(change, "name",
-                                               cJSON_CreateString(bytes_cstr(&text)));
+    BODY_EACH (grant, acls->grants) {
+        const char *name = BODY_READ(grant_document, grant->document, &plan->arena)->name;
+        map_put(&by_name, slice_str(name),
+                arena_printf(&plan->arena, "%s for %s", name, grant->acl));
     }
-    bytes_free(&text);
+    cli_label_changes(plan, &by_name);
     map_free(&by_name);
 }
 

@@ -193,16 +193,26 @@ static int count_log(struct save *s, const struct bound *b, struct surplus_log *
 
 /* ---- where the surplus begins ---- */
 
-static bool read_history(const cJSON *topic, int32_t partition, struct history_list *out)
+/* A member of a site's histories. */
+struct site_entry {
+    struct body_text_array partitions; /* if it is a list; NULL where an item is no text */
+    const char *text;                  /* NULL unless it is a text */
+};
+
+static bool read_history(const struct site_entry *topic, int32_t partition,
+                         struct history_list *out)
 {
-    const char *text = cJSON_GetStringValue(cJSON_GetArrayItem(topic, partition));
+    const char *text = topic != NULL && (size_t)partition < topic->partitions.n
+                           ? topic->partitions.item[partition]
+                           : NULL;
     history_read(slice_str(text != NULL ? text : ""), out);
     return text != NULL;
 }
 
 /* Sets out->shared_end, and clears out->skips if the primary continues this log. */
-static int find_shared_end(struct save *s, const cJSON *local, const cJSON *partner,
-                           const struct save_topic *t, size_t k, struct err *err)
+static int find_shared_end(struct save *s, const struct site_entry *local,
+                           const struct site_entry *partner, const struct save_topic *t, size_t k,
+                           struct err *err)
 {
     const struct bound *b = &t->bound[k];
     struct surplus_log *out = &s->surplus->log[b - s->bound];
@@ -231,14 +241,10 @@ static int find_shared_end(struct save *s, const cJSON *local, const cJSON *part
 /* The primary has aborted these records, which this site may have committed. */
 static void add_cuts(const struct surplus *u, const struct bound *b, struct surplus_log *log)
 {
-    const cJSON *cut;
-    cJSON_ArrayForEach(cut, output_member(u->sites, "cuts"))
-    {
-        if (!slice_eq_str(b->topic, answer_text(cut, "topic")) ||
-            parts_number(cut, "partition") != b->partition)
+    BODY_EACH (cut, u->sites->cuts) {
+        if (!slice_eq_str(b->topic, cut->topic) || cut->partition != b->partition)
             continue;
-        writer_of(log, parts_number(cut, "producer_id"))->cut_from =
-            parts_number(cut, "first_offset");
+        writer_of(log, cut->producer_id)->cut_from = cut->first_offset;
     }
 }
 
@@ -351,13 +357,12 @@ static int64_t agree_with_saved(struct save *s, const struct save_topic *t, size
 static void list_partition(struct surplus *u, const char *topic, const struct bound *b,
                            int64_t records)
 {
-    cJSON *item = cJSON_CreateObject();
-    cJSON_AddStringToObject(item, "topic", topic);
-    cJSON_AddNumberToObject(item, "partition", b->partition);
-    cJSON_AddNumberToObject(item, "first_offset", (double)b->offset[BOUND_START]);
-    cJSON_AddNumberToObject(item, "last_offset", (double)(b->offset[BOUND_END] - 1));
-    cJSON_AddNumberToObject(item, "records", (double)records);
-    cJSON_AddItemToArray(u->partitions, item);
+    *BODY_ADD(&u->partitions, u->arena) =
+        (struct body_saved_partition){.topic = arena_strdup(u->arena, slice_str(topic)),
+                                      .partition = b->partition,
+                                      .first_offset = b->offset[BOUND_START],
+                                      .last_offset = b->offset[BOUND_END] - 1,
+                                      .records = records};
     u->records += records;
 }
 
@@ -386,8 +391,8 @@ static int find_in_partition(struct save *s, const struct save_topic *t, size_t 
 static struct slice find_skips(struct save *s, const struct map *histories, const char *id)
 {
     const char *name = arena_printf(&s->notes, SITE_HISTORIES_SKIPS "%s", id);
-    const char *text = cJSON_GetStringValue(map_get(histories, slice_str(name)));
-    return text != NULL ? slice_str(text) : SLICE_NULL;
+    const struct site_entry *skips = map_get(histories, slice_str(name));
+    return skips != NULL ? slice_str(skips->text) : SLICE_NULL;
 }
 
 static void note_unshared_part(struct surplus_log *log, const struct wire_batch *b)
@@ -407,8 +412,9 @@ static bool is_store(const struct save_topic *t)
 }
 
 /* The index is partition 0, and is read last. */
-static int select_uploads(struct save *s, const struct save_topic *t, const cJSON *local,
-                          const cJSON *partner, struct err *err)
+static int select_uploads(struct save *s, const struct save_topic *t,
+                          const struct site_entry *local, const struct site_entry *partner,
+                          struct err *err)
 {
     struct surplus_log *log = &s->surplus->log[t->bound - s->bound];
     for (size_t k = t->partitions_n; k-- > 0;) {
@@ -431,8 +437,8 @@ static int select_uploads(struct save *s, const struct save_topic *t, const cJSO
     return 0;
 }
 
-static int find_in_topic(struct save *s, const struct save_topic *t, const cJSON *local,
-                         const cJSON *partner, struct slice skips, struct err *err)
+static int find_in_topic(struct save *s, const struct save_topic *t, const struct site_entry *local,
+                         const struct site_entry *partner, struct slice skips, struct err *err)
 {
     for (size_t k = 0; k < t->partitions_n; k++) {
         struct bound *b = &t->bound[k];
@@ -457,7 +463,8 @@ static int find_in_topic(struct save *s, const struct save_topic *t, const cJSON
 
 /* ---- topics in their grace period, which a backup cannot read ---- */
 
-static const cJSON *find_deleted(struct save *s, const struct map *histories, const char *id)
+static const struct site_entry *find_deleted(struct save *s, const struct map *histories,
+                                             const char *id)
 {
     return map_get(histories, slice_str(arena_printf(&s->notes, SITE_HISTORIES_DELETED "%s", id)));
 }
@@ -485,11 +492,12 @@ static void note_shared(struct save *s, const struct map *local, const struct ma
 /* A partition whose leader does not respond may have a surplus. */
 static void find_in_deleted(struct save *s, const struct map *local, const struct map *partner)
 {
-    const cJSON *names = output_member(s->surplus->sites, "local.deleted_topics"), *name;
+    struct body_entries names =
+        body_read_entries(s->surplus->sites->local.deleted_topics, s->surplus->arena);
     struct wire_site_request request = wire_site_request_default;
     struct map shared;
     struct err ignored;
-    if (!cJSON_IsObject(names) || names->child == NULL)
+    if (names.n == 0)
         return;
     request.subject = WIRE_SITE_CUTS;
     map_init(&shared, 0);
@@ -501,15 +509,15 @@ static void find_in_deleted(struct save *s, const struct map *local, const struc
         for (int32_t k = 0; rc == 0 && k < r->ends_n; k++)
             note_shared(s, local, partner, &r->ends[k], &shared);
     }
-    cJSON_ArrayForEach(name, names)
-    {
-        int32_t k = 0, n = cJSON_GetArraySize(find_deleted(s, local, name->string));
-        while (map_get(&shared, slice_str(arena_printf(&s->notes, "%s/%d", name->string, k))))
+    BODY_EACH (entry, names) {
+        const struct site_entry *deleted = find_deleted(s, local, entry->name);
+        int32_t k = 0, n = deleted != NULL ? (int32_t)deleted->partitions.n : 0;
+        while (map_get(&shared, slice_str(arena_printf(&s->notes, "%s/%d", entry->name, k))))
             k++;
         if (n > 0 && k == n)
             continue;
         (void)fprintf(stderr, "warning: the deleted topic %s is not saved\n",
-                      answer_text(names, name->string));
+                      *BODY_READ(text, entry->json, s->surplus->arena));
         s->surplus->deleted_n++;
     }
     map_free(&shared);
@@ -517,14 +525,22 @@ static void find_in_deleted(struct save *s, const struct map *local, const struc
 
 /* ---- all topics ---- */
 
-static void index_topics(const cJSON *histories, struct map *out)
+static const char *text_or_null(struct slice json, struct arena *a)
 {
-    cJSON *topic;
+    return slice_starts(json, SLICE_LIT("\"")) ? *BODY_READ(text, json, a) : NULL;
+}
+
+static void index_topics(struct slice histories, struct arena *a, struct map *out)
+{
+    struct body_entries entries = body_read_entries(histories, a);
     map_init(out, 0);
-    cJSON_ArrayForEach(topic, histories)
-    {
-        if (topic->string != NULL)
-            map_put(out, slice_str(topic->string), topic);
+    BODY_EACH (entry, entries) {
+        const struct body_json_array *items = BODY_READ(json_array, entry->json, a);
+        struct site_entry *topic = arena_zalloc(a, 1, sizeof *topic);
+        topic->text = text_or_null(entry->json, a);
+        BODY_EACH (item, *items)
+            *BODY_ADD(&topic->partitions, a) = text_or_null(*item, a);
+        map_put(out, slice_str(entry->name), topic);
     }
 }
 
@@ -533,8 +549,8 @@ static int find_in_topics(struct save *s, bool stores, const struct map *local,
 {
     int rc = 0;
     for (const struct save_topic *t = s->topic; t < s->topic + s->topics_n && rc == 0; t++) {
-        const cJSON *here = map_get(local, slice_str(t->id));
-        const cJSON *there = map_get(partner, slice_str(t->id));
+        const struct site_entry *here = map_get(local, slice_str(t->id));
+        const struct site_entry *there = map_get(partner, slice_str(t->id));
         if (is_store(t) != stores)
             continue;
         if (stores)
@@ -549,8 +565,8 @@ int surplus_find(struct save *s, struct err *err)
 {
     struct surplus *u = s->surplus;
     struct map local, partner;
-    index_topics(output_member(u->sites, "local.histories"), &local);
-    index_topics(output_member(u->sites, "partner.histories"), &partner);
+    index_topics(u->sites->local.histories, u->arena, &local);
+    index_topics(u->sites->partner.histories, u->arena, &partner);
     u->log = mem_zalloc(s->bounds_n + 1, sizeof *u->log);
     u->logs_n = s->bounds_n;
     for (size_t i = 0; i < s->topics_n && u->objects == NULL; i++)

@@ -3,17 +3,19 @@
 #ifndef BACKUP_SURPLUS_H
 #define BACKUP_SURPLUS_H
 
+#include "bodies/bodies.h"
 #include "catalogue/standby/site_histories.h"
 #include "commands/backup/save.h"
 
 struct surplus {
-    const cJSON *sites; /* LinkHistories */
+    const struct body_link_histories *sites;
+    struct arena *arena; /* borrowed; for the results */
     bool is_deposed;
     const char *source;        /* for the manifest: names the state of both sites */
     struct recopied *recopied; /* borrowed; the run chooses these logs */
     bool saves_recopied;       /* instead, it saves the chosen ones whole, and no other surplus */
     /* Results: */
-    cJSON *partitions; /* an array; receives an object for each partition with a surplus */
+    struct body_saved_partition_array partitions; /* those with a surplus */
     size_t deleted_n; /* topics in their grace period that may have a surplus, which is not saved */
     int64_t records, uncommitted;
 

@@ -5,20 +5,17 @@
 #include "cli/internal.h"
 #include "wire/site.h"
 
-void recopied_init(struct recopied *r, const cJSON *sites)
+void recopied_init(struct recopied *r, const struct body_link_histories *sites)
 {
-    const cJSON *starts = output_member(sites, "partner.starts");
-    cJSON *start;
     *r = (struct recopied){0};
     arena_init(&r->arena, 0);
     map_init(&r->primary_starts, 0);
     map_init(&r->emptied_below, 0);
     map_init(&r->chosen, 0);
-    cJSON_ArrayForEach(start, starts)
-    {
-        if (start->string != NULL && cJSON_IsNumber(start))
-            map_put(&r->primary_starts, slice_str(start->string), start);
-    }
+    struct body_entries starts = body_read_entries(sites->partner.starts, &r->arena);
+    BODY_EACH (start, starts)
+        map_put(&r->primary_starts, slice_str(start->name),
+                BODY_READ(integer, start->json, &r->arena));
 }
 
 void recopied_free(struct recopied *r)
@@ -65,9 +62,9 @@ void recopied_consider(struct recopied *r, const struct save_topic *t, const str
 {
     struct slice key = recopied_key(r, t->id, b->partition);
     const int64_t *below = map_get(&r->emptied_below, key);
-    const cJSON *primary_start = map_get(&r->primary_starts, key);
+    const int64_t *primary_start = map_get(&r->primary_starts, key);
     int64_t start = b->offset[BOUND_START], end = b->offset[BOUND_END];
-    bool starts_higher = (double)start > (primary_start != NULL ? primary_start->valuedouble : 0);
+    bool starts_higher = start > (primary_start != NULL ? *primary_start : 0);
     bool diverges_too_low = shared_end < min_i64(end, below != NULL ? *below : INT64_MAX);
     if (start < min_i64(shared_end, end) && (starts_higher || diverges_too_low))
         r->chosen_n += map_put(&r->chosen, key, r) == NULL;

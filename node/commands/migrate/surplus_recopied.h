@@ -4,6 +4,7 @@
 #ifndef BACKUP_SURPLUS_RECOPIED_H
 #define BACKUP_SURPLUS_RECOPIED_H
 
+#include "bodies/bodies.h"
 #include "commands/backup/save.h"
 
 #define SURPLUS_RECOPIED "recopied" /* that backup, within the location of the surplus */
@@ -11,13 +12,13 @@
 struct recopied {
     struct arena arena;
     /* By "ID/PARTITION": */
-    struct map primary_starts; /* borrowed numbers of LinkHistories */
+    struct map primary_starts; /* as the primary has reported them */
     struct map emptied_below;  /* as the local leaders have reported it */
     struct map chosen;
     size_t chosen_n;
 };
 
-void recopied_init(struct recopied *r, const cJSON *sites); /* borrows the LinkHistories */
+void recopied_init(struct recopied *r, const struct body_link_histories *sites);
 void recopied_free(struct recopied *r);
 void recopied_ask_leaders(struct recopied *r, struct save *s);
 /* For a log whose history the primary has changed, while the bound still has the log's own start.

@@ -89,6 +89,17 @@ static void what_is_no_object_is_read_as_absent(void **state)
     }
 }
 
+static void entries_keep_their_order_and_text(void **state)
+{
+    (void)state;
+    struct body_entries entries = body_read_entries(quoted("{`b`:[{}],`a`:`x`}"), &arena);
+    assert_int_equal(entries.n, 2);
+    assert_string_equal(entries.item[0].name, "b");
+    assert_string_equal(*BODY_READ(text, entries.item[1].json, &arena), "x");
+    assert_int_equal(body_read_entries(quoted("[1]"), &arena).n, 0);
+    assert_int_equal(body_read_entries(SLICE_NULL, &arena).n, 0);
+}
+
 static void assert_schema(const struct json_doc *all, const char *pointer, const char *expected)
 {
     uint32_t at = json_at(all, 0, slice_str(pointer));
@@ -126,6 +137,7 @@ int main(void)
         cmocka_unit_test(lists_keep_their_items_when_they_grow),
         cmocka_unit_test(responses_of_other_releases_are_read_and_passed_on),
         cmocka_unit_test(what_is_no_object_is_read_as_absent),
+        cmocka_unit_test(entries_keep_their_order_and_text),
         cmocka_unit_test(schemas_have_the_attributes_of_their_rows),
     };
     int failed = cmocka_run_group_tests(tests, NULL, NULL);
