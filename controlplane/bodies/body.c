@@ -43,7 +43,7 @@ static bool read_list(const struct body_row *item_type, const struct json_doc *d
                       struct body_list *out, struct arena *a)
 {
     bool is_valid = true;
-    if (json_type(doc, at) != JSON_ARRAY)
+    if (at == JSON_NONE || json_type(doc, at) != JSON_ARRAY)
         return false;
     out->cap = doc->node[at].count;
     out->item = arena_zalloc(a, out->cap + 1, item_type->size_bytes);
@@ -58,7 +58,7 @@ static bool read_object(const struct body_row *type, const struct json_doc *doc,
                         struct body_object *out, struct arena *a)
 {
     uint32_t bit = 1;
-    out->is_present = json_type(doc, at) == JSON_OBJECT;
+    out->is_present = at != JSON_NONE && json_type(doc, at) == JSON_OBJECT;
     out->parsed = (struct body_source){.json = out->is_present ? json_raw(doc, at) : SLICE_NULL,
                                        .type = type};
     for (const struct body_row *m = type + 1; m->name; m++, bit <<= 1) {

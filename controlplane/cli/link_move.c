@@ -1,6 +1,7 @@
 /* writ link promote and revert. The nodes do the work; a command requests it and watches. */
 #include "cli/link.h"
 
+#include "base/check.h"
 #include "base/codec.h"
 #include "base/map.h"
 #include "cli/link_rules.h"
@@ -507,6 +508,7 @@ static int give_up_denial(const struct move *m)
 {
     struct answer plan = {0};
     const struct body_linked_topic *t = m->latest.item;
+    ASSERT(t != NULL);
     while (!cannot_deny(m, t))
         t++;
     int rc = request_cancellation(m->c, &plan);

@@ -9,11 +9,6 @@
 /* With scope=node, and only for another node, it responds with the node's report. */
 #define API_FINDINGS_PATH "/v1/findings"
 
-void api_list_findings(struct api_ctx *x);
-void api_accept_finding(struct api_ctx *x);
-void api_revoke_finding(struct api_ctx *x);
-void api_get_diagnostics(struct api_ctx *x);
-
 /* May the viewer know the findings of this object? */
 bool api_sees_finding_object(struct viewer *s, enum finding_object kind, struct slice name);
 
