@@ -3,6 +3,7 @@
  * than that the feature does not exist. */
 #include "api/internal.h"
 
+#include "base/problem.h"
 #include "policy/plan_code.h"
 
 #include <stdio.h>
@@ -22,7 +23,7 @@ static bool is_news(const struct json_doc *doc, uint32_t error, struct arena *a)
     if (json_string_is(doc, code, SLICE_LIT("field.unknown")))
         return document_field_is_later(pointer);
     if (json_string_is(doc, code, SLICE_LIT("value.invalid"))) /* governance: optional */
-        return slice_eq_str(detail, "must be on or off");
+        return phrase_in_slice(PHRASE_ON_OR_OFF, detail);
     return json_string_is(doc, code, plan_code_slice(VIOLATION_NOT_BUILT));
 }
 
@@ -62,8 +63,8 @@ void api_explain_older(struct api_response *r, int32_t node)
         bytes_add(&body, r->body.p + before, r->body.n - before);
         bytes_free(&r->body);
         r->body = body;
-    } else if (find(&r->body, "\"code\":\"path.unknown\"") ||
-               find(&r->body, "\"code\":\"method.not-allowed\"")) {
+    } else if (problem_has_code(bytes_slice(&r->body), "path.unknown") ||
+               problem_has_code(bytes_slice(&r->body), "method.not-allowed")) {
         api_response_free(r); /* this node forwarded it, so the path exists */
         api_refuse(409, "nodes.older", why, r);
     }

@@ -129,6 +129,7 @@ static int open_stream(const struct client_target *t, struct stream **out, struc
                            .authorities = t->authorities,
                            .certificate = t->certificate,
                            .password_file = t->password_file,
+                           .lacks_tls = t->lacks_tls,
                            .timeout_ms = CLIENT_CONNECT_TIMEOUT_MS,
                            .stopped = t->stopped,
                            .arg = t->arg};

@@ -26,7 +26,8 @@ struct client_target {
     char others[1024]; /* further servers, with commas: tried when the first does not answer */
     char reason[401];  /* for the audit log, or "" */
     int64_t answer_timeout_ms; /* 0: 2 minutes, as an apply waits for leases */
-    bool connected; /* the last client_call reached a server, so it may have taken effect */
+    bool connected;  /* the last client_call reached a server, so it may have taken effect */
+    bool *lacks_tls; /* as in stream_to */
     uint64_t standby_version; /* the last change that a standby should copy; 0: none */
     /* Asked while a call waits; true ends it with ERR_UNAVAILABLE. NULL: nobody can. */
     bool (*stopped)(void *arg);

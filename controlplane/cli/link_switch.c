@@ -2,6 +2,7 @@
 #include "cli/link_site.h"
 
 #include "base/codec.h"
+#include "base/problem.h"
 #include "cli/status.h"
 #include "cli/table.h"
 
@@ -141,7 +142,7 @@ static int judge_progress(struct role_change *s)
     if (was_given_up(s, overdue_ms))
         return cli_fail(CLI_REFUSED,
                         "the switchover was given up, and the roles are unchanged: %s%s", why,
-                        s->waited.n > 0 && strstr(why, "--max-pause") == NULL
+                        s->waited.n > 0 && !phrase_in(PHRASE_MAX_PAUSE, why)
                             ? ". If the standby is only slow or distant, raise --max-pause"
                             : "");
     if (overdue_ms > (s->is_failover ? 0 : SWITCH_GRACE_MS))

@@ -4,6 +4,7 @@
 #include "base/json.h"
 #include "base/map.h"
 #include "base/mem.h"
+#include "base/problem.h"
 #include "base/yaml.h"
 #include "documents/limits.h"
 #include "documents/text.h"
@@ -331,22 +332,23 @@ static int refuse_syntax(const char *name, struct slice text, const yaml_parser_
                          struct err *err)
 {
     static const struct {
-        const char *problem, *hint;
+        enum phrase problem;
+        const char *hint;
     } hints[] = {
-        {"alphabetic or numeric", "; a string that begins with *, & or ! needs quotes"},
-        {"expected comment or line break", "; a string that begins with !, | or > needs quotes"},
-        {"cannot start any token",
+        {PHRASE_YAML_BAD_ANCHOR, "; a string that begins with *, & or ! needs quotes"},
+        {PHRASE_YAML_BAD_BLOCK, "; a string that begins with !, | or > needs quotes"},
+        {PHRASE_YAML_BAD_TOKEN,
          "; indent with spaces, and put a string that begins with %, @ or ` in quotes"},
-        {"mapping values are not allowed",
+        {PHRASE_YAML_BAD_MAPPING,
          "; put a string that contains \": \" in quotes, and check the indentation"},
-        {"undefined alias", "; a string that begins with * needs quotes"},
-        {"invalid Unicode character escape", "; \\ud800 to \\udfff are valid only in pairs"},
+        {PHRASE_YAML_UNDEFINED_ALIAS, "; a string that begins with * needs quotes"},
+        {PHRASE_YAML_BAD_ESCAPE, "; \\ud800 to \\udfff are valid only in pairs"},
     };
     const char *problem = parser->problem != NULL ? parser->problem : "not YAML", *hint = "";
     bool unread = parser->error == YAML_READER_ERROR; /* which sets no mark */
     size_t line = unread ? text_line(text, parser->problem_offset) : parser->problem_mark.line + 1;
     for (size_t i = 0; i < sizeof hints / sizeof hints[0]; i++) {
-        if (strstr(problem, hints[i].problem) != NULL)
+        if (phrase_in(hints[i].problem, problem))
             hint = hints[i].hint;
     }
     if (has_odd_space(text, line))

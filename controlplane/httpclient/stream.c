@@ -195,7 +195,8 @@ static bool expect_name(SSL *ssl, const char *name)
     return SSL_set_tlsext_host_name(ssl, name) == 1 && SSL_set1_host(ssl, name) == 1;
 }
 
-static int shake_hands(struct stream *s, const char *name, int64_t deadline_ms, struct err *err)
+static int shake_hands(struct stream *s, const char *name, bool *lacks_tls, int64_t deadline_ms,
+                       struct err *err)
 {
     int rc;
     if (!put_below(s) || !expect_name(s->ssl, name))
@@ -212,8 +213,11 @@ static int shake_hands(struct stream *s, const char *name, int64_t deadline_ms, 
     if (verdict != X509_V_OK)
         return err_set(err, ERR_DENIED, "its certificate is not accepted: %s",
                        X509_verify_cert_error_string(verdict));
-    if (ERR_GET_REASON(ERR_peek_last_error()) == SSL_R_WRONG_VERSION_NUMBER)
+    if (ERR_GET_REASON(ERR_peek_last_error()) == SSL_R_WRONG_VERSION_NUMBER) {
+        if (lacks_tls != NULL)
+            *lacks_tls = true;
         return err_set(err, ERR_UNAVAILABLE, "it does not speak TLS on this port: try http://");
+    }
     if (saved == ETIMEDOUT)
         return err_set(err, ERR_UNAVAILABLE, "the TLS handshake timed out");
     errno = saved;
@@ -292,8 +296,9 @@ int stream_open(const struct stream_to *to, struct stream **out, struct err *err
     int rc = to->tls && ctx == NULL ? (int)err->code : dial_any(s, to, err);
     if (rc == 0 && to->tls) {
         s->ssl = SSL_new(ctx);
-        rc = s->ssl != NULL ? shake_hands(s, name, stream_now_ms() + to->timeout_ms, err)
-                            : err_set(err, ERR_IO, "OpenSSL cannot be set up");
+        rc = s->ssl != NULL
+                 ? shake_hands(s, name, to->lacks_tls, stream_now_ms() + to->timeout_ms, err)
+                 : err_set(err, ERR_IO, "OpenSSL cannot be set up");
     }
     SSL_CTX_free(ctx);
     ERR_clear_error();

@@ -27,7 +27,8 @@ struct stream_to {
     const char *more_authorities; /* extra CA file, used if readable; NULL or "": none */
     const struct stream_pin *pin;
     size_t pins_n;
-    int timeout_ms; /* for each address, handshake included */
+    bool *lacks_tls; /* set to true if the server responds in plain text; may be NULL */
+    int timeout_ms;  /* for each address, handshake included */
     /* Polled five times a second during a wait; true aborts the wait. May be NULL. */
     bool (*stopped)(void *arg);
     void *arg;

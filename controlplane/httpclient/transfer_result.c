@@ -1,6 +1,8 @@
 /* Translates the end of a transfer into a response or an error. */
 #include "httpclient/transfer.h"
 
+#include "base/problem.h"
+
 #include <errno.h>
 #include <stdio.h>
 #include <string.h>
@@ -52,7 +54,7 @@ static int not_connected(const struct transfer *t, CURLcode code, struct err *er
     case CURLE_PEER_FAILED_VERIFICATION:
         return certificate_rejected(t, err);
     case CURLE_SSL_CONNECT_ERROR:
-        if (strstr(t->detail, "wrong version number") != NULL)
+        if (phrase_in(PHRASE_CURL_NOT_TLS, t->detail))
             return err_set(err, ERR_UNAVAILABLE, "it does not speak TLS on this port: try http://");
         return err_set(err, ERR_UNAVAILABLE, "no TLS connection: %s", detail(t, code));
     case CURLE_SSL_CACERT_BADFILE:
@@ -143,9 +145,9 @@ static int retry_after_s(const struct transfer *t)
 static bool is_handshake_rejected(const struct transfer *t, CURLcode code)
 {
     return code == CURLE_RECV_ERROR && t->head_bytes == 0 &&
-           (strstr(t->detail, "alert certificate required") != NULL ||
-            strstr(t->detail, "alert bad certificate") != NULL ||
-            strstr(t->detail, "alert handshake failure") != NULL);
+           (phrase_in(PHRASE_CURL_CERTIFICATE_REQUIRED, t->detail) ||
+            phrase_in(PHRASE_CURL_BAD_CERTIFICATE, t->detail) ||
+            phrase_in(PHRASE_CURL_HANDSHAKE_FAILURE, t->detail));
 }
 
 void transfer_finish(struct transfer *t, CURLcode code)

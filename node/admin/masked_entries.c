@@ -2,7 +2,7 @@
 
 #include "audit/lines.h"
 #include "base/codec.h"
-#include "broker/trace_note.h"
+#include "base/problem.h"
 #include "catalogue/access/disclosure.h"
 #include "catalogue/masks/view_redact.h"
 #include "events/hidden_ids.h"
@@ -43,7 +43,7 @@ static void read_redacted(const struct entry *e, const struct view_topic *origin
         v->code++;
     if (v->code < VERDICT_CODE_COUNT)
         view_redact_verdict(origin, v);
-    else if (slice_starts(slice_str(v->detail), SLICE_LIT(NOTE_NEIGHBOUR_PREFIX)))
+    else if (phrase_in(PHRASE_NEIGHBOUR_REJECTED, v->detail))
         v->detail[strcspn(v->detail, ":")] = '\0';
 }
 

@@ -1,6 +1,7 @@
 #include "mirror/task.h"
 
 #include "base/check.h"
+#include "base/problem.h"
 #include "events/loop/state.h"
 #include "mirror/check.h"
 #include "wire/header.h"
@@ -81,6 +82,7 @@ static void on_catalogue_result(void *arg, const struct result *result)
 {
     struct task_call *c = arg;
     c->reply.catalogue_version = result->version;
+    c->reply.is_transient = problem_is_transient(result->reason);
     if (result->code != ERR_OK)
         mirror_problem_set(new_problem(c), "link.rejected", "%s",
                            result->violations.n > 0 ? result->violations.item->detail

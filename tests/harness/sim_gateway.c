@@ -193,6 +193,7 @@ void sim_gateway_result(struct cluster *c, struct sim_node *n, int call, const s
         return;
     found->result.code = r->code;
     found->result.version = r->version;
+    memcpy(found->result.reason, r->reason, sizeof r->reason);
     memcpy(found->result.message, r->message, sizeof r->message);
     gateway_timer_start(&s->core, &found->timer, 0, finish_call, found);
     sim_gateway_schedule(s);

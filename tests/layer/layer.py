@@ -12,6 +12,7 @@
   papers     every page that is named somewhere exists
   disclosure one function decides who gets real data, and one file reads field paths
   handlers   the handler of each command has the type that its table declares
+  problems   every error code and its status are declared, and only one file searches messages for words
   paths      every source path that a page names exists
   bodies     the uses of cJSON and the hand-written schemas only become fewer
 
@@ -29,6 +30,7 @@ import sys
 import tempfile
 
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
+import problems  # noqa: E402
 import walls  # noqa: E402
 
 FILE_LINES_MAX = 700
@@ -317,6 +319,10 @@ def check_bodies(root):
             yield f"only {counts[what]} {what}: lower its row in UNTYPED_BODIES in walls.py"
 
 
+def check_problems(root):
+    return problems.check(root, [path for _, path in sources(root)])
+
+
 def check_papers(root):
     """A comment or a page that sends its reader to X.md: there is one of that name."""
     pages, named = set(), []
@@ -380,7 +386,8 @@ def run(root, build):
     checks = [("includes", check_includes(root)), ("parts", check_parts(root)), ("calls", check_calls(build)),
               ("data", check_data(build)), ("names", check_names(build)), ("cycles", check_cycles(root)), ("length", check_length(root)),
               ("documents", check_documents(root, build)), ("papers", check_papers(root)),
-              ("paths", check_paths(root)), ("disclosure", check_disclosure(root)), ("bodies", check_bodies(root)), ("handlers", check_handlers(root))]
+              ("paths", check_paths(root)), ("disclosure", check_disclosure(root)), ("handlers", check_handlers(root)),
+              ("bodies", check_bodies(root)), ("problems", check_problems(root))]
     failed = 0
     for name, breaches in checks:
         found = list(breaches)
@@ -431,6 +438,12 @@ def self_test():
         put(t, "controlplane/cli/untyped.c", "cJSON_Delete(json);\n")
         put(t, "controlplane/api/components.json", '{"schemas": {"Thing": {}}}')
         walls.UNTYPED_BODIES = {"uses of cJSON": 0, "hand-written schemas": 0}
+        put(t, problems.PROBLEMS, 'PROBLEM("a", NO, OTHER, 400, 422) PROBLEM("unused", NO, OTHER, 400)')
+        put(t, problems.PHRASES, 'PHRASE(A, PART, "it is", "errors.c") PHRASE(B, PART, "reworded", "errors.c")')
+        put(t, "controlplane/api/errors.c",
+            'static void reject(const char *code)\n{\n    api_problem(x, 409, code, "it is");\n}\n'
+            '    reject("a"); outcome_set(o, ERR_INVALID, c ? "a" : "undeclared", ""); api_problem(x, 400, "a", "");\n'
+            '    strcmp(r->reason, "misspelt"); strstr(err->msg, "word"); strstr(s, "two words"); strstr(url, "://");\n')
         put(t, "doc.md", "old\n")
         put(t, "docs/page.md", "See [here](../doc.md) and there.md.\n")
         put(t, "docs/paths.md", "`base/up.c`, `node/wire/`, `lo*.c` and `a/b`, but `admit/up.c` and `node/gone`.\n")
@@ -443,6 +456,7 @@ def self_test():
             "papers": (list(check_papers(t)), 1), "paths": (list(check_paths(t)), 2),
             "parts": (list(check_parts(t)), 2), "disclosure": (list(check_disclosure(t)), 2), "bodies": (list(check_bodies(t)), 2),
             "handlers": (list(check_handlers(t)), 1),
+            "problems": (list(check_problems(t)), 7),
         }
     failed = 0
     for name, (found, n) in wanted.items():

@@ -7,7 +7,9 @@
 #include "base/codec.h"
 #include "base/json.h"
 #include "base/json_write.h"
+#include "base/problem.h"
 #include "documents/text.h"
+#include "policy/plan_code.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -358,7 +360,8 @@ static int import_pseudonym_secret(const struct cli *c, const struct opened *o)
                                : "/v1/personal/secret/import",
                            "pseudonyms", o->key, SLICE_NULL, bytes_slice(&hex), &a);
     bytes_free(&hex);
-    if (rc == 0 && a.status / 100 != 2 && strstr(bytes_cstr(&a.body), "changes-pseudonyms") != NULL)
+    if (rc == 0 && a.status / 100 != 2 &&
+        problem_has_code(bytes_slice(&a.body), plan_code_name(GUARD_CHANGES_PSEUDONYMS)))
         rc = cli_fail(CLI_REFUSED, "the cluster has another secret of pseudonyms, so all of its "
                                    "pseudonyms would change: add --replace-secret if that is "
                                    "intended, or leave out --secrets");

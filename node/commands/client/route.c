@@ -44,8 +44,11 @@ static int upgrade(const struct kafka *k, struct kafka_node *n, const struct cli
     char path[64];
     (void)snprintf(path, sizeof path, "/v1/kafka?node=%d%s", n->id,
                    k->backs_up ? "&purpose=backup" : "");
-    int rc = client_upgrade(server, path, "kafka", got, err);
-    if (rc == ERR_UNAVAILABLE && strstr(err->msg, "does not speak TLS") != NULL)
+    bool lacks_tls = false;
+    struct client_target target = *server;
+    target.lacks_tls = &lacks_tls;
+    int rc = client_upgrade(&target, path, "kafka", got, err);
+    if (rc == ERR_UNAVAILABLE && lacks_tls)
         return err_set(
             err, ERR_DENIED, /* no retry helps */
             "node %d does not accept TLS on %s port %s, and a command that uses https:// "

@@ -1,5 +1,6 @@
 /* writ registry import: copies subjects, IDs, settings and modes from another registry through
  * its API. Existing versions are left unchanged, so the import can be repeated. */
+#include "base/problem.h"
 #include "commands/backup/backup.h"
 #include "commands/migrate/registry_source.h"
 
@@ -261,8 +262,8 @@ static int open_subjects(struct import *m)
         cJSON_AddStringToObject(body, "mode", "IMPORT");
         int status = tell(m, "PUT", "/mode", subject_name(m, i), "?force=true", body, &a);
         const char *why = answer_text(a.json, "message");
-        m->skipped[i] = status == 422 && (strstr(why, "has a contract") != NULL ||
-                                          strstr(why, "was deleted and is kept") != NULL);
+        m->skipped[i] = status == 422 && (phrase_in(PHRASE_SUBJECT_HAS_CONTRACT, why) ||
+                                          phrase_in(PHRASE_TOPIC_IS_KEPT, why));
         if (m->skipped[i]) {
             m->contracts++;
             (void)fprintf(stderr, "left out: %s: its topic has a contract\n", subject_name(m, i));
@@ -379,11 +380,11 @@ static int write_version(struct import *m, struct found *f, bool last)
     }
     int status = tell(m, "POST", "/subjects", name, "/versions", f->schema, &a), rc = 0;
     const char *why = answer_text(a.json, "message");
-    f->done = last || status != 422 || strstr(why, "no schema reference found") == NULL;
+    f->done = last || status != 422 || !phrase_in(PHRASE_REFERENCE_UNKNOWN, why);
     f->written = status == 200;
     if (f->done && !f->written && !(status && is_here(m, f))) {
-        bool renumbers = m->spare_ids > 0 && strstr(why, "is a different schema") != NULL &&
-                         !is_referenced(m, name);
+        bool renumbers =
+            m->spare_ids > 0 && phrase_in(PHRASE_VERSION_TAKEN, why) && !is_referenced(m, name);
         rc = renumbers ? write_renumbered(m, f) : must(status, &a, "a version", name);
     }
     m->made += f->done && rc == 0;

@@ -1,6 +1,7 @@
 #include "commands/records/plan.h"
 
 #include "base/map.h"
+#include "base/problem.h"
 #include "cli/link_check.h"
 #include "cli/omitted.h"
 #include "commands/records/observed_users.h"
@@ -566,8 +567,8 @@ static int answer_delete(void *of, const char *method, const char *path, const s
     struct planning *p = of;
     p->c->instead = NULL;
     int rc = answer_any(p->c, method, path, body, out);
-    p->loses = rc == 0 && out->status >= 400 && out->body.n > 0 &&
-               strstr(bytes_cstr(&out->body), "\"loses-records\"") != NULL;
+    p->loses = rc == 0 && out->status >= 400 &&
+               problem_has_code(bytes_slice(&out->body), plan_code_name(GUARD_LOSES_RECORDS));
     cJSON_Delete(out->json);
     out->json = NULL;
     return rc;

@@ -13,6 +13,7 @@
 #include "base/json_write.h"
 #include "base/map.h"
 #include "base/mem.h"
+#include "base/problem.h"
 #include "commands/client/records.h"
 #include "commands/records/redrive_parts.h"
 #include "commands/records/redrive_queue.h"
@@ -243,7 +244,8 @@ static int submit(struct redrive *r, int32_t from, const struct wire_batch *b, i
     if (rc == ERR_CONFLICT && left_out > 0 && answer != NULL &&
         answer->error_code == WIRE_E_OUT_OF_ORDER_SEQUENCE_NUMBER)
         return 0;
-    if (rc == ERR_CONFLICT && keeps && left_out > 0 && strstr(err->msg, "does not come from"))
+    if (rc == ERR_CONFLICT && keeps && left_out > 0 &&
+        phrase_in(PHRASE_NOT_FROM_QUARANTINE, err->msg))
         return err_set(err, rc,
                        "the key of a record has been written or deleted since, and a node of an "
                        "earlier release cannot skip it, so it stays in the quarantine with those "

@@ -2,6 +2,7 @@
 
 #include "base/codec.h"
 #include "base/mem.h"
+#include "base/problem.h"
 #include "disk/files.h"
 #include "disk/limits.h"
 #include "log/reconstruct.h"
@@ -15,11 +16,11 @@
 
 void salvage_note(struct remains *r, const struct err *why)
 {
-    const char *advice = strstr(why->msg, ". This node may");
-    advice = advice ? advice : strstr(why->msg, ": acknowledged records");
-    advice = advice ? advice : strstr(why->msg, ": do not delete");
-    bytes_printf(&r->damage.text, "%.*s\n",
-                 (int)(advice ? (size_t)(advice - why->msg) : strlen(why->msg)), why->msg);
+    struct slice finding = slice_str(why->msg);
+    finding.n = phrase_offset(PHRASE_RAFT_ADVICE, finding);
+    finding.n = phrase_offset(PHRASE_JOURNAL_ADVICE, finding);
+    finding.n = phrase_offset(PHRASE_FILE_ADVICE, finding);
+    bytes_printf(&r->damage.text, "%.*s\n", SLICE_FMT(finding));
     r->self.damaged = true;
 }
 

@@ -3,6 +3,7 @@
 #include "commands/restore/load.h"
 
 #include "base/check.h"
+#include "base/problem.h"
 #include "wire/append.h"
 
 #include <stdio.h>
@@ -31,7 +32,7 @@ static struct slice next_run(const struct load *l, struct slice records, uint64_
 static bool may_repeat(struct load *l, int rc, const struct wire_append_response *response,
                        int64_t *since_ms)
 {
-    if (response != NULL && slice_eq_str(response->error_message, WIRE_APPEND_AWAITS_UPLOADS)) {
+    if (response != NULL && phrase_in_slice(PHRASE_AWAITS_UPLOADS, response->error_message)) {
         if (!l->has_waited)
             (void)fprintf(stderr, "A disk is nearly full, so the restore waits for uploads to the "
                                   "tier store. If it stalls, see writ status.\n");

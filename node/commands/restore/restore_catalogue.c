@@ -2,6 +2,7 @@
 #include "commands/restore/restore.h"
 
 #include "base/codec.h"
+#include "base/problem.h"
 #include "catalogue/masks/view_personal.h"
 #include "policy/personal.h"
 
@@ -104,7 +105,7 @@ static void take_item(struct restore *r, struct report_lists *lists, const cJSON
         (void)err_set(&why, ERR_CONFLICT, "%s", note);
         restore_failed(r, is_topic ? "the topic" : kind, slice_str(name), &why);
         r->tolerable += t != NULL && t->deleted; /* already deleted in the saved cluster */
-    } else if (strcmp(kind, ARCHIVE_TOKEN) == 0 && strstr(note, "revoked") != NULL) {
+    } else if (strcmp(kind, ARCHIVE_TOKEN) == 0 && phrase_in(PHRASE_TOKEN_REVOKED, note)) {
         list_add(&lists->revoked, "", name);
     } else if (note[0] != '\0') {
         (void)fprintf(stderr, "%s: %s %s: %s.\n",

@@ -8,6 +8,7 @@
 #include "base/check.h"
 #include "base/codec.h"
 #include "base/mem.h"
+#include "base/problem.h"
 #include "events/loop/state.h"
 #include "wire/append.h"
 #include "wire/batch.h"
@@ -218,7 +219,7 @@ static bool should_resend(void *arg, const void *response)
     b->in_doubt = b->in_doubt || leaves_doubt(only_partition(r));
     /* A promotion can be minutes away, so the sender is told at once to come again. */
     return call_error_is_temporary(error) &&
-           !slice_eq_str(only_partition(r)->error_message, WIRE_APPEND_AWAITS_PROMOTION);
+           !phrase_in_slice(PHRASE_AWAITS_PROMOTION, only_partition(r)->error_message);
 }
 
 static bool is_sequence_error(int16_t error)

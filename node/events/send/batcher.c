@@ -2,6 +2,7 @@
 
 #include "base/check.h"
 #include "base/mem.h"
+#include "base/problem.h"
 #include "wire/error.h"
 #include "wire/once_checksum.h"
 
@@ -179,13 +180,12 @@ void batcher_fail(struct batcher *q, const struct send_problem *problem, bool in
 /* The path of a rule's verdict is a JSON Pointer or the name of a header. */
 static bool rule_lacks_header(const struct send_record *r, const struct wire_produce_outcome *o)
 {
-    const struct slice text = SLICE_LIT(VERDICT_NO_SUCH_HEADER);
     if (!slice_starts(o->rule, SLICE_LIT("rules#")) && !slice_starts(o->rule, SLICE_LIT("policy.")))
         return false;
     bool lacks = o->path.n > 0 && o->path.p[0] != '/' && slice_starts(o->code, SLICE_LIT("rule."));
     for (size_t i = 0; lacks && i < r->headers_n; i++)
         lacks = !slice_eq(r->header[i].key, o->path);
-    return lacks || (o->detail.n > 0 && memmem(o->detail.p, o->detail.n, text.p, text.n));
+    return lacks || phrase_in_slice(PHRASE_NO_SUCH_HEADER, o->detail);
 }
 
 static const struct send_problem *verdict_problem(struct send_record *r,

@@ -447,7 +447,7 @@ void schemas_visit_end(struct follow_schemas *f, struct subject_visit *v)
     if (v->stored)
         s->stored_hash = rejection || v->adds ? 0 : v->hash;
     /* Another node may have been first. */
-    v->is_deferred |= rejection && strstr(rejection->detail, "try again") != NULL;
+    v->is_deferred |= rejection && v->stored->is_transient;
     s->deferrals = v->is_deferred && (rejection || !v->adds) ? s->deferrals + 1 : 0;
     if (v->is_deferred && s->deferrals < SCHEMAS_DEFERRALS_MAX) {
         schemas_make_due(f, s, 0);

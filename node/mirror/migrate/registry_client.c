@@ -3,6 +3,7 @@
 #include "base/codec.h"
 #include "base/map.h"
 #include "base/mem.h"
+#include "base/problem.h"
 #include "events/loop/state.h"
 
 enum { REGISTRY_IN_FLIGHT_MAX = 8, REGISTRY_LIST_MAX = 100000 };
@@ -49,7 +50,7 @@ static void explain_registry_status(struct registry_call *call, int status, cons
     struct mirror_problem *p = new_registry_problem(call);
     if (status == 0)
         mirror_problem_set(p, "link.registry", "the source's registry cannot be read: %s%s", error,
-                           strstr(error, "certificate") ? "; check registry_ca" : "");
+                           phrase_in(PHRASE_CERTIFICATE, error) ? "; check registry_ca" : "");
     else if (status == 401)
         mirror_problem_set(p, "link.registry",
                            "the source's registry %s (401); run writ link secret %.*s --registry",

@@ -2,6 +2,7 @@
 
 #include "base/ascii_space.h"
 #include "base/codec.h"
+#include "base/problem.h"
 #include "objectstore/s3/response.h"
 #include "objectstore/tier/names.h"
 
@@ -182,8 +183,8 @@ static enum bucket_next rejected(const struct s3_address *a,
                    e.message[0] != '\0' ? ")" : "");
     fail(a, op, cause.status, why);
     note_rejection(a, &e, op);
-    bool wants_md5 = e.status == 400 &&
-                     (strcasestr(e.message, "Content-MD5") || s3_error_is(&e, "MissingContentMD5"));
+    bool wants_md5 = e.status == 400 && (phrase_in(PHRASE_S3_NEEDS_MD5, e.message) ||
+                                         s3_error_is(&e, "MissingContentMD5"));
     return op->kind == TIER_OP_PUT && wants_md5 ? BUCKET_NEEDS_MD5 : BUCKET_DONE;
 }
 
