@@ -1,8 +1,8 @@
 /* `writ describe` on a terminal: a topic as a summary with the fields of its schemas, and a node
  * with units. */
-#include "cli/fields.h"
 #include "cli/kinds.h"
 #include "cli/table.h"
+#include "fields/fields.h"
 
 #include <ctype.h>
 
@@ -85,24 +85,39 @@ static void print_partitions(const cJSON *topic)
     bytes_free(&text);
 }
 
-static void print_schema(const cJSON *part, const char *title, const char *type)
+static void print_fields(const struct fields_table *table)
 {
     static const struct column columns[] = {
         {"FIELD", "field"}, {"TYPE", "type"}, {"REQUIRED", "required"}, {"DETAILS", "details"}};
+    cJSON *rows = cJSON_CreateArray();
+    for (size_t i = 0; i < table->n; i++) {
+        cJSON *row = cJSON_CreateObject();
+        cJSON_AddStringToObject(row, "field", table->row[i].field);
+        cJSON_AddStringToObject(row, "type", table->row[i].type);
+        cJSON_AddStringToObject(row, "required", table->row[i].required);
+        cJSON_AddStringToObject(row, "details", table->row[i].details);
+        cJSON_AddItemToArray(rows, row);
+    }
+    output_table(rows, columns, sizeof columns / sizeof columns[0]);
+    cJSON_Delete(rows);
+}
+
+static void print_schema(const cJSON *part, const char *title, const char *type)
+{
     const cJSON *schema = output_member(part, "schema");
-    struct fields f;
+    struct fields_table f;
     if (schema == NULL)
         return;
     char *printed = cJSON_IsString(schema) ? NULL : cJSON_Print(schema);
     const char *text = printed != NULL ? printed : answer_text(part, "schema");
     (void)printf("\n%s\n", title);
-    if (fields_of_schema(&f, answer_text(part, "format"), slice_str(text), type))
-        output_table(f.rows, columns, sizeof columns / sizeof columns[0]);
+    if (fields_make_table(answer_text(part, "format"), slice_str(text), slice_str(type), &f))
+        print_fields(&f);
     else
         (void)printf("%s\n", text);
     if (f.partial)
         table_note("More fields are not shown. Use -o yaml to see the whole schema.");
-    fields_free(&f);
+    arena_free(&f.arena);
     cJSON_free(printed);
 }
 

@@ -44,6 +44,7 @@ bool proto_outline(const struct proto_message *m, uint32_t i, struct arena *a,
                     : arena_printf(a, "%s%s", label, type_name(f, a)),
         .oneof = f->oneof > 0 ? arena_strdup(a, m->oneof[f->oneof - 1]) : "",
         .symbols = symbol_names(value->symbols, a),
+        .enum_name = value->symbols != NULL ? value->symbols->name : SLICE_LIT(""),
         .number = f->number,
         .required = f->required,
         .repeated = f->repeated,
@@ -52,6 +53,15 @@ bool proto_outline(const struct proto_message *m, uint32_t i, struct arena *a,
             value->message != NULL && value->message->known == KNOWN_NONE ? value->message : NULL,
     };
     return true;
+}
+
+uint32_t proto_outline_index(const struct proto_message *m, const char *name)
+{
+    struct slice wanted = slice_str(name);
+    uint32_t i = 0;
+    while (i < m->n && !slice_eq(m->field[i].name, wanted))
+        i++;
+    return i;
 }
 
 const struct proto_message *proto_outermost(const struct proto_message *root, size_t *candidates)

@@ -7,9 +7,10 @@
 
 struct proto_outline {
     const char *name;
-    const char *type;    /* as in a .proto file: "repeated Line", "map<string, int32>" */
-    const char *oneof;   /* "" if the field is in none */
-    const char *symbols; /* of an enum, separated by commas; otherwise "" */
+    const char *type;       /* as in a .proto file: "repeated Line", "map<string, int32>" */
+    const char *oneof;      /* "" if the field is in none */
+    const char *symbols;    /* of an enum, separated by commas; otherwise "" */
+    struct slice enum_name; /* its full name; otherwise empty */
     uint32_t number;
     bool required, repeated, map;
     /* The message type of the field, or of the values of a map. NULL for other types and for
@@ -22,6 +23,8 @@ struct slice proto_message_name(const struct proto_message *m);
  * past the last field. */
 bool proto_outline(const struct proto_message *m, uint32_t i, struct arena *a,
                    struct proto_outline *out);
+/* The index of the field with this name, or the number of fields if there is none. */
+uint32_t proto_outline_index(const struct proto_message *m, const char *name);
 /* The first top-level message of the main file that is not the type of a field, or else `root`.
  * *candidates receives the number of such messages. */
 const struct proto_message *proto_outermost(const struct proto_message *root, size_t *candidates);

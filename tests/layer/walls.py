@@ -37,6 +37,7 @@ ROOMS = {
     "console": ("controlplane", True, ["base"]),
     "generate": ("controlplane", True, ["base", "protobuf", "schema"]),
     "csv": ("controlplane", True, ["base"]),
+    "fields": ("controlplane", True, ["base", "bodies", "protobuf", "schema"]),
     "draft": ("controlplane", True, ["base", "protobuf", "schema", "policy", "csv"]),
     "connect": ("controlplane", True, ["base", "policy", "catalogue"]),
     "asyncapi": ("controlplane", True, ["base", "schema", "policy", "catalogue", "connect"]),
@@ -44,10 +45,10 @@ ROOMS = {
     "bodies": ("controlplane", True, ["base"]),
     "routes": ("controlplane", True, ["base", "policy"]),
     "doctor": ("controlplane", True, ["alarm", "base", "flows", "access", "schema", "policy", "catalogue"]),
-    "api": ("controlplane", True, ["alarm", "doctor", "routes", "base", "bodies", "proof", "flows", "access", "schema", "sign", "policy", "audit", "catalogue", "connect", "asyncapi", "registry"]),
+    "api": ("controlplane", True, ["alarm", "doctor", "fields", "routes", "base", "bodies", "proof", "flows", "access", "schema", "sign", "policy", "audit", "catalogue", "connect", "asyncapi", "registry"]),
     "documents": ("controlplane", False, ["base", "protobuf", "schema", "policy", "asyncapi", "os"]),
     "cli": ("controlplane", False, ["alarm", "base", "bodies", "proof", "protobuf", "schema", "sign", "policy", "audit", "asyncapi", "generate", "httpclient",
-                                    "os", "apiclient", "documents", "connect", "csv", "draft", "sasl"]),
+                                    "os", "apiclient", "documents", "connect", "csv", "draft", "fields", "sasl"]),
     "wire": ("node", True, ["base"]),
     "log": ("node", True, ["base", "wire"]),
     "tier": ("node", True, ["base", "catalogue", "wire", "log"]),
@@ -206,7 +207,7 @@ LONG_FILES: dict[str, int] = {}
 CYCLES: dict[str, int] = {}
 
 # What controlplane/bodies replaces. The numbers only fall: whoever removes some lowers them.
-UNTYPED_BODIES = {"uses of cJSON": 1140, "hand-written schemas": 191}
+UNTYPED_BODIES = {"uses of cJSON": 1137, "hand-written schemas": 191}
 
 # Rules that are implemented once: what shows a second implementation, where it may occur, and what to do instead.
 # Plans and the two routes that explain permissions describe clearance, but return no part of a record.

@@ -102,7 +102,7 @@ def test_contracts_can_be_found() -> None:
                 if status == 200 and ("{" in path or "shop.orders" in json.dumps(body)):
                     opened.add(path)
         assert opened == {"/v1/topics", "/v1/topics/{name}", "/v1/topics/{name}/rules", "/v1/activity/topics", "/v1/asyncapi.json",
-                          "/v1/asyncapi.yaml", "/subjects", "/schemas", "/schemas/ids/{id}", "/schemas/ids/{id}/schema",
+                          "/v1/topics/{name}/fields", "/v1/asyncapi.yaml", "/subjects", "/schemas", "/schemas/ids/{id}", "/schemas/ids/{id}/schema",
                           "/subjects/{subject}/versions", "/subjects/{subject}/versions/{version}",
                           "/subjects/{subject}/versions/{version}/schema", "/config/{subject}"}, opened
         assert send(n, "nina", "GET", "/v1/activity/topics")[1]["items"][0]["stored_records"] is None

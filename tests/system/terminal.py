@@ -128,6 +128,17 @@ def test_schemas(n):
     assert re.search(r"\nKey schema\n.*\n\(root\) +long", on_terminal(80, "describe", "topic", "shop.json", "--data", n.data))
 
 
+def test_fields_in_the_api(n):
+    for name in ("shop.json", "shop.msgpack", "shop.avro", "shop.proto"):
+        value = n.http("GET", f"/v1/topics/{name}/fields")[1]["value"]
+        sku, = (field for field in value["fields"] if field["path"] == ["lines", "*", "sku"])
+        assert (sku["name"], sku["depth"], sku["type"], value["truncated"]) == ("sku", 1, "string", False), value
+    assert [(f["name"], f["type"]) for f in n.http("GET", "/v1/topics/shop.json/fields")[1]["key"]["fields"]] == [("(value)", "long")]
+    doubling = n.http("GET", "/v1/topics/shop.doubling/fields")[1]
+    assert doubling["value"]["truncated"] and "key" not in doubling
+    assert n.http("GET", "/v1/topics/shop.absent/fields")[1]["code"] == "topic.unknown"
+
+
 def test_widths(n):
     commands = [["get", "topics"], ["get", "teams"], ["node", "list"], ["audit"], ["rejections"], ["status"],
                 ["status", "-o", "table"], ["describe", "node", "1"], ["describe", "topic", "shop.json"],

@@ -131,6 +131,7 @@ static const struct {
     bool (*is_open)(struct api_ctx *x, struct slice name);
 } self_services[] = {
     {"getTopic", is_discovered_topic},
+    {"getTopicFields", is_discovered_topic},
     {"listTopicRules", is_discovered_topic},
     {"requestAccess", is_discovered_topic},
     {"listTopics", has_discovered},

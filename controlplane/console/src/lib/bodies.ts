@@ -68,6 +68,26 @@ export interface Erasure {
   out_of_reach: UnreachedCopy[];
 }
 
+export interface SchemaField {
+  name: string;
+  path: string[];
+  depth: number;
+  type: string;
+  required: boolean;
+  description?: string;
+  rules: string[];
+}
+
+export interface SchemaFields {
+  fields: SchemaField[];
+  truncated: boolean;
+}
+
+export interface TopicFields {
+  value?: SchemaFields;
+  key?: SchemaFields;
+}
+
 export interface FindingUnknown {
   node: number;
   reason: string;

@@ -1,15 +1,11 @@
-import { useMemo } from "react";
-import { fieldAt, isMarked, isReadBy, schemaFields, type Field } from "../lib/schema";
+import type { SchemaField, SchemaFields } from "../lib/bodies";
+import { fieldAt, isMarked, isReadBy } from "../lib/schema";
 import { Badge } from "./Layout";
 import { Empty, Notice } from "./States";
 import { Table, type Column } from "./Table";
 import { Text } from "./Text";
 
-interface SchemaTableProps {
-  format: string;
-  schema: string;
-  /** The contract's type, which selects a Protobuf message. */
-  type?: string;
+interface SchemaTableProps extends SchemaFields {
   /** A JSON Pointer into a value. Its field is marked as the place of a rejection. */
   marked?: string;
   /** JSON Pointers to the fields that have personal data. */
@@ -18,10 +14,9 @@ interface SchemaTableProps {
   readers?: readonly { service: string; fields: readonly { pointer: string }[] }[];
 }
 
-export function SchemaTable({ format, schema, type, marked, personal = [], readers = [] }: SchemaTableProps) {
-  const { fields, truncated } = useMemo(() => schemaFields(format, schema, type), [format, schema, type]);
+export function SchemaTable({ fields, truncated, marked, personal = [], readers = [] }: SchemaTableProps) {
   const rejected = marked ? fieldAt(fields, marked) : undefined;
-  const columns: Column<Field>[] = [
+  const columns: Column<SchemaField>[] = [
     {
       id: "field",
       label: "Field",

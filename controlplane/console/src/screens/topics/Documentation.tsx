@@ -1,12 +1,27 @@
 // What a topic's records mean, for readers outside its team.
 import { useState } from "react";
-import { useApi } from "../../app/hooks";
+import { get } from "../../app/api";
+import { useApi, useLoad, type Resource } from "../../app/hooks";
 import { Link } from "../../app/router";
+import type { TopicFields } from "../../lib/bodies";
 import { FORMAT_NAMES, readable, type Contract, type Payload, type Topic } from "../../lib/contract";
 import { plural, sizeSetting } from "../../lib/format";
 import { webUrl } from "../../lib/text";
-import { urls } from "../../lib/urls";
-import { Badge, Card, Code, Command, Empty, Facts, LinkButton, SchemaTable, Segmented, Text, Time } from "../../ui";
+import { topicPath, urls } from "../../lib/urls";
+import {
+  Badge,
+  Card,
+  Code,
+  Command,
+  Empty,
+  Facts,
+  LinkButton,
+  Loaded,
+  SchemaTable,
+  Segmented,
+  Text,
+  Time,
+} from "../../ui";
 import { pseudonymTexts, shownText, useMarkedFields } from "../personal/marks";
 import { Readers, useReaders, type Reader } from "./Readers";
 import { Rules } from "./Rules";
@@ -39,16 +54,18 @@ const FORMS = [
 interface SchemaProps {
   part: "Value" | "Key";
   payload: Payload;
-  type?: string;
+  fields: Resource<TopicFields>;
   /** As in personal.fields. */
   personal: readonly string[];
   readers?: readonly Reader[];
 }
 
-function Schema({ part, payload, type, personal, readers }: SchemaProps) {
+function Schema({ part, payload, fields, personal, readers }: SchemaProps) {
   const place = part === "Key" ? /^key(?=\/|$)/ : /^(value$|(?=\/))/;
   const pointers = personal.filter((item) => place.test(item)).map((item) => item.replace(place, ""));
-  const [form, setForm] = useState("fields");
+  const [chosen, setForm] = useState("fields");
+  // During an upgrade, a load balancer may choose a node that does not have the route yet.
+  const form = fields.error?.code === "path.unknown" ? "source" : chosen;
   const { format, schema, examples = [] } = payload;
   return (
     <>
@@ -60,7 +77,12 @@ function Schema({ part, payload, type, personal, readers }: SchemaProps) {
           actions={<Segmented label={`${part} schema as`} value={form} onChange={setForm} options={FORMS} />}
         >
           {form === "fields" ? (
-            <SchemaTable format={format} schema={schema} type={type} personal={pointers} readers={readers} />
+            <Loaded resource={fields} what="the fields">
+              {({ key, value }) => {
+                const own = part === "Key" ? key : value;
+                return own && <SchemaTable {...own} personal={pointers} readers={readers} />;
+              }}
+            </Loaded>
           ) : (
             <Code text={readable(schema)} json={format !== "protobuf"} label={`the ${part.toLowerCase()} schema`} />
           )}
@@ -177,6 +199,9 @@ export function Documentation({ topic }: { topic: Topic }) {
   const contract = topic.document;
   const personal = useMarkedFields(contract?.personal ? topic.name : null);
   const declared = useReaders(topic.name);
+  const fields = useLoad(contract ? `${topic.name} ${topic.version}` : null, (signal) =>
+    get<TopicFields>(topicPath(topic.name, "/fields"), { signal }),
+  );
   if (!contract)
     return (
       <div className="stack">
@@ -210,16 +235,10 @@ export function Documentation({ topic }: { topic: Topic }) {
             ))}
           </div>
         </Card>
-        <Schema
-          part="Value"
-          payload={contract.value}
-          type={contract.type}
-          personal={personal}
-          readers={declared.readers}
-        />
+        <Schema part="Value" payload={contract.value} fields={fields} personal={personal} readers={declared.readers} />
         <Readers {...declared} />
         <Rules topic={topic.name} />
-        {contract.key && <Schema part="Key" payload={contract.key} personal={personal} />}
+        {contract.key && <Schema part="Key" payload={contract.key} fields={fields} personal={personal} />}
       </div>
       <div className="stack">
         <Owner team={contract.team} />

@@ -1,5 +1,5 @@
-/* The fields of a JSON Schema, which also describes MessagePack values. */
-#include "cli/fields.h"
+/* The table of a JSON Schema, which also describes MessagePack values. */
+#include "fields/walk.h"
 
 #include "base/codec.h"
 #include "base/uri.h"
@@ -31,7 +31,8 @@ static uint32_t resource_of(struct fields *f, uint32_t node, const char **uri)
 {
     uint32_t found = 0;
     *uri = "";
-    for (uint32_t i = 0; i <= node; i = contains(f, i, node) ? i + 1 : f->doc.node[i].next)
+    for (uint32_t i = 0; i <= node && fields_spend(f, 1);
+         i = contains(f, i, node) ? i + 1 : f->doc.node[i].next)
         if (contains(f, i, node) && has_id(f, i) && fields_text(f, i, "$id")[0] != '#') {
             found = i;
             *uri = resolve_uri(f, *uri, fields_text(f, i, "$id"));
@@ -53,7 +54,7 @@ static uint32_t find_resource(struct fields *f, const char *uri, size_t n)
 static uint32_t find_anchor(struct fields *f, uint32_t resource, const char *fragment)
 {
     struct slice name = slice_str(fragment + 1);
-    for (uint32_t i = resource; contains(f, resource, i); i++)
+    for (uint32_t i = resource; contains(f, resource, i) && fields_spend(f, 1); i++)
         if (json_type(&f->doc, i) == JSON_OBJECT &&
             (slice_eq_str(name, fields_text(f, i, "$anchor")) ||
              slice_eq_str(name, fields_text(f, i, "$dynamicAnchor")) ||
@@ -62,11 +63,11 @@ static uint32_t find_anchor(struct fields *f, uint32_t resource, const char *fra
     return JSON_NONE;
 }
 
-static uint32_t target_of(struct fields *f, uint32_t node)
+uint32_t fields_json_target(struct fields *f, uint32_t node)
 {
     const char *ref = fields_text(f, node, "$ref"), *base;
     ref = *ref != '\0' ? ref : fields_text(f, node, "$dynamicRef");
-    if (*ref == '\0')
+    if (*ref == '\0' || !fields_spend(f, f->doc.n / 16)) /* an estimate for json_at */
         return JSON_NONE;
     uint32_t resource = resource_of(f, node, &base);
     const char *fragment = ref + strcspn(ref, "#");
@@ -88,7 +89,7 @@ static uint32_t keyword(struct fields *f, uint32_t node, const char *name, unsig
     if (found != JSON_NONE || node == JSON_NONE || depth > TYPE_DEPTH_MAX ||
         (all != JSON_NONE && !fields_step(f)))
         return found;
-    found = keyword(f, target_of(f, node), name, depth + 1);
+    found = keyword(f, fields_json_target(f, node), name, depth + 1);
     FIELDS_EACH (f, i, all, JSON_ARRAY)
         found = found != JSON_NONE ? found : keyword(f, i, name, depth + 1);
     return found;
@@ -178,7 +179,7 @@ static const char *details_of(struct fields *f, uint32_t node)
             each = fields_join(f, each, " or ", constraints_of(f, i));
         text = fields_join(f, text, "; ", each);
     }
-    about = *about != '\0' ? about : fields_text(f, target_of(f, node), "description");
+    about = *about != '\0' ? about : fields_text(f, fields_json_target(f, node), "description");
     return fields_join(f, text, "; ", about);
 }
 
@@ -204,7 +205,7 @@ static bool requires_field(struct fields *f, uint32_t node, struct slice name, u
     FIELDS_EACH (f, i, all, JSON_ARRAY)
         if (requires_field(f, i, name, depth + 1))
             return true;
-    return requires_field(f, target_of(f, node), name, depth + 1);
+    return requires_field(f, fields_json_target(f, node), name, depth + 1);
 }
 
 static void list_field(struct fields *f, uint32_t node, const char *path, const char *required,
@@ -264,7 +265,7 @@ static void list_children(struct fields *f, uint32_t node, struct scope at)
     if (json_type(&f->doc, node) != JSON_OBJECT || !fields_enter(f, &f->doc.node[node], at.path))
         return;
     uint32_t all = fields_member(f, node, "allOf");
-    list_children(f, target_of(f, node), at);
+    list_children(f, fields_json_target(f, node), at);
     FIELDS_EACH (f, i, all, JSON_ARRAY)
         list_children(f, i, at);
     list_properties(f, node, at);

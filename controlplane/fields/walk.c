@@ -1,25 +1,12 @@
-#include "cli/fields.h"
+#include "fields/walk.h"
 
-bool fields_of_schema(struct fields *f, const char *format, struct slice schema, const char *type)
+bool fields_spend(struct fields *f, size_t work)
 {
-    *f = (struct fields){.rows = cJSON_CreateArray()};
-    arena_init(&f->arena, 0);
-    if (strcmp(format, "protobuf") == 0)
-        return fields_of_protobuf(f, schema, type);
-    if (json_parse(&f->doc, schema, &(struct json_limits){.max_depth = 1024}, NULL) != 0)
-        return false;
-    if (strcmp(format, "avro") == 0)
-        fields_of_avro(f);
-    else if (strcmp(format, "json") == 0 || strcmp(format, "msgpack") == 0)
-        fields_of_json(f);
-    return f->n > 0;
-}
-
-void fields_free(struct fields *f)
-{
-    cJSON_Delete(f->rows);
-    json_free(&f->doc);
-    arena_free(&f->arena);
+    f->work += work;
+    bool is_spent = f->has_budget &&
+                    (f->work > FIELDS_WORK_MAX || f->arena.used_bytes > FIELDS_MEMORY_MAX_BYTES);
+    f->partial |= is_spent;
+    return !is_spent;
 }
 
 static const char *shown_path(const char *path)
@@ -35,13 +22,7 @@ void fields_add(struct fields *f, const char *path, const char *type, const char
         f->steps = FIELDS_STEPS_MAX;
         return;
     }
-    cJSON *row = cJSON_CreateObject();
-    cJSON_AddStringToObject(row, "field", shown_path(path));
-    cJSON_AddStringToObject(row, "type", type);
-    cJSON_AddStringToObject(row, "required", required);
-    cJSON_AddStringToObject(row, "details", details);
-    cJSON_AddItemToArray(f->rows, row);
-    f->n++;
+    f->row[f->n++] = (struct fields_row){shown_path(path), type, required, details};
 }
 
 const char *fields_join(struct fields *f, const char *a, const char *separator, const char *b)
@@ -73,9 +54,15 @@ const char *fields_literal(struct fields *f, uint32_t node)
     return copy;
 }
 
-uint32_t fields_member(const struct fields *f, uint32_t node, const char *name)
+uint32_t fields_member(struct fields *f, uint32_t node, const char *name)
 {
-    return json_type(&f->doc, node) == JSON_OBJECT ? json_get(&f->doc, node, name) : JSON_NONE;
+    if (!fields_spend(f, 1) || json_type(&f->doc, node) != JSON_OBJECT ||
+        !fields_spend(f, f->doc.node[node].count + strlen(name) / 16))
+        return JSON_NONE;
+    uint32_t value = json_get(&f->doc, node, name);
+    if (json_type(&f->doc, value) == JSON_STRING) /* the caller compares or copies it */
+        f->work += f->doc.node[value].length / 8;
+    return value;
 }
 
 const char *fields_text(struct fields *f, uint32_t node, const char *name)
@@ -98,12 +85,10 @@ bool fields_step(struct fields *f)
 
 static void note_recursion(struct fields *f, const char *path)
 {
-    cJSON *row = cJSON_GetArrayItem(f->rows, (int)f->n - 1);
-    const char *details = answer_text(row, "details");
+    struct fields_row *row = f->n > 0 ? &f->row[f->n - 1] : NULL;
     const char *note = arena_printf(&f->arena, "recursive: see %s", shown_path(path));
-    if (row != NULL && strstr(details, note) == NULL)
-        cJSON_ReplaceItemInObject(row, "details",
-                                  cJSON_CreateString(fields_join(f, note, "; ", details)));
+    if (row != NULL && strstr(row->details, note) == NULL)
+        row->details = fields_join(f, note, "; ", row->details);
 }
 
 bool fields_enter(struct fields *f, const void *type, const char *path)
@@ -129,12 +114,14 @@ void fields_leave(struct fields *f)
     f->depth--;
 }
 
-uint32_t fields_first(const struct fields *f, uint32_t parent, enum json_type type)
+uint32_t fields_first(struct fields *f, uint32_t parent, enum json_type type)
 {
-    return json_type(&f->doc, parent) == type ? json_first(&f->doc, parent) : JSON_NONE;
+    return json_type(&f->doc, parent) == type && fields_spend(f, 1) ? json_first(&f->doc, parent)
+                                                                    : JSON_NONE;
 }
 
-uint32_t fields_next(const struct fields *f, uint32_t parent, uint32_t i)
+uint32_t fields_next(struct fields *f, uint32_t parent, uint32_t i)
 {
-    return json_sibling(&f->doc, parent, i + f->doc.node[i].is_name);
+    return fields_spend(f, 1) ? json_sibling(&f->doc, parent, i + f->doc.node[i].is_name)
+                              : JSON_NONE;
 }

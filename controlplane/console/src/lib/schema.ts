@@ -1,49 +1,10 @@
-// A schema as rows of a table.
-import { stringifyJson } from "../json";
+// The fields of a schema, as the API lists them, and the JSON Pointers that select them.
+import type { SchemaField } from "./bodies";
 
-export interface Field {
-  /** The names from the top of the value. ANY stands for every item of an array or map. */
-  path: string[];
-  name: string;
-  depth: number;
-  type: string;
-  required: boolean;
-  description?: string;
-  rules: string[];
-}
+/** In a path, it stands for every item of an array or map. */
+const ANY = "*";
 
-export const ANY = "*";
-const FIELDS_MAX = 1000;
-const DEPTH_MAX = 12;
-const STEPS_MAX = 50_000;
-
-/** Collects fields within limits: a small schema whose definitions use each other twice has exponentially many. */
-export class Rows {
-  readonly fields: Field[] = [];
-  truncated = false;
-  private steps = 0;
-
-  mayContinue(depth: number): boolean {
-    const may = this.fields.length < FIELDS_MAX && depth <= DEPTH_MAX && this.steps++ < STEPS_MAX;
-    if (!may) this.truncated = true;
-    return may;
-  }
-}
-
-export function textOf(value: unknown): string | undefined {
-  return typeof value === "string" ? value : undefined;
-}
-
-export function listOf(value: unknown): unknown[] {
-  return Array.isArray(value) ? value : [];
-}
-
-export function oneOf(values: unknown[]): string {
-  const shown = values.slice(0, 20).map((value) => textOf(value) ?? stringifyJson(value));
-  return `one of ${shown.join(", ")}${values.length > shown.length ? ", …" : ""}`;
-}
-
-export function pointerSegments(pointer: string): string[] {
+function pointerSegments(pointer: string): string[] {
   return pointer
     .split("/")
     .slice(1)
@@ -59,7 +20,7 @@ function matches(name: string, segment?: string): boolean {
 }
 
 /** Is the field at or inside one of these JSON Pointers, in which a step may be `*`? */
-export function isMarked({ path }: Field, pointers: readonly string[]): boolean {
+export function isMarked({ path }: SchemaField, pointers: readonly string[]): boolean {
   return pointers.map(pointerSegments).some((segments) =>
     segments.every((segment, i) => {
       const name = path[i];
@@ -70,7 +31,7 @@ export function isMarked({ path }: Field, pointers: readonly string[]): boolean 
 }
 
 /** Is the field at or inside a declared pointer? There, an array needs no step, and a number stands for every item. */
-export function isReadBy({ path }: Field, pointer: string): boolean {
+export function isReadBy({ path }: SchemaField, pointer: string): boolean {
   const segments = pointerSegments(pointer);
   const isItem = (segment: string) => segment === ANY || /^\d+$/.test(segment);
   // The numbers of segments that the names so far can stand for.
@@ -86,7 +47,7 @@ export function isReadBy({ path }: Field, pointer: string): boolean {
 }
 
 /** The innermost field that contains the place that a JSON Pointer names in a value. */
-export function fieldAt(fields: readonly Field[], pointer: string): Field | undefined {
+export function fieldAt(fields: readonly SchemaField[], pointer: string): SchemaField | undefined {
   const segments = pointerSegments(pointer);
   return fields
     .filter((field) => field.path.length && field.path.every((name, i) => matches(name, segments[i])))

@@ -1,5 +1,5 @@
-/* The fields of a Protobuf schema. */
-#include "cli/fields.h"
+/* The table of a Protobuf schema. */
+#include "fields/walk.h"
 
 #include "protobuf/outline.h"
 
@@ -24,14 +24,8 @@ static void list_message(struct fields *f, const struct proto_message *m, const 
     fields_leave(f);
 }
 
-bool fields_of_protobuf(struct fields *f, struct slice schema, const char *type)
+void fields_of_protobuf(struct fields *f)
 {
-    struct schema_options options = {.type = slice_str(type)};
-    struct proto_message *root = NULL;
-    if (proto_compile(schema, NULL, 0, &options, &root, NULL, NULL) != 0)
-        return false;
-    fields_add(f, "", arena_strdup(&f->arena, proto_message_name(root)), "", "");
-    list_message(f, root, "");
-    proto_free(root);
-    return true;
+    fields_add(f, "", arena_strdup(&f->arena, proto_message_name(f->message)), "", "");
+    list_message(f, f->message, "");
 }

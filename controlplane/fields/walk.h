@@ -1,17 +1,22 @@
-/* A schema as a list of fields, for `writ describe topic`. */
-#ifndef CLI_FIELDS_H
-#define CLI_FIELDS_H
+/* The state of a walk through a schema, and the functions that make the rows of the table. */
+#ifndef FIELDS_WALK_H
+#define FIELDS_WALK_H
 
-#include "cli/internal.h"
+#include "fields/fields.h"
+#include "protobuf/protobuf.h"
 
 /* Shared types can multiply, so the list and the work are bounded. */
-enum { FIELDS_MAX = 500, FIELDS_DEPTH_MAX = 32, FIELDS_STEPS_MAX = 100000 };
+enum { FIELDS_DEPTH_MAX = 32, FIELDS_STEPS_MAX = 100000 };
+/* The budget of a walk in a node. A unit of work is about one comparison. */
+enum { FIELDS_WORK_MAX = 50000000, FIELDS_MEMORY_MAX_BYTES = 32 << 20 };
 
 struct fields {
-    cJSON *rows;  /* objects with field, type, required and details */
-    bool partial; /* a limit was reached */
-    /* State of the walk. */
-    size_t n, steps, depth;
+    struct slice schema;
+    struct proto_message *message; /* of Protobuf; the other formats have `doc` */
+    struct fields_row *row;        /* of the table */
+    bool partial;                  /* a limit was reached */
+    bool has_budget;
+    size_t n, steps, depth, work;
     struct arena arena;
     struct json_doc doc;
     struct {
@@ -20,15 +25,18 @@ struct fields {
     } open[FIELDS_DEPTH_MAX];
 };
 
-/* format and type are the contract's. Returns false if the schema cannot be read. Call fields_free
- * in either case. */
-bool fields_of_schema(struct fields *f, const char *format, struct slice schema, const char *type);
-void fields_free(struct fields *f);
+/* Counts work. Returns false once the budget is spent, and from then on every object and array of
+ * f->doc appears to be empty. */
+bool fields_spend(struct fields *f, size_t work);
+/* The schema that the node's $ref or $dynamicRef names, or JSON_NONE. */
+uint32_t fields_json_target(struct fields *f, uint32_t node);
+/* The definition of a type that is given by its name, or else the node itself. */
+uint32_t fields_avro_definition(struct fields *f, uint32_t node);
 
 /* For the per-format code. A path looks like "lines[].sku"; the path of the whole value is "". */
 void fields_of_json(struct fields *f);
 void fields_of_avro(struct fields *f);
-bool fields_of_protobuf(struct fields *f, struct slice schema, const char *type);
+void fields_of_protobuf(struct fields *f);
 
 void fields_add(struct fields *f, const char *path, const char *type, const char *required,
                 const char *details);
@@ -39,7 +47,7 @@ const char *fields_join(struct fields *f, const char *a, const char *separator, 
 const char *fields_literal(struct fields *f, uint32_t node);
 /* A string member of an object of f->doc, on one line; "" if there is none. */
 const char *fields_text(struct fields *f, uint32_t node, const char *name);
-uint32_t fields_member(const struct fields *f, uint32_t node, const char *name);
+uint32_t fields_member(struct fields *f, uint32_t node, const char *name);
 /* Counts one step of work. Returns false at the limit. */
 bool fields_step(struct fields *f);
 /* Starts listing the fields of a type. Returns false at a limit, or if the type contains itself,
@@ -48,8 +56,8 @@ bool fields_enter(struct fields *f, const void *type, const char *path);
 void fields_leave(struct fields *f);
 
 /* The elements of an array, or the member names of an object, whose values are at `i + 1`. */
-uint32_t fields_first(const struct fields *f, uint32_t parent, enum json_type type);
-uint32_t fields_next(const struct fields *f, uint32_t parent, uint32_t i);
+uint32_t fields_first(struct fields *f, uint32_t parent, enum json_type type);
+uint32_t fields_next(struct fields *f, uint32_t parent, uint32_t i);
 #define FIELDS_EACH(f, i, parent, type)                                                            \
     for (uint32_t i = fields_first(f, parent, type); (i) != JSON_NONE;                             \
          (i) = fields_next(f, parent, i))

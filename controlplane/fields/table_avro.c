@@ -1,7 +1,5 @@
-/* The fields of an Avro schema. */
-#include "cli/fields.h"
-
-#include "schema/bundle.h"
+/* The table of an Avro schema. */
+#include "fields/walk.h"
 
 static bool is_kind(struct fields *f, uint32_t node, const char *kind)
 {
@@ -34,15 +32,14 @@ static bool defines(struct fields *f, uint32_t node, const char *full_name)
     return strcmp(name, full_name) == 0;
 }
 
-/* The definition of a type that is given by its name, or else the node itself. */
-static uint32_t definition(struct fields *f, uint32_t node)
+uint32_t fields_avro_definition(struct fields *f, uint32_t node)
 {
     static const char primitives[] = " null boolean int long float double bytes string array map ";
     uint32_t name = is_named(f, node) || json_type(&f->doc, node) != JSON_OBJECT
                         ? node
                         : fields_member(f, node, "type");
     if (json_type(&f->doc, name) != JSON_STRING)
-        return name == node || name == JSON_NONE ? node : definition(f, name);
+        return name == node || name == JSON_NONE ? node : fields_avro_definition(f, name);
     const char *text = json_cstr(&f->doc, name, &f->arena);
     if (strstr(primitives, arena_printf(&f->arena, " %s ", text)) != NULL)
         return node;
@@ -55,7 +52,7 @@ static uint32_t definition(struct fields *f, uint32_t node)
 static const char *type_of(struct fields *f, uint32_t node)
 {
     const char *text = "";
-    node = definition(f, node);
+    node = fields_avro_definition(f, node);
     if (json_type(&f->doc, node) == JSON_STRING)
         return json_cstr(&f->doc, node, &f->arena);
     FIELDS_EACH (f, i, node, JSON_ARRAY)
@@ -75,7 +72,7 @@ static const char *details_of(struct fields *f, uint32_t node)
     static const char *const valued[] = {"precision", "scale", "size"};
     if (node == JSON_NONE)
         return "";
-    node = definition(f, node);
+    node = fields_avro_definition(f, node);
     const char *text = fields_text(f, node, "logicalType");
     uint32_t symbols = fields_member(f, node, "symbols");
     FIELDS_EACH (f, i, node, JSON_ARRAY)
@@ -116,7 +113,7 @@ static void list_record(struct fields *f, uint32_t node, const char *parent, con
 static void list_children(struct fields *f, uint32_t node, const char *path, const char *variant)
 {
     unsigned branches = 0;
-    node = definition(f, node);
+    node = fields_avro_definition(f, node);
     FIELDS_EACH (f, i, node, JSON_ARRAY)
         branches += !json_string_is(&f->doc, i, SLICE_LIT("null"));
     FIELDS_EACH (f, i, node, JSON_ARRAY)
@@ -132,12 +129,6 @@ static void list_children(struct fields *f, uint32_t node, const char *path, con
 
 void fields_of_avro(struct fields *f)
 {
-    struct bytes spelled = {0}; /* with full names, so that a reference needs no context */
-    avro_spell_out(f->doc.text, &spelled);
-    struct slice text = arena_copy(&f->arena, bytes_slice(&spelled));
-    bytes_free(&spelled);
-    if (json_parse(&f->doc, text, &(struct json_limits){.max_depth = 1024}, NULL) != 0)
-        return;
     fields_add(f, "", type_of(f, 0), "",
                fields_join(f, details_of(f, 0), "; ", fields_text(f, 0, "doc")));
     list_children(f, 0, "", "");

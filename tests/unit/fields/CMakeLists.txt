@@ -1,0 +1,1 @@
+writ_test(NAME fields_tree SOURCES test_tree.c USES fields base)

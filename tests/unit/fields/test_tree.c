@@ -1,0 +1,192 @@
+/* The tree of fields that the API serves. Schemas are written with ' for ". */
+#include "fields/tree.h"
+
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include <cmocka.h>
+
+static void print_entry(const struct body_schema_field *field, struct bytes *out)
+{
+    for (size_t i = 0; i < field->path.n; i++)
+        bytes_printf(out, "%s%s", i > 0 ? "/" : "", field->path.item[i]);
+    bytes_printf(out, "%s: %s", field->required ? "!" : "", field->type);
+    BODY_EACH (rule, field->rules)
+        bytes_printf(out, "; %s", *rule);
+    if (field->description != NULL)
+        bytes_printf(out, "; %s", field->description);
+    bytes_add_u8(out, '\n');
+}
+
+/* `expected` is NULL if the tree must be truncated. Returns the number of entries. */
+static size_t check_tree(const char *format, const char *schema, const char *expected)
+{
+    struct bytes text = {0}, lines = {0};
+    struct arena a;
+    arena_init(&a, 0);
+    for (; *schema != '\0'; schema++)
+        bytes_add_u8(&text, *schema == '\'' ? '"' : (uint8_t)*schema);
+    struct body_schema_fields tree =
+        fields_make_tree(format, bytes_slice(&text), SLICE_LIT("a.b.Order"), &a);
+    assert_int_equal(tree.truncated, expected == NULL);
+    BODY_EACH (field, tree.fields)
+        print_entry(field, &lines);
+    if (expected != NULL)
+        assert_string_equal(bytes_cstr(&lines), expected);
+    arena_free(&a);
+    bytes_free(&text);
+    bytes_free(&lines);
+    return tree.fields.n;
+}
+
+static void test_json_references_and_containers(void **state)
+{
+    (void)state;
+    check_tree("json",
+               "{'allOf': [{'$ref': '#/$defs/base'}], 'required': ['lines', 'undeclared'], "
+               "'properties': {'lines': {'type': 'array', 'items': {'properties': {'n': {'type':"
+               " 'integer', 'maximum': 9223372036854775807}}}}, 'note': {'anyOf': [{'type': "
+               "'string'}, {'type': 'null'}], 'description': 'Free text.'}, 'prices': {'type': "
+               "'object', 'additionalProperties': {'$ref': 'https://example.com/money'}}}, "
+               "'$defs': {'base': {'required': ['id'], 'properties': {'id': {'enum': ['a', "
+               "1]}}}, 'money': {'$id': 'https://example.com/money', 'type': 'number'}}}",
+               "lines!: array of object\n"
+               "lines/*/n: integer; ≤ 9223372036854775807\n"
+               "note: string | null; Free text.\n"
+               "prices: map of number\n"
+               "id!: enum; one of a, 1\n"
+               "undeclared!: any\n");
+    check_tree("json", "{'type': 'string', 'minLength': 1}", "!: string; length ≥ 1\n");
+    check_tree("json", "true", "");
+}
+
+static void test_json_alternatives(void **state)
+{
+    (void)state;
+    check_tree("json",
+               "{'properties': {'status': {'anyOf': [{'$ref': '#/$defs/status'}, {'type': "
+               "'null'}]}, 'size': {'oneOf': [{'type': 'integer', 'minimum': 1}, {'type': "
+               "'string'}]}, 'tags': {'type': 'array', 'items': {'oneOf': [{'const': 1}, "
+               "{'const': 2}]}}, 'pay': {'oneOf': [{'required': ['kind'], 'properties': {'kind':"
+               " {'const': 'cash'}}}, {'required': ['kind', 'pan'], 'properties': {'kind': "
+               "{'const': 'card'}, 'pan': {'type': 'string', 'minLength': 16}}}]}}, '$defs': "
+               "{'status': {'type': 'string', 'enum': ['a', 'b']}}, 'anyOf': [{'required': "
+               "['mail']}, {'required': ['phone']}]}",
+               "status: string | null; one of a, b\n"
+               "size: integer | string; either integer, ≥ 1; or string\n"
+               "tags: array of enum; each: one of 1, 2\n"
+               "pay: object\n"
+               "pay/kind!: enum; one of cash, card\n"
+               "pay/pan: string; if kind is card: required, length ≥ 16\n"
+               "mail: any; in alternative 1: required\n"
+               "phone: any; in alternative 2: required\n");
+}
+
+static void test_json_recursion(void **state)
+{
+    (void)state;
+    check_tree("json",
+               "{'properties': {'v': {'$ref': '#/$defs/v'}}, '$defs': {'v': {'anyOf': [{'type': "
+               "'null'}, {'type': 'array', 'items': {'$ref': '#/$defs/v'}}]}}}",
+               "v: null | array\n");
+    check_tree("json", "{'anyOf': [{'$ref': '#'}, {'type': 'null'}]}", "!: null\n");
+    check_tree("json", "{'properties': {'next': {'$ref': '#'}}}", "next: object; recursive\n");
+}
+
+static void test_avro(void **state)
+{
+    (void)state;
+    check_tree("avro",
+               "{'type': 'record', 'name': 'Order', 'namespace': 'a.b', 'fields': [{'name': "
+               "'net', 'doc': 'Without tax.', 'type': {'type': 'record', 'name': 'Money', "
+               "'fields': [{'name': 'sum', 'type': {'type': 'bytes', 'logicalType': 'decimal', "
+               "'precision': 9, 'scale': 2}}]}}, {'name': 'taxes', 'type': {'type': 'array', "
+               "'items': 'a.b.Money'}}, {'name': 'parent', 'type': ['null', 'Order'], 'default':"
+               " null}, {'name': 'state', 'type': {'type': 'enum', 'name': 'State', 'symbols': "
+               "['NEW', 'PAID']}}]}",
+               "net!: Money; Without tax.\n"
+               "net/sum!: decimal(9, 2)\n"
+               "taxes!: array of Money\n"
+               "taxes/*/sum!: decimal(9, 2)\n"
+               "parent: null | Order; default null; recursive\n"
+               "state!: State; one of NEW, PAID\n");
+}
+
+static void test_protobuf(void **state)
+{
+    (void)state;
+    check_tree("protobuf",
+               "syntax = 'proto3'; package a.b;\n"
+               "import 'confluent/meta.proto';\n"
+               "option java_package = 'x;{';\n"
+               "message Line { int64 on_hand = 1; }\n"
+               "message Order {\n"
+               "  enum State { NEW = 0; PAID = 2; HELD = 1; }\n"
+               "  reserved 9;\n"
+               "  /* All of\n"
+               "   * them. */\n"
+               "  repeated Line lines = 4 [deprecated = true,\n"
+               "    (confluent.field_meta) = { tags: [] }];\n"
+               "  map<string, .a.b.Order> related = 2; // By role.\n"
+               "  oneof how { State state = 3; }\n"
+               "}\n",
+               "lines: array of Line; field 4; deprecated; All of them.\n"
+               "lines/*/on_hand: int64; field 1\n"
+               "related: map of .a.b.Order; field 2; recursive; By role.\n"
+               "state: State; field 3; one of NEW, PAID, HELD; oneof how\n");
+    check_tree("protobuf",
+               "edition = '2023'; import 'm.proto';\n"
+               "message First { m.Money net = 1; /** Without tax. */ }\n"
+               "package a;\n"
+               "//// file m.proto\n"
+               "syntax = 'proto2'; package m; message Money { required int64 sum = 1; }\n",
+               "net: m.Money; field 1; Without tax.\n"
+               "net/sum!: int64; field 1\n");
+}
+
+/* Checks a chain of definitions. In `link`, @ refers to the next one and ~ is a long text. */
+static size_t check_chain(int length, const char *link)
+{
+    struct bytes schema = {0};
+    bytes_add_str(&schema, "{'properties': {'p': {'$ref': '#/$defs/0'}}, '$defs': {");
+    for (int i = 0; i < length; i++) {
+        bytes_printf(&schema, "'%d': ", i);
+        for (const char *c = link; *c != '\0'; c++) {
+            if (*c == '@')
+                bytes_printf(&schema, "{'$ref': '#/$defs/%d'}", i + 1);
+            else
+                bytes_printf(&schema, "%*c", *c == '~' ? 50000 : 1, *c);
+        }
+        bytes_add_u8(&schema, ',');
+    }
+    bytes_printf(&schema, "'%d': {'minimum': 1}}}", length);
+    size_t n = check_tree("json", bytes_cstr(&schema), NULL);
+    bytes_free(&schema);
+    return n;
+}
+
+static void test_limits(void **state)
+{
+    (void)state;
+    assert_int_equal(check_chain(60, "{'properties': {'a': @, 'b': @, 'c': @, 'd': @}}"),
+                     TREE_FIELDS_MAX);
+    assert_int_equal(check_chain(60, "{'properties': {'a': @}}"), TREE_DEPTH_MAX + 1);
+    assert_in_range(check_chain(8, "{'description': '~', 'properties': {'a': @, 'b': @}}"), 1, 300);
+    check_chain(5000, "@");
+    check_chain(5000, "{'items': @}");
+    check_chain(60, "{'anyOf': [@, {'items': @}]}");
+    check_tree("json", "{", NULL);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {cmocka_unit_test(test_json_references_and_containers),
+                                       cmocka_unit_test(test_json_alternatives),
+                                       cmocka_unit_test(test_json_recursion),
+                                       cmocka_unit_test(test_avro),
+                                       cmocka_unit_test(test_protobuf),
+                                       cmocka_unit_test(test_limits)};
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
