@@ -16,8 +16,9 @@ enum filter_input {
 
 enum filter_verdict {
     FILTER_VALID,
-    FILTER_EXPIRED, /* the peer must reconnect, but may first receive its responses */
-    FILTER_REVOKED, /* the connection must be closed at once */
+    FILTER_UNCHECKED, /* valid for now, but too many other checks were due */
+    FILTER_EXPIRED,   /* the peer must reconnect, but may first receive its responses */
+    FILTER_REVOKED,   /* the connection must be closed at once */
 };
 
 struct filter {
@@ -31,7 +32,7 @@ struct filter_methods {
                                 struct bytes *wire);
     bool (*encode)(struct filter *f, struct slice plain, struct bytes *wire);
     void (*end)(struct filter *f, struct bytes *wire); /* ends the output; may be repeated */
-    enum filter_verdict (*check)(struct filter *f);    /* call several times a second */
+    enum filter_verdict (*check)(struct filter *f);    /* call at least once a second */
     void (*destroy)(struct filter *f);
 };
 

@@ -76,7 +76,7 @@ bool http_filter_check(struct http_conn *c, uint64_t now_ms)
 {
     enum filter_verdict verdict = c->filter->methods->check(c->filter);
     if (verdict != FILTER_EXPIRED)
-        return verdict == FILTER_VALID;
+        return verdict != FILTER_REVOKED;
     if (!c->expired_ms) {
         c->expired_ms = c->progress_ms = now_ms;
         c->close_after = true;

@@ -79,7 +79,7 @@ int answer_kafka(struct ask *a, struct err *err)
                                      .backs_up = a->question->kafka.backs_up,
                                      .beyond_limit = a->question->kafka.beyond_limit};
     if (node == 0 || node == own)
-        runtime_take_client(a->config->runtime, fd, slice_str(f->caller.address), &visitor);
+        runtime_take_client(a->config->runtime, fd, NULL, slice_str(f->caller.address), &visitor);
     else
         a->config->hooks.relay_kafka(
             a->config->hooks.arg,

@@ -501,7 +501,7 @@ static void start_local(void *arg)
         fail(u, "the node has too many open files");
         return;
     }
-    runtime_take_client(thread_of(u->gateway)->all->config.runtime, pair[1],
+    runtime_take_client(thread_of(u->gateway)->all->config.runtime, pair[1], NULL,
                         slice_str(u->caller.address),
                         &(struct broker_visitor){.caller = &u->caller, .by_gateway = true});
     established(u);

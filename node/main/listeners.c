@@ -53,7 +53,7 @@ static void enter(void *arg, const struct tlsproxy_client *g)
     struct broker_visitor visitor = {.listener = e->listener,
                                      .principal = g->principal,
                                      .login_needed = needs_login(e->set, g->principal.n > 0)};
-    runtime_take_client(e->node->runtime, g->fd, g->peer, &visitor);
+    runtime_take_client(e->node->runtime, g->fd, g->filter, g->peer, &visitor);
 }
 
 static void enter_admin(void *arg, const struct tlsproxy_client *g)
@@ -147,6 +147,8 @@ static size_t add_kafka(struct node *n, struct tlsproxy_listener door[], size_t 
         of[count] = i;
         door[count] = (struct tlsproxy_listener){.host = d->listen_host[i],
                                                  .whom = "Kafka clients",
+                                                 .direct = true,
+                                                 .awaits_data = true,
                                                  .waits = true,
                                                  .certificates = wanted[d->set[i].certificates],
                                                  .lifetime_ms = lifetime_ms(&n->config, &d->set[i]),
@@ -231,6 +233,12 @@ void doors_stop(struct node *n)
         tlsproxy_stop(n->doors->proxy);
 }
 
+void doors_join(struct node *n)
+{
+    if (n->doors && n->doors->proxy)
+        tlsproxy_join(n->doors->proxy);
+}
+
 void doors_free(struct node *n)
 {
     if (n->doors) {
@@ -243,11 +251,6 @@ void doors_free(struct node *n)
 }
 
 /* ---- all listeners ---- */
-
-uint32_t doors_descriptors(const struct config *c)
-{
-    return strstr(c->listener, " tls=on") ? 3 : 1;
-}
 
 static void open_one(struct doors *d, size_t i, struct runtime_config *config)
 {

@@ -38,9 +38,6 @@ struct doors {
     char others_told[(CONF_LISTENERS_MAX + GATEWAY_LISTENERS_MAX) * 320]; /* view_node.listeners */
 };
 
-/* Returns the file descriptors needed per client. With TLS, these are the client's socket and
- * both ends of a socket pair. */
-uint32_t doors_descriptors(const struct config *c);
 /* Creates node.doors and fills in the runtime's listen and advertised addresses. */
 int doors_open(struct node *n, struct runtime_config *config, struct err *err);
 /* Call once the runtime is listening, to put the bound ports into the advertised addresses. */
@@ -57,6 +54,7 @@ void doors_status(const struct node *n, struct json_writer *w);
 void doors_alarm(const struct node *n, struct alarms *out);
 void doors_metrics(const struct node *n, struct metric_set *out);
 void doors_stop(struct node *n); /* stops accepting TLS clients */
-void doors_free(struct node *n);
+void doors_join(struct node *n); /* no client is passed to a server after this */
+void doors_free(struct node *n); /* after the servers, which hold TLS sessions */
 
 #endif

@@ -84,11 +84,12 @@ static void stop(struct node *n)
         control_free(n->control);
     if (n->admin)
         admin_free(n->admin);
-    doors_free(n); /* whose threads still bring guests */
+    doors_join(n); /* whose threads still bring guests */
     if (gateway)
         gateway_free(gateway);
     if (n->runtime)
         runtime_free(n->runtime);
+    doors_free(n);
     if (n->tracer)
         tracer_free(n->tracer);
     oidc_stop(n->oidc);
@@ -272,7 +273,7 @@ static int set_process(const struct config *c)
     mallopt(M_MMAP_THRESHOLD, MAP_BYTES);
     /* As many descriptors as the connections need, and some for files; what the system allows. */
     struct rlimit r;
-    int64_t sockets = c->max_connections * doors_descriptors(c) + (int64_t)events_descriptors(c);
+    int64_t sockets = c->max_connections + (int64_t)events_descriptors(c);
     rlim_t want = (rlim_t)connections_ceiling(sockets) + 4096;
     if (getrlimit(RLIMIT_NOFILE, &r) == 0 && r.rlim_cur < want) {
         r.rlim_cur = r.rlim_max < want ? r.rlim_max : want;

@@ -321,21 +321,20 @@ static uint32_t connections(struct node *n)
     uint32_t wanted = (uint32_t)c->max_connections;
     if (getrlimit(RLIMIT_NOFILE, &r) < 0)
         r.rlim_cur = UINT32_MAX;
-    uint32_t each = doors_descriptors(c);
     struct descriptors share = descriptors_share(r.rlim_cur, UINT32_MAX);
     if (*c->tier_store && share.clients > 2 * TIER_OPS_MAX)
         share.clients -= TIER_OPS_MAX; /* a connection or a file for each operation */
-    share.clients = events_prepare(n, share.clients, wanted * each);
+    share.clients = events_prepare(n, share.clients, wanted);
     /* The caches make room for network and gateway loops, so that these displace no clients. */
     uint32_t of_loops = 2 * cores_loops(node_cores(c)) * CORES_LOOP_DESCRIPTORS;
     descriptors_set_files(share.files > of_loops ? share.files - of_loops : 0);
-    share.clients = share.clients < each ? 1 : share.clients / each;
+    share.clients = share.clients ? share.clients : 1;
     if (share.clients < wanted)
         log_event(LOG_WARN, "main", "the process may open too few files for max-connections",
                   LOG_I("limit", r.rlim_cur), LOG_I("max_connections", wanted),
                   LOG_I("accepted", share.clients),
                   LOG_T("do", "raise the limit (LimitNOFILE= of the unit, ulimit -n) to "
-                              "max-connections (with TLS: three times that) plus 4096"));
+                              "max-connections plus 4096"));
     n->max_connections = share.clients < wanted ? share.clients : wanted;
     return share.clients;
 }
@@ -388,7 +387,6 @@ static int start_runtime(struct node *n, struct err *err)
         .replica_port = replica_port,
         .replica_tls = c->cluster_tls ? &tls : NULL,
         .max_connections = connections(n),
-        .connection_descriptors = doors_descriptors(c),
         .max_pending = (uint32_t)c->max_pending_requests,
         .frame_timeout_ms = (uint32_t)c->request_timeout_ms,
         .idle_timeout_ms = (uint32_t)c->idle_timeout_ms,

@@ -145,6 +145,8 @@ void conn_arm(struct conn *c)
         return;
     bool paused = c->net->halted || (c->net->paused && c->kind == CONN_CLIENT);
     bool reading = !c->stalled && !c->held && !paused && !c->at_eof && (!c->closing || c->draining);
+    if (c->filtered && c->filtered->expired_ms && !c->draining)
+        reading = false;
     uint8_t want = (uint8_t)((reading ? UV_READABLE : 0) | (c->blocked ? UV_WRITABLE : 0));
     if (c->connecting)
         want = UV_WRITABLE;
@@ -356,6 +358,7 @@ void conn_bury(struct conn *c)
         return;
     }
     tls_session_free(c->tls);
+    filtered_free(c->filtered);
     uv_close((uv_handle_t *)&c->poll, on_closed);
     /* Close last: uv_close removes the descriptor from epoll, so a new connection must not have
      * reused its number yet. */

@@ -4,6 +4,7 @@
 
 #include "address/address.h"
 #include "net/fair.h"
+#include "net/filtered.h"
 #include "net/limits.h"
 #include "net/net.h"
 
@@ -56,7 +57,8 @@ struct conn {
     bool proving;    /* the TLS handshake is under way */
     bool hung_up;    /* the peer has closed its side */
     bool again;      /* the next turn reads on: bytes have been taken from the socket already */
-    struct tls_session *tls;                /* owned; NULL: plain */
+    struct tls_session *tls;                /* between nodes; owned; NULL: plain */
+    struct filtered *filtered;              /* a client's TLS; owned; NULL: plain */
     char *from;                             /* REPLICA, while proving: its address; owned */
     struct conn *older_proof, *newer_proof; /* REPLICA, while proving */
     struct conn *dirty_next;
@@ -87,7 +89,7 @@ struct conn {
     uint64_t progress_ms; /* last write progress while something is queued */
     uint64_t cold_ns;     /* since when what is queued has waited for the disk; 0: it has not */
 
-    /* Of the other end, for the log. Behind the TLS proxy, fd is only one of a socket pair. */
+    /* Of the other end, for the log. */
     char address[ADDRESS_TEXT_BYTES];
 };
 
@@ -180,6 +182,8 @@ struct net {
     uint64_t proof_logged_ms; /* the last line about a failed one, and how many had none since */
     uint32_t proofs_unlogged;
     uv_timer_t sweep;
+    uv_timer_t certificates;    /* active between the slices of a pass */
+    uint32_t certificates_slot; /* where the pass continues */
 
     struct peer *peers;
     uint32_t peers_n;
@@ -200,6 +204,7 @@ struct net {
     uint64_t queued_parts;
 
     uint8_t *buffer; /* NET_LOOP_BUFFER_BYTES, shared */
+    struct filtered_scratch filtering;
 };
 
 /* In layers: a file calls those whose sections stand above its own. */
@@ -320,8 +325,12 @@ void timeouts_close_if_idle(struct conn *c);
 /* Tells the other threads whether connections of this loop wait for memory. */
 void timeouts_share_stalled(const struct net *n);
 
+/* ---- certificates.c ---- */
+void certificates_sweep(struct net *n);
+
 /* ---- loop.c: the connections of one loop, on any thread ---- */
 struct net *loop_new(uv_loop_t *loop, const struct net_config *config, struct net_times *times);
+void loop_close_timers(struct net *n);
 void loop_free(struct net *n);
 void loop_on_poll(uv_poll_t *h, int status, int events);
 /* The peer has closed its side. What it has sent is still read. */

@@ -270,13 +270,15 @@ static ssize_t receive(struct conn *c, size_t *asked)
         iov[k++] = (struct iovec){c->net->buffer, chunk};
         *asked += chunk;
     }
-    if (c->tls) {
-        if (iov[0].iov_len > NET_TLS_READ_BYTES) {
-            iov[0].iov_len = *asked = NET_TLS_READ_BYTES;
-            k = 1;
-        }
-        return tls_receive(c->tls, iov, k);
+    size_t most = c->filtered ? NET_FILTER_BYTES : NET_TLS_READ_BYTES;
+    if ((c->tls || c->filtered) && iov[0].iov_len > most) {
+        iov[0].iov_len = *asked = most;
+        k = 1;
     }
+    if (c->tls)
+        return tls_receive(c->tls, iov, k);
+    if (c->filtered)
+        return filtered_receive(c->filtered, &c->net->filtering, iov, k);
     struct msghdr msg = {.msg_iov = iov, .msg_iovlen = (size_t)k};
     ssize_t got;
     do
@@ -400,7 +402,8 @@ void conn_read_rest(struct conn *c)
 
 bool conn_buffered(const struct conn *c)
 {
-    return c->rest || (c->tls && !c->proving && !c->tls->drained);
+    return c->rest || (c->tls && !c->proving && !c->tls->drained) ||
+           (c->filtered && c->filtered->unread.n);
 }
 
 void conn_read(struct conn *c)
@@ -433,8 +436,8 @@ void conn_read(struct conn *c)
             report_receiving(c);
         if (!accept_bytes(c, (size_t)got) || (size_t)got < asked)
             break;
-        if (c->chunk_bytes < NET_LOOP_BUFFER_BYTES) /* it has much to say, and it is taken */
-            c->chunk_bytes *= 4;
+        if (c->chunk_bytes < (c->filtered ? NET_FILTER_BYTES : NET_LOOP_BUFFER_BYTES))
+            c->chunk_bytes *= 4; /* it has much to say, and it is taken */
     }
     if (!c->dead && !c->held && !c->stalled && !c->closing && conn_buffered(c)) { /* more of it */
         c->again = true;

@@ -189,6 +189,8 @@ static ssize_t copy_range(struct conn *c, struct out_part *o, uint8_t *to, size_
         memcpy(to, found.p, size);
         return (ssize_t)size;
     }
+    if (o->n <= most && read_if_cached(c, o, &(struct iovec){to, o->n}))
+        return (ssize_t)o->n;
     if (!warm(c, o, size))
         return 0;
     size = most < o->warm_to - o->position ? most : o->warm_to - o->position;
@@ -196,15 +198,15 @@ static ssize_t copy_range(struct conn *c, struct out_part *o, uint8_t *to, size_
     return got > 0 ? got : -1;
 }
 
-/* Fills one record from the head of the queue, memory and files alike. 0: a cold range is first, or
+/* Fills a buffer from the head of the queue, memory and files alike. 0: a cold range is first, or
  * a file has no more; *gone says which. */
-static size_t fill_record(struct conn *c, uint8_t *p, bool *gone)
+static size_t fill_buffer(struct conn *c, uint8_t *p, size_t cap, bool *gone)
 {
     size_t n = 0;
     *gone = false;
-    for (uint32_t i = 0; i < c->out_n && n < TLS_RECORD_BYTES; i++) {
+    for (uint32_t i = 0; i < c->out_n && n < cap; i++) {
         struct out_part *o = conn_out(c, i);
-        size_t take = o->n < TLS_RECORD_BYTES - n ? o->n : TLS_RECORD_BYTES - n;
+        size_t take = o->n < cap - n ? o->n : cap - n;
         if (!take)
             continue;
         if (o->buf) {
@@ -233,10 +235,29 @@ static ssize_t send_record(struct conn *c)
         return tls_send(s, s->retry, s->retry_n);
     if (!o->file && o->n >= TLS_RECORD_BYTES)
         return tls_send(s, o->p, TLS_RECORD_BYTES);
-    size_t n = fill_record(c, s->stage, &gone);
+    size_t n = fill_buffer(c, s->stage, TLS_RECORD_BYTES, &gone);
     if (n)
         return tls_send(s, s->stage, n);
     errno = EINTR; /* the loop looks again, and sees that it is being warmed */
+    return gone ? 0 : -1;
+}
+
+/* Like send_record, for a client. Bytes stay in the queue until their ciphertext has been sent, so
+ * the limits and timeouts of the queue cover that too. */
+static ssize_t send_filtered(struct conn *c)
+{
+    struct filtered_scratch *scratch = &c->net->filtering;
+    const struct out_part *o = conn_out(c, 0);
+    bool gone = false;
+    if (c->filtered->encoded_bytes)
+        return filtered_resume(c->filtered);
+    if (o->buf && o->n >= NET_FILTER_BYTES)
+        return filtered_send(c->filtered, scratch, slice_of(o->p, NET_FILTER_BYTES));
+    bytes_reserve(&scratch->input, NET_FILTER_BYTES);
+    size_t n = fill_buffer(c, scratch->input.p, NET_FILTER_BYTES, &gone);
+    if (n)
+        return filtered_send(c->filtered, scratch, slice_of(scratch->input.p, n));
+    errno = EINTR;
     return gone ? 0 : -1;
 }
 
@@ -245,6 +266,8 @@ static ssize_t send_some(struct conn *c)
 {
     if (c->tls)
         return send_record(c);
+    if (c->filtered)
+        return send_filtered(c);
     return conn_out(c, 0)->buf ? send_bytes(c) : send_range(c);
 }
 
@@ -255,6 +278,8 @@ static void finish(struct conn *c)
          * bytes would make the kernel reset the connection and eat the last answer. */
         if (c->tls)
             tls_end(c->tls);
+        if (c->filtered)
+            filtered_end(c->filtered);
         shutdown(c->fd, SHUT_WR);
         c->draining = true;
         c->active_ms = uv_now(c->net->loop);
@@ -270,7 +295,7 @@ void conn_write(struct conn *c)
             conn_pop(c);
             continue;
         }
-        if (total >= (c->tls ? NET_TLS_PER_TURN_BYTES : NET_OUT_PER_TURN_BYTES)) {
+        if (total >= (c->tls || c->filtered ? NET_TLS_PER_TURN_BYTES : NET_OUT_PER_TURN_BYTES)) {
             c->blocked = true; /* others first; the socket is writable, so poll comes back */
             break;
         }

@@ -81,6 +81,7 @@ static struct conn *new_socket_half(struct conn *c)
                        .id = c->id,
                        .fd = c->fd,
                        .tls = c->tls,
+                       .filtered = c->filtered,
                        .head_n = c->head_n,
                        .frame = c->frame,
                        .frame_bytes = c->frame_bytes,

@@ -30,6 +30,13 @@ enum {
     NET_LISTENERS_MAX = 8,     /* beside the first one */
     NET_REFUSED_LOG_MS = 1000, /* one line about refused frames in that time */
 
+    /* Clients with TLS */
+    NET_FILTER_BYTES = 64 * 1024,                   /* of plaintext in one read or write */
+    NET_FILTER_UNSENT_BYTES = 2 * NET_FILTER_BYTES, /* with the alerts that a client provokes */
+    NET_CERTIFICATES_SLICE_MS = 2,                  /* of checks, and of the pause that follows */
+    NET_DISMISSAL_MS = 1000,      /* an expired client is closed after this long without output */
+    NET_DISMISSAL_MAX_MS = 10000, /* and after this long even if output continues */
+
     /* Network threads */
     NET_TRANSIT_FRAMES = 64,        /* of one connection that the data thread has not taken */
     NET_TRANSIT_BYTES = 512 * 1024, /* of those frames: reading stops above */

@@ -63,6 +63,8 @@ static bool has_requests_unread(const struct conn *c)
     if (c->kind != CONN_CLIENT || c->closing || c->waiting)
         return false;
     size_t missing = c->frame ? c->frame_bytes - c->frame->n : 1;
+    if (c->filtered) /* the session may hold most of a record */
+        missing = missing > TLS_RECORD_BYTES ? missing - TLS_RECORD_BYTES : 1;
     return conn_buffered(c) || (ioctl(c->fd, FIONREAD, &unread) == 0 && (size_t)unread >= missing);
 }
 
@@ -245,6 +247,7 @@ static void on_sweep(uv_timer_t *t)
     if (n->stats.stalled) /* bytes may have come back without a word (budget.h) */
         loop_resume_stalled(n);
     timeouts_sweep(n, uv_now(n->loop));
+    certificates_sweep(n);
 }
 
 struct net *loop_new(uv_loop_t *loop, const struct net_config *config, struct net_times *times)
@@ -256,13 +259,21 @@ struct net *loop_new(uv_loop_t *loop, const struct net_config *config, struct ne
     n->on_ready = loop_on_poll;
     n->buffer = mem_alloc(NET_LOOP_BUFFER_BYTES);
     uv_timer_init(loop, &n->sweep);
-    n->sweep.data = n;
+    uv_timer_init(loop, &n->certificates);
+    n->sweep.data = n->certificates.data = n;
     uv_timer_start(&n->sweep, on_sweep, SWEEP_MS, SWEEP_MS);
     return n;
 }
 
+void loop_close_timers(struct net *n)
+{
+    uv_close((uv_handle_t *)&n->sweep, NULL);
+    uv_close((uv_handle_t *)&n->certificates, NULL);
+}
+
 void loop_free(struct net *n)
 {
+    filtered_scratch_free(&n->filtering);
     mem_free(n->slot);
     mem_free(n->free_slot);
     mem_free(n->buffer);

@@ -10,10 +10,12 @@
 
 #include <fcntl.h>
 
-uint64_t net_adopt(struct net *n, int fd, struct slice peer, const struct broker_visitor *visitor)
+uint64_t net_adopt(struct net *n, int fd, struct filter *filter, struct slice peer,
+                   const struct broker_visitor *visitor)
 {
     if (!visitor->beyond_limit && listen_is_full(n, CONN_CLIENT)) {
         listen_refuse(n, CONN_CLIENT, fd);
+        filter_free(filter);
         return 0;
     }
     if (visitor->caller && visitor->backs_up)
@@ -21,8 +23,16 @@ uint64_t net_adopt(struct net *n, int fd, struct slice peer, const struct broker
     else if (visitor->caller)
         conn_set_options(fd, CONN_CLIENT);
     struct conn *c = conn_new(n, fd, CONN_CLIENT, PEER_CLIENT);
-    if (!c)
+    if (!c) {
+        filter_free(filter);
         return 0;
+    }
+    if (filter) {
+        c->filtered = filtered_new(filter, fd);
+        c->filtered->has_certificate = visitor->principal.n > 0;
+        c->again = true; /* its first bytes have been read already */
+        conn_mark(c);
+    }
     conn_greet(c, peer, visitor);
     return c->id;
 }
@@ -247,7 +257,7 @@ void net_shutdown(struct net *n)
     while (net_turn(n, false))
         ;
     dispatch_stop(n);
-    uv_close((uv_handle_t *)&n->sweep, NULL);
+    loop_close_timers(n);
     uv_close((uv_handle_t *)&n->dialling, NULL);
     uv_close((uv_handle_t *)&n->searched, NULL);
     uv_close((uv_handle_t *)&n->lane_timer, NULL);

@@ -25,6 +25,7 @@
 
 #include <uv.h>
 
+struct filter;
 struct net;
 
 struct net_handler {
@@ -110,8 +111,9 @@ int net_port(const struct net *n);
 int net_replica_port(const struct net *n);
 void net_stop_listening(struct net *n);
 /* Takes over a connected socket, as accept does; 0 when there is no room for it, and it is closed.
- */
-uint64_t net_adopt(struct net *n, int fd, struct slice peer, const struct broker_visitor *visitor);
+ * Also takes `filter`, its TLS session, which may be NULL. */
+uint64_t net_adopt(struct net *n, int fd, struct filter *filter, struct slice peer,
+                   const struct broker_visitor *visitor);
 /* Within net_handler.request or .response: what `inspect` returned for the frame, or NULL. */
 const struct batch_notes *net_frame_notes(const struct net *n);
 /* It has logged in, as it had to (broker_visitor.login_needed). */

@@ -120,7 +120,7 @@ static void report_and_post(struct net_thread *t)
 
 static void close_handles(struct net_thread *t)
 {
-    uv_close((uv_handle_t *)&t->net->sweep, NULL);
+    loop_close_timers(t->net);
     uv_close((uv_handle_t *)&t->mailbox.poll, NULL);
     uv_close((uv_handle_t *)&t->prepare, NULL);
     uv_close((uv_handle_t *)&t->check, NULL);

@@ -25,13 +25,12 @@ static void on_opened(void *arg, uint64_t conn, int32_t node, struct slice peer,
                       const struct broker_visitor *visitor)
 {
     struct runtime *rt = arg;
-    uint32_t each = rt->config.connection_descriptors;
     struct event ev = {.kind = EVENT_CONN_OPEN,
                        .conn = conn,
                        .node = node,
                        .peer = peer,
                        .visitor = *visitor,
-                       .connections_left = 1 + sockets_spare(SOCKETS_KAFKA) / (each ? each : 1)};
+                       .connections_left = 1 + sockets_spare(SOCKETS_KAFKA)};
     runtime_step(rt, &ev);
 }
 

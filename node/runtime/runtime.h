@@ -61,7 +61,6 @@ struct runtime_config {
     int replica_port;            /* 0: a free one */
     const struct runtime_tls *replica_tls; /* NULL: plain, loopback only */
     uint32_t max_connections, max_pending;
-    uint32_t connection_descriptors; /* the most that one connection takes; 0: one */
     uint32_t frame_timeout_ms, idle_timeout_ms, write_timeout_ms;
     uint64_t memory_bytes; /* the budget of requests in memory */
     unsigned cores;        /* threads/cores.h */
@@ -121,8 +120,9 @@ void runtime_ask_metrics(struct runtime *rt, runtime_metrics_call *call, void *a
 void runtime_ask_broker(struct runtime *rt, void (*call)(void *arg, struct broker *b), void *arg);
 
 /* Serves a connected socket, the runtime's from now on, as one of its own listeners would. The
- * texts are copied. */
-void runtime_take_client(struct runtime *rt, int fd, struct slice peer,
+ * texts are copied. Also takes `filter`, its TLS session, which may be NULL. */
+struct filter;
+void runtime_take_client(struct runtime *rt, int fd, struct filter *filter, struct slice peer,
                          const struct broker_visitor *visitor);
 
 /* The node has another certificate, or trusts other authorities, for connections of replicas that

@@ -316,6 +316,11 @@ static bool give(struct passage *s, const uint8_t *p, size_t n)
 {
     if (!n)
         return true;
+    if (s->door->is.direct) {
+        keep(&s->in, p, n);
+        s->state = PASSAGE_HEARD;
+        return true;
+    }
     if (s->state == PASSAGE_SILENT && !enter(s))
         return false;
     atomic_fetch_add_explicit(&s->door->stats->in_bytes, n, memory_order_relaxed);
@@ -459,6 +464,8 @@ static bool read_client(struct passage *s)
  * both sides have ended. */
 static bool settle(struct passage *s)
 {
+    if (s->state == PASSAGE_HEARD)
+        return true;
     if (s->client_ended && !s->in.n && !s->inner_told && s->inner.fd >= 0) {
         s->inner_told = true;
         shutdown(s->inner.fd, SHUT_WR);

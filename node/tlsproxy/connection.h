@@ -50,6 +50,7 @@ struct backlog {
 enum passage_state {
     PASSAGE_HANDSHAKE,
     PASSAGE_SILENT,  /* handshake done, no data yet */
+    PASSAGE_HEARD,   /* of a direct listener: its first data is in `in` */
     PASSAGE_OPEN,    /* passed to the server */
     PASSAGE_REFUSED, /* alert sent; further input is discarded */
 };

@@ -24,6 +24,7 @@ enum {
     TLSPROXY_CHUNK_MOST_BYTES = 64 << 10,    /* maximum read size; unsent data is buffered */
     TLSPROXY_ADMIN_UNSENT_BYTES = 128 << 10, /* in the kernel, beyond those in flight */
     TLSPROXY_READS_PER_TURN = 4,
+    TLSPROXY_KEY_UPDATES_MAX = 32,     /* in one read by the server of a direct listener */
     TLSPROXY_JUDGED_PER_TURN = 8,      /* certificates revalidated */
     TLSPROXY_DISMISSAL_MS = 1000,      /* close a dismissed client after this long without output */
     TLSPROXY_DISMISSAL_MAX_MS = 10000, /* and after this long even if output continues */

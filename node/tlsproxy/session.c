@@ -14,6 +14,7 @@ struct tls_session {
     struct passage *passage; /* owned; it has no socket any more */
     struct scratch scratch;  /* `input` and `sealed`, during a call */
     bool output_ended;
+    unsigned key_updates_n; /* during a call */
 };
 
 /* ---- Data ---- */
@@ -37,19 +38,32 @@ static void end_call(struct tls_session *t, struct bytes *wire)
     t->scratch = (struct scratch){0};
 }
 
+/* A KeyUpdate has 27 bytes and costs a key derivation, so a flood would hold the server's thread.
+ */
+static void on_message(int is_sent, int version, int type, const void *p, size_t n, SSL *ssl,
+                       void *arg)
+{
+    struct tls_session *t = arg;
+    (void)version, (void)p, (void)n, (void)ssl;
+    if (!is_sent && type == SSL3_RT_HANDSHAKE && ++t->key_updates_n > TLSPROXY_KEY_UPDATES_MAX)
+        t->scratch.input.n = 0;
+}
+
 /* Reads until OpenSSL needs more input, so that no plaintext stays in its buffer. */
 static enum filter_input decrypt(struct tls_session *t, struct slice in, struct bytes *plain)
 {
     SSL *ssl = t->passage->ssl;
     size_t got = 0;
     t->scratch.input = in;
+    t->key_updates_n = 0;
     do {
         plain->n += got;
         bytes_reserve(plain, SSL3_RT_MAX_PLAIN_LENGTH);
     } while (SSL_read_ex(ssl, plain->p + plain->n, plain->cap - plain->n, &got) == 1);
     int error = SSL_get_error(ssl, 0);
     if (error == SSL_ERROR_WANT_READ)
-        return FILTER_INPUT_OPEN;
+        return t->key_updates_n > TLSPROXY_KEY_UPDATES_MAX ? FILTER_INPUT_FAILED
+                                                           : FILTER_INPUT_OPEN;
     if (error == SSL_ERROR_ZERO_RETURN)
         return FILTER_INPUT_ENDED;
     t->output_ended = true; /* with an alert */
@@ -62,9 +76,14 @@ static enum filter_input decode(struct filter *f, struct slice in, struct bytes 
 {
     struct tls_session *t = (struct tls_session *)f;
     struct passage *s = t->passage;
-    enum filter_input result = FILTER_INPUT_OPEN;
+    enum filter_input result = s->client_ended ? FILTER_INPUT_ENDED : FILTER_INPUT_OPEN;
     size_t before = plain->n;
     begin_call(t, wire);
+    if (s->in.n) {
+        bytes_add(plain, s->in.p, s->in.n);
+        mem_free(s->in.p);
+        s->in = (struct backlog){0};
+    }
     if (s->early.n) {
         result = decrypt(t, slice_of(s->early.p, s->early.n), plain);
         mem_free(s->early.p);
@@ -148,7 +167,9 @@ static enum filter_verdict check(struct filter *f)
         atomic_fetch_add(&t->all->revoked_n, 1);
         return FILTER_REVOKED;
     }
-    return now_ms < t->passage->until_ms ? FILTER_VALID : FILTER_EXPIRED;
+    if (now_ms >= t->passage->until_ms)
+        return FILTER_EXPIRED;
+    return t->passage->edition < atomic_load(&t->all->edition) ? FILTER_UNCHECKED : FILTER_VALID;
 }
 
 /* ---- Lifecycle ---- */
@@ -166,6 +187,8 @@ void tls_session_enter(struct tls_sessions *all, struct passage *s)
     struct tls_session *t = MEM_NEW(struct tls_session);
     *t = (struct tls_session){.filter = {&methods}, .all = all, .passage = s};
     s->scratch = &t->scratch;
+    SSL_set_msg_callback(s->ssl, on_message);
+    SSL_set_msg_callback_arg(s->ssl, t);
     const struct tlsproxy_listener *listener = &s->door->is;
     struct tlsproxy_client client = {.fd = passage_take_socket(s),
                                      .filter = &t->filter,

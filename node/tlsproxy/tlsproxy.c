@@ -40,6 +40,7 @@ struct tlsproxy {
     struct carrier greeter; /* accepts clients and performs handshakes */
     struct carrier carrier[TLSPROXY_CARRIERS_MAX];
     size_t carriers_n;
+    bool is_joined;
     _Atomic bool open[TLSPROXY_DOORS_MAX], stopping;
 
     /* Used only by the greeter's thread: */
@@ -47,6 +48,13 @@ struct tlsproxy {
     uint64_t files_ms, logged_ms;
     uint32_t unlogged;
 };
+
+/* On a carrier's thread. */
+static void on_heard(void *arg, struct passage *s)
+{
+    struct tlsproxy *f = arg;
+    tls_session_enter(&f->sessions, s);
+}
 
 /* ---- on the greeter's thread ---- */
 
@@ -72,7 +80,7 @@ static void on_proven(void *arg, struct passage *s)
 {
     struct tlsproxy *f = arg;
     atomic_fetch_add(&f->stats.handshakes, 1);
-    if (s->door->is.direct) {
+    if (s->door->is.direct && !s->door->is.awaits_data) {
         tls_session_enter(&f->sessions, s);
         return;
     }
@@ -242,6 +250,8 @@ static int start_threads(struct tlsproxy *f, unsigned cores, struct err *err)
         char name[16];
         (void)snprintf(name, sizeof name, "writ-tls-%ld", i);
         f->carriers_n++;
+        f->carrier[i].heard = on_heard;
+        f->carrier[i].arg = f;
         rc = carrier_start(&f->carrier[i], name, err);
     }
     f->greeter = (struct carrier){.yields = true,
@@ -302,15 +312,23 @@ void tlsproxy_stop(struct tlsproxy *f)
     carrier_wake(&f->greeter);
 }
 
-void tlsproxy_free(struct tlsproxy *f)
+void tlsproxy_join(struct tlsproxy *f)
 {
-    if (!f)
+    if (f->is_joined)
         return;
+    f->is_joined = true;
     carrier_stop(&f->greeter);
     for (size_t i = 0; i < f->carriers_n; i++)
         carrier_stop(&f->carrier[i]);
     for (size_t i = 0; i < f->listening_n; i++)
         close(f->listening[i].side.fd);
+}
+
+void tlsproxy_free(struct tlsproxy *f)
+{
+    if (!f)
+        return;
+    tlsproxy_join(f);
     for (size_t i = 0; i < f->doors_n; i++)
         mem_free((void *)(uintptr_t)f->door[i].is.whom);
     mem_free(f->listening);

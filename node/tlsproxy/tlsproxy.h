@@ -7,7 +7,8 @@
  *   tlsproxy_start   binds the listeners, reads the files and starts the threads
  *   tlsproxy_open    starts accepting on a listener that has `waits` set
  *   tlsproxy_stop    stops accepting; connections stay until their other end is closed
- *   tlsproxy_free    closes the remaining connections; all filters must have been freed */
+ *   tlsproxy_join    ends the threads, and closes the connections that they still have
+ *   tlsproxy_free    joins if necessary; all filters must have been freed */
 #ifndef TLSPROXY_TLSPROXY_H
 #define TLSPROXY_TLSPROXY_H
 
@@ -43,6 +44,7 @@ struct tlsproxy_listener {
     bool waits;              /* accept only after tlsproxy_open */
     bool plain_too;          /* also accept plaintext clients */
     bool direct;             /* no socket pair: the server encrypts on its own thread */
+    bool awaits_data;        /* with `direct`: the server gets no client that is still silent */
     enum sockets_use use;    /* whose descriptors its connections take */
     enum tlsproxy_certificates certificates;
     /* A client with a certificate must reconnect after this long, or when the certificate
@@ -70,6 +72,7 @@ int tlsproxy_check(const struct tlsproxy_config *config, struct err *err);
 int tlsproxy_port(const struct tlsproxy *f, size_t door);
 void tlsproxy_open(struct tlsproxy *f, size_t door);
 void tlsproxy_stop(struct tlsproxy *f);
+void tlsproxy_join(struct tlsproxy *f);
 void tlsproxy_free(struct tlsproxy *f); /* NULL is allowed */
 
 /* Gets the earliest expiry of the server certificate and its intermediates, and when renewal is

@@ -50,10 +50,10 @@ static void after(struct carrier *c, struct passage *s, bool lives)
 {
     if (!lives) {
         end(c, s);
-    } else if (s->state == PASSAGE_SILENT && c->proven) {
+    } else if (s->state == PASSAGE_HEARD || (s->state == PASSAGE_SILENT && c->proven)) {
         passage_leave(s);
         unlink_passage(c, s);
-        c->proven(c->arg, s);
+        (s->state == PASSAGE_HEARD ? c->heard : c->proven)(c->arg, s);
     }
 }
 

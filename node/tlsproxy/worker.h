@@ -28,6 +28,7 @@ struct carrier {
     /* Called after a handshake to pass the connection on. If NULL, connections stay on this
      * thread. */
     void (*proven)(void *arg, struct passage *s);
+    void (*heard)(void *arg, struct passage *s);        /* likewise, in PASSAGE_HEARD */
     void (*failed)(void *arg, const struct passage *s); /* ended before its first data */
     /* `other` handles events that belong to no connection, and `round` runs once per iteration.
      * Either may be NULL. */

@@ -269,7 +269,7 @@ static void set_up(struct world *w)
         char name[2] = {(char)('0' + i), 0};
         assert_int_equal(socketpair(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK, 0, pair), 0);
         w->peer[i] = pair[1];
-        net_adopt(w->net, pair[0], slice_str(name), &(struct broker_visitor){0});
+        net_adopt(w->net, pair[0], NULL, slice_str(name), &(struct broker_visitor){0});
     }
     turns_take(w->net);
 }

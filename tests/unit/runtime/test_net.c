@@ -131,8 +131,8 @@ static void set_up_with(struct world *w, uint64_t budget_bytes, uint32_t max_pen
     w->peer = pair[1];
     /* The first id is known before the callback needs it. */
     w->conn = 1u << 20;
-    assert_int_equal(net_adopt(w->net, pair[0], SLICE_LIT("test"), &(struct broker_visitor){0}),
-                     w->conn);
+    assert_int_equal(
+        net_adopt(w->net, pair[0], NULL, SLICE_LIT("test"), &(struct broker_visitor){0}), w->conn);
     turns_take(w->net);
 }
 

@@ -168,7 +168,7 @@ static void rig_start_with(struct rig *r, uint32_t idle_timeout_ms, uint32_t fra
         setsockopt(pair[0], SOL_SOCKET, SO_SNDBUF, &buffer_bytes, sizeof buffer_bytes);
         r->client[i].fd = pair[1];
         r->client[i].conn =
-            net_adopt(r->net, pair[0], SLICE_LIT("test"), &(struct broker_visitor){0});
+            net_adopt(r->net, pair[0], NULL, SLICE_LIT("test"), &(struct broker_visitor){0});
     }
     net_turn(r->net, false);
     net_flush(r->net);

@@ -3,6 +3,7 @@
 
 #include "base/mem.h"
 #include "tlsproxy/keys.h"
+#include "tlsproxy/limits.h"
 
 #include <arpa/inet.h>
 #include <fcntl.h>
@@ -288,6 +289,70 @@ static void test_ends(void **state)
     tear_down(&w);
 }
 
+/* Echoes the first data, and leaves the session to the test. */
+static void enter_directly(void *arg, const struct tlsproxy_client *g)
+{
+    struct bytes plain = {0}, wire = {0};
+    g->filter->methods->decode(g->filter, SLICE_NULL, &plain, &wire);
+    g->filter->methods->encode(g->filter, bytes_slice(&plain), &wire);
+    *(struct tlsproxy_client *)arg = *g;
+    (void)send(g->fd, wire.p, wire.n, MSG_NOSIGNAL);
+    bytes_free(&plain);
+    bytes_free(&wire);
+}
+
+static enum filter_input update_keys(struct client *c, struct filter *server, int times)
+{
+    struct bytes plain = {0}, wire = {0};
+    char *sent = NULL;
+    SSL_set0_wbio(c->ssl, BIO_new(BIO_s_mem()));
+    for (int i = 0; i < times; i++) {
+        assert_int_equal(SSL_key_update(c->ssl, SSL_KEY_UPDATE_NOT_REQUESTED), 1);
+        assert_int_equal(SSL_write(c->ssl, "x", 1), 1);
+    }
+    size_t n = (size_t)BIO_get_mem_data(SSL_get_wbio(c->ssl), &sent);
+    enum filter_input result = server->methods->decode(server, slice_of(sent, n), &plain, &wire);
+    assert_int_equal(plain.n, TLSPROXY_KEY_UPDATES_MAX);
+    bytes_free(&plain);
+    bytes_free(&wire);
+    return result;
+}
+
+static void test_direct_session_limits_key_updates(void **state)
+{
+    (void)state;
+    char crt[512], key[512];
+    struct world w = {0};
+    struct client c;
+    struct err err;
+    struct tlsproxy_client served = {0};
+    struct tlsproxy_listener listener = {.host = "127.0.0.1",
+                                         .whom = "tests",
+                                         .direct = true,
+                                         .awaits_data = true,
+                                         .enter = enter_directly,
+                                         .arg = &served};
+    struct tlsproxy_config config = {.certificate = file("server", "crt", crt),
+                                     .key = file("server", "key", key),
+                                     .client_ca = "",
+                                     .client_crl = "",
+                                     .rules = "DEFAULT",
+                                     .door = &listener,
+                                     .doors_n = 1,
+                                     .connections_max = 1};
+    assert_int_equal(tlsproxy_start(&w.front, &config, &err), 0);
+    assert_true(meet(&w, &c, TLS1_3_VERSION, NULL));
+    tlsproxy_join(w.front);
+    for (int i = 0; i < 3; i++)
+        assert_int_equal(update_keys(&c, served.filter, TLSPROXY_KEY_UPDATES_MAX),
+                         FILTER_INPUT_OPEN);
+    assert_int_equal(update_keys(&c, served.filter, 1000), FILTER_INPUT_FAILED);
+    filter_free(served.filter);
+    close(served.fd);
+    part(&c);
+    tlsproxy_free(w.front);
+}
+
 /* One whose records are damaged is told, and others on its thread never see what was for it. */
 static void test_damaged(void **state)
 {
@@ -539,6 +604,7 @@ int main(int argc, char **argv)
         cmocka_unit_test(test_names),
         cmocka_unit_test(test_much),
         cmocka_unit_test(test_ends),
+        cmocka_unit_test(test_direct_session_limits_key_updates),
         cmocka_unit_test(test_strangers),
         cmocka_unit_test(test_damaged),
         cmocka_unit_test(test_files),
