@@ -334,7 +334,6 @@ static void open_loop(struct gateway_thread *g)
                                  .body_min_bytes_per_s = GATEWAY_BODY_MIN_BYTES_PER_S,
                                  .idle_timeout_ms = GATEWAY_IDLE_TIMEOUT_MS,
                                  .write_timeout_ms = GATEWAY_WRITE_TIMEOUT_MS};
-    inbox_init(&g->inbox, &g->loop, receive, g);
     uv_timer_init(&g->loop, &g->alarm);
     uv_prepare_init(&g->loop, &g->prepare);
     g->prepare.data = g;
@@ -354,6 +353,8 @@ int gateway_thread_open(struct gateway_thread *g, struct err *err)
     if (g->has_loop)
         return 0;
     int rc = uv_loop_init(&g->loop);
+    if (!rc && (rc = inbox_init(&g->inbox, &g->loop, receive, g)))
+        uv_loop_close(&g->loop);
     if (rc)
         return err_set(err, ERR_IO, "cannot create an event loop: %s", uv_strerror(rc));
     open_loop(g);

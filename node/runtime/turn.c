@@ -425,7 +425,8 @@ void runtime_turn(struct runtime *rt, bool looked)
     set_more(rt, more);
     atomic_store_explicit(&rt->watch.pressed, rt->stopping || broker_is_pressed(rt->broker),
                           memory_order_relaxed);
-    arm_tick(rt);
+    if (!looked) /* otherwise another turn precedes the next poll */
+        arm_tick(rt);
     if (rt->stopping && !more && runtime_quiet(rt))
         uv_stop(&rt->loop);
 }

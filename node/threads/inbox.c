@@ -5,11 +5,18 @@
 #include "threads/limits.h"
 #include "threads/thread.h"
 
+#include <errno.h>
 #include <string.h>
+#include <sys/eventfd.h>
+#include <unistd.h>
 
-static void on_wake(uv_async_t *h)
+static void on_wake(uv_poll_t *h, int status, int events)
 {
-    inbox_drain(h->data);
+    struct inbox *b = h->data;
+    eventfd_t count;
+    (void)status, (void)events;
+    eventfd_read(b->wake_fd, &count);
+    inbox_drain(b);
 }
 
 int inbox_init(struct inbox *b, uv_loop_t *loop,
@@ -20,7 +27,13 @@ int inbox_init(struct inbox *b, uv_loop_t *loop,
     b->receive = receive;
     b->arg = arg;
     b->wake.data = b;
-    return uv_async_init(loop, &b->wake, on_wake);
+    b->wake_fd = eventfd(0, EFD_NONBLOCK | EFD_CLOEXEC);
+    if (b->wake_fd < 0)
+        return uv_translate_sys_error(errno);
+    int rc = uv_poll_init(loop, &b->wake, b->wake_fd);
+    if (rc)
+        close(b->wake_fd);
+    return rc ? rc : uv_poll_start(&b->wake, UV_READABLE, on_wake);
 }
 
 void inbox_post(struct inbox *b, const struct inbox_message *m, size_t n)
@@ -36,7 +49,7 @@ void inbox_post(struct inbox *b, const struct inbox_message *m, size_t n)
     b->n += n;
     pthread_mutex_unlock(&b->lock);
     if (first)
-        uv_async_send(&b->wake);
+        eventfd_write(b->wake_fd, 1);
 }
 
 void inbox_send(struct inbox *b, int kind, uint64_t id, void *p)
@@ -87,6 +100,7 @@ void inbox_end(struct inbox *b)
         ;
     int rc = uv_loop_close(loop);
     ASSERT(rc == 0);
+    close(b->wake_fd);
     mem_free(b->v);
     mem_free(b->taken);
     pthread_mutex_destroy(&b->lock);

@@ -23,12 +23,15 @@ struct inbox {
     pthread_mutex_t lock;
     struct inbox_message *v, *taken;
     size_t n, cap, taken_cap;
-    uv_async_t wake;
+    /* An eventfd. With uv_async_t, a receiver that has preempted its sender spins and then yields
+     * the processor until uv_async_send returns (libuv before 1.45). */
+    int wake_fd;
+    uv_poll_t wake;
     void (*receive)(void *arg, const struct inbox_message *m);
     void *arg;
 };
 
-/* The loop has been made by the caller. */
+/* The loop has been made by the caller. Returns 0 or an error of libuv. */
 int inbox_init(struct inbox *b, uv_loop_t *loop,
                void (*receive)(void *arg, const struct inbox_message *m), void *arg);
 void inbox_post(struct inbox *b, const struct inbox_message *m, size_t n); /* any thread */
