@@ -1,5 +1,6 @@
 #include "runtime/pool.h"
 
+#include "admit/cheap.h"
 #include "base/check.h"
 #include "base/mem.h"
 #include "disk/files.h"
@@ -22,6 +23,10 @@ struct pool {
     struct sign_roots *roots; /* shared by the threads; allocated with the first job */
     struct worker worker;     /* of bytes, each of which makes a thread look for tasks */
     struct turns tasks;       /* under worker.lock */
+
+    /* Of pool_judge_here */
+    struct cheap_batches cheap;
+    struct admit_scratch *scratch;
 };
 
 /* Returns the processor time that it took. */
@@ -134,6 +139,31 @@ void pool_push(struct pool *p, struct admit_job *job)
     push(p, job->turn_owner, (struct task){.job = job});
 }
 
+/* While other jobs are in the pool, this one takes its turn among them. */
+bool pool_judge_here(struct pool *p, struct admit_job *job)
+{
+    uint64_t start_ns = thread_clock_ns();
+    if (p->stats.queued || !cheap_is_candidate(&p->cheap, job, start_ns))
+        return false;
+    if (!p->scratch)
+        p->scratch = admit_scratch_new();
+    uint64_t start_cpu_ns = thread_cpu_ns();
+    bool qualifies = cheap_records_qualify(job, p->scratch);
+    if (qualifies) {
+        admit_judge(job, p->scratch);
+        histogram_add(&p->stats.judge, thread_clock_ns() - start_ns);
+        atomic_fetch_add_explicit(&p->stats.jobs, 1, memory_order_relaxed);
+    }
+    job->took_ns = thread_cpu_ns() - start_cpu_ns;
+    cheap_charge(&p->cheap, job->took_ns, start_ns);
+    return qualifies;
+}
+
+void pool_note_judged(struct pool *p, const struct admit_job *job)
+{
+    cheap_note(&p->cheap, job);
+}
+
 void pool_push_work(struct pool *p, struct work *work)
 {
     push(p, (uintptr_t)work->run, (struct task){.work = work});
@@ -153,6 +183,7 @@ void pool_stop(struct pool *p)
 {
     worker_stop(&p->worker);
     worker_free(&p->worker);
+    admit_scratch_free(p->scratch);
     sign_roots_free(p->roots);
     mem_free(p);
 }

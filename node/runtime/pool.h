@@ -32,6 +32,10 @@ struct pool;
 int pool_start(struct pool **out, const struct pool_config *config, struct err *err);
 void pool_push(struct pool *p, struct admit_job *job);  /* takes it */
 void pool_push_work(struct pool *p, struct work *work); /* likewise */
+/* Validates the job on the calling thread, if it is cheap (admit/cheap.h). False: it must be
+ * pushed. The same thread passes every validated job to pool_note_judged. */
+bool pool_judge_here(struct pool *p, struct admit_job *job);
+void pool_note_judged(struct pool *p, const struct admit_job *job);
 void pool_set_memory(struct pool *p, const struct memory_plan *plan);
 const struct pool_stats *pool_stats(const struct pool *p);
 void pool_stop(struct pool *p); /* does what is queued, joins, frees */

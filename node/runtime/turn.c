@@ -17,7 +17,8 @@ void runtime_step(struct runtime *rt, struct event *ev)
     thread_time_at(ev->boot_ms, &ev->time.ms, &ev->time.or_ms);
     /* Network threads and the pool deliver in bursts, which runtime_turn ends with a tick. */
     ev->more_follow = rt->owes_tick =
-        cores_loops(rt->config.cores) && (ev->kind == EVENT_REQUEST || ev->kind == EVENT_JUDGED);
+        ev->more_follow ||
+        (cores_loops(rt->config.cores) && (ev->kind == EVENT_REQUEST || ev->kind == EVENT_JUDGED));
     uint64_t start_ns = thread_clock_ns();
     broker_step(rt->broker, ev, thread_steady_ms(), &rt->fx);
     uint64_t took_ns = thread_clock_ns() - start_ns;
@@ -131,6 +132,15 @@ static void note_health(struct runtime *rt)
     atomic_store(&rt->full, broker_is_full(rt->broker));
 }
 
+static void take_judged(struct runtime *rt, struct admit_job *job, bool more_follow)
+{
+    struct event ev = {.kind = EVENT_JUDGED, .id = job->id, .job = job, .more_follow = more_follow};
+    pool_note_judged(rt->pool, job);
+    if (job->error) /* a batch that was worth the work costs nothing */
+        net_charge(rt->net, job->conn_id, job->took_ns, job->batch.n, job->signed_n);
+    runtime_step(rt, &ev);
+}
+
 void runtime_receive(void *arg, const struct inbox_message *m)
 {
     struct runtime *rt = arg;
@@ -146,12 +156,8 @@ void runtime_receive(void *arg, const struct inbox_message *m)
         break;
     case MESSAGE_JUDGED:
         rt->judges_under_way--;
-        ev.kind = EVENT_JUDGED;
-        ev.job = m->p;
-        if (ev.job->error) /* a batch that was worth the work costs nothing */
-            net_charge(rt->net, ev.job->conn_id, ev.job->took_ns, ev.job->batch.n,
-                       ev.job->signed_n);
-        break;
+        take_judged(rt, m->p, false);
+        return;
     case MESSAGE_WORKED:
         ev.kind = EVENT_WORKED;
         ev.work = m->p;
@@ -394,10 +400,22 @@ static void set_more(struct runtime *rt, bool more)
 
 static void execute_all(struct runtime *rt)
 {
+    struct admit_job *judged[ROUND_JUDGED_MAX];
+    size_t judged_n = 0;
     do_disk(rt);
-    for (size_t i = 0; i < rt->fx.n; i++)
-        execute(rt, &rt->fx.effect[i]);
+    for (size_t i = 0; i < rt->fx.n; i++) {
+        struct effect *fx = &rt->fx.effect[i];
+        if (fx->kind == EFFECT_JUDGE && judged_n < ROUND_JUDGED_MAX &&
+            pool_judge_here(rt->pool, fx->job)) {
+            judged[judged_n++] = fx->job;
+            fx->job = NULL;
+        } else {
+            execute(rt, fx);
+        }
+    }
     effects_clear(&rt->fx);
+    for (size_t i = 0; i < judged_n; i++) /* they share one write to the journal */
+        take_judged(rt, judged[i], i + 1 < judged_n);
 }
 
 /* A few rounds, then the world has its turn again. */
