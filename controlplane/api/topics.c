@@ -58,30 +58,12 @@ static bool has_history(const struct view_topic *t)
     return t->history != NULL;
 }
 
-static void put_link_id(struct json_writer *w, const char *name, const struct history_link *link)
-{
-    struct bytes text = {0};
-    if (link)
-        history_id_write(link->id, &text);
-    json_member_text(w, name, bytes_slice(&text));
-    bytes_free(&text);
-}
-
 static void put_chain(struct json_writer *w, const struct view_topic *t, int32_t partition)
 {
     struct history_chain chain;
     view_history_chain(t, partition, &chain);
     json_name(w, "chain");
-    json_begin_array(w);
-    for (int32_t i = 0; i < chain.n; i++) {
-        json_begin_object(w);
-        put_link_id(w, "id", &chain.link[i]);
-        put_link_id(w, "parent", i > 0 ? &chain.link[i - 1] : NULL);
-        json_member_int(w, "offset", chain.link[i].offset);
-        json_member_bool(w, "exact", chain.link[i].is_exact);
-        json_end_object(w);
-    }
-    json_end_array(w);
+    history_chain_write_json(&chain, w);
 }
 
 static void write_histories(struct json_writer *w, const struct view_topic *t)

@@ -193,3 +193,26 @@ void history_chain_read(struct slice text, struct history_chain *out)
                    take_link(&text, &out->link[out->n]);
     out->n = is_valid && out->link[0].offset == 0 ? out->n : 0;
 }
+
+static void write_id_member(struct json_writer *w, const char *name, const struct history_link *link)
+{
+    struct bytes text = {0};
+    if (link)
+        history_id_write(link->id, &text);
+    json_member_text(w, name, bytes_slice(&text));
+    bytes_free(&text);
+}
+
+void history_chain_write_json(const struct history_chain *c, struct json_writer *w)
+{
+    json_begin_array(w);
+    for (int32_t i = 0; i < c->n; i++) {
+        json_begin_object(w);
+        write_id_member(w, "id", &c->link[i]);
+        write_id_member(w, "parent", i > 0 ? &c->link[i - 1] : NULL);
+        json_member_int(w, "offset", c->link[i].offset);
+        json_member_bool(w, "exact", c->link[i].is_exact);
+        json_end_object(w);
+    }
+    json_end_array(w);
+}

@@ -67,6 +67,8 @@ void history_chain_restore(struct history_chain *c, uint64_t topic, int64_t save
  * Any other text is read as an unknown history. */
 void history_chain_write(const struct history_chain *c, struct bytes *out);
 void history_chain_read(struct slice text, struct history_chain *out);
+struct json_writer;
+void history_chain_write_json(const struct history_chain *c, struct json_writer *w); /* an array */
 
 enum { HISTORY_ID_DIGITS = 16 };
 void history_id_write(uint64_t id, struct bytes *out); /* in hexadecimal */
