@@ -13,17 +13,17 @@
 static int32_t index_of(const struct history_chain *c, uint64_t id)
 {
     int32_t i = c->n - 1;
-    while (i >= 0 && c->link[i].id != id)
+    while (i >= 0 && c->step[i].id != id)
         i--;
     return i;
 }
 
-/* The offset below which the whole chain has the records of one of its links. */
+/* The offset below which the whole chain has the records of one of its steps. */
 static int64_t lowest_after(const struct history_chain *c, int32_t index)
 {
     int64_t offset = INT64_MAX;
     for (int32_t i = index + 1; i < c->n; i++)
-        offset = min_i64(offset, c->link[i].offset);
+        offset = min_i64(offset, c->step[i].offset);
     return offset;
 }
 
@@ -31,7 +31,7 @@ int64_t history_agreement(const struct history_chain *a, const struct history_ch
 {
     int64_t agreement = HISTORY_UNKNOWN;
     for (int32_t i = 0; i < a->n; i++) {
-        int32_t k = index_of(b, a->link[i].id);
+        int32_t k = index_of(b, a->step[i].id);
         if (k >= 0)
             agreement = max_i64(agreement, min_i64(lowest_after(a, i), lowest_after(b, k)));
     }
@@ -41,16 +41,16 @@ int64_t history_agreement(const struct history_chain *a, const struct history_ch
 uint64_t history_writer(const struct history_chain *c, int64_t offset, int64_t *end)
 {
     int32_t i = c->n - 1;
-    while (i >= 0 && c->link[i].offset > offset)
+    while (i >= 0 && c->step[i].offset > offset)
         i--;
     *end = lowest_after(c, i);
-    return i >= 0 && c->link[i].is_exact ? c->link[i].id : 0;
+    return i >= 0 && c->step[i].is_exact ? c->step[i].id : 0;
 }
 
 enum history_match history_match(const struct history_chain *c, uint64_t writer, int64_t offset,
                                  int64_t *end)
 {
-    const struct history_chain written = {.link = {{.id = writer}}, .n = 1};
+    const struct history_chain written = {.step = {{.id = writer}}, .n = 1};
     *end = INT64_MAX;
     if (writer < HISTORY_ID_LEAST)
         return HISTORY_MAY_DIFFER;
@@ -87,10 +87,10 @@ static uint64_t change_id(const struct history_change *change, uint64_t topic)
     return id_of(bytes, sizeof bytes, topic);
 }
 
-static void append(struct history_chain *c, struct history_link link)
+static void append(struct history_chain *c, struct history_step step)
 {
-    ASSERT(c->n < HISTORY_LINKS_MAX && link.offset >= 0);
-    c->link[c->n++] = link;
+    ASSERT(c->n < HISTORY_STEPS_MAX && step.offset >= 0);
+    c->step[c->n++] = step;
 }
 
 static bool begins_with_restore(struct partition_history h)
@@ -105,19 +105,19 @@ void history_chain_of(struct partition_history h, uint64_t topic, uint64_t origi
     history_chain_read(h.inherited, out);
     if (out->n == 0 || out->n > HISTORY_INHERITED_MAX) {
         /* The backup had no history. The restore's change has the lowest offset of all earlier
-         * ones, so its parent is the first link. */
+         * ones, so its parent is the first step. */
         out->n = 0;
         if (origin != topic || !has_restore)
-            append(out, (struct history_link){origin, 0, true});
+            append(out, (struct history_step){origin, 0, true});
         if (has_restore)
-            append(out, (struct history_link){topic, out->n ? max_i64(h.change[0].offset, 0) : 0,
+            append(out, (struct history_step){topic, out->n ? max_i64(h.change[0].offset, 0) : 0,
                                               false});
         else if (origin !=
                  topic) /* added since the restore; a later one may put saved records in */
-            append(out, (struct history_link){topic, 0, false});
+            append(out, (struct history_step){topic, 0, false});
     }
     for (int32_t i = has_restore; i < h.n; i++)
-        append(out, (struct history_link){change_id(&h.change[i], topic),
+        append(out, (struct history_step){change_id(&h.change[i], topic),
                                           max_i64(h.change[i].offset, 0), false});
 }
 
@@ -132,19 +132,19 @@ void history_chain_within_topic(struct partition_history h, struct history_chain
     const uint64_t topic = HISTORY_ID_LEAST + 1;
     h.inherited = SLICE_NULL;
     history_chain_of(h, topic, begins_with_restore(h) ? HISTORY_ID_LEAST : topic, out);
-    out->link[0].id = HISTORY_ID_LEAST; /* each change has one link after this one */
+    out->step[0].id = HISTORY_ID_LEAST; /* each change has one step after this one */
 }
 
 void history_chain_restore(struct history_chain *c, uint64_t topic, int64_t saved_end)
 {
-    struct history_link *link = c->link;
+    struct history_step *step = c->step;
     ASSERT(c->n > 0);
     while (c->n >= HISTORY_INHERITED_MAX) {
-        link[2].offset = min_i64(link[1].offset, link[2].offset);
-        link[2].is_exact = false;
-        memmove(link + 1, link + 2, (size_t)(--c->n - 1) * sizeof *link);
+        step[2].offset = min_i64(step[1].offset, step[2].offset);
+        step[2].is_exact = false;
+        memmove(step + 1, step + 2, (size_t)(--c->n - 1) * sizeof *step);
     }
-    append(c, (struct history_link){topic, saved_end, true});
+    append(c, (struct history_step){topic, saved_end, true});
 }
 
 /* ---- the stored form ---- */
@@ -171,12 +171,12 @@ void history_chain_write(const struct history_chain *c, struct bytes *out)
 {
     for (int32_t i = 0; i < c->n; i++) {
         bytes_add_str(out, i > 0 ? "," : "");
-        history_id_write(c->link[i].id, out);
-        bytes_printf(out, ":%" PRId64 "%s", c->link[i].offset, c->link[i].is_exact ? "!" : "");
+        history_id_write(c->step[i].id, out);
+        bytes_printf(out, ":%" PRId64 "%s", c->step[i].offset, c->step[i].is_exact ? "!" : "");
     }
 }
 
-static bool take_link(struct slice *text, struct history_link *out)
+static bool take_step(struct slice *text, struct history_step *out)
 {
     if (!history_id_take(text, &out->id) || out->id < HISTORY_ID_LEAST || !slice_take(text, ":"))
         return false;
@@ -189,16 +189,17 @@ void history_chain_read(struct slice text, struct history_chain *out)
 {
     bool is_valid = text.n > 0;
     for (out->n = 0; is_valid && text.n > 0; out->n++)
-        is_valid = out->n < HISTORY_LINKS_MAX && (out->n == 0 || slice_take(&text, ",")) &&
-                   take_link(&text, &out->link[out->n]);
-    out->n = is_valid && out->link[0].offset == 0 ? out->n : 0;
+        is_valid = out->n < HISTORY_STEPS_MAX && (out->n == 0 || slice_take(&text, ",")) &&
+                   take_step(&text, &out->step[out->n]);
+    out->n = is_valid && out->step[0].offset == 0 ? out->n : 0;
 }
 
-static void write_id_member(struct json_writer *w, const char *name, const struct history_link *link)
+static void write_id_member(struct json_writer *w, const char *name,
+                            const struct history_step *step)
 {
     struct bytes text = {0};
-    if (link)
-        history_id_write(link->id, &text);
+    if (step)
+        history_id_write(step->id, &text);
     json_member_text(w, name, bytes_slice(&text));
     bytes_free(&text);
 }
@@ -208,10 +209,10 @@ void history_chain_write_json(const struct history_chain *c, struct json_writer 
     json_begin_array(w);
     for (int32_t i = 0; i < c->n; i++) {
         json_begin_object(w);
-        write_id_member(w, "id", &c->link[i]);
-        write_id_member(w, "parent", i > 0 ? &c->link[i - 1] : NULL);
-        json_member_int(w, "offset", c->link[i].offset);
-        json_member_bool(w, "exact", c->link[i].is_exact);
+        write_id_member(w, "id", &c->step[i]);
+        write_id_member(w, "parent", i > 0 ? &c->step[i - 1] : NULL);
+        json_member_int(w, "offset", c->step[i].offset);
+        json_member_bool(w, "exact", c->step[i].is_exact);
         json_end_object(w);
     }
     json_end_array(w);

@@ -83,9 +83,9 @@ static bool loosen_restore(struct plan *p, struct history_list *list, int64_t en
     struct history_chain chain;
     struct bytes text = {0};
     history_chain_read(list->inherited, &chain);
-    if (chain.n == 0 || !chain.link[chain.n - 1].is_exact || end <= chain.link[chain.n - 1].offset)
+    if (chain.n == 0 || !chain.step[chain.n - 1].is_exact || end <= chain.step[chain.n - 1].offset)
         return false;
-    chain.link[chain.n - 1].is_exact = false;
+    chain.step[chain.n - 1].is_exact = false;
     history_chain_write(&chain, &text);
     list->inherited = arena_copy(&p->arena, bytes_slice(&text));
     bytes_free(&text);

@@ -251,9 +251,9 @@ static bool by_team(const struct access_question *q, enum access_resource asked,
 }
 
 static bool team_may(const struct access_question *q, struct slice team,
-                     enum access_standing standing)
+                     enum access_affiliation affiliation)
 {
-    return q->view && q->rules->team_may && q->rules->team_may(q, team, standing);
+    return q->view && q->rules->team_may && q->rules->team_may(q, team, affiliation);
 }
 
 /* The further permissions of members and logins, which depend on the team's topics. */

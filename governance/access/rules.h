@@ -39,12 +39,12 @@ typedef struct slice access_team_of(const struct view *v, struct slice topic, bo
 typedef struct slice access_origin_of(const struct view *v, struct slice topic, bool *hands_back);
 
 /* How a caller belongs to a team. */
-enum access_standing { ACCESS_AS_MEMBER, ACCESS_AS_LOGIN, ACCESS_AS_TOKEN };
+enum access_affiliation { ACCESS_AS_MEMBER, ACCESS_AS_LOGIN, ACCESS_AS_TOKEN };
 
 /* For members and logins: does the team have this permission although no rule gives it? For a
  * team's token: may it use this permission of its principal? q->view is not NULL. */
 typedef bool access_team_may(const struct access_question *q, struct slice team,
-                             enum access_standing standing);
+                             enum access_affiliation affiliation);
 
 struct access_builder;
 struct access_builder *access_begin(access_team_of *team_of);

@@ -44,8 +44,8 @@ static bool is_enforced(const struct contract *c)
 
 /* A thief chooses the signature's time, so the time of arrival counts where it is known. Elsewhere,
  * an enforcing broker has checked the key by its own clock, which may differ by the window. */
-static enum signer_state key_standing(const struct producer_key *k, const struct signer *s,
-                                      const struct contract *c, struct slice verdict)
+static enum signer_state signer_state_of_key(const struct producer_key *k, const struct signer *s,
+                                             const struct contract *c, struct slice verdict)
 {
     int64_t used_ms = s->arrived_ms != 0 ? s->arrived_ms : s->signed_ms;
     int64_t skew_ms =
@@ -82,7 +82,7 @@ void signer_check(const struct sign_record *r, struct signer_place at, signer_fi
         out->state = SIGNER_UNKNOWN;
     else if (sign_check_context(&e, r) == SIGN_OK &&
              sign_verify(&e, r->value, k->public_key) == SIGN_OK)
-        out->state = key_standing(k, out, at.contract, verdict);
+        out->state = signer_state_of_key(k, out, at.contract, verdict);
     out->may_be_backdated = k != NULL && k->state == KEY_REVOKED && out->state == SIGNER_VALID &&
                             out->arrived_ms == 0 && !is_enforced(at.contract);
 }

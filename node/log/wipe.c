@@ -29,14 +29,14 @@ void store_set_wiped(struct store *s, int64_t sequence)
     s->wipe.sequence = sequence;
 }
 
-struct ring_census {
+struct ring_counts {
     bool has_tainted, has_free, has_zeroed;
     bool has_uncovered, has_tainted_uncovered; /* files that only a checkpoint can free */
 };
 
-static struct ring_census ring_count(const struct log_journal *j)
+static struct ring_counts ring_count(const struct log_journal *j)
 {
-    struct ring_census c = {0};
+    struct ring_counts c = {0};
     for (int i = 0; i < LOG_SLOTS_MAX; i++) {
         const struct log_slot *t = &j->slot[i];
         bool uncovered = t->state == SLOT_USED && i != j->current && t->end_lsn > j->replay_lsn;
@@ -54,7 +54,7 @@ static void wipe_clear(struct store *s)
 {
     struct log_wipe *w = &s->wipe;
     const struct log_journal *j = &s->journal;
-    struct ring_census c = ring_count(j);
+    struct ring_counts c = ring_count(j);
     bool must_leave = j->current < 0 || j->slot[j->current].tainted;
     bool is_idle = s->checkpoint.step == CHECKPOINT_NONE && !s->rows_failed;
     bool is_saved = s->snapshot_kept >= w->snapshot;

@@ -43,7 +43,7 @@ int64_t tier_root_kept_end(const struct tier_block *root, const struct history_c
 {
     struct history_chain known;
     history_chain_read(tier_block_section(root, TIER_SECTION_HISTORY), &known);
-    while (known.n > 0 && !history_includes(now, known.link[known.n - 1].id))
+    while (known.n > 0 && !history_includes(now, known.step[known.n - 1].id))
         known.n--;
     return known.n > 0 ? history_agreement(&known, now) : INT64_MAX;
 }

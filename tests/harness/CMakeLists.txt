@@ -137,11 +137,11 @@ target_sources(cluster_sim PRIVATE backups.c backups_check.c backups_plant.c bac
                backups_restore.c backups_store.c sim_admin.c sim_process.c sim_stream.c)
 writ_link(cluster_sim USES backup recover api cli)
 foreach(name IN ITEMS stream_open stream_close stream_read stream_write stream_why clock_now_ms clock_monotonic_ms
-        clock_pause_ms randombytes_buf randombytes_random place_open place_open_when_free file_read tierstore_new
+        clock_pause_ms randombytes_buf randombytes_random location_open location_open_when_free file_read tierstore_new
         tierstore_execute tierstore_free)
   target_link_options(cluster_sim PRIVATE "LINKER:--wrap=${name}")
 endforeach()
-foreach(name IN ITEMS cli_flag bounds_ask parts_batches place_confirm_written recover_catalogue
+foreach(name IN ITEMS cli_flag bounds_ask parts_batches location_confirm_written recover_catalogue
         erasing_filter archive_next cut_log_has_decision)
   target_link_options(cluster_sim PRIVATE "LINKER:--wrap=${name}")
 endforeach()

@@ -43,5 +43,5 @@ WRAPPED(void, view_history_chain, const struct view_topic *t, int32_t partition,
 {
     __real_view_history_chain(t, partition, out);
     if (planted(PLANT_CHANGE_KEEPS_ID) && out->n > 1)
-        out->link[out->n - 1].id = out->link[out->n - 2].id;
+        out->step[out->n - 1].id = out->step[out->n - 2].id;
 }

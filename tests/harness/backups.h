@@ -129,7 +129,7 @@ struct backup_store {
 void backup_store_faults_tick(struct cluster *c, struct backup_store *s);
 void backup_store_free(struct backup_store *s);
 /* For checks: a location without delays or faults. */
-struct place *backup_store_peek(struct backup_store *s, const char *location);
+struct location *backup_store_peek(struct backup_store *s, const char *location);
 
 /* ---- backups_check.c ---- */
 

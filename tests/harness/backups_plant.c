@@ -46,12 +46,12 @@ WRAPPED(int, bounds_ask, struct reach *r, struct bound *b, size_t n, enum bound_
     return rc;
 }
 
-WRAPPED(int, parts_batches, struct place *place, const struct manifest_partition *p,
+WRAPPED(int, parts_batches, struct location *location, const struct manifest_partition *p,
         const struct manifest_chunk *c, struct salvage *salvage, struct bytes *out, struct err *err)
 {
     size_t from = out->n;
     struct wire_batch b;
-    int rc = __real_parts_batches(place, p, c, salvage, out, err);
+    int rc = __real_parts_batches(location, p, c, salvage, out, err);
     if (rc != 0 || !has_backup_plant(PLANT_RESTORE_OMITS_BATCH) ||
         !process_runs_command("restore") ||
         wire_batch_parse(slice_from(bytes_slice(out), from), &b, NULL))
@@ -64,11 +64,11 @@ WRAPPED(int, parts_batches, struct place *place, const struct manifest_partition
     return 0;
 }
 
-WRAPPED(int, place_confirm_written, struct adapter *a, struct err *err)
+WRAPPED(int, location_confirm_written, struct adapter *a, struct err *err)
 {
     bool is_skipped =
         has_backup_plant(PLANT_STORE_NOT_CHECKED) || has_backup_plant(PLANT_DROPPED_WRITE_BELIEVED);
-    return is_skipped ? 0 : __real_place_confirm_written(a, err);
+    return is_skipped ? 0 : __real_location_confirm_written(a, err);
 }
 
 WRAPPED(int, recover_catalogue, struct catalogue *c, const struct recovery *r,

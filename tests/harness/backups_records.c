@@ -225,21 +225,21 @@ void records_of_cluster(struct cluster *c, struct record_set *out)
 
 /* ---- A backup ---- */
 
-static void collect_files(struct place *place, const struct manifest_partition *p,
+static void collect_files(struct location *location, const struct manifest_partition *p,
                           struct collector k)
 {
     struct bytes batches = {0};
     struct err err;
     for (size_t i = 0; i < p->chunks_n; i++) {
         bytes_clear(&batches);
-        if (parts_batches(place, p, &p->chunk[i], NULL, &batches, &err) == 0)
+        if (parts_batches(location, p, &p->chunk[i], NULL, &batches, &err) == 0)
             (void)collect_batches(&k, 0, bytes_slice(&batches));
     }
     bytes_free(&batches);
 }
 
-static void collect_histories(struct place *place, const struct manifest_topic *t, size_t index,
-                              struct record_set *out)
+static void collect_histories(struct location *location, const struct manifest_topic *t,
+                              size_t index, struct record_set *out)
 {
     struct collector k = {
         .out = out,
@@ -250,35 +250,35 @@ static void collect_histories(struct place *place, const struct manifest_topic *
         k.common.was_cut = false;
         k.from = p->start;
         k.below = INT64_MAX;
-        collect_files(place, p, k);
+        collect_files(location, p, k);
         k.common.was_cut = true;
         k.from = 0;
         k.below = p->start;
         if (p->cut)
-            collect_files(place, p->cut, k);
+            collect_files(location, p->cut, k);
     }
 }
 
 /* Nothing can be restored without the catalogue. */
-static void collect_location(struct backup_store *store, const char *location,
+static void collect_location(struct backup_store *store, const char *address,
                              struct record_set *out)
 {
-    struct place *place = backup_store_peek(store, location);
+    struct location *location = backup_store_peek(store, address);
     struct bytes catalogue = {0};
     struct manifest m;
     struct err err;
     manifest_init(&m);
-    bool is_usable = manifest_read(place, MANIFEST_DONE, &m, &err) == 0 &&
-                     manifest_get(place, &m.catalogue, &catalogue, &err) == 0;
+    bool is_usable = manifest_read(location, MANIFEST_DONE, &m, &err) == 0 &&
+                     manifest_get(location, &m.catalogue, &catalogue, &err) == 0;
     for (size_t i = 0; is_usable && i < manifest_all_topics_n(&m); i++)
         for (size_t k = 0; k < manifest_topic_at(&m, i)->partitions_n; k++)
-            collect_histories(place, manifest_topic_at(&m, i), k, out);
+            collect_histories(location, manifest_topic_at(&m, i), k, out);
     manifest_free(&m);
     bytes_free(&catalogue);
-    place->close(place);
+    location->close(location);
 }
 
-void records_of_backup(struct backup_store *store, const char *location, struct record_set *out)
+void records_of_backup(struct backup_store *store, const char *address, struct record_set *out)
 {
     char found[BACKUPS_LOCATION_BYTES];
     for (size_t i = 0; i < store->objects.n; i++) {
@@ -286,7 +286,7 @@ void records_of_backup(struct backup_store *store, const char *location, struct 
         if (strcmp(last + 1, MANIFEST_DONE) != 0)
             continue;
         (void)snprintf(found, sizeof found, "%.*s", (int)(last - name), name);
-        if (!location || strcmp(found, location) == 0)
+        if (!address || strcmp(found, address) == 0)
             collect_location(store, found, out);
     }
     records_sort(out);
@@ -294,7 +294,7 @@ void records_of_backup(struct backup_store *store, const char *location, struct 
 
 struct file_search {
     const struct backup_store *store;
-    const char *location;
+    const char *address;
     bool has_all;
 };
 
@@ -303,22 +303,22 @@ static void search_file(void *arg, const struct manifest_file *f, const struct m
     struct file_search *s = arg;
     char name[BACKUPS_LOCATION_BYTES + FILE_NAME_BYTES];
     (void)c;
-    (void)snprintf(name, sizeof name, "%s/%s", s->location, f->name);
+    (void)snprintf(name, sizeof name, "%s/%s", s->address, f->name);
     const struct sim_object *o = sim_store_find(&s->store->objects, name);
     s->has_all &= f->name[0] == '\0' || (o && !o->is_lost);
 }
 
-bool backup_is_whole(struct backup_store *store, const char *location)
+bool backup_is_whole(struct backup_store *store, const char *address)
 {
-    struct place *place = backup_store_peek(store, location);
-    struct file_search search = {.store = store, .location = location};
+    struct location *location = backup_store_peek(store, address);
+    struct file_search search = {.store = store, .address = address};
     struct manifest m;
     struct err err;
     manifest_init(&m);
-    search.has_all = manifest_read(place, MANIFEST_DONE, &m, &err) == 0;
+    search.has_all = manifest_read(location, MANIFEST_DONE, &m, &err) == 0;
     manifest_each_file(&m, search_file, &search);
     manifest_free(&m);
-    place->close(place);
+    location->close(location);
     return search.has_all;
 }
 
@@ -338,12 +338,12 @@ static void collect_file(struct slice name, const struct buf *body, struct recor
     (void)collect_batches(&k, 0, buf_bytes(body));
 }
 
-void records_of_files(const struct sim_store *store, const char *location, struct record_set *out)
+void records_of_files(const struct sim_store *store, const char *address, struct record_set *out)
 {
     for (size_t i = 0; i < store->n; i++) {
         const struct sim_object *o = store->object[i];
         struct slice name = slice_str(o->name);
-        if (!o->is_lost && slice_take(&name, location) && slice_take(&name, "/"))
+        if (!o->is_lost && slice_take(&name, address) && slice_take(&name, "/"))
             collect_file(name, o->body, out);
     }
     records_sort(out);

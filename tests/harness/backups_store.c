@@ -184,8 +184,8 @@ static void executor_close(struct tier_executor *executor)
     mem_free(e);
 }
 
-static struct place *open_location(struct backup_store *s, struct cluster *c, const char *location,
-                                   bool writes)
+static struct location *open_location(struct backup_store *s, struct cluster *c,
+                                      const char *address, bool writes)
 {
     struct sim_executor *e = MEM_NEW(struct sim_executor);
     e->executor = (struct tier_executor){.start = executor_start,
@@ -195,19 +195,19 @@ static struct place *open_location(struct backup_store *s, struct cluster *c, co
                                          .close = executor_close};
     e->store = s;
     e->c = c;
-    (void)snprintf(e->prefix, sizeof e->prefix, "%s/", location);
-    return place_over(&e->executor, PLACE_IN_BUCKET, location, writes);
+    (void)snprintf(e->prefix, sizeof e->prefix, "%s/", address);
+    return location_over(&e->executor, LOCATION_IN_BUCKET, address, writes);
 }
 
-struct place *backup_store_peek(struct backup_store *s, const char *location)
+struct location *backup_store_peek(struct backup_store *s, const char *address)
 {
-    return open_location(s, NULL, location, false);
+    return open_location(s, NULL, address, false);
 }
 
 /* ---- What the commands open ---- */
 
-WRAPPED(int, place_open, const struct cli *c, const char *where, bool make, struct place **out,
-        struct err *err)
+WRAPPED(int, location_open, const struct cli *c, const char *where, bool make,
+        struct location **out, struct err *err)
 {
     (void)c;
     (void)err;
@@ -215,10 +215,10 @@ WRAPPED(int, place_open, const struct cli *c, const char *where, bool make, stru
     return 0;
 }
 
-WRAPPED(int, place_open_when_free, const struct cli *c, const char *where, struct place **out,
+WRAPPED(int, location_open_when_free, const struct cli *c, const char *where, struct location **out,
         struct err *err)
 {
-    return __wrap_place_open(c, where, false, out, err);
+    return __wrap_location_open(c, where, false, out, err);
 }
 
 /* An operator copies the files that an option names from the store. */

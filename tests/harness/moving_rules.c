@@ -193,7 +193,7 @@ void rules_tick(void)
 
 const char *rules_left_over(const struct moving_topic *t)
 {
-    if (!rules.moving || link_standing_of(t->view, t->view->link->link) != LINK_STANDING_FOLLOWED)
+    if (!rules.moving || link_relation_of(t->view, t->view->link->link) != LINK_RELATION_FOLLOWED)
         return NULL;
     return granted_reader(t) == rules.reader ? NULL : "its Grants differ from the source's ACLs";
 }

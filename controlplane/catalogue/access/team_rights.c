@@ -180,10 +180,10 @@ static bool token_may(const struct access_question *q, struct slice team)
 }
 
 bool team_rights_allow(const struct access_question *q, struct slice team,
-                       enum access_standing standing)
+                       enum access_affiliation affiliation)
 {
-    return standing == ACCESS_AS_TOKEN ? token_may(q, team)
-                                       : client_may(q, team, standing == ACCESS_AS_LOGIN);
+    return affiliation == ACCESS_AS_TOKEN ? token_may(q, team)
+                                          : client_may(q, team, affiliation == ACCESS_AS_LOGIN);
 }
 
 /* In a cluster with the edition, the team's first topic will have it too. */

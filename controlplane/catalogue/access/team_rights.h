@@ -13,7 +13,7 @@ bool team_rights_cover(const struct contract *k);
 /* An access_team_may: the use of topics, groups and transactional IDs, and the limits of a token.
  */
 bool team_rights_allow(const struct access_question *q, struct slice team,
-                       enum access_standing standing);
+                       enum access_affiliation affiliation);
 
 /* Is the principal a member or a login of the team? */
 bool team_includes(const struct view *v, struct slice team, struct slice principal);

@@ -22,14 +22,14 @@ struct slice view_link_registry_secret(const struct view *v, struct slice link)
 
 /* ---- Topics and subjects ---- */
 
-enum link_standing link_standing_of(const struct view_topic *t, struct slice link)
+enum link_relation link_relation_of(const struct view_topic *t, struct slice link)
 {
     if (!t || !t->link || (t->link->link.n > 0 && !slice_eq(t->link->link, link)))
-        return LINK_STANDING_NONE;
+        return LINK_RELATION_NONE;
     enum link_state state = t->link->status.state;
     bool has_moved = state == LINK_SEALED || state == LINK_PROMOTED || state == LINK_REVERTING;
-    return has_moved || t->kept_until_ms || t->link->link.n == 0 ? LINK_STANDING_SETTLED
-                                                                 : LINK_STANDING_FOLLOWED;
+    return has_moved || t->kept_until_ms || t->link->link.n == 0 ? LINK_RELATION_SETTLED
+                                                                 : LINK_RELATION_FOLLOWED;
 }
 
 static const struct view_topic *live_or_kept(const struct view *v, struct slice name)
@@ -38,9 +38,9 @@ static const struct view_topic *live_or_kept(const struct view *v, struct slice 
     return t ? t : view_topic_kept(v, name);
 }
 
-enum link_standing link_standing_named(const struct view *v, struct slice link, struct slice topic)
+enum link_relation link_relation_named(const struct view *v, struct slice link, struct slice topic)
 {
-    return link_standing_of(live_or_kept(v, topic), link);
+    return link_relation_of(live_or_kept(v, topic), link);
 }
 
 bool link_is_finished(const struct view *v, struct slice link)
@@ -48,10 +48,10 @@ bool link_is_finished(const struct view *v, struct slice link)
     bool has_promoted = false;
     for (size_t i = 0; i < v->topics_n; i++) {
         const struct view_topic *t = view_topic_at(v, i);
-        enum link_standing standing = link_standing_of(t, link);
-        if (standing == LINK_STANDING_FOLLOWED)
+        enum link_relation relation = link_relation_of(t, link);
+        if (relation == LINK_RELATION_FOLLOWED)
             return false;
-        has_promoted |= standing == LINK_STANDING_SETTLED && t->link->link.n > 0;
+        has_promoted |= relation == LINK_RELATION_SETTLED && t->link->link.n > 0;
     }
     return has_promoted;
 }
@@ -75,7 +75,7 @@ bool link_follows_subject(const struct view *v, struct slice link, struct slice 
                           struct slice subject)
 {
     const struct view_topic *t = link_subject_topic(v, context, subject);
-    return !t || link_standing_of(t, link) == LINK_STANDING_FOLLOWED;
+    return !t || link_relation_of(t, link) == LINK_RELATION_FOLLOWED;
 }
 
 /* ---- Patterns ---- */
@@ -120,16 +120,16 @@ struct slice link_grant_topic(const struct document *d)
                : SLICE_LIT("");
 }
 
-typedef enum link_standing standing_function(const struct view_topic *t, struct slice link);
+typedef enum link_relation relation_function(const struct view_topic *t, struct slice link);
 
-static bool covers_standing(const struct link_scope *s, struct slice pattern,
-                            standing_function *standing_of, enum link_standing wanted)
+static bool covers_relation(const struct link_scope *s, struct slice pattern,
+                            relation_function *relation_of, enum link_relation wanted)
 {
     for (size_t i = view_topic_find(s->view, pattern_stem(pattern)); i < s->view->topics_n; i++) {
         const struct view_topic *t = view_topic_at(s->view, i);
         if (!access_pattern_fits(pattern, t->name))
             break;
-        if (standing_of(t, s->link->name) == wanted)
+        if (relation_of(t, s->link->name) == wanted)
             return true;
     }
     return false;
@@ -140,15 +140,15 @@ static int compare_principals(const void *a, const void *b)
     return slice_cmp(*(const struct slice *)a, *(const struct slice *)b);
 }
 
-static struct name_list allowed_on(const struct link_scope *s, standing_function *standing_of,
-                                   enum link_standing standing, struct arena *a)
+static struct name_list allowed_on(const struct link_scope *s, relation_function *relation_of,
+                                   enum link_relation relation, struct arena *a)
 {
     struct map seen = {0};
     struct name_list list = {0};
     for (size_t i = 0; i < s->owned_n; i++) {
         const struct grant *g = &s->owned[i]->document->grant;
         if (s->owned[i]->kind != DOCUMENT_GRANT || g->deny || g->topics.n == 0 ||
-            !covers_standing(s, g->topics.item[0], standing_of, standing))
+            !covers_relation(s, g->topics.item[0], relation_of, relation))
             continue;
         for (size_t k = 0; k < g->principals.n; k++)
             map_put(&seen, g->principals.item[k], &g->principals.item[k]);
@@ -172,8 +172,8 @@ struct link_scope *link_scope_of(const struct view *v, const struct link_documen
         if (slice_eq(view_link_owner(v, d->kind, d->name), l->name))
             s->owned[s->owned_n++] = d;
     }
-    s->staying = allowed_on(s, link_standing_of, LINK_STANDING_FOLLOWED, a);
-    s->settled = allowed_on(s, link_standing_of, LINK_STANDING_SETTLED, a);
+    s->staying = allowed_on(s, link_relation_of, LINK_RELATION_FOLLOWED, a);
+    s->settled = allowed_on(s, link_relation_of, LINK_RELATION_SETTLED, a);
     return s;
 }
 
@@ -206,21 +206,21 @@ bool link_scope_follows(const struct link_scope *s, const struct document *d)
         return slice_eq_str(d->quota.principal, "*") ||
                link_scope_follows_principal(s, d->quota.principal);
     if (topic.n > 0)
-        return link_standing_named(s->view, s->link->name, topic) != LINK_STANDING_SETTLED;
+        return link_relation_named(s->view, s->link->name, topic) != LINK_RELATION_SETTLED;
     return d->grant.topics.n > 0 || d->grant.principals.n != 1 ||
            link_scope_follows_principal(s, d->grant.principals.item[0]);
 }
 
 /* The promotion of a sealed topic can still be given up, unless it is forced. */
-static enum link_standing lasting_standing_of(const struct view_topic *t, struct slice link)
+static enum link_relation lasting_relation_of(const struct view_topic *t, struct slice link)
 {
-    enum link_standing standing = link_standing_of(t, link);
-    if (standing != LINK_STANDING_SETTLED)
-        return standing;
+    enum link_relation relation = link_relation_of(t, link);
+    if (relation != LINK_RELATION_SETTLED)
+        return relation;
     const struct link_status *s = &t->link->status;
     if (s->state == LINK_SEALED)
-        return s->is_forced ? LINK_STANDING_SETTLED : LINK_STANDING_FOLLOWED;
-    return s->state == LINK_REVERTED ? LINK_STANDING_NONE : LINK_STANDING_SETTLED;
+        return s->is_forced ? LINK_RELATION_SETTLED : LINK_RELATION_FOLLOWED;
+    return s->state == LINK_REVERTED ? LINK_RELATION_NONE : LINK_RELATION_SETTLED;
 }
 
 static bool is_due_for_handover(const struct link_scope *s, const struct document *d,
@@ -245,15 +245,15 @@ size_t link_due_for_handover(const struct view *v, const struct link_document *l
                              const struct view_document ***out)
 {
     if (l->follow.n == 0 ||
-        !covers_standing(&(struct link_scope){.view = v, .link = l}, SLICE_LIT("*"),
-                         lasting_standing_of, LINK_STANDING_SETTLED))
+        !covers_relation(&(struct link_scope){.view = v, .link = l}, SLICE_LIT("*"),
+                         lasting_relation_of, LINK_RELATION_SETTLED))
         return 0;
     struct link_scope *s = link_scope_of(v, l, a);
     size_t n = 0;
     s->is_finished &=
-        !covers_standing(s, SLICE_LIT("*"), lasting_standing_of, LINK_STANDING_FOLLOWED);
-    s->staying = allowed_on(s, lasting_standing_of, LINK_STANDING_FOLLOWED, a);
-    s->settled = allowed_on(s, lasting_standing_of, LINK_STANDING_SETTLED, a);
+        !covers_relation(s, SLICE_LIT("*"), lasting_relation_of, LINK_RELATION_FOLLOWED);
+    s->staying = allowed_on(s, lasting_relation_of, LINK_RELATION_FOLLOWED, a);
+    s->settled = allowed_on(s, lasting_relation_of, LINK_RELATION_SETTLED, a);
     *out = arena_zalloc(a, s->owned_n + 1, sizeof(struct view_document *));
     for (size_t i = 0; i < s->owned_n; i++)
         if (is_due_for_handover(s, s->owned[i]->document, groups))

@@ -22,19 +22,19 @@ static inline bool link_awaits_access(const struct view *v, const struct link_do
     return !v->access && link_follows(l, LINK_ACLS);
 }
 
-enum link_standing {
-    LINK_STANDING_NONE,     /* there is no such topic, or it does not come from this link */
-    LINK_STANDING_FOLLOWED, /* its rules follow the source */
-    LINK_STANDING_SETTLED,  /* they stay as they are: it is promoted, or can be undeleted */
+enum link_relation {
+    LINK_RELATION_NONE,     /* there is no such topic, or it does not come from this link */
+    LINK_RELATION_FOLLOWED, /* its rules follow the source */
+    LINK_RELATION_SETTLED,  /* they stay as they are: it is promoted, or can be undeleted */
 };
-enum link_standing link_standing_of(const struct view_topic *t, struct slice link); /* t: or NULL */
-enum link_standing link_standing_named(const struct view *v, struct slice link, struct slice topic);
+enum link_relation link_relation_of(const struct view_topic *t, struct slice link); /* t: or NULL */
+enum link_relation link_relation_named(const struct view *v, struct slice link, struct slice topic);
 /* Has the link promoted topics, and no others? */
 bool link_is_finished(const struct view *v, struct slice link);
 /* The topic here whose keys or values the subject describes, or NULL. */
 const struct view_topic *link_subject_topic(const struct view *v, struct slice context,
                                             struct slice subject);
-/* False for the subjects of a topic whose standing is not LINK_STANDING_FOLLOWED. */
+/* False for the subjects of a topic whose relation is not LINK_RELATION_FOLLOWED. */
 bool link_follows_subject(const struct view *v, struct slice link, struct slice context,
                           struct slice subject);
 

@@ -9,7 +9,7 @@
 enum {
     TYPE_VERSIONS_COMPARED_MAX = 100, /* earlier schemas of a contract */
     TYPE_CACHE_SLOTS = 256,           /* for each topic */
-    TYPE_STANDING_MASK = 3,
+    TYPE_STATUS_MASK = 3,
     TYPE_NAME_SHOWN_MAX = 80,
 };
 
@@ -72,8 +72,8 @@ static bool was_retired_on_purpose(const struct type_list *l, const struct view_
     return !l->is_planned && schema_reads(l->schema, type_list_compile(l, had->schema), NULL);
 }
 
-enum type_standing type_list_judge(const struct type_list *l, struct slice name,
-                                   const struct schema *writer, bool is_adopted)
+enum type_status type_list_judge(const struct type_list *l, struct slice name,
+                                 const struct schema *writer, bool is_adopted)
 {
     enum contract_accept accept = l->contract->value.accept;
     if (schema_type_relates(l->schema, writer, name, TYPE_IS_SAME) ||
@@ -138,21 +138,21 @@ bool type_users_next(struct type_users *u)
 static _Atomic uint64_t *type_cache_of(const struct view_subject *writers)
 {
     struct leaf_subject *leaf = (struct leaf_subject *)(uintptr_t)writers;
-    _Atomic uint64_t *slots = atomic_load_explicit(&leaf->standings, memory_order_acquire);
+    _Atomic uint64_t *slots = atomic_load_explicit(&leaf->type_statuses, memory_order_acquire);
     _Atomic uint64_t *other = NULL;
     if (slots != NULL)
         return slots;
     slots = mem_zalloc(TYPE_CACHE_SLOTS, sizeof *slots);
-    if (atomic_compare_exchange_strong(&leaf->standings, &other, slots))
+    if (atomic_compare_exchange_strong(&leaf->type_statuses, &other, slots))
         return slots;
     mem_free((void *)slots); /* another thread was faster */
     return other;
 }
 
 /* Every batch needs this, so the result is cached under a digest of all that it depends on. */
-static enum type_standing cached_standing(const struct type_list *l, const struct view_topic *t,
-                                          const struct view_version *kept, struct slice name,
-                                          const struct schema *writer)
+static enum type_status cached_status(const struct type_list *l, const struct view_topic *t,
+                                      const struct view_version *kept, struct slice name,
+                                      const struct schema *writer)
 {
     const uint64_t facts[] = {(uint64_t)kept->version, (uint64_t)t->schema_id,
                               l->history != NULL ? l->history->rev : 0, t->contract->value.accept,
@@ -160,12 +160,12 @@ static enum type_standing cached_standing(const struct type_list *l, const struc
     uint64_t digest = hash_bytes(name, hash_bytes(slice_of(facts, sizeof facts), 0));
     _Atomic uint64_t *slot = &type_cache_of(kept->subject)[digest % TYPE_CACHE_SLOTS];
     uint64_t known = atomic_load_explicit(slot, memory_order_relaxed);
-    digest |= TYPE_STANDING_MASK;
-    if ((known | TYPE_STANDING_MASK) == digest)
-        return (enum type_standing)(known & TYPE_STANDING_MASK);
-    enum type_standing standing = type_list_judge(l, name, writer, kept->since != 0);
-    atomic_store_explicit(slot, (digest ^ TYPE_STANDING_MASK) | standing, memory_order_relaxed);
-    return standing;
+    digest |= TYPE_STATUS_MASK;
+    if ((known | TYPE_STATUS_MASK) == digest)
+        return (enum type_status)(known & TYPE_STATUS_MASK);
+    enum type_status status = type_list_judge(l, name, writer, kept->since != 0);
+    atomic_store_explicit(slot, (digest ^ TYPE_STATUS_MASK) | status, memory_order_relaxed);
+    return status;
 }
 
 static struct slice shortened_name(struct slice name)
@@ -195,20 +195,20 @@ static void tell_unlisted_type(const struct type_list *l, struct slice name, con
     bytes_free(&text);
 }
 
-static void tell_standing(const struct type_list *l, enum type_standing standing, struct slice name,
+static void report_status(const struct type_list *l, enum type_status status, struct slice name,
                           const char *label, struct judge_named *out)
 {
     const char *why = "a version that the contract lacks, or is not registered under the type's "
                       "subject: see writ proposal list";
-    if (standing == TYPE_RETIRED)
+    if (status == TYPE_RETIRED)
         why =
             l->contract->value.accept == ACCEPT_LATEST
                 ? "an older version; the contract accepts the latest only: send with that, or set "
                   "value.accept: compatible"
                 : "an older version that the contract no longer accepts: send with the latest";
-    out->code = standing == TYPE_ACCEPTED  ? VERDICT_ACCEPTED
-                : standing == TYPE_RETIRED ? VERDICT_SCHEMA_RETIRED
-                                           : VERDICT_SCHEMA_WRONG_SUBJECT;
+    out->code = status == TYPE_ACCEPTED  ? VERDICT_ACCEPTED
+                : status == TYPE_RETIRED ? VERDICT_SCHEMA_RETIRED
+                                         : VERDICT_SCHEMA_WRONG_SUBJECT;
     (void)snprintf(out->detail, sizeof out->detail, "the schema %s of %.*s is %s", label,
                    SLICE_FMT(shortened_name(name)), why);
 }
@@ -235,8 +235,8 @@ bool view_judge_record_type(const struct view_judging *j, const struct view_sche
     if (is_own && (kept == NULL || s->id == t->schema_id))
         return false;
     out->schema = writer;
-    tell_standing(&l, kept != NULL ? cached_standing(&l, t, kept, name, writer) : TYPE_UNKNOWN,
-                  name, label, out);
+    report_status(&l, kept != NULL ? cached_status(&l, t, kept, name, writer) : TYPE_UNKNOWN, name,
+                  label, out);
     return true;
 }
 

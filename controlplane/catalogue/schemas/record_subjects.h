@@ -32,14 +32,14 @@ bool type_list_open(struct type_list *out, const struct view *v, const struct vi
  * another format, or does not compile. */
 struct schema *type_list_compile(const struct type_list *l, const struct view_schema *s);
 
-enum type_standing {
+enum type_status {
     TYPE_UNKNOWN, /* the contract has never had this version of the type */
     TYPE_RETIRED, /* it had, and does not accept it now */
     TYPE_ACCEPTED,
 };
 /* For a listed type. `is_adopted`: the writer's schema precedes the contract's in its subject. */
-enum type_standing type_list_judge(const struct type_list *l, struct slice name,
-                                   const struct schema *writer, bool is_adopted);
+enum type_status type_list_judge(const struct type_list *l, struct slice name,
+                                 const struct schema *writer, bool is_adopted);
 
 /* The version of the topic's own subject that keeps this schema, or NULL. */
 const struct view_version *view_kept_type(const struct view *v, struct slice topic, int32_t id);

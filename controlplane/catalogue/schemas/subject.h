@@ -44,10 +44,10 @@ struct leaf_schema {
 struct leaf_subject {
     struct view_subject v; /* must be first; its versions reference their schemas */
     _Atomic uint32_t refs;
-    struct view_version *version;          /* writable alias of v.version */
-    const int32_t *schema_id;              /* one per version */
-    int32_t last;                          /* highest version ever assigned */
-    _Atomic(_Atomic uint64_t *) standings; /* owned; a cache of record_subjects.c, or NULL */
+    struct view_version *version;              /* writable alias of v.version */
+    const int32_t *schema_id;                  /* one per version */
+    int32_t last;                              /* highest version ever assigned */
+    _Atomic(_Atomic uint64_t *) type_statuses; /* owned; a cache of record_subjects.c, or NULL */
     _Alignas(16) uint8_t data[];
 };
 

@@ -190,7 +190,7 @@ void leaf_subject_unref(const void *subject)
         return;
     for (size_t i = 0; i < leaf->v.versions_n; i++)
         leaf_schema_unref(leaf->version[i].schema);
-    mem_free((void *)leaf->standings);
+    mem_free((void *)leaf->type_statuses);
     mem_free(leaf);
 }
 

@@ -47,7 +47,7 @@ int64_t history_shared_end(const struct local_log *log, struct partition_history
     history_chain_within_topic(log->history, &here);
     history_chain_within_topic(primary, &there);
     /* A failover changes the history of all partitions, so each site has added this one itself. */
-    if (log->is_deposed && history_includes(&here, there.link[there.n - 1].id))
+    if (log->is_deposed && history_includes(&here, there.step[there.n - 1].id))
         return 0;
     if (history_locate(primary, log->end, log->last_epoch, &resume) == HISTORY_PENDING)
         return 0;

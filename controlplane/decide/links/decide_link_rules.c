@@ -27,8 +27,8 @@ static bool is_within_link(const struct link_scope *s, const struct document *d,
         return false;
     if (g->topics.n == 0)
         return link_scope_follows(s, d);
-    return topic.n > 0 && link_standing_named(s->view, s->link->name, topic) ==
-                              (is_carried ? LINK_STANDING_SETTLED : LINK_STANDING_FOLLOWED);
+    return topic.n > 0 && link_relation_named(s->view, s->link->name, topic) ==
+                              (is_carried ? LINK_RELATION_SETTLED : LINK_RELATION_FOLLOWED);
 }
 
 static bool put_followed(struct plan *p, const struct link_scope *s, const struct document *d,

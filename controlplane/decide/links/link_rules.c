@@ -196,7 +196,7 @@ void link_rules_topic_deleted(struct plan *p, const struct view_topic *t)
                                  : SLICE_NULL;
         if (owner.n == 0 || plan_goes(p, d->kind, d->name) || plan_document(p, d->kind, d->name))
             continue;
-        bool is_followed = link_standing_of(t, owner) == LINK_STANDING_FOLLOWED;
+        bool is_followed = link_relation_of(t, owner) == LINK_RELATION_FOLLOWED;
         if (is_followed && d->document->grant.deny)
             continue;
         link_end_ownership(p, d->kind, d->name);

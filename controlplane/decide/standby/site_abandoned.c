@@ -33,7 +33,7 @@ void abandoned_note(struct plan *p, const struct row *now)
     history_chain_within_topic(own, &here);
     history_chain_within_topic(history_of(&copied), &there);
     /* The link of each change follows that of the topic's creation. */
-    for (int32_t i = own.n - 1; i >= 0 && !history_includes(&there, here.link[i + 1].id); i--)
+    for (int32_t i = own.n - 1; i >= 0 && !history_includes(&there, here.step[i + 1].id); i--)
         bytes_printf(&text, "%d:%d:%" PRId64 ",", own.change[i].leader_epoch,
                      t->partition[partition].leader_epoch, own.change[i].offset);
     if (text.n == 0)

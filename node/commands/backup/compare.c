@@ -57,7 +57,7 @@ static int compare_batch(struct kafka *k, const struct bound *now, const struct 
     return rc == ERR_LIMIT ? 0 : rc; /* retention has just deleted it */
 }
 
-int records_compare(struct kafka *k, struct place *place, const struct manifest_partition *p,
+int records_compare(struct kafka *k, struct location *location, const struct manifest_partition *p,
                     const struct bound *now, enum likeness *out, struct err *err)
 {
     int64_t start = now->offset[BOUND_START], end = now->offset[BOUND_END];
@@ -70,7 +70,7 @@ int records_compare(struct kafka *k, struct place *place, const struct manifest_
         if (p->chunk[i].first >= end || p->chunk[i].end <= start)
             continue;
         bytes_clear(&data);
-        rc = parts_batches(place, p, &p->chunk[i], &(struct salvage){0}, &data, err);
+        rc = parts_batches(location, p, &p->chunk[i], &(struct salvage){0}, &data, err);
         while (rc == 0 && goes_on && find_last(bytes_slice(&data), start, end, &ours)) {
             rc = compare_batch(k, now, &ours, p->start, out, &goes_on, err);
             end = ours.base_offset;

@@ -63,14 +63,14 @@ static int read_given_list(const struct cli *c, const char *path, struct bytes *
                            struct err *err)
 {
     struct slice rest = slice_str(path);
-    struct place *p;
+    struct location *p;
     if (!slice_take(&rest, "s3://") || slice_find(rest, '/') == NULL)
         return file_read(path, ERASING_MAX_BYTES, out, err);
     const char *slash = strrchr(path, '/');
     if (slash[1] == '\0')
         return err_set(err, ERR_INVALID, "%s is not a file", path);
     char *where = mem_strndup(path, (size_t)(slash - path));
-    int rc = place_open(c, where, false, &p, err);
+    int rc = location_open(c, where, false, &p, err);
     mem_free(where);
     if (rc != 0)
         return rc;
@@ -97,7 +97,7 @@ int erasing_add_options(struct erasing *e, const struct cli *c)
 }
 
 /* The files have none of its records, so a damaged list need not stop anything. */
-int erasing_add_stored(struct erasing *e, struct place *p, const char *name)
+int erasing_add_stored(struct erasing *e, struct location *p, const char *name)
 {
     struct erasure_list *trial = erasure_list_new();
     struct err err;
@@ -113,12 +113,12 @@ int erasing_add_stored(struct erasing *e, struct place *p, const char *name)
     return rc == 0 ? add_text(e, bytes_slice(&e->scratch), name) : 0;
 }
 
-int erasing_add_location(struct erasing *e, struct place *p)
+int erasing_add_location(struct erasing *e, struct location *p)
 {
     return erasing_add_stored(e, p, ERASING_FILE);
 }
 
-int erasing_store_list(const struct erasing *e, struct place *p, struct err *err)
+int erasing_store_list(const struct erasing *e, struct location *p, struct err *err)
 {
     struct bytes text = {0};
     erasure_list_write(e->list, &text);
@@ -212,15 +212,15 @@ bool erasing_is_completed(struct erasing *e, const struct manifest *m)
 
 /* ---- files ---- */
 
-static int note_keys(struct erasing *e, struct place *place, const struct manifest_partition *p,
-                     struct err *err)
+static int note_keys(struct erasing *e, struct location *location,
+                     const struct manifest_partition *p, struct err *err)
 {
     struct manifest_partition all = kept_with_cut(p);
     int rc = 0;
     all.withheld_n = 0;
     for (size_t i = 0; i < all.chunks_n && rc == 0; i++) {
         bytes_clear(&e->scratch);
-        rc = parts_batches(place, &all, &all.chunk[i], &(struct salvage){0}, &e->scratch, err);
+        rc = parts_batches(location, &all, &all.chunk[i], &(struct salvage){0}, &e->scratch, err);
         if (rc == 0)
             rc = erased_note_keys(&e->erased, bytes_slice(&e->scratch), err);
     }
@@ -244,7 +244,7 @@ static struct erased_source source_of(const struct erasing *e, const struct mani
     return source;
 }
 
-int erasing_select(struct erasing *e, struct place *place, const struct manifest_topic *t,
+int erasing_select(struct erasing *e, struct location *location, const struct manifest_topic *t,
                    int32_t partition, const struct manifest_partition *p, bool *erases,
                    struct err *err)
 {
@@ -255,7 +255,7 @@ int erasing_select(struct erasing *e, struct place *place, const struct manifest
     if (source.topic == NULL)
         return err_set(err, ERR_CORRUPT, "the backup's catalogue lacks the topic %s", t->name);
     *erases = erased_select(&e->erased, &source);
-    return *erases && e->erased.needs_all_keys ? note_keys(e, place, p, err) : 0;
+    return *erases && e->erased.needs_all_keys ? note_keys(e, location, p, err) : 0;
 }
 
 /* Adds the selected partition to each erasure that may concern it but does not list it. */

@@ -30,9 +30,9 @@ size_t erasing_known(const struct erasing *e);
 /* These add to the list, and return an exit code. */
 int erasing_add_cluster(struct erasing *e, const struct cli *c);
 int erasing_add_options(struct erasing *e, const struct cli *c); /* the files of --erasures */
-int erasing_add_location(struct erasing *e, struct place *p);
-int erasing_add_stored(struct erasing *e, struct place *p, const char *name); /* may be absent */
-int erasing_store_list(const struct erasing *e, struct place *p, struct err *err);
+int erasing_add_location(struct erasing *e, struct location *p);
+int erasing_add_stored(struct erasing *e, struct location *p, const char *name); /* may be absent */
+int erasing_store_list(const struct erasing *e, struct location *p, struct err *err);
 
 /* For a backup that is finished, before erasing_select. */
 void erasing_note_saved(struct erasing *e, const struct manifest *m);
@@ -49,7 +49,7 @@ bool erasing_is_completed(struct erasing *e, const struct manifest *m);
 
 /* Selects one history of a partition, and reads its files if their keys are needed. *erases: its
  * batches must go through erasing_filter. */
-int erasing_select(struct erasing *e, struct place *place, const struct manifest_topic *t,
+int erasing_select(struct erasing *e, struct location *location, const struct manifest_topic *t,
                    int32_t partition, const struct manifest_partition *p, bool *erases,
                    struct err *err);
 /* Adds steps to `out` for the saved records that a chosen erasure concerns but has not searched,

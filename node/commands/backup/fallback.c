@@ -8,7 +8,7 @@
 #define DIRECTORY FALLBACK_PREFIX "%s"
 
 struct walk {
-    struct place *place;
+    struct location *location;
     enum view_level level;
     bool resumes;
     fallback_step *step;
@@ -32,7 +32,7 @@ const char *fallback_location(const char *where, enum view_level level, struct a
                         level_release(level));
 }
 
-int fallback_read(struct place *p, enum view_level level, struct manifest *m, struct err *err)
+int fallback_read(struct location *p, enum view_level level, struct manifest *m, struct err *err)
 {
     char name[FILE_NAME_BYTES];
     return manifest_read(p, name_in(level, MANIFEST_DONE, name), m, err);
@@ -44,7 +44,7 @@ static void remove_name(struct walk *w, const char *file)
 {
     char name[FILE_NAME_BYTES];
     if (w->rc == 0)
-        w->rc = w->place->remove(w->place, name_in(w->level, file, name), w->err);
+        w->rc = w->location->remove(w->location, name_in(w->level, file, name), w->err);
 }
 
 static void throw_file(void *m, const struct manifest_file *f, const struct manifest_chunk *chunk)
@@ -63,20 +63,20 @@ static void remove_files(struct walk *w, struct manifest *m)
 {
     char name[FILE_NAME_BYTES];
     struct err ignored;
-    if (w->place->list(w->place, name_in(w->level, MANIFEST_TOPICS, name), throw_listed, m,
-                       &ignored) == 0)
+    if (w->location->list(w->location, name_in(w->level, MANIFEST_TOPICS, name), throw_listed, m,
+                          &ignored) == 0)
         manifest_spare_used(m);
     manifest_each_file(m, throw_file, m);
     remove_name(w, MANIFEST_DONE);
     for (size_t i = 0; i < m->garbage_n && w->rc == 0; i++)
-        w->rc = place_remove_later(w->place, name_in(w->level, m->garbage[i], name), w->err);
+        w->rc = location_remove_later(w->location, name_in(w->level, m->garbage[i], name), w->err);
     remove_name(w, ERASING_FILE);
     remove_name(w, MANIFEST_WORK);
 }
 
-int fallback_remove(struct place *p, enum view_level level, struct err *err)
+int fallback_remove(struct location *p, enum view_level level, struct err *err)
 {
-    struct walk w = {.place = p, .level = level, .err = err};
+    struct walk w = {.location = p, .level = level, .err = err};
     char work[FILE_NAME_BYTES];
     struct manifest m;
     manifest_init(&m);
@@ -96,7 +96,7 @@ int fallback_remove(struct place *p, enum view_level level, struct err *err)
 
 static int copy_content(struct walk *w, const struct manifest_file *f)
 {
-    struct place *p = w->place;
+    struct location *p = w->location;
     struct manifest_file copy = *f;
     (void)name_in(w->level, f->name, copy.name);
     bytes_clear(&w->data);
@@ -110,7 +110,7 @@ static int copy_content(struct walk *w, const struct manifest_file *f)
                       level_release(w->level), w->err->msg);
     else if (rc != 0)
         return rc;
-    return place_put_later(p, copy.name, bytes_slice(&w->data), w->err);
+    return location_put_later(p, copy.name, bytes_slice(&w->data), w->err);
 }
 
 static void copy_file(void *arg, const struct manifest_file *f, const struct manifest_chunk *chunk)
@@ -126,7 +126,7 @@ static void copy_file(void *arg, const struct manifest_file *f, const struct man
 static int copy_erasures(struct walk *w)
 {
     char name[FILE_NAME_BYTES];
-    struct place *p = w->place;
+    struct location *p = w->location;
     bytes_clear(&w->data);
     int rc = p->get(p, ERASING_FILE, ERASING_MAX_BYTES, &w->data, w->err);
     if (rc != 0)
@@ -134,7 +134,7 @@ static int copy_erasures(struct walk *w)
     return p->put(p, name_in(w->level, ERASING_FILE, name), bytes_slice(&w->data), w->err);
 }
 
-static bool is_same_run(struct place *p, const char *name, const struct manifest *source)
+static bool is_same_run(struct location *p, const char *name, const struct manifest *source)
 {
     struct manifest m;
     struct err ignored;
@@ -150,30 +150,30 @@ static int copy_backup(struct walk *w, const struct manifest *m)
     char work[FILE_NAME_BYTES], done[FILE_NAME_BYTES];
     (void)name_in(w->level, MANIFEST_WORK, work);
     (void)name_in(w->level, MANIFEST_DONE, done);
-    w->resumes = is_same_run(w->place, work, m) || is_same_run(w->place, done, m);
+    w->resumes = is_same_run(w->location, work, m) || is_same_run(w->location, done, m);
     w->rc = w->step(w->arg, true, w->err);
     if (w->rc == 0 && !w->resumes)
-        w->rc = fallback_remove(w->place, w->level, w->err);
+        w->rc = fallback_remove(w->location, w->level, w->err);
     if (w->rc == 0)
-        w->rc = manifest_write(w->place, work, m, w->err);
-    if (w->place->link == NULL && !w->resumes)
-        parts_expect_all(w->place, m);
+        w->rc = manifest_write(w->location, work, m, w->err);
+    if (w->location->link == NULL && !w->resumes)
+        parts_expect_all(w->location, m);
     manifest_each_file(m, copy_file, w);
-    place_expect_none(w->place);
+    location_expect_none(w->location);
     if (w->rc == 0)
         w->rc = copy_erasures(w);
     if (w->rc == 0)
         w->rc = w->step(w->arg, true, w->err);
     if (w->rc == 0)
-        w->rc = manifest_write(w->place, done, m, w->err);
+        w->rc = manifest_write(w->location, done, m, w->err);
     remove_name(w, MANIFEST_WORK);
     return w->rc;
 }
 
-int fallback_create(struct place *p, enum view_level level, fallback_step *step, void *arg,
+int fallback_create(struct location *p, enum view_level level, fallback_step *step, void *arg,
                     struct err *err)
 {
-    struct walk w = {.place = p, .level = level, .step = step, .arg = arg, .err = err};
+    struct walk w = {.location = p, .level = level, .step = step, .arg = arg, .err = err};
     struct manifest m;
     manifest_init(&m);
     int rc = manifest_read(p, MANIFEST_DONE, &m, err);
@@ -185,7 +185,7 @@ int fallback_create(struct place *p, enum view_level level, fallback_step *step,
     return rc;
 }
 
-void fallback_tell(struct place *p, const char *where)
+void fallback_tell(struct location *p, const char *where)
 {
     EACH_FALLBACK(level)
     {

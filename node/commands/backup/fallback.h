@@ -15,18 +15,18 @@
 /* In all functions, `p` is the enclosing location and `where` is its name. */
 const char *fallback_location(const char *where, enum view_level level, struct arena *a);
 /* As manifest_read. */
-int fallback_read(struct place *p, enum view_level level, struct manifest *m, struct err *err);
+int fallback_read(struct location *p, enum view_level level, struct manifest *m, struct err *err);
 
 /* Called after each file, and with `now` before a manifest is changed. An error stops the
  * copy. */
 typedef int fallback_step(void *arg, bool now, struct err *err);
 /* Copies the location's finished backup, if there is one. Continues an interrupted copy of the same
  * backup, and replaces any other. */
-int fallback_create(struct place *p, enum view_level level, fallback_step *step, void *arg,
+int fallback_create(struct location *p, enum view_level level, fallback_step *step, void *arg,
                     struct err *err);
 /* Also removes an incomplete one. Returns 0 if there is none. */
-int fallback_remove(struct place *p, enum view_level level, struct err *err);
+int fallback_remove(struct location *p, enum view_level level, struct err *err);
 /* Lists the fallbacks on standard error. */
-void fallback_tell(struct place *p, const char *where);
+void fallback_tell(struct location *p, const char *where);
 
 #endif

@@ -88,20 +88,20 @@ void histories_changes(const struct histories *h, struct slice topic, int32_t pa
     }
 }
 
-static void read_chain(const cJSON *links, struct history_chain *out)
+static void read_chain(const cJSON *steps, struct history_chain *out)
 {
     const cJSON *item;
-    cJSON_ArrayForEach(item, links)
+    cJSON_ArrayForEach(item, steps)
     {
         struct slice id = slice_str(answer_text(item, "id"));
-        struct history_link link = {
+        struct history_step step = {
             .offset = parts_number(item, "offset"),
             .is_exact = cJSON_IsTrue(cJSON_GetObjectItemCaseSensitive(item, "exact"))};
-        if (out->n == HISTORY_LINKS_MAX || !history_id_take(&id, &link.id) || link.offset < 0) {
+        if (out->n == HISTORY_STEPS_MAX || !history_id_take(&id, &step.id) || step.offset < 0) {
             out->n = 0;
             return;
         }
-        out->link[out->n++] = link;
+        out->step[out->n++] = step;
     }
 }
 

@@ -248,7 +248,7 @@ size_t kept_tell(struct manifest *m, const struct cli *c, enum kept_list list)
     return n.changed;
 }
 
-int kept_tell_successors(struct place *place, const char *where)
+int kept_tell_successors(struct location *location, const char *where)
 {
     int rc = 0, found = 0;
     for (int number = 1; number <= KEPT_SUCCESSORS_MAX && rc == 0; number++) {
@@ -257,7 +257,7 @@ int kept_tell_successors(struct place *place, const char *where)
         struct err ignored;
         (void)snprintf(name, sizeof name, KEPT_SUCCESSOR "/" MANIFEST_DONE, number);
         manifest_init(&m);
-        rc = manifest_read(place, name, &m, &ignored);
+        rc = manifest_read(location, name, &m, &ignored);
         if (rc == 0)
             (void)fprintf(stderr,
                           "Note: %s/" KEPT_SUCCESSOR " is a separate backup, as of %s, of a "

@@ -39,7 +39,7 @@ enum kept_list {
 /* Prints what the selected topics keep. Returns the number of partitions with several histories. */
 size_t kept_tell(struct manifest *m, const struct cli *c, enum kept_list list);
 /* Prints the backups of later clusters that the location has, and returns their number. */
-int kept_tell_successors(struct place *place, const char *where);
+int kept_tell_successors(struct location *location, const char *where);
 /* For writ restore: applies --history and --with-cut, which leaves each partition with one list of
  * files. Without --with-cut, `cut` stays, for comparisons only. Returns an exit code. */
 int kept_select(struct manifest *m, const struct cli *c);

@@ -276,17 +276,17 @@ void manifest_spare_used(struct manifest *m)
 
 void manifest_digest(struct slice data, char out[DIGEST_TEXT_BYTES])
 {
-    place_digest(data, out);
+    location_digest(data, out);
 }
 
-int manifest_put(struct place *p, struct manifest_file *f, struct slice data, struct err *err)
+int manifest_put(struct location *p, struct manifest_file *f, struct slice data, struct err *err)
 {
     f->size_bytes = data.n;
     manifest_digest(data, f->sha256);
     return p->put(p, f->name, data, err);
 }
 
-int manifest_put_chunk(struct place *p, const struct manifest_topic *t, int32_t partition,
+int manifest_put_chunk(struct location *p, const struct manifest_topic *t, int32_t partition,
                        struct manifest_chunk *c, struct slice batches, struct err *err)
 {
     struct manifest_file *f = &c->file;
@@ -296,7 +296,7 @@ int manifest_put_chunk(struct place *p, const struct manifest_topic *t, int32_t 
                      t->name, t->id, partition, (long long)c->first, (long long)c->end, f->sha256);
     if (n < 0 || (size_t)n >= sizeof f->name)
         return err_set(err, ERR_LIMIT, "the name of the topic %s is too long", t->name);
-    return place_put_later(p, f->name, batches, err);
+    return location_put_later(p, f->name, batches, err);
 }
 
 static void take_back(struct manifest *m, const char *file)
@@ -308,8 +308,8 @@ static void take_back(struct manifest *m, const char *file)
     m->garbage_n = n;
 }
 
-int manifest_put_own(struct place *p, struct manifest *m, struct manifest_file *f, const char *what,
-                     struct slice text, struct err *err)
+int manifest_put_own(struct location *p, struct manifest *m, struct manifest_file *f,
+                     const char *what, struct slice text, struct err *err)
 {
     struct manifest_file now = {0};
     uint8_t digest[8];
@@ -333,9 +333,10 @@ int manifest_put_own(struct place *p, struct manifest *m, struct manifest_file *
     return rc;
 }
 
-int manifest_get(struct place *p, const struct manifest_file *f, struct bytes *out, struct err *err)
+int manifest_get(struct location *p, const struct manifest_file *f, struct bytes *out,
+                 struct err *err)
 {
-    int rc = place_get_known(p, f->name, f->size_bytes, f->sha256, out, err);
+    int rc = location_get_known(p, f->name, f->size_bytes, f->sha256, out, err);
     if (rc == ERR_NOT_FOUND || rc == ERR_LIMIT)
         return err_set(err, ERR_CORRUPT, "%s is %s", f->name,
                        rc == ERR_LIMIT ? "larger than the manifest says" : "missing");

@@ -15,7 +15,7 @@ enum {
     MANIFEST_HISTORIES_MAX = 16, /* of one partition */
     MANIFEST_NEVER = -1,
     FILE_NAME_BYTES = 512,
-    DIGEST_TEXT_BYTES = PLACE_DIGEST_BYTES,
+    DIGEST_TEXT_BYTES = LOCATION_DIGEST_BYTES,
 };
 #define MANIFEST_DONE   "manifest.json"   /* of the last finished backup */
 #define MANIFEST_TOPICS "topics/"         /* the directory of all files with records */
@@ -146,12 +146,12 @@ struct manifest {
 void manifest_init(struct manifest *m);
 void manifest_free(struct manifest *m);
 /* Fails with ERR_NOT_FOUND, ERR_CORRUPT, or ERR_UNSUPPORTED if a later release wrote it. */
-int manifest_read(struct place *p, const char *name, struct manifest *m, struct err *err);
-int manifest_write(struct place *p, const char *name, const struct manifest *m, struct err *err);
+int manifest_read(struct location *p, const char *name, struct manifest *m, struct err *err);
+int manifest_write(struct location *p, const char *name, const struct manifest *m, struct err *err);
 /* Removes MANIFEST_WORK, or leaves a marker there, which manifest_read takes for no file. It stops
  * writ backup of the releases that would not erase from a fallback, or would lose earlier topics.
  */
-int manifest_end_work(struct place *p, const struct manifest *m, struct err *err);
+int manifest_end_work(struct location *p, const struct manifest *m, struct err *err);
 
 struct manifest_topic *manifest_topic(struct manifest *m, const char *name); /* or NULL */
 /* Also finds an earlier topic. */
@@ -181,17 +181,17 @@ void manifest_each_file(const struct manifest *m, manifest_visit *visit, void *a
 void manifest_digest(struct slice data, char out[DIGEST_TEXT_BYTES]);
 
 /* Writes a file, and sets its size and digest in *f. */
-int manifest_put(struct place *p, struct manifest_file *f, struct slice data, struct err *err);
+int manifest_put(struct location *p, struct manifest_file *f, struct slice data, struct err *err);
 /* Writes a file of batches for the offsets of *c, and sets c->file. The digest is part of the name,
  * so that no file is ever replaced by other content. */
-int manifest_put_chunk(struct place *p, const struct manifest_topic *t, int32_t partition,
+int manifest_put_chunk(struct location *p, const struct manifest_topic *t, int32_t partition,
                        struct manifest_chunk *c, struct slice batches, struct err *err);
 /* Writes a metadata file, such as the catalogue. The name is derived from the content, so the
  * file that the last manifest refers to is not overwritten. */
-int manifest_put_own(struct place *p, struct manifest *m, struct manifest_file *f, const char *what,
-                     struct slice text, struct err *err);
+int manifest_put_own(struct location *p, struct manifest *m, struct manifest_file *f,
+                     const char *what, struct slice text, struct err *err);
 /* Appends a file to *out. Returns ERR_CORRUPT if it is missing or its digest does not match. */
-int manifest_get(struct place *p, const struct manifest_file *f, struct bytes *out,
+int manifest_get(struct location *p, const struct manifest_file *f, struct bytes *out,
                  struct err *err);
 
 #define SURPLUS_SOURCE "surplus of a site" /* how the source of such a manifest begins */

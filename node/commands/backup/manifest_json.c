@@ -214,7 +214,7 @@ static bool has_wrong_sum(struct slice text)
     return memcmp(text.p + text.n - line + begin, sum, DIGEST_TEXT_BYTES - 1) != 0;
 }
 
-int manifest_end_work(struct place *p, const struct manifest *m, struct err *err)
+int manifest_end_work(struct location *p, const struct manifest *m, struct err *err)
 {
     if (work_format(m) == MANIFEST_FORMAT)
         return p->remove(p, MANIFEST_WORK, err);
@@ -223,7 +223,7 @@ int manifest_end_work(struct place *p, const struct manifest *m, struct err *err
     return rc == ERR_CONFLICT ? 0 : rc; /* a later run has begun */
 }
 
-int manifest_write(struct place *p, const char *name, const struct manifest *m, struct err *err)
+int manifest_write(struct location *p, const char *name, const struct manifest *m, struct err *err)
 {
     struct bytes text = {0};
     struct json_writer w;
@@ -507,7 +507,7 @@ static int read_all(struct reader *r, const char *name, struct err *err)
     return r->bad ? err_set(err, ERR_CORRUPT, "%s is damaged", name) : 0;
 }
 
-int manifest_read(struct place *p, const char *name, struct manifest *m, struct err *err)
+int manifest_read(struct location *p, const char *name, struct manifest *m, struct err *err)
 {
     struct bytes text = {0};
     struct reader r = {.m = m};

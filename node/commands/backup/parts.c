@@ -61,26 +61,26 @@ bool parts_has_id(const struct wire_metadata_response_topic *now, const char *id
 static void expect_file(void *p, const struct manifest_file *f, const struct manifest_chunk *chunk)
 {
     (void)chunk;
-    place_expect(p, f->name, f->size_bytes);
+    location_expect(p, f->name, f->size_bytes);
 }
 
-void parts_expect_all(struct place *p, const struct manifest *m)
+void parts_expect_all(struct location *p, const struct manifest *m)
 {
-    place_expect_none(p);
+    location_expect_none(p);
     manifest_each_file(m, expect_file, p);
 }
 
-void parts_expect_records(struct place *p, const struct manifest *m,
+void parts_expect_records(struct location *p, const struct manifest *m,
                           bool (*is_wanted)(const void *arg, size_t topic), const void *arg)
 {
-    place_expect_none(p);
+    location_expect_none(p);
     for (size_t i = 0; i < m->topics_n; i++)
         for (size_t k = 0; k < m->topic[i].partitions_n && is_wanted(arg, i); k++)
             for (size_t c = 0; c < m->topic[i].partition[k].chunks_n; c++)
                 expect_file(p, &m->topic[i].partition[k].chunk[c].file, NULL);
 }
 
-void parts_expect_small(struct place *p, const struct manifest_partition *saved, int64_t log_end)
+void parts_expect_small(struct location *p, const struct manifest_partition *saved, int64_t log_end)
 {
     const struct manifest_chunk *last =
         saved->chunks_n > 0 ? &saved->chunk[saved->chunks_n - 1] : NULL;
@@ -89,7 +89,7 @@ void parts_expect_small(struct place *p, const struct manifest_partition *saved,
         expect_file(p, &last->file, last);
 }
 
-int parts_offsets_in(struct place *p, const struct manifest_file *f, struct offsets *out,
+int parts_offsets_in(struct location *p, const struct manifest_file *f, struct offsets *out,
                      struct err *err)
 {
     struct bytes text = {0};
@@ -112,7 +112,8 @@ static void replace_offsets(struct offsets *out, const struct offsets *from, con
             offsets_copy(out, from->item[i]);
 }
 
-int parts_offsets(struct place *p, const struct manifest *m, struct offsets *out, struct err *err)
+int parts_offsets(struct location *p, const struct manifest *m, struct offsets *out,
+                  struct err *err)
 {
     struct offsets earlier;
     const char *loaded = "";
@@ -145,7 +146,7 @@ static bool is_withheld(const struct manifest_partition *p, const struct wire_ba
 }
 
 /* Collects the batches that intact files have for the offsets of a damaged one. */
-static int read_spare(struct place *place, const struct manifest_partition *sources,
+static int read_spare(struct location *location, const struct manifest_partition *sources,
                       const struct manifest_chunk *damaged, struct bytes *out, struct err *err)
 {
     struct bytes file = {0};
@@ -157,7 +158,7 @@ static int read_spare(struct place *place, const struct manifest_partition *sour
         if (next >= damaged->end || c->first >= damaged->end || c->end <= next || c->lost)
             continue;
         bytes_clear(&file);
-        rc = manifest_get(place, &c->file, &file, err);
+        rc = manifest_get(location, &c->file, &file, err);
         for (struct slice left = rc == 0 ? bytes_slice(&file) : SLICE_NULL;
              left.n > 0 && wire_batch_parse(left, &b, NULL) == 0;
              left = slice_from(left, b.bytes.n)) {
@@ -172,7 +173,7 @@ static int read_spare(struct place *place, const struct manifest_partition *sour
     return rc;
 }
 
-int parts_batches(struct place *place, const struct manifest_partition *p,
+int parts_batches(struct location *location, const struct manifest_partition *p,
                   const struct manifest_chunk *c, struct salvage *salvage, struct bytes *out,
                   struct err *err)
 {
@@ -181,13 +182,13 @@ int parts_batches(struct place *place, const struct manifest_partition *p,
         salvage_add_empty(c->first, c->end, out);
         return 0;
     }
-    int rc = manifest_get(place, &c->file, out, err);
+    int rc = manifest_get(location, &c->file, out, err);
     if (rc == ERR_CORRUPT && salvage != NULL) {
         struct bytes file = {0}, spare = {0};
         if (out->n > from)
             bytes_add_slice(&file, slice_of(out->p + from, out->n - from));
         out->n = from;
-        rc = read_spare(place, p->sources, c, &spare, err);
+        rc = read_spare(location, p->sources, c, &spare, err);
         if (rc == 0)
             salvage_batches(bytes_slice(&file), bytes_slice(&spare), c->first, c->end, out,
                             salvage);

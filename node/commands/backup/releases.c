@@ -42,7 +42,7 @@ static void note_lines(struct slice lines, enum view_level *level)
 }
 
 /* Sets *level to the last one in the saved audit log, or to VIEW_LEVEL_FIRST if that is unknown. */
-static int find_level(struct place *p, const struct manifest *m, enum view_level *level,
+static int find_level(struct location *p, const struct manifest *m, enum view_level *level,
                       struct err *err)
 {
     struct bytes lines = {0};
@@ -81,7 +81,7 @@ static enum view_level infer_command(const struct manifest *m, enum view_level c
     return is_third ? VIEW_LEVEL_THIRD : VIEW_LEVEL_FOURTH;
 }
 
-int releases_of_backup(struct place *p, const struct manifest *m, struct saved_releases *out,
+int releases_of_backup(struct location *p, const struct manifest *m, struct saved_releases *out,
                        struct err *err)
 {
     struct bytes text = {0};

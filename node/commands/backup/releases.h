@@ -19,7 +19,7 @@ bool releases_of_catalogue(const struct json_doc *catalogue, struct saved_releas
 void releases_note_entry(const struct json_doc *d, uint32_t entry, enum view_level *level);
 /* Needs no node. Damaged files are ignored, and without evidence the result is release 0.4.0. Fails
  * if the location cannot be read. */
-int releases_of_backup(struct place *p, const struct manifest *m, struct saved_releases *out,
+int releases_of_backup(struct location *p, const struct manifest *m, struct saved_releases *out,
                        struct err *err);
 
 #endif

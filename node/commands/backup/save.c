@@ -155,7 +155,7 @@ static int save_all(struct save *s, const char *where, const struct secrets_key 
         return parts_fail(&err);
     /* After the catalogue, so that none of its secrets is missing. Exporting them needs a
      * controller, without which the records must still be saved. */
-    int secrets_exit = cli_flag(s->c, "secrets") ? secrets_save(s->place, &s->m, s->c, key) : 0;
+    int secrets_exit = cli_flag(s->c, "secrets") ? secrets_save(s->location, &s->m, s->c, key) : 0;
     progress_start(&s->progress, "saving records");
     int rc = save_erase_former_topics(s, &err);
     if (rc == 0 && cli_flag(s->c, "repair"))
@@ -174,14 +174,14 @@ static int save_all(struct save *s, const char *where, const struct secrets_key 
         surplus_withhold(s);
     progress_end(&s->progress);
     if (rc == 0 && s->only == NULL && s->surplus == NULL && !cli_flag(s->c, "secrets")) {
-        rc = successors_inherit_secrets(&(struct located_backup){s->c, where, s->place, &s->m},
+        rc = successors_inherit_secrets(&(struct located_backup){s->c, where, s->location, &s->m},
                                         &err);
-        secrets_warn_unsaved(s->place, &s->m, &s->doc);
+        secrets_warn_unsaved(s->location, &s->m, &s->doc);
     }
     if (rc == 0)
         rc = save_apply_erasures(s, &err);
     if (rc == 0) /* the last look for erasures comes after the slow uploads */
-        rc = place_flush(s->place, &err);
+        rc = location_flush(s->location, &err);
     exit = rc != 0 ? parts_fail(&err) : save_apply_late_erasures(s);
     if (exit != 0)
         return exit;
@@ -199,7 +199,7 @@ static void note_complete(struct save *s)
     if (s->m.missing_n > 0 || cli_value(s->c, "topic") != NULL || s->c->instead != NULL)
         return;
     t->answer_timeout_ms = NOTE_TIMEOUT_MS;
-    secrets_report(s->place, &s->m, s->c, &report);
+    secrets_report(s->location, &s->m, s->c, &report);
     if (client_call(t, "POST", "/v1/backups", report.n > 0 ? &report : NULL, &status, &response,
                     &err) != 0 ||
         (status / 100 != 2 && status != 404))
@@ -280,16 +280,16 @@ static int claim_backup(struct save *s, const char **where, const char **foreign
                        given);
     const char *why = *foreign = rc == 0 ? why_foreign(s, cluster_id, source) : NULL;
     for (int number = 1; why != NULL; number++) {
-        struct place *successor;
+        struct location *successor;
         if (s->c->audit_end || !has_topics(s) || number > KEPT_SUCCESSORS_MAX)
             return err_set(err, ERR_CONFLICT, "%s: keep this backup, and back up to a new location",
                            *foreign);
         *where = arena_printf(&s->notes, "%s%s" KEPT_SUCCESSOR, given,
                               given[strlen(given) - 1] == '/' ? "" : "/", number);
-        if ((rc = place_open(s->c, *where, true, &successor, err)) != 0)
+        if ((rc = location_open(s->c, *where, true, &successor, err)) != 0)
             return rc;
-        s->place->close(s->place);
-        s->place = successor;
+        s->location->close(s->location);
+        s->location = successor;
         manifest_free(&s->m);
         manifest_init(&s->m);
         rc = save_open(s, err);
@@ -307,7 +307,7 @@ static int finish(struct save *s, const char *given, const char *where, const ch
     size_t changed = kept_tell(&s->m, s->c, KEPT_LIST_SHORT);
     if (foreign != NULL ? !save_was_ever_complete(s) : changed == 0)
         note_complete(s); /* a cluster's first report starts the time for the alarm */
-    fallback_tell(s->place, where);
+    fallback_tell(s->location, where);
     int exit = tell_done(s, where);
     if (foreign != NULL && save_may_have_erased_records(s, given))
         (void)fprintf(stderr,
@@ -361,7 +361,7 @@ static void warn_of_recopied(struct save *s, const char *where)
     struct manifest m;
     struct err ignored;
     manifest_init(&m);
-    if (manifest_read(s->place, SURPLUS_RECOPIED "/" MANIFEST_DONE, &m, &ignored) == 0)
+    if (manifest_read(s->location, SURPLUS_RECOPIED "/" MANIFEST_DONE, &m, &ignored) == 0)
         (void)fprintf(stderr,
                       "Warning: %s/" SURPLUS_RECOPIED " is a separate backup. Repeat the command "
                       "for it, or delete it.\n",
@@ -376,13 +376,13 @@ static int save_only_erase(struct save *s, const char *where)
     size_t failures = 0;
     int exit = erasing_add_options(&s->erasing, s->c);
     if (exit == 0)
-        exit = erasing_add_location(&s->erasing, s->place);
+        exit = erasing_add_location(&s->erasing, s->location);
     if (exit != 0)
         return exit;
     int rc = save_open(s, &err);
     if (rc == 0 && s->m.id == NULL)
         return cli_fail(CLI_REFUSED, "%s holds no finished backup%s", where,
-                        place_absence_note(s->place));
+                        location_absence_note(s->location));
     if (rc == 0)
         erasing_note_saved(&s->erasing, &s->m);
     size_t n = erasing_choose(&s->erasing, &s->m, true);
@@ -398,7 +398,7 @@ static int save_only_erase(struct save *s, const char *where)
     if (s->erasing.erased.leaves_attachments)
         (void)fprintf(stderr, "Warning: some removed records were only in this backup. Their "
                               "attachments may remain in it until you delete it.\n");
-    if (kept_tell_successors(s->place, where) > 0)
+    if (kept_tell_successors(s->location, where) > 0)
         (void)fprintf(stderr, "Warning: the list was not applied to the successors named above. "
                               "Repeat the command for each of them.\n");
     warn_of_recopied(s, where);
@@ -441,7 +441,7 @@ int backup_run(struct cli *c)
     int exit = open_location(&s, where, !verify);
     if (exit != 0)
         return exit;
-    exit = verify          ? verify_run(s.place, c)
+    exit = verify          ? verify_run(s.location, c)
            : s.only_erases ? save_only_erase(&s, where)
                            : save_run(&s, where);
     save_end(&s);

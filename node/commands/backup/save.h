@@ -11,7 +11,7 @@ struct save {
     struct cli *c;
     const struct map *only;  /* the topics of a resync, instead of those of --topic; or NULL */
     struct surplus *surplus; /* if only that is saved; or NULL */
-    struct place *place;
+    struct location *location;
     struct kafka k;
     struct reach reach;
     struct manifest m;
@@ -30,7 +30,7 @@ struct save {
     uint64_t done, total; /* in offsets, some of which have no record */
     uint64_t saved;       /* records */
     uint64_t bytes;       /* written */
-    int64_t checkpoint_ms;
+    int64_t unfinished_ms;
     int64_t cluster_ms; /* the cluster's time; 0: it is unknown, or the node doubts its clock */
     /* The history that is being saved, or NULL, and a copy of its earlier list of files. */
     struct manifest_partition *current, before;
@@ -68,7 +68,7 @@ int save_claim(struct save *s, const char *cluster_id, const char *source, struc
 /* Whether s->before has records that s->current lacks although they are in its range. */
 bool save_had_more(const struct save *s);
 /* Writes unfinished.json if `now` is set or SAVE_EVERY_MS has passed since the last write. */
-int save_checkpoint(struct save *s, bool now, struct err *err);
+int save_unfinished(struct save *s, bool now, struct err *err);
 /* Stores the run's manifest as the finished one, and deletes the files that it does not need. */
 int save_commit(struct save *s, struct err *err);
 /* Records and reports that something is missing from the backup. */

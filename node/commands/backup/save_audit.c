@@ -87,7 +87,7 @@ static int write_lines(struct save *s, const char *site, int64_t first, int64_t 
     const char *directory = site != NULL ? site : s->m.sites_n > 0 ? s->m.cluster_id : "";
     (void)snprintf(c.file.name, sizeof c.file.name, "audit/%s%s%012lld-%lld.jsonl", directory,
                    *directory != '\0' ? "/" : "", (long long)first, (long long)end);
-    int rc = manifest_put(s->place, &c.file, bytes_slice(lines), err);
+    int rc = manifest_put(s->location, &c.file, bytes_slice(lines), err);
     bytes_clear(lines);
     if (rc == 0) {
         *manifest_add_chunk(p) = c;
@@ -175,7 +175,8 @@ static bool has_other_entry(struct save *s, int64_t seq, struct slice hash)
     while (i < p->chunks_n && p->chunk[i].end <= seq)
         i++;
     bytes_printf(&start, "{\"seq\":%lld,", (long long)seq);
-    bool read = i < p->chunks_n && manifest_get(s->place, &p->chunk[i].file, &lines, &ignored) == 0;
+    bool read =
+        i < p->chunks_n && manifest_get(s->location, &p->chunk[i].file, &lines, &ignored) == 0;
     for (const char *line = read ? bytes_cstr(&lines) : ""; *line != '\0';) {
         size_t n = strcspn(line, "\n");
         if (n > start.n && memcmp(line, start.p, start.n) == 0)

@@ -123,7 +123,7 @@ int save_trim_first_file(struct save *s, const struct manifest_topic *t, int32_t
     struct bytes old = {0}, now = {0};
     struct wire_batch b;
     bool damaged;
-    int rc = save_tolerate(s, manifest_get(s->place, &trimmed.file, &old, err), &damaged, err);
+    int rc = save_tolerate(s, manifest_get(s->location, &trimmed.file, &old, err), &damaged, err);
     if (damaged) {
         save_missing(s,
                      "%s/%d without its deleted records: its first file is damaged; add --repair",
@@ -136,7 +136,7 @@ int save_trim_first_file(struct save *s, const struct manifest_topic *t, int32_t
         save_trim_batch(&b, p->start, &now);
     bool changed = rc == 0 && !damaged && !slice_eq(bytes_slice(&old), bytes_slice(&now));
     if (changed)
-        rc = manifest_put_chunk(s->place, t, partition, &trimmed, bytes_slice(&now), err);
+        rc = manifest_put_chunk(s->location, t, partition, &trimmed, bytes_slice(&now), err);
     if (changed && rc == 0) {
         manifest_throw(&s->m, p->chunk[0].file.name);
         p->chunk[0] = trimmed;

@@ -9,7 +9,7 @@ int save_tolerate(struct save *s, int rc, bool *damaged, struct err *err)
     if (rc != ERR_CORRUPT)
         return rc;
     /* The file may be missing because a newer run has taken over and deleted it. */
-    if (s->place->guard != NULL && (rc = save_checkpoint(s, true, &why)) != 0) {
+    if (s->location->guard != NULL && (rc = save_unfinished(s, true, &why)) != 0) {
         *err = why;
         return rc;
     }
@@ -21,7 +21,7 @@ int save_tolerate(struct save *s, int rc, bool *damaged, struct err *err)
 int save_check_file(struct save *s, const struct manifest_file *f, bool *damaged, struct err *err)
 {
     struct bytes data = {0};
-    int rc = f->name[0] != '\0' ? manifest_get(s->place, f, &data, err) : 0;
+    int rc = f->name[0] != '\0' ? manifest_get(s->location, f, &data, err) : 0;
     bytes_free(&data);
     return save_tolerate(s, rc, damaged, err);
 }
@@ -30,8 +30,8 @@ bool save_is_absent(struct save *s, const struct manifest_file *f)
 {
     struct bytes none = {0};
     struct err ignored;
-    bool is_absent = s->place->guard == NULL && f->name[0] != '\0' &&
-                     s->place->get(s->place, f->name, 0, &none, &ignored) == ERR_NOT_FOUND;
+    bool is_absent = s->location->guard == NULL && f->name[0] != '\0' &&
+                     s->location->get(s->location, f->name, 0, &none, &ignored) == ERR_NOT_FOUND;
     bytes_free(&none);
     return is_absent;
 }

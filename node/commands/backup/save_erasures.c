@@ -42,7 +42,7 @@ static int rewrite_file(struct rewrite *w, struct manifest_chunk *c, bool was_se
         (!matches_subjects && !e->needs_all_keys && !erased_overlaps(e, c->first, c->end)))
         return 0;
     bytes_clear(&w->data);
-    int rc = manifest_get(s->place, &c->file, &w->data, err);
+    int rc = manifest_get(s->location, &c->file, &w->data, err);
     if (rc != 0 && rc != ERR_CORRUPT)
         return rc;
     if (rc != 0 || erasing_filter(&s->erasing, &w->data, matches_subjects, err) != 0) {
@@ -52,7 +52,8 @@ static int rewrite_file(struct rewrite *w, struct manifest_chunk *c, bool was_se
     progress_step(&s->progress, ++s->done, 0);
     if (e->dropped == dropped)
         return 0;
-    rc = manifest_put_chunk(s->place, w->t, w->partition, &rewritten, bytes_slice(&w->data), err);
+    rc =
+        manifest_put_chunk(s->location, w->t, w->partition, &rewritten, bytes_slice(&w->data), err);
     if (rc != 0)
         return rc;
     manifest_throw(&s->m, c->file.name);
@@ -60,14 +61,14 @@ static int rewrite_file(struct rewrite *w, struct manifest_chunk *c, bool was_se
     s->bytes += w->data.n;
     /* Until all files of a compacted history are rewritten, the next run needs the erased record
      * to find its key. It comes after the key's earlier records, so it is the last to go. */
-    return save_checkpoint(s, false, err);
+    return save_unfinished(s, false, err);
 }
 
 static int rewrite_history(struct rewrite *w, struct manifest_partition *p, struct err *err)
 {
     struct save *s = w->s;
     bool erases;
-    int rc = erasing_select(&s->erasing, s->place, w->t, w->partition, p, &erases, err);
+    int rc = erasing_select(&s->erasing, s->location, w->t, w->partition, p, &erases, err);
     if (rc == ERR_CORRUPT || rc == ERR_INVALID) {
         report_failure(w, err);
         return 0;
@@ -102,7 +103,7 @@ static int rewrite_earlier(struct rewrite *w, const char *name, struct err *err)
         w->t = &s->m.earlier[i];
         if (name != NULL && strcmp(w->t->name, name) != 0)
             continue;
-        rc = saved_try_earlier(&saved, s->place, &s->m, w->t, err);
+        rc = saved_try_earlier(&saved, s->location, &s->m, w->t, err);
         erased_set_view(&s->erasing.erased, saved.view);
         if (rc == 0)
             rc = rewrite_topic(w, err);
@@ -121,7 +122,7 @@ static void throw_listed(void *m, const char *name)
 /* A killed run leaves files that no manifest names. The commit spares the others. */
 static int throw_unnamed(struct save *s, struct err *err)
 {
-    int rc = s->place->list(s->place, MANIFEST_TOPICS, throw_listed, &s->m, err);
+    int rc = s->location->list(s->location, MANIFEST_TOPICS, throw_listed, &s->m, err);
     manifest_spare_used(&s->m);
     if (rc != ERR_DENIED && rc != ERR_UNSUPPORTED)
         return rc;
@@ -137,22 +138,22 @@ static int rewrite_all(struct save *s, bool reads_all, size_t *failures, struct 
 {
     struct rewrite w = {.s = s, .reads_all = reads_all};
     struct saved saved;
-    int rc = saved_try(&saved, s->place, &s->m, &everything, GOVERNANCE_UNSET, err);
+    int rc = saved_try(&saved, s->location, &s->m, &everything, GOVERNANCE_UNSET, err);
     s->erasing.erased.view = saved.view;
     s->done = 0;
     progress_start(&s->progress, "removing erased records");
-    parts_expect_all(s->place, &s->m);
+    parts_expect_all(s->location, &s->m);
     for (w.t = s->m.topic; rc == 0 && w.t != NULL && w.t < s->m.topic + s->m.topics_n; w.t++)
         rc = rewrite_topic(&w, err);
     if (rc == 0)
         rc = rewrite_earlier(&w, NULL, err);
-    place_expect_none(s->place);
+    location_expect_none(s->location);
     progress_end(&s->progress);
     saved_close(&saved);
     bytes_free(&w.data);
     *failures = w.failures;
     if (rc == 0)
-        rc = erasing_store_list(&s->erasing, s->place, err);
+        rc = erasing_store_list(&s->erasing, s->location, err);
     return rc != 0 ? rc : throw_unnamed(s, err);
 }
 
@@ -160,7 +161,7 @@ static int read_erasures(struct save *s, bool all)
 {
     int exit = erasing_add_cluster(&s->erasing, s->c);
     if (exit == 0 && erasing_known(&s->erasing) > 0)
-        exit = erasing_add_location(&s->erasing, s->place);
+        exit = erasing_add_location(&s->erasing, s->location);
     (void)erasing_choose(&s->erasing, &s->m, all);
     return exit;
 }
@@ -190,7 +191,7 @@ static int apply_summaries(struct save *s, struct err *err)
     if (rc == 0 && failures == 0)
         erasing_note_done(e, &s->m);
     if (e->erased.erasures_n > 0 && s->m.topics_n == 0)
-        rc = erasing_store_list(e, s->place, err);
+        rc = erasing_store_list(e, s->location, err);
     (void)erasing_choose(e, &s->m, cli_flag(s->c, "repair"));
     return rc == ERR_CORRUPT || rc == ERR_INVALID || rc == ERR_NOT_FOUND ? 0 : rc;
 }
@@ -216,7 +217,7 @@ int save_erase_former_topics(struct save *s, struct err *err)
             continue;
         if (saved.view == NULL) {
             saved_close(&saved);
-            rc = saved_try(&saved, s->place, &s->m, &everything, GOVERNANCE_UNSET, err);
+            rc = saved_try(&saved, s->location, &s->m, &everything, GOVERNANCE_UNSET, err);
             erased_set_view(&s->erasing.erased, saved.view);
         }
         struct manifest_topic former = *t;
@@ -280,18 +281,18 @@ int save_apply_late_erasures(struct save *s)
 
 bool save_may_have_erased_records(struct save *s, const char *where)
 {
-    struct place *place;
+    struct location *location;
     struct manifest m;
     struct err ignored;
     if (erasing_known(&s->erasing) == 0)
         return false;
-    if (place_open(s->c, where, false, &place, &ignored) != 0)
+    if (location_open(s->c, where, false, &location, &ignored) != 0)
         return true;
     manifest_init(&m);
-    bool lacks = manifest_read(place, MANIFEST_DONE, &m, &ignored) != 0 ||
+    bool lacks = manifest_read(location, MANIFEST_DONE, &m, &ignored) != 0 ||
                  !erasing_is_completed(&s->erasing, &m);
     manifest_free(&m);
-    place->close(place);
+    location->close(location);
     return lacks;
 }
 

@@ -143,12 +143,12 @@ static void set_expiry(struct save *s, struct expiry *x, struct manifest_topic *
     struct bytes text = {0};
     struct err ignored;
     bool is_defined = t->definition.name[0] != '\0' &&
-                      manifest_get(s->place, &t->definition, &text, &ignored) == 0;
+                      manifest_get(s->location, &t->definition, &text, &ignored) == 0;
     bytes_free(&text);
     if (is_defined && saved == &own)
-        (void)saved_try_earlier(saved, s->place, &s->m, t, &ignored);
+        (void)saved_try_earlier(saved, s->location, &s->m, t, &ignored);
     if (is_defined && saved != &own && !x->is_open) {
-        (void)saved_try(saved, s->place, &s->m, &(struct archive_selection){0}, GOVERNANCE_UNSET,
+        (void)saved_try(saved, s->location, &s->m, &(struct archive_selection){0}, GOVERNANCE_UNSET,
                         &ignored);
         x->is_open = true;
     }

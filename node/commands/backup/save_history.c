@@ -51,7 +51,7 @@ static int compare_files(struct save *s, const struct bound *b, const struct man
         if (c->lost || c->file.name[0] == '\0' || c->end <= b->offset[BOUND_START])
             continue;
         bytes_clear(&data);
-        rc = parts_batches(s->place, &all, c, NULL, &data, err);
+        rc = parts_batches(s->location, &all, c, NULL, &data, err);
         if (rc == ERR_CORRUPT) { /* a damaged file proves nothing */
             rc = 0;
             continue;
@@ -245,7 +245,7 @@ int save_was_restored(struct save *s, const struct manifest_topic *t,
         enum likeness like = LIKE_UNKNOWN;
         is_possible = p->chunks_n == 0 || p->end <= now->bound[k].offset[BOUND_END];
         if (is_possible)
-            rc = records_compare(&s->k, s->place, p, &now->bound[k], &like, err);
+            rc = records_compare(&s->k, s->location, p, &now->bound[k], &like, err);
         is_possible &= like != LIKE_OTHER;
         is_proven |= like == LIKE_SAME;
     }

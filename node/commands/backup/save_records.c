@@ -189,8 +189,8 @@ static int find_markers(struct copy *c, struct err *err)
 static int write_chunk(struct copy *c, struct err *err)
 {
     struct manifest_chunk *k = &c->chunk;
-    int rc = manifest_put_chunk(c->s->place, c->t, c->bound->partition, k, bytes_slice(&c->records),
-                                err);
+    int rc = manifest_put_chunk(c->s->location, c->t, c->bound->partition, k,
+                                bytes_slice(&c->records), err);
     if (rc != 0)
         return rc;
     *manifest_add_chunk(c->p) = *k;
@@ -198,7 +198,7 @@ static int write_chunk(struct copy *c, struct err *err)
     c->p->tip = c->tip;
     c->s->bytes += c->records.n;
     bytes_clear(&c->records);
-    return save_checkpoint(c->s, false, err);
+    return save_unfinished(c->s, false, err);
 }
 
 static void add_batch(struct copy *c, const struct wire_batch *b)
@@ -641,7 +641,7 @@ static void prepare(struct save *s, const struct manifest_topic *t, const struct
         save_missing(s, "%s", bytes_cstr(&sentence));
     bytes_free(&sentence);
     save_follow_start(s, t, b);
-    parts_expect_small(s->place, p, end);
+    parts_expect_small(s->location, p, end);
     p->withheld_n = 0; /* committed by the last run's time, so in this cut */
     s->total += (uint64_t)(end > p->end ? end - p->end : 0);
     save_ahead_add(s, b, p);
@@ -665,7 +665,7 @@ int save_records(struct save *s, struct err *err)
             prepare(s, t, &now->bound[k]);
     }
     if (cli_flag(s->c, "repair")) {
-        parts_expect_all(s->place, &s->m);
+        parts_expect_all(s->location, &s->m);
         rc = check_deleted(s, err);
     }
     for (const struct save_topic *now = s->topic; now != NULL && now < s->topic + s->topics_n;

@@ -2,7 +2,7 @@
  * changed or deleted before the next one is in place, so a run may be killed at any moment.
  *
  * In a bucket, runs may overlap. Both manifests are written conditionally there: the run that
- * claimed unfinished.json last continues, and any other fails at its next checkpoint. */
+ * claimed unfinished.json last continues, and any other fails when it next writes that file. */
 #include "commands/backup/save.h"
 
 #include "base/codec.h"
@@ -16,9 +16,9 @@ int save_begin(struct save *s, const char *where, bool writes, struct err *err)
 {
     int rc = 0;
     /* Opening a directory for writing would create it. */
-    if (s->only_erases && (rc = place_open(s->c, where, false, &s->place, err)) == 0)
-        s->place->close(s->place);
-    if (rc != 0 || (rc = place_open(s->c, where, writes, &s->place, err)) != 0)
+    if (s->only_erases && (rc = location_open(s->c, where, false, &s->location, err)) == 0)
+        s->location->close(s->location);
+    if (rc != 0 || (rc = location_open(s->c, where, writes, &s->location, err)) != 0)
         return rc;
     manifest_init(&s->m);
     arena_init(&s->arena, 0);
@@ -29,7 +29,7 @@ int save_begin(struct save *s, const char *where, bool writes, struct err *err)
 
 void save_end(struct save *s)
 {
-    s->place->close(s->place);
+    s->location->close(s->location);
     erasing_free(&s->erasing);
     cut_free(&s->cut);
     kafka_close(&s->k);
@@ -55,14 +55,14 @@ int save_open(struct save *s, struct err *err)
 {
     struct manifest work;
     manifest_init(&work);
-    if (s->place->guard != NULL) {
-        s->place->guard(s->place, MANIFEST_DONE);
-        s->place->guard(s->place, MANIFEST_WORK);
+    if (s->location->guard != NULL) {
+        s->location->guard(s->location, MANIFEST_DONE);
+        s->location->guard(s->location, MANIFEST_WORK);
     }
     s->m.run = "";
-    int rc = manifest_read(s->place, MANIFEST_DONE, &s->m, err);
+    int rc = manifest_read(s->location, MANIFEST_DONE, &s->m, err);
     if (rc == 0 || rc == ERR_NOT_FOUND) {
-        rc = manifest_read(s->place, MANIFEST_WORK, &work, err);
+        rc = manifest_read(s->location, MANIFEST_WORK, &work, err);
         if (rc == ERR_CORRUPT)
             (void)fprintf(stderr, "Warning: %s. The interrupted run is repeated.\n", err->msg);
         rc = rc == ERR_CORRUPT ? ERR_NOT_FOUND : rc;
@@ -86,11 +86,11 @@ static int confirm_base(struct save *s, struct err *err)
     struct manifest done;
     manifest_init(&done);
     done.run = "";
-    int rc = manifest_read(s->place, MANIFEST_DONE, &done, err);
+    int rc = manifest_read(s->location, MANIFEST_DONE, &done, err);
     bool same = strcmp(done.run, s->m.base) == 0;
     s->m.has_fallback |= done.has_fallback;
     if (!same && (rc == 0 || rc == ERR_NOT_FOUND))
-        (void)manifest_end_work(s->place, done.earlier_n > 0 ? &done : &s->m, err);
+        (void)manifest_end_work(s->location, done.earlier_n > 0 ? &done : &s->m, err);
     manifest_free(&done);
     if (rc != 0 && rc != ERR_NOT_FOUND)
         return rc;
@@ -123,8 +123,8 @@ int save_claim(struct save *s, const char *cluster_id, const char *source, struc
         m->missing_n = 0;
         m->is_selective = cli_value(s->c, "topic") != NULL;
     }
-    int rc = save_checkpoint(s, true, err);
-    return rc != 0 || s->place->guard == NULL ? rc : confirm_base(s, err);
+    int rc = save_unfinished(s, true, err);
+    return rc != 0 || s->location->guard == NULL ? rc : confirm_base(s, err);
 }
 
 bool save_had_more(const struct save *s)
@@ -148,19 +148,19 @@ static int write_with_earlier_files(struct save *s, struct err *err)
     s->current->cut_before = partial.cut_before;
     s->current->cut_ms = partial.cut_ms;
     s->current->restored = partial.restored;
-    int rc = manifest_write(s->place, MANIFEST_WORK, &s->m, err);
+    int rc = manifest_write(s->location, MANIFEST_WORK, &s->m, err);
     *s->current = partial;
     return rc;
 }
 
-int save_checkpoint(struct save *s, bool now, struct err *err)
+int save_unfinished(struct save *s, bool now, struct err *err)
 {
-    if (!now && clock_monotonic_ms() - s->checkpoint_ms < SAVE_EVERY_MS)
+    if (!now && clock_monotonic_ms() - s->unfinished_ms < SAVE_EVERY_MS)
         return 0;
     int rc = s->current != NULL && save_had_more(s)
                  ? write_with_earlier_files(s, err)
-                 : manifest_write(s->place, MANIFEST_WORK, &s->m, err);
-    s->checkpoint_ms = clock_monotonic_ms();
+                 : manifest_write(s->location, MANIFEST_WORK, &s->m, err);
+    s->unfinished_ms = clock_monotonic_ms();
     return rc;
 }
 
@@ -170,18 +170,18 @@ int save_commit(struct save *s, struct err *err)
     manifest_spare_used(m);
     size_t garbage_n = m->garbage_n;
     /* A run that claims the backup from now on starts from a manifest without this garbage. */
-    int rc = save_checkpoint(s, true, err);
+    int rc = save_unfinished(s, true, err);
     m->finished_ms = s->only_erases ? m->finished_ms : clock_now_ms();
     if (rc == 0)
-        rc = manifest_write(s->place, MANIFEST_DONE, m, err);
+        rc = manifest_write(s->location, MANIFEST_DONE, m, err);
     if (rc == 0)
-        rc = manifest_end_work(s->place, m, err);
+        rc = manifest_end_work(s->location, m, err);
     for (size_t i = 0; i < garbage_n && rc == 0; i++)
-        rc = place_remove_later(s->place, m->garbage[i], err);
+        rc = location_remove_later(s->location, m->garbage[i], err);
     m->garbage_n = 0;
     if (rc != 0 || garbage_n == 0)
         return rc;
-    rc = manifest_write(s->place, MANIFEST_DONE, m, err);
+    rc = manifest_write(s->location, MANIFEST_DONE, m, err);
     return rc == ERR_CONFLICT ? 0 : rc; /* a later run has finished already */
 }
 
@@ -206,7 +206,7 @@ int save_take_small(struct save *s, struct manifest_partition *p, struct bytes *
     if (last == NULL || last->lost || last->file.size_bytes >= CHUNK_SMALL_BYTES)
         return 0;
     bool damaged;
-    int rc = save_tolerate(s, manifest_get(s->place, &last->file, data, err), &damaged, err);
+    int rc = save_tolerate(s, manifest_get(s->location, &last->file, data, err), &damaged, err);
     if (damaged) {
         bytes_clear(data);
         save_drop_from(s, p, p->chunks_n - 1);

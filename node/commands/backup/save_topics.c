@@ -257,14 +257,14 @@ static int keep_definitions(struct save *s, struct err *err)
         if (!t->deleted || t->definition.name[0] != '\0')
             continue;
         if (last == NULL)
-            rc = save_tolerate(s, saved_open_last(s->place, &s->m, &last, err), &damaged, err);
+            rc = save_tolerate(s, saved_open_last(s->location, &s->m, &last, err), &damaged, err);
         if (rc != 0 || damaged)
             break;
         if (!t->governed)
             (void)saved_add_topic(last, t);
         bytes_clear(&text);
         if (archive_definition(last, slice_str(t->name), &text))
-            rc = manifest_put_own(s->place, &s->m, &t->definition, "deleted/topic",
+            rc = manifest_put_own(s->location, &s->m, &t->definition, "deleted/topic",
                                   bytes_slice(&text), err);
     }
     if (damaged)
@@ -338,7 +338,7 @@ static int write_groups(struct save *s, struct err *err)
     }
     offsets_init(&before);
     int rc =
-        s->m.groups.name[0] != '\0' ? parts_offsets_in(s->place, &s->m.groups, &before, err) : 0;
+        s->m.groups.name[0] != '\0' ? parts_offsets_in(s->location, &s->m.groups, &before, err) : 0;
     rc = save_tolerate(s, rc, &damaged, err);
     if (damaged)
         s->m.groups.sha256[0] = '\0'; /* forces a rewrite even if unchanged */
@@ -354,7 +354,7 @@ static int write_groups(struct save *s, struct err *err)
     }
     offsets_write(now, &text);
     if (rc == 0)
-        rc = manifest_put_own(s->place, &s->m, &s->m.groups, "groups", bytes_slice(&text), err);
+        rc = manifest_put_own(s->location, &s->m, &s->m.groups, "groups", bytes_slice(&text), err);
     offsets_free(&before);
     bytes_free(&text);
     return rc;
@@ -376,7 +376,7 @@ int save_definitions(struct save *s, struct err *err)
     if (rc == 0)
         rc = write_groups(s, err);
     if (rc == 0)
-        rc = manifest_put_own(s->place, &s->m, &s->m.catalogue, "catalogue",
+        rc = manifest_put_own(s->location, &s->m, &s->m.catalogue, "catalogue",
                               bytes_slice(&s->catalogue), err);
     if (rc == 0)
         save_forget(s);

@@ -23,9 +23,9 @@ static int adopt_location(struct save *s, struct err *err)
     struct saved_releases last = {0};
     struct manifest done;
     manifest_init(&done);
-    int rc = manifest_read(s->place, MANIFEST_DONE, &done, err);
+    int rc = manifest_read(s->location, MANIFEST_DONE, &done, err);
     if (rc == 0 || rc == ERR_NOT_FOUND)
-        rc = releases_of_backup(s->place, rc == 0 ? &done : &s->m, &last, err);
+        rc = releases_of_backup(s->location, rc == 0 ? &done : &s->m, &last, err);
     enum view_level oldest = last.command < last.cluster ? last.command : last.cluster;
     bool is_recorded = done.origin != VIEW_LEVEL_FIRST;
     s->m.origin = is_recorded ? done.origin : last.command;
@@ -54,12 +54,12 @@ int save_note_origin(struct save *s, struct err *err)
 
 /* ---- fallbacks ---- */
 
-/* In a bucket, the checkpoint stops a run that another one has overtaken. */
+/* In a bucket, writing unfinished.json stops a run that another one has overtaken. */
 static int note_copied(void *arg, bool now, struct err *err)
 {
     struct save *s = arg;
     progress_step(&s->progress, ++s->done, 0);
-    return save_checkpoint(s, now, err);
+    return save_unfinished(s, now, err);
 }
 
 int save_keep_fallback(struct save *s, struct err *err)
@@ -72,7 +72,7 @@ int save_keep_fallback(struct save *s, struct err *err)
             return 0;
         progress_start(&s->progress, "keeping the backup of the earlier release");
         s->m.has_fallback = true;
-        rc = fallback_create(s->place, level, note_copied, s, err);
+        rc = fallback_create(s->location, level, note_copied, s, err);
         progress_end(&s->progress);
         s->done = 0;
     }
@@ -96,7 +96,7 @@ static int cut_partition(struct save *f, struct manifest_topic *t, size_t k,
     manifest_drop_part(&f->m, &p->cut);
     save_drop_before(f, p, start);
     p->start = start > p->start ? start : p->start;
-    return f->place != NULL ? save_trim_first_file(f, t, (int32_t)k, err) : 0;
+    return f->location != NULL ? save_trim_first_file(f, t, (int32_t)k, err) : 0;
 }
 
 /* Otherwise the topic only has the same name, and its cuts do not concern `t`. */
@@ -137,8 +137,8 @@ static int follow_purges(struct save *f, struct save *s, bool *changed, struct e
 static int erase_fallback(struct save *f, const struct save *s, size_t *failures, struct err *err)
 {
     struct saved later;
-    int rc =
-        saved_try(&later, s->place, &s->m, &(struct archive_selection){0}, GOVERNANCE_UNSET, err);
+    int rc = saved_try(&later, s->location, &s->m, &(struct archive_selection){0}, GOVERNANCE_UNSET,
+                       err);
     f->erasing.erased.later_view = later.view;
     if (rc == 0)
         rc = save_erase_finished(f, failures, err);
@@ -182,14 +182,14 @@ static int update_fallback(struct save *s, enum view_level level, const char *wh
 {
     struct save *trial = MEM_NEW(struct save); /* the stack already holds two */
     manifest_init(&trial->m);
-    int rc = fallback_read(s->place, level, &trial->m, err);
+    int rc = fallback_read(s->location, level, &trial->m, err);
     bool changes = trial->m.garbage_n > 0 || !erasing_is_completed(&s->erasing, &trial->m);
     if (rc == 0)
         rc = follow_purges(trial, s, &changes, err);
     manifest_free(&trial->m);
     mem_free(trial);
     if (rc == ERR_NOT_FOUND || save_forgets_fallback(s, level))
-        return fallback_remove(s->place, level, err);
+        return fallback_remove(s->location, level, err);
     s->m.has_fallback |= rc == 0;
     return rc == 0 && changes ? rewrite_fallback(s, where, err) : rc;
 }
@@ -201,17 +201,17 @@ size_t save_update_fallbacks(struct save *s, const char *where)
     s->m.has_fallback = false;
     EACH_FALLBACK(level)
     {
-        const char *location = fallback_location(where, level, &s->notes);
+        const char *address = fallback_location(where, level, &s->notes);
         struct err err = {0};
-        if (update_fallback(s, level, location, &err) == 0)
+        if (update_fallback(s, level, address, &err) == 0)
             continue;
         failures++;
         s->m.has_fallback |= had_fallback;
         s->refused += err.code != ERR_UNAVAILABLE;
         if (s->only_erases)
-            (void)cli_fail(CLI_REFUSED, "%s may still have erased records: %s", location, err.msg);
+            (void)cli_fail(CLI_REFUSED, "%s may still have erased records: %s", address, err.msg);
         else
-            save_missing(s, "the removal of records from %s: %s", location, err.msg);
+            save_missing(s, "the removal of records from %s: %s", address, err.msg);
     }
     return failures;
 }

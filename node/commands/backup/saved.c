@@ -17,7 +17,7 @@ static bool has_earlier_objects(const struct manifest *m, enum view_level cluste
     return m->origin != VIEW_LEVEL_FIRST && m->origin < VIEW_LEVEL_FOURTH;
 }
 
-int saved_open_last(struct place *p, const struct manifest *m, struct archive **out,
+int saved_open_last(struct location *p, const struct manifest *m, struct archive **out,
                     struct err *err)
 {
     struct bytes text = {0};
@@ -50,7 +50,7 @@ bool saved_add_topic(struct archive *a, const struct manifest_topic *t)
     return lacked;
 }
 
-static int complete(struct archive *a, struct place *p, const struct manifest *m,
+static int complete(struct archive *a, struct location *p, const struct manifest *m,
                     const struct archive_selection *selection, struct err *err)
 {
     struct bytes text = {0};
@@ -114,7 +114,7 @@ static void set_ends(struct archive *a, const struct manifest *m)
     }
 }
 
-int saved_try(struct saved *s, struct place *p, const struct manifest *m,
+int saved_try(struct saved *s, struct location *p, const struct manifest *m,
               const struct archive_selection *selection, enum governance governance,
               struct err *err)
 {
@@ -130,7 +130,7 @@ int saved_try(struct saved *s, struct place *p, const struct manifest *m,
     return rc;
 }
 
-int saved_try_earlier(struct saved *s, struct place *p, struct manifest *m,
+int saved_try_earlier(struct saved *s, struct location *p, struct manifest *m,
                       const struct manifest_topic *t, struct err *err)
 {
     const struct manifest_topic *owner = earlier_owner(m, t);

@@ -7,7 +7,7 @@
 #include "commands/backup/parts.h"
 
 /* Opens only the last catalogue, without the deleted topics. */
-int saved_open_last(struct place *p, const struct manifest *m, struct archive **out,
+int saved_open_last(struct location *p, const struct manifest *m, struct archive **out,
                     struct err *err);
 /* Adds this topic of the manifest to the archive if it is missing. Returns true if it was added. */
 bool saved_add_topic(struct archive *a, const struct manifest_topic *t);
@@ -21,11 +21,11 @@ struct saved {
 /* Opens the archive and restores the selection in memory. Prints what it assumes where the
  * backup lacks something. `governance` is the target cluster's setting, or GOVERNANCE_UNSET if
  * there is no target. Call saved_close even after a failure. */
-int saved_try(struct saved *s, struct place *p, const struct manifest *m,
+int saved_try(struct saved *s, struct location *p, const struct manifest *m,
               const struct archive_selection *selection, enum governance governance,
               struct err *err);
 /* The same for everything, with this earlier topic in the place of the later one. */
-int saved_try_earlier(struct saved *s, struct place *p, struct manifest *m,
+int saved_try_earlier(struct saved *s, struct location *p, struct manifest *m,
                       const struct manifest_topic *t, struct err *err);
 /* After saved_try: lets the cluster check that the restored records stay masked. */
 int saved_add_masks(struct saved *s, struct err *err);

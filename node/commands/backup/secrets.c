@@ -114,7 +114,7 @@ static int derive(const char *text, const uint8_t *salt, uint8_t key[crypto_secr
 /* ---- the file ---- */
 
 /* `documents` is the response of the node with the secrets of webhooks and links, or empty. */
-static int write_sealed(struct place *p, struct manifest *m, const struct sealed *s,
+static int write_sealed(struct location *p, struct manifest *m, const struct sealed *s,
                         struct slice documents)
 {
     struct manifest_file f = {0};
@@ -220,7 +220,7 @@ int secrets_make_key(const struct cli *c, struct secrets_key *out)
     return rc;
 }
 
-int secrets_save(struct place *p, struct manifest *m, const struct cli *c,
+int secrets_save(struct location *p, struct manifest *m, const struct cli *c,
                  const struct secrets_key *k)
 {
     const char *token = c->target->token;
@@ -245,7 +245,8 @@ static bool get_hex(const struct json_doc *doc, const char *name, uint8_t *out, 
     return json_type(doc, i) == JSON_STRING && hex_get(json_raw(doc, i), out, cap, n);
 }
 
-static int read_sealed(struct place *p, const struct manifest *m, struct sealed *s, struct err *err)
+static int read_sealed(struct location *p, const struct manifest *m, struct sealed *s,
+                       struct err *err)
 {
     struct bytes text = {0};
     struct json_doc doc = {0};
@@ -292,7 +293,7 @@ struct opened {
 };
 
 /* The caller wipes *out. Returns an exit code. */
-static int open_secrets(struct place *p, const struct manifest *m, const struct cli *c,
+static int open_secrets(struct location *p, const struct manifest *m, const struct cli *c,
                         struct opened *out)
 {
     const struct sealed *s = &out->sealed;
@@ -317,7 +318,7 @@ static int open_secrets(struct place *p, const struct manifest *m, const struct 
     return rc;
 }
 
-int secrets_restore(struct place *p, const struct manifest *m, const struct cli *c)
+int secrets_restore(struct location *p, const struct manifest *m, const struct cli *c)
 {
     struct opened o = {0};
     int rc = open_secrets(p, m, c, &o);
@@ -329,14 +330,14 @@ int secrets_restore(struct place *p, const struct manifest *m, const struct cli 
 
 /* ---- the secret of pseudonyms ---- */
 
-static bool has_pseudonym_secret(struct place *p, const struct manifest *m)
+static bool has_pseudonym_secret(struct location *p, const struct manifest *m)
 {
     struct sealed s;
     struct err ignored;
     return m->secrets.name[0] != '\0' && read_sealed(p, m, &s, &ignored) == 0 && s.pseudonyms_n > 0;
 }
 
-void secrets_warn_unsaved(struct place *p, const struct manifest *m,
+void secrets_warn_unsaved(struct location *p, const struct manifest *m,
                           const struct json_doc *catalogue)
 {
     bool is_needed = false;
@@ -373,7 +374,7 @@ static int import_pseudonym_secret(const struct cli *c, const struct opened *o)
     return rc;
 }
 
-int secrets_restore_pseudonyms(struct place *p, const struct manifest *m, const struct cli *c,
+int secrets_restore_pseudonyms(struct location *p, const struct manifest *m, const struct cli *c,
                                bool is_needed, struct secrets_key *key)
 {
     struct opened o = {0};
@@ -403,7 +404,7 @@ int secrets_restore_pseudonyms(struct place *p, const struct manifest *m, const 
 /* ---- the secrets of webhooks and links ---- */
 
 /* Sets *out to the member `documents` of the file, or to NULL. The caller deletes it. */
-static int read_document_secrets(struct place *p, const struct manifest *m, cJSON **out,
+static int read_document_secrets(struct location *p, const struct manifest *m, cJSON **out,
                                  struct err *err)
 {
     struct bytes text = {0};
@@ -415,7 +416,7 @@ static int read_document_secrets(struct place *p, const struct manifest *m, cJSO
     return rc;
 }
 
-void secrets_report(struct place *p, const struct manifest *m, const struct cli *c,
+void secrets_report(struct location *p, const struct manifest *m, const struct cli *c,
                     struct bytes *out)
 {
     /* The next run of a job with --secrets also saves those that have changed during this one. */
@@ -452,7 +453,7 @@ static int import_document_secret(const struct cli *c, const uint8_t *key, const
     return rc;
 }
 
-int secrets_restore_documents(struct place *p, const struct manifest *m, const struct cli *c,
+int secrets_restore_documents(struct location *p, const struct manifest *m, const struct cli *c,
                               const struct secrets_key *key)
 {
     const cJSON *item;

@@ -34,9 +34,9 @@ static const char *name_in_backup(int number, const char *file, struct arena *a)
     return number > 0 ? arena_printf(a, KEPT_SUCCESSOR "/%s", number, file) : file;
 }
 
-/* Returns the backup's number. *root is b->place for 0. Otherwise it is the enclosing location,
+/* Returns the backup's number. *root is b->location for 0. Otherwise it is the enclosing location,
  * which the caller closes, or NULL if that cannot be opened. */
-static int open_enclosing(const struct located_backup *b, struct place **root)
+static int open_enclosing(const struct located_backup *b, struct location **root)
 {
     struct slice path = slice_str(b->where);
     struct err ignored;
@@ -51,15 +51,15 @@ static int open_enclosing(const struct located_backup *b, struct place **root)
         if (!slice_eq_str(slice_from(path, n), name))
             continue;
         const char *parent = n > 0 ? arena_strdup(&b->m->arena, slice_of(path.p, n)) : ".";
-        if (place_open(b->c, parent, false, root, &ignored) != 0)
+        if (location_open(b->c, parent, false, root, &ignored) != 0)
             *root = NULL;
         return number;
     }
-    *root = b->place;
+    *root = b->location;
     return 0;
 }
 
-static int copy_secrets(const struct located_backup *b, struct place *root, int number,
+static int copy_secrets(const struct located_backup *b, struct location *root, int number,
                         struct err *err)
 {
     struct manifest m;
@@ -69,9 +69,9 @@ static int copy_secrets(const struct located_backup *b, struct place *root, int 
     manifest_init(&m);
     if (manifest_read(root, name_in_backup(number, MANIFEST_DONE, &m.arena), &m, &ignored) == 0 &&
         m.secrets.name[0] != '\0' && kinship_of(b->m, &m) == KIN_SAME_CLUSTER &&
-        place_get_known(root, name_in_backup(number, m.secrets.name, &m.arena),
-                        m.secrets.size_bytes, m.secrets.sha256, &text, &ignored) == 0) {
-        rc = manifest_put(b->place, &m.secrets, bytes_slice(&text), err);
+        location_get_known(root, name_in_backup(number, m.secrets.name, &m.arena),
+                           m.secrets.size_bytes, m.secrets.sha256, &text, &ignored) == 0) {
+        rc = manifest_put(b->location, &m.secrets, bytes_slice(&text), err);
         if (rc == 0)
             b->m->secrets = m.secrets;
     }
@@ -82,7 +82,7 @@ static int copy_secrets(const struct located_backup *b, struct place *root, int 
 
 int successors_inherit_secrets(const struct located_backup *b, struct err *err)
 {
-    struct place *root = NULL;
+    struct location *root = NULL;
     int rc = 0, number = b->m->secrets.name[0] == '\0' ? open_enclosing(b, &root) : 0;
     if (number == 0 || root == NULL)
         return 0;
@@ -94,7 +94,7 @@ int successors_inherit_secrets(const struct located_backup *b, struct err *err)
 
 int successors_add_erasures(const struct located_backup *b, struct erasing *e, int64_t *known_ms)
 {
-    struct place *root;
+    struct location *root;
     int rc = 0, exit = 0, number = open_enclosing(b, &root);
     if (root == NULL)
         return 0;
@@ -109,7 +109,7 @@ int successors_add_erasures(const struct located_backup *b, struct erasing *e, i
         }
         manifest_free(&m);
     }
-    if (root != b->place)
+    if (root != b->location)
         root->close(root);
     return exit;
 }

@@ -8,7 +8,7 @@
 struct located_backup {
     const struct cli *c;
     const char *where;
-    struct place *place;
+    struct location *location;
     struct manifest *m;
 };
 

@@ -8,7 +8,7 @@
 #include "wire/batch.h"
 
 struct verify {
-    struct place *place;
+    struct location *location;
     struct bytes data;
     struct progress progress;
     uint64_t bytes, total, files, records, damaged;
@@ -47,7 +47,7 @@ static void check_file(void *arg, const struct manifest_file *f,
     if (v->failure.code != ERR_OK)
         return;
     bytes_clear(&v->data);
-    int rc = manifest_get(v->place, f, &v->data, &err);
+    int rc = manifest_get(v->location, f, &v->data, &err);
     if (rc == ERR_UNAVAILABLE || rc == ERR_DENIED) {
         v->failure = err;
         return;
@@ -71,7 +71,7 @@ static void add_size(void *total, const struct manifest_file *f, const struct ma
 
 /* Whether everything but the records can be restored, and the catalogue has every saved
  * partition. */
-static bool restores(struct place *p, const struct manifest *m)
+static bool restores(struct location *p, const struct manifest *m)
 {
     static const struct archive_selection everything;
     struct offsets offsets;
@@ -99,9 +99,9 @@ static bool restores(struct place *p, const struct manifest *m)
     return whole;
 }
 
-int verify_run(struct place *p, const struct cli *c)
+int verify_run(struct location *p, const struct cli *c)
 {
-    struct verify v = {.place = p};
+    struct verify v = {.location = p};
     struct manifest m;
     struct err err;
     manifest_init(&m);
@@ -109,7 +109,7 @@ int verify_run(struct place *p, const struct cli *c)
     if (rc != 0) {
         manifest_free(&m);
         return rc == ERR_NOT_FOUND ? cli_fail(CLI_REFUSED, "%s holds no finished backup%s",
-                                              c->argument[0], place_absence_note(p))
+                                              c->argument[0], location_absence_note(p))
                                    : parts_fail(&err);
     }
     progress_start(&v.progress, "reading the backup");

@@ -10,7 +10,7 @@
 
 struct keeping {
     struct resync *r;
-    struct place *place;
+    struct location *location;
     struct manifest saved;
     struct kafka k;
     const char **outcome; /* of each position; NULL: it is not settled yet */
@@ -49,7 +49,7 @@ static int check_position(struct keeping *p, const struct body_link_status *stat
     if (!exists || b.offset[BOUND_END] < o->offset)
         return has_copied_all(status, o->topic) ? 0 : ERR_UNAVAILABLE;
     b.offset[BOUND_END] = o->offset;
-    rc = records_compare(&p->k, p->place, &old->partition[o->partition], &b, &like, err);
+    rc = records_compare(&p->k, p->location, &old->partition[o->partition], &b, &like, err);
     *is_valid = like == LIKE_SAME || o->offset == b.offset[BOUND_START];
     return rc;
 }
@@ -163,16 +163,16 @@ int resync_keep_positions(struct resync *r)
     struct err err;
     manifest_init(&p.saved);
     offsets_sort(&r->positions);
-    if (place_open(r->c, r->where, false, &p.place, &err) != 0 ||
-        manifest_read(p.place, MANIFEST_DONE, &p.saved, &err) != 0)
+    if (location_open(r->c, r->where, false, &p.location, &err) != 0 ||
+        manifest_read(p.location, MANIFEST_DONE, &p.saved, &err) != 0)
         p.exit = parts_fail(&err);
     else
         p.exit = kafka_open(&p.k, cli_nodes(r->c));
     if (p.exit == 0)
         await_positions(&p);
     tell_outcomes(&p);
-    if (p.place != NULL)
-        p.place->close(p.place);
+    if (p.location != NULL)
+        p.location->close(p.location);
     kafka_close(&p.k);
     manifest_free(&p.saved);
     mem_free(p.outcome);

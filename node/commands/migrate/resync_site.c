@@ -74,16 +74,16 @@ static int request_resync(struct cli *c, const struct body_site_histories *local
 static bool is_done(const struct cli *c, const char *where, const struct surplus *u,
                     struct slice prefix)
 {
-    struct place *place;
+    struct location *location;
     struct manifest m;
     struct err ignored;
-    if (u->is_deposed || place_open(c, where, false, &place, &ignored) != 0)
+    if (u->is_deposed || location_open(c, where, false, &location, &ignored) != 0)
         return false;
     manifest_init(&m);
-    bool done = manifest_read(place, MANIFEST_DONE, &m, &ignored) == 0 &&
+    bool done = manifest_read(location, MANIFEST_DONE, &m, &ignored) == 0 &&
                 slice_starts(slice_str(m.source), prefix) && strcmp(m.source, u->source) != 0;
     manifest_free(&m);
-    place->close(place);
+    location->close(location);
     return done;
 }
 

@@ -220,7 +220,7 @@ int load_gap(struct load *l, const struct manifest_partition *p, struct bound *n
         return 0;
     bytes_clear(&l->data);
     int rc = p->chunks_n > 0
-                 ? parts_batches(l->place, p, &p->chunk[0], &(struct salvage){0}, &l->data, err)
+                 ? parts_batches(l->location, p, &p->chunk[0], &(struct salvage){0}, &l->data, err)
                  : 0;
     struct slice records = skip_before(bytes_slice(&l->data), p->start);
     if (records.n > 0 && wire_batch_parse(records, &b, NULL) == 0)
@@ -275,13 +275,13 @@ int load_partition(struct load *l, const struct manifest_topic *t, const struct 
     bool erases = false;
     int rc = p->chunks_n == 0 ? load_empty(l, t, now, err) : 0;
     if (rc == 0 && p->chunks_n > 0 && (end < p->end || now->offset[BOUND_START] < p->start))
-        rc = erasing_select(&l->erasing, l->place, t, now->partition, p, &erases, err);
+        rc = erasing_select(&l->erasing, l->location, t, now->partition, p, &erases, err);
     for (size_t i = 0; i < p->chunks_n && rc == 0; i++) {
         const struct manifest_chunk *c = &p->chunk[i];
         bool has_start = c->first < p->start && now->offset[BOUND_START] < p->start;
         bytes_clear(&l->data);
         if (c->end > end || has_start)
-            rc = parts_batches(l->place, p, c, l->salvage, &l->data, err);
+            rc = parts_batches(l->location, p, c, l->salvage, &l->data, err);
         if (rc == ERR_CORRUPT) {
             struct err why = *err;
             return err_set(err, rc, "%s; --skip-damaged restores what is intact", why.msg);

@@ -12,7 +12,7 @@ struct load {
     bool defers; /* load_partition may leave a small partition to load_flush */
     struct load_queue queue;
     bool splits; /* the log may end within a saved batch, because it has no other records */
-    struct place *place;
+    struct location *location;
     struct kafka k;
     struct bytes data; /* of one file */
     size_t send_bytes; /* in one request; lowered when a node's journal is smaller. 0: default */

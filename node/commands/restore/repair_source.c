@@ -29,8 +29,8 @@ int repair_source_open(struct repair_source *s, const struct cli *c, const char 
     manifest_init(&s->m);
     if (stat(where, &st) == 0 && S_ISREG(st.st_mode))
         return map_file(s, where, (size_t)st.st_size, err);
-    int rc = place_open_when_free(c, where, &s->place, err);
-    rc = rc != 0 ? rc : manifest_read(s->place, MANIFEST_DONE, &s->m, err);
+    int rc = location_open_when_free(c, where, &s->location, err);
+    rc = rc != 0 ? rc : manifest_read(s->location, MANIFEST_DONE, &s->m, err);
     if (rc == ERR_NOT_FOUND)
         return err_set(err, rc, "%s is neither a segment file nor a finished backup", where);
     if (rc != 0)
@@ -46,8 +46,8 @@ void repair_source_close(struct repair_source *s)
 {
     if (s->file.n > 0)
         munmap((void *)s->file.p, s->file.n);
-    if (s->place != NULL)
-        s->place->close(s->place);
+    if (s->location != NULL)
+        s->location->close(s->location);
     manifest_free(&s->m);
     bytes_free(&s->data);
 }
@@ -100,7 +100,7 @@ int repair_source_read(struct repair_source *s, int64_t from, int64_t to, size_t
             continue;
         if (c != s->loaded) {
             bytes_clear(&s->data);
-            int rc = manifest_get(s->place, &c->file, &s->data, err);
+            int rc = manifest_get(s->location, &c->file, &s->data, err);
             if (rc != 0 && rc != ERR_CORRUPT)
                 return rc;
             s->loaded = c;

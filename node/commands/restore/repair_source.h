@@ -6,7 +6,7 @@
 
 struct repair_source {
     struct slice file; /* mapped; empty for a backup */
-    struct place *place;
+    struct location *location;
     struct manifest m;
     const struct manifest_topic *topic;
     const struct manifest_partition *partition; /* the history that is read */

@@ -195,7 +195,7 @@ static int restore_all(struct restore *r)
         exit = restore_find_removed(r);
     if (exit == 0)
         exit = secrets_restore_pseudonyms(
-            r->l.place, &r->m, r->c,
+            r->l.location, &r->m, r->c,
             view_topic_with_pseudonyms(r->saved.view) != NULL &&
                 !slice_eq_str(r->l.k.metadata->cluster_id, r->m.cluster_id),
             &r->secrets_key);
@@ -214,7 +214,7 @@ static int restore_all(struct restore *r)
     if (exit == 0 && restore_records(r, &err) != 0)
         exit = parts_fail(&err);
     if (exit == 0) /* a webhook begins to deliver when it has a secret, so its queue comes first */
-        exit = secrets_restore_documents(r->l.place, &r->m, r->c, &r->secrets_key);
+        exit = secrets_restore_documents(r->l.location, &r->m, r->c, &r->secrets_key);
     erasing_tell(&r->l.erasing, "Left out");
     if (exit == 0 && r->beside) {
         restore_tell_lost_tier(r);
@@ -226,9 +226,9 @@ static int restore_all(struct restore *r)
 static int read_manifest(struct restore *r, const char *where)
 {
     struct err err;
-    int rc = manifest_read(r->l.place, MANIFEST_DONE, &r->m, &err);
+    int rc = manifest_read(r->l.location, MANIFEST_DONE, &r->m, &err);
     return rc == ERR_NOT_FOUND ? cli_fail(CLI_REFUSED, "%s holds no finished backup%s", where,
-                                          place_absence_note(r->l.place))
+                                          location_absence_note(r->l.location))
            : rc != 0           ? parts_fail(&err)
                                : 0;
 }
@@ -250,7 +250,7 @@ int restore_run(struct cli *c)
         return cli_usage(c, "name the directory or bucket of the backup");
     arena_init(&names, 0);
     bool names_first = restore_names_first(c, &names);
-    if (place_open_when_free(c, c->argument[0], &r.l.place, &err) != 0) {
+    if (location_open_when_free(c, c->argument[0], &r.l.location, &err) != 0) {
         arena_free(&names);
         return cli_fail(err.code == ERR_INVALID ? CLI_USAGE : CLI_REFUSED, "%s", err.msg);
     }
@@ -260,10 +260,10 @@ int restore_run(struct cli *c)
     if (exit == 0 && !names_first)
         exit = restore_check_successors(&r);
     if (exit == 0 && cli_value(c, "token-out") != NULL)
-        exit = secrets_restore(r.l.place, &r.m, c);
+        exit = secrets_restore(r.l.location, &r.m, c);
     else if (exit == 0 && (exit = earlier_select(&r.m, c)) == 0)
         exit = restore_all(&r);
-    r.l.place->close(r.l.place);
+    r.l.location->close(r.l.location);
     kafka_close(&r.l.k);
     erasing_free(&r.l.erasing);
     histories_free(&r.histories);

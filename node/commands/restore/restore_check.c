@@ -120,7 +120,7 @@ static int find_oldest(struct restore *r, const struct manifest_partition *p, in
     bytes_clear(&r->l.data);
     int rc = noted || p->chunks_n == 0
                  ? 0
-                 : parts_batches(r->l.place, p, p->chunk, NULL, &r->l.data, err);
+                 : parts_batches(r->l.location, p, p->chunk, NULL, &r->l.data, err);
     for (struct slice left = bytes_slice(&r->l.data);
          rc == 0 && left.n > 0 && wire_batch_parse(left, &b, NULL) == 0;
          left = slice_of(left.p + b.bytes.n, left.n - b.bytes.n))
@@ -202,7 +202,8 @@ int restore_check(struct restore *r)
     do
         rc = kafka_metadata(&r->l.k, true, &err);
     while (kafka_again(&r->l.k, rc, &since_ms));
-    if (rc != 0 || saved_try(&r->saved, r->l.place, &r->m, &r->selection, governance, &err) != 0 ||
+    if (rc != 0 ||
+        saved_try(&r->saved, r->l.location, &r->m, &r->selection, governance, &err) != 0 ||
         saved_add_masks(&r->saved, &err) != 0)
         return parts_fail(&err);
     if (r->saved.view->edition > r->edition)

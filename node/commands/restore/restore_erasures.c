@@ -36,13 +36,13 @@ static void warn_without_list(const struct restore *r, int64_t known_ms)
 int restore_find_erasures(struct restore *r)
 {
     struct erasing *e = &r->l.erasing;
-    struct located_backup backup = {r->c, r->c->argument[0], r->l.place, &r->m};
+    struct located_backup backup = {r->c, r->c->argument[0], r->l.location, &r->m};
     int64_t known_ms = r->m.began_ms;
     int exit = erasing_add_options(e, r->c);
     if (exit == 0)
         exit = erasing_add_cluster(e, r->c);
     if (exit == 0)
-        exit = erasing_add_location(e, r->l.place);
+        exit = erasing_add_location(e, r->l.location);
     if (exit == 0 && !r->beside) /* a cluster in use takes other lists only when it is told to */
         exit = successors_add_erasures(&backup, e, &known_ms);
     if (exit != 0)

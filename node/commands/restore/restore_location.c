@@ -24,14 +24,14 @@ bool restore_names_first(struct cli *c, struct arena *a)
 }
 
 /* A damaged catalogue states no edition. */
-static bool needs_choice(struct place *place, const char *directory, struct manifest *m)
+static bool needs_choice(struct location *location, const char *directory, struct manifest *m)
 {
     struct bytes text = {0};
     struct json_doc doc = {0};
     struct err ignored;
     enum edition edition = EDITION_NONE;
-    if (place_get_known(place, arena_printf(&m->arena, "%s%s", directory, m->catalogue.name),
-                        m->catalogue.size_bytes, m->catalogue.sha256, &text, &ignored) == 0 &&
+    if (location_get_known(location, arena_printf(&m->arena, "%s%s", directory, m->catalogue.name),
+                           m->catalogue.size_bytes, m->catalogue.sha256, &text, &ignored) == 0 &&
         json_parse(&doc, bytes_slice(&text), NULL, NULL) == 0 &&
         json_get(&doc, 0, "edition") != JSON_NONE)
         (void)edition_parse(json_raw(&doc, json_get(&doc, 0, "edition")), &edition);
@@ -71,10 +71,10 @@ int restore_check_successors(struct restore *r)
         struct err ignored;
         manifest_init(&m);
         const char *directory = arena_printf(&m.arena, KEPT_SUCCESSOR "/", found + 1);
-        rc = manifest_read(r->l.place, arena_printf(&m.arena, "%s" MANIFEST_DONE, directory), &m,
+        rc = manifest_read(r->l.location, arena_printf(&m.arena, "%s" MANIFEST_DONE, directory), &m,
                            &ignored);
         if (rc == 0) {
-            must_choose = must_choose || needs_choice(r->l.place, directory, &m);
+            must_choose = must_choose || needs_choice(r->l.location, directory, &m);
             add_command(&commands, r->c, ++found, &m);
         }
         manifest_free(&m);
@@ -85,14 +85,14 @@ int restore_check_successors(struct restore *r)
         exit = restore_ask_edition(r->c, &edition);
     if (found > 0 && exit == 0 &&
         (must_choose || edition_has(edition, EDITION_RESTORES_NAMED_BACKUP) ||
-         needs_choice(r->l.place, "", &r->m))) {
+         needs_choice(r->l.location, "", &r->m))) {
         exit = cli_fail(CLI_REFUSED,
                         "%s has %d backups, because its cluster was recovered, restored or "
                         "replaced. Nothing was changed; name one of them",
                         r->c->argument[0], found + 1);
         (void)fputs(bytes_cstr(&commands), stderr);
     } else if (found > 0 && exit == 0 && has_cluster) {
-        (void)kept_tell_successors(r->l.place, r->c->argument[0]);
+        (void)kept_tell_successors(r->l.location, r->c->argument[0]);
     }
     bytes_free(&commands);
     return exit;

@@ -104,7 +104,7 @@ static int find_committed(struct load *l, const struct manifest_partition *p,
         if (chunk->end <= s->from || chunk->first >= s->end || chunk->file.name[0] == '\0')
             continue;
         bytes_clear(&l->data);
-        int rc = manifest_get(l->place, &chunk->file, &l->data, err);
+        int rc = manifest_get(l->location, &chunk->file, &l->data, err);
         if (rc != 0 && rc != ERR_CORRUPT)
             return rc;
         for (struct slice left = bytes_slice(&l->data);

@@ -46,7 +46,7 @@ int restore_compare(struct restore *r, const struct manifest_partition *p, const
     int rc;
     k->trouble_max_ms = min_i64(usual_ms, LOOK_MS);
     for (bool has_told = false;; has_told = true) {
-        rc = records_compare(k, r->l.place, p, now, out, err);
+        rc = records_compare(k, r->l.location, p, now, out, err);
         if (rc == ERR_UNAVAILABLE)
             rc = reject_lost(r, p, now, err);
         if (rc != ERR_UNAVAILABLE || clock_monotonic_ms() >= until_ms)

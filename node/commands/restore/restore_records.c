@@ -413,7 +413,7 @@ int restore_records(struct restore *r, struct err *err)
     struct err unread;
     offsets_init(&groups.all);
     /* The records are restored even if the offsets cannot be read. */
-    int groups_rc = parts_offsets(r->l.place, &r->m, &groups.all, &unread);
+    int groups_rc = parts_offsets(r->l.location, &r->m, &groups.all, &unread);
     if (groups_rc != 0) {
         offsets_free(&groups.all);
         offsets_init(&groups.all);
@@ -429,7 +429,7 @@ int restore_records(struct restore *r, struct err *err)
     int rc = find_targets(r, target, &bounds, err);
     if (rc == 0 && r->beside && !cli_flag(r->c, "split-transactions"))
         rc = restore_check_losses(r, err);
-    parts_expect_records(r->l.place, &r->m, is_wanted, r);
+    parts_expect_records(r->l.location, &r->m, is_wanted, r);
     if (rc == 0)
         restore_group_origins(r, &groups.all);
     for (size_t i = 0; i < r->m.topics_n && rc == 0; i++) {

@@ -187,7 +187,7 @@ static int find_last_epoch(struct restore *r, const struct manifest_topic *t,
         return 0;
     bytes_clear(&r->l.data);
     const struct manifest_chunk *last = &p->chunk[p->chunks_n - 1];
-    int rc = parts_batches(r->l.place, p, last, &salvage, &r->l.data, err);
+    int rc = parts_batches(r->l.location, p, last, &salvage, &r->l.data, err);
     *known = salvage.lost == 0 && !last->lost && last->file.name[0] != '\0';
     for (struct slice left = bytes_slice(&r->l.data);
          rc == 0 && left.n > 0 && wire_batch_parse(left, &b, NULL) == 0;

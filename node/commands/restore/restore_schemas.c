@@ -54,7 +54,7 @@ int restore_select_schemas(struct restore *r)
             for (size_t c = 0; c < p->chunks_n && searches && rc == 0; c++) {
                 bytes_clear(&r->l.data);
                 /* A damaged file is reported when its topic is restored. */
-                rc = parts_batches(r->l.place, p, &p->chunk[c], &(struct salvage){0}, &r->l.data,
+                rc = parts_batches(r->l.location, p, &p->chunk[c], &(struct salvage){0}, &r->l.data,
                                    &err);
                 if (rc == 0)
                     select_in_batches(r->saved.archive, bytes_slice(&r->l.data));

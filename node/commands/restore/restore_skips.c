@@ -61,7 +61,7 @@ static int search_range(struct restore *r, const struct manifest_partition *p, s
         if (p->chunk[i].end <= s->first || p->chunk[i].first >= s->end)
             continue;
         bytes_clear(&r->l.data);
-        rc = parts_batches(r->l.place, p, &p->chunk[i], &(struct salvage){0}, &r->l.data, err);
+        rc = parts_batches(r->l.location, p, &p->chunk[i], &(struct salvage){0}, &r->l.data, err);
         for (struct slice left = bytes_slice(&r->l.data);
              rc == 0 && !s->found && left.n > 0 && wire_batch_parse(left, &b, NULL) == 0;
              left = slice_from(left, b.bytes.n))

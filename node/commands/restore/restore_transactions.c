@@ -69,7 +69,7 @@ static int find_saved(struct ending *e, const struct open_transaction *x, int64_
         bytes_clear(&e->l->data);
         rc = c->lost || c->file.name[0] == '\0'
                  ? ERR_CORRUPT
-                 : manifest_get(e->l->place, &c->file, &e->l->data, err);
+                 : manifest_get(e->l->location, &c->file, &e->l->data, err);
         for (struct slice left = bytes_slice(&e->l->data);
              rc == 0 && *offset < 0 && left.n > 0 && wire_batch_parse(left, &b, NULL) == 0;
              left = slice_of(left.p + b.bytes.n, left.n - b.bytes.n))

@@ -75,9 +75,9 @@ static uint64_t fingerprint_of(struct follow_acls *f, const struct link_scope *s
     }
     for (size_t i = 0; i < s->view->topics_all_n; i++) {
         const struct view_topic *t = view_topic_at(s->view, i);
-        enum link_standing standing = link_standing_of(t, s->link->name);
-        if (standing != LINK_STANDING_NONE)
-            sum += hash_bytes(t->name, seed + standing);
+        enum link_relation relation = link_relation_of(t, s->link->name);
+        if (relation != LINK_RELATION_NONE)
+            sum += hash_bytes(t->name, seed + relation);
     }
     return (sum + residents_revision(s->view)) | 1;
 }
@@ -88,7 +88,7 @@ static void note_equal_topics(struct follow_acls *f, const struct rule_changes *
     map_free(&f->equal);
     map_init(&f->equal, gateway_seed(f->job.run->gateway));
     for (size_t i = 0; i < v->topics_n && !c->removes_imported; i++)
-        if (link_standing_of(view_topic_at(v, i), f->job.run->name) == LINK_STANDING_FOLLOWED)
+        if (link_relation_of(view_topic_at(v, i), f->job.run->name) == LINK_RELATION_FOLLOWED)
             map_put(&f->equal, view_topic_at(v, i)->name, f);
     for (size_t i = 0; i < c->n; i++)
         (void)map_remove(&f->equal, c->item[i].topic);

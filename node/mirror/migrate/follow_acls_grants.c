@@ -55,7 +55,7 @@ static void note_writer(struct narrowing *x, bool denies, uint32_t operations, s
 }
 
 /* A prefix would also cover topics that this cluster has, or gets later. */
-static void narrow_to_topics(struct narrowing *x, struct permission p, enum link_standing standing)
+static void narrow_to_topics(struct narrowing *x, struct permission p, enum link_relation relation)
 {
     const struct view *v = x->scope->view;
     struct slice pattern = p.name;
@@ -63,7 +63,7 @@ static void narrow_to_topics(struct narrowing *x, struct permission p, enum link
         const struct view_topic *t = view_topic_at(v, i);
         if (x->is_too_large || !access_pattern_fits(pattern, t->name))
             return;
-        if (link_standing_of(t, x->scope->link->name) != standing)
+        if (link_relation_of(t, x->scope->link->name) != relation)
             continue;
         p.name = t->name;
         add_permission(x, p);
@@ -119,7 +119,7 @@ static void carry_imported(struct narrowing *x, const struct grant *g)
                                          .host = g->hosts.n ? g->hosts.item[0] : SLICE_LIT("*"),
                                          .principal = g->principals.item[0],
                                          .operations = g->operations},
-                     LINK_STANDING_SETTLED);
+                     LINK_RELATION_SETTLED);
 }
 
 static void consider_owned(struct narrowing *x)
@@ -146,7 +146,7 @@ static void narrow_all(struct narrowing *x, const struct converted_acl *acl, siz
         if (p.resource == ACCESS_TOPIC && x->changes->is_preview)
             preview_topics(x, p);
         else if (p.resource == ACCESS_TOPIC)
-            narrow_to_topics(x, p, LINK_STANDING_FOLLOWED);
+            narrow_to_topics(x, p, LINK_RELATION_FOLLOWED);
         else if (p.resource == ACCESS_GROUP)
             narrow_to_groups(x, p);
         /* Whoever may write to a topic may use idempotence (KIP-679). */

@@ -1,4 +1,4 @@
-/* The inside of a struct place. Its files call downwards: place.c, place_overlap.c,
+/* The inside of a struct location. Its files call downwards: place.c, place_overlap.c,
  * place_confirm.c, place_write.c, place_read.c, place_request.c. */
 #ifndef BACKUP_ADAPTER_H
 #define BACKUP_ADAPTER_H
@@ -8,23 +8,23 @@
 #include "tier/op.h"
 
 enum {
-    PLACE_AWAY_MAX_MS = 120000, /* of retries */
-    PLACE_AWAY_REPORTED_MS = 3000,
-    PLACE_PAUSE_FIRST_MS = 200,
-    PLACE_PAUSE_MAX_MS = 3000,
+    LOCATION_AWAY_MAX_MS = 120000, /* of retries */
+    LOCATION_AWAY_REPORTED_MS = 3000,
+    LOCATION_PAUSE_FIRST_MS = 200,
+    LOCATION_PAUSE_MAX_MS = 3000,
 
-    PLACE_WRITES_MAX = 32,            /* in flight, with removals */
-    PLACE_WRITE_BYTES = 96 << 20,     /* that they hold; a single one may have more */
-    PLACE_READ_BACK_BYTES = 16 << 10, /* at the start of a file of place_put_later */
-    PLACE_READS_MAX = 32,             /* ahead of the caller */
-    PLACE_READ_BYTES = 96 << 20,      /* that they hold */
-    PLACE_SKIP_BYTES = 4 << 20,       /* that the caller may skip without ending the read-ahead */
-    PLACE_REQUESTS_MAX = PLACE_WRITES_MAX + PLACE_READS_MAX + 1,
+    LOCATION_WRITES_MAX = 32,            /* in flight, with removals */
+    LOCATION_WRITE_BYTES = 96 << 20,     /* that they hold; a single one may have more */
+    LOCATION_READ_BACK_BYTES = 16 << 10, /* at the start of a file of location_put_later */
+    LOCATION_READS_MAX = 32,             /* ahead of the caller */
+    LOCATION_READ_BYTES = 96 << 20,      /* that they hold */
+    LOCATION_SKIP_BYTES = 4 << 20, /* that the caller may skip without ending the read-ahead */
+    LOCATION_REQUESTS_MAX = LOCATION_WRITES_MAX + LOCATION_READS_MAX + 1,
 };
 
-enum place_role {
+enum location_role {
     ROLE_FREE,
-    ROLE_AWAITED, /* by place_execute */
+    ROLE_AWAITED, /* by location_execute */
     ROLE_WRITE,
     ROLE_READ_BACK, /* the second step of a write */
     ROLE_REMOVAL,
@@ -32,8 +32,8 @@ enum place_role {
     ROLE_ABANDONED, /* a read that nobody will use; freed when it returns */
 };
 
-struct place_request {
-    enum place_role role;
+struct location_request {
+    enum location_role role;
     struct tier_op *op; /* the executor owns it until it has returned */
     bool has_returned;
     char name[FILE_NAME_BYTES];
@@ -43,34 +43,34 @@ struct place_request {
 };
 
 /* The contents of a file at some time. */
-struct place_version {
+struct location_version {
     char sha256[DIGEST_TEXT_BYTES]; /* "": the file does not exist */
     char etag[TIER_ETAG_MAX];
 };
 
-struct place_guard {
+struct location_guard {
     const char *name;
-    struct place_version known; /* what this process last read or wrote */
+    struct location_version known; /* what this process last read or wrote */
 };
 
-struct place_expected {
+struct location_expected {
     size_t index;
     uint64_t size_bytes, before_bytes; /* the second is the sum over all earlier files */
     char name[];
 };
 
-struct place_written {
+struct location_written {
     uint8_t first_byte;
     char name[];
 };
 
 struct adapter {
-    struct place place;
+    struct location location;
     struct tier_executor *executor;
     char *where; /* owned; for messages */
     bool is_bucket, writes;
-    struct place_request request[PLACE_REQUESTS_MAX]; /* by the ID of the operation */
-    struct err failure;                               /* of an overlapping write; it is permanent */
+    struct location_request request[LOCATION_REQUESTS_MAX]; /* by the ID of the operation */
+    struct err failure;         /* of an overlapping write; it is permanent */
     struct err removal_failure; /* of an overlapping removal, until it is returned */
 
     /* What is known about a bucket. */
@@ -80,12 +80,12 @@ struct adapter {
     bool is_readable;    /* these credentials can read objects, so 403 means "no such object" */
     bool names_missing;  /* it has reported a missing object with one of S3's codes */
     bool has_manifest;
-    struct place_guard guard[PLACE_GUARDS_MAX];
+    struct location_guard guard[LOCATION_GUARDS_MAX];
     size_t guards_n;
-    struct map written; /* since the last guarded write: name -> struct place_written, owned */
+    struct map written; /* since the last guarded write: name -> struct location_written, owned */
 
     /* Reading ahead. */
-    struct place_expected **expected; /* owned */
+    struct location_expected **expected; /* owned */
     size_t expected_n, expected_cap;
     struct map expected_by_name;
     size_t next_wanted, next_unrequested, window;
@@ -94,63 +94,65 @@ struct adapter {
 /* ---- place_request.c ---- */
 
 /* Takes the operation. */
-struct place_request *place_start(struct adapter *a, enum place_role role, struct tier_op *op);
+struct location_request *location_start(struct adapter *a, enum location_role role,
+                                        struct tier_op *op);
 /* Blocks until one more request has returned. */
-void place_await_any(struct adapter *a);
-void place_release(struct place_request *r);
+void location_await_any(struct adapter *a);
+void location_release(struct location_request *r);
 /* Executes the operation once; it remains the caller's. Errors: ERR_NOT_FOUND, ERR_CONFLICT if a
  * condition does not hold, ERR_UNSUPPORTED if the store does not implement the request,
  * ERR_UNAVAILABLE if another attempt may succeed, ERR_DENIED for any other rejection by a bucket,
  * and ERR_IO for one by the file system. */
-int place_execute(struct adapter *a, struct tier_op *op, struct err *err);
+int location_execute(struct adapter *a, struct tier_op *op, struct err *err);
 /* Repeats the attempt while a bucket is unavailable. */
-typedef int place_attempt(struct adapter *a, void *arg, struct err *err);
-int place_retry(struct adapter *a, place_attempt *attempt, void *arg, struct err *err);
+typedef int location_attempt(struct adapter *a, void *arg, struct err *err);
+int location_retry(struct adapter *a, location_attempt *attempt, void *arg, struct err *err);
 
 /* ---- place_read.c ---- */
 
-struct place_reading {
+struct location_reading {
     const char *name;
     uint64_t most_bytes;
     const char *sha256; /* that the file must have; NULL: any */
     /* The result. */
     struct buf *body; /* the caller frees it; also with ERR_CORRUPT for a wrong digest */
-    struct place_version version;
+    struct location_version version;
 };
 
-struct tier_op *place_new_read(const char *name, uint64_t most_bytes);
+struct tier_op *location_new_read(const char *name, uint64_t most_bytes);
 /* One attempt each. */
-int place_try_read(struct adapter *a, void *reading, struct err *err);
-int place_try_version(struct adapter *a, const char *name, struct place_version *out,
-                      struct err *err);
+int location_try_read(struct adapter *a, void *reading, struct err *err);
+int location_try_version(struct adapter *a, const char *name, struct location_version *out,
+                         struct err *err);
 /* ERR_UNAVAILABLE if something other than the store may have reported that the operation's object
  * is missing. */
-int place_believe_missing(struct adapter *a, const struct tier_op *op, struct err *err);
+int location_believe_missing(struct adapter *a, const struct tier_op *op, struct err *err);
 /* Sets *names (for buf_unref) to the lines of a listing. */
-int place_read_names(struct adapter *a, const char *directory, struct buf **names, struct err *err);
+int location_read_names(struct adapter *a, const char *directory, struct buf **names,
+                        struct err *err);
 
 /* ---- place_write.c ---- */
 
-struct place_guard *place_guard_of(struct adapter *a, const char *name); /* NULL: none */
-struct tier_op *place_new_write(const char *name, struct buf *data);
+struct location_guard *location_guard_of(struct adapter *a, const char *name); /* NULL: none */
+struct tier_op *location_new_write(const char *name, struct buf *data);
 /* These block, and retry. The first does nothing unless it is a writer's first call on a bucket. */
-int place_probe(struct adapter *a, struct err *err);
-int place_write(struct adapter *a, const char *name, struct buf *data, struct err *err);
-int place_delete(struct adapter *a, const char *name, struct err *err);
+int location_probe(struct adapter *a, struct err *err);
+int location_write(struct adapter *a, const char *name, struct buf *data, struct err *err);
+int location_delete(struct adapter *a, const char *name, struct err *err);
 
 /* ---- place_confirm.c ---- */
 
-void place_note_written(struct adapter *a, const char *name, const struct buf *data);
-void place_forget_written(struct adapter *a, const char *name);
-void place_forget_all_written(struct adapter *a);
-/* After place_flush: fails unless the bucket still has the files that were noted. */
-int place_confirm_written(struct adapter *a, struct err *err);
+void location_note_written(struct adapter *a, const char *name, const struct buf *data);
+void location_forget_written(struct adapter *a, const char *name);
+void location_forget_all_written(struct adapter *a);
+/* After location_flush: fails unless the bucket still has the files that were noted. */
+int location_confirm_written(struct adapter *a, struct err *err);
 
 /* ---- place_overlap.c ---- */
 
 /* Waits for an overlapping write or removal of this file. */
-int place_await_name(struct adapter *a, const char *name, struct err *err);
+int location_await_name(struct adapter *a, const char *name, struct err *err);
 /* The file, if it was read ahead; otherwise NULL. Also starts further reads. */
-struct buf *place_take_expected(struct adapter *a, const char *name);
+struct buf *location_take_expected(struct adapter *a, const char *name);
 
 #endif

@@ -16,7 +16,7 @@
 
 enum { DIRECTORY_PATH_BYTES = 1024, HASH_THREADS = 2 };
 
-static int open_directory(const char *path, bool make, struct place **out, struct err *err)
+static int open_directory(const char *path, bool make, struct location **out, struct err *err)
 {
     struct tier_executor *e;
     if (strlen(path) >= DIRECTORY_PATH_BYTES)
@@ -33,7 +33,7 @@ static int open_directory(const char *path, bool make, struct place **out, struc
                  ? err_set(err, ERR_CONFLICT, "another process is using the backup in %s", path)
                  : tierstore_executor_new(&e, &config, err);
     if (rc == 0)
-        *out = place_over(e, PLACE_IN_DIRECTORY, path, make);
+        *out = location_over(e, LOCATION_IN_DIRECTORY, path, make);
     else
         (void)close(fd);
     return rc;
@@ -44,7 +44,7 @@ static const char *option_of(const struct cli *c, const char *name)
     return c != NULL ? cli_value(c, name) : NULL;
 }
 
-static int open_bucket(const struct cli *c, const char *where, bool writes, struct place **out,
+static int open_bucket(const struct cli *c, const char *where, bool writes, struct location **out,
                        struct err *err)
 {
     struct tier_executor *e;
@@ -62,13 +62,13 @@ static int open_bucket(const struct cli *c, const char *where, bool writes, stru
     while (where[n - 1] == '/')
         n--;
     char *name = mem_strndup(where, n);
-    *out = place_over(e, PLACE_IN_BUCKET, name, writes);
+    *out = location_over(e, LOCATION_IN_BUCKET, name, writes);
     mem_free(name);
     return 0;
 }
 
-int place_open(const struct cli *c, const char *where, bool make, struct place **out,
-               struct err *err)
+int location_open(const struct cli *c, const char *where, bool make, struct location **out,
+                  struct err *err)
 {
     if (strncmp(where, "s3://", 5) == 0)
         return open_bucket(c, where, make, out, err);
@@ -83,16 +83,16 @@ int place_open(const struct cli *c, const char *where, bool make, struct place *
     return rc;
 }
 
-int place_open_when_free(const struct cli *c, const char *where, struct place **out,
-                         struct err *err)
+int location_open_when_free(const struct cli *c, const char *where, struct location **out,
+                            struct err *err)
 {
     enum { PAUSE_MS = 50, TRIES_MAX = 10 * 60 * 1000 / PAUSE_MS };
-    int rc = place_open(c, where, false, out, err);
+    int rc = location_open(c, where, false, out, err);
     if (rc == ERR_CONFLICT)
         (void)fprintf(stderr, "Waiting for the backup run that is using %s.\n", where);
     for (int i = 0; rc == ERR_CONFLICT && i < TRIES_MAX; i++) {
         clock_pause_ms(PAUSE_MS);
-        rc = place_open(c, where, false, out, err);
+        rc = location_open(c, where, false, out, err);
     }
     return rc;
 }

@@ -1,4 +1,4 @@
-/* The blocking calls of a struct place. */
+/* The blocking calls of a struct location. */
 #include "objectstore/backup/adapter.h"
 
 #include "base/check.h"
@@ -10,33 +10,34 @@ _Static_assert((int)FILE_NAME_BYTES <= (int)TIER_OP_NAME_MAX, "every name fits a
 
 static int prepare_write(struct adapter *a, struct err *err)
 {
-    int rc = place_probe(a, err);
-    return rc != 0 ? rc : place_flush(&a->place, err);
+    int rc = location_probe(a, err);
+    return rc != 0 ? rc : location_flush(&a->location, err);
 }
 
-static int adapter_put(struct place *p, const char *name, struct slice data, struct err *err)
+static int adapter_put(struct location *p, const char *name, struct slice data, struct err *err)
 {
     struct adapter *a = (struct adapter *)p;
     int rc = prepare_write(a, err);
-    if (rc == 0 && place_guard_of(a, name) != NULL)
-        rc = place_confirm_written(a, err);
+    if (rc == 0 && location_guard_of(a, name) != NULL)
+        rc = location_confirm_written(a, err);
     if (rc != 0)
         return rc;
     struct buf *copy = buf_from(data.p, data.n);
-    place_note_written(a, name, copy);
-    rc = place_write(a, name, copy, err);
+    location_note_written(a, name, copy);
+    rc = location_write(a, name, copy, err);
     buf_unref(copy);
     return rc;
 }
 
-static int read_into(struct adapter *a, struct place_reading *r, struct bytes *out, struct err *err)
+static int read_into(struct adapter *a, struct location_reading *r, struct bytes *out,
+                     struct err *err)
 {
-    struct place_guard *g = place_guard_of(a, r->name);
-    int rc = place_probe(a, err);
+    struct location_guard *g = location_guard_of(a, r->name);
+    int rc = location_probe(a, err);
     if (rc == 0)
-        rc = place_await_name(a, r->name, err);
+        rc = location_await_name(a, r->name, err);
     if (rc == 0)
-        rc = place_retry(a, place_try_read, r, err);
+        rc = location_retry(a, location_try_read, r, err);
     if (r->body != NULL && (rc == 0 || rc == ERR_CORRUPT)) {
         bytes_reserve(out, r->body->n + 1);
         bytes_add_slice(out, buf_bytes(r->body));
@@ -47,22 +48,22 @@ static int read_into(struct adapter *a, struct place_reading *r, struct bytes *o
     return rc;
 }
 
-static int adapter_get(struct place *p, const char *name, size_t most, struct bytes *out,
+static int adapter_get(struct location *p, const char *name, size_t most, struct bytes *out,
                        struct err *err)
 {
-    struct place_reading r = {.name = name, .most_bytes = most};
+    struct location_reading r = {.name = name, .most_bytes = most};
     return read_into((struct adapter *)p, &r, out, err);
 }
 
-int place_get_known(struct place *p, const char *name, uint64_t size_bytes, const char *sha256,
-                    struct bytes *out, struct err *err)
+int location_get_known(struct location *p, const char *name, uint64_t size_bytes,
+                       const char *sha256, struct bytes *out, struct err *err)
 {
     struct adapter *a = (struct adapter *)p;
-    struct place_reading r = {.name = name, .most_bytes = size_bytes, .sha256 = sha256};
-    struct buf *ahead = place_take_expected(a, name);
+    struct location_reading r = {.name = name, .most_bytes = size_bytes, .sha256 = sha256};
+    struct buf *ahead = location_take_expected(a, name);
     char digest[DIGEST_TEXT_BYTES];
     if (ahead != NULL)
-        place_digest(buf_bytes(ahead), digest);
+        location_digest(buf_bytes(ahead), digest);
     bool is_intact = ahead != NULL && ahead->n == size_bytes && strcmp(digest, sha256) == 0;
     if (is_intact) {
         bytes_reserve(out, ahead->n + 1);
@@ -72,21 +73,21 @@ int place_get_known(struct place *p, const char *name, uint64_t size_bytes, cons
     return is_intact ? 0 : read_into(a, &r, out, err);
 }
 
-static int adapter_remove(struct place *p, const char *name, struct err *err)
+static int adapter_remove(struct location *p, const char *name, struct err *err)
 {
     struct adapter *a = (struct adapter *)p;
     int rc = prepare_write(a, err);
-    place_forget_written(a, name);
-    return rc != 0 || strlen(name) >= TIER_OP_NAME_MAX ? rc : place_delete(a, name, err);
+    location_forget_written(a, name);
+    return rc != 0 || strlen(name) >= TIER_OP_NAME_MAX ? rc : location_delete(a, name, err);
 }
 
-static int adapter_list(struct place *p, const char *directory, place_visit *visit, void *arg,
+static int adapter_list(struct location *p, const char *directory, location_visit *visit, void *arg,
                         struct err *err)
 {
     struct buf *names = NULL;
-    int rc = place_flush(p, err);
+    int rc = location_flush(p, err);
     if (rc == 0)
-        rc = place_read_names((struct adapter *)p, directory, &names, err);
+        rc = location_read_names((struct adapter *)p, directory, &names, err);
     struct slice rest = rc == 0 ? buf_bytes(names) : SLICE_NULL;
     for (const uint8_t *end; rest.n > 0 && (end = slice_find(rest, '\n')) != NULL;) {
         char name[FILE_NAME_BYTES];
@@ -98,33 +99,33 @@ static int adapter_list(struct place *p, const char *directory, place_visit *vis
     return rc;
 }
 
-static bool adapter_link(struct place *p, const char *name, const char *second)
+static bool adapter_link(struct location *p, const char *name, const char *second)
 {
     struct err ignored;
     struct tier_op *op = tier_op_new(TIER_OP_PUT, second);
     (void)snprintf(op->source, sizeof op->source, "%s", name);
-    bool is_linked =
-        place_flush(p, &ignored) == 0 && place_execute((struct adapter *)p, op, &ignored) == 0;
+    bool is_linked = location_flush(p, &ignored) == 0 &&
+                     location_execute((struct adapter *)p, op, &ignored) == 0;
     tier_op_free(op);
     return is_linked;
 }
 
-static void adapter_guard(struct place *p, const char *name)
+static void adapter_guard(struct location *p, const char *name)
 {
     struct adapter *a = (struct adapter *)p;
-    ASSERT(a->guards_n < PLACE_GUARDS_MAX);
-    a->guard[a->guards_n++] = (struct place_guard){.name = name};
+    ASSERT(a->guards_n < LOCATION_GUARDS_MAX);
+    a->guard[a->guards_n++] = (struct location_guard){.name = name};
 }
 
 /* Writes that are still in flight belong to a run that has failed, and no manifest names them. */
-static void adapter_close(struct place *p)
+static void adapter_close(struct location *p)
 {
     struct adapter *a = (struct adapter *)p;
-    place_expect_none(p);
+    location_expect_none(p);
     a->executor->close(a->executor);
-    for (size_t i = 0; i < PLACE_REQUESTS_MAX; i++)
-        place_release(&a->request[i]);
-    place_forget_all_written(a);
+    for (size_t i = 0; i < LOCATION_REQUESTS_MAX; i++)
+        location_release(&a->request[i]);
+    location_forget_all_written(a);
     map_free(&a->written);
     map_free(&a->expected_by_name);
     mem_free((void *)a->expected);
@@ -132,22 +133,22 @@ static void adapter_close(struct place *p)
     mem_free(a);
 }
 
-struct place *place_over(struct tier_executor *e, enum place_kind kind, const char *where,
-                         bool writes)
+struct location *location_over(struct tier_executor *e, enum location_kind kind, const char *where,
+                               bool writes)
 {
     struct adapter *a = MEM_NEW(struct adapter);
-    a->is_bucket = kind == PLACE_IN_BUCKET;
-    a->place = (struct place){.put = adapter_put,
-                              .get = adapter_get,
-                              .remove = adapter_remove,
-                              .list = adapter_list,
-                              .guard = a->is_bucket ? adapter_guard : NULL,
-                              .close = adapter_close,
-                              .link = a->is_bucket ? NULL : adapter_link};
+    a->is_bucket = kind == LOCATION_IN_BUCKET;
+    a->location = (struct location){.put = adapter_put,
+                                    .get = adapter_get,
+                                    .remove = adapter_remove,
+                                    .list = adapter_list,
+                                    .guard = a->is_bucket ? adapter_guard : NULL,
+                                    .close = adapter_close,
+                                    .link = a->is_bucket ? NULL : adapter_link};
     a->executor = e;
     a->where = mem_strdup(where);
     a->writes = writes;
     map_init(&a->written, 0);
     map_init(&a->expected_by_name, 0);
-    return &a->place;
+    return &a->location;
 }

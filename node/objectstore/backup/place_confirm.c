@@ -8,23 +8,23 @@
 
 #include <openssl/sha.h>
 
-void place_note_written(struct adapter *a, const char *name, const struct buf *data)
+void location_note_written(struct adapter *a, const char *name, const struct buf *data)
 {
     size_t name_bytes = strlen(name) + 1;
-    if (a->guards_n == 0 || place_guard_of(a, name) != NULL || data->n == 0)
+    if (a->guards_n == 0 || location_guard_of(a, name) != NULL || data->n == 0)
         return;
-    struct place_written *w = mem_zalloc(1, sizeof *w + name_bytes);
+    struct location_written *w = mem_zalloc(1, sizeof *w + name_bytes);
     w->first_byte = data->data[0];
     memcpy(w->name, name, name_bytes);
     mem_free(map_put(&a->written, slice_str(name), w));
 }
 
-void place_forget_written(struct adapter *a, const char *name)
+void location_forget_written(struct adapter *a, const char *name)
 {
     mem_free(map_remove(&a->written, slice_str(name)));
 }
 
-void place_forget_all_written(struct adapter *a)
+void location_forget_all_written(struct adapter *a)
 {
     for (struct map_iter it = {0}; map_next(&a->written, &it);)
         mem_free(it.value);
@@ -32,7 +32,7 @@ void place_forget_all_written(struct adapter *a)
     map_init(&a->written, 0);
 }
 
-static struct tier_op *new_lookup(const struct place_written *w)
+static struct tier_op *new_lookup(const struct location_written *w)
 {
     struct tier_op *op = tier_op_new(TIER_OP_GET, w->name);
     op->size_bytes = 1;
@@ -43,9 +43,9 @@ static struct tier_op *new_lookup(const struct place_written *w)
 /* Unlike a lookup, this tells the store's response from that of a proxy. */
 static int try_find(struct adapter *a, void *written, struct err *err)
 {
-    const struct place_written *w = written;
-    struct place_version now;
-    int rc = place_try_version(a, w->name, &now, err);
+    const struct location_written *w = written;
+    struct location_version now;
+    int rc = location_try_version(a, w->name, &now, err);
     if (rc != 0 || now.sha256[0] != '\0')
         return rc;
     return err_set(err, ERR_IO,
@@ -55,30 +55,30 @@ static int try_find(struct adapter *a, void *written, struct err *err)
                    a->where, w->name);
 }
 
-int place_confirm_written(struct adapter *a, struct err *err)
+int location_confirm_written(struct adapter *a, struct err *err)
 {
-    struct place_request *lookup[PLACE_REQUESTS_MAX];
-    struct place_written *file[PLACE_REQUESTS_MAX];
+    struct location_request *lookup[LOCATION_REQUESTS_MAX];
+    struct location_written *file[LOCATION_REQUESTS_MAX];
     struct map_iter it = {0};
     size_t room = 0;
     int rc = 0;
-    for (size_t i = 0; i < PLACE_REQUESTS_MAX; i++)
+    for (size_t i = 0; i < LOCATION_REQUESTS_MAX; i++)
         room += a->request[i].role == ROLE_FREE;
     for (size_t n = room; n == room && rc == 0;) {
         for (n = 0; n < room && map_next(&a->written, &it); n++) {
             file[n] = it.value;
-            lookup[n] = place_start(a, ROLE_AWAITED, new_lookup(file[n]));
+            lookup[n] = location_start(a, ROLE_AWAITED, new_lookup(file[n]));
         }
         for (size_t i = 0; i < n; i++) {
             while (!lookup[i]->has_returned)
-                place_await_any(a);
+                location_await_any(a);
             bool is_there = lookup[i]->op->status == TIER_OK;
-            place_release(lookup[i]);
+            location_release(lookup[i]);
             if (rc == 0 && !is_there)
-                rc = place_retry(a, try_find, file[i], err);
+                rc = location_retry(a, try_find, file[i], err);
         }
     }
     if (rc == 0)
-        place_forget_all_written(a);
+        location_forget_all_written(a);
     return rc;
 }

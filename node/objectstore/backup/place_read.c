@@ -14,17 +14,17 @@ enum doubt {
     DOUBT_CONTENTS,
 };
 
-void place_digest(struct slice data, char out[PLACE_DIGEST_BYTES])
+void location_digest(struct slice data, char out[LOCATION_DIGEST_BYTES])
 {
     uint8_t digest[SHA256_DIGEST_LENGTH];
     struct bytes hex = {0};
     SHA256(data.p != NULL ? data.p : (const uint8_t *)"", data.n, digest);
     hex_add(&hex, slice_of(digest, sizeof digest));
-    (void)snprintf(out, PLACE_DIGEST_BYTES, "%s", bytes_cstr(&hex));
+    (void)snprintf(out, LOCATION_DIGEST_BYTES, "%s", bytes_cstr(&hex));
     bytes_free(&hex);
 }
 
-struct tier_op *place_new_read(const char *name, uint64_t most_bytes)
+struct tier_op *location_new_read(const char *name, uint64_t most_bytes)
 {
     struct tier_op *op = tier_op_new(TIER_OP_GET, name);
     op->is_whole = true;
@@ -35,8 +35,8 @@ struct tier_op *place_new_read(const char *name, uint64_t most_bytes)
 /* Whether the server returns anything for the name. Other failures are left in *rc. */
 static bool is_served(struct adapter *a, const char *name, int *rc, struct err *err)
 {
-    struct tier_op *op = place_new_read(name, 0);
-    int result = place_execute(a, op, err);
+    struct tier_op *op = location_new_read(name, 0);
+    int result = location_execute(a, op, err);
     tier_op_free(op);
     *rc = result == ERR_UNAVAILABLE ? result : 0;
     return result == 0 || result == ERR_LIMIT;
@@ -69,7 +69,7 @@ static bool lacks_code(const struct tier_op *op)
     return op->cause.http_status != 0 && op->cause.code[0] == '\0';
 }
 
-int place_believe_missing(struct adapter *a, const struct tier_op *op, struct err *err)
+int location_believe_missing(struct adapter *a, const struct tier_op *op, struct err *err)
 {
     return lacks_code(op) ? believe_absence(a, op->name, err) : 0;
 }
@@ -89,12 +89,12 @@ static int explain_denial(const struct adapter *a, const struct tier_op *op, str
                    a->where, op->name);
 }
 
-static int take_contents(struct place_reading *r, struct tier_op *op, enum doubt *doubt,
+static int take_contents(struct location_reading *r, struct tier_op *op, enum doubt *doubt,
                          struct err *err)
 {
     r->body = op->body;
     op->body = NULL;
-    place_digest(buf_bytes(r->body), r->version.sha256);
+    location_digest(buf_bytes(r->body), r->version.sha256);
     memcpy(r->version.etag, op->etag, sizeof r->version.etag);
     if (r->sha256 == NULL) { /* such files are JSON */
         bool is_markup = r->body->n > 0 && r->body->data[0] == '<';
@@ -108,13 +108,14 @@ static int take_contents(struct place_reading *r, struct tier_op *op, enum doubt
                    r->name);
 }
 
-static int read_once(struct adapter *a, struct place_reading *r, enum doubt *doubt, struct err *err)
+static int read_once(struct adapter *a, struct location_reading *r, enum doubt *doubt,
+                     struct err *err)
 {
-    struct tier_op *op = place_new_read(r->name, r->most_bytes);
+    struct tier_op *op = location_new_read(r->name, r->most_bytes);
     buf_unref(r->body);
     r->body = NULL;
-    r->version = (struct place_version){0};
-    int rc = place_execute(a, op, err);
+    r->version = (struct location_version){0};
+    int rc = location_execute(a, op, err);
     *doubt = rc == ERR_LIMIT ? DOUBT_CONTENTS : DOUBT_NONE;
     a->is_readable |= rc == 0;
     if (rc == 0)
@@ -123,15 +124,15 @@ static int read_once(struct adapter *a, struct place_reading *r, enum doubt *dou
         rc = explain_denial(a, op, err);
     if (rc == ERR_NOT_FOUND && lacks_code(op))
         *doubt = DOUBT_MISSING;
-    a->place.is_absence_doubtful = *doubt == DOUBT_MISSING && op->cause.http_status == 404;
+    a->location.is_absence_doubtful = *doubt == DOUBT_MISSING && op->cause.http_status == 404;
     a->names_missing |= rc == ERR_NOT_FOUND && op->cause.code[0] != '\0';
     tier_op_free(op);
     return rc;
 }
 
-int place_try_read(struct adapter *a, void *reading, struct err *err)
+int location_try_read(struct adapter *a, void *reading, struct err *err)
 {
-    struct place_reading *r = reading;
+    struct location_reading *r = reading;
     enum doubt first, second;
     int rc = read_once(a, r, &first, err);
     if (a->is_bucket && first != DOUBT_NONE) {
@@ -147,11 +148,11 @@ int place_try_read(struct adapter *a, void *reading, struct err *err)
     return rc;
 }
 
-int place_try_version(struct adapter *a, const char *name, struct place_version *out,
-                      struct err *err)
+int location_try_version(struct adapter *a, const char *name, struct location_version *out,
+                         struct err *err)
 {
-    struct place_reading r = {.name = name, .most_bytes = UINT32_MAX};
-    int rc = place_try_read(a, &r, err);
+    struct location_reading r = {.name = name, .most_bytes = UINT32_MAX};
+    int rc = location_try_read(a, &r, err);
     *out = r.version;
     buf_unref(r.body);
     return rc == ERR_NOT_FOUND ? 0 : rc;
@@ -167,7 +168,7 @@ static int list_once(struct adapter *a, struct name_listing *l, bool *is_unreada
 {
     struct tier_op *op = tier_op_new(TIER_OP_LIST, l->directory);
     op->is_whole = true;
-    int rc = place_execute(a, op, err);
+    int rc = location_execute(a, op, err);
     *is_unreadable = rc == ERR_UNSUPPORTED && op->cause.http_status == 0;
     if (*is_unreadable)
         (void)err_set(err, ERR_UNSUPPORTED, "%s cannot be listed", a->where);
@@ -187,10 +188,11 @@ static int try_list(struct adapter *a, void *listing, struct err *err)
     return rc;
 }
 
-int place_read_names(struct adapter *a, const char *directory, struct buf **names, struct err *err)
+int location_read_names(struct adapter *a, const char *directory, struct buf **names,
+                        struct err *err)
 {
     struct name_listing l = {.directory = directory};
-    int rc = place_retry(a, try_list, &l, err);
+    int rc = location_retry(a, try_list, &l, err);
     *names = l.names;
     return rc;
 }

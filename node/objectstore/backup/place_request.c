@@ -8,36 +8,37 @@
 #include <errno.h>
 #include <stdio.h>
 
-struct place_request *place_start(struct adapter *a, enum place_role role, struct tier_op *op)
+struct location_request *location_start(struct adapter *a, enum location_role role,
+                                        struct tier_op *op)
 {
     size_t id = 0;
-    while (id < PLACE_REQUESTS_MAX && a->request[id].role != ROLE_FREE)
+    while (id < LOCATION_REQUESTS_MAX && a->request[id].role != ROLE_FREE)
         id++;
-    ASSERT(id < PLACE_REQUESTS_MAX);
-    struct place_request *r = &a->request[id];
-    *r = (struct place_request){.role = role, .op = op};
+    ASSERT(id < LOCATION_REQUESTS_MAX);
+    struct location_request *r = &a->request[id];
+    *r = (struct location_request){.role = role, .op = op};
     (void)snprintf(r->name, sizeof r->name, "%s", op->name);
     op->id = id;
     a->executor->start(a->executor, op);
     return r;
 }
 
-void place_release(struct place_request *r)
+void location_release(struct location_request *r)
 {
     if (r->has_returned)
         tier_op_free(r->op);
     buf_unref(r->data);
-    *r = (struct place_request){0};
+    *r = (struct location_request){0};
 }
 
-void place_await_any(struct adapter *a)
+void location_await_any(struct adapter *a)
 {
     const struct tier_op *op = a->executor->next(a->executor);
-    ASSERT(op->id < PLACE_REQUESTS_MAX && a->request[op->id].op == op);
-    struct place_request *r = &a->request[op->id];
+    ASSERT(op->id < LOCATION_REQUESTS_MAX && a->request[op->id].op == op);
+    struct location_request *r = &a->request[op->id];
     r->has_returned = true;
     if (r->role == ROLE_ABANDONED)
-        place_release(r);
+        location_release(r);
 }
 
 static int rejection(const struct adapter *a, const struct tier_op *op, struct err *err)
@@ -79,30 +80,30 @@ static int failure(const struct adapter *a, const struct tier_op *op, struct err
     return err_set(err, c->error == ERR_CORRUPT ? ERR_DENIED : c->error, "%s", c->text);
 }
 
-int place_execute(struct adapter *a, struct tier_op *op, struct err *err)
+int location_execute(struct adapter *a, struct tier_op *op, struct err *err)
 {
-    struct place_request *r = place_start(a, ROLE_AWAITED, op);
+    struct location_request *r = location_start(a, ROLE_AWAITED, op);
     while (!r->has_returned)
-        place_await_any(a);
+        location_await_any(a);
     r->op = NULL;
-    place_release(r);
+    location_release(r);
     return op->status == TIER_OK ? 0 : failure(a, op, err);
 }
 
-int place_retry(struct adapter *a, place_attempt *attempt, void *arg, struct err *err)
+int location_retry(struct adapter *a, location_attempt *attempt, void *arg, struct err *err)
 {
     struct tier_executor *e = a->executor;
     int rc = attempt(a, arg, err);
-    int64_t since_ms = e->now_ms(e), pause_ms = PLACE_PAUSE_FIRST_MS;
+    int64_t since_ms = e->now_ms(e), pause_ms = LOCATION_PAUSE_FIRST_MS;
     bool is_reported = false;
     while (rc == ERR_UNAVAILABLE && a->is_bucket && !a->is_away &&
-           e->now_ms(e) - since_ms < PLACE_AWAY_MAX_MS) {
-        if (!is_reported && e->now_ms(e) - since_ms >= PLACE_AWAY_REPORTED_MS) {
+           e->now_ms(e) - since_ms < LOCATION_AWAY_MAX_MS) {
+        if (!is_reported && e->now_ms(e) - since_ms >= LOCATION_AWAY_REPORTED_MS) {
             (void)fprintf(stderr, "Retrying for up to two minutes: %s\n", err->msg);
             is_reported = true;
         }
         e->pause(e, pause_ms);
-        pause_ms = backoff_next_ms(pause_ms, PLACE_PAUSE_FIRST_MS, PLACE_PAUSE_MAX_MS);
+        pause_ms = backoff_next_ms(pause_ms, LOCATION_PAUSE_FIRST_MS, LOCATION_PAUSE_MAX_MS);
         rc = attempt(a, arg, err);
     }
     a->is_away = rc == ERR_UNAVAILABLE;

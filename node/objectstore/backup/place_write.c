@@ -8,11 +8,11 @@
 struct writing {
     const char *name;
     struct buf *data;
-    struct place_version version; /* that the file gets */
+    struct location_version version; /* that the file gets */
     bool was_sent, was_read_back;
 };
 
-struct place_guard *place_guard_of(struct adapter *a, const char *name)
+struct location_guard *location_guard_of(struct adapter *a, const char *name)
 {
     for (size_t i = 0; i < a->guards_n; i++)
         if (strcmp(a->guard[i].name, name) == 0)
@@ -20,7 +20,7 @@ struct place_guard *place_guard_of(struct adapter *a, const char *name)
     return NULL;
 }
 
-struct tier_op *place_new_write(const char *name, struct buf *data)
+struct tier_op *location_new_write(const char *name, struct buf *data)
 {
     struct tier_op *op = tier_op_new(TIER_OP_PUT, name);
     op->body = buf_ref(data);
@@ -28,15 +28,15 @@ struct tier_op *place_new_write(const char *name, struct buf *data)
 }
 
 /* `expected` is the version that the file must have until then, or NULL. */
-static int send_write(struct adapter *a, struct writing *w, const struct place_version *expected,
+static int send_write(struct adapter *a, struct writing *w, const struct location_version *expected,
                       struct err *err)
 {
-    struct tier_op *op = place_new_write(w->name, w->data);
+    struct tier_op *op = location_new_write(w->name, w->data);
     if (expected != NULL) {
         op->condition = expected->etag[0] != '\0' ? TIER_IF_MATCH : TIER_IF_ABSENT;
         memcpy(op->etag, expected->etag, sizeof op->etag);
     }
-    int rc = place_execute(a, op, err);
+    int rc = location_execute(a, op, err);
     memcpy(w->version.etag, op->etag, sizeof w->version.etag);
     w->was_sent = true;
     w->was_read_back = op->was_read_back;
@@ -47,9 +47,9 @@ static int send_write(struct adapter *a, struct writing *w, const struct place_v
 static int send_delete(struct adapter *a, const char *name, struct err *err)
 {
     struct tier_op *op = tier_op_new(TIER_OP_DELETE, name);
-    int rc = place_execute(a, op, err);
+    int rc = location_execute(a, op, err);
     if (rc == ERR_NOT_FOUND)
-        rc = place_believe_missing(a, op, err);
+        rc = location_believe_missing(a, op, err);
     tier_op_free(op);
     return rc;
 }
@@ -60,10 +60,10 @@ static int send_delete(struct adapter *a, const char *name, struct err *err)
  * every condition, or expect the ETag in a nonstandard form. */
 static int test_conditions(struct adapter *a, struct writing *w, struct err *err)
 {
-    struct place_version version = {.etag = "\"00000000000000000000000000000000\""};
+    struct location_version version = {.etag = "\"00000000000000000000000000000000\""};
     int rc = send_write(a, w, &version, err);
     bool rejects = rc == ERR_CONFLICT;
-    if (rejects && (rc = place_try_version(a, w->name, &version, err)) == 0)
+    if (rejects && (rc = location_try_version(a, w->name, &version, err)) == 0)
         rc = send_write(a, w, &version, err);
     a->is_conditional = rejects && rc == 0;
     return rc == ERR_UNAVAILABLE ? rc : 0;
@@ -73,12 +73,12 @@ static int test_conditions(struct adapter *a, struct writing *w, struct err *err
 static int try_probe(struct adapter *a, void *writing, struct err *err)
 {
     struct writing *w = writing;
-    struct place_version read;
+    struct location_version read;
     struct err ignored;
     int rc = send_write(a, w, NULL, err);
     if (rc != 0)
         return rc == ERR_NOT_FOUND ? err_set(err, ERR_IO, "%s does not exist", a->where) : rc;
-    rc = place_try_version(a, w->name, &read, err);
+    rc = location_try_version(a, w->name, &read, err);
     if (rc == 0 && read.sha256[0] == '\0')
         rc = err_set(err, ERR_IO, "%s loses what is written", a->where);
     if (rc == 0 && w->version.etag[0] != '\0' && read.etag[0] != '\0')
@@ -87,7 +87,7 @@ static int try_probe(struct adapter *a, void *writing, struct err *err)
     return rc;
 }
 
-int place_probe(struct adapter *a, struct err *err)
+int location_probe(struct adapter *a, struct err *err)
 {
     char name[32];
     if (!a->is_bucket || !a->writes || a->is_probed)
@@ -95,7 +95,7 @@ int place_probe(struct adapter *a, struct err *err)
     a->is_probed = true;
     (void)snprintf(name, sizeof name, "probe-%08x", randombytes_random());
     struct writing w = {.name = name, .data = buf_from("probe\n", 6)};
-    int rc = place_retry(a, try_probe, &w, err);
+    int rc = location_retry(a, try_probe, &w, err);
     if (rc == 0 && !a->is_conditional)
         (void)fprintf(stderr,
                       "Warning: %s does not support conditional writes or sends no ETag. "
@@ -107,7 +107,7 @@ int place_probe(struct adapter *a, struct err *err)
 
 /* ---- writing ---- */
 
-static bool has_same_contents(const struct place_version *a, const struct place_version *b)
+static bool has_same_contents(const struct location_version *a, const struct location_version *b)
 {
     return strcmp(a->sha256, b->sha256) == 0;
 }
@@ -128,23 +128,24 @@ static int dropped(const struct adapter *a, const char *name, struct err *err)
 }
 
 /* Sends the write unless the file has changed; the result is then ERR_CONFLICT. */
-static int send_guarded(struct adapter *a, const struct place_version *known, struct writing *w,
+static int send_guarded(struct adapter *a, const struct location_version *known, struct writing *w,
                         struct err *err)
 {
-    struct place_version now;
+    struct location_version now;
     if (a->is_conditional && (known->sha256[0] == '\0' || known->etag[0] != '\0')) {
         int rc = send_write(a, w, known, err);
         return rc == ERR_UNSUPPORTED ? send_write(a, w, NULL, err) : rc;
     }
-    int rc = place_try_version(a, w->name, &now, err);
+    int rc = location_try_version(a, w->name, &now, err);
     if (rc != 0)
         return rc;
     return has_same_contents(&now, known) ? send_write(a, w, NULL, err) : overtaken(a, err);
 }
 
-static int try_guarded(struct adapter *a, struct place_guard *g, struct writing *w, struct err *err)
+static int try_guarded(struct adapter *a, struct location_guard *g, struct writing *w,
+                       struct err *err)
 {
-    struct place_version now = {0};
+    struct location_version now = {0};
     int sent = send_guarded(a, &g->known, w, err);
     if (!w->was_sent || (sent != 0 && sent != ERR_CONFLICT && sent != ERR_NOT_FOUND))
         return sent;
@@ -153,7 +154,7 @@ static int try_guarded(struct adapter *a, struct place_guard *g, struct writing 
         return 0;
     }
     /* A request that is repeated after a lost response conflicts with its own first attempt. */
-    int rc = place_try_version(a, w->name, &now, err);
+    int rc = location_try_version(a, w->name, &now, err);
     if (rc != 0)
         return rc;
     if (!has_same_contents(&now, &w->version))
@@ -166,41 +167,41 @@ static int try_guarded(struct adapter *a, struct place_guard *g, struct writing 
 static int try_write(struct adapter *a, void *writing, struct err *err)
 {
     struct writing *w = writing;
-    struct place_guard *g = place_guard_of(a, w->name);
-    struct place_version now;
+    struct location_guard *g = location_guard_of(a, w->name);
+    struct location_version now;
     if (g != NULL)
         return try_guarded(a, g, w, err);
     int rc = send_write(a, w, NULL, err);
     if (rc != 0 || !a->is_bucket || w->was_read_back)
         return rc;
-    rc = place_try_version(a, w->name, &now, err);
+    rc = location_try_version(a, w->name, &now, err);
     return rc == 0 && !has_same_contents(&now, &w->version) ? dropped(a, w->name, err) : rc;
 }
 
-int place_write(struct adapter *a, const char *name, struct buf *data, struct err *err)
+int location_write(struct adapter *a, const char *name, struct buf *data, struct err *err)
 {
     struct writing w = {.name = name, .data = data};
     if (a->is_bucket)
-        place_digest(buf_bytes(data), w.version.sha256);
-    int rc = place_retry(a, try_write, &w, err);
+        location_digest(buf_bytes(data), w.version.sha256);
+    int rc = location_retry(a, try_write, &w, err);
     return rc == ERR_NOT_FOUND ? ERR_IO : rc;
 }
 
 static int try_delete(struct adapter *a, void *name_pointer, struct err *err)
 {
     const char *name = *(const char **)name_pointer;
-    struct place_guard *g = place_guard_of(a, name);
-    struct place_version now;
-    int rc = g != NULL ? place_try_version(a, name, &now, err) : 0;
+    struct location_guard *g = location_guard_of(a, name);
+    struct location_version now;
+    int rc = g != NULL ? location_try_version(a, name, &now, err) : 0;
     if (rc != 0 || (g != NULL && !has_same_contents(&now, &g->known)))
         return rc;
     rc = send_delete(a, name, err);
     if (rc == 0 && g != NULL)
-        g->known = (struct place_version){0};
+        g->known = (struct location_version){0};
     return rc;
 }
 
-int place_delete(struct adapter *a, const char *name, struct err *err)
+int location_delete(struct adapter *a, const char *name, struct err *err)
 {
-    return place_retry(a, try_delete, (void *)&name, err);
+    return location_retry(a, try_delete, (void *)&name, err);
 }

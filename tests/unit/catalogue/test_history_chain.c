@@ -178,10 +178,10 @@ static void test_damaged_text(void **state)
         assert_true(chain.n == again.n && (chain.n == 0 || chain.n == 2));
     }
     bytes_clear(&out);
-    for (int i = 0; i <= HISTORY_LINKS_MAX; i++) {
+    for (int i = 0; i <= HISTORY_STEPS_MAX; i++) {
         bytes_printf(&out, "%s%016x:0", i > 0 ? "," : "", ORIGIN + i);
         history_chain_read(bytes_slice(&out), &chain);
-        assert_int_equal(chain.n, i < HISTORY_LINKS_MAX ? i + 1 : 0);
+        assert_int_equal(chain.n, i < HISTORY_STEPS_MAX ? i + 1 : 0);
     }
     bytes_free(&out);
 }

@@ -25,8 +25,8 @@ static void beacon_done(struct broker *b, struct tier_call *call, struct tier_op
     struct tiering *all = b->partitions.tiering;
     (void)call;
     (void)op;
-    all->census.has_beacon = true;
-    all->census.beacon_ms = b->now_ms + beacon_period_ms(all);
+    all->twin_search.has_beacon = true;
+    all->twin_search.beacon_ms = b->now_ms + beacon_period_ms(all);
 }
 
 static void beacon_failed(struct broker *b, struct tier_call *call, const struct tier_op *op)
@@ -34,10 +34,10 @@ static void beacon_failed(struct broker *b, struct tier_call *call, const struct
     if (op->status != TIER_MISSING && op->status != TIER_DAMAGED)
         return;
     tier_call_cancel(b, call);
-    b->partitions.tiering->census.has_beacon = false;
+    b->partitions.tiering->twin_search.has_beacon = false;
 }
 
-static void beacon_step(struct broker *b, struct tier_census *c)
+static void beacon_step(struct broker *b, struct tier_twin_search *c)
 {
     char name[TIER_NAME_MAX];
     if (tier_call_is_pending(&c->beacon) || (c->has_beacon && b->now_ms < c->beacon_ms))
@@ -61,11 +61,11 @@ static bool is_to_be_tested(const struct broker *b, struct slice name)
     const struct view_node *node = view_node_by_id(b->view, id);
     if (id != b->config.node_id)
         return !node || view_node_is_gone(node);
-    (void)snprintf(own, sizeof own, BEACON, id, b->partitions.tiering->census.run);
+    (void)snprintf(own, sizeof own, BEACON, id, b->partitions.tiering->twin_search.run);
     return !slice_eq_str(name, own);
 }
 
-static bool was_deleted(const struct tier_census *c, const char *name)
+static bool was_deleted(const struct tier_twin_search *c, const char *name)
 {
     const char *names = (const char *)c->deleted.p;
     for (size_t at = 0; at < c->deleted.n; at += strlen(names + at) + 1)
@@ -76,7 +76,7 @@ static bool was_deleted(const struct tier_census *c, const char *name)
 
 static void removed(struct broker *b, struct tier_call *call, struct tier_op *op)
 {
-    struct tier_census *c = OWNER_OF(call, struct tier_census, removal);
+    struct tier_twin_search *c = OWNER_OF(call, struct tier_twin_search, removal);
     if (was_deleted(c, op->name))
         memcpy(c->returned, op->name, sizeof c->returned);
     if (c->deleting.n < DELETED_MAX_BYTES)
@@ -91,7 +91,7 @@ static void removal_failed(struct broker *b, struct tier_call *call, const struc
         tier_call_cancel(b, call);
 }
 
-static void beacon_remove(struct broker *b, struct tier_census *c, struct slice name)
+static void beacon_remove(struct broker *b, struct tier_twin_search *c, struct slice name)
 {
     char path[TIER_NAME_MAX];
     (void)snprintf(path, sizeof path, BEACONS "%.*s", SLICE_FMT(b->view->cluster_id),
@@ -103,7 +103,7 @@ static void beacon_remove(struct broker *b, struct tier_census *c, struct slice 
 
 /* Of two twins, the copy finds the other one when it starts. It keeps that in mind, because the
  * original's objects are still needed while the original is stopped. */
-static void conclude(struct broker *b, struct tier_census *c)
+static void conclude(struct broker *b, struct tier_twin_search *c)
 {
     bool is_open = c->returned[0] || (c->deleting.n > 0 && c->deleted.n == 0);
     c->returns = c->returned[0] ? c->returns + 1 : 0;
@@ -125,12 +125,12 @@ static void conclude(struct broker *b, struct tier_census *c)
     c->deleting = (struct bytes){0};
     c->returned[0] = 0;
     c->next_ms = b->now_ms + beacon_period_ms(b->partitions.tiering) *
-                                 (is_open ? TIER_BEACON_RETURN_PERIODS : TIER_CENSUS_PERIODS);
+                                 (is_open ? TIER_BEACON_RETURN_PERIODS : TIER_TWIN_SEARCH_PERIODS);
 }
 
-void tier_census_step(struct broker *b)
+void tier_twin_search_step(struct broker *b)
 {
-    struct tier_census *c = &b->partitions.tiering->census;
+    struct tier_twin_search *c = &b->partitions.tiering->twin_search;
     enum tier_result result = TIER_WAIT;
     char prefix[TIER_NAME_MAX];
     struct slice name;
@@ -156,9 +156,9 @@ void tier_census_step(struct broker *b)
     conclude(b, c);
 }
 
-void tier_census_free(struct broker *b)
+void tier_twin_search_free(struct broker *b)
 {
-    struct tier_census *c = &b->partitions.tiering->census;
+    struct tier_twin_search *c = &b->partitions.tiering->twin_search;
     tier_call_cancel(b, &c->beacon);
     tier_call_cancel(b, &c->removal);
     tier_listing_end(b, &c->listing);

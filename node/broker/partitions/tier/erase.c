@@ -89,7 +89,7 @@ static void sweep_look(struct broker *b, struct tier_leader *l)
 {
     struct tier_erase *x = &l->erase;
     const struct tiering *all = b->partitions.tiering;
-    if (!all->census.is_alone) /* the deletions may have been given up */
+    if (!all->twin_search.is_alone) /* the deletions may have been given up */
         x->listed = 0;
     if (x->settled < l->row.erased && uploads_have_ended(b, l)) {
         x->settled = l->row.erased;

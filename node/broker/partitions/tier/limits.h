@@ -14,7 +14,7 @@ enum {
 
     TIER_BEACON_MS = 5000,          /* between two looks of a node at its own beacon */
     TIER_BEACON_RETURN_PERIODS = 3, /* of those, until a deleted beacon has to be back */
-    TIER_CENSUS_PERIODS = 120,      /* and between two looks at all beacons */
+    TIER_TWIN_SEARCH_PERIODS = 120, /* and between two looks at all beacons */
 
     TIER_UPLOADS_MAX = 4,       /* objects in memory */
     TIER_UPLOAD_RANGES = 64,    /* segments in one object */

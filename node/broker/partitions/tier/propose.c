@@ -263,7 +263,7 @@ static bool row_is_spent(const struct broker *b, const struct tier_leader *l)
     const struct partition *p = l->partition;
     return !p->topic->view->tiering.on && l->row.version > 0 && l->row.root.size_bytes == 0 &&
            l->uploads_n == 0 && l->is_swept && tier_garbage_is_gone(b->partitions.tiering) &&
-           b->partitions.tiering->census.is_alone && start_told(p) >= l->row.start;
+           b->partitions.tiering->twin_search.is_alone && start_told(p) >= l->row.start;
 }
 
 /* A deletion must not depend on the store, so it does not wait long for a manifest. */

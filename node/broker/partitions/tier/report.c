@@ -85,8 +85,8 @@ void tier_store_alarm(const struct broker *b, struct alarms *out)
     } else if (all->marker.is_missing) {
         tier_marker_name(b, b->view->tier_store_id, marker);
         ALARM_RAISE(TIER_NO_MARKER, out, marker);
-    } else if (all->census.twin[0]) {
-        ALARM_RAISE(TIER_SHARED, out, all->census.twin);
+    } else if (all->twin_search.twin[0]) {
+        ALARM_RAISE(TIER_SHARED, out, all->twin_search.twin);
     } else if (call && b->now_ms - call->begun_ms >= TIER_ALARM_MS) {
         ALARM_RAISE(TIER_FAILS, out, cause_of(call->request->status),
                     tier_op_kind_name(tier_call_kind(call)), call->request->message);
@@ -164,7 +164,7 @@ static void add_failures(const struct tier_counters *c, struct metric_set *out)
 
 static bool is_ready(const struct broker *b)
 {
-    return tier_is_usable(b) && !b->partitions.tiering->census.twin[0];
+    return tier_is_usable(b) && !b->partitions.tiering->twin_search.twin[0];
 }
 
 void tier_metrics(const struct broker *b, struct metric_set *out)

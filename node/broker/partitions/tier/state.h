@@ -254,7 +254,7 @@ struct tier_marker {
     int64_t probe_ms, check_ms; /* the earliest times of the next ones */
 };
 
-struct tier_census {
+struct tier_twin_search {
     struct tier_call beacon, removal;
     struct tier_listing listing;
     uint64_t run; /* random */
@@ -348,7 +348,7 @@ struct tiering {
     int64_t erased; /* tier_erase_progress */
 
     struct tier_marker marker;
-    struct tier_census census;
+    struct tier_twin_search twin_search;
     struct tier_space space;
     struct tier_garbage garbage;
     struct tier_sweep sweep;

@@ -421,10 +421,10 @@ static void deletions_end(struct broker *b)
 
 void tier_sweep_step(struct broker *b, bool is_tick)
 {
-    const struct tier_census *census = &b->partitions.tiering->census;
-    if (census->twin[0])
+    const struct tier_twin_search *twin_search = &b->partitions.tiering->twin_search;
+    if (twin_search->twin[0])
         deletions_end(b);
-    if (!tier_is_usable(b) || !census->is_alone)
+    if (!tier_is_usable(b) || !twin_search->is_alone)
         return;
     purge_step(b, is_tick);
     sweep_step(b, is_tick);

@@ -56,7 +56,7 @@ void tiering_free(struct broker *b)
         tiering_resign(b, TAILQ_FIRST(&all->leaders)->partition);
     stored_batch_waits_free(b);
     tier_cache_free(b);
-    tier_census_free(b);
+    tier_twin_search_free(b);
     tier_sweep_free(b);
     tier_verify_free(b);
     tier_call_cancel(b, &all->recheck.call);
@@ -204,7 +204,7 @@ void tiering_step(struct broker *b)
         tick(b);
     if (all->config.has_store && !b->config.borrowed)
         tier_marker_step(b);
-    tier_census_step(b);
+    tier_twin_search_step(b);
     while (!TAILQ_EMPTY(&all->woken) || tier_writers_wake(b)) {
         struct tier_leader *l = TAILQ_FIRST(&all->woken);
         leader_step(b, l);

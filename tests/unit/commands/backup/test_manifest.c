@@ -13,7 +13,7 @@
 
 struct fixture {
     char path[64];
-    struct place *place;
+    struct location *location;
 };
 
 static int set_up(void **state)
@@ -23,7 +23,7 @@ static int set_up(void **state)
     assert_non_null(f);
     (void)snprintf(f->path, sizeof f->path, "/tmp/writ-manifest-XXXXXX");
     assert_non_null(mkdtemp(f->path));
-    assert_int_equal(place_open(NULL, f->path, true, &f->place, &err), 0);
+    assert_int_equal(location_open(NULL, f->path, true, &f->location, &err), 0);
     *state = f;
     return 0;
 }
@@ -32,9 +32,9 @@ static int tear_down(void **state)
 {
     struct fixture *f = *state;
     struct err err;
-    assert_int_equal(f->place->remove(f->place, "m", &err), 0);
-    assert_int_equal(f->place->remove(f->place, "topics/a/0", &err), 0);
-    f->place->close(f->place);
+    assert_int_equal(f->location->remove(f->location, "m", &err), 0);
+    assert_int_equal(f->location->remove(f->location, "topics/a/0", &err), 0);
+    f->location->close(f->location);
     assert_int_equal(rmdir(f->path), 0); /* no file is left beside its place */
     free(f);
     return 0;
@@ -63,7 +63,7 @@ static void make(struct fixture *f, struct manifest *m)
     c->first = 40;
     c->end = INT64_MAX - 1;
     (void)snprintf(c->file.name, sizeof c->file.name, "topics/a/0");
-    assert_int_equal(manifest_put(f->place, &c->file, SLICE_LIT("records"), &err), 0);
+    assert_int_equal(manifest_put(f->location, &c->file, SLICE_LIT("records"), &err), 0);
     struct manifest_partition *later = t->partition->next = MEM_NEW(struct manifest_partition);
     later->start = later->end = later->cut_before = 7;
     later->restored = true;
@@ -81,9 +81,9 @@ static void reads_what_it_wrote(void **state)
     struct bytes data = {0};
     struct err err;
     make(f, &m);
-    assert_int_equal(manifest_write(f->place, "m", &m, &err), 0);
+    assert_int_equal(manifest_write(f->location, "m", &m, &err), 0);
     manifest_init(&back);
-    assert_int_equal(manifest_read(f->place, "m", &back, &err), 0);
+    assert_int_equal(manifest_read(f->location, "m", &back, &err), 0);
     const struct manifest_topic *t = manifest_topic(&back, "a");
     assert_non_null(t);
     assert_string_equal(back.id, "id");
@@ -97,10 +97,10 @@ static void reads_what_it_wrote(void **state)
     assert_int_equal(later->cut->chunk->newest_ms, 9);
     assert_true(later->restored && !t->partition->restored);
     assert_int_equal(back.garbage_n, 1);
-    assert_int_equal(manifest_get(f->place, &t->partition->chunk[0].file, &data, &err), 0);
+    assert_int_equal(manifest_get(f->location, &t->partition->chunk[0].file, &data, &err), 0);
     assert_true(slice_eq_str(bytes_slice(&data), "records"));
-    assert_int_equal(f->place->put(f->place, "topics/a/0", SLICE_LIT("recordz"), &err), 0);
-    assert_int_equal(manifest_get(f->place, &t->partition->chunk[0].file, &data, &err),
+    assert_int_equal(f->location->put(f->location, "topics/a/0", SLICE_LIT("recordz"), &err), 0);
+    assert_int_equal(manifest_get(f->location, &t->partition->chunk[0].file, &data, &err),
                      ERR_CORRUPT);
     bytes_free(&data);
     manifest_free(&m);
@@ -115,24 +115,24 @@ static void damage_is_survived(void **state)
     struct bytes text = {0};
     struct err err;
     make(f, &m);
-    assert_int_equal(manifest_write(f->place, "m", &m, &err), 0);
-    assert_int_equal(f->place->get(f->place, "m", 1 << 20, &text, &err), 0);
+    assert_int_equal(manifest_write(f->location, "m", &m, &err), 0);
+    assert_int_equal(f->location->get(f->location, "m", 1 << 20, &text, &err), 0);
     manifest_free(&m);
     for (size_t i = 0; i + 1 < text.n; i += 3) { /* the last byte is the newline */
         uint8_t was = text.p[i];
         for (int k = 0; k < 3; k++) {
             text.p[i] = (uint8_t) "0}n"[k];
-            assert_int_equal(f->place->put(f->place, "m", bytes_slice(&text), &err), 0);
+            assert_int_equal(f->location->put(f->location, "m", bytes_slice(&text), &err), 0);
             manifest_init(&m);
-            int rc = manifest_read(f->place, "m", &m, &err);
+            int rc = manifest_read(f->location, "m", &m, &err);
             bool in_sum = memchr(text.p, '\n', i) || was == '\n';
             assert_true(rc != 0 || text.p[i] == was || in_sum);
             manifest_free(&m);
         }
         text.p[i] = was;
-        assert_int_equal(f->place->put(f->place, "m", slice_of(text.p, i), &err), 0);
+        assert_int_equal(f->location->put(f->location, "m", slice_of(text.p, i), &err), 0);
         manifest_init(&m);
-        assert_int_equal(manifest_read(f->place, "m", &m, &err), ERR_CORRUPT);
+        assert_int_equal(manifest_read(f->location, "m", &m, &err), ERR_CORRUPT);
         manifest_free(&m);
     }
     bytes_free(&text);
@@ -148,9 +148,9 @@ static void topics_have_any_name(void **state)
         make(f, &m);
         struct manifest_file *file = &m.topic[0].partition[0].chunk[0].file;
         (void)snprintf(file->name, sizeof file->name, "topics/%s/x/0/0-1", names[i]);
-        assert_int_equal(manifest_write(f->place, "m", &m, &err), 0);
+        assert_int_equal(manifest_write(f->location, "m", &m, &err), 0);
         manifest_init(&back);
-        assert_int_equal(manifest_read(f->place, "m", &back, &err), 0);
+        assert_int_equal(manifest_read(f->location, "m", &back, &err), 0);
         manifest_free(&back);
         manifest_free(&m);
     }
@@ -164,22 +164,22 @@ static void what_comes_back_is_kept(void **state)
     struct err err;
     make(f, &m);
     m.garbage_n = 0;
-    assert_int_equal(manifest_put_own(f->place, &m, &m.groups, "groups", SLICE_LIT("[1]"), &err),
+    assert_int_equal(manifest_put_own(f->location, &m, &m.groups, "groups", SLICE_LIT("[1]"), &err),
                      0);
     struct manifest_file first = m.groups;
-    assert_int_equal(manifest_put_own(f->place, &m, &m.groups, "groups", SLICE_LIT("[2]"), &err),
+    assert_int_equal(manifest_put_own(f->location, &m, &m.groups, "groups", SLICE_LIT("[2]"), &err),
                      0);
     struct manifest_file second = m.groups;
     assert_int_equal(m.garbage_n, 1);
     assert_string_equal(m.garbage[0], first.name);
-    assert_int_equal(manifest_put_own(f->place, &m, &m.groups, "groups", SLICE_LIT("[1]"), &err),
+    assert_int_equal(manifest_put_own(f->location, &m, &m.groups, "groups", SLICE_LIT("[1]"), &err),
                      0);
     assert_string_equal(m.groups.name, first.name);
     assert_int_equal(m.garbage_n, 1);
     assert_string_equal(m.garbage[0], second.name);
-    assert_int_equal(f->place->remove(f->place, first.name, &err), 0);
-    assert_int_equal(f->place->remove(f->place, second.name, &err), 0);
-    assert_int_equal(manifest_write(f->place, "m", &m, &err), 0);
+    assert_int_equal(f->location->remove(f->location, first.name, &err), 0);
+    assert_int_equal(f->location->remove(f->location, second.name, &err), 0);
+    assert_int_equal(manifest_write(f->location, "m", &m, &err), 0);
     manifest_free(&m);
 }
 
@@ -193,9 +193,9 @@ static void names_stay_inside(void **state)
         make(f, &m);
         struct manifest_file *file = &m.topic[0].partition[0].chunk[0].file;
         (void)snprintf(file->name, sizeof file->name, "%s", names[i]);
-        assert_int_equal(manifest_write(f->place, "m", &m, &err), 0);
+        assert_int_equal(manifest_write(f->location, "m", &m, &err), 0);
         manifest_init(&back);
-        assert_int_equal(manifest_read(f->place, "m", &back, &err), ERR_CORRUPT);
+        assert_int_equal(manifest_read(f->location, "m", &back, &err), ERR_CORRUPT);
         manifest_free(&back);
         manifest_free(&m);
     }

@@ -29,7 +29,7 @@ static struct {
     int proxy_status;
 } bucket;
 
-static struct place *place;
+static struct location *location;
 static struct err failure;
 
 static void start(struct tier_executor *e, struct tier_op *op)
@@ -103,10 +103,10 @@ static int set_up(void **state)
     (void)state;
     memset(&bucket, 0, sizeof bucket);
     bucket.executor = (struct tier_executor){start, next, now_ms, wait_ms, close_executor};
-    place = place_over(&bucket.executor, PLACE_IN_BUCKET, "s3://b", true);
-    place->guard(place, MANIFEST_DONE);
-    assert_int_equal(place->put(place, MANIFEST_DONE, SLICE_LIT("first"), &failure), 0);
-    assert_int_equal(place->get(place, MANIFEST_DONE, 100, &text, &failure), 0);
+    location = location_over(&bucket.executor, LOCATION_IN_BUCKET, "s3://b", true);
+    location->guard(location, MANIFEST_DONE);
+    assert_int_equal(location->put(location, MANIFEST_DONE, SLICE_LIT("first"), &failure), 0);
+    assert_int_equal(location->get(location, MANIFEST_DONE, 100, &text, &failure), 0);
     bytes_free(&text);
     return 0;
 }
@@ -114,7 +114,7 @@ static int set_up(void **state)
 static int tear_down(void **state)
 {
     (void)state;
-    place->close(place);
+    location->close(location);
     sim_store_free(&bucket.store);
     return 0;
 }
@@ -133,7 +133,7 @@ static int put_files(int n)
     int rc = 0;
     for (int i = 0; i < n && rc == 0; i++) {
         struct manifest_file f = file_at(i);
-        rc = place_put_later(place, f.name, slice_str(f.name), &failure);
+        rc = location_put_later(location, f.name, slice_str(f.name), &failure);
     }
     return rc;
 }
@@ -142,7 +142,7 @@ static int get_file(int i)
 {
     struct manifest_file f = file_at(i);
     struct bytes data = {0};
-    int rc = manifest_get(place, &f, &data, &failure);
+    int rc = manifest_get(location, &f, &data, &failure);
     assert_true(rc != 0 || slice_eq_str(bytes_slice(&data), f.name));
     bytes_free(&data);
     return rc;
@@ -150,10 +150,10 @@ static int get_file(int i)
 
 static void store_and_expect_files(void)
 {
-    assert_int_equal(put_files(FILES) | place_flush(place, &failure), 0);
+    assert_int_equal(put_files(FILES) | location_flush(location, &failure), 0);
     for (int i = 0; i < FILES; i++) {
         struct manifest_file f = file_at(i);
-        place_expect(place, f.name, f.size_bytes);
+        location_expect(location, f.name, f.size_bytes);
     }
     bucket.now_ms = 0;
     bucket.requests[TIER_OP_GET] = 0;
@@ -165,15 +165,15 @@ static void test_writes_and_removals_overlap(void **state)
     bucket.now_ms = 0;
     assert_int_equal(put_files(FILES), 0);
     assert_int_equal(get_file(FILES - 1), 0); /* it is still in flight */
-    assert_int_equal(place->put(place, MANIFEST_DONE, SLICE_LIT("second"), &failure), 0);
+    assert_int_equal(location->put(location, MANIFEST_DONE, SLICE_LIT("second"), &failure), 0);
     assert_int_equal(bucket.store.n, FILES + 1);
     assert_true(bucket.now_ms < FILES * LATENCY_MS / 11); /* three requests for each file */
     bucket.now_ms = 0;
     for (int i = 0; i < FILES; i++) {
         struct manifest_file f = file_at(i);
-        assert_int_equal(place_remove_later(place, f.name, &failure), 0);
+        assert_int_equal(location_remove_later(location, f.name, &failure), 0);
     }
-    assert_int_equal(place_flush(place, &failure), 0);
+    assert_int_equal(location_flush(location, &failure), 0);
     assert_int_equal(bucket.store.n, 1);
     assert_true(bucket.now_ms < FILES * LATENCY_MS / 25);
 }
@@ -188,11 +188,11 @@ static void test_a_failed_removal_is_returned_once(void **state)
         int rc = 0;
         for (int i = 0; i < removals[k] && rc == 0; i++) {
             struct manifest_file f = file_at(i);
-            rc = place_remove_later(place, f.name, &failure);
+            rc = location_remove_later(location, f.name, &failure);
         }
-        assert_int_not_equal(rc != 0 ? rc : place->remove(place, "other", &failure), 0);
+        assert_int_not_equal(rc != 0 ? rc : location->remove(location, "other", &failure), 0);
         assert_non_null(strstr(failure.msg, "locked"));
-        assert_int_equal(place->put(place, MANIFEST_DONE, SLICE_LIT("second"), &failure), 0);
+        assert_int_equal(location->put(location, MANIFEST_DONE, SLICE_LIT("second"), &failure), 0);
     }
     expect_contents(MANIFEST_DONE, "second");
 }
@@ -202,13 +202,13 @@ static void test_dropped_writes_are_repeated(void **state)
     (void)state;
     bucket.drops = "topics/1";
     bucket.drops_left = 5;
-    assert_int_equal(put_files(40) | place_flush(place, &failure), 0);
+    assert_int_equal(put_files(40) | location_flush(location, &failure), 0);
     assert_int_equal(bucket.store.n, 41);
     bucket.drops = "";
     for (int i = 0; i < 2; i++) {
         const char *name = i == 0 ? MANIFEST_DONE : "topics/0"; /* with and without a guard */
         bucket.drops_left = 2;
-        assert_int_equal(place->put(place, name, SLICE_LIT("second"), &failure), 0);
+        assert_int_equal(location->put(location, name, SLICE_LIT("second"), &failure), 0);
         expect_contents(name, "second");
     }
 }
@@ -220,13 +220,13 @@ static void test_nothing_changes_after_a_lost_write(void **state)
     bucket.drops_left = INT32_MAX;
     assert_int_equal(put_files(10), 0);
     for (int i = 0; i < 2; i++) {
-        assert_int_equal(place->put(place, MANIFEST_DONE, SLICE_LIT("second"), &failure),
+        assert_int_equal(location->put(location, MANIFEST_DONE, SLICE_LIT("second"), &failure),
                          ERR_UNAVAILABLE);
         assert_non_null(strstr(failure.msg, "topics/7: the store has confirmed the write"));
         bucket.drops_left = 0; /* the file is missing all the same */
     }
-    assert_int_equal(place->remove(place, "topics/0", &failure), ERR_UNAVAILABLE);
-    assert_int_equal(place_remove_later(place, "topics/0", &failure), ERR_UNAVAILABLE);
+    assert_int_equal(location->remove(location, "topics/0", &failure), ERR_UNAVAILABLE);
+    assert_int_equal(location_remove_later(location, "topics/0", &failure), ERR_UNAVAILABLE);
     expect_contents(MANIFEST_DONE, "first");
     expect_contents("topics/0", "topics/0");
 }
@@ -235,12 +235,12 @@ static void test_no_manifest_names_a_file_that_the_store_has_lost(void **state)
 {
     struct sim_store earlier = {0};
     (void)state;
-    assert_int_equal(put_files(100) | place_flush(place, &failure), 0);
+    assert_int_equal(put_files(100) | location_flush(location, &failure), 0);
     sim_store_snapshot(&bucket.store, &earlier);
-    assert_int_equal(put_files(101) | place_flush(place, &failure), 0);
+    assert_int_equal(put_files(101) | location_flush(location, &failure), 0);
     sim_store_go_back(&bucket.store, &earlier, "");
     sim_store_free(&earlier);
-    assert_int_equal(place->put(place, MANIFEST_DONE, SLICE_LIT("second"), &failure), ERR_IO);
+    assert_int_equal(location->put(location, MANIFEST_DONE, SLICE_LIT("second"), &failure), ERR_IO);
     assert_non_null(strstr(failure.msg, "topics/100: the store has lost this file"));
     expect_contents(MANIFEST_DONE, "first");
 }
@@ -251,8 +251,9 @@ static void test_another_writer_is_noticed(void **state)
     (void)state;
     (void)sim_store_put(&bucket.store, MANIFEST_DONE, other);
     buf_unref(other);
-    assert_int_equal(place->put(place, MANIFEST_DONE, SLICE_LIT("second"), &failure), ERR_CONFLICT);
-    assert_int_equal(place->remove(place, MANIFEST_DONE, &failure), 0);
+    assert_int_equal(location->put(location, MANIFEST_DONE, SLICE_LIT("second"), &failure),
+                     ERR_CONFLICT);
+    assert_int_equal(location->remove(location, MANIFEST_DONE, &failure), 0);
     expect_contents(MANIFEST_DONE, "other");
 }
 
@@ -260,7 +261,7 @@ static void test_a_proxy_causes_no_damage(void **state)
 {
     static const int statuses[] = {200, 403, 404};
     (void)state;
-    assert_int_equal(put_files(3) | place_flush(place, &failure), 0);
+    assert_int_equal(put_files(3) | location_flush(location, &failure), 0);
     for (size_t i = 0; i < sizeof statuses / sizeof *statuses; i++) {
         bucket.proxy_status = statuses[i];
         for (int requests = 1; requests < 12; requests++) {
@@ -268,7 +269,7 @@ static void test_a_proxy_causes_no_damage(void **state)
             bucket.proxy_until_ms = bucket.now_ms + (int64_t)requests * LATENCY_MS + 1;
             assert_int_equal(get_file(0), 0);
             bucket.proxy_until_ms = bucket.now_ms + (int64_t)requests * LATENCY_MS + 1;
-            assert_int_equal(place->get(place, MANIFEST_DONE, 100, &text, &failure), 0);
+            assert_int_equal(location->get(location, MANIFEST_DONE, 100, &text, &failure), 0);
             assert_string_equal(bytes_cstr(&text), "first");
             bytes_free(&text);
         }
@@ -281,16 +282,16 @@ static void test_a_proxy_causes_no_damage(void **state)
 
 static void test_a_bare_404_is_doubtful(void **state)
 {
-    struct place *reader = place_over(&bucket.executor, PLACE_IN_BUCKET, "s3://b", false);
+    struct location *reader = location_over(&bucket.executor, LOCATION_IN_BUCKET, "s3://b", false);
     struct bytes text = {0};
     (void)state;
     bucket.proxy_status = 404;
     bucket.proxy_until_ms = INT64_MAX;
     assert_int_equal(reader->get(reader, MANIFEST_DONE, 100, &text, &failure), ERR_NOT_FOUND);
-    assert_non_null(strstr(place_absence_note(reader), "proxy"));
+    assert_non_null(strstr(location_absence_note(reader), "proxy"));
     bucket.proxy_until_ms = 0;
     assert_int_equal(reader->get(reader, "absent", 100, &text, &failure), ERR_NOT_FOUND);
-    assert_string_equal(place_absence_note(reader), "");
+    assert_string_equal(location_absence_note(reader), "");
     reader->close(reader);
 }
 
