@@ -1,5 +1,5 @@
-/* The inside of a struct location. Its files call downwards: place.c, place_overlap.c,
- * place_confirm.c, place_write.c, place_read.c, place_request.c. */
+/* The inside of a struct location. Its files call downwards: adapter.c, adapter_overlap.c,
+ * adapter_confirm.c, adapter_write.c, adapter_read.c, adapter_request.c. */
 #ifndef BACKUP_ADAPTER_H
 #define BACKUP_ADAPTER_H
 
@@ -91,7 +91,7 @@ struct adapter {
     size_t next_wanted, next_unrequested, window;
 };
 
-/* ---- place_request.c ---- */
+/* ---- adapter_request.c ---- */
 
 /* Takes the operation. */
 struct location_request *location_start(struct adapter *a, enum location_role role,
@@ -108,7 +108,7 @@ int location_execute(struct adapter *a, struct tier_op *op, struct err *err);
 typedef int location_attempt(struct adapter *a, void *arg, struct err *err);
 int location_retry(struct adapter *a, location_attempt *attempt, void *arg, struct err *err);
 
-/* ---- place_read.c ---- */
+/* ---- adapter_read.c ---- */
 
 struct location_reading {
     const char *name;
@@ -131,7 +131,7 @@ int location_believe_missing(struct adapter *a, const struct tier_op *op, struct
 int location_read_names(struct adapter *a, const char *directory, struct buf **names,
                         struct err *err);
 
-/* ---- place_write.c ---- */
+/* ---- adapter_write.c ---- */
 
 struct location_guard *location_guard_of(struct adapter *a, const char *name); /* NULL: none */
 struct tier_op *location_new_write(const char *name, struct buf *data);
@@ -140,7 +140,7 @@ int location_probe(struct adapter *a, struct err *err);
 int location_write(struct adapter *a, const char *name, struct buf *data, struct err *err);
 int location_delete(struct adapter *a, const char *name, struct err *err);
 
-/* ---- place_confirm.c ---- */
+/* ---- adapter_confirm.c ---- */
 
 void location_note_written(struct adapter *a, const char *name, const struct buf *data);
 void location_forget_written(struct adapter *a, const char *name);
@@ -148,7 +148,7 @@ void location_forget_all_written(struct adapter *a);
 /* After location_flush: fails unless the bucket still has the files that were noted. */
 int location_confirm_written(struct adapter *a, struct err *err);
 
-/* ---- place_overlap.c ---- */
+/* ---- adapter_overlap.c ---- */
 
 /* Waits for an overlapping write or removal of this file. */
 int location_await_name(struct adapter *a, const char *name, struct err *err);

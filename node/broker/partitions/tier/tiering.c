@@ -3,7 +3,6 @@
 #include "broker/partitions/tier/attach.h"
 #include "broker/partitions/tier/cache.h"
 #include "broker/partitions/tier/call.h"
-#include "broker/partitions/tier/census.h"
 #include "broker/partitions/tier/commit.h"
 #include "broker/partitions/tier/erase.h"
 #include "broker/partitions/tier/marker.h"
@@ -14,6 +13,7 @@
 #include "broker/partitions/tier/retain.h"
 #include "broker/partitions/tier/skip.h"
 #include "broker/partitions/tier/sweep.h"
+#include "broker/partitions/tier/twin_search.h"
 #include "broker/partitions/tier/upload.h"
 #include "broker/partitions/tier/verify.h"
 

@@ -1,4 +1,4 @@
-#include "broker/partitions/tier/census.h"
+#include "broker/partitions/tier/twin_search.h"
 #include "broker/partitions/tier/call.h"
 #include "broker/partitions/tier/marker.h"
 
