@@ -5,7 +5,7 @@
 #include "base/json_write.h"
 #include "catalogue/features.h"
 #include "catalogue/limits.h"
-#include "policy/ownership.h"
+#include "policy/access/ownership.h"
 
 /* Without a Policy, a prune would give contracts other defaults. The Grant of an access request
  * outlives its topic only if the request has it. */

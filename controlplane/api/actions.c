@@ -4,8 +4,8 @@
 #include "api/access/self_service.h"
 #include "api/masks/clearance.h"
 #include "base/check.h"
+#include "catalogue/access/team_names.h"
 #include "catalogue/access/view_permits.h"
-#include "catalogue/team_names.h"
 
 struct check {
     struct api_ctx *x;

@@ -4,8 +4,8 @@
 #include "base/compare.h"
 #include "base/json_write.h"
 #include "base/mem.h"
-#include "catalogue/adoption.h"
-#include "catalogue/conditions.h"
+#include "catalogue/schemas/adoption.h"
+#include "catalogue/schemas/conditions.h"
 
 #include <stdlib.h>
 

@@ -11,10 +11,10 @@
 #define API_API_H
 
 #include "base/arena.h"
+#include "catalogue/access/joins.h"
 #include "catalogue/catalogue.h"
-#include "catalogue/joins.h"
-#include "policy/access.h"
-#include "policy/caller.h"
+#include "policy/access/access.h"
+#include "policy/access/caller.h"
 
 struct api_field {
     struct slice name; /* lower case */

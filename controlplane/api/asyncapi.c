@@ -9,8 +9,8 @@
 #include "asyncapi/write.h"
 #include "base/check.h"
 #include "base/json_read.h"
-#include "catalogue/declared_reads.h"
-#include "catalogue/topic_uses.h"
+#include "catalogue/readers/declared_reads.h"
+#include "catalogue/readers/topic_uses.h"
 #include "policy/deprecation.h"
 
 static void on_document(struct api_ctx *x, struct api_pending *p, const struct api_reply *r)

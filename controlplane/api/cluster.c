@@ -3,7 +3,7 @@
 #include "api/visible.h"
 
 #include "base/codec.h"
-#include "catalogue/joins.h"
+#include "catalogue/access/joins.h"
 
 #include <stdio.h>
 

@@ -1,5 +1,5 @@
 /* PUT /v1/cluster/edition. */
-#include "policy/edition.h"
+#include "policy/editions/edition.h"
 #include "api/internal.h"
 
 static void on_edition_result(struct api_ctx *x, struct api_pending *p, const struct result *r)

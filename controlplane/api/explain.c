@@ -4,7 +4,7 @@
 
 #include "base/codec.h"
 #include "catalogue/schemas/record_subjects.h"
-#include "catalogue/view_converter.h"
+#include "catalogue/schemas/view_converter.h"
 #include "schema/plain.h"
 
 #include <stdio.h>

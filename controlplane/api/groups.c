@@ -4,7 +4,7 @@
 
 #include "api/group_unknown.h"
 #include "base/codec.h"
-#include "policy/webhook_group.h"
+#include "policy/webhooks/webhook_group.h"
 
 #include <stdlib.h>
 

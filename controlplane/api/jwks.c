@@ -2,7 +2,7 @@
 #include "api/internal.h"
 
 #include "base/codec.h"
-#include "catalogue/retired_keys.h"
+#include "catalogue/proofs/retired_keys.h"
 
 #include <openssl/sha.h>
 

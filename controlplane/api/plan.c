@@ -4,7 +4,7 @@
 #include "api/abridge.h"
 #include "base/check.h"
 #include "base/mem.h"
-#include "policy/edition.h"
+#include "policy/editions/edition.h"
 #include "policy/plan_code.h"
 
 #include <stdio.h>

@@ -1,9 +1,9 @@
-/* The defaults that complete the contracts of a request (policy/defaults.h). */
+/* The defaults that complete the contracts of a request (policy/editions/defaults.h). */
 #ifndef API_POLICY_DEFAULTS_H
 #define API_POLICY_DEFAULTS_H
 
 #include "api/internal.h"
-#include "catalogue/view_defaults.h"
+#include "catalogue/editions/view_defaults.h"
 
 /* The defaults of the Policies as they will be after the request. Parses the valid Policies among
  * `documents` into their places in `apply`. */

@@ -4,7 +4,7 @@
 
 #include "access/rules.h"
 #include "base/codec.h"
-#include "catalogue/retired_keys.h"
+#include "catalogue/proofs/retired_keys.h"
 #include "sign/sign.h"
 
 #include <stdlib.h>

@@ -3,9 +3,9 @@
 #include "api/internal.h"
 #include "api/masks/clearance.h"
 #include "base/codec.h"
-#include "catalogue/ticket_key.h"
-#include "policy/quarantine.h"
-#include "policy/retry.h"
+#include "catalogue/access/ticket_key.h"
+#include "policy/delivery/quarantine.h"
+#include "policy/delivery/retry.h"
 #include "proof/proof.h"
 
 enum { LEADER_TIMEOUT_MS = 30000 }; /* the record may have to be read from a busy disk */

@@ -4,8 +4,8 @@
 #include "api/masks/clearance.h"
 #include "api/older_commands.h"
 #include "base/version.h"
+#include "catalogue/access/team_names.h"
 #include "catalogue/standby/audit_copies.h"
-#include "catalogue/team_names.h"
 
 static void put_sites(const struct view *v, struct json_writer *w)
 {

@@ -10,7 +10,7 @@
 #include "base/check.h"
 #include "base/codec.h"
 #include "base/json_value.h"
-#include "catalogue/adoption.h"
+#include "catalogue/schemas/adoption.h"
 #include "registry/registry.h"
 
 static const char *const types[] = {REGISTRY_CONTENT_TYPE, REGISTRY_OTHER_CONTENT_TYPE,

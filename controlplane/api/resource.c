@@ -5,11 +5,11 @@
 #include "base/codec.h"
 #include "base/json_write.h"
 #include "catalogue/access/view_permits.h"
+#include "catalogue/editions/origin_json.h"
+#include "catalogue/editions/view_defaults.h"
 #include "catalogue/links/links.h"
-#include "catalogue/origin_json.h"
 #include "catalogue/schemas/schema_history.h"
-#include "catalogue/view_defaults.h"
-#include "policy/dead_letters.h"
+#include "policy/delivery/dead_letters.h"
 
 void api_put_topic_id(struct json_writer *w, const struct topic_id *id)
 {

@@ -6,7 +6,7 @@
     PARAM_LIMIT, PARAM_POSITION, PARAM_ORDER, PARAM_SINCE, PARAM_UNTIL, PARAM_CODE,                \
         PARAM_PRINCIPAL, PARAM_KEY_ID, PARAM_CORRELATION_ID, PARAM_SCOPE
 
-/* The permission (policy/access.h) is a positional argument, so a route without one does not
+/* The permission (policy/access/access.h) is a positional argument, so a route without one does not
  * compile. The other fields of struct api_route are named. By default, a route requires a token
  * and is handled by the node that receives the request. */
 /* clang-format off */

@@ -1,7 +1,7 @@
 /* GET /v1/topics/{name}/readers: the services that declare to rely on a topic. */
 #include "api/internal.h"
 #include "base/json_write.h"
-#include "catalogue/declared_reads.h"
+#include "catalogue/readers/declared_reads.h"
 
 void api_list_topic_readers(struct api_ctx *x)
 {

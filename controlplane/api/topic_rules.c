@@ -1,6 +1,6 @@
 /* GET /v1/topics/{name}/rules: the rules of a topic's Policies and contract. */
 #include "api/internal.h"
-#include "policy/rule_json.h"
+#include "policy/rules/rule_json.h"
 
 void api_list_topic_rules(struct api_ctx *x)
 {

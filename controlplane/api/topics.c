@@ -3,7 +3,7 @@
 
 #include "api/access/self_service.h"
 #include "base/codec.h"
-#include "catalogue/history_chain.h"
+#include "catalogue/history/history_chain.h"
 
 static struct slice topic_name_at(const struct view *v, size_t i)
 {

@@ -1,8 +1,8 @@
 #include "api/visible.h"
 
 #include "base/json_read.h"
+#include "catalogue/access/team_names.h"
 #include "catalogue/schemas/subjects.h"
-#include "catalogue/team_names.h"
 
 static bool names_nothing(const struct document *d)
 {

@@ -3,7 +3,7 @@
 #define API_VISIBLE_H
 
 #include "api/internal.h"
-#include "catalogue/viewer.h"
+#include "catalogue/access/viewer.h"
 
 /* bounds.c. The result is valid while the request is being handled. */
 struct viewer api_viewer(const struct api_ctx *x);

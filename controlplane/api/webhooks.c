@@ -3,7 +3,7 @@
 
 #include "api/visible.h"
 #include "base/codec.h"
-#include "catalogue/team_names.h"
+#include "catalogue/access/team_names.h"
 #include "catalogue/webhooks/webhooks.h"
 
 #include <sodium.h>

@@ -6,7 +6,7 @@
 #include "base/json_read.h"
 #include "base/json_value.h"
 #include "base/json_write.h"
-#include "policy/rule_json.h"
+#include "policy/rules/rule_json.h"
 
 #define SHARED_SCHEMA "x-writ-schema"
 

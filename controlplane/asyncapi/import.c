@@ -4,7 +4,7 @@
 #include "base/json_value.h"
 #include "base/mem.h"
 #include "base/uri.h"
-#include "policy/edition.h"
+#include "policy/editions/edition.h"
 
 #include <stdarg.h>
 #include <stdio.h>

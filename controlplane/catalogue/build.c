@@ -2,20 +2,20 @@
  * before: a changed topic costs one new leaf and its place in two sorted lists. */
 #include "base/check.h"
 #include "base/mem.h"
+#include "catalogue/access/part_tokens.h"
+#include "catalogue/access/ticket_key.h"
 #include "catalogue/development.h"
 #include "catalogue/document_row.h"
 #include "catalogue/erasure/erasure_topics.h"
 #include "catalogue/erasure/erasure_view.h"
-#include "catalogue/group_settings.h"
+#include "catalogue/groups/group_settings.h"
 #include "catalogue/leaf.h"
 #include "catalogue/masks/pseudonym_secret.h"
-#include "catalogue/part_tokens.h"
-#include "catalogue/retired_keys.h"
+#include "catalogue/proofs/retired_keys.h"
 #include "catalogue/schemas/subject.h"
 #include "catalogue/standby/site_rows.h"
-#include "catalogue/ticket_key.h"
 #include "catalogue/tier/tier_rows.h"
-#include "policy/rule_set.h"
+#include "policy/rules/rule_set.h"
 
 #include <stdatomic.h>
 

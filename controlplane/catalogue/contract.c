@@ -6,7 +6,7 @@
 #include "base/codec.h"
 #include "base/log.h"
 #include "base/mem.h"
-#include "catalogue/newer_schemas.h"
+#include "catalogue/schemas/newer_schemas.h"
 #include "policy/limits.h"
 #include "schema/newer.h"
 

@@ -3,7 +3,7 @@
 #include "base/check.h"
 #include "base/codec.h"
 #include "catalogue/view.h"
-#include "policy/destination.h"
+#include "policy/webhooks/destination.h"
 
 #define SALT "writ development"
 

@@ -10,7 +10,7 @@
 #define CATALOGUE_DEVELOPMENT_H
 
 #include "catalogue/access/users.h"
-#include "policy/caller.h"
+#include "policy/access/caller.h"
 #include "policy/contract.h"
 
 #define DEVELOPMENT_PASSWORD "dev"

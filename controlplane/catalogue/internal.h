@@ -3,16 +3,16 @@
 #define CATALOGUE_INTERNAL_H
 
 #include "catalogue/catalogue.h"
+#include "catalogue/editions/legacy.h"
 #include "catalogue/facts.h"
 #include "catalogue/fitness.h"
+#include "catalogue/history/lost_history.h"
 #include "catalogue/kinds.h"
-#include "catalogue/legacy.h"
 #include "catalogue/limits.h"
-#include "catalogue/lost_history.h"
 #include "catalogue/meta_parts.h"
 #include "catalogue/rows.h"
 #include "catalogue/sorted.h"
-#include "policy/pseudonym.h"
+#include "policy/masks/pseudonym.h"
 
 #include <stdatomic.h>
 

@@ -1,6 +1,6 @@
 #include "catalogue/leaf.h"
 #include "catalogue/document_row.h"
-#include "catalogue/skips.h"
+#include "catalogue/history/skips.h"
 
 #include "base/check.h"
 #include "base/codec.h"
@@ -8,10 +8,10 @@
 #include "catalogue/config.h"
 #include "catalogue/links/link_rows.h"
 #include "catalogue/masks/view_mask.h"
-#include "catalogue/retired_keys.h"
+#include "catalogue/proofs/retired_keys.h"
 #include "catalogue/schemas/schema_history.h"
 #include "catalogue/tier/tier_rows.h"
-#include "policy/rule_set.h"
+#include "policy/rules/rule_set.h"
 #include "schema/cursor.h"
 
 #include <stdatomic.h>

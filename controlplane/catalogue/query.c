@@ -1,11 +1,11 @@
 /* What the view does not answer: the export and the history. */
 #include "base/check.h"
 #include "base/codec.h"
+#include "catalogue/editions/origin_json.h"
+#include "catalogue/editions/view_defaults.h"
 #include "catalogue/features_used.h"
 #include "catalogue/links/link_scope.h"
-#include "catalogue/origin_json.h"
 #include "catalogue/schemas/subject.h"
-#include "catalogue/view_defaults.h"
 
 #include <stdio.h>
 

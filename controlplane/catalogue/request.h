@@ -6,7 +6,7 @@
 #include "base/bytes.h"
 #include "catalogue/changes.h"
 #include "catalogue/request_payloads.h"
-#include "policy/caller.h"
+#include "policy/access/caller.h"
 
 enum request_kind {
 #define REQUEST(kind, payload, result, wait) REQUEST_##kind,

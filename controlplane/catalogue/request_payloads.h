@@ -3,12 +3,12 @@
 #ifndef CATALOGUE_REQUEST_PAYLOADS_H
 #define CATALOGUE_REQUEST_PAYLOADS_H
 
+#include "catalogue/access/joins.h"
+#include "catalogue/access/secrets.h"
 #include "catalogue/access/users.h"
 #include "catalogue/config.h"
 #include "catalogue/erasure/erasures.h"
-#include "catalogue/joins.h"
 #include "catalogue/schemas/subjects.h"
-#include "catalogue/secrets.h"
 #include "catalogue/view.h"
 #include "policy/contract.h"
 

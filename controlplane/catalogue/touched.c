@@ -4,7 +4,7 @@
 #include "catalogue/document_row.h"
 #include "catalogue/erasure/erasure_view.h"
 #include "catalogue/leaf.h"
-#include "catalogue/retired_keys.h"
+#include "catalogue/proofs/retired_keys.h"
 #include "catalogue/schemas/subject.h"
 
 #include <stdlib.h>

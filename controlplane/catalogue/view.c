@@ -1,9 +1,9 @@
 #include "access/rules.h"
 #include "base/check.h"
 #include "base/mem.h"
+#include "catalogue/access/part_tokens.h"
 #include "catalogue/erasure/erasure_view.h"
 #include "catalogue/limits.h"
-#include "catalogue/part_tokens.h"
 #include "catalogue/schemas/subject.h"
 
 #include <stdatomic.h>

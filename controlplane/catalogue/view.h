@@ -6,19 +6,19 @@
 
 #include "base/map.h"
 #include "base/slice.h"
+#include "catalogue/access/secrets.h"
 #include "catalogue/features.h"
+#include "catalogue/history/partition_history.h"
 #include "catalogue/links/topic_link.h"
-#include "catalogue/partition_history.h"
 #include "catalogue/restore/hold.h"
-#include "catalogue/secrets.h"
 #include "catalogue/standby/site.h"
 #include "catalogue/tier/partition_tier.h"
-#include "policy/access.h"
+#include "policy/access/access.h"
 #include "policy/attachments.h"
 #include "policy/contract.h"
+#include "policy/delivery/retry.h"
 #include "policy/judge.h"
 #include "policy/policy.h"
-#include "policy/retry.h"
 #include "schema/schema.h"
 
 struct topic_id {
@@ -494,7 +494,7 @@ int64_t view_ladder_delay_ms(const struct view_topic *t); /* 0: it is no rung */
 const struct view_topic *view_ladder_topic(const struct view *v, const struct ladder_name *l,
                                            int rung);
 /* The dead-letter topic of a group whose name is not escaped, or NULL. It may have a fallback name
- * (policy/dead_letters.h). */
+ * (policy/delivery/dead_letters.h). */
 const struct view_topic *view_dead_letters(const struct view *v, struct slice topic,
                                            struct slice group);
 /* There is no such topic, and a contract asks for it as soon as its group does. */

@@ -1,7 +1,7 @@
 /* What a topic is, and how derived topics and their parents find each other. */
 #include "catalogue/internal.h"
-#include "policy/dead_letters.h"
-#include "policy/quarantine.h"
+#include "policy/delivery/dead_letters.h"
+#include "policy/delivery/quarantine.h"
 
 enum topic_kind topic_kind_parse(struct slice name, int64_t mark, struct ladder_name *parent)
 {

@@ -1,6 +1,6 @@
 #include "catalogue/config.h"
 #include "catalogue/internal.h"
-#include "policy/dead_letters.h"
+#include "policy/delivery/dead_letters.h"
 
 int64_t view_ladder_delay_ms(const struct view_topic *t)
 {

@@ -4,7 +4,7 @@
 #include "cli/context.h"
 #include "cli/internal.h"
 #include "cli/kinds.h"
-#include "cli/standby_copy.h"
+#include "cli/links/standby_copy.h"
 #include "cli/terminal.h"
 #include "cli/tool.h"
 

@@ -3,7 +3,7 @@
 #define CLI_CONTEXT_H
 
 #include "apiclient/client.h"
-#include "cli/context_store.h"
+#include "cli/contexts/context_store.h"
 #include "cli/internal.h"
 
 /* Finds the server and the credentials for the whole command, once, and puts them into *c->target.

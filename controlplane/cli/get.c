@@ -2,13 +2,13 @@
 #include "cli/kinds.h"
 
 #include "base/codec.h"
-#include "cli/access_request.h"
-#include "cli/behaviour.h"
+#include "cli/access/access_request.h"
+#include "cli/access/team_usage.h"
+#include "cli/access/unused.h"
+#include "cli/contracts/behaviour.h"
 #include "cli/display.h"
-#include "cli/link.h"
+#include "cli/links/link.h"
 #include "cli/table.h"
-#include "cli/team_usage.h"
-#include "cli/unused.h"
 #include "cli/webhook.h"
 #include "policy/attachments.h"
 

@@ -2,7 +2,7 @@
 #include "apiclient/client.h"
 #include "cli/context.h"
 #include "cli/internal.h"
-#include "cli/waiting.h"
+#include "cli/upgrade/waiting.h"
 
 #include "base/codec.h"
 

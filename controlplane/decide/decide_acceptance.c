@@ -1,7 +1,7 @@
-/* Decides which findings of writ doctor are accepted (catalogue/acceptances.h). */
-#include "catalogue/acceptances.h"
+/* Decides which findings of writ doctor are accepted (catalogue/findings/acceptances.h). */
 #include "catalogue/access/tokens.h"
 #include "catalogue/document_row.h"
+#include "catalogue/findings/acceptances.h"
 #include "decide/decide_level.h"
 #include "decide/plan.h"
 

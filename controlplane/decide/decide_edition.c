@@ -5,8 +5,8 @@
 #include "decide/decide_level.h"
 #include "decide/plan_older_commands.h"
 #include "decide/plan_weakness.h"
-#include "policy/defaults.h"
-#include "policy/edition.h"
+#include "policy/editions/defaults.h"
+#include "policy/editions/edition.h"
 #include "policy/policy.h"
 
 void plan_put_edition(struct plan *p, enum edition edition, int64_t since_ms)
@@ -42,7 +42,7 @@ static void tell_at_once(struct plan *p, enum edition to)
 #define POLICY(edition, path, json, production, member, value, effect)                             \
     {EDITION_##edition, "CLUSTER", effect " (" path ", unless a Policy sets it)"},
 #define RULE(edition, symbol, of, effect) {EDITION_##edition, #of, effect},
-#include "policy/editions.def"
+#include "policy/editions/editions.def"
     };
     tell_impact(p, IMPACT_EDITION_AT_ONCE, "New topics with a contract get the edition.");
     for (size_t i = 0; i < sizeof rows / sizeof *rows; i++)
@@ -115,7 +115,7 @@ static const char *removed_values(struct plan *p)
 #define POLICY(edition, path, json, production, member, value, effect)                             \
     if ((production) && before.member == (value) && after.member < 0)                              \
         add_path(p, &list, "", path);
-#include "policy/editions.def"
+#include "policy/editions/editions.def"
     for (size_t i = 0; i < EDITION_DEFAULTS; i++) {
         const struct edition_value *row = &edition_defaults[i];
         if (row->is_in_production &&

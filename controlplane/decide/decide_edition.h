@@ -1,4 +1,4 @@
-/* The cluster's edition (policy/edition.h): choosing it, and moving to a later one. */
+/* The cluster's edition (policy/editions/edition.h): choosing it, and moving to a later one. */
 #ifndef DECIDE_DECIDE_EDITION_H
 #define DECIDE_DECIDE_EDITION_H
 

@@ -1,5 +1,5 @@
 /* Decides changes to the settings of one consumer group. */
-#include "catalogue/group_settings.h"
+#include "catalogue/groups/group_settings.h"
 #include "catalogue/internal.h"
 #include "decide/decide_level.h"
 

@@ -1,6 +1,6 @@
 #include "decide/decide_history.h"
 
-#include "catalogue/history_chain.h"
+#include "catalogue/history/history_chain.h"
 #include "decide/links/plan_link.h"
 #include "decide/placing.h"
 #include "decide/standby/site_abandoned.h"

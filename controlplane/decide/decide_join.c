@@ -1,8 +1,8 @@
 /* Tokens with which a node may join, and the join. */
 #include "base/codec.h"
+#include "catalogue/access/joins.h"
+#include "catalogue/access/secrets.h"
 #include "catalogue/access/tokens.h"
-#include "catalogue/joins.h"
-#include "catalogue/secrets.h"
 #include "decide/placing.h"
 
 enum { TOKEN_ID_MAX = 32, TOKEN_DEFAULT_MS = 3600 * 1000 };

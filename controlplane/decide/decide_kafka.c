@@ -17,7 +17,7 @@
 #include "decide/plan_retry.h"
 #include "decide/soft_delete.h"
 #include "decide/tier/plan_tiering.h"
-#include "policy/quarantine.h"
+#include "policy/delivery/quarantine.h"
 
 #include <stdio.h>
 

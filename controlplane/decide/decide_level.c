@@ -2,7 +2,7 @@
  * decreases, because logs may then hold data that an older release cannot process. */
 #include "decide/decide_level.h"
 
-#include "catalogue/retired_keys.h"
+#include "catalogue/proofs/retired_keys.h"
 #include "decide/decide_origin.h"
 #include "schema/files.h"
 

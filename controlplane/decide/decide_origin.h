@@ -1,9 +1,9 @@
-/* Writes and deletes the marks of catalogue/origin.h. None is written while the cluster has a node
- * of release 0.4.0. */
+/* Writes and deletes the marks of catalogue/editions/origin.h. None is written while the cluster
+ * has a node of release 0.4.0. */
 #ifndef DECIDE_ORIGIN_H
 #define DECIDE_ORIGIN_H
 
-#include "catalogue/origin.h"
+#include "catalogue/editions/origin.h"
 #include "decide/plan.h"
 
 /* For the entry that raises the level: marks every object if the cluster skips release 0.4.0. */

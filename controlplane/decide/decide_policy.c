@@ -2,7 +2,7 @@
 #include "access/rules.h"
 #include "catalogue/document_row.h"
 #include "catalogue/features_used.h"
-#include "catalogue/risks.h"
+#include "catalogue/findings/risks.h"
 #include "decide/access/former_access.h"
 #include "decide/access/prefix_owner.h"
 #include "decide/access/team_tokens.h"
@@ -15,10 +15,10 @@
 #include "decide/plan_rules.h"
 #include "decide/plan_team_quotas.h"
 #include "decide/sponsors.h"
-#include "policy/approval.h"
-#include "policy/host.h"
-#include "policy/quarantine.h"
-#include "policy/retry.h"
+#include "policy/access/approval.h"
+#include "policy/access/host.h"
+#include "policy/delivery/quarantine.h"
+#include "policy/delivery/retry.h"
 
 static bool same_text(const struct document *a, const struct document *b, struct plan *p,
                       struct slice *text)

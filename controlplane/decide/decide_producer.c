@@ -1,7 +1,7 @@
 /* Producers and their keys. A key id is given once: a key can be added and revoked, and neither
  * altered nor taken away, whatever a document says or leaves out. */
 #include "base/check.h"
-#include "catalogue/retired_keys.h"
+#include "catalogue/proofs/retired_keys.h"
 #include "decide/access/former_access.h"
 #include "decide/key_retirement.h"
 #include "decide/plan_caller.h"

@@ -2,7 +2,7 @@
 
 #include "base/check.h"
 #include "decide/plan.h"
-#include "policy/edition.h"
+#include "policy/editions/edition.h"
 
 /* Bundles contain verifiers with this number, so it cannot change. */
 enum { FIRST_PASSWORD_ITERATIONS = 4096 };

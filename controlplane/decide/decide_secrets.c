@@ -1,8 +1,8 @@
 /* Online rotation of the cluster's own secrets: the admin token and the nodes' certificate
  * authority. Both are stored in `meta`, which every release replicates. The old secret stays
  * valid alongside the new one for a while, so that no one is locked out. */
-#include "catalogue/secrets.h"
-#include "catalogue/ticket_key.h"
+#include "catalogue/access/secrets.h"
+#include "catalogue/access/ticket_key.h"
 #include "decide/decide_level.h"
 #include "decide/plan.h"
 #include "proof/proof.h"

@@ -2,8 +2,8 @@
 #include "base/check.h"
 #include "base/codec.h"
 #include "catalogue/access/team_rights.h"
-#include "catalogue/conditions.h"
-#include "catalogue/risks.h"
+#include "catalogue/findings/risks.h"
+#include "catalogue/schemas/conditions.h"
 #include "decide/access/former_access.h"
 #include "decide/access/prefix_owner.h"
 #include "decide/access/team_tokens.h"
@@ -22,7 +22,7 @@
 #include "decide/readers/plan_readers.h"
 #include "decide/soft_delete.h"
 #include "decide/tier/plan_tiering.h"
-#include "policy/edition.h"
+#include "policy/editions/edition.h"
 
 #include <inttypes.h>
 #include <sodium.h>

@@ -1,7 +1,7 @@
 #include "decide/key_retirement.h"
 
 #include "access/rules.h"
-#include "catalogue/retired_keys.h"
+#include "catalogue/proofs/retired_keys.h"
 #include "decide/plan_caller.h"
 
 static sqlite3_stmt *keys_like(struct plan *p, const struct producer_key *k, int state)

@@ -1,4 +1,4 @@
-/* Decisions on the keys of deleted Producers (catalogue/retired_keys.h). */
+/* Decisions on the keys of deleted Producers (catalogue/proofs/retired_keys.h). */
 #ifndef DECIDE_KEY_RETIREMENT_H
 #define DECIDE_KEY_RETIREMENT_H
 

@@ -4,11 +4,11 @@
 #include "base/check.h"
 #include "base/codec.h"
 #include "base/mem.h"
+#include "catalogue/access/team_names.h"
 #include "catalogue/schemas/parsed_schemas.h"
-#include "catalogue/team_names.h"
 #include "decide/plan_caller.h"
 #include "decide/plan_weakness.h"
-#include "policy/index.h"
+#include "policy/trace/index.h"
 #include "schema/difference.h"
 
 #include <stdio.h>

@@ -4,9 +4,9 @@
 
 #include "base/map.h"
 #include "base/omissions.h"
+#include "catalogue/editions/view_edition.h"
 #include "catalogue/internal.h"
 #include "catalogue/outcome.h"
-#include "catalogue/view_edition.h"
 #include "decide/plan_marks.h"
 #include "policy/plan_code.h"
 

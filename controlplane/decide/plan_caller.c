@@ -2,7 +2,7 @@
 
 #include "access/rules.h"
 #include "catalogue/access/view_permits.h"
-#include "policy/ownership.h"
+#include "policy/access/ownership.h"
 
 const struct view_token *plan_token(const struct plan *p)
 {

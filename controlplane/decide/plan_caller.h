@@ -3,7 +3,7 @@
 #define DECIDE_PLAN_CALLER_H
 
 #include "catalogue/access/tokens.h"
-#include "catalogue/viewer.h"
+#include "catalogue/access/viewer.h"
 #include "decide/plan.h"
 
 /* The named token of the request; NULL if the caller authenticated in another way. */

@@ -3,15 +3,15 @@
  * of others. Such a change waits for approval (plan_waiting.h). */
 #include "decide/plan_consent.h"
 
+#include "catalogue/access/team_names.h"
 #include "catalogue/config.h"
 #include "catalogue/document_row.h"
-#include "catalogue/team_names.h"
 #include "decide/access/prefix_owner.h"
 #include "decide/plan_caller.h"
 #include "decide/plan_quarantine.h"
 #include "decide/plan_waiting.h"
-#include "policy/approval.h"
-#include "policy/edition.h"
+#include "policy/access/approval.h"
+#include "policy/editions/edition.h"
 
 /* Uses the stricter of the current and new policies, so that a request cannot exempt itself. */
 static int32_t approval_for(struct plan *p, struct slice topic)

@@ -1,6 +1,6 @@
 #include "decide/plan_deprecation.h"
 
-#include "catalogue/topic_uses.h"
+#include "catalogue/readers/topic_uses.h"
 #include "decide/plan_caller.h"
 #include "policy/deprecation.h"
 

@@ -3,7 +3,7 @@
 
 #include "base/codec.h"
 #include "policy/conversion.h"
-#include "policy/edition.h"
+#include "policy/editions/edition.h"
 #include "policy/partitioner.h"
 
 struct tightening {

@@ -4,7 +4,7 @@
 #include "decide/placing.h"
 #include "decide/plan_consent.h"
 #include "decide/soft_delete.h"
-#include "policy/quarantine.h"
+#include "policy/delivery/quarantine.h"
 
 #include <stdio.h>
 

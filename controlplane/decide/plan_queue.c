@@ -3,8 +3,8 @@
 #include "base/codec.h"
 #include "catalogue/webhooks/webhooks.h"
 #include "decide/plan_caller.h"
-#include "policy/retry.h"
-#include "policy/webhook_condition.h"
+#include "policy/delivery/retry.h"
+#include "policy/webhooks/webhook_condition.h"
 #include "schema/field_path.h"
 
 static bool is_ordered(const struct contract *k)

@@ -5,7 +5,7 @@
 #include "decide/placing.h"
 #include "decide/plan_consent.h"
 #include "decide/soft_delete.h"
-#include "policy/dead_letters.h"
+#include "policy/delivery/dead_letters.h"
 
 #include <inttypes.h>
 

@@ -1,11 +1,11 @@
 #include "decide/plan_rules.h"
 
-#include "catalogue/rule_history.h"
+#include "catalogue/proofs/rule_history.h"
 #include "decide/plan_caller.h"
 #include "decide/plan_producers.h"
 #include "decide/schemas/subject_plan.h"
-#include "policy/edition.h"
-#include "policy/rule_effect.h"
+#include "policy/editions/edition.h"
+#include "policy/rules/rule_effect.h"
 #include "protovalidate/protovalidate.h"
 
 /* The API's worker has done the costly part, which this thread must not repeat: the schema's

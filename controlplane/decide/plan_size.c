@@ -2,7 +2,7 @@
 
 #include "catalogue/erasure/erasure_progress.h"
 #include "catalogue/tier/tier_rows.h"
-#include "policy/link.h"
+#include "policy/links/link.h"
 
 static enum room_class subject_class(const struct request *r)
 {

@@ -4,7 +4,7 @@
 #include "decide/sponsors.h"
 
 #include "access/rules.h"
-#include "catalogue/team_names.h"
+#include "catalogue/access/team_names.h"
 #include "decide/plan_caller.h"
 
 enum { SPONSORS_MAX = 64 };

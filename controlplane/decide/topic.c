@@ -3,14 +3,14 @@
 #include "base/check.h"
 #include "base/codec.h"
 #include "base/minmax.h"
+#include "catalogue/editions/view_edition.h"
 #include "catalogue/masks/view_personal.h"
-#include "catalogue/view_edition.h"
 #include "decide/assign.h"
 #include "decide/placing.h"
 #include "decide/soft_delete.h"
 #include "decide/standby/first_epoch.h"
+#include "policy/delivery/quarantine.h"
 #include "policy/name_list.h"
-#include "policy/quarantine.h"
 
 #include <sodium.h>
 #include <stdio.h>

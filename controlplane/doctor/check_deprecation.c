@@ -1,7 +1,7 @@
 /* Checks of deprecated topics. */
 #include "doctor/checks.h"
 
-#include "catalogue/topic_uses.h"
+#include "catalogue/readers/topic_uses.h"
 #include "policy/deprecation.h"
 
 /* NULL unless a topic of this name exists and is deprecated. */

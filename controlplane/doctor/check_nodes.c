@@ -1,6 +1,6 @@
 /* Checks of voters and settings. */
 #include "doctor/checks.h"
-#include "policy/edition.h"
+#include "policy/editions/edition.h"
 
 enum { VOTERS_ADVISED = 3, SETTING_VALUES_SHOWN = 8 };
 

@@ -2,7 +2,7 @@
 #include "doctor/checks.h"
 
 #include "base/bytes.h"
-#include "catalogue/declared_reads.h"
+#include "catalogue/readers/declared_reads.h"
 
 static void add_missing_fields(struct examination *e, const struct reader_access *access,
                                struct declared_reads of_topic)

@@ -5,7 +5,7 @@
 #include "alarm/table.h"
 #include "base/codec.h"
 #include "catalogue/restore/saved_secrets.h"
-#include "policy/edition.h"
+#include "policy/editions/edition.h"
 #include "policy/name_list.h"
 
 void check_access(struct examination *e)

@@ -1,9 +1,10 @@
-/* Checks of topics and their contracts. Plans use the same conditions (catalogue/risks.h). */
+/* Checks of topics and their contracts. Plans use the same conditions (catalogue/findings/risks.h).
+ */
 #include "doctor/checks.h"
 
 #include "base/minmax.h"
+#include "catalogue/findings/risks.h"
 #include "catalogue/partition.h"
-#include "catalogue/risks.h"
 
 /* A derived topic has the replicas of its parent, and a deleted one needs no attention. */
 static const struct view_topic *next_own_topic(const struct examination *e, size_t *at)

@@ -1,7 +1,7 @@
 #include "doctor/edition_note.h"
 
 #include "catalogue/restore/saved_secrets.h"
-#include "policy/edition.h"
+#include "policy/editions/edition.h"
 
 static const char *note_of_secrets(const struct view *v)
 {

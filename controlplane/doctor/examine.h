@@ -3,7 +3,7 @@
 #define DOCTOR_EXAMINE_H
 
 #include "base/json.h"
-#include "catalogue/acceptances.h"
+#include "catalogue/findings/acceptances.h"
 #include "doctor/finding.h"
 
 /* One object of a finding. An object has an entry for each cause, such as each rule that it

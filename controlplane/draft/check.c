@@ -3,9 +3,9 @@
 
 #include "base/json_read.h"
 #include "csv/cell.h"
-#include "policy/defaults.h"
+#include "policy/editions/defaults.h"
 #include "policy/policy.h"
-#include "policy/rule_set.h"
+#include "policy/rules/rule_set.h"
 #include "policy/weakness.h"
 
 #define STAND_IN_TEAM "\"unknown\""

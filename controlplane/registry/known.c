@@ -1,7 +1,7 @@
 /* Finds the version that matches a client's schema, even if the texts differ. */
 #include "registry/internal.h"
 
-#include "catalogue/legacy.h"
+#include "catalogue/editions/legacy.h"
 #include "policy/policy.h"
 #include "schema/messages.h"
 

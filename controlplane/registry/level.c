@@ -2,7 +2,7 @@
 #include "registry/internal.h"
 
 #include "base/mem.h"
-#include "catalogue/legacy.h"
+#include "catalogue/editions/legacy.h"
 #include "policy/policy.h"
 
 /* Combines the contract's level with the one that policies require. */

@@ -6,7 +6,7 @@
 #include "base/map.h"
 #include "base/mem.h"
 #include "catalogue/features.h"
-#include "policy/edition.h"
+#include "policy/editions/edition.h"
 
 /* The versions that a search has reached, each once. It visits at most all of a view's. */
 struct reached {

@@ -2,7 +2,7 @@
 #include "registry/internal.h"
 
 #include "base/check.h"
-#include "catalogue/adoption.h"
+#include "catalogue/schemas/adoption.h"
 #include "catalogue/schemas/record_subjects.h"
 #include "policy/policy.h"
 

@@ -2,7 +2,7 @@
 
 #include "base/check.h"
 #include "base/codec.h"
-#include "policy/access.h"
+#include "policy/access/access.h"
 #include "policy/limits.h"
 #include "policy/verdict.h"
 #include "routes/limits.h"

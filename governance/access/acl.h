@@ -4,7 +4,7 @@
 #define ACCESS_ACL_H
 
 #include "base/bytes.h"
-#include "policy/access.h"
+#include "policy/access/access.h"
 #include "policy/contract.h"
 
 enum {

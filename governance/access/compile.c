@@ -3,7 +3,7 @@
 
 #include "base/check.h"
 #include "base/mem.h"
-#include "policy/ownership.h"
+#include "policy/access/ownership.h"
 
 #include <stdlib.h>
 

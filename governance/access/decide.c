@@ -1,9 +1,9 @@
 /* Decides whether a principal may perform an operation. */
 #include "access/internal.h"
 
-#include "policy/host.h"
+#include "policy/access/host.h"
+#include "policy/access/ownership.h"
 #include "policy/limits.h"
-#include "policy/ownership.h"
 
 #include <stdio.h>
 

@@ -5,7 +5,7 @@
 #include "access/rules.h"
 #include "base/arena.h"
 #include "base/map.h"
-#include "policy/issuer_groups.h"
+#include "policy/access/issuer_groups.h"
 
 #include <stdatomic.h>
 

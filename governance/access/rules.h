@@ -10,7 +10,7 @@
 #ifndef ACCESS_RULES_H
 #define ACCESS_RULES_H
 
-#include "policy/access.h"
+#include "policy/access/access.h"
 #include "policy/contract.h"
 
 /* The reason for a decision. */
@@ -76,9 +76,9 @@ bool access_grants_clearance(const struct grant *g, struct slice topic);
 bool access_makes_administrators(const struct grant *g);
 /* Returns the i-th team that the principal belongs to, or SLICE_NULL. */
 struct slice access_team(const struct access_rules *r, struct slice principal, size_t i);
-/* The team whose login this is (policy/ownership.h), or SLICE_NULL. The team's Grants apply to such
- * a login. It never has a permission that the team lacks, nor clearance. Unless a Policy states
- * `team_logins`, no principal is such a login. */
+/* The team whose login this is (policy/access/ownership.h), or SLICE_NULL. The team's Grants apply
+ * to such a login. It never has a permission that the team lacks, nor clearance. Unless a Policy
+ * states `team_logins`, no principal is such a login. */
 struct slice access_login_team(const struct access_rules *r, struct slice principal);
 
 /* Are all these topic names or prefixes within a named token's bounds? */

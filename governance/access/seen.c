@@ -6,7 +6,7 @@
 #include "base/json_write.h"
 #include "base/map.h"
 #include "base/mem.h"
-#include "policy/issuer_groups.h"
+#include "policy/access/issuer_groups.h"
 
 #include <stdlib.h>
 

@@ -4,7 +4,7 @@
 #define ACCESS_SEEN_H
 
 #include "base/bytes.h"
-#include "policy/access.h"
+#include "policy/access/access.h"
 
 enum {
     ACCESS_SEEN_MAX = 10000, /* rows; beyond this, the oldest are dropped */

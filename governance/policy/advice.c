@@ -1,7 +1,7 @@
 /* Frameworks create topics for their own state, in formats of their own. These need a Policy and
  * not a contract, and most can be recognized by name. */
+#include "policy/delivery/quarantine.h"
 #include "policy/policy.h"
-#include "policy/quarantine.h"
 
 #include <string.h>
 

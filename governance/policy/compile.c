@@ -1,7 +1,7 @@
 /* A contract's schemas compiled, and its examples judged by them. */
 #include "policy/contract.h"
 #include "policy/plan_code.h"
-#include "policy/rule_set.h"
+#include "policy/rules/rule_set.h"
 
 #include <stdio.h>
 

@@ -7,7 +7,7 @@
 
 #include "base/arena.h"
 #include "base/json.h"
-#include "policy/access.h"
+#include "policy/access/access.h"
 #include "schema/frame.h"
 #include "schema/schema.h"
 

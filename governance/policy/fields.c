@@ -2,12 +2,12 @@
 
 #include "base/check.h"
 #include "policy/attachments.h"
-#include "policy/behaviour_fields.h"
-#include "policy/index.h"
+#include "policy/delivery/retry.h"
+#include "policy/editions/behaviour_fields.h"
 #include "policy/limits.h"
-#include "policy/personal.h"
+#include "policy/masks/personal.h"
 #include "policy/policy_fields.h"
-#include "policy/retry.h"
+#include "policy/trace/index.h"
 #include "sign/sign.h"
 
 #define COUNT(a) (sizeof(a) / sizeof((a)[0]))
@@ -504,7 +504,7 @@ static const struct field topic_fields[] = {
 #define BEHAVIOUR                  BEHAVIOUR_FIELD
 #define BEHAVIOUR_FIELD_TOPIC(...) BEHAVIOUR_FIELD_ROW(contract, __VA_ARGS__)
 #define BEHAVIOUR_FIELD_WEBHOOK(...)
-#include "policy/behaviour.def"
+#include "policy/editions/behaviour.def"
     {"derived_topics", FIELD_CHOICE, AT(contract, derived_topics), .choices = derived_topics,
      .standard = "null", .later = true, .feature = "UNLISTED",
      .about = "How Kafka clients find the topic's quarantine, retry and dead-letter topics "

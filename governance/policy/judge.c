@@ -8,13 +8,13 @@
 #include "base/mem.h"
 #include "policy/attachments.h"
 #include "policy/conversion.h"
-#include "policy/edition.h"
+#include "policy/editions/edition.h"
 #include "policy/foreign_signature.h"
 #include "policy/frameworks.h"
-#include "policy/judge_rules.h"
 #include "policy/judge_seen.h"
-#include "policy/personal.h"
+#include "policy/masks/personal.h"
 #include "policy/policy.h"
+#include "policy/rules/judge_rules.h"
 #include "sign/cache.h"
 
 #include <stdio.h>

@@ -6,11 +6,11 @@
 #include "base/codec.h"
 #include "base/mem.h"
 #include "policy/attachments.h"
+#include "policy/delivery/retry.h"
 #include "policy/deprecation.h"
 #include "policy/foreign_signature.h"
-#include "policy/index.h"
-#include "policy/personal.h"
-#include "policy/retry.h"
+#include "policy/masks/personal.h"
+#include "policy/trace/index.h"
 #include "schema/bundle.h"
 
 #include <stdio.h>

@@ -1,7 +1,7 @@
 #include "policy/partitioner.h"
 
 #include "base/check.h"
-#include "policy/edition.h"
+#include "policy/editions/edition.h"
 #include "policy/frameworks.h"
 #include "policy/verdict.h"
 

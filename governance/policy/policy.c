@@ -2,11 +2,11 @@
 
 #include "base/codec.h"
 #include "base/json_read.h"
-#include "policy/edition.h"
+#include "policy/access/ownership.h"
+#include "policy/editions/edition.h"
+#include "policy/masks/personal.h"
 #include "policy/name_list.h"
-#include "policy/ownership.h"
 #include "policy/pattern.h"
-#include "policy/personal.h"
 #include "policy/plan_code.h"
 
 #include <stdio.h>

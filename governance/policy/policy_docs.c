@@ -5,7 +5,7 @@
 #include "base/bytes.h"
 #include "base/check.h"
 #include "base/codec.h"
-#include "policy/behaviour.h"
+#include "policy/editions/behaviour.h"
 #include "policy/fields.h"
 #include "policy/verdict.h"
 
@@ -224,11 +224,11 @@ static void put_editions(struct bytes *out)
     put_edition_value(out, "Topic", path, json, effect);
 #define POLICY(edition, path, json, production, member, value, effect)                             \
     put_edition_value(out, "Policy", path, json, effect);
-#include "policy/editions.def"
+#include "policy/editions/editions.def"
     bytes_add_str(out, "\n| Edition of the | Behaviour |\n|---|---|\n");
 #define RULE(edition, symbol, of, effect)                                                          \
     bytes_printf(out, "| %s | %s |\n", #of[0] == 'T' ? "topic" : "cluster", effect);
-#include "policy/editions.def"
+#include "policy/editions/editions.def"
 }
 
 int main(int argc, char **argv)

@@ -5,7 +5,7 @@
 #include "base/codec.h"
 #include "base/field_path.h"
 #include "policy/deprecation.h"
-#include "policy/edition.h"
+#include "policy/editions/edition.h"
 #include "policy/pattern.h"
 #include "sign/sign.h"
 

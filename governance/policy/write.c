@@ -5,7 +5,7 @@
 #include "base/check.h"
 #include "base/codec.h"
 #include "policy/deprecation.h"
-#include "policy/edition.h"
+#include "policy/editions/edition.h"
 
 #define GET(type, base, offset) (*(const type *)(const void *)((const char *)(base) + (offset)))
 

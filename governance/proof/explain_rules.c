@@ -1,6 +1,6 @@
 /* Evaluates the rules that applied to a record: the contract's, and those of Policies. */
 #include "base/mem.h"
-#include "policy/rule_set.h"
+#include "policy/rules/rule_set.h"
 #include "proof/reading.h"
 
 enum { PROOF_POLICIES_MAX = POLICY_TOPIC_NAME_MAX + 1 }; /* one for each prefix */

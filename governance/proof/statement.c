@@ -3,8 +3,8 @@
 #include "base/check.h"
 #include "base/codec.h"
 #include "base/json_value.h"
-#include "policy/quarantine.h"
-#include "policy/retry.h"
+#include "policy/delivery/quarantine.h"
+#include "policy/delivery/retry.h"
 
 #include <sodium.h>
 

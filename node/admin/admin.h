@@ -12,7 +12,7 @@
 #include "control/control.h"
 #include "disk/folder.h"
 #include "identity/identity.h"
-#include "policy/caller.h"
+#include "policy/access/caller.h"
 #include "runtime/runtime.h"
 #include "threads/histogram.h"
 #include "webhook/question.h"

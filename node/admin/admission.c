@@ -4,7 +4,7 @@
 #include "base/mem.h"
 #include "catalogue/access/principal_teams.h"
 #include "http/admission.h"
-#include "policy/access.h"
+#include "policy/access/access.h"
 #include "runtime/publish.h"
 #include "usage/account.h"
 

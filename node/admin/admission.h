@@ -3,7 +3,7 @@
 #ifndef ADMIN_ADMISSION_H
 #define ADMIN_ADMISSION_H
 
-#include "policy/caller.h"
+#include "policy/access/caller.h"
 
 #include <uv.h>
 

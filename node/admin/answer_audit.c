@@ -6,7 +6,7 @@
 #include "auditstore/audit_index.h"
 #include "auditstore/refusals.h"
 #include "base/check.h"
-#include "policy/trace_id.h"
+#include "policy/trace/trace_id.h"
 
 int answer_rejections(struct ask *a, struct ledger *l, struct err *err)
 {

@@ -6,9 +6,9 @@
 #include "auditstore/audit_index.h"
 #include "base/mem.h"
 #include "broker/stored_batch.h"
-#include "catalogue/evidence.h"
+#include "catalogue/proofs/evidence.h"
+#include "policy/delivery/quarantine.h"
 #include "policy/foreign_signature.h"
-#include "policy/quarantine.h"
 #include "proof/proof.h"
 
 #include <unistd.h>

@@ -5,7 +5,7 @@
 
 #include "base/codec.h"
 #include "broker/broker.h"
-#include "catalogue/origin_json.h"
+#include "catalogue/editions/origin_json.h"
 #include "threads/thread.h"
 
 static void put_followers(struct json_writer *w, const struct report_partition *p)

@@ -10,8 +10,8 @@
 #include "base/codec.h"
 #include "base/mem.h"
 #include "logstore/logstore.h"
-#include "policy/correlation.h"
-#include "policy/trace_id.h"
+#include "policy/trace/correlation.h"
+#include "policy/trace/trace_id.h"
 #include "trace/thread/tracer.h"
 
 enum { PAGE_ENTRIES = 1000, PAGES_MAX = 20 /* of each kind of entry */ };

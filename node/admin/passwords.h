@@ -5,7 +5,7 @@
 #define ADMIN_PASSWORDS_H
 
 #include "catalogue/view.h"
-#include "policy/caller.h"
+#include "policy/access/caller.h"
 
 #include <uv.h>
 

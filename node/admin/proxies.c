@@ -1,7 +1,7 @@
 #include "admin/proxies.h"
 
 #include "http/http.h"
-#include "policy/access.h"
+#include "policy/access/access.h"
 
 #include <arpa/inet.h>
 #include <stdio.h>

@@ -3,8 +3,8 @@
 #define ADMIN_PROXIES_H
 
 #include "base/err.h"
-#include "policy/caller.h"
-#include "policy/host.h"
+#include "policy/access/caller.h"
+#include "policy/access/host.h"
 
 struct http_request;
 

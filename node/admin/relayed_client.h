@@ -2,7 +2,7 @@
 #ifndef ADMIN_RELAYED_CLIENT_H
 #define ADMIN_RELAYED_CLIENT_H
 
-#include "policy/caller.h"
+#include "policy/access/caller.h"
 
 struct relayed_client {
     int fd; /* owned by whoever receives this struct */

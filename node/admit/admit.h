@@ -12,10 +12,10 @@
 #include "admit/batch_notes.h"
 #include "base/buf.h"
 #include "catalogue/view.h"
-#include "policy/caller.h"
-#include "policy/correlation.h"
+#include "policy/access/caller.h"
 #include "policy/judge.h"
 #include "policy/partitioner.h"
+#include "policy/trace/correlation.h"
 #include "wire/batch.h"
 
 enum {

@@ -4,7 +4,7 @@
 
 #include "base/codec.h"
 #include "policy/attachments.h"
-#include "policy/once_headers.h"
+#include "policy/delivery/once_headers.h"
 #include "wire/once_checksum.h"
 #include "wire/outcome.h"
 

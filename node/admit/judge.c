@@ -5,7 +5,7 @@
 
 #include "admit/written_back.h"
 #include "base/mem.h"
-#include "policy/personal.h"
+#include "policy/masks/personal.h"
 #include "wire/error.h"
 #include "wire/outcome.h"
 

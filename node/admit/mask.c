@@ -9,11 +9,11 @@
 #include "base/json.h"
 #include "base/mem.h"
 #include "events/versions.h"
-#include "policy/dead_letters.h"
+#include "policy/delivery/dead_letters.h"
 #include "policy/frameworks.h"
-#include "policy/hidden_headers.h"
-#include "policy/personal.h"
-#include "policy/pseudonym.h"
+#include "policy/masks/hidden_headers.h"
+#include "policy/masks/personal.h"
+#include "policy/masks/pseudonym.h"
 #include "wire/batch_filter.h"
 
 #define MASKED_TEXT "masked" /* the value of a header that must stay */

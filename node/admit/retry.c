@@ -10,7 +10,7 @@
 #include "admit/written_back.h"
 #include "base/codec.h"
 #include "base/mem.h"
-#include "policy/personal.h"
+#include "policy/masks/personal.h"
 #include "wire/error.h"
 
 #include <stdio.h>

@@ -4,7 +4,7 @@
 
 #include "admit/admit.h"
 #include "events/record_ids.h"
-#include "policy/quarantine.h"
+#include "policy/delivery/quarantine.h"
 
 struct admit_scratch {
     struct judge_scratch *judge;

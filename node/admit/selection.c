@@ -1,7 +1,7 @@
 #include "admit/selection.h"
 
 #include "base/mem.h"
-#include "catalogue/view_groups.h"
+#include "catalogue/groups/view_groups.h"
 #include "events/read/topic.h"
 #include "events/webhook_filter.h"
 

@@ -5,7 +5,7 @@
 
 #include "base/codec.h"
 #include "base/mem.h"
-#include "policy/quarantine.h"
+#include "policy/delivery/quarantine.h"
 #include "wire/error.h"
 
 #include <inttypes.h>

@@ -1,8 +1,8 @@
 /* Records that a reader has received masked, and sends back (docs/internals/validation.md). */
 #include "admit/written_back.h"
 
-#include "policy/hidden_headers.h"
-#include "policy/personal.h"
+#include "policy/masks/hidden_headers.h"
+#include "policy/masks/personal.h"
 
 bool admit_is_masked_by(const struct view_topic *t, const struct wire_record *record)
 {

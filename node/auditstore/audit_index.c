@@ -3,7 +3,7 @@
 #include "auditstore/ledger.h"
 #include "base/compare.h"
 #include "base/mem.h"
-#include "policy/trace_id.h"
+#include "policy/trace/trace_id.h"
 
 #include <fcntl.h>
 #include <sqlite3.h>

@@ -5,7 +5,7 @@
 #include "base/json.h"
 #include "base/log.h"
 #include "base/mem.h"
-#include "policy/trace_id.h"
+#include "policy/trace/trace_id.h"
 
 #include <errno.h>
 #include <fcntl.h>

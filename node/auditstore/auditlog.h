@@ -8,7 +8,7 @@
 
 #include "audit/audit.h"
 #include "base/bytes.h"
-#include "policy/trace_id.h"
+#include "policy/trace/trace_id.h"
 
 #include <pthread.h>
 #include <stdatomic.h>

@@ -10,8 +10,8 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "base/minmax.h"
-#include "policy/correlation.h"
-#include "policy/trace_id.h"
+#include "policy/trace/correlation.h"
+#include "policy/trace/trace_id.h"
 #include "threads/worker.h"
 #include "wire/batch.h"
 

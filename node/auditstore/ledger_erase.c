@@ -6,9 +6,9 @@
 #include "base/mem.h"
 #include "catalogue/erasure/erasures.h"
 #include "catalogue/masks/view_personal.h"
-#include "policy/correlation.h"
-#include "policy/erasure_digest.h"
-#include "policy/trace_id.h"
+#include "policy/masks/erasure_digest.h"
+#include "policy/trace/correlation.h"
+#include "policy/trace/trace_id.h"
 
 #include <errno.h>
 #include <sqlite3.h>

@@ -5,8 +5,8 @@
 #include "base/mem.h"
 #include "base/minmax.h"
 #include "events/record_ids.h"
-#include "policy/correlation.h"
-#include "policy/trace_id.h"
+#include "policy/trace/correlation.h"
+#include "policy/trace/trace_id.h"
 
 #include <sqlite3.h>
 

@@ -4,7 +4,7 @@
 #include "base/codec.h"
 #include "base/json.h"
 #include "base/mem.h"
-#include "policy/trace_id.h"
+#include "policy/trace/trace_id.h"
 
 #include <pthread.h>
 #include <sqlite3.h>

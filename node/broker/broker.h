@@ -15,7 +15,7 @@
 #include "catalogue/view.h"
 #include "group/group.h"
 #include "log/store.h"
-#include "policy/access.h"
+#include "policy/access/access.h"
 #include "tier/config.h"
 
 struct broker;

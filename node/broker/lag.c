@@ -7,7 +7,7 @@
 #include "broker/partitions/retry_delay.h"
 #include "broker/partitions/tier/read.h"
 #include "broker/partitions/unread.h"
-#include "catalogue/view_groups.h"
+#include "catalogue/groups/view_groups.h"
 #include "group/share.h"
 
 int16_t broker_group(struct broker *b, struct slice group_id, const struct group_shard **out)

@@ -4,7 +4,7 @@
 
 #include "base/slice.h"
 #include "catalogue/standby/site.h"
-#include "policy/caller.h"
+#include "policy/access/caller.h"
 
 /* How clients may log in (SASL), as bits. */
 enum login_mechanism {

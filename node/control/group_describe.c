@@ -7,7 +7,7 @@
 #include "base/json_write.h"
 #include "base/mem.h"
 #include "broker/coordinators/group_origins.h"
-#include "catalogue/origin_json.h"
+#include "catalogue/editions/origin_json.h"
 #include "group/share.h"
 #include "wire/error.h"
 

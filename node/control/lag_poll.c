@@ -16,7 +16,7 @@
 #include "control/lag_division.h"
 #include "control/lag_flows.h"
 #include "group/share.h"
-#include "policy/webhook_group.h"
+#include "policy/webhooks/webhook_group.h"
 
 #include <string.h>
 

@@ -2,8 +2,8 @@
 
 #include "base/check.h"
 #include "catalogue/masks/view_mask.h"
-#include "policy/hidden_headers.h"
-#include "policy/personal.h"
+#include "policy/masks/hidden_headers.h"
+#include "policy/masks/personal.h"
 
 /* An item of `index` may also name a header that masking always hides. */
 static bool hides_header(const struct contract *c, struct slice name)

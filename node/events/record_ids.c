@@ -8,12 +8,12 @@
 #include "events/id_forms.h"
 #include "events/strays.h"
 #include "events/value.h"
-#include "policy/correlation.h"
-#include "policy/erasure_digest.h"
-#include "policy/hidden_headers.h"
-#include "policy/personal.h"
-#include "policy/pseudonym.h"
-#include "policy/trace_id.h"
+#include "policy/masks/erasure_digest.h"
+#include "policy/masks/hidden_headers.h"
+#include "policy/masks/personal.h"
+#include "policy/masks/pseudonym.h"
+#include "policy/trace/correlation.h"
+#include "policy/trace/trace_id.h"
 #include "schema/field_path.h"
 
 enum {

@@ -4,7 +4,7 @@
 #define EVENTS_RECORD_IDS_H
 
 #include "catalogue/view.h"
-#include "policy/index.h"
+#include "policy/trace/index.h"
 #include "wire/batch.h"
 
 /* Of one record, without their aliases and those at places of personal.subjects. */

@@ -4,8 +4,8 @@
 #include "base/mem.h"
 #include "events/strays.h"
 #include "events/value.h"
-#include "policy/index.h"
-#include "policy/pseudonym.h"
+#include "policy/masks/pseudonym.h"
+#include "policy/trace/index.h"
 
 #include <stdlib.h>
 

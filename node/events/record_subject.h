@@ -1,10 +1,10 @@
-/* The persons that a record is about: its IDs at the places of policy/subjects.h. */
+/* The persons that a record is about: its IDs at the places of policy/masks/subjects.h. */
 #ifndef EVENTS_RECORD_SUBJECT_H
 #define EVENTS_RECORD_SUBJECT_H
 
 #include "events/record_ids.h"
-#include "policy/erasure_digest.h"
-#include "policy/personal.h"
+#include "policy/masks/erasure_digest.h"
+#include "policy/masks/personal.h"
 
 /* The subjects that apply to a topic, which may be derived or deleted and kept. */
 struct subject_items record_subject_items(const struct view *v, const struct view_topic *t);

@@ -1,9 +1,9 @@
 #include "events/signer.h"
 
 #include "base/codec.h"
+#include "policy/delivery/quarantine.h"
+#include "policy/delivery/retry.h"
 #include "policy/foreign_signature.h"
-#include "policy/quarantine.h"
-#include "policy/retry.h"
 
 /* The broker's headers follow the record's own. */
 static const struct sign_header *last_header(const struct sign_record *r, const char *name)

@@ -6,7 +6,7 @@
 
 #include "base/json.h"
 #include "catalogue/view.h"
-#include "policy/subjects.h"
+#include "policy/masks/subjects.h"
 #include "schema/field_names.h"
 
 /* Zero-initialize it. */

@@ -2,7 +2,7 @@
 
 #include "base/codec.h"
 #include "base/mem.h"
-#include "policy/quarantine.h"
+#include "policy/delivery/quarantine.h"
 #include "schema/numbers.h"
 #include "schema/plain.h"
 

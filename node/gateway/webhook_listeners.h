@@ -4,7 +4,7 @@
 #define GATEWAY_WEBHOOK_LISTENERS_H
 
 #include "events/loop/loop.h"
-#include "policy/destination.h"
+#include "policy/webhooks/destination.h"
 
 struct sockaddr;
 

@@ -4,7 +4,7 @@
 #include "kafka/admin.h"
 #include "broker/partitions/partition.h"
 #include "broker/sessions/quotas.h"
-#include "kafka/audit.h"
+#include "kafka/access/audit.h"
 
 #include "base/log.h"
 

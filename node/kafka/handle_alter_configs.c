@@ -1,10 +1,10 @@
 /* AlterConfigs (33) replaces the settings of a topic, IncrementalAlterConfigs (44) changes those
  * that are named. Topics without contract, and groups; a node's own settings stand in its
  * configuration file. */
+#include "kafka/access/permits.h"
 #include "kafka/admin.h"
 #include "kafka/configs.h"
 #include "kafka/handlers.h"
-#include "kafka/permits.h"
 
 enum { RESOURCE_TOPIC = 2, RESOURCE_BROKER = 4, RESOURCE_GROUP = 32 };
 enum { OP_SET = 0, OP_DELETE = 1, OP_APPEND = 2, OP_SUBTRACT = 3 };

@@ -1,8 +1,8 @@
 /* CreatePartitions (37): more partitions for topics without contract. */
+#include "kafka/access/permits.h"
 #include "kafka/admin.h"
 #include "kafka/handlers.h"
 #include "kafka/partition_requests.h"
-#include "kafka/permits.h"
 
 static int16_t grow_check(const struct broker *b, const struct request_row *row, int32_t i,
                           struct arena *a, const char **message)

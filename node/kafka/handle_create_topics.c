@@ -1,12 +1,12 @@
 /* CreateTopics (19): topics without contract, where governance is off. Elsewhere the answer is 44
  * with the command that registers a contract. */
 #include "broker/sessions/nodes.h"
-#include "catalogue/view_defaults.h"
+#include "catalogue/editions/view_defaults.h"
+#include "kafka/access/permits.h"
 #include "kafka/admin.h"
 #include "kafka/configs.h"
 #include "kafka/handlers.h"
 #include "kafka/partition_requests.h"
-#include "kafka/permits.h"
 
 static bool create_is_repeated(const struct wire_create_topics_request *req, int32_t i)
 {

@@ -2,7 +2,7 @@
 #include "broker/coordinators/groups.h"
 #include "group/share.h"
 #include "kafka/handlers.h"
-#include "kafka/share.h"
+#include "kafka/queues/share.h"
 
 static void delete_answer(struct broker *b, struct request_row *row)
 {

@@ -2,8 +2,8 @@
  * replicas have it, because a start offset that was told to a client never goes back, also when
  * another replica leads (KIP-107). */
 #include "broker/partitions/deletes.h"
+#include "kafka/access/permits.h"
 #include "kafka/handlers.h"
-#include "kafka/permits.h"
 #include "kafka/restoring.h"
 
 static void delete_records_answer(struct broker *b, struct request_row *row)

@@ -1,7 +1,7 @@
 /* DeleteTopics (20): topics without contract only. */
+#include "kafka/access/permits.h"
 #include "kafka/admin.h"
 #include "kafka/handlers.h"
-#include "kafka/permits.h"
 
 static int32_t delete_count(const struct request_row *row)
 {

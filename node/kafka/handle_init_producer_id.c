@@ -3,9 +3,9 @@
  * producer gets the next epoch from its coordinator (KIP-360). */
 #include "broker/catalogue_wait.h"
 #include "broker/site.h"
-#include "kafka/denied.h"
+#include "kafka/access/denied.h"
 #include "kafka/handlers.h"
-#include "kafka/transaction.h"
+#include "kafka/transactions/transaction.h"
 
 enum { IDS_LOW = BROKER_PRODUCER_IDS_BLOCK / 4, FENCED_FROM = 4 };
 

@@ -2,15 +2,15 @@
  */
 #include "broker/catalogue_wait.h"
 #include "broker/sessions/nodes.h"
+#include "kafka/access/permits.h"
 #include "kafka/handlers.h"
-#include "kafka/listing.h"
-#include "kafka/metadata.h"
-#include "kafka/metadata_all.h"
-#include "kafka/permits.h"
-#include "kafka/unknown_topics.h"
+#include "kafka/metadata/listing.h"
+#include "kafka/metadata/metadata.h"
+#include "kafka/metadata/metadata_all.h"
+#include "kafka/metadata/unknown_topics.h"
 
 #include "base/log.h"
-#include "catalogue/view_defaults.h"
+#include "catalogue/editions/view_defaults.h"
 
 struct metadata_work {
     int16_t *error; /* per requested topic: what automatic creation said */

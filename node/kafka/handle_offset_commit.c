@@ -4,7 +4,7 @@
 #include "broker/partitions/lead.h"
 #include "broker/sessions/isolation.h"
 #include "broker/sessions/off_primary.h"
-#include "kafka/audit.h"
+#include "kafka/access/audit.h"
 #include "kafka/handlers.h"
 #include "kafka/reader_flows.h"
 #include "kafka/restoring.h"

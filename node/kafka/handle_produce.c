@@ -6,12 +6,12 @@
 #include "broker/sessions/nodes.h"
 #include "broker/sessions/off_primary.h"
 #include "catalogue/access/view_permits.h"
-#include "kafka/clearance.h"
+#include "kafka/access/clearance.h"
 #include "kafka/handlers.h"
 #include "kafka/restoring.h"
-#include "kafka/transaction.h"
+#include "kafka/transactions/transaction.h"
 #include "kafka/writes.h"
-#include "policy/once_headers.h"
+#include "policy/delivery/once_headers.h"
 #include "wire/outcome.h"
 
 enum { PRODUCE_ZSTD = 7, PRODUCE_RECORD_ERRORS = 8, PRODUCE_BY_ID = 13 };

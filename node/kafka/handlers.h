@@ -4,8 +4,8 @@
 
 #include "broker/partitions/partition.h"
 #include "broker/sessions/conn.h"
-#include "kafka/access.h"
-#include "kafka/audit.h"
+#include "kafka/access/access.h"
+#include "kafka/access/audit.h"
 
 #define API(key, NAME, sname, ...) extern const struct handler handler_##sname;
 #include "wire/api.def"

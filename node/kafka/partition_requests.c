@@ -3,7 +3,7 @@
  * result has an outcome for each. */
 #include "kafka/partition_requests.h"
 
-#include "kafka/access.h"
+#include "kafka/access/access.h"
 
 struct partitions_work *partitions_begin(struct request_row *row, uint32_t n,
                                          enum request_kind kind, int16_t unavailable,

@@ -1,7 +1,7 @@
 #include "kafka/reader_flows.h"
 
 #include "policy/limits.h"
-#include "policy/webhook_group.h"
+#include "policy/webhooks/webhook_group.h"
 
 #include <stdio.h>
 

@@ -2,8 +2,8 @@
 
 #include "broker/partitions/sequence.h"
 #include "broker/sessions/quotas.h"
-#include "kafka/clearance.h"
-#include "kafka/denied.h"
+#include "kafka/access/clearance.h"
+#include "kafka/access/denied.h"
 #include "kafka/handlers.h"
 #include "kafka/restoring.h"
 

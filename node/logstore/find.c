@@ -3,7 +3,7 @@
 
 #include "base/codec.h"
 #include "base/json.h"
-#include "policy/trace_id.h"
+#include "policy/trace/trace_id.h"
 
 struct search {
     const struct logstore_query *q;

@@ -7,11 +7,11 @@
 #include "api/api.h"
 #include "base/check.h"
 #include "base/map.h"
-#include "cli/load.h"
+#include "cli/contracts/load.h"
 #include "main/check_baseline.h"
 #include "main/check_history.h"
 #include "main/check_references.h"
-#include "policy/edition.h"
+#include "policy/editions/edition.h"
 #include "policy/plan_code.h"
 
 #include <sodium.h>
@@ -305,7 +305,8 @@ static void index_baseline(struct judge *j)
     }
 }
 
-/* Responds to what cli/import_edition.c asks: the edition of a topic, or of the cluster. */
+/* Responds to what cli/contracts/import_edition.c asks: the edition of a topic, or of the cluster.
+ */
 static void answer_edition(const struct judge *j, struct slice path, struct answer *a)
 {
     const struct json_doc *doc = &j->baseline;

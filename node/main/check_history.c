@@ -1,9 +1,9 @@
 #include "main/check_history.h"
 
-#include "cli/export_history.h"
+#include "cli/contracts/export_history.h"
 #include "cli/tool.h"
 #include "documents/text.h"
-#include "policy/edition.h"
+#include "policy/editions/edition.h"
 
 #include <sys/stat.h>
 

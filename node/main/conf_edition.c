@@ -1,7 +1,7 @@
 #include "main/conf_edition.h"
 
 #include "link/identity.h"
-#include "policy/edition.h"
+#include "policy/editions/edition.h"
 
 _Static_assert((int)LINK_EDITION_LAST == (int)EDITION_LAST, "a bundle holds the edition");
 

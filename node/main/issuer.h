@@ -5,7 +5,7 @@
 #include "alarm/alarms.h"
 #include "base/json.h"
 #include "main/node.h"
-#include "policy/caller.h"
+#include "policy/access/caller.h"
 
 struct api_issuer_step;
 struct view;

@@ -18,7 +18,7 @@
 #include "disk/volume.h"
 #include "oidc/oidc.h"
 #include "otlp/otlp.h"
-#include "policy/personal.h"
+#include "policy/masks/personal.h"
 #include "threads/thread.h"
 #include "threads/usage.h"
 

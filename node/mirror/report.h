@@ -5,7 +5,7 @@
 #include "events/loop/loop.h"
 #include "mirror/migrate/waiting_producers.h"
 #include "mirror/problem.h"
-#include "policy/link.h"
+#include "policy/links/link.h"
 
 /* A selected topic. It does not exist here if the link has failed to create it. */
 struct mirror_topic_report {

@@ -10,7 +10,7 @@
 #define NET_FORWARD_H
 
 #include "base/bytes.h"
-#include "policy/caller.h"
+#include "policy/access/caller.h"
 
 enum { FORWARD_API_KEY = 20000 };
 

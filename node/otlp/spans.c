@@ -4,7 +4,7 @@
 #include "otlp/encode.h"
 
 #include "base/codec.h"
-#include "policy/correlation.h"
+#include "policy/trace/correlation.h"
 #include "wire/batch.h"
 #include "wire/error.h"
 

@@ -4,7 +4,7 @@
 #include "address/address.h"
 #include "address/filter.h"
 #include "base/mem.h"
-#include "policy/caller.h"
+#include "policy/access/caller.h"
 
 #include <stdio.h>
 #include <unistd.h>

@@ -17,7 +17,7 @@ enum tier_section {
     TIER_SECTION_ATTACHMENTS = 3, /* in a footer: tier/attachments.h */
     TIER_SECTION_IDS = 4,         /* in a footer: tier/ids.h */
     TIER_SECTION_LINEAGE = 5,     /* in a root: tier/lineage.h */
-    TIER_SECTION_HISTORY = 6,     /* in a root: the text of catalogue/history_chain.h */
+    TIER_SECTION_HISTORY = 6,     /* in a root: the text of catalogue/history/history_chain.h */
 };
 
 enum {

@@ -5,7 +5,7 @@
 #ifndef TIER_LINEAGE_H
 #define TIER_LINEAGE_H
 
-#include "catalogue/history_chain.h"
+#include "catalogue/history/history_chain.h"
 #include "tier/format.h"
 
 /* Appends the lineage for a new root to `out`. `before` is its predecessor's, and may be empty. */

@@ -5,7 +5,7 @@
 #define TLSPROXY_CONNECTION_H
 
 #include "address/address.h"
-#include "policy/mapping.h"
+#include "policy/access/mapping.h"
 #include "tlsproxy/tlsproxy.h"
 
 #include <openssl/ssl.h>

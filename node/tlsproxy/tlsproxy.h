@@ -59,7 +59,7 @@ struct tlsproxy_config {
      * "". */
     const char *certificate, *key, *client_ca, *client_crl;
     const char *password_file;            /* for encrypted files; NULL or "": none */
-    const char *rules;                    /* principal mapping: policy/mapping.h */
+    const char *rules;                    /* principal mapping: policy/access/mapping.h */
     const struct tlsproxy_listener *door; /* all borrowed during tlsproxy_start */
     size_t doors_n;
     uint32_t connections_max; /* for the listeners of each `use` together */

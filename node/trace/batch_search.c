@@ -1,7 +1,7 @@
 #include "trace/batch_search.h"
 
 #include "catalogue/erasure/erasures.h"
-#include "policy/trace_id.h"
+#include "policy/trace/trace_id.h"
 #include "wire/record_identity.h"
 
 void batch_search(struct batch_reader *reader, struct record_ids *ids,

@@ -2,11 +2,11 @@
 
 #include "catalogue/access/disclosure.h"
 #include "catalogue/masks/view_personal.h"
-#include "catalogue/retired_keys.h"
+#include "catalogue/proofs/retired_keys.h"
 #include "events/hidden_ids.h"
 #include "events/signer.h"
 #include "events/value.h"
-#include "policy/quarantine.h"
+#include "policy/delivery/quarantine.h"
 
 enum { SHOWN_MAX_BYTES = 1024 }; /* of a key or a header */
 

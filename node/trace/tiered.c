@@ -3,7 +3,7 @@
 #include "base/buf.h"
 #include "base/mem.h"
 #include "base/minmax.h"
-#include "policy/erasure_digest.h"
+#include "policy/masks/erasure_digest.h"
 #include "tier/find_last.h"
 #include "tier/ids.h"
 #include "tier/piece.h"

@@ -1,7 +1,7 @@
 #include "webhook/message.h"
 
 #include "base/codec.h"
-#include "policy/behaviour.h"
+#include "policy/editions/behaviour.h"
 #include "policy/foreign_signature.h"
 
 #include <inttypes.h>

@@ -3,7 +3,7 @@
 #include "measure.h"
 
 #include "base/check.h"
-#include "policy/pseudonym.h"
+#include "policy/masks/pseudonym.h"
 #include "schema/from_json.h"
 #include "schema/mask.h"
 

@@ -5,7 +5,7 @@
 #include "base/check.h"
 #include "base/codec.h"
 #include "policy/judge.h"
-#include "policy/rule_set.h"
+#include "policy/rules/rule_set.h"
 #include "schema/from_json.h"
 
 /* In all these texts, a backtick stands for a double quote. */

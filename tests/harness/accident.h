@@ -11,7 +11,7 @@
 
 #include "harness/exact.h"
 
-#include "catalogue/history_chain.h"
+#include "catalogue/history/history_chain.h"
 
 enum accident_plant {
     PLANT_ACCIDENT_FIRST = 500,

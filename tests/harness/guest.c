@@ -5,7 +5,7 @@
 #include "harness/cluster_plant.h"
 #include "harness/exact.h"
 #include "harness/tagged.h"
-#include "kafka/access.h"
+#include "kafka/access/access.h"
 
 #define GUEST "guest"
 

@@ -2,7 +2,7 @@
  * Invariant 86. */
 #include "harness/cluster_plant.h"
 #include "harness/tagged.h"
-#include "policy/rule_set.h"
+#include "policy/rules/rule_set.h"
 
 #include <stdio.h>
 

@@ -4,7 +4,7 @@
 #include "harness/tiered.h"
 
 #include "broker/queues/acknowledge.h"
-#include "catalogue/group_settings.h"
+#include "catalogue/groups/group_settings.h"
 
 #include <stdio.h>
 

@@ -5,7 +5,7 @@
 #include "harness/webhook_owner.h"
 
 #include "base/minmax.h"
-#include "catalogue/view_groups.h"
+#include "catalogue/groups/view_groups.h"
 #include "webhook/outbox.h"
 
 #include <sodium.h>

@@ -1,5 +1,5 @@
 /* Authorization. Each route declares the permission it needs, and a single function checks it
- * (policy/access.h). */
+ * (policy/access/access.h). */
 #include "access/rules.h"
 #include "api/access/record_subjects.h"
 #include "api/access/self_service.h"

@@ -4,7 +4,7 @@
 #include "access/rules.h"
 #include "catalogue/schemas/record_subjects.h"
 #include "catalogue/schemas/subjects.h"
-#include "policy/ownership.h"
+#include "policy/access/ownership.h"
 
 bool api_is_signed_in(const struct api_ctx *x)
 {

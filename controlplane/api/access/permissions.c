@@ -10,9 +10,9 @@
 #include "base/json_write.h"
 #include "base/map.h"
 #include "base/mem.h"
+#include "catalogue/access/team_names.h"
 #include "catalogue/access/view_permits.h"
 #include "catalogue/masks/view_personal.h"
-#include "catalogue/team_names.h"
 #include "catalogue/webhooks/webhooks.h"
 
 #include <stdlib.h>
@@ -423,7 +423,8 @@ static void put_deed(struct api_ctx *x, struct viewer *s, struct json_writer *w,
     json_end_object(w);
 }
 
-/* Mirrors node/kafka/access.c: the create permission on the cluster allows creating any topic. */
+/* Mirrors node/kafka/access/access.c: the create permission on the cluster allows creating any
+ * topic. */
 static void judge(struct api_ctx *x, struct deed *d)
 {
     access_decide(&d->q, &d->answer);

@@ -10,7 +10,7 @@
 #include "base/json_write.h"
 #include "base/mem.h"
 #include "base/minmax.h"
-#include "catalogue/team_names.h"
+#include "catalogue/access/team_names.h"
 
 #include <openssl/sha.h>
 

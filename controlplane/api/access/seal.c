@@ -1,8 +1,8 @@
 #include "api/access/seal.h"
 
 #include "base/codec.h"
+#include "catalogue/access/ticket_key.h"
 #include "catalogue/access/tokens.h"
-#include "catalogue/ticket_key.h"
 
 #include <sodium.h>
 

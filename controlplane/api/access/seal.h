@@ -5,7 +5,7 @@
 #define API_SEAL_H
 
 #include "base/bytes.h"
-#include "policy/caller.h"
+#include "policy/access/caller.h"
 
 enum { SEAL_NONCE_BYTES = 24, SEAL_TEXT_MAX_BYTES = 3400 };
 

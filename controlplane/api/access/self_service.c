@@ -7,7 +7,7 @@
 #include "catalogue/access/team_logins.h"
 #include "catalogue/access/team_rights.h"
 #include "catalogue/schemas/subjects.h"
-#include "policy/ownership.h"
+#include "policy/access/ownership.h"
 
 static bool is_discovered_topic(struct api_ctx *x, struct slice name)
 {

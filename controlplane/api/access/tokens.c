@@ -5,7 +5,7 @@
 #include "base/json_value.h"
 #include "catalogue/access/team_rights.h"
 #include "catalogue/access/tokens.h"
-#include "policy/ownership.h"
+#include "policy/access/ownership.h"
 
 #include <openssl/sha.h>
 

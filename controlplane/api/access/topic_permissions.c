@@ -4,7 +4,7 @@
 #include "base/json_write.h"
 #include "catalogue/access/team_logins.h"
 #include "catalogue/access/team_rights.h"
-#include "policy/ownership.h"
+#include "policy/access/ownership.h"
 
 #define BIT(operation) (UINT32_C(1) << ACCESS_##operation)
 

@@ -5,8 +5,8 @@
 #include "base/codec.h"
 #include "base/minmax.h"
 #include "catalogue/erasure/search_people.h"
+#include "catalogue/history/skips.h"
 #include "catalogue/masks/view_personal.h"
-#include "catalogue/skips.h"
 
 #define ONE_FORM                                                                                   \
     "give exactly one of subject (with any topics) and offsets (with topic and partition)"

@@ -4,7 +4,7 @@
 #include "api/erasure/erase_call.h"
 #include "api/erasure/erasures.h"
 #include "base/codec.h"
-#include "catalogue/team_names.h"
+#include "catalogue/access/team_names.h"
 #include "policy/plan_code.h"
 
 enum { SHOWN_RANGES_MAX = 100 }; /* of one partition */

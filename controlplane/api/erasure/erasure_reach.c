@@ -5,9 +5,9 @@
 #include "api/visible.h"
 #include "base/codec.h"
 #include "catalogue/erasure/erasure_progress.h"
-#include "catalogue/lost_history.h"
+#include "catalogue/history/lost_history.h"
 #include "policy/attachments.h"
-#include "policy/personal.h"
+#include "policy/masks/personal.h"
 
 enum { NAMES_MAX = 20 };
 

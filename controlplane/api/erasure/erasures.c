@@ -1,10 +1,10 @@
 #include "api/erasure/erasures.h"
 
+#include "catalogue/access/team_names.h"
 #include "catalogue/erasure/erasure_list.h"
 #include "catalogue/erasure/erasure_progress.h"
 #include "catalogue/erasure/erasure_receipts.h"
 #include "catalogue/erasure/erasure_report.h"
-#include "catalogue/team_names.h"
 
 #include <inttypes.h>
 

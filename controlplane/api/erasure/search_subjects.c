@@ -3,7 +3,7 @@
 #include "api/erasure/search_request.h"
 #include "catalogue/masks/view_mask.h"
 #include "catalogue/masks/view_personal.h"
-#include "policy/pseudonym.h"
+#include "policy/masks/pseudonym.h"
 
 #include <stdlib.h>
 

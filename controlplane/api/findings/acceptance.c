@@ -2,7 +2,7 @@
 #include "api/findings/findings.h"
 
 #include "api/reason.h"
-#include "catalogue/acceptances.h"
+#include "catalogue/findings/acceptances.h"
 
 enum { ACCEPTED_CAUSES_MAX = 1000 };
 

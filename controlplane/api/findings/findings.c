@@ -3,7 +3,7 @@
 #include "api/findings/findings.h"
 #include "api/visible.h"
 
-#include "catalogue/topic_uses.h"
+#include "catalogue/readers/topic_uses.h"
 #include "doctor/edition_note.h"
 #include "doctor/examine.h"
 

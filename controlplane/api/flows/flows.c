@@ -7,8 +7,8 @@
 #include "base/codec.h"
 #include "base/minmax.h"
 #include "catalogue/features.h"
-#include "catalogue/lost_history.h"
-#include "catalogue/partition_history.h"
+#include "catalogue/history/lost_history.h"
+#include "catalogue/history/partition_history.h"
 #include "flows/encoding.h"
 
 static bool wants_series(struct api_ctx *x)

@@ -2,7 +2,7 @@
 #include "api/flows/flows.h"
 
 #include "api/visible.h"
-#include "catalogue/topic_uses.h"
+#include "catalogue/readers/topic_uses.h"
 #include "policy/deprecation.h"
 
 void api_put_deprecation(struct api_ctx *x, struct json_writer *w, struct viewer **viewer,

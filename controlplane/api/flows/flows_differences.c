@@ -4,7 +4,7 @@
 
 #include "base/mem.h"
 #include "catalogue/access/team_rights.h"
-#include "catalogue/retired_keys.h"
+#include "catalogue/proofs/retired_keys.h"
 
 #define BIT(operation) (UINT32_C(1) << ACCESS_##operation)
 

@@ -7,7 +7,7 @@
 #include "api/links/applications.h"
 #include "api/visible.h"
 #include "catalogue/links/links.h"
-#include "policy/ownership.h"
+#include "policy/access/ownership.h"
 
 #include <stdlib.h>
 

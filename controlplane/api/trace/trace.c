@@ -3,7 +3,7 @@
 #include "api/masks/clearance.h"
 #include "base/codec.h"
 #include "base/json_value.h"
-#include "policy/correlation.h"
+#include "policy/trace/correlation.h"
 
 enum { ID_MAX_BYTES = 4096, CURSOR_MAX_BYTES = 319 };
 

@@ -5,9 +5,9 @@
 #include "base/map.h"
 #include "base/minmax.h"
 #include "catalogue/features.h"
-#include "catalogue/lost_history.h"
-#include "catalogue/partition_history.h"
-#include "catalogue/skips.h"
+#include "catalogue/history/lost_history.h"
+#include "catalogue/history/partition_history.h"
+#include "catalogue/history/skips.h"
 
 /* From the best to the worst. */
 enum coverage {

@@ -5,7 +5,7 @@
 #define CATALOGUE_DISCLOSURE_H
 
 #include "catalogue/view.h"
-#include "policy/caller.h"
+#include "policy/access/caller.h"
 
 enum disclosure {
     DISCLOSURE_REAL,

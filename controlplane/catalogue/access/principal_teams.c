@@ -2,7 +2,7 @@
 
 #include "base/mem.h"
 #include "catalogue/access/team_logins.h"
-#include "policy/ownership.h"
+#include "policy/access/ownership.h"
 
 static const enum document_kind listing_kinds[] = {DOCUMENT_TEAM, DOCUMENT_PRODUCER};
 enum { LISTING_KINDS = sizeof listing_kinds / sizeof *listing_kinds };

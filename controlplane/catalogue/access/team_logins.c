@@ -1,8 +1,8 @@
 #include "catalogue/access/team_logins.h"
 
+#include "catalogue/access/team_names.h"
 #include "catalogue/access/users.h"
-#include "catalogue/team_names.h"
-#include "policy/ownership.h"
+#include "policy/access/ownership.h"
 
 bool view_has_team_logins(const struct view *v)
 {

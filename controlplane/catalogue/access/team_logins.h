@@ -1,4 +1,4 @@
-/* The logins that teams create for their services (policy/ownership.h). */
+/* The logins that teams create for their services (policy/access/ownership.h). */
 #ifndef CATALOGUE_TEAM_LOGINS_H
 #define CATALOGUE_TEAM_LOGINS_H
 

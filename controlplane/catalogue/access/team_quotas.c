@@ -1,7 +1,7 @@
 #include "catalogue/access/team_quotas.h"
 
-#include "policy/edition.h"
-#include "policy/ownership.h"
+#include "policy/access/ownership.h"
+#include "policy/editions/edition.h"
 
 bool view_quota_applies(const struct view *v, const struct quota *q)
 {

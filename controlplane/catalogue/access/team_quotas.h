@@ -3,7 +3,7 @@
 #define CATALOGUE_TEAM_QUOTAS_H
 
 #include "catalogue/view.h"
-#include "policy/quota.h"
+#include "policy/access/quota.h"
 
 /* Stands for the principals and topics that have no team. No team can have this name. */
 #define TEAM_NONE "(none)"

@@ -1,12 +1,12 @@
 #include "catalogue/access/team_rights.h"
 
 #include "catalogue/access/team_logins.h"
+#include "catalogue/access/team_names.h"
 #include "catalogue/internal.h"
-#include "catalogue/team_names.h"
-#include "policy/edition.h"
+#include "policy/access/ownership.h"
+#include "policy/editions/edition.h"
 #include "policy/limits.h"
-#include "policy/ownership.h"
-#include "policy/webhook_group.h"
+#include "policy/webhooks/webhook_group.h"
 
 #include <stdio.h>
 

@@ -1,9 +1,9 @@
 /* Named tokens of the admin API, from rows to views. */
 #include "base/check.h"
 #include "base/mem.h"
+#include "catalogue/access/part_tokens.h"
 #include "catalogue/internal.h"
-#include "catalogue/part_tokens.h"
-#include "policy/ownership.h"
+#include "policy/access/ownership.h"
 
 #include <stdatomic.h>
 

@@ -3,7 +3,7 @@
 #ifndef CATALOGUE_TOKENS_H
 #define CATALOGUE_TOKENS_H
 
-#include "policy/access.h"
+#include "policy/access/access.h"
 
 enum { VIEW_TOKEN_DIGEST_BYTES = 32 };
 

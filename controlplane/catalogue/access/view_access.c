@@ -1,10 +1,10 @@
 /* Builds the access rules from the documents of a view. */
 #include "access/rules.h"
+#include "catalogue/access/joins.h"
 #include "catalogue/access/team_rights.h"
 #include "catalogue/access/view_permits.h"
 #include "catalogue/config.h"
 #include "catalogue/internal.h"
-#include "catalogue/joins.h"
 #include "catalogue/standby/copied.h"
 
 struct slice view_topic_team(const struct view *v, const struct view_topic *t)

@@ -4,7 +4,7 @@
 #include "catalogue/access/users.h"
 #include "catalogue/development.h"
 #include "catalogue/view.h"
-#include "policy/caller.h"
+#include "policy/access/caller.h"
 
 static bool has_digest(const struct caller *c, const uint8_t sha256[VIEW_TOKEN_DIGEST_BYTES])
 {

@@ -1,13 +1,13 @@
 #include "catalogue/access/view_permits.h"
 
 #include "access/rules.h"
+#include "catalogue/access/team_names.h"
 #include "catalogue/access/team_rights.h"
 #include "catalogue/access/tokens.h"
-#include "catalogue/team_names.h"
-#include "catalogue/view_groups.h"
-#include "policy/edition.h"
+#include "catalogue/groups/view_groups.h"
+#include "policy/editions/edition.h"
 #include "policy/policy.h"
-#include "policy/webhook_group.h"
+#include "policy/webhooks/webhook_group.h"
 
 /* A ladder holds its parent's records, so only a reader of the parent reads them, and only one that
  * reads it as this group hands records back, whatever else it may write. */

@@ -4,7 +4,7 @@
 #define CATALOGUE_VIEW_PERMITS_H
 
 #include "catalogue/view.h"
-#include "policy/caller.h"
+#include "policy/access/caller.h"
 
 /* Begins rules that know the teams and the derived topics of a view (access/rules.h). */
 struct access_builder *view_access_begin(void);

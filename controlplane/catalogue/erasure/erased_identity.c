@@ -2,7 +2,7 @@
 
 #include "base/codec.h"
 #include "base/minmax.h"
-#include "catalogue/history_inferred.h"
+#include "catalogue/history/history_inferred.h"
 #include "catalogue/links/topic_link.h"
 
 #include <sodium.h>

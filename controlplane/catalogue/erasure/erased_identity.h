@@ -6,7 +6,7 @@
 
 #include "base/json.h"
 #include "catalogue/erasure/erasures.h"
-#include "catalogue/history_chain.h"
+#include "catalogue/history/history_chain.h"
 
 /* BLAKE2b of the timestamp, key, value and headers, keyed by the salt and cut to 64 bits. Never 0.
  */

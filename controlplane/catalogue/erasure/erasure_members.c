@@ -3,7 +3,7 @@
 #include "base/codec.h"
 #include "catalogue/erasure/erasure_rows.h"
 #include "catalogue/internal.h"
-#include "policy/subjects.h"
+#include "policy/masks/subjects.h"
 
 /* --- members --- */
 

@@ -2,7 +2,7 @@
 
 #include "base/minmax.h"
 #include "catalogue/erasure/erasure_receipts.h"
-#include "catalogue/partition_history.h"
+#include "catalogue/history/partition_history.h"
 
 bool erasures_can_be_summarized_together(const struct view_erasure *a, const struct view_erasure *b)
 {

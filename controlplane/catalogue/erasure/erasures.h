@@ -153,7 +153,7 @@ struct view_erasure {
     int64_t done_ms;                             /* 0: it is not done */
     bool has_digest;                             /* false: it was requested by offsets */
     bool all_topics;                             /* the request was not limited to some topics */
-    uint8_t salt[16], digest[32];                /* policy/erasure_digest.h */
+    uint8_t salt[16], digest[32];                /* policy/masks/erasure_digest.h */
     const struct erasure_topic *topic;           /* of all steps, sorted by ID; some may be gone */
     size_t topics_n;
     const struct erasure_gap *gap;
@@ -161,7 +161,7 @@ struct view_erasure {
     int64_t records;
     struct slice more_digests; /* after `digest`, with the same salt */
     int64_t people;            /* of a request with a list of IDs; otherwise 0 */
-    struct slice kind;         /* of the IDs (policy/subjects.h); empty: none */
+    struct slice kind;         /* of the IDs (policy/masks/subjects.h); empty: none */
     struct slice spared;       /* the topics that had only other kinds, one name on each line */
     struct erasure_members members;
 };

@@ -7,8 +7,8 @@
 #include "catalogue/erasure/erasures.h"
 #include "catalogue/erasure/search_digests.h"
 #include "catalogue/pack.h"
-#include "policy/erasure_digest.h"
-#include "policy/subjects.h"
+#include "policy/masks/erasure_digest.h"
+#include "policy/masks/subjects.h"
 
 enum {
     SEARCH_KEY_BYTES = 16,

@@ -1,8 +1,8 @@
 #include "catalogue/links/link_scope.h"
 
 #include "access/acl.h"
+#include "catalogue/access/team_names.h"
 #include "catalogue/links/link_rows.h"
-#include "catalogue/team_names.h"
 
 #include <stdlib.h>
 

@@ -3,7 +3,7 @@
 #define CATALOGUE_LINKS_H
 
 #include "catalogue/view.h"
-#include "policy/link.h"
+#include "policy/links/link.h"
 
 enum { LINKS_MAX = 16, LINK_SECRET_MAX_BYTES = 32768 };
 

@@ -1,7 +1,7 @@
 #include "catalogue/masks/mask_summary.h"
 
 #include "catalogue/pack.h"
-#include "policy/personal.h"
+#include "policy/masks/personal.h"
 
 enum { SUMMARY_MAX_BYTES = 16 << 10 }; /* beyond it, the whole value counts as hidden */
 

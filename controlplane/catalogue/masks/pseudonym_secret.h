@@ -4,7 +4,7 @@
 #define CATALOGUE_PSEUDONYM_SECRET_H
 
 #include "catalogue/masks/view_mask.h"
-#include "policy/pseudonym.h"
+#include "policy/masks/pseudonym.h"
 
 /* The first topic that has pseudonyms, also a deleted one that is kept; NULL: there is none. */
 const struct view_topic *view_topic_with_pseudonyms(const struct view *v);

@@ -6,8 +6,8 @@
 #include "catalogue/masks/mask_cache.h"
 #include "catalogue/schemas/subject.h"
 #include "catalogue/schemas/subjects.h"
+#include "policy/masks/personal.h"
 #include "policy/parse.h"
-#include "policy/personal.h"
 
 #include <stdatomic.h>
 

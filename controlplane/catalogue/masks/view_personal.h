@@ -5,8 +5,8 @@
 #define CATALOGUE_VIEW_PERSONAL_H
 
 #include "catalogue/view.h"
-#include "policy/caller.h"
-#include "policy/personal.h"
+#include "policy/access/caller.h"
+#include "policy/masks/personal.h"
 
 /* The topic whose contract describes the records of `t`: `t` itself, or the parent of a derived
  * topic. Either may be deleted and kept. NULL: `t` is NULL, or there is no such contract. */

@@ -1,7 +1,7 @@
 #include "catalogue/masks/view_redact.h"
 
 #include "catalogue/leaf.h"
-#include "policy/redact.h"
+#include "policy/masks/redact.h"
 #include "schema/cursor.h"
 
 #include <stdatomic.h>

@@ -7,7 +7,7 @@
 #include "base/mem.h"
 #include "catalogue/document_row.h"
 #include "catalogue/kinds.h"
-#include "policy/quarantine.h"
+#include "policy/delivery/quarantine.h"
 
 struct making {
     struct archive *a;

@@ -2,10 +2,10 @@
 
 #include "base/codec.h"
 #include "base/mem.h"
+#include "catalogue/editions/origin.h"
 #include "catalogue/kinds.h"
 #include "catalogue/masks/mask_summary.h"
 #include "catalogue/masks/view_personal.h"
-#include "catalogue/origin.h"
 
 static bool is_named(enum table_id id)
 {

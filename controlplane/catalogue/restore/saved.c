@@ -3,11 +3,11 @@
 
 #include "base/codec.h"
 #include "catalogue/document_row.h"
+#include "catalogue/editions/origin_json.h"
 #include "catalogue/erasure/erasure_list.h"
 #include "catalogue/features_used.h"
 #include "catalogue/internal.h"
 #include "catalogue/links/link_rows.h"
-#include "catalogue/origin_json.h"
 #include "catalogue/partition.h"
 #include "catalogue/restore/archive.h"
 

@@ -4,7 +4,7 @@
 
 #include "catalogue/links/topic_link.h"
 #include "catalogue/view.h"
-#include "policy/edition.h"
+#include "policy/editions/edition.h"
 
 /* Does the hold also protect the restored records and the catalogue? */
 static inline bool view_hold_protects(const struct view *v)

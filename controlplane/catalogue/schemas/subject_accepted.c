@@ -1,5 +1,5 @@
 /* Determines, for the data path, which schemas a topic's records may use. */
-#include "catalogue/retired_keys.h"
+#include "catalogue/proofs/retired_keys.h"
 #include "catalogue/schemas/record_subjects.h"
 #include "catalogue/schemas/subject.h"
 

@@ -2,7 +2,7 @@
 #include "base/codec.h"
 #include "base/log.h"
 #include "base/mem.h"
-#include "catalogue/newer_schemas.h"
+#include "catalogue/schemas/newer_schemas.h"
 #include "catalogue/schemas/subject.h"
 #include "schema/bundle.h"
 #include "schema/newer.h"

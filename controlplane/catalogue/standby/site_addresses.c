@@ -2,7 +2,7 @@
 
 #include "catalogue/links/link_rows.h"
 #include "catalogue/links/links.h"
-#include "policy/destination.h"
+#include "policy/webhooks/destination.h"
 
 #include <stdio.h>
 

@@ -2,8 +2,8 @@
 
 #include "base/codec.h"
 #include "base/minmax.h"
-#include "catalogue/history_chain.h"
-#include "catalogue/skips.h"
+#include "catalogue/history/history_chain.h"
+#include "catalogue/history/skips.h"
 #include "catalogue/view.h"
 
 static void put_topic_name(struct json_writer *w, const char *prefix, const struct view_topic *t,

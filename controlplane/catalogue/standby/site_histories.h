@@ -4,7 +4,7 @@
 #define CATALOGUE_SITE_HISTORIES_H
 
 #include "base/json.h"
-#include "catalogue/partition_history.h"
+#include "catalogue/history/partition_history.h"
 
 struct view;
 

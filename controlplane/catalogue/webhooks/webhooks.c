@@ -6,14 +6,14 @@
 #include "catalogue/access/disclosure.h"
 #include "catalogue/access/view_permits.h"
 #include "catalogue/development.h"
+#include "catalogue/groups/view_groups.h"
 #include "catalogue/internal.h"
 #include "catalogue/masks/view_mask.h"
 #include "catalogue/masks/view_personal.h"
-#include "catalogue/view_groups.h"
-#include "policy/destination.h"
-#include "policy/hidden_headers.h"
 #include "policy/limits.h"
-#include "policy/webhook_condition.h"
+#include "policy/masks/hidden_headers.h"
+#include "policy/webhooks/destination.h"
+#include "policy/webhooks/webhook_condition.h"
 
 #include <stdio.h>
 

@@ -4,7 +4,7 @@
 #define CATALOGUE_WEBHOOKS_H
 
 #include "catalogue/view.h"
-#include "policy/webhook_group.h"
+#include "policy/webhooks/webhook_group.h"
 
 #define META_WEBHOOK "webhook/" /* followed by the name */
 #define WEBHOOK_NO_SECRET                                                                          \

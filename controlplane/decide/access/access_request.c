@@ -2,7 +2,7 @@
 
 #include "decide/decide_level.h"
 #include "decide/plan_caller.h"
-#include "policy/ownership.h"
+#include "policy/access/ownership.h"
 
 /* The Grant's name identifies the topic and the grantee, and is the only name among the changes. */
 static const struct view_change *find_pending(struct plan *p, const struct grant *g)

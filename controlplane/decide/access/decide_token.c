@@ -1,13 +1,13 @@
 /* Adds and revokes named tokens of the admin API. */
 #include "decide/access/decide_token.h"
 #include "base/codec.h"
+#include "catalogue/access/part_tokens.h"
+#include "catalogue/access/team_names.h"
 #include "catalogue/access/team_rights.h"
-#include "catalogue/part_tokens.h"
-#include "catalogue/team_names.h"
 #include "decide/decide_level.h"
 #include "decide/sponsors.h"
-#include "policy/caller.h"
-#include "policy/ownership.h"
+#include "policy/access/caller.h"
+#include "policy/access/ownership.h"
 
 enum { TOKEN_TOPICS_MAX = 100 };
 

@@ -6,7 +6,7 @@
 #include "decide/access/departures.h"
 #include "decide/access/plan_logins.h"
 #include "decide/sponsors.h"
-#include "policy/caller.h"
+#include "policy/access/caller.h"
 
 static bool refuse(struct plan *p, const char *reason, const char *why)
 {

@@ -1,13 +1,13 @@
 #include "decide/access/departure_marks.h"
 
+#include "catalogue/access/team_names.h"
+#include "catalogue/editions/view_edition.h"
 #include "catalogue/masks/view_personal.h"
-#include "catalogue/team_names.h"
-#include "catalogue/view_edition.h"
 #include "decide/access/departures.h"
 #include "decide/plan_waiting.h"
 #include "policy/attachments.h"
-#include "policy/quarantine.h"
-#include "policy/retry.h"
+#include "policy/delivery/quarantine.h"
+#include "policy/delivery/retry.h"
 
 bool departure_is_noted(struct plan *p, enum departure what, struct slice name)
 {

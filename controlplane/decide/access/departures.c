@@ -10,9 +10,9 @@
 #include "decide/access/former_access.h"
 #include "decide/plan_caller.h"
 #include "decide/sponsors.h"
+#include "policy/access/ownership.h"
 #include "policy/limits.h"
 #include "policy/name_list.h"
-#include "policy/ownership.h"
 
 /* Replaces the list with a copy. Returns whether that is shorter. */
 static bool drop_departed(struct plan *p, struct name_list *list)

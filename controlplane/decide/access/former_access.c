@@ -2,7 +2,7 @@
  * "KIND NAME TEAM". TEAM is empty if the topic had no contract. */
 #include "decide/access/former_access.h"
 
-#include "catalogue/view_edition.h"
+#include "catalogue/editions/view_edition.h"
 #include "decide/access/departure_marks.h"
 
 enum { FORMER_TOPICS_MAX = 1000, FORMER_ROW_MAX_BYTES = 16 << 10 };

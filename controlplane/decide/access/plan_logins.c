@@ -1,7 +1,7 @@
 #include "decide/access/plan_logins.h"
 
 #include "catalogue/access/team_logins.h"
-#include "policy/ownership.h"
+#include "policy/access/ownership.h"
 
 static bool is_service_name(struct slice name)
 {

@@ -1,13 +1,13 @@
 #include "decide/access/prefix_owner.h"
 
 #include "access/rules.h"
-#include "catalogue/team_names.h"
+#include "catalogue/access/team_names.h"
+#include "policy/access/ownership.h"
 #include "policy/attachments.h"
-#include "policy/edition.h"
+#include "policy/delivery/quarantine.h"
+#include "policy/delivery/retry.h"
+#include "policy/editions/edition.h"
 #include "policy/name_list.h"
-#include "policy/ownership.h"
-#include "policy/quarantine.h"
-#include "policy/retry.h"
 
 /* Only administrators change policies, so for everyone else these are the current ones. */
 static const struct policy *reserving(struct plan *p, struct slice name)

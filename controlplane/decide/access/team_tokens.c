@@ -1,7 +1,7 @@
 #include "decide/access/team_tokens.h"
 
+#include "catalogue/access/team_names.h"
 #include "catalogue/access/team_rights.h"
-#include "catalogue/team_names.h"
 #include "decide/access/decide_token.h"
 #include "decide/plan_caller.h"
 

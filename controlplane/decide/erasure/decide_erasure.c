@@ -8,14 +8,14 @@
 #include "catalogue/erasure/erasure_progress.h"
 #include "catalogue/erasure/erasure_report.h"
 #include "catalogue/erasure/erasure_scope.h"
+#include "catalogue/history/skips.h"
 #include "catalogue/masks/view_personal.h"
-#include "catalogue/skips.h"
 #include "decide/decide_level.h"
 #include "decide/erasure/erasure_archive.h"
 #include "decide/plan_waiting.h"
-#include "policy/approval.h"
-#include "policy/erasure_digest.h"
-#include "policy/personal.h"
+#include "policy/access/approval.h"
+#include "policy/masks/erasure_digest.h"
+#include "policy/masks/personal.h"
 
 #include <inttypes.h>
 

@@ -4,7 +4,7 @@
 #include "base/field_path.h"
 #include "catalogue/masks/view_mask.h"
 #include "catalogue/schemas/subjects.h"
-#include "policy/personal.h"
+#include "policy/masks/personal.h"
 #include "schema/field_path.h"
 
 static bool has_kinds(const struct contract *k)

@@ -3,9 +3,9 @@
 #include "decide/masks/plan_personal.h"
 
 #include "access/rules.h"
+#include "catalogue/access/team_names.h"
 #include "catalogue/masks/view_mask.h"
 #include "catalogue/masks/view_personal.h"
-#include "catalogue/team_names.h"
 #include "catalogue/webhooks/webhooks.h"
 #include "decide/plan_caller.h"
 #include "decide/plan_waiting.h"

@@ -5,7 +5,7 @@
 #include "base/name_summary.h"
 #include "catalogue/masks/view_mask.h"
 #include "decide/plan_caller.h"
-#include "policy/personal.h"
+#include "policy/masks/personal.h"
 
 enum { NAMED_MAX = 8, TOPICS_EXAMINED_MAX = 100 };
 

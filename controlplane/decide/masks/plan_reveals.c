@@ -6,7 +6,7 @@
 #include "catalogue/masks/view_personal.h"
 #include "decide/restore/restoring_masks.h"
 #include "decide/soft_delete.h"
-#include "policy/edition.h"
+#include "policy/editions/edition.h"
 
 /* ---- the value or the key ---- */
 

@@ -3,8 +3,8 @@
 
 #include "base/field_path.h"
 #include "catalogue/masks/view_mask.h"
+#include "policy/masks/personal.h"
 #include "policy/parse.h"
-#include "policy/personal.h"
 
 enum { FUTURE_WARNINGS_MAX = 5 };
 

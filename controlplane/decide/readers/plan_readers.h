@@ -4,7 +4,7 @@
 #define DECIDE_PLAN_READERS_H
 
 #include "base/field_change.h"
-#include "catalogue/declared_reads.h"
+#include "catalogue/readers/declared_reads.h"
 #include "decide/plan.h"
 
 /* ---- plan_readers.c ---- */

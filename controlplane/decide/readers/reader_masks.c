@@ -3,7 +3,7 @@
 
 #include "access/rules.h"
 #include "catalogue/masks/view_mask.h"
-#include "policy/personal.h"
+#include "policy/masks/personal.h"
 #include "schema/field_change.h"
 
 struct mask_change {

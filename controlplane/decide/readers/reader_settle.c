@@ -3,7 +3,7 @@
 #include "decide/readers/plan_readers.h"
 
 #include "access/rules.h"
-#include "policy/personal.h"
+#include "policy/masks/personal.h"
 
 /* An owner must be able to revoke access without asking the reader, so this is not guarded. */
 static void tell_inactive(struct plan *p, struct declared_reads of_topic,

@@ -1,7 +1,7 @@
 #include "decide/recovery/decide_damage.h"
 #include "decide/placing.h"
 
-#include "catalogue/skips.h"
+#include "catalogue/history/skips.h"
 
 /* Only a member of the ISR may take over, so that no acknowledged record is lost. */
 static void hand_over(struct plan *p, const struct request_partition *asked)

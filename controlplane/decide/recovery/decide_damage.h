@@ -5,7 +5,7 @@
 
 #include "decide/plan.h"
 
-/* Adds to the topic's list in catalogue/skips.h. At most once for each plan. */
+/* Adds to the topic's list in catalogue/history/skips.h. At most once for each plan. */
 void damage_note_skip(struct plan *p, const struct view_topic *t, int32_t partition,
                       struct slice offsets);
 

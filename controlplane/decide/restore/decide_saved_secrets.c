@@ -6,7 +6,7 @@
 #include "catalogue/values.h"
 #include "catalogue/webhooks/webhooks.h"
 #include "decide/decide_level.h"
-#include "policy/edition.h"
+#include "policy/editions/edition.h"
 
 /* A pause and headers that were set while the webhook had no secret are newer than the backup. */
 static bool merge_webhook_state(struct plan *p, struct slice name, struct slice *content)

@@ -5,17 +5,17 @@
 #include "base/minmax.h"
 #include "catalogue/access/tokens.h"
 #include "catalogue/document_row.h"
-#include "catalogue/evidence.h"
-#include "catalogue/group_settings.h"
+#include "catalogue/groups/group_settings.h"
 #include "catalogue/links/links.h"
+#include "catalogue/proofs/evidence.h"
+#include "catalogue/proofs/retired_keys.h"
 #include "catalogue/restore/archive.h"
-#include "catalogue/retired_keys.h"
 #include "catalogue/webhooks/webhooks.h"
 #include "decide/decide_level.h"
 #include "decide/decide_origin.h"
 #include "decide/plan_rules.h"
-#include "policy/caller.h"
-#include "policy/edition.h"
+#include "policy/access/caller.h"
+#include "policy/editions/edition.h"
 
 #include <string.h>
 

@@ -1,7 +1,7 @@
 #include "decide/restore/restoring_history.h"
 
 #include "base/check.h"
-#include "catalogue/history_chain.h"
+#include "catalogue/history/history_chain.h"
 #include "decide/decide_history.h"
 
 struct saved_histories restoring_histories(const struct restoring *x)

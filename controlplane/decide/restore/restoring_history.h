@@ -1,5 +1,6 @@
 /* The saved histories of a topic's partitions. A unit has them in two arrays: "histories" has the
- * texts of their chains (catalogue/history_chain.h), and "ends" the ends of the saved records. */
+ * texts of their chains (catalogue/history/history_chain.h), and "ends" the ends of the saved
+ * records. */
 #ifndef DECIDE_RESTORING_HISTORY_H
 #define DECIDE_RESTORING_HISTORY_H
 

@@ -4,7 +4,7 @@
 #include "catalogue/masks/mask_summary.h"
 #include "catalogue/masks/view_personal.h"
 #include "decide/masks/decide_pseudonyms.h"
-#include "policy/personal.h"
+#include "policy/masks/personal.h"
 
 static const char *deleted_mask_name(struct plan *p, struct slice topic_id)
 {

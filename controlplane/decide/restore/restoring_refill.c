@@ -14,9 +14,9 @@
  * topic has never had other records than the saved ones; END is then where offsets are reused,
  * and the unit can have the members of restoring_history.h.
  * "skip" notes a gap that --skip-damaged has left, in any restore. "skips" changes nothing, and has
- * an item for each topic with such gaps, whose note is the text of catalogue/skips.h. */
+ * an item for each topic with such gaps, whose note is the text of catalogue/history/skips.h. */
+#include "catalogue/history/skips.h"
 #include "catalogue/restore/archive.h"
-#include "catalogue/skips.h"
 #include "decide/decide_history.h"
 #include "decide/placing.h"
 #include "decide/recovery/decide_damage.h"

@@ -16,8 +16,8 @@
 #include "decide/restore/restoring_masks.h"
 #include "decide/schemas/subject_plan.h"
 #include "decide/soft_delete.h"
-#include "policy/personal.h"
-#include "policy/quarantine.h"
+#include "policy/delivery/quarantine.h"
+#include "policy/masks/personal.h"
 
 #include <string.h>
 #include <zstd.h>

@@ -1,6 +1,6 @@
 #include "decide/schemas/schema_safeguards.h"
 
-#include "catalogue/view_edition.h"
+#include "catalogue/editions/view_edition.h"
 #include "decide/schemas/subject_plan.h"
 #include "schema/numbers.h"
 

@@ -3,8 +3,8 @@
 #define DECIDE_FIRST_EPOCH_H
 
 #include "base/minmax.h"
+#include "catalogue/history/partition_history.h"
 #include "catalogue/links/links.h"
-#include "catalogue/partition_history.h"
 
 /* The primary of an earlier term may have added a partition with the same number. A resync tells
  * the two apart by the failover's epoch in partition 0 (standby_is_saved_namesake), which can be

@@ -1,7 +1,7 @@
 #include "decide/standby/site_abandoned.h"
 
 #include "base/minmax.h"
-#include "catalogue/history_chain.h"
+#include "catalogue/history/history_chain.h"
 #include "catalogue/standby/copied.h"
 
 #include <inttypes.h>

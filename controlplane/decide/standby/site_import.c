@@ -3,7 +3,7 @@
 #include "base/codec.h"
 #include "base/mem.h"
 #include "catalogue/links/links.h"
-#include "catalogue/retired_keys.h"
+#include "catalogue/proofs/retired_keys.h"
 #include "catalogue/schemas/subject.h"
 #include "catalogue/standby/site_rows.h"
 #include "decide/erasure/decide_erasure.h"

@@ -5,7 +5,7 @@
 #include "catalogue/tier/tier_rows.h"
 #include "decide/decide_level.h"
 #include "decide/placing.h"
-#include "policy/edition.h"
+#include "policy/editions/edition.h"
 
 #include <inttypes.h>
 

@@ -7,7 +7,7 @@
 #include "decide/decide_level.h"
 #include "decide/decide_origin.h"
 #include "decide/plan_weakness.h"
-#include "policy/edition.h"
+#include "policy/editions/edition.h"
 
 #include <sodium.h>
 

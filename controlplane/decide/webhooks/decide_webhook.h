@@ -4,7 +4,7 @@
 #define DECIDE_DECIDE_WEBHOOK_H
 
 #include "decide/plan.h"
-#include "policy/destination.h"
+#include "policy/webhooks/destination.h"
 
 void plan_webhook(struct plan *p, int index, const struct document *d);
 enum destination_verdict plan_webhook_verdict(const struct policy *const *policy, size_t n,

@@ -1,9 +1,9 @@
-/* Keeps the marks of share groups (catalogue/origin.h) in step with the groups, which only their
- * coordinators know. */
+/* Keeps the marks of share groups (catalogue/editions/origin.h) in step with the groups, which only
+ * their coordinators know. */
 #ifndef BROKER_COORDINATORS_GROUP_ORIGINS_H
 #define BROKER_COORDINATORS_GROUP_ORIGINS_H
 
-#include "catalogue/origin.h"
+#include "catalogue/editions/origin.h"
 
 struct broker;
 

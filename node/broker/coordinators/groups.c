@@ -6,7 +6,7 @@
 #include "broker/lease.h"
 #include "broker/site.h"
 #include "group/share.h"
-#include "policy/webhook_group.h"
+#include "policy/webhooks/webhook_group.h"
 
 #include "base/log.h"
 #include "base/minmax.h"

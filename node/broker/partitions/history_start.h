@@ -1,8 +1,8 @@
 /* After an unclean election, the elected node tells the catalogue where its log ends, which is
- * where the new history begins (catalogue/partition_history.h). It leads only when its view shows
- * that offset, so nothing is read, written or truncated under a change whose offset is unknown.
- * A node that has found a loss itself (positions_ask.h) first has the change recorded. After a
- * loss of power, the node first establishes that its log is the best one (standing.h). */
+ * where the new history begins (catalogue/history/partition_history.h). It leads only when its view
+ * shows that offset, so nothing is read, written or truncated under a change whose offset is
+ * unknown. A node that has found a loss itself (positions_ask.h) first has the change recorded.
+ * After a loss of power, the node first establishes that its log is the best one (standing.h). */
 #ifndef BROKER_PARTITIONS_HISTORY_START_H
 #define BROKER_PARTITIONS_HISTORY_START_H
 

@@ -27,8 +27,8 @@
 #include "broker/partitions/standby/produce_site.h"
 #include "broker/partitions/team_storage.h"
 #include "broker/partitions/unstored.h"
-#include "policy/personal.h"
-#include "policy/quarantine.h"
+#include "policy/delivery/quarantine.h"
+#include "policy/masks/personal.h"
 
 #include <stdio.h>
 

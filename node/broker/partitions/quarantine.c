@@ -3,7 +3,7 @@
 #include "broker/partitions/quarantine.h"
 #include "broker/partitions/sequence.h"
 
-#include "policy/quarantine.h"
+#include "policy/delivery/quarantine.h"
 
 #include <stdio.h>
 

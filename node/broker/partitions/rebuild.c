@@ -13,7 +13,7 @@
 #include "log/clean.h"
 #include "log/limits.h"
 #include "log/repair.h"
-#include "policy/quarantine.h"
+#include "policy/delivery/quarantine.h"
 
 /* ---- producers ---- */
 

@@ -2,7 +2,7 @@
 #include "broker/partitions/unread.h"
 
 #include "base/log.h"
-#include "policy/dead_letters.h"
+#include "policy/delivery/dead_letters.h"
 
 /* Records appended by this time are due. While the clock is uncertain, the earlier time is used. */
 static int64_t due_until_ms(const struct broker *b, const struct partition *p)

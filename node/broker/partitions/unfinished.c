@@ -2,7 +2,7 @@
 #include "broker/partitions/queue_hooks.h"
 
 #include "base/minmax.h"
-#include "policy/edition.h"
+#include "policy/editions/edition.h"
 #include "policy/policy.h"
 
 /* The contract whose records the topic has, or NULL. */

@@ -9,7 +9,7 @@
 #include "base/codec.h"
 #include "base/log.h"
 #include "base/minmax.h"
-#include "policy/quarantine.h"
+#include "policy/delivery/quarantine.h"
 
 #include <inttypes.h>
 #include <stdio.h>

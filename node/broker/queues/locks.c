@@ -4,7 +4,7 @@
 #include "broker/queues/led_queue.h"
 
 #include "base/codec.h"
-#include "policy/webhook_group.h"
+#include "policy/webhooks/webhook_group.h"
 
 /* A webhook's records are held by a node, which may be the one that is stopping. */
 static bool stores_locks(const struct broker *b, struct slice group)

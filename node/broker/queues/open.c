@@ -11,8 +11,8 @@
 #include "base/codec.h"
 #include "base/log.h"
 #include "base/minmax.h"
-#include "catalogue/view_groups.h"
-#include "policy/webhook_group.h"
+#include "catalogue/groups/view_groups.h"
+#include "policy/webhooks/webhook_group.h"
 
 _Static_assert((int)LADDER_RUNGS_MAX <= (int)QUEUE_DELAYS_MAX, "a queue takes all delays");
 

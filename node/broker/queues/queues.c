@@ -8,7 +8,7 @@
 
 #include "base/codec.h"
 #include "base/minmax.h"
-#include "catalogue/view_groups.h"
+#include "catalogue/groups/view_groups.h"
 
 /* ---- closing ---- */
 

@@ -4,9 +4,9 @@
 #include "broker/queues/led_queue.h"
 
 #include "admit/selection.h"
-#include "catalogue/view_groups.h"
-#include "policy/dead_letter_reasons.h"
-#include "policy/webhook_group.h"
+#include "catalogue/groups/view_groups.h"
+#include "policy/delivery/dead_letter_reasons.h"
+#include "policy/webhooks/webhook_group.h"
 
 enum { RECORD_MIN_BYTES = 7 };
 enum fate {

@@ -5,7 +5,7 @@
 #include "broker/partitions/tier/read.h"
 #include "broker/queues/led_queue.h"
 #include "broker/queues/queues.h"
-#include "policy/dead_letters.h"
+#include "policy/delivery/dead_letters.h"
 
 #include <stdio.h>
 #include <stdlib.h>

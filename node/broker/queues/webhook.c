@@ -1,7 +1,7 @@
 /* What the state of a webhook means for its queues. */
 #include "broker/queues/led_queue.h"
-#include "catalogue/view_groups.h"
-#include "policy/webhook_group.h"
+#include "catalogue/groups/view_groups.h"
+#include "policy/webhooks/webhook_group.h"
 #include "queue/retry.h"
 
 enum { RESUME_POLL_MS = 2000 };

@@ -3,7 +3,7 @@
 #define BROKER_SESSIONS_CONN_H
 
 #include "broker/state.h"
-#include "policy/caller.h"
+#include "policy/access/caller.h"
 #include "usage/connections.h"
 
 #include <sys/queue.h>

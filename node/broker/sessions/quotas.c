@@ -1,7 +1,7 @@
 #include "broker/sessions/quotas.h"
 
 #include "catalogue/access/team_quotas.h"
-#include "policy/host.h"
+#include "policy/access/host.h"
 #include "wire/queue_take.h"
 
 /* Clients abandon a request after 30 s, so any longer delay is carried over to later pauses. */

@@ -22,13 +22,13 @@ struct node_left {
 
 enum { UNREPORTED_TOPIC_SLOTS = 1024 };
 
-/* A name that a client asked for, and that no topic has (kafka/unknown_topics.c). */
+/* A name that a client asked for, and that no topic has (kafka/metadata/unknown_topics.c). */
 struct unknown_topic {
     uint64_t name;   /* its hash */
     int64_t told_ms; /* 0: the place is free */
 };
 
-/* A denied write that the ledger was told of recently (kafka/denied.c). */
+/* A denied write that the ledger was told of recently (kafka/access/denied.c). */
 struct denial {
     uint64_t principal, what; /* hashes */
     int64_t told_ms;          /* 0: the place is free */
@@ -40,7 +40,7 @@ enum { SESSIONS_REFUSALS = 5 };
 
 struct sessions {
     /* Owned: the topics of a full Metadata response under the current view, by the request's
-     * version (kafka/metadata_all.c). Empty: not encoded yet. */
+     * version (kafka/metadata/metadata_all.c). Empty: not encoded yet. */
     struct bytes topic_list[SESSIONS_TOPIC_LISTS];
     struct idmap conns;
     struct idmap rows; /* active requests by ID */

@@ -2,8 +2,8 @@
 
 #include "commands/backup/kept.h"
 #include "policy/attachments.h"
-#include "policy/quarantine.h"
-#include "policy/retry.h"
+#include "policy/delivery/quarantine.h"
+#include "policy/delivery/retry.h"
 
 bool earlier_has_records(const struct manifest_topic *t)
 {

@@ -5,7 +5,7 @@
 #include "base/minmax.h"
 #include "catalogue/erasure/erased_identity.h"
 #include "catalogue/erasure/erasure_list.h"
-#include "catalogue/history_inferred.h"
+#include "catalogue/history/history_inferred.h"
 #include "commands/backup/parts.h"
 #include "policy/attachments.h"
 #include "wire/record_identity.h"

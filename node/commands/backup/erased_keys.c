@@ -2,7 +2,7 @@
 
 #include "base/codec.h"
 #include "catalogue/erasure/erasure_members.h"
-#include "policy/erasure_digest.h"
+#include "policy/masks/erasure_digest.h"
 
 static bool read_key(const char *text, uint8_t key[ERASURE_KEY_BYTES])
 {

@@ -2,7 +2,7 @@
 #ifndef BACKUP_HISTORIES_H
 #define BACKUP_HISTORIES_H
 
-#include "catalogue/history_chain.h"
+#include "catalogue/history/history_chain.h"
 #include "cli/tool.h"
 #include "commands/backup/manifest.h"
 

@@ -7,7 +7,7 @@
 #include "base/map.h"
 #include "catalogue/features.h"
 #include "objectstore/backup/location.h"
-#include "policy/behaviour.h"
+#include "policy/editions/behaviour.h"
 
 enum {
     MANIFEST_FORMAT = 1,

@@ -2,7 +2,7 @@
 
 #include "base/codec.h"
 #include "policy/attachments.h"
-#include "policy/retry.h"
+#include "policy/delivery/retry.h"
 
 #include <fnmatch.h>
 

@@ -2,7 +2,7 @@
 #include "commands/backup/save.h"
 
 #include "base/codec.h"
-#include "catalogue/partition_history.h"
+#include "catalogue/history/partition_history.h"
 #include "cli/internal.h"
 #include "commands/backup/releases.h"
 

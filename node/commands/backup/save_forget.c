@@ -10,7 +10,7 @@
 #include "commands/backup/earlier.h"
 #include "commands/backup/fallback.h"
 #include "commands/backup/saved.h"
-#include "policy/edition.h"
+#include "policy/editions/edition.h"
 #include "policy/policy.h"
 
 #include <fnmatch.h>

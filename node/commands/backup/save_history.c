@@ -5,7 +5,7 @@
 #include "commands/backup/save.h"
 
 #include "base/mem.h"
-#include "catalogue/history_inferred.h"
+#include "catalogue/history/history_inferred.h"
 #include "commands/backup/overlap.h"
 
 static int compare_file(struct save *s, const struct bound *b, const struct manifest_chunk *c,

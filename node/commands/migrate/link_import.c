@@ -2,7 +2,7 @@
 #include "commands/backup/backup.h"
 
 #include "base/map.h"
-#include "cli/link_rules.h"
+#include "cli/links/link_rules.h"
 
 static int print_findings(const struct body_link_acls *acls)
 {

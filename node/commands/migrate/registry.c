@@ -7,7 +7,7 @@
 #include "base/codec.h"
 #include "base/map.h"
 #include "base/mem.h"
-#include "cli/link.h"
+#include "cli/links/link.h"
 #include "documents/text.h"
 
 #include <stdlib.h>

@@ -1,7 +1,7 @@
 #include "commands/migrate/resync.h"
 
 #include "catalogue/request.h"
-#include "cli/link.h"
+#include "cli/links/link.h"
 #include "commands/backup/backup.h"
 #include "commands/migrate/surplus.h"
 #include "policy/plan_code.h"

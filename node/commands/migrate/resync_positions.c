@@ -4,7 +4,7 @@
 
 #include "base/mem.h"
 #include "base/minmax.h"
-#include "cli/link.h"
+#include "cli/links/link.h"
 #include "commands/restore/load.h"
 #include "queue/format.h"
 

@@ -1,6 +1,6 @@
 /* writ link resync at a site of a pair: saves its surplus, and then lets it follow the primary. */
 #include "base/minmax.h"
-#include "cli/link.h"
+#include "cli/links/link.h"
 #include "commands/migrate/surplus.h"
 #include "commands/migrate/surplus_recopied.h"
 

@@ -5,7 +5,7 @@
 #include "base/codec.h"
 #include "base/mem.h"
 #include "base/minmax.h"
-#include "catalogue/skips.h"
+#include "catalogue/history/skips.h"
 #include "cli/internal.h"
 #include "commands/migrate/surplus_objects.h"
 #include "commands/migrate/surplus_recopied.h"

@@ -1,5 +1,5 @@
 /* The part of writ link failover that needs the Kafka protocol. */
-#include "cli/link_site.h"
+#include "cli/links/link_site.h"
 #include "commands/client/cut_transactions.h"
 #include "commands/records/admin.h"
 #include "commands/records/left_out.h"

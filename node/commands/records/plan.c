@@ -2,16 +2,16 @@
 
 #include "base/map.h"
 #include "base/problem.h"
-#include "cli/link_check.h"
+#include "cli/links/link_check.h"
 #include "cli/omitted.h"
 #include "commands/records/observed_users.h"
 #include "commands/records/sample.h"
-#include "policy/defaults.h"
-#include "policy/edition.h"
+#include "policy/delivery/quarantine.h"
+#include "policy/delivery/retry.h"
+#include "policy/editions/defaults.h"
+#include "policy/editions/edition.h"
+#include "policy/masks/shown.h"
 #include "policy/plan_code.h"
-#include "policy/quarantine.h"
-#include "policy/retry.h"
-#include "policy/shown.h"
 
 #include <stdlib.h>
 

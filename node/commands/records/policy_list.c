@@ -1,7 +1,7 @@
 #include "commands/records/policy_list.h"
 
 #include "base/mem.h"
-#include "policy/rule_set.h"
+#include "policy/rules/rule_set.h"
 
 struct document *listed_document(const struct json_doc *list, uint32_t item)
 {

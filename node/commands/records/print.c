@@ -3,7 +3,7 @@
 #include "base/codec.h"
 #include "commands/records/key_copy.h"
 #include "events/signer.h"
-#include "policy/quarantine.h"
+#include "policy/delivery/quarantine.h"
 
 enum { SHOWN_MAX_BYTES = 16 << 10 }; /* per value, in human-readable output */
 

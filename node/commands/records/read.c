@@ -6,10 +6,10 @@
 #include "commands/records/last.h"
 #include "commands/records/print.h"
 #include "commands/records/time_bound.h"
-#include "policy/dead_letters.h"
-#include "policy/personal.h"
-#include "policy/quarantine.h"
-#include "policy/retry.h"
+#include "policy/delivery/dead_letters.h"
+#include "policy/delivery/quarantine.h"
+#include "policy/delivery/retry.h"
+#include "policy/masks/personal.h"
 
 #include <poll.h>
 #include <signal.h>

@@ -1,7 +1,7 @@
 #include "commands/records/redrive_parts.h"
 
 #include "base/mem.h"
-#include "policy/quarantine.h"
+#include "policy/delivery/quarantine.h"
 
 #include <inttypes.h>
 #include <stdlib.h>

@@ -1,6 +1,6 @@
 #include "commands/records/redrive_queue.h"
 
-#include "policy/retry.h"
+#include "policy/delivery/retry.h"
 
 #include <string.h>
 

@@ -6,8 +6,8 @@
 #include "commands/records/sample_shown.h"
 #include "os/clock.h"
 #include "policy/foreign_signature.h"
+#include "policy/masks/personal.h"
 #include "policy/partitioner.h"
-#include "policy/personal.h"
 
 enum { WHO_MAX = 20, WAIT_MS = 2000, TROUBLE_MS = 20000 /* enough for an election */ };
 

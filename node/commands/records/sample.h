@@ -5,7 +5,7 @@
 
 #include "commands/client/reader.h"
 #include "commands/records/policy_list.h"
-#include "policy/rule_set.h"
+#include "policy/rules/rule_set.h"
 
 /* True if changing this field (such as "/value/framing") affects which records are rejected. */
 bool sample_depends_on(const char *pointer);

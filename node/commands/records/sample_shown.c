@@ -8,8 +8,8 @@
 #include "catalogue/masks/view_mask.h"
 #include "commands/records/sample_text.h"
 #include "policy/frameworks.h"
-#include "policy/hidden_headers.h"
-#include "policy/personal.h"
+#include "policy/masks/hidden_headers.h"
+#include "policy/masks/personal.h"
 #include "schema/mask_names.h"
 #include "schema/plain.h"
 

@@ -3,8 +3,8 @@
 #include "base/codec.h"
 #include "base/json.h"
 #include "base/json_text.h"
-#include "policy/erasure_digest.h"
-#include "policy/subjects.h"
+#include "policy/masks/erasure_digest.h"
+#include "policy/masks/subjects.h"
 
 enum { UNICODE_ESCAPE_BYTES = 6 };
 

@@ -1,6 +1,6 @@
 #include "commands/records/send_csv.h"
 
-#include "cli/csv_options.h"
+#include "cli/records/csv_options.h"
 #include "documents/text.h"
 #include "schema/from_json.h"
 

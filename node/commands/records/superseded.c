@@ -4,9 +4,9 @@
 #include "base/mem.h"
 #include "commands/client/records.h"
 #include "commands/records/redrive_parts.h"
+#include "policy/delivery/quarantine.h"
+#include "policy/delivery/retry.h"
 #include "policy/frameworks.h"
-#include "policy/quarantine.h"
-#include "policy/retry.h"
 
 #include <poll.h>
 #include <stdlib.h>

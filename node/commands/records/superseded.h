@@ -6,7 +6,7 @@
 
 #include "base/arena.h"
 #include "base/map.h"
-#include "catalogue/partition_history.h"
+#include "catalogue/history/partition_history.h"
 #include "cli/tool.h"
 #include "commands/client/reader.h"
 #include "policy/partitioner.h"

@@ -5,7 +5,7 @@
 #include "commands/backup/histories.h"
 #include "commands/backup/saved.h"
 #include "commands/restore/load.h"
-#include "policy/edition.h"
+#include "policy/editions/edition.h"
 
 /* The restore state of a topic in the manifest. */
 enum restore_topic {

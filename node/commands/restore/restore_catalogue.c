@@ -4,7 +4,7 @@
 #include "base/codec.h"
 #include "base/problem.h"
 #include "catalogue/masks/view_personal.h"
-#include "policy/personal.h"
+#include "policy/masks/personal.h"
 
 enum { UNAVAILABLE_MAX_MS = 120000, UNAVAILABLE_PAUSE_MS = 200 };
 

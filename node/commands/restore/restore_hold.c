@@ -2,7 +2,7 @@
 
 #include "base/codec.h"
 #include "catalogue/masks/view_personal.h"
-#include "cli/edition_choice.h"
+#include "cli/contracts/edition_choice.h"
 #include "commands/backup/backup.h"
 #include "commands/restore/restore.h"
 #include "decide/restore/archive_trial.h"

@@ -2,7 +2,7 @@
 #ifndef COMMANDS_RESTORE_HOLD_H
 #define COMMANDS_RESTORE_HOLD_H
 
-#include "policy/edition.h"
+#include "policy/editions/edition.h"
 
 struct cli;
 int restore_hold_open(const struct cli *c); /* returns an exit code */

@@ -1,8 +1,8 @@
-/* Restores which share groups come from release 0.3.0 or earlier (catalogue/origin.h). */
+/* Restores which share groups come from release 0.3.0 or earlier (catalogue/editions/origin.h). */
 #include "commands/restore/restore.h"
 
 #include "base/codec.h"
-#include "catalogue/origin.h"
+#include "catalogue/editions/origin.h"
 
 static int ask_if_exists(struct kafka *k, struct slice group, bool *exists, struct err *err)
 {

@@ -5,7 +5,7 @@
 #include "base/codec.h"
 #include "base/mem.h"
 #include "base/minmax.h"
-#include "catalogue/history_inferred.h"
+#include "catalogue/history/history_inferred.h"
 #include "commands/backup/kept.h"
 
 enum { LEADER_WAIT_MS = 60000 };

@@ -3,7 +3,7 @@
 #include "commands/restore/restore.h"
 
 #include "base/minmax.h"
-#include "catalogue/skips.h"
+#include "catalogue/history/skips.h"
 
 void restore_note_skip(struct restore *r, const struct bound *at, const struct salvage *s)
 {

@@ -1,8 +1,8 @@
 #include "events/keys/search.h"
 
 #include "base/codec.h"
-#include "catalogue/partition_history.h"
-#include "catalogue/skips.h"
+#include "catalogue/history/partition_history.h"
+#include "catalogue/history/skips.h"
 
 #include <stdio.h>
 

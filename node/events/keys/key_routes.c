@@ -1,7 +1,7 @@
 /* GET /v1/producers/{name}/keys/{id}/records */
 #include "base/codec.h"
-#include "catalogue/partition_history.h"
-#include "catalogue/retired_keys.h"
+#include "catalogue/history/partition_history.h"
+#include "catalogue/proofs/retired_keys.h"
 #include "events/keys/search.h"
 #include "events/read/request.h"
 

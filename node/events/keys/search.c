@@ -1,6 +1,6 @@
 #include "events/keys/search.h"
 
-#include "catalogue/retired_keys.h"
+#include "catalogue/proofs/retired_keys.h"
 #include "events/signer.h"
 
 enum {

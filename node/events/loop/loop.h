@@ -6,7 +6,7 @@
 #include "base/metrics.h"
 #include "catalogue/access/disclosure.h"
 #include "catalogue/view.h"
-#include "policy/caller.h"
+#include "policy/access/caller.h"
 #include "timer/deadline.h"
 
 struct gateway;

@@ -4,8 +4,8 @@
 #include "base/codec.h"
 #include "events/queue/queue_query.h"
 #include "events/read/request.h"
-#include "policy/retry.h"
-#include "policy/webhook_group.h"
+#include "policy/delivery/retry.h"
+#include "policy/webhooks/webhook_group.h"
 
 enum { BODY_MAX_BYTES = 256 << 10 };
 

@@ -7,7 +7,7 @@
 #ifndef EVENTS_READ_FEED_H
 #define EVENTS_READ_FEED_H
 
-#include "catalogue/partition_history.h"
+#include "catalogue/history/partition_history.h"
 #include "events/chunk.h"
 
 enum feed_news {
@@ -62,10 +62,10 @@ struct feed {
     struct feeds *feeds;
     void *owner;
     int32_t partition;
-    int64_t start;            /* of the log, as last reported */
-    int64_t tiered_end;       /* earlier records may be only in the tier; set by the shell */
-    struct slice skips;       /* the topic's (catalogue/skips.h); borrowed; set by the shell */
-    uint64_t serial;          /* of the latest fetch that succeeded */
+    int64_t start;      /* of the log, as last reported */
+    int64_t tiered_end; /* earlier records may be only in the tier; set by the shell */
+    struct slice skips; /* the topic's (catalogue/history/skips.h); borrowed; set by the shell */
+    uint64_t serial;    /* of the latest fetch that succeeded */
     struct chunk_list chunks; /* newest first */
     size_t chunks_n;
     LIST_HEAD(, feed_demand) demands;

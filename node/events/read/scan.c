@@ -3,7 +3,7 @@
 #include "base/check.h"
 #include "base/mem.h"
 #include "base/minmax.h"
-#include "catalogue/skips.h"
+#include "catalogue/history/skips.h"
 #include "events/read/limits.h"
 
 enum { WINDOW_FIRST = 128 }; /* offsets that a backward lane fetches at first */

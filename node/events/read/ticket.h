@@ -5,7 +5,7 @@
 #define EVENTS_READ_TICKET_H
 
 #include "events/filter.h"
-#include "policy/caller.h"
+#include "policy/access/caller.h"
 
 enum { TICKET_KEY_BYTES = 32, TICKET_NONCE_BYTES = 24 };
 

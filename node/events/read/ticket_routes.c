@@ -1,12 +1,12 @@
 /* POST /v1/topics/{topic}/tickets mints a ticket, and the routes that read records redeem it. */
 #include "base/codec.h"
+#include "catalogue/access/ticket_key.h"
 #include "catalogue/access/tokens.h"
 #include "catalogue/masks/view_mask.h"
 #include "catalogue/masks/view_personal.h"
-#include "catalogue/ticket_key.h"
 #include "catalogue/webhooks/webhooks.h"
 #include "events/read/subscription.h"
-#include "policy/edition.h"
+#include "policy/editions/edition.h"
 
 enum { BODY_MAX_BYTES = 16 << 10 };
 

@@ -2,10 +2,10 @@
 
 #include "base/check.h"
 #include "base/mem.h"
+#include "catalogue/editions/origin.h"
+#include "catalogue/history/skips.h"
 #include "catalogue/masks/view_personal.h"
-#include "catalogue/origin.h"
-#include "catalogue/retired_keys.h"
-#include "catalogue/skips.h"
+#include "catalogue/proofs/retired_keys.h"
 #include "events/topic_schema.h"
 
 enum { SCHEMAS_MAX = 1000 }; /* values that name further ones are shown as bytes */

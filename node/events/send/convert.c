@@ -1,8 +1,8 @@
 /* Converts keys and values that were sent as JSON to the format and framing of the contract. */
 #include "events/send/parse.h"
 
-#include "catalogue/origin.h"
-#include "catalogue/view_converter.h"
+#include "catalogue/editions/origin.h"
+#include "catalogue/schemas/view_converter.h"
 #include "events/topic_schema.h"
 #include "schema/from_json.h"
 

@@ -3,9 +3,9 @@
 #include "events/send/parse.h"
 
 #include "base/codec.h"
-#include "catalogue/origin.h"
-#include "policy/correlation.h"
-#include "policy/once_headers.h"
+#include "catalogue/editions/origin.h"
+#include "policy/delivery/once_headers.h"
+#include "policy/trace/correlation.h"
 #include "sign/sign.h"
 #include "wire/once_checksum.h"
 

@@ -12,7 +12,7 @@
 #include "main/production/script.h"
 #include "main/production/settings.h"
 #include "os/files.h"
-#include "policy/edition.h"
+#include "policy/editions/edition.h"
 
 #include <dirent.h>
 #include <errno.h>

@@ -3,7 +3,7 @@
 #include "main/conf_events.h"
 #include "main/conf_key.h"
 #include "os/files.h"
-#include "policy/edition.h"
+#include "policy/editions/edition.h"
 
 #include <stdio.h>
 #include <sys/stat.h>

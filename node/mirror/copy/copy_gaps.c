@@ -6,7 +6,7 @@
 #include "mirror/copy/copy.h"
 
 #include "base/minmax.h"
-#include "policy/webhook_group.h"
+#include "policy/webhooks/webhook_group.h"
 
 enum { SHARE_OFFSETS_VERSION = 0 };
 

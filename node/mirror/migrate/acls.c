@@ -1,7 +1,7 @@
 #include "mirror/migrate/acls.h"
 
 #include "mirror/migrate/denial_acls.h"
-#include "policy/host.h"
+#include "policy/access/host.h"
 #include "wire/api.h"
 #include "wire/error.h"
 

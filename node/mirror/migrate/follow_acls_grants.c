@@ -1,6 +1,6 @@
 /* Narrows a source's ACLs to a link's topics and groups, and combines them into Grants. */
 #include "base/mem.h"
-#include "catalogue/team_names.h"
+#include "catalogue/access/team_names.h"
 #include "mirror/migrate/acls.h"
 #include "mirror/migrate/follow_documents.h"
 #include "mirror/migrate/follow_rules.h"

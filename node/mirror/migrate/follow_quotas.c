@@ -3,7 +3,7 @@
 #include "mirror/migrate/follow_documents.h"
 #include "mirror/migrate/follow_rules.h"
 #include "mirror/migrate/residents.h"
-#include "policy/quota.h"
+#include "policy/access/quota.h"
 #include "wire/api.h"
 
 enum { QUOTA_COUNT_MAX = 100000 }; /* of the limits that are not byte rates */

@@ -5,7 +5,7 @@
 #include "access/rules.h"
 #include "base/name_summary.h"
 #include "catalogue/links/link_scope.h"
-#include "policy/edition.h"
+#include "policy/editions/edition.h"
 
 enum { SUBJECTS_NAMED_MAX = 200 };
 

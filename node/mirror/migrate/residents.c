@@ -1,8 +1,8 @@
 #include "mirror/migrate/residents.h"
 
 #include "access/rules.h"
+#include "catalogue/access/team_names.h"
 #include "catalogue/access/tokens.h"
-#include "catalogue/team_names.h"
 
 /* A pattern of groups or transactional IDs in a document. */
 struct name_use {

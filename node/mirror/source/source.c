@@ -4,7 +4,7 @@
 
 #include "base/check.h"
 #include "base/mem.h"
-#include "policy/destination.h"
+#include "policy/webhooks/destination.h"
 
 enum {
     DEFAULT_TIMEOUT_MS = 10000,

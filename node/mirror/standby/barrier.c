@@ -5,7 +5,7 @@
 #include "base/check.h"
 #include "base/mem.h"
 #include "base/minmax.h"
-#include "catalogue/partition_history.h"
+#include "catalogue/history/partition_history.h"
 #include "catalogue/standby/checkpoint.h"
 #include "mirror/check.h"
 #include "mirror/standby/site_ends.h"

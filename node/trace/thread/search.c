@@ -3,7 +3,7 @@
 #include "base/check.h"
 #include "base/mem.h"
 #include "broker/lag.h"
-#include "policy/correlation.h"
+#include "policy/trace/correlation.h"
 #include "threads/thread.h"
 #include "trace/record_item.h"
 #include "trace/thread/broker_call.h"

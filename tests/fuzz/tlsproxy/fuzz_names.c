@@ -1,7 +1,7 @@
 /* Rules for names and the subject of a certificate, both from strangers: the first line is rules,
  * the rest a Name in DER. What comes of them must be a name that others can be told. */
-#include "policy/caller.h"
-#include "policy/mapping.h"
+#include "policy/access/caller.h"
+#include "policy/access/mapping.h"
 #include "tlsproxy/subject.h"
 
 #include <stdlib.h>

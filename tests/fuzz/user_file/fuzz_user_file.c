@@ -1,7 +1,7 @@
 /* The files of writ user import. Whatever is accepted must be acceptable to the catalogue. */
 #include "base/check.h"
-#include "cli/user_file.h"
-#include "policy/caller.h"
+#include "cli/access/user_file.h"
+#include "policy/access/caller.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

@@ -3,7 +3,7 @@
 #include "access/rules.h"
 #include "access/seen.h"
 #include "base/mem.h"
-#include "policy/issuer_groups.h"
+#include "policy/access/issuer_groups.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -1,6 +1,6 @@
 /* Hosts of Grants are compared as addresses. The C library's parser is the reference. */
 #include "base/random.h"
-#include "policy/host.h"
+#include "policy/access/host.h"
 
 #include <arpa/inet.h>
 #include <setjmp.h>

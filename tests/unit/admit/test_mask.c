@@ -3,7 +3,7 @@
 
 #include "admit/mask.h"
 #include "catalogue/schemas/subjects.h"
-#include "policy/personal.h"
+#include "policy/masks/personal.h"
 
 #define PEOPLE "shop.people"
 #define AVRO_OF(fields)                                                                            \

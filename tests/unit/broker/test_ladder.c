@@ -2,7 +2,7 @@
  * it, who may, and dead letters that are put back. */
 #include "governed.h"
 
-#include "policy/quarantine.h"
+#include "policy/delivery/quarantine.h"
 
 #define T      "shop.paid"
 #define RUNG_1 T ".retry-1.billing"

@@ -6,7 +6,7 @@
 #include "broker/partitions/partition.h"
 #include "broker/quarantine_report.h"
 #include "broker/sessions/conn.h"
-#include "policy/quarantine.h"
+#include "policy/delivery/quarantine.h"
 
 #include <stdlib.h>
 

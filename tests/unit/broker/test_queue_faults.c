@@ -7,7 +7,7 @@
 #include "broker/queues/manage.h"
 #include "broker/queues/queues.h"
 #include "harness/first_alarm.h"
-#include "policy/dead_letters.h"
+#include "policy/delivery/dead_letters.h"
 
 #define KEEPS        ",\"queue\":{\"dead_letters\":\"keep\"}"
 #define HOURLY       ",\"retry\":[\"1h\"]"

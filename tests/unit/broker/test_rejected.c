@@ -3,7 +3,7 @@
 #include "harness/inside.h"
 
 #include "broker/partitions/partition.h"
-#include "catalogue/partition_history.h"
+#include "catalogue/history/partition_history.h"
 
 #define STRICT "shop.strict"
 

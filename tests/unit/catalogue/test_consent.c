@@ -1,7 +1,7 @@
 /* Changes that wait: for a second person, and for the team whose topics are opened. */
 #include "help.h"
 
-#include "catalogue/joins.h"
+#include "catalogue/access/joins.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

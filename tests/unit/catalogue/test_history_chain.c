@@ -1,6 +1,6 @@
 /* How far two histories agree, against logs that are kept in full. */
 #include "base/minmax.h"
-#include "catalogue/history_chain.h"
+#include "catalogue/history/history_chain.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

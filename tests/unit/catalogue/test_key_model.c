@@ -1,6 +1,6 @@
 /* Random histories of keys against a model: two teams add and revoke keys, delete and recreate
  * Producers, and reuse each other's public keys. */
-#include "catalogue/retired_keys.h"
+#include "catalogue/proofs/retired_keys.h"
 #include "help.h"
 
 #include <setjmp.h>

@@ -1,5 +1,5 @@
 /* Producers and their keys: a key id is given once and for ever. */
-#include "catalogue/retired_keys.h"
+#include "catalogue/proofs/retired_keys.h"
 #include "help.h"
 
 #include <setjmp.h>

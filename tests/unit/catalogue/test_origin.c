@@ -1,9 +1,9 @@
 /* The marks of objects that come from release 0.3.0 or earlier, in random histories. */
 #include "history.h"
 
+#include "catalogue/editions/origin.h"
 #include "catalogue/facts.h"
 #include "catalogue/kinds.h"
-#include "catalogue/origin.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

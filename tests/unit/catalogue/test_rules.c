@@ -1,9 +1,9 @@
 /* The rules of Policies in plans and views, and their history. */
 #include "help.h"
 
-#include "catalogue/evidence.h"
-#include "catalogue/rule_history.h"
-#include "policy/rule_set.h"
+#include "catalogue/proofs/evidence.h"
+#include "catalogue/proofs/rule_history.h"
+#include "policy/rules/rule_set.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

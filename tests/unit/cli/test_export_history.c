@@ -1,5 +1,5 @@
 /* The older versions of schemas in a YAML export. */
-#include "cli/export_history.h"
+#include "cli/contracts/export_history.h"
 #include "cli/limits.h"
 
 #include <setjmp.h>

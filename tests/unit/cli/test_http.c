@@ -1,7 +1,7 @@
 /* The client and the commands against a server that answers what the test tells it. */
 #include "apiclient/client.h"
 #include "cli/internal.h"
-#include "cli/waiting.h"
+#include "cli/upgrade/waiting.h"
 #include "cli_help.h"
 
 #include "../../lib/speed.h"

@@ -1,5 +1,5 @@
 /* Which nodes `writ upgrade` leaves alone. */
-#include "cli/release.h"
+#include "cli/upgrade/release.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

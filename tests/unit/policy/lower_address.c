@@ -1,6 +1,6 @@
 /* Writes the canonical form of standard input as an ID of the kind email, for test_lower_case.py.
  */
-#include "policy/subjects.h"
+#include "policy/masks/subjects.h"
 
 #include <stdio.h>
 

@@ -1,6 +1,6 @@
 /* The defaults of Policies: which apply, and that a contract keeps those that it began with. */
-#include "policy/defaults.h"
-#include "policy/edition.h"
+#include "policy/editions/defaults.h"
+#include "policy/editions/edition.h"
 #include "policy/policy.h"
 #include "policy_help.h"
 

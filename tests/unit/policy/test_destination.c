@@ -1,5 +1,5 @@
 /* The address guard of webhooks. Nothing here opens a connection. */
-#include "policy/destination.h"
+#include "policy/webhooks/destination.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

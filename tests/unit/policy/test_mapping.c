@@ -1,5 +1,5 @@
 /* Names of certificates. The cases with a rule are those of Kafka's own documentation and tests. */
-#include "policy/mapping.h"
+#include "policy/access/mapping.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -1,6 +1,6 @@
 /* The fields `personal` of a Topic, a Policy and a Grant. */
 #include "policy/field_features.h"
-#include "policy/personal.h"
+#include "policy/masks/personal.h"
 #include "policy/policy.h"
 #include "policy_help.h"
 

@@ -1,5 +1,5 @@
 /* Readers store pseudonyms, so these results must never change. */
-#include "policy/pseudonym.h"
+#include "policy/masks/pseudonym.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

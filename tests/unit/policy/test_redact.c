@@ -1,5 +1,5 @@
 /* What remains of a verdict in the ledger of a masked topic. */
-#include "policy/redact.h"
+#include "policy/masks/redact.h"
 
 #include "schema/cursor.h"
 

@@ -3,7 +3,7 @@
 
 #include "base/mem.h"
 #include "policy/judge.h"
-#include "policy/rule_set.h"
+#include "policy/rules/rule_set.h"
 
 #include <inttypes.h>
 #include <setjmp.h>

@@ -10,7 +10,7 @@
 
 #include "base/backoff.h"
 #include "base/minmax.h"
-#include "catalogue/history_chain.h"
+#include "catalogue/history/history_chain.h"
 
 void tier_proposal_end(struct broker *b, struct tier_leader *l)
 {

@@ -5,7 +5,7 @@
 #include "broker/partitions/tier/reindex_state.h"
 
 #include "base/minmax.h"
-#include "catalogue/skips.h"
+#include "catalogue/history/skips.h"
 #include "tier/adopt.h"
 #include "tier/piece.h"
 

@@ -4,7 +4,7 @@
 #include "catalogue/facts.h"
 #include "catalogue/kinds.h"
 #include "catalogue/webhooks/webhooks.h"
-#include "policy/edition.h"
+#include "policy/editions/edition.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

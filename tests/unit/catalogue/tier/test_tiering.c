@@ -1,8 +1,8 @@
 /* Turning tiered storage on and off, with a contract and with Kafka's settings. */
 #include "../cluster.h"
 
-#include "catalogue/adoption.h"
 #include "catalogue/restore/archive.h"
+#include "catalogue/schemas/adoption.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -1,6 +1,6 @@
 /* Webhook documents, their keys and their state. */
 #include "../help.h"
-#include "catalogue/view_groups.h"
+#include "catalogue/groups/view_groups.h"
 #include "catalogue/webhooks/webhooks.h"
 
 #include <setjmp.h>

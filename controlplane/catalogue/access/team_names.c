@@ -1,0 +1,45 @@
+#include "catalogue/access/team_names.h"
+
+#include "catalogue/internal.h"
+#include "policy/name_list.h"
+
+bool team_has_member(const struct team *t, struct slice principal)
+{
+    return t && name_list_has(t->members, principal);
+}
+
+bool view_team_has_member(const struct view *v, struct slice team, struct slice principal)
+{
+    const struct view_document *d = team.n ? view_document_by_name(v, DOCUMENT_TEAM, team) : NULL;
+    return d && team_has_member(&d->document->team, principal);
+}
+
+const struct team *team_of_name(const struct view *v, struct slice name)
+{
+    for (; name.n; name.n--) {
+        const struct view_document *d = view_document_by_name(v, DOCUMENT_TEAM, name);
+        if (d)
+            return &d->document->team;
+    }
+    return NULL;
+}
+
+const struct team *team_with_prefix(const struct view *v, struct slice prefix, size_t i)
+{
+    const struct view_document key = {.kind = DOCUMENT_TEAM, .name = prefix};
+    i += sorted_find(&full_of(v)->parts.documents->by_name, kind_document.compare, &key);
+    const struct view_document *d = i < v->documents_n ? view_document_at(v, i) : NULL;
+    return d && d->kind == DOCUMENT_TEAM && slice_starts(d->name, prefix) ? &d->document->team
+                                                                          : NULL;
+}
+
+bool view_change_asks(const struct view *v, const struct view_change *c, struct slice principal)
+{
+    for (size_t from = 1, to = 1; from < c->teams.n; from = ++to) {
+        while (to < c->teams.n && c->teams.p[to] != ' ')
+            to++;
+        if (view_team_has_member(v, slice_of(c->teams.p + from, to - from), principal))
+            return true;
+    }
+    return view_team_has_member(v, c->team, principal);
+}

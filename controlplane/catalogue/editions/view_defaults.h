@@ -1,0 +1,57 @@
+/* The defaults of a view's Policies and contracts (policy/editions/defaults.h). */
+#ifndef CATALOGUE_VIEW_DEFAULTS_H
+#define CATALOGUE_VIEW_DEFAULTS_H
+
+#include "catalogue/view.h"
+#include "policy/editions/defaults.h"
+
+static inline const struct contract *view_stored_contract(const void *view, struct slice topic)
+{
+    const struct view_topic *t = view_topic_by_name(view, topic);
+    return t && !t->deleted ? t->contract : NULL;
+}
+
+static inline bool view_topic_precedes_edition(const void *view, struct slice topic)
+{
+    const struct view *v = view;
+    const struct view_topic *t = view_topic_by_name(v, topic);
+    return t && !t->deleted && t->created_ms < v->edition_since_ms;
+}
+
+static inline struct defaults_source view_defaults(const struct view *v)
+{
+    struct defaults_source source = {.policies = v->policy,
+                                     .policies_n = v->policies_n,
+                                     .stored = view_stored_contract,
+                                     .arg = v,
+                                     .edition = v->edition,
+                                     .precedes_edition = view_topic_precedes_edition};
+    for (size_t i = 0; i < v->nodes_n && !v->development; i++) /* none: as in production */
+        source.nodes_n += view_node_takes_replicas(&v->node[i]);
+    return source;
+}
+
+/* The edition that the topic's next contract takes unless it states one. */
+static inline enum edition view_default_edition(const struct view *v, struct slice topic)
+{
+    const struct defaults_source source = view_defaults(v);
+    return defaults_edition(&source, topic, view_stored_contract(v, topic));
+}
+
+/* What the Policies supply for a field of the topic's first contract; NULL: for any field. */
+static inline bool view_has_default(const struct view *v, struct slice topic, const char *path)
+{
+    return defaults_find(v->policy, v->policies_n, topic, path).n > 0;
+}
+
+/* The "partitions" or "replicas" of a topic whose creator leaves them to the cluster. A Policy's
+ * default counts if the topic will be adopted. */
+static inline int32_t view_default_count(const struct view *v, struct slice topic, const char *path,
+                                         int32_t otherwise)
+{
+    return view_adopting(v, topic)
+               ? (int32_t)defaults_number(v->policy, v->policies_n, topic, path, otherwise)
+               : otherwise;
+}
+
+#endif

@@ -1,0 +1,546 @@
+#include "policy/editions/defaults.h"
+
+#include "base/check.h"
+#include "base/json_read.h"
+#include "base/json_write.h"
+#include "base/minmax.h"
+#include "policy/editions/edition.h"
+#include "policy/limits.h"
+#include "policy/parse.h"
+#include "policy/policy.h"
+
+#include <stdio.h>
+
+#define STORED_FIELD "policy_defaults"
+
+/* Leaves room for an inline schema of the greatest depth. */
+static const struct json_limits limits = {.max_depth = 256};
+
+enum entry_use {
+    ENTRY_SUPPLIED,
+    ENTRY_STATED,      /* the contract has a value of its own */
+    ENTRY_MEANINGLESS, /* such as a setting of compaction for a topic that is not compacted */
+};
+
+struct entry {
+    struct slice path, json;
+    const struct policy *policy; /* NULL: it is from an earlier version of the contract */
+    bool is_of_edition;          /* such an entry is not stored in `policy_defaults` */
+    enum entry_use use;
+};
+
+/* Sorted by path, as a parsed `policy_defaults` is. */
+struct entries {
+    /* One more than the parser accepts, the field `edition`, and its defaults. */
+    struct entry item[POLICY_DEFAULTS_MAX + 2 + EDITION_DEFAULTS];
+    size_t n;
+};
+
+/* ---- Paths ---- */
+
+static struct slice path_group(struct slice path)
+{
+    const uint8_t *dot = path.n > 1 ? slice_find(slice_of(path.p, path.n - 1), '.') : NULL;
+    return dot ? slice_of(path.p, (size_t)(dot - path.p)) : path;
+}
+
+/* Empty for a field at the top level. The name of a tag may contain further dots. */
+static struct slice path_member(struct slice path)
+{
+    size_t n = path_group(path).n;
+    return n < path.n ? slice_of(path.p + n + 1, path.n - n - 1) : SLICE_NULL;
+}
+
+/* The field's value in a document. A group that is not a map stands for all its fields. */
+static uint32_t path_value(const struct json_doc *doc, uint32_t node, struct slice path)
+{
+    uint32_t group = json_get_slice(doc, node, path_group(path));
+    struct slice member = path_member(path);
+    return member.n && json_type(doc, group) == JSON_OBJECT ? json_get_slice(doc, group, member)
+                                                            : group;
+}
+
+/* Generated clients send null for the fields that their caller has not set. */
+static bool is_omitted(const struct json_doc *doc, uint32_t value)
+{
+    return json_type(doc, value) == JSON_NULL;
+}
+
+static void path_pointer(struct slice path, char out[POINTER_MAX])
+{
+    char group[POINTER_MAX];
+    pointer_child(path_member(path).n ? group : out, "", path_group(path));
+    if (path_member(path).n)
+        pointer_child(out, group, path_member(path));
+}
+
+/* Does the pointer name the field, its group or one of its items? */
+static bool path_is_at(struct slice path, const char *pointer)
+{
+    char own[POINTER_MAX];
+    path_pointer(path, own);
+    size_t a = strlen(own), b = strlen(pointer), n = a < b ? a : b;
+    return n > 0 && strncmp(own, pointer, n) == 0 && (a == b || (a < b ? pointer : own)[n] == '/');
+}
+
+/* ---- The defaults of one Policy ---- */
+
+static bool has_members(struct slice name)
+{
+    const struct field_table *t = field_table_of(DOCUMENT_TOPIC);
+    for (size_t i = 0; i < t->n; i++) {
+        struct slice path = slice_str(t->field[i].path);
+        if (slice_eq(path_group(path), name))
+            return path_member(path).n > 0 || t->field[i].type == FIELD_TAGS;
+    }
+    return false;
+}
+
+static bool may_have_default(struct slice name)
+{
+    return !slice_eq_str(name, "kind") && !slice_eq_str(name, "name") &&
+           !slice_eq_str(name, "edition") && !slice_eq_str(name, STORED_FIELD);
+}
+
+static void add_default(struct parse *p, struct defaults *to, const char *path, uint32_t value)
+{
+    struct bytes text = {0};
+    if (to->paths.n == POLICY_DEFAULTS_MAX) {
+        document_errors_add(p->errors, VIOLATION_LIMIT, "/defaults", "has more than %d fields",
+                            POLICY_DEFAULTS_MAX);
+        return;
+    }
+    json_canonical(p->doc, value, &text);
+    to->paths.item[to->paths.n++] = slice_str(path);
+    to->values.item[to->values.n++] = arena_copy(p->arena, bytes_slice(&text));
+    bytes_free(&text);
+}
+
+void defaults_read(struct parse *p, uint32_t node, struct policy *policy)
+{
+    struct defaults *to = &policy->defaults;
+    struct contract scratch = {0};
+    if (json_type(p->doc, node) != JSON_OBJECT)
+        return;
+    parse_some_fields(p, field_table_of(DOCUMENT_TOPIC), &scratch, node, "/defaults");
+    to->paths.item = arena_zalloc(p->arena, POLICY_DEFAULTS_MAX, sizeof *to->paths.item);
+    to->values.item = arena_zalloc(p->arena, POLICY_DEFAULTS_MAX, sizeof *to->values.item);
+    for (uint32_t i = json_first(p->doc, node); i != JSON_NONE && !p->errors->n;
+         i = json_sibling(p->doc, node, i + 1)) {
+        const char *name = json_cstr(p->doc, i, p->arena);
+        if (!may_have_default(slice_str(name)))
+            parse_invalid(p, arena_printf(p->arena, "/defaults/%s", name), "cannot have a default");
+        else if (!has_members(slice_str(name)))
+            add_default(p, to, name, i + 1);
+        else if (json_type(p->doc, i + 1) != JSON_OBJECT)
+            parse_invalid(p, arena_printf(p->arena, "/defaults/%s", name),
+                          "must be a map; to withdraw defaults, set each of its fields to null");
+        else
+            for (uint32_t k = json_first(p->doc, i + 1); k != JSON_NONE && !p->errors->n;
+                 k = json_sibling(p->doc, i + 1, k + 1))
+                add_default(p, to,
+                            arena_printf(p->arena, "%s.%s", name, json_cstr(p->doc, k, p->arena)),
+                            k + 1);
+    }
+}
+
+void defaults_check_stored(struct parse *p, struct contract *c)
+{
+    size_t bytes = 0;
+    for (size_t i = 0; i < c->defaults.paths.n; i++)
+        bytes += c->defaults.paths.item[i].n + c->defaults.values.item[i].n;
+    if (bytes > POLICY_DEFAULTS_MAX_BYTES)
+        document_errors_add(p->errors, VIOLATION_LIMIT, "/" STORED_FIELD,
+                            "the defaults are %zu bytes long; at most %d", bytes,
+                            POLICY_DEFAULTS_MAX_BYTES);
+    if (c->defaults.paths.n == 0)
+        c->defaults = (struct defaults){0}; /* an empty map is not stored */
+}
+
+void defaults_pin(struct contract *c)
+{
+    static const struct slice none;
+    if (!c->defaults.paths.item)
+        c->defaults.paths.item = (struct slice *)&none; /* never written: the list is empty */
+}
+
+/* ---- The defaults of one topic ---- */
+
+static void put_entry(struct entries *list, struct entry e)
+{
+    size_t at = 0;
+    while (at < list->n && slice_cmp(list->item[at].path, e.path) < 0)
+        at++;
+    if (at < list->n && slice_eq(list->item[at].path, e.path)) {
+        if (e.policy && policy_precedes(e.policy, list->item[at].policy))
+            list->item[at] = e;
+    } else if (e.is_of_edition ||
+               (list->n <= POLICY_DEFAULTS_MAX && may_have_default(path_group(e.path)))) {
+        memmove(&list->item[at + 1], &list->item[at], (list->n++ - at) * sizeof e);
+        list->item[at] = e;
+    }
+}
+
+static void put_entries(struct entries *list, const struct defaults *of, const struct policy *from)
+{
+    for (size_t i = 0; i < of->paths.n; i++)
+        put_entry(list, (struct entry){
+                            .path = of->paths.item[i], .json = of->values.item[i], .policy = from});
+}
+
+static void resolve(const struct policy *const *policies, size_t n, struct slice topic,
+                    struct entries *out)
+{
+    for (size_t i = 0; i < n; i++)
+        if (slice_starts(topic, policies[i]->prefix))
+            put_entries(out, &policies[i]->defaults, policies[i]);
+}
+
+struct slice defaults_find(const struct policy *const *policies, size_t n, struct slice topic,
+                           const char *path)
+{
+    struct entries list;
+    list.n = 0;
+    resolve(policies, n, topic, &list);
+    for (size_t i = 0; i < list.n; i++)
+        if (!path ||
+            (slice_eq_str(list.item[i].path, path) && !slice_eq_str(list.item[i].json, "null")))
+            return list.item[i].json;
+    return SLICE_NULL;
+}
+
+int64_t defaults_number(const struct policy *const *policies, size_t n, struct slice topic,
+                        const char *path, int64_t otherwise)
+{
+    struct slice text = defaults_find(policies, n, topic, path);
+    if (!text.n)
+        return otherwise;
+    const struct field *f = field_table_of(DOCUMENT_TOPIC)->field;
+    struct document_errors errors = {0};
+    struct json_doc doc = {0};
+    struct contract c = {0};
+    struct arena arena;
+    while (strcmp(f->path, path) != 0) /* a Policy has the field, so the table has it too */
+        f++;
+    arena_init(&arena, 0);
+    int rc = json_parse(&doc, text, NULL, NULL);
+    parse_set_field(&(struct parse){.doc = &doc, .arena = &arena, .errors = &errors}, f, &c, "", 0);
+    ASSERT(rc == 0 && errors.n == 0);
+    json_free(&doc);
+    arena_free(&arena);
+    const void *value = (const char *)&c + f->offset;
+    return f->type == FIELD_INT || f->type == FIELD_CHOICE ? *(const int32_t *)value
+                                                           : *(const int64_t *)value;
+}
+
+/* A contract that is being completed. */
+struct completion {
+    const struct json_doc *doc;
+    uint32_t node;
+    const struct defaults_source *source;
+    struct slice topic;
+    const struct contract *stored; /* may be NULL */
+    struct arena arena;
+    struct entries list;
+};
+
+static void collect(struct completion *c)
+{
+    const struct json_doc *doc = c->doc;
+    struct entries *out = &c->list;
+    uint32_t given = json_get(doc, c->node, STORED_FIELD);
+    if (json_type(doc, given) == JSON_OBJECT) {
+        for (uint32_t i = json_first(doc, given); i != JSON_NONE;
+             i = json_sibling(doc, given, i + 1))
+            put_entry(out, (struct entry){.path = json_string(doc, i, &c->arena),
+                                          .json = json_verbatim(doc, i + 1)});
+    } else if (c->stored) {
+        put_entries(out, &c->stored->defaults, NULL);
+    } else {
+        resolve(c->source->policies, c->source->policies_n, c->topic, out);
+    }
+    for (struct entry *e = out->item; e < out->item + out->n; e++)
+        e->use = is_omitted(doc, path_value(doc, c->node, e->path)) ? ENTRY_SUPPLIED : ENTRY_STATED;
+}
+
+/* ---- The defaults of the edition ---- */
+
+enum edition defaults_edition(const struct defaults_source *source, struct slice topic,
+                              const struct contract *stored)
+{
+    if (stored)
+        return stored->edition;
+    bool is_older = source->precedes_edition && source->precedes_edition(source->arg, topic);
+    return is_older ? EDITION_NONE : source->edition;
+}
+
+/* The parser reports a stated edition that does not exist. */
+static enum edition choose_edition(const struct completion *c)
+{
+    uint32_t stated = json_get(c->doc, c->node, "edition");
+    enum edition edition = EDITION_NONE;
+    if (!is_omitted(c->doc, stated))
+        (void)edition_parse(json_raw(c->doc, stated), &edition);
+    else
+        edition = defaults_edition(c->source, c->topic, c->stored);
+    return edition;
+}
+
+/* A default that a Policy has for the field stays. */
+static void put_of_edition(struct completion *c, const char *path, const char *json)
+{
+    if (is_omitted(c->doc, path_value(c->doc, c->node, slice_str(path))))
+        put_entry(&c->list,
+                  (struct entry){slice_str(path), slice_str(json), .is_of_edition = true});
+}
+
+/* The number that the contract states or is supplied with; 1 if there is no valid one. */
+static int64_t count_of(const struct completion *c, const char *path)
+{
+    int64_t n = 0;
+    (void)json_int64(c->doc, json_get(c->doc, c->node, path), &n);
+    for (const struct entry *e = c->list.item; e < c->list.item + c->list.n; e++)
+        if (e->use == ENTRY_SUPPLIED && slice_eq_str(e->path, path))
+            n = slice_to_int(e->json, INT32_MAX);
+    return max_i64(n, 1);
+}
+
+static int64_t edition_count(enum edition edition, const char *path)
+{
+    return slice_to_int(slice_str(edition_default_find(edition, path)->json), INT32_MAX);
+}
+
+/* These come first, because a contract may be invalid without them. The number of replicas grows
+ * with the cluster, but does not shrink with it. */
+static void collect_counts(struct completion *c, enum edition edition)
+{
+    int64_t most = edition_count(edition, "replicas");
+    int64_t possible = c->source->nodes_n > 0 ? c->source->nodes_n : most;
+    int64_t replicas = min_i64(most, max_i64(possible, c->stored ? c->stored->replicas : 1));
+    put_of_edition(c, "edition", arena_printf(&c->arena, "%d", (int)edition));
+    put_of_edition(c, "replicas", arena_printf(&c->arena, "%d", (int)replicas));
+    int64_t in_sync =
+        count_of(c, "replicas") < most ? 1 : edition_count(edition, "min_insync_replicas");
+    put_of_edition(c, "min_insync_replicas", arena_printf(&c->arena, "%d", (int)in_sync));
+}
+
+static void collect_others(struct completion *c, const struct contract *so_far)
+{
+    for (size_t i = 0; i < EDITION_DEFAULTS; i++)
+        if (edition_default_applies(so_far, &edition_defaults[i]))
+            put_of_edition(c, edition_defaults[i].path, edition_defaults[i].json);
+}
+
+/* ---- Completing a contract ---- */
+
+/* Writes the supplied members of a group into the open object. */
+static void put_supplied(struct json_writer *w, const struct entries *list, struct slice group)
+{
+    for (const struct entry *e = list->item; e < list->item + list->n; e++) {
+        if (e->use == ENTRY_SUPPLIED && slice_eq(path_group(e->path), group)) {
+            json_name_slice(w, path_member(e->path));
+            json_put_raw(w, e->json);
+        }
+    }
+}
+
+static void put_stated(struct json_writer *w, const struct json_doc *doc, uint32_t node,
+                       const struct entries *list, struct arena *a)
+{
+    for (uint32_t i = json_first(doc, node); i != JSON_NONE; i = json_sibling(doc, node, i + 1)) {
+        struct slice name = json_string(doc, i, a);
+        if (is_omitted(doc, i + 1) || (list && slice_eq_str(name, STORED_FIELD)))
+            continue;
+        json_name_slice(w, name);
+        if (!list || json_type(doc, i + 1) != JSON_OBJECT) {
+            json_put_raw(w, json_verbatim(doc, i + 1));
+            continue;
+        }
+        json_begin_object(w);
+        put_stated(w, doc, i + 1, NULL, a);
+        put_supplied(w, list, name);
+        json_end_object(w);
+    }
+}
+
+static void complete(const struct json_doc *doc, uint32_t node, const struct entries *list,
+                     struct arena *a, struct bytes *out)
+{
+    struct slice written = SLICE_NULL;
+    struct json_writer w;
+    json_writer_init(&w, out);
+    json_begin_object(&w);
+    put_stated(&w, doc, node, list, a);
+    for (const struct entry *e = list->item; e < list->item + list->n; e++) {
+        struct slice group = path_group(e->path);
+        if (e->use != ENTRY_SUPPLIED || !is_omitted(doc, json_get_slice(doc, node, group)) ||
+            (path_member(e->path).n && written.p && slice_eq(group, written)))
+            continue;
+        json_name_slice(&w, group);
+        if (!path_member(e->path).n) {
+            json_put_raw(&w, e->json);
+            continue;
+        }
+        written = group;
+        json_begin_object(&w);
+        put_supplied(&w, list, group);
+        json_end_object(&w);
+    }
+    json_name(&w, STORED_FIELD);
+    json_begin_object(&w);
+    for (const struct entry *e = list->item; e < list->item + list->n; e++) {
+        if (e->is_of_edition)
+            continue;
+        json_name_slice(&w, e->path);
+        json_put_raw(&w, e->json);
+    }
+    json_end_object(&w);
+    json_end_object(&w);
+}
+
+/* Withdraws the defaults that have no meaning for this contract. Returns true if there were any. */
+static bool withdraw(struct entries *list, const struct meaningless *found)
+{
+    bool any = false;
+    for (struct entry *e = list->item; e < list->item + list->n; e++) {
+        for (size_t i = 0; i < found->n && e->use == ENTRY_SUPPLIED; i++) {
+            if (path_is_at(e->path, found->pointer[i])) {
+                e->use = ENTRY_MEANINGLESS;
+                any = true;
+            }
+        }
+    }
+    return any;
+}
+
+static struct document *parse_completed(const struct json_doc *doc, uint32_t node,
+                                        struct entries *list, struct arena *a,
+                                        struct document_errors *errors)
+{
+    struct json_doc whole = {0};
+    struct bytes text = {0};
+    struct meaningless found;
+    struct document *d = NULL;
+    do { /* each round but the last withdraws an entry */
+        found.n = errors->n = errors->omitted = 0;
+        bytes_clear(&text);
+        complete(doc, node, list, a, &text);
+        if (json_parse(&whole, bytes_slice(&text), &limits, NULL) == 0)
+            d = document_parse_noting(&whole, 0, &found, errors);
+        else
+            document_errors_add(errors, VIOLATION_VALUE_INVALID, "/" STORED_FIELD,
+                                "does not fit the contract: %s", whole.error);
+    } while (!d && withdraw(list, &found));
+    json_free(&whole);
+    bytes_free(&text);
+    return d;
+}
+
+/* The author of the contract has not written these values, and must learn who has. */
+static void name_origins(const struct entries *list, struct document_errors *errors)
+{
+    for (struct document_error *error = errors->item; errors->n && error < errors->item + errors->n;
+         error++) {
+        const struct entry *e = list->item, *end = e + list->n;
+        while (e < end && !(e->use == ENTRY_SUPPLIED && path_is_at(e->path, error->pointer)))
+            e++;
+        if (e == end)
+            continue;
+        size_t n = strlen(error->detail);
+        struct slice name = e->policy          ? e->policy->name
+                            : e->is_of_edition ? SLICE_LIT("the edition")
+                                               : SLICE_LIT(STORED_FIELD);
+        (void)snprintf(error->detail + n, sizeof error->detail - n,
+                       "; %.*s comes from %s%.*s, unless the contract states it",
+                       SLICE_FMT(e->path), e->policy ? "the Policy " : "", SLICE_FMT(name));
+    }
+}
+
+/* Exports omit fields that are unset or empty. If the contract overrides a default in this way, the
+ * default is not stored, because applying an export would bring it back. */
+static void forget_cleared(struct document *d, const struct entries *list)
+{
+    struct defaults *stored = &d->topic.defaults;
+    struct bytes text = {0};
+    struct json_doc doc = {0};
+    size_t kept = 0, next = 0;
+    for (const struct entry *e = list->item; e < list->item + list->n; e++) {
+        if (e->is_of_edition)
+            continue;
+        size_t i = next++;
+        ASSERT(i < stored->paths.n);
+        if (e->use == ENTRY_STATED && !text.n) {
+            document_write(d, &text);
+            int rc = json_parse(&doc, bytes_slice(&text), &limits, NULL);
+            ASSERT(rc == 0);
+        }
+        if (e->use == ENTRY_STATED && json_is_empty(&doc, path_value(&doc, 0, e->path)))
+            continue;
+        stored->paths.item[kept] = stored->paths.item[i];
+        stored->values.item[kept++] = stored->values.item[i];
+    }
+    stored->paths.n = stored->values.n = kept;
+    if (!kept)
+        *stored = (struct defaults){0};
+    json_free(&doc);
+    bytes_free(&text);
+}
+
+static void note_supplied(struct document *d, const struct entries *list)
+{
+    struct bytes text = {0};
+    struct json_writer w;
+    char pointer[POINTER_MAX];
+    size_t n = 0;
+    json_writer_init(&w, &text);
+    json_begin_array(&w);
+    for (const struct entry *e = list->item; e < list->item + list->n; e++) {
+        if (e->use != ENTRY_SUPPLIED || !e->policy)
+            continue;
+        path_pointer(e->path, pointer);
+        json_begin_object(&w);
+        json_member_cstr(&w, "pointer", pointer);
+        json_name(&w, "value");
+        json_put_raw(&w, e->json);
+        json_member_string(&w, "policy", e->policy->name);
+        json_end_object(&w);
+        n++;
+    }
+    json_end_array(&w);
+    d->topic.supplied = n ? arena_copy(&d->arena, bytes_slice(&text)) : SLICE_NULL;
+    bytes_free(&text);
+}
+
+struct document *document_parse_with_defaults(const struct json_doc *doc, uint32_t node,
+                                              const struct defaults_source *source,
+                                              struct document_errors *errors)
+{
+    if (!json_string_is(doc, json_find(doc, node, "kind"), SLICE_LIT("Topic")))
+        return document_parse(doc, node, errors);
+    struct document_errors own = {0};
+    struct completion c = {.doc = doc, .node = node, .source = source};
+    arena_init(&c.arena, 0);
+    c.topic = slice_str(json_get_cstr(doc, node, "name", &c.arena));
+    c.stored = source->stored ? source->stored(source->arg, c.topic) : NULL;
+    collect(&c);
+    enum edition edition = choose_edition(&c);
+    if (edition != EDITION_NONE)
+        collect_counts(&c, edition);
+    struct document *d = c.list.n || edition != EDITION_NONE
+                             ? parse_completed(doc, node, &c.list, &c.arena, &own)
+                             : document_parse(doc, node, &own);
+    if (d && edition != EDITION_NONE) {
+        collect_others(&c, &d->topic);
+        document_free(d);
+        d = parse_completed(doc, node, &c.list, &c.arena, &own);
+    }
+    if (d && c.list.n) {
+        forget_cleared(d, &c.list);
+        note_supplied(d, &c.list);
+    }
+    name_origins(&c.list, &own);
+    document_errors_append(errors, &own);
+    document_errors_free(&own);
+    arena_free(&c.arena);
+    return d;
+}

@@ -1,0 +1,75 @@
+#include "policy/masks/hidden_headers.h"
+
+#include "policy/attachments.h"
+#include "policy/delivery/once_headers.h"
+#include "policy/delivery/quarantine.h"
+#include "policy/delivery/retry.h"
+#include "policy/masks/personal.h"
+#include "sign/sign.h"
+
+static bool is_one_of(struct slice name, const char *const *list, size_t n)
+{
+    for (size_t i = 0; i < n; i++)
+        if (slice_eq_nocase(name, slice_str(list[i])))
+            return true;
+    return false;
+}
+
+bool header_confirms_guess(const struct contract *c, struct slice name)
+{
+    static const char *const names[] = {SIGN_HEADER_NAME, IDEMPOTENCY_HEADER, ONCE_CHECKSUM_HEADER};
+    return is_one_of(name, names, sizeof names / sizeof *names) ||
+           (slice_eq_nocase(name, SLICE_LIT(ATTACHMENT_HEADER)) &&
+            (personal_marks_attachments(&c->personal) ||
+             personal_marks_header(&c->personal, name)));
+}
+
+static bool begins_with(struct slice name, struct slice prefix)
+{
+    return name.n >= prefix.n && slice_eq_nocase(slice_of(name.p, prefix.n), prefix);
+}
+
+bool header_marks_structured_event(struct slice name, struct slice value)
+{
+    return slice_eq_nocase(name, SLICE_LIT("content-type")) &&
+           begins_with(value, SLICE_LIT("application/cloudevents+json"));
+}
+
+/* The prefixes are those of Kafka Connect, Kafka Streams, Spring and Spring Cloud Stream. The
+ * literal names are those of SmallRye, which Quarkus uses, Watermill, MassTransit,
+ * laravel-kafka and Wolverine. */
+bool header_may_quote_record(struct slice name)
+{
+    const char *const names[] = {ladder_header_name[LADDER_REASON],
+                                 ladder_header_name[LADDER_REFUSED],
+                                 quarantine_header_name[QUARANTINE_PATH],
+                                 quarantine_header_name[QUARANTINE_DETAIL],
+                                 "dead-letter-reason",
+                                 "dead-letter-cause",
+                                 "deserialization-failure-reason",
+                                 "deserialization-failure-cause",
+                                 "deserialization-failure-data",
+                                 "deserialization-failure-key-data",
+                                 "deserialization-failure-value-data",
+                                 "reason_poisoned",
+                                 "MT-Fault-Message",
+                                 "MT-Fault-StackTrace",
+                                 "kafka_throwable_message",
+                                 "exception-message",
+                                 "exception-stack"};
+    static const char *const prefixes[] = {"__connect.errors.exception.",
+                                           "__streams.errors.exception",
+                                           "__streams.errors.message",
+                                           "__streams.errors.stacktrace",
+                                           "kafka_dlt-exception-",
+                                           "kafka_dlt-key-exception-",
+                                           "kafka_exception-",
+                                           "kafka_key-exception-",
+                                           "springDeserializerException",
+                                           "x-exception-"};
+    for (size_t i = 0; i < sizeof prefixes / sizeof *prefixes; i++)
+        if (begins_with(name, slice_str(prefixes[i])))
+            return true;
+    return is_one_of(name, names, sizeof names / sizeof *names) ||
+           slice_eq_nocase(name, SLICE_LIT(DEAD_LETTER_PREFIX "message"));
+}
