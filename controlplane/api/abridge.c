@@ -1,6 +1,6 @@
 #include "api/abridge.h"
 
-#include "api/actions.h"
+#include "api/handlers.h"
 #include "base/json_read.h"
 #include "base/json_write.h"
 #include "catalogue/features.h"

@@ -1,4 +1,4 @@
-#include "api/actions.h"
+#include "api/handlers.h"
 
 #include "access/rules.h"
 #include "api/access/self_service.h"

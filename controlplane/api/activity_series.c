@@ -2,7 +2,7 @@
  * its flows into one series for each name, and the node that responds sums the nodes' series. */
 #include "api/activity.h"
 
-#include "api/access/team_access.h"
+#include "api/access/internal.h"
 #include "base/codec.h"
 #include "base/compare.h"
 

@@ -4,7 +4,7 @@
 #include "api/activity.h"
 #include "api/health/health.h"
 
-#include "api/access/team_access.h"
+#include "api/access/internal.h"
 #include "base/codec.h"
 #include "base/json_write.h"
 #include "base/map.h"

@@ -1,10 +1,9 @@
 /* The way in and out: which handler a call gets, and how one that waited is continued. */
-#include "api/access/cookie.h"
+#include "api/access/internal.h"
 #include "api/attempt.h"
-#include "api/older_commands.h"
+#include "api/handlers.h"
 
 #include "access/seen.h"
-#include "api/actions.h"
 #include "base/check.h"
 #include "base/codec.h"
 #include "base/mem.h"

@@ -2,8 +2,8 @@
  * from the same view as the ETag. The nodes are first asked for their listeners, and then for the
  * flows. After each step the call begins again, with a line for each result so far as its body. */
 #include "api/access/self_service.h"
-#include "api/connection.h"
 #include "api/flows/flows.h"
+#include "api/handlers.h"
 #include "api/visible.h"
 
 #include "asyncapi/write.h"

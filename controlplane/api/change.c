@@ -1,5 +1,5 @@
 /* Requests that change the catalogue. */
-#include "api/actions.h"
+#include "api/handlers.h"
 
 #include "base/check.h"
 #include "catalogue/limits.h"

@@ -1,4 +1,4 @@
-#include "api/connection.h"
+#include "api/handlers.h"
 
 #include "connect/merge.h"
 

@@ -1,8 +1,8 @@
 /* Documents as resources: teams, producers, policies, and what topics share with them. */
-#include "api/policy_defaults.h"
+#include "api/handlers.h"
 #include "api/visible.h"
 
-#include "api/links/link_commands.h"
+#include "api/links/links.h"
 #include "base/check.h"
 #include "base/codec.h"
 #include "base/mem.h"

@@ -1,6 +1,6 @@
 /* The nodes enforce most features, whatever the client is. The tables here cover the commands that
  * do part of the work themselves. */
-#include "api/older_commands.h"
+#include "api/handlers.h"
 
 #include "catalogue/access/view_permits.h"
 #include "catalogue/erasure/erasures.h"

@@ -1,5 +1,5 @@
 /* POST /v1/plan and /v1/apply: a set of documents, judged as one change. */
-#include "api/policy_defaults.h"
+#include "api/handlers.h"
 
 #include "api/abridge.h"
 #include "base/check.h"

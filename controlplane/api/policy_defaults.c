@@ -1,4 +1,4 @@
-#include "api/policy_defaults.h"
+#include "api/handlers.h"
 
 #include "base/json_read.h"
 #include "policy/policy.h"

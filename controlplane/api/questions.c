@@ -1,8 +1,8 @@
 /* Resources that only the running node can fill: the ledger, the audit log, status, metrics. */
 #include "api/visible.h"
 
+#include "api/handlers.h"
 #include "api/masks/clearance.h"
-#include "api/older_commands.h"
 #include "base/version.h"
 #include "catalogue/access/team_names.h"
 #include "catalogue/standby/audit_copies.h"

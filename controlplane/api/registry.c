@@ -4,9 +4,9 @@
 #include "api/internal.h"
 
 #include "access/rules.h"
-#include "api/access/record_subjects.h"
+#include "api/access/internal.h"
 #include "api/access/self_service.h"
-#include "api/actions.h"
+#include "api/handlers.h"
 #include "base/check.h"
 #include "base/codec.h"
 #include "base/json_value.h"

@@ -1,6 +1,6 @@
 /* Changes that wait for approval. Approving one replays the original request on behalf of the
  * requester, with the approver's name attached. */
-#include "api/actions.h"
+#include "api/handlers.h"
 #include "api/visible.h"
 
 #include "base/codec.h"

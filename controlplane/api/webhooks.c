@@ -1,5 +1,5 @@
 /* A webhook's status, secret, test and resumption. Its document is handled in document.c. */
-#include "api/actions.h"
+#include "api/handlers.h"
 
 #include "api/visible.h"
 #include "base/codec.h"

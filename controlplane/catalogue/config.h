@@ -12,7 +12,7 @@ enum {
     CONFIG_BATCH_OVERHEAD_BYTES = 4096, /* a batch around its largest record */
 };
 
-#define CONFIG_COMPACTION "writ.compaction" /* "on", "held": plan_compaction.h */
+#define CONFIG_COMPACTION "writ.compaction" /* "on", "held": plan_compaction.c */
 /* 1 on a retry or dead-letter topic that was created when a subject already had its name: the team
  * does not own that topic's subjects. Kafka's requests neither show nor accept it, and release
  * 0.2.0 stores it without reading it. */

@@ -120,7 +120,7 @@ struct view_topic {
     enum contract_cleanup cleanup;
     struct {
         bool on;   /* records go whose key has a newer one */
-        bool held; /* cleanup says so, but did before there was compaction: plan_compaction.h */
+        bool held; /* cleanup says so, but did before there was compaction: plan_compaction.c */
         int64_t min_lag_ms, max_lag_ms, delete_retention_ms;
         double dirty_ratio;
     } compaction;

@@ -1,9 +1,7 @@
 /* plan, apply, diff, export, delete. */
+#include "cli/contracts/contracts.h"
 #include "cli/contracts/edition_choice.h"
 #include "cli/contracts/export_history.h"
-#include "cli/contracts/export_team.h"
-#include "cli/contracts/import_edition.h"
-#include "cli/contracts/legacy_import.h"
 #include "cli/contracts/load.h"
 #include "cli/internal.h"
 #include "cli/omitted.h"

@@ -2,10 +2,8 @@
 #include "cli/kinds.h"
 
 #include "base/codec.h"
-#include "cli/access/access_request.h"
-#include "cli/access/team_usage.h"
-#include "cli/access/unused.h"
-#include "cli/contracts/behaviour.h"
+#include "cli/access/access.h"
+#include "cli/contracts/contracts.h"
 #include "cli/display.h"
 #include "cli/links/link.h"
 #include "cli/table.h"

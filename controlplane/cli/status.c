@@ -3,10 +3,7 @@
 
 #include "alarm/table.h"
 #include "cli/display.h"
-#include "cli/health/status_health.h"
-#include "cli/health/status_moves.h"
-#include "cli/health/status_notes.h"
-#include "cli/health/status_quarantines.h"
+#include "cli/health/health.h"
 #include "cli/links/link_site.h"
 #include "cli/table.h"
 #include "cli/terminal.h"

@@ -1,6 +1,6 @@
 #include "cli/webhook.h"
 
-#include "cli/contracts/behaviour.h"
+#include "cli/contracts/contracts.h"
 #include "cli/internal.h"
 
 #include <stdlib.h>

@@ -2,7 +2,7 @@
 #include "catalogue/access/tokens.h"
 #include "catalogue/document_row.h"
 #include "catalogue/findings/acceptances.h"
-#include "decide/decide_level.h"
+#include "decide/decisions.h"
 #include "decide/plan.h"
 
 static struct slice object_of_acceptance(const struct view_acceptance *a)

@@ -1,13 +1,12 @@
-#include "decide/decide_adoption.h"
+#include "decide/decisions.h"
 
 #include "base/check.h"
 #include "base/log.h"
 #include "catalogue/editions/view_defaults.h"
 #include "catalogue/schemas/adoption.h"
 #include "catalogue/schemas/conditions.h"
-#include "decide/decide_level.h"
-#include "decide/plan_quarantine.h"
 #include "decide/plan_rules.h"
+#include "decide/plan_steps.h"
 
 static const char action[] = "topic.adopt";
 

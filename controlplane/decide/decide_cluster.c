@@ -1,8 +1,8 @@
 /* The cluster itself: its id and authority, and the ids that it gives to producers. */
 #include "base/codec.h"
 #include "catalogue/standby/site_rows.h"
-#include "decide/decide_edition.h"
 #include "decide/decide_production.h"
+#include "decide/decisions.h"
 #include "decide/plan.h"
 
 static struct slice number(struct plan *p, int64_t v)

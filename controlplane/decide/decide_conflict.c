@@ -1,4 +1,4 @@
-#include "decide/decide_conflict.h"
+#include "decide/decisions.h"
 
 #include "base/minmax.h"
 #include "decide/placing.h"

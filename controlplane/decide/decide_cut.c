@@ -2,7 +2,7 @@
 #include "decide/placing.h"
 #include "decide/plan.h"
 #include "decide/plan_consent.h"
-#include "decide/plan_objects.h"
+#include "decide/plan_steps.h"
 
 /* The brokers' report for each partition, or NULL where there is none. */
 static const struct report_partition **reports_of(struct plan *p, const struct view_topic *t)

@@ -1,10 +1,8 @@
-#include "decide/decide_edition.h"
+#include "decide/decisions.h"
 
 #include "base/json_write.h"
 #include "catalogue/kinds.h"
-#include "decide/decide_level.h"
-#include "decide/plan_older_commands.h"
-#include "decide/plan_weakness.h"
+#include "decide/plan_steps.h"
 #include "policy/editions/defaults.h"
 #include "policy/editions/edition.h"
 #include "policy/policy.h"

@@ -1,7 +1,7 @@
 /* Decides changes to the settings of one consumer group. */
 #include "catalogue/groups/group_settings.h"
 #include "catalogue/internal.h"
-#include "decide/decide_level.h"
+#include "decide/decisions.h"
 
 enum { ID_MAX_BYTES = 1024, MS_MAX = 3600000 };
 

@@ -1,6 +1,6 @@
 /* Consumer groups are owned by their coordinators. The catalogue is only notified of deletions,
  * so that every node's audit log records who deleted them. */
-#include "decide/decide_level.h"
+#include "decide/decisions.h"
 #include "decide/plan.h"
 
 void decide_groups_deleted(struct plan *p)

@@ -3,7 +3,7 @@
 #include "catalogue/history/history_chain.h"
 #include "decide/links/plan_link.h"
 #include "decide/placing.h"
-#include "decide/standby/site_abandoned.h"
+#include "decide/standby/standby.h"
 
 static void put(struct plan *p, struct slice topic_id, int32_t partition,
                 const struct history_list *list)

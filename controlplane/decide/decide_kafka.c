@@ -1,22 +1,18 @@
 /* What Kafka's admin requests ask of ungoverned topics. The reasons tell the broker which error to
  * answer: topic.exists 36, topic.unknown 3, topic.governed 44, name.invalid and name.collision 17,
  * partitions.invalid 37, replication.invalid and replicas.too-many 38, config.invalid 40. */
-#include "decide/decide_kafka.h"
 #include "base/check.h"
 #include "catalogue/config.h"
-#include "decide/access/prefix_owner.h"
+#include "decide/access/access.h"
 #include "decide/assign.h"
-#include "decide/decide_adoption.h"
+#include "decide/decisions.h"
 #include "decide/links/plan_link.h"
 #include "decide/masks/plan_personal.h"
 #include "decide/placing.h"
-#include "decide/plan_compaction.h"
 #include "decide/plan_consent.h"
-#include "decide/plan_objects.h"
-#include "decide/plan_quarantine.h"
-#include "decide/plan_retry.h"
+#include "decide/plan_steps.h"
 #include "decide/soft_delete.h"
-#include "decide/tier/plan_tiering.h"
+#include "decide/tier/tier.h"
 #include "policy/delivery/quarantine.h"
 
 #include <stdio.h>

@@ -1,9 +1,8 @@
 /* The cluster level rises once every node has reported that it supports the level. It never
  * decreases, because logs may then hold data that an older release cannot process. */
-#include "decide/decide_level.h"
+#include "decide/decisions.h"
 
 #include "catalogue/proofs/retired_keys.h"
-#include "decide/decide_origin.h"
 #include "schema/files.h"
 
 static enum view_level highest_common_level(const struct catalogue *c)

@@ -1,7 +1,6 @@
-#include "decide/decide_once.h"
+#include "decide/decisions.h"
 
 #include "base/codec.h"
-#include "decide/decide_level.h"
 
 static void tell_asked(struct plan *p, const struct contract *k)
 {

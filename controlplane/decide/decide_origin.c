@@ -1,4 +1,4 @@
-#include "decide/decide_origin.h"
+#include "decide/decisions.h"
 
 #include "base/codec.h"
 

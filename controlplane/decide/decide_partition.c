@@ -2,9 +2,9 @@
  * replicas. Each partition is judged alone; the others of the request go on without it. */
 #include "base/check.h"
 #include "catalogue/deferral.h"
-#include "decide/decide_conflict.h"
 #include "decide/decide_deferral.h"
 #include "decide/decide_history.h"
+#include "decide/decisions.h"
 #include "decide/exclusion.h"
 #include "decide/placing.h"
 

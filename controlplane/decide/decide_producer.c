@@ -2,7 +2,7 @@
  * altered nor taken away, whatever a document says or leaves out. */
 #include "base/check.h"
 #include "catalogue/proofs/retired_keys.h"
-#include "decide/access/former_access.h"
+#include "decide/access/access.h"
 #include "decide/key_retirement.h"
 #include "decide/plan_caller.h"
 #include "decide/plan_consent.h"

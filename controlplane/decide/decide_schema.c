@@ -1,11 +1,9 @@
 /* Decides a change to a contract's schema: which producers and consumers it breaks, and whether
  * the contract and the policies allow it. */
 #include "base/log.h"
-#include "decide/decide_level.h"
-#include "decide/plan_partitioner.h"
-#include "decide/plan_producers.h"
-#include "decide/schemas/record_types.h"
-#include "decide/schemas/schema_safeguards.h"
+#include "decide/decisions.h"
+#include "decide/plan_steps.h"
+#include "decide/schemas/schemas.h"
 #include "schema/from_json.h"
 #include "schema/numbers.h"
 

@@ -3,7 +3,7 @@
  * valid alongside the new one for a while, so that no one is locked out. */
 #include "catalogue/access/secrets.h"
 #include "catalogue/access/ticket_key.h"
-#include "decide/decide_level.h"
+#include "decide/decisions.h"
 #include "decide/plan.h"
 #include "proof/proof.h"
 

@@ -1,9 +1,9 @@
 /* Checks the cluster level for the features that a document uses. A node of an older release would
  * exit on reading such a document from the catalogue. */
-#include "decide/decide_level.h"
+#include "decide/decisions.h"
 
 #include "catalogue/features_used.h"
-#include "decide/schemas/newer_schemas.h"
+#include "decide/schemas/schemas.h"
 
 static bool allows_schema(struct plan *p, const struct schema *schema)
 {

@@ -1,4 +1,4 @@
-#include "decide/decide_level.h"
+#include "decide/decisions.h"
 #include "decide/plan_waiting.h"
 
 #include "base/check.h"
@@ -7,7 +7,7 @@
 #include "catalogue/access/team_names.h"
 #include "catalogue/schemas/parsed_schemas.h"
 #include "decide/plan_caller.h"
-#include "decide/plan_weakness.h"
+#include "decide/plan_steps.h"
 #include "policy/trace/index.h"
 #include "schema/difference.h"
 

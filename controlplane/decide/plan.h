@@ -22,7 +22,7 @@ struct plan {
     struct facts facts;
     struct bytes changes, same, impact; /* JSON objects, separated by commas; same: unchanged */
     size_t impacts;                     /* also those that are not told one by one */
-    struct bytes weaknesses;            /* like impact (plan_weakness.h) */
+    struct bytes weaknesses;            /* like impact (plan_weakness.c) */
     size_t weaknesses_n;
     struct bytes notices; /* likewise */
     struct omissions omitted;

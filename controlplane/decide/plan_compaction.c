@@ -1,7 +1,7 @@
-#include "decide/plan_compaction.h"
+#include "decide/plan_steps.h"
 
 #include "catalogue/config.h"
-#include "decide/decide_level.h"
+#include "decide/decisions.h"
 #include "decide/plan_consent.h"
 
 #include <inttypes.h>

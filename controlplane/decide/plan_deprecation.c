@@ -1,4 +1,4 @@
-#include "decide/plan_deprecation.h"
+#include "decide/plan_steps.h"
 
 #include "catalogue/readers/topic_uses.h"
 #include "decide/plan_caller.h"

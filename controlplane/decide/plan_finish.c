@@ -1,5 +1,5 @@
 /* Turns a plan into its response and, if it changes something, into the entry that is proposed. */
-#include "decide/decide_level.h"
+#include "decide/decisions.h"
 #include "decide/plan_waiting.h"
 
 #include "base/check.h"

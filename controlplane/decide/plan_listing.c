@@ -1,6 +1,4 @@
-#include "decide/plan_listing.h"
-
-#include "decide/plan_retry.h"
+#include "decide/plan_steps.h"
 
 void plan_listing(struct plan *p, const struct contract *k)
 {

@@ -46,7 +46,7 @@ enum departure {
 
 struct plan_marks {
     struct map set[PLAN_MARKS];
-    struct map departed[DEPARTURES]; /* by name (departure_marks.h) */
+    struct map departed[DEPARTURES]; /* by name (departure_marks.c) */
     struct map erasure_steps;        /* by the name of a step's row: it is written or copied */
     struct map site_ends;            /* topic ID and partition -> struct request_site_end */
 

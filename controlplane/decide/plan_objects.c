@@ -1,6 +1,6 @@
 /* `<topic>.objects`: a compacted topic without a contract that holds the objects of another topic
  * (docs/internals/gateway.md). */
-#include "decide/plan_objects.h"
+#include "decide/plan_steps.h"
 
 #include "base/codec.h"
 #include "catalogue/config.h"

@@ -1,10 +1,9 @@
-#include "decide/plan_older_commands.h"
+#include "decide/plan_steps.h"
 
 #include "base/codec.h"
 #include "base/minmax.h"
 #include "catalogue/kinds.h"
 #include "catalogue/restore/last_backup.h"
-#include "decide/plan_weakness.h"
 
 /* After this time, a backup by a later release shows that a job has been upgraded. */
 static const int64_t backup_interval_max_ms = INT64_C(8) * 86400000;

@@ -1,4 +1,4 @@
-#include "decide/plan_partitioner.h"
+#include "decide/plan_steps.h"
 
 #include "policy/partitioner.h"
 

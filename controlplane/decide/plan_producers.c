@@ -1,5 +1,5 @@
 /* One check here corresponds to each rule in policy/judge.c. */
-#include "decide/plan_producers.h"
+#include "decide/plan_steps.h"
 
 #include "base/codec.h"
 #include "policy/conversion.h"

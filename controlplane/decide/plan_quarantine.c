@@ -1,5 +1,5 @@
 /* `<topic>.quarantine`: a topic without a contract that only the cluster writes to. */
-#include "decide/plan_quarantine.h"
+#include "decide/plan_steps.h"
 
 #include "decide/placing.h"
 #include "decide/plan_consent.h"

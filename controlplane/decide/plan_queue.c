@@ -1,4 +1,4 @@
-#include "decide/plan_queue.h"
+#include "decide/plan_steps.h"
 
 #include "base/codec.h"
 #include "catalogue/webhooks/webhooks.h"

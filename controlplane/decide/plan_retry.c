@@ -1,7 +1,7 @@
-#include "decide/plan_retry.h"
+#include "decide/plan_steps.h"
 
 #include "catalogue/config.h"
-#include "decide/decide_level.h"
+#include "decide/decisions.h"
 #include "decide/placing.h"
 #include "decide/plan_consent.h"
 #include "decide/soft_delete.h"

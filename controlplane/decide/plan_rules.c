@@ -2,7 +2,7 @@
 
 #include "catalogue/proofs/rule_history.h"
 #include "decide/plan_caller.h"
-#include "decide/plan_producers.h"
+#include "decide/plan_steps.h"
 #include "decide/schemas/subject_plan.h"
 #include "policy/editions/edition.h"
 #include "policy/rules/rule_effect.h"

@@ -1,5 +1,5 @@
 /* Topics grow in many places, so the partitions of teams are counted from the plan's facts. */
-#include "decide/plan_team_quotas.h"
+#include "decide/plan_steps.h"
 
 #include "base/minmax.h"
 #include "catalogue/access/team_quotas.h"

@@ -1,4 +1,4 @@
-#include "decide/plan_weakness.h"
+#include "decide/plan_steps.h"
 
 #include "base/json_write.h"
 #include "policy/weakness.h"

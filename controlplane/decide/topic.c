@@ -8,7 +8,7 @@
 #include "decide/assign.h"
 #include "decide/placing.h"
 #include "decide/soft_delete.h"
-#include "decide/standby/first_epoch.h"
+#include "decide/standby/standby.h"
 #include "policy/delivery/quarantine.h"
 #include "policy/name_list.h"
 

@@ -14,7 +14,7 @@
 #include "policy/judge_seen.h"
 #include "policy/masks/personal.h"
 #include "policy/policy.h"
-#include "policy/rules/judge_rules.h"
+#include "policy/rules/internal.h"
 #include "sign/cache.h"
 
 #include <stdio.h>

@@ -2,7 +2,7 @@
 
 #include "broker/partitions/tier/state.h"
 #include "broker/queues/led_queue.h"
-#include "broker/sessions/backlog.h"
+#include "broker/sessions/sessions.h"
 #include "log/tail.h"
 #include "usage/memory_plan.h"
 #include "usage/unheld.h"

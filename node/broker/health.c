@@ -3,7 +3,7 @@
 #include "broker/partitions/cleaner.h"
 #include "broker/partitions/masks/redact.h"
 #include "broker/partitions/once/once_memory.h"
-#include "broker/partitions/tier/report.h"
+#include "broker/partitions/tier/steps.h"
 #include "broker/queues/queues.h"
 
 #include <stdio.h>

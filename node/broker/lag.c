@@ -3,7 +3,7 @@
 #include "broker/lag.h"
 #include "broker/coordinators/groups.h"
 #include "broker/coordinators/queue_offsets.h"
-#include "broker/partitions/quarantine.h"
+#include "broker/partitions/produce_steps.h"
 #include "broker/partitions/retry_delay.h"
 #include "broker/partitions/tier/read.h"
 #include "broker/partitions/unread.h"

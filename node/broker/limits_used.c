@@ -1,6 +1,6 @@
 #include "broker/limits_used.h"
 
-#include "broker/coordinators/group_memory.h"
+#include "broker/coordinators/coordinators.h"
 #include "broker/state.h"
 
 struct broker_limits_used broker_limits_used(const struct broker *b)

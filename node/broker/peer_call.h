@@ -22,11 +22,11 @@ enum peer_call_kind {
     PEER_CALL_QUEUE_OPEN = 8,   /* take over the state of a queue (queue_calls.h) */
     PEER_CALL_QUEUE_SAVE = 9,   /* store its changes */
     PEER_CALL_QUEUE_ASK = 10,   /* where does its partition end? close it */
-    PEER_CALL_COMPARE = 11,     /* may this replica delete records? (compare_ask.h) */
+    PEER_CALL_COMPARE = 11,     /* may this replica delete records? (compare_ask.c) */
     PEER_CALL_POSITIONS = 12,   /* how far have groups read? (positions_ask.h) */
     PEER_CALL_QUEUE_ACKS = 13,  /* apply what a member sent to the former leader (queue_calls.h) */
     PEER_CALL_QUEUE_ALONE = 14, /* give this member no records for now */
-    PEER_CALL_OBJECT_LOCATE = 15, /* where are this object's chunks? (objects/locate.h) */
+    PEER_CALL_OBJECT_LOCATE = 15, /* where are this object's chunks? (objects/locate.c) */
     PEER_CALL_TEAM_STORAGE = 16,  /* how many bytes do teams have there? (team_storage.h) */
     PEER_CALL_KINDS,
 };

@@ -1,4 +1,4 @@
-#include "gateway/foreign_tls.h"
+#include "gateway/outbound.h"
 
 #include "base/mem.h"
 

@@ -1,4 +1,4 @@
-#include "gateway/foreign_upgrade.h"
+#include "gateway/outbound.h"
 
 #include <stdio.h>
 

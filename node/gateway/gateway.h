@@ -59,7 +59,7 @@ bool gateway_serves(struct slice path);
 /* Takes a connection. client->tag is 0 for the admin listener, else 1 plus a listener's index. */
 void gateway_take(struct gateway_threads *g, struct http_client *client);
 void gateway_relay(struct gateway_threads *g,
-                   const struct relayed_client *client); /* see relay.h */
+                   const struct relayed_client *client); /* see relay.c */
 void gateway_inspect_source(struct gateway_threads *g, const struct inspect_request *request);
 void gateway_ask_webhook(struct gateway_threads *g, const struct webhook_question *q);
 void gateway_set_view(struct gateway_threads *g, const struct view *v); /* takes the reference */

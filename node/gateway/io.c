@@ -10,9 +10,8 @@
 #include "events/client/client.h"
 #include "events/send/request.h"
 #include "flows/flows.h"
-#include "gateway/registry_get.h"
+#include "gateway/outbound.h"
 #include "gateway/thread.h"
-#include "gateway/upstream.h"
 #include "threads/thread.h"
 
 #include <sodium.h>

@@ -1,6 +1,6 @@
 /* Sends one GET request to the schema registry of a link's source. It follows no redirect, because
  * the request has a secret. */
-#include "gateway/registry_get.h"
+#include "gateway/outbound.h"
 
 #include "base/mem.h"
 #include "gateway/thread.h"

@@ -1,12 +1,11 @@
 /* Each direction holds at most one chunk: its source is not read until the chunk has been sent. */
-#include "gateway/relay.h"
+#include "gateway/outbound.h"
 
 #include "address/sockets.h"
 #include "base/log.h"
 #include "base/mem.h"
 #include "catalogue/access/tokens.h"
 #include "gateway/thread.h"
-#include "gateway/upstream.h"
 #include "net/forward.h"
 
 #include <errno.h>

@@ -8,7 +8,7 @@
 #include "base/mem.h"
 #include "events/loop/placement.h"
 #include "events/loop/shared.h"
-#include "gateway/relay.h"
+#include "gateway/outbound.h"
 #include "mirror/migrate/census.h"
 #include "mirror/mirror.h"
 #include "net/tls.h"

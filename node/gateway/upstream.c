@@ -1,4 +1,4 @@
-#include "gateway/upstream.h"
+#include "gateway/outbound.h"
 
 #include "address/address.h"
 #include "address/sockets.h"
@@ -6,8 +6,6 @@
 #include "base/codec.h"
 #include "base/log.h"
 #include "base/mem.h"
-#include "gateway/foreign_tls.h"
-#include "gateway/foreign_upgrade.h"
 #include "gateway/thread.h"
 #include "net/forward.h"
 #include "net/tls.h"

@@ -1,7 +1,7 @@
 /* AlterConfigs (33) replaces the settings of a topic, IncrementalAlterConfigs (44) changes those
  * that are named. Topics without contract, and groups; a node's own settings stand in its
  * configuration file. */
-#include "kafka/access/permits.h"
+#include "kafka/access/checks.h"
 #include "kafka/admin.h"
 #include "kafka/configs.h"
 #include "kafka/handlers.h"

@@ -1,5 +1,5 @@
 /* CreatePartitions (37): more partitions for topics without contract. */
-#include "kafka/access/permits.h"
+#include "kafka/access/checks.h"
 #include "kafka/admin.h"
 #include "kafka/handlers.h"
 #include "kafka/partition_requests.h"

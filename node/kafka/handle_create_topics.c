@@ -2,7 +2,7 @@
  * with the command that registers a contract. */
 #include "broker/sessions/nodes.h"
 #include "catalogue/editions/view_defaults.h"
-#include "kafka/access/permits.h"
+#include "kafka/access/checks.h"
 #include "kafka/admin.h"
 #include "kafka/configs.h"
 #include "kafka/handlers.h"

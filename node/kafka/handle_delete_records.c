@@ -2,7 +2,7 @@
  * replicas have it, because a start offset that was told to a client never goes back, also when
  * another replica leads (KIP-107). */
 #include "broker/partitions/deletes.h"
-#include "kafka/access/permits.h"
+#include "kafka/access/checks.h"
 #include "kafka/handlers.h"
 #include "kafka/restoring.h"
 

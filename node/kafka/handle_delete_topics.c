@@ -1,5 +1,5 @@
 /* DeleteTopics (20): topics without contract only. */
-#include "kafka/access/permits.h"
+#include "kafka/access/checks.h"
 #include "kafka/admin.h"
 #include "kafka/handlers.h"
 

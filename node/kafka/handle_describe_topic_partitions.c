@@ -1,9 +1,9 @@
 /* DescribeTopicPartitions (75): topics with their partitions, page by page. */
 #include "base/compare.h"
 #include "broker/sessions/nodes.h"
-#include "kafka/access/permits.h"
+#include "kafka/access/checks.h"
 #include "kafka/handlers.h"
-#include "kafka/metadata/listing.h"
+#include "kafka/metadata/metadata.h"
 
 #include <stdlib.h>
 

@@ -16,7 +16,7 @@
 #include "broker/sessions/login.h"
 #include "broker/sessions/off_primary.h"
 #include "broker/sessions/quotas.h"
-#include "kafka/access/clearance.h"
+#include "kafka/access/checks.h"
 #include "kafka/fetch.h"
 #include "kafka/handlers.h"
 #include "kafka/restoring.h"

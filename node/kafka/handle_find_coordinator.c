@@ -5,7 +5,7 @@
 #include "broker/coordinators/groups.h"
 #include "broker/sessions/nodes.h"
 #include "kafka/handlers.h"
-#include "kafka/metadata/unknown_topics.h"
+#include "kafka/metadata/metadata.h"
 
 #include "base/log.h"
 

@@ -1,6 +1,6 @@
 /* Heartbeat (12). */
 #include "broker/coordinators/groups.h"
-#include "kafka/access/denied.h"
+#include "kafka/access/checks.h"
 #include "kafka/handlers.h"
 
 static void heartbeat_begin(struct broker *b, struct request_row *row)

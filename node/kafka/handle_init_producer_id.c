@@ -3,7 +3,7 @@
  * producer gets the next epoch from its coordinator (KIP-360). */
 #include "broker/catalogue_wait.h"
 #include "broker/site.h"
-#include "kafka/access/denied.h"
+#include "kafka/access/checks.h"
 #include "kafka/handlers.h"
 #include "kafka/transactions/transaction.h"
 

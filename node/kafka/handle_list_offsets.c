@@ -8,7 +8,7 @@
 #include "broker/partitions/tier/read.h"
 #include "broker/partitions/visible.h"
 #include "broker/sessions/off_primary.h"
-#include "kafka/access/clearance.h"
+#include "kafka/access/checks.h"
 #include "kafka/fetch.h"
 #include "kafka/handlers.h"
 #include "kafka/restoring.h"

@@ -2,12 +2,9 @@
  */
 #include "broker/catalogue_wait.h"
 #include "broker/sessions/nodes.h"
-#include "kafka/access/permits.h"
+#include "kafka/access/checks.h"
 #include "kafka/handlers.h"
-#include "kafka/metadata/listing.h"
 #include "kafka/metadata/metadata.h"
-#include "kafka/metadata/metadata_all.h"
-#include "kafka/metadata/unknown_topics.h"
 
 #include "base/log.h"
 #include "catalogue/editions/view_defaults.h"

@@ -6,7 +6,7 @@
 #include "broker/sessions/nodes.h"
 #include "broker/sessions/off_primary.h"
 #include "catalogue/access/view_permits.h"
-#include "kafka/access/clearance.h"
+#include "kafka/access/checks.h"
 #include "kafka/handlers.h"
 #include "kafka/restoring.h"
 #include "kafka/transactions/transaction.h"

@@ -2,8 +2,7 @@
 
 #include "broker/partitions/sequence.h"
 #include "broker/sessions/quotas.h"
-#include "kafka/access/clearance.h"
-#include "kafka/access/denied.h"
+#include "kafka/access/checks.h"
 #include "kafka/handlers.h"
 #include "kafka/restoring.h"
 

@@ -8,9 +8,6 @@
 #include "base/check.h"
 #include "base/map.h"
 #include "cli/contracts/load.h"
-#include "main/check_baseline.h"
-#include "main/check_history.h"
-#include "main/check_references.h"
 #include "policy/editions/edition.h"
 #include "policy/plan_code.h"
 

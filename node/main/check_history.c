@@ -1,4 +1,4 @@
-#include "main/check_history.h"
+#include "main/check.h"
 
 #include "cli/contracts/export_history.h"
 #include "cli/tool.h"

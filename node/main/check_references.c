@@ -1,4 +1,4 @@
-#include "main/check_references.h"
+#include "main/check.h"
 
 #include "base/json_read.h"
 #include "base/map.h"

@@ -20,12 +20,12 @@ struct config {
         cluster_secret_file[CONFIG_TEXT_MAX]; /* conf_host.h */
     char form_cluster[16], formation_listen[256], advertise_host[256];
     int64_t initial_voters;
-    bool form_production; /* conf_production.h */
+    bool form_production; /* conf_production.c */
     char first_administrator[64], first_password_file[CONFIG_TEXT_MAX];
     char join_ca[CONFIG_TEXT_MAX];
     bool node_from_hostname, memory_from_cgroup;
     bool new_cluster;
-    char edition[16]; /* conf_edition.h */
+    char edition[16]; /* conf_edition.c */
     bool governance;
     bool governance_optional; /* governance is false then */
     char kafka_listen[256], kafka_advertise[256], admin_listen[256], admin_advertise[256];
@@ -80,7 +80,7 @@ struct config {
     bool reading_yields;
     int64_t segment_bytes, segment_ms;
     int64_t index_rate_bytes;
-    char tier_store[CONFIG_TEXT_MAX], tier_credentials_file[CONFIG_TEXT_MAX]; /* conf_tier.h */
+    char tier_store[CONFIG_TEXT_MAX], tier_credentials_file[CONFIG_TEXT_MAX]; /* conf_tier.c */
     char tier_endpoint[CONFIG_TEXT_MAX], tier_region[64];
     char tier_credentials_command[CONFIG_TEXT_MAX], tier_encryption[CONFIG_TEXT_MAX];
     char tier_addressing[64];
@@ -93,7 +93,7 @@ struct config {
     int64_t memory_limit_bytes;            /* not a key: of the control group; 0: none */
     bool given[CONFIG_ROWS_MAX]; /* for each row of the table: was it set, or has it its default? */
     bool from_variable[CONFIG_ROWS_MAX];
-    char ignored[8 * CONFIG_TEXT_MAX]; /* a line for each ignored variable (conf_variables.h) */
+    char ignored[8 * CONFIG_TEXT_MAX]; /* a line for each ignored variable (conf_variables.c) */
 };
 
 void conf_defaults(struct config *c);

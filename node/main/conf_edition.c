@@ -1,4 +1,4 @@
-#include "main/conf_edition.h"
+#include "main/conf_parts.h"
 
 #include "link/identity.h"
 #include "policy/editions/edition.h"

@@ -4,9 +4,8 @@
 #include "base/mem.h"
 #include "base/minmax.h"
 #include "identity/secret_file.h"
-#include "main/conf_edition.h"
 #include "main/conf_key.h"
-#include "main/conf_production.h"
+#include "main/conf_parts.h"
 #include "os/resources.h"
 
 #include <ctype.h>

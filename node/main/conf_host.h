@@ -15,7 +15,7 @@ struct conf_host {
 
 struct conf_host conf_this_host(void);
 
-/* Derives the defaults that follow from other keys and from the host. Called by conf_variables.h.
+/* Derives the defaults that follow from other keys and from the host. Called by conf_variables.c.
  */
 int conf_derive(struct config *c, const struct conf_host *host, struct err *err);
 /* Is WRIT_ADVERTISE_HOST the only reason why the admin listener is on all addresses? */

@@ -1,4 +1,4 @@
-#include "main/conf_keys.h"
+#include "main/conf_parts.h"
 
 #include "tlsproxy/tlsproxy.h"
 

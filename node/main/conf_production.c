@@ -1,4 +1,4 @@
-#include "main/conf_production.h"
+#include "main/conf_parts.h"
 
 #include "base/log.h"
 #include "decide/decide_production.h"

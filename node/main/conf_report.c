@@ -1,4 +1,4 @@
-#include "main/conf_report.h"
+#include "main/conf_parts.h"
 
 #include "base/codec.h"
 #include "base/uri_secrets.h"

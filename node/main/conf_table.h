@@ -2,7 +2,7 @@
  * ADDRESS LISTEN BOOL GOVERNANCE NUMBER SIZE DURATION. Bounds are in the type's base unit (bytes,
  * milliseconds); for TEXT, LIST, ADDRESS and LISTEN they are lengths.
  *
- * A node ignores the variable of a KEY if it cannot use it (conf_variables.h). Write GUARD instead
+ * A node ignores the variable of a KEY if it cannot use it (conf_variables.c). Write GUARD instead
  * if that would weaken TLS, logins or governance, and JOINS if it would start a new cluster in
  * place of joining one. */
 #ifndef MAIN_CONF_TABLE_H

@@ -1,4 +1,4 @@
-#include "main/conf_tier.h"
+#include "main/conf_parts.h"
 
 enum { RATE_MIN_BYTES = 64 << 10 };
 

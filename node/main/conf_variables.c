@@ -1,10 +1,9 @@
-#include "main/conf_variables.h"
+#include "main/conf_parts.h"
 
 #include "base/check.h"
 #include "base/mem.h"
 #include "disk/folder.h"
 #include "identity/cluster_file.h"
-#include "main/conf_edition.h"
 #include "main/conf_key.h"
 
 #include <ctype.h>

@@ -1,4 +1,4 @@
-#include "main/damage_status.h"
+#include "main/status_parts.h"
 
 #include "base/codec.h"
 

@@ -5,7 +5,7 @@
 #include "base/mem.h"
 #include "identity/cluster_file.h"
 #include "main/conf.h"
-#include "main/conf_edition.h"
+#include "main/conf_parts.h"
 
 #include <errno.h>
 #include <fcntl.h>

@@ -1,6 +1,6 @@
 #include "main/log_file.h"
 
-#include "main/conf_variables.h"
+#include "main/conf_parts.h"
 
 #include <libgen.h>
 #include <limits.h>

@@ -14,12 +14,12 @@
 #include "commands/recover/recover.h"
 #include "main/check.h"
 #include "main/conf.h"
-#include "main/conf_variables.h"
+#include "main/conf_parts.h"
 #include "main/dev/command.h"
 #include "main/dev/directory.h"
 #include "main/init.h"
 #include "main/offline.h"
-#include "main/production/command.h"
+#include "main/production/production.h"
 #include "main/serve.h"
 
 #include <stdio.h>

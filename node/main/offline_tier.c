@@ -1,6 +1,6 @@
 #include "main/offline_tier.h"
 
-#include "main/conf_tier.h"
+#include "main/conf_parts.h"
 
 #include <stdio.h>
 

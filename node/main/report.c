@@ -5,7 +5,7 @@
 #include "connect/description.h"
 #include "disk/volume.h"
 #include "doctor/node_report.h"
-#include "main/conf_report.h"
+#include "main/conf_parts.h"
 #include "main/connection.h"
 #include "main/expiries.h"
 #include "main/node.h"

@@ -1,4 +1,4 @@
-#include "main/start_damage.h"
+#include "main/start_steps.h"
 
 #include <dirent.h>
 #include <fcntl.h>

@@ -1,7 +1,7 @@
-#include "main/start_identity.h"
+#include "main/start_steps.h"
 
-#include "main/conf_edition.h"
 #include "main/conf_host.h"
+#include "main/conf_parts.h"
 #include "main/log_file.h"
 
 #include <signal.h>

@@ -1,14 +1,10 @@
 /* What the node says of itself: status, readiness, metrics. On the API thread. */
 #include "admin/admin.h"
-#include "main/damage_status.h"
 #include "main/issuer.h"
 #include "main/listeners.h"
 #include "main/node.h"
 #include "main/observe.h"
-#include "main/status_backup.h"
-#include "main/status_erasure.h"
-#include "main/status_health.h"
-#include "main/status_site.h"
+#include "main/status_parts.h"
 
 #include "alarm/table.h"
 #include "base/codec.h"

@@ -1,4 +1,4 @@
-#include "main/status_backup.h"
+#include "main/status_parts.h"
 
 #include "alarm/table.h"
 #include "base/codec.h"

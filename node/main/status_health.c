@@ -1,4 +1,4 @@
-#include "main/status_health.h"
+#include "main/status_parts.h"
 
 #include "alarm/table.h"
 #include "catalogue/erasure/erasure_progress.h"

@@ -1,4 +1,4 @@
-#include "main/status_site.h"
+#include "main/status_parts.h"
 
 #include "alarm/table.h"
 #include "api/standby/site_status.h"

@@ -9,8 +9,7 @@
 #include "mirror/migrate/denials.h"
 #include "mirror/migrate/follow_rules.h"
 #include "mirror/running.h"
-#include "mirror/standby/follow_audit.h"
-#include "mirror/standby/follow_catalogue.h"
+#include "mirror/standby/following.h"
 #include "mirror/standby/site_jobs.h"
 
 struct mirror {

@@ -10,7 +10,7 @@
 #include "harness/table_plant.h"
 
 #include "broker/coordinators/groups.h"
-#include "broker/partitions/quarantine.h"
+#include "broker/partitions/produce_steps.h"
 #include "broker/partitions/rebuild.h"
 #include "broker/partitions/sequence.h"
 #include "replica/follower.h"

@@ -6,7 +6,7 @@
 #include "harness/cluster_plant.h"
 #include "harness/guest.h"
 #include "harness/tagged.h"
-#include "kafka/access/clearance.h"
+#include "kafka/access/checks.h"
 
 #include <inttypes.h>
 #include <stdio.h>

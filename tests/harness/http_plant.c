@@ -1,7 +1,7 @@
 #include "harness/http_plant.h"
 #include "harness/cluster_plant.h"
 
-#include "broker/partitions/idempotency.h"
+#include "broker/partitions/produce_steps.h"
 #include "events/read/scan.h"
 #include "events/read/ticket.h"
 #include "objects/sweep.h"

@@ -63,7 +63,7 @@ struct model_metadata {
     struct model_topic topic[MODEL_TOPICS];
     int32_t coordinator[MODEL_GROUPS];
     struct model_acls {
-        bool has_denial, has_marker; /* mirror/migrate/denial_acls.h */
+        bool has_denial, has_marker; /* mirror/migrate/denial_acls.c */
     } acls[MODEL_TOPICS];
 };
 

@@ -2,7 +2,7 @@
 #include "harness/kafka_model.h"
 
 #include "access/acl.h"
-#include "mirror/migrate/denial_acls.h"
+#include "mirror/migrate/denials.h"
 
 enum { FETCH_BY_ID_VERSION = 13, TIME_EARLIEST = -2, REMEMBERED_BATCHES = 5 };
 #define HOST SLICE_LIT("kafka.example")

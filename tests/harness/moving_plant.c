@@ -5,7 +5,7 @@
 #include "broker/partitions/links/early_producers.h"
 #include "mirror/copy/batches.h"
 #include "mirror/copy/copy.h"
-#include "mirror/migrate/denial_acls.h"
+#include "mirror/migrate/denials.h"
 #include "mirror/migrate/follow_rules.h"
 #include "mirror/migrate/revert_partition.h"
 #include "mirror/migrate/survey.h"

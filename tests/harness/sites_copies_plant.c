@@ -3,7 +3,7 @@
 #include "harness/sites.h"
 
 #include "admit/mask.h"
-#include "broker/partitions/erasure/erase_rule.h"
+#include "broker/partitions/erasure/erasure.h"
 #include "tier/piece.h"
 
 static bool is_planted(enum sites_copies_plant which)

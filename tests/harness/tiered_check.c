@@ -6,7 +6,7 @@
 
 #include "base/minmax.h"
 #include "broker/partitions/once/once_memory.h"
-#include "broker/partitions/tier/report.h"
+#include "broker/partitions/tier/steps.h"
 #include "harness/first_alarm.h"
 #include "tier/piece.h"
 

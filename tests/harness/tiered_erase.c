@@ -2,7 +2,7 @@
  * so copies are compared without them. */
 #include "harness/tiered.h"
 
-#include "broker/partitions/erasure/erase_rule.h"
+#include "broker/partitions/erasure/erasure.h"
 #include "log/batch.h"
 
 static const struct partition_erasures *erasures_of(const struct cluster *c,

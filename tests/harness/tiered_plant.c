@@ -5,7 +5,7 @@
 #include "broker/partitions/start.h"
 #include "broker/partitions/tier/read.h"
 #include "broker/partitions/tier/state.h"
-#include "decide/tier/decide_tier.h"
+#include "decide/tier/tier.h"
 
 const struct cluster_plant tier_plants[] = {
     {PLANT_TRIM_BEFORE_COMMIT, "88", "local records are removed before their upload is committed"},

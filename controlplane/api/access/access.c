@@ -1,11 +1,9 @@
 /* Authorization. Each route declares the permission it needs, and a single function checks it
  * (policy/access/access.h). */
 #include "access/rules.h"
-#include "api/access/record_subjects.h"
+#include "api/access/internal.h"
 #include "api/access/self_service.h"
-#include "api/access/team_access.h"
-#include "api/actions.h"
-#include "api/connection.h"
+#include "api/handlers.h"
 #include "policy/plan_code.h"
 
 #include <stdio.h>

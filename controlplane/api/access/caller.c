@@ -1,5 +1,5 @@
 /* Authentication: identifies the caller by the request's token or by its connection. */
-#include "api/access/cookie.h"
+#include "api/access/internal.h"
 #include "api/access/seal.h"
 #include "api/access/sessions.h"
 

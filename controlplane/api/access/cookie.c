@@ -1,4 +1,4 @@
-#include "api/access/cookie.h"
+#include "api/access/internal.h"
 
 #include <stdio.h>
 #include <string.h>

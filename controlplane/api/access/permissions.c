@@ -2,7 +2,7 @@
  * denied, and a dry run that lists the recent operations that the rules would deny. */
 #include "access/rules.h"
 #include "access/seen.h"
-#include "api/access/record_subjects.h"
+#include "api/access/internal.h"
 #include "api/access/sessions.h"
 #include "api/visible.h"
 #include "base/codec.h"

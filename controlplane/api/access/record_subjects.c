@@ -1,6 +1,6 @@
 /* The permission on a topic extends to the subjects of the record types that its contract lists, as
  * far as its serializers need them. registry/record_types.c limits what a registration changes. */
-#include "api/access/record_subjects.h"
+#include "api/access/internal.h"
 
 #include "access/rules.h"
 #include "catalogue/schemas/record_subjects.h"

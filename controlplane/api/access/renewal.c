@@ -2,7 +2,7 @@
  * fields for a password hold due_ms and has_groups. */
 #include "api/access/renewal.h"
 
-#include "api/access/cookie.h"
+#include "api/access/internal.h"
 #include "catalogue/access/sessions.h"
 
 #include <stdio.h>

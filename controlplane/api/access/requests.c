@@ -3,7 +3,7 @@
 #include "api/access/self_service.h"
 
 #include "access/rules.h"
-#include "api/actions.h"
+#include "api/handlers.h"
 #include "api/reason.h"
 #include "base/codec.h"
 #include "base/json_value.h"

@@ -2,7 +2,7 @@
  * which of them have ended early (catalogue/access/sessions.h). */
 #include "api/access/sessions.h"
 
-#include "api/access/cookie.h"
+#include "api/access/internal.h"
 #include "base/codec.h"
 #include "catalogue/access/sessions.h"
 

@@ -1,7 +1,7 @@
 /* Signing in at the OpenID Connect issuer: the authorization code flow with PKCE (RFC 7636). The
  * verifier stays in a sealed cookie, so the code is useless in any other browser, and any node can
  * finish what another has begun. The challenge also serves as the flow's `state`. */
-#include "api/access/cookie.h"
+#include "api/access/internal.h"
 #include "api/access/sessions.h"
 
 #include "base/codec.h"

@@ -2,7 +2,7 @@
 #include "api/access/sessions.h"
 
 #include "access/rules.h"
-#include "api/access/cookie.h"
+#include "api/access/internal.h"
 #include "api/access/self_service.h"
 #include "base/codec.h"
 #include "catalogue/access/sessions.h"

@@ -1,4 +1,4 @@
-#include "api/access/team_access.h"
+#include "api/access/internal.h"
 
 #include "catalogue/access/team_rights.h"
 

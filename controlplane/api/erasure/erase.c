@@ -1,5 +1,5 @@
 /* The request to erase, and the search for its records. */
-#include "api/erasure/erase.h"
+#include "api/erasure/handlers.h"
 
 #include "api/erasure/erase_call.h"
 #include "base/codec.h"

@@ -1,8 +1,7 @@
 /* From the result of a search to the catalogue's request and the response. */
-#include "api/actions.h"
-#include "api/erasure/erase.h"
 #include "api/erasure/erase_call.h"
-#include "api/erasure/erasures.h"
+#include "api/erasure/handlers.h"
+#include "api/handlers.h"
 #include "base/codec.h"
 #include "catalogue/access/team_names.h"
 #include "policy/plan_code.h"

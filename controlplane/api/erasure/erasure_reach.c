@@ -1,6 +1,6 @@
 /* The copies of an erasure's records that the cluster does not control. The list is made from the
  * current view, so it changes when a backup has run or a node is removed. */
-#include "api/erasure/erasures.h"
+#include "api/erasure/handlers.h"
 
 #include "api/visible.h"
 #include "base/codec.h"

@@ -1,4 +1,4 @@
-#include "api/erasure/erasures.h"
+#include "api/erasure/handlers.h"
 
 #include "catalogue/access/team_names.h"
 #include "catalogue/erasure/erasure_list.h"

@@ -1,7 +1,7 @@
 #include "api/erasure/last_search.h"
 
-#include "api/erasure/erase.h"
 #include "api/erasure/erase_call.h"
+#include "api/erasure/handlers.h"
 #include "base/map.h"
 #include "base/mem.h"
 #include "catalogue/erasure/erasure_scope.h"

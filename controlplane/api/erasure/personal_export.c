@@ -1,8 +1,7 @@
 /* All records of one person, in pages. Each page is a search that begins at the cursor. */
-#include "api/actions.h"
-#include "api/erasure/erase.h"
 #include "api/erasure/erase_call.h"
-#include "api/erasure/erasures.h"
+#include "api/erasure/handlers.h"
+#include "api/handlers.h"
 #include "api/masks/clearance.h"
 #include "base/codec.h"
 #include "catalogue/erasure/erasure_step.h"

@@ -3,7 +3,7 @@
  * permissions. */
 #include "api/flows/flows.h"
 
-#include "api/access/team_access.h"
+#include "api/access/internal.h"
 #include "base/codec.h"
 #include "base/minmax.h"
 #include "catalogue/features.h"

@@ -1,6 +1,6 @@
 /* The response combines a census, which this node takes, with the flows of all nodes. Both arrive
  * unfiltered, and the caller's permissions are applied here. */
-#include "api/links/link_applications.h"
+#include "api/links/links.h"
 
 #include "api/bodies.h"
 #include "api/flows/flows.h"

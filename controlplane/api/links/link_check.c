@@ -1,4 +1,4 @@
-#include "api/links/link_check.h"
+#include "api/links/links.h"
 
 #include "api/bodies.h"
 #include "catalogue/links/links.h"

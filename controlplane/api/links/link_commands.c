@@ -1,5 +1,5 @@
 /* A link's secret and commands. Its document is handled in document.c. */
-#include "api/links/link_commands.h"
+#include "api/links/links.h"
 
 #include "api/bodies.h"
 #include "api/masks/clearance.h"

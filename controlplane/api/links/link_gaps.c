@@ -1,4 +1,4 @@
-#include "api/links/link_gaps.h"
+#include "api/links/links.h"
 
 #include <inttypes.h>
 

@@ -1,8 +1,7 @@
-#include "api/links/link_status.h"
+#include "api/links/links.h"
 
 #include "api/bodies.h"
 #include "api/health/health.h"
-#include "api/links/link_gaps.h"
 #include "api/standby/site_status.h"
 #include "api/visible.h"
 #include "base/mem.h"

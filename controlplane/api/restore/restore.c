@@ -1,7 +1,7 @@
 /* Support for writ backup and writ restore besides the catalogue itself: a Kafka connection with
  * the caller's permissions, and the restore state, in which records are accepted at their
  * original offsets. */
-#include "api/older_commands.h"
+#include "api/handlers.h"
 #include "api/restore/restore_secrets.h"
 #include "api/visible.h"
 #include "base/json_write.h"

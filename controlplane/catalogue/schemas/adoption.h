@@ -1,5 +1,5 @@
 /* Derives a contract from what a topic already has: the latest schemas of its subjects, and its
- * settings. A policy with `adopt` applies such contracts (decide_adoption.h); writ adopt prints
+ * settings. A policy with `adopt` applies such contracts (decide_adoption.c); writ adopt prints
  * them. */
 #ifndef CATALOGUE_ADOPTION_H
 #define CATALOGUE_ADOPTION_H

@@ -1,4 +1,4 @@
-#include "cli/access/access_request.h"
+#include "cli/access/access.h"
 
 #include "base/json_write.h"
 

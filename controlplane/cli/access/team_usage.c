@@ -1,4 +1,4 @@
-#include "cli/access/team_usage.h"
+#include "cli/access/access.h"
 
 #include "base/json_read.h"
 #include "base/map.h"

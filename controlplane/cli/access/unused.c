@@ -1,4 +1,4 @@
-#include "cli/access/unused.h"
+#include "cli/access/access.h"
 
 #include "base/codec.h"
 #include "cli/internal.h"

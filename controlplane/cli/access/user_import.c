@@ -1,7 +1,7 @@
 /* All files are read and checked before the first change. The users are then stored in batches, and
  * a repeated command continues with those that do not exist yet. Passwords are hashed here, so they
  * never reach the cluster. */
-#include "cli/access/user_import.h"
+#include "cli/access/access.h"
 
 #include "base/codec.h"
 #include "base/json_write.h"

@@ -1,4 +1,4 @@
-#include "cli/clients/client_partitioner.h"
+#include "cli/clients/clients.h"
 
 #include "cli/internal.h"
 #include "policy/partitioner.h"

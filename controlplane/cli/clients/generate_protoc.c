@@ -1,4 +1,4 @@
-#include "cli/clients/generate_protoc.h"
+#include "cli/clients/clients.h"
 
 #include "cli/internal.h"
 #include "os/files.h"

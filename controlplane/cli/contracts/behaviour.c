@@ -1,4 +1,4 @@
-#include "cli/contracts/behaviour.h"
+#include "cli/contracts/contracts.h"
 
 #include "base/json.h"
 #include "policy/editions/behaviour.h"

@@ -1,4 +1,4 @@
-#include "cli/contracts/export_team.h"
+#include "cli/contracts/contracts.h"
 
 #include "base/json_read.h"
 #include "base/json_write.h"

@@ -1,4 +1,4 @@
-#include "cli/contracts/import_edition.h"
+#include "cli/contracts/contracts.h"
 
 #include "cli/contracts/edition_choice.h"
 

@@ -1,4 +1,4 @@
-#include "cli/contracts/legacy_import.h"
+#include "cli/contracts/contracts.h"
 
 /* The fields of a contract in which the two imports can differ. */
 static const struct field {

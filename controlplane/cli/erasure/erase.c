@@ -1,10 +1,8 @@
-#include "cli/erasure/erase.h"
+#include "cli/erasure/erasure.h"
 
 #include "base/codec.h"
 #include "base/map.h"
 #include "base/minmax.h"
-#include "cli/erasure/erasure.h"
-#include "cli/erasure/subjects_file.h"
 #include "policy/masks/erasure_digest.h"
 
 enum { BUSY_PAUSE_MS = 1000, BUSY_MAX_MS = 60000, RESTARTS_MAX = 20 };

@@ -1,9 +1,12 @@
-/* writ erase status, list and export. */
-#ifndef CLI_ERASURE_H
-#define CLI_ERASURE_H
+/* Commands for personal data. */
+#ifndef CLI_ERASURE_ERASURE_H
+#define CLI_ERASURE_ERASURE_H
 
+#include "base/bytes.h"
+#include "base/err.h"
 #include "cli/bodies.h"
 
+/* ---- erasure.c: writ erase status, list and export. */
 /* Prints the report of an erasure in c->format. With `waits` it first waits until the erasure is
  * done, for at most timeout_ms unless that is 0, and shows progress on standard error. Returns an
  * exit code, which is CLI_REFUSED if it has waited in vain. */
@@ -12,5 +15,23 @@ int cli_erasure_follow(const struct cli *c, int64_t id, bool waits, int64_t time
 int cli_erase_status(struct cli *c);
 int cli_erase_list(struct cli *c);
 int cli_erase_export(struct cli *c);
+
+/* ---- erase.c: writ erase and writ personal export. */
+struct cli;
+
+int cli_erase(struct cli *c);
+int cli_personal_export(struct cli *c);
+
+/* ---- subjects_file.c: The file of writ erase --subjects. */
+struct subjects_file {
+    struct bytes text;
+    struct slice *id; /* distinct, in `text` */
+    size_t n, cap;
+};
+
+/* Reads f->text, which it overwrites, as CSV with one column (docs/reference/erasures.md). Errors
+ * begin with `name`, and never quote an ID. */
+int subjects_file_parse(struct subjects_file *f, const char *name, struct err *err);
+void subjects_file_free(struct subjects_file *f);
 
 #endif

@@ -1,4 +1,4 @@
-#include "cli/erasure/subjects_file.h"
+#include "cli/erasure/erasure.h"
 
 #include "base/codec.h"
 #include "base/map.h"

@@ -1,4 +1,4 @@
-#include "cli/health/status_health.h"
+#include "cli/health/health.h"
 
 #include <unistd.h>
 

@@ -1,4 +1,4 @@
-#include "cli/health/status_moves.h"
+#include "cli/health/health.h"
 
 #include "cli/display.h"
 

@@ -1,4 +1,4 @@
-#include "cli/health/status_notes.h"
+#include "cli/health/health.h"
 
 #include "alarm/table.h"
 #include "base/json_read.h"

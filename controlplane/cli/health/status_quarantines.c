@@ -1,4 +1,4 @@
-#include "cli/health/status_quarantines.h"
+#include "cli/health/health.h"
 
 #include "base/mem.h"
 

@@ -1,6 +1,6 @@
-#include "decide/access/access_request.h"
+#include "decide/access/access.h"
 
-#include "decide/decide_level.h"
+#include "decide/decisions.h"
 #include "decide/plan_caller.h"
 #include "policy/access/ownership.h"
 

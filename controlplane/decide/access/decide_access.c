@@ -4,7 +4,7 @@
 #include "base/mem.h"
 #include "base/name_summary.h"
 #include "catalogue/access/view_permits.h"
-#include "decide/decide_level.h"
+#include "decide/decisions.h"
 #include "decide/links/link_rules.h"
 #include "decide/masks/plan_personal.h"
 #include "decide/plan_caller.h"

@@ -1,6 +1,6 @@
 /* Browser sessions: signing out, using a sign-in link, and the audit entry for reading records. */
 #include "catalogue/access/sessions.h"
-#include "decide/decide_level.h"
+#include "decide/decisions.h"
 #include "decide/plan.h"
 
 static uint64_t id_of(struct slice text)

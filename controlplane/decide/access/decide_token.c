@@ -1,10 +1,10 @@
 /* Adds and revokes named tokens of the admin API. */
-#include "decide/access/decide_token.h"
 #include "base/codec.h"
 #include "catalogue/access/part_tokens.h"
 #include "catalogue/access/team_names.h"
 #include "catalogue/access/team_rights.h"
-#include "decide/decide_level.h"
+#include "decide/access/access.h"
+#include "decide/decisions.h"
 #include "decide/sponsors.h"
 #include "policy/access/caller.h"
 #include "policy/access/ownership.h"

@@ -3,8 +3,7 @@
 #include "decide/plan_waiting.h"
 
 #include "access/rules.h"
-#include "decide/access/departures.h"
-#include "decide/access/plan_logins.h"
+#include "decide/access/access.h"
 #include "decide/sponsors.h"
 #include "policy/access/caller.h"
 

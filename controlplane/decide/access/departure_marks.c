@@ -1,9 +1,8 @@
-#include "decide/access/departure_marks.h"
+#include "decide/access/access.h"
 
 #include "catalogue/access/team_names.h"
 #include "catalogue/editions/view_edition.h"
 #include "catalogue/masks/view_personal.h"
-#include "decide/access/departures.h"
 #include "decide/plan_waiting.h"
 #include "policy/attachments.h"
 #include "policy/delivery/quarantine.h"

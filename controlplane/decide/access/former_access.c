@@ -1,9 +1,8 @@
 /* The row former_access/TOPIC of `meta` has one line for each document, the newest first:
  * "KIND NAME TEAM". TEAM is empty if the topic had no contract. */
-#include "decide/access/former_access.h"
+#include "decide/access/access.h"
 
 #include "catalogue/editions/view_edition.h"
-#include "decide/access/departure_marks.h"
 
 enum { FORMER_TOPICS_MAX = 1000, FORMER_ROW_MAX_BYTES = 16 << 10 };
 

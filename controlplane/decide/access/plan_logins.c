@@ -1,4 +1,4 @@
-#include "decide/access/plan_logins.h"
+#include "decide/access/access.h"
 
 #include "catalogue/access/team_logins.h"
 #include "policy/access/ownership.h"

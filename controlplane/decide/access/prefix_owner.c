@@ -1,4 +1,4 @@
-#include "decide/access/prefix_owner.h"
+#include "decide/access/access.h"
 
 #include "access/rules.h"
 #include "catalogue/access/team_names.h"

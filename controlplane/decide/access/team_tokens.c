@@ -1,8 +1,7 @@
-#include "decide/access/team_tokens.h"
+#include "decide/access/access.h"
 
 #include "catalogue/access/team_names.h"
 #include "catalogue/access/team_rights.h"
-#include "decide/access/decide_token.h"
 #include "decide/plan_caller.h"
 
 static bool has_all_members(const struct team *t, const struct team *of)

@@ -10,7 +10,7 @@
 #include "catalogue/erasure/erasure_scope.h"
 #include "catalogue/history/skips.h"
 #include "catalogue/masks/view_personal.h"
-#include "decide/decide_level.h"
+#include "decide/decisions.h"
 #include "decide/erasure/erasure_archive.h"
 #include "decide/plan_waiting.h"
 #include "policy/access/approval.h"

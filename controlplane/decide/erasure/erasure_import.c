@@ -4,7 +4,7 @@
 #include "catalogue/erasure/erasure_list.h"
 #include "catalogue/erasure/erasure_receipts.h"
 #include "catalogue/erasure/erasure_scope.h"
-#include "decide/decide_level.h"
+#include "decide/decisions.h"
 #include "decide/erasure/decide_erasure.h"
 #include "decide/erasure/erasure_archive.h"
 

@@ -1,4 +1,4 @@
-#include "decide/links/decide_link.h"
+#include "decide/links/links.h"
 
 enum { CLUSTER_ID_MAX_BYTES = 255 };
 

@@ -8,7 +8,7 @@
 #include "base/json_value.h"
 #include "catalogue/links/link_rows.h"
 #include "catalogue/links/link_scope.h"
-#include "decide/decide_level.h"
+#include "decide/decisions.h"
 
 static bool reject_rules(struct plan *p, const char *why)
 {

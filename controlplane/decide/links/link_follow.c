@@ -2,11 +2,9 @@
 #include "base/minmax.h"
 #include "catalogue/config.h"
 #include "decide/assign.h"
-#include "decide/decide_kafka.h"
-#include "decide/links/decide_link.h"
-#include "decide/plan_objects.h"
-#include "decide/plan_quarantine.h"
-#include "decide/plan_retry.h"
+#include "decide/decisions.h"
+#include "decide/links/links.h"
+#include "decide/plan_steps.h"
 
 enum { DEFAULT_REPLICAS = 3 };
 

@@ -3,7 +3,7 @@
 #include "catalogue/document_row.h"
 #include "catalogue/links/link_rows.h"
 #include "catalogue/links/link_scope.h"
-#include "decide/decide_level.h"
+#include "decide/decisions.h"
 
 void link_rules_hand_over(struct plan *p, struct slice link)
 {

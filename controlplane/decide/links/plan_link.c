@@ -1,7 +1,7 @@
 #include "decide/links/plan_link.h"
 
 #include "decide/links/link_rules.h"
-#include "decide/links/plan_link_source.h"
+#include "decide/links/links.h"
 #include "decide/plan_caller.h"
 #include "decide/soft_delete.h"
 

@@ -1,4 +1,4 @@
-#include "decide/links/plan_link_source.h"
+#include "decide/links/links.h"
 
 #include "base/codec.h"
 

@@ -1,5 +1,5 @@
 /* The audit record of an export of a person's records, or of a search for them. */
-#include "decide/decide_level.h"
+#include "decide/decisions.h"
 
 enum { NAMED_TOPICS_MAX = 200 };
 

@@ -1,7 +1,7 @@
 #include "decide/masks/decide_pseudonyms.h"
 
 #include "catalogue/masks/pseudonym_secret.h"
-#include "decide/decide_level.h"
+#include "decide/decisions.h"
 
 #include <sodium.h>
 

@@ -3,7 +3,7 @@
 
 #include "catalogue/masks/view_mask.h"
 #include "catalogue/masks/view_personal.h"
-#include "decide/decide_level.h"
+#include "decide/decisions.h"
 #include "decide/masks/decide_pseudonyms.h"
 #include "policy/parse.h"
 

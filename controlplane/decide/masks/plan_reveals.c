@@ -4,7 +4,7 @@
 
 #include "catalogue/masks/mask_summary.h"
 #include "catalogue/masks/view_personal.h"
-#include "decide/restore/restoring_masks.h"
+#include "decide/restore/restore.h"
 #include "decide/soft_delete.h"
 #include "policy/editions/edition.h"
 

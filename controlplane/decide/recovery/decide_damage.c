@@ -1,5 +1,5 @@
-#include "decide/recovery/decide_damage.h"
 #include "decide/placing.h"
+#include "decide/recovery/decisions.h"
 
 #include "catalogue/history/skips.h"
 

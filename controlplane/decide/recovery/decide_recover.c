@@ -2,14 +2,14 @@
  * replicas, and a topic that lost some records its previous count (view_topic.replicas_wanted). */
 #include "base/minmax.h"
 #include "catalogue/tier/tier_rows.h"
-#include "decide/decide_conflict.h"
 #include "decide/decide_deferral.h"
 #include "decide/decide_history.h"
+#include "decide/decisions.h"
 #include "decide/placing.h"
 #include "decide/plan.h"
-#include "decide/recovery/decide_salvage.h"
+#include "decide/recovery/decisions.h"
 #include "decide/recovery/recover.h"
-#include "decide/restore/decide_hold.h"
+#include "decide/restore/restore.h"
 #include "decide/restore/restoring.h"
 
 #include <stdlib.h>

@@ -1,11 +1,11 @@
 /* Completes a catalogue that has lost its newest entries, so that it describes the node and all of
  * its replicas again. A node deletes the replicas that its catalogue does not know. */
-#include "decide/recovery/decide_salvage.h"
+#include "decide/recovery/decisions.h"
 
 #include "base/codec.h"
 #include "decide/placing.h"
 #include "decide/recovery/recover.h"
-#include "decide/standby/first_epoch.h"
+#include "decide/standby/standby.h"
 
 static struct slice saved_name(const struct catalogue_salvage *s, const struct topic_id *id)
 {

@@ -1,4 +1,4 @@
-#include "decide/restore/decide_hold.h"
+#include "decide/restore/restore.h"
 
 #include "catalogue/access/disclosure.h"
 #include "catalogue/access/tokens.h"
@@ -6,7 +6,7 @@
 #include "catalogue/restore/view_hold.h"
 #include "catalogue/standby/site_rows.h"
 #include "catalogue/values.h"
-#include "decide/decide_level.h"
+#include "decide/decisions.h"
 
 static void put_hold(struct plan *p, struct view_hold hold)
 {

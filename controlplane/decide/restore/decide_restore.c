@@ -4,13 +4,10 @@
 #include "base/codec.h"
 #include "catalogue/features_used.h"
 #include "catalogue/restore/last_backup.h"
-#include "decide/decide_edition.h"
 #include "decide/decide_history.h"
-#include "decide/decide_level.h"
-#include "decide/decide_origin.h"
+#include "decide/decisions.h"
 #include "decide/erasure/decide_erasure.h"
-#include "decide/restore/decide_hold.h"
-#include "decide/restore/decide_saved_secrets.h"
+#include "decide/restore/restore.h"
 #include "decide/restore/restoring.h"
 
 enum {

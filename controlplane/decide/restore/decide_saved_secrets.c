@@ -1,11 +1,11 @@
-#include "decide/restore/decide_saved_secrets.h"
+#include "decide/restore/restore.h"
 
 #include "catalogue/links/links.h"
 #include "catalogue/masks/pseudonym_secret.h"
 #include "catalogue/restore/saved_secrets.h"
 #include "catalogue/values.h"
 #include "catalogue/webhooks/webhooks.h"
-#include "decide/decide_level.h"
+#include "decide/decisions.h"
 #include "policy/editions/edition.h"
 
 /* A pause and headers that were set while the webhook had no secret are newer than the backup. */

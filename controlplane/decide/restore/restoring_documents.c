@@ -1,7 +1,7 @@
 /* Reads the documents in the units of a backup. */
 #include "decide/restore/restoring.h"
 
-#include "decide/decide_level.h"
+#include "decide/decisions.h"
 
 struct document *restoring_parse(struct restoring *x, struct slice text, enum document_kind kind,
                                  struct slice name, const char **why)

@@ -1,4 +1,4 @@
-#include "decide/restore/restoring_history.h"
+#include "decide/restore/restore.h"
 
 #include "base/check.h"
 #include "catalogue/history/history_chain.h"

@@ -1,4 +1,4 @@
-#include "decide/restore/restoring_masks.h"
+#include "decide/restore/restore.h"
 
 #include "base/codec.h"
 #include "catalogue/masks/mask_summary.h"

@@ -12,16 +12,16 @@
  * "cut" changes nothing, and has an item for the partition's last writ topic cut, if there was one.
  * A release has one pair for each partition, as history_release takes them. It has an origin if the
  * topic has never had other records than the saved ones; END is then where offsets are reused,
- * and the unit can have the members of restoring_history.h.
+ * and the unit can have the members of restoring_history.c.
  * "skip" notes a gap that --skip-damaged has left, in any restore. "skips" changes nothing, and has
  * an item for each topic with such gaps, whose note is the text of catalogue/history/skips.h. */
 #include "catalogue/history/skips.h"
 #include "catalogue/restore/archive.h"
 #include "decide/decide_history.h"
 #include "decide/placing.h"
-#include "decide/recovery/decide_damage.h"
+#include "decide/recovery/decisions.h"
+#include "decide/restore/restore.h"
 #include "decide/restore/restoring.h"
-#include "decide/restore/restoring_history.h"
 
 static bool is_held(const struct view_topic *t)
 {

@@ -3,7 +3,7 @@
  * be repeated. */
 #include "base/codec.h"
 #include "base/mem.h"
-#include "decide/schemas/newer_schemas.h"
+#include "decide/schemas/schemas.h"
 #include "decide/schemas/subject_plan.h"
 
 enum { IMPORT_MAX = 2000 /* versions, IDs and proposals per request */ };

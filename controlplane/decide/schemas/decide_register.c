@@ -1,8 +1,8 @@
 /* Registers a schema as a version of a subject. The schema gets a new ID or keeps its existing
  * one. */
 #include "base/codec.h"
-#include "decide/decide_level.h"
-#include "decide/schemas/record_types.h"
+#include "decide/decisions.h"
+#include "decide/schemas/schemas.h"
 
 #include <stdio.h>
 

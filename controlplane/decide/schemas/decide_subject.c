@@ -1,9 +1,8 @@
 /* Decides changes to the schema registry: adding versions (decide_register.c), deleting them,
  * and settings. */
 #include "decide/decide.h"
-#include "decide/decide_adoption.h"
-#include "decide/decide_level.h"
-#include "decide/schemas/newer_schemas.h"
+#include "decide/decisions.h"
+#include "decide/schemas/schemas.h"
 #include "decide/schemas/subject_plan.h"
 #include "decide/soft_delete.h"
 

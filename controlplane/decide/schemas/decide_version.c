@@ -5,7 +5,7 @@
 #include "base/log.h"
 #include "catalogue/standby/copied.h"
 #include "decide/decide.h"
-#include "decide/schemas/schema_starts.h"
+#include "decide/schemas/schemas.h"
 #include "decide/schemas/subject_plan.h"
 #include "schema/bundle.h"
 

@@ -1,7 +1,7 @@
-#include "decide/schemas/newer_schemas.h"
+#include "decide/schemas/schemas.h"
 
 #include "base/codec.h"
-#include "decide/decide_level.h"
+#include "decide/decisions.h"
 #include "schema/newer.h"
 
 struct arrivals {

@@ -1,5 +1,5 @@
 /* Adds the schemas of record types to `<topic>-value/writers`. */
-#include "decide/schemas/record_types.h"
+#include "decide/schemas/schemas.h"
 
 enum {
     KEPT_PER_SUBJECT_MAX = 100, /* the latest versions, when a contract is applied */

@@ -1,7 +1,7 @@
 /* Validates a contract that lists record types, and reports how a change affects producers. */
 #include "base/field_path.h"
-#include "decide/plan_producers.h"
-#include "decide/schemas/record_types.h"
+#include "decide/plan_steps.h"
+#include "decide/schemas/schemas.h"
 #include "policy/name_list.h"
 
 static const char *how_types_are_listed(enum schema_format format)

@@ -1,4 +1,4 @@
-#include "decide/schemas/schema_safeguards.h"
+#include "decide/schemas/schemas.h"
 
 #include "catalogue/editions/view_edition.h"
 #include "decide/schemas/subject_plan.h"

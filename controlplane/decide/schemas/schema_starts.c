@@ -1,4 +1,4 @@
-#include "decide/schemas/schema_starts.h"
+#include "decide/schemas/schemas.h"
 
 #include "catalogue/schemas/schema_history.h"
 #include "catalogue/schemas/subjects.h"

@@ -3,7 +3,7 @@
 #include "base/codec.h"
 #include "catalogue/links/link_rows.h"
 #include "catalogue/standby/audit_copies.h"
-#include "decide/decide_level.h"
+#include "decide/decisions.h"
 #include "decide/plan.h"
 
 /* A shell that keeps an audit log responds by itself. Without one, the result has no page. */

@@ -1,7 +1,7 @@
-#include "decide/standby/decide_checkpoint.h"
+#include "decide/standby/standby.h"
 
 #include "catalogue/standby/checkpoint_rows.h"
-#include "decide/decide_level.h"
+#include "decide/decisions.h"
 
 #include <stdlib.h>
 

@@ -5,13 +5,12 @@
 #include "catalogue/standby/checkpoint.h"
 #include "catalogue/standby/site_rows.h"
 #include "decide/decide_history.h"
-#include "decide/decide_level.h"
+#include "decide/decisions.h"
 #include "decide/erasure/decide_erasure.h"
 #include "decide/placing.h"
 #include "decide/plan.h"
 #include "decide/restore/restoring.h"
-#include "decide/standby/decide_checkpoint.h"
-#include "decide/standby/own_addresses.h"
+#include "decide/standby/standby.h"
 
 #include <inttypes.h>
 

@@ -1,9 +1,9 @@
-#include "decide/standby/own_addresses.h"
+#include "decide/standby/standby.h"
 
 #include "catalogue/links/link_rows.h"
 #include "catalogue/links/links.h"
 #include "catalogue/standby/site_addresses.h"
-#include "decide/decide_level.h"
+#include "decide/decisions.h"
 
 void decide_site_addresses(struct plan *p)
 {

@@ -1,4 +1,4 @@
-#include "decide/standby/site_abandoned.h"
+#include "decide/standby/standby.h"
 
 #include "base/minmax.h"
 #include "catalogue/history/history_chain.h"

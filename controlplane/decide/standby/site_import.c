@@ -7,7 +7,7 @@
 #include "catalogue/schemas/subject.h"
 #include "catalogue/standby/site_rows.h"
 #include "decide/erasure/decide_erasure.h"
-#include "decide/standby/site_abandoned.h"
+#include "decide/standby/standby.h"
 
 #include <inttypes.h>
 

@@ -4,11 +4,11 @@
 #include "catalogue/tier/tier_rows.h"
 #include "decide/assign.h"
 #include "decide/placing.h"
-#include "decide/restore/restoring_masks.h"
+#include "decide/restore/restore.h"
 #include "decide/soft_delete.h"
-#include "decide/standby/site_abandoned.h"
 #include "decide/standby/site_import.h"
-#include "decide/tier/decide_tier.h"
+#include "decide/standby/standby.h"
+#include "decide/tier/tier.h"
 
 #include <inttypes.h>
 

@@ -1,7 +1,7 @@
-#include "decide/tier/decide_tier.h"
+#include "decide/tier/tier.h"
 
 #include "catalogue/tier/tier_rows.h"
-#include "decide/decide_level.h"
+#include "decide/decisions.h"
 
 #include <inttypes.h>
 

@@ -1,9 +1,9 @@
-#include "decide/tier/plan_tiering.h"
+#include "decide/tier/tier.h"
 
 #include "base/codec.h"
 #include "catalogue/config.h"
 #include "catalogue/tier/tier_rows.h"
-#include "decide/decide_level.h"
+#include "decide/decisions.h"
 #include "decide/placing.h"
 #include "policy/editions/edition.h"
 

@@ -4,9 +4,8 @@
 #include "base/minmax.h"
 #include "catalogue/document_row.h"
 #include "catalogue/webhooks/webhooks.h"
-#include "decide/decide_level.h"
-#include "decide/decide_origin.h"
-#include "decide/plan_weakness.h"
+#include "decide/decisions.h"
+#include "decide/plan_steps.h"
 #include "policy/editions/edition.h"
 
 #include <sodium.h>

@@ -4,7 +4,7 @@
 #include "decide/links/plan_link.h"
 #include "decide/masks/plan_personal.h"
 #include "decide/plan_caller.h"
-#include "decide/plan_queue.h"
+#include "decide/plan_steps.h"
 #include "decide/webhooks/decide_webhook.h"
 
 /* The caller chooses where the records go, so a deny that applies to the caller counts too. */

@@ -1,4 +1,4 @@
-#include "policy/rules/judge_rules.h"
+#include "policy/rules/internal.h"
 
 #include "base/mem.h"
 

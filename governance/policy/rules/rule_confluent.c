@@ -1,4 +1,4 @@
-#include "policy/rules/rule_confluent.h"
+#include "policy/rules/internal.h"
 
 #include "base/codec.h"
 #include "protovalidate/addresses.h"

@@ -2,8 +2,7 @@
 
 #include "base/mem.h"
 #include "policy/parse.h"
-#include "policy/rules/rule_confluent.h"
-#include "policy/rules/rule_variables.h"
+#include "policy/rules/internal.h"
 #include "protovalidate/protovalidate.h"
 #include "schema/cursor.h"
 

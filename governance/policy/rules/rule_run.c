@@ -4,7 +4,7 @@
 #include "base/codec.h"
 #include "cel/times.h"
 #include "policy/frameworks.h"
-#include "policy/rules/rule_variables.h"
+#include "policy/rules/internal.h"
 #include "protovalidate/protovalidate.h"
 #include "schema/cursor.h"
 

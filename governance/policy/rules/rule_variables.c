@@ -1,4 +1,4 @@
-#include "policy/rules/rule_variables.h"
+#include "policy/rules/internal.h"
 
 #include "base/codec.h"
 

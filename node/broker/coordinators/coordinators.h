@@ -1,14 +1,36 @@
-/* Creation and timers of the part that holds coordinators, and its interface to partitions. */
+/* The coordinators, for the rest of the broker. */
 #ifndef BROKER_COORDINATORS_COORDINATORS_H
 #define BROKER_COORDINATORS_COORDINATORS_H
 
+#include "broker/coordinators/groups.h"
 #include "broker/partitions/coordinator_hooks.h"
+#include "broker/unused.h"
 
+#include <stdint.h>
+
+/* ---- coordinators.c: Creation and timers of the part that holds coordinators, and its interface
+ * to partitions. */
 extern const struct coordinator_hooks coordinator_hooks;
 
 void coordinators_init(struct broker *b, group_reply_function *deliver);
 /* Starts or ends all coordinators, which run only while the site originates records. */
 void coordinators_follow_site(struct broker *b);
 int64_t coordinators_deadline_ms(const struct broker *b);
+
+/* ---- group_memory.c: The memory of group coordinators, each of which has the limit
+ * group-memory. */
+struct broker;
+
+uint64_t groups_fullest_bytes(const struct broker *b);
+
+/* ---- positions_serve.c: The coordinator's side of PEER_CALL_POSITIONS (positions_call.h). */
+void positions_serve(struct broker *b, struct peer_incoming *in);
+
+/* ---- unused_scan.c: Carries out a struct broker_unused in bounded steps. */
+struct broker;
+
+/* Ends with EFFECT_GROUP_DONE for this ID. */
+void unused_scan_begin(struct broker *b, uint64_t id, struct broker_unused *request);
+void unused_scans_free(struct broker *b); /* does not touch their requests */
 
 #endif

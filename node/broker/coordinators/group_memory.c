@@ -1,4 +1,4 @@
-#include "broker/coordinators/group_memory.h"
+#include "broker/coordinators/coordinators.h"
 
 #include "base/minmax.h"
 #include "broker/coordinators/groups.h"

@@ -1,4 +1,4 @@
-#include "broker/coordinators/positions_serve.h"
+#include "broker/coordinators/coordinators.h"
 #include "broker/positions_call.h"
 
 #include "base/codec.h"

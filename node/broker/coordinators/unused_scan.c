@@ -1,4 +1,4 @@
-#include "broker/coordinators/unused_scan.h"
+#include "broker/coordinators/coordinators.h"
 
 #include "broker/coordinators/group_origins.h"
 #include "broker/coordinators/queue_offsets.h"

@@ -1,5 +1,5 @@
 #include "broker/partitions/produce.h"
-#include "broker/partitions/span_note.h"
+#include "broker/partitions/produce_steps.h"
 
 void append_begin(struct append *a, uint32_t parts_n)
 {

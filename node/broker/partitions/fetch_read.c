@@ -1,5 +1,5 @@
 #include "broker/partitions/fetch_read.h"
-#include "broker/partitions/pool_check.h"
+#include "broker/partitions/produce_steps.h"
 #include "broker/partitions/repair/repair.h"
 #include "broker/partitions/start.h"
 #include "broker/partitions/tier/read.h"

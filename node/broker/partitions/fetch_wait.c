@@ -1,7 +1,7 @@
 /* Fetches that wait for records in their partitions, or for a range to be read into memory.
  * They are marked, and rechecked once before the step ends. */
 #include "broker/partitions/fetch_wait.h"
-#include "broker/partitions/pool_check.h"
+#include "broker/partitions/produce_steps.h"
 #include "broker/partitions/start.h"
 
 #include "base/log.h"

@@ -5,7 +5,7 @@
 #include "broker/partitions/fetcher.h"
 #include "broker/partitions/offsets.h"
 #include "broker/partitions/rebuild.h"
-#include "broker/partitions/repair/compare_ask.h"
+#include "broker/partitions/repair/compare.h"
 #include "broker/partitions/standby/checkpoint_hold.h"
 #include "broker/partitions/standby/standby.h"
 #include "broker/partitions/start.h"
@@ -228,7 +228,7 @@ static void fetched_reset(struct broker *b, struct partition *p, int64_t offset,
     fetcher_bar(b, p);
 }
 
-/* ---- the leader's consent (compare_ask.h) ---- */
+/* ---- the leader's consent (compare_ask.c) ---- */
 
 static void fetched_agreed(struct broker *b, const struct plog_id *id, int32_t leader_epoch)
 {

@@ -1,6 +1,6 @@
-#include "broker/partitions/idempotency.h"
 #include "broker/partitions/once/once_memory.h"
 #include "broker/partitions/outcomes.h"
+#include "broker/partitions/produce_steps.h"
 
 /* The last bit of a remembered checksum says that the record went to the quarantine. */
 enum { LAST_BYTE = WIRE_IDEMPOTENCY_BYTES - 1, QUARANTINED_BIT = 1 };

@@ -3,7 +3,7 @@
  * records: the move may have copied an outdated replica, or the voters may have forgotten a later
  * one. Otherwise the leader has the catalogue assign the replica to this node again. */
 #include "broker/partitions/orphans.h"
-#include "broker/partitions/repair/compare_ask.h"
+#include "broker/partitions/repair/compare.h"
 
 #include "base/log.h"
 

@@ -1,4 +1,4 @@
-#include "broker/partitions/pool_check.h"
+#include "broker/partitions/produce_steps.h"
 
 #include "base/mem.h"
 #include "broker/partitions/partition.h"

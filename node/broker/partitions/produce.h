@@ -43,7 +43,7 @@ struct produce_part {
     int32_t keyed_n;
     struct object_claim *claim; /* in the append's arena, or NULL */
     struct txn_gate gate;
-    struct batch_span *span; /* span_note.h; NULL: the batch is not traced */
+    struct batch_span *span; /* span_note.c; NULL: the batch is not traced */
     /* The response. */
     int16_t error;
     int64_t base_offset;

@@ -2,7 +2,7 @@
  * watermark has passed them (acks=all), or when they are on this node's disk (acks=1). */
 #include "broker/lease.h"
 #include "broker/partitions/produce_queue.h"
-#include "broker/partitions/span_note.h"
+#include "broker/partitions/produce_steps.h"
 
 static int64_t part_reached(const struct produce_part *part)
 {

@@ -1,4 +1,4 @@
-#include "broker/partitions/produce_flows.h"
+#include "broker/partitions/produce_steps.h"
 
 static struct flow_id producer_of(const struct produce_part *part, struct slice key_id)
 {

@@ -1,16 +1,13 @@
 /* Records the outcome of a batch in the response and, for a rejection, also in the ledger. */
 #include "broker/partitions/outcomes.h"
 #include "broker/partitions/produce.h"
+#include "broker/partitions/produce_steps.h"
 #include "broker/partitions/rejected.h"
 #include "broker/partitions/sequence.h"
-#include "broker/partitions/span_note.h"
 #include "broker/partitions/start.h"
-#include "broker/partitions/unstored.h"
 #include "broker/trace_note.h"
 
 #include "base/log.h"
-#include "broker/partitions/produce_flows.h"
-#include "broker/partitions/rule_counts.h"
 #include "catalogue/masks/view_redact.h"
 
 #include <stdio.h>

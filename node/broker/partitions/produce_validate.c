@@ -1,8 +1,7 @@
 /* Validation of produced batches. They are sent to the pool, where their holders take turns, and
  * return in any order. Their number is bounded by the memory for requests. */
 #include "broker/partitions/outcomes.h"
-#include "broker/partitions/quarantine.h"
-#include "broker/partitions/span_note.h"
+#include "broker/partitions/produce_steps.h"
 #include "wire/client_ids.h"
 
 #include <stdio.h>

@@ -1,6 +1,6 @@
 /* Quarantine mode. The leader of a topic's partition sends rejected records to the leader of the
  * matching quarantine partition, which may be this node, in a peer call. */
-#include "broker/partitions/quarantine.h"
+#include "broker/partitions/produce_steps.h"
 #include "broker/partitions/sequence.h"
 
 #include "policy/delivery/quarantine.h"

@@ -2,9 +2,9 @@
  * partition; a retry of the very same record is a success, also beside new ones, which are then
  * stored without it. Anything else that shows the same key id and jti is refused
  * (docs/reference/signatures.md). */
-#include "broker/partitions/replays.h"
 #include "base/minmax.h"
 #include "broker/partitions/outcomes.h"
+#include "broker/partitions/produce_steps.h"
 #include "broker/partitions/topic_memory.h"
 #include "broker/partitions/transactions/txn_outcome.h"
 #include "log/tail.h"

@@ -12,7 +12,7 @@
 #include "broker/partitions/standby/positions_ask.h"
 #include "broker/partitions/standing.h"
 #include "broker/partitions/start.h"
-#include "broker/partitions/tier/align.h"
+#include "broker/partitions/tier/steps.h"
 #include "broker/partitions/tier/tiering.h"
 #include "broker/partitions/transactions/txn_cuts.h"
 #include "broker/partitions/waiters.h"

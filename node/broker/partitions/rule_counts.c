@@ -1,4 +1,4 @@
-#include "broker/partitions/rule_counts.h"
+#include "broker/partitions/produce_steps.h"
 
 #include "base/mem.h"
 #include "base/metrics.h"

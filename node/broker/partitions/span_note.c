@@ -1,4 +1,4 @@
-#include "broker/partitions/span_note.h"
+#include "broker/partitions/produce_steps.h"
 
 #include "broker/span.h"
 #include "catalogue/masks/view_redact.h"

@@ -1,6 +1,6 @@
 #include "broker/stored_batch.h"
 
-#include "broker/partitions/stored_batch_wait.h"
+#include "broker/partitions/produce_steps.h"
 #include "broker/partitions/tier/cache.h"
 #include "broker/partitions/tier/read.h"
 #include "broker/partitions/transactions/txn_outcome.h"

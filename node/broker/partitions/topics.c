@@ -11,7 +11,7 @@
 #include "broker/partitions/rebuild.h"
 #include "broker/partitions/role.h"
 #include "broker/partitions/standby/checkpoint_hold.h"
-#include "broker/partitions/tier/report.h"
+#include "broker/partitions/tier/steps.h"
 #include "broker/partitions/tier/tiering.h"
 #include "broker/partitions/topic_memory.h"
 #include "broker/partitions/waiters.h"

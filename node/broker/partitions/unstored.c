@@ -1,4 +1,4 @@
-#include "broker/partitions/unstored.h"
+#include "broker/partitions/produce_steps.h"
 
 #include "broker/partitions/once/once_memory.h"
 #include "broker/partitions/outcomes.h"

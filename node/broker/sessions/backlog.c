@@ -1,4 +1,4 @@
-#include "broker/sessions/backlog.h"
+#include "broker/sessions/sessions.h"
 
 enum {
     BACKLOG_EIGHTHS = 5, /* of the budget; with the reserve, large frames of others still fit */

@@ -1,14 +1,13 @@
 /* Connections, and the order of answers: Kafka answers the requests of a connection in the order in
  * which they came, whatever each of them waits for. */
 #include "broker/catalogue_wait.h"
-#include "broker/sessions/backlog.h"
-#include "broker/sessions/conn_limit.h"
 #include "broker/sessions/fetch_session.h"
 #include "broker/sessions/isolation.h"
 #include "broker/sessions/login.h"
 #include "broker/sessions/off_primary.h"
 #include "broker/sessions/permissions.h"
 #include "broker/sessions/quotas.h"
+#include "broker/sessions/sessions.h"
 #include "broker/sessions/share_session.h"
 
 #include "base/log.h"

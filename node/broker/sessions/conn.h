@@ -53,12 +53,12 @@ struct conn {
     bool is_served;        /* its latest read or write was of use */
     bool has_old_metadata; /* it has asked for them during the isolation */
 
-    /* conn_limit.h */
+    /* conn_limit.c */
     struct connection place;
     struct broker_timer refusal; /* closes it; `closing` is set already */
     bool is_beyond_limit;
 
-    /* backlog.h */
+    /* backlog.c */
     struct holder *writer; /* NULL before its first write; sessions.backlog has a reference */
     TAILQ_ENTRY(conn) backlog_link;
     bool is_backlogged; /* reading is paused */

@@ -1,4 +1,4 @@
-#include "broker/sessions/conn_limit.h"
+#include "broker/sessions/sessions.h"
 
 static void close_at_once(struct broker *b, struct conn *c)
 {

@@ -8,9 +8,9 @@
 
 #include "base/codec.h"
 #include "base/log.h"
-#include "broker/sessions/conn_limit.h"
 #include "broker/sessions/login_guard.h"
 #include "broker/sessions/permissions.h"
+#include "broker/sessions/sessions.h"
 #include "catalogue/access/tokens.h"
 #include "catalogue/development.h"
 

@@ -1,5 +1,4 @@
 #include "broker/sessions/sessions.h"
-#include "broker/sessions/backlog.h"
 #include "broker/sessions/login.h"
 #include "broker/sessions/permissions.h"
 

@@ -54,8 +54,8 @@ struct sessions {
     struct map shares;                           /* share sessions, by group and member */
     struct share *share_sessions, *share_places; /* owned; count them, and their partitions */
 
-    struct connections *connections; /* owned (conn_limit.h) */
-    struct share *backlog;           /* owned (backlog.h) */
+    struct connections *connections; /* owned (conn_limit.c) */
+    struct share *backlog;           /* owned (backlog.c) */
     int64_t writers_n;               /* connections with conn.writer */
     TAILQ_HEAD(, conn) backlogged;
 

@@ -1,4 +1,4 @@
-#include "commands/backup/earlier.h"
+#include "commands/backup/steps.h"
 
 #include "commands/backup/kept.h"
 #include "policy/attachments.h"

@@ -1,4 +1,4 @@
-#include "commands/backup/erased_keys.h"
+#include "commands/backup/steps.h"
 
 #include "base/codec.h"
 #include "catalogue/erasure/erasure_members.h"

@@ -4,8 +4,8 @@
 #include "base/codec.h"
 #include "base/mem.h"
 #include "catalogue/erasure/erasure_members.h"
-#include "commands/backup/erased_keys.h"
 #include "commands/backup/kept.h"
+#include "commands/backup/steps.h"
 #include "documents/text.h"
 #include "os/files.h"
 

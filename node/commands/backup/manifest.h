@@ -95,7 +95,7 @@ struct manifest_topic {
     struct manifest_file definition; /* of a deleted topic: its part of the last catalogue */
     int64_t deleted_ms; /* when somebody deleted it; 0: unknown, or it went in another way */
     int64_t expires_ms; /* of a deleted topic, or MANIFEST_NEVER; 0: not determined */
-    /* NULL unless this is an earlier topic. Then the ID of its owner (earlier.h), or "". */
+    /* NULL unless this is an earlier topic. Then the ID of its owner (earlier.c), or "". */
     const char *owner_id;
     /* Not stored in the manifest: */
     bool seen;      /* this run saves it */
@@ -130,7 +130,7 @@ struct manifest {
     size_t sites_n, sites_cap;
     struct manifest_topic *topic;
     size_t topics_n, topics_cap;
-    struct manifest_topic *earlier; /* see earlier.h; oldest first */
+    struct manifest_topic *earlier; /* see earlier.c; oldest first */
     size_t earlier_n, earlier_cap;
     const char **garbage; /* files that the next finished manifest does not need any more */
     size_t garbage_n, garbage_cap;

@@ -1,5 +1,5 @@
 /* Releases before 0.5.0 wrote no version into a backup, so theirs is inferred from its content. */
-#include "commands/backup/releases.h"
+#include "commands/backup/steps.h"
 
 #include "catalogue/features_used.h"
 

@@ -4,7 +4,7 @@
 
 #include "catalogue/features_used.h"
 #include "commands/backup/fallback.h"
-#include "commands/backup/successors.h"
+#include "commands/backup/steps.h"
 #include "commands/migrate/resync.h"
 #include "commands/migrate/surplus.h"
 #include "commands/migrate/surplus_recopied.h"

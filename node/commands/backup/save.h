@@ -140,7 +140,7 @@ int save_trim_first_file(struct save *s, const struct manifest_topic *t, int32_t
                          struct err *err);
 
 /* save_read.c */
-/* FETCH_NEXT is for the records to be saved, which may have been read ahead (save_ahead.h). */
+/* FETCH_NEXT is for the records to be saved, which may have been read ahead (save_ahead.c). */
 enum save_fetch { FETCH_COMMITTED, FETCH_ANY, FETCH_ONE_BATCH, FETCH_NEXT };
 struct save_read {
     /* Valid until the next request. It has records, unless an open transaction holds them back. */

@@ -1,4 +1,4 @@
-#include "commands/backup/save_ahead.h"
+#include "commands/backup/steps.h"
 
 #include "base/check.h"
 #include "base/mem.h"

@@ -2,7 +2,7 @@
 #include "commands/backup/save.h"
 
 #include "audit/terms.h"
-#include "commands/backup/releases.h"
+#include "commands/backup/steps.h"
 
 struct page {
     const char *site; /* NULL: the cluster's own log */

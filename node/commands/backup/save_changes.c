@@ -4,7 +4,7 @@
 #include "base/codec.h"
 #include "catalogue/history/partition_history.h"
 #include "cli/internal.h"
-#include "commands/backup/releases.h"
+#include "commands/backup/steps.h"
 
 enum { LINK_ASK_EVERY_MS = 2000, RESYNC_WAIT_MS = 20 * 60000, RESYNC_PAUSE_MS = 200 };
 

@@ -7,9 +7,9 @@
 #include "base/minmax.h"
 #include "catalogue/features_used.h"
 #include "cli/internal.h"
-#include "commands/backup/earlier.h"
 #include "commands/backup/fallback.h"
 #include "commands/backup/saved.h"
+#include "commands/backup/steps.h"
 #include "policy/editions/edition.h"
 #include "policy/policy.h"
 

@@ -1,6 +1,6 @@
 /* Reads partitions that may have damaged ranges, at which consumers stop. */
-#include "commands/backup/save_ahead.h"
 #include "commands/backup/save_tips.h"
+#include "commands/backup/steps.h"
 
 /* Returns the end of the range at `offset` that is damaged on the leader, or 0. *lost: no replica
  * has a copy. */

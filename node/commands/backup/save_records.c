@@ -1,6 +1,6 @@
 /* Copies what is new in each partition into files. Aborted records and markers become batches
  * without records; transactions outside the cut are copied and noted as withheld. */
-#include "commands/backup/save_ahead.h"
+#include "commands/backup/steps.h"
 
 #include "base/check.h"
 #include "base/mem.h"

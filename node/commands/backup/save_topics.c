@@ -4,8 +4,8 @@
 
 #include "base/codec.h"
 #include "base/mem.h"
-#include "commands/backup/earlier.h"
 #include "commands/backup/saved.h"
+#include "commands/backup/steps.h"
 #include "group/group.h"
 #include "policy/attachments.h"
 

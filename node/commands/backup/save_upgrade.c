@@ -5,8 +5,8 @@
 #include "base/mem.h"
 #include "base/minmax.h"
 #include "commands/backup/fallback.h"
-#include "commands/backup/releases.h"
 #include "commands/backup/saved.h"
+#include "commands/backup/steps.h"
 
 /* A node before release 0.5.0 does not say which features its catalogue uses. */
 static struct saved_releases current_releases(struct save *s)

@@ -1,9 +1,8 @@
 #include "commands/backup/saved.h"
 
 #include "base/mem.h"
-#include "commands/backup/earlier.h"
 #include "commands/backup/histories.h"
-#include "commands/backup/releases.h"
+#include "commands/backup/steps.h"
 #include "decide/restore/archive_trial.h"
 
 enum { MISSING_TOLD_MAX = 20 };

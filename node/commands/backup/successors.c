@@ -1,4 +1,4 @@
-#include "commands/backup/successors.h"
+#include "commands/backup/steps.h"
 
 #include "base/minmax.h"
 #include "commands/backup/histories.h"

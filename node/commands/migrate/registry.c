@@ -2,7 +2,7 @@
  * its API. Existing versions are left unchanged, so the import can be repeated. */
 #include "base/problem.h"
 #include "commands/backup/backup.h"
-#include "commands/migrate/registry_source.h"
+#include "commands/migrate/internal.h"
 
 #include "base/codec.h"
 #include "base/map.h"

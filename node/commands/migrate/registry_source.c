@@ -1,4 +1,4 @@
-#include "commands/migrate/registry_source.h"
+#include "commands/migrate/internal.h"
 
 #include "base/backoff.h"
 #include "base/map.h"

@@ -7,7 +7,7 @@
 #include "base/minmax.h"
 #include "catalogue/history/skips.h"
 #include "cli/internal.h"
-#include "commands/migrate/surplus_objects.h"
+#include "commands/migrate/internal.h"
 #include "commands/migrate/surplus_recopied.h"
 #include "policy/attachments.h"
 #include "txn/marker.h"

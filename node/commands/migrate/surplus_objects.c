@@ -1,4 +1,4 @@
-#include "commands/migrate/surplus_objects.h"
+#include "commands/migrate/internal.h"
 
 #include "admit/admit.h"
 #include "base/map.h"

@@ -2,7 +2,7 @@
 #include "cli/links/link_site.h"
 #include "commands/client/cut_transactions.h"
 #include "commands/records/admin.h"
-#include "commands/records/left_out.h"
+#include "commands/records/internal.h"
 #include "commands/records/transactions.h"
 
 static struct body_cut_transaction describe_cut(const struct cut_transaction *t, struct arena *a)

@@ -1,4 +1,4 @@
-#include "commands/records/key_copy.h"
+#include "commands/records/internal.h"
 
 #include "policy/conversion.h"
 

@@ -1,4 +1,4 @@
-#include "commands/records/last.h"
+#include "commands/records/internal.h"
 
 #include "base/mem.h"
 

@@ -1,4 +1,4 @@
-#include "commands/records/left_out.h"
+#include "commands/records/internal.h"
 
 #include "base/codec.h"
 #include "base/json.h"

@@ -1,4 +1,4 @@
-#include "commands/records/observed_users.h"
+#include "commands/records/internal.h"
 
 enum { OBSERVED_USERS_MAX = 50 }; /* of one topic */
 

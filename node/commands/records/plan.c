@@ -4,7 +4,7 @@
 #include "base/problem.h"
 #include "cli/links/link_check.h"
 #include "cli/omitted.h"
-#include "commands/records/observed_users.h"
+#include "commands/records/internal.h"
 #include "commands/records/sample.h"
 #include "policy/delivery/quarantine.h"
 #include "policy/delivery/retry.h"

@@ -1,7 +1,6 @@
-#include "commands/records/print.h"
+#include "commands/records/internal.h"
 
 #include "base/codec.h"
-#include "commands/records/key_copy.h"
 #include "events/signer.h"
 #include "policy/delivery/quarantine.h"
 

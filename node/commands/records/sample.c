@@ -2,8 +2,7 @@
 
 #include "base/mem.h"
 #include "commands/records/accepted_schemas.h"
-#include "commands/records/last.h"
-#include "commands/records/sample_shown.h"
+#include "commands/records/internal.h"
 #include "os/clock.h"
 #include "policy/foreign_signature.h"
 #include "policy/masks/personal.h"

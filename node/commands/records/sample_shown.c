@@ -1,12 +1,11 @@
 /* Each record is masked as a node would mask it. A scalar that both copies have at the same place
  * is visible, and one that only the real record has is hidden. */
-#include "commands/records/sample_shown.h"
+#include "commands/records/internal.h"
 
 #include "base/codec.h"
 #include "base/map.h"
 #include "base/mem.h"
 #include "catalogue/masks/view_mask.h"
-#include "commands/records/sample_text.h"
 #include "policy/frameworks.h"
 #include "policy/masks/hidden_headers.h"
 #include "policy/masks/personal.h"

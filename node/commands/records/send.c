@@ -3,7 +3,7 @@
 
 #include "base/codec.h"
 #include "cli/context.h"
-#include "commands/records/send_csv.h"
+#include "commands/records/internal.h"
 #include "commands/records/send_input.h"
 
 #include <errno.h>

@@ -1,4 +1,4 @@
-#include "commands/records/send_csv.h"
+#include "commands/records/internal.h"
 
 #include "cli/records/csv_options.h"
 #include "documents/text.h"

@@ -1,4 +1,4 @@
-#include "commands/records/time_bound.h"
+#include "commands/records/internal.h"
 
 #include "base/mem.h"
 #include "base/minmax.h"

@@ -1,4 +1,4 @@
-#include "commands/restore/lost_ranges.h"
+#include "commands/restore/steps.h"
 
 #include "commands/backup/parts.h"
 

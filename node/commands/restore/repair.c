@@ -4,8 +4,7 @@
 #include "commands/backup/backup.h"
 
 #include "base/check.h"
-#include "commands/restore/lost_ranges.h"
-#include "commands/restore/repair_source.h"
+#include "commands/restore/steps.h"
 
 #include <limits.h>
 #include <stdlib.h>

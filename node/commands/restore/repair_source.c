@@ -1,4 +1,4 @@
-#include "commands/restore/repair_source.h"
+#include "commands/restore/steps.h"
 
 #include <errno.h>
 #include <fcntl.h>

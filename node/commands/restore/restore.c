@@ -4,10 +4,10 @@
 
 #include "base/mem.h"
 #include "catalogue/masks/pseudonym_secret.h"
-#include "commands/backup/earlier.h"
 #include "commands/backup/kept.h"
+#include "commands/backup/steps.h"
 #include "commands/restore/restore.h"
-#include "commands/restore/restore_hold.h"
+#include "commands/restore/steps.h"
 
 static int begin(struct restore *r)
 {

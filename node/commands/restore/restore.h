@@ -69,7 +69,7 @@ int restore_check_successors(struct restore *r);
  * has different records in them. */
 bool restore_history_differs(struct restore *r, const struct manifest_partition *p,
                              const struct bound *now);
-/* Appends the members of decide/restore/restoring_history.h, with a comma after them. `filled` says
+/* Appends the members of decide/restore/restoring_history.c, with a comma after them. `filled` says
  * which partitions have got the saved records, and may be NULL. */
 void restore_put_histories(const struct manifest_topic *t, const bool *filled, struct bytes *unit);
 

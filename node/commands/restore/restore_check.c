@@ -4,7 +4,7 @@
 #include "commands/restore/restore.h"
 
 #include "base/codec.h"
-#include "commands/restore/restore_hold.h"
+#include "commands/restore/steps.h"
 
 enum {
     LEVEL_WAIT_MS = 10000, /* new nodes report their release in a heartbeat */

@@ -2,7 +2,7 @@
 #include "commands/restore/restore.h"
 
 #include "base/codec.h"
-#include "commands/backup/successors.h"
+#include "commands/backup/steps.h"
 
 #include <unistd.h>
 

@@ -1,4 +1,4 @@
-#include "commands/restore/restore_hold.h"
+#include "commands/restore/steps.h"
 
 #include "base/codec.h"
 #include "catalogue/masks/view_personal.h"

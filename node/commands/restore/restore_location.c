@@ -4,7 +4,7 @@
 #include "base/codec.h"
 #include "base/shell_word.h"
 #include "commands/backup/kept.h"
-#include "commands/restore/restore_hold.h"
+#include "commands/restore/steps.h"
 
 static struct slice without_slashes(struct slice path)
 {

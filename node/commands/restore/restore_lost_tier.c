@@ -2,7 +2,7 @@
 #include "commands/restore/restore.h"
 
 #include "base/minmax.h"
-#include "commands/restore/lost_ranges.h"
+#include "commands/restore/steps.h"
 
 enum { LOOK_MS = 2000 };
 

@@ -5,8 +5,7 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "events/loop/state.h"
-#include "events/read/flows.h"
-#include "events/read/seen.h"
+#include "events/read/parts.h"
 
 #include <ctype.h>
 #include <inttypes.h>

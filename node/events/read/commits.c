@@ -1,6 +1,6 @@
 /* POST /v1/topics/{topic}/commits stores a cursor as the offsets of a consumer group. */
 #include "events/read/group.h"
-#include "events/read/start.h"
+#include "events/read/parts.h"
 
 enum { BODY_MAX_BYTES = 32 << 10 };
 

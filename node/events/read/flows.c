@@ -1,4 +1,4 @@
-#include "events/read/flows.h"
+#include "events/read/parts.h"
 
 #include "base/mem.h"
 #include "catalogue/access/view_permits.h"

@@ -1,7 +1,7 @@
 /* GET /v1/topics/{topic}/records: a page of records, or a stream if the client accepts one. */
 #include "events/http/field_list.h"
 #include "events/loop/shared.h"
-#include "events/read/sse.h"
+#include "events/read/parts.h"
 
 enum { PIECE_BYTES = 64 << 10 }; /* a larger page is sent in pieces, as the client reads it */
 enum { GAPS_BYTES = 256 << 10 };

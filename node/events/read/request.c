@@ -1,7 +1,6 @@
 #include "events/read/request.h"
 
-#include "events/read/flows.h"
-#include "events/read/seen.h"
+#include "events/read/parts.h"
 
 #include <stdio.h>
 

@@ -1,4 +1,4 @@
-#include "events/read/seen.h"
+#include "events/read/parts.h"
 
 #include "access/seen.h"
 #include "base/map.h"

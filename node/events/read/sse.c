@@ -1,4 +1,4 @@
-#include "events/read/sse.h"
+#include "events/read/parts.h"
 
 enum { RECONNECT_MS = 1000, RECONNECT_SPREAD_MS = 1000 };
 

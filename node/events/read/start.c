@@ -1,4 +1,4 @@
-#include "events/read/start.h"
+#include "events/read/parts.h"
 
 #include "base/mem.h"
 #include "events/read/group.h"

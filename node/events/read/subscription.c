@@ -7,9 +7,8 @@
 #include "events/loop/limits.h"
 #include "events/loop/quotas.h"
 #include "events/read/fetch.h"
-#include "events/read/flows.h"
+#include "events/read/parts.h"
 #include "events/read/scan.h"
-#include "events/read/start.h"
 
 enum {
     /* Work is counted in bytes, plus a fixed amount for each record. */

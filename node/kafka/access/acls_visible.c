@@ -1,4 +1,4 @@
-#include "kafka/access/acls_visible.h"
+#include "kafka/access/checks.h"
 
 #include "access/rules.h"
 #include "kafka/access/access.h"

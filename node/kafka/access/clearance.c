@@ -1,4 +1,4 @@
-#include "kafka/access/clearance.h"
+#include "kafka/access/checks.h"
 
 #include "broker/lease.h"
 

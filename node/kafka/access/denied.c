@@ -1,4 +1,4 @@
-#include "kafka/access/denied.h"
+#include "kafka/access/checks.h"
 
 #include "broker/trace_note.h"
 

@@ -2,7 +2,7 @@
  * permissions (access/acl.h). Each ACL created here becomes its own Grant, and only such Grants
  * can be deleted here. */
 #include "access/acl.h"
-#include "kafka/access/acls_visible.h"
+#include "kafka/access/checks.h"
 #include "kafka/admin.h"
 #include "kafka/handlers.h"
 

@@ -1,5 +1,5 @@
 /* Decides which topics Kafka requests may create and change. */
-#include "kafka/access/permits.h"
+#include "kafka/access/checks.h"
 
 #include "policy/policy.h"
 

@@ -1,7 +1,6 @@
 /* ConsumerGroupHeartbeat (68), the new consumer group protocol (KIP-848). The response is sent
  * once the state that it reports is on all in-sync replicas. */
 #include "kafka/groups/group_requests.h"
-#include "kafka/metadata/listing.h"
 #include "kafka/metadata/metadata.h"
 
 struct beat_work {

@@ -1,7 +1,7 @@
-#include "kafka/metadata/listing.h"
+#include "kafka/metadata/metadata.h"
 
 #include "kafka/access/access.h"
-#include "kafka/access/clearance.h"
+#include "kafka/access/checks.h"
 #include "kafka/software.h"
 #include "wire/client_ids.h"
 

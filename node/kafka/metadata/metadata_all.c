@@ -1,8 +1,7 @@
 /* A list holds for each topic its head, its name and its encoding. One pass over this memory is
  * several times faster than one over the view, in which each topic is several allocations. */
-#include "kafka/metadata/metadata_all.h"
 #include "broker/sessions/off_primary.h"
-#include "kafka/metadata/listing.h"
+#include "kafka/metadata/metadata.h"
 
 #include "wire/array_writer.h"
 

@@ -2,9 +2,8 @@
  * on first use. A producer therefore never sends its record: it asks for the topic's leader
  * until the record expires, and reports a timeout. The ledger and the log record the real
  * reason, rate-limited per name. */
-#include "kafka/metadata/unknown_topics.h"
-#include "kafka/access/denied.h"
-#include "kafka/access/permits.h"
+#include "kafka/access/checks.h"
+#include "kafka/metadata/metadata.h"
 
 #include "access/seen.h"
 #include "base/log.h"

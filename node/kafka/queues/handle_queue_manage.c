@@ -1,7 +1,7 @@
 /* QueueManage (10008): `writ group records` lists, retries or gives up unfinished records. */
 #include "broker/queues/manage.h"
 #include "kafka/access/audit.h"
-#include "kafka/access/clearance.h"
+#include "kafka/access/checks.h"
 #include "kafka/handlers.h"
 
 static void manage_answer(struct broker *b, struct queue_manage *m)

@@ -1,6 +1,6 @@
 /* QueueRedrive (10006): `writ redrive` returns a batch of dead letters to a queue. */
 #include "broker/queues/redrive.h"
-#include "kafka/access/clearance.h"
+#include "kafka/access/checks.h"
 #include "kafka/handlers.h"
 #include "kafka/writes.h"
 

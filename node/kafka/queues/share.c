@@ -4,7 +4,7 @@
 #include "broker/sessions/isolation.h"
 #include "broker/sessions/login.h"
 #include "broker/sessions/quotas.h"
-#include "kafka/access/clearance.h"
+#include "kafka/access/checks.h"
 #include "kafka/reader_flows.h"
 #include "kafka/restoring.h"
 

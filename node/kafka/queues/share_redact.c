@@ -3,7 +3,7 @@
 #include "base/minmax.h"
 #include "catalogue/erasure/erasures.h"
 #include "catalogue/masks/view_personal.h"
-#include "kafka/access/clearance.h"
+#include "kafka/access/checks.h"
 #include "kafka/queues/share.h"
 #include "log/clean.h"
 

@@ -12,8 +12,7 @@
 #include "catalogue/standby/site_addresses.h"
 #include "kafka/handlers.h"
 #include "kafka/standby/site.h"
-#include "kafka/standby/site_audit.h"
-#include "kafka/standby/site_ends.h"
+#include "kafka/standby/standby.h"
 #include "wire/site.h"
 
 enum { SITE_WAIT_MAX_MS = 30000 };

@@ -1,4 +1,4 @@
-#include "kafka/standby/site_audit.h"
+#include "kafka/standby/standby.h"
 
 #include "broker/catalogue_wait.h"
 #include "catalogue/standby/site_histories.h"

@@ -1,4 +1,4 @@
-#include "kafka/standby/site_ends.h"
+#include "kafka/standby/standby.h"
 
 #include "base/minmax.h"
 #include "broker/coordinators/txn_shard.h"

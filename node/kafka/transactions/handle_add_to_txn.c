@@ -2,7 +2,7 @@
  * write to. For offsets, that is the group's partition of __consumer_offsets. Either all
  * partitions are added or none. */
 #include "broker/partitions/links/early_producers.h"
-#include "kafka/access/denied.h"
+#include "kafka/access/checks.h"
 #include "kafka/handlers.h"
 #include "kafka/transactions/transaction.h"
 

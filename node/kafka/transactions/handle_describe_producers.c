@@ -1,7 +1,7 @@
 /* DescribeProducers (61): the idempotent producers that a replica remembers, and their open
  * transactions. Followers also respond, as in Kafka. */
 #include "broker/partitions/partition.h"
-#include "kafka/access/denied.h"
+#include "kafka/access/checks.h"
 #include "kafka/handlers.h"
 
 typedef struct wire_describe_producers_response_partition told_partition;

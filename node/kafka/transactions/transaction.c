@@ -1,6 +1,6 @@
 #include "kafka/transactions/transaction.h"
 #include "kafka/access/access.h"
-#include "kafka/access/denied.h"
+#include "kafka/access/checks.h"
 #include "txn/drain.h"
 
 int16_t transaction_refused(struct broker *b, const struct request_row *row, struct slice id)

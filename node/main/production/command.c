@@ -1,5 +1,5 @@
 /* Everything is prepared in memory, so that a wrong input leaves no file behind. */
-#include "main/production/command.h"
+#include "main/production/production.h"
 
 #include "base/arena.h"
 #include "base/check.h"
@@ -7,10 +7,7 @@
 #include "base/mem.h"
 #include "identity/cluster_file.h"
 #include "identity/secret_file.h"
-#include "main/conf_edition.h"
-#include "main/conf_production.h"
-#include "main/production/script.h"
-#include "main/production/settings.h"
+#include "main/conf_parts.h"
 #include "os/files.h"
 #include "policy/editions/edition.h"
 

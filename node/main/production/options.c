@@ -1,9 +1,8 @@
 #include "main/production/options.h"
 
 #include "decide/decide_production.h"
-#include "main/conf_edition.h"
 #include "main/conf_key.h"
-#include "main/conf_production.h"
+#include "main/conf_parts.h"
 
 #include <stddef.h>
 #include <stdio.h>

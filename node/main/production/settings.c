@@ -1,4 +1,4 @@
-#include "main/production/settings.h"
+#include "main/production/production.h"
 
 #include "main/conf_events.h"
 #include "main/conf_key.h"

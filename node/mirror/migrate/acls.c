@@ -1,6 +1,6 @@
 #include "mirror/migrate/acls.h"
 
-#include "mirror/migrate/denial_acls.h"
+#include "mirror/migrate/denials.h"
 #include "policy/access/host.h"
 #include "wire/api.h"
 #include "wire/error.h"

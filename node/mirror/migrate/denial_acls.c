@@ -1,4 +1,4 @@
-#include "mirror/migrate/denial_acls.h"
+#include "mirror/migrate/denials.h"
 
 #include "access/acl.h"
 

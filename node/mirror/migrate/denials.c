@@ -3,7 +3,6 @@
 #include "mirror/migrate/denials.h"
 
 #include "mirror/migrate/acls.h"
-#include "mirror/migrate/denial_acls.h"
 
 #define CANNOT_DENY "link.cannot-deny"
 #define PROBED_NAME "writ-link.probe" /* deleting its marker tests the permission, and no more */

@@ -1,4 +1,4 @@
-#include "mirror/standby/follow_audit.h"
+#include "mirror/standby/following.h"
 
 #include "catalogue/standby/audit_copies.h"
 #include "mirror/standby/site_call.h"

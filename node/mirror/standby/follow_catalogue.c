@@ -1,5 +1,5 @@
 /* Each round passes one page. After any failure, the copy begins again. */
-#include "mirror/standby/follow_catalogue.h"
+#include "mirror/standby/following.h"
 
 #include "catalogue/standby/site_page.h"
 #include "mirror/standby/site_call.h"

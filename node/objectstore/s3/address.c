@@ -4,7 +4,7 @@
 #include "base/codec.h"
 #include "base/mem.h"
 #include "httpclient/url.h"
-#include "objectstore/s3/environment.h"
+#include "objectstore/s3/credential_sources.h"
 
 #include <arpa/inet.h>
 #include <stdio.h>

@@ -1,4 +1,4 @@
-#include "objectstore/s3/command.h"
+#include "objectstore/s3/credential_sources.h"
 
 #include "base/arena.h"
 #include "base/codec.h"

@@ -2,9 +2,7 @@
 
 #include "base/backoff.h"
 #include "base/mem.h"
-#include "objectstore/s3/command.h"
-#include "objectstore/s3/environment.h"
-#include "objectstore/s3/profile.h"
+#include "objectstore/s3/credential_sources.h"
 #include "os/files.h"
 
 enum { FILE_MAX_BYTES = 1 << 20, PAUSE_FIRST_MS = 1000, PAUSE_MAX_MS = 30000 };

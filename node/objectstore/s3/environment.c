@@ -1,4 +1,4 @@
-#include "objectstore/s3/environment.h"
+#include "objectstore/s3/credential_sources.h"
 
 #include "base/mem.h"
 

@@ -1,4 +1,4 @@
-#include "objectstore/s3/profile.h"
+#include "objectstore/s3/credential_sources.h"
 
 #include "base/ascii_space.h"
 

@@ -4,7 +4,7 @@
 #include "base/mem.h"
 #include "httpclient/https.h"
 #include "objectstore/s3/address.h"
-#include "objectstore/s3/environment.h"
+#include "objectstore/s3/credential_sources.h"
 #include "objectstore/s3/response.h"
 #include "os/files.h"
 

@@ -1,4 +1,4 @@
-#include "objectstore/tier/bucket.h"
+#include "objectstore/tier/internal.h"
 
 #include "base/codec.h"
 #include "base/mem.h"
@@ -6,7 +6,6 @@
 #include "httpclient/https.h"
 #include "objectstore/s3/encryption.h"
 #include "objectstore/tier/bucket_result.h"
-#include "objectstore/tier/job.h"
 #include "objectstore/tier/limits.h"
 
 #include <inttypes.h>

@@ -1,6 +1,5 @@
-#include "objectstore/tier/directory_ops.h"
+#include "objectstore/tier/internal.h"
 #include "objectstore/tier/limits.h"
-#include "objectstore/tier/location.h"
 
 #include <errno.h>
 #include <fcntl.h>

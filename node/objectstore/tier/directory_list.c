@@ -1,6 +1,6 @@
 /* Walks the tree in the byte order of whole names, in which a directory sorts as "NAME/". The
  * length of a name limits the depth. */
-#include "objectstore/tier/directory_ops.h"
+#include "objectstore/tier/internal.h"
 
 #include "objectstore/tier/names.h"
 

@@ -1,7 +1,7 @@
 /* An object is written to FIRST/.uploads/NODE-RUN-NUMBER and then renamed. FIRST is the first part
  * of its name, so clusters that share the store never see each other's temporary files. A
  * backup has its directory to itself, and writes to NAME.part. */
-#include "objectstore/tier/directory_ops.h"
+#include "objectstore/tier/internal.h"
 
 #include "objectstore/tier/limits.h"
 #include "os/files.h"

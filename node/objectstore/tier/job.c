@@ -1,4 +1,4 @@
-#include "objectstore/tier/job.h"
+#include "objectstore/tier/internal.h"
 
 #include "base/check.h"
 #include "base/mem.h"

@@ -3,8 +3,8 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "objectstore/s3/credentials.h"
+#include "objectstore/tier/internal.h"
 #include "objectstore/tier/limits.h"
-#include "objectstore/tier/location.h"
 #include "os/clock.h"
 #include "threads/worker.h"
 

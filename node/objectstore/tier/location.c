@@ -1,4 +1,4 @@
-#include "objectstore/tier/location.h"
+#include "objectstore/tier/internal.h"
 
 #include "objectstore/s3/credentials.h"
 #include "objectstore/s3/encryption.h"

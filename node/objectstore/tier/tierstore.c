@@ -4,10 +4,8 @@
 #include "base/codec.h"
 #include "base/mem.h"
 #include "base/minmax.h"
-#include "objectstore/tier/bucket.h"
-#include "objectstore/tier/job.h"
+#include "objectstore/tier/internal.h"
 #include "objectstore/tier/limits.h"
-#include "objectstore/tier/location.h"
 #include "objectstore/tier/names.h"
 
 #include <stdio.h>

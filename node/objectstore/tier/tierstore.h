@@ -12,7 +12,7 @@
 struct tierstore_config {
     const char *location;                             /* "s3://BUCKET/PREFIX", or a directory */
     const char *credentials_file, *endpoint, *region; /* of a bucket; else from the environment */
-    const char *credentials_command;                  /* see s3/command.h */
+    const char *credentials_command;                  /* see s3/command.c */
     const char *encryption, *addressing;              /* see s3/encryption.h and s3/address.h */
     const char *data;                                 /* the node's data directory */
     uint64_t rate_bytes; /* per second in each direction; 0: unlimited */

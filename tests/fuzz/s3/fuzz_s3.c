@@ -1,7 +1,6 @@
 /* Any bytes as a listing, an error, a response of STS and a credentials file. */
 #include "base/check.h"
-#include "objectstore/s3/command.h"
-#include "objectstore/s3/profile.h"
+#include "objectstore/s3/credential_sources.h"
 #include "objectstore/s3/web_identity.h"
 #include "objectstore/tier/bucket_result.h"
 #include "objectstore/tier/names.h"

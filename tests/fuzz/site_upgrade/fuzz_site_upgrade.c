@@ -1,6 +1,6 @@
 /* The response to a link's HTTP upgrade has the same result however it is split. */
 #include "base/check.h"
-#include "gateway/foreign_upgrade.h"
+#include "gateway/outbound.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

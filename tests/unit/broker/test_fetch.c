@@ -3,7 +3,7 @@
 
 #include "base/mem.h"
 #include "broker/partitions/partition.h"
-#include "broker/partitions/pool_check.h"
+#include "broker/partitions/produce_steps.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -2,7 +2,7 @@
  * tests/system/derived_topics.py has real consumers, permissions and Links. */
 #include "governed.h"
 
-#include "kafka/metadata/listing.h"
+#include "kafka/metadata/metadata.h"
 
 #define PARENT     "shop.paid"
 #define QUARANTINE PARENT ".quarantine"

@@ -2,7 +2,7 @@
 #include "queue_jobs.h"
 
 #include "broker/health.h"
-#include "broker/partitions/quarantine.h"
+#include "broker/partitions/produce_steps.h"
 #include "broker/queues/led_queue.h"
 #include "broker/queues/manage.h"
 #include "broker/queues/queues.h"

@@ -1,5 +1,5 @@
 /* The file of writ erase --subjects, as editors and spreadsheets save it. */
-#include "cli/erasure/subjects_file.h"
+#include "cli/erasure/erasure.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

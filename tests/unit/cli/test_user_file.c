@@ -1,7 +1,7 @@
 /* The formats of writ user import. */
 #include "catalogue/limits.h"
+#include "cli/access/access.h"
 #include "cli/access/user_file.h"
-#include "cli/access/user_import.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -1,7 +1,7 @@
 /* Settings from the environment, the host name and the memory limit. */
 #include "main/conf_key.h"
 #include "main/conf_listener.h"
-#include "main/conf_variables.h"
+#include "main/conf_parts.h"
 
 #include <ctype.h>
 #include <setjmp.h>

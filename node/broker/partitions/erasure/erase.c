@@ -1,9 +1,7 @@
 /* The replicas make their passes independently (erase_pass.c). When all have finished the steps up
  * to some sequence, the store is wiped and searched for leftovers. */
-#include "broker/partitions/erasure/erase.h"
-#include "broker/partitions/erasure/erase_confirm.h"
-#include "broker/partitions/erasure/erase_pass.h"
 #include "broker/partitions/erasure/erase_state.h"
+#include "broker/partitions/erasure/erasure.h"
 
 #include "base/log.h"
 #include "base/minmax.h"

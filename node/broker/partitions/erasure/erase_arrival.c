@@ -1,9 +1,7 @@
 #include "broker/partitions/erasure/erase_arrival.h"
 #include "broker/partitions/cleaner.h"
-#include "broker/partitions/erasure/erase_confirm.h"
-#include "broker/partitions/erasure/erase_rule.h"
 #include "broker/partitions/erasure/erase_state.h"
-#include "broker/partitions/erasure/erased.h"
+#include "broker/partitions/erasure/erasure.h"
 
 #include "base/minmax.h"
 #include "log/erase.h"

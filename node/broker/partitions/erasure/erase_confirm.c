@@ -1,5 +1,5 @@
-#include "broker/partitions/erasure/erase_confirm.h"
 #include "broker/catalogue_wait.h"
+#include "broker/partitions/erasure/erasure.h"
 #include "broker/partitions/tier/call.h"
 
 enum { CONFIRM_AGAIN_MS = 100 };

@@ -1,7 +1,6 @@
-#include "broker/partitions/erasure/erase_pass.h"
 #include "broker/partitions/cleaner.h"
-#include "broker/partitions/erasure/erase_rule.h"
 #include "broker/partitions/erasure/erase_state.h"
+#include "broker/partitions/erasure/erasure.h"
 #include "broker/partitions/fetch_wait.h"
 #include "broker/partitions/rebuild.h"
 #include "broker/partitions/repair/repair_state.h"

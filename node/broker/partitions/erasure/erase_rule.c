@@ -1,4 +1,4 @@
-#include "broker/partitions/erasure/erase_rule.h"
+#include "broker/partitions/erasure/erasure.h"
 
 #include "base/mem.h"
 #include "catalogue/erasure/erased_identity.h"

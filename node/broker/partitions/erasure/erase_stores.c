@@ -1,8 +1,7 @@
-#include "broker/partitions/erasure/erase_stores.h"
 #include "broker/erasure_parts.h"
-#include "broker/partitions/erasure/erase_confirm.h"
-#include "broker/partitions/objects/erase.h"
-#include "broker/partitions/tier/erase.h"
+#include "broker/partitions/erasure/erasure.h"
+#include "broker/partitions/objects/steps.h"
+#include "broker/partitions/tier/steps.h"
 
 enum { LOOK_SOON_MS = 20, LOOK_AGAIN_MS = 1000 };
 

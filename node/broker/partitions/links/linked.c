@@ -5,7 +5,7 @@
 #include "broker/partitions/erasure/erase_arrival.h"
 #include "broker/partitions/fetcher.h"
 #include "broker/partitions/links/early_producers.h"
-#include "broker/partitions/produce_flows.h"
+#include "broker/partitions/produce_steps.h"
 #include "broker/partitions/restore/restore.h"
 #include "broker/partitions/sequence.h"
 #include "broker/partitions/standby/checkpoint_hold.h"

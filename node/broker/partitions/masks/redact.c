@@ -2,7 +2,7 @@
 
 #include "alarm/table.h"
 #include "base/log.h"
-#include "broker/partitions/erasure/erased.h"
+#include "broker/partitions/erasure/erasure.h"
 #include "catalogue/masks/view_personal.h"
 #include "log/tail.h"
 

@@ -1,4 +1,4 @@
-#include "broker/partitions/objects/claim.h"
+#include "broker/partitions/objects/steps.h"
 #include "broker/partitions/objects/store.h"
 
 #include "base/backoff.h"

@@ -1,6 +1,5 @@
-#include "broker/partitions/objects/erase.h"
 #include "broker/catalogue_wait.h"
-#include "broker/partitions/objects/locate.h"
+#include "broker/partitions/objects/steps.h"
 
 #include "base/codec.h"
 #include "base/log.h"

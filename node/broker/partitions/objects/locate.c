@@ -1,5 +1,5 @@
-#include "broker/partitions/objects/locate.h"
 #include "broker/partitions/lead.h"
+#include "broker/partitions/objects/steps.h"
 
 #include "base/codec.h"
 #include "base/minmax.h"

@@ -1,6 +1,6 @@
 /* Drives the sweeps of an object index (objects/sweep.h), and deletes the chunks of its garbage. */
-#include "broker/partitions/objects/erase.h"
 #include "broker/partitions/objects/serve.h"
+#include "broker/partitions/objects/steps.h"
 #include "broker/partitions/rebuild.h"
 
 #include "base/codec.h"

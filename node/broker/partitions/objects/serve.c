@@ -1,8 +1,8 @@
 #include "broker/partitions/objects/serve.h"
 #include "broker/partitions/lead.h"
-#include "broker/partitions/objects/claim.h"
 #include "broker/partitions/objects/keeper.h"
-#include "broker/partitions/tier/uses.h"
+#include "broker/partitions/objects/steps.h"
+#include "broker/partitions/tier/steps.h"
 
 #include "base/codec.h"
 #include "log/clean.h"

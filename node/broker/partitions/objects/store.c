@@ -1,7 +1,7 @@
 #include "broker/partitions/objects/store.h"
 #include "broker/lease.h"
 #include "broker/partitions/lead.h"
-#include "broker/partitions/objects/erase.h"
+#include "broker/partitions/objects/steps.h"
 
 #include "base/codec.h"
 #include "base/log.h"

@@ -8,7 +8,7 @@
 #include "broker/partitions/once/once_ask.h"
 #include "broker/partitions/once/once_memory.h"
 #include "broker/partitions/outcomes.h"
-#include "broker/partitions/produce_flows.h"
+#include "broker/partitions/produce_steps.h"
 #include "broker/partitions/sequence.h"
 #include "broker/partitions/transactions/txn_outcome.h"
 

@@ -1,7 +1,7 @@
 /* The IDs that a partition has stored within its contract's window, kept on every replica. They
  * are derived from the log. The leader adds the IDs that it appends. All others are read from
  * the log one slice at a time: after a restart, on followers, and after a contract change.
- * A leader may have a second memory, for idempotency keys (idempotency.h). */
+ * A leader may have a second memory, for idempotency keys (idempotency.c). */
 #ifndef BROKER_PARTITIONS_ONCE_MEMORY_H
 #define BROKER_PARTITIONS_ONCE_MEMORY_H
 

@@ -1,4 +1,4 @@
-#include "broker/partitions/repair/compare_ask.h"
+#include "broker/partitions/repair/compare.h"
 
 #include "base/minmax.h"
 #include "log/repair.h"

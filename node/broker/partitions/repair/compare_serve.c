@@ -1,7 +1,6 @@
-#include "broker/partitions/repair/compare_serve.h"
 #include "broker/catalogue_wait.h"
 #include "broker/partitions/history_start.h"
-#include "broker/partitions/repair/compare_ask.h"
+#include "broker/partitions/repair/compare.h"
 #include "broker/partitions/role.h"
 #include "broker/partitions/standby/standby.h"
 #include "broker/partitions/standing.h"

@@ -2,7 +2,7 @@
 #include "broker/partitions/repair/repair_state.h"
 #include "broker/partitions/repair/scrub.h"
 #include "broker/partitions/tier/skip.h"
-#include "broker/partitions/tier/verify.h"
+#include "broker/partitions/tier/steps.h"
 
 #include "alarm/table.h"
 #include "base/codec.h"

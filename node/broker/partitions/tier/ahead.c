@@ -1,5 +1,5 @@
-#include "broker/partitions/tier/ahead.h"
 #include "broker/partitions/tier/cache.h"
+#include "broker/partitions/tier/steps.h"
 
 #include "base/minmax.h"
 

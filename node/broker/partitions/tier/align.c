@@ -1,6 +1,6 @@
-#include "broker/partitions/tier/align.h"
 #include "broker/partitions/history_start.h"
 #include "broker/partitions/rebuild.h"
+#include "broker/partitions/tier/steps.h"
 
 #include "base/log.h"
 

@@ -1,6 +1,6 @@
-#include "broker/partitions/tier/attach.h"
 #include "broker/partitions/tier/cache.h"
 #include "broker/partitions/tier/call.h"
+#include "broker/partitions/tier/steps.h"
 
 #include "base/log.h"
 #include "base/minmax.h"

@@ -1,5 +1,5 @@
 #include "broker/partitions/tier/build.h"
-#include "broker/partitions/erasure/erase_rule.h"
+#include "broker/partitions/erasure/erasure.h"
 #include "broker/partitions/repair/repair.h"
 #include "broker/partitions/transactions/stable.h"
 

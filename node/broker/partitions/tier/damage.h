@@ -7,7 +7,7 @@
 #include "tier/cover.h"
 
 /* The download of this block keeps failing as `op` did. `object` is the entry that has its name.
- * is_missing: the store has no copy of the file. It asks for a rebuild (reindex.h), and a root or a
+ * is_missing: the store has no copy of the file. It asks for a rebuild (reindex.c), and a root or a
  * page gets no range. */
 void tier_damage_note(struct broker *b, struct partition *p, const struct tier_entry *entry,
                       const struct tier_entry *object, const struct tier_op *op, bool is_missing);

@@ -1,9 +1,6 @@
-#include "broker/partitions/tier/erase.h"
 #include "broker/partitions/standby/standby.h"
 #include "broker/partitions/tier/cache.h"
-#include "broker/partitions/tier/reindex.h"
-#include "broker/partitions/tier/rewrite.h"
-#include "broker/partitions/tier/upload.h"
+#include "broker/partitions/tier/steps.h"
 
 #include "base/minmax.h"
 

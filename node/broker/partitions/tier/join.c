@@ -1,4 +1,4 @@
-#include "broker/partitions/tier/join.h"
+#include "broker/partitions/tier/steps.h"
 
 #include "base/minmax.h"
 

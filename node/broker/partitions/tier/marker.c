@@ -1,6 +1,6 @@
-#include "broker/partitions/tier/marker.h"
 #include "broker/partitions/tier/call.h"
 #include "broker/partitions/tier/damage.h"
+#include "broker/partitions/tier/steps.h"
 
 #include "base/log.h"
 

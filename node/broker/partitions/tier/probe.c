@@ -1,7 +1,7 @@
-#include "broker/partitions/tier/probe.h"
 #include "broker/partitions/tier/cache.h"
 #include "broker/partitions/tier/call.h"
 #include "broker/partitions/tier/damage.h"
+#include "broker/partitions/tier/steps.h"
 
 enum { PROBE_DAMAGE_FAILURES = 2, PROBE_FAILURES = 6 }; /* the first tries both copies of a page */
 

@@ -1,12 +1,8 @@
-#include "broker/partitions/tier/propose.h"
 #include "broker/partitions/standby/standby.h"
 #include "broker/partitions/start.h"
-#include "broker/partitions/tier/attach.h"
 #include "broker/partitions/tier/cache.h"
 #include "broker/partitions/tier/call.h"
-#include "broker/partitions/tier/reindex.h"
-#include "broker/partitions/tier/sweep.h"
-#include "broker/partitions/tier/upload.h"
+#include "broker/partitions/tier/steps.h"
 
 #include "base/backoff.h"
 #include "base/minmax.h"

@@ -1,7 +1,6 @@
 #include "broker/partitions/tier/read.h"
-#include "broker/partitions/tier/ahead.h"
 #include "broker/partitions/tier/cache.h"
-#include "broker/partitions/tier/join.h"
+#include "broker/partitions/tier/steps.h"
 
 #include "base/log.h"
 #include "base/minmax.h"

@@ -1,9 +1,8 @@
-#include "broker/partitions/tier/reindex.h"
 #include "broker/partitions/tier/cache.h"
 #include "broker/partitions/tier/call.h"
 #include "broker/partitions/tier/damage.h"
 #include "broker/partitions/tier/reindex_state.h"
-#include "broker/partitions/tier/sweep.h"
+#include "broker/partitions/tier/steps.h"
 
 #include "base/backoff.h"
 #include "base/log.h"
@@ -55,7 +54,7 @@ static bool search_is_repeated(const struct broker *b, const struct tier_leader 
     return is_worthwhile;
 }
 
-/* An outdated row is first compared with the newer roots (attach.h). */
+/* An outdated row is first compared with the newer roots (attach.c). */
 static bool reindex_is_due(const struct broker *b, const struct tier_leader *l)
 {
     if (l->row.version == 0 || l->proposal.state != PROPOSAL_NONE)

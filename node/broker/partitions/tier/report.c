@@ -1,7 +1,6 @@
-#include "broker/partitions/tier/report.h"
 #include "alarm/table.h"
 #include "broker/partitions/tier/call.h"
-#include "broker/partitions/tier/marker.h"
+#include "broker/partitions/tier/steps.h"
 
 #include <inttypes.h>
 

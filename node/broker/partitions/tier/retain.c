@@ -1,9 +1,7 @@
-#include "broker/partitions/tier/retain.h"
 #include "broker/partitions/once/once_memory.h"
 #include "broker/partitions/start.h"
 #include "broker/partitions/tier/damage.h"
-#include "broker/partitions/tier/read_back.h"
-#include "broker/partitions/tier/upload.h"
+#include "broker/partitions/tier/steps.h"
 #include "broker/partitions/transactions/stable.h"
 #include "broker/partitions/unfinished.h"
 

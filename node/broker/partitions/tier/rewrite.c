@@ -1,8 +1,8 @@
-#include "broker/partitions/tier/rewrite.h"
 #include "broker/partitions/tier/build.h"
 #include "broker/partitions/tier/cache.h"
 #include "broker/partitions/tier/call.h"
 #include "broker/partitions/tier/damage.h"
+#include "broker/partitions/tier/steps.h"
 
 #include "base/log.h"
 #include "base/minmax.h"

@@ -1,7 +1,7 @@
 #include "broker/partitions/tier/skip.h"
 #include "broker/partitions/tier/cache.h"
 #include "broker/partitions/tier/damage.h"
-#include "broker/partitions/tier/probe.h"
+#include "broker/partitions/tier/steps.h"
 
 #include "base/minmax.h"
 

@@ -1,6 +1,6 @@
 #include "broker/partitions/tier/space.h"
 #include "broker/partitions/fetcher.h"
-#include "broker/partitions/tier/retain.h"
+#include "broker/partitions/tier/steps.h"
 
 #include "base/log.h"
 #include "base/minmax.h"

@@ -117,7 +117,7 @@ struct tier_damage {
     int64_t look_ms; /* of the next probe */
 };
 
-/* A download that only tests a block (probe.h). */
+/* A download that only tests a block (probe.c). */
 struct tier_probe {
     struct tier_call call;
     /* `op` is its last attempt. Unless that succeeded or is_lost is set, nothing is known. */
@@ -220,13 +220,13 @@ struct tier_leader {
     struct tier_proposal proposal;
     bool is_routine; /* it takes part in the current routine commit */
     struct tier_attach attach;
-    bool is_detached; /* the row may be outdated, so nothing is uploaded or deleted (attach.h) */
+    bool is_detached; /* the row may be outdated, so nothing is uploaded or deleted (attach.c) */
     struct tier_damage *damages; /* owned; ascending */
     size_t damages_n, damages_cap;
     struct tier_damage damage;    /* a copy of the first that is lost */
     enum tier_status root_loss;   /* TIER_MISSING or TIER_DAMAGED if the row's root is */
     bool needs_reindex;           /* the store lacks a file, and other copies are to be sought */
-    struct tier_reindex *reindex; /* owned; NULL: none is under way (reindex.h) */
+    struct tier_reindex *reindex; /* owned; NULL: none is under way (reindex.c) */
     int64_t reindex_ms, reindex_pause_ms; /* of the next search for lost records, and before it */
     int64_t drop_end; /* an operator lets the local records below it go, because some are damaged */
     /* A standby gives up the tiered records from cut_end on (tiering_cut). */

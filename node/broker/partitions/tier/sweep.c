@@ -1,7 +1,7 @@
-#include "broker/partitions/tier/sweep.h"
 #include "broker/partitions/tier/cache.h"
 #include "broker/partitions/tier/call.h"
 #include "broker/partitions/tier/damage.h"
+#include "broker/partitions/tier/steps.h"
 
 #include "base/minmax.h"
 

@@ -1,6 +1,5 @@
-#include "broker/partitions/tier/twin_search.h"
 #include "broker/partitions/tier/call.h"
-#include "broker/partitions/tier/marker.h"
+#include "broker/partitions/tier/steps.h"
 
 #include "base/log.h"
 #include "base/minmax.h"

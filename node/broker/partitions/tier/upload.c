@@ -1,7 +1,7 @@
-#include "broker/partitions/tier/upload.h"
 #include "broker/partitions/standby/standby.h"
 #include "broker/partitions/tier/build.h"
 #include "broker/partitions/tier/call.h"
+#include "broker/partitions/tier/steps.h"
 #include "broker/partitions/transactions/stable.h"
 
 #include "base/log.h"

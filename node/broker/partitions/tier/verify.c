@@ -1,9 +1,7 @@
-#include "broker/partitions/tier/verify.h"
-#include "broker/partitions/tier/ahead.h"
 #include "broker/partitions/tier/cache.h"
 #include "broker/partitions/tier/call.h"
 #include "broker/partitions/tier/damage.h"
-#include "broker/partitions/tier/probe.h"
+#include "broker/partitions/tier/steps.h"
 
 #include "base/log.h"
 #include "base/minmax.h"

@@ -6,7 +6,7 @@
 
 #include "base/mem.h"
 #include "broker/partitions/tier/state.h"
-#include "broker/partitions/tier/verify.h"
+#include "broker/partitions/tier/steps.h"
 #include "tier/piece.h"
 
 #include <setjmp.h>

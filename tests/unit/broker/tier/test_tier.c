@@ -4,10 +4,9 @@
 
 #include "base/mem.h"
 #include "broker/lag.h"
-#include "broker/partitions/tier/report.h"
 #include "broker/partitions/tier/skip.h"
+#include "broker/partitions/tier/steps.h"
 #include "broker/partitions/tier/tiering.h"
-#include "broker/partitions/tier/verify.h"
 #include "catalogue/erasure/erasures.h"
 #include "harness/first_alarm.h"
 #include "tier/piece.h"

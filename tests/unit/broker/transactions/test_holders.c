@@ -2,8 +2,8 @@
 #include "../queue_client.h"
 #include "../transactional.h"
 
+#include "broker/coordinators/coordinators.h"
 #include "broker/coordinators/queue_shard.h"
-#include "broker/coordinators/unused_scan.h"
 #include "broker/sessions/share_session.h"
 
 enum { TOTAL_BYTES = 96 << 10, FULL = WIRE_E_COORDINATOR_NOT_AVAILABLE };

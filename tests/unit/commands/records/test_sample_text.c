@@ -1,5 +1,5 @@
 /* The spellings in which writ plan --sample finds a hidden value. */
-#include "commands/records/sample_text.h"
+#include "commands/records/internal.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

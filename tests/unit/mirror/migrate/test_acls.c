@@ -1,7 +1,7 @@
 /* Imported ACLs never permit more than they did at the source. */
 #include "mirror/migrate/acls.h"
 
-#include "mirror/migrate/denial_acls.h"
+#include "mirror/migrate/denials.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -1,5 +1,5 @@
 /* Credentials from a command: its output, its failures, and when it runs again. */
-#include "objectstore/s3/command.h"
+#include "objectstore/s3/credential_sources.h"
 #include "objectstore/s3/credentials.h"
 
 #include <setjmp.h>

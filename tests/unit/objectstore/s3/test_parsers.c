@@ -1,6 +1,6 @@
 /* Addresses, responses and the credentials file. */
 #include "objectstore/s3/address.h"
-#include "objectstore/s3/profile.h"
+#include "objectstore/s3/credential_sources.h"
 #include "objectstore/s3/response.h"
 #include "objectstore/s3/web_identity.h"
 

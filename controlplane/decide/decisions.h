@@ -1,0 +1,74 @@
+/* Decisions about single kinds of request. */
+#ifndef DECIDE_DECISIONS_H
+#define DECIDE_DECISIONS_H
+
+#include "catalogue/editions/origin.h"
+#include "catalogue/view.h"
+#include "decide/plan.h"
+
+/* ---- decide_adoption.c: A policy with `adopt` gives a topic its contract as soon as both the
+ * topic and a schema for its values exist. Either may come first. */
+/* Called when a Kafka client creates a topic. config must have space for ADOPTION_CONFIGS more
+ * settings. Returns true if the request is decided, as a topic with a contract or as an error.
+ * Returns false if the topic is to be created without a contract, using the updated config. */
+enum { ADOPTION_CONFIGS = 5 };
+bool adoption_at_creation(struct plan *p, struct view_config *config, size_t *config_n);
+/* SUBJECT_CONTRACT: a schema was registered for a topic that exists. */
+void adoption_at_registration(struct plan *p);
+/* Validates a new or changed policy that has `adopt`. */
+void adoption_check_policy(struct plan *p, int index, const struct policy *policy);
+
+/* ---- decide_conflict.c: Records that two replicas of a partition have conflicting acknowledged
+ * records (view_conflict). */
+void conflict_begin(struct plan *p, const struct view_topic *t, int32_t partition,
+                    const struct view_conflict *conflict);
+/* A new history begins with a log that ends at `end`. Returns the offset below which readers of
+ * either replica have seen that log, and deletes the record of a conflict, if there is one. The
+ * caller writes the topic's row or deletes the topic. */
+int64_t conflict_end(struct plan *p, const struct view_topic *t, int32_t partition, int64_t end);
+
+/* ---- decide_edition.c: The cluster's edition (policy/editions/edition.h): choosing it, and moving
+ * to a later one. */
+/* Topics that were created before `since_ms` do not take the edition with their first contract. The
+ * cluster level must allow FEATURE_EDITION. */
+void plan_put_edition(struct plan *p, enum edition edition, int64_t since_ms);
+
+/* ---- decide_kafka.c: The decisions of Kafka's requests, for a link. p->r must have the payload
+ * `topic`. Policies do not apply, because the source has already made the change. Internal to the
+ * module. */
+void topic_create_linked(struct plan *p); /* sets p->topic_id */
+/* Adds partitions and changes settings. The topic has no contract. */
+void topic_alter_linked(struct plan *p, const struct view_topic *t);
+
+/* ---- decide_level.c: The feature gate (catalogue/features.h) as decisions use it. */
+/* May the plan use this feature? If every node supports its level and the level has not been raised
+ * yet, the plan raises it. Returns false if the plan is rejected; the message names the feature and
+ * the nodes that lack support. */
+bool plan_needs(struct plan *p, enum feature feature);
+/* Likewise for a level, where `what` describes what needs it. */
+bool plan_needs_level(struct plan *p, enum view_level level, const char *what);
+/* Likewise for the features that are apparent from the document alone. */
+bool plan_allows_document(struct plan *p, const struct request_document *d);
+/* Likewise for the features of a Protobuf schema: release 0.2.0 cannot compile editions. */
+bool plan_takes_protobuf(struct plan *p, struct slice text);
+
+/* ---- decide_once.c: Contracts that store a record once (docs/how-to/exactly-once.md). */
+struct plan;
+
+/* Rejects `once` until all nodes support it, and reports the impact on producers. */
+void plan_once(struct plan *p, const struct contract *k, const struct view_topic *old);
+
+/* ---- decide_origin.c: Writes and deletes the marks of catalogue/editions/origin.h. None is
+ * written while the cluster has a node of release 0.4.0. */
+/* For the entry that raises the level: marks every object if the cluster skips release 0.4.0. */
+void origin_mark_all(struct plan *p);
+/* For an object that is deleted, or created. */
+void origin_unmark(struct plan *p, enum origin_kind kind, struct slice key);
+
+/* Marks an object that is being restored, if its unit says so. */
+void origin_restore(struct plan *p, const struct json_doc *doc, uint32_t unit,
+                    enum origin_kind kind, struct slice key);
+/* Returns false unless this is a valid unit with ORIGIN_GROUP_UNIT. */
+bool origin_restore_group(struct plan *p, const struct json_doc *doc, uint32_t unit);
+
+#endif

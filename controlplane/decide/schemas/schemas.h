@@ -1,0 +1,67 @@
+/* Decisions about the versions of schemas. */
+#ifndef DECIDE_SCHEMAS_SCHEMAS_H
+#define DECIDE_SCHEMAS_SCHEMAS_H
+
+#include "catalogue/schemas/record_subjects.h"
+#include "catalogue/schemas/subjects.h"
+#include "decide/plan.h"
+#include "decide/schemas/subject_plan.h"
+
+/* ---- newer_schemas.c: The feature gate for schemas that earlier releases reject (schema/newer.h).
+ * Each function returns false if it has rejected the plan. They do no work once the cluster has the
+ * feature. */
+/* A schema of the registry that the plan would store. */
+struct arriving_schema {
+    enum schema_format format;
+    struct slice context, text;
+    const struct view_reference *reference;
+    size_t references_n;
+    struct slice subject; /* empty if others cannot refer to it */
+    int32_t version;
+};
+
+/* They may refer to each other, and to the schemas of the catalogue. */
+bool plan_takes_schemas(struct plan *p, const struct arriving_schema *list, size_t n);
+/* The schemas of a Topic document. d->schema may be NULL. */
+bool plan_takes_contract_schemas(struct plan *p, const struct request_document *d);
+
+/* ---- Decisions for contracts with value.subjects: record
+ * (catalogue/schemas/record_subjects.h). */
+/* record_types_plan.c: validates a contract, reports the producers that it will reject, and lets
+ * the topic keep the registered schemas of its types. `old` is NULL unless it has a contract. */
+void record_types_plan(struct plan *p, int index, const struct contract *k,
+                       const struct schema *schema, const struct view_topic *old);
+
+/* record_types_keep.c */
+/* How many versions of a type's subject precede the listed one. All, if the subject lacks that. */
+size_t record_types_older_n(const struct type_list *l, const struct view_subject *s,
+                            struct slice name);
+/* `was` is NULL if the topic has listed no types so far. */
+void record_types_keep_registered(struct plan *p, const struct type_list *now,
+                                  const struct type_list *was);
+/* The plan's request registers the schema `id`. Each topic that lists its type keeps it, or gets a
+ * proposal if `is_new` and the contract lacks this version. */
+void record_types_register(struct plan *p, int32_t id, bool is_new);
+
+/* ---- schema_safeguards.c: safeguards.schemas: guards against changes that every compatibility
+ * level allows, because their harm follows from a subject's history. Internal to the module. */
+struct schema_step {
+    int index; /* of the document */
+    const struct contract *contract;
+    bool is_key, is_compatibility_required;
+    const struct schema *now, *was;     /* of one format */
+    const struct view_subject *subject; /* may be NULL */
+};
+
+void safeguards_check_schema(struct plan *p, const struct schema_step *step);
+void safeguards_check_accept(struct plan *p, int index, const struct contract *k,
+                             const struct view_topic *old);
+
+/* ---- schema_starts.c: Records the offsets at which a new schema version begins
+ * (catalogue/schemas/schema_history.h). */
+/* The plan gives an existing topic the contract k, possibly with new versions of values and keys.
+ */
+void schema_starts_put(struct plan *p, const struct view_topic *t, const struct contract *k,
+                       bool of_value, bool of_key);
+
+#endif

@@ -1,0 +1,46 @@
+/* What the commands for migrations and resyncs share. */
+#ifndef COMMANDS_MIGRATE_INTERNAL_H
+#define COMMANDS_MIGRATE_INTERNAL_H
+
+#include "cli/tool.h"
+#include "httpclient/https.h"
+#include "objects/format.h"
+#include "wire/batch.h"
+
+/* ---- registry_source.c: The registry that writ registry import reads: its requests, with retries
+ * and paging. */
+struct registry_source {
+    struct https *server;
+    char base[512];      /* prefix of all paths */
+    struct slice fields; /* headers for every request; borrowed */
+    bool has_credentials;
+    bool responded; /* at least once */
+    bool given_up;  /* retries have not helped, so no more are made */
+    bool told_wait;
+};
+
+/* The response, owned by the caller. NULL: there is no such resource (*status is 404), or a failure
+ * has been reported (*status is 0). status NULL: not every registry supports the request, so a
+ * failure is not reported. */
+cJSON *source_get(struct registry_source *s, const char *path, int *status);
+/* The same for all pages of a list. A first page with fewer than `page_least` items is the only
+ * one. */
+cJSON *source_list(struct registry_source *s, const char *path, int page_least, int *status);
+
+/* ---- surplus_objects.c: Selects the uploads that a surplus must have whole. An attachment is
+ * spread over a record, an index entry and chunks, and a failover cuts each of their partitions at
+ * a different moment. */
+struct surplus_objects *surplus_objects_new(void);
+void surplus_objects_free(struct surplus_objects *o); /* NULL is ignored */
+
+/* Pass the batches in this order. First, those of the surplus of ordinary topics. */
+void surplus_objects_note_records(struct surplus_objects *o, const struct wire_batch *b);
+/* Then, for each object store, those of its surplus, in all partitions. */
+void surplus_objects_note_parts(struct surplus_objects *o, const struct wire_batch *b);
+/* Last, those of its whole index. Returns whether an upload was selected. */
+bool surplus_objects_select(struct surplus_objects *o, const struct wire_batch *b);
+
+/* Does this batch of a store have an entry or a chunk of a selected upload? */
+bool surplus_objects_need(struct surplus_objects *o, const struct wire_batch *b);
+
+#endif
