@@ -78,11 +78,18 @@ static void on_broker_result(void *arg, const struct call_result *result)
     end_call(c);
 }
 
+/* The code is not enough: controller.unavailable stands both for one missed response and for a lost
+ * quorum, which must be reported at once. */
+bool task_result_is_transient(const struct result *result)
+{
+    return problem_is_transient(result->reason) && phrase_in(PHRASE_TRY_AGAIN, result->message);
+}
+
 static void on_catalogue_result(void *arg, const struct result *result)
 {
     struct task_call *c = arg;
     c->reply.catalogue_version = result->version;
-    c->reply.is_transient = problem_is_transient(result->reason);
+    c->reply.is_transient = task_result_is_transient(result);
     if (result->code != ERR_OK)
         mirror_problem_set(new_problem(c), "link.rejected", "%s",
                            result->violations.n > 0 ? result->violations.item->detail

@@ -23,6 +23,9 @@ struct task_reply {
     bool is_transient;          /* the catalogue has rejected it, but may accept it later */
 };
 
+/* Whether a request that the catalogue has rejected should be repeated before it is reported. */
+bool task_result_is_transient(const struct result *result);
+
 typedef void task_step(void *owner);
 
 struct task {

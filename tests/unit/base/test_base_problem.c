@@ -28,6 +28,7 @@ static const char *const message_with[PHRASE_COUNT] = {
     [PHRASE_REFERENCE_UNKNOWN] = "Invalid schema: no schema reference found for subject",
     [PHRASE_VERSION_TAKEN] = "version 2 of a-value is a different schema",
     [PHRASE_TOKEN_REVOKED] = "it was revoked in this cluster",
+    [PHRASE_TRY_AGAIN] = "the controller did not respond: try again",
     [PHRASE_MAX_PAUSE] = "see --max-pause",
     [PHRASE_AWAITS_UPLOADS] = "the disk is nearly full; waiting for uploads to the tier store",
     [PHRASE_AWAITS_PROMOTION] =
