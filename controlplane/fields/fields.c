@@ -14,18 +14,26 @@ static const struct fields_format {
     {"protobuf", READ_PROTOBUF, fields_of_protobuf, tree_of_protobuf},
 };
 
+/* Gives an Avro schema full names, so that a reference needs no context. */
+static bool spell_out_names(struct fields *f)
+{
+    struct bytes spelled = {0};
+    size_t max_bytes = f->has_budget ? FIELDS_MEMORY_MAX_BYTES / 2 : SIZE_MAX;
+    if (!avro_spell_out_within(f->schema, max_bytes, &spelled))
+        return false;
+    f->schema = arena_copy(&f->arena, bytes_slice(&spelled));
+    bytes_free(&spelled);
+    return true;
+}
+
 static bool read_schema(struct fields *f, const struct fields_format *format, struct slice type)
 {
     static const struct json_limits limits = {.max_depth = 1024};
+    const struct schema_options options = {.type = type, .bounded = f->has_budget};
     if (format->reader == READ_PROTOBUF)
-        return proto_compile(f->schema, NULL, 0, &(struct schema_options){.type = type},
-                             &f->message, NULL, NULL) == 0;
-    if (format->reader == READ_AVRO && json_parse(&f->doc, f->schema, &limits, NULL) == 0) {
-        struct bytes spelled = {0}; /* with full names, so that a reference needs no context */
-        avro_spell_out(f->schema, &spelled);
-        f->schema = arena_copy(&f->arena, bytes_slice(&spelled));
-        bytes_free(&spelled);
-    }
+        return proto_compile(f->schema, NULL, 0, &options, &f->message, NULL, NULL) == 0;
+    if (format->reader == READ_AVRO && !spell_out_names(f))
+        return false;
     return json_parse(&f->doc, f->schema, &limits, NULL) == 0;
 }
 

@@ -58,7 +58,7 @@ static void add_comment(struct field_tree *t, struct proto_declaration *d, struc
     static const char space[] = " \t\r\n";
     bool is_block = text.p[1] == '*';
     text = is_block ? strip(slice_of(text.p + 1, text.n - 2), "*", "*") : strip(text, "/", "");
-    while (text.n > 0) {
+    while (text.n > 0 && fields_spend(t->f, 1)) {
         const uint8_t *end = slice_find(text, '\n');
         size_t n = end != NULL ? (size_t)(end - text.p) : text.n;
         struct slice line = strip(slice_of(text.p, n), space, space);

@@ -3,8 +3,7 @@
 
 static bool is_kind(struct fields *f, uint32_t node, const char *kind)
 {
-    uint32_t type = fields_member(f, node, "type");
-    return type != JSON_NONE && json_string_is(&f->doc, type, slice_str(kind));
+    return fields_string_is(f, fields_member(f, node, "type"), kind);
 }
 
 static bool is_record(struct fields *f, uint32_t node)
@@ -43,7 +42,7 @@ uint32_t fields_avro_definition(struct fields *f, uint32_t node)
     const char *text = json_cstr(&f->doc, name, &f->arena);
     if (strstr(primitives, arena_printf(&f->arena, " %s ", text)) != NULL)
         return node;
-    for (uint32_t i = 0; i < name; i++)
+    for (uint32_t i = 0; i < name && fields_spend(f, 0); i++)
         if (is_named(f, i) && fields_step(f) && defines(f, i, text))
             return i;
     return node;

@@ -2,6 +2,7 @@
 #include "fields/walk.h"
 
 #include "base/codec.h"
+#include "base/field_path.h"
 #include "base/uri.h"
 
 enum { TYPE_DEPTH_MAX = 6 };
@@ -42,7 +43,7 @@ static uint32_t resource_of(struct fields *f, uint32_t node, const char **uri)
 
 static uint32_t find_resource(struct fields *f, const char *uri, size_t n)
 {
-    for (uint32_t i = 0; i < f->doc.n; i++) {
+    for (uint32_t i = 0; i < f->doc.n && fields_spend(f, 0); i++) {
         const char *own = "";
         if (has_id(f, i) && fields_step(f) && resource_of(f, i, &own) == i &&
             strcspn(own, "#") == n && strncmp(own, uri, n) == 0)
@@ -63,11 +64,27 @@ static uint32_t find_anchor(struct fields *f, uint32_t resource, const char *fra
     return JSON_NONE;
 }
 
+/* As json_at, but counts the members and elements that each step passes. */
+static uint32_t follow_pointer(struct fields *f, uint32_t node, struct slice pointer)
+{
+    uint8_t *room = arena_alloc(&f->arena, pointer.n);
+    while (pointer.n > 0 && node != JSON_NONE) {
+        struct slice step = field_path_step(pointer);
+        struct slice name = field_path_unescape(slice_from(step, 1), room);
+        if (json_type(&f->doc, node) == JSON_ARRAY && fields_spend(f, f->doc.node[node].count))
+            node = json_at(&f->doc, node, step);
+        else
+            node = name.p != NULL ? fields_member_slice(f, node, name) : JSON_NONE;
+        pointer = slice_from(pointer, step.n);
+    }
+    return node;
+}
+
 uint32_t fields_json_target(struct fields *f, uint32_t node)
 {
     const char *ref = fields_text(f, node, "$ref"), *base;
     ref = *ref != '\0' ? ref : fields_text(f, node, "$dynamicRef");
-    if (*ref == '\0' || !fields_spend(f, f->doc.n / 16)) /* an estimate for json_at */
+    if (*ref == '\0')
         return JSON_NONE;
     uint32_t resource = resource_of(f, node, &base);
     const char *fragment = ref + strcspn(ref, "#");
@@ -79,7 +96,7 @@ uint32_t fields_json_target(struct fields *f, uint32_t node)
         return resource;
     if (fragment[1] != '/')
         return find_anchor(f, resource, fragment);
-    return json_at(&f->doc, resource, percent_decode(slice_str(fragment + 1), false, &f->arena));
+    return follow_pointer(f, resource, percent_decode(slice_str(fragment + 1), false, &f->arena));
 }
 
 /* A keyword of the schema, or of one that it includes through $ref or allOf. */

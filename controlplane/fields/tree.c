@@ -11,18 +11,29 @@ bool tree_may_continue(struct field_tree *t, size_t depth)
     return may;
 }
 
+static bool spend_on_output(struct field_tree *t, const char *const *texts, size_t n)
+{
+    for (size_t i = 0; i < n; i++)
+        if (!fields_spend(t->f, OUTPUT_BYTE_COST * (strlen(texts[i]) + 1)))
+            return false;
+    return true;
+}
+
 static const char *result_text(struct field_tree *t, const char *text)
 {
-    (void)fields_spend(t->f, OUTPUT_BYTE_COST * (strlen(text) + 1));
     return arena_strdup(t->result_arena, slice_str(text));
 }
 
 void tree_put(struct field_tree *t, struct tree_position at, const struct tree_entry *e)
 {
-    if (!fields_spend(t->f, 1))
+    const char *name = at.path.n > 0 ? at.path.item[at.path.n - 1] : "(value)";
+    const char *texts[] = {name, e->type, e->description};
+    if (!spend_on_output(t, texts, sizeof texts / sizeof texts[0]) ||
+        !spend_on_output(t, at.path.item, at.path.n) ||
+        !spend_on_output(t, e->rules.item, e->rules.n))
         return;
     struct body_schema_field *field = BODY_ADD(&t->result.fields, t->result_arena);
-    field->name = result_text(t, at.path.n > 0 ? at.path.item[at.path.n - 1] : "(value)");
+    field->name = result_text(t, name);
     field->depth = (int64_t)at.depth;
     field->type = result_text(t, e->type);
     field->required = e->required;
@@ -135,7 +146,7 @@ void text_list_add_new(struct field_tree *t, struct text_list *list, const char 
 
 void text_list_merge(struct field_tree *t, struct text_list *list, struct text_list more)
 {
-    for (size_t i = 0; i < more.n; i++)
+    for (size_t i = 0; i < more.n && fields_spend(t->f, 0); i++)
         text_list_add_new(t, list, more.item[i]);
 }
 

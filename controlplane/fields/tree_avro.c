@@ -65,7 +65,7 @@ static void put_avro_field(struct field_tree *t, uint32_t field, uint32_t type,
             text_list_add(t, &e.rules, tree_one_of(t, tree_values(t, symbols)));
         is_recursive |= node_list_has(t, at.above, branch) ||
                         node_list_has(t, at.above, avro_element(t, branch));
-        e.required &= !json_string_is(&t->f->doc, branch, SLICE_LIT("null"));
+        e.required &= !fields_string_is(t->f, branch, "null");
     }
     if (json_type(&t->f->doc, preset) == JSON_NUMBER)
         text_list_add(t, &e.rules, tree_concat(t, "default ", tree_value(t, preset)));

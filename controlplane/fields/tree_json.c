@@ -142,8 +142,7 @@ static bool is_shown(struct field_tree *t, uint32_t branch)
 {
     struct node_list parts = shape_of(t, branch).always;
     for (size_t i = 0; i < parts.n; i++)
-        if (json_string_is(&t->f->doc, fields_member(t->f, parts.item[i], "type"),
-                           SLICE_LIT("null")))
+        if (fields_string_is(t->f, fields_member(t->f, parts.item[i], "type"), "null"))
             return false;
     return json_type(&t->f->doc, branch) != JSON_FALSE;
 }
@@ -412,8 +411,7 @@ static struct member_terms terms_of(struct field_tree *t, struct shape s, const 
     for (size_t k = 0; k < s.always.n; k++) {
         uint32_t required = fields_member(t->f, s.always.item[k], "required");
         FIELDS_EACH (t->f, i, required, JSON_ARRAY)
-            terms.is_required |= fields_spend(t->f, t->f->doc.node[i].length / 8) &&
-                                 json_string_is(&t->f->doc, i, slice_str(name));
+            terms.is_required |= fields_string_is(t->f, i, name);
     }
     terms.is_named = terms.is_required || declared.n > 0;
     t->nesting++;
@@ -498,7 +496,7 @@ void tree_of_json(struct field_tree *t)
 {
     struct node_list root = node_list_with(t, no_nodes, 0);
     uint32_t type = fields_member(t->f, 0, "type");
-    bool may_be_object = type == JSON_NONE || json_string_is(&t->f->doc, type, SLICE_LIT("object"));
+    bool may_be_object = type == JSON_NONE || fields_string_is(t->f, type, "object");
     bool has_choice = has_keyword(t, 0, "anyOf") || has_keyword(t, 0, "oneOf");
     t->shape = arena_zalloc(&t->f->arena, t->f->doc.n, sizeof(struct shape *));
     if (may_be_object)

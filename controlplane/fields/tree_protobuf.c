@@ -34,7 +34,9 @@ static void put_proto_message(struct proto_walk *p, const struct proto_message *
     const struct proto_declaration *d = map_get(&p->types, proto_message_name(m));
     for (; d != NULL && tree_may_continue(t, parent.depth); d = d->next) {
         struct proto_outline o;
-        if (!proto_outline(m, proto_outline_index(m, d->name), &t->f->arena, &o))
+        uint32_t index = proto_outline_index(m, d->name); /* compares it with each earlier name */
+        if (!fields_spend(t->f, index * (1 + strlen(d->name) / FIELDS_BYTES_PER_UNIT)) ||
+            !proto_outline(m, index, &t->f->arena, &o))
             continue;
         const char *container = o.map ? "map of " : o.repeated ? "array of " : "";
         struct tree_entry e = {.type = tree_concat(t, container, d->type),

@@ -1,5 +1,7 @@
 #include "fields/walk.h"
 
+#include "base/json_text.h"
+
 bool fields_spend(struct fields *f, size_t work)
 {
     f->work += work;
@@ -44,7 +46,7 @@ const char *fields_path(struct fields *f, const char *parent, const char *name)
 const char *fields_literal(struct fields *f, uint32_t node)
 {
     struct bytes text = {0};
-    if (node == JSON_NONE)
+    if (node == JSON_NONE || !fields_spend(f, f->doc.node[node].length))
         return "";
     if (json_type(&f->doc, node) == JSON_STRING)
         return arena_printf(&f->arena, "\"%.*s\"", SLICE_FMT(json_raw(&f->doc, node)));
@@ -54,15 +56,45 @@ const char *fields_literal(struct fields *f, uint32_t node)
     return copy;
 }
 
+/* Of comparing a string of the schema. One with escapes is first decoded byte by byte. */
+static size_t string_cost(const struct json_node *string)
+{
+    return string->escaped ? string->length : string->length / FIELDS_BYTES_PER_UNIT;
+}
+
+/* Measures a text. Returns false once the budget is spent. */
+static bool measure_text(struct fields *f, const char *text, struct slice *out)
+{
+    *out = slice_str(fields_spend(f, 0) ? text : "");
+    return fields_spend(f, out->n / FIELDS_BYTES_PER_UNIT);
+}
+
+bool fields_string_is(struct fields *f, uint32_t node, const char *text)
+{
+    struct slice wanted;
+    return json_type(&f->doc, node) == JSON_STRING && measure_text(f, text, &wanted) &&
+           fields_spend(f, string_cost(&f->doc.node[node])) &&
+           json_string_is(&f->doc, node, wanted);
+}
+
+/* Unlike json_get, counts the comparisons with other names that have the same hash. */
+uint32_t fields_member_slice(struct fields *f, uint32_t object, struct slice name)
+{
+    uint32_t hash = json_name_hash(name);
+    FIELDS_EACH (f, i, object, JSON_OBJECT)
+        if (f->doc.node[i].count == hash && fields_spend(f, string_cost(&f->doc.node[i])) &&
+            json_string_is(&f->doc, i, name))
+            return i + 1;
+    return JSON_NONE;
+}
+
 uint32_t fields_member(struct fields *f, uint32_t node, const char *name)
 {
+    struct slice wanted;
     if (!fields_spend(f, 1) || json_type(&f->doc, node) != JSON_OBJECT ||
-        !fields_spend(f, f->doc.node[node].count + strlen(name) / 16))
+        !measure_text(f, name, &wanted))
         return JSON_NONE;
-    uint32_t value = json_get(&f->doc, node, name);
-    if (json_type(&f->doc, value) == JSON_STRING) /* the caller compares or copies it */
-        f->work += f->doc.node[value].length / 8;
-    return value;
+    return fields_member_slice(f, node, wanted);
 }
 
 const char *fields_text(struct fields *f, uint32_t node, const char *name)

@@ -7,8 +7,9 @@
 
 /* Shared types can multiply, so the list and the work are bounded. */
 enum { FIELDS_DEPTH_MAX = 32, FIELDS_STEPS_MAX = 100000 };
-/* The budget of a walk in a node. A unit of work is about one comparison. */
-enum { FIELDS_WORK_MAX = 50000000, FIELDS_MEMORY_MAX_BYTES = 32 << 20 };
+/* The budget of a walk in a node. A unit of work is about one comparison. Whatever reads a text
+ * must either count its length or copy all of it to the arena, each time that it does so. */
+enum { FIELDS_WORK_MAX = 50000000, FIELDS_BYTES_PER_UNIT = 16, FIELDS_MEMORY_MAX_BYTES = 32 << 20 };
 
 struct fields {
     struct slice schema;
@@ -48,6 +49,8 @@ const char *fields_literal(struct fields *f, uint32_t node);
 /* A string member of an object of f->doc, on one line; "" if there is none. */
 const char *fields_text(struct fields *f, uint32_t node, const char *name);
 uint32_t fields_member(struct fields *f, uint32_t node, const char *name);
+uint32_t fields_member_slice(struct fields *f, uint32_t object, struct slice name);
+bool fields_string_is(struct fields *f, uint32_t node, const char *text);
 /* Counts one step of work. Returns false at the limit. */
 bool fields_step(struct fields *f);
 /* Starts listing the fields of a type. Returns false at a limit, or if the type contains itself,

@@ -40,6 +40,8 @@ bool avro_bundle(struct slice text, const struct avro_source *from, struct bytes
  * The result is equal for texts that differ only in which namespaces they inherit from the
  * enclosing type. */
 void avro_spell_out(struct slice text, struct bytes *out);
+/* The same, but returns false and appends nothing if the names need more memory than max_bytes. */
+bool avro_spell_out_within(struct slice text, size_t max_bytes, struct bytes *out);
 
 /* Replaces comments, which Java's parser allows, with spaces. Lines keep their numbers. */
 void avro_blank_comments(uint8_t *text, size_t n);

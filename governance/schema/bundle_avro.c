@@ -14,6 +14,7 @@ enum { DEPTH_MAX = 256 };
 
 struct walk {
     struct arena arena;
+    size_t max_bytes; /* of the arena; the walk ends beyond it */
     uint32_t depth;
     const struct avro_source *from; /* NULL: expand names, but inline nothing */
     struct map defined;             /* names of types -> struct definition */
@@ -78,12 +79,13 @@ static void take_name(struct walk *b, struct text *t, uint32_t at, uint32_t whol
                       struct slice space)
 {
     struct slice name = json_string(t->doc, at, &b->arena), found;
+    if (is_primitive(name))
+        return;
     struct slice full = full_name(b, name, space);
-    if (!b->from && !is_primitive(name))
+    if (!b->from)
         add_edit(t, t->doc->node[at].start - 1, t->doc->node[at].length + 2,
                  slice_str(arena_printf(&b->arena, "\"%.*s\"", SLICE_FMT(full))));
-    if (!b->from || is_primitive(name) || map_get(&b->defined, full) ||
-        !b->from->find(b->from->arg, full, &found))
+    if (!b->from || map_get(&b->defined, full) || !b->from->find(b->from->arg, full, &found))
         return;
     struct json_doc doc = {0};
     struct bytes out = {0}, pointer = {0};
@@ -110,19 +112,21 @@ static void take_name(struct walk *b, struct text *t, uint32_t at, uint32_t whol
 }
 
 /* Appends a definition with all names in full. */
-static void spell_out(const struct definition *d, struct bytes *out)
+static bool spell_out(const struct definition *d, size_t max_bytes, struct bytes *out)
 {
-    struct walk b = {0};
+    struct walk b = {.max_bytes = max_bytes};
     struct json_doc doc = {0};
     struct text t = {.doc = &doc};
     arena_init(&b.arena, 0);
     if (json_parse(&doc, d->text, NULL, NULL) == 0)
         walk(&b, &t, 0, d->space);
-    splice_apply(d->text, t.edit, t.n, out);
-    map_free(&b.defined);
+    bool fits = b.arena.used_bytes <= max_bytes;
+    if (fits)
+        splice_apply(d->text, t.edit, t.n, out);
     mem_free(t.edit);
     json_free(&doc);
     arena_free(&b.arena);
+    return fits;
 }
 
 /* Texts that were written separately may each contain the same type. If they differ, the compiler
@@ -133,8 +137,8 @@ static bool is_repeated(struct walk *b, struct slice name, const struct definiti
     struct bytes one = {0}, other = {0};
     if (first == NULL)
         return false;
-    spell_out(first, &one);
-    spell_out(now, &other);
+    spell_out(first, SIZE_MAX, &one);
+    spell_out(now, SIZE_MAX, &other);
     bool same = json_texts_equal(bytes_slice(&one), bytes_slice(&other), NULL);
     bytes_free(&one);
     bytes_free(&other);
@@ -170,17 +174,19 @@ static void walk_object(struct walk *b, struct text *t, uint32_t at, struct slic
                  slice_str(arena_printf(&b->arena, "\"%.*s\"", SLICE_FMT(full))));
         return;
     }
-    map_put(&b->defined, full, d);
+    if (b->from)
+        map_put(&b->defined, full, d);
+    space = space_of(full);
     uint32_t fields = record ? json_get(doc, at, "fields") : JSON_NONE;
     JSON_EACH (i, doc, fields)
         if (json_type(doc, i) == JSON_OBJECT)
-            walk(b, t, json_get(doc, i, "type"), space_of(full));
+            walk(b, t, json_get(doc, i, "type"), space);
 }
 
 /* Visits types in text order, as a compiler does. Each type is inlined once. */
 static void walk(struct walk *b, struct text *t, uint32_t at, struct slice space)
 {
-    if (at == JSON_NONE || b->depth == DEPTH_MAX)
+    if (at == JSON_NONE || b->depth == DEPTH_MAX || b->arena.used_bytes > b->max_bytes)
         return;
     b->depth++;
     if (json_type(t->doc, at) == JSON_STRING)
@@ -195,7 +201,7 @@ static void walk(struct walk *b, struct text *t, uint32_t at, struct slice space
 
 bool avro_bundle(struct slice text, const struct avro_source *from, struct bytes *out)
 {
-    struct walk b = {.from = from};
+    struct walk b = {.from = from, .max_bytes = SIZE_MAX};
     struct json_doc doc = {0};
     struct text t = {.doc = &doc};
     arena_init(&b.arena, 0);
@@ -215,6 +221,11 @@ void avro_spell_out(struct slice text, struct bytes *out)
 {
     if (!avro_bundle(text, NULL, out))
         bytes_add_slice(out, text);
+}
+
+bool avro_spell_out_within(struct slice text, size_t max_bytes, struct bytes *out)
+{
+    return spell_out(&(struct definition){text, SLICE_LIT("")}, max_bytes, out);
 }
 
 void avro_blank_comments(uint8_t *text, size_t n)

@@ -1,6 +1,9 @@
 /* The tree of fields that the API serves. Schemas are written with ' for ". */
 #include "fields/tree.h"
 
+#include "base/json_text.h"
+#include "schema/bundle.h"
+
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -180,6 +183,109 @@ static void test_limits(void **state)
     check_tree("json", "{", NULL);
 }
 
+/* Appends `prefix` once and `item` n times. In `item`, ^ stands for its number, from 1. */
+static void add_repeated(struct bytes *out, const char *prefix, const char *item, int n)
+{
+    bytes_add_str(out, prefix);
+    for (int i = 1; i <= n; i++)
+        for (const char *c = item; *c != '\0'; c++) {
+            if (*c == '^')
+                bytes_printf(out, "%d", i);
+            else
+                bytes_add_u8(out, (uint8_t)*c);
+        }
+}
+
+/* Completes and frees the schema. Returns the number of entries. */
+static size_t check_truncated(const char *format, struct bytes *schema, const char *end)
+{
+    bytes_add_str(schema, end);
+    size_t n = check_tree(format, bytes_cstr(schema), NULL);
+    bytes_free(schema);
+    return n;
+}
+
+static void test_avro_names_have_a_limit(void **state)
+{
+    (void)state;
+    struct bytes s = {0};
+    assert_false(avro_spell_out_within(SLICE_LIT("\"R\""), 1, &s));
+    assert_int_equal(s.n, 0);
+    add_repeated(&s, "{'type': 'record', 'name': 'R', 'namespace': '", "n", 1000);
+    add_repeated(&s, "', 'fields': [", "{'name': 'f^', 'type': ['null', 'R']},", 20000);
+    assert_int_equal(check_truncated("avro", &s, "{'name': 'z', 'type': 'int'}]}"), 0);
+}
+
+static void test_long_names_are_counted(void **state)
+{
+    (void)state;
+    struct bytes s = {0};
+    add_repeated(&s, "{'properties': {'", "n", 1 << 20);
+    add_repeated(&s, "': {}}, 'required': [", "'r^',", 900);
+    assert_int_equal(check_truncated("json", &s, "'z']}"), 0);
+}
+
+static void test_white_space_is_counted(void **state)
+{
+    (void)state;
+    struct bytes s = {0};
+    add_repeated(&s,
+                 "{'type': 'record', 'name': 'R', 'fields': [{'name': 'a', 'type': {'type': "
+                 "'record', 'name': 'S', 'fields': [{'name': 'b', 'type': {'type': 'array', "
+                 "'items': 'int'}, 'default': [",
+                 " ", 1 << 20);
+    add_repeated(&s, "]}]}}", ", {'name': 'f^', 'type': 'S'}", 100);
+    assert_in_range(check_truncated("avro", &s, "]}"), 1, 100);
+}
+
+static void test_pointers_are_counted(void **state)
+{
+    (void)state;
+    struct bytes s = {0};
+    add_repeated(&s, "{'properties': {", "'p^': {'$ref': '#/list/100000'},", 600);
+    add_repeated(&s, "'z': {}}, 'list': [", "0,", 100000);
+    assert_in_range(check_truncated("json", &s, "{}]}"), 1, 500);
+    check_tree("json", "{'$ref': '#/a~1b/1', 'a/b': [{}, {'required': ['x']}]}", "x!: any\n");
+}
+
+static void test_equal_hashes_are_counted(void **state)
+{
+    (void)state;
+    struct bytes s = {0};
+    struct fields f = {0};
+    add_repeated(&s, "{\"", "\\n", 500);
+    bytes_add_str(&s, "\": 1}");
+    assert_int_equal(json_parse(&f.doc, bytes_slice(&s), NULL, NULL), 0);
+    f.doc.node[1].count = json_name_hash(SLICE_LIT("type"));
+    assert_int_equal(fields_member(&f, 0, "type"), JSON_NONE);
+    assert_in_range(f.work, 1000, 1010);
+    json_free(&f.doc);
+    bytes_free(&s);
+}
+
+static void test_an_entry_must_fit(void **state)
+{
+    (void)state;
+    struct bytes s = {0};
+    add_repeated(&s, "{'properties': {'", "n", 3 << 20);
+    assert_int_equal(check_truncated("json", &s, "': {}}}"), 0);
+}
+
+static void test_protobuf_names_are_counted(void **state)
+{
+    (void)state;
+    struct bytes s = {0}, field = {0};
+    add_repeated(&s, "syntax = 'proto3'; message ", "M", 30000);
+    add_repeated(&s, "{", "int32 f^ = ^;", 900);
+    assert_int_equal(check_truncated("protobuf", &s, "}"), 0);
+
+    add_repeated(&field, "int32 ", "f", 2000);
+    bytes_add_str(&field, "^ = ^;");
+    add_repeated(&s, "syntax = 'proto3'; message M {", bytes_cstr(&field), 900);
+    assert_in_range(check_truncated("protobuf", &s, "}"), 1, 899);
+    bytes_free(&field);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {cmocka_unit_test(test_json_references_and_containers),
@@ -187,6 +293,13 @@ int main(void)
                                        cmocka_unit_test(test_json_recursion),
                                        cmocka_unit_test(test_avro),
                                        cmocka_unit_test(test_protobuf),
-                                       cmocka_unit_test(test_limits)};
+                                       cmocka_unit_test(test_limits),
+                                       cmocka_unit_test(test_avro_names_have_a_limit),
+                                       cmocka_unit_test(test_long_names_are_counted),
+                                       cmocka_unit_test(test_white_space_is_counted),
+                                       cmocka_unit_test(test_pointers_are_counted),
+                                       cmocka_unit_test(test_equal_hashes_are_counted),
+                                       cmocka_unit_test(test_an_entry_must_fit),
+                                       cmocka_unit_test(test_protobuf_names_are_counted)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
