@@ -406,6 +406,17 @@ bool conn_buffered(const struct conn *c)
            (c->filtered && c->filtered->unread.n);
 }
 
+/* Tiny or empty TLS records take the data thread's time without completing a request, so enough of
+ * them count as a heavy one. */
+static void charge_tiny_records(struct conn *c)
+{
+    uint64_t took_ns = (uint64_t)c->filtered->excess_bytes * NET_FILTER_EXCESS_BYTE_NS;
+    if (took_ns <= FAIR_FREE_NS)
+        return;
+    c->filtered->excess_bytes = 0;
+    lane_charge(c, took_ns, 0, -1);
+}
+
 void conn_read(struct conn *c)
 {
     if (c->draining) {
@@ -439,6 +450,8 @@ void conn_read(struct conn *c)
         if (c->chunk_bytes < (c->filtered ? NET_FILTER_BYTES : NET_LOOP_BUFFER_BYTES))
             c->chunk_bytes *= 4; /* it has much to say, and it is taken */
     }
+    if (!c->dead && c->half == HALF_BOTH && c->filtered)
+        charge_tiny_records(c);
     if (!c->dead && !c->held && !c->stalled && !c->closing && conn_buffered(c)) { /* more of it */
         c->again = true;
         conn_mark(c);

@@ -96,6 +96,13 @@ static size_t scatter(struct slice from, const struct iovec *part, int parts_n, 
     return copied;
 }
 
+/* An incomplete record counts until its plaintext follows. Small reads are cheap in any case. */
+static void count_excess(struct filtered *f, size_t read_bytes, size_t plain_bytes)
+{
+    size_t sum = f->excess_bytes + (read_bytes > NET_FILTER_SMALL_BYTES ? read_bytes : 0);
+    f->excess_bytes = sum > 2 * plain_bytes ? sum - 2 * plain_bytes : 0;
+}
+
 /* Reads once, a record more than is wanted, because only complete records yield plaintext. */
 static struct slice read_socket(struct filtered *f, struct filtered_scratch *scratch, size_t wanted)
 {
@@ -103,12 +110,14 @@ static struct slice read_socket(struct filtered *f, struct filtered_scratch *scr
     bytes_reserve(&scratch->input, size);
     bytes_clear(&scratch->output);
     ssize_t got = recv(f->fd, scratch->input.p, size, MSG_DONTWAIT);
-    if (got > 0)
+    if (got > 0) {
         decode(f, slice_of(scratch->input.p, (size_t)got), &scratch->output);
-    else if (got == 0)
+        count_excess(f, (size_t)got, scratch->output.n);
+    } else if (got == 0) {
         f->input = FILTER_INPUT_ENDED;
-    else if (errno != EAGAIN && errno != EINTR)
+    } else if (errno != EAGAIN && errno != EINTR) {
         f->input = FILTER_INPUT_FAILED;
+    }
     return bytes_slice(&scratch->output);
 }
 

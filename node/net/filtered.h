@@ -19,6 +19,7 @@ struct filtered {
     struct bytes unread;  /* plaintext; about two TLS records at most */
     struct bytes unsent;  /* ciphertext */
     size_t encoded_bytes; /* of the plaintext whose filtered_send is incomplete */
+    size_t excess_bytes;  /* of recent ciphertext, beyond twice its plaintext */
     enum filter_input input;
     bool has_certificate;
     uint64_t expired_ms; /* from this loop time on, the socket is not read; 0: it is */

@@ -33,9 +33,11 @@ enum {
     /* Clients with TLS */
     NET_FILTER_BYTES = 64 * 1024,                   /* of plaintext in one read or write */
     NET_FILTER_UNSENT_BYTES = 2 * NET_FILTER_BYTES, /* with the alerts that a client provokes */
-    NET_CERTIFICATES_SLICE_MS = 2,                  /* of checks, and of the pause that follows */
-    NET_DISMISSAL_MS = 1000,      /* an expired client is closed after this long without output */
-    NET_DISMISSAL_MAX_MS = 10000, /* and after this long even if output continues */
+    NET_FILTER_SMALL_BYTES = 512,                   /* of a read whose records are not charged */
+    NET_FILTER_EXCESS_BYTE_NS = 50, /* a record adds 22 bytes, and takes about 1 us */
+    NET_CERTIFICATES_SLICE_MS = 2,  /* of checks, and of the pause that follows */
+    NET_DISMISSAL_MS = 1000,        /* an expired client is closed after this long without output */
+    NET_DISMISSAL_MAX_MS = 10000,   /* and after this long even if output continues */
 
     /* Network threads */
     NET_TRANSIT_FRAMES = 64,        /* of one connection that the data thread has not taken */

@@ -139,6 +139,21 @@ def test_data_thread() -> None:
     check_connections(cores=1)
 
 
+def test_tiny_records_take_turns() -> None:
+    with tempfile.TemporaryDirectory() as directory, tls_node(ca := Authority(directory), 1) as n, dial(n, context_of(ca)) as s:
+        n.make_topic("shop.tiny", partitions=1, value={"format": "bytes"})
+        with Client(n) as plain:
+            plain.produce("shop.tiny", 0, [(None, b"first")])
+        before = n.metric("writ_requests_heavy_total")
+        request = frame(PRODUCE, 3, produce_request(None, "shop.tiny", 0, batch([(None, bytes(30000))])))
+        s.setsockopt(socket.IPPROTO_TCP, socket.TCP_CORK, 1)
+        for byte in request:
+            s.send(bytes([byte]))
+        s.setsockopt(socket.IPPROTO_TCP, socket.TCP_CORK, 0)
+        assert struct.unpack_from(">hq", response(s), -22) == (0, 1)
+        wait(lambda: n.metric("writ_requests_heavy_total") >= before + 3)
+
+
 def test_network_threads() -> None:
     check_connections(cores=4)
 
