@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""bench_registry.py: how fast the schema registry of three nodes is (docs/concepts/performance.md). Needs Debian's wrk.
+"""bench_registry.py: how fast the schema registry of three nodes is. Needs Debian's wrk.
 
 Target: 20,000 lookups a second.
 """
