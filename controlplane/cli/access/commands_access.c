@@ -1,5 +1,5 @@
 /* Commands for logins, permissions and the audit log. */
-#include "cli/clients/clients.h"
+#include "cli/applications/applications.h"
 #include "cli/commands.h"
 
 static const struct cli_option access_options[] = {

@@ -1,4 +1,4 @@
-#include "cli/clients/clients.h"
+#include "cli/applications/applications.h"
 
 #include "cli/internal.h"
 #include "os/files.h"

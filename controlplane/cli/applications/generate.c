@@ -1,6 +1,6 @@
 /* Generates code from contracts in the cluster or in files. */
 #include "asyncapi/read.h"
-#include "cli/clients/clients.h"
+#include "cli/applications/applications.h"
 #include "cli/contracts/load.h"
 #include "cli/internal.h"
 #include "generate/python.h"

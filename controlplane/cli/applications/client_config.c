@@ -1,9 +1,9 @@
 /* Secrets come only from files, and never from the caller's own login. They go into a private file,
  * or with --show-secrets to standard output. All remarks go to standard error. */
-#include "cli/clients/clients.h"
+#include "cli/applications/applications.h"
 
 #include "base/codec.h"
-#include "cli/clients/client_files.h"
+#include "cli/applications/client_files.h"
 #include "cli/commands.h"
 #include "connect/formats.h"
 #include "policy/editions/edition.h"

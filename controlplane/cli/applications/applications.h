@@ -1,6 +1,6 @@
 /* Commands that write settings and code for applications. */
-#ifndef CLI_CLIENTS_CLIENTS_H
-#define CLI_CLIENTS_CLIENTS_H
+#ifndef CLI_APPLICATIONS_H
+#define CLI_APPLICATIONS_H
 
 #include "cli/internal.h"
 #include "generate/python_async.h"

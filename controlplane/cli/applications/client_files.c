@@ -1,4 +1,4 @@
-#include "cli/clients/client_files.h"
+#include "cli/applications/client_files.h"
 
 #include "base/codec.h"
 #include "documents/text.h"
