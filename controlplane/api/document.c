@@ -2,7 +2,6 @@
 #include "api/handlers.h"
 #include "api/visible.h"
 
-#include "api/links/links.h"
 #include "base/check.h"
 #include "base/codec.h"
 #include "base/mem.h"

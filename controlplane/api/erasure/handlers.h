@@ -1,16 +1,11 @@
-/* The routes of erasures. */
+/* What the routes of erasures share (docs/internals/erasure.md). Internal to the module. */
 #ifndef API_ERASURE_HANDLERS_H
 #define API_ERASURE_HANDLERS_H
 
 #include "api/bodies.h"
 #include "api/internal.h"
 
-/* ---- erase.c: POST /v1/erasures and POST /v1/personal/export (docs/internals/erasure.md).
- * Internal to the module. */
 struct erase_call;
-
-void api_erase(struct api_ctx *x);           /* erase.c */
-void api_export_personal(struct api_ctx *x); /* personal_export.c */
 
 /* erase_submit.c */
 /* Why the caller may not erase records of the topic, or NULL. */
@@ -20,12 +15,6 @@ void erase_submit(struct api_ctx *x, struct erase_call *c);
 
 /* last_search.c: handles ERASE_LAST. */
 void last_search_gather(struct api_ctx *x, const struct erase_call *c);
-
-/* ---- erasures.c: The routes that show, export and import erasures. */
-void api_list_erasures(struct api_ctx *x);
-void api_get_erasure(struct api_ctx *x);
-void api_export_erasures(struct api_ctx *x);
-void api_import_erasures(struct api_ctx *x);
 
 /* erasure_reach.c: the member "out_of_reach". */
 void api_add_out_of_reach(struct api_ctx *x, body_out_of_reach_t *out,

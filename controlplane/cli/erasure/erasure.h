@@ -12,16 +12,6 @@
  * exit code, which is CLI_REFUSED if it has waited in vain. */
 int cli_erasure_follow(const struct cli *c, int64_t id, bool waits, int64_t timeout_ms);
 
-int cli_erase_status(struct cli *c);
-int cli_erase_list(struct cli *c);
-int cli_erase_export(struct cli *c);
-
-/* ---- erase.c: writ erase and writ personal export. */
-struct cli;
-
-int cli_erase(struct cli *c);
-int cli_personal_export(struct cli *c);
-
 /* ---- subjects_file.c: The file of writ erase --subjects. */
 struct subjects_file {
     struct bytes text;

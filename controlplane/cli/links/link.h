@@ -5,9 +5,6 @@
 #include "cli/bodies.h"
 
 /* link.c. An int is an exit code. */
-int cli_link_list(struct cli *c);
-int cli_link_status(struct cli *c);
-int cli_link_secret(struct cli *c);
 int cli_describe_link(struct cli *c, const char *name);
 
 /* answer_get and answer_send for /v1/links/NAME followed by `below`. The latter takes the name from
@@ -21,13 +18,9 @@ bool cli_link_topic_is(const struct body_linked_topic *topic, const char *state)
 const char *cli_link_topic_note(const struct body_linked_topic *topic);
 void cli_link_print_topics(const struct body_linked_topic_array *topics);
 
-/* link_applications.c: `writ link status` with any of its own options. */
-int cli_link_applications(struct cli *c);
-
 /* link_move.c. The link is the command's argument. */
 typedef int cli_schema_import(struct cli *c, const char *registry_url);
 int cli_link_promote(struct cli *c, cli_schema_import *import);
-int cli_link_revert(struct cli *c);
 int cli_link_timeout(const struct cli *c, int64_t *ms);    /* keeps *ms without --timeout */
 struct body_text_array cli_link_guards(bool accepts_loss); /* the member "accept" */
 /* Requests an action, such as "/resync", for the patterns of --topic or else for all topics.  */

@@ -5,7 +5,6 @@
 #include "cli/links/link.h"
 
 /* link_switch.c */
-int cli_link_switchover(struct cli *c);
 /* Sets the members about transactions, and is_present if they are known. Carries out --save. */
 typedef int cli_cut_lister(const struct cli *c, struct body_failover_cuts *result, struct arena *a);
 int cli_link_failover(struct cli *c, cli_cut_lister *list_cut);
