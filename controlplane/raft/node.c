@@ -351,7 +351,7 @@ static int start(struct raft_node **out, uv_loop_t *loop, const struct raft_node
     *out = NULL;
     rc = raft_node_check(config, e);
     if (rc == 0)
-        rc = raft_node_open_store(&disk.store, files, config, &disk.state, e);
+        rc = raft_node_open_store(&disk.store, files, config, true, &disk.state, e);
     if (rc != 0) {
         if (owned)
             raft_files_close(files);

@@ -77,8 +77,8 @@ static int bootstrap(struct raft_store *s, const struct raft_node_config *c, str
 }
 
 int raft_node_open_store(struct raft_store **out, struct raft_files *files,
-                         const struct raft_node_config *c, struct raft_store_state *state,
-                         struct err *e)
+                         const struct raft_node_config *c, bool advises,
+                         struct raft_store_state *state, struct err *e)
 {
     uint64_t incarnation;
     int rc;
@@ -86,7 +86,7 @@ int raft_node_open_store(struct raft_store **out, struct raft_files *files,
     *out = NULL;
     if (getrandom(&incarnation, sizeof incarnation, 0) != (ssize_t)sizeof incarnation)
         return err_set(e, ERR_IO, "the system's random number generator is unavailable");
-    rc = raft_store_open(out, files, c->raft_id, incarnation, NULL, e);
+    rc = raft_store_open_with(out, files, c->raft_id, incarnation, NULL, advises, e);
     if (rc == 0 && raft_store_is_fresh(*out))
         rc = bootstrap(*out, c, e);
     if (rc == 0)

@@ -14,7 +14,7 @@ bool raft_node_unframe(const struct raft_buffer *buf, struct slice *out);
 /* Opens the store, makes its first state when it is fresh, and loads it. The files are borrowed;
  * *out and *state are the caller's. */
 int raft_node_open_store(struct raft_store **out, struct raft_files *files,
-                         const struct raft_node_config *c, struct raft_store_state *state,
-                         struct err *e);
+                         const struct raft_node_config *c, bool advises,
+                         struct raft_store_state *state, struct err *e);
 
 #endif

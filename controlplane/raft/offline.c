@@ -39,7 +39,7 @@ static void state_free(struct raft_store_state *s)
 }
 
 int raft_offline_read(const char *folder, uint64_t raft_id, const struct raft_node_fsm *fsm,
-                      struct raft_offline_end *out, struct err *e)
+                      bool advises, struct raft_offline_end *out, struct err *e)
 {
     const struct raft_node_config config = {.folder = "raft", .raft_id = raft_id, .dormant = true};
     struct raft_files *files;
@@ -48,7 +48,7 @@ int raft_offline_read(const char *folder, uint64_t raft_id, const struct raft_no
     int rc = raft_files_open(&files, folder, e);
     if (rc)
         return rc;
-    rc = raft_node_open_store(&store, files, &config, &state, e);
+    rc = raft_node_open_store(&store, files, &config, advises, &state, e);
     if (rc == 0) {
         rc = replay(&state, fsm, out, e);
         state_free(&state);
@@ -93,7 +93,7 @@ int raft_offline_write(const char *folder, const struct raft_offline_start *star
     int rc = raft_files_open(&files, folder, e);
     if (rc)
         return rc;
-    rc = raft_node_open_store(&store, files, &config, &state, e);
+    rc = raft_node_open_store(&store, files, &config, true, &state, e);
     if (rc == 0) {
         rc = start->image.n ? put_snapshot(store, start, e) : 0;
         state_free(&state);

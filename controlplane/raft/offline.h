@@ -10,9 +10,10 @@ struct raft_offline_end {
 };
 
 /* Passes the snapshot to fsm->restore and every later entry, committed or not, to fsm->apply.
- * Opening repairs a torn tail, so `folder` should be a copy. */
+ * Opening repairs a torn tail, so `folder` should be a copy. Without `advises`, the message of
+ * ERR_CORRUPT only describes the damage. */
 int raft_offline_read(const char *folder, uint64_t raft_id, const struct raft_node_fsm *fsm,
-                      struct raft_offline_end *out, struct err *e);
+                      bool advises, struct raft_offline_end *out, struct err *e);
 
 struct raft_offline_start {
     uint64_t raft_id;

@@ -125,7 +125,7 @@ static int open_meta(struct raft_store *s, const struct listing *l, struct err *
         return !started ? 0
                         : err_set(e, ERR_CORRUPT,
                                   "both copies of Raft's term and vote (" RAFT_NAME_META_A
-                                  ", " RAFT_NAME_META_B ") are missing or damaged" RAFT_WHAT_TO_DO);
+                                  ", " RAFT_NAME_META_B ") are missing or damaged");
     }
     bool second = !whole[0] || (whole[1] && copy[1].sequence > copy[0].sequence);
 
@@ -137,9 +137,8 @@ static int open_meta(struct raft_store *s, const struct listing *l, struct err *
                        ": the node was given another node's data directory. Start it with its own",
                        s->meta.raft_id, s->raft_id);
     if (!started && s->meta.sequence > 1)
-        return err_set(
-            e, ERR_CORRUPT,
-            "the Raft log and snapshot are missing, but this node has voted" RAFT_WHAT_TO_DO);
+        return err_set(e, ERR_CORRUPT,
+                       "the Raft log and snapshot are missing, but this node has voted");
     s->fresh = !started;
     if (!started || (whole[0] && whole[1] && copy[0].sequence == copy[1].sequence))
         return 0;
@@ -172,7 +171,7 @@ static int open_snapshot(struct raft_store *s, uint64_t index, struct err *e)
     mem_free(head);
     f->close(f, handle);
     if (rc == ERR_CORRUPT)
-        return err_set(e, ERR_CORRUPT, "the snapshot %s is damaged" RAFT_WHAT_TO_DO, name);
+        return err_set(e, ERR_CORRUPT, "the snapshot %s is damaged", name);
     if (rc != 0)
         return rc;
     if (s->snap.incarnation != s->meta.incarnation || s->snap.index != index)
@@ -192,7 +191,7 @@ static int open_log_files(struct raft_store *s, const struct listing *l, struct 
     for (unsigned i = 0; i < l->log_n; i++) {
         if (i > 0 && l->log[i] != l->log[i - 1] + 1) {
             raft_log_name(name, l->log[i - 1] + 1);
-            return err_set(e, ERR_CORRUPT, "the Raft log file %s is missing" RAFT_WHAT_TO_DO, name);
+            return err_set(e, ERR_CORRUPT, "the Raft log file %s is missing", name);
         }
         raft_log_name(name, l->log[i]);
         int handle = f->open(f, name, false);
@@ -236,20 +235,18 @@ static int fit_to_snapshot(struct raft_store *s, struct err *e)
     bool covered = index == 0 ? end > s->start_index || s->start_index == 1 : end > index;
 
     if (s->start_index > index + 1)
-        return err_set(
-            e, ERR_CORRUPT,
-            "the Raft log starts at entry %" PRIu64 ", but entries from %" PRIu64
-            " on are needed: a log file or a snapshot is missing or damaged" RAFT_WHAT_TO_DO,
-            s->start_index, index + 1);
+        return err_set(e, ERR_CORRUPT,
+                       "the Raft log starts at entry %" PRIu64 ", but entries from %" PRIu64
+                       " on are needed: a log file or a snapshot is missing or damaged",
+                       s->start_index, index + 1);
     if (index == 0)
         return covered
                    ? 0
-                   : err_set(e, ERR_CORRUPT,
-                             "the Raft log has no entry and there is no snapshot" RAFT_WHAT_TO_DO);
+                   : err_set(e, ERR_CORRUPT, "the Raft log has no entry and there is no snapshot");
     if (s->lsn < s->snap.lsn)
         return err_set(e, ERR_CORRUPT,
                        "the Raft log ends before the snapshot was made: newer log files are "
-                       "missing" RAFT_WHAT_TO_DO);
+                       "missing");
     /* The snapshot came from another node and the crash came before the log was told. */
     bool stale = !covered || (index >= s->start_index &&
                               s->entries[index - s->start_index].term != s->snap.term);
@@ -282,7 +279,7 @@ static int check_term(struct raft_store *s, struct err *e)
         return 0;
     return err_set(e, ERR_CORRUPT,
                    "Raft's term on disk is %" PRIu64 ", but its log has an entry of term %" PRIu64
-                   ": " RAFT_NAME_META_A " or " RAFT_NAME_META_B " is an old copy" RAFT_WHAT_TO_DO,
+                   ": " RAFT_NAME_META_A " or " RAFT_NAME_META_B " is an old copy",
                    s->meta.term, term);
 }
 
@@ -296,7 +293,7 @@ static int open_started(struct raft_store *s, const struct listing *l, struct er
         return raft_store_io_error(e, rc, "sync the Raft directory");
     rc = l->snap != 0 ? open_snapshot(s, l->snap, e) : 0;
     if (rc == 0 && l->log_n == 0)
-        rc = err_set(e, ERR_CORRUPT, "the Raft log files are missing" RAFT_WHAT_TO_DO);
+        rc = err_set(e, ERR_CORRUPT, "the Raft log files are missing");
     if (rc == 0)
         rc = open_log_files(s, l, e);
     if (rc == 0)
@@ -310,8 +307,9 @@ static int open_started(struct raft_store *s, const struct listing *l, struct er
     return rc;
 }
 
-int raft_store_open(struct raft_store **out, struct raft_files *f, uint64_t raft_id,
-                    uint64_t incarnation, const struct raft_store_sizes *sizes, struct err *e)
+int raft_store_open_with(struct raft_store **out, struct raft_files *f, uint64_t raft_id,
+                         uint64_t incarnation, const struct raft_store_sizes *sizes, bool advises,
+                         struct err *e)
 {
     struct listing l = {0};
     struct raft_store *s = MEM_NEW(struct raft_store);
@@ -337,10 +335,18 @@ int raft_store_open(struct raft_store **out, struct raft_files *f, uint64_t raft
     }
     mem_free(l.log);
     mem_free(l.snap_old);
+    if (rc == ERR_CORRUPT && advises && e != NULL)
+        err_set(e, ERR_CORRUPT, "%s" RAFT_WHAT_TO_DO, e->msg);
     if (rc != 0) {
         raft_store_close(s);
         return rc;
     }
     *out = s;
     return 0;
+}
+
+int raft_store_open(struct raft_store **out, struct raft_files *f, uint64_t raft_id,
+                    uint64_t incarnation, const struct raft_store_sizes *sizes, struct err *e)
+{
+    return raft_store_open_with(out, f, raft_id, incarnation, sizes, true, e);
 }

@@ -62,7 +62,7 @@ static int damaged(uint64_t number, uint64_t at, struct err *e)
 {
     return err_set(e, ERR_CORRUPT,
                    "the Raft log is damaged: log-%016" PRIx64 " cannot be read at byte %" PRIu64
-                   ", although that data had been synced" RAFT_WHAT_TO_DO,
+                   ", although that data had been synced",
                    number, at);
 }
 
@@ -92,7 +92,7 @@ static int replay_append(struct raft_store *s, const uint8_t *p, const struct ra
     if (g->first_index != next)
         return err_set(e, ERR_CORRUPT,
                        "the Raft log is damaged: log-%016" PRIx64 " has entry %" PRIu64
-                       " at byte %" PRIu64 " where %" PRIu64 " must follow" RAFT_WHAT_TO_DO,
+                       " at byte %" PRIu64 " where %" PRIu64 " must follow",
                        s->file[s->current].number, g->first_index, at, next);
     if (s->entries_n + g->entries_n > s->entries_cap) {
         s->entries_cap = (s->entries_n + g->entries_n) * 2;

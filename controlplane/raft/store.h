@@ -30,6 +30,10 @@ struct raft_store_sizes {
  * files are borrowed until raft_store_close. */
 int raft_store_open(struct raft_store **out, struct raft_files *f, uint64_t raft_id,
                     uint64_t incarnation, const struct raft_store_sizes *sizes, struct err *e);
+/* Without `advises`, the message of ERR_CORRUPT only describes the damage. */
+int raft_store_open_with(struct raft_store **out, struct raft_files *f, uint64_t raft_id,
+                         uint64_t incarnation, const struct raft_store_sizes *sizes, bool advises,
+                         struct err *e);
 void raft_store_close(struct raft_store *s);
 
 /* Nothing was ever stored here, or a bootstrap did not come to its end. */

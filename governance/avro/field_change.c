@@ -76,7 +76,7 @@ static bool fields_are_kept(struct avro_fields *c, const struct avro_type *was,
             continue;
         uint32_t k = resolve_field(c->older, was, i, now);
         if (k == now->n || !slice_eq(now->field[k].name, name))
-            return field_change_fail(c->out, name, FIELD_CHANGE_REMOVED);
+            return field_change_fail_removed(c->out, name);
         if (c->conditions.omits_defaults && now->field[k].standard != JSON_NONE &&
             !(c->conditions.omitted_defaults && was->field[i].standard != JSON_NONE))
             return field_change_fail(

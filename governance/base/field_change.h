@@ -16,6 +16,7 @@ enum { FIELD_CHANGE_DEPTH_MAX = 100 }; /* of nested types; deeper ones are too c
 struct field_change {
     struct slice pointer; /* input; borrowed */
     bool exists;          /* the older schema describes the field */
+    bool is_removed;      /* that is the reason */
     char why[96];         /* a predicate, such as "may now be null"; empty: the reader is safe */
     char part[64];        /* the name of the part or parent of the field that `why` is about */
 };
@@ -43,10 +44,17 @@ field_change_fail(struct field_change *c, struct slice part, const char *fmt, ..
     return false;
 }
 
+static inline bool field_change_fail_removed(struct field_change *c, struct slice part)
+{
+    c->is_removed |= c->why[0] == '\0';
+    return field_change_fail(c, part, FIELD_CHANGE_REMOVED);
+}
+
 /* Discards the reason after an alternative has succeeded. */
 static inline void field_change_forget(struct field_change *c)
 {
     c->why[0] = c->part[0] = '\0';
+    c->is_removed = false;
 }
 
 #endif

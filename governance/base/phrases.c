@@ -1,4 +1,4 @@
-/* The only code that searches a message for words. */
+/* The only C code that searches a message for words. */
 #include "base/problem.h"
 
 #include <string.h>
@@ -13,26 +13,21 @@ static const struct {
 #undef PHRASE
 };
 
-size_t phrase_offset(enum phrase phrase, struct slice message)
+bool phrase_in_slice(enum phrase phrase, struct slice message)
 {
     const char *text = phrases[phrase].text;
     size_t n = strlen(text);
     if (phrases[phrase].match == MATCH_WHOLE)
-        return slice_eq_str(message, text) ? 0 : message.n;
+        return slice_eq_str(message, text);
     if (phrases[phrase].match == MATCH_START)
-        return slice_starts(message, slice_of(text, n)) ? 0 : message.n;
+        return slice_starts(message, slice_of(text, n));
     for (size_t at = 0; at + n <= message.n; at++) {
         const char *part = (const char *)message.p + at;
         if (phrases[phrase].match == MATCH_ANY_CASE ? strncasecmp(part, text, n) == 0
                                                     : memcmp(part, text, n) == 0)
-            return at;
+            return true;
     }
-    return message.n;
-}
-
-bool phrase_in_slice(enum phrase phrase, struct slice message)
-{
-    return phrase_offset(phrase, message) < message.n;
+    return false;
 }
 
 bool phrase_in(enum phrase phrase, const char *message)

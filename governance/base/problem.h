@@ -17,8 +17,6 @@ enum phrase {
     PHRASE_COUNT
 };
 
-/* The offset of the phrase in the message, or message.n if the message does not match. */
-size_t phrase_offset(enum phrase phrase, struct slice message);
 bool phrase_in_slice(enum phrase phrase, struct slice message);
 bool phrase_in(enum phrase phrase, const char *message);
 

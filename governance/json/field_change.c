@@ -266,7 +266,7 @@ static bool part_is_kept(struct json_fields *c, const struct facts *was, const s
     struct facts *before = facts_new(v, NULL), *after = facts_new(v, NULL);
     bool ok = make_move(v, now, m, after) >= make_move(v, was, m, before);
     if (!ok && m->kind == MOVE_MEMBER)
-        field_change_fail(c->out, m->name, FIELD_CHANGE_REMOVED);
+        field_change_fail_removed(c->out, m->name);
     else if (!ok)
         field_change_fail(c->out, SLICE_NULL, "is no longer described by the schema");
     else if (!may_lack && move_is_required(v, was, m) && !move_is_required(v, now, m))
@@ -301,7 +301,7 @@ static bool successor_keeps(struct json_fields *c, const struct value_cases *was
             ok = now->item[k].is_paired = true;
     mem_free(score);
     if (!ok)
-        return field_change_fail(c->out, m->name, FIELD_CHANGE_REMOVED);
+        return field_change_fail_removed(c->out, m->name);
     field_change_forget(c->out);
     return true;
 }
@@ -429,7 +429,7 @@ static bool cases_are_kept(struct json_fields *c, struct value_cases *was, struc
                            struct slice pointer, struct slice name)
 {
     if (now->n == 0)
-        return field_change_fail(c->out, name, FIELD_CHANGE_REMOVED);
+        return field_change_fail_removed(c->out, name);
     bool ok = types_are_kept(c, value_cases_types(was), value_cases_types(now), name);
     for (uint32_t k = 0; pointer.n == 0 && ok && k < now->n; k++)
         ok = case_values_are_known(c, was, &now->item[k].facts, name);

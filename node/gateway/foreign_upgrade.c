@@ -49,6 +49,7 @@ enum upgrade_result foreign_upgrade_read(struct foreign_upgrade *u, struct slice
     struct slice text = slice_str(u->head + strlen("HTTP/1.1 "));
     int64_t status = slice_take_int(&text, 999);
     if (status != 101) {
+        u->cause = status == 401 || status == 403 ? UPSTREAM_TOKEN_REJECTED : UPSTREAM_BROKEN;
         (void)snprintf(u->why, sizeof u->why, "%s (status %d)", explain_status(status),
                        (int)status);
         return UPGRADE_FAILED;

@@ -31,6 +31,7 @@ struct foreign_upgrade {
     size_t head_n;
     int32_t node;  /* that has accepted; -1 if a proxy has removed the field */
     char why[200]; /* it has failed */
+    enum upstream_failure cause;
 };
 
 enum upgrade_result { UPGRADE_INCOMPLETE, UPGRADE_ACCEPTED, UPGRADE_FAILED };

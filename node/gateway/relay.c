@@ -125,8 +125,9 @@ static void on_opened(void *arg)
     (void)arg; /* on_sent follows */
 }
 
-static void on_failed(void *arg, const char *why)
+static void on_failed(void *arg, enum upstream_failure cause, const char *why)
 {
+    (void)cause;
     (void)why; /* the upstream has logged it */
     end(arg);
 }

@@ -64,7 +64,7 @@ struct upstream {
     bool paused;
 };
 
-static void connect_next(struct upstream *u, const char *why);
+static void connect_next(struct upstream *u, enum upstream_failure cause, const char *why);
 static void on_ready(uv_poll_t *poll, int status, int events);
 
 static void on_socket_closed(uv_handle_t *handle)
@@ -108,17 +108,26 @@ void upstream_close(struct upstream *u)
     release(u);
 }
 
-static void fail(struct upstream *u, const char *why)
+static void fail(struct upstream *u, enum upstream_failure cause, const char *why)
 {
     log_event(LOG_DEBUG, "gateway", "connection to a broker ended", LOG_I("peer", u->node),
               LOG_T("why", why));
-    u->handler->failed(u->arg, why);
+    u->handler->failed(u->arg, cause, why);
 }
 
 static const char *explain(struct upstream *u, const char *otherwise)
 {
     const char *why = u->foreign_tls ? foreign_tls_explain(u->foreign_tls, u->tls) : NULL;
     return why ? why : otherwise;
+}
+
+static void fail_closed(struct upstream *u)
+{
+    const char *tls_error = explain(u, NULL);
+    if (tls_error)
+        fail(u, UPSTREAM_TLS_FAILED, tls_error);
+    else
+        fail(u, UPSTREAM_BROKEN, "the connection was closed");
 }
 
 static void wait_for(struct upstream *u, int events)
@@ -170,7 +179,7 @@ static void flush(struct upstream *u)
         if (sent < 0 && (errno == EAGAIN || errno == EINTR))
             break;
         if (sent <= 0) {
-            fail(u, "the connection was closed");
+            fail(u, UPSTREAM_BROKEN, "the connection was closed");
             return;
         }
         u->out_at += (size_t)sent;
@@ -224,9 +233,11 @@ static void consume(struct upstream *u, struct slice in)
             if (be32_get(u->length) > (u->node == FOREIGN_NODE
                                            ? FOREIGN_FRAME_MAX_BYTES
                                            : (uint32_t)GATEWAY_FRAME_MAX_BYTES)) {
-                fail(u, be16_get(u->length) == TLS_ALERT_PREFIX
-                            ? "TLS is required by this listener; remove `tls: off`"
-                            : "the response is too large");
+                if (be16_get(u->length) == TLS_ALERT_PREFIX)
+                    fail(u, UPSTREAM_TLS_FAILED,
+                         "TLS is required by this listener; remove `tls: off`");
+                else
+                    fail(u, UPSTREAM_BROKEN, "the response is too large");
                 return;
             }
             u->frame = buf_new(be32_get(u->length));
@@ -250,7 +261,7 @@ static void continue_upgrade(struct upstream *u, struct slice in)
 {
     enum upgrade_result result = foreign_upgrade_read(u->upgrade, in);
     if (result == UPGRADE_FAILED)
-        fail(u, u->upgrade->why);
+        fail(u, u->upgrade->cause, u->upgrade->why);
     if (result != UPGRADE_ACCEPTED)
         return;
     if (u->handler->upgraded)
@@ -277,7 +288,7 @@ static void receive(struct upstream *u)
         if (got < 0 && (errno == EAGAIN || errno == EINTR))
             return;
         if (got <= 0) {
-            fail(u, explain(u, "the connection was closed"));
+            fail_closed(u);
             return;
         }
         bool drained = u->tls ? u->tls->drained : (size_t)got < to.iov_len;
@@ -321,7 +332,7 @@ void upstream_resume(struct upstream *u)
 
 static void on_upgrade_timeout(void *arg)
 {
-    fail(arg, "it does not respond to HTTP");
+    fail(arg, UPSTREAM_BROKEN, "it does not respond to HTTP");
 }
 
 static void established(struct upstream *u)
@@ -342,7 +353,7 @@ static void shake_hands(struct upstream *u)
     else if (errno == EAGAIN)
         wait_for(u, u->tls->write_wants_read ? UV_READABLE : UV_WRITABLE);
     else
-        connect_next(u, explain(u, "TLS: the handshake failed"));
+        connect_next(u, UPSTREAM_TLS_FAILED, explain(u, "TLS: the handshake failed"));
 }
 
 /* The node's current certificate. Returns false if it cannot be used. */
@@ -367,13 +378,13 @@ static void connected(struct upstream *u)
     int error = 0;
     socklen_t n = sizeof error;
     if (getsockopt(u->socket->fd, SOL_SOCKET, SO_ERROR, &error, &n) < 0 || error) {
-        connect_next(u, "the connection was refused");
+        connect_next(u, UPSTREAM_BROKEN, "the connection was refused");
     } else if (u->foreign_tls) {
         u->state = HANDSHAKING;
         u->tls = foreign_tls_connect(u->foreign_tls, u->socket->fd);
         shake_hands(u);
     } else if (u->node != FOREIGN_NODE && !load_tls(thread_of(u->gateway))) {
-        fail(u, "this node's certificate is not valid");
+        fail(u, UPSTREAM_BROKEN, "this node's certificate is not valid");
     } else if (u->node != FOREIGN_NODE && thread_of(u->gateway)->tls) {
         u->state = HANDSHAKING;
         u->tls = tls_connect(thread_of(u->gateway)->tls, u->socket->fd, u->node);
@@ -395,7 +406,7 @@ static void on_ready(uv_poll_t *poll, int status, int events)
         if (u->node == FOREIGN_NODE)
             receive(u); /* what arrived before the reset may give the reason */
         if (u->state != CLOSED)
-            fail(u, "the connection was closed");
+            fail(u, UPSTREAM_BROKEN, "the connection was closed");
     } else {
         if (events & UV_READABLE)
             receive(u);
@@ -408,7 +419,7 @@ static void on_ready(uv_poll_t *poll, int status, int events)
 
 static void on_dial_timeout(void *arg)
 {
-    connect_next(arg, "the connection attempt timed out");
+    connect_next(arg, UPSTREAM_BROKEN, "the connection attempt timed out");
 }
 
 static bool connect_to(struct upstream *u, const struct address *a)
@@ -425,7 +436,7 @@ static bool connect_to(struct upstream *u, const struct address *a)
     return use_socket(u, fd);
 }
 
-static void connect_next(struct upstream *u, const char *why)
+static void connect_next(struct upstream *u, enum upstream_failure cause, const char *why)
 {
     drop_socket(u);
     while (u->tried < u->addresses->n) {
@@ -439,7 +450,7 @@ static void connect_next(struct upstream *u, const char *why)
                             on_dial_timeout, u);
         return;
     }
-    fail(u, why);
+    fail(u, cause, why);
 }
 
 static void on_search_ended(void *arg)
@@ -463,7 +474,7 @@ static void poll_search(void *arg)
         !address_recall(u->host, u->port, u->addresses))
         u->addresses->n = 0;
     u->search = NULL;
-    connect_next(u, "its host name cannot be resolved");
+    connect_next(u, UPSTREAM_BROKEN, "its host name cannot be resolved");
 }
 
 static void start_remote(void *arg)
@@ -471,7 +482,7 @@ static void start_remote(void *arg)
     struct upstream *u = arg;
     u->addresses = MEM_NEW(struct addresses);
     if (address_number(u->host, u->port, u->addresses)) {
-        connect_next(u, "the connection was refused");
+        connect_next(u, UPSTREAM_BROKEN, "the connection was refused");
         return;
     }
     u->search = address_search_start(u->host, u->port, on_search_ended, NULL);
@@ -483,7 +494,7 @@ static void start_remote(void *arg)
     if (u->search)
         poll_search(u);
     else
-        fail(u, "its host name cannot be resolved");
+        fail(u, UPSTREAM_BROKEN, "its host name cannot be resolved");
 }
 
 static void start_local(void *arg)
@@ -491,12 +502,12 @@ static void start_local(void *arg)
     struct upstream *u = arg;
     int pair[2];
     if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0, pair) < 0) {
-        fail(u, "the node has too many open files");
+        fail(u, UPSTREAM_BROKEN, "the node has too many open files");
         return;
     }
     if (!use_socket(u, pair[0])) {
         close(pair[1]);
-        fail(u, "the node has too many open files");
+        fail(u, UPSTREAM_BROKEN, "the node has too many open files");
         return;
     }
     runtime_take_client(thread_of(u->gateway)->all->config.runtime, pair[1], NULL,
@@ -545,7 +556,7 @@ static void on_foreign_tls_loaded(void *arg)
     struct upstream *u = arg;
     const char *error = foreign_tls_load_error(u->foreign_tls);
     if (u->state != CLOSED && error)
-        fail(u, error);
+        fail(u, UPSTREAM_TLS_FAILED, error);
     else if (u->state != CLOSED)
         start_remote(u);
     u->holds--;

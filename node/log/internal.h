@@ -296,6 +296,7 @@ struct store {
     struct store_config config;
     bool failed;
     bool space_low;
+    bool omits_advice; /* see store_open_with */
     struct map by_id;
     struct plog *first, *last;
     size_t plogs_n;
@@ -385,6 +386,12 @@ bool log_path_parse_segment(const char *name, int64_t *base, uint32_t *generatio
 /* "<32 hex>-<partition>" */
 bool log_path_parse_dir(const char *name, struct plog_id *out);
 int log_disk_error(struct err *err, const char *what, const char *path, int64_t status);
+/* The end of a message about damage that keeps the store from opening. */
+#define LOG_ADVICE "do not delete or replace any file"
+static inline const char *log_advice(const struct store *s)
+{
+    return s->omits_advice ? "" : ": " LOG_ADVICE;
+}
 /* Names in a folder, NUL-terminated one after the other. An absent folder has none. */
 int log_list(struct disk *d, const char *path, struct bytes *out, struct err *err);
 

@@ -5,6 +5,11 @@
 
 #include "log/store.h"
 
+/* Like store_open. Without `advises`, a message about damage does not say what to do, for a caller
+ * that goes on to reconstruct the journal. */
+int store_open_with(struct store **out, struct disk *disk, const struct store_config *config,
+                    int64_t now_ms, bool advises, struct err *err);
+
 struct reconstruction {
     const char *directory; /* exists; receives the subdirectory "journal" */
     /* Replicas that the node should have. Those without a file become empty logs. */

@@ -32,8 +32,6 @@ struct recovery {
     size_t groups_n;
 };
 
-static const char advice[] = "do not delete or replace any file";
-
 /* ---- what is there ---- */
 
 static int slot_of_name(const char *name)
@@ -120,8 +118,8 @@ static int check_identity(struct recovery *r)
     for (size_t i = 0; i < r->order_n; i++) {
         if (r->file[r->order[i]].h.store_id != id) {
             return err_set(r->err, ERR_CORRUPT,
-                           "journal/%04d.jnl belongs to another data directory: %s", r->order[i],
-                           advice);
+                           "journal/%04d.jnl belongs to another data directory%s", r->order[i],
+                           log_advice(r->s));
         }
     }
     r->s->journal.store_id = id;
@@ -169,8 +167,8 @@ static int open_fresh(struct recovery *r)
     if (any || r->image) {
         return err_set(
             r->err, ERR_CORRUPT,
-            "the journal's files are missing or unreadable although the directory holds topics: %s",
-            advice);
+            "the journal's files are missing or unreadable although the directory holds topics%s",
+            log_advice(r->s));
     }
     r->s->journal.store_id = log_journal_salt(r->s) | 1;
     e = make_file(r, 0, true);
@@ -227,17 +225,17 @@ static int damaged(struct recovery *r, const char *evidence)
 {
     const struct found *f = &r->file[r->order[r->at]];
     return err_set(r->err, ERR_CORRUPT,
-                   "journal/%04d.jnl is damaged at byte %llu, below what was synced (%s): "
-                   "acknowledged records would be lost; %s",
-                   r->order[r->at], (unsigned long long)position_of(f, r->lsn), evidence, advice);
+                   "journal/%04d.jnl is damaged at byte %llu, below what was synced (%s)%s",
+                   r->order[r->at], (unsigned long long)position_of(f, r->lsn), evidence,
+                   r->s->omits_advice ? "" : ": acknowledged records would be lost; " LOG_ADVICE);
 }
 
 static int read_chain(struct recovery *r)
 {
     r->lsn = r->image ? r->cp.replay_lsn : 0;
     if (r->file[r->order[0]].h.start_lsn > r->lsn) {
-        return err_set(r->err, ERR_CORRUPT,
-                       "journal/ lacks the files that follow its checkpoint: %s", advice);
+        return err_set(r->err, ERR_CORRUPT, "journal/ lacks the files that follow its checkpoint%s",
+                       log_advice(r->s));
     }
     while (r->at + 1 < r->order_n && r->file[r->order[r->at + 1]].h.start_lsn <= r->lsn) {
         r->at++;
@@ -516,12 +514,13 @@ struct store *log_store_new(struct disk *disk, const struct store_config *config
     return s;
 }
 
-int store_open(struct store **out, struct disk *disk, const struct store_config *config,
-               int64_t now_ms, struct err *err)
+int store_open_with(struct store **out, struct disk *disk, const struct store_config *config,
+                    int64_t now_ms, bool advises, struct err *err)
 {
     struct err local;
     struct store *s = log_store_new(disk, config, now_ms);
     struct recovery *r = MEM_NEW(struct recovery);
+    s->omits_advice = !advises;
     r->s = s;
     r->d = disk;
     r->err = err ? err : &local;
@@ -546,4 +545,10 @@ int store_open(struct store **out, struct disk *disk, const struct store_config 
     }
     *out = s;
     return 0;
+}
+
+int store_open(struct store **out, struct disk *disk, const struct store_config *config,
+               int64_t now_ms, struct err *err)
+{
+    return store_open_with(out, disk, config, now_ms, true, err);
 }

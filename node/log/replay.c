@@ -155,13 +155,13 @@ static int gather(struct log_replay *r, struct plog *p, const struct log_record 
     return 0;
 }
 
-static int disagree(struct err *err, uint32_t plog_no, const char *what)
+static int disagree(const struct log_replay *r, struct err *err, uint32_t plog_no, const char *what)
 {
     return err_set(
         err, ERR_CORRUPT,
         "the journal and the checkpoint disagree about replica number %u (%s): files in journal/ "
-        "were exchanged or lost: do not delete or replace any file",
-        plog_no, what);
+        "were exchanged or lost%s",
+        plog_no, what, log_advice(r->s));
 }
 
 /* The first batch of an empty log may begin below its start: store_append_replica. */
@@ -182,20 +182,20 @@ static int apply_batch(struct log_replay *r, struct plog *p, const struct log_re
                        const uint8_t *bytes /* NULL: in the segment */, struct err *err)
 {
     if (rec->base_offset != p->end.offset && !rebase(r, p, rec)) {
-        return disagree(err, rec->plog_no, "offsets are not contiguous");
+        return disagree(r, err, rec->plog_no, "offsets are not contiguous");
     }
     struct log_segment *g = log_active(p);
     if (rec->segment != g->base || rec->generation != g->generation) {
         if (rec->segment != rec->base_offset || rec->segment <= g->base || !g->size ||
             rec->generation != p->generation || p->segments_n == LOG_SEGMENTS_MAX) {
-            return disagree(err, rec->plog_no, "a segment begins at a different position");
+            return disagree(r, err, rec->plog_no, "a segment begins at a different position");
         }
         g = log_segment_add(p, rec->segment);
     }
     if (rec->position != g->size || rec->records_n <= 0 ||
         rec->size_bytes > LOG_SEGMENT_MAX_BYTES - g->size ||
         rec->base_offset > INT64_MAX - rec->records_n) {
-        return disagree(err, rec->plog_no, "a batch is at a different position");
+        return disagree(r, err, rec->plog_no, "a batch is at a different position");
     }
     g->new_file |= g->size == 0;
     g->dirty = p->dirty = true;
@@ -216,11 +216,11 @@ static int apply_create(struct log_replay *r, const struct log_record *rec, stru
 {
     struct plog_id id;
     if (rec->inline_bytes.n != sizeof id) {
-        return disagree(err, rec->plog_no, "its name is malformed");
+        return disagree(r, err, rec->plog_no, "its name is malformed");
     }
     memcpy(&id, rec->inline_bytes.p, sizeof id);
     if (log_plog_by_no(r->s, rec->plog_no) || store_find(r->s, &id)) {
-        return disagree(err, rec->plog_no, "created twice");
+        return disagree(r, err, rec->plog_no, "created twice");
     }
     struct plog *p = log_plog_new(r->s, &id, rec->plog_no);
     log_segment_add(p, 0);
@@ -249,11 +249,12 @@ static void apply_delete(struct log_replay *r, struct plog *p)
     log_plog_free(p);
 }
 
-static int apply_hole(struct plog *p, const struct log_record *rec, struct err *err)
+static int apply_hole(struct log_replay *r, struct plog *p, const struct log_record *rec,
+                      struct err *err)
 {
     struct log_segment *g = &p->segment[log_segment_at(p, rec->held)];
     if (rec->held <= g->base || rec->held > p->start || rec->generation >= g->size) {
-        return disagree(err, rec->plog_no, "a hole that is not below the log start");
+        return disagree(r, err, rec->plog_no, "a hole that is not below the log start");
     }
     g->hole = rec->generation;
     g->hole_offset = rec->held;
@@ -274,7 +275,7 @@ static int apply_truncate(struct log_replay *r, struct plog *p, const struct log
                           .max_offset = rec->max_offset,
                           .next_generation = rec->next_generation};
     if (cut.offset < p->start || cut.offset > p->end.offset) {
-        return disagree(err, rec->plog_no, "truncated outside its range");
+        return disagree(r, err, rec->plog_no, "truncated outside its range");
     }
     if (cut.segment == -1) {
         log_epochs_cut(p, cut.offset);
@@ -289,7 +290,7 @@ static int apply_truncate(struct log_replay *r, struct plog *p, const struct log
                             (g == log_active(p) || cut.offset <= g[1].base)
                       : cut.offset == p->end.offset || g->base == cut.offset;
     if (!within || cut.next_generation <= p->generation || p->segments_n == LOG_SEGMENTS_MAX) {
-        return disagree(err, rec->plog_no, "cut elsewhere");
+        return disagree(r, err, rec->plog_no, "cut elsewhere");
     }
     struct gathered *x = map_get(&r->by_no, slice_of(&p->no, sizeof p->no));
     if (x) {
@@ -307,7 +308,7 @@ static int apply_reset(struct log_replay *r, struct plog *p, const struct log_re
                        struct err *err)
 {
     if (rec->value < 0 || rec->generation <= p->generation) {
-        return disagree(err, rec->plog_no, "it restarts at an invalid position");
+        return disagree(r, err, rec->plog_no, "it restarts at an invalid position");
     }
     struct gathered *x = map_get(&r->by_no, slice_of(&p->no, sizeof p->no));
     if (x) {
@@ -327,7 +328,7 @@ static int apply(struct log_replay *r, const struct log_record *rec, const uint8
     }
     struct plog *p = log_plog_by_no(r->s, rec->plog_no);
     if (!p) {
-        return disagree(err, rec->plog_no, "it does not exist");
+        return disagree(r, err, rec->plog_no, "it does not exist");
     }
     switch (rec->kind) {
     case LOG_BATCH:
@@ -346,10 +347,10 @@ static int apply(struct log_replay *r, const struct log_record *rec, const uint8
                 log_roll(p);
             }
         }
-        return rec->generation ? apply_hole(p, rec, err) : 0;
+        return rec->generation ? apply_hole(r, p, rec, err) : 0;
     case LOG_NOTE:
         if (rec->value < 0 || rec->value > p->end.offset) {
-            return disagree(err, rec->plog_no, "a note for an offset beyond the end");
+            return disagree(r, err, rec->plog_no, "a note for an offset beyond the end");
         }
         buf_unref(p->note);
         p->note = buf_from(rec->inline_bytes.p, rec->inline_bytes.n);
@@ -361,20 +362,20 @@ static int apply(struct log_replay *r, const struct log_record *rec, const uint8
         return apply_reset(r, p, rec, err);
     case LOG_EPOCH:
         if (rec->value < 0 || rec->value > p->end.offset) {
-            return disagree(err, rec->plog_no, "an epoch begins beyond its end");
+            return disagree(r, err, rec->plog_no, "an epoch begins beyond its end");
         }
         log_epoch_add(p, rec->epoch, rec->value);
         return 0;
     case LOG_CLEANED:
         return log_swap_replay(p, rec->inline_bytes)
                    ? 0
-                   : disagree(err, rec->plog_no, "other segments were compacted");
+                   : disagree(r, err, rec->plog_no, "other segments were compacted");
     case LOG_WATERMARK:
         p->watermark = rec->value > p->watermark ? rec->value : p->watermark;
         p->held = p->held_saved = rec->held > p->held ? rec->held : p->held;
         return 0;
     default:
-        return disagree(err, rec->plog_no, "a record of an unknown kind");
+        return disagree(r, err, rec->plog_no, "a record of an unknown kind");
     }
 }
 
@@ -404,6 +405,7 @@ int log_replay_group(struct log_replay *r, const uint8_t *p, const struct log_gr
 /* Files and folders that were written to. */
 struct syncs {
     struct disk *disk;
+    const char *advice;
     struct disk_sync *v; /* owned; LOG_REPLAY_SYNCS of them */
     size_t n;
 };
@@ -414,8 +416,7 @@ static int syncs_do(struct syncs *x, struct err *err)
     int e = x->n ? x->disk->sync_all(x->disk, x->v, x->n, &which) : 0;
     x->n = 0;
     if (e == -ENOENT) { /* nothing was replayed into it: the journal only refers to its bytes */
-        return err_set(err, ERR_CORRUPT, "%s is missing: do not delete or replace any file",
-                       x->v[which].path);
+        return err_set(err, ERR_CORRUPT, "%s is missing%s", x->v[which].path, x->advice);
     }
     return e ? log_disk_error(err, "sync", x->v[which].path, e) : 0;
 }
@@ -451,7 +452,8 @@ static int finish_plog(struct plog *p, struct syncs *x, struct err *err)
 
 static int finish_plogs(struct store *s, struct err *err)
 {
-    struct syncs x = {.disk = s->disk, .v = mem_alloc(LOG_REPLAY_SYNCS * sizeof *x.v)};
+    struct syncs x = {
+        .disk = s->disk, .advice = log_advice(s), .v = mem_alloc(LOG_REPLAY_SYNCS * sizeof *x.v)};
     int e = 0;
     for (struct plog *p = s->first; p && !e; p = p->next) {
         log_plog_trim(s, p, NULL, NULL);

@@ -23,10 +23,8 @@ static int check_segment(struct store *s, struct plog *p, struct log_segment *g,
         return log_missing_make(p, g, err);
     }
     if (size < (int64_t)g->size) {
-        return err_set(
-            err, ERR_CORRUPT,
-            "%s is missing or too short (%lld of %u bytes): do not delete or replace any file",
-            path, (long long)size, g->size);
+        return err_set(err, ERR_CORRUPT, "%s is missing or too short (%lld of %u bytes)%s", path,
+                       (long long)size, g->size, log_advice(s));
     }
     g->allocated = size > UINT32_MAX ? UINT32_MAX : (uint32_t)size;
     return 0;

@@ -188,7 +188,8 @@ static int examine_survivor(struct cluster *c, struct surviving_node *n, struct 
     int rc = catalogue_open(&n->catalogue, err);
     rc = rc ? rc : member_image_read(bytes_slice(&n->image), &index, &state, err);
     rc = rc ? rc : catalogue_restore(n->catalogue, state, err);
-    rc = rc ? rc : survivor_list_replicas(out, sim_disk_disk(copy), config, c->now_us / 1000, err);
+    rc = rc ? rc
+            : survivor_list_replicas(out, sim_disk_disk(copy), config, c->now_us / 1000, true, err);
     sim_disk_free(copy);
     if (rc)
         return rc;

@@ -274,7 +274,7 @@ static void dial_site(void *arg)
         relay->serving ? view_token_by_name(member_view(relay->core), slice_str(u->caller.token))
                        : NULL;
     if (!token || !c->node[u->server].serving || !nodes_linked(c, u->relay, u->server)) {
-        u->handler->failed(u->arg, "the connection was refused");
+        u->handler->failed(u->arg, UPSTREAM_BROKEN, "the connection was refused");
         return;
     }
     struct sim_conn *k = net_open(c, u->server, -1);
@@ -331,7 +331,7 @@ static void dial(void *arg)
     if (!is_linked && steady_ms(g) < u->dial_until_ms) {
         gateway_timer_start(g, &u->timer, REDIAL_MS, dial, u);
     } else if (!is_linked || !c->node[u->server].serving || !broker_serves(g)) {
-        u->handler->failed(u->arg, "the connection was refused");
+        u->handler->failed(u->arg, UPSTREAM_BROKEN, "the connection was refused");
     } else {
         struct sim_conn *k = net_open(c, u->server, self);
         k->upstream = u;
@@ -375,7 +375,7 @@ void sim_gateway_receive(struct upstream *u, struct buf *frame)
     uint64_t one_in = s->cluster->other ? SITE_RESET_ONE_IN : RESET_ONE_IN;
     s->cluster->stepping = s->node->at;
     if (frame == NULL || (!s->cluster->ending && cluster_random(s->cluster, one_in) == 0))
-        u->handler->failed(u->arg, "the connection was closed");
+        u->handler->failed(u->arg, UPSTREAM_BROKEN, "the connection was closed");
     else
         u->handler->frame(u->arg, frame);
     buf_unref(frame);

@@ -439,7 +439,8 @@ def self_test():
         put(t, "controlplane/api/components.json", '{"schemas": {"Thing": {}}}')
         walls.UNTYPED_BODIES = {"uses of cJSON": 0, "hand-written schemas": 0}
         put(t, problems.PROBLEMS, 'PROBLEM("a", NO, OTHER, 400, 422) PROBLEM("unused", NO, OTHER, 400)')
-        put(t, problems.PHRASES, 'PHRASE(A, PART, "it is", "errors.c") PHRASE(B, PART, "reworded", "errors.c")')
+        put(t, problems.PHRASES, 'PHRASE(A, PART, "it is", "errors.c") PHRASE(CONSOLE_B, PART, "reworded", "errors.c")')
+        put(t, f"{problems.CONSOLE}/view.tsx", 'error?.message.includes("word");\n')
         put(t, "controlplane/api/errors.c",
             'static void reject(const char *code)\n{\n    api_problem(x, 409, code, "it is");\n}\n'
             '    reject("a"); outcome_set(o, ERR_INVALID, c ? "a" : "undeclared", ""); api_problem(x, 400, "a", "");\n'
@@ -456,7 +457,7 @@ def self_test():
             "papers": (list(check_papers(t)), 1), "paths": (list(check_paths(t)), 2),
             "parts": (list(check_parts(t)), 2), "disclosure": (list(check_disclosure(t)), 2), "bodies": (list(check_bodies(t)), 2),
             "handlers": (list(check_handlers(t)), 1),
-            "problems": (list(check_problems(t)), 7),
+            "problems": (list(check_problems(t)), 9),
         }
     failed = 0
     for name, (found, n) in wanted.items():

@@ -3,12 +3,15 @@
 import collections
 import itertools
 import os
+import pathlib
 import re
 
 import tables
 
 PROBLEMS = "governance/base/problems.def"
 PHRASES = "governance/base/phrases.def"
+CONSOLE = "controlplane/console/src"
+CONSOLE_PHRASES = f"{CONSOLE}/lib/phrases.ts"
 
 # The functions that report a problem, with the positions of their status and their code. A text in place of a position
 # is a fixed status. A function that passes its own parameter to one of them as the code is found automatically.
@@ -37,8 +40,10 @@ NO_ERROR = "not-needed"  # the reason that accompanies ERR_OK for a partition
 SEARCHES = ("strstr", "strcasestr", "memmem", "strcmp", "strncmp", "slice_starts", "slice_ends", "slice_eq_str", "slice_eq")
 MESSAGE = re.compile(r'(?:\b|_)(?:msg|message|detail|why|note|problem|error)"?\)*(?:\.p)?$')
 WORDS = re.compile(r'"[^"]*\b[a-z]+ [a-z]+\b[^"]*"')
-# What is searched for outside phrases.c: syntax, and constants that the writer and the reader share within one process.
-NOT_PHRASES = {'"e="', '"group records"', "WIRE_TOO_MANY_HEADERS", "FIELD_CHANGE_REMOVED"}
+CONSOLE_SEARCH = re.compile(r"\b(?:message|detail)\??\.(?:includes|startsWith|endsWith|indexOf|match|search)\("
+                            r"|\.(?:test|exec)\((?:[\w?]+\.)*(?:message|detail)\)")
+# What is searched for outside phrases.c: syntax, and a constant that the writer and the reader share within one process.
+NOT_PHRASES = {'"e="', '"group records"', "WIRE_TOO_MANY_HEADERS"}
 
 MEANINGS = {
     (400,): "The request is malformed.",
@@ -169,10 +174,22 @@ def check_phrases(root, texts):
                 yield f"{path} searches a message for {sought}: decide by a code, or see {PHRASES}"
 
 
+def check_console(root):
+    texts = {str(path.relative_to(root)): path.read_text(encoding="utf-8") for path in pathlib.Path(root, CONSOLE).rglob("*.ts*")}
+    matchers = texts.pop(CONSOLE_PHRASES, "")
+    for _, name, _, phrase, *_ in tables.rows(os.path.join(root, PHRASES)):
+        if name.startswith("CONSOLE_") and phrase not in matchers:
+            yield f'{CONSOLE_PHRASES} does not recognize "{phrase}"'
+    for path, text in texts.items():
+        if CONSOLE_SEARCH.search(text):
+            yield f"{path} searches a message: decide by a code, or see {CONSOLE_PHRASES}"
+
+
 def check(root, paths):
     texts = read(root, paths)
     yield from check_codes(root, texts)
     yield from check_phrases(root, texts)
+    yield from check_console(root)
 
 
 def main():

@@ -61,6 +61,7 @@ def test_one_changed_byte_loses_nothing() -> None:
             overwrite(copy, *place)
             lines, told = read(copy, "clicks")
             assert lines == CLICKS and ("journal" in told or "corrected" in told), (place, lines, told)
+            assert "delete or replace" not in told and "would be lost" not in told, told
         overwrite(n.data, "journal/*.jnl", b"click-1")
         assert is_rejected_with_advice(n.data)
         assert "is damaged at byte" in writ("backup", f"{n.base}/b", "--data", n.data).stderr

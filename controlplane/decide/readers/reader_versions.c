@@ -53,8 +53,7 @@ static void compare_accepted_version(struct widening *w, const struct view_versi
         w->has_added = true;
         field_change_fail(&w->readers.field[i], slice_str(f->part),
                           "%s in the schema %d (version %d), which becomes accepted",
-                          strcmp(f->why, FIELD_CHANGE_REMOVED) == 0 ? "is missing" : "differs",
-                          v->schema->id, v->version);
+                          f->is_removed ? "is missing" : "differs", v->schema->id, v->version);
     }
 }
 

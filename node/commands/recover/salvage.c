@@ -2,7 +2,6 @@
 
 #include "base/codec.h"
 #include "base/mem.h"
-#include "base/problem.h"
 #include "disk/files.h"
 #include "disk/limits.h"
 #include "log/reconstruct.h"
@@ -16,11 +15,7 @@
 
 void salvage_note(struct remains *r, const struct err *why)
 {
-    struct slice finding = slice_str(why->msg);
-    finding.n = phrase_offset(PHRASE_RAFT_ADVICE, finding);
-    finding.n = phrase_offset(PHRASE_JOURNAL_ADVICE, finding);
-    finding.n = phrase_offset(PHRASE_FILE_ADVICE, finding);
-    bytes_printf(&r->damage.text, "%.*s\n", SLICE_FMT(finding));
+    bytes_printf(&r->damage.text, "%s\n", why->msg);
     r->self.damaged = true;
 }
 

@@ -6,7 +6,7 @@
 #include "commands/recover/survivor.h"
 #include "raft/offline.h"
 
-/* Notes the damage that `why` describes, without its advice for a node that cannot start. */
+/* Notes the damage that `why` describes. */
 void salvage_note(struct remains *r, const struct err *why);
 /* Remembers the names of the topics in an image of the catalogue that cannot be loaded. */
 void salvage_names(struct remains *r, struct slice state);

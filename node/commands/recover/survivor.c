@@ -82,7 +82,7 @@ static int read_raft(struct remains *r, const char *raft, const struct raft_node
     (void)snprintf(path, sizeof path, "%s/topics", r->shadow.path);
     int rc = access(raft, F_OK) < 0 && access(path, F_OK) == 0
                  ? err_set(err, ERR_CORRUPT, "the directory raft is missing")
-                 : raft_offline_read(raft, r->bundle.raft_id, fsm, end, err);
+                 : raft_offline_read(raft, r->bundle.raft_id, fsm, !r->salvages, end, err);
     return rc == ERR_CORRUPT && r->salvages ? salvage_raft(r, raft, fsm, end, err) : rc;
 }
 
@@ -108,15 +108,15 @@ static int load_catalogue(struct remains *r, int dir_fd, struct err *err)
 
 /* ---- the replicas ---- */
 
-static int read_store(struct survivor *s, int dir_fd, bool rejects_torn_group, struct err *err)
+static int read_store(struct survivor *s, int dir_fd, bool salvages, struct err *err)
 {
     struct files_root root = {.dir_fd = dir_fd, .borrowed = true};
     struct store_config config = store_config_default();
     struct files files;
-    config.rejects_torn_group = rejects_torn_group;
+    config.rejects_torn_group = salvages;
     randombytes_buf(&config.seed, sizeof config.seed);
     files_init(&files, &root, FDCACHE_DISK_MAX);
-    int rc = survivor_list_replicas(s, &files.disk, config, thread_wall_ms(), err);
+    int rc = survivor_list_replicas(s, &files.disk, config, thread_wall_ms(), !salvages, err);
     files_free(&files);
     return rc;
 }

@@ -1,6 +1,7 @@
 #include "commands/recover/survivor_plan.h"
 
 #include "base/mem.h"
+#include "log/reconstruct.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -19,12 +20,12 @@ void survivor_list_members(struct survivor *s, const struct view *v)
 }
 
 int survivor_list_replicas(struct survivor *s, struct disk *disk, struct store_config config,
-                           int64_t now_ms, struct err *err)
+                           int64_t now_ms, bool advises, struct err *err)
 {
     struct store *store = NULL;
     size_t cap = 0;
     config.repairs_missing = true;
-    int rc = store_open(&store, disk, &config, now_ms, err);
+    int rc = store_open_with(&store, disk, &config, now_ms, advises, err);
     for (struct plog *p = rc ? NULL : store_next(store, NULL); p; p = store_next(store, p)) {
         int64_t start = plog_start_offset(p), end = plog_end_offset(p);
         int64_t watermark = plog_high_watermark(p);

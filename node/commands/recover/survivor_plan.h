@@ -9,7 +9,7 @@
 void survivor_list_members(struct survivor *s, const struct view *v);
 /* Opens the store, which may write to the disk. Pass a copy. */
 int survivor_list_replicas(struct survivor *s, struct disk *disk, struct store_config config,
-                           int64_t now_ms, struct err *err);
+                           int64_t now_ms, bool advises, struct err *err);
 
 /* Sets the survivors and the first voter of *plan, and returns that survivor. The plan borrows from
  * `all` and from `node`, which has room for n. */

@@ -171,8 +171,9 @@ static void on_frame(void *arg, struct buf *frame)
     handler->response(owner, frame);
 }
 
-static void on_failed(void *arg, const char *why)
+static void on_failed(void *arg, enum upstream_failure cause, const char *why)
 {
+    (void)cause;
     close_channel(arg, why);
 }
 

@@ -24,11 +24,18 @@ struct webhook_post;
 struct webhook_signature;
 struct upstream;
 
+enum upstream_failure {
+    UPSTREAM_BROKEN, /* any other cause */
+    UPSTREAM_TLS_FAILED,
+    UPSTREAM_TOKEN_REJECTED,
+};
+
 /* Never called from within a function of the table. Each may close the connection. */
 struct upstream_handler {
     void (*opened)(void *arg);
     void (*frame)(void *arg, struct buf *frame); /* without its length; borrowed */
-    void (*failed)(void *arg, const char *why);  /* must close the connection */
+    /* Must close the connection. */
+    void (*failed)(void *arg, enum upstream_failure cause, const char *why);
     /* Optional. `data` replaces `frame`, and receives the bytes as they arrive; borrowed. */
     void (*data)(void *arg, struct slice data);
     void (*sent)(void *arg);                   /* nothing is left to send */
@@ -131,8 +138,7 @@ struct gateway_io {
     struct {
         struct upstream *(*open)(struct gateway *g, int32_t node, const struct caller *caller,
                                  const struct upstream_handler *handler, void *arg);
-        /* Copies `to`. If TLS fails, the reason begins with "TLS", and if the token is rejected,
-         * with "the token". */
+        /* Copies `to`. */
         struct upstream *(*open_foreign)(struct gateway *g, const struct foreign_broker *to,
                                          const struct upstream_handler *handler, void *arg);
         void (*send)(struct upstream *u, struct slice bytes);

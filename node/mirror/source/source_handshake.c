@@ -3,7 +3,6 @@
 #include "base/check.h"
 #include "base/codec.h"
 #include "base/minmax.h"
-#include "base/problem.h"
 #include "wire/client_ids.h"
 #include "wire/error.h"
 
@@ -209,11 +208,7 @@ void handshake_explain_failure(struct handshake *h, const char *why)
 {
     struct mirror_problem *p = &h->problem;
     int16_t step = h->request.api_key;
-    if (phrase_in(PHRASE_LINK_TLS, why))
-        mirror_problem_set(p, "link.tls", "%s", why);
-    else if (phrase_in(PHRASE_LINK_TOKEN, why))
-        mirror_problem_set(p, "link.login", "%s", why);
-    else if (h->is_site && h->request.correlation_id != 0)
+    if (h->is_site && h->request.correlation_id != 0)
         mirror_problem_set(p, "link.unreachable", "%s; the node may be down", why);
     else if (h->request.correlation_id == 0)
         mirror_problem_set(p, "link.unreachable",

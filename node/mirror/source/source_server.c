@@ -159,11 +159,16 @@ static void fail_handshake(struct source_server *v)
     fail(v, h->problem.code, h->problem.detail);
 }
 
-static void on_failed(void *arg, const char *why)
+static void on_failed(void *arg, enum upstream_failure cause, const char *why)
 {
     struct source_server *v = arg;
     if (v->state == SERVER_CONNECTING) {
-        handshake_explain_failure(&v->handshake, why);
+        if (cause == UPSTREAM_TLS_FAILED)
+            mirror_problem_set(&v->handshake.problem, "link.tls", "%s", why);
+        else if (cause == UPSTREAM_TOKEN_REJECTED)
+            mirror_problem_set(&v->handshake.problem, "link.login", "%s", why);
+        else
+            handshake_explain_failure(&v->handshake, why);
         fail_handshake(v);
     } else if (TAILQ_EMPTY(&v->sent) && TAILQ_EMPTY(&v->source->waiting)) {
         source_server_close(v); /* brokers close idle connections */

@@ -37,11 +37,10 @@ static const char *const message_with[PHRASE_COUNT] = {
     [PHRASE_NO_SUCH_HEADER] = "no such header: tenant",
     [PHRASE_NEIGHBOUR_REJECTED] =
         "its batch was rejected because of the record at index 3: payload.invalid",
-    [PHRASE_LINK_TLS] = "TLS: the handshake failed",
-    [PHRASE_LINK_TOKEN] = "the token does not have the role standby",
-    [PHRASE_RAFT_ADVICE] = "it is damaged. This node may have lost state that it acknowledged",
-    [PHRASE_JOURNAL_ADVICE] = "it is damaged: acknowledged records would be lost",
-    [PHRASE_FILE_ADVICE] = "a.log is missing: do not delete or replace any file",
+    [PHRASE_CONSOLE_GUARD_ADVICE] = "it has records; if this is intended, accept \"loses-records\"",
+    [PHRASE_CONSOLE_DELETED_KEYS] = "To redrive anyway, add --accept restores-deleted-keys",
+    [PHRASE_CONSOLE_POSITION] = "line 2, column 3: no overload",
+    [PHRASE_CONSOLE_TEAM] = "billing of the team payments reads it",
 };
 
 static void test_each_phrase_matches_only_its_message(void **state)
@@ -62,10 +61,10 @@ static void test_where_a_phrase_may_be(void **state)
 {
     (void)state;
     assert_false(phrase_in(PHRASE_ON_OR_OFF, "must be on or off, or optional"));
-    assert_false(phrase_in(PHRASE_LINK_TLS, "no TLS"));
+    assert_false(phrase_in(PHRASE_NEIGHBOUR_REJECTED,
+                           "not: its batch was rejected because of the record at index 3"));
     assert_false(phrase_in(PHRASE_CERTIFICATE, "Certificate"));
     assert_false(phrase_in_slice(PHRASE_CERTIFICATE, slice_of("a certificate", 12)));
-    assert_int_equal(phrase_offset(PHRASE_FILE_ADVICE, SLICE_LIT("lost: do not delete")), 4);
 }
 
 static void test_transient_codes(void **state)

@@ -45,6 +45,7 @@ static void check_under(const struct subject *s, struct field_conditions conditi
             strcmp(f.why, FIELD_CHANGE_TOO_COMPLEX) == 0)
             fail_msg("%s => %s: %.*s: exists %d, %s %s", from, to, (int)n, p, f.exists, f.part,
                      f.why);
+        assert_int_equal(f.is_removed, strcmp(f.why, FIELD_CHANGE_REMOVED) == 0);
         p += n + (p[n] != 0);
     }
     schema_unref(was);

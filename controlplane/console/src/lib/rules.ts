@@ -1,5 +1,6 @@
 // The rules of contracts and Policies: their names in verdicts, and the mistakes that a plan finds in them.
 import { isObject, type Json, type JsonObject } from "./json";
+import { positionIn } from "./phrases";
 import type { Place } from "./place";
 import { toYaml } from "./yaml";
 
@@ -53,10 +54,10 @@ export function mistakeOf({ pointer = "", detail }: { pointer?: string; detail: 
 
 /** Splits an expression around the word at the position that a message names. Columns count characters from 1. */
 export function splitAtMistake(expression: string, detail: string): [string, string, string] | undefined {
-  const [, line = "1", column] = /(?:line (\d+), )?column (\d+)/.exec(detail) ?? [];
-  if (!column) return undefined;
-  const earlier = expression.split("\n").slice(0, Number(line) - 1);
-  const at = earlier.reduce((sum, text) => sum + [...text].length + 1, Number(column) - 1);
+  const position = positionIn(detail);
+  if (!position) return undefined;
+  const earlier = expression.split("\n").slice(0, position.line - 1);
+  const at = earlier.reduce((sum, text) => sum + [...text].length + 1, position.column - 1);
   const before = [...expression].slice(0, at).join("");
   const rest = expression.slice(before.length);
   const word = /^(\.?\w+|[=!<>&|]+|.)/u.exec(rest)?.[0] ?? "";

@@ -81,8 +81,3 @@ export function commandLine(equivalent: Equivalent): string {
   const options = equivalent.stream ? ["--no-buffer", "-H", "Accept: text/event-stream"] : [];
   return `${shellCommand(["curl", equivalent.url, ...options])} -H "Authorization: Bearer $WRIT_TOKEN"`;
 }
-
-/** Begins a message with a capital letter, unless it begins with a name, as in "billing of the team payments". */
-export function capitalized(message: string): string {
-  return message.replace(/^[a-z]+ (?!of the team )/, (word) => word.charAt(0).toUpperCase() + word.slice(1));
-}

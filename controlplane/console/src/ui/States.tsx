@@ -4,7 +4,7 @@ import type { ApiError } from "../app/api";
 import type { Resource } from "../app/hooks";
 import { isObject } from "../lib/json";
 import { fieldOfViolation } from "../lib/policy";
-import { capitalized } from "../lib/text";
+import { capitalized } from "../lib/phrases";
 import { Button } from "./Controls";
 import { Icon, type IconName } from "./Icon";
 import type { Tone } from "./Layout";

@@ -127,7 +127,7 @@ static struct upstream *accept_at(int32_t port)
 
 static void drop(struct upstream *u)
 {
-    u->handler->failed(u->arg, "the connection was closed");
+    u->handler->failed(u->arg, UPSTREAM_BROKEN, "the connection was closed");
     assert_true(u->is_closed);
     pass(0);
 }

@@ -1,7 +1,7 @@
 import type { Page } from "../../app/api";
 import { POLL_MS, useApi } from "../../app/hooks";
 import { Link, navigate, useLocation } from "../../app/router";
-import { capitalized } from "../../lib/text";
+import { capitalized } from "../../lib/phrases";
 import { urls } from "../../lib/urls";
 import { Card, Empty, LinkButton, Loaded, Table, Text, Time, View, type Column } from "../../ui";
 import "./changes.css";

@@ -3,8 +3,8 @@ import { useLoad } from "../../app/hooks";
 import { observedUsers } from "../../lib/deprecation";
 import { localTime } from "../../lib/format";
 import { stringifyJson, type JsonObject } from "../../lib/json";
+import { capitalized, withoutGuardAdvice } from "../../lib/phrases";
 import { fieldOfViolation } from "../../lib/policy";
-import { capitalized } from "../../lib/text";
 import { topicPath } from "../../lib/urls";
 import { Checkbox, Icon, Notice, Text, type Tone } from "../../ui";
 import { useServiceFlows } from "../map/useFlows";
@@ -143,7 +143,7 @@ export function Violations({ plan, accepted, onAccept }: ViolationsProps) {
             <Text>{`${fieldOfViolation(pointer)}: `}</Text>
           </strong>
         )}
-        <Text>{sentence(detail.replace(/; if this is intended, accept "[^"]*"$/, ""))}</Text>
+        <Text>{sentence(withoutGuardAdvice(detail))}</Text>
       </p>
     ));
   return (

@@ -1,6 +1,7 @@
 // What a change would do.
 import type { Omission } from "../../lib/bodies";
 import { indentJson, isObject, stringifyJson, type Json, type JsonObject } from "../../lib/json";
+import { endsWithGuard } from "../../lib/phrases";
 
 export interface FieldChange {
   pointer: string;
@@ -42,7 +43,7 @@ export function weaknessesOf(plan: Plan): Finding[] {
 
 /** A guard is a violation that the user can accept by name. Controllers before 0.5.0 say so only in words. */
 export function isGuard({ code, detail, guard }: Finding): boolean {
-  return guard ?? detail.endsWith(`accept "${code}"`);
+  return guard ?? endsWithGuard(detail, code);
 }
 
 export function guardsOf(plan: Plan): string[] {

@@ -1,11 +1,10 @@
 import { useRef, useState } from "react";
 import { useAction, useLoad } from "../../app/hooks";
 import { count, plural } from "../../lib/format";
+import { DELETED_KEYS_GUARD, needsDeletedKeysGuard } from "../../lib/phrases";
 import { topicPath } from "../../lib/urls";
 import { Badge, Button, Checkbox, Command, Dialog, ErrorNotice, Loaded, Notice, Progress, Stat, Text } from "../../ui";
 import { operate, type Operation } from "../shared/operation";
-
-const GUARD = "restores-deleted-keys";
 
 /** A quarantine or, with a group, a dead-letter topic. */
 export interface Source {
@@ -70,7 +69,7 @@ export function RedriveDialog({ source, onClose }: { source: Omit<Source, "name"
   const [progress, setProgress] = useState<Operation<Outcome>>();
   const stop = useRef<AbortController>();
   const path = topicPath(topic, "/redrives");
-  const body = { group, overwrite, accept: restores ? [GUARD] : [] };
+  const body = { group, overwrite, accept: restores ? [DELETED_KEYS_GUARD] : [] };
   const preview = useLoad(JSON.stringify(body), (signal) =>
     operate<Outcome>(path, { ...body, dry_run: true }, { signal, onProgress: setProgress }),
   );
@@ -124,7 +123,7 @@ export function RedriveDialog({ source, onClose }: { source: Omit<Source, "name"
           Also write records whose key has been written or deleted since
         </Checkbox>
       )}
-      {(restores || preview.error?.message.includes(GUARD)) && (
+      {(restores || needsDeletedKeysGuard(preview.error?.message)) && (
         <Checkbox checked={restores} onChange={setRestores}>
           Also write records that may bring back a deleted key
         </Checkbox>
@@ -137,7 +136,7 @@ export function RedriveDialog({ source, onClose }: { source: Omit<Source, "name"
           ...(group === undefined ? [] : ["--group", group]),
           overwrite && "--overwrite",
           restores && "--accept",
-          restores && GUARD,
+          restores && DELETED_KEYS_GUARD,
         ]}
       />
     </Dialog>
