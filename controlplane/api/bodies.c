@@ -44,3 +44,11 @@ bool api_check_member(struct api_ctx *x, const struct body_source *request, cons
                                        : "an integer");
     return false;
 }
+
+bool api_take_slice(struct api_ctx *x, const struct body_source *request,
+                    const struct slice *member, struct slice *out)
+{
+    bool has_value = body_member_is_in(request, member, request->non_null);
+    *out = has_value ? *member : SLICE_NULL;
+    return !has_value || api_check_member(x, request, member);
+}

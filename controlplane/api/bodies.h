@@ -20,5 +20,10 @@ bool api_has_known_members(struct api_ctx *x, const struct json_doc *doc, body_t
  * handler calls it for each, because the order decides which of several problems is reported. */
 bool api_check_member(struct api_ctx *x, const struct body_source *request, const void *member);
 #define API_CHECK(x, request, member) api_check_member(x, &(request)->parsed, &(request)->member)
+/* The same for a slice for which null means absent. *out is then SLICE_NULL. */
+bool api_take_slice(struct api_ctx *x, const struct body_source *request,
+                    const struct slice *member, struct slice *out);
+#define API_TAKE_SLICE(x, request, member, out)                                                    \
+    api_take_slice(x, &(request)->parsed, &(request)->member, out)
 
 #endif

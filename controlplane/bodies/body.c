@@ -35,6 +35,13 @@ const char *body_time_if(struct arena *a, bool is_known, int64_t ms)
 
 /* ---- Reading ---- */
 
+static bool allows_integer(const struct body_row *row)
+{
+    while (!row->allows_integer && row->kind == BODY_ALIAS)
+        row = row->type();
+    return row->allows_integer;
+}
+
 /* These return whether the value has the declared type. */
 static bool read_value(const struct body_row *row, const struct json_doc *doc, uint32_t at,
                        void *out, struct arena *a);
@@ -47,9 +54,11 @@ static bool read_list(const struct body_row *item_type, const struct json_doc *d
         return false;
     out->cap = doc->node[at].count;
     out->item = arena_zalloc(a, out->cap + 1, item_type->size_bytes);
-    JSON_EACH (item, doc, at)
+    JSON_EACH (item, doc, at) {
         is_valid &=
             read_value(item_type, doc, item, body_list_add(out, item_type->size_bytes, a), a);
+        out->valid_n += is_valid;
+    }
     out->json = json_raw(doc, at);
     return is_valid;
 }
@@ -67,6 +76,8 @@ static bool read_object(const struct body_row *type, const struct json_doc *doc,
         if (value == JSON_NONE)
             continue;
         out->parsed.given |= bit;
+        if (json_type(doc, value) != JSON_NULL)
+            out->parsed.non_null |= bit;
         if (!is_valid && !(body_is_nullable(m) && json_type(doc, value) == JSON_NULL))
             out->parsed.invalid |= bit;
         if (m->condition_offset)
@@ -85,6 +96,10 @@ static bool read_value(const struct body_row *row, const struct json_doc *doc, u
         *(const char **)out = given == JSON_STRING ? json_cstr(doc, at, a) : "";
         return given == JSON_STRING;
     case BODY_SLICE:
+        if (given == JSON_NUMBER && doc->node[at].integer && allows_integer(row)) {
+            *(struct slice *)out = json_raw(doc, at);
+            return true;
+        }
         *(struct slice *)out = given == JSON_STRING ? json_string(doc, at, a) : SLICE_LIT("");
         return given == JSON_STRING;
     case BODY_INTEGER:

@@ -39,7 +39,7 @@ struct body_row {
 struct body_source {
     struct slice json;
     const struct body_row *type;
-    uint32_t given, invalid; /* a bit for each member */
+    uint32_t given, non_null, invalid; /* a bit for each member */
 };
 
 /* The struct of every object begins like this. */
@@ -52,6 +52,7 @@ struct body_object {
     struct tag {                                                                                   \
         item_type *item; /* NOLINT(bugprone-macro-parentheses) */                                  \
         size_t n, cap;                                                                             \
+        size_t valid_n; /* set by the reader: the items before the first of a wrong type */        \
         struct slice json;                                                                         \
     }
 BODY_LIST_OF(body_list, void);
@@ -81,6 +82,8 @@ const struct body_row *body_member_row(const struct body_source *object, const v
 bool body_member_is_in(const struct body_source *object, const void *member, uint32_t set);
 #define BODY_HAS(object, member)                                                                   \
     body_member_is_in(&(object)->parsed, &(object)->member, (object)->parsed.given)
+#define BODY_HAS_VALUE(object, member)                                                             \
+    body_member_is_in(&(object)->parsed, &(object)->member, (object)->parsed.non_null)
 /* It was given, but it or one of its items has the wrong type. */
 #define BODY_IS_INVALID(object, member)                                                            \
     body_member_is_in(&(object)->parsed, &(object)->member, (object)->parsed.invalid)

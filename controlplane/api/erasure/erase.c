@@ -314,12 +314,13 @@ static bool take_places_by_offsets(struct api_ctx *x, const struct search_reques
                                    struct erase_call *c)
 {
     struct slice name;
-    int64_t partition;
+    int64_t partition = r->body->partition; /* a negative one is reported as unknown */
+    bool has_partition =
+        partition < 0 || (BODY_HAS(r->body, partition) && !BODY_IS_INVALID(r->body, partition));
     struct erased_range range;
-    if (!search_request_text(x, r, "topic", &name))
+    if (!API_TAKE_SLICE(x, r->body, topic, &name))
         return false;
-    if (!name.n || !c->offsets.n || json_get(&r->body, 0, "topics") != JSON_NONE ||
-        !json_int64(&r->body, json_get(&r->body, 0, "partition"), &partition))
+    if (!name.n || !c->offsets.n || BODY_HAS(r->body, topics) || !has_partition)
         return reject_value(x, ONE_FORM);
     const struct view_topic *t = topic_to_erase(x, name);
     if (!t)
@@ -342,8 +343,7 @@ static bool take_places_by_offsets(struct api_ctx *x, const struct search_reques
 static bool take_places_by_subject(struct api_ctx *x, struct search_request *r,
                                    struct erase_call *c)
 {
-    if (c->offsets.p || json_get(&r->body, 0, "topic") != JSON_NONE ||
-        json_get(&r->body, 0, "partition") != JSON_NONE)
+    if (c->offsets.p || BODY_HAS(r->body, topic) || BODY_HAS(r->body, partition))
         return reject_value(x, ONE_FORM);
     if (!c->reference.n && !c->dry_run)
         return reject_value(x, "reference is required, because the ID itself is not recorded");
@@ -353,7 +353,7 @@ static bool take_places_by_subject(struct api_ctx *x, struct search_request *r,
                     search_request_add_topics(x, r, erase_denial,
                                               SEARCH_SUBJECT | SEARCH_KEYS | SEARCH_UNREADABLE,
                                               &c->search, &c->gaps);
-    c->all_topics = json_type(&r->body, json_get(&r->body, 0, "topics")) == JSON_NULL;
+    c->all_topics = !BODY_HAS_VALUE(r->body, topics);
     for (size_t i = 0; i < c->gaps.n; i++) /* a restore must not exceed the caller's permissions */
         c->all_topics &= slice_eq_str(c->gaps.item[i].gap.reason, "restoring");
     return is_valid;
@@ -363,19 +363,18 @@ static bool take_places_by_subject(struct api_ctx *x, struct search_request *r,
 static bool take_options(struct api_ctx *x, const struct search_request *r, struct request *guards,
                          struct erase_call *c)
 {
-    enum json_type dry_run = json_type(&r->body, json_get(&r->body, 0, "dry_run"));
-    if (!search_request_text(x, r, "reference", &c->reference) ||
-        !search_request_text(x, r, "offsets", &c->offsets) ||
-        !api_take_guards(x, &r->body, json_get(&r->body, 0, "accept"), guards))
+    if (!API_TAKE_SLICE(x, r->body, reference, &c->reference) ||
+        !API_TAKE_SLICE(x, r->body, offsets, &c->offsets) ||
+        !api_take_guards(x, &r->doc, json_get(&r->doc, 0, "accept"), guards))
         return false;
-    if (dry_run > JSON_TRUE)
-        return reject_value(x, "dry_run must be true or false");
+    if (BODY_HAS_VALUE(r->body, dry_run) && !API_CHECK(x, r->body, dry_run))
+        return false;
     if (guards->accept.n > GUARDS_MAX)
         return reject_value(x, "accept may list loses-records and incomplete");
     if (c->reference.n > ERASURE_REFERENCE_MAX_BYTES)
         return reject_value(x, arena_printf(x->arena, "a reference has at most %d bytes",
                                             ERASURE_REFERENCE_MAX_BYTES));
-    c->dry_run = dry_run == JSON_TRUE;
+    c->dry_run = r->body->dry_run;
     c->accept = guards->accept;
     c->token = r->token;
     c->reason = api_header(x->call, "x-writ-reason");
@@ -405,7 +404,7 @@ static void begin_erasure(struct api_ctx *x, struct erase_call *c)
             search_nodes(x, c);
     }
     request_free(guards);
-    json_free(&r.body);
+    json_free(&r.doc);
 }
 
 /* A client's own call is passed on only after its body has been read as JSON, so only nodes can

@@ -93,9 +93,12 @@ static void on_export_searched(struct api_ctx *x, struct api_pending *p,
 static bool take_export(struct api_ctx *x, struct search_request *r, struct erase_call *c,
                         struct slice *cursor)
 {
-    if (!search_request_read(x, body_personal_export_request_type, r) ||
-        !search_request_text(x, r, "cursor", cursor) ||
-        !search_request_text(x, r, "reference", &r->reference))
+    if (!search_request_read(x, body_personal_export_request_type, r))
+        return false;
+    const struct body_personal_export_request *body =
+        body_read_doc(body_personal_export_request_type, &r->doc, x->arena);
+    if (!API_TAKE_SLICE(x, body, cursor, cursor) ||
+        !API_TAKE_SLICE(x, body, reference, &r->reference))
         return false;
     if (!r->subjects.n) {
         api_problem(x, 422, "value.invalid", "subject is required");
@@ -134,5 +137,5 @@ void api_export_personal(struct api_ctx *x)
         record_gather(x, p, &c.search);
     }
     record_search_free(&c.search);
-    json_free(&r.body);
+    json_free(&r.doc);
 }

@@ -13,18 +13,6 @@ enum { SECRET_BYTES = 16 };
 
 /* ---- the body and the token ---- */
 
-bool search_request_text(struct api_ctx *x, const struct search_request *r, const char *member,
-                         struct slice *out)
-{
-    uint32_t at = json_get(&r->body, 0, member);
-    enum json_type type = json_type(&r->body, at);
-    *out = type == JSON_STRING ? json_string(&r->body, at, x->arena) : SLICE_NULL;
-    if (type == JSON_STRING || type == JSON_NULL)
-        return true;
-    api_problem(x, 422, "value.invalid", "%s must be a string", member);
-    return false;
-}
-
 /* The key differs for another caller or another request. It confirms no guess, because the secret
  * is only in the token. */
 static void derive_key(struct api_ctx *x, struct search_request *r,
@@ -37,8 +25,8 @@ static void derive_key(struct api_ctx *x, struct search_request *r,
     pack_slice(&text, x->principal);
     pack_slice(&text, r->subjects.n > 0 ? r->subjects.id[0] : SLICE_NULL);
     for (size_t i = 0; i < sizeof bound / sizeof *bound; i++) {
-        uint32_t at = json_get(&r->body, 0, bound[i]);
-        pack_slice(&text, at == JSON_NONE ? SLICE_NULL : json_raw(&r->body, at));
+        uint32_t at = json_get(&r->doc, 0, bound[i]);
+        pack_slice(&text, at == JSON_NONE ? SLICE_NULL : json_raw(&r->doc, at));
     }
     for (size_t i = 1; i < r->subjects.n; i++)
         pack_slice(&text, r->subjects.id[i]);
@@ -88,9 +76,11 @@ static bool open_token(struct api_ctx *x, struct search_request *r)
 bool search_request_read(struct api_ctx *x, body_type *type, struct search_request *r)
 {
     *r = (struct search_request){0};
-    if (!api_body(x, &r->body) || !api_has_known_members(x, &r->body, type) ||
-        !search_subjects_read(x, &r->body, &r->subjects) ||
-        !search_request_text(x, r, "search", &r->token))
+    if (!api_body(x, &r->doc) || !api_has_known_members(x, &r->doc, type))
+        return false;
+    r->body = body_read_doc(body_erase_request_type, &r->doc, x->arena);
+    if (!search_subjects_read(x, r->body, &r->subjects) ||
+        !API_TAKE_SLICE(x, r->body, search, &r->token))
         return false;
     if (!view_allows(x->view, FEATURE_PERSONAL)) {
         api_problem(x, 409, "nodes.older",
@@ -254,17 +244,15 @@ static bool select_named(struct api_ctx *x, struct slice name, search_denial *de
     return map_get(named, name) != NULL;
 }
 
-static bool select_all_named(struct api_ctx *x, const struct json_doc *body, search_denial *denial,
-                             struct map *named)
+static bool select_all_named(struct api_ctx *x, const struct body_erase_request *body,
+                             search_denial *denial, struct map *named)
 {
-    uint32_t list = json_get(body, 0, "topics");
-    if (json_type(body, list) == JSON_NULL)
+    if (!BODY_HAS_VALUE(body, topics))
         return true;
-    uint32_t i = json_first_item(body, list);
-    for (; json_type(body, i) == JSON_STRING; i = json_sibling(body, list, i))
-        if (!select_named(x, json_string(body, i, x->arena), denial, named))
+    for (size_t i = 0; i < body->topics.valid_n; i++)
+        if (!select_named(x, body->topics.item[i], denial, named))
             return false;
-    if (i == JSON_NONE && named->n)
+    if (!BODY_IS_INVALID(body, topics) && named->n)
         return true;
     api_problem(x, 422, "value.invalid", "topics must be a list of at least one name");
     return false;
@@ -282,7 +270,7 @@ static bool select_topics(struct api_ctx *x, const struct search_request *r, sea
 {
     struct map named;
     map_init(&named, 0);
-    bool is_valid = select_all_named(x, &r->body, denial, &named);
+    bool is_valid = select_all_named(x, r->body, denial, &named);
     for (size_t i = 0; is_valid && i < x->view->topics_all_n; i++) {
         const struct view_topic *t = view_topic_at(x->view, i);
         if (has_subject(x->view, t) &&

@@ -11,7 +11,8 @@
 #define SEARCH_ANY_TOPIC "*" /* in a gap: topics that are not named */
 
 struct search_request {
-    struct json_doc body;
+    struct json_doc doc;
+    const struct body_erase_request *body; /* of an export: the members that both requests have */
     struct search_subjects subjects;
     struct slice token;     /* the member "search", or a new one */
     struct slice reference; /* of an export, for the audit log */
@@ -19,11 +20,8 @@ struct search_request {
     uint8_t key[SEARCH_KEY_BYTES];
     uint8_t salt[ERASURE_SALT_BYTES]; /* the cluster's, or else a random one */
 };
-/* Free r->body in any case. */
+/* Free r->doc in any case. */
 bool search_request_read(struct api_ctx *x, body_type *type, struct search_request *r);
-/* An optional member of the body; *out is in x->arena. */
-bool search_request_text(struct api_ctx *x, const struct search_request *r, const char *member,
-                         struct slice *out);
 /* Rejects a text that will be stored if it contains the subject. */
 bool search_request_conceals(struct api_ctx *x, const struct search_request *r, const char *what,
                              struct slice text);

@@ -11,50 +11,43 @@ enum { KINDS_NAMED_MAX = 20 };
 
 /* ---- the body ---- */
 
-static bool read_id(struct api_ctx *x, const struct json_doc *body, uint32_t at, struct slice *out)
+/* An ID of a wrong type was read as empty. */
+static bool is_valid_id(struct slice id)
 {
-    enum json_type type = json_type(body, at);
-    *out = SLICE_NULL;
-    if (type == JSON_STRING)
-        *out = json_string(body, at, x->arena);
-    else if (type == JSON_NUMBER && body->node[at].integer)
-        *out = json_raw(body, at);
-    return out->n > 0 && out->n <= ERASURE_SUBJECT_MAX_BYTES;
+    return id.n > 0 && id.n <= ERASURE_SUBJECT_MAX_BYTES;
 }
 
-static bool read_id_list(struct api_ctx *x, const struct json_doc *body, uint32_t list,
+static bool read_id_list(struct api_ctx *x, const struct body_subject_id_array *list,
                          struct search_subjects *s)
 {
-    size_t n = json_type(body, list) == JSON_ARRAY ? body->node[list].count : 0;
-    if (n == 0 || n > ERASURE_PEOPLE_MAX) {
+    if (list->n == 0 || list->n > ERASURE_PEOPLE_MAX) {
         api_problem(x, 422, "value.invalid", "subjects must be a list of 1 to %d IDs",
                     ERASURE_PEOPLE_MAX);
         return false;
     }
     s->is_list = true;
-    s->id = arena_zalloc(x->arena, n, sizeof *s->id);
-    for (uint32_t at = json_first(body, list); s->n < n; at = json_sibling(body, list, at)) {
-        if (!read_id(x, body, at, &s->id[s->n])) {
+    s->id = list->item;
+    for (; s->n < list->n; s->n++) {
+        if (!is_valid_id(s->id[s->n])) {
             api_problem(x, 422, "value.invalid",
                         "item %zu of subjects must be an integer or a string of 1 to %d bytes",
                         s->n, ERASURE_SUBJECT_MAX_BYTES);
             return false;
         }
-        s->n++;
     }
     return true;
 }
 
-static bool read_ids(struct api_ctx *x, const struct json_doc *body, struct search_subjects *s)
+static bool read_ids(struct api_ctx *x, const struct body_erase_request *body,
+                     struct search_subjects *s)
 {
-    uint32_t one = json_get(body, 0, "subject"), list = json_get(body, 0, "subjects");
-    if (json_type(body, one) == JSON_NULL)
-        return json_type(body, list) == JSON_NULL || read_id_list(x, body, list, s);
-    s->id = arena_zalloc(x->arena, 1, sizeof *s->id);
+    if (!BODY_HAS_VALUE(body, subject))
+        return !BODY_HAS_VALUE(body, subjects) || read_id_list(x, &body->subjects, s);
+    s->id = &body->subject;
     s->n = 1;
-    if (json_type(body, list) != JSON_NULL)
+    if (BODY_HAS_VALUE(body, subjects))
         api_problem(x, 422, "value.invalid", "give either subject or subjects");
-    else if (!read_id(x, body, one, s->id))
+    else if (!is_valid_id(body->subject))
         api_problem(x, 422, "value.invalid",
                     "subject must be an integer or a string of 1 to %d bytes",
                     ERASURE_SUBJECT_MAX_BYTES);
@@ -63,13 +56,13 @@ static bool read_ids(struct api_ctx *x, const struct json_doc *body, struct sear
     return false;
 }
 
-bool search_subjects_read(struct api_ctx *x, const struct json_doc *body, struct search_subjects *s)
+bool search_subjects_read(struct api_ctx *x, const struct body_erase_request *body,
+                          struct search_subjects *s)
 {
-    uint32_t kind = json_get(body, 0, "kind");
-    bool has_kind = json_type(body, kind) != JSON_NULL;
+    bool has_kind = BODY_HAS_VALUE(body, kind);
     if (!read_ids(x, body, s))
         return false;
-    s->kind = json_type(body, kind) == JSON_STRING ? json_string(body, kind, x->arena) : SLICE_NULL;
+    s->kind = has_kind ? body->kind : SLICE_NULL;
     if (has_kind && !subject_kind_is_valid(s->kind))
         api_problem(x, 422, "value.invalid", "kind must have " SUBJECT_KIND_RULE);
     else if (has_kind && s->n == 0)

@@ -3,12 +3,12 @@
 #ifndef API_SEARCH_SUBJECTS_H
 #define API_SEARCH_SUBJECTS_H
 
-#include "api/internal.h"
+#include "api/bodies.h"
 #include "catalogue/erasure/record_search.h"
 
 /* All of it is in x->arena. */
 struct search_subjects {
-    struct slice *id;
+    const struct slice *id;
     size_t n; /* 0: the request has none */
     bool is_list;
     struct slice kind;               /* as given, or the only one that is declared; empty: none */
@@ -17,7 +17,7 @@ struct search_subjects {
 };
 
 /* Reads the members subject, subjects and kind. */
-bool search_subjects_read(struct api_ctx *x, const struct json_doc *body,
+bool search_subjects_read(struct api_ctx *x, const struct body_erase_request *body,
                           struct search_subjects *s);
 /* Settles the kind, given the topics with subjects that the request selects. */
 bool search_subjects_choose_kind(struct api_ctx *x, struct search_subjects *s,

@@ -160,16 +160,18 @@ static int describe_erasure(struct searching *s, struct body_erase_request *out)
     int rc = by_subject ? read_people(s, &out->subjects) : 0;
     struct body_slice_array guards = split_option(s, "accept");
     out->subject = bytes_slice(&s->subject);
-    out->kind = cli_value(c, "kind");
+    out->has_kind = cli_value(c, "kind") != NULL;
+    out->kind = slice_str(cli_value(c, "kind"));
     out->has_topics = cli_value(c, "topic") != NULL;
     out->topics = split_option(s, "topic");
     if (!by_subject) {
-        out->topic = c->argument[0];
-        out->has_partition = true;
+        out->by_offsets = true;
+        out->topic = slice_str(c->argument[0]);
         out->partition = slice_to_int(slice_str(partition), INT32_MAX);
-        out->offsets = offsets;
+        out->offsets = slice_str(offsets);
     }
-    out->reference = cli_value(c, "reference");
+    out->has_reference = cli_value(c, "reference") != NULL;
+    out->reference = slice_str(cli_value(c, "reference"));
     out->dry_run = cli_flag(c, "dry-run");
     out->accept = (struct body_erase_guard_array){.item = guards.item, .n = guards.n};
     return rc;
@@ -310,9 +312,12 @@ static int export_pages(struct searching *s, struct slice *cursor)
 
 int cli_personal_export(struct cli *c)
 {
-    struct body_personal_export_request request = {.kind = cli_value(c, "kind"),
-                                                   .reference = cli_value(c, "reference"),
-                                                   .has_topics = cli_value(c, "topic") != NULL};
+    struct body_personal_export_request request = {
+        .has_kind = cli_value(c, "kind") != NULL,
+        .kind = slice_str(cli_value(c, "kind")),
+        .has_reference = cli_value(c, "reference") != NULL,
+        .reference = slice_str(cli_value(c, "reference")),
+        .has_topics = cli_value(c, "topic") != NULL};
     struct searching s = {.cli = c,
                           .path = "/v1/personal/export",
                           .request = BODY_VALUE(personal_export_request, &request),

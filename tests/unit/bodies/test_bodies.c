@@ -45,9 +45,20 @@ static void an_empty_selection_of_topics_is_sent(void **state)
 {
     (void)state;
     struct body_erase_request request = {
-        .subject = SLICE_LIT("a\0b"), .has_topics = true, .kind = ""};
+        .subject = SLICE_LIT("a\0b"), .has_topics = true, .has_kind = true};
     assert_written(BODY_VALUE(erase_request, &request),
                    "{`subject`:`a\\u0000b`,`topics`:[],`dry_run`:false,`kind`:``}");
+}
+
+static void requests_distinguish_absent_null_and_mistyped_members(void **state)
+{
+    (void)state;
+    const char *json = "{`subject`:-42,`subjects`:[`a`,7,1.5,8],`topic`:null,`kind`:7}";
+    const struct body_erase_request *r = BODY_READ(erase_request, quoted(json), &arena);
+    assert_true(slice_eq_str(r->subject, "-42") && slice_eq_str(r->subjects.item[1], "7"));
+    assert_true(r->subjects.n == 4 && r->subjects.valid_n == 2);
+    assert_true(BODY_HAS(r, topic) && !BODY_HAS_VALUE(r, topic) && !BODY_HAS_VALUE(r, offsets));
+    assert_true(BODY_HAS_VALUE(r, kind) && BODY_IS_INVALID(r, kind) && r->kind.n == 0);
 }
 
 static void lists_keep_their_items_when_they_grow(void **state)
@@ -134,6 +145,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(unset_members_are_null_or_left_out),
         cmocka_unit_test(an_empty_selection_of_topics_is_sent),
+        cmocka_unit_test(requests_distinguish_absent_null_and_mistyped_members),
         cmocka_unit_test(lists_keep_their_items_when_they_grow),
         cmocka_unit_test(responses_of_other_releases_are_read_and_passed_on),
         cmocka_unit_test(what_is_no_object_is_read_as_absent),
