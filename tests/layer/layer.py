@@ -46,7 +46,7 @@ def sources(root):
     for wing in sorted({wing for wing, _, _ in walls.ROOMS.values()}):
         folder = os.path.join(root, wing)
         for here, folders, files in os.walk(folder):
-            folders[:] = [f for f in folders if f != "clients"]
+            folders[:] = [f for f in folders if (here, f) != (folder, "clients")]
             for name in sorted(files):
                 if name.endswith((".c", ".h", ".cc")):
                     path = os.path.join(here, name)
