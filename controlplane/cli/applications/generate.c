@@ -120,7 +120,7 @@ static void remove_old(const char *folder, const struct generated *g, const char
 }
 
 /* Also creates the parents. A failure to create a parent is reported by the final mkdir. */
-static int make_folder(const char *folder)
+static int make_package_directory(const char *folder)
 {
     struct bytes path = {0};
     for (const char *at = folder; *at != '\0'; at++) {
@@ -137,7 +137,7 @@ static int make_folder(const char *folder)
 static int write_all(const char *folder, const struct generated_async *all)
 {
     const struct generated *g = &all->package;
-    int made = make_folder(folder);
+    int made = make_package_directory(folder);
     if (made != 0)
         return made;
     for (size_t i = 0; i < g->files_n; i++) {
