@@ -69,7 +69,7 @@ endif()
 list(TRANSFORM PC_liblz4_STATIC_LIBRARIES REPLACE "(.+)" "-l:lib\\1.a" OUTPUT_VARIABLE lz4) # with xxHash in Debian 13
 function(writ_packaged_program target)
   add_executable(${target} EXCLUDE_FROM_ALL node/main/main.c controlplane/httpclient/libcurl_linked.c ${ARGN})
-  target_include_directories(${target} PRIVATE governance controlplane node ${CURL_INCLUDE_DIRS})
+  target_include_directories(${target} PRIVATE $<TARGET_PROPERTY:writ,INCLUDE_DIRECTORIES> ${CURL_INCLUDE_DIRS})
   foreach(room IN LISTS rooms)
     add_dependencies(${target} ${room})
     list(APPEND linked $<TARGET_FILE:${room}>)
