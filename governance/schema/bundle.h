@@ -31,6 +31,10 @@ struct avro_source {
 /* schema_bundle for Avro. `drops_tags` is as in avro_source. */
 void avro_bundle_references(struct slice text, const struct schema_reference *refs, size_t n,
                             struct bytes *out, bool *drops_tags);
+/* Each name repeats its namespace, so the memory for names can grow with the square of a text's
+ * size. avro_bundle and avro_spell_out leave a text unchanged if it needs more than this. */
+enum { AVRO_EXPANSION_MAX_BYTES = 64 << 20 };
+
 /* Appends the schema with each undefined type inlined at its first use. A second, equal
  * definition of a type is replaced by its name. Returns false and appends nothing if there is no
  * change. */

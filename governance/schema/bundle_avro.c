@@ -111,16 +111,17 @@ static void take_name(struct walk *b, struct text *t, uint32_t at, uint32_t whol
     bytes_free(&out);
 }
 
-/* Appends a definition with all names in full. */
-static bool spell_out(const struct definition *d, size_t max_bytes, struct bytes *out)
+/* Appends a definition with all names in full, and deducts their size from the budget. */
+static bool spell_out(const struct definition *d, size_t *budget_bytes, struct bytes *out)
 {
-    struct walk b = {.max_bytes = max_bytes};
+    struct walk b = {.max_bytes = *budget_bytes};
     struct json_doc doc = {0};
     struct text t = {.doc = &doc};
     arena_init(&b.arena, 0);
     if (json_parse(&doc, d->text, NULL, NULL) == 0)
         walk(&b, &t, 0, d->space);
-    bool fits = b.arena.used_bytes <= max_bytes;
+    bool fits = b.arena.used_bytes <= b.max_bytes;
+    *budget_bytes = fits ? b.max_bytes - b.arena.used_bytes : 0;
     if (fits)
         splice_apply(d->text, t.edit, t.n, out);
     mem_free(t.edit);
@@ -137,9 +138,8 @@ static bool is_repeated(struct walk *b, struct slice name, const struct definiti
     struct bytes one = {0}, other = {0};
     if (first == NULL)
         return false;
-    spell_out(first, SIZE_MAX, &one);
-    spell_out(now, SIZE_MAX, &other);
-    bool same = json_texts_equal(bytes_slice(&one), bytes_slice(&other), NULL);
+    bool same = spell_out(first, &b->max_bytes, &one) && spell_out(now, &b->max_bytes, &other) &&
+                json_texts_equal(bytes_slice(&one), bytes_slice(&other), NULL);
     bytes_free(&one);
     bytes_free(&other);
     return same;
@@ -201,13 +201,13 @@ static void walk(struct walk *b, struct text *t, uint32_t at, struct slice space
 
 bool avro_bundle(struct slice text, const struct avro_source *from, struct bytes *out)
 {
-    struct walk b = {.from = from, .max_bytes = SIZE_MAX};
+    struct walk b = {.from = from, .max_bytes = AVRO_EXPANSION_MAX_BYTES};
     struct json_doc doc = {0};
     struct text t = {.doc = &doc};
     arena_init(&b.arena, 0);
     if (json_parse(&doc, text, NULL, NULL) == 0)
         walk(&b, &t, 0, SLICE_LIT(""));
-    bool more = t.n > 0;
+    bool more = t.n > 0 && b.arena.used_bytes <= b.max_bytes;
     if (more)
         splice_apply(text, t.edit, t.n, out);
     map_free(&b.defined);
@@ -225,7 +225,7 @@ void avro_spell_out(struct slice text, struct bytes *out)
 
 bool avro_spell_out_within(struct slice text, size_t max_bytes, struct bytes *out)
 {
-    return spell_out(&(struct definition){text, SLICE_LIT("")}, max_bytes, out);
+    return spell_out(&(struct definition){text, SLICE_LIT("")}, &max_bytes, out);
 }
 
 void avro_blank_comments(uint8_t *text, size_t n)

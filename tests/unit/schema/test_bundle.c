@@ -166,11 +166,34 @@ static void test_many_names(void **state)
     bytes_free(&out);
 }
 
+static void test_expansion_has_a_limit(void **state)
+{
+    enum { NAMESPACE_BYTES = 100000 };
+    struct bytes text = {0}, out = {0};
+    (void)state;
+    bytes_printf(&text, "{\"type\":\"record\",\"name\":\"R\",\"namespace\":\"n%0*d\",",
+                 NAMESPACE_BYTES, 0);
+    bytes_add_str(&text, "\"fields\":[{\"name\":\"f\",\"type\":[\"x.F\"");
+    for (int i = 0; i <= AVRO_EXPANSION_MAX_BYTES / NAMESPACE_BYTES; i++)
+        bytes_add_str(&text, ",\"R\"");
+    bytes_add_str(&text, "]}]}");
+    avro_spell_out(bytes_slice(&text), &out);
+    assert_true(slice_eq(bytes_slice(&out), bytes_slice(&text)));
+
+    const struct schema_reference ref = {
+        SLICE_LIT("x.F"), SLICE_LIT("{\"type\":\"fixed\",\"name\":\"x.F\",\"size\":1}")};
+    bytes_clear(&out);
+    avro_bundle_references(bytes_slice(&text), &ref, 1, &out, NULL);
+    assert_true(slice_eq(bytes_slice(&out), bytes_slice(&text)));
+    bytes_free(&text);
+    bytes_free(&out);
+}
+
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(test_json), cmocka_unit_test(test_avro),
-                                       cmocka_unit_test(test_spelled_out),
-                                       cmocka_unit_test(test_deep),
-                                       cmocka_unit_test(test_many_names)};
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_json),        cmocka_unit_test(test_avro),
+        cmocka_unit_test(test_spelled_out), cmocka_unit_test(test_deep),
+        cmocka_unit_test(test_many_names),  cmocka_unit_test(test_expansion_has_a_limit)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
