@@ -56,7 +56,8 @@ struct leaf_body {
     _Atomic(struct schema_types *) types; /* of `schema`; owned, and built on first use */
     struct packed_text schema_text, examples;
     struct partition_history *history; /* owned, its changes too */
-    int32_t history_n;
+    struct slice *abandoned;           /* owned, its slices too (site_histories.h) */
+    int32_t history_n, abandoned_n;
     bool was_tiered;                /* tier_rows.h */
     struct slice schema_starts;     /* owned (schema_history.h) */
     struct slice skips;             /* owned (skips.h) */

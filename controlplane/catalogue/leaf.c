@@ -242,6 +242,18 @@ static void take_history(struct leaf_topic *leaf, const struct row *r)
         (const void *)own, list.n, list.refilling, slice_of(own + size_bytes, list.inherited.n)};
 }
 
+static void take_abandoned(struct leaf_topic *leaf, const struct row *r)
+{
+    struct leaf_body *b = leaf->body;
+    int32_t partition = topic_state_partition(TOPIC_STATE_ABANDONED, r->cell[CONFIG_NAME].b);
+    if (!b->abandoned) {
+        b->abandoned_n = leaf->v.partitions_n;
+        b->abandoned = mem_zalloc((size_t)b->abandoned_n + 1, sizeof *b->abandoned);
+    }
+    if (partition >= 0 && partition < b->abandoned_n && !b->abandoned[partition].p)
+        b->abandoned[partition] = copy(r->cell[CONFIG_VALUE].b);
+}
+
 static void take_conflict(struct leaf_topic *leaf, const struct row *r)
 {
     struct slice text = r->cell[CONFIG_VALUE].b;
@@ -336,6 +348,9 @@ static void body_unref(struct leaf_body *b)
     for (int32_t i = 0; i < b->history_n; i++)
         mem_free((void *)(uintptr_t)b->history[i].change);
     mem_free(b->history);
+    for (int32_t i = 0; i < b->abandoned_n; i++)
+        mem_free((void *)(uintptr_t)b->abandoned[i].p);
+    mem_free(b->abandoned);
     mem_free(b);
 }
 

@@ -1,9 +1,9 @@
 #include "decide/decide_history.h"
 
 #include "catalogue/history/history_chain.h"
+#include "catalogue/standby/site_histories.h"
 #include "decide/links/plan_link.h"
 #include "decide/placing.h"
-#include "decide/standby/standby.h"
 
 static void put(struct plan *p, struct slice topic_id, int32_t partition,
                 const struct history_list *list)
@@ -72,7 +72,7 @@ void history_refilled(struct plan *p, const struct view_topic *t, int32_t partit
     /* While the partition waited for its replicas, groups may have committed old positions. */
     if (last->cause == HISTORY_BY_POWER_LOSS && p->r->now_ms > last->time_ms)
         last->time_ms = p->r->now_ms;
-    history_settle(&list, abandoned_limit(p, t, partition, end, last_epoch), last_epoch);
+    history_settle(&list, view_abandoned_from(t, partition, end, last_epoch), last_epoch);
     put_for_view(p, t, partition, &list);
 }
 
@@ -145,7 +145,7 @@ void history_failed_over(struct plan *p, const struct view_topic *t, int32_t par
     history_copy(&list, view_history(t, partition));
     history_append(&list, leader_epoch, HISTORY_BY_FAILOVER, p->r->now_ms);
     if (end)
-        history_settle(&list, abandoned_limit(p, t, partition, end->offset, end->last_epoch),
+        history_settle(&list, view_abandoned_from(t, partition, end->offset, end->last_epoch),
                        end->last_epoch);
     put_for_view(p, t, partition, &list);
 }

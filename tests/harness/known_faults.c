@@ -24,8 +24,6 @@ static const struct fault_case cases[KNOWN_FAULTS] = {
                                          script_fail_over_when_cut_off},
     [FAULT_commit_after_failover_undone] = {MODE_BIT(standby), "a switchover takes",
                                             script_commit_after_failover},
-    [FAULT_abandoned_term_unmasked] = {MODE_BIT(standby) | MODE_BIT(masks), "gets a hidden value",
-                                       script_abandon_masked_term},
     [FAULT_deleted_records_reported_lost] = {MODE_BIT(standby) | MODE_BIT(tier), "misses a record",
                                              script_lose_leader_after_reset},
     [FAULT_false_outdated_leader] = {MODE_BIT(standby), "is called outdated",
@@ -41,6 +39,7 @@ static const struct fault_case cases[KNOWN_FAULTS] = {
 };
 
 static const struct fixed_case fixed_cases[] = {
+    {"abandon-masked-term", MODE_BIT(standby) | MODE_BIT(masks), script_abandon_masked_term},
     {"fail-back-early", MODE_BIT(standby), script_fail_back_early},
     {"fail-over-after-compaction", MODE_BIT(standby), script_fail_over_after_compaction},
 };

@@ -7,7 +7,6 @@
 
 #include "catalogue/erasure/erasures.h"
 #include "catalogue/links/links.h"
-#include "catalogue/masks/view_personal.h"
 
 #include <inttypes.h>
 
@@ -32,15 +31,6 @@ static bool is_deleted_before_failover(const struct cluster *c, const struct sit
            e->offset < r->log->start && known_fault_is_exempt(FAULT_deleted_records_reported_lost);
 }
 
-/* The other site has taken over without any record or change of the term in which this one wrote
- * the record. */
-static bool is_of_abandoned_term(const struct cluster *c, const struct site_entry *e)
-{
-    return sites->failovers > 1 && e->append->site == c->site && e->append->term > 0 &&
-           !view_mask_origin(site_view(c), site_topic(c, PLACE_FIRST)) &&
-           known_fault_is_exempt(FAULT_abandoned_term_unmasked);
-}
-
 /* 171. The offsets from the reader's own up to `end` precede `last`, or are in its batch. */
 static void check_skipped(struct cluster *c, const struct site_reader *r,
                           const struct site_entry *last, int64_t end)
@@ -59,7 +49,7 @@ static void check_record(struct cluster *c, const struct site_reader *r, const s
         fail_read(c, r, e->offset, "a reader gets another record");
     if (e->erased[c->site] && e->erased[c->site] <= r->known_erasure) /* 172 */
         fail_read(c, r, e->offset, "a reader gets an erased record");
-    if (e->append->is_masked && shows_secret && !is_of_abandoned_term(c, e)) /* 173 */
+    if (e->append->is_masked && shows_secret) /* 173 */
         fail_read(c, r, e->offset, "a reader without clearance gets a hidden value");
     if (e->append->is_masked)
         workload_took_effect(c, MODE_masks);

@@ -4,7 +4,7 @@
 #include "base/minmax.h"
 #include "catalogue/history/history_chain.h"
 #include "catalogue/history/skips.h"
-#include "catalogue/view.h"
+#include "catalogue/internal.h"
 
 static void put_topic_name(struct json_writer *w, const char *prefix, const struct view_topic *t,
                            struct bytes *scratch)
@@ -52,4 +52,25 @@ int64_t history_shared_end(const struct local_log *log, struct partition_history
     if (history_locate(primary, log->end, log->last_epoch, &resume) == HISTORY_PENDING)
         return 0;
     return min_i64(resume, history_agreement(&here, &there));
+}
+
+static bool take_field(struct slice *text, const char *separator, int64_t *out)
+{
+    *out = slice_take_int(text, INT64_MAX / 16);
+    return *out >= 0 && slice_take(text, separator);
+}
+
+int64_t view_abandoned_from(const struct view_topic *t, int32_t partition, int64_t end,
+                            int32_t last_epoch)
+{
+    const struct leaf_body *b = leaf_of(t)->body;
+    if (partition < 0 || partition >= b->abandoned_n)
+        return end;
+    struct slice text = b->abandoned[partition];
+    int64_t first, last, offset;
+    while (text.n > 0 && take_field(&text, ":", &first) && take_field(&text, ":", &last) &&
+           take_field(&text, ",", &offset))
+        if (last_epoch >= first && last_epoch <= last)
+            end = min_i64(end, offset);
+    return end;
 }

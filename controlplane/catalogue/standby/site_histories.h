@@ -25,5 +25,9 @@ struct local_log {
 };
 /* The offset below which the primary certainly has had the same records. */
 int64_t history_shared_end(const struct local_log *log, struct partition_history primary);
+/* Lowers the end of a log to where it has left the copied history, if its last epoch belongs to a
+ * change of history that a resync has replaced (decide/standby/site_abandoned.c). */
+int64_t view_abandoned_from(const struct view_topic *t, int32_t partition, int64_t end,
+                            int32_t last_epoch);
 
 #endif

@@ -46,24 +46,6 @@ void abandoned_note(struct plan *p, const struct row *now)
     bytes_free(&text);
 }
 
-static bool take_number(struct slice *text, const char *separator, int64_t *out)
-{
-    *out = slice_take_int(text, INT64_MAX / 16);
-    return *out >= 0 && slice_take(text, separator);
-}
-
-int64_t abandoned_limit(struct plan *p, const struct view_topic *t, int32_t partition, int64_t end,
-                        int32_t last_epoch)
-{
-    struct slice text = stored_row(p, t, partition).cell[CONFIG_VALUE].b;
-    int64_t first, last, offset;
-    while (take_number(&text, ":", &first) && take_number(&text, ":", &last) &&
-           take_number(&text, ",", &offset))
-        if (last_epoch >= first && last_epoch <= last)
-            end = min_i64(end, offset);
-    return end;
-}
-
 void abandoned_delete(struct plan *p, const struct view_topic *t, int32_t partition)
 {
     struct row r = stored_row(p, t, partition);

@@ -39,13 +39,10 @@ bool plan_skips_link(struct plan *p, int index, const struct document *d);
 bool plan_keeps_site_link(const struct plan *p, const struct view_document *d);
 
 /* ---- site_abandoned.c: A resync replaces a site's changes of history before its logs are
- * truncated. A local row keeps the replaced changes, because a failover in between must know where
+ * truncated. A local row keeps the replaced changes, because reads and failovers depend on where
  * such a log branched off. It has "first epoch:last epoch:offset," for each, the newest first. */
 /* An import replaces a row of the table `config` with `now`. */
 void abandoned_note(struct plan *p, const struct row *now);
-/* Lowers the end of a log to where it has left the copied history. */
-int64_t abandoned_limit(struct plan *p, const struct view_topic *t, int32_t partition, int64_t end,
-                        int32_t last_epoch);
 void abandoned_delete(struct plan *p, const struct view_topic *t, int32_t partition);
 
 #endif

@@ -7,6 +7,7 @@
 #include "base/minmax.h"
 #include "catalogue/history/partition_history.h"
 #include "catalogue/standby/checkpoint.h"
+#include "catalogue/standby/site_histories.h"
 #include "mirror/check.h"
 #include "mirror/standby/site_ends.h"
 
@@ -46,7 +47,8 @@ static void begin_round(void *arg)
         ask_markers(b);
 }
 
-/* After a resync, a log that is longer than the primary's may still end in its surplus. */
+/* After a resync, a log that is longer than the primary's may still end in its surplus. So may one
+ * that ends in a term which the primary has never had. */
 static bool awaits_truncation(const struct view *v, const site_end *target, const site_end *copy)
 {
     const struct view_topic *t = site_end_topic(v, target);
@@ -54,6 +56,10 @@ static bool awaits_truncation(const struct view *v, const site_end *target, cons
     if (resynced_ms == 0 || view_checkpoint(v)->state != CHECKPOINT_AWAITED)
         return false;
     if (v->site.copied_version == 0) /* the primary's histories are not known yet */
+        return true;
+    if (t && copy && target->last_epoch >= 0 && copy->last_epoch > target->last_epoch &&
+        view_abandoned_from(t, target->partition, copy->end_offset, copy->last_epoch) <
+            copy->end_offset)
         return true;
     return t && copy && copy->end_offset > target->end_offset && copy->last_epoch >= 0 &&
            history_locate(history_until(view_history(t, target->partition), resynced_ms),

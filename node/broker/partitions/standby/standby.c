@@ -3,6 +3,7 @@
 #include "base/minmax.h"
 #include "catalogue/links/links.h"
 #include "catalogue/standby/checkpoint.h"
+#include "catalogue/standby/site_histories.h"
 #include "log/clean.h"
 
 /* A failover changes the history of all partitions, and later ones begin in the same jump of
@@ -60,12 +61,13 @@ int64_t standby_hidden_from(const struct broker *b, const struct partition *p)
 {
     /* Only until the standby has caught up. The tests below can also match records that both sites
      * have, which would otherwise stay hidden. */
-    if (!site_copies(&b->view->site) || view_checkpoint(b->view)->state != CHECKPOINT_AWAITED)
+    if (!standby_holds_copies(b) || view_checkpoint(b->view)->state != CHECKPOINT_AWAITED)
         return INT64_MAX;
     int32_t last_epoch = standby_last_epoch(p);
-    if (!standby_is_from_before_resync(b, p, plog_end_offset(p->log), last_epoch))
-        return INT64_MAX;
-    int64_t from = standby_is_saved_namesake(b, p, last_epoch) ? 0 : standby_replaced_from(p);
+    int64_t from = INT64_MAX;
+    if (standby_is_from_before_resync(b, p, plog_end_offset(p->log), last_epoch))
+        from = standby_is_saved_namesake(b, p, last_epoch) ? 0 : standby_replaced_from(p);
+    from = view_abandoned_from(p->topic->view, p->index, from, last_epoch);
     return max_i64(from, partition_start(p));
 }
 
