@@ -2,6 +2,7 @@
 
 #include "alarm/table.h"
 #include "base/codec.h"
+#include "policy/editions/edition.h"
 
 int64_t status_backup_ms(const struct view *v)
 {
@@ -12,6 +13,15 @@ int64_t status_backup_ms(const struct view *v)
 bool status_is_held(const struct view *v)
 {
     return hold_exists(&v->hold) && v->restore == RESTORE_NONE;
+}
+
+static const char *hold_cause(const struct view *v)
+{
+    if (!v->hold.is_after_recovery)
+        return "restore";
+    return v->site.status.term > 0 && edition_has(v->edition, EDITION_HOLDS_FAILOVER)
+               ? "failover or a recovery"
+               : "recovery";
 }
 
 static const char *hold_effect(const struct view_hold *h)
@@ -27,8 +37,7 @@ void status_backup_alarms(struct alarms *out, const struct view *v, int64_t now_
     if (v && v->restore == RESTORE_BESIDE)
         ALARM_RAISE(RESTORE_OPEN, out);
     if (v && status_is_held(v))
-        ALARM_RAISE(CLUSTER_HELD, out, v->hold.is_after_recovery ? "recovery" : "restore",
-                    hold_effect(&v->hold));
+        ALARM_RAISE(CLUSTER_HELD, out, hold_cause(v), hold_effect(&v->hold));
     if (v && status_backup_ms(v) &&
         now_ms - v->backup_ms > ALARM_BACKUP_OLD_HOURS * INT64_C(3600000))
         ALARM_RAISE(BACKUP_OLD, out, TIME_TEXT(v->backup_ms));

@@ -20,8 +20,6 @@ static const struct fault_case cases[KNOWN_FAULTS] = {
     [FAULT_snapshot_loss_unrecorded] = {MODE_BIT(losses), "history does not say so", NULL},
     [FAULT_orphan_in_store] = {MODE_BIT(tier), "an orphan remains", NULL},
     [FAULT_offsets_of_deleted_topic] = {MODE_BIT(link), "of a deleted topic", NULL},
-    [FAULT_failover_revives_contract] = {MODE_BIT(standby), "of a refusing contract",
-                                         script_fail_over_when_cut_off},
     [FAULT_commit_after_failover_undone] = {MODE_BIT(standby), "a switchover takes",
                                             script_commit_after_failover},
     [FAULT_deleted_records_reported_lost] = {MODE_BIT(standby) | MODE_BIT(tier), "misses a record",
@@ -40,6 +38,8 @@ static const struct fault_case cases[KNOWN_FAULTS] = {
 
 static const struct fixed_case fixed_cases[] = {
     {"abandon-masked-term", MODE_BIT(standby) | MODE_BIT(masks), script_abandon_masked_term},
+    {"fail-over-when-cut-off", MODE_BIT(standby) | MODE_BIT(edition),
+     script_fail_over_when_cut_off},
     {"fail-back-early", MODE_BIT(standby), script_fail_back_early},
     {"fail-over-after-compaction", MODE_BIT(standby), script_fail_over_after_compaction},
 };

@@ -22,6 +22,7 @@ struct guarded_reader {
     struct line line; /* the first member */
     int node;
     uint64_t life, least_version; /* of the node and of the contract, when it asked */
+    int64_t era;                  /* of the node, likewise */
     bool is_served_at_end;
 };
 
@@ -31,7 +32,8 @@ static struct guarded {
     int64_t cut_us; /* then the sites are separated for longer than a lease; 0: never */
     int changes;
     uint64_t version_of[GUARDED_CHANGES_MAX]; /* of the contract; 0: not seen */
-    uint64_t acknowledged;                    /* the highest such version */
+    int64_t era_of[GUARDED_CHANGES_MAX];      /* in which it was requested */
+    uint64_t acknowledged[SITES_TERMS_MAX];   /* the highest such version of each era */
     struct guarded_reader reader[SITES];
 } guarded;
 
@@ -65,6 +67,11 @@ static const struct view_topic *guarded_topic(const struct view *v)
     return view_topic_by_name(v, SLICE_LIT(GUARDED_TOPIC));
 }
 
+static int64_t era_of_view(const struct view *v)
+{
+    return sites_era(v->site.status.term);
+}
+
 static void guarded_submit(struct cluster *c, struct request *r)
 {
     struct sim_node *n = c->leader < 0 ? NULL : &c->node[c->leader];
@@ -89,6 +96,7 @@ static void change_guarded_topic(struct cluster *c)
                   "[{'kind':'Topic','name':'" GUARDED_TOPIC "','team':'ops','stale':'refuse',"
                   "'value':{'format':'bytes'},'replicas':3,'limits':{'record':%d}}]",
                   FIRST_RECORD_LIMIT + guarded.changes));
+    guarded.era_of[guarded.changes] = era_of_view(site_view(c));
     r->correlation_id = slice_str(arena_printf(&r->arena, OWN_REQUEST "%d", guarded.changes++));
     guarded_submit(c, r);
 }
@@ -99,10 +107,11 @@ static void hear_acknowledgement(struct cluster *c, const struct request *r,
     struct slice id = r->correlation_id;
     if (result->code || !result->changed || !slice_take(&id, OWN_REQUEST))
         return;
-    uint64_t version = guarded.version_of[slice_to_int(id, GUARDED_CHANGES_MAX - 1)];
+    int64_t change = slice_to_int(id, GUARDED_CHANGES_MAX - 1), era = guarded.era_of[change];
+    uint64_t version = guarded.version_of[change];
     cluster_trace(c, "stale: version %" PRIu64 " is acknowledged", version);
-    if (version > guarded.acknowledged)
-        guarded.acknowledged = version;
+    if (version > guarded.acknowledged[era])
+        guarded.acknowledged[era] = version;
 }
 
 void stale_open(struct cluster *c)
@@ -154,16 +163,18 @@ static void operate_guarded(struct cluster *c)
     guarded.ask_us = c->now_us + cluster_between(c, 0, 4 * GUARDED_AGAIN_US);
     if (guarded.hold == HOLD_LASTS && (c->now_us >= guarded.open_us || c->ending))
         guarded.hold = HOLD_MAY_END;
-    if (guarded.hold == HOLD_MAY_END && hold_exists(&v->hold))
+    bool may_open = guarded.hold == HOLD_MAY_END && hold_exists(&v->hold);
+    /* After a failover, the operator first applies the contract again. */
+    if (may_open && (era_of_view(v) == 0 || guarded.acknowledged[era_of_view(v)] > 0))
         submit_restore_step(c, RESTORE_STEP_OPEN);
-    else if ((!t || !c->ending) && guarded.changes < GUARDED_CHANGES_MAX)
+    else if ((!t || !c->ending || may_open) && guarded.changes < GUARDED_CHANGES_MAX)
         change_guarded_topic(c);
 }
 
 /* ---- The readers ---- */
 
-/* The node's view can only be newer than it was when the node responded. A failover confirms the
- * standby's copy as it is, so acknowledged changes can be missing after one. */
+/* The node's view can only be newer than it was when the node responded. Each era counts versions
+ * on its own. Without the edition, a failover confirms the standby's copy as it is. */
 static void hear_guarded_fetch(struct cluster *c, struct line *l, void *response)
 {
     struct guarded_reader *r = (struct guarded_reader *)l;
@@ -178,8 +189,13 @@ static void hear_guarded_fetch(struct cluster *c, struct line *l, void *response
     if (guarded.hold == HOLD_LASTS) /* 182 */
         cluster_violation(c, "node %d of site %c serves a client before the cluster is opened",
                           r->node + 1, 'A' + c->site);
-    if (t && t->version < r->least_version && /* 181 */
-        !(sites->failovers > 0 && known_fault_is_exempt(FAULT_failover_revives_contract)))
+    if (!t || r->era != era_of_view(n->broker->view))
+        return;
+    if ((c->options.modes & MODE_BIT(edition)) &&
+        guarded.era_of[t->contract->record_limit_bytes - FIRST_RECORD_LIMIT] < r->era) /* 181 */
+        cluster_violation(c, "node %d of site %c serves under a contract from before a failover",
+                          r->node + 1, 'A' + c->site);
+    if (t->version < r->least_version) /* 181 */
         cluster_violation(c,
                           "node %d of site %c serves under version %" PRIu64 " of a refusing "
                           "contract, after version %" PRIu64 " was acknowledged",
@@ -202,7 +218,8 @@ static void fetch_guarded(struct cluster *c)
         .topic = SLICE_LIT(GUARDED_TOPIC), .partitions = &p, .partitions_n = 1};
     r->node = t->partition[0].leader - 1;
     r->life = c->node[r->node].life;
-    r->least_version = guarded.acknowledged;
+    r->era = era_of_view(c->node[r->node].serving ? c->node[r->node].broker->view : site_view(c));
+    r->least_version = guarded.acknowledged[r->era];
     (void)line_ask(c, &r->line, r->node, WIRE_FETCH, GUARDED_FETCH_VERSION, &request);
 }
 

@@ -91,8 +91,8 @@ const char *view_unconfirmed_reason(const struct view *v, struct view_lease leas
     if (!view_lease_is_whole(v, lease))
         return "this site cannot confirm with its primary that masks and permissions are current, "
                "which \"stale: refuse\" requires; read at the primary, or fail over";
-    return "after a restore or a recovery, masks and permissions may be outdated; records are held "
-           "until an administrator runs writ restore --open";
+    return "after a failover, a restore or a recovery, masks and permissions may be outdated; "
+           "records are held until an administrator runs writ restore --open";
 }
 
 /* ---- What may the recipient see? ---- */

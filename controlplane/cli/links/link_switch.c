@@ -281,6 +281,17 @@ int cli_link_switchover(struct cli *c)
 
 /* ---- failover ---- */
 
+static void warn_of_hold(const struct cli *c)
+{
+    struct answer a = {0};
+    if (answer_any(c, "GET", "/v1/restore/hold", NULL, &a) == 0 &&
+        strcmp(answer_text(a.json, "cluster"), "refusing") == 0)
+        (void)fputs("warning: topics with \"stale: refuse\" are held. Repeat the recent changes of "
+                    "masks and permissions and the erasures, and then run writ restore --open.\n",
+                    stderr);
+    answer_free(&a);
+}
+
 static int tell_failover(struct role_change *s, cli_cut_lister *list_cut)
 {
     const struct body_site *before = &s->before->site;
@@ -292,6 +303,8 @@ static int tell_failover(struct role_change *s, cli_cut_lister *list_cut)
         cli_site_print_loss(s->before);
     }
     (void)fflush(stdout);
+    if (is_done)
+        warn_of_hold(s->c);
     struct body_failover_cuts result = {.uncopied = before->uncopied};
     struct body_unknown_cuts unknown = {.uncopied = before->uncopied};
     int listed = list_cut(s->c, &result, &s->first.arena);

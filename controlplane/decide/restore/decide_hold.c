@@ -110,16 +110,28 @@ void hold_end_restore(struct plan *p)
         set_scope(p, v->restore, mark, scope);
 }
 
-/* A standby needs no hold, because only its primary can confirm its catalogue. */
-void hold_after_recovery(struct plan *p)
+static void hold_refusing_topics(struct plan *p)
 {
     struct view_hold h = p->v->hold;
-    if (h.cluster != HOLD_NOTHING || !site_role_leads(p->v->site.status.role) ||
-        !view_refuses_stale(p->v))
+    if (h.cluster != HOLD_NOTHING || !view_refuses_stale(p->v))
         return;
     h.cluster = HOLD_REFUSING;
     h.is_after_recovery = true;
     put_hold(p, h);
+}
+
+/* A standby needs no hold, because only its primary can confirm its catalogue. */
+void hold_after_recovery(struct plan *p)
+{
+    if (site_role_leads(p->v->site.status.role))
+        hold_refusing_topics(p);
+}
+
+/* The site cannot know whether the primary has acknowledged changes since its last lease. */
+void hold_after_failover(struct plan *p)
+{
+    if (edition_has(p->v->edition, EDITION_HOLDS_FAILOVER))
+        hold_refusing_topics(p);
 }
 
 void hold_open(struct plan *p)

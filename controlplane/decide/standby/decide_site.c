@@ -9,6 +9,7 @@
 #include "decide/erasure/decide_erasure.h"
 #include "decide/placing.h"
 #include "decide/plan.h"
+#include "decide/restore/restore.h"
 #include "decide/restore/restoring.h"
 #include "decide/standby/standby.h"
 
@@ -220,8 +221,10 @@ static void take_over(struct plan *p)
         if (!view_topic_at(p->v, i)->is_retained)
             lead_topic(&g, view_topic_at(p->v, i), steps);
     placing_close(&g);
-    if (is_failover)
+    if (is_failover) {
         skip_ids(p, steps);
+        hold_after_failover(p);
+    }
     bytes_printf(&p->detail, ",\"copied_version\":%" PRIu64, site->copied_version);
 }
 
