@@ -32,14 +32,13 @@ static const struct fault_case cases[KNOWN_FAULTS] = {
                                           script_delay_deletions},
     [FAULT_survivor_blocks_restore] = {MODE_BIT(backup), "cannot be read after a recovery",
                                        script_recover_from_replaced_leader},
-    [FAULT_divergence_below_log_start] = {MODE_BIT(link), "is no prefix of a history",
-                                          script_diverge_below_log_start},
 };
 
 static const struct fixed_case fixed_cases[] = {
     {"abandon-masked-term", MODE_BIT(standby) | MODE_BIT(masks), script_abandon_masked_term},
     {"fail-over-when-cut-off", MODE_BIT(standby) | MODE_BIT(edition),
      script_fail_over_when_cut_off},
+    {"diverge-below-log-start", MODE_BIT(link) | MODE_BIT(edition), script_diverge_below_log_start},
     {"fail-back-early", MODE_BIT(standby), script_fail_back_early},
     {"fail-over-after-compaction", MODE_BIT(standby), script_fail_over_after_compaction},
 };

@@ -39,7 +39,7 @@ static void commit_there(struct cluster *c, const struct moving_topic *t, int32_
         .ends_us = is_transactional ? c->now_us + cluster_between(c, 0, 1500000) : 0};
 }
 
-/* A divergence below the log start cannot be detected, so none is deleted. */
+/* Only with the edition does a link allow for a divergence below the log start. */
 static void clean_there(struct cluster *c, struct moving_topic *t, int32_t partition)
 {
     struct model_log *l = moving->source.now.topic[t->index].log[partition];
@@ -47,8 +47,8 @@ static void clean_there(struct cluster *c, struct moving_topic *t, int32_t parti
     int64_t copied = p->end, start = l->start;
     if (t->index == MODEL_COMPACTED)
         model_compact(l);
-    else if (t->view && (moving_is_prefix(t, partition, l) ||
-                         !known_fault_is_exempt(FAULT_divergence_below_log_start)))
+    else if (t->view &&
+             (moving_is_prefix(t, partition, l) || (c->options.modes & MODE_BIT(edition))))
         model_delete_before(
             l, moving->has_losses && one_in(c, 8) ? l->end : copied - cluster_between(c, 0, 10));
     if (l->start > max_i64(start, copied) && !p->overtaken_us)
@@ -278,7 +278,7 @@ static void apply_link(struct cluster *c)
     control_ask(c, controller(c), client_documents(c, document), ASK_UNHEARD);
 }
 
-/* ---- The case of a known fault ---- */
+/* ---- The case of a fixed fault ---- */
 
 static bool has_copied_everything(struct cluster *c)
 {
@@ -305,6 +305,7 @@ void script_diverge_below_log_start(struct cluster *c)
         while (l->end <= copied)
             model_write(m, l, false);
         model_delete_before(l, copied);
+        t->copy.partition[0].overtaken_us = c->now_us;
         note_change(c, t);
         script_wait(c, 3000);
     }

@@ -31,6 +31,14 @@ static bool is_orderly(const struct moving_topic *t)
 
 /* ---- The copy (95, 97) ---- */
 
+static bool was_replaced(const struct model_log *now, int64_t offset, int32_t tag)
+{
+    for (struct model_log *l = now->older; l && l->generation == now->generation; l = l->older)
+        if (offset < l->end && model_at(l, offset)->tag == tag)
+            return true;
+    return false;
+}
+
 bool moving_is_prefix(const struct moving_topic *t, int32_t partition, struct model_log *l)
 {
     const struct moving_partition *p = &t->copy.partition[partition];
@@ -43,6 +51,8 @@ bool moving_is_prefix(const struct moving_topic *t, int32_t partition, struct mo
         int32_t tag = p->record[at - p->base].tag;
         int32_t wanted = at >= first && r->fate == MODEL_COMMITTED ? r->tag : 0;
         if (at < first && (tag == 0 || tag == r->tag)) /* it may have been copied before a gap */
+            continue;
+        if (at < first && was_replaced(l, at, tag)) /* the gap stands for the other record */
             continue;
         if (r->fate == MODEL_OPEN || (tag != wanted && (tag != 0 || !r->is_removed)))
             return false;
@@ -338,11 +348,14 @@ static bool has_reason(struct moving *m, const struct moving_topic *t)
         return true;
     if (s->cause == LINK_CAUSE_TRUNCATED)
         return has_lost_served(source->log[s->partition]);
-    if (s->cause == LINK_CAUSE_EXPIRED)
-        return t->has_reader &&
-               source->log[s->partition]->start >
-                   max_i64(copied_end(t, s->partition),
-                           link_partition(t->view->link, s->partition).first_offset);
+    if (s->cause == LINK_CAUSE_EXPIRED) {
+        const struct model_log *l = source->log[s->partition];
+        struct partition_link row = link_partition(t->view->link, s->partition);
+        int64_t position = max_i64(copied_end(t, s->partition), row.first_offset);
+        bool may_have_replaced = (m->source.cluster->options.modes & MODE_BIT(edition)) &&
+                                 l->start == position && l->epoch > row.source_epoch;
+        return t->has_reader && (l->start > position || may_have_replaced);
+    }
     return s->cause == LINK_CAUSE_WRITTEN && !is_orderly(t);
 }
 

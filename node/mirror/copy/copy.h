@@ -60,9 +60,9 @@ struct copy_partition {
     bool refetches_last; /* Kafka can lose records without beginning a new epoch */
     struct lag lag;
     struct copy_exact exact;
-    /* If not 0, the source's log starts here, above the copy. Nothing is fetched until the groups
-     * of this cluster have been checked. */
-    int64_t gap_end;
+    /* If gap_end is not 0, the source's log starts there, and may have had uncopied records from
+     * gap_from on. Nothing is fetched until the groups of this cluster have been checked. */
+    int64_t gap_from, gap_end;
     bool is_gap_asked;                /* the present check is for this gap too */
     struct copy_sighting sighting[2]; /* of records that wait for rules; the older one first */
 
@@ -100,7 +100,7 @@ struct copy_lane {
     int64_t sent_ms, received_ms; /* of the last Fetch */
     bool is_held;                 /* its response has not been admitted yet */
     struct task_reply *reply, *ids;
-    struct bounds starts, ends, times;
+    struct bounds starts, ends, times, local_starts;
 };
 
 /* COPY_HOLD ends after MIRROR_HOLD_MS, and COPY_WAIT does not. */

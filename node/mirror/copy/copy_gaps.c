@@ -24,7 +24,7 @@ static void stop_for(struct copy_partition *p, struct slice group)
     size_t n = (size_t)min_i64((int64_t)group.n, LINK_READER_BYTES - 1);
     if (stop->cause != LINK_CAUSE_NONE)
         return;
-    copy_stop(p->topic, LINK_CAUSE_EXPIRED, p->index, copy_position(p));
+    copy_stop(p->topic, LINK_CAUSE_EXPIRED, p->index, p->gap_from);
     for (size_t i = 0; i < n; i++) {
         uint8_t c = group.p[i];
         stop->reader[i] = (char)(c < ' ' || c > '~' || c == '"' || c == '\\' ? '?' : c);
@@ -53,6 +53,12 @@ static void fail_asked(struct copier *c, const struct mirror_problem *cause, int
 
 /* ---- Who would miss records ---- */
 
+/* If the source may have replaced copied records, even a reader at their end misses the others. */
+static bool would_miss(const struct copy_partition *p, int64_t position)
+{
+    return position < p->gap_end || p->gap_from < p->next;
+}
+
 /* A webhook counts even if it is paused, or has not opened its queues yet. */
 static void check_webhooks(struct copier *c)
 {
@@ -79,7 +85,7 @@ static void check_positions(const struct copy_topic *t, const struct gap_reader 
         has_moved |= found->partitions[i].committed_offset >= 0;
     for (int32_t i = 0; has_moved && i < found->partitions_n; i++) {
         struct copy_partition *p = find_asked(t, found->partitions[i].partition_index);
-        if (p && found->partitions[i].committed_offset < p->gap_end)
+        if (p && would_miss(p, found->partitions[i].committed_offset))
             stop_for(p, g->id);
     }
     for (int32_t i = 0; found->partitions_n == 0 && i < t->partitions_n; i++)
@@ -111,7 +117,7 @@ static int16_t check_share_group(const struct copier *c, const struct gap_reader
         for (int32_t k = 0; k < found->partitions_n; k++) {
             struct copy_partition *p = find_asked(t, found->partitions[k].partition_index);
             int64_t start = found->partitions[k].start_offset;
-            if (p && start >= 0 && start < p->gap_end)
+            if (p && start >= 0 && would_miss(p, start))
                 stop_for(p, g->id);
             else if (p && found->partitions[k].error_code)
                 error = found->partitions[k].error_code;
@@ -128,7 +134,7 @@ static void skip_gap(struct copy_partition *p)
 {
     struct partition_link row = copy_first_row(p, p->gap_end);
     row.gaps.n++;
-    row.gaps.from = copy_position(p);
+    row.gaps.from = p->gap_from;
     row.gaps.offsets_n += p->gap_end - row.gaps.from;
     row.gaps.at_ms = gateway_time_ms(p->topic->copier->run->gateway);
     copy_want_row(p, row);

@@ -3,6 +3,7 @@
 #include "mirror/copy/copy.h"
 
 #include "base/minmax.h"
+#include "policy/editions/edition.h"
 
 /* A compacted topic would lack the keys whose latest record is older. */
 static bool begins_at_time(const struct copy_partition *p)
@@ -57,6 +58,7 @@ static void check_bounds(struct copy_partition *p, int64_t start, int64_t end, i
         p->is_fresh = true;
         p->phase = COPY_UNVALIDATED;
     } else if (start > position) {
+        p->gap_from = position;
         p->gap_end = start;
         p->phase = COPY_UNVALIDATED;
     } else if (p->is_out_of_range && end < position) {
@@ -70,6 +72,25 @@ static void check_bounds(struct copy_partition *p, int64_t start, int64_t end, i
     lag_observe(&p->lag, end, copy_now_ms(p->topic->copier));
 }
 
+/* A leader forgets the epochs below its log start. If that is the end of the copy, it responds in
+ * the same way whether or not it has replaced copied records before it deleted them. The local
+ * start shows which offsets were already deleted when the logs were last known to agree. */
+static void check_deleted_epochs(struct copy_partition *p, int64_t start, const struct bound *local)
+{
+    struct partition_link row = copy_row(p);
+    struct mirror_problem problem;
+    if (p->phase != COPY_FETCHING || start != p->next || start <= row.first_offset ||
+        row.source_epoch < 0 || row.source_epoch == p->source_epoch)
+        return;
+    if (bound_has_failed(local, &problem)) {
+        copy_fail(p, &problem);
+    } else if (local->offset < start) {
+        p->gap_from = max_i64(local->offset, row.first_offset);
+        p->gap_end = start;
+        p->phase = COPY_UNVALIDATED;
+    }
+}
+
 static void on_validated(void *arg)
 {
     struct copy_lane *l = arg;
@@ -80,9 +101,11 @@ static void on_validated(void *arg)
     bounds_read(&l->starts);
     bounds_read(&l->ends);
     bounds_read(&l->times);
+    bounds_read(&l->local_starts);
+    const struct bound *local = l->local_starts.first; /* all of the partitions, or none */
     const struct bound *next_time = l->times.first; /* some of the partitions, in the same order */
     for (const struct bound *start = l->starts.first, *end = l->ends.first; start;
-         start = start->next, end = end->next) {
+         start = start->next, end = end->next, local = local ? local->next : NULL) {
         struct copy_partition *p =
             copy_find(map_get(&l->copier->by_name, start->topic), start->partition);
         const struct bound *time = next_time && next_time->partition == start->partition &&
@@ -98,6 +121,8 @@ static void on_validated(void *arg)
         else
             check_bounds(p, start->offset, end->offset,
                          time && begins_at_time(p) ? time->offset : 0);
+        if (local)
+            check_deleted_epochs(p, start->offset, local);
     }
     copy_lane_end(l);
 }
@@ -128,6 +153,8 @@ static void ask_about(struct copy_lane *l, struct copy_topic *t,
         bounds_add(&l->ends, asked->topic, i, l->broker, p->source_epoch);
         if (begins_at_time(p))
             bounds_add(&l->times, asked->topic, i, l->broker, p->source_epoch);
+        if (edition_has(l->copier->run->view->edition, EDITION_SUSPECTS_GAP))
+            bounds_add_local(&l->local_starts, t->view, i)->topic = asked->topic;
         p->asked_by = l;
     }
 }
@@ -147,12 +174,14 @@ void copy_validate(struct copy_lane *l)
     body->topics = TASK_NEW(t, struct wire_offset_for_leader_epoch_request_topic, c->by_name.n);
     l->starts = (struct bounds){.task = t, .kind = BOUNDS_SOURCE_START};
     l->ends = (struct bounds){.task = t, .kind = BOUNDS_SOURCE_END};
+    l->local_starts = (struct bounds){.task = t, .kind = BOUNDS_LOCAL_START};
     l->times = (struct bounds){
         .task = t, .kind = BOUNDS_SOURCE_TIME, .time_ms = c->run->document->start_ms};
     for (struct map_iter it = {0}; map_next(&c->by_name, &it);)
         ask_about(l, it.value, body);
     copy_ask_ids(l);
     l->reply = task_ask_source(t, l->broker, WIRE_OFFSET_FOR_LEADER_EPOCH, body);
+    bounds_request(&l->local_starts);
     bounds_request(&l->starts);
     bounds_request(&l->ends);
     bounds_request(&l->times); /* after the ends, so that it has seen every record below them */
