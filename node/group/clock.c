@@ -16,6 +16,15 @@ int64_t group_load_time(const struct group_shard *s, int64_t ms)
     return believed(s, __builtin_add_overflow(ms, s->store->clock_behind_ms, &ms) ? INT64_MAX : ms);
 }
 
+int64_t group_commit_time(const struct group_shard *s, struct slice topic, int32_t partition)
+{
+    struct group_offset_fact none = {.topic = topic, .partition = partition, .offset = -1};
+    int64_t now_ms = group_time_ms(s);
+    if (s->config.adjust_offset)
+        s->config.adjust_offset(s->config.topics_arg, &none);
+    return none.committed_ms > now_ms ? none.committed_ms : now_ms;
+}
+
 /* The log is ordered, so a batch with an earlier timestamp than a previous batch was written by
  * a clock that was behind. The timestamps in its records are behind too. */
 void clock_read_batch(struct group_shard *s, int64_t batch_ms)

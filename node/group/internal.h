@@ -381,6 +381,9 @@ static inline struct holder *holder_or_nobody(const struct group_shard *s, struc
  * The time is adjusted by how far that clock was behind, and replaced by now if it is in the
  * future or implausibly old. */
 int64_t group_load_time(const struct group_shard *s, int64_t ms);
+/* The time for a new commit. It is not before the partition's last change of history, which has the
+ * time of another node's clock. */
+int64_t group_commit_time(const struct group_shard *s, struct slice topic, int32_t partition);
 void clock_read_batch(struct group_shard *s,
                       int64_t batch_ms); /* detects a clock that was behind */
 

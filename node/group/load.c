@@ -54,6 +54,10 @@ static int load_offset(struct group_shard *s, const struct wire_offset_commit_ke
         row = row_create(g, key->topic, key->partition);
     bool expires = version == OFFSET_VERSION_EXPIRES && v->expire_timestamp >= v->commit_timestamp;
     int64_t time_ms = group_load_time(s, v->commit_timestamp);
+    if (v->commit_timestamp > time_ms) {
+        int64_t latest_ms = group_commit_time(s, key->topic, key->partition);
+        time_ms = v->commit_timestamp < latest_ms ? v->commit_timestamp : latest_ms;
+    }
     struct committed value = {
         .offset = v->offset,
         .leader_epoch = v->leader_epoch,

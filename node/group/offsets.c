@@ -93,7 +93,6 @@ static struct commit_need commit_weigh(const struct group *g, struct group_commi
 static void commit_write(struct group *g, const struct group_commit *c)
 {
     struct group_shard *s = g->shard;
-    int64_t time_ms = group_time_ms(s);
     for (size_t i = 0; i < c->items_n; i++) {
         const struct group_commit_item *item = &c->item[i];
         if (item->error != 0)
@@ -101,6 +100,7 @@ static void commit_write(struct group *g, const struct group_commit *c)
         struct offset_row *row = row_find(g, item->topic, item->partition);
         if (row == NULL)
             row = row_create(g, item->topic, item->partition);
+        int64_t time_ms = group_commit_time(s, item->topic, item->partition);
         bool expires = c->retention_ms > 0 && c->retention_ms <= INT64_MAX - time_ms;
         struct committed value = {.offset = item->offset,
                                   .leader_epoch =

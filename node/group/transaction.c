@@ -225,7 +225,7 @@ static void waiting_commit(struct group_shard *s, const struct waiting *w)
         write_offset(row ? row : row_create(g, i->topic, i->partition),
                      &(struct committed){.offset = i->offset,
                                          .leader_epoch = i->leader_epoch,
-                                         .time_ms = group_time_ms(s),
+                                         .time_ms = group_commit_time(s, i->topic, i->partition),
                                          .metadata = i->metadata,
                                          .expires_ms = -1});
         s->stats.commits++;

@@ -20,8 +20,6 @@ static const struct fault_case cases[KNOWN_FAULTS] = {
     [FAULT_snapshot_loss_unrecorded] = {MODE_BIT(losses), "history does not say so", NULL},
     [FAULT_orphan_in_store] = {MODE_BIT(tier), "an orphan remains", NULL},
     [FAULT_offsets_of_deleted_topic] = {MODE_BIT(link), "of a deleted topic", NULL},
-    [FAULT_commit_after_failover_undone] = {MODE_BIT(standby), "a switchover takes",
-                                            script_commit_after_failover},
     [FAULT_deleted_records_reported_lost] = {MODE_BIT(standby) | MODE_BIT(tier), "misses a record",
                                              script_lose_leader_after_reset},
     [FAULT_false_outdated_leader] = {MODE_BIT(standby), "is called outdated",
@@ -39,6 +37,7 @@ static const struct fixed_case fixed_cases[] = {
     {"fail-over-when-cut-off", MODE_BIT(standby) | MODE_BIT(edition),
      script_fail_over_when_cut_off},
     {"diverge-below-log-start", MODE_BIT(link) | MODE_BIT(edition), script_diverge_below_log_start},
+    {"commit-after-failover", MODE_BIT(standby), script_commit_after_failover},
     {"fail-back-early", MODE_BIT(standby), script_fail_back_early},
     {"fail-over-after-compaction", MODE_BIT(standby), script_fail_over_after_compaction},
 };

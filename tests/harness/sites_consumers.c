@@ -14,7 +14,6 @@ enum {
     SHARE_REJECT = 3,
     REJECTED_ONE_IN = 9,
     LATE_COMMIT_US = 5000000,
-    CLOCKS_APART_US = 2000000,
 };
 
 static struct site_entry *entry_in(struct cluster *c, enum site_place place, struct slice batches,
@@ -67,15 +66,12 @@ static bool on_records(struct cluster *c, struct site_consumer *k,
     return k->step == CONSUMER_COMMITS || (!p->error_code && k->client.term == sites->newest_term);
 }
 
-/* A commit counts as older than a failover if the clocks say so. */
 static bool on_committed(struct cluster *c, struct site_consumer *k,
                          const struct wire_offset_commit_response *r)
 {
     if (r->topics[0].partitions[0].error_code)
         return false;
-    bool is_early = c->now_us <= sites->term[sites_era(k->client.term)].began_us + CLOCKS_APART_US;
-    if (c->now_us > k->doubt_until_us &&
-        !(is_early && known_fault_is_exempt(FAULT_commit_after_failover_undone))) {
+    if (c->now_us > k->doubt_until_us) {
         k->committed = k->offset;
         k->committed_term = k->client.term;
     }

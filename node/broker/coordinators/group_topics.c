@@ -1,4 +1,5 @@
 /* Gives group coordinators access to the view's topics and group settings. */
+#include "base/minmax.h"
 #include "broker/coordinators/group_origins.h"
 #include "broker/coordinators/groups.h"
 
@@ -73,15 +74,19 @@ static int32_t topics_leader(const void *arg, struct slice topic, int32_t partit
 }
 
 /* The commit's time tells its history, because many clients commit no leader epoch, or always 0. An
- * epoch can only show that the commit is newer. A change with a time in the future is ignored, so
- * that a wrong clock cannot send a group back again and again. */
+ * epoch can only show that the commit is newer. A change far in the future is ignored, so that a
+ * wrong clock cannot send a group back again and again. A fact without an offset and a time gets
+ * the earliest time that a commit of the present history can have. */
 static void adjust_offset(const void *arg, struct group_offset_fact *o)
 {
     const struct broker *b = arg;
     const struct view_topic *t = view_topic_by_name(b->view, o->topic);
     struct partition_history h = t ? view_history(t, o->partition) : (struct partition_history){0};
-    while (h.n > 0 && h.change[h.n - 1].time_ms > b->time_ms)
+    while (h.n > 0 && h.change[h.n - 1].time_ms > b->time_ms + GROUP_TIME_SET_MS)
         h.n--;
+    if (o->offset < 0 && o->committed_ms == 0)
+        for (int32_t i = 0; i < h.n; i++)
+            o->committed_ms = max_i64(o->committed_ms, h.change[i].time_ms);
     int32_t epoch = history_epoch_at(h, o->committed_ms);
     epoch = o->leader_epoch > epoch ? o->leader_epoch : epoch;
     if (history_changed_since(h, epoch) &&
