@@ -302,8 +302,10 @@ void script_diverge_below_log_start(struct cluster *c)
         int64_t copied = t->copy.partition[0].end;
         model_elect(m, MODEL_PLAIN, 0, false);
         struct model_log *l = m->now.topic[MODEL_PLAIN].log[0];
-        while (l->end <= copied)
-            model_write(m, l, false);
+        while (l->end <= copied) /* a batch that spans the end of the copy would show the loss */
+            model_append(
+                l, (struct model_record){
+                       .tag = ++m->tags_n, .batch = l->end, .transaction = -1, .producer_id = -1});
         model_delete_before(l, copied);
         t->copy.partition[0].overtaken_us = c->now_us;
         note_change(c, t);

@@ -125,6 +125,20 @@ def test_a_standby_serves_only_under_a_lease() -> None:
             node.wait(lambda: is_masked(b))
 
 
+def test_a_failover_holds_refusing_topics() -> None:
+    with pair(SiteNode, SiteNode, "--governance", "on") as (a, b):
+        a.command("upgrade", "--edition", "2027")
+        fill(a, "refuse")
+        node.wait(lambda: shows(b, GUARDED, b"ann@") and shows(b, PLAIN, b"ann@"))
+        a.kill()
+        assert "writ restore --open" in b.command("link", "failover", "site", "--accept", "loses-records").stderr
+        node.wait(lambda: shows(b, PLAIN, b"ann@"))
+        assert fetch(b, GUARDED) == NOT_LEADER and "failover" in held_alarm(b)
+        mask(b, "refuse")
+        b.command("restore", "--open")
+        node.wait(lambda: is_masked(b))
+
+
 def test_a_held_restore_admits_only_administrators() -> None:
     with LinkNode("--governance", "on") as old, LinkNode("--governance", "on") as n:
         fill(old, "serve")
