@@ -24,9 +24,10 @@ enum {
 };
 
 struct txn_coordinator_config {
-    int32_t epoch;           /* leader epoch, written into markers */
-    int32_t timeout_max_ms;  /* longest timeout that a producer may request */
-    size_t record_max_bytes; /* the log's record size limit; 0: none */
+    int32_t epoch;            /* leader epoch, written into markers */
+    int32_t timeout_max_ms;   /* longest timeout that a producer may request */
+    size_t record_max_bytes;  /* the log's record size limit; 0: none */
+    uint64_t last_connection; /* the last one that was opened before this coordinator began */
     uint64_t seed;
     struct txn_out *out;     /* borrowed */
     struct account *account; /* borrowed; counts each holder's IDs */

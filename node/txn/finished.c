@@ -18,12 +18,12 @@ enum field {
     FIELD_FORMER_EPOCH,
     FIELD_TIMEOUT_MS,
     FIELD_NUMBER,
-    FIELD_FLAGS, /* the result, and FLAG_INHERITED */
+    FIELD_FLAGS, /* the result, FLAG_INHERITED and FLAG_MOVED */
     FIELD_WRITTEN_MS,
     FIELD_ENDED_BY,
     FIELDS
 };
-enum { FLAG_INHERITED = 4, FIELD_MAX_BYTES = 10 };
+enum { FLAG_INHERITED = 4, FLAG_MOVED = 8, FIELD_MAX_BYTES = 10 };
 
 struct finished finished_unpack(const struct txn_coordinator *c, struct slice packed)
 {
@@ -43,6 +43,7 @@ struct finished finished_unpack(const struct txn_coordinator *c, struct slice pa
                              .tenant = c->tenant[field[FIELD_TENANT]],
                              .expire_at_ms = (int64_t)field[FIELD_EXPIRE_AT_MS],
                              .ended_by = field[FIELD_ENDED_BY],
+                             .moved = field[FIELD_FLAGS] & FLAG_MOVED,
                              .is_inherited = field[FIELD_FLAGS] & FLAG_INHERITED};
 }
 
@@ -66,6 +67,7 @@ void finished_put(struct txn_coordinator *c, struct slice name, const struct fin
                                     [FIELD_TIMEOUT_MS] = (uint64_t)v->timeout_ms,
                                     [FIELD_NUMBER] = (uint64_t)v->number,
                                     [FIELD_FLAGS] = (uint64_t)v->result +
+                                                    (f->moved ? FLAG_MOVED : 0) +
                                                     (f->is_inherited ? FLAG_INHERITED : 0),
                                     [FIELD_WRITTEN_MS] = (uint64_t)v->written_ms + 1,
                                     [FIELD_ENDED_BY] = f->ended_by};
@@ -99,6 +101,7 @@ void id_finish(struct txn_coordinator *c, struct txn_id *t)
                                     .tenant = t->tenant,
                                     .expire_at_ms = t->expire_at_ms,
                                     .ended_by = t->ended_by,
+                                    .moved = t->moved,
                                     .is_inherited = t->inherited == t->number});
     map_remove(&c->ids, t->name);
     id_free(c, t);
@@ -117,6 +120,7 @@ struct txn_id *id_find(struct txn_coordinator *c, struct slice name)
     id_set_fields(t, &f.record);
     t->inherited = f.is_inherited ? t->number : -1;
     t->expire_at_ms = f.expire_at_ms;
+    t->moved = f.moved;
     t->ended_by = f.ended_by;
     id_schedule(c, t);
     return t;

@@ -56,6 +56,7 @@ struct txn_id {
     bool open, doomed;
     bool cut;    /* timed out and fenced while the previous one lacked markers */
     bool unsure; /* loaded as open: the previous coordinator may have begun it */
+    bool moved;  /* another coordinator may have received the last EndTxn of this epoch */
     enum result result;
     enum ending ending;  /* for transaction number - 1 */
     bool had;            /* some partition had records of number - 1 */
@@ -67,7 +68,7 @@ struct txn_id {
     int64_t timeout_at_ms, tidy_at_ms, mark_at_ms, finish_at_ms, expire_at_ms;
     int32_t mark_pause_ms;
     uint64_t needed;   /* record that must be stored before responding */
-    uint64_t ended_by; /* the connection of the last EndTxn */
+    uint64_t ended_by; /* the connection of the last EndTxn or, if `moved`, request */
     uint64_t waiter[TXN_WAITERS_MAX];
     size_t waiters_n;
     struct deadline timer, storing; /* nodes in `timers` and `storing` (keyed by `needed`) */
@@ -79,6 +80,7 @@ struct finished {
     struct tenant *tenant;
     int64_t expire_at_ms;
     uint64_t ended_by;
+    bool moved;
     bool is_inherited; /* txn_id.inherited equals the number */
 };
 

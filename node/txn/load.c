@@ -55,6 +55,7 @@ bool txn_coordinator_load(struct txn_coordinator *c, struct slice id, struct sli
                      &(struct finished){.record = *v,
                                         .tenant = tenant,
                                         .expire_at_ms = expire_at_ms(now, v),
+                                        .moved = true,
                                         .is_inherited = true});
     return true;
 }
@@ -81,6 +82,7 @@ static void id_resume(struct txn_coordinator *c, struct txn_id *t)
     struct txn_time now = c->now;
     id_set_fields(t, v);
     t->inherited = v->number;
+    t->moved = true;
     t->ending = (enum ending)v->ending;
     t->open = v->open;
     places_load(t, v);

@@ -96,6 +96,7 @@ static int16_t init_raise(struct txn_coordinator *c, struct txn_id *t, const str
     t->timeout_ms = init->timeout_ms;
     t->timeout_at_ms = INT64_MAX;
     t->result = RESULT_NONE;
+    t->moved = false;
     for (size_t i = 0; i < t->places_n; i++)
         t->place[i].listed = t->place[i].added;
     if (t->open)
@@ -234,6 +235,8 @@ static int16_t add_decide(struct txn_coordinator *c, const struct txn_call *call
     int16_t error = request_turn(c, t, call);
     if (error || (error = add_places(c, t, partition, n)))
         return error;
+    if (t->moved)
+        t->ended_by = call->connection;
     if (!id_is_stored(c, t))
         return id_wait(t, call->request);
     /* A batch sent after this response must not be mistaken for part of the previous
@@ -254,6 +257,15 @@ int16_t txn_add(struct txn_coordinator *c, const struct txn_call *call,
     return surely(c, call, add_decide(c, call, partition, n));
 }
 
+/* A client may have abandoned a connection that is older than this coordinator, and have repeated
+ * its EndTxn at another node. If it is still waiting, it repeats the request on a new connection.
+ */
+static bool may_be_abandoned(const struct txn_coordinator *c, const struct txn_id *t,
+                             uint64_t connection)
+{
+    return t->moved && connection <= c->config.last_connection && connection != t->ended_by;
+}
+
 static int16_t end_decide(struct txn_coordinator *c, const struct txn_call *call, bool commit)
 {
     c->now = call->now;
@@ -266,10 +278,14 @@ static int16_t end_decide(struct txn_coordinator *c, const struct txn_call *call
         t->ended_by = call->connection;
         return t->result == wanted || (!commit && !t->result) ? 0 : WIRE_E_INVALID_TXN_STATE;
     }
+    if (may_be_abandoned(c, t, call->connection))
+        return TXN_LATE;
     if (commit && t->doomed)
         return WIRE_E_INVALID_TXN_STATE;
     if (t->ending)
         return id_wait(t, call->request);
+    t->moved = false;
+    t->ended_by = call->connection;
     /* The request may refer to the transaction that has committed, which must not be reported as
      * aborted. */
     if (t->unsure && !commit && t->result == RESULT_COMMIT)

@@ -1,23 +1,8 @@
 /* Requests that come late: a client has given a connection up, and what it had sent is still on its
  * way. */
 #include "harness/exact_txn.h"
-#include "harness/known_faults.h"
 
 enum { LATE_MOST_US = 1500000, LINGER_US = 500000 };
-
-/* Rises when a coordinator moves. */
-static uint64_t leaderships(const struct cluster *c)
-{
-    const struct view *v = catalogue_view(c->truth);
-    uint64_t sum = 1;
-    for (size_t i = 0; i < v->topics_n; i++) {
-        const struct view_topic *t = view_topic_at(v, i);
-        for (int32_t k = 0; t->internal && k < t->partitions_n; k++)
-            sum += (uint64_t)t->partition[k].leader_epoch;
-    }
-    view_unref(v);
-    return sum;
-}
 
 bool ghost_ask(struct cluster *c, struct line *l, int node, int16_t api, int16_t version,
                const void *request)
@@ -40,21 +25,16 @@ bool ghost_ask(struct cluster *c, struct line *l, int node, int16_t api, int16_t
         .conn = k->id,
         .frame = client_frame(api, version, 1, request),
         .at_us = c->now_us + cluster_between(c, 1000, cluster_random(c, 2) ? 150000 : LATE_MOST_US),
-        .leaderships = api == WIRE_PRODUCE || api == WIRE_TXN_OFFSET_COMMIT ? 0 : leaderships(c),
     };
     l->api = api;
     l->heard(c, l, NULL);
     return true;
 }
 
-/* Kafka's classic requests do not say which transaction they mean. A coordinator knows late ones by
- * their connections, but not once it has lost that memory: those stay away here. */
 static void ghost_tick(struct cluster *c, struct ghost *g)
 {
     struct sim_conn *k = net_find(c, g->conn);
-    bool has_moved = g->leaderships && g->leaderships != leaderships(c);
-    if (g->frame && k && k->client_open &&
-        !(has_moved && known_fault_is_exempt(FAULT_late_end_txn))) {
+    if (g->frame && k && k->client_open) {
         cluster_trace(c, "a late request of API %d reaches node %d", be16_get(g->frame->data),
                       k->server + 1);
         net_to_server(c, k, g->frame);

@@ -75,7 +75,6 @@ struct ghost {
     uint64_t conn;     /* 0: the place is free */
     struct buf *frame; /* NULL: it has arrived */
     int64_t at_us;
-    uint64_t leaderships; /* of coordinators when it was sent; 0: whoever it finds */
 };
 
 struct committed_reader {

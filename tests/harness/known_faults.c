@@ -11,7 +11,6 @@ static const char *const names[KNOWN_FAULTS] = {
 };
 
 static const struct fault_case cases[KNOWN_FAULTS] = {
-    [FAULT_late_end_txn] = {MODE_BIT(exact), "transaction", script_delay_end_txn},
     [FAULT_replaced_coordinator] = {MODE_BIT(basic), ", and had ", script_isolate_nodes},
     [FAULT_replaced_queue_leader] = {MODE_BIT(share), "after its end was confirmed",
                                      script_isolate_nodes},
@@ -38,6 +37,7 @@ static const struct fixed_case fixed_cases[] = {
      script_fail_over_when_cut_off},
     {"diverge-below-log-start", MODE_BIT(link) | MODE_BIT(edition), script_diverge_below_log_start},
     {"commit-after-failover", MODE_BIT(standby), script_commit_after_failover},
+    {"delay-end-txn", MODE_BIT(exact), script_delay_end_txn},
     {"fail-back-early", MODE_BIT(standby), script_fail_back_early},
     {"fail-over-after-compaction", MODE_BIT(standby), script_fail_over_after_compaction},
 };

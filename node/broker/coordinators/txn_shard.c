@@ -68,6 +68,7 @@ void txn_shard_begin(struct broker *b, struct coordinator *c)
     c->loading_ids = txn_coordinator_new(&(struct txn_coordinator_config){
         .epoch = c->partition->leader_epoch,
         .timeout_max_ms = b->config.transaction_timeout_max_ms,
+        .last_connection = b->metrics.conns_opened,
         .seed = b->rng,
         .record_max_bytes = group_entry_max_bytes(c->shard),
         .out = &b->posts.out,

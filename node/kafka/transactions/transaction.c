@@ -54,7 +54,7 @@ bool transaction_settled(struct broker *b, struct request_row *row, struct coord
     if (*error == WIRE_E_PRODUCER_FENCED && row->header.api_version < fenced_from)
         *error = WIRE_E_INVALID_PRODUCER_EPOCH;
     if (*error == TXN_LATE && row->conn)
-        conn_close(b, row->conn, "its producer has ended a transaction on a newer connection");
+        conn_close(b, row->conn, "its request may belong to a transaction that has ended");
     if (*error == TXN_WAIT && !row->deadline.place)
         row_set_deadline(b, row, BROKER_TXN_WAIT_MS);
     return *error != TXN_WAIT && *error != TXN_LATE;
