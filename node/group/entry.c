@@ -100,6 +100,12 @@ struct holder *entry_holder(struct group_shard *s, enum group_entry_kind kind, s
     return e->holder;
 }
 
+struct slice entry_value(struct group_shard *s, enum group_entry_kind kind, struct slice name)
+{
+    const struct entry *e = map_get(&s->store->entries.by_key, entry_key(s->store, kind, name));
+    return e ? e->value : SLICE_NULL;
+}
+
 bool group_entry_has_room(struct group_shard *s, struct holder *holder, size_t more_bytes)
 {
     return (more_bytes == 0 || table_has_room(s, &s->entry_memory, holder, more_bytes)) &&
@@ -117,9 +123,11 @@ size_t group_entry_max_bytes(const struct group_shard *s)
 void group_entry_each(const struct group_shard *s, enum group_entry_kind kind,
                       void (*visit)(void *arg, struct slice name, struct slice value), void *arg)
 {
-    for (const struct entry *e = TAILQ_FIRST(&s->store->entries.list); e; e = TAILQ_NEXT(e, link))
+    for (const struct entry *e = TAILQ_FIRST(&s->store->entries.list), *next; e; e = next) {
+        next = TAILQ_NEXT(e, link); /* the visitor may delete its entry */
         if (be16_get(e->key.p) == kind)
             visit(arg, slice_of(e->key.p + 2, e->key.n - 2), e->value);
+    }
 }
 
 uint64_t group_shard_stored(const struct group_shard *s)
@@ -148,7 +156,7 @@ void group_entry_forget_transactions(struct group_shard *s)
     struct entries *all = &s->store->entries;
     for (struct entry *e = TAILQ_FIRST(&all->list), *next; e; e = next) {
         next = TAILQ_NEXT(e, link);
-        if (be16_get(e->key.p) != GROUP_ENTRY_QUEUE)
+        if (be16_get(e->key.p) == GROUP_ENTRY_OFFSETS)
             entry_free(s, e);
     }
 }

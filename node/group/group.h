@@ -103,6 +103,9 @@ struct group_config {
     bool (*allows_pieces)(const void *arg);
     /* Adjusts a committed offset to its partition's current history. NULL: none changes. */
     void (*adjust_offset)(const void *arg, struct group_offset_fact *o);
+    /* The ID of the topic with this name, even if it is deleted and kept. Empty if there is none,
+     * or if IDs are not recorded yet (topic_ids.h). NULL: they never are. */
+    struct slice (*topic_id)(const void *arg, struct slice topic);
     const void *topics_arg; /* of all these */
     /* Borrowed: who holds the shard's state, and the node's memory, of which the shard's is a part.
      * NULL: the shard has an account of its own, and there is no total. */
@@ -280,7 +283,8 @@ struct slice group_find_unstable(struct group_shard *s, struct slice topic);
 enum group_entry_kind {
     GROUP_ENTRY_TRANSACTION = RECORD_TRANSACTION,
     GROUP_ENTRY_OFFSETS = RECORD_TRANSACTION_OFFSETS,
-    GROUP_ENTRY_QUEUE = RECORD_QUEUE
+    GROUP_ENTRY_QUEUE = RECORD_QUEUE,
+    GROUP_ENTRY_TOPIC = RECORD_TOPIC
 };
 /* While the shard loads: forgets the pending offsets of transactions so far. */
 void group_entry_forget_transactions(struct group_shard *s);

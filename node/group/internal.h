@@ -547,6 +547,8 @@ bool write_has_room(const struct store *st, uint64_t bytes, uint64_t max_bytes);
 void write_offset(struct offset_row *row, const struct committed *value);
 /* Write tombstones, unless the last record already is one. */
 void write_offset_gone(struct offset_row *row);
+/* Keeps the topic's pending commits from becoming visible. Their tombstones must follow. */
+void write_hide_topic(struct store *st, struct slice topic);
 void write_group_gone(struct group *g);
 /* Write again what the log already holds. */
 void write_offset_again(struct offset_row *row);
@@ -582,6 +584,8 @@ bool modern_write_again(struct group *g, uint64_t after_seq, uint64_t *bytes);
 
 /* ---- entry.c ---- */
 void entry_load(struct group_shard *s, const struct wire_record *r);
+/* SLICE_NULL if there is no such entry. */
+struct slice entry_value(struct group_shard *s, enum group_entry_kind kind, struct slice name);
 struct holder *entry_holder(struct group_shard *s, enum group_entry_kind kind, struct slice name);
 void entry_rewrite_next(struct group_shard *s);
 void entry_free_all(struct group_shard *s);

@@ -21,7 +21,8 @@
     /* Offsets in an open transaction: saved if the transaction is. */                             \
     SAVED(RECORD_TRANSACTION_OFFSETS, 1001, read_transaction_offsets)                              \
     /* The head or a page of a queue (queue/store.h). */                                           \
-    SAVED(RECORD_QUEUE, 1002, read_queue)
+    SAVED(RECORD_QUEUE, 1002, read_queue)                                                          \
+    LEFT_OUT(RECORD_TOPIC, 1003, "the ID of a topic with offsets: a restore commits them again")
 
 #define GROUP_KIND_NUMBER(name, number, what) name = (number),
 enum group_record_kind { GROUP_RECORD_KINDS(GROUP_KIND_NUMBER, GROUP_KIND_NUMBER) };

@@ -2,6 +2,7 @@
 #include "group/at_limit.h"
 #include "group/internal.h"
 #include "group/kinds.h"
+#include "group/topic_ids.h"
 
 /* ---- commit ---- */
 
@@ -152,7 +153,10 @@ void group_offset_commit(struct group_shard *s, const struct group_call *call,
                                GROUP_PENDING_COMMITS_MAX_BYTES);
     else if (!commit_has_room(s, g, holder, &need))
         error = WIRE_E_COORDINATOR_NOT_AVAILABLE;
-    else if (c->transactional && need.items_n > 0)
+    for (size_t i = 0; error == 0 && i < c->items_n; i++)
+        if (c->item[i].error == 0)
+            group_record_topic(s, c->item[i].topic);
+    if (error == 0 && c->transactional && need.items_n > 0)
         error = waiting_offsets_add(s, c, holder);
     if (error != 0 || need.items_n == 0) {
         group_answer(out, call, error, NULL);
@@ -281,22 +285,11 @@ void group_offset_delete(struct group_shard *s, const struct group_call *call,
         group_answer(out, call, error, NULL);
 }
 
-static void forget_topic(struct group_shard *s, struct slice topic)
-{
-    waiting_offsets_drop(s, SLICE_NULL, topic, -1);
-    waiting_offsets_write(s);
-    for (struct group *g = s->first; g; g = g->next) {
-        struct topic_row *t = topic_row_find(g, topic);
-        for (struct offset_row *row = t ? t->first : NULL; row; row = row->topic_next)
-            write_offset_gone(row);
-    }
-}
-
 void group_topic_gone(struct group_shard *s, struct slice topic, int64_t now_ms)
 {
     s->now_ms = now_ms;
     if (s->loaded) {
-        forget_topic(s, topic);
+        topic_forget_offsets(s, topic);
         return;
     }
     /* All that the log holds of it was committed before: it goes when all is read. */
@@ -309,7 +302,7 @@ void group_topic_gone(struct group_shard *s, struct slice topic, int64_t now_ms)
 void topics_gone_loaded(struct group_shard *s)
 {
     for (const struct topic_gone *gone = s->store->gone; gone; gone = gone->next)
-        forget_topic(s, gone->name);
+        topic_forget_offsets(s, gone->name);
     topics_gone_free(s->store);
 }
 

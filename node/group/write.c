@@ -196,6 +196,18 @@ void write_offset_gone(struct offset_row *row)
         write_row(row, NULL);
 }
 
+void write_hide_topic(struct store *st, struct slice topic)
+{
+    for (struct write_batch *b = st->first; b; b = b->next) {
+        for (struct note *n = b->note; n < b->note + b->notes_n; n++) {
+            if (n->kind != NOTE_OFFSET || !slice_eq(n->row->topic->name, topic))
+                continue;
+            n->kind = NOTE_OFFSET_GONE;
+            slice_disown(&n->value.metadata);
+        }
+    }
+}
+
 static size_t write_group_record(struct group *g, struct slice value)
 {
     size_t n;

@@ -18,7 +18,6 @@ static const struct fault_case cases[KNOWN_FAULTS] = {
     [FAULT_snapshot_deletes_last_copy] = {MODE_BIT(losses), "deletes the last copy", NULL},
     [FAULT_snapshot_loss_unrecorded] = {MODE_BIT(losses), "history does not say so", NULL},
     [FAULT_orphan_in_store] = {MODE_BIT(tier), "an orphan remains", NULL},
-    [FAULT_offsets_of_deleted_topic] = {MODE_BIT(link), "of a deleted topic", NULL},
     [FAULT_deleted_records_reported_lost] = {MODE_BIT(standby) | MODE_BIT(tier), "misses a record",
                                              script_lose_leader_after_reset},
     [FAULT_false_outdated_leader] = {MODE_BIT(standby), "is called outdated",

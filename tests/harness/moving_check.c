@@ -194,11 +194,8 @@ static void check_offset(struct moving *m, struct moving_topic *t, int32_t parti
     const char *wrong = NULL;
     if (!find_offset(m, t, partition, group, &o))
         return;
-    /* A deleted topic's offsets are removed later, and not at all if their coordinator fails. */
     if (o.metadata.n == 1 && o.metadata.p[0] < m->source.offset_metadata[t->index]) {
-        known->is_own = false;
-        if (!known_fault_is_exempt(FAULT_offsets_of_deleted_topic))
-            wrong = "is that of a deleted topic";
+        wrong = "is that of a deleted topic";
     } else if (!o.is_copied) {
         if (!known->is_own || known->offset != o.offset)
             *known = (struct moving_position){true, o.offset, c->now_us,

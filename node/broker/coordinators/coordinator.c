@@ -7,6 +7,7 @@
 
 #include "base/log.h"
 #include "broker/coordinators/group_origins.h"
+#include "group/topic_ids.h"
 #include "log/repair.h"
 
 void groups_done(struct broker *b, uint64_t id, int16_t error)
@@ -243,9 +244,8 @@ static void load_more(struct broker *b, struct coordinator *c, int64_t until)
     broker_read_begin(b, &c->read, &c->range)->read_first = true;
 }
 
-/* Topics that were deleted while this partition had no coordinator. Only topics that the view
- * marks as deleted count: an unknown topic may be a new one that a previous leader had already
- * seen. */
+/* Topics that were deleted while this partition had no coordinator, and whose IDs it has not
+ * recorded. */
 struct gone_topics {
     const struct broker *b;
     struct arena arena;
@@ -273,6 +273,18 @@ static void coordinator_forget_gone(struct broker *b, struct coordinator *c)
     arena_free(&g.arena);
 }
 
+/* This node's view is newer than its election, so it has every topic that an earlier coordinator
+ * has recorded, unless that is deleted. */
+void coordinator_reconcile_topics(struct broker *b, struct coordinator *c)
+{
+    if (c->has_topic_ids || c->state != COORDINATOR_SERVES ||
+        !view_allows(b->view, FEATURE_OFFSET_TOPICS))
+        return;
+    c->has_topic_ids = true;
+    group_reconcile_topics(c->shard);
+    coordinator_mark(b, c);
+}
+
 static void coordinator_loaded(struct broker *b, struct coordinator *c)
 {
     struct group_stats stats;
@@ -283,6 +295,7 @@ static void coordinator_loaded(struct broker *b, struct coordinator *c)
     queue_shard_loaded(b, c);
     group_origins_loaded(b);
     coordinator_forget_gone(b, c);
+    coordinator_reconcile_topics(b, c);
     group_shard_stats(c->shard, &stats);
     metric_observe(&b->metrics.group_load, b->now_ms - c->began_ms);
     log_event(stats.groups ? LOG_INFO : LOG_DEBUG, "groups", "coordinates",
@@ -355,6 +368,7 @@ void coordinator_begin(struct broker *b, struct coordinator *c)
     c->state = COORDINATOR_LOADS;
     c->began_ms = b->now_ms;
     c->loaded_epoch = -1;
+    c->has_topic_ids = false;
     c->at = plog_start_offset(p->log);
     c->end = plog_end_offset(p->log);
     c->since_rewrite_bytes = 0;

@@ -38,6 +38,16 @@ static bool topics_find(const void *arg, struct slice name, struct group_topic *
     return true;
 }
 
+static struct slice topics_id(const void *arg, struct slice name)
+{
+    const struct view_topic *t = view_topic_by_name(view_of(arg), name);
+    if (!t || t->deleted)
+        t = view_topic_kept(view_of(arg), name);
+    return t && view_allows(view_of(arg), FEATURE_OFFSET_TOPICS)
+               ? slice_of(t->id.bytes, sizeof t->id.bytes)
+               : SLICE_LIT("");
+}
+
 static size_t topics_count(const void *arg)
 {
     return view_of(arg)->topics_n;
@@ -105,5 +115,6 @@ void groups_show_topics(const struct broker *b, struct group_config *config)
     config->leaders_version = leaders_version;
     config->allows_pieces = allows_pieces;
     config->adjust_offset = adjust_offset;
+    config->topic_id = topics_id;
     config->topics_arg = b;
 }

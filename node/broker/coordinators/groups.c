@@ -170,8 +170,10 @@ static bool groups_should_require(const struct broker *b)
 
 void groups_view_moved(struct broker *b)
 {
-    for (struct coordinator *c = b->coordinators.first; c; c = c->next)
+    for (struct coordinator *c = b->coordinators.first; c; c = c->next) {
         queue_shard_reopen(b, c);
+        coordinator_reconcile_topics(b, c);
+    }
     group_origins_view_moved(b);
     if (!groups_should_require(b))
         b->coordinators.require_ms = INT64_MAX;

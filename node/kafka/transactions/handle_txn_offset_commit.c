@@ -69,6 +69,12 @@ static void commit_resume(struct broker *b, struct request_row *row)
         commit_answer(b, row, error);
         return;
     }
+    for (size_t i = 0; i < work->commit.items_n;
+         i++) { /* a topic may have been deleted meanwhile */
+        struct group_commit_item *item = &work->commit.item[i];
+        if (!item->error)
+            item->error = groups_check_partition(b, item->topic, item->partition);
+    }
     struct group_call call = row_group_call(row, 0);
     work->commit.number = work->gate.number;
     group_offset_commit(c->shard, &call, &work->commit, b->now_ms, &b->coordinators.replies);
