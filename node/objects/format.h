@@ -38,6 +38,7 @@ struct object_entry {
     int64_t root_offset;
     uint8_t sha256[OBJECT_DIGEST_BYTES];
     uint8_t root_sha256[OBJECT_DIGEST_BYTES];
+    bool is_unnamed; /* no record has named it yet; needs FEATURE_UNNAMED_OBJECTS */
 };
 
 void object_entry_write(const struct object_entry *e, uint8_t out[OBJECT_ENTRY_BYTES]);

@@ -110,6 +110,8 @@ static struct object *apply(struct object_index *ix, const struct object_host *h
         o->offset = offset;
         ix->rescan |= e->state == OBJECT_STORED && unknown_has(ix, e->sha256);
     }
+    if (o->entry.is_unnamed && !e->is_unnamed)
+        o->named_end = offset + 1;
     o->entry = *e;
     o->known_ms = host->now_ms;
     o->age_ms = 0;
@@ -144,21 +146,33 @@ bool object_index_load(struct object_index *ix, const struct object_host *host, 
     if (!object_entry_read(value, &e) || !slice_eq(key, upload_key(e.upload)))
         return false;
     struct object *o = apply(ix, host, offset, &e);
-    o->may_have_been_named = true;
+    o->may_have_been_named = e.state == OBJECT_STORED && !e.is_unnamed;
     if (!host->time_doubted && host->time_ms > e.time_ms)
         o->age_ms = host->time_ms - e.time_ms;
     return true;
+}
+
+static int64_t append_entry(const struct object_host *host, const struct object_entry *e)
+{
+    uint8_t value[OBJECT_ENTRY_BYTES];
+    object_entry_write(e, value);
+    return host->append(host->arg, upload_key(e->upload), slice_of(value, sizeof value));
+}
+
+void object_save_naming(struct object *o, const struct object_host *host)
+{
+    if (!o->entry.is_unnamed || !o->may_have_been_named)
+        return;
+    o->entry.is_unnamed = false;
+    o->named_end = append_entry(host, &o->entry) + 1;
 }
 
 void object_index_put(struct object_index *ix, const struct object_host *host,
                       const struct object_entry *e)
 {
     struct object_entry stamped = *e;
-    uint8_t value[OBJECT_ENTRY_BYTES];
     stamped.time_ms = host->time_ms > 0 ? host->time_ms : 0;
-    object_entry_write(&stamped, value);
-    int64_t offset = host->append(host->arg, upload_key(e->upload), slice_of(value, sizeof value));
-    apply(ix, host, offset, &stamped);
+    apply(ix, host, append_entry(host, &stamped), &stamped);
 }
 
 /* The wall clock is read only when an entry is loaded, so setting it later has no effect. */
@@ -186,7 +200,9 @@ static void replace(struct object_index *ix, const struct object_host *host, str
                     struct object *upload, const struct object_entry *wanted)
 {
     ASSERT(old->entry.state == OBJECT_STORED && upload->entry.state == OBJECT_OPEN);
-    object_index_put(ix, host, wanted);
+    struct object_entry e = *wanted;
+    e.is_unnamed &= !old->may_have_been_named;
+    object_index_put(ix, host, &e);
     mem_free(upload->use);
     upload->may_have_been_named = old->may_have_been_named;
     upload->use = old->use;
@@ -265,6 +281,14 @@ enum object_presence object_index_claim(struct object_index *ix, const struct ob
         o->claimed = o->may_have_been_named = ix->wanted = true;
     }
     return presence_of(o, host);
+}
+
+bool object_index_save_claim(struct object_index *ix, const struct object_host *host,
+                             const uint8_t *sha256)
+{
+    struct object *o = map_get(&ix->by_digest, digest_key(sha256));
+    object_save_naming(o, host);
+    return o->named_end <= host->committed;
 }
 
 /* ---- deleting chunks ---- */

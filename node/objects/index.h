@@ -62,6 +62,10 @@ enum object_presence object_index_find(const struct object_index *ix,
  * record. */
 enum object_presence object_index_claim(struct object_index *ix, const struct object_host *host,
                                         const uint8_t *sha256);
+/* After the claim of a present object: saves that it is named, so that an erasure removes it under
+ * any later leader. Appends at most one record, and returns false until that is committed. */
+bool object_index_save_claim(struct object_index *ix, const struct object_host *host,
+                             const uint8_t *sha256);
 
 /* Turns a limited number of abandoned uploads into garbage. */
 void object_index_expire(struct object_index *ix, const struct object_host *host);

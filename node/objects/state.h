@@ -19,6 +19,7 @@ struct object {
     struct object_entry entry;
     TAILQ_ENTRY(object) link; /* in the list of its state */
     int64_t offset;           /* of the record that gave it this state */
+    int64_t named_end;        /* after the record that cleared entry.is_unnamed */
     int64_t known_ms;         /* monotonic time of its last record, or of loading it */
     int64_t age_ms;           /* at known_ms */
     struct object_use *use;   /* owned */
@@ -67,6 +68,8 @@ struct object_index {
 /* Appends the entry to the log and applies it. */
 void object_index_put(struct object_index *ix, const struct object_host *host,
                       const struct object_entry *e);
+/* Clears entry.is_unnamed, also in the log, if that is no longer true. The age is unchanged. */
+void object_save_naming(struct object *o, const struct object_host *host);
 bool object_is_older(const struct object *o, const struct object_host *host, int64_t age_ms);
 void object_unknown_add(struct object_index *ix, const uint8_t *sha256);
 

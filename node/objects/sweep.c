@@ -139,7 +139,9 @@ static void decide(struct object_index *ix, const struct object_host *host, stru
         object_index_put(ix, host, &e);
         ix->removed++;
         ix->suspects -= is_suspect;
+        return;
     }
+    object_save_naming(o, host);
 }
 
 bool object_sweep_decide(struct object_index *ix, const struct object_host *host, int64_t unused_ms)

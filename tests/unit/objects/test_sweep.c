@@ -1,7 +1,5 @@
 /* Random histories of an object index and of the partitions whose records name its objects. An
  * object must exist while an accepted record names it, and nothing may remain in the end. */
-#include "../../lib/expected_failure.h"
-
 #include "base/codec.h"
 #include "base/mem.h"
 #include "objects/sweep.h"
@@ -92,6 +90,7 @@ static void upload(struct world *w)
     assert_int_equal(object_index_write(w->ix, &w->host, &e), OBJECT_WRITTEN);
     w->has_chunks[w->uploads++] = true;
     e.state = fate == 1 ? OBJECT_GARBAGE : OBJECT_STORED;
+    e.is_unnamed = e.state == OBJECT_STORED;
     digest_of(content, e.sha256);
     for (uint32_t attempts = fate ? 1 + below(w, 2) : 0; attempts > 0; attempts--)
         assert_int_equal(object_index_write(w->ix, &w->host, &e), OBJECT_WRITTEN);
@@ -322,6 +321,7 @@ static void store_first_content(struct world *w)
     w->has_chunks[w->uploads++] = true;
     object_index_write(w->ix, &w->host, &e);
     e.state = OBJECT_STORED;
+    e.is_unnamed = true;
     digest_of(0, e.sha256);
     object_index_write(w->ix, &w->host, &e);
     w->host.committed = w->end;
@@ -361,6 +361,9 @@ static void test_an_erasure_removes_an_object_that_may_have_been_named(void **st
         assert_true(exists(w, 0) && object_sweep_is_settled(w->ix)); /* it was never named */
         object_sweep_hasten(w->ix, false);
         assert_int_equal(object_index_claim(w->ix, &w->host, digest), OBJECT_PRESENT);
+        assert_false(object_index_save_claim(w->ix, &w->host, digest));
+        w->host.committed = w->end;
+        assert_true(object_index_save_claim(w->ix, &w->host, digest));
         if (changes_leader)
             change_index_leader(w);
         sweep_often(w); /* its record is erased already */
@@ -377,7 +380,6 @@ static void test_an_erasure_removes_an_object_that_may_have_been_named(void **st
     }
 }
 
-/* A new leader of the index does not know that no record has named the object. */
 static void test_an_erasure_keeps_an_object_that_was_never_named(void **state)
 {
     (void)state;
@@ -389,7 +391,25 @@ static void test_an_erasure_keeps_an_object_that_was_never_named(void **state)
     assert_true(exists(w, 0));
     object_sweep_hasten(w->ix, true);
     sweep_often(w);
-    expect_failure("erasure-removes-attachment", exists(w, 0));
+    assert_true(exists(w, 0) && object_sweep_is_settled(w->ix));
+    world_free(w);
+}
+
+/* As for a quarantined record that is older than the upload. */
+static void test_a_sweep_saves_that_an_object_is_named(void **state)
+{
+    (void)state;
+    struct world *w = world_new(1);
+    store_first_content(w);
+    w->source[0].log[w->source[0].end++] = (struct record){0, true};
+    sweep_often(w);
+    w->host.committed = w->end;
+    change_index_leader(w);
+    w->source[0].log[0].content = GONE;
+    pass_time(w, OBJECT_ERASURE_GRACE_MS);
+    object_sweep_hasten(w->ix, true);
+    sweep_often(w);
+    assert_false(exists(w, 0));
     world_free(w);
 }
 
@@ -446,6 +466,7 @@ int main(void)
         cmocka_unit_test(test_random_histories),
         cmocka_unit_test(test_object_goes_with_its_last_record),
         cmocka_unit_test(test_an_erasure_removes_an_object_that_may_have_been_named),
+        cmocka_unit_test(test_a_sweep_saves_that_an_object_is_named),
         cmocka_unit_test(test_an_erasure_keeps_an_object_that_was_never_named),
         cmocka_unit_test(test_an_upload_replaces_an_object_whose_chunks_may_be_lost),
         cmocka_unit_test(test_setting_the_clock_removes_nothing_at_once),

@@ -62,6 +62,8 @@ struct object_keeper {
 
 /* objects/removal.c */
 struct object_host object_keeper_host(struct object_keeper *k);
+/* May the index append records of its own, once the journal has room? */
+bool object_keeper_is_writable(const struct broker *b, const struct object_keeper *k);
 /* Expires uploads, deletes chunks and advances the sweep. Returns the time until the next step. */
 int64_t object_removal_step(struct broker *b, struct object_keeper *k);
 

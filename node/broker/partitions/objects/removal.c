@@ -59,11 +59,23 @@ struct object_host object_keeper_host(struct object_keeper *k)
                                 .arg = k};
 }
 
-static bool can_append(const struct broker *b, const struct object_keeper *k)
+/* A restore may not have loaded the records yet, and needs the store's offsets for itself. */
+static bool is_suspended(const struct broker *b)
 {
-    return !store_is_full(b->store) && store_room(b->store) >= OBJECT_APPEND_ROOM_BYTES &&
+    return b->view->restore != RESTORE_NONE || b->config.borrowed ||
+           !site_accepts_writes(&b->view->site);
+}
+
+bool object_keeper_is_writable(const struct broker *b, const struct object_keeper *k)
+{
+    return !is_suspended(b) && !store_is_full(b->store) &&
            replica_leader_accepts(k->partition->lead) &&
            !view_history(k->partition->topic->view, k->partition->index).refilling;
+}
+
+static bool can_append(const struct broker *b, const struct object_keeper *k)
+{
+    return object_keeper_is_writable(b, k) && store_room(b->store) >= OBJECT_APPEND_ROOM_BYTES;
 }
 
 static void call(struct broker *b, struct peer_call *c, enum peer_call_kind kind, int32_t node,
@@ -329,10 +341,8 @@ int64_t object_removal_step(struct broker *b, struct object_keeper *k)
     const struct view_erasure *erasure = object_erase_awaited(b->view, store);
     const struct view_topic *owner = owner_of(b->view, store, erasure);
     erasing_look(b, k, owner, owner ? erasure : NULL);
-    /* A soft-deleted topic keeps everything that is not erased. A restore may not have loaded the
-     * records yet, and needs the store's offsets for itself. */
-    if (!owner || b->view->restore != RESTORE_NONE || b->config.borrowed ||
-        !site_accepts_writes(&b->view->site))
+    /* A soft-deleted topic keeps everything that is not erased. */
+    if (!owner || is_suspended(b))
         return suspend_sweeps(b, k);
     struct object_host host = object_keeper_host(k);
     if (can_append(b, k))

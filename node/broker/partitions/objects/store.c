@@ -132,12 +132,13 @@ static bool may_be_lost(void *arg, const struct object_entry *e)
            history_reused_from(view_history(k->partition->topic->view, e->partition));
 }
 
-static void write_entry(struct broker *b, struct produce_part *part, const struct object_entry *e)
+static void write_entry(struct broker *b, struct produce_part *part, struct object_entry *e)
 {
     ASSERT(is_loaded(part->partition->objects));
     struct partition *p = part->partition;
     struct object_host host = object_keeper_host(p->objects);
     host.may_be_lost = may_be_lost;
+    e->is_unnamed = e->state == OBJECT_STORED && view_allows(b->view, FEATURE_UNNAMED_OBJECTS);
     switch (object_index_write(p->objects->index, &host, e)) {
     case OBJECT_WRITTEN:
         part->needed_offset = plog_end_offset(p->log);
@@ -192,14 +193,19 @@ static int16_t claim(struct broker *b, struct slice request, struct bytes *missi
         !lease_confirmed(b) || !lead_is_settled(p))
         return WIRE_E_NOT_ENOUGH_REPLICAS;
     struct object_host host = object_keeper_host(p->objects);
+    bool saves = object_keeper_is_writable(b, p->objects); /* otherwise the next sweep does */
+    bool is_saved = true;
     for (size_t at = OBJECT_CLAIM_HEAD_BYTES; at < request.n; at += OBJECT_DIGEST_BYTES) {
         enum object_presence is = object_index_claim(p->objects->index, &host, request.p + at);
         if (is == OBJECT_UNCOMMITTED)
             return WIRE_E_NOT_ENOUGH_REPLICAS;
         if (is == OBJECT_ABSENT)
             bytes_add(missing, request.p + at, OBJECT_DIGEST_BYTES);
+        else if (saves)
+            is_saved &= store_room(b->store) >= OBJECT_APPEND_ROOM_BYTES &&
+                        object_index_save_claim(p->objects->index, &host, request.p + at);
     }
-    return 0;
+    return is_saved ? 0 : WIRE_E_NOT_ENOUGH_REPLICAS;
 }
 
 void object_store_serve_claim(struct broker *b, struct peer_incoming *in)
