@@ -9,6 +9,7 @@
 #include "broker/partitions/fetcher.h"
 #include "broker/partitions/history_start.h"
 #include "broker/partitions/isr.h"
+#include "broker/partitions/lead_check.h"
 #include "broker/partitions/objects/serve.h"
 #include "broker/partitions/objects/steps.h"
 #include "broker/partitions/objects/store.h"
@@ -67,6 +68,7 @@ static peer_handler *const peer_handlers[PEER_CALL_KINDS] = {
     [PEER_CALL_QUEUE_ACKS] = queues_serve_acks,
     [PEER_CALL_QUEUE_ALONE] = queues_serve_alone,
     [PEER_CALL_TEAM_STORAGE] = team_storage_serve,
+    [PEER_CALL_LEAD_CHECK] = lead_check_serve,
 };
 
 /* ---- life ---- */

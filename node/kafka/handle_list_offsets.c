@@ -1,6 +1,7 @@
 /* ListOffsets (2): the start, the end, the largest timestamp, or the first record at or after a
  * time. For read_committed the log ends at its last stable offset. */
 #include "broker/partitions/batch_identity.h"
+#include "broker/partitions/lead_check.h"
 #include "broker/partitions/objects/store.h"
 #include "broker/partitions/record_time.h"
 #include "broker/partitions/standby/standby.h"
@@ -162,6 +163,32 @@ static int16_t list_batch(struct broker *b, struct request_row *row, struct part
     return 0;
 }
 
+struct list_work {
+    struct wire_list_offsets_response response;
+    struct request_row *row;
+    struct lead_check check;
+};
+
+/* If the object is missing, another node may lead the index by now, and have it. */
+static int16_t list_object(struct broker *b, struct request_row *row, struct partition *p,
+                           struct slice sha256, struct slice *entry)
+{
+    struct list_work *work = row->work;
+    int16_t error = object_store_find(p, sha256, &row->arena, entry);
+    if (error || entry->n > 0)
+        return error;
+    enum lead_status status = lead_check_poll(b, &work->check, p);
+    if (status == LEAD_PENDING)
+        return list_not_known(row->header.api_version);
+    return status == LEAD_CONFIRMED ? 0 : WIRE_E_NOT_LEADER_OR_FOLLOWER;
+}
+
+static bool list_end_check(struct broker *b, struct request_row *row)
+{
+    lead_check_end(b, &((struct list_work *)row->work)->check);
+    return true;
+}
+
 static int16_t list_partition(struct broker *b, struct request_row *row, struct slice topic,
                               const struct wire_list_offsets_request_partition *in,
                               int64_t *budget_bytes,
@@ -172,7 +199,7 @@ static int16_t list_partition(struct broker *b, struct request_row *row, struct 
     if (!p)
         return out->error_code;
     if (in->object.p && row->conn && row->conn->by_gateway)
-        return object_store_find(p, in->object, &row->arena, &out->object_entry);
+        return list_object(b, row, p, in->object, &out->object_entry);
     int16_t error =
         partition_check_epoch(p, conn_leader_epoch(b, row->conn, in->current_leader_epoch));
     if (!error && in->batch_before > 0)
@@ -191,7 +218,7 @@ static void list_look(struct broker *b, struct request_row *row)
 {
     enum { WAIT_MS = 3000, DOWNLOAD_MS = 20000, AGAIN_MS = 20 };
     const struct wire_list_offsets_request *req = row->request;
-    struct wire_list_offsets_response *resp = row->work;
+    struct wire_list_offsets_response *resp = &((struct list_work *)row->work)->response;
     int16_t not_known = list_not_known(row->header.api_version);
     int64_t waited_ms = b->now_ms - row->received_ms;
     int64_t budget_bytes = RECORD_TIME_STEP_BYTES;
@@ -210,16 +237,26 @@ static void list_look(struct broker *b, struct request_row *row)
                      (o->error_code == not_known && waited_ms < WAIT_MS);
         }
     }
-    if (waits)
-        row_set_deadline(b, row, AGAIN_MS);
-    else
+    if (!waits) {
+        list_end_check(b, row);
         row_answer(b, row, resp);
+    } else if (!row->deadline.place) {
+        row_set_deadline(b, row, AGAIN_MS);
+    }
+}
+
+static void list_checked(struct broker *b, struct broker_timer *timer)
+{
+    list_look(b, OWNER_OF(timer, struct list_work, check.timer)->row);
 }
 
 static void list_offsets_begin(struct broker *b, struct request_row *row)
 {
     const struct wire_list_offsets_request *req = row->request;
-    struct wire_list_offsets_response *resp = arena_alloc(&row->arena, sizeof *resp);
+    struct list_work *work = arena_alloc(&row->arena, sizeof *work);
+    *work =
+        (struct list_work){.row = row, .check = {.arena = &row->arena, .timer.fire = list_checked}};
+    struct wire_list_offsets_response *resp = &work->response;
     int16_t refused = conn_check_replica(row, req->replica_id);
     *resp = wire_list_offsets_response_default;
     resp->topics_n = req->topics_n;
@@ -241,11 +278,12 @@ static void list_offsets_begin(struct broker *b, struct request_row *row)
             o->error_code = error ? error : list_not_known(row->header.api_version);
         }
     }
-    row->work = resp;
+    row->work = work;
     list_look(b, row);
 }
 
 const struct handler handler_list_offsets = {
     .begin = list_offsets_begin,
     .expire = list_look,
+    .abandon = list_end_check,
 };

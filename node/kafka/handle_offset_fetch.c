@@ -2,6 +2,7 @@
  * coordinator on this node. With require_stable an offset that a transaction may still change is
  * not told (KIP-447). */
 #include "broker/coordinators/groups.h"
+#include "broker/partitions/lead_check.h"
 #include "broker/partitions/retry_delay.h"
 #include "kafka/handlers.h"
 #include "kafka/restoring.h"
@@ -150,6 +151,33 @@ static void offsets_add_assigned(struct request_row *row, const struct coordinat
         group_each_uncommitted(c->shard, out->group_id, add_uncommitted, &u);
 }
 
+struct offsets_work {
+    struct request_row *row;
+    struct lead_check check;
+};
+
+/* A replaced coordinator's offsets would make a consumer repeat committed transactions or, if there
+ * are none, skip records. */
+static enum lead_status offsets_confirm(struct broker *b, struct request_row *row,
+                                        const struct coordinator *c)
+{
+    struct offsets_work *work = row->work;
+    return groups_may_be_old(b, c) ? LEAD_UNCONFIRMED
+                                   : lead_check_poll(b, &work->check, c->partition);
+}
+
+static bool offsets_must_wait(struct broker *b, struct request_row *row, struct slice group_id)
+{
+    struct coordinator *c;
+    return groups_find(b, group_id, true, &c) == 0 && offsets_confirm(b, row, c) == LEAD_PENDING;
+}
+
+static bool offsets_end_check(struct broker *b, struct request_row *row)
+{
+    lead_check_end(b, &((struct offsets_work *)row->work)->check);
+    return true;
+}
+
 static void offsets_of(struct broker *b, struct request_row *row, const asked_group *in,
                        told_group *out)
 {
@@ -157,7 +185,7 @@ static void offsets_of(struct broker *b, struct request_row *row, const asked_gr
     *out = wire_offset_fetch_response_group_default;
     out->group_id = in->group_id;
     out->error_code = access_group(b, row, ACCESS_DESCRIBE, in->group_id, true, &c);
-    if (c && groups_may_be_old(b, c))
+    if (c && offsets_confirm(b, row, c) != LEAD_CONFIRMED)
         out->error_code = WIRE_E_NOT_COORDINATOR; /* the client asks another node who it is */
     else if (c && (out->error_code = group_may_fetch(c->shard, in)) == 0)
         group_offset_fetch(c->shard, in, &row->arena, out);
@@ -179,12 +207,18 @@ static void offsets_several(struct broker *b, struct request_row *row)
     const struct wire_offset_fetch_request *req = row->request;
     struct wire_offset_fetch_response resp = wire_offset_fetch_response_default;
     struct map seen;
+    bool waits = false;
+    for (int32_t i = 0; i < req->groups_n; i++)
+        waits |= offsets_must_wait(b, row, req->groups[i].group_id);
+    if (waits)
+        return;
     map_init(&seen, broker_random(b));
     resp.groups = arena_alloc(&row->arena, (size_t)req->groups_n * sizeof *resp.groups);
     for (int32_t i = 0; i < req->groups_n; i++)
         if (!map_put(&seen, req->groups[i].group_id, row))
             offsets_of(b, row, &req->groups[i], &resp.groups[resp.groups_n++]);
     map_free(&seen);
+    offsets_end_check(b, row);
     row_answer(b, row, &resp);
 }
 
@@ -251,8 +285,10 @@ static void offsets_refuse(struct arena *a, const asked_group *in, told_group *o
     }
 }
 
-static void offset_fetch_begin(struct broker *b, struct request_row *row)
+static void offset_fetch_poll(struct broker *b, struct broker_timer *timer)
 {
+    struct request_row *row = OWNER_OF(timer, struct offsets_work, check.timer)->row;
+    const struct wire_offset_fetch_request *req = row->request;
     struct wire_offset_fetch_response resp = wire_offset_fetch_response_default;
     asked_group in;
     told_group out;
@@ -260,14 +296,25 @@ static void offset_fetch_begin(struct broker *b, struct request_row *row)
         offsets_several(b, row);
         return;
     }
-    offsets_ask(&row->arena, row->request, &in);
+    if (offsets_must_wait(b, row, req->group_id))
+        return;
+    offsets_ask(&row->arena, req, &in);
     offsets_of(b, row, &in, &out);
     if (out.error_code && row->header.api_version < FETCH_GROUP_ERROR)
         offsets_refuse(&row->arena, &in, &out);
     offsets_tell(&row->arena, &out, &resp);
+    offsets_end_check(b, row);
     row_answer(b, row, &resp);
+}
+
+static void offset_fetch_begin(struct broker *b, struct request_row *row)
+{
+    struct offsets_work *work = row->work = arena_alloc(&row->arena, sizeof *work);
+    *work = (struct offsets_work){row, {.arena = &row->arena, .timer.fire = offset_fetch_poll}};
+    offset_fetch_poll(b, &work->check.timer);
 }
 
 const struct handler handler_offset_fetch = {
     .begin = offset_fetch_begin,
+    .abandon = offsets_end_check,
 };

@@ -26,7 +26,7 @@ foreach(name IN ITEMS fetcher_follow replica_diverges replica_leader_new replica
         ladder_bound produce_wait admit_ladder ladder_name_of ladder_delay_ms
         members_may_commit group_sync members_resign members_tick groups_resign groups_lead
         reconcile reconcile_would_move group_consumer_heartbeat modern_may_commit modern_loaded mixed_upgrade ownership_give
-        groups_check_invariants groups_may_be_old replica_leader_accepts clock_look broker_step
+        groups_check_invariants groups_may_be_old lead_check_poll replica_leader_accepts clock_look broker_step
         broker_check_invariants member_check_invariants mirror_check_invariants planner_plan catalogue_check_invariants
         check_failed)
   target_link_options(cluster_sim PRIVATE "LINKER:--wrap=${name}")

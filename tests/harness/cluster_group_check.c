@@ -1,13 +1,9 @@
 /* What must hold for consumer groups, whatever happens: rules 27, 28 and 29. */
 #include "harness/cluster_impl.h"
-#include "harness/known_faults.h"
 
 #include <stdio.h>
 
 enum {
-    /* So long a node that is cut off may show what is old by now: as its lease runs, or as it takes
-     * itself to be followed (BROKER_GROUP_FOLLOWED_MS, the same). */
-    OLD_US = LEASE_MS * 1050,
     SLACK_MS = 1500,
     /* A join phase, and the sync phase with its write, each end by their time-outs. */
     ANSWER_US = (MEMBER_REBALANCE_MS + MEMBER_WRITE_MS + SLACK_MS) * 1000,
@@ -18,16 +14,8 @@ enum {
 
 /* ---- 27: what is committed does not go back ---- */
 
-void progress_known(const struct cluster *c, struct group_progress *p, int64_t offset)
+void progress_known(struct group_progress *p, int64_t offset)
 {
-    if (offset >= p->cap) {
-        int64_t cap = offset * 2 + 64;
-        p->known_us = mem_realloc(p->known_us, (size_t)cap * sizeof *p->known_us);
-        memset(p->known_us + p->cap, 0, (size_t)(cap - p->cap) * sizeof *p->known_us);
-        p->cap = cap;
-    }
-    if (offset >= 0 && !p->known_us[offset])
-        p->known_us[offset] = c->now_us;
     if (offset > p->known)
         p->known = offset;
 }
@@ -35,16 +23,10 @@ void progress_known(const struct cluster *c, struct group_progress *p, int64_t o
 void check_shown(struct cluster *c, const struct sim_caller *at, struct group_progress *p,
                  int64_t shown, int64_t least)
 {
-    int64_t next = shown + 1;
     if (shown >= least) {
-        progress_known(c, p, shown);
+        progress_known(p, shown);
         return;
     }
-    while (!p->known_us[next])
-        next++;
-    if (net_find(c, at->conn)->server != true_coordinator(c, at->group) &&
-        c->now_us - p->known_us[next] < OLD_US && known_fault_is_exempt(FAULT_replaced_coordinator))
-        return;
     cluster_violation(c, "%s has committed %lld by node %d, and had %lld", at->group,
                       (long long)shown, net_find(c, at->conn)->server + 1, (long long)least);
 }
@@ -146,7 +128,7 @@ void check_commit_taken(struct cluster *c, struct group_member *m)
     if (m->group == MIXED_GROUP ? m->commit.superseded : m->commit.generation < m->commit.told)
         cluster_violation(c, "%s: member %d commits in generation %d, after %d was told",
                           m->at.group, (int)(m - c->member), m->commit.generation, m->commit.told);
-    progress_known(c, &g->progress[m->commit.partition], m->commit.offset);
+    progress_known(&g->progress[m->commit.partition], m->commit.offset);
     c->result->commits++;
 }
 

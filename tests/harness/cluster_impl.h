@@ -319,8 +319,6 @@ struct sim_caller {
 
 struct group_progress { /* of a group in one partition: the offsets that it commits rise by one */
     int64_t known;      /* the highest that was acknowledged or shown; -1: none */
-    int64_t *known_us;  /* since when, by offset; 0: not */
-    int64_t cap;
 };
 
 struct committer {
@@ -662,7 +660,7 @@ void members_free_all(struct cluster *c);
 void members_tick_all(struct cluster *c);
 
 /* cluster_group_check.c */
-void progress_known(const struct cluster *c, struct group_progress *p, int64_t offset);
+void progress_known(struct group_progress *p, int64_t offset);
 /* A client is shown what its group has committed; least: what was known when it asked. */
 void check_shown(struct cluster *c, const struct sim_caller *at, struct group_progress *p,
                  int64_t shown, int64_t least);

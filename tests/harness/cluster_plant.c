@@ -10,6 +10,7 @@
 #include "harness/table_plant.h"
 
 #include "broker/coordinators/groups.h"
+#include "broker/partitions/lead_check.h"
 #include "broker/partitions/produce_steps.h"
 #include "broker/partitions/rebuild.h"
 #include "broker/partitions/sequence.h"
@@ -325,6 +326,12 @@ WRAPPED(void, groups_lead, struct broker *b, struct partition *p)
     if (p->coordinator)
         __real_groups_resign(b, p);
     __real_groups_lead(b, p);
+}
+
+WRAPPED(enum lead_status, lead_check_poll, struct broker *b, struct lead_check *check,
+        const struct partition *p)
+{
+    return plant == PLANT_OLD_OFFSETS_SHOWN ? LEAD_CONFIRMED : __real_lead_check_poll(b, check, p);
 }
 
 WRAPPED(bool, groups_may_be_old, const struct broker *b, const struct coordinator *c)

@@ -1,11 +1,9 @@
 /* Clients that upload objects, name them in records and download them, while an operator cuts the
  * topic. When the faults have ended, every object is looked up. Invariants 81 to 83. */
 #include "harness/http_plant.h"
-#include "harness/known_faults.h"
 #include "harness/tagged.h"
 
 #include "base/random.h"
-#include "broker/lease.h"
 #include "broker/partitions/objects/keeper.h"
 #include "events/objects/transfer.h"
 
@@ -41,8 +39,6 @@ static struct http_uploads {
     struct tagged_topic topic;
     const struct content *named_by[TAGS_MAX];
     struct content content[CONTENTS_MAX];
-    int32_t index_epoch;
-    int64_t former_leader_us; /* when a replaced leader of the index last ran with a valid lease */
     int contents_n, audited_n;
     bool quarantines, has_large, audits;
     struct uploader uploader[UPLOADERS];
@@ -69,8 +65,7 @@ static bool is_missing(struct cluster *c, struct uploader *u)
     if (strstr(bytes_cstr(&u->http.body), "\"object.missing\"") == NULL)
         return false;
     bool must_exist = is_named(u) || (!u->content->was_named && c->now_us < u->kept_until_us);
-    if (must_exist && !(uploading->former_leader_us >= u->http.sent_us &&
-                        known_fault_is_exempt(FAULT_replaced_index_leader)))
+    if (must_exist)
         cluster_violation(c, "node %d responds %d for the object %.8s, which %s", u->http.node + 1,
                           u->http.status, u->content->digest,
                           is_named(u) ? "a retained record names" : "was just uploaded");
@@ -292,11 +287,6 @@ static const struct partition *led_index(const struct sim_node *n)
 
 static void follow_files(struct cluster *c, struct sim_node *n)
 {
-    const struct partition *index = led_index(n);
-    if (index != NULL && index->leader_epoch >= uploading->index_epoch)
-        uploading->index_epoch = index->leader_epoch;
-    else if (index != NULL && lease_confirmed(n->broker))
-        uploading->former_leader_us = c->now_us;
     tagged_follow(c, &uploading->topic, n);
 }
 

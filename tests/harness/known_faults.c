@@ -11,10 +11,8 @@ static const char *const names[KNOWN_FAULTS] = {
 };
 
 static const struct fault_case cases[KNOWN_FAULTS] = {
-    [FAULT_replaced_coordinator] = {MODE_BIT(basic), ", and had ", script_isolate_nodes},
     [FAULT_replaced_queue_leader] = {MODE_BIT(share), "after its end was confirmed",
                                      script_isolate_nodes},
-    [FAULT_replaced_index_leader] = {MODE_BIT(uploads), "for the object", script_isolate_nodes},
     [FAULT_snapshot_deletes_last_copy] = {MODE_BIT(losses), "deletes the last copy", NULL},
     [FAULT_snapshot_loss_unrecorded] = {MODE_BIT(losses), "history does not say so", NULL},
     [FAULT_orphan_in_store] = {MODE_BIT(tier), "an orphan remains", NULL},
@@ -36,6 +34,8 @@ static const struct fixed_case fixed_cases[] = {
      script_fail_over_when_cut_off},
     {"diverge-below-log-start", MODE_BIT(link) | MODE_BIT(edition), script_diverge_below_log_start},
     {"commit-after-failover", MODE_BIT(standby), script_commit_after_failover},
+    {"isolate-index-leader", MODE_BIT(uploads), script_isolate_nodes},
+    {"isolate-coordinators", MODE_BIT(basic), script_isolate_nodes},
     {"delay-end-txn", MODE_BIT(exact), script_delay_end_txn},
     {"fail-back-early", MODE_BIT(standby), script_fail_back_early},
     {"fail-over-after-compaction", MODE_BIT(standby), script_fail_over_after_compaction},

@@ -1,4 +1,3 @@
-#include "harness/known_faults.h"
 #include "harness/moving.h"
 #include "harness/tiered.h"
 

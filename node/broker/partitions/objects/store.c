@@ -1,6 +1,7 @@
 #include "broker/partitions/objects/store.h"
 #include "broker/lease.h"
 #include "broker/partitions/lead.h"
+#include "broker/partitions/lead_check.h"
 #include "broker/partitions/objects/steps.h"
 
 #include "base/codec.h"
@@ -177,9 +178,17 @@ bool object_store_decide(struct broker *b, struct produce_part *part)
 
 /* ---- claims ---- */
 
+enum { CLAIM_PENDING = -2 }; /* in place of a Kafka error */
+
+struct served_claim {
+    struct peer_incoming *in;
+    struct lead_check check;
+};
+
 /* The sweeps that follow must know every source and leader that the sender knows, so this node's
  * view must be at least as new. */
-static int16_t claim(struct broker *b, struct slice request, struct bytes *missing)
+static int16_t claim(struct broker *b, struct slice request, struct lead_check *check,
+                     struct bytes *missing)
 {
     int16_t error = 0;
     if (request.n < OBJECT_CLAIM_HEAD_BYTES ||
@@ -205,15 +214,32 @@ static int16_t claim(struct broker *b, struct slice request, struct bytes *missi
             is_saved &= store_room(b->store) >= OBJECT_APPEND_ROOM_BYTES &&
                         object_index_save_claim(p->objects->index, &host, request.p + at);
     }
-    return is_saved ? 0 : WIRE_E_NOT_ENOUGH_REPLICAS;
+    if (!is_saved)
+        return WIRE_E_NOT_ENOUGH_REPLICAS;
+    /* Another node may lead the index by now, and have the missing objects. */
+    enum lead_status status = missing->n > 0 ? lead_check_poll(b, check, p) : LEAD_CONFIRMED;
+    if (status == LEAD_PENDING)
+        return CLAIM_PENDING;
+    return status == LEAD_CONFIRMED ? 0 : WIRE_E_NOT_LEADER_OR_FOLLOWER;
+}
+
+static void claim_poll(struct broker *b, struct broker_timer *timer)
+{
+    struct served_claim *c = OWNER_OF(timer, struct served_claim, check.timer);
+    struct bytes missing = {0};
+    int16_t error = claim(b, c->in->payload, &c->check, &missing);
+    if (error != CLAIM_PENDING) {
+        lead_check_end(b, &c->check);
+        peer_reply(b, c->in, error, bytes_slice(&missing));
+    }
+    bytes_free(&missing);
 }
 
 void object_store_serve_claim(struct broker *b, struct peer_incoming *in)
 {
-    struct bytes missing = {0};
-    int16_t error = claim(b, in->payload, &missing);
-    peer_reply(b, in, error, bytes_slice(&missing));
-    bytes_free(&missing);
+    struct served_claim *c = arena_alloc(&in->arena, sizeof *c);
+    *c = (struct served_claim){in, {.arena = &in->arena, .timer.fire = claim_poll}};
+    claim_poll(b, &c->check.timer);
 }
 
 /* ---- metrics ---- */
