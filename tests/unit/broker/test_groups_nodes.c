@@ -221,6 +221,28 @@ static void test_cut_off_shows_nothing_old(void **state)
     trio_free(t);
 }
 
+static void test_replaced_within_its_lease_shows_nothing_old(void **state)
+{
+    (void)state;
+    for (int is_cut = 0; is_cut <= 1; is_cut++) {
+        struct trio *t = trio_new_groups(8, 3, 1, 2, &quick);
+        int64_t offset;
+        uint64_t c1 = trio_connect(t, 1, PEER_CLIENT), c2 = trio_connect(t, 2, PEER_CLIENT);
+        wait_serves(t, c1, "g");
+        t->node[1].hears_views = false;
+        trio_cut(t, 1, is_cut);
+        trio_elect(t, 0, 2);
+        t->part[0].isr = (struct trio_set){{2, 3}, 2};
+        t->part[0].partition_epoch++;
+        trio_publish(t);
+        trio_run_ms(t, 100);
+        wait_serves(t, c2, "g");
+        assert_int_equal(commit(t, c2, "g", 2), 0);
+        assert_int_equal(committed(t, c1, "g", &offset), WIRE_E_NOT_COORDINATOR);
+        trio_free(t);
+    }
+}
+
 /* A member keeps its id, generation and assignment over a change of coordinators: it notices
  * nothing but a retry. Rules of generations hold on the new one. */
 static void test_members_survive(void **state)
@@ -495,6 +517,7 @@ int main(int argc, char **argv)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_failover),
         cmocka_unit_test(test_cut_off_shows_nothing_old),
+        cmocka_unit_test(test_replaced_within_its_lease_shows_nothing_old),
         cmocka_unit_test(test_members_survive),
         cmocka_unit_test(test_resign_answers),
         cmocka_unit_test(test_too_few_replicas),

@@ -56,6 +56,8 @@ struct sim {
     int64_t now;
     uint64_t request;
     int64_t next_offset;
+    int64_t
+        gone_below[TOPICS]; /* this coordinator hides lower offsets, as those of a deleted topic */
     struct key_row row[GROUPS][TOPICS][PARTITIONS];
     int64_t modelled; /* the model holds the log up to here */
     struct client client[CLIENTS];
@@ -123,7 +125,7 @@ static void check_shown(void *arg, const struct group_offset_fact *o)
 {
     struct shown *s = arg;
     const struct key_row *row = &s->m->row[o->group.p[2] - '0'][o->topic.p[2] - '0'][o->partition];
-    assert_true(row->lives);
+    assert_true(row->lives && row->offset >= s->m->gone_below[o->topic.p[2] - '0']);
     assert_int_equal(row->offset, o->offset);
     assert_int_equal(row->metadata_n, o->metadata.n);
     assert_memory_equal(row->metadata, o->metadata.p, row->metadata_n < 64 ? row->metadata_n : 64);
@@ -134,8 +136,10 @@ static void check_model(struct sim *m)
 {
     struct shown s = {.m = m};
     size_t lives = 0;
-    for (int i = 0; i < GROUPS * TOPICS * PARTITIONS; i++)
-        lives += (&m->row[0][0][0])[i].lives;
+    for (int i = 0; i < GROUPS * TOPICS * PARTITIONS; i++) {
+        const struct key_row *row = &m->row[0][0][0] + i;
+        lives += row->lives && row->offset >= m->gone_below[i / PARTITIONS % TOPICS];
+    }
     group_each_offset(m->s, SLICE_NULL, check_shown, &s);
     assert_int_equal(s.n, lives);
     group_shard_check_invariants(m->s);
@@ -274,7 +278,8 @@ static void step_delete(struct sim *m)
         group_delete(m->s, &call, name('g', (int)rnd(m, GROUPS)), m->now, &m->out);
         break;
     case 1:
-        group_topic_gone(m->s, name('t', (int)rnd(m, TOPICS)), m->now);
+        group_topic_gone(m->s, item.topic, m->now);
+        m->gone_below[item.topic.p[2] - '0'] = ++m->next_offset;
         break;
     default:
         group_offset_delete(m->s, &call, name('g', (int)rnd(m, GROUPS)), &item, 1, m->now, &m->out);
@@ -354,6 +359,7 @@ static void step_watermark(struct sim *m)
 static void step_failover(struct sim *m)
 {
     m->failovers++;
+    memset(m->gone_below, 0, sizeof m->gone_below);
     if (rnd(m, 2))
         group_shard_resign(m->s, &m->out);
     take_answers(m);

@@ -118,8 +118,8 @@ static void test_prefixes(void **state)
 static void test_entries(void **state)
 {
     (void)state;
-    struct object_entry e = {OBJECT_STORED, {1}, 2, OBJECT_CHUNKS_MAX, 4, ATTACHMENT_MAX_BYTES, 6,
-                             {7},           {8}},
+    struct object_entry e = {OBJECT_STORED, {1}, 2,   OBJECT_CHUNKS_MAX, 4, ATTACHMENT_MAX_BYTES, 6,
+                             {7},           {8}, true},
                         read;
     uint8_t text[OBJECT_ENTRY_BYTES], again[OBJECT_ENTRY_BYTES];
     object_entry_write(&e, text);

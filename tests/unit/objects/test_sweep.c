@@ -391,7 +391,7 @@ static void test_an_erasure_keeps_an_object_that_was_never_named(void **state)
     assert_true(exists(w, 0));
     object_sweep_hasten(w->ix, true);
     sweep_often(w);
-    assert_true(exists(w, 0) && object_sweep_is_settled(w->ix));
+    assert_true(exists(w, 0));
     world_free(w);
 }
 

@@ -22,6 +22,7 @@ struct play {
     int32_t leader_epoch;
     int64_t next_id;
     bool gone;
+    struct bytes record; /* the last one */
 };
 
 static const struct txn_partition place = {.partition = 3};
@@ -30,6 +31,8 @@ static uint64_t put(void *arg, struct slice id, struct slice value, struct holde
 {
     struct play *p = arg;
     (void)holder;
+    bytes_clear(&p->record);
+    bytes_add_slice(&p->record, value);
     p->gone = id.n && !value.p;
     return ++p->written;
 }
@@ -65,12 +68,10 @@ static void init(struct play *p)
     txn_out_clear(&p->out);
 }
 
-static void begin(struct play *p)
+static void coordinate(struct play *p, uint64_t last_connection)
 {
-    *p = (struct play){.call = {.id = SLICE_LIT("a"), .producer_id = -1, .epoch = -1}};
-    p->account = account_new(1, NULL, NULL);
-    p->memory = share_new(p->account, "memory", INT64_MAX);
     p->c = txn_coordinator_new(&(struct txn_coordinator_config){.timeout_max_ms = 1000,
+                                                                .last_connection = last_connection,
                                                                 .out = &p->out,
                                                                 .account = p->account,
                                                                 .memory = p->memory,
@@ -78,6 +79,14 @@ static void begin(struct play *p)
                                                                 .put = put,
                                                                 .has_room = has_room,
                                                                 .leader_epoch = leader_epoch});
+}
+
+static void begin(struct play *p)
+{
+    *p = (struct play){.call = {.id = SLICE_LIT("a"), .producer_id = -1, .epoch = -1}};
+    p->account = account_new(1, NULL, NULL);
+    p->memory = share_new(p->account, "memory", INT64_MAX);
+    coordinate(p, 0);
     init(p);
 }
 
@@ -88,6 +97,7 @@ static void finish(struct play *p)
     share_free(p->memory);
     account_free(p->account);
     txn_out_free(&p->out);
+    bytes_free(&p->record);
 }
 
 static int16_t add(struct play *p)
@@ -279,6 +289,28 @@ static void test_a_finished_id_still_fences_and_repeats_its_commit(void **state)
     finish(&p);
 }
 
+static void test_a_new_coordinator_ignores_an_end_on_an_older_connection(void **state)
+{
+    struct play p;
+    (void)state;
+    begin(&p);
+    txn_coordinator_free(p.c);
+    coordinate(&p, 9);
+    assert_true(
+        txn_coordinator_load(p.c, p.call.id, bytes_slice(&p.record), SLICE_LIT(""), p.call.now));
+    txn_coordinator_loaded(p.c, p.call.now);
+    p.call.connection = 8;
+    assert_int_equal(add(&p), TXN_WAIT);
+    store(&p);
+    for (p.call.connection = 7; p.call.connection <= 9; p.call.connection += 2)
+        assert_int_equal(txn_end(p.c, &p.call, false), TXN_LATE);
+    p.call.connection = 8; /* the producer evidently still uses it */
+    assert_int_equal(txn_end(p.c, &p.call, true), TXN_WAIT);
+    store(&p);
+    assert_int_equal(txn_end(p.c, &p.call, true), 0);
+    finish(&p);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -287,6 +319,7 @@ int main(void)
         cmocka_unit_test(test_a_replaced_one_fences_nobody),
         cmocka_unit_test(test_a_replaced_one_fences_nobody_at_init_or_end),
         cmocka_unit_test(test_requests_in_doubt_are_bounded_and_woken_on_resignation),
+        cmocka_unit_test(test_a_new_coordinator_ignores_an_end_on_an_older_connection),
         cmocka_unit_test(test_epochs_run_out),
         cmocka_unit_test(test_a_finished_id_still_fences_and_repeats_its_commit),
         cmocka_unit_test(test_a_deleted_topic_holds_nothing_up_and_ids_expire),
