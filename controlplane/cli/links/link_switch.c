@@ -284,11 +284,17 @@ int cli_link_switchover(struct cli *c)
 static void warn_of_hold(const struct cli *c)
 {
     struct answer a = {0};
-    if (answer_any(c, "GET", "/v1/restore/hold", NULL, &a) == 0 &&
-        strcmp(answer_text(a.json, "cluster"), "refusing") == 0)
-        (void)fputs("warning: topics with \"stale: refuse\" are held. Repeat the recent changes of "
-                    "masks and permissions and the erasures, and then run writ restore --open.\n",
-                    stderr);
+    const char *scope = answer_any(c, "GET", "/v1/restore/hold", NULL, &a) == 0
+                            ? answer_text(a.json, "cluster")
+                            : "";
+    bool is_all = strcmp(scope, "all") == 0;
+    if (is_all || strcmp(scope, "refusing") == 0)
+        (void)fprintf(stderr,
+                      "warning: %s. Repeat the recent changes of masks and permissions and the "
+                      "erasures%s, and then run writ restore --open.\n",
+                      is_all ? "the cluster is held, and keeps clients out"
+                             : "topics with \"stale: refuse\" are held",
+                      is_all ? ", also those that a resync has removed" : "");
     answer_free(&a);
 }
 

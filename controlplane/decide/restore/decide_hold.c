@@ -49,6 +49,7 @@ static void set_scope(struct plan *p, enum view_restore kind,
         return; /* everything is held, and is_restored needs the row's revision */
     if (kind == RESTORE_ALONE) {
         h.cluster = scope;
+        h.is_after_recovery &= scope != HOLD_ALL; /* for hold_guard */
     } else if (i == HOLD_RESTORES_MAX) {
         h.cluster = scope > h.cluster ? scope : h.cluster;
     } else if (scope == HOLD_NOTHING) {
@@ -132,6 +133,20 @@ void hold_after_failover(struct plan *p)
 {
     if (edition_has(p->v->edition, EDITION_HOLDS_FAILOVER))
         hold_refusing_topics(p);
+}
+
+/* A failover keeps the surplus that a resync has not truncated yet, but the resync has replaced the
+ * masks and Grants that protected it. The hold takes over from standby_hidden_from, which ends
+ * before the site is the primary. */
+bool hold_surplus(struct plan *p)
+{
+    struct view_hold h = p->v->hold;
+    if (!edition_has(p->v->edition, EDITION_HOLDS_FAILOVER) || h.cluster == HOLD_ALL)
+        return false;
+    h.cluster = HOLD_ALL;
+    h.is_after_recovery = true;
+    put_hold(p, h);
+    return true;
 }
 
 void hold_open(struct plan *p)
@@ -219,11 +234,12 @@ static bool is_bookkeeping(const struct request *r)
     }
 }
 
-/* After any decision: rejects it if the hold protects the catalogue from the caller. */
+/* After any decision: rejects it if the hold protects the catalogue from the caller. A failover
+ * restores no credentials. */
 void hold_guard(struct plan *p)
 {
-    if (!view_hold_protects(p->v) || p->r->dry_run || is_bookkeeping(p->r) ||
-        !has_restored_credential(p))
+    if (!view_hold_protects(p->v) || p->v->hold.is_after_recovery || p->r->dry_run ||
+        is_bookkeeping(p->r) || !has_restored_credential(p))
         return;
     document_errors_free(&p->out->violations);
     outcome_set(p->out, ERR_CONFLICT, "restore.held",

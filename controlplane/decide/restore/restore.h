@@ -12,7 +12,8 @@ bool hold_begin_restore(struct plan *p, enum view_restore kind, uint64_t restore
 void hold_end_restore(struct plan *p); /* the view still has the restore */
 void hold_after_recovery(struct plan *p);
 void hold_after_failover(struct plan *p);
-void hold_open(struct plan *p); /* RESTORE_STEP_OPEN */
+bool hold_surplus(struct plan *p); /* returns whether that begins to keep clients out */
+void hold_open(struct plan *p);    /* RESTORE_STEP_OPEN */
 
 /* ---- decide_saved_secrets.c: Saves and restores the secrets of
  * catalogue/restore/saved_secrets.h. */

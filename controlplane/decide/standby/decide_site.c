@@ -96,10 +96,13 @@ static void fail_over(struct plan *p)
         return;
     const char *loss = "records and changes that have not been copied from the other site are "
                        "missing afterwards, and their offsets are used again";
-    if (view_checkpoint(p->v)->state == CHECKPOINT_AWAITED)
+    bool is_behind = view_checkpoint(p->v)->state == CHECKPOINT_AWAITED;
+    if (is_behind)
         loss = arena_printf(
             &p->arena, "%s; this site has not caught up, so old records can be missing too%s", loss,
             s->resynced_ms > 0 ? ", and transactional groups read all their input again" : "");
+    if (is_behind && s->resynced_ms > 0 && hold_surplus(p))
+        loss = arena_printf(&p->arena, "%s; clients are kept out until writ restore --open", loss);
     plan_impact(p, IMPACT_RECORDS_LOST, DOCUMENT_LINK, p->r->name, -1, "%s", loss);
     (void)plan_guard(p, -1, GUARD_LOSES_RECORDS, "", "%s", loss);
     /* The other site may already have taken the term that this one has offered. */
