@@ -90,7 +90,7 @@ static bool lacks_clearance(const struct broker *b, const struct request_row *ro
 }
 
 /* Can outcomes tell whether these records equal stored ones? That takes `once` or an idempotency
- * key. Compressed batches get no outcomes, so the header's name cannot be hidden. */
+ * key. Keys in compressed batches are ignored, so the header's name cannot be hidden. */
 static bool outcomes_compare(const struct broker *b, const struct wire_produce_request_topic *in)
 {
     const struct view_topic *t = view_topic_by_name(b->view, in->name);

@@ -13,7 +13,8 @@ import typing
 from collections.abc import Callable, Mapping, Sequence
 from typing import Any, Literal
 
-from ._values import _is_class, _members, _typed, _typed_strictly, _Unfit
+from ._behaviour import BEHAVIOUR
+from ._values import Invalid, _is_class, _members, _typed, _typed_strictly, _Unfit
 
 Header = tuple[str, bytes | None]
 _Rank = tuple[int, ...]
@@ -89,6 +90,16 @@ def _compare_as_base(kind: Any, base: Any) -> None:
     kind.__eq__ = is_equal
 
 
+def _reject_contradiction(messages: Sequence[Message], headers: Sequence[Header]) -> None:
+    """For a record that is none of these messages: raises Invalid if its payload alone could select a class that its
+    headers exclude."""
+    if BEHAVIOUR in ("0.4", "0.5"):
+        return
+    for name, value in dict(headers).items():
+        if any(message._headers.get(name, value) != value for message in messages):
+            raise Invalid("payload.invalid", "", f"no message of this package has both this payload and this value of the header {name}")
+
+
 class Messages:
     """`keeps_given_headers`: programs for earlier releases choose the message by its headers, whatever the value's class."""
 
@@ -150,9 +161,10 @@ class Messages:
 
     def identify(self, value: Any, headers: Sequence[Header]) -> Any:
         """For formats that say the type of a value: returns it as the message of that type that the headers select."""
-        alike = [m for m in self._all if _is_class(m.base or m.kind) and isinstance(value, m.base or m.kind)]
+        alike = [m for m in self._all if type(value) is m.kind or (_is_class(m.base or m.kind) and isinstance(value, m.base or m.kind))]
         for rank, message in self._ranked(alike, None, headers):
             return message.own(value, rank)
+        _reject_contradiction(alike, headers)
         return alike[0].own(value, (0,)) if alike else value
 
     def read(self, data: Any, headers: Sequence[Header], check: Callable[[Any, str], None]) -> Any:
@@ -172,4 +184,5 @@ class Messages:
                     return message.own(_typed(message.base or message.kind, data, True), rank)
             for message, value in fitting.items():
                 return message.own(value, rank)
+        _reject_contradiction(self._all, headers)
         raise _Unfit

@@ -98,15 +98,14 @@ class Topic(Generic[T]):
     def decode(self, data: bytes, written: str | None = None, headers: Sequence[tuple[str, bytes | None]] | None = None) -> T:
         """What encode was given. Raises Invalid for a value that is not of the type. written: the schema that an
         Avro value names, if it is another one. headers: the record's, which can identify its message."""
+        if self.format not in ("avro", "json"):
+            return typing.cast(T, data)
         try:
-            if self.format == "avro":
-                value = self._avro.decode(data, written)
-                return typing.cast(T, self.messages.identify(value, headers or ()) if self.messages else value)
-            if self.format != "json":
-                return typing.cast(T, data)
-            plain = json.loads(data, parse_float=Decimal)
+            plain = self._avro.decode(data, written) if self.format == "avro" else json.loads(data, parse_float=Decimal)
         except ValueError as error:
             raise Invalid("payload.malformed", "", str(error)) from None
+        if self.format == "avro":
+            return typing.cast(T, self.messages.identify(plain, headers or ()) if self.messages else plain)
         if self.messages:
             with contextlib.suppress(_Unfit):
                 return typing.cast(T, self.messages.read(plain, headers or (), functools.partial(_validate, self._validator)))

@@ -52,7 +52,9 @@ enum idempotency_result idempotency_check(struct broker *b, struct produce_part 
     static const char no_room[] =
         "the memory for idempotency keys (once-memory) is full; try again";
     struct partition *p = part->partition;
-    if (!part->keyed && outcomes_are_wanted(part))
+    /* Keys come from the gateway, which does not compress. */
+    if (!part->keyed && outcomes_are_wanted(part) &&
+        wire_batch_codec(&part->batch) == WIRE_CODEC_NONE)
         part_collect_keys(part);
     if (!part->keyed)
         return IDEMPOTENCY_NEW;

@@ -8,8 +8,7 @@ bool outcomes_are_wanted(const struct produce_part *part)
 {
     const struct append *a = part->append;
     return a->lists_outcomes && !part_is_redrive(part) && part->batch.records_count > 0 &&
-           part->batch.records_count <= WIRE_OUTCOME_RECORDS_MAX &&
-           wire_batch_codec(&part->batch) == WIRE_CODEC_NONE;
+           part->batch.records_count <= WIRE_OUTCOME_RECORDS_MAX;
 }
 
 /* Returns NULL if the list is not wanted, or already has as many entries as there are records. */
@@ -83,6 +82,7 @@ static void list_retried(struct produce_part *part, int32_t index, bool is_store
 
 struct retry_listing {
     struct produce_part *part;
+    struct admit_scratch *scratch;
     bool is_done;
 };
 
@@ -90,20 +90,18 @@ struct retry_listing {
 static bool list_stored_batch(void *arg, int64_t base_offset, struct slice bytes)
 {
     struct retry_listing *l = arg;
-    struct wire_batch stored;
-    struct wire_record_iter it;
+    struct admit_cursor stored;
     struct wire_record r;
     (void)base_offset;
-    l->is_done = wire_batch_parse(bytes, &stored, NULL) == 0;
+    l->is_done = admit_cursor_open(&stored, l->scratch, 0, bytes);
     if (!l->is_done)
         return false;
-    wire_record_iter_init(&it, stored.records, &stored, false);
-    bool has_next = wire_record_next(&it, &r, NULL) == 1;
+    bool has_next = wire_record_next(&stored.it, &r, NULL) == 1;
     for (int32_t i = 0; i < l->part->batch.records_count; i++) {
         bool is_stored = has_next && r.offset_delta == i;
         list_retried(l->part, i, is_stored);
         if (is_stored)
-            has_next = wire_record_next(&it, &r, NULL) == 1;
+            has_next = wire_record_next(&stored.it, &r, NULL) == 1;
     }
     return false;
 }
@@ -111,7 +109,7 @@ static bool list_stored_batch(void *arg, int64_t base_offset, struct slice bytes
 bool outcomes_list_stored(struct broker *b, struct produce_part *part, int64_t base_offset)
 {
     const struct partition *p = part->partition;
-    struct retry_listing l = {.part = part};
+    struct retry_listing l = {.part = part, .scratch = broker_scratch(b)};
     if (outcomes_are_wanted(part) && view_quarantine(b->view, p->topic->view) &&
         base_offset >= plog_start_offset(p->log) && base_offset >= plog_cleaned_offset(p->log))
         return plog_scan(b->store, p->log, base_offset, list_stored_batch, &l, NULL) == 0 &&
@@ -172,7 +170,8 @@ size_t outcomes_unconverted(const struct produce_part *part, struct admit_refusa
     size_t most = (size_t)a->unconverted_n, n = 0;
     struct wire_record_iter it;
     struct wire_record record;
-    if (a->unconverted_n <= 0 || !outcomes_are_wanted(part))
+    if (a->unconverted_n <= 0 || !outcomes_are_wanted(part) ||
+        wire_batch_codec(&part->batch) != WIRE_CODEC_NONE)
         return 0;
     if (most > (size_t)part->batch.records_count)
         most = (size_t)part->batch.records_count;

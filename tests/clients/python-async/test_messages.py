@@ -1,10 +1,12 @@
 """Each message of an AsyncAPI channel arrives as its own class."""
 import asyncio
+import contextlib
 import importlib
 import importlib.util
 import json
 import subprocess
 import sys
+import typing
 
 import pytest
 from message_documents import CHANNELS, VALUES, document, in_version_2
@@ -63,3 +65,65 @@ def test_each_message_has_its_class(cluster, tmp_path, origin, has_edition, vers
     if HAS_ALL_FORMATS and origin == "cluster":
         for checker in (("mypy", "--strict", name), ("ruff", "check", "--no-cache", name)):
             subprocess.run([sys.executable, "-m", *checker], cwd=tmp_path / name, check=True, timeout=600)
+
+
+@pytest.mark.parametrize("behaviour", ["0.5", "0.6"])
+def test_no_event_arrives_as_another_class(tmp_path, behaviour):
+    name, topics = "strict" + behaviour[-1], ("headers", "avro", "inline")
+    (tmp_path / "api.json").write_text(json.dumps(document({topic: CHANNELS[topic] for topic in topics})))
+    subprocess.run(["writ", "generate", "python", name, "--asyncio", "--team", "t", "-f", "api.json", "--behaviour", behaviour],
+                   cwd=tmp_path, check=True, timeout=120)
+    sys.path.insert(0, str(tmp_path / name))
+    package = importlib.import_module(name)
+    headers, avro, inline = (importlib.import_module(f"{name}.{topic}") for topic in topics)
+
+    def fails(error):
+        return pytest.raises(error) if behaviour == "0.6" else contextlib.nullcontext()
+
+    def subscribe(module, annotation):
+        async def handler(event: annotation): ...
+        consumer = package.Consumer({}, group="g")
+        consumer.on(module.TOPIC)(handler)
+        return consumer._subscriptions[module.TOPIC.name].topic.convert or (lambda event: event)
+
+    for module, data, kind in (headers, b'{"id":"a"}', b"new"), (headers, b'{"id":"a"}', b"note"), (avro, b"\0\2", b"new"):
+        with fails(package.Undecodable):
+            module.TOPIC.value.decode_record(data, [("kind", kind)])
+    for module, annotation in (inline, inline.Created), (inline, avro.Refunded), (avro, avro.Charged | avro.Refunded):
+        with fails(TypeError):
+            subscribe(module, annotation)
+    charged, unidentified = (avro.TOPIC.value.decode_record(b"\0\2", given) for given in ([("kind", b"charged")], []))
+    for annotation in object, typing.Any, typing.TypeVar("T"), avro.Charge | avro.Refunded:
+        assert subscribe(avro, annotation)(unidentified) is unidentified
+    deliver = subscribe(avro, avro.Charged | avro.Recharged | avro.Refunded)
+    assert deliver(charged) is charged
+    with fails(package.Undecodable):
+        deliver(unidentified)
+
+
+@pytest.mark.parametrize("mode", ["enforce", "quarantine"])
+def test_outcomes_of_compressed_records_without_keys(cluster, tmp_path, mode):
+    cluster.change("POST", "/v1/apply", {"documents": [*OWNERS, {
+        "kind": "Topic", "name": mode, "team": "t", "mode": mode, "partitions": 3, "once": {"header": "id"},
+        "value": {"format": "json", "schema": {"type": "string", "pattern": "^a"}}}]})
+    subprocess.run(["writ", "generate", "python", mode, "--asyncio", "--topic", mode, "--data", cluster.data], cwd=tmp_path, check=True, timeout=120)
+    sys.path.insert(0, str(tmp_path / mode))
+    package, topic = importlib.import_module(mode), importlib.import_module(f"{mode}.{mode}").TOPIC
+
+    async def main():
+        async with package.Producer(cluster.status, compression_type="gzip") as producer:
+            transport, seen = producer._connection[0]._transport, set()
+            produce = transport.produce
+
+            async def lose_first_response(partition, batch, **options):
+                result, is_repeat = await produce(partition, batch, **options), batch in seen
+                seen.add(batch)
+                return result if is_repeat else type(result)(-101)
+            transport.produce = lose_first_response
+            failure = "Rejected" if mode == "enforce" else "Quarantined"
+            for letters in "aba", "b":
+                results = await asyncio.gather(*(producer.send(letter * 999, topic, key="k", once_id=f"{letters}{i}")
+                                                 for i, letter in enumerate(letters)), return_exceptions=True)
+                assert [type(result).__name__ for result in results] == ["Offset" if letter == "a" else failure for letter in letters]
+            assert [(await producer.send("a" * 999, topic, once_id="1")).duplicate for _ in range(3)] == [False, True, True]
+    asyncio.run(main())

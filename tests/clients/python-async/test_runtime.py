@@ -85,6 +85,21 @@ def test_the_time_limit_tells_whether_a_record_can_be_stored(m):
     assert results == ["Unconfirmed" if attempts else "NotSent"]
 
 
+def test_a_record_that_is_given_up_does_not_get_the_verdict_of_another(m):
+    async def main():
+        async def produce(*_, **__):
+            if invalid.done():
+                writer._give_up(float("inf"))
+            return m.wire.Result(87, message="payload.invalid", outcomes=[m.wire.Outcome(0, m.wire.Kind.REJECTED)])
+        loop, transport = asyncio.get_running_loop(), mock.Mock(produce=produce, producer_id=mock.AsyncMock(return_value=1))
+        writer = m.partition.PartitionWriter(transport, ("t", 0), lists_outcomes=True, quarantines=False)
+        invalid, valid = loop.create_future(), loop.create_future()
+        for result in invalid, valid:
+            writer.add(m.partition.Pending(None, b"", [], loop.time() + 600, result))
+        return await asyncio.gather(invalid, valid, return_exceptions=True)
+    assert str(asyncio.run(main())[1]) == "partition 0 of t: the time limit has passed"
+
+
 def test_a_duplicate_within_a_batch_follows_its_first_copy(m):
     result, outcome, kind = m.wire.Result, m.wire.Outcome, m.wire.Kind
     script = [result(87, outcomes=[outcome(1, kind.LATER)]), result(0, 3), result(87, outcomes=[outcome(0, kind.DUPLICATE, 3)])]

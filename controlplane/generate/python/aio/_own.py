@@ -1,4 +1,4 @@
-"""Gives a handler its events as the application's own pydantic models, if its annotation names those."""
+"""Gives a handler its events as the classes that its annotation names, which may be the application's own models."""
 from __future__ import annotations
 
 import dataclasses
@@ -16,6 +16,7 @@ from typing import Annotated, Any, ClassVar, Protocol, Self
 
 from pydantic import BaseModel, RootModel, TypeAdapter
 
+from ._behaviour import BEHAVIOUR
 from ._errors import Undecodable
 from ._models import Model
 from ._topic import Codec, Topic
@@ -172,13 +173,38 @@ def _event_hint(handler: Callable[..., object]) -> Any:
         return Any
 
 
+def _restricted(topic: Topic[Any], kinds: list[Any]) -> Topic[Any]:
+    """Returns a topic that delivers only these types. Raises TypeError if they leave out one of its messages."""
+    named = topic.messages.classes() if topic.messages else []
+    events = named + [base for base in topic.value.event_classes() if not any(issubclass(kind, base) for kind in named)]
+    if BEHAVIOUR == "0.5" or not events or Any in kinds or inspect.Parameter.empty in kinds:
+        return topic
+    allowed = tuple(typing.get_origin(kind) or kind for kind in kinds)
+    try:
+        issubclass(object, allowed)
+    except TypeError:  # only a type checker can compare such types, for example protocols
+        return topic
+    if missing := sorted(kind.__name__ for kind in events if not issubclass(kind, allowed)):
+        raise TypeError(f"a handler gets all events of {topic.name}, so its annotation must allow {' | '.join(missing)}; "
+                        "use `match` or isinstance to tell them apart")
+    if all(kind in kinds for kind in topic.value.alternatives):
+        return topic
+
+    def check(event: Any) -> Any:
+        """A record without the header that identifies its message has only the class of its payload."""
+        if not isinstance(event, allowed):
+            raise Undecodable(f"the handler's annotation does not allow {type(event).__name__}")
+        return event
+    return dataclasses.replace(topic, convert=check)
+
+
 def topics_for(handler: Callable[..., object], topics: Sequence[Topic[Any]], *, is_batch: bool = False) -> tuple[Topic[Any], ...]:
     """Returns the topics as they deliver to this handler, which takes one event or else a list of them."""
     hint = _event_hint(handler)
     hint = next(iter(typing.get_args(hint)), Any) if is_batch else hint
     kinds = list(_alternatives(hint))
     if not any(map(is_own, kinds)):
-        return tuple(topics)
+        return tuple(_restricted(topic, kinds) for topic in topics)
 
     def adapt(topic: Topic[Any]) -> Topic[Any]:
         if all(kind in kinds for kind in topic.value.alternatives):

@@ -212,7 +212,8 @@ class PartitionWriter:
             earlier_doubt, self._in_doubt = self._in_doubt, True
             result = await self._transport.produce(self._partition, data, lists_outcomes=lists_outcomes)
             self._in_doubt = earlier_doubt or _leaves_doubt(result)
-            self._problem = _describe(result) if result.error else ""
+            # The verdict on one record does not explain why another runs out of time.
+            self._problem = _describe(result) if result.error and result.error not in _OF_SOME_RECORD else ""
             if result.error not in _TEMPORARY:
                 return result
             self._transport.refresh()

@@ -6,10 +6,12 @@ import contextlib
 import dataclasses
 import hashlib
 import os
+import zlib
 from collections.abc import AsyncIterator, Iterable, Mapping
 from typing import Any, NamedTuple, Self, TypeAlias, TypeVar
 
 from . import _config, _tracing
+from ._behaviour import BEHAVIOUR
 from ._errors import NotSent, Rejected
 from ._framing import Encoder, Registry
 from ._own import OwnModel
@@ -53,6 +55,12 @@ def _encode_key(encoder: Encoder, key: object, headers: list[Header]) -> bytes:
         return encoder.encode(key, headers)
     except Rejected as error:
         raise Rejected("key.invalid", "the key: " + error.detail, error.path, error.rule.replace("value", "key", 1)) from None
+
+
+def _partition_of_id(topic: Topic[Any], jti: bytes | None, headers: list[Header]) -> int | None:
+    """Each partition remembers its own IDs, so all copies of a record without a key must go to the same one."""
+    identifier = dict(headers).get(topic.once_header) if topic.once_header else jti
+    return None if identifier is None or BEHAVIOUR == "0.5" else zlib.crc32(identifier)
 
 
 class Producer:
@@ -124,7 +132,8 @@ class Producer:
         jti = None if once_id is None else self._identify(topic, once_id, sent)
         if self._signer:
             sent.append((SIGNATURE_HEADER, self._signer.sign(topic.name, key_data, data, sent, topic.signed_headers, jti=jti)))
-        return await route.writer.write(key_data, data, sent)
+        partition = _partition_of_id(topic, jti, sent) if key_data is None else None
+        return await route.writer.write(key_data, data, sent, partition)
 
     def _identify(self, topic: Topic[Any], once_id: str, headers: list[Header]) -> bytes | None:
         """Adds the ID to the headers, or returns it as the ID of the signature."""

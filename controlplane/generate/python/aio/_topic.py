@@ -13,6 +13,7 @@ from typing import Any, Generic, Literal, TypeAlias, TypeVar
 from ._drift import differences
 from ._errors import Undecodable
 from ._messages import Messages
+from ._values import Invalid
 
 RETRY_TOPICS_MAX = 9
 
@@ -45,8 +46,11 @@ class Codec(abc.ABC):
         self.messages = messages
 
     def identify(self, value: Any, headers: Sequence[Header]) -> Any:
-        """Returns a decoded value as the message that its record's headers select."""
-        return self.messages.identify(value, headers) if self.messages else value
+        """Returns a decoded value as the message that its record's headers select. Raises Undecodable."""
+        try:
+            return self.messages.identify(value, headers) if self.messages else value
+        except Invalid as error:
+            raise Undecodable(str(error)) from error
 
     def decode_record(self, data: bytes, headers: Sequence[Header]) -> Any:
         return self.identify(self.decode(data), headers)
@@ -111,7 +115,7 @@ class Topic(Generic[T]):
     tombstones: bool = False
     quarantines: bool = False
     messages: Messages | None = None  # where the type alone does not identify a message
-    convert: Callable[[Any], Any] | None = None  # only in a handler's copy: makes its own model of a decoded value
+    convert: Callable[[Any], Any] | None = None  # only in a handler's copy: gives a decoded value the annotated type
 
     def __post_init__(self) -> None:
         if self.convert:

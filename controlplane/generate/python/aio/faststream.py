@@ -181,13 +181,12 @@ class Broker(KafkaBroker):
         def register(handler: F) -> F:
             is_batch = bool(options.get("batch"))
             check_handler(handler, topics, is_batch=is_batch)
-            subscription = (_BatchSubscription if is_batch else _Subscription)(self._writ_reader, topics, group)
+            typed = topics_for(handler, topics, is_batch=is_batch)
+            subscription = (_BatchSubscription if is_batch else _Subscription)(self._writ_reader, typed, group)
             settings: dict[str, Any] = DEFAULTS | {"no_reply": True} | options
             subscriber = self.subscriber(*(topic.name for topic in topics), group_id=group, ack_policy=AckPolicy.NACK_ON_ERROR,
                                          parser=_parse, decoder=subscription.decode, **settings)
             subscription.subscriber = subscriber
-            typed = {topic.name: topic for topic in topics_for(handler, topics, is_batch=bool(options.get("batch")))}
-            subscription.topics = {name: typed[topic.name] for name, topic in subscription.topics.items()}
             self._writ_subscriptions[id(subscriber)] = subscription
             registered: F = subscriber(handler)
             return registered
