@@ -66,8 +66,14 @@ static const char *implied_framing(struct taking *t, const struct taking_values 
 {
     uint32_t registry = v->is_export ? JSON_NONE : find_registry(t, v->channel);
     const char *why = NULL;
-    if (registry == JSON_NONE)
+    if (registry == JSON_NONE) {
+        if (!v->is_export && strcmp(v->format, "avro") == 0 && taking_has_edition(t, v))
+            taking_note(t, v->message[0]->node, false,
+                        "these Avro values carry no schema ID, so no field can be added later. "
+                        "For a new topic, add schemaIdLocation: payload to each message's Kafka "
+                        "binding; otherwise state value.framing: none in x-writ");
         return NULL;
+    }
     if (!frames_as_confluent(t, registry))
         why = "The server's schema registry may have a framing that Writ does not support. If "
               "it is Confluent's, add schemaIdLocation: payload to the message's Kafka binding";

@@ -4,6 +4,7 @@
 #include "decide/decisions.h"
 #include "decide/plan_steps.h"
 #include "decide/schemas/schemas.h"
+#include "policy/editions/edition.h"
 #include "schema/from_json.h"
 #include "schema/numbers.h"
 
@@ -172,6 +173,53 @@ static enum schema_level level_of(struct plan *p, const struct contract *k)
     schema_level_parse(k->value.compatibility, &own);
     schema_level_parse(resolved.compatibility, &floor);
     return schema_level_both(own, floor);
+}
+
+static bool has_avro(const struct contract *k, bool is_key)
+{
+    return (is_key ? contract_key_schema(k) : k->value.format) == SCHEMA_AVRO;
+}
+
+/* An outdated file may also state an outdated edition. */
+static bool keeps_layout(const struct change *of, const struct contract *was)
+{
+    return (edition_has(of->k->edition, EDITION_KEEPS_AVRO_LAYOUT) ||
+            edition_has(was->edition, EDITION_KEEPS_AVRO_LAYOUT)) &&
+           has_avro(was, of->is_key) && has_avro(of->k, of->is_key);
+}
+
+/* Avro's schema resolution needs the writer's schema. Without a framing, readers decode by position
+ * with their own. */
+static void check_layout(const struct change *of, enum schema_level level,
+                         const struct contract *was)
+{
+    struct schema_conflict first = {.message = "the comparison exceeds the work limit"};
+    struct schema_conflicts found = {.item = &first, .cap = 1};
+    const struct schema *older = of->was.schema;
+    const char *why = NULL;
+    if (framing_of(of) != FRAMING_NONE || !keeps_layout(of, was))
+        return;
+    if (schema_level_is_backward(level) && !schema_takes(of->now, older, &found))
+        why = first.message;
+    else if (schema_level_is_forward(level) && !schema_takes(older, of->now, &found) &&
+             schema_reads(older, of->now, NULL)) /* otherwise check_level reports it */
+        why = "older consumers cannot decode it";
+    if (why)
+        plan_guard(of->p, of->index, GUARD_BREAKS_SCHEMA, pointer_of(of),
+                   "at %.40s: %.70s; Avro without a framing is read by position: keep the layout, "
+                   "or create a new topic with %s.framing: confluent",
+                   place_of(&first), why, of->is_key ? "key" : "value");
+}
+
+static void check_framing(const struct change *of, const struct contract *was)
+{
+    enum framing before = of->is_key ? was->key.framing : was->value.framing;
+    if ((before == FRAMING_NONE) != (framing_of(of) == FRAMING_NONE) && keeps_layout(of, was) &&
+        level_of(of->p, of->k) != LEVEL_NONE)
+        plan_guard(of->p, of->index, GUARD_BREAKS_SCHEMA,
+                   of->is_key ? "/key/framing" : "/value/framing",
+                   "with another framing, consumers cannot read both the stored and the new Avro "
+                   "records: create a new topic, unless this one has no records and no clients");
 }
 
 typedef bool (*schema_comparison)(const struct schema *, const struct schema *,
@@ -415,6 +463,8 @@ static void plan_change_of(struct change *of, const struct view_topic *old)
         return;
     }
     if (level != LEVEL_NONE) {
+        if (old)
+            check_layout(of, level, old->contract);
         check_level(of, level);
         check_root(of, level);
     }
@@ -487,6 +537,8 @@ void plan_schemas(struct plan *p, int index, const struct document *d, const str
     if (old) {
         plan_producers(p, old->contract, &d->topic);
         safeguards_check_accept(p, index, &d->topic, old);
+        check_framing(&values, old->contract);
+        check_framing(&keys, old->contract);
     }
     if (now)
         plan_values(values, id, old);

@@ -293,6 +293,24 @@ static bool stands_enum(struct resolver *v, const struct avro_type *r, const str
     return true;
 }
 
+/* Does the name of `w` belong to another branch of the union than that at `position`? */
+static bool branch_has_moved(struct resolver *v, const struct avro_type *r, uint32_t position,
+                             const struct avro_type *w)
+{
+    if (!w->name.n || slice_eq(r->part[position]->name, w->name))
+        return false;
+    bool is_alike = slice_eq(last_part(r->part[position]->name), last_part(w->name));
+    for (uint32_t i = 0; i < r->n && --v->steps >= 0; i++) {
+        const struct avro_type *t = r->part[i];
+        if (i == position || t->kind != w->kind)
+            continue;
+        if (slice_eq(t->name, w->name) || is_alias(v->reader, t, t->aliases, w->name) ||
+            (!is_alike && slice_eq(last_part(t->name), last_part(w->name))))
+            return true;
+    }
+    return false;
+}
+
 static bool stands_union(struct resolver *v, const struct avro_type *r, const struct avro_type *w)
 {
     if (r->kind != w->kind)
@@ -303,7 +321,11 @@ static bool stands_union(struct resolver *v, const struct avro_type *r, const st
         if (i >= r->n)
             return fail(v, r, w, "union", "the branch %.*s was removed",
                         SLICE_FMT(avro_branch_name(w->part[i])));
-        ok = reads(v, r->part[i], w->part[i]) && ok;
+        if (!reads(v, r->part[i], w->part[i]))
+            ok = false;
+        else if (branch_has_moved(v, r, i, w->part[i]))
+            return fail(v, r, w, "union", "the branch %.*s has changed position",
+                        SLICE_FMT(avro_branch_name(w->part[i])));
     }
     return ok;
 }

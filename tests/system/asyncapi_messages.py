@@ -126,6 +126,38 @@ def test_registry(n):
     assert "different Protobuf schemas" in writ(n, "plan", given=document({"c": unframed}), status=2).stderr
 
 
+def test_unframed_avro_keeps_its_layout(n):
+    def channel(name, *payloads, **value):
+        given = document({name: {p["schema"]["name"]: {"payload": p} for p in payloads}}, "layout.")
+        given["channels"][name]["x-writ"] = {"value": {"compatibility": "FULL", **value}}
+        return given
+
+    def refusal(given):
+        done = writ(n, "apply", given=given, status=1)
+        assert "breaks-schema" in done.stdout + done.stderr, done
+        return done.stdout + done.stderr
+
+    def event(name, *symbols):
+        return record(name, size={"type": "enum", "name": name + "Size", "symbols": ["S", *symbols], "default": "S"})
+
+    added, removed, wider = event("Added"), event("Removed"), event("Added")
+    wider["schema"]["fields"].append({"name": "note", "type": ["null", "string"], "default": None})
+    changes = {"shop.Added has changed position": (removed, added), "the field note is new": (wider, removed),
+               "older consumers cannot decode it": (event("Added", "L"), removed)}
+    assert "carry no schema ID" in writ(n, "apply", *EDITION, given=channel("plain", added, removed)).stderr
+    assert "carry no schema ID" not in writ(n, "apply", given=channel("older", added, removed)).stderr
+    writ(n, "apply", *EDITION, given=channel("framed", added, removed, framing="confluent"))
+    for reason, payloads in changes.items():
+        assert reason in refusal(channel("plain", *payloads))
+        writ(n, "plan", given=channel("older", *payloads))
+        writ(n, "plan", given=channel("framed", *payloads, framing="confluent"))
+    assert "another framing" in refusal(channel("plain", wider, removed, framing="confluent"))
+    assert "another framing" in refusal(channel("framed", added, removed))
+    writ(n, "plan", "--accept", "breaks-schema", given=channel("plain", removed, added))
+    refusal(channel("plain", event("Moved"), added, removed, compatibility="BACKWARD"))
+    writ(n, "apply", given=channel("plain", event("Added", "L"), removed, event("Moved"), compatibility="BACKWARD"))
+
+
 def test_messages_that_look_alike(n):
     pairs = {"same": (schema("Order"), schema("Order")), "optional": ({"properties": {"a": TEXT}}, {"properties": {"b": TEXT}}),
              "overlap": (having(k={"enum": [1, 2]}), having(k={"const": 2})), "avro": (record("A"), record("A")),
@@ -184,6 +216,8 @@ def test_former_names():
         assert (b.Payload3, b.Detail3) == (b.Deleted, b.DeletedDetail) and b.DeletedDetail.__name__ == "DeletedDetail"
         assert c.TOPIC.decode(b'{"id":"a"}', headers=[("kind", b"updated")]) == c.Order(id="a") != c.Order(id="b")
         assert type(c.TOPIC.decode(b'{"id":"a"}')) is c.Order and c.Created(id="a") != c.Updated(id="a")
+        with contextlib.suppress(importlib.import_module("former").Invalid):
+            raise AssertionError(c.TOPIC.decode(b'{"id":"a"}', headers=[("kind", b"unknown")]))
         assert e.TOPIC.decode(b'{"kind":7}') == e.Event7(kind=7)
         assert d.Detail(created="a") and d.DetailMessage is d.Payload
         assert "Payload" not in pathlib.Path(a.__file__).read_text().split("TOPIC")[0]

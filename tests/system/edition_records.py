@@ -209,7 +209,8 @@ def test_a_compatible_change_stops_no_producer(n: EventsNode) -> None:
         for framing in "none", "confluent":
             name, payloads = f"{form}-{framing}", []
             for schema, payload in (first, old), (second, new):
-                apply(n, topic(name, value={"format": form, "framing": framing, "schema": schema}))
+                level = {"compatibility": "NONE"} if name == "avro-none" else {}  # there, the change breaks consumers
+                apply(n, topic(name, value={"format": form, "framing": framing, "schema": schema, **level}))
                 # A serializer registers its own schema, also when the contract has moved on.
                 payloads.append((schema, payload))
                 for used, data in payloads:
