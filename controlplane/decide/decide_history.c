@@ -1,5 +1,6 @@
 #include "decide/decide_history.h"
 
+#include "base/minmax.h"
 #include "catalogue/history/history_chain.h"
 #include "catalogue/standby/site_histories.h"
 #include "decide/links/plan_link.h"
@@ -49,6 +50,17 @@ static void put_for_view(struct plan *p, const struct view_topic *t, int32_t par
     p->history_topic = t;
 }
 
+/* An elected log continues the tier, so no change replaces tiered records, whatever earlier changes
+ * that log has missed. Only a site of a pair gives such records up. */
+static void keep_tiered(const struct plan *p, const struct view_topic *t, int32_t partition,
+                        int64_t end, struct history_list *list)
+{
+    struct partition_tier row = view_tier(t, partition);
+    int64_t *offset = &list->change[list->n - 1].offset;
+    if (p->v->site.version == 0 && row.version > 0 && row.last_epoch >= 0)
+        *offset = max_i64(*offset, min_i64(end, row.end));
+}
+
 void history_begin(struct plan *p, const struct view_topic *t, int32_t partition,
                    int32_t leader_epoch, enum history_cause cause)
 {
@@ -73,6 +85,7 @@ void history_refilled(struct plan *p, const struct view_topic *t, int32_t partit
     if (last->cause == HISTORY_BY_POWER_LOSS && p->r->now_ms > last->time_ms)
         last->time_ms = p->r->now_ms;
     history_settle(&list, view_abandoned_from(t, partition, end, last_epoch), last_epoch);
+    keep_tiered(p, t, partition, end, &list);
     put_for_view(p, t, partition, &list);
 }
 
@@ -111,6 +124,21 @@ void history_hold(struct plan *p, const struct view_topic *t, int32_t partition)
     put_for_view(p, t, partition, &list);
 }
 
+bool history_rewind(struct plan *p, const struct view_topic *t, int32_t partition, int64_t offset,
+                    int32_t saved_epoch)
+{
+    struct history_list list;
+    history_copy(&list, view_history(t, partition));
+    if (!list.refilling || history_is_pending(history_of(&list)) ||
+        !history_changed_since(history_of(&list), saved_epoch) ||
+        (list.n > 1 && list.change[list.n - 2].leader_epoch > saved_epoch) ||
+        offset < view_tier(t, partition).end)
+        return false;
+    list.change[list.n - 1].offset = min_i64(list.change[list.n - 1].offset, offset);
+    put_for_view(p, t, partition, &list);
+    return true;
+}
+
 void history_release(struct plan *p, const struct view_topic *t, int32_t partition, int64_t end,
                      int32_t last_epoch)
 {
@@ -135,6 +163,7 @@ void history_recovered(struct plan *p, const struct view_topic *t, int32_t parti
     (void)loosen_restore(p, &list, holds ? INT64_MAX : 0);
     history_append(&list, leader_epoch, HISTORY_BY_RECOVERY, p->r->now_ms);
     history_settle(&list, end, last_epoch);
+    keep_tiered(p, t, partition, end, &list);
     put_for_view(p, t, partition, &list);
 }
 

@@ -20,6 +20,11 @@ void history_refilled(struct plan *p, const struct view_topic *t, int32_t partit
 void history_hold(struct plan *p, const struct view_topic *t, int32_t partition);
 void history_release(struct plan *p, const struct view_topic *t, int32_t partition, int64_t end,
                      int32_t last_epoch);
+/* Lowers the offset of the last change, so that a refill can replace the records from there on.
+ * False unless the partition is held, and the saved records are of the history before that change.
+ */
+bool history_rewind(struct plan *p, const struct view_topic *t, int32_t partition, int64_t offset,
+                    int32_t saved_epoch);
 /* A recovery continues with a log that ends at `end` and in `last_epoch`. `holds` begins a refill.
  */
 void history_recovered(struct plan *p, const struct view_topic *t, int32_t partition,

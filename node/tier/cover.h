@@ -17,7 +17,8 @@ enum tier_trust {
 
 struct tier_listed {
     struct tier_entry entry; /* until it is described, only the fields of its name */
-    bool is_described;       /* `entry` is complete, and ends where its records cease to be valid */
+    bool is_described;       /* `entry` is complete */
+    int64_t valid_end;       /* from here on, a change of history may have replaced its records */
     bool is_damaged;         /* its footer cannot be read */
     bool is_disputed;        /* an object that is trusted as much has other records */
     enum tier_trust trust;

@@ -252,7 +252,7 @@ static void collect_histories(struct location *location, const struct manifest_t
         k.below = INT64_MAX;
         collect_files(location, p, k);
         k.common.was_cut = true;
-        k.from = 0;
+        k.from = p->cut ? p->cut->start : 0; /* its first file may begin with expired records */
         k.below = p->start;
         if (p->cut)
             collect_files(location, p->cut, k);

@@ -7,7 +7,6 @@
 #include "commands/recover/survivor_plan.h"
 #include "commands/recover/tier_search.h"
 #include "harness/damage.h"
-#include "harness/known_faults.h"
 #include "harness/tiered.h"
 
 enum {
@@ -147,10 +146,7 @@ struct disaster *disaster_strike(struct cluster *c)
     sim_store_snapshot(&backups->store.objects, &d->store.objects);
     d->location = backups_location(backups->location);
     d->has_one_history = !c->result->elections && !c->result->snapshots && !c->other;
-    /* After an unclean election, two copies may disagree on which history is the current one. */
-    if (!c->result->elections || (d->n == 1 && !c->tiered) ||
-        !known_fault_is_exempt(FAULT_recovery_of_two_histories))
-        note_surviving_records(c, d);
+    note_surviving_records(c, d);
     return d;
 }
 
@@ -311,34 +307,15 @@ static void select_expected(const struct cluster *c, const struct disaster *d,
     records_sort(out);
 }
 
-/* A survivor may have kept records that a later leader had replaced. A restore overwrites no
- * record, so it reports such a partition and leaves the saved ones from there on in the backup. */
-static void select_restorable(const struct record_set *saved, const struct record_set *read,
-                              struct record_set *out)
-{
-    const struct copied_record *conflict = NULL;
-    EACH_RECORD(r, saved)
-    {
-        const struct copied_record *kept = records_at_offset(read, r);
-        if (kept && kept->epoch < r->epoch && !records_find(saved, kept) &&
-            known_fault_is_exempt(FAULT_survivor_blocks_restore))
-            conflict = r;
-        if (!conflict || conflict->topic != r->topic || conflict->partition != r->partition)
-            records_add(out, r);
-    }
-}
-
 /* `expected` has the surviving records, and gets the saved ones too. */
 static void check_recovered(struct cluster *c, const struct disaster *d,
                             const struct record_set *saved, bool expects_saved,
                             struct record_set *expected)
 {
-    struct record_set read = {0}, restorable = {0};
+    struct record_set read = {0};
     backups_read_all(NULL, &read);
     if (expects_saved)
-        select_restorable(saved, &read, &restorable);
-    select_expected(c, d, &restorable, expected);
-    records_free(&restorable);
+        select_expected(c, d, saved, expected);
     backups_check_read(c, expected, &read,
                        "the record has survived, but cannot be read after a recovery");
     EACH_RECORD(r, &read)

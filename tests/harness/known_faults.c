@@ -15,20 +15,17 @@ static const struct fault_case cases[KNOWN_FAULTS] = {
                                      script_isolate_nodes},
     [FAULT_snapshot_deletes_last_copy] = {MODE_BIT(losses), "deletes the last copy", NULL},
     [FAULT_snapshot_loss_unrecorded] = {MODE_BIT(losses), "history does not say so", NULL},
-    [FAULT_orphan_in_store] = {MODE_BIT(tier), "an orphan remains", NULL},
     [FAULT_deleted_records_reported_lost] = {MODE_BIT(standby) | MODE_BIT(tier), "misses a record",
                                              script_lose_leader_after_reset},
     [FAULT_false_outdated_leader] = {MODE_BIT(standby), "is called outdated",
                                      script_delete_during_resync},
     [FAULT_repair_of_compacted] = {MODE_BIT(compact) | MODE_BIT(damage), "stay damaged",
                                    script_damage_compacted_replicas},
-    [FAULT_deletion_overtakes_rebuild] = {MODE_BIT(tier), "that the manifest needs is deleted",
-                                          script_delay_deletions},
-    [FAULT_survivor_blocks_restore] = {MODE_BIT(backup), "cannot be read after a recovery",
-                                       script_recover_from_replaced_leader},
 };
 
 static const struct fixed_case fixed_cases[] = {
+    {"delay-deletions", MODE_BIT(tier), script_delay_deletions},
+    {"recover-from-replaced-leader", MODE_BIT(backup), script_recover_from_replaced_leader},
     {"abandon-masked-term", MODE_BIT(standby) | MODE_BIT(masks), script_abandon_masked_term},
     {"fail-over-when-cut-off", MODE_BIT(standby) | MODE_BIT(edition),
      script_fail_over_when_cut_off},

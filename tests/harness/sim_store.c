@@ -56,7 +56,7 @@ struct sim_object *sim_store_put(struct sim_store *s, const char *name, struct b
     buf_unref(o->body);
     o->body = body;
     o->version = ++s->versions;
-    o->is_lost = o->is_damaged = o->has_returned = o->was_listed = false;
+    o->is_lost = o->is_damaged = o->has_returned = false;
     return o;
 }
 
@@ -129,7 +129,6 @@ static void execute_list(const struct sim_store *s, struct tier_op *op)
         op->has_more = left-- == 0;
         if (op->has_more)
             break;
-        o->was_listed = true;
         bytes_add_str(&names, o->name);
         bytes_add_u8(&names, '\n');
     }

@@ -12,7 +12,7 @@ struct sim_object {
     bool is_damaged;   /* a GET returns a wrong byte */
     bool has_returned; /* it had been deleted or overwritten when the store went back */
     /* For the checks of a test. */
-    bool is_foreign, is_needed, was_listed;
+    bool is_foreign, is_needed;
     char name[];
 };
 

@@ -189,8 +189,8 @@ void tiered_rewind_tick(struct cluster *c);
 void tiered_note_replica(const struct cluster *c, struct tiered_partition *t,
                          const struct partition *p);
 bool tiered_is_doomed(const struct tiered_partition *t, int64_t offset);
-/* Does the store ignore this node's DELETE of the file? -1: the node has given it up. */
-bool tiered_withholds_deletion(const struct cluster *c, const struct sim_object *o, int node);
+/* Does the store ignore a DELETE of the file? */
+bool tiered_withholds_deletion(const struct cluster *c, const struct sim_object *o);
 void tiered_check_gaps(struct cluster *c, struct tiered_partition *t, struct slice gaps);
 void tiered_skip_lost(struct cluster *c, struct sim_node *n);
 

@@ -71,10 +71,8 @@ static void execute(struct cluster *c, uint64_t id)
     struct bucket_request r = request_take(c, id);
     struct bucket *s = &c->tiered->store;
     struct sim_object *o = sim_store_find(&s->objects, r.op->name);
-    bool is_withheld = o && r.op->kind == TIER_OP_DELETE && tiered_withholds_deletion(c, o, r.node);
-    if (is_withheld) /* the node cannot know that it is still there until it lists it again */
-        o->was_listed = false;
-    else
+    bool is_withheld = o && r.op->kind == TIER_OP_DELETE && tiered_withholds_deletion(c, o);
+    if (!is_withheld)
         check_request(c, r.op);
     if (r.op->kind == TIER_OP_PUT || r.op->kind == TIER_OP_DELETE)
         cluster_trace(c, "the store executes %s %.*s", tier_op_kind_name(r.op->kind), 140,

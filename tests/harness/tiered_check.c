@@ -1,7 +1,6 @@
 /* Follows the committed manifests in the store, and compares them with the replicas. It uses the
  * format of blocks, but not the broker's search. */
 #include "harness/damage.h"
-#include "harness/known_faults.h"
 #include "harness/tiered.h"
 
 #include "base/minmax.h"
@@ -107,6 +106,19 @@ static void archive_piece(struct walk *w, struct slice piece)
     }
 }
 
+/* 135 */
+static void check_piece_is_erased(const struct walk *w, const struct tier_entry *e,
+                                  struct slice rest)
+{
+    for (struct wire_batch b; rest.n > 0 && wire_batch_parse(rest, &b, NULL) == 0;
+         rest = slice_from(rest, b.bytes.n)) {
+        int64_t offset = tiered_first_erased(w->c, w->t, &b, w->t->row.erased);
+        if (offset >= max_i64(e->first, w->t->row.start) && offset < e->end)
+            cluster_violation(w->c, "%s: the row takes offset %" PRId64 " for erased", w->t->label,
+                              offset);
+    }
+}
+
 /* 89 */
 static const struct sim_object *need_file(struct walk *w, const struct tier_entry *e)
 {
@@ -152,6 +164,8 @@ static void walk_block(struct walk *w, const struct tier_entry *of)
             continue;
         }
         w->next = e.first <= w->next ? e.end : w->next;
+        if (w->t->rebuilt_us && !o->is_lost && of->version < (uint64_t)w->t->row.erased)
+            check_piece_is_erased(w, &e, slice_of(o->body->data + e.position, e.block_bytes));
         if (w->t->batches_n == 0 || of->version > 0 || e.end > w->t->batch[w->t->batches_n - 1].end)
             archive_piece(w, slice_of(o->body->data + e.position, e.block_bytes));
     }
@@ -381,24 +395,17 @@ static bool may_be_committed(const struct tiered_partition *t, struct slice name
            (e.level == TIER_LEVEL_OBJECT ? e.first >= t->row.end : e.version > t->row.version);
 }
 
-/* A node that dies may leave its probe, or a marker that was not chosen. An upload may take effect
- * after the last sweep of a partition that is no longer tiered. For a removed topic that needs a
- * wrong clock, which moves the last pass of its purge. */
+/* Markers, probes and beacons have no records. A store that goes back can do so after the last
+ * sweep. */
 static bool may_remain(const struct cluster *c, const struct sim_object *o)
 {
     for (size_t i = 0; i < c->tiered->partitions_n; i++) {
         const struct tiered_partition *t = &c->tiered->partition[i];
         struct slice name = slice_str(o->name);
-        if (!slice_take(&name, t->prefix))
-            continue;
-        if (t->is_removed)
-            return c->result->jumps > 0 && known_fault_is_exempt(FAULT_orphan_in_store);
-        if (t->row.version)
-            return may_be_committed(t, name);
-        return t->had_row && !o->was_listed && known_fault_is_exempt(FAULT_orphan_in_store);
+        if (slice_take(&name, t->prefix))
+            return !t->is_removed && (t->row.version ? may_be_committed(t, name) : o->has_returned);
     }
-    return (strstr(o->name, "/store-") || strstr(o->name, "/probe/")) &&
-           known_fault_is_exempt(FAULT_orphan_in_store);
+    return strstr(o->name, "/store-") || strstr(o->name, "/probe/");
 }
 
 bool tiered_is_tidy(struct cluster *c, char *why, size_t size)
@@ -420,11 +427,11 @@ bool tiered_is_tidy(struct cluster *c, char *why, size_t size)
         const struct sim_object *o = s->object[i];
         if (o->is_needed || o->is_foreign || o->is_lost || may_remain(c, o))
             continue;
-        if (tiered_withholds_deletion(c, o, -1)) /* no request of a node can remove it */
+        if (tiered_withholds_deletion(c, o)) /* no request of a node can remove it */
             continue;
         (void)snprintf(why, size, "an orphan remains: %.150s", o->name);
         return false;
     }
     (void)snprintf(why, size, "the catalogue keeps the ID of a removed topic");
-    return purges_n == 0 || (c->result->jumps > 0 && known_fault_is_exempt(FAULT_orphan_in_store));
+    return purges_n == 0;
 }

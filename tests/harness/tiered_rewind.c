@@ -14,7 +14,6 @@
 
 enum {
     REWIND_MOST_US = 4000000,    /* how far the store goes back */
-    DELETE_MOST_US = 1000000,    /* from a node's request to its effect, unless it is late */
     MISREPORT_MOST_US = 8000000, /* until a leader has searched again */
 };
 
@@ -53,15 +52,16 @@ static struct sim_object *file_at(const struct sim_store *s, const struct tiered
 
 /* ---- going back ---- */
 
-/* Does the snapshot have the object that an erasure has replaced by this one? */
-static bool has_predecessor(const struct sim_store *snapshot, const struct tiered_partition *t,
-                            const struct tier_entry *object)
+/* Does the snapshot have the object that an erasure has replaced by this one? One that the store
+ * still has is about to be deleted, perhaps before any node can notice the loss. */
+static bool has_predecessor(const struct sim_store *now, const struct sim_store *snapshot,
+                            const struct tiered_partition *t, const struct tier_entry *object)
 {
     const struct sim_object *o;
     struct tier_entry e;
     for (size_t at = sim_store_seek(snapshot, t->prefix); (o = file_at(snapshot, t, at)); at++)
         if (o->is_needed && object_entry(t, o, &e) && e.version < object->version &&
-            e.first <= object->first && e.end >= object->end)
+            e.first <= object->first && e.end >= object->end && !sim_store_find(now, o->name))
             return true;
     return false;
 }
@@ -79,7 +79,7 @@ static void partition_rewind(struct cluster *c, struct tiered_partition *t)
         if (may_lose_records(t)) {
             MEM_ROOM(t->doomed, t->doomed_n, t->doomed_cap, 16);
             t->doomed[t->doomed_n++] = (struct tier_gap){e.first, min_i64(e.end, released)};
-        } else if (!o->is_needed || c->result->elections || !has_predecessor(snapshot, t, &e)) {
+        } else if (!o->is_needed || c->result->elections || !has_predecessor(s, snapshot, t, &e)) {
             (void)sim_store_put(snapshot, o->name, o->body); /* the replica had got this one */
         }
     }
@@ -124,21 +124,17 @@ void tiered_note_replica(const struct cluster *c, struct tiered_partition *t,
         t->rebuilt_us = c->now_us;
 }
 
-/* A deletion that was requested before a rebuild can remove a file that the rebuild has chosen. */
-bool tiered_withholds_deletion(const struct cluster *c, const struct sim_object *o, int node)
+/* A deletion that is under way as the store goes back is a further loss, which only the workload's
+ * own topics may have. */
+bool tiered_withholds_deletion(const struct cluster *c, const struct sim_object *o)
 {
     for (size_t i = 0; i < c->tiered->partitions_n; i++) {
         const struct tiered_partition *t = &c->tiered->partition[i];
         if (!t->rebuilt_us || t->is_removed ||
             !slice_starts(slice_str(o->name), slice_str(t->prefix)))
             continue;
-        bool is_of_leader =
-            node >= 0 && tiered_topic(c, t)->partition[t->id.partition].leader == node + 1;
-        if (o->is_needed)
-            return (!is_of_leader || c->now_us - t->rebuilt_us < DELETE_MOST_US) &&
-                   known_fault_is_exempt(FAULT_deletion_overtakes_rebuild);
-        return o->has_returned && t->is_broken && !may_lose_records(t) &&
-               strstr(o->name, TIER_OBJECTS);
+        return !o->is_needed && o->has_returned && t->is_broken && t->row.root.size_bytes > 0 &&
+               !may_lose_records(t) && strstr(o->name, TIER_OBJECTS);
     }
     return false;
 }
@@ -157,8 +153,21 @@ void tiered_check_gaps(struct cluster *c, struct tiered_partition *t, struct sli
 
 /* ---- the operator ---- */
 
+/* An upload from before a change of history may have the same records without anything to prove it.
+ * The leader must then point the operator to it. */
+static bool is_reported_unproven(const struct cluster *c, const struct tiered_partition *t,
+                                 const struct tier_entry *object, int64_t offset,
+                                 const struct tier_damage *d)
+{
+    int64_t kept;
+    (void)history_locate(view_history(tiered_topic(c, t), t->id.partition), object->end,
+                         object->leader_epoch, &kept);
+    return offset >= kept && strstr(d->message, "see the log") &&
+           memcmp(object->digest, d->object.digest, sizeof object->digest) != 0;
+}
+
 static bool store_has(const struct cluster *c, const struct tiered_partition *t,
-                      const struct tiered_batch *batch)
+                      const struct tiered_batch *batch, const struct tier_damage *d)
 {
     const struct sim_store *s = &c->tiered->store.objects;
     const struct sim_object *o;
@@ -166,15 +175,14 @@ static bool store_has(const struct cluster *c, const struct tiered_partition *t,
     struct tier_batches found;
     for (size_t at = sim_store_seek(s, t->prefix); (o = file_at(s, t, at)); at++)
         if (!o->is_lost && object_entry(t, o, &e) && e.first <= batch->first &&
-            batch->first < e.end &&
+            batch->first < e.end && !is_reported_unproven(c, t, &e, batch->first, d) &&
             tier_piece_range(buf_bytes(o->body), batch->first, INT64_MAX, 1, &found) &&
             tiered_batches_match(c, t, found.bytes, batch->bytes))
             return true;
     return false;
 }
 
-/* NULL: the range is rightly reported as lost. After a change of history, an object of the earlier
- * one may have the same records without anything to prove it. */
+/* NULL: the range is rightly reported as lost. */
 static const char *misreport(struct cluster *c, const struct sim_node *n,
                              const struct tiered_partition *t, const struct partition *p,
                              const struct tier_damage *d)
@@ -184,8 +192,7 @@ static const char *misreport(struct cluster *c, const struct sim_node *n,
         const struct tiered_batch *batch = &t->batch[at];
         if (batch->first >= plog_start_wanted(p->log) && !damage_is_in(c, n, p->log))
             return "the leader's log has some";
-        if (store_has(c, t, batch) && !(view_history(p->topic->view, p->index).n > 0 &&
-                                        known_fault_is_exempt(FAULT_stored_records_reported_lost)))
+        if (store_has(c, t, batch, d))
             return "the store has some";
         if (!tiered_is_doomed(t, batch->first))
             return "some were on the disks, or safe in the store, when it went back";
@@ -237,7 +244,7 @@ void tiered_rewind_tick(struct cluster *c)
     all->rewind_us = c->now_us + cluster_between(c, 100000, REWIND_MOST_US);
 }
 
-/* ---- the case of a known fault ---- */
+/* ---- a script ---- */
 
 /* A partition with an object that its leader has uploaded, but not committed; or NULL. */
 static struct tiered_partition *with_uncommitted_object(struct cluster *c)

@@ -2,6 +2,7 @@
 import json
 import shutil
 import sys
+import tempfile
 from pathlib import Path
 
 from backup_kept import elect, lose_volume
@@ -114,24 +115,42 @@ def tier_options(c: TierCluster) -> list[str]:
     return [word for key, value in c.store.settings.items() for word in ("--" + key, value)]
 
 
+def replace_first_leader(c: TierCluster) -> None:
+    """Node 1 dies with 30 records. The others have 20, which differ from offset 10 on."""
+    admin = KafkaAdminClient(bootstrap_servers=c.kafka)
+    admin.create_topics([NewTopic(TOPIC, -1, -1, {0: [1, 2, 3]}, {"remote.storage.enable": "true"})])
+    admin.close()
+    c.produce(TOPIC, lines(range(10)))
+    node.wait(lambda: c.leaders(TOPIC) == [1] and len(c.partition(TOPIC)["isr"]) == 3, 120)
+    c.call("kill", "2", "3")
+    c.produce(TOPIC, lines(range(100, 120)), "-b", c.node(1)["kafka"], "-X", "acks=1")
+    node.wait(lambda: any(b'"n": 119' in file.read_bytes() for file in Path(c.node(1)["data"], "journal").iterdir()))
+    c.call("kill", "1")
+    c.call("start", "2", "3")
+    node.wait(lambda: c.call("status") and c.node(2)["state"] == c.node(3)["state"] == "up", 120)
+    c.produce(TOPIC, lines(range(10, 20)), "-X", "enable.idempotence=true")
+
+
 def test_recovery_of_a_diverged_log() -> None:
     """The survivor was the leader. The next one has replaced its last records, and uploaded its own."""
     with chosen_store() as store, TierCluster(store, "--governance", "off", "--set", "tier-upload-after=200ms") as c:
-        admin = KafkaAdminClient(bootstrap_servers=c.kafka)
-        admin.create_topics([NewTopic(TOPIC, -1, -1, {0: [1, 2, 3]}, {"remote.storage.enable": "true"})])
-        admin.close()
-        c.produce(TOPIC, lines(range(10)))
-        node.wait(lambda: c.leaders(TOPIC) == [1] and len(c.partition(TOPIC)["isr"]) == 3, 120)
-        c.call("kill", "2", "3")
-        c.produce(TOPIC, lines(range(100, 120)), "-b", c.node(1)["kafka"], "-X", "acks=1")
-        node.wait(lambda: any(b'"n": 119' in file.read_bytes() for file in Path(c.node(1)["data"], "journal").iterdir()))
-        c.call("kill", "1")
-        c.call("start", "2", "3")
-        node.wait(lambda: c.call("status") and c.node(2)["state"] == c.node(3)["state"] == "up", 120)
-        c.produce(TOPIC, lines(range(10, 20)), "-X", "enable.idempotence=true")
+        replace_first_leader(c)
         node.wait(lambda: c.offsets(TOPIC)["tier"]["end"] == 20, 120)
         c.call("kill", "2", "3")
         recover(c, *tier_options(c))
+        c.produce(TOPIC, lines(range(20, 30)))
+        assert c.numbers(TOPIC) == list(range(30))
+        assert [change["offset"] for change in c.partition(TOPIC)["history"]] == [20]
+
+
+def test_a_refill_replaces_the_end_of_a_diverged_log() -> None:
+    """The survivor was the leader. Only the backup has the records by which the next one has replaced its last."""
+    with chosen_store() as store, TierCluster(store, "--governance", "off") as c, tempfile.TemporaryDirectory() as saved:
+        replace_first_leader(c)
+        c.writ("backup", saved, at=2)
+        c.call("kill", "2", "3")
+        recover(c, "--await-restore", *tier_options(c))
+        c.writ("restore", saved, "--beside", at=1)
         c.produce(TOPIC, lines(range(20, 30)))
         assert c.numbers(TOPIC) == list(range(30))
         assert [change["offset"] for change in c.partition(TOPIC)["history"]] == [20]

@@ -37,9 +37,41 @@ bool recover_survives(const struct recovery *r, int32_t node)
  * epochs. */
 static bool is_longer(const struct recover_replica *a, const struct recover_replica *b)
 {
-    return !b ||
-           (a->epoch != b->epoch && a->end > a->start && b->end > b->start ? a->epoch > b->epoch
-                                                                           : a->end > b->end);
+    return a->epoch != b->epoch && a->end > a->start && b->end > b->start ? a->epoch > b->epoch
+                                                                          : a->end > b->end;
+}
+
+struct surviving_log {
+    const struct recover_replica *log;
+    bool is_in_sync; /* or eligible to lead */
+};
+
+/* A leader that has written nothing ends in an earlier epoch than the records that it has replaced.
+ * So do its followers. */
+static bool has_replaced(const struct view_topic *t, struct surviving_log a, struct surviving_log b)
+{
+    struct partition_history h = view_history(t, a.log->partition);
+    int64_t confirmed = b.log->end - b.log->unconfirmed;
+    if (a.log->epoch < 0 || a.log->epoch >= b.log->epoch)
+        return false;
+    for (int32_t i = 0; i < h.n && !b.is_in_sync; i++) {
+        const struct history_change *c = &h.change[i];
+        if (c->cause != HISTORY_BY_SNAPSHOT && c->offset != HISTORY_OFFSET_PENDING &&
+            c->leader_epoch > b.log->last_epoch && c->offset < b.log->end &&
+            (a.is_in_sync || a.log->last_epoch >= c->leader_epoch))
+            return true;
+    }
+    if (a.log->last_epoch > b.log->last_epoch) /* with fewer, it was started from a snapshot */
+        return a.log->end >= confirmed;
+    return a.is_in_sync && !b.is_in_sync && a.log->end >= b.log->end &&
+           a.log->end - a.log->unconfirmed > confirmed &&
+           b.log->last_epoch < t->partition[a.log->partition].leader_epoch;
+}
+
+static bool is_more_current(const struct view_topic *t, struct surviving_log a,
+                            struct surviving_log b)
+{
+    return !b.log || has_replaced(t, a, b) || (!has_replaced(t, b, a) && is_longer(a.log, b.log));
 }
 
 bool recover_uses_tier(const struct view_topic *t)
@@ -78,6 +110,7 @@ struct recover_partition recover_partition(const struct recovery *r, const struc
     const struct recover_replica key = {.topic = t->id, .partition = number};
     struct recover_partition out = {
         .state = RECOVER_LOST, .leader = -1, .last_epoch = p->leader_epoch};
+    struct surviving_log best = {0};
     for (size_t i = 0; i < r->survivors_n; i++) {
         const struct recover_node *n = &r->survivor[i];
         const struct recover_replica *log =
@@ -87,11 +120,14 @@ struct recover_partition recover_partition(const struct recovery *r, const struc
         if (!log)
             continue;
         out.last_epoch = log->last_epoch > out.last_epoch ? log->last_epoch : out.last_epoch;
-        if (view_ids_have(p->isr, p->isr_n, n->id) || view_ids_have(p->elr, p->elr_n, n->id))
+        struct surviving_log own = {log, view_ids_have(p->isr, p->isr_n, n->id) ||
+                                             view_ids_have(p->elr, p->elr_n, n->id)};
+        if (own.is_in_sync)
             out.state = RECOVER_IN_SYNC;
         else if (out.state == RECOVER_LOST)
             out.state = RECOVER_BEHIND;
-        if (is_longer(log, out.log)) {
+        if (is_more_current(t, own, best)) {
+            best = own;
             out.log = log;
             out.leader = n->id;
         }
@@ -191,6 +227,11 @@ static int32_t surviving_epoch(const struct recover_partition *x)
 static int64_t common_end(const struct view_partition *old, const struct recover_partition *x)
 {
     int32_t last_led = old->leader_epoch - (old->leader < 0);
+    /* A leader that neither knows may have been elected uncleanly, and have tiered other records.
+     */
+    if (x->log && x->log->epoch > x->tier.last_epoch && x->tier.last_epoch >= 0 &&
+        x->tier.root.leader_epoch > max_i64(old->leader_epoch, x->log->last_epoch))
+        return x->tier.end;
     if (x->state != RECOVER_BEHIND || x->log->last_epoch >= last_led)
         return x->end;
     return max_i64(min_i64(x->end, x->log->end - x->log->unconfirmed), x->tier.end);

@@ -4,12 +4,14 @@
  *   {"refill": "list"}
  *   {"refill": "hold", "topic": NAME, "partitions": [NUMBER, ...]}
  *   {"refill": "cut", "topic": NAME, "partitions": [NUMBER]}
+ *   {"refill": "rewind", "topic": NAME, "partitions": [NUMBER], "from": [OFFSET, SAVED EPOCH]}
  *   {"refill": "release", "topic": NAME, "partitions": [[END, LAST EPOCH], ...], "origin": ID}
  *   {"refill": "skip", "topic": NAME, "partitions": [NUMBER], "first": OFFSET, "last": OFFSET}
  *   {"refill": "skips"}
  *
  * The list has the topics with a held partition, and as "added" those that the restore has created.
  * "cut" changes nothing, and has an item for the partition's last writ topic cut, if there was one.
+ * "rewind" has an item if history_rewind agrees.
  * A release has one pair for each partition, as history_release takes them. It has an origin if the
  * topic has never had other records than the saved ones; END is then where offsets are reused,
  * and the unit can have the members of restoring_history.c.
@@ -70,6 +72,18 @@ static bool read_pair(const struct json_doc *d, uint32_t pair, int64_t *end, int
     uint32_t first = json_first(d, pair);
     return json_int64(d, first, end) && json_int64(d, json_sibling(d, pair, first), epoch) &&
            *end >= 0 && *epoch >= 0 && *epoch <= INT32_MAX;
+}
+
+static bool rewind_partition(struct restoring *x, const struct view_topic *t, uint32_t list)
+{
+    const struct json_doc *d = x->doc;
+    int64_t k, offset, epoch;
+    if (d->node[list].count != 1 || !json_int64(d, json_first(d, list), &k) || k < 0 ||
+        k >= t->partitions_n || !read_pair(d, json_get(d, x->unit, "from"), &offset, &epoch))
+        return false;
+    if (history_rewind(x->p, t, (int32_t)k, offset, (int32_t)epoch))
+        restoring_tell(x, "Rewind", t->name, ARCHIVE_RELATED, NULL);
+    return true;
 }
 
 static bool release(struct restoring *x, const struct view_topic *t, uint32_t list)
@@ -157,8 +171,9 @@ bool restore_refill_step(struct restoring *x)
         return add_skip(x, name, list);
     bool holds = slice_eq_str(json_raw(d, step), "hold");
     bool asks = slice_eq_str(json_raw(d, step), "cut");
+    bool rewinds = slice_eq_str(json_raw(d, step), "rewind");
     if (json_type(d, name) != JSON_STRING || json_type(d, list) != JSON_ARRAY ||
-        (!holds && !asks && !slice_eq_str(json_raw(d, step), "release")))
+        (!holds && !asks && !rewinds && !slice_eq_str(json_raw(d, step), "release")))
         return false;
     const struct view_topic *t = view_topic_live(v, json_raw(d, name));
     if (!t || t->internal || v->restore != RESTORE_BESIDE) {
@@ -166,6 +181,8 @@ bool restore_refill_step(struct restoring *x)
                        "the topic was deleted, or the cluster is not in use");
         return true;
     }
+    if (rewinds)
+        return rewind_partition(x, t, list);
     if (asks)
         return tell_cut(x, t, list);
     restoring_tell(x, "Refill", t->name, ARCHIVE_RELATED, holds ? "held" : "released");

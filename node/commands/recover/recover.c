@@ -263,6 +263,12 @@ static int search_tier(struct job *j, bool *is_unread)
             "consumers wait until you repeat the deletion, put the files back, or "
             "run writ scrub --tier and then writ topic skip.\n",
             bytes_cstr(&j->tier.missing));
+    if (j->tier.last_copies.n > 0)
+        (void)fprintf(stderr,
+                      "Warning: the store lacks files for these records, so a survivor may have "
+                      "their last copy:\n%sIt deletes them when it starts. First put the files "
+                      "back, or copy its data directory.\n",
+                      bytes_cstr(&j->tier.last_copies));
     if (j->tier.unknown.n > 0)
         (void)fprintf(stderr,
                       "Warning: the tier store has records of partitions that this catalogue does "

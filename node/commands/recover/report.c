@@ -122,6 +122,28 @@ static int32_t surviving(const struct view_partition *p, const struct recovery *
     return n ? n : 1;
 }
 
+/* Nothing that survives may tell which of two histories is the current one. */
+static void print_rivals(const struct view_topic *t, const struct recovery *plan,
+                         const struct recover_partition *x)
+{
+    for (size_t i = 0; x->log && i < plan->survivors_n; i++) {
+        const struct recover_node *n = &plan->survivor[i];
+        const struct recover_replica *log =
+            n->replicas_n
+                ? bsearch(x->log, n->replica, n->replicas_n, sizeof *log, recover_replica_compare)
+                : NULL;
+        int64_t kept;
+        if (!log || log->epoch < 0 || log->epoch == x->log->epoch)
+            continue;
+        (void)history_locate(view_history(t, log->partition), x->end,
+                             (int32_t)min_i64(log->epoch, x->log->epoch), &kept);
+        if (log->epoch > x->log->epoch || log->end - log->unconfirmed > kept)
+            printf("  %.*s/%d: node %d may have other records than node %d, and deletes them; "
+                   "save them first with writ backup --data\n",
+                   SLICE_FMT(t->name), log->partition, n->id, x->leader);
+    }
+}
+
 static void print_topic(const struct view_topic *t, const struct recovery *plan, struct totals *y)
 {
     bool weaker = false;
@@ -142,6 +164,7 @@ static void print_topic(const struct view_topic *t, const struct recovery *plan,
         else if (x.state == RECOVER_LOST)
             printf("  %.*s/%d: no replica survives; it starts again empty, at offset 0\n",
                    SLICE_FMT(t->name), k);
+        print_rivals(t, plan, &x);
     }
     y->weaker += weaker;
 }

@@ -23,10 +23,11 @@ struct roots {
     struct tierstore *store;
     char prefix[TIER_PREFIX_MAX];
     struct partition_tier row;
-    int32_t least_epoch;          /* earlier roots may be of an abandoned history */
-    struct history_chain history; /* in the catalogue */
-    bool has_own;                 /* the row's root is among them */
-    struct tier_entry *newer;     /* owned; than the row's */
+    int32_t least_epoch;               /* earlier roots may be of an abandoned history */
+    struct history_chain history;      /* in the catalogue */
+    const struct recover_replica *log; /* the chosen one; NULL: none, or its epochs are a pair's */
+    bool has_own;                      /* the row's root is among them */
+    struct tier_entry *newer;          /* owned; than the row's */
     size_t n, cap;
     struct block *read; /* owned; the blocks of the root that is being examined */
     size_t read_n, read_cap;
@@ -166,13 +167,14 @@ static bool find(struct roots *r, const struct partition_tier *row, int64_t offs
                      out) == TIER_FOUND;
 }
 
-/* Does the store have the objects that this row adds to the catalogue's? */
-static bool has_new_objects(struct roots *r, const struct partition_tier *row)
+/* Does the store have this row's objects for these offsets? */
+static bool has_objects(struct roots *r, const struct partition_tier *row, int64_t first,
+                        int64_t end)
 {
     char name[TIER_NAME_MAX];
     struct tier_place at;
     bool exists = true;
-    for (int64_t offset = max_i64(r->row.end, row->start); exists && offset < row->end;
+    for (int64_t offset = max_i64(first, row->start); exists && offset < min_i64(end, row->end);
          offset = at.entry.end) {
         if (!find(r, row, offset, TIER_LEVEL_OBJECT, &at))
             return false;
@@ -216,6 +218,13 @@ static bool is_kept(const struct roots *r, struct slice root, int64_t end)
     return tier_block_open(root, &block) && tier_root_kept_end(&block, &r->history) >= end;
 }
 
+/* A later leader would have continued after a committed root. */
+static bool is_overtaken(const struct roots *r, const struct partition_tier *row)
+{
+    return r->log != NULL && r->log->epoch > row->root.leader_epoch && r->log->end < row->end &&
+           r->log->start <= r->row.end;
+}
+
 /* Leaves *out alone if r->newer[i] is of no use, like an orphan whose objects a sweep has begun to
  * delete. ERR_CORRUPT: neither copy is intact. */
 static int adopt(struct roots *r, size_t i, struct partition_tier *out, struct err *err)
@@ -225,7 +234,8 @@ static int adopt(struct roots *r, size_t i, struct partition_tier *out, struct e
     struct slice bytes = SLICE_NULL;
     int rc = read_block(r, root, root, &bytes, err);
     bool fits = rc == 0 && tier_adopt(&r->row, root, bytes, &row) && is_kept(r, bytes, row.end) &&
-                (!may_be_orphan(r, i) || has_new_objects(r, &row));
+                !is_overtaken(r, &row) &&
+                (!may_be_orphan(r, i) || has_objects(r, &row, r->row.end, row.end));
     if (fits && row.last_epoch < 0)
         row.last_epoch = read_last_epoch(r, &row);
     while (r->read_n > 0)
@@ -257,6 +267,20 @@ static void note_missing(struct tier_search *s, const struct view_topic *t, int3
                      (long long)row->start, (long long)end - 1);
 }
 
+/* A log that does not continue the tier is emptied, although the store may have lost its records.
+ */
+static void note_last_copy(struct tier_search *s, struct roots *r, const struct view_topic *t,
+                           const struct partition_tier *row, const struct recover_replica *log)
+{
+    if (log != NULL && !recover_continues_tier(log, row) &&
+        !has_objects(r, row, log->start, log->end))
+        bytes_printf(&s->last_copies, "  %.*s/%d: offsets %lld to %lld\n", SLICE_FMT(t->name),
+                     log->partition, (long long)max_i64(log->start, row->start),
+                     (long long)min_i64(log->end, row->end) - 1);
+    while (r->read_n > 0)
+        tier_op_free(r->read[--r->read_n].op);
+}
+
 static int search_partition(struct tier_search *s, struct roots *r, const struct recovery *plan,
                             const struct view_topic *t, int32_t number, struct err *err)
 {
@@ -274,6 +298,8 @@ static int search_partition(struct tier_search *s, struct roots *r, const struct
     const struct recover_replica *log = recover_partition(plan, t, number).log;
     if (rc == 0 && row.version == 0 && !r->has_own)
         note_missing(s, t, number, &r->row, log);
+    if (rc == 0 && !plan->read_only)
+        note_last_copy(s, r, t, row.version > 0 ? &row : &r->row, log);
     if (row.version > 0 && is_needed(r, log, &row)) {
         MEM_ROOM(s->found, s->n, s->cap, 16);
         s->found[s->n++] = (struct recover_tier){{.topic = t->id, .partition = number}, row};
@@ -310,6 +336,7 @@ static int search_all(struct tier_search *s, struct tierstore *store, const stru
             return ERR_UNAVAILABLE;
         for (int32_t k = 0; k < t->partitions_n && is_used; k++) {
             struct roots r = {.store = store, .row = view_tier(t, k)};
+            r.log = view->site.version == 0 ? recover_partition(plan, t, k).log : NULL;
             tier_prefix(view->cluster_id, &t->id, k, r.prefix);
             int failure = search_partition(s, &r, plan, t, k, err);
             mem_free(r.newer);
@@ -408,5 +435,6 @@ void tier_search_free(struct tier_search *s)
     mem_free(s->unknown_key);
     bytes_free(&s->unknown);
     bytes_free(&s->missing);
+    bytes_free(&s->last_copies);
     *s = (struct tier_search){0};
 }

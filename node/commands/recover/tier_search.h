@@ -15,6 +15,9 @@ struct tier_search {
     size_t unknown_n, unknown_cap;
     /* A line for each partition with tiered records that neither the store nor its log has. */
     struct bytes missing;
+    /* Likewise if the log has such records, but is emptied because it does not continue the tier.
+     */
+    struct bytes last_copies;
 };
 
 /* Sets plan->tier, which then borrows from *s, also on failure. ERR_CORRUPT: a partition's newest

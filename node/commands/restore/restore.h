@@ -123,6 +123,12 @@ int refill_delete_again(struct restore *r, size_t i, const struct bound *before,
  * topic had never had records, and takes the place of the saved one. */
 int refill_end(struct restore *r, size_t i, const bool *filled, bool adopts, struct err *err);
 
+/* restore_tail.c: if a held partition of topic i ends with records that the saved ones had
+ * replaced, puts the first saved batch in their place, and updates the end in *now. With
+ * `only_finds` or in a dry run, it only lowers that end to the first of them. */
+int restore_replace_tail(struct restore *r, size_t i, struct bound *now, bool only_finds,
+                         struct err *err);
+
 /* restore_transactions.c: ends the transactions that are open in a refilled partition as they had
  * ended in the backup, and reports those that it cannot end. `before` has its earlier bounds. */
 int restore_end_transactions(struct restore *r, const struct manifest_partition *p,

@@ -266,7 +266,12 @@ int restore_check_losses(struct restore *r, struct err *err)
     loss_check_init(&c, r);
     int rc = c.lacks_offsets ? ask_loss_bounds(&c, err) : 0;
     for (size_t i = 0; i < c.n && rc == 0; i++) {
-        const struct loss *f = &c.item[i];
+        struct loss *f = &c.item[i];
+        struct err ignored; /* the topic's refill meets it again */
+        int64_t *end = &c.bound[i].offset[BOUND_END], before = *end;
+        if (r->state[f->topic] == TOPIC_RELATED)
+            (void)restore_replace_tail(r, f->topic, &c.bound[i], true, &ignored);
+        f->offset = *end < before ? min_i64(f->offset, *end) : f->offset;
         if (r->state[f->topic] == TOPIC_RELATED &&
             max_i64(f->offset, c.bound[i].offset[BOUND_END]) < f->saved->end)
             refills = c.topic[f->topic].is_short = true;

@@ -1,5 +1,5 @@
-/* Restores records and offsets topic by topic. Nothing in the cluster is replaced, and only what
- * it had already deleted is deleted. A topic that fails does not stop the others. */
+/* Restores records and offsets topic by topic. Only what the cluster had already replaced or
+ * deleted is removed. A topic that fails does not stop the others. */
 #include "commands/restore/restore.h"
 
 #include "base/mem.h"
@@ -175,6 +175,8 @@ static int prepare_topic(struct restore *r, size_t i, const struct target *to, s
     const struct manifest_topic *t = &r->m.topic[i];
     /* Clients may have written while the topics before this one were loaded. */
     int rc = r->beside ? bounds_ask(&r->reach, to->bound, to->n, BOUND_END, err) : 0;
+    for (size_t k = 0; k < to->n && rc == 0; k++)
+        rc = restore_replace_tail(r, i, &to->bound[k], false, err);
     rc = rc != 0 ? rc : compare_topic(r, i, to, c, err);
     if (rc == 0 && to->n < t->partitions_n)
         return err_set(err, ERR_CONFLICT,

@@ -165,8 +165,12 @@ int refill_begin(struct restore *r, size_t i, struct bound *now, size_t n, struc
     }
     if (rc == ERR_CONFLICT && !begun) /* a replica may yet return with all records */
         (void)refill_end(r, i, NULL, false, &ignored);
-    for (size_t k = 0; k < n && rc == 0; k++)
+    for (size_t k = 0; k < n && rc == 0; k++) {
+        bool is_elected = now[k].unreachable != NULL;
         rc = needs_refill(t, &now[k]) ? await_bounds(r, &now[k], err) : 0;
+        if (rc == 0 && is_elected)
+            rc = restore_replace_tail(r, i, &now[k], false, err);
+    }
     return rc;
 }
 

@@ -6,7 +6,8 @@
  *
  * A log has no gaps, so a batch can only go at its own offset. The first batch sets the start of
  * an empty log, a batch that is already stored is acknowledged, and any other misplaced batch is
- * rejected. */
+ * rejected. Only a request with opens_session replaces records (commands/restore/restore_tail.c).
+ */
 #include "broker/partitions/restore/restore.h"
 #include "broker/lease.h"
 #include "broker/partitions/erasure/erase_arrival.h"
@@ -17,8 +18,12 @@
 #include "broker/partitions/rebuild.h"
 #include "broker/partitions/start.h"
 #include "broker/partitions/tier/space.h"
+#include "broker/partitions/tier/steps.h"
+#include "broker/partitions/tier/tiering.h"
 
 #include "base/log.h"
+#include "base/minmax.h"
+#include "log/clean.h"
 #include "txn/marker.h"
 #include "wire/append.h"
 
@@ -52,6 +57,16 @@ static bool check_run(struct slice records, int64_t *first, int64_t *end, struct
     return *first >= 0;
 }
 
+/* After lead_end, in the same epoch. */
+static void lead_again(struct broker *b, struct partition *p)
+{
+    lead_begin(b, p);
+    partition_note(b, p, CHANGED_ROLE);
+    start_moved(b, p);
+    offsets_watermark(b, p);
+    isr_look(b, p);
+}
+
 /* Makes a log that was never written start at this offset. Followers find that they are below
  * its start, and do the same. */
 static void begin_at(struct broker *b, struct partition *p, int64_t offset)
@@ -62,11 +77,43 @@ static void begin_at(struct broker *b, struct partition *p, int64_t offset)
     plog_reset(b->store, p->log, offset);
     rebuild_truncated(b, p, true);
     p->high_watermark = plog_high_watermark(p->log) > 0 ? plog_high_watermark(p->log) : 0;
-    lead_begin(b, p); /* again, in the same epoch */
-    partition_note(b, p, CHANGED_ROLE);
-    start_moved(b, p);
-    offsets_watermark(b, p);
-    isr_look(b, p);
+    lead_again(b, p);
+}
+
+/* Followers find the divergence by their epochs, because this leader has appended nothing yet. A
+ * repeated request finds its own batch there. Returns false after it has rejected the request. */
+static bool remove_tail(struct broker *b, struct produce_part *part, int64_t offset)
+{
+    struct partition *p = part->partition;
+    struct partition_history h = view_history(p->topic->view, p->index);
+    int64_t end = plog_end_offset(p->log);
+    if (!part->append->link.opens_session || offset >= end || !tier_tail_is_provisional(p))
+        return true;
+    if (offset < h.change[h.n - 1].offset || plog_stable_offset(p->log) < end) {
+        produce_refuse(b, part, WIRE_E_NOT_ENOUGH_REPLICAS, "the leader is not ready; try again");
+        return false;
+    }
+    bool is_done = offset >= max_i64(plog_start_wanted(p->log), plog_cleaned_offset(p->log)) &&
+                   offset >= partition_tier_row(p).end && (!p->tier || p->tier->uploads_n == 0);
+    if (is_done) {
+        log_event(LOG_WARN, "broker", "a restore replaces records of a former leader",
+                  LOG_S("topic", p->topic->name), LOG_I("partition", p->index),
+                  LOG_I("first", offset), LOG_I("last", end - 1));
+        tiering_resign(b, p);
+        lead_end(p);
+        bool are_gone = rebuild_before_truncation(b, p, offset);
+        is_done = plog_truncate(b->store, p->log, offset, NULL) == 0;
+        rebuild_truncated(b, p, is_done && are_gone && plog_end_offset(p->log) >= offset);
+        p->high_watermark = min_i64(p->high_watermark, plog_stable_offset(p->log));
+        p->waiting = (struct partition_waiting){0}; /* these are valid for a whole leader epoch */
+        p->gap = (struct partition_gap){0};
+        p->oldest = (struct partition_oldest){.offset = -1};
+        lead_again(b, p);
+        tiering_apply(b, p);
+    }
+    if (!is_done)
+        produce_refuse(b, part, WIRE_E_OFFSET_OUT_OF_RANGE, "its last records cannot be replaced");
+    return is_done;
 }
 
 /* Returns the run without its leading batches below `next`, which are already stored. */
@@ -134,7 +181,7 @@ bool restore_decide(struct broker *b, struct produce_part *part)
     struct partition *p = part->partition;
     struct slice records = part->batch.bytes;
     struct err why = {0};
-    int64_t first, end, next = plog_end_offset(p->log);
+    int64_t first, end;
     if (part->acks != -1) {
         produce_refuse(b, part, WIRE_E_INVALID_REQUIRED_ACKS, "a restore needs acks=all");
         return true;
@@ -143,6 +190,9 @@ bool restore_decide(struct broker *b, struct produce_part *part)
         produce_refuse(b, part, WIRE_E_INVALID_RECORD, why.msg);
         return true;
     }
+    if (!remove_tail(b, part, first))
+        return true;
+    int64_t next = plog_end_offset(p->log);
     if (end > next)
         records = part->batch.bytes = skip_stored(records, next, &first);
     size_t size_bytes = erase_imported_bytes(b, p, records);

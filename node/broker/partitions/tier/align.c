@@ -4,12 +4,22 @@
 
 #include "base/log.h"
 
-/* The leader that a recovery has chosen begins in a later epoch than the change of history. */
-static bool predates_tier(const struct partition *p, int32_t tiered_epoch)
+/* The leader that a recovery has chosen begins in a later epoch than the change of history. After
+ * an unclean election, the tier can have records of an earlier epoch in place of the log's. */
+static bool predates_tier(const struct partition *p, const struct partition_tier *row)
 {
     int32_t epoch = plog_epoch_at(p->log, plog_end_offset(p->log) - 1);
-    return epoch >= 0 && epoch < tiered_epoch &&
+    return epoch >= 0 &&
+           (epoch < row->last_epoch || plog_last_epoch(p->log) < row->root.leader_epoch) &&
            history_changed_since(view_history(p->topic->view, p->index), plog_last_epoch(p->log));
+}
+
+bool tier_tail_is_provisional(const struct partition *p)
+{
+    struct partition_history h = view_history(p->topic->view, p->index);
+    int64_t end = plog_end_offset(p->log);
+    return h.refilling && end > plog_start_wanted(p->log) &&
+           history_changed_since(h, plog_epoch_at(p->log, end - 1));
 }
 
 bool tier_log_is_misaligned(const struct partition *p)
@@ -18,7 +28,7 @@ bool tier_log_is_misaligned(const struct partition *p)
     if (plog_end_offset(p->log) < row.end)
         return true;
     return row.version > 0 && row.last_epoch >= 0 && plog_start_wanted(p->log) < row.end &&
-           (history_starts_in_this_epoch(p) || predates_tier(p, row.last_epoch)) &&
+           (history_starts_in_this_epoch(p) || predates_tier(p, &row)) &&
            plog_epoch_at(p->log, row.end - 1) != row.last_epoch;
 }
 

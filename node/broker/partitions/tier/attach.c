@@ -164,6 +164,13 @@ enum tier_result tier_attach_search(struct broker *b, struct tier_leader *l,
     }
     if (result != TIER_FOUND)
         return result;
+    /* If the row is current, the root is an orphan, and a sweep may be deleting its files. */
+    if (p->start_wish <= l->row.end && tier_attach_candidate(l)->version <= l->row.version + 1) {
+        tier_sweep_cancel(b, l);
+        l->attach.again_ms = tier_garbage_reclaim(b, l, l->row.end);
+        if (b->now_ms < l->attach.again_ms)
+            return TIER_WAIT;
+    }
     change->attach_end = max_i64(l->row.end, p->start_wish);
     change->adopted = tier_attach_candidate(l);
     change->last_epoch = -1;

@@ -1,4 +1,5 @@
 #include "broker/partitions/tier/call.h"
+#include "broker/lease.h"
 
 #include "base/backoff.h"
 #include "base/log.h"
@@ -6,11 +7,20 @@
 
 #include <stdio.h>
 
+/* A leader that is cut off must not repeat its requests after its successor has begun. */
+static bool awaits_lease(const struct broker *b, const struct tier_call *call)
+{
+    enum tier_op_kind kind = tier_call_kind(call);
+    return (kind == TIER_OP_PUT || kind == TIER_OP_DELETE) && !lease_confirmed(b) &&
+           !strstr(call->request->name, "/probe/");
+}
+
 static void attempt(struct broker *b, struct broker_timer *timer)
 {
     struct tier_call *call = OWNER_OF(timer, struct tier_call, timer);
     struct tiering *all = b->partitions.tiering;
-    if (!b->fx || all->in_flight >= TIER_OPS_MAX) { /* between steps, no effect can be emitted */
+    /* Between steps, no effect can be emitted. */
+    if (!b->fx || all->in_flight >= TIER_OPS_MAX || awaits_lease(b, call)) {
         broker_timer_set(b, timer, b->fx ? TIER_RETRY_FIRST_MS : 0);
         return;
     }

@@ -64,6 +64,7 @@ enum {
     TIER_LATE_PUT_MS = 5000,    /* after its connection has ended, a PUT may still take effect */
 
     TIER_DELETES_MAX = 8,        /* in flight */
+    TIER_SETTLE_MS = 7000,       /* TIER_LATE_PUT_MS, and time for a replaced leader to stop */
     TIER_GARBAGE_MAX = 4096,     /* names that wait for their deletion */
     TIER_DELETE_TURN_MS = 20000, /* until one that keeps failing lets the others go first */
     TIER_ORPHANS_MAX = 1024,     /* that a sweep keeps until it has seen all needed files */

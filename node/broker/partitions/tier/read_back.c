@@ -102,7 +102,8 @@ int64_t tier_read_back(struct broker *b, struct tier_leader *l, int64_t wanted)
 {
     struct tier_read_back *r = &l->read_back;
     int64_t local = max_i64(l->partition->start_wish, l->row.start);
-    bool may_trim = tier_is_usable(b) && !l->needs_reindex && !l->is_detached;
+    bool may_trim = tier_is_usable(b) && !l->needs_reindex && !l->is_detached &&
+                    (b->now_ms >= l->at_risk_until_ms || local >= l->at_risk_end);
     wanted = min_i64(wanted, l->row.end);
     if (max_i64(r->checked_end, local) >= wanted)
         r->awaited_ms = 0;

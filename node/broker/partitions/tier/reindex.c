@@ -82,7 +82,7 @@ static void reindex_begin(struct broker *b, struct tier_leader *l)
         l->sweep_ms = b->now_ms;
     tier_sweep_cancel(b, l);
     if (l->needs_reindex)
-        tier_garbage_spare(b, l);
+        tier_garbage_spare(b, l, true);
     tier_damage_search_begins(l);
 }
 
@@ -192,6 +192,18 @@ static void give_up_unknown(struct tier_reindex *r)
     }
 }
 
+/* The end of the last object that fills a hole; 0: there is none. */
+static int64_t substitutes_end(const struct tier_reindex *r)
+{
+    for (size_t i = r->covered.n; i-- > 0;) {
+        const struct tier_part *part = &r->covered.part[i];
+        const struct tier_part *known = tier_parts_at(&r->known, part->entry.end - 1);
+        if (!part->is_missing && (!known || known->is_missing))
+            return part->entry.end;
+    }
+    return 0;
+}
+
 /* A wrong bucket or a missing mount lacks every file, so only a marker that is found after the
  * listing shows that files are lost. */
 static bool reindex_cover(struct broker *b, struct tier_reindex *r)
@@ -206,10 +218,24 @@ static bool reindex_cover(struct broker *b, struct tier_reindex *r)
         return false;
     r->least_version = tier_cover(&r->known, &r->objects, bytes_slice(&r->gaps), &r->covered);
     r->differs |= r->least_version != UINT64_MAX;
+    if (r->least_version != UINT64_MAX)
+        r->settled_ms = tier_garbage_reclaim(b, r->leader, substitutes_end(r));
     give_up_unknown(r);
     tier_parts_free(&r->known);
     tier_names_free(&r->objects);
     return true;
+}
+
+/* An upload has the name of any earlier one of the same records by this leader. */
+static bool reindex_settle(struct broker *b, struct tier_reindex *r)
+{
+    for (size_t i = r->parts.n; i-- > 0 && r->leader->deleted_ms > 0;) {
+        if (r->parts.part[i].is_new) {
+            r->settled_ms = tier_garbage_reclaim(b, r->leader, r->parts.part[i].entry.end);
+            break;
+        }
+    }
+    return b->now_ms >= r->settled_ms;
 }
 
 void tier_reindex_look(struct broker *b, struct tier_leader *l)
@@ -219,7 +245,8 @@ void tier_reindex_look(struct broker *b, struct tier_leader *l)
         [REINDEX_MANIFEST] = reindex_read_manifest,
         [REINDEX_OLDER_ROOT] = reindex_read_older_root,
         [REINDEX_FOOTERS] = reindex_cover,
-        [REINDEX_LOCAL] = reindex_upload_local};
+        [REINDEX_LOCAL] = reindex_upload_local,
+        [REINDEX_SETTLING] = reindex_settle};
     if (!tier_is_usable(b)) {
         if (l->proposal.state == PROPOSAL_NONE)
             tier_reindex_cancel(b, l);

@@ -11,6 +11,7 @@ enum tier_reindex_stage {
     REINDEX_OLDER_ROOT, /* for what the committed one does not tell */
     REINDEX_FOOTERS,    /* for what neither tells */
     REINDEX_LOCAL,      /* uploads what no object has */
+    REINDEX_SETTLING,   /* until earlier deletions have had their effect */
     REINDEX_READY,      /* for its commit */
 };
 
@@ -20,14 +21,12 @@ struct tier_footer_read {
     struct tier_reindex *reindex;
     struct tier_listed *object;
     uint32_t lost_n; /* attempts that found it missing or damaged */
-    /* Of the whole object, while its entry is cut to the offsets that no history has changed. */
-    int64_t end;
-    bool has_excess;
 };
 
 /* What tells a batch from another one at its offset. */
 struct tier_batch_mark {
     uint32_t crc;
+    int32_t epoch; /* -1: unknown */
     bool is_whole; /* it was read, and has all its records */
 };
 
@@ -42,6 +41,7 @@ struct tier_sample {
 };
 
 enum tier_vetting_pass {
+    VETTING_EARLIER_HISTORIES,
     VETTING_ALONE,
     VETTING_UNEQUAL_PAIRS, /* by their trust */
     VETTING_EQUAL_PAIRS,
@@ -70,10 +70,11 @@ struct tier_reindex {
 
     struct tier_entry *unvisited; /* owned; a stack of the entries of the manifest being read */
     size_t unvisited_n, unvisited_cap;
-    bool lacks_entries; /* the committed root or one of its pages cannot be read */
-    size_t older_n;     /* the listed roots that have not been tried */
-    struct bytes root;  /* the committed one; empty: it cannot be read */
-    struct bytes gaps;  /* as TIER_SECTION_GAPS */
+    bool lacks_entries;           /* the committed root or one of its pages cannot be read */
+    size_t older_n;               /* the listed roots that have not been tried */
+    struct tier_entry older_root; /* the one that is being read */
+    struct bytes root;            /* the committed one; empty: it cannot be read */
+    struct bytes gaps;            /* as TIER_SECTION_GAPS */
 
     struct tier_footer_read read[TIER_REINDEX_READS];
     size_t next_object;
@@ -82,6 +83,7 @@ struct tier_reindex {
     /* What the manifest lists; the same with other objects; and then with the uploads. */
     struct tier_parts known, covered, parts;
     uint64_t least_version; /* of those other objects */
+    int64_t settled_ms;     /* when no deletion of them is expected any more */
     bool differs;           /* `parts` needs a new manifest */
 
     size_t next_part; /* of `covered` */

@@ -52,7 +52,8 @@ static bool is_from_the_future(const struct tier_reindex *r, const struct tier_e
 
 static void object_admit(struct tier_listed *o, struct tier_entry entry, int64_t end)
 {
-    o->entry = tier_entry_cut(entry, end);
+    o->entry = entry;
+    o->valid_end = end;
     o->is_described = true;
 }
 
@@ -173,12 +174,13 @@ bool reindex_read_manifest(struct broker *b, struct tier_reindex *r)
     return true;
 }
 
+/* A root has only objects of the history in which it was written. */
 static void older_object(const struct broker *b, struct tier_reindex *r,
                          const struct tier_entry *object)
 {
     struct tier_listed *o = tier_names_find(&r->objects, object);
     if (o && !o->is_described && !object->has_excess && !is_from_the_future(r, object) &&
-        valid_end_by_name(b, r, object->end, object) == object->end)
+        valid_end_by_name(b, r, object->end, &r->older_root) == object->end)
         object_admit(o, *object, object->end);
 }
 
@@ -204,6 +206,7 @@ bool reindex_read_older_root(struct broker *b, struct tier_reindex *r)
         if (result == TIER_WAIT)
             return false;
         r->older_n = result == TIER_FOUND ? 0 : r->older_n - 1;
+        r->older_root = root;
         if (result == TIER_FOUND && r->root.n == 0)
             older_gaps(b, r, &root, gaps_of(bytes));
         if (result == TIER_FOUND)
@@ -247,12 +250,10 @@ static void last_piece_arrived(struct broker *b, struct tier_call *call, struct 
     struct tier_footer_read *read = OWNER_OF(call, struct tier_footer_read, call);
     struct slice rest = buf_bytes(op->body), bytes;
     struct log_batch batch;
-    struct tier_entry *entry = &read->object->entry;
     int32_t epoch = -1;
     while (tier_batch_take(&rest, &bytes, &batch))
         epoch = batch.epoch > epoch ? batch.epoch : epoch;
-    entry->end = valid_end(read->reindex, read->end, epoch);
-    entry->has_excess = read->has_excess || entry->end < read->end;
+    read->object->valid_end = valid_end(read->reindex, read->object->entry.end, epoch);
     tier_wake(b, read->reindex->leader);
 }
 
@@ -267,12 +268,10 @@ static void footer_arrived(struct broker *b, struct tier_call *call, struct tier
                        r->newest_ms))
         return;
     object_admit(read->object, entry, valid_end_by_name(b, r, entry.end, &entry));
-    if (names_tell_history(b) || read->object->entry.end == entry.end)
+    if (names_tell_history(b) || read->object->valid_end == entry.end)
         return;
     (void)tier_block_open(buf_bytes(op->body), &footer);
     struct tier_entry piece = tier_block_entry(&footer, footer.entries_n - 1);
-    read->end = entry.end;
-    read->has_excess = entry.has_excess;
     read_begin(b, read, &piece, last_piece_arrived);
 }
 

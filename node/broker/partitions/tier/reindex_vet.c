@@ -21,6 +21,7 @@ enum finding { FINDING_PENDING, FINDING_NONE, FINDING_SAME, FINDING_OTHER };
 static struct tier_batch_mark mark_of(const struct log_batch *batch)
 {
     return (struct tier_batch_mark){.crc = batch->crc,
+                                    .epoch = batch->epoch,
                                     .is_whole = batch->records_n - 1 == batch->last_delta};
 }
 
@@ -28,7 +29,10 @@ static enum finding marks_compare(struct tier_batch_mark x, struct tier_batch_ma
 {
     if (!x.is_whole || !y.is_whole)
         return FINDING_NONE;
-    return x.crc == y.crc ? FINDING_SAME : FINDING_OTHER;
+    if (x.crc != y.crc)
+        return FINDING_OTHER;
+    /* A producer can repeat a batch in another history, after other records. */
+    return x.epoch == y.epoch || x.epoch < 0 || y.epoch < 0 ? FINDING_SAME : FINDING_NONE;
 }
 
 static void sample_failed(struct broker *b, struct tier_call *call, const struct tier_op *op)
@@ -129,6 +133,9 @@ static enum finding by_manifest(struct broker *b, struct tier_reindex *r,
 {
     const struct tier_entry *last = NULL;
     for (const struct tier_part *part = NULL; (part = next_overlap(r, object, part));) {
+        if (memcmp(part->entry.digest, object->digest, sizeof object->digest) == 0 &&
+            part->entry.end >= usable_end(r, object))
+            return FINDING_SAME;
         if (!tier_entry_is_placeholder(&part->entry) &&
             tier_entries_contradict(object, &part->entry))
             return FINDING_OTHER;
@@ -180,7 +187,8 @@ static enum finding by_row(struct broker *b, struct tier_reindex *r,
         return FINDING_NONE;
     if (!sample_take(b, r, 0, object, r->row.end - 1))
         return FINDING_PENDING;
-    struct tier_batch_mark last = {.crc = (uint32_t)(r->row.last_crc - 1), .is_whole = true};
+    struct tier_batch_mark last = {
+        .crc = (uint32_t)(r->row.last_crc - 1), .epoch = r->row.last_epoch, .is_whole = true};
     enum finding finding = marks_compare(r->vetting.sample[0].mark, last);
     if (finding == FINDING_SAME)
         return usable_end(r, object) == r->row.end ? finding : FINDING_NONE;
@@ -219,6 +227,54 @@ static bool object_vet(struct broker *b, struct tier_reindex *r, struct tier_lis
     return true;
 }
 
+static void object_reject(struct tier_reindex *r, const struct tier_entry *object, int64_t first,
+                          const char *why)
+{
+    const struct partition *p = r->leader->partition;
+    char name[TIER_NAME_MAX];
+    tier_gap_write(&r->vetting.rejected, (struct tier_gap){first, object->end});
+    tier_name(r->leader->prefix, object, false, name);
+    log_event(LOG_WARN, "tier", "an object is not used to rebuild the manifest",
+              LOG_S("topic", p->topic->name), LOG_I("partition", p->index), LOG_I("first", first),
+              LOG_I("last", object->end - 1), LOG_T("name", name), LOG_T("why", why));
+}
+
+/* ---- objects from before a change of history ---- */
+
+/* Compares it with another object that has its last offset in the current history. */
+static enum finding by_successor(struct broker *b, struct tier_reindex *r,
+                                 const struct tier_listed *o)
+{
+    int64_t end = usable_end(r, &o->entry);
+    const struct tier_listed *y = r->objects.file;
+    for (; y < r->objects.file + r->objects.n && y->entry.first < end; y++)
+        if (y->is_described && !y->is_damaged && y->valid_end >= end && y != o)
+            return objects_compare(b, r, &o->entry, &y->entry);
+    return FINDING_NONE;
+}
+
+/* The offset of a change is a lower bound, so an object counts beyond it if that can be proven. */
+static bool object_limit(struct broker *b, struct tier_reindex *r, struct tier_listed *o)
+{
+    if (!o->is_described || o->valid_end >= o->entry.end)
+        return true;
+    if (!object_vet(b, r, o))
+        return false;
+    enum finding finding = o->trust == TIER_TRUST_PROVEN     ? FINDING_SAME
+                           : o->trust == TIER_TRUST_UNPROVEN ? by_successor(b, r, o)
+                                                             : FINDING_OTHER;
+    if (finding == FINDING_PENDING)
+        return false;
+    if (finding == FINDING_SAME)
+        o->valid_end = usable_end(r, &o->entry);
+    else if (o->trust != TIER_TRUST_UNNEEDED)
+        object_reject(r, &o->entry, max_i64(o->entry.first, o->valid_end),
+                      "a change of history may have replaced its records");
+    o->entry = tier_entry_cut(o->entry, o->valid_end);
+    o->trust = TIER_TRUST_UNNEEDED; /* the next pass examines what is left */
+    return true;
+}
+
 /* ---- objects that overlap ---- */
 
 /* A proven object first refutes its rivals, so that those dispute no others. */
@@ -249,19 +305,13 @@ static bool pairs_vet(struct broker *b, struct tier_reindex *r, struct tier_list
 
 static bool object_settle(struct broker *b, struct tier_reindex *r, struct tier_listed *o)
 {
-    const struct partition *p = r->leader->partition;
-    char name[TIER_NAME_MAX];
     (void)b;
     if (o->trust != TIER_TRUST_REFUTED && !o->is_disputed)
         return true;
     o->is_described = false;
-    tier_gap_write(&r->vetting.rejected, (struct tier_gap){o->entry.first, o->entry.end});
-    tier_name(r->leader->prefix, &o->entry, false, name);
-    log_event(LOG_WARN, "tier", "an object is not used to rebuild the manifest",
-              LOG_S("topic", p->topic->name), LOG_I("partition", p->index),
-              LOG_I("first", o->entry.first), LOG_I("last", o->entry.end - 1), LOG_T("name", name),
-              LOG_T("why", o->is_disputed ? "another object has other records at these offsets"
-                                          : "its records are of an abandoned history"));
+    object_reject(r, &o->entry, o->entry.first,
+                  o->is_disputed ? "another object has other records at these offsets"
+                                 : "its records are of an abandoned history");
     return true;
 }
 
@@ -269,6 +319,7 @@ bool reindex_vet_objects(struct broker *b, struct tier_reindex *r)
 {
     static bool (*const pass[VETTING_DONE])(struct broker *, struct tier_reindex *,
                                             struct tier_listed *) = {
+        [VETTING_EARLIER_HISTORIES] = object_limit,
         [VETTING_ALONE] = object_vet,
         [VETTING_UNEQUAL_PAIRS] = pairs_vet,
         [VETTING_EQUAL_PAIRS] = pairs_vet,

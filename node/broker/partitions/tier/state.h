@@ -238,6 +238,12 @@ struct tier_leader {
     bool is_swept;    /* one has begun and ended under the current row, and decided every name */
     struct tier_erase erase;
     int64_t foreign_puts_until_ms; /* until then, an upload of a leader that died may arrive */
+    /* The last times of requests that may take effect late; 0: there were none. */
+    int64_t inherited_ms; /* any of the previous leader */
+    int64_t deleted_ms;   /* a deletion whose outcome is unknown */
+    int64_t written_ms;   /* an upload */
+    /* Until then, a deletion may remove a file of the manifest that has offsets below that end. */
+    int64_t at_risk_until_ms, at_risk_end;
 
     TAILQ_ENTRY(tier_leader) link, woken_link, upload_link, writer_link;
     bool is_woken, awaits_upload, awaits_writing;
@@ -287,6 +293,7 @@ struct tier_garbage {
 struct tier_sweep {
     struct tier_leader *leader; /* NULL: none is under way */
     int64_t settled;            /* tier_erase.settled then */
+    bool is_early;              /* an upload may arrive after its listing */
     bool has_undecided;         /* it has left a file that may yet be committed */
     struct partition_tier row;  /* at its beginning */
     int64_t seen_end;           /* the listing has had the manifest's objects below this offset */
@@ -306,7 +313,7 @@ struct tier_purge {
     struct topic_id topic;
     bool is_final, found_any;
     bool is_finished; /* the catalogue may forget the topic */
-    struct map begun; /* the topics that have had their first pass */
+    struct map begun; /* topic -> the time of its first pass, as an owned int64_t */
 };
 
 struct tier_counters {

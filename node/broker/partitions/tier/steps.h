@@ -24,6 +24,8 @@ void tier_ahead_footers(struct broker *b, struct partition *p, int64_t offset, i
 /* Does the log end below the tiered end, or have other records there? Only an unclean election, a
  * recovery or a disk that was put back can make such a replica the leader. */
 bool tier_log_is_misaligned(const struct partition *p);
+/* Is the partition held for a refill that has not begun, and may yet replace its last records? */
+bool tier_tail_is_provisional(const struct partition *p);
 /* Empties the log, which then begins at the tiered end. The partition has no role. */
 void tier_log_align(struct broker *b, struct partition *p);
 
@@ -164,7 +166,10 @@ void tier_rewrite_cancel(struct broker *b, struct tier_leader *l); /* it need no
 /* Queues the deletion of an entry's file and its copy. False: the queue is full. */
 bool tier_garbage_add(struct broker *b, const char *prefix, const struct tier_entry *entry);
 /* Gives up the deletions of a partition's files, which a rebuild may need. A sweep repeats them. */
-void tier_garbage_spare(struct broker *b, struct tier_leader *l);
+void tier_garbage_spare(struct broker *b, struct tier_leader *l, bool spares_roots);
+/* For a manifest that is to have files, with offsets below `end`, which the committed one may lack.
+ * Returns the time from which it may be proposed, and keeps the other copies for longer. */
+int64_t tier_garbage_reclaim(struct broker *b, struct tier_leader *l, int64_t end);
 bool tier_garbage_is_gone(const struct tiering *all); /* every deletion has succeeded */
 /* Continues all three. `is_tick` also looks for the next sweep or purge. */
 void tier_sweep_step(struct broker *b, bool is_tick);

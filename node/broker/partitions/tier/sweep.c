@@ -27,7 +27,18 @@ bool tier_garbage_add(struct broker *b, const char *prefix, const struct tier_en
     return true;
 }
 
-void tier_garbage_spare(struct broker *b, struct tier_leader *l)
+/* How long a request that has timed out may take to have its effect. */
+static int64_t latest_effect_ms(const struct tiering *all)
+{
+    return min_i64(TIER_IDLE_MS, max_i64(all->config.sweep_ms, TIER_SETTLE_MS));
+}
+
+static bool is_file_of(const struct tier_leader *l, struct slice name, bool includes_roots)
+{
+    return slice_take(&name, l->prefix) && (includes_roots || !slice_take(&name, TIER_ROOTS));
+}
+
+void tier_garbage_spare(struct broker *b, struct tier_leader *l, bool spares_roots)
 {
     struct tier_garbage *g = &b->partitions.tiering->garbage;
     struct bytes queued = g->names;
@@ -37,16 +48,42 @@ void tier_garbage_spare(struct broker *b, struct tier_leader *l)
     for (; n > 0; n--) {
         struct slice name = slice_str((const char *)queued.p + at);
         at += name.n + 1;
-        if (!slice_starts(name, slice_str(l->prefix)))
+        if (!is_file_of(l, name, spares_roots))
             garbage_add(g, "", name);
     }
     bytes_free(&queued);
-    for (struct tier_call *call = g->call; call < g->call + TIER_DELETES_MAX; call++)
-        if (call->request && slice_starts(slice_str(call->request->name), slice_str(l->prefix)))
-            tier_call_cancel(b, call);
+    for (struct tier_call *call = g->call; call < g->call + TIER_DELETES_MAX; call++) {
+        if (!call->request || !is_file_of(l, slice_str(call->request->name), spares_roots))
+            continue;
+        if (call->id && is_file_of(l, slice_str(call->request->name), false))
+            l->deleted_ms = b->now_ms;
+        tier_call_cancel(b, call);
+    }
     l->is_swept = false;
     l->erase.listed = 0;
     l->sweep_ms = min_i64(l->sweep_ms, b->now_ms);
+}
+
+/* A deletion cannot be withdrawn. Readers wait for the manifest, so it waits only for the usual
+ * delay. A still later deletion causes another rebuild, which finds all other copies in place. */
+int64_t tier_garbage_reclaim(struct broker *b, struct tier_leader *l, int64_t end)
+{
+    tier_garbage_spare(b, l, false);
+    int64_t last_ms = max_i64(l->deleted_ms, l->inherited_ms);
+    if (last_ms == 0)
+        return 0;
+    l->at_risk_until_ms = last_ms + latest_effect_ms(b->partitions.tiering);
+    l->at_risk_end = max_i64(l->at_risk_end, end);
+    return last_ms + TIER_SETTLE_MS;
+}
+
+static void deletion_failed(struct broker *b, struct tier_call *call, const struct tier_op *op)
+{
+    struct tier_leader *l = TAILQ_FIRST(&b->partitions.tiering->leaders);
+    (void)call;
+    for (; l && op->status != TIER_DENIED; l = TAILQ_NEXT(l, link))
+        if (is_file_of(l, slice_str(op->name), false))
+            l->deleted_ms = b->now_ms;
 }
 
 static void deleted(struct broker *b, struct tier_call *call, struct tier_op *op)
@@ -80,6 +117,7 @@ static void garbage_step(struct broker *b)
             continue;
         const char *name = (const char *)g->names.p + g->at;
         call->done = deleted;
+        call->failed = deletion_failed;
         tier_call_begin(b, call, tier_op_new(TIER_OP_DELETE, name));
         g->at += strlen(name) + 1;
         g->n--;
@@ -256,9 +294,16 @@ static enum tier_result sweep_name(struct broker *b, struct tier_sweep *s, struc
     return result == TIER_NONE ? TIER_FOUND : result;
 }
 
+static int64_t last_arrival_ms(const struct broker *b, const struct tier_leader *l)
+{
+    return max_i64(l->written_ms + TIER_SETTLE_MS,
+                   l->inherited_ms ? l->inherited_ms + latest_effect_ms(b->partitions.tiering) : 0);
+}
+
 static void sweep_list(struct broker *b, struct tier_sweep *s, struct tier_leader *l)
 {
     *s = (struct tier_sweep){.leader = l, .row = l->row, .settled = l->erase.settled};
+    s->is_early = b->now_ms < last_arrival_ms(b, l) || tier_has_stray_uploads(b);
     tier_listing_begin(b, &s->listing, l->prefix);
 }
 
@@ -313,7 +358,8 @@ static void sweep_begin(struct broker *b, struct tier_sweep *s)
 {
     struct tiering *all = b->partitions.tiering;
     struct tier_leader *l = TAILQ_FIRST(&all->leaders);
-    while (l && (l->sweep_ms > b->now_ms || l->is_detached || l->needs_reindex || l->reindex))
+    while (l && (max_i64(l->sweep_ms, l->at_risk_until_ms) > b->now_ms || l->is_detached ||
+                 l->needs_reindex || l->reindex))
         l = TAILQ_NEXT(l, link);
     if (!l)
         return;
@@ -332,7 +378,12 @@ static void sweep_step(struct broker *b, bool is_tick)
     for (enum tier_result result; s->leader && (result = sweep_names(b, s)) != TIER_WAIT;) {
         struct tier_leader *l = s->leader;
         bool is_complete = result == TIER_NONE && !s->keeps_orphans;
-        l->is_swept = is_complete && l->row.version == s->row.version && !s->has_undecided;
+        l->is_swept =
+            is_complete && l->row.version == s->row.version && !s->has_undecided && !s->is_early;
+        /* Nothing is swept once the row has been removed. */
+        if (s->is_early && !l->partition->topic->view->tiering.on && l->row.root.size_bytes == 0)
+            l->sweep_ms =
+                min_i64(l->sweep_ms, max_i64(last_arrival_ms(b, l), b->now_ms + TIER_TICK_MS));
         if (is_complete && s->settled > l->erase.listed && s->settled <= l->erase.settled) {
             l->erase.listed = s->settled;
             tier_wake(b, l);
@@ -351,21 +402,31 @@ static struct slice key_of(const struct topic_id *topic)
     return slice_of(topic->bytes, sizeof topic->bytes);
 }
 
-/* The last pass waits for uploads that were in flight when the topic was removed. */
+static void purge_forget(struct tier_purge *purge)
+{
+    for (struct map_iter it = {0}; map_next(&purge->begun, &it);)
+        mem_free(it.value);
+    map_free(&purge->begun);
+}
+
+/* The last pass waits for uploads that were in flight when the topic was removed. The time of day
+ * survives a change of controller, but can be wrong in either direction. */
 static void purge_begin(struct broker *b, struct tier_purge *purge)
 {
     const struct tiering *all = b->partitions.tiering;
     char prefix[TIER_PREFIX_MAX];
     if (b->view->tier_purges_n == 0 && purge->begun.n > 0) {
-        map_free(&purge->begun);
+        purge_forget(purge);
         map_init(&purge->begun, 0);
     }
     for (size_t i = 0; i < b->view->tier_purges_n; i++) {
         const struct view_tier_purge *row = &b->view->tier_purge[i];
-        purge->is_final = b->early_ms - row->removed_ms >= all->config.purge_ms;
+        const int64_t *begun_ms = map_get(&purge->begun, key_of(&row->topic));
+        int64_t waited_ms = begun_ms ? b->now_ms - *begun_ms : 0;
+        purge->is_final = waited_ms >= latest_effect_ms(all) &&
+                          max_i64(waited_ms, b->early_ms - row->removed_ms) >= all->config.purge_ms;
         /* A further pass would find what is still being deleted. */
-        if (map_get(&purge->begun, key_of(&row->topic)) &&
-            (!purge->is_final || !tier_garbage_is_gone(all)))
+        if (begun_ms && (!purge->is_final || !tier_garbage_is_gone(all)))
             continue;
         purge->topic = row->topic;
         purge->found_any = false;
@@ -402,7 +463,11 @@ static void purge_step(struct broker *b, bool is_tick)
     if (result != TIER_NONE)
         return;
     tier_listing_end(b, &purge->listing);
-    map_put(&purge->begun, key_of(&purge->topic), purge);
+    if (!map_get(&purge->begun, key_of(&purge->topic))) {
+        int64_t *begun_ms = MEM_NEW(int64_t);
+        *begun_ms = b->now_ms;
+        map_put(&purge->begun, key_of(&purge->topic), begun_ms);
+    }
     purge->is_finished = purge->is_final && !purge->found_any;
     all->has_ready |= purge->is_finished;
 }
@@ -434,5 +499,5 @@ void tier_sweep_step(struct broker *b, bool is_tick)
 void tier_sweep_free(struct broker *b)
 {
     deletions_end(b);
-    map_free(&b->partitions.tiering->purge.begun);
+    purge_forget(&b->partitions.tiering->purge);
 }

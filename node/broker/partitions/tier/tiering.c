@@ -74,6 +74,7 @@ static void leader_begin(struct broker *b, struct partition *p)
     l->sweep_ms = b->now_ms + min_i64(all->config.sweep_ms, TIER_IDLE_MS);
     if (p->leader_epoch > 0)
         l->foreign_puts_until_ms = b->now_ms + min_i64(all->config.sweep_ms, TIER_LATE_PUT_MS);
+    l->inherited_ms = p->leader_epoch > 0 ? b->now_ms : 0;
     tier_prefix(b->view->cluster_id, &p->topic->id, p->index, l->prefix);
     TAILQ_INIT(&l->uploads);
     TAILQ_INSERT_TAIL(&all->leaders, l, link);
@@ -90,6 +91,7 @@ void tiering_resign(struct broker *b, struct partition *p)
     tier_proposal_end(b, l);
     tier_attach_reset(b, l);
     tier_sweep_cancel(b, l);
+    tier_garbage_spare(b, l, false); /* the next leader may need these files for a rebuild */
     tier_reindex_cancel(b, l);
     tier_read_back_reset(b, l);
     tier_erase_reset(b, l);
@@ -161,6 +163,8 @@ static void leader_step(struct broker *b, struct tier_leader *l)
     tier_trim(b, l);
     tier_upload_look(b, l);
     tier_propose(b, l);
+    if (l->uploads_n > 0 || l->awaits_upload || l->row.root.size_bytes > 0)
+        l->written_ms = b->now_ms;
 }
 
 static void tick(struct broker *b)

@@ -1,6 +1,5 @@
 /* A store that also has the objects of an abandoned history, with the same offsets and epoch, as it
  * does after disks were put back from snapshots. A second broker writes those objects. */
-#include "../../../lib/expected_failure.h"
 #include "harness/client.h"
 #include "harness/sim_store.h"
 
@@ -267,12 +266,54 @@ static void test_an_object_from_before_a_change_of_history_replaces_a_lost_one(v
         produce(s, "new", RECORDS);
         world_run_ms(s->w, SETTLE_MS);
         assert_true(plog_start_offset(replica(s)->log) >= RECORDS);
-        if (is_understated)
-            expect_failure("stored-records-reported-lost", uses_earlier_upload(s, leader_epoch));
-        else
-            assert_true(uses_earlier_upload(s, leader_epoch));
+        assert_true(uses_earlier_upload(s, leader_epoch));
         site_free(s);
     }
+}
+
+static void test_an_unproven_object_is_kept_and_reported(void **state)
+{
+    struct site *s = site_new("new", BRIEFLY, 0, 0);
+    size_t kept_n = 0;
+    (void)state;
+    change_history(s, 0);
+    for (int i = 0; i < 2; i++) {
+        produce(s, "new", RECORDS);
+        world_run_ms(s->w, SETTLE_MS);
+    }
+    lose(s, "/root/");
+    lose(s, "/data/0000000000000000-");
+    add_abandoned(s, "old", RECORDS, 1);
+    expect_lost(s, 0, RECORDS);
+    for (size_t i = 0; i < s->store.n; i++)
+        kept_n += s->store.object[i]->is_foreign;
+    assert_int_equal(kept_n, 1);
+    site_free(s);
+}
+
+static void test_a_late_upload_is_deleted_after_tiering_has_ended(void **state)
+{
+    const struct view_config config[] = {{SLICE_LIT("remote.storage.enable"), SLICE_LIT("false")},
+                                         {SLICE_LIT("retention.ms"), SLICE_LIT("1000")}};
+    struct site *s = site_new("new", BRIEFLY, RECORDS, 1);
+    struct buf *body = buf_from("late", sizeof "late");
+    char name[TIER_NAME_MAX];
+    (void)state;
+    tier_name(replica(s)->tier->prefix,
+              &(struct tier_entry){.level = TIER_LEVEL_OBJECT, .block_bytes = 1}, false, name);
+    struct request *r = request_new(REQUEST_CONFIG_SET);
+    r->name = SLICE_LIT("t");
+    r->topic = (struct request_topic){.config = config, .config_n = 2};
+    request_and_succeed(s, r);
+    for (int i = 0; i < 600 && partition_tier_row(replica(s)).objects > 0; i++)
+        world_run_ms(s->w, 100);
+    world_run_ms(s->w, TIER_LATE_PUT_MS);
+    (void)sim_store_put(&s->store, name, body);
+    world_run_ms(s->w, 4 * SETTLE_MS);
+    assert_int_equal(partition_tier_row(replica(s)).version, 0);
+    assert_null(sim_store_find(&s->store, name));
+    buf_unref(body);
+    site_free(s);
 }
 
 int main(void)
@@ -284,6 +325,8 @@ int main(void)
         cmocka_unit_test(test_the_manifest_refutes_an_object_of_other_size_or_overlap),
         cmocka_unit_test(test_the_local_log_refutes_the_only_objects),
         cmocka_unit_test(test_an_object_from_before_a_change_of_history_replaces_a_lost_one),
+        cmocka_unit_test(test_an_unproven_object_is_kept_and_reported),
+        cmocka_unit_test(test_a_late_upload_is_deleted_after_tiering_has_ended),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,6 +1,5 @@
 /* The recovery from a lost majority: who leads, what is left of each partition, and how a topic
  * gets its replicas and its min.insync.replicas back. */
-#include "../../../lib/expected_failure.h"
 #include "../cluster.h"
 
 #include "catalogue/internal.h"
@@ -155,8 +154,7 @@ static void test_a_recovery_keeps_the_result_of_an_unclean_election(void **state
     recover(&w, &(struct recovery){.survivor = nodes, .survivors_n = 2, .first_voter = 2});
     cluster_unfence(&w, 1);
     cluster_unfence(&w, 2);
-    assert_true(cluster_partition(&w, "t", 0)->leader > 0);
-    expect_failure("recovery-of-two-histories", cluster_partition(&w, "t", 0)->leader == 2);
+    assert_int_equal(cluster_partition(&w, "t", 0)->leader, 2);
     world_close(&w);
 }
 
