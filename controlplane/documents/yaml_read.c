@@ -191,7 +191,7 @@ static bool is_merge_key(const yaml_node_t *key)
     return is_word(key, merge) && key->data.scalar.style == YAML_PLAIN_SCALAR_STYLE;
 }
 
-static int check_key(struct reader *r, const yaml_node_t *map, const yaml_node_pair_t *pair)
+static int check_key(struct reader *r, const yaml_node_pair_t *pair, struct map *seen)
 {
     char what[160];
     const yaml_node_t *key = yaml_document_get_node(&r->doc, pair->key);
@@ -200,17 +200,12 @@ static int check_key(struct reader *r, const yaml_node_t *map, const yaml_node_p
     struct slice name = slice_of(key->data.scalar.value, key->data.scalar.length);
     if (is_merge_key(key) && !r->foreign)
         return refuse(r, key, "merge keys (<<) are not supported; write the fields out");
-    for (const yaml_node_pair_t *p = map->data.mapping.pairs.start; p < pair; p++) {
-        const yaml_node_t *other = yaml_document_get_node(&r->doc, p->key);
-        if (slice_eq(slice_of(other->data.scalar.value, other->data.scalar.length), name)) {
-            (void)snprintf(what, sizeof what, "%.*s appears twice%s",
-                           (int)(name.n < 100 ? name.n : 100), (const char *)name.p,
-                           slice_eq_str(name, "kind") ? "; separate documents with a line ---"
-                                                      : "");
-            return refuse(r, key, what);
-        }
-    }
-    return 0;
+    if (map_put(seen, name, r) == NULL)
+        return 0;
+    (void)snprintf(what, sizeof what, "%.*s appears twice%s", (int)(name.n < 100 ? name.n : 100),
+                   (const char *)name.p,
+                   slice_eq_str(name, "kind") ? "; separate documents with a line ---" : "");
+    return refuse(r, key, what);
 }
 
 static int put_members(struct reader *r, const yaml_node_t *node, enum place place,
@@ -241,11 +236,13 @@ static int put_members(struct reader *r, const yaml_node_t *node, enum place pla
                        struct map *written)
 {
     const yaml_node_t *merged = NULL;
+    struct map seen = {0};
+    int rc = 0;
     for (const yaml_node_pair_t *p = node->data.mapping.pairs.start;
-         p < node->data.mapping.pairs.top; p++) {
-        int rc = check_key(r, node, p);
+         p < node->data.mapping.pairs.top && rc == 0; p++) {
+        rc = check_key(r, p, &seen);
         if (rc != 0)
-            return rc;
+            break;
         const yaml_node_t *key = yaml_document_get_node(&r->doc, p->key);
         if (is_merge_key(key))
             merged = yaml_document_get_node(&r->doc, p->value);
@@ -254,10 +251,9 @@ static int put_members(struct reader *r, const yaml_node_t *node, enum place pla
         put_line(r, key);
         json_name_slice(&r->w, scalar_text(r, key));
         rc = put_node(r, p->value, place_below(r, place, node, p));
-        if (rc != 0)
-            return rc;
     }
-    return merged != NULL ? put_merged(r, merged, place, written) : 0;
+    map_free(&seen);
+    return rc == 0 && merged != NULL ? put_merged(r, merged, place, written) : rc;
 }
 
 static int put_mapping(struct reader *r, const yaml_node_t *node, enum place place)

@@ -251,11 +251,24 @@ static void test_words_in_data(void **state)
           "{\"properties\":{\"no\":{},\"on\":{},\"~\":{},\"1.10\":{},\"010\":{},\"true\":{}}}");
 }
 
+/* Comparing each key with all earlier ones would exceed the test's timeout. */
+static void test_wide_map(void **state)
+{
+    struct bytes text = {0};
+    (void)state;
+    for (int i = 0; i < 190000; i++)
+        bytes_printf(&text, "k%06d: 1\n", i);
+    bytes_add_str(&text, "k000007: 1\n");
+    refused(bytes_cstr(&text), "t:190001: k000007 appears twice");
+    bytes_free(&text);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_round_trips),
         cmocka_unit_test(test_bounds),
+        cmocka_unit_test(test_wide_map),
         cmocka_unit_test(test_words_in_data),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
