@@ -155,8 +155,13 @@ static bool rebuild_job(const struct controller *c, const struct view_node *v,
             "nodes, or use writ node remove %d",
             v->id);
     } else if (absence != ABSENCE_LOST) {
-        say(j, ", which will be rebuilt in %lld s unless it returns",
-            (long long)(absence_rebuild_ms(c, v) - c->now_ms + 999) / 1000);
+        struct waiting w = {0};
+        look(c, v->id, &w);
+        if (w.nowhere.n == left)
+            say(j, ", which no other node can take: start the node, or add one");
+        else
+            say(j, ", which will be rebuilt in %lld s unless it returns",
+                (long long)(absence_rebuild_ms(c, v) - c->now_ms + 999) / 1000);
     } else {
         say(j, c->loop.is_outage ? "; while a rack is down, only endangered partitions are rebuilt"
                                  : ", which are being rebuilt on other nodes");

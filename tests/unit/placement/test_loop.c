@@ -44,6 +44,17 @@ static bool vote_is_due(struct stage *s, int32_t node)
     return facts.is_dead;
 }
 
+static void test_no_rebuild_is_announced_without_a_spare_node(void **state)
+{
+    struct stage s;
+    (void)state;
+    open_racks(&s, "aaa", REBALANCE, REPLACE);
+    s.silent[1] = true;
+    run_for(&s, REPLACE);
+    assert_non_null(strstr(job_of(&s, "rebuild-1")->message, "no other node can take"));
+    close_stage(&s);
+}
+
 static void test_a_dead_nodes_replicas_are_rebuilt_in_its_rack(void **state)
 {
     struct stage s;
@@ -289,6 +300,7 @@ static void test_an_operators_role_is_recorded(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_no_rebuild_is_announced_without_a_spare_node),
         cmocka_unit_test(test_a_dead_nodes_replicas_are_rebuilt_in_its_rack),
         cmocka_unit_test(test_replicas_stay_unless_both_settings_allow_it),
         cmocka_unit_test(test_a_planned_restart_moves_nothing),
