@@ -8,6 +8,7 @@
 #include "base/mem.h"
 #include "catalogue/schemas/newer_schemas.h"
 #include "policy/limits.h"
+#include "schema/comparisons.h"
 #include "schema/newer.h"
 
 #include <stdatomic.h>
@@ -57,10 +58,12 @@ static struct schema *schema_prepared(struct catalogue *c, const struct leaf_bod
         return NULL;
     if (d->prepared)
         return slice_eq(slice_of(d->prepared->schema.digest, DIGEST_BYTES), digest)
-                   ? schema_ref(d->schema)
+                   ? schema_ref(schema_without_comparisons(d->schema))
                    : NULL;
     struct slice text = contract_schema_text(b, &c->scratch);
-    return slice_eq(text, d->document->topic.value.schema_text) ? schema_ref(d->schema) : NULL;
+    return slice_eq(text, d->document->topic.value.schema_text)
+               ? schema_ref(schema_without_comparisons(d->schema))
+               : NULL;
 }
 
 static struct schema *schema_decided(struct catalogue *c, const struct leaf_body *b)

@@ -70,11 +70,8 @@ void request_prepare(struct request *r)
 void request_parse_schemas(struct request *r, const struct view *v)
 {
     for (size_t i = 0; i < request_as_apply(r)->documents_n; i++) {
-        const struct request_document *d = &r->apply.documents[i];
+        struct request_document *d = &r->apply.documents[i];
         if (!d->prepared)
-            continue;
-        const struct contract *k = &d->document->topic;
-        if (k->value.format != SCHEMA_PROTOBUF && contract_key_schema(k) != SCHEMA_PROTOBUF)
             continue;
         const struct view_topic *old = view_topic_live(v, d->document->name);
         bool governed = old && old->contract;
@@ -82,12 +79,8 @@ void request_parse_schemas(struct request *r, const struct view *v)
             continue;
         if (!r->apply.parsed)
             r->apply.parsed = parsed_schemas_new(be64_get(r->random));
-        parsed_schemas_add(r->apply.parsed, v, k);
-        struct arena a;
-        arena_init(&a, 0);
-        if (governed)
-            parsed_schemas_add(r->apply.parsed, v, &view_topic_document(old, &a)->topic);
-        arena_free(&a);
+        parsed_schemas_add_change(r->apply.parsed, v, governed ? old : NULL, &d->document->topic,
+                                  &d->schema);
     }
 }
 

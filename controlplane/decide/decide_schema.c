@@ -5,12 +5,13 @@
 #include "decide/plan_steps.h"
 #include "decide/schemas/schemas.h"
 #include "policy/editions/edition.h"
+#include "schema/comparisons.h"
 #include "schema/from_json.h"
 #include "schema/numbers.h"
 
 #include <stdio.h>
 
-enum { CONFLICTS_MAX = 10, TEXT_MAX = 50 };
+enum { CONFLICTS_MAX = COMPARISON_CONFLICTS_MAX, TEXT_MAX = 50 };
 enum { CONFLICT_BYTES_MAX = 239 }; /* plan_guard cuts a longer message */
 
 /* A version that the new schema is compared with. */

@@ -352,7 +352,9 @@ static void put_change(struct plan *p, const char *action, enum document_kind ki
     json_name(&w, "fields");
     json_begin_array(&w);
     struct bytes list = {0};
-    bytes_printf(&list, "[%.*s]", SLICE_FMT(fields));
+    bytes_add_u8(&list, '[');
+    bytes_add_slice(&list, fields);
+    bytes_add_u8(&list, ']');
     put_fields(p, &w, name, bytes_slice(&list));
     bytes_free(&list);
     json_end_array(&w);

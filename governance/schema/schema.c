@@ -8,6 +8,7 @@
 #include "protobuf/field_path.h"
 #include "protobuf/outline.h"
 #include "protobuf/protobuf.h"
+#include "schema/comparisons.h"
 #include "schema/compiled.h"
 #include "schema/field_path.h"
 #include "schema/from_json.h"
@@ -45,12 +46,24 @@ static const struct {
     [SCHEMA_MSGPACK] = {"msgpack", &msgpack_record_format, NULL, msgpack_from_json, NULL},
 };
 
+typedef bool compare_function(const void *a, const void *b, struct schema_conflicts *found);
+
+struct comparison {
+    struct comparison *next;
+    struct schema *other; /* a reference, so that the addresses below are not reused */
+    compare_function *function;
+    const void *a, *b;
+    bool result;
+    struct schema_conflicts found; /* its items are owned */
+};
+
 struct schema {
     _Atomic uint32_t refs;
     enum schema_format format;
     const struct record_format *room; /* NULL: bytes */
     void *compiled;
     struct schema *whole; /* a reference to the owner of `compiled`; NULL: this is the owner */
+    struct comparison *comparisons; /* see schema_with_comparisons */
 };
 
 struct schema_scratch {
@@ -132,6 +145,12 @@ void schema_unref(struct schema *s)
     ASSERT(before > 0);
     if (before > 1)
         return;
+    for (struct comparison *c; (c = s->comparisons);) {
+        s->comparisons = c->next;
+        schema_unref(c->other);
+        mem_free(c->found.item);
+        mem_free(c);
+    }
     if (s->whole)
         schema_unref(s->whole);
     else if (s->room)
@@ -188,11 +207,71 @@ bool schema_convert(enum schema_format format, struct slice text,
     return true;
 }
 
+static bool compare_schemas(compare_function *function, const struct schema *a,
+                            const struct schema *b, struct schema_conflicts *found)
+{
+    for (const struct comparison *c = a->comparisons ? a->comparisons : b->comparisons; c;
+         c = c->next) {
+        if (c->function != function || c->a != a->compiled || c->b != b->compiled)
+            continue;
+        if (c->result || !found)
+            return c->result;
+        if (found->forward != c->found.forward || found->cap != c->found.cap || found->n > 0)
+            continue;
+        for (size_t i = 0; i < c->found.n && i < found->cap; i++)
+            found->item[i] = c->found.item[i];
+        found->n = c->found.n;
+        found->unknown |= c->found.unknown;
+        return false;
+    }
+    return !function || function(a->compiled, b->compiled, found);
+}
+
+static void add_comparison(struct schema *s, compare_function *function, struct schema *a,
+                           struct schema *b, bool forward)
+{
+    struct schema_conflict item[COMPARISON_CONFLICTS_MAX];
+    struct comparison *c = MEM_NEW(struct comparison);
+    *c = (struct comparison){
+        .next = s->comparisons,
+        .other = schema_ref(a == s ? b : a),
+        .function = function,
+        .a = a->compiled,
+        .b = b->compiled,
+        .found = {.item = item, .cap = COMPARISON_CONFLICTS_MAX, .forward = forward}};
+    c->result = compare_schemas(function, a, b, &c->found);
+    size_t n = c->found.n < c->found.cap ? c->found.n : c->found.cap;
+    c->found.item = n ? memcpy(mem_zalloc(n, sizeof *item), item, n * sizeof *item) : NULL;
+    s->comparisons = c;
+}
+
+struct schema *schema_with_comparisons(struct schema *s, struct schema *older)
+{
+    if (!s || !older || !s->room || s->room != older->room)
+        return s;
+    if (!s->comparisons) { /* other threads may be using s */
+        struct schema *copy = MEM_NEW(struct schema);
+        *copy = (struct schema){
+            .refs = 1, .format = s->format, .room = s->room, .compiled = s->compiled, .whole = s};
+        s = copy;
+    }
+    add_comparison(s, s->room->reads, s, older, false);
+    add_comparison(s, s->room->reads, older, s, false);
+    add_comparison(s, s->room->reads, older, s, true);
+    add_comparison(s, s->room->takes, s, older, false);
+    return s;
+}
+
+struct schema *schema_without_comparisons(struct schema *s)
+{
+    return s->comparisons ? s->whole : s;
+}
+
 bool schema_reads(const struct schema *reader, const struct schema *writer,
                   struct schema_conflicts *found)
 {
-    return reader->room != writer->room || !reader->room || !reader->room->reads ||
-           reader->room->reads(reader->compiled, writer->compiled, found);
+    return reader->room != writer->room || !reader->room ||
+           compare_schemas(reader->room->reads, reader, writer, found);
 }
 
 bool schema_registry_reads(const struct schema *reader, const struct schema *writer,
@@ -231,8 +310,8 @@ uint64_t schema_custom_options(enum schema_format format, struct slice text,
 bool schema_takes(const struct schema *newer, const struct schema *older,
                   struct schema_conflicts *found)
 {
-    return newer->room != older->room || !newer->room || !newer->room->takes ||
-           newer->room->takes(newer->compiled, older->compiled, found);
+    return newer->room != older->room || !newer->room ||
+           compare_schemas(newer->room->takes, newer, older, found);
 }
 
 bool schema_keeps_numbers(const struct schema *newer, const struct schema *older,

@@ -3,11 +3,14 @@
 #include "base/map.h"
 #include "base/mem.h"
 #include "catalogue/schemas/subject.h"
+#include "schema/comparisons.h"
 #include "schema/files.h"
 
 struct parsed_schemas {
     struct arena arena;
-    struct map texts; /* schema_key to struct protobuf_summary */
+    struct map
+        texts; /* schema_key to struct protobuf_summary, whose options are 0 in other formats */
+    struct map pairs; /* two of schema_key to the bool result of schema_same_text */
 };
 
 struct parsed_schemas *parsed_schemas_new(uint64_t seed)
@@ -15,6 +18,7 @@ struct parsed_schemas *parsed_schemas_new(uint64_t seed)
     struct parsed_schemas *p = MEM_NEW(struct parsed_schemas);
     arena_init(&p->arena, 0);
     map_init(&p->texts, seed);
+    map_init(&p->pairs, seed);
     return p;
 }
 
@@ -23,6 +27,7 @@ void parsed_schemas_free(struct parsed_schemas *p)
     if (!p)
         return;
     map_free(&p->texts);
+    map_free(&p->pairs);
     arena_free(&p->arena);
     mem_free(p);
 }
@@ -53,17 +58,95 @@ static void add_schema(struct parsed_schemas *p, const struct view *v, enum sche
         add_text(p, v, file[i].text);
 }
 
-void parsed_schemas_add(struct parsed_schemas *p, const struct view *v, const struct contract *k)
+static void add_contract(struct parsed_schemas *p, const struct view *v, const struct contract *k)
 {
     add_schema(p, v, k->value.format, k->value.schema_text);
     add_schema(p, v, contract_key_schema(k), k->key.schema_text);
+}
+
+static void add_normal(struct parsed_schemas *p, enum schema_format format, struct slice text)
+{
+    if (parsed_find(p, format, text))
+        return;
+    uint8_t key[DIGEST_BYTES];
+    struct bytes normal = {0};
+    struct protobuf_summary *t = arena_zalloc(&p->arena, 1, sizeof *t);
+    schema_normal(format, text, NULL, 0, &normal);
+    t->normal = arena_copy(&p->arena, bytes_slice(&normal));
+    bytes_free(&normal);
+    schema_key(format, text, key);
+    map_put(&p->texts, slice_of(key, sizeof key), t);
+}
+
+static struct slice pair_key(enum schema_format format, struct slice a, struct slice b,
+                             uint8_t key[2 * DIGEST_BYTES])
+{
+    schema_key(format, a, key);
+    schema_key(format, b, key + DIGEST_BYTES);
+    return slice_of(key, (size_t)2 * DIGEST_BYTES);
+}
+
+static void add_pair(struct parsed_schemas *p, const struct contract *k, struct slice older)
+{
+    uint8_t key[2 * DIGEST_BYTES];
+    bool *same = arena_alloc(&p->arena, sizeof *same);
+    *same = parsed_same_text(p, k->value.format, k->value.schema_text, older);
+    map_put(&p->pairs, pair_key(k->value.format, k->value.schema_text, older, key), same);
+}
+
+/* The versions before the contract's, as far back as a decision goes. */
+static void compare_history(struct parsed_schemas *p, const struct view *v,
+                            const struct view_topic *old, const struct contract *k,
+                            struct schema **compiled)
+{
+    const struct view_subject *s = view_topic_subject(v, old, false);
+    const struct view_version *version = view_contract_version(s);
+    for (size_t bytes = 0;
+         version && version > s->version && bytes <= CATALOGUE_COMPARED_MAX_BYTES;) {
+        version--;
+        if (version->deleted || version->schema->format != k->value.format)
+            continue;
+        const struct leaf_schema *leaf = (const struct leaf_schema *)version->schema;
+        struct schema *older = NULL;
+        struct arena a;
+        arena_init(&a, 0);
+        add_pair(p, k, view_schema_text(version->schema, &a));
+        arena_free(&a);
+        bytes += leaf->text.n;
+        if (schema_leaf_compiled(v, leaf, contract_variant(k, version->schema), &older))
+            *compiled = schema_with_comparisons(*compiled, older);
+    }
+}
+
+void parsed_schemas_add_change(struct parsed_schemas *p, const struct view *v,
+                               const struct view_topic *old, const struct contract *k,
+                               struct schema **compiled)
+{
+    struct arena a;
+    arena_init(&a, 0);
+    const struct contract *was = old ? &view_topic_document(old, &a)->topic : NULL;
+    struct slice before = was ? was->value.schema_text : SLICE_NULL;
+    bool is_large = k->value.schema_text.n + before.n >= PARSED_LARGE_BYTES;
+    struct schema *older = NULL;
+    add_contract(p, v, k);
+    if (was)
+        add_contract(p, v, was);
+    if (is_large)
+        add_normal(p, k->value.format, k->value.schema_text);
+    if (is_large && was && was->value.format == k->value.format &&
+        !slice_eq(before, k->value.schema_text) && view_topic_schema(old, &older)) {
+        add_pair(p, k, before);
+        *compiled = schema_with_comparisons(*compiled, older);
+        compare_history(p, v, old, k, compiled);
+    }
+    arena_free(&a);
 }
 
 const struct protobuf_summary *parsed_find(const struct parsed_schemas *p,
                                            enum schema_format format, struct slice text)
 {
     uint8_t key[DIGEST_BYTES];
-    if (!p || format != SCHEMA_PROTOBUF)
+    if (!p || p->texts.n == 0)
         return NULL;
     schema_key(format, text, key);
     return map_get(&p->texts, slice_of(key, sizeof key));
@@ -84,16 +167,21 @@ void parsed_identity(const struct parsed_schemas *p, enum schema_format format, 
 uint64_t parsed_options(const struct parsed_schemas *p, enum schema_format format,
                         struct slice text)
 {
-    const struct protobuf_summary *t = parsed_find(p, format, text);
+    const struct protobuf_summary *t =
+        format == SCHEMA_PROTOBUF ? parsed_find(p, format, text) : NULL;
     return t ? t->options : schema_custom_options(format, text, NULL, 0);
 }
 
 bool parsed_same_text(const struct parsed_schemas *p, enum schema_format format, struct slice a,
                       struct slice b)
 {
+    uint8_t key[2 * DIGEST_BYTES];
+    const bool *same = p && p->pairs.n ? map_get(&p->pairs, pair_key(format, a, b, key)) : NULL;
+    if (same)
+        return *same;
     const struct protobuf_summary *one = parsed_find(p, format, a),
                                   *other = parsed_find(p, format, b);
-    if (!one || !other)
+    if (format != SCHEMA_PROTOBUF || !one || !other)
         return schema_same_text(format, a, b);
     return slice_eq(one->normal, other->normal) && one->options == other->options;
 }

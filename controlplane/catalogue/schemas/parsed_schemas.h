@@ -1,5 +1,5 @@
-/* What a decision needs to know about the Protobuf texts of a request. Parsing a large text takes
- * longer than the control thread may pause, so an API worker does it in advance. */
+/* What a decision needs to know about the schemas of a request. Parsing or comparing large ones
+ * takes longer than the control thread may pause, so an API worker does it in advance. */
 #ifndef CATALOGUE_PARSED_SCHEMAS_H
 #define CATALOGUE_PARSED_SCHEMAS_H
 
@@ -7,12 +7,19 @@
 #include "policy/contract.h"
 #include "schema/difference.h"
 
+/* Of a value schema and its predecessor together. Protobuf texts of any size are parsed. */
+enum { PARSED_LARGE_BYTES = 16 << 10 };
+
 struct parsed_schemas;
 
 struct parsed_schemas *parsed_schemas_new(uint64_t seed);
 void parsed_schemas_free(struct parsed_schemas *p); /* p may be NULL */
-/* Parses the contract's key and value schemas and the files that they embed, each text once. */
-void parsed_schemas_add(struct parsed_schemas *p, const struct view *v, const struct contract *k);
+/* Parses the contract's key and value schemas and the files that they embed, each text once, and
+ * applies schema_with_comparisons to its value schema, *compiled. old: the topic, or NULL if it has
+ * no contract yet. */
+void parsed_schemas_add_change(struct parsed_schemas *p, const struct view *v,
+                               const struct view_topic *old, const struct contract *k,
+                               struct schema **compiled);
 
 /* NULL if p is NULL, or the text was not added. */
 const struct protobuf_summary *parsed_find(const struct parsed_schemas *p,

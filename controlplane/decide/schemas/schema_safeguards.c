@@ -1,3 +1,4 @@
+#include "catalogue/schemas/parsed_schemas.h"
 #include "decide/schemas/schemas.h"
 
 #include "catalogue/editions/view_edition.h"
@@ -23,8 +24,9 @@ static bool step_has_text(struct plan *p, const struct schema_step *step,
                           const struct view_version *v)
 {
     const struct contract *k = step->contract;
-    return schema_same_text(v->schema->format, view_schema_text(v->schema, &p->arena),
-                            step->is_key ? k->key.schema_text : k->value.schema_text);
+    return parsed_same_text(p->apply->parsed, v->schema->format,
+                            step->is_key ? k->key.schema_text : k->value.schema_text,
+                            view_schema_text(v->schema, &p->arena));
 }
 
 static bool guard_revert(struct plan *p, const struct schema_step *step,

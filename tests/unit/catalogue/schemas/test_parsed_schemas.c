@@ -1,6 +1,8 @@
-/* The decision on a prepared request parses no Protobuf text, and has the same outcome. */
+/* The decision on a prepared request parses no Protobuf text and no large one, and has the same
+ * outcome. */
 #include "../help.h"
 
+#include "catalogue/schemas/parsed_schemas.h"
 #include "schema/schema.h"
 
 #include <setjmp.h>
@@ -27,7 +29,7 @@ void __wrap_schema_normal(enum schema_format format, struct slice text,
 uint64_t __wrap_schema_custom_options(enum schema_format format, struct slice text,
                                       const struct schema_reference *refs, size_t refs_n)
 {
-    parses++;
+    parses += format == SCHEMA_PROTOBUF; /* the other formats have none */
     return __real_schema_custom_options(format, text, refs, refs_n);
 }
 
@@ -46,10 +48,8 @@ bool __wrap_schema_same_text(enum schema_format format, struct slice a, struct s
                   "optional int32 most = 50000; }\"}}]"
 
 /* Returns the number of parses while the request was decided and applied. */
-static int apply_fields(struct world *w, const char *fields, bool prepare, bool dry_run)
+static int apply_text(struct world *w, const char *text, bool prepare, bool dry_run)
 {
-    char text[1000];
-    (void)snprintf(text, sizeof text, TOPIC, fields);
     struct request *r = world_documents(w, text);
     r->dry_run = dry_run;
     const struct view *v = catalogue_view(w->a);
@@ -65,27 +65,49 @@ static int apply_fields(struct world *w, const char *fields, bool prepare, bool 
     return parses;
 }
 
-static void test_prepared_requests(void **state)
+static void check_steps(void (*write)(size_t step, struct bytes *out), size_t steps_n)
 {
-    (void)state;
-    static const char *const steps[] = {"int32 x = 1 [(most) = 5];", "int32   x = 1 [ (most)=5 ];",
-                                        "int32 x = 1 [(most) = 6];",
-                                        "int32 x = 1 [(most) = 6]; string y = 2;"};
     struct world prepared, plain;
     world_open(&prepared);
     world_open(&plain);
     prepared.check = plain.check = false;
-    for (size_t i = 0; i < sizeof steps / sizeof *steps; i++) {
+    for (size_t i = 0; i < steps_n; i++) {
+        struct bytes text = {0};
+        write(i, &text);
         for (int dry_run = 1; dry_run >= 0; dry_run--) {
-            assert_true(apply_fields(&plain, steps[i], false, dry_run) > 0);
-            assert_int_equal(apply_fields(&prepared, steps[i], true, dry_run), 0);
+            assert_true(apply_text(&plain, bytes_cstr(&text), false, dry_run) > 0);
+            assert_int_equal(apply_text(&prepared, bytes_cstr(&text), true, dry_run), 0);
         }
+        bytes_free(&text);
     }
     assert_int_equal(prepared.entries_n, plain.entries_n);
     for (size_t i = 0; i < plain.entries_n; i++)
         assert_true(slice_eq(bytes_slice(&prepared.entry[i]), bytes_slice(&plain.entry[i])));
     world_close(&prepared);
     world_close(&plain);
+}
+
+static void write_protobuf(size_t step, struct bytes *out)
+{
+    static const char *const steps[] = {"int32 x = 1 [(most) = 5];", "int32   x = 1 [ (most)=5 ];",
+                                        "int32 x = 1 [(most) = 6];",
+                                        "int32 x = 1 [(most) = 6]; string y = 2;"};
+    bytes_printf(out, TOPIC, steps[step]);
+}
+
+static void write_large_json(size_t step, struct bytes *out)
+{
+    bytes_add_str(out, "[" TEAM("t") ",{\"kind\":\"Topic\",\"name\":\"a\",\"team\":\"t\",");
+    bytes_printf(out,
+                 "\"value\":{\"format\":\"json\",\"schema\":{\"title\":\"%0*d\",\"maximum\":%d}}}]",
+                 PARSED_LARGE_BYTES, 0, (int[]){5, 6, 4, 7}[step]);
+}
+
+static void test_prepared_requests(void **state)
+{
+    (void)state;
+    check_steps(write_protobuf, 4);
+    check_steps(write_large_json, 4);
 }
 
 int main(void)
