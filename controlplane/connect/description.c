@@ -152,6 +152,8 @@ void connect_write(const struct connect_description *d, struct bytes *out)
         write_oauth(&w, d);
     if (d->edition)
         json_member_int(&w, "edition", d->edition);
+    if (d->has_moved)
+        json_member_bool(&w, "edition_moved", true);
     json_name(&w, "missing");
     json_begin_array(&w);
     for (size_t i = 0; i < d->missing_n; i++)
@@ -252,6 +254,7 @@ static void read_members(const struct json_doc *doc, struct arena *a, struct con
     d->scope = json_get_cstr(doc, oauth, "scope", a);
     d->token_endpoint = json_get_cstr(doc, oauth, "token_endpoint", a);
     d->edition = read_number(doc, json_find(doc, 0, "edition"));
+    d->has_moved = read_flag(doc, 0, "edition_moved");
     d->missing = room_for(doc, missing, sizeof *d->missing, a);
     JSON_EACH (item, doc, missing)
         d->missing[d->missing_n++] = read_number(doc, item);

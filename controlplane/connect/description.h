@@ -79,7 +79,8 @@ struct connect_description {
     const char *issuer, *audience, *scope, *token_endpoint;
     int32_t *missing; /* the nodes that did not describe themselves */
     size_t missing_n;
-    int edition; /* the cluster's enum edition; only in a merged description */
+    int edition;    /* the cluster's enum edition; only in a merged description */
+    bool has_moved; /* the cluster began without that edition */
 };
 
 struct connect_description connect_empty(void);

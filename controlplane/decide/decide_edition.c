@@ -58,7 +58,10 @@ static void tell_topics(struct plan *p, enum edition to)
     }
     if (n > 0)
         tell_impact(p, IMPACT_EDITION_TOPICS,
-                    arena_printf(&p->arena, "%zu %s `edition: %d`.", n,
+                    arena_printf(&p->arena,
+                                 "%zu %s `edition: %d`. With access control, that also lets a "
+                                 "topic's team and all its logins read and write it.",
+                                 n,
                                  n == 1 ? "topic keeps its behaviour until its contract states"
                                         : "topics keep their behaviour until their contracts state",
                                  (int)to));

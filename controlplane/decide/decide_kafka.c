@@ -30,7 +30,7 @@ static const struct view_topic *ungoverned(struct plan *p, const char *instead)
                     SLICE_FMT(p->r->name));
         return NULL;
     }
-    if (t->contract) {
+    if (t->contract && !soft_delete_is_reset(p)) {
         outcome_set(p->out, ERR_DENIED, "topic.governed", "the topic %.*s has a contract: use `%s`",
                     SLICE_FMT(t->name), instead);
         return NULL;

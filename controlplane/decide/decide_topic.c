@@ -405,6 +405,7 @@ static void plan_changed(struct plan *p, int index, const struct request_documen
         plan_owner(p, index, d->topic.team);
     prefix_check_contract(p, index, &d->topic, old);
     team_tokens_check_contract(p, index, &d->topic, old);
+    logins_report_opened(p, &d->topic, old);
     int32_t schema_id = put_topic(p, rd, old, pre);
     plan_change(p, old ? "update" : "create", DOCUMENT_TOPIC, d->name,
                 old ? view_topic_document(old, &p->arena) : NULL, d);

@@ -6,6 +6,8 @@
 
 /* Does the request waive the grace period (--now)? */
 bool soft_delete_waived(const struct plan *p);
+/* Is the request one of Kafka Streams' reset tool? The application then needs the name again. */
+bool soft_delete_is_reset(const struct plan *p);
 /* How long a topic with this name would be kept if it were deleted now; 0: not at all. */
 int64_t soft_delete_time(struct plan *p, struct slice name);
 /* Soft-deletes the topic. Returns false, and does nothing, if no grace period applies. */

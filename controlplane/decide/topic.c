@@ -3,6 +3,7 @@
 #include "base/check.h"
 #include "base/codec.h"
 #include "base/minmax.h"
+#include "catalogue/editions/view_defaults.h"
 #include "catalogue/editions/view_edition.h"
 #include "catalogue/masks/view_personal.h"
 #include "decide/assign.h"
@@ -78,10 +79,16 @@ bool soft_delete_waived(const struct plan *p)
     return name_list_has_str(p->r->accept, "no-grace");
 }
 
+bool soft_delete_is_reset(const struct plan *p)
+{
+    return p->r->kind == REQUEST_TOPIC_DELETE &&
+           view_topic_is_resettable(p->v, view_topic_live(p->v, p->r->name));
+}
+
 int64_t soft_delete_time(struct plan *p, struct slice name)
 {
     struct slice of;
-    if (soft_delete_waived(p))
+    if (soft_delete_waived(p) || soft_delete_is_reset(p))
         return 0;
     /* A quarantine, object store or retry topic is deleted with its parent topic and has the same
      * grace period. */

@@ -19,6 +19,20 @@ bool frameworks_strip_window(enum contract_window window, struct slice key, stru
     return true;
 }
 
+bool frameworks_is_streams_internal(struct slice topic)
+{
+    static const char *const suffixes[] = {"-changelog", "-repartition",
+                                           "-subscription-registration-topic",
+                                           "-subscription-response-topic"};
+    static const char unnamed_join[] = "-KTABLE-FK-JOIN-SUBSCRIPTION-";
+    for (size_t i = 0; i < sizeof suffixes / sizeof *suffixes; i++) {
+        size_t n = strlen(suffixes[i]);
+        if (topic.n > n && slice_eq_str(slice_from(topic, topic.n - n), suffixes[i]))
+            return true;
+    }
+    return topic.n > 0 && memmem(topic.p, topic.n, unnamed_join, sizeof unnamed_join - 1);
+}
+
 bool frameworks_is_debezium(struct slice schema_text)
 {
     static const char source[] = "io.debezium.connector."; /* the type of the field "source" */

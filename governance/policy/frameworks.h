@@ -8,6 +8,9 @@
  * SessionWindowedSerializer has appended. Returns false if it does not end in such a window. */
 bool frameworks_strip_window(enum contract_window window, struct slice key, struct slice *inner);
 
+/* Is it named like the internal topics that Streams' reset tool deletes? */
+bool frameworks_is_streams_internal(struct slice topic);
+
 /* Is this the text of the schema of Debezium's change events, in any format? */
 bool frameworks_is_debezium(struct slice schema_text);
 

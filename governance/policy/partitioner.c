@@ -172,13 +172,17 @@ bool key_is_misplaced(struct key_layout layout, const struct layout_history *ear
 void key_misplaced_verdict(struct key_layout layout, struct slice key, int32_t partition,
                            struct verdict *out)
 {
+    struct slice inner;
+    bool may_have_window = layout.partitioner == PARTITIONER_MURMUR2 &&
+                           frameworks_strip_window(KEY_WINDOW_TIME, key, &inner);
     *out = (struct verdict){.code = VERDICT_KEY_INVALID, .rule = "key.partitioner"};
     (void)snprintf(out->detail, sizeof out->detail,
                    "the key belongs in partition %d, not %d: let the producer partition by %s (in "
-                   "librdkafka, partitioner=%s), or set key.partitioner: any in the contract",
+                   "librdkafka, partitioner=%s), or set key.partitioner: any in the contract%s",
                    key_partition(layout, key), partition, partitioner_name(layout.partitioner),
-                   layout.partitioner == PARTITIONER_CRC32 ? "consistent_random"
-                                                           : "murmur2_random");
+                   layout.partitioner == PARTITIONER_CRC32 ? "consistent_random" : "murmur2_random",
+                   may_have_window ? "; for windowed keys of Kafka Streams, set key.window instead"
+                                   : "");
 }
 
 bool contract_rejects_misplaced(const struct contract *c)

@@ -57,6 +57,11 @@ def move_with_topics(n: SiteNode) -> None:
     apply(n, contract("new"))
 
 
+def assert_move_needs_choices(n: SiteNode, name: str) -> None:
+    errors = n.command("apply", "-f", "-", stdin=stream(contract(name, edition=2027)), code=1).stderr
+    assert "key.partitioner: any" in errors and "timestamp.past: forever" in errors, errors
+
+
 @suite("quick")
 def test_moving() -> None:
     with SiteNode(*OPTIONAL) as n:
@@ -74,6 +79,7 @@ def test_moving() -> None:
             n.command("upgrade", *words, code=2)
         assert edition_of(n) is None
 
+        assert_move_needs_choices(n, "plain")
         pid = n.pid()
         assert n.command("upgrade", *EDITION).stdout.endswith("The cluster now has edition 2027.\n")
         assert edition_of(n) == n.http("GET", "/v1/cluster")[1]["edition"] == 2027
@@ -83,6 +89,7 @@ def test_moving() -> None:
         assert n.http("PUT", "/v1/cluster/edition", {"edition": "none"})[1]["code"] == "edition.earlier"
         assert [entry["detail"]["edition"] for entry in n.http("GET", "/v1/audit?action=cluster.edition")[1]["items"]] == [2027]
 
+        assert_move_needs_choices(n, "plain")
         n.new_topic("shop.later")
         for name in "plain", "later":
             n.produce(f"shop.{name}", ['{"id": "no date"}'])
@@ -92,8 +99,10 @@ def test_moving() -> None:
 
         apply(n, PRODUCTION, *map(contract, ("old", "plain", "later", "new")))
         assert editions(n) == {"old": None, "plain": None, "later": 2027, "new": 2027}
+        assert ["partitioner" in n.command("client-config", "kcat", *words).stdout for words in ((), ("--topic", "shop.new"))] == [False, True]
         assert n.command("delete", "policy", "root").stderr == ""
-        apply(n, contract("old", edition=2027))
+        assert_move_needs_choices(n, "old")
+        apply(n, contract("old", edition=2027, key={"partitioner": "any"}, timestamp={"past": "forever"}))
         assert editions(n)["old"] == 2027
 
 

@@ -1,4 +1,5 @@
 """What an edition means for records and clients: keys, timestamps, queues, adopted contracts and schema changes."""
+import base64
 import contextlib
 import json
 import pathlib
@@ -92,7 +93,7 @@ def test_only_a_compacted_topic_rejects_a_misplaced_key(n: EventsNode) -> None:
     assert b"partitioner=murmur2_random" in reply.body and b"key.partitioner: any" in reply.body, reply
     assert [produce(n, name, AWAY) for name in ("log", "older", "free", "shadowed")] == [0] * 4
     assert produce(n, "table", AWAY, client="writ-link") == 0
-    apply(n, topic("table", **{**COMPACT, "partitions": 3}), topic("free", **COMPACT))
+    apply(n, topic("table", **{**COMPACT, "partitions": 3}), topic("free", **COMPACT, key={"partitioner": "murmur2"}))
     assert [produce(n, name, partition) for name in ("table", "free") for partition in (0, 1)] == [0] * 4
 
 
@@ -198,9 +199,44 @@ def test_adopted_topics_take_what_frameworks_write(n: EventsNode) -> None:
     assert (adopted["edition"], adopted["key"]["partitioner"], adopted["timestamp"]["past"]) == (2027, "any", "forever")
     for schema, payload in (record(ID, NOTE), b"\2\0"), (record(NOTE), b"\0"):  # a column is added, and a required one dropped
         assert produce(n, "app-windows-changelog", value=register(n, "app-windows-changelog-value", schema) + payload) == 0
-    with raw_client.Client(n) as c:  # as the reset tool of Kafka Streams does
-        c.call(DELETE_TOPICS, 1, struct.pack(">i", 1) + raw_client.text("plain-windows-changelog") + struct.pack(">i", 60000), -2)
-    assert create(n, "plain-windows-changelog")[0] == 0
+
+
+def test_streams_starts_after_its_reset_tool(n: EventsNode) -> None:
+    apply(n, policy("exempt-", governance="off", deletion={"grace": "7d"}), policy("bare-", governance="off"),
+          policy("taken-", adopt={"team": "data", "mode": "quarantine"}))
+    internal = ["exempt-s-changelog", "exempt-s-repartition", "exempt-KTABLE-FK-JOIN-SUBSCRIPTION-RESPONSE-0000000014-topic",
+                "bare-s-changelog", "taken-s-changelog"]
+    for name in *internal, "exempt-output", "taken-output":
+        assert create(n, name)[0] == 0
+        register(n, name + "-value", record(ID))
+    apply(n, topic("own-changelog"))
+    assert document(n, "taken-s-changelog")["edition"] == 2027
+    for name in *internal, "exempt-output", "taken-output", "own-changelog":
+        with raw_client.Client(n) as c:
+            request = struct.pack(">hhi", DELETE_TOPICS, 1, 1) + raw_client.text("reset") + struct.pack(">i", 1) + raw_client.text(name) + struct.pack(">i", 60000)
+            c.socket.sendall(struct.pack(">i", len(request)) + request)
+            c.responses.read(struct.unpack(">i", c.responses.read(4))[0])
+        assert (create(n, name)[0] == 0) == (name in internal), name
+    assert produce(n, "taken-s-changelog", value=register(n, "taken-s-changelog-value", record(ID)) + b"\2") == 0
+    writ(n, "topic", "undelete", "exempt-output")
+
+
+def test_the_sample_counts_every_misplaced_key(n: EventsNode) -> None:
+    table = topic("sampled", partitions=3, retention={"cleanup": "compact"})
+    apply(n, {**table, "key": {"partitioner": "any"}})
+    n.produce("sampled", [f"k{i}:1" for i in range(20)], "-K:")
+    for partitions in 3, 6:
+        text = plan(n, {**table, "partitions": partitions, "key": {"partitioner": "murmur2"}}, "--sample", "100")
+        assert "would refuse 15:" in text and "key.window" not in text and "were added" not in text, text
+
+
+def test_a_misplaced_window_names_its_field(n: EventsNode) -> None:
+    apply(n, topic("hourly", **COMPACT))
+    key = b"k" + struct.pack(">q", 1)
+    away = 1 - (murmur2(key) & 0x7fffffff) % 2
+    body = [{"value": 1, "key_base64": base64.b64encode(key).decode(), "partition": away}]
+    reply = n.events("POST", "/v1/topics/hourly/records", body, {"Content-Type": "application/vnd.writ.records+json"})
+    assert b"set key.window instead" in reply.body, reply
 
 
 def test_a_compatible_change_stops_no_producer(n: EventsNode) -> None:
@@ -233,7 +269,10 @@ def test_the_plan_of_an_edition_names_the_clients(n: EventsNode) -> None:
     assert [produce(n, "moving", AWAY, value=value, client="till") for value in (b"{}", b"1")] == [0, 0]
     with raw_client.Client(n) as c:
         c.commit("sink", "moving.quarantine", AWAY, 0)
-    told = plan(n, {**before, "edition": 2027}, "--sample", "10", "--accept", "breaks-schema")
+    produce(n, "moving", client="broken")
+    moved = {**before, "edition": 2027, "key": {"partitioner": "murmur2"}, "timestamp": {"past": "7d"}}
+    told = plan(n, moved, "--sample", "10", "--accept", "breaks-schema")
+    assert {line.split("client ID ")[1]: " wrote," in line for line in told.splitlines() if "client ID" in line} == {"till": True, "broken": False}, told
     for words in ("value.formats: ", "value.fallback: ", "timestamp.past: ", "key.partitioner: records in another", "with the client ID till",
                   "the key belongs in partition", "the group sink reads moving.quarantine"):
         assert words in told, (words, told)

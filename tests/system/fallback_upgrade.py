@@ -26,8 +26,9 @@ from upgrade import CLUSTER_LEVELS, MAIN, Upgraded
 
 import node
 
+# For each release, fields of a contract that need the next one.
 NEWER = {"0.2.0": {"index": ["/id"]}, "0.3.0": PERSONAL, "0.4.0": {"behaviour": {"decoding": "newest"}},
-         "0.5.0": {"edition": 2027}}  # for each release, fields of a contract that need the next one
+         "0.5.0": {"edition": 2027, "key": {"partitioner": "any"}, "timestamp": {"past": "7d"}}}
 
 
 def upgrade(n: Upgraded) -> None:

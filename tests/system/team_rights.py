@@ -19,6 +19,7 @@ from node import main, wait
 
 CASE_DEFAULTS = suite("gate")
 JSON = {"format": "json", "schema": {"type": "object"}}
+MOVED = {"edition": 2027, "key": {"partitioner": "any"}, "timestamp": {"past": "forever"}}
 MASKED = {"value": {"format": "json", "schema": {"type": "object", "properties": {"email": {"type": "string"}, "n": {"type": "integer"}}}},
           "personal": {"mode": "mask", "show": ["/n"]}}
 
@@ -88,6 +89,21 @@ def test_reading_and_writing(n: Any) -> None:
     apply(n, None, topic("shop.a", "billing"))
     assert [post(n, who, "shop.a") for who in ("sam", web, "bob", foreign)] == [403, 403, 200, 200]
     apply(n, None, topic("shop.a", "shop"))
+
+
+def test_the_plan_names_who_gains_access(n: Any) -> None:
+    def opened(who: str, document: dict[str, Any]) -> str:
+        plan = json.loads(writ_as(n, user(who), "plan", "-f", file_of(n, document), "-o", "json").stdout)
+        return " ".join(impact["detail"] for impact in plan["impact"] if impact["code"] == "opens")
+
+    found(n, "cards", topic("cards.a", "cards", edition="none"), topic("cards.b", "billing"))
+    logins = [add_login(n, "sam", f"team/cards/s{i}") for i in range(5)]
+    moved = topic("cards.a", "cards", **MOVED)
+    for text in opened("sam", moved), opened("ada", topic("cards.b", "cards")):
+        assert all(text.count(login) == 1 for login in logins) and "read and write" in text and "billing" not in text, text
+    assert "team/cards/" not in refusal(n, "bob", moved)
+    apply(n, "sam", moved)
+    assert opened("sam", {**moved, "description": "changed"}) == ""
 
 
 def test_an_open_connection_loses_the_right(n: Any) -> None:
@@ -242,7 +258,7 @@ def test_only_with_the_edition_and_after_a_restore() -> None:
         set_up(n, "ada sam", admins("ada"), team("shop", "sam"), topic("shop.a", "shop"))
         run(n, "sam", "token", "add", "team/shop/ci", code=1)
         assert post(n, "sam", "shop.a") != 200 and not can(n, "sam", "read", "shop-g", "group")
-        apply(n, "sam", topic("shop.a", "shop", edition=2027))
+        apply(n, "sam", topic("shop.a", "shop", **MOVED))
         assert post(n, "sam", "shop.a") == 200 and can(n, "sam", "read", "shop-g", "group")
         ci = add_token(n, "sam", "team/shop/ci")
         refusal(n, ci, topic("shop.b", "shop"))

@@ -15,7 +15,7 @@ static inline bool view_topic_precedes_edition(const void *view, struct slice to
 {
     const struct view *v = view;
     const struct view_topic *t = view_topic_by_name(v, topic);
-    return t && !t->deleted && t->created_ms < v->edition_since_ms;
+    return t && !t->deleted && (v->edition == EDITION_NONE || t->created_ms < v->edition_since_ms);
 }
 
 static inline struct defaults_source view_defaults(const struct view *v)
@@ -53,5 +53,8 @@ static inline int32_t view_default_count(const struct view *v, struct slice topi
                ? (int32_t)defaults_number(v->policy, v->policies_n, topic, path, otherwise)
                : otherwise;
 }
+
+/* May the reset tool of Kafka Streams delete the topic permanently? `t` may be NULL. */
+bool view_topic_is_resettable(const struct view *v, const struct view_topic *t);
 
 #endif

@@ -66,6 +66,12 @@ bool adoption_made(const struct view_topic *t)
     return t->contract && contract_is_adopted(t->contract);
 }
 
+bool view_topic_is_resettable(const struct view *v, const struct view_topic *t)
+{
+    return edition_has(v->edition, EDITION_RESETS_STREAMS) && t && !view_is_derived(t) &&
+           frameworks_is_streams_internal(t->name) && (!t->contract || adoption_made(t));
+}
+
 bool adoption_is_allowed(const struct view *v, struct slice name)
 {
     struct bytes subject = {0};

@@ -159,7 +159,7 @@ static const struct cli_command commands[] = {
      "Your own credentials never enter the settings. Give those of the application in files, or "
      "omit them to get placeholders.\n\n"
      "With --topic, the settings also have the partitioner that the topic's contract states. "
-     "Without it, they have murmur2 if the cluster has an edition. "
+     "Without it, they have murmur2 if the cluster began with an edition. "
      "With an edition, they also have timeouts with which the client soon leaves a node that "
      "hangs.\n\n"
      "  writ client-config java\n"

@@ -203,6 +203,12 @@ static int take_partitioner(struct client_job *j)
     if (cli_flag(j->cli, "topic") ||
         !edition_has((enum edition)j->cluster.edition, EDITION_CONFIGURES_PARTITIONER))
         return client_partitioner_find(j->cli, is_for_jvm(j), &j->client.partitioner);
+    if (j->cluster.has_moved) { /* its applications run this command with each deployment */
+        if (!is_for_jvm(j))
+            client_note("these settings keep the client's own partitioner; for a topic that has "
+                        "key.partitioner, as new topics do, use --topic");
+        return 0;
+    }
     j->client.partitioner = PARTITIONER_MURMUR2;
     if (!is_for_jvm(j))
         client_note(

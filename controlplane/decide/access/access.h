@@ -49,6 +49,8 @@ void former_access_check_document(struct plan *p, int index, const struct docume
 /* For CREDENTIALS_BY_TEAM. Returns false with the reason in the result. */
 bool logins_allow_change(struct plan *p, const struct request_credential *k);
 void logins_check_team_deletion(struct plan *p, int index, struct slice team);
+/* Reports who gains a team's rights on an existing topic. `old` may be NULL. */
+void logins_report_opened(struct plan *p, const struct contract *k, const struct view_topic *old);
 
 /* ---- prefix_owner.c: Enforces the `owner` of Policies. Internal to the module. */
 /* For a contract that is new or changed. old: the topic, or NULL. */

@@ -1,6 +1,10 @@
 #include "decide/access/access.h"
 
+#include "base/name_summary.h"
 #include "catalogue/access/team_logins.h"
+#include "catalogue/access/team_rights.h"
+#include "catalogue/access/users.h"
+#include "decide/plan_caller.h"
 #include "policy/access/ownership.h"
 
 static bool is_service_name(struct slice name)
@@ -89,15 +93,57 @@ void logins_check_team_deletion(struct plan *p, int index, struct slice team)
                        SLICE_FMT(team));
 }
 
+static bool will_have_team_logins(const struct plan *p)
+{
+    for (size_t i = 0; i < p->policies_n; i++)
+        if (p->policy[i]->team_logins >= 0)
+            return true;
+    return p->v->development != NULL;
+}
+
+/* Returns the next few logins of the team, as many as suit one impact, or "". */
+static const char *next_logins(struct plan *p, struct slice team, size_t *at)
+{
+    struct name_summary names = {.arena = &p->arena, .shown_max = 4};
+    for (; *at < view_credentials_n(p->v) && names.n < names.shown_max; ++*at) {
+        struct slice user = view_credential_at(p->v, *at)->user;
+        if (slice_eq(team_login_team(user), team) &&
+            (*at == 0 || !slice_eq(user, view_credential_at(p->v, *at - 1)->user)))
+            name_summary_add(&names, user);
+    }
+    return name_summary_text(&names);
+}
+
+/* As with a Grant, the topic's team must agree, which plan_owner ensures for every contract. */
+void logins_report_opened(struct plan *p, const struct contract *k, const struct view_topic *old)
+{
+    if (!old || !p->v->access || !team_rights_cover(k) ||
+        (team_rights_cover(old->contract) && slice_eq(old->contract->team, k->team)) ||
+        !plan_examines(p, IMPACT_OPENS, p->impacts < CATALOGUE_IMPACTS_MAX))
+        return;
+    const char *verbs = k->signing.required ? "read" : "read and write";
+    bool has_logins = will_have_team_logins(p);
+    plan_impact(p, IMPACT_OPENS, DOCUMENT_TOPIC, k->name, -1,
+                "all members%s of the team %.*s may %s it without a Grant or Producer, and use the "
+                "groups and transactional IDs with the team's name, unless a Grant denies that",
+                has_logins ? " and logins" : "", SLICE_FMT(k->team), verbs);
+    bool sees_logins = plan_is_member(p, k->team, p->r->principal) ||
+                       viewer_may(plan_viewer(p),
+                                  (struct access_need){ACCESS_DESCRIBE, ACCESS_SECRET}, SLICE_NULL);
+    if (!has_logins || !sees_logins)
+        return;
+    size_t at = 0;
+    for (const char *names; *(names = next_logins(p, k->team, &at));)
+        plan_impact(p, IMPACT_OPENS, DOCUMENT_TOPIC, k->name, -1,
+                    "%s may then %s it, unless a Grant denies that", names, verbs);
+}
+
 /* Without the field, the logins would become ordinary users whose passwords the team knows. */
 void logins_check_policies(struct plan *p)
 {
     size_t from = 0, teams_n = view_documents_of(p->v, DOCUMENT_TEAM, &from);
-    if (!p->policies_moved || p->v->development || !view_has_team_logins(p->v))
+    if (!p->policies_moved || !view_has_team_logins(p->v) || will_have_team_logins(p))
         return;
-    for (size_t i = 0; i < p->policies_n; i++)
-        if (p->policy[i]->team_logins >= 0)
-            return;
     for (size_t i = from; i < from + teams_n; i++) {
         struct slice team = view_document_at(p->v, i)->name;
         if (view_team_logins_n(p->v, team) > 0)

@@ -7,6 +7,7 @@
 #include "policy/editions/edition.h"
 #include "policy/limits.h"
 #include "policy/parse.h"
+#include "policy/partitioner.h"
 #include "policy/policy.h"
 
 #include <stdio.h>
@@ -265,13 +266,17 @@ static void collect(struct completion *c)
 
 /* ---- The defaults of the edition ---- */
 
+static bool is_older_topic(const struct defaults_source *source, struct slice topic)
+{
+    return source->precedes_edition && source->precedes_edition(source->arg, topic);
+}
+
 enum edition defaults_edition(const struct defaults_source *source, struct slice topic,
                               const struct contract *stored)
 {
     if (stored)
         return stored->edition;
-    bool is_older = source->precedes_edition && source->precedes_edition(source->arg, topic);
-    return is_older ? EDITION_NONE : source->edition;
+    return is_older_topic(source, topic) ? EDITION_NONE : source->edition;
 }
 
 /* The parser reports a stated edition that does not exist. */
@@ -329,6 +334,40 @@ static void collect_others(struct completion *c, const struct contract *so_far)
     for (size_t i = 0; i < EDITION_DEFAULTS; i++)
         if (edition_default_applies(so_far, &edition_defaults[i]))
             put_of_edition(c, edition_defaults[i].path, edition_defaults[i].json);
+}
+
+static bool comes_from_edition(const struct entries *list, const char *path)
+{
+    for (const struct entry *e = list->item; e < list->item + list->n; e++)
+        if (slice_eq_str(e->path, path))
+            return e->is_of_edition;
+    return false;
+}
+
+/* Two defaults would stop the producers of an existing topic, or move its keys. The old values are
+ * not kept silently, because the file would then mean something else on a test node. */
+static void check_existing_topic(const struct completion *c, const struct contract *now,
+                                 struct document_errors *errors)
+{
+    static const struct contract none;
+    if (!c->stored && !is_older_topic(c->source, c->topic))
+        return;
+    const struct contract *was = c->stored ? c->stored : &none;
+    if (now->key.partitioner != was->key.partitioner &&
+        comes_from_edition(&c->list, "key.partitioner"))
+        document_errors_add(errors, VIOLATION_FIELD_MISSING, "/key/partitioner",
+                            "the edition's default could move this topic's keys and stop its "
+                            "producers: state key.partitioner: %s to change nothing, or %s if all "
+                            "of them use that hash",
+                            was->key.partitioner ? partitioner_name(was->key.partitioner) : "any",
+                            partitioner_name(now->key.partitioner));
+    if (now->timestamp.past_ms < 0 && contract_past_ms(now) >= 0 &&
+        (!edition_has(was->edition, EDITION_REJECTS_EXPIRED) ||
+         was->timestamp.past_ms == CONTRACT_PAST_FOREVER))
+        document_errors_add(errors, VIOLATION_FIELD_MISSING, "/timestamp/past",
+                            "the edition's default would begin to reject records that are older "
+                            "than retention.time, such as reprocessed ones: state timestamp.past: "
+                            "forever to accept them, or a maximum age");
 }
 
 /* ---- Completing a contract ---- */
@@ -539,6 +578,12 @@ struct document *document_parse_with_defaults(const struct json_doc *doc, uint32
         note_supplied(d, &c.list);
     }
     name_origins(&c.list, &own);
+    if (d)
+        check_existing_topic(&c, &d->topic, &own);
+    if (own.n > 0) {
+        document_free(d);
+        d = NULL;
+    }
     document_errors_append(errors, &own);
     document_errors_free(&own);
     arena_free(&c.arena);

@@ -2,9 +2,14 @@
 
 enum { OBSERVED_USERS_MAX = 50 }; /* of one topic */
 
+static double count_of_flow(const cJSON *flow, const char *name)
+{
+    return cJSON_GetNumberValue(output_member(flow, name));
+}
+
 static void describe_flow(const cJSON *flow, const char *verb, struct bytes *out)
 {
-    const cJSON *service = cJSON_GetObjectItemCaseSensitive(flow, "service");
+    const cJSON *service = output_member(flow, "service");
     bytes_printf(out, "the %s %s", answer_text(flow, "identified_by"), answer_text(flow, "name"));
     if (strcmp(answer_text(service, "kind"), "producer") == 0)
         bytes_printf(out, " of the service %s", answer_text(service, "name"));
@@ -33,7 +38,9 @@ int observed_users_tell(struct cli *c, const char *topic, enum observed which,
             if (n++ >= OBSERVED_USERS_MAX)
                 continue;
             bytes_clear(&text);
-            describe_flow(flow, lists[i][1], &text);
+            bool has_failed = i == 0 && count_of_flow(flow, "records") == 0 &&
+                              count_of_flow(flow, "rejected") > 0;
+            describe_flow(flow, has_failed ? "tried to write" : lists[i][1], &text);
             if (which == OBSERVED_WRITERS && *answer_text(flow, "client_id"))
                 bytes_printf(&text, ", with the client ID %s", answer_text(flow, "client_id"));
             tell(arg, topic, bytes_cstr(&text));

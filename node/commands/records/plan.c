@@ -11,6 +11,7 @@
 #include "policy/editions/defaults.h"
 #include "policy/editions/edition.h"
 #include "policy/masks/shown.h"
+#include "policy/partitioner.h"
 #include "policy/plan_code.h"
 
 #include <stdlib.h>
@@ -338,6 +339,18 @@ static void sample_unchanged(struct planning *p, const char *topic, const struct
     p->missed = rc ? rc : p->missed;
 }
 
+static bool changes_enforced_layout(struct planning *p, const cJSON *change,
+                                    const struct json_doc *request)
+{
+    if (!p->sample || !(changes(change, "/key/partitioner") || changes(change, "/key/window")))
+        return false;
+    struct document *d =
+        document_named(p, request, "Topic", slice_str(answer_text(change, "name")));
+    bool is_enforced = d && contract_rejects_misplaced(&d->topic);
+    document_free(d);
+    return is_enforced;
+}
+
 static void look_at(struct planning *p, const cJSON *change, const struct json_doc *request)
 {
     const char *topic = answer_text(change, "name"), *action = answer_text(change, "action");
@@ -349,7 +362,7 @@ static void look_at(struct planning *p, const cJSON *change, const struct json_d
             sample_unchanged(p, topic, request);
         return;
     }
-    bool rules = !gone && changes_rules(change);
+    bool rules = !gone && (changes_rules(change) || changes_enforced_layout(p, change, request));
     int rc = 0;
     if (rules || gone || changes(change, "/retention/time") || changes(change, "/retention/bytes"))
         rc = tell_readers(p, topic);

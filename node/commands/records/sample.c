@@ -25,7 +25,9 @@ struct sample {
     struct sample_report *report;
     struct shown_sample *shown; /* NULL: the contract has no show or pseudonyms */
     uint64_t judged, refused;
-    struct who who[WHO_MAX]; /* on overflow, the last entry counts the rest */
+    int32_t partitions_n;              /* before the change */
+    uint64_t misplaced_n, fit_fewer_n; /* the latter would fit a lower number of partitions */
+    struct who who[WHO_MAX];           /* on overflow, the last entry counts the rest */
     size_t who_n;
     struct bytes first;
     char untried[RULE_ID_SIZE]; /* the first enforced rule that stored records cannot answer */
@@ -188,15 +190,16 @@ static const struct verdict *future_verdict(const struct contract *k, int64_t ti
                                                                                        : NULL;
 }
 
-/* The topic may have had fewer partitions when the record arrived. */
-static bool is_misplaced(const struct contract *k, const struct reader_record *r,
-                         struct verdict *out)
+static bool is_misplaced(struct sample *s, const struct reader_record *r, struct verdict *out)
 {
-    const struct layout_history earlier = {.has_unknown_counts = true};
-    struct key_layout layout = key_layout_of(k, k->partitions);
+    const struct layout_history none = {0}, fewer = {.has_unknown_counts = true};
+    const struct contract *k = s->ctx.contract;
+    struct key_layout layout = key_layout_of(k, s->partitions_n);
     if (!contract_rejects_misplaced(k) ||
-        !key_is_misplaced(layout, &earlier, r->wire.key, r->partition))
+        !key_is_misplaced(layout, &none, r->wire.key, r->partition))
         return false;
+    s->misplaced_n++;
+    s->fit_fewer_n += !key_is_misplaced(layout, &fewer, r->wire.key, r->partition);
     key_misplaced_verdict(layout, r->wire.key, r->partition, out);
     return true;
 }
@@ -217,7 +220,7 @@ static void judge(struct sample *s, const struct reader_record *r)
             verdict = &step->verdict;
     }
     struct verdict misplaced;
-    if (!verdict && is_misplaced(s->ctx.contract, r, &misplaced))
+    if (!verdict && is_misplaced(s, r, &misplaced))
         verdict = &misplaced;
     if (!verdict)
         return;
@@ -252,6 +255,8 @@ static void tell(const struct sample *s, bool refuses, struct bytes *out)
                      s->who[i].name);
     if (s->refused > 0)
         bytes_printf(out, "; the first is at %.*s", SLICE_FMT(bytes_slice(&s->first)));
+    if (s->misplaced_n > 0 && s->fit_fewer_n == s->misplaced_n)
+        bytes_add_str(out, "; if partitions were added, the misplaced keys may be older than that");
     if (s->refused > 0 && contract_masks(s->ctx.contract))
         bytes_add_str(
             out,
@@ -268,6 +273,7 @@ static int judge_last(struct sample *s, struct kafka *k, uint64_t most)
     if (rc == 0)
         rc = last_find(&r, most, NULL, NULL, &err);
     bool more = rc == 0;
+    s->partitions_n = r.partitions_n;
     progress_start(&progress, "validating records");
     while (more && (rc = reader_next(&r, WAIT_MS, &rec, &err)) == 1) {
         judge(s, rec);

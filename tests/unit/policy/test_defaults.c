@@ -13,6 +13,8 @@
     "{'kind':'Policy','name':'" name "','prefix':'" prefix "','defaults':" defaults "}"
 #define TOPIC(more) "{'kind':'Topic','name':'shop.a','team':'t'" more "}"
 #define BYTES       ",'value':{'format':'bytes'}"
+#define ANY         ",'key':{'partitioner':'any'}"
+#define FOREVER     ",'timestamp':{'past':'forever'}"
 
 enum { POLICIES = 4 };
 struct cluster {
@@ -266,11 +268,28 @@ static void test_existing_topic_changes_its_edition_only_if_that_is_stated(void 
     assert_int_equal(apply(&c, TOPIC(BYTES))->edition, EDITION_NONE);
     c.edition = EDITION_2027;
     assert_stable(&c, TOPIC(BYTES));
-    assert_int_equal(apply(&c, TOPIC(BYTES ",'edition':2027"))->replicas, 3);
-    assert_stable(&c, TOPIC(BYTES));
+    assert_int_equal(apply(&c, TOPIC(BYTES ",'edition':2027" ANY FOREVER))->replicas, 3);
+    assert_stable(&c, TOPIC(BYTES ANY FOREVER));
     assert_int_equal(apply(&c, TOPIC(BYTES ",'edition':'none'"))->replicas, 1);
     assert_stable(&c, TOPIC(BYTES));
     assert_null(apply(&c, TOPIC(BYTES ",'edition':2026")));
+    release(&c);
+}
+
+static void test_no_default_changes_the_keys_or_ages_of_an_existing_topic(void **state)
+{
+    struct cluster c = {0};
+    (void)state;
+    assert_non_null(apply(&c, TOPIC(BYTES)));
+    for (int i = 0; i < 2; i++) { /* before and after the move */
+        assert_null(apply(&c, TOPIC(BYTES ",'edition':2027" ANY)));
+        assert_null(apply(&c, TOPIC(BYTES ",'edition':2027" FOREVER)));
+        assert_non_null(apply(&c, TOPIC(BYTES ",'edition':2027" ANY FOREVER)));
+    }
+    assert_null(apply(&c, TOPIC(BYTES)));
+    assert_non_null(
+        apply(&c, TOPIC(BYTES ",'key':{'partitioner':'murmur2'},'timestamp':{'past':'7d'}")));
+    assert_non_null(apply(&c, TOPIC(BYTES)));
     release(&c);
 }
 
@@ -371,6 +390,7 @@ int main(void)
         cmocka_unit_test(test_malformed_stored_defaults_are_rejected),
         cmocka_unit_test(test_new_topic_takes_the_clusters_edition),
         cmocka_unit_test(test_existing_topic_changes_its_edition_only_if_that_is_stated),
+        cmocka_unit_test(test_no_default_changes_the_keys_or_ages_of_an_existing_topic),
         cmocka_unit_test(test_field_wins_over_policy_and_policy_over_edition),
         cmocka_unit_test(test_each_default_of_the_edition_can_be_declined),
         cmocka_unit_test(test_relative_values_of_the_edition),
