@@ -82,7 +82,10 @@ void history_refilled(struct plan *p, const struct view_topic *t, int32_t partit
     struct history_change *last = &list.change[list.n - 1];
     last->leader_epoch = t->partition[partition].leader_epoch;
     /* While the partition waited for its replicas, groups may have committed old positions. */
-    if (last->cause == HISTORY_BY_POWER_LOSS && p->r->now_ms > last->time_ms)
+    bool has_waited =
+        last->cause == HISTORY_BY_POWER_LOSS ||
+        (last->cause == HISTORY_BY_SNAPSHOT && last->offset == HISTORY_OFFSET_PENDING);
+    if (has_waited && p->r->now_ms > last->time_ms)
         last->time_ms = p->r->now_ms;
     history_settle(&list, view_abandoned_from(t, partition, end, last_epoch), last_epoch);
     keep_tiered(p, t, partition, end, &list);

@@ -231,6 +231,13 @@ static void start_history(struct placing *g, struct judged *j)
     }
 }
 
+/* An outdated leader has also lost whatever it had acknowledged without its successor. */
+static bool successor_may_lack_records(const struct view *v, const struct judged *j, int32_t node)
+{
+    return !node_set_has(&j->old.isr, node) && !node_set_has(&j->old.elr, node) &&
+           v->level >= VIEW_LEVEL_SIXTH && deferral_can_compare(v, j->t);
+}
+
 /* The leader has resigned, so its epoch ends even if the other replica cannot take over. */
 static void yield(struct placing *g, struct judged *j)
 {
@@ -255,6 +262,8 @@ static void yield(struct placing *g, struct judged *j)
     partition_yield(&j->now, m->id, j->t->min_insync_replicas);
     if (cause != YIELD_TO_LONGER || deferral_awaits_comparison(g->p->v, j->t, a->partition))
         j->now.elr.n = 0; /* they were judged by the leader's log */
+    if (cause == YIELD_TO_COMPLETE && successor_may_lack_records(g->p->v, j, m->id))
+        history_begin(g->p, j->t, a->partition, j->now.leader_epoch, HISTORY_BY_SNAPSHOT);
     if (cause == YIELD_CONFLICT) {
         j->now.isr.n = 0;
         conflict_begin(

@@ -2,10 +2,11 @@
 
 #include "base/check.h"
 #include "base/codec.h"
+#include "catalogue/outage.h"
 #include "decide/assign.h"
 #include "decide/exclusion.h"
 
-enum { SKIP_LEAST = 100, SKIP_SPREAD = 1000, SKIP_BELOW_EPOCH = INT32_MAX / 4 };
+enum { SKIP_SPREAD = 1000, SKIP_BELOW_EPOCH = INT32_MAX / 4 };
 
 static bool is_unfit(const struct catalogue *c, int32_t node)
 {
@@ -111,8 +112,8 @@ void placing_skip_epochs(const struct placing *g, const struct partition_state *
         now->leader >= 0 && (old->leader < 0 || !node_set_has(&old->isr, now->leader));
     if (ends_outage && now->replicas.n > 1 && old->leader_epoch < SKIP_BELOW_EPOCH &&
         view_allows(g->p->v, FEATURE_HISTORY))
-        now->leader_epoch =
-            old->leader_epoch + SKIP_LEAST + (int32_t)((uint64_t)g->p->r->now_ms % SKIP_SPREAD);
+        now->leader_epoch = old->leader_epoch + OUTAGE_SKIP_LEAST_EPOCHS +
+                            (int32_t)((uint64_t)g->p->r->now_ms % SKIP_SPREAD);
 }
 
 /* A change of several topics has one placing for each, but an object may have a member only once:

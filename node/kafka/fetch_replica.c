@@ -13,6 +13,8 @@
 #include "kafka/fetch.h"
 
 #include "base/minmax.h"
+#include "log/clean.h"
+#include "log/repair.h"
 
 /* Only a node of this cluster may call itself a replica, and only as the node that it is: on the
  * client port a replica id would let anybody read above the high watermark and move it. */
@@ -126,6 +128,20 @@ struct slice fetch_producers_at_start(const struct fetch_part *part, int64_t sta
     return copy;
 }
 
+/* A follower that has missed purged tombstones empties its log (cleaner_has_missed). It must not
+ * learn of them while it may have the last copy of records that are damaged here. */
+static bool repair_needs_follower(const struct fetch_part *part)
+{
+    const struct plog *log = part->partition->log;
+    if (part->offset >= plog_purged_offset(log) ||
+        part->offset <= max_i64(part->start, plog_start_offset(log)))
+        return false;
+    const struct plog_damage *d = plog_damage_from(log, part->start);
+    while (d && d->marks.state == DAMAGE_LOST)
+        d = plog_damage_from(log, d->next);
+    return (d && d->first < part->offset) || plog_has_suspicion(log);
+}
+
 int16_t fetch_progress(struct broker *b, struct fetch_part *part,
                        const struct wire_fetch_request_partition *in)
 {
@@ -140,6 +156,8 @@ int16_t fetch_progress(struct broker *b, struct fetch_part *part,
         return WIRE_E_KAFKA_STORAGE_ERROR;
     if (fetch_has_parted(b, part) || part->offset > plog_end_offset(p->log))
         return 0;
+    if (repair_needs_follower(part))
+        return WIRE_E_KAFKA_STORAGE_ERROR;
     const struct follower_log log = {.node = work->follower,
                                      .start = in->log_start_offset,
                                      .end = part->offset,

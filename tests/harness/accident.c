@@ -248,7 +248,7 @@ bool accidents_tick(struct cluster *c, int64_t step_us)
     const struct view *v = catalogue_view(c->truth);
     bool compares = view_allows(v, FEATURE_HISTORY);
     view_unref(v);
-    if (!compares)
+    if (!compares || (c->losses && known_fault_has_script() && c->now_us < c->faults_end_us))
         return false;
     operator_tick(c, step_us);
     a->recovers = a->recovers && !(everything_in_sync(c) && exact_is_in_sync(c));
@@ -262,26 +262,124 @@ bool accidents_tick(struct cluster *c, int64_t step_us)
     return a->recovers;
 }
 
-/* A resync that is overtaken by the topic's deletion leaves its replicas with different ends. */
-static bool has_retained_topic(const struct view *v)
-{
-    for (size_t i = 0; i < v->topics_all_n; i++)
-        if (view_topic_at(v, i)->is_retained)
-            return true;
-    return false;
-}
-
 /* 66: only a disk that was put back makes a leader outdated. */
 void accidents_check(struct cluster *c, struct sim_node *n)
 {
     uint64_t outdated = n->broker->metrics.outdated_leaders;
     bool has_risen = outdated > n->outdated_leaders;
     n->outdated_leaders = outdated;
-    if (has_risen && !c->result->snapshots &&
-        !(has_retained_topic(n->broker->view) &&
-          known_fault_is_exempt(FAULT_false_outdated_leader)))
+    if (has_risen && !c->result->snapshots)
         cluster_violation(c, "node %d is called outdated, although no disk was put back",
                           n->at + 1);
     if (c->losses && c->losses->made)
         loss_follow(c, n);
+}
+
+/* ---- scripts, all on the first place of --losses ---- */
+
+struct cast {
+    struct sim_node *leader;
+    struct sim_node *holder; /* has the last record, but does not know that it is acknowledged */
+    struct sim_node *third;
+};
+
+static const struct view_partition *first_place(const struct cluster *c)
+{
+    int32_t index;
+    return loss_topic(c, 0, &index)->partition;
+}
+
+static bool has_acknowledged(struct cluster *c)
+{
+    const struct loss_place *place = c->losses->place;
+    return place->records_n > 0 && place->record[place->sent].acked >= 0;
+}
+
+static bool has_sent(struct cluster *c)
+{
+    return !has_acknowledged(c);
+}
+
+static bool has_two_in_sync(struct cluster *c)
+{
+    return first_place(c)->leader > 0 && first_place(c)->isr_n == 2;
+}
+
+/* The producer pauses afterwards. */
+static bool write_one(struct cluster *c)
+{
+    c->losses->place->acked_last = false;
+    c->losses->place->acked_last = script_await(c, has_sent) && script_await(c, has_acknowledged);
+    return c->losses->place->acked_last;
+}
+
+/* Leaves the holder down. `is_noticed`: the third replica can tell that the leader is outdated. */
+static bool forget_last_record(struct cluster *c, bool is_noticed, struct cast *out)
+{
+    enum { SETTLE_MS = 2500 };
+    if (!write_one(c))
+        return false;
+    script_wait(c, SETTLE_MS);
+    const struct view_partition *v = first_place(c);
+    if (v->leader != v->replicas[0] || v->isr_n != REPLICATION)
+        return false;
+    *out = (struct cast){&c->node[v->replicas[0] - 1], &c->node[v->replicas[1] - 1],
+                         &c->node[v->replicas[2] - 1]};
+    snapshot_take(c, out->leader);
+    if (is_noticed && !write_one(c))
+        return false;
+    script_wait(c, SETTLE_MS);
+    node_kill(c, out->third, false);
+    bool has_written = write_one(c);
+    node_kill(c, out->holder, true);
+    script_wait(c, SETTLE_MS);
+    node_kill(c, out->leader, false);
+    snapshot_put_back(c, out->leader);
+    node_start(c, out->leader);
+    node_start(c, out->third);
+    script_wait(c, (int64_t)2 * SETTLE_MS);
+    return has_written && script_await(c, has_two_in_sync);
+}
+
+static void return_holder(struct cluster *c, const struct cast *cast)
+{
+    if (cast->holder && !cast->holder->up)
+        node_start(c, cast->holder);
+    script_wait(c, 5000);
+    c->losses->place->acked_last = false;
+}
+
+static void reuse_offset(struct cluster *c, bool is_noticed)
+{
+    struct cast cast = {0};
+    if (forget_last_record(c, is_noticed, &cast))
+        (void)write_one(c);
+    return_holder(c, &cast);
+}
+
+void script_write_after_unnoticed_snapshot(struct cluster *c)
+{
+    reuse_offset(c, false);
+}
+
+void script_write_after_noticed_snapshot(struct cluster *c)
+{
+    reuse_offset(c, true);
+}
+
+/* Either the outdated leader or the holder ceases to be a replica. */
+void script_move_after_snapshot(struct cluster *c)
+{
+    struct cast cast = {0};
+    if (forget_last_record(c, false, &cast) && c->leader >= 0) {
+        int32_t index;
+        const struct sim_node *stays = c->options.seed % 2 ? cast.leader : cast.holder;
+        int32_t target[] = {cast.third->at + 1, stays->at + 1};
+        accidents_ask(c, REQUEST_REASSIGN,
+                      (struct request_partition){.topic = loss_topic(c, 0, &index)->id,
+                                                 .replica = target,
+                                                 .replicas_n = 2});
+        script_wait(c, 1000);
+    }
+    return_holder(c, &cast);
 }

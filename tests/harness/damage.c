@@ -5,6 +5,7 @@
 #include "base/minmax.h"
 #include "broker/partitions/repair/repair_state.h"
 #include "log/clean.h"
+#include "log/internal.h"
 #include "log/repair.h"
 
 #include <stdio.h>
@@ -213,6 +214,19 @@ static bool is_whole(struct cluster *c, struct sim_node *n, struct plog *log,
     return !damage_is_in(c, n, log) && view_ids_have(v->isr, v->isr_n, n->at + 1);
 }
 
+/* Has every replica applied all tombstones that any has purged, or can purge after its round? */
+static bool are_compacted_alike(struct cluster *c, const struct partition *own)
+{
+    for (int32_t i = 0; i < own->view->replicas_n; i++) {
+        const struct sim_node *n = &c->node[own->view->replicas[i] - 1];
+        const struct plog *log = n->up ? store_find(n->broker->store, plog_id(own->log)) : NULL;
+        if (!log || log->cleaned != own->log->cleaned ||
+            max_i64(log->purged, log->clean_goal) > log->cleaned)
+            return false;
+    }
+    return true;
+}
+
 static bool has_other_copy(struct cluster *c, const struct wound *w, const struct partition *own)
 {
     for (int i = 0; i < c->nodes; i++) {
@@ -224,6 +238,7 @@ static bool has_other_copy(struct cluster *c, const struct wound *w, const struc
             plog_epoch_at(log, w->next - 1) == plog_epoch_at(own->log, w->next - 1) &&
             !is_wounded(c->damage, i, &w->id, w->first, w->next) && (!d || d->first >= w->next) &&
             (!own->topic->view->compaction.on || is_whole(c, n, log, own) ||
+             are_compacted_alike(c, own) || known_fault_has_script() ||
              !known_fault_is_exempt(FAULT_repair_of_compacted)))
             return true;
     }
@@ -375,13 +390,15 @@ static void wound_batch(struct cluster *c, struct sim_node *n, struct plog *log,
     if (!has_other_copy(c, w, plog_user(log)))
         return;
     change_bytes(c, n, w, range.size_bytes);
+    n->stalled_until_us = c->now_us + (int64_t)RECHECK_MS * 1500; /* until its checks expire */
     c->damage->n++;
     c->result->wounds++;
 }
 
 /* Two replicas stand still while the first purges further tombstones. It is then damaged at its
- * start, and they are where they have yet to compact. Each offset keeps an intact copy. */
-void script_damage_compacted_replicas(struct cluster *c)
+ * start or just before their damage, and they are where they have yet to
+ * compact. Each offset keeps an intact copy. */
+static void damage_compacted_replicas(struct cluster *c, bool at_start)
 {
     enum { STALL_MS = 3000 };
     struct sim_node *n[REPLICATION];
@@ -396,9 +413,21 @@ void script_damage_compacted_replicas(struct cluster *c)
         uncompacted = max_i64(uncompacted, plog_cleaned_offset(log[i]));
     }
     script_wait(c, STALL_MS);
-    if (plog_purged_offset(log[0]) <= uncompacted)
+    struct plog_range range;
+    if (plog_purged_offset(log[0]) <= uncompacted ||
+        !batch_at(c, n[0], log[0], uncompacted, &range) || (!at_start && range.first_offset == 0))
         return;
     for (int i = 0; i < REPLICATION; i++)
-        wound_batch(c, n[i], log[i], i == 0 ? 0 : uncompacted);
+        wound_batch(c, n[i], log[i], i > 0 ? uncompacted : at_start ? 0 : range.first_offset - 1);
     script_wait(c, 1000);
+}
+
+void script_damage_compacted_start(struct cluster *c)
+{
+    damage_compacted_replicas(c, true);
+}
+
+void script_damage_compacted_replicas(struct cluster *c)
+{
+    damage_compacted_replicas(c, false);
 }

@@ -13,13 +13,12 @@ static const char *const names[KNOWN_FAULTS] = {
 static const struct fault_case cases[KNOWN_FAULTS] = {
     [FAULT_replaced_queue_leader] = {MODE_BIT(share), "after its end was confirmed",
                                      script_isolate_nodes},
-    [FAULT_snapshot_deletes_last_copy] = {MODE_BIT(losses), "deletes the last copy", NULL},
+    [FAULT_snapshot_deletes_last_copy] = {MODE_BIT(losses), "deletes the last copy",
+                                          script_write_after_unnoticed_snapshot},
     [FAULT_snapshot_loss_unrecorded] = {MODE_BIT(losses), "history does not say so", NULL},
     [FAULT_deleted_records_reported_lost] = {MODE_BIT(standby) | MODE_BIT(tier), "misses a record",
                                              script_lose_leader_after_reset},
-    [FAULT_false_outdated_leader] = {MODE_BIT(standby), "is called outdated",
-                                     script_delete_during_resync},
-    [FAULT_repair_of_compacted] = {MODE_BIT(compact) | MODE_BIT(damage), "stay damaged",
+    [FAULT_repair_of_compacted] = {MODE_BIT(compact) | MODE_BIT(damage), "cannot be read",
                                    script_damage_compacted_replicas},
 };
 
@@ -34,6 +33,10 @@ static const struct fixed_case fixed_cases[] = {
     {"isolate-index-leader", MODE_BIT(uploads), script_isolate_nodes},
     {"isolate-coordinators", MODE_BIT(basic), script_isolate_nodes},
     {"delay-end-txn", MODE_BIT(exact), script_delay_end_txn},
+    {"damage-compacted-start", MODE_BIT(compact) | MODE_BIT(damage), script_damage_compacted_start},
+    {"delete-during-resync", MODE_BIT(standby), script_delete_during_resync},
+    {"move-after-snapshot", MODE_BIT(losses), script_move_after_snapshot},
+    {"write-after-noticed-snapshot", MODE_BIT(losses), script_write_after_noticed_snapshot},
     {"fail-back-early", MODE_BIT(standby), script_fail_back_early},
     {"fail-over-after-compaction", MODE_BIT(standby), script_fail_over_after_compaction},
 };

@@ -51,6 +51,11 @@ void script_wait(struct cluster *c, int64_t duration_ms);
 /* Returns false if the condition has not become true in time. */
 bool script_await(struct cluster *c, bool (*condition)(struct cluster *c));
 
+/* accident.c */
+void script_write_after_unnoticed_snapshot(struct cluster *c);
+void script_write_after_noticed_snapshot(struct cluster *c);
+void script_move_after_snapshot(struct cluster *c);
+
 /* cluster_scripts.c */
 void script_isolate_nodes(struct cluster *c);
 void script_delay_end_txn(struct cluster *c);
@@ -66,6 +71,7 @@ void script_commit_after_failover(struct cluster *c);
 void script_delete_during_resync(struct cluster *c);
 
 /* These need the private state of their workloads. */
+void script_damage_compacted_start(struct cluster *c);    /* damage.c */
 void script_damage_compacted_replicas(struct cluster *c); /* damage.c */
 void script_diverge_below_log_start(struct cluster *c);   /* moving.c */
 void script_delay_deletions(struct cluster *c);           /* tiered_rewind.c */

@@ -18,8 +18,9 @@ static bool holds(const struct loss_log *log, int64_t offset, int32_t record)
 }
 
 /* The documented limit of the rule. A replica's last records can be acknowledged without its
- * knowing, and then look like those that any crash leaves. They are kept only if the leader has
- * restarted and has nothing else at their offsets. `from` is the first of them. */
+ * knowing, and then look like those that any crash leaves. Unless the snapshot was noticed, they
+ * are deleted if the leader has other records at their offsets, or a log start that must not go
+ * back. `from` is the first of them. */
 static bool looks_unacknowledged(const struct cluster *c, const struct sim_node *n, int at,
                                  int64_t from)
 {
@@ -28,10 +29,16 @@ static bool looks_unacknowledged(const struct cluster *c, const struct sim_node 
     const struct loss_log *own = &c->losses->place[at].log[n->at];
     if (!c->result->snapshots || from < own->high_watermark)
         return false;
+    struct partition_history h = view_history(loss_topic(c, at, &index), at % 2);
+    const struct history_change *last = h.n > 0 ? &h.change[h.n - 1] : NULL;
+    if (last && last->cause == HISTORY_BY_SNAPSHOT && last->offset == from &&
+        last->leader_epoch > c->losses->place[at].record[own->record[own->n - 1]].epoch)
+        return false;
     const struct plog *log = v->leader > 0 ? log_of(c, &c->node[v->leader - 1], at) : NULL;
     const struct partition *leader = log ? plog_user(log) : NULL;
-    return !leader || !leader->standing.unproven || plog_end_offset(log) > from ||
-           !view_ids_have(v->replicas, v->replicas_n, n->at + 1);
+    return !leader || plog_end_offset(log) > from ||
+           (plog_start_wanted(log) > 0 &&
+            (!leader->standing.unproven || !view_ids_have(v->replicas, v->replicas_n, n->at + 1)));
 }
 
 /* 65: the node deletes its records from this offset on. */
@@ -85,12 +92,14 @@ static bool read_batch(void *arg, int64_t base_offset, struct slice bytes)
     return true;
 }
 
-/* Only the operator's request adds a change, so its epoch tells what the operator gave up. */
+/* The epoch of the last change that the operator requested tells what was given up. */
 static void note_accepted(struct cluster *c, int at)
 {
     int32_t index;
     const struct view_topic *t = loss_topic(c, at, &index);
     struct partition_history h = view_history(t, index);
+    while (c->result->snapshots && h.n > 0 && h.change[h.n - 1].cause == HISTORY_BY_SNAPSHOT)
+        h.n--;
     if (h.n > 0 && !c->result->elections)
         cluster_violation(c, "place %d: its history changes without an unclean election", at);
     c->losses->place[at].accepted_epoch = h.n > 0 ? h.change[h.n - 1].leader_epoch : 0;
@@ -116,6 +125,23 @@ static void add_tiered(struct reading r, int64_t start)
     }
 }
 
+/* 67: a replica that was not eligible may lack records of the outdated leader that it replaces. */
+static void check_successor(struct cluster *c, const struct sim_node *n, int at,
+                            const struct partition *p)
+{
+    if (!p || p->standing.term.yield.cause != YIELD_TO_COMPLETE ||
+        n->broker->view->level < VIEW_LEVEL_SIXTH)
+        return;
+    int32_t index, node = p->standing.term.yield.node;
+    const struct view_topic *t = loss_topic(c, at, &index);
+    const struct view_partition *was = p->view, *is = &t->partition[index];
+    if (is->partition_epoch == was->partition_epoch + 1 &&
+        view_ids_have(is->isr, is->isr_n, node) && !view_ids_have(was->isr, was->isr_n, node) &&
+        !view_ids_have(was->elr, was->elr_n, node) &&
+        !history_changed_since(view_history(t, index), was->leader_epoch))
+        cluster_violation(c, "place %d: node %d takes over without a change of history", at, node);
+}
+
 void loss_follow(struct cluster *c, struct sim_node *n)
 {
     for (int at = 0; at < LOSS_PLACES; at++) {
@@ -136,6 +162,7 @@ void loss_follow(struct cluster *c, struct sim_node *n)
         if (log && r.log->n >= start && plog_stable_offset(log) > r.log->n &&
             plog_scan(n->broker->store, log, r.log->n, read_batch, &r, NULL))
             cluster_violation(c, "place %d: node %d cannot read its log", at, n->at + 1);
+        check_successor(c, n, at, log ? plog_user(log) : NULL);
         loss_copy_leader(r.place, log ? plog_user(log) : NULL, r.log);
     }
 }

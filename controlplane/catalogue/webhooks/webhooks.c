@@ -49,7 +49,7 @@ int64_t webhook_start_offset(const struct webhook_start *s, const struct view_to
     int64_t offset = at < s->offsets.n ? (int64_t)be64_get(s->offsets.p + at) : 0;
     struct partition_history h = view_history(t, partition);
     for (const struct history_change *c = h.change; h.n > 0 && c < h.change + h.n; c++)
-        if (c->time_ms >= s->time_ms && c->offset < offset)
+        if (c->time_ms >= s->time_ms && c->offset != HISTORY_OFFSET_PENDING && c->offset < offset)
             offset = c->offset; /* the offsets from there on were used again */
     return offset;
 }

@@ -33,6 +33,8 @@ static bool compares_logs(const struct broker *b, const struct partition *p)
 
 static bool can_report(const struct broker *b, const struct partition *p)
 {
+    if (standing_replaces_snapshot(p) && !standing_may_lead(p))
+        return false;
     return history_start_is_due(b, p) && (!compares_logs(b, p) || standing_is_best(b, p));
 }
 

@@ -58,8 +58,8 @@ void orphans_look(struct broker *b)
             continue;
         const struct view_topic *t = topic_of(b, log);
         bool moved = moved_away(b, log) != NULL;
-        bool acknowledged = plog_high_watermark(log) > plog_start_wanted(log);
-        if ((t && t->deleted) || (moved && !(compares && acknowledged))) {
+        bool has_records = plog_end_offset(log) > plog_start_wanted(log);
+        if ((t && t->deleted) || (moved && !(compares && has_records))) {
             orphan_remove(b, log);
             continue;
         }

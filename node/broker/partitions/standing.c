@@ -18,6 +18,13 @@ static void wait_until(struct broker *b, struct partition *p, int64_t until_ms)
     all->expire_ms = all->expire_ms ? min_i64(all->expire_ms, look_ms) : look_ms;
 }
 
+bool standing_replaces_snapshot(const struct partition *p)
+{
+    struct partition_history h = view_history(p->topic->view, p->index);
+    return history_is_pending(h) && h.change[h.n - 1].cause == HISTORY_BY_SNAPSHOT &&
+           p->view->replicas_n > 1;
+}
+
 void standing_look(struct broker *b, struct partition *p)
 {
     struct partition_standing *s = &p->standing;
@@ -33,8 +40,8 @@ void standing_look(struct broker *b, struct partition *p)
     if (s->term.leader_epoch == v->leader_epoch)
         return;
     s->term = (struct standing_term){.leader_epoch = v->leader_epoch};
-    if (compares && s->unproven && v->leader == self && v->isr_n == 1 &&
-        !history_starts_in_this_epoch(p))
+    if (compares && v->leader == self && v->isr_n == 1 &&
+        (standing_replaces_snapshot(p) || (s->unproven && !history_starts_in_this_epoch(p))))
         wait_until(b, p, b->now_ms + WAIT_FOR_ANY_MS);
 }
 

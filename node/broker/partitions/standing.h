@@ -9,6 +9,8 @@
 /* Updates p->standing from the view. Call it before the role is chosen. */
 void standing_look(struct broker *b, struct partition *p);
 bool standing_may_lead(const struct partition *p);
+/* A leader was found to be outdated, and the log that continues the history is not chosen yet. */
+bool standing_replaces_snapshot(const struct partition *p);
 
 /* A replica has compared its log. `agrees`: it has nothing that this one needs. */
 void standing_heard(struct broker *b, struct partition *p, int32_t node, bool agrees);

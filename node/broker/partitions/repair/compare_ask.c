@@ -56,7 +56,9 @@ static void put_request(const struct broker *b, const struct plog *log, int32_t 
     bytes_add_be32(out, (uint32_t)leader_epoch);
     bytes_add_be32(out, (uint32_t)b->config.node_id);
     bytes_add_be64(out, b->broker_epoch);
-    bytes_add_u8(out, p && !p->incomplete && !plog_has_damage(p->log) && !store_is_full(b->store) &&
+    bool is_intact = p ? !p->incomplete && !plog_has_damage(p->log)
+                       : !plog_damage_from(log, 0) && !plog_has_suspicion(log);
+    bytes_add_u8(out, is_intact && !store_is_full(b->store) &&
                           plog_start_wanted(log) == plog_start_offset(log));
     compare_summarize(log, plog_high_watermark(log), &summary);
     replica_summary_encode(&summary, out);

@@ -10,6 +10,8 @@
 #include "base/log.h"
 #include "base/minmax.h"
 #include "catalogue/deferral.h"
+#include "catalogue/links/links.h"
+#include "catalogue/outage.h"
 
 enum { YIELD_AGAIN_MS = 100 };
 
@@ -93,6 +95,64 @@ static enum tiered_match match_tiered(struct broker *b, struct partition *p,
                                                                              : TIERED_DIFFERS;
 }
 
+/* Does the other replica have records that were left out by the leader after an outage? If that
+ * leader's disk was put back, they may have been acknowledged without the replica's knowing. */
+static bool outage_left_out(const struct partition *p, const struct replica_summary *own,
+                            const struct replica_summary *other)
+{
+    int64_t common = max_i64(replica_common_end(own, other), own->start), end = other->end;
+    int32_t next = p->view->leader_epoch, k = own->epochs_n;
+    for (int32_t i = other->epochs_n; i > 0 && end > common; end = other->epoch[--i].start) {
+        int32_t epoch = other->epoch[i - 1].epoch;
+        while (k > 0 && own->epoch[k - 1].epoch > epoch)
+            next = own->epoch[--k].epoch;
+        if (next - epoch >= OUTAGE_SKIP_LEAST_EPOCHS)
+            return true;
+    }
+    return false;
+}
+
+/* Does the log reach into offsets that are known to have been lost with a snapshot? */
+static bool reaches_into_loss(const struct partition *p, const struct replica_summary *log,
+                              int64_t common)
+{
+    struct partition_history h = view_history(p->topic->view, p->index);
+    int32_t epoch = replica_summary_epoch_at(log, log->end - 1);
+    for (int32_t i = h.n - 1; i >= 0 && h.change[i].leader_epoch > epoch; i--)
+        if (h.change[i].cause == HISTORY_BY_SNAPSHOT &&
+            h.change[i].offset != HISTORY_OFFSET_PENDING && h.change[i].offset <= common)
+            return true;
+    return false;
+}
+
+static enum replica_verdict verdict_on(const struct broker *b, const struct partition *p,
+                                       const struct question *q, const struct replica_summary *own)
+{
+    bool assigned = view_ids_have(p->view->replicas, p->view->replicas_n, q->node);
+    bool in_doubt = site_accepts_writes(&b->view->site) && !p->topic->view->is_retained &&
+                    outage_left_out(p, own, &q->log);
+    bool unproven = in_doubt || (p->standing.unproven && assigned);
+    enum replica_verdict verdict = replica_compare(own, &q->log, unproven && q->could_lead);
+    if (verdict != REPLICA_FOLLOWS || !in_doubt ||
+        !reaches_into_loss(p, &q->log, replica_common_end(own, &q->log)))
+        return verdict;
+    struct replica_summary whole = q->log;
+    whole.acknowledged = whole.end;
+    return replica_compare(own, &whole, false);
+}
+
+/* A retained topic has lost its changes of history, so nothing shows that a resync has truncated
+ * this log. It has if the log continues in a later term, and it may have if the log is shorter. */
+static enum replica_verdict verdict_after_resync(const struct partition *p,
+                                                 const struct replica_summary *other,
+                                                 enum replica_verdict verdict)
+{
+    int32_t epoch = replica_summary_epoch_at(other, other->end - 1);
+    if (standby_last_epoch(p) / SITE_EPOCH_JUMP > epoch / SITE_EPOCH_JUMP)
+        return REPLICA_FOLLOWS;
+    return verdict == REPLICA_COMPLETE ? REPLICA_LONGER : verdict;
+}
+
 /* Returns true if the other replica may follow this one. */
 static bool compare(struct broker *b, struct partition *p, const struct question *q,
                     enum tiered_match tiered)
@@ -106,9 +166,9 @@ static bool compare(struct broker *b, struct partition *p, const struct question
     struct replica_summary own;
     compare_summarize(p->log, max_i64(p->high_watermark, begun), &own);
     enum replica_verdict verdict =
-        replica_compare(&own, &q->log, p->standing.unproven && assigned && q->could_lead);
-    if (tiered == TIERED_DIFFERS)
-        verdict = REPLICA_CONFLICT;
+        tiered == TIERED_DIFFERS ? REPLICA_CONFLICT : verdict_on(b, p, q, &own);
+    if (p->topic->view->is_retained && b->view->site.status.resynced_ms > 0)
+        verdict = verdict_after_resync(p, &q->log, verdict);
     if (verdict == REPLICA_FOLLOWS || loss_is_accepted(b, p, &q->log))
         return true;
     /* Without proof of a loss, the partition does not wait for a node that may never serve. */
@@ -142,7 +202,7 @@ static struct partition *elected(const struct broker *b, const uint8_t *head)
     struct partition *p = t && index >= 0 && index < t->partitions_n ? t->partition[index] : NULL;
     bool is = p && b->partitions.registered && p->view->leader == b->config.node_id &&
               p->view->leader_epoch == epoch &&
-              (!history_is_pending(view_history(t->view, index)) ||
+              (!history_is_pending(view_history(t->view, index)) || standing_replaces_snapshot(p) ||
                deferral_awaits_comparison(b->view, t->view, index));
     return is && p->standing.term.yield.cause == YIELD_NONE ? p : NULL;
 }

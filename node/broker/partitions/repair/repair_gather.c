@@ -97,6 +97,22 @@ static void add_skipped(struct broker *b, struct repair_job *job, const struct p
 
 /* ---- compaction ---- */
 
+/* The copy may have records whose tombstones this replica has purged. */
+static bool copy_is_behind(const struct repair_job *job, const struct copy_response *r)
+{
+    return job->at < job->plan.purged && max_i64(r->cleaned, r->purged) < job->plan.purged;
+}
+
+/* The copy, which ends at `to`, may lack tombstones that this replica has not applied. */
+static bool copy_is_ahead(const struct repair_job *job, const struct partition *p,
+                          const struct copy_response *r, int64_t to)
+{
+    int64_t ours = max_i64(job->plan.cleaned, job->plan.purged);
+    if (job->adopts)
+        ours = max_i64(ours, p->repair.adopt_cleaned);
+    return r->purged > job->at && ours < min_i64(r->purged, to);
+}
+
 /* Replicas compact independently, and a deleted key must not reappear. If either replica has
  * dropped a tombstone, the other must have dropped the records that it deletes. `to` is the end
  * of the copy. */
@@ -104,15 +120,12 @@ static bool compaction_allows(struct repair_job *job, struct partition *p,
                               const struct copy_response *r, int64_t to)
 {
     struct partition_repair *state = &p->repair;
-    int64_t theirs = max_i64(r->cleaned, r->purged),
-            ours = max_i64(job->plan.cleaned, job->plan.purged);
-    if (job->at < job->plan.purged && theirs < job->plan.purged)
+    int64_t theirs = max_i64(r->cleaned, r->purged);
+    if (copy_is_behind(job, r))
         return false; /* our request makes that replica compact further */
     if (job->adopts && theirs < state->adopt_cleaned)
         return false;
-    if (job->adopts)
-        ours = max_i64(ours, state->adopt_cleaned);
-    if (r->purged <= job->at || ours >= min_i64(r->purged, to))
+    if (!copy_is_ahead(job, p, r, to))
         return true;
     state->adopt_until = job->adopts ? state->adopt_until : job->until;
     state->adopt_at = 0;
@@ -176,6 +189,25 @@ static bool next_batch(struct slice *rest, struct wire_batch *batch)
     return true;
 }
 
+/* Returns the first batches of a copy that are safe although it is compacted differently. An empty
+ * batch brings back no key, and one that has a record at each offset has lost no tombstone. */
+static struct copy_response safe_part(const struct repair_job *job, const struct partition *p,
+                                      const struct copy_response *r, int64_t to)
+{
+    struct wire_batch batch;
+    bool is_behind = copy_is_behind(job, r);
+    struct copy_response part = {.cleaned = is_behind ? job->plan.purged : r->cleaned,
+                                 .batches = slice_of(r->batches.p, 0)};
+    if (job->adopts || !(is_behind || copy_is_ahead(job, p, r, to)))
+        return part;
+    for (struct slice rest = r->batches; next_batch(&rest, &batch);) {
+        if (batch.records_count != (is_behind ? 0 : (int64_t)batch.last_offset_delta + 1))
+            break;
+        part.batches.n += batch.bytes.n;
+    }
+    return part;
+}
+
 /* Returns COPY_BATCHES if job->at has advanced. */
 static enum copy_outcome take_batches(struct repair_job *job, struct partition *p,
                                       const struct copy_response *r)
@@ -189,8 +221,12 @@ static enum copy_outcome take_batches(struct repair_job *job, struct partition *
     }
     if (to <= from)
         return COPY_LATER;
+    struct copy_response part = safe_part(job, p, r, to);
     /* A copy that may bring back a deleted key loses less than a forced skip would. */
-    if (job->skip != DAMAGE_SKIP_ALWAYS && !compaction_allows(job, p, r, to)) {
+    bool is_forced = job->skip == DAMAGE_SKIP_ALWAYS;
+    if (!is_forced && part.batches.n > 0) {
+        r = &part;
+    } else if (!is_forced && !compaction_allows(job, p, r, to)) {
         p->repair.why =
             "the other replicas are compacted differently, and a deleted key could return";
         return COPY_LATER;

@@ -8,6 +8,7 @@
 #include "broker/partitions/repair/repair.h"
 #include "broker/partitions/repair/repair_state.h"
 #include "broker/partitions/repair/scrub.h"
+#include "log/clean.h"
 #include "log/repair.h"
 
 #include <errno.h>
@@ -224,6 +225,44 @@ static void test_a_silent_replica_may_have_a_copy(void **state)
         assert_int_equal(consume(t, RECORDS).records, RECORDS - force);
         trio_free(t);
     }
+}
+
+/* The others cannot adopt the log of node 1, but its batch shows that it has lost no tombstone. */
+static void test_a_complete_batch_of_a_replica_that_has_purged_more(void **state)
+{
+    struct trio *t = filled(3);
+    (void)state;
+    plog_set_purged_offset(t->node[1].broker->store, log_of(t, 1), 30);
+    flip(t, 1, 5, 70);
+    flip(t, 2, 20, 70);
+    flip(t, 3, 20, 70);
+    scrub_all(t);
+    TRIO_UNTIL(t, 20000, summary(t, 2).ranges + summary(t, 3).ranges == 0);
+    assert_int_equal(plog_purged_offset(log_of(t, 2)), 0);
+    trio_free(t);
+}
+
+static void test_a_follower_that_has_missed_tombstones_keeps_the_last_copy(void **state)
+{
+    struct trio *t = filled(3);
+    (void)state;
+    trio_crash(t, 3, false);
+    t->part[0].isr = (struct trio_set){{1, 2}, 2};
+    t->part[0].partition_epoch++;
+    trio_publish(t);
+    put(t, 1, RECORDS, RECORDS + 5, -1);
+    trio_run_ms(t, 20000);
+    for (int32_t node = 1; node <= 2; node++) {
+        plog_set_purged_offset(t->node[node].broker->store, log_of(t, node), RECORDS + 5);
+        flip(t, node, 9, 70);
+    }
+    scrub_all(t);
+    trio_start(t, 3);
+    trio_run_ms(t, 10000);
+    assert_int_equal(skip_on(t, 1, 0, RECORDS, true), 1);
+    TRIO_UNTIL(t, 30000, trio_in_isr(t, 0, 3));
+    assert_int_equal(consume(t, RECORDS + 5).records, RECORDS + 5);
+    trio_free(t);
 }
 
 static void test_one_replica(void **state)
@@ -457,6 +496,8 @@ int main(void)
         cmocka_unit_test(test_every_replica_at_other_offsets),
         cmocka_unit_test(test_only_what_nobody_has_is_lost),
         cmocka_unit_test(test_a_silent_replica_may_have_a_copy),
+        cmocka_unit_test(test_a_complete_batch_of_a_replica_that_has_purged_more),
+        cmocka_unit_test(test_a_follower_that_has_missed_tombstones_keeps_the_last_copy),
         cmocka_unit_test(test_one_replica),
         cmocka_unit_test(test_a_file_is_missing_or_short_at_the_start),
         cmocka_unit_test(test_a_file_that_the_disk_refuses),
