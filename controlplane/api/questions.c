@@ -245,7 +245,7 @@ static bool may_see_metrics(struct api_ctx *x)
 
 void api_get_metrics(struct api_ctx *x)
 {
-    if (!x->api->config.metrics_login || may_see_metrics(x))
+    if (!x->api->config.metrics_login || api_oversees_cluster(x) || may_see_metrics(x))
         ask_one(x, on_text_reply);
 }
 

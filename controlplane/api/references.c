@@ -1,6 +1,8 @@
 /* value.references: schemas of other subjects. Referenced schemas are inlined into the
  * contract's schema when the contract is planned or applied, so that no node has to look them
  * up. */
+#include "api/access/self_service.h"
+#include "api/access/subject_reading.h"
 #include "api/internal.h"
 #include "catalogue/schemas/subjects.h"
 #include "policy/plan_code.h"
@@ -30,6 +32,38 @@ static bool find_version(const struct api_ctx *x, struct slice text, struct view
             return true;
     }
     return false;
+}
+
+/* Does the contract have this schema already, and can the caller see it there? */
+static bool has_visible_schema(struct api_ctx *x, const struct document *d)
+{
+    const struct view_topic *t = view_topic_by_name(x->view, d->name);
+    if (!t || !t->contract || t->contract->value.format != d->topic.value.format ||
+        !api_sees_contract(x, d->name))
+        return false;
+    struct document kept = *d;
+    struct bytes a = {0}, b = {0};
+    kept.topic.value.schema_text = view_topic_document(t, x->arena)->topic.value.schema_text;
+    document_write(d, &a);
+    document_write(&kept, &b);
+    bool same = slice_eq(bytes_slice(&a), bytes_slice(&b));
+    bytes_free(&a);
+    bytes_free(&b);
+    return same;
+}
+
+/* The references have been inlined into `d`. */
+static void check_readable(struct api_ctx *x, const struct document *d,
+                           const struct view_reference *refs, size_t n,
+                           struct document_errors *errors)
+{
+    size_t i = 0;
+    while (i < n && api_may_refer(x, &refs[i]))
+        i++;
+    if (i < n && !has_visible_schema(x, d))
+        document_errors_add(errors, VIOLATION_ACCESS_DENIED, "/value/references",
+                            "%.*s may not read the subject %.*s, or one that it refers to",
+                            SLICE_FMT(x->principal), SLICE_FMT(refs[i].subject));
 }
 
 bool api_put_references(struct api_ctx *x, struct document *d, struct document_errors *errors)
@@ -63,7 +97,9 @@ bool api_put_references(struct api_ctx *x, struct document *d, struct document_e
                             AVRO_DROPS_TAGS_MESSAGE);
     if (errors->n == before) {
         c->value.schema_text = arena_copy(&d->arena, bytes_slice(&out));
+        size_t refs_n = names->n;
         c->value.reference_names.n = c->value.references.n = 0;
+        check_readable(x, d, refs, refs_n, errors);
     }
     bytes_free(&out);
     return errors->n == before;

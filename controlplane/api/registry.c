@@ -6,6 +6,7 @@
 #include "access/rules.h"
 #include "api/access/internal.h"
 #include "api/access/self_service.h"
+#include "api/access/subject_reading.h"
 #include "api/handlers.h"
 #include "base/check.h"
 #include "base/codec.h"
@@ -42,27 +43,9 @@ void api_registry_path(struct api_ctx *x)
     x->path = slice_of(rest, path.n - at);
 }
 
-static bool sees(void *arg, struct slice subject)
-{
-    return api_sees(arg, (struct access_need){ACCESS_DESCRIBE, ACCESS_SUBJECT}, subject) ||
-           api_discovers_subject(arg, subject);
-}
-
 static bool may_register_under(void *arg, struct slice subject)
 {
     return api_denial(arg, (struct access_need){ACCESS_WRITE, ACCESS_SUBJECT}, subject) == NULL;
-}
-
-/* A deny to read counts too, although it does not withdraw a permission to describe. */
-static enum registry_reading reading_of_subject(void *arg, struct slice subject)
-{
-    struct access_question q =
-        api_access_question(arg, (struct access_need){ACCESS_DESCRIBE, ACCESS_SUBJECT}, subject);
-    if (sees(arg, subject) || api_type_allows(arg, &q))
-        return REGISTRY_READS;
-    bool is_denied = access_denies(&q);
-    q.need.operation = ACCESS_READ;
-    return is_denied || access_denies(&q) ? REGISTRY_READS_NONE : REGISTRY_READS_SHARED;
 }
 
 static bool caller_administers(void *arg)
@@ -78,10 +61,10 @@ static struct registry_call call_of(struct api_ctx *x)
                                  .body = x->call->body,
                                  .client = api_header(x->call, "user-agent"),
                                  .now_ms = x->call->now_ms,
-                                 .sees = api_sees_all_topics(x) ? NULL : sees,
+                                 .sees = api_sees_all_topics(x) ? NULL : api_sees_subject,
                                  .sees_arg = x,
                                  .may_write = may_register_under,
-                                 .reading = reading_of_subject,
+                                 .reading = api_reading_of_subject,
                                  .administers = caller_administers};
     for (size_t i = 0; i < REGISTRY_PARAMS_MAX && i < API_PARAMS_MAX; i++)
         if (x->param[i].p)

@@ -23,6 +23,8 @@ static bool sees_subjects(struct api_ctx *x)
 
 bool api_may_see_documents(struct api_ctx *x)
 {
+    if (api_oversees_cluster(x))
+        return true;
     struct viewer s = api_viewer(x);
     bool sees = api_sees_all_topics(x) || sees_subjects(x);
     for (size_t i = 0; sees && !s.all_documents && i < x->view->documents_n; i++) {

@@ -1,5 +1,6 @@
 /* Schemas proposed for a contract's subject. Anyone may propose, so proposals are limited in
  * number and size, and a repeated proposal is counted instead of being written each time. */
+#include "decide/access/team_shares.h"
 #include "decide/schemas/subject_plan.h"
 
 enum { COUNT_AGAIN_MS = 60 * 1000 };
@@ -28,6 +29,18 @@ static void count_again(struct plan *p, const struct leaf_proposal *l)
     facts_put(&p->facts, &r, l->rev);
 }
 
+static bool may_use_proposal_reserve(struct plan *p)
+{
+    struct team_tally t;
+    team_tally_begin(&t, p, CATALOGUE_PROPOSALS_MAX_BYTES);
+    for (size_t i = 0; i < view_proposals_n(p->v); i++) {
+        const struct leaf_proposal *l = (const struct leaf_proposal *)view_proposal_at(p->v, i);
+        team_tally_add(&t, team_tally_holder(&t, l->v.principal), (int64_t)l->text.packed.n);
+    }
+    return team_tally_end(&t, team_tally_holder(&t, p->r->principal),
+                          (int64_t)p->r->subject->text.n);
+}
+
 /* Returns an identical proposal if there is one. Otherwise sets *full if there is no space for
  * another. */
 static const struct leaf_proposal *find(struct plan *p, const struct view_topic *t, bool is_key,
@@ -45,7 +58,7 @@ static const struct leaf_proposal *find(struct plan *p, const struct view_topic 
             return l;
     }
     *full = n >= CATALOGUE_PROPOSALS_MAX || here >= CATALOGUE_TOPIC_PROPOSALS_MAX ||
-            bytes > CATALOGUE_PROPOSALS_MAX_BYTES;
+            (bytes > CATALOGUE_PROPOSALS_MAX_BYTES && !may_use_proposal_reserve(p));
     return NULL;
 }
 

@@ -1,6 +1,8 @@
 #include "decide/plan_steps.h"
 
+#include "catalogue/access/team_quotas.h"
 #include "catalogue/config.h"
+#include "decide/access/team_shares.h"
 #include "decide/decisions.h"
 #include "decide/placing.h"
 #include "decide/plan_consent.h"
@@ -304,6 +306,21 @@ static bool has_room(struct plan *p, const struct contract *k, size_t groups, si
     return false;
 }
 
+/* Queues have dead-letter topics beyond the limit, which do not use up the reserve. */
+static bool may_use_group_reserve(struct plan *p, const struct view_topic *of,
+                                  const struct ladder_name *l, size_t groups)
+{
+    struct team_tally tally;
+    size_t at = 0;
+    if (groups < LADDER_GROUPS_MAX || !view_retry_team(p->v, l).n)
+        return false;
+    team_tally_begin(&tally, p, LADDER_GROUPS_MAX);
+    for (const struct view_topic *t; (t = ladder_next(p, of, &at));)
+        if (t->parent.rung == 1)
+            team_tally_add(&tally, view_retry_team(p->v, &t->parent), 1);
+    return team_tally_end(&tally, view_retry_team(p->v, l), 1);
+}
+
 /* A new group gets all of its retry topics. Later it gets only those that it names, because a
  * retry topic added to the contract must not receive records before the group reads it. */
 static void make_wanted(struct plan *p, const struct view_topic *of, const struct ladder_name *l)
@@ -312,7 +329,8 @@ static void make_wanted(struct plan *p, const struct view_topic *of, const struc
     size_t groups;
     bool all = is_first(p, of, l, &groups);
     int from = all ? LADDER_DEAD : l->rung, to = all ? (int)k->retry.n : l->rung;
-    bool good = has_room(p, k, all ? groups : 0, (size_t)(to - from) + 1);
+    bool is_limited = all && !may_use_group_reserve(p, of, l, groups);
+    bool good = has_room(p, k, is_limited ? groups : 0, (size_t)(to - from) + 1);
     for (int rung = from; good && rung <= to; rung++)
         good = make(p, k, l, rung, k->partitions);
 }

@@ -135,10 +135,25 @@ static struct slice parent_team_after(const struct partition_count *c, struct sl
     return written ? written->team : t ? view_topic_team(c->p->v, t) : SLICE_NULL;
 }
 
+static struct team_partitions *retry_topic_limit(const struct partition_count *c,
+                                                 const struct ladder_name *l)
+{
+    struct slice team = view_retry_team(c->p->v, l);
+    return team.n ? map_get(&c->teams, team) : NULL;
+}
+
+static bool is_written_retry_topic(const struct written_topic *t, struct ladder_name *out)
+{
+    enum topic_kind kind = topic_kind_parse(t->name, t->mark, out);
+    return kind == TOPIC_RETRY || kind == TOPIC_DEAD_LETTERS;
+}
+
 static struct team_partitions *written_limit(const struct partition_count *c,
                                              const struct written_topic *t)
 {
     struct ladder_name parent;
+    if (is_written_retry_topic(t, &parent))
+        return retry_topic_limit(c, &parent);
     bool is_derived = topic_kind_parse(t->name, t->mark, &parent) > TOPIC_INTERNAL;
     return limit_of(c, is_derived ? parent_team_after(c, parent.topic) : t->team, t->name);
 }
@@ -149,10 +164,12 @@ static void count_team_partitions(struct partition_count *c)
     for (size_t i = 0; i < v->topics_all_n; i++) {
         const struct view_topic *t = view_topic_at(v, i);
         struct written_topic *written = map_get(&c->by_id, topic_id_bytes(t));
-        struct team_partitions *limit = limit_of(c, view_topic_team(v, t), view_topic_name(t));
+        struct team_partitions *limit =
+            view_is_ladder(t) ? retry_topic_limit(c, &t->parent)
+                              : limit_of(c, view_topic_team(v, t), view_topic_name(t));
         if (limit)
             limit->before += t->partitions_n;
-        if (view_is_derived(t))
+        if (view_is_derived(t) && !view_is_ladder(t))
             limit = limit_of(c, parent_team_after(c, t->parent.topic), view_topic_name(t));
         if (written)
             written->partitions = max_i64(written->partitions, t->partitions_n);
@@ -182,15 +199,25 @@ static void reject_growth(struct plan *p, const struct team_partitions *t, struc
         outcome_set(p->out, ERR_LIMIT, "quota.partitions", "%s", why);
 }
 
-/* Restores, links and sites bring what exists elsewhere. The retry and dead-letter topics of a
- * group are created for a consumer, who may belong to another team. */
+/* A team's consumers always get the retry and dead-letter topics of its own topics. Those of other
+ * teams' consumers grow with their parent, whose owner must not depend on those teams' Quotas. */
+static bool is_exempt_retry_topic(const struct partition_count *c, const struct written_topic *t)
+{
+    struct ladder_name l;
+    if (!is_written_retry_topic(t, &l))
+        return false;
+    bool is_own = slice_eq(view_retry_team(c->p->v, &l), parent_team_after(c, l.topic));
+    return c->p->r->kind == REQUEST_TOPIC_CREATE ? is_own : !is_own;
+}
+
+/* Restores, links and sites bring what exists elsewhere. */
 static bool is_team_growth(const struct plan *p)
 {
     if (p->out->code != ERR_OK || p->out->violations.n > 0 || p->facts.ops_n == 0 ||
         p->v->restore != RESTORE_NONE)
         return false;
     return p->r->kind == REQUEST_APPLY || p->r->kind == REQUEST_PARTITIONS_ADD ||
-           (p->r->kind == REQUEST_TOPIC_CREATE && !view_resolve(p->v, p->r->name).hands_back);
+           p->r->kind == REQUEST_TOPIC_CREATE;
 }
 
 /* Rejects the plan if it adds partitions to a team beyond its Quota. Call it when the plan has all
@@ -207,7 +234,8 @@ void team_quotas_settle(struct plan *p)
     if (c.first)
         count_team_partitions(&c);
     for (const struct written_topic *t = c.first; t; t = t->next) {
-        struct team_partitions *limit = t->exists ? written_limit(&c, t) : NULL;
+        struct team_partitions *limit =
+            t->exists && !is_exempt_retry_topic(&c, t) ? written_limit(&c, t) : NULL;
         if (limit && limit->after > max_i64(limit->before, limit->quota->partitions)) {
             reject_growth(p, limit, t->name);
             limit->after = 0; /* one violation for each team */

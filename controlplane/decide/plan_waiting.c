@@ -5,6 +5,7 @@
 
 #include "base/check.h"
 #include "base/codec.h"
+#include "decide/access/team_shares.h"
 #include "decide/plan_caller.h"
 #include "decide/soft_delete.h"
 #include "decide/sponsors.h"
@@ -269,6 +270,20 @@ static const char *difference(struct plan *p, const struct view_change *v)
 
 /* --- waiting --- */
 
+static bool may_use_change_reserve(struct plan *p)
+{
+    struct team_tally t;
+    if (p->apply->requests_access || view_changes_n(p->v) >= CATALOGUE_PENDING_MAX)
+        return false;
+    team_tally_begin(&t, p, CATALOGUE_CHANGES_MAX);
+    for (size_t i = 0; i < view_changes_n(p->v); i++) {
+        const struct view_change *c = view_change_at(p->v, i);
+        if (!c->requests_access)
+            team_tally_add(&t, team_tally_holder(&t, c->principal), 1);
+    }
+    return team_tally_end(&t, team_tally_holder(&t, p->r->principal), 1);
+}
+
 static bool may_wait(struct plan *p)
 {
     const struct request *r = p->r;
@@ -287,7 +302,7 @@ static bool may_wait(struct plan *p)
             "this change needs approval, but it is too large or was sent in a way that cannot "
             "wait: use writ apply or writ delete, with fewer documents at once. %.*s",
             SLICE_FMT(bytes_slice(&p->waits)));
-    else if (view_changes_are_full(p->v, p->apply->requests_access))
+    else if (view_changes_are_full(p->v, p->apply->requests_access) && !may_use_change_reserve(p))
         outcome_set(p->out, ERR_LIMIT, "limit.changes",
                     "%d changes are already pending: accept or reject some", CATALOGUE_CHANGES_MAX);
     return p->out->code == ERR_OK;

@@ -1,12 +1,13 @@
 /* Under the edition, whoever may read a version may also read those that it refers to, directly or
  * not, provided that it shares its references (view_version.shares_references). Without that
  * condition, a principal could read any subject by registering a schema that refers to it. */
-#include "registry/internal.h"
+#include "registry/references.h"
 
 #include "base/map.h"
 #include "base/mem.h"
 #include "catalogue/features.h"
 #include "policy/editions/edition.h"
+#include "registry/internal.h"
 
 /* The versions that a search has reached, each once. It visits at most all of a view's. */
 struct reached {
@@ -113,6 +114,14 @@ bool registry_may_share(const struct registry_ctx *x, struct slice context,
     }
     reached_free(&r);
     return may;
+}
+
+bool registry_may_refer(const struct view *v, const struct registry_call *call, struct arena *a,
+                        struct slice context, const struct view_reference *reference)
+{
+    const struct registry_ctx x = {.view = v, .call = call, .arena = a};
+    return !v->access || !edition_has(v->edition, EDITION_CHECKS_REFERENCES) ||
+           registry_may_share(&x, context, reference, 1);
 }
 
 bool registry_begins_sharing(const struct registry_ctx *x, const struct view_version *known)

@@ -5,6 +5,7 @@
 #include "catalogue/schemas/adoption.h"
 #include "catalogue/schemas/record_subjects.h"
 #include "policy/policy.h"
+#include "registry/references.h"
 
 static bool is_record_subject(const struct registry_ctx *x, struct registry_name name)
 {
@@ -66,6 +67,23 @@ void registry_find_shared(const struct view *v, const struct registry_call *call
                       SLICE_FMT(registry_name_text(name.context, name.name, a)));
 }
 
+/* Returns false after responding. An administrator's import brings what exists elsewhere. */
+static bool check_references_readable(struct registry_ctx *x, struct slice context,
+                                      const struct registration *r)
+{
+    if (r->id && x->call->administers && x->call->administers(x->call->sees_arg))
+        return true;
+    for (size_t i = 0; i < r->references_n; i++) {
+        if (registry_may_refer(x->view, x->call, x->arena, context, &r->reference[i]))
+            continue;
+        registry_fail(x, SUBJECT_DENIED,
+                      "You may not read the referenced subject %.*s, or one that it refers to",
+                      SLICE_FMT(r->reference[i].subject));
+        return false;
+    }
+    return true;
+}
+
 /* ---- Compatibility ---- */
 
 static void answer_compatible(struct registry_ctx *x, struct registry_name name,
@@ -80,7 +98,7 @@ static void answer_compatible(struct registry_ctx *x, struct registry_name name,
         return;
     bool compiles =
         registry_compile(x, name.context, &r, &newer) && registry_is_valid(x, name, s, &r);
-    if (!compiles && !verbose) {
+    if (compiles ? !check_references_readable(x, name.context, &r) : !verbose) {
         schema_unref(newer);
         return;
     }
@@ -337,7 +355,8 @@ void registry_add_version(struct registry_ctx *x)
         propose(x, name, s, &r, newer);
     else if (same && !registry_keep_again(x, same))
         answer_known(x, same);
-    else if (!same && registry_is_valid(x, name, s, &r) && !registry_add_type(x, name, &r, newer))
+    else if (!same && check_references_readable(x, name.context, &r) &&
+             registry_is_valid(x, name, s, &r) && !registry_add_type(x, name, &r, newer))
         add_new(x, name, s, &r, newer);
     schema_unref(newer);
 }

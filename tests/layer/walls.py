@@ -24,7 +24,7 @@ ROOMS = {
     "alarm": ("governance", True, ["base"]),
     "usage": ("governance", True, ["base"]),
     "catalogue": ("controlplane", True, ["base", "access", "schema", "sign", "sasl", "policy", "audit"]),
-    "decide": ("controlplane", True, ["base", "access", "protovalidate", "schema", "sign", "sasl", "policy", "audit", "proof", "catalogue"]),
+    "decide": ("controlplane", True, ["base", "access", "protovalidate", "schema", "sign", "sasl", "policy", "audit", "proof", "usage", "catalogue"]),
     "placement": ("controlplane", True, ["base", "schema", "sign", "policy", "catalogue"]),
     "member": ("controlplane", True, ["base", "schema", "sign", "policy", "catalogue", "decide", "placement"]),
     "raft": ("controlplane", False, ["base"]),

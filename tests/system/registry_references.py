@@ -27,6 +27,14 @@ def shared() -> Iterator[LinkNode]:
         yield n
 
 
+@contextlib.contextmanager
+def before_the_edition() -> Iterator[LinkNode]:
+    """Only here can a registrant refer to what it may not read."""
+    with LinkNode("--governance", "optional") as n:
+        set_up(n, USERS, admins("ada"))
+        yield n
+
+
 def path(subject: str, rest: str = "") -> str:
     return f"/subjects/{urllib.parse.quote(subject, safe='')}{rest}"
 
@@ -79,26 +87,31 @@ def test_exactly_the_referenced_versions_are_readable(n: LinkNode) -> None:
     assert not reads(n, "reader", ":.dev:a.money", 2)
 
 
-def test_a_registration_opens_no_forbidden_subject(n: LinkNode) -> None:
-    order = diamond(n, "b")
-    apply(n, None, grant("b.own", "mallory", "write", topics=["b.own*"]), grant("b.line", "mallory", "describe", topics=["b.line"]))
-    register(n, "mallory", "b.own1", schema("Bait", Money="b.money@3"))
-    register(n, "mallory", "b.own2", schema("Outer", Bait="b.own1@1"))
-    for _ in range(2):
-        register(n, "mallory", "b.own3", order)  # it gets the ID of the administrator's schema
-    assert not reads(n, "mallory", "b.money", 3) and not reads(n, "mallory", "b.tax")
-    assert reads(n, "mallory", "b.money", 2), "b.line refers to it"
+def test_a_registration_opens_no_forbidden_subject() -> None:
+    with before_the_edition() as n:
+        order = diamond(n, "b")
+        apply(n, None, grant("b.own", "mallory", "write", topics=["b.own*"]), grant("b.line", "mallory", "describe", topics=["b.line"]))
+        register(n, "mallory", "b.own1", schema("Bait", Money="b.money@3"))
+        register(n, "mallory", "b.own2", schema("Outer", Bait="b.own1@1"))
+        for _ in range(2):
+            register(n, "mallory", "b.own3", order)  # it gets the ID of the administrator's schema
+        n.command("upgrade", "--edition", "2027")
+        register(n, "mallory", "b.own3", order)  # a running producer goes on working
+        assert not reads(n, "mallory", "b.money", 3) and not reads(n, "mallory", "b.tax")
+        assert reads(n, "mallory", "b.money", 2), "b.line refers to it"
 
 
-def test_the_registrant_must_read_the_references(n: LinkNode) -> None:
-    apply(n, None, grant("c.writes", "writer", "write", topics=["c.orders"]), grant("c.types", "writer", "describe", topics=["c.line"]))
-    order = diamond(n, "c", "writer")
-    assert not reads(n, "reader", "c.tax")
-    apply(n, None, grant("c.types", "writer", "describe", topics=["c.line", "c.tax"]))
-    assert not reads(n, "reader", "c.tax")
-    again = register(n, "writer", "c.orders-value", order)
-    assert again["version"] == 1 and again == register(n, "writer", "c.orders-value", order)
-    assert reads(n, "reader", "c.tax") and reads(n, "reader", "c.money", 2)
+def test_the_registrant_must_read_the_references() -> None:
+    with before_the_edition() as n:
+        apply(n, None, grant("c.writes", "writer", "write", topics=["c.orders"]), grant("c.types", "writer", "describe", topics=["c.line"]))
+        order = diamond(n, "c", "writer")
+        n.command("upgrade", "--edition", "2027")
+        assert not reads(n, "reader", "c.tax")
+        apply(n, None, grant("c.types", "writer", "describe", topics=["c.line", "c.tax"]))
+        assert not reads(n, "reader", "c.tax")
+        again = register(n, "writer", "c.orders-value", order)
+        assert again["version"] == 1 and again == register(n, "writer", "c.orders-value", order)
+        assert reads(n, "reader", "c.tax") and reads(n, "reader", "c.money", 2)
 
 
 def test_only_an_administrators_import_shares_what_its_author_may_not_read(n: LinkNode) -> None:
@@ -107,7 +120,8 @@ def test_only_an_administrators_import_shares_what_its_author_may_not_read(n: Li
           grant("i.both", "reader", "read", topics=["i.own", "i.moved"]))
     for who, subject, version in (("mallory", "i.own", 1), ("ada", "i.moved", 3)):
         n.change("PUT", f"/mode/{subject}", {"mode": "IMPORT"})
-        register(n, who, subject, schema("Imported", Money=f"i.money@{version}") | {"id": 9000 + version, "version": 1})
+        body = schema("Imported", Money=f"i.money@{version}") | {"id": 9000 + version, "version": 1}
+        assert send(n, who, "POST", path(subject, "/versions"), body)[0] == (200 if who == "ada" else 403)
     assert not reads(n, "reader", "i.money", 1) and reads(n, "reader", "i.money", 3)
 
 
@@ -163,11 +177,12 @@ def test_standbys_and_backups_keep_who_may_read() -> None:
     def check(n: LinkNode) -> None:
         assert reads(n, "reader", "g.money", 2) and not reads(n, "mallory", "g.money", 3)
 
-    with pair(SiteNode, SiteNode, "--edition", "2027") as (a, b), LinkNode() as restored, tempfile.TemporaryDirectory() as directory:
+    with pair(SiteNode, SiteNode) as (a, b), LinkNode() as restored, tempfile.TemporaryDirectory() as directory:
         set_up(a, USERS, admins("ada"), grant("own", "mallory", "write", topics=["own"]))
         diamond(a, "g")
         register(a, "mallory", "own", schema("Bait", Money="g.money@3"))
-        node.wait(lambda: b.http("GET", path("own", "/versions/1"))[0] == 200, 60, b.link_status)
+        a.command("upgrade", "--edition", "2027")
+        node.wait(lambda: send(b, "reader", "GET", path("g.money", "/versions/2"))[0] == 200, 60, b.link_status)
         check(b)
         a.command("backup", directory + "/saved")
         restored.command("restore", directory + "/saved")

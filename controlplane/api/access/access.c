@@ -4,6 +4,8 @@
 #include "api/access/internal.h"
 #include "api/access/self_service.h"
 #include "api/handlers.h"
+#include "api/visible.h"
+#include "policy/editions/edition.h"
 #include "policy/plan_code.h"
 
 #include <stdio.h>
@@ -274,9 +276,24 @@ static const struct view_topic *unseen(const struct api_ctx *x)
     return NULL;
 }
 
+bool api_oversees_cluster(const struct api_ctx *x)
+{
+    static const struct access_need needs[] = {{ACCESS_DESCRIBE_CONFIGS, ACCESS_CLUSTER},
+                                               {ACCESS_DESCRIBE, ACCESS_TOPIC},
+                                               {ACCESS_DESCRIBE, ACCESS_GROUP},
+                                               {ACCESS_DESCRIBE, ACCESS_TRANSACTIONAL_ID}};
+    const struct access_bounds *b = api_bounds(x);
+    bool oversees = edition_has(x->view->edition, EDITION_KEEPS_OVERSIGHT) &&
+                    (b ? !b->team.n && !b->topics_n : api_is_administrator(x));
+    /* Only a rule for all names matches the empty one. */
+    for (size_t i = 0; oversees && i < sizeof needs / sizeof *needs; i++)
+        oversees = is_allowed(x, needs[i], SLICE_LIT(""));
+    return oversees;
+}
+
 bool api_may_see_all(struct api_ctx *x)
 {
-    if (!unseen(x))
+    if (api_oversees_cluster(x) || !unseen(x))
         return true;
     api_problem(
         x, 403, "access.denied",

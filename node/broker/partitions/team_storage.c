@@ -252,27 +252,34 @@ static enum storage_decision storage_admit(struct broker *b, struct team_storage
     return admits ? STORAGE_ADMIT : STORAGE_WAIT;
 }
 
-/* A Quota limits new records and uploads. Redrives and retries only move records that the team has
- * already, and restores and links bring those that exist elsewhere. */
-static bool part_needs_storage(const struct produce_part *part)
+/* A Quota limits new records, uploads, and the retries and dead letters of another team's records.
+ * Other retries and redrives only move records that the team has already, and restores and links
+ * bring those that exist elsewhere. */
+static bool part_needs_storage(const struct broker *b, const struct produce_part *part)
 {
     const struct partition *p = part->partition;
     if (!p->topic->storage)
         return false;
     if (part->append->origin == APPEND_OBJECT)
         return !p->objects && part->append->payer; /* a client's chunk */
-    return part->append->origin == APPEND_CLIENT && !view_is_ladder(p->topic->view);
+    if (!view_is_ladder(p->topic->view))
+        return part->append->origin == APPEND_CLIENT;
+    return (part->append->origin == APPEND_CLIENT || part->append->source.is_queue) &&
+           !slice_eq(p->topic->storage->team, view_topic_team(b->view, p->topic->view));
 }
 
 enum storage_decision team_storage_check(struct broker *b, struct produce_part *part)
 {
     struct partition *p = part->partition;
-    enum storage_decision decision = part_needs_storage(part)
+    enum storage_decision decision = part_needs_storage(b, part)
                                          ? storage_admit(b, p->topic->storage, part->batch.bytes.n)
                                          : STORAGE_ADMIT;
     if (decision == STORAGE_WAIT)
         partition_wait_room(b, p);
-    if (decision == STORAGE_FULL) {
+    if (decision == STORAGE_FULL && part->append->source.is_queue) {
+        /* No rejection is recorded, because the queue keeps the records and tries again. */
+        produce_refuse(b, part, WIRE_E_POLICY_VIOLATION, NULL);
+    } else if (decision == STORAGE_FULL) {
         if (part->append->origin == APPEND_CLIENT)
             sequence_refused(p, &part->batch);
         produce_reject_batch(b, part, VERDICT_TOPIC_OVER_QUOTA, WIRE_E_POLICY_VIOLATION);

@@ -1,0 +1,171 @@
+"""What one team writes or causes does not fall on other teams, or on those who run the cluster."""
+import contextlib
+import json
+import os
+import sys
+from collections.abc import Iterator
+from typing import Any
+
+from approvals import accept, admins, apply, request, send, set_up, team, token, topic
+from registry_references import register, schema
+from rights import PASSWORD, writ
+from self_service import can, grant, policy, producer, refusal
+from suites import suite
+from team_member import MemberNode
+from team_rights import JSON, post, run
+from team_usage import usage
+
+from node import Node, main, wait
+
+CASE_DEFAULTS = suite("gate")
+
+
+@contextlib.contextmanager
+def shared() -> Iterator[tuple[MemberNode]]:
+    with MemberNode("--set", "metrics-login=true") as n:
+        owners = {"ads": "ann", "shop": "sam", "pay": "pat", "web": "wes"}
+        set_up(n, "ada vic ann sam pat wes", admins("ada"), grant("viewers", "vic", role="viewer"),
+               *(team(*pair) for pair in owners.items()), *(policy(f"{name}.", owner=name, team_logins=True) for name in owners))
+        yield (n,)
+
+
+def quota(name: str, **limits: Any) -> dict[str, Any]:
+    return {"kind": "Quota", "name": name, "principal": f"team:{name}", **limits}
+
+
+def hands_back(n: Any, who: str, name: str) -> bool:
+    return bool(n.kcat_as(who, "-P", "-t", name, "-H", "writ-retry-reason=bug", stdin="{}\n", check=False).returncode == 0)
+
+
+def test_a_reader_pays_for_its_dead_letters(n: Any) -> None:
+    def reject(group: str) -> None:
+        queue = f"/v1/topics/shop.jobs/queues/{group}"
+        items: list[Any] = []
+
+        def takes() -> bool:
+            items.extend(send(n, "wes", "POST", f"{queue}/take?wait=1s&max=1&lock=1h", {})[1]["items"])
+            return bool(items)
+
+        wait(takes)
+        assert send(n, "wes", "POST", f"{queue}/reject", {"receipts": [items[0]["receipt"]]})[0] < 300
+
+    def letters() -> int:
+        return int(usage(n, "web")["stored_bytes"] // 40000)
+
+    apply(n, None, topic("shop.jobs", "shop", retry=["1h"], partitions=1), quota("shop", storage="100KiB"), quota("web", storage="70KiB"),
+          grant("web-reads", "team:web", role="consumer", topics=["shop.jobs"], groups=["web.*"]))
+    n.kcat_as("sam", "-P", "-t", "shop.jobs", stdin=os.urandom(20000).hex() + "\n")
+    before = usage(n, "shop")
+    reject("web.a")
+    reject("web.b")
+    wait(lambda: "the team web has reached its storage quota" in str(send(n, None, "GET", "/v1/status")))
+    reject("web.c")
+    wait(lambda: usage(n, "web")["partitions"] == 3)
+    assert not hands_back(n, "wes", "shop.jobs.dead.web.c") and letters() == 2
+    assert all(usage(n, "shop")[kind] == before[kind] for kind in ("partitions", "stored_bytes"))
+    assert post(n, "sam", "shop.jobs") == 200
+
+    apply(n, None, quota("web", partitions=3))
+    wait(lambda: letters() == 3)
+    assert not hands_back(n, "wes", "shop.jobs.retry-1.web.d") and usage(n, "web")["partitions"] == 3
+    grown = topic("shop.jobs", "shop", retry=["1h"], partitions=2)
+    assert "quota.partitions" not in str(send(n, "sam", "POST", "/v1/plan", {"documents": [grown]}))
+    apply(n, None, quota("shop", storage=1, partitions=1))
+    assert hands_back(n, "sam", "shop.jobs.retry-1.shop.own")
+    for name in "shop", "web":
+        assert send(n, None, "DELETE", f"/v1/quotas/{name}")[0] == 204
+
+
+def test_a_deny_does_not_stop_monitoring_or_backups(n: Any) -> None:
+    apply(n, "ann", topic("ads.closed", "ads"))
+    run(n, "ann", "send", "ads.closed", "kept")
+    viewer, job = token(n, None, "scraper", "viewer", "scraper"), token(n, None, "job", "operator", "job")
+    apply(n, "ann", grant("closed", "*", effect="deny", role="owner", topics=["ads.closed"], groups=["ads.closed"]))
+    for who in "ada", viewer:
+        assert send(n, who, "GET", "/metrics")[0] == 200
+        assert "name: ads.closed" in run(n, who, "export")
+    for i, who in enumerate(("ada", job)):
+        run(n, who, "backup", f"{n.base}/all-{i}")
+        with Node() as restored:
+            writ(restored, "restore", f"{n.base}/all-{i}")
+            assert "kept" in writ(restored, "read", "ads.closed").stdout
+    assert not can(n, "ada", "read", "ads.closed")
+    for who in "vic", "sam", token(n, None, "reader", "consumer", "reader"):
+        assert send(n, who, "GET", "/metrics")[0] == 403
+        run(n, who, "export", code=1)
+
+
+def test_a_reference_discloses_no_schema(n: Any) -> None:
+    apply(n, "sam", topic("shop.hidden", "shop", value={"format": "json", "schema": {"type": "object", "description": "secret"}}))
+    contract = topic("ads.ref", "ads", value={"format": "json", "schema": {"$ref": "x"}, "references": {"x": "shop.hidden-value"}})
+    for method, path, body in (("POST", "/v1/plan", {"documents": [contract]}), ("POST", "/v1/apply", {"documents": [contract]}),
+                               ("PUT", "/v1/topics/ads.ref", contract)):
+        response = str(send(n, "ann", method, path, body))
+        assert "may not read the subject shop.hidden-value" in response and "secret" not in response, response
+    apply(n, "ada", contract)
+    apply(n, "ann", contract | {"description": "The schema stays."})
+    assert "may not read" in refusal(n, "ann", contract | {"name": "ads.copy"})
+
+    register(n, None, "shop.money", schema("Money", "secret"))
+    apply(n, None, topic("ads.avro", "ads", value={"format": "avro", "schema": json.loads(schema("Bait")["schema"])}),
+          grant("ads-types", "ann", operations=["write"], topics=["ads.type"]))
+    bait = schema("Bait", Money="shop.money@1")
+    for path in "/subjects/ads.type/versions", "/subjects/ads.avro-value/versions", "/compatibility/subjects/ads.avro-value/versions?verbose=true":
+        status, problem = send(n, "ann", "POST", path, bait)
+        assert status == 403 and "referenced subject" in problem["message"], problem
+    apply(n, None, grant("ads-sees", "ann", operations=["describe"], topics=["shop.money", "shop.hidden"]))
+    register(n, "ann", "ads.type", bait)
+    apply(n, "ann", contract | {"name": "ads.copy"})
+
+
+def test_only_a_deny_that_a_login_would_bypass_prevents_logins(n: Any) -> None:
+    def may_add_login(**denied: Any) -> bool:
+        apply(n, None, grant("not-pat", "pat", effect="deny", operations=["read"], **denied))
+        return send(n, "pat", "PUT", "/v1/users/team%2Fpay%2Fapp", {"password": PASSWORD})[0] == 200
+
+    apply(n, None, topic("ads.t3", "ads"), topic("ads.t37", "ads"), topic("pay.own", "pay"))
+    assert may_add_login(topics=["ads.*"], groups=["ads-*"])
+    apply(n, None, grant("pay-reads", "team:pay", operations=["read"], topics=["ads.t3"]))
+    assert may_add_login(topics=["ads.t37"])
+    for name in "ads.t3", "ads.*", "ads.t3.dead.*", "pay.own", "pay.later", "*":
+        assert not may_add_login(topics=[name]), name
+    assert not may_add_login(groups=["pay-x"])
+    assert send(n, None, "DELETE", "/v1/grants/not-pat")[0] == 204
+
+
+def test_listing_the_principal_of_another_team_needs_its_approval(n: Any) -> None:
+    apply(n, None, team("early", "ann"), team("late", "sam", "lou"), topic("ads.listed", "ads"), producer("late", "late", "service"))
+    apply(n, "ann", team("early", "ann", "newcomer"), producer("harmless", "ads", "lou", "ads.listed"))
+    for document in team("early", "ann", "lou"), producer("ads", "ads", "service", "ads.listed"):
+        change = request(n, "ann", document)
+        assert accept(n, "ann", change) != "done" and accept(n, "pat", change) != "done"
+        assert accept(n, "sam", change) == "done"
+
+
+def test_one_team_cannot_fill_the_catalogues_tables() -> None:
+    with shared() as (n,):
+        def ask(who: str, i: int) -> Any:
+            wanted = grant(f"{who}-{i}", who, operations=["read"], topics=["pay.a"])
+            return send(n, who, "POST", "/v1/apply", {"documents": [wanted]})[1]["code"]
+
+        def proposes(who: str, name: str) -> bool:
+            body = {"schemaType": "JSON", "schema": json.dumps({"type": "string", "description": os.urandom(450000).hex()})}
+            return "too many proposals" not in str(send(n, who, "POST", f"/subjects/{name}-value/versions", body))
+
+        apply(n, None, team("ads", "ann", "vic"), topic("pay.a", "pay", retry=["1h"], partitions=1),
+              topic("ads.a", "ads", value=JSON), topic("shop.a", "shop", value=JSON),
+              grant("ads-reads", "team:ads", role="consumer", topics=["pay.a"], groups=["ads.*"]))
+        assert [ask("ann", i) for i in range(101)] == ["change.waits"] * 100 + ["limit.changes"]
+        assert ask("vic", 0) == "limit.changes"
+        assert [ask("sam", i) for i in range(14)] == ["change.waits"] * 13 + ["limit.changes"]
+        assert ask("wes", 0) == "change.waits"
+
+        assert not all(proposes("ann", "ads.a") for _ in range(20))
+        assert proposes("sam", "shop.a")
+
+        assert [hands_back(n, "ann", f"pay.a.retry-1.ads.{i}") for i in range(101)] == [True] * 100 + [False]
+        assert hands_back(n, "pat", "pay.a.retry-1.pay.own")
+
+
+if __name__ == "__main__":
+    main(sys.modules[__name__])
