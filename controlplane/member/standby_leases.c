@@ -116,13 +116,24 @@ void standby_leases_respond(struct member *m, struct ask *a)
 
 /* ---- Waiting ---- */
 
-/* The commands of links and sites change only rows that are not copied. */
+/* The commands of links and sites, and a backup, change only rows that are not copied. */
+static bool stays_at_this_site(const struct request *r)
+{
+    if (r->kind == REQUEST_RESTORE)
+        return r->restore.step == RESTORE_STEP_SAVED ||
+               (r->restore.step == RESTORE_STEP_SECRET && r->restore.backup_id.n == 0);
+    if (r->kind == REQUEST_PSEUDONYM_SECRET)
+        return r->admin_token.secrets.n == 0;
+    return request_is_about_site(r) || r->kind == REQUEST_LINK_COMMAND;
+}
+
+/* What the other nodes of this site must enforce, those of the standby must enforce too. */
 static bool concerns_standby(const struct member *m, const struct ask *a)
 {
     const struct request *r = a->request;
-    return m->controller && ask_is_governance(r) && !r->dry_run &&
-           r->kind != REQUEST_SITE_COMMAND && r->kind != REQUEST_LINK_COMMAND &&
-           site_role_leads(m->view->site.status.role) && view_allows(m->view, FEATURE_STALE) &&
+    return m->controller && request_wait_of(r->kind) != REQUEST_WAIT_THIS_NODE && !r->dry_run &&
+           !stays_at_this_site(r) && site_role_leads(m->view->site.status.role) &&
+           view_allows(m->view, FEATURE_STALE) &&
            (m->standby.holders_n > 0 || view_has_partner(m->view));
 }
 

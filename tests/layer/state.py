@@ -32,15 +32,18 @@ def problems(declared: list[Kind]) -> list[str]:
     sources = [path for module in (CATALOGUE, ROOT / "controlplane/decide", ROOT / "governance/audit")
                for path in module.rglob("*.[ch]")]
     constants = {name for path in sources for name in re.findall(r"\b([A-Z_]+) = ", path.read_text())}
+    waits = dict(re.findall(r"(?m)^REQUEST\((\w+), \w+, \w+, (\w+)", (CATALOGUE / "requests.def").read_text()))
     allowed = {
         "per": {"CLUSTER", *(kind.key for kind in declared)},
         "limit": {"1", "UNBOUNDED", *constants},
-        "request": set(re.findall(r"(?m)^REQUEST\((\w+)", (CATALOGUE / "requests.def").read_text())),
+        "request": set(waits),
     }
     found = []
     for i, kind in enumerate(declared):
         found += [f"{kind.name}: the {column} {getattr(kind, column)} is not defined"
                   for column, values in allowed.items() if getattr(kind, column) not in values]
+        if kind.standby == "COPIED" and kind.deletion == "ON_REQUEST" and waits.get(kind.request) == "THIS_NODE":
+            found.append(f"{kind.name}: {kind.request} must wait for all nodes and the standby")
         if (kind.place == "TOPIC") != kind.name.startswith("~"):
             found.append(f"{kind.name}: the names of a topic's rows, and no others, begin with ~")
         found += [f"{kind.name}: the earlier kind {other.name} matches its rows" for other in declared[:i]
