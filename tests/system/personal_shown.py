@@ -297,8 +297,10 @@ def test_long_a_restore_keeps_the_pseudonyms() -> None:
 
         assert "add --secrets" in new.command("restore", place).stderr
         assert read(new, "shop.t")[0]["key"] not in (pseudonym, MAIL)
+        assert "will differ" in new.command("restore", place, "--beside").stderr
         assert "--replace-secret" in new.command("restore", place, "--beside", *secrets, code=1).stderr
         new.command("restore", place, "--beside", "--replace-secret", *secrets)
+        assert "will differ" not in new.command("restore", place, "--beside").stderr
         assert read(new, "shop.t")[0]["key"] == pseudonym
 
 

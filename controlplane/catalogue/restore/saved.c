@@ -8,6 +8,7 @@
 #include "catalogue/features_used.h"
 #include "catalogue/internal.h"
 #include "catalogue/links/link_rows.h"
+#include "catalogue/masks/pseudonym_secret.h"
 #include "catalogue/partition.h"
 #include "catalogue/restore/archive.h"
 
@@ -300,6 +301,17 @@ static void put_units(struct catalogue *c, enum view_level reader, struct bytes 
     bytes_free(&lists.document);
 }
 
+/* It reveals no more than the stamp that every reader of pseudonyms gets. */
+static void put_pseudonym_stamp(const struct view *v, struct bytes *out)
+{
+    const uint8_t *secret = view_pseudonym_secret(v);
+    uint8_t stamp[PSEUDONYM_STAMP_BYTES];
+    if (!secret)
+        return;
+    pseudonym_stamp(secret, &(struct personal){0}, stamp);
+    bytes_printf(out, ",\"pseudonym_stamp\":\"%.*s\"", (int)sizeof stamp, (const char *)stamp);
+}
+
 int catalogue_save(struct catalogue *c, struct bytes *out, struct err *err)
 {
     return catalogue_save_for(c, (struct archive_readers){.command = VIEW_LEVEL_LAST}, out, err);
@@ -316,6 +328,7 @@ int catalogue_save_for(struct catalogue *c, struct archive_readers readers, stru
     out->n--; /* remove the closing brace */
     if (cat_view(c)->edition != EDITION_NONE)
         bytes_printf(out, ",\"edition_since_ms\":%lld", (long long)cat_view(c)->edition_since_ms);
+    put_pseudonym_stamp(cat_view(c), out);
     put_restoring(cat_view(c), out);
     put_erasures(cat_view(c), out);
     origin_save_groups(cat_view(c), out);

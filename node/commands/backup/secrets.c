@@ -374,12 +374,32 @@ static int import_pseudonym_secret(const struct cli *c, const struct opened *o)
     return rc;
 }
 
+/* False if in doubt: the catalogues of releases before 0.6.0 have no stamp. */
+static bool cluster_has_same_secret(struct location *p, const struct manifest *m,
+                                    const struct cli *c)
+{
+    struct bytes text = {0};
+    struct answer a = {0};
+    struct err ignored;
+    struct json_doc saved = {0};
+    bool is_same =
+        manifest_get(p, &m->catalogue, &text, &ignored) == 0 &&
+        json_parse(&saved, bytes_slice(&text), NULL, &ignored) == 0 &&
+        answer_fetch(c->target, "GET", "/v1/restore/catalogue", NULL, &a, &ignored) == 0 &&
+        json_string_is(&saved, json_get(&saved, 0, "pseudonym_stamp"),
+                       slice_str(answer_text(a.json, "pseudonym_stamp")));
+    answer_free(&a);
+    json_free(&saved);
+    bytes_free(&text);
+    return is_same;
+}
+
 int secrets_restore_pseudonyms(struct location *p, const struct manifest *m, const struct cli *c,
                                bool is_needed, struct secrets_key *key)
 {
     struct opened o = {0};
     if (!cli_flag(c, "secrets")) {
-        if (is_needed)
+        if (is_needed && !cluster_has_same_secret(p, m, c))
             (void)fprintf(
                 stderr,
                 "Warning: pseudonyms will differ from those of the saved cluster. "
