@@ -12,6 +12,7 @@
 #include "catalogue/leaf.h"
 #include "catalogue/masks/pseudonym_secret.h"
 #include "catalogue/proofs/retired_keys.h"
+#include "catalogue/restore/last_backup.h"
 #include "catalogue/schemas/subject.h"
 #include "catalogue/standby/site_rows.h"
 #include "catalogue/tier/tier_rows.h"
@@ -396,6 +397,7 @@ static void load_meta(struct catalogue *c, struct view_full *full)
     secrets_view(c, &full->v.secrets);
     pseudonym_secret_build(c, full);
     full->backup_lacks_secrets = meta_number(c, meta_name(META_KEY_BACKUP_LACKS_SECRETS), 0) != 0;
+    full->backup_is_restore = last_backup_read(c).is_restore;
     full->has_ticket_key = secrets_ticket_key(c, full->ticket_key);
     if (meta_get(c, meta_name(META_KEY_SESSIONS_ENDED), &r)) {
         full->sessions_floor = (uint64_t)r.cell[META_NUMBER].i;

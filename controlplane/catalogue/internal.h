@@ -164,6 +164,7 @@ struct view_full {
     bool has_ticket_key, has_pseudonym_secret, backup_lacks_secrets;
     uint8_t pseudonym_secret[PSEUDONYM_SECRET_BYTES];
     uint8_t ticket_key[SECRETS_BYTES];
+    bool backup_is_restore;  /* last_backup.h */
     uint64_t sessions_floor; /* sessions.h */
     struct bytes sessions_ended;
     /* The Grants and Producers that parts.access has in addition to its base (view_access.c). */

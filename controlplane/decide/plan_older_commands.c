@@ -18,7 +18,7 @@ struct commands {
 
 static struct commands find_commands(struct plan *p)
 {
-    int64_t latest_ms = last_backup_read(p->c).time_ms;
+    int64_t latest_ms = view_has_backup(p->v) ? p->v->backup_ms : 0;
     int64_t created_by = meta_number(p->c, meta_name(META_KEY_CLUSTER_ID), VIEW_LEVEL_LAST);
     struct commands c = {.unknown_backup_ms = latest_ms};
     c.oldest = c.created_by = (enum view_level)min_i64(created_by, VIEW_LEVEL_LAST);

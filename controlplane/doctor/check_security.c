@@ -4,6 +4,7 @@
 #include "access/rules.h"
 #include "alarm/table.h"
 #include "base/codec.h"
+#include "catalogue/restore/last_backup.h"
 #include "catalogue/restore/saved_secrets.h"
 #include "policy/editions/edition.h"
 #include "policy/name_list.h"
@@ -68,15 +69,22 @@ void check_anonymous_grants(struct examination *e)
 }
 
 /* A standby need not be backed up, because its primary is. */
+/* 0: there was none. Without the edition, a restore counts as one. */
+static int64_t counted_backup_ms(const struct view *v)
+{
+    return view_has_backup(v) || !edition_has(v->edition, EDITION_FINDS_NO_BACKUP) ? v->backup_ms
+                                                                                   : 0;
+}
+
 void check_backup_missing(struct examination *e)
 {
-    if (e->view->backup_ms == 0 && !site_copies(&e->view->site))
+    if (counted_backup_ms(e->view) == 0 && !site_copies(&e->view->site))
         entry_add(e, THE_CLUSTER, SLICE_NULL, "no run of writ backup has completed");
 }
 
 void check_backup_age(struct examination *e)
 {
-    int64_t backup_ms = site_copies(&e->view->site) ? 0 : e->view->backup_ms;
+    int64_t backup_ms = site_copies(&e->view->site) ? 0 : counted_backup_ms(e->view);
     if (backup_ms != 0 && e->now_ms - backup_ms > ALARM_BACKUP_OLD_HOURS * INT64_C(3600000))
         entry_add(e, THE_CLUSTER, SLICE_NULL, "the last one finished at %s, %s ago",
                   TIME_TEXT(backup_ms), entry_duration(e, e->now_ms - backup_ms));

@@ -91,15 +91,20 @@ def held_alarm(n: Any) -> str:
     return next((line for line in n.command("status", code=None).stdout.splitlines() if "is held" in line), "")
 
 
+def through(*balancers: Balancer) -> Any:
+    unused = iter(balancers)
+
+    def route(site: SiteNode) -> list[str]:
+        balancer = next(unused)
+        balancer.targets = site.admin_urls()
+        return [f"http://{balancer.address}"]
+
+    return route
+
+
 def test_a_standby_serves_only_under_a_lease() -> None:
     with Balancer() as to_a, Balancer() as to_b:
-        unused = iter((to_a, to_b))
-
-        def route(site: SiteNode) -> list[str]:
-            balancer = next(unused)
-            balancer.targets = site.admin_urls()
-            return [f"http://{balancer.address}"]
-
+        route = through(to_a, to_b)
         with pair(SiteNode, SiteNode, "--governance", "on", route=route) as (a, b):
             fill(a, "serve")
             token = viewer(a)
@@ -161,6 +166,20 @@ def test_a_held_restore_admits_only_administrators() -> None:
         assert "Nothing was held" in n.command("restore", "--open").stdout
 
 
+def test_changes_of_logins_wait_for_the_standby() -> None:
+    with Balancer() as to_a, Balancer() as to_b, pair(SiteNode, SiteNode, "--governance", "on", route=through(to_a, to_b)) as (a, b):
+        a.command("user", "add", "app")
+        fill(a, "refuse")
+        node.wait(lambda: shows(b, GUARDED, b"ann@"))
+        to_a.is_stalled = True
+        assert NOT_RECEIVED in a.command("user", "passwd", "app").stderr
+        assert fetch(b, GUARDED) in (NOT_LEADER, None)
+        assert NOT_RECEIVED in a.command("user", "remove", "app").stderr
+        assert NOT_RECEIVED in a.command("access", "on", "--accept", "no-administrator").stderr
+        apply(a, topic("shop.people", personal={"mode": "mask", "pseudonyms": {"/id": "customer"}}))
+        assert NOT_RECEIVED not in a.command("backup", f"{a.base}/b", "--secrets", "--passphrase-file", "-", stdin="words").stderr
+
+
 def test_a_restore_holds_refusing_topics() -> None:
     with LinkNode("--governance", "on") as old, LinkNode("--governance", "on") as n:
         fill(old, "refuse")
@@ -179,6 +198,27 @@ def test_a_restore_holds_refusing_topics() -> None:
             assert shows(old, other, b"ann@") and "restored topics" in held_alarm(old)
             old.command("restore", "--open")
             node.wait(lambda name=name: shows(old, name, b"ann@"))
+
+
+def test_only_its_own_later_backups_count_for_a_restored_cluster() -> None:
+    with LinkNode("--governance", "on") as old, LinkNode("--governance", "on", "--edition", "2027") as n:
+        def is_covered(erasure: str) -> bool:
+            return "finished afterwards" in n.command("erase", "status", erasure, "--wait").stdout
+
+        fill(old, "serve")
+        for name in PLAIN, GUARDED:
+            old.command("erase", name, "--partition", "0", "--offsets", "0", "--reference", "r", "--accept", "loses-records")
+            old.command("backup", f"{old.base}/{name}")
+        n.command("restore", f"{old.base}/{PLAIN}")
+        n.command("restore", "--open")
+        assert not is_covered("1") and "backup.missing" in n.command("doctor").stdout
+        n.command("backup", f"{n.base}/b")
+        assert is_covered("1") and "backup.missing" not in n.command("doctor").stdout
+
+        n.command("restore", f"{old.base}/{PLAIN}", "--beside", "--erasures", f"{old.base}/{GUARDED}/erasures.json")
+        assert not is_covered("2")
+        n.command("backup", f"{n.base}/b")
+        assert is_covered("2")
 
 
 @suite("soak")

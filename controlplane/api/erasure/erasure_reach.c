@@ -6,6 +6,7 @@
 #include "base/codec.h"
 #include "catalogue/erasure/erasure_progress.h"
 #include "catalogue/history/lost_history.h"
+#include "catalogue/restore/last_backup.h"
 #include "policy/attachments.h"
 #include "policy/masks/personal.h"
 
@@ -104,11 +105,13 @@ static void add_standby(struct api_ctx *x, body_out_of_reach_t *out, const struc
                  "unless their topics were since replaced from a backup of the standby");
 }
 
+/* A step keeps its time when it is copied or imported. Its sequence is at least the time at which
+ * it reached this cluster, before which no backup could apply it. */
 static void add_backups(struct api_ctx *x, body_out_of_reach_t *out, const struct view_erasure *e)
 {
     int64_t backup_ms = x->view->backup_ms;
     const char *since =
-        backup_ms > e->updated_ms
+        view_has_backup(x->view) && backup_ms > e->updated_ms && backup_ms > e->sequence
             ? arena_printf(x->arena, "the last complete backup finished afterwards, at %s",
                            TIME_TEXT(backup_ms))
             : "no complete backup has run since";

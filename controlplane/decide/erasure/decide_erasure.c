@@ -21,7 +21,8 @@
 
 /* --- rows --- */
 
-/* A node's progress can be ahead of a catalogue that has been recovered from an older copy. */
+/* A node's progress can be ahead of a catalogue that has been recovered from an older copy. The
+ * report of an erasure relies on a sequence being at least the time. */
 int64_t erasure_next_sequence(struct plan *p)
 {
     const struct part_erasures *part = full_of(p->v)->parts.erasures;

@@ -63,6 +63,8 @@ static void put_backup_time(struct plan *p)
     if (p->r->restore.step == RESTORE_STEP_SAVED)
         (void)level_of_release(p->r->restore.backup_id, &command);
     last.time_ms = p->r->now_ms;
+    last.is_restore =
+        p->r->restore.step != RESTORE_STEP_SAVED && view_allows(p->v, FEATURE_BACKUP_RELEASES);
     if (command < VIEW_LEVEL_FIFTH || !view_allows(p->v, FEATURE_ERASURE_ARCHIVE))
         last.older_ms = last.time_ms;
     struct row row = last_backup_row(last, &p->arena);
