@@ -6,11 +6,13 @@
 #include "schema/comparisons.h"
 #include "schema/files.h"
 
+enum { PAIR_KEY_BYTES = DIGEST_BYTES + sizeof(struct slice) };
+
 struct parsed_schemas {
     struct arena arena;
     struct map
         texts; /* schema_key to struct protobuf_summary, whose options are 0 in other formats */
-    struct map pairs; /* two of schema_key to the bool result of schema_same_text */
+    struct map pairs; /* pair_key to the bool result of schema_same_text */
 };
 
 struct parsed_schemas *parsed_schemas_new(uint64_t seed)
@@ -78,29 +80,33 @@ static void add_normal(struct parsed_schemas *p, enum schema_format format, stru
     map_put(&p->texts, slice_of(key, sizeof key), t);
 }
 
+/* `a` is compared with many texts, and lives as long as the request, so its address stands for it.
+ */
 static struct slice pair_key(enum schema_format format, struct slice a, struct slice b,
-                             uint8_t key[2 * DIGEST_BYTES])
+                             uint8_t key[PAIR_KEY_BYTES])
 {
-    schema_key(format, a, key);
-    schema_key(format, b, key + DIGEST_BYTES);
-    return slice_of(key, (size_t)2 * DIGEST_BYTES);
+    schema_key(format, b, key);
+    memcpy(key + DIGEST_BYTES, &a, sizeof a);
+    return slice_of(key, PAIR_KEY_BYTES);
 }
 
 static void add_pair(struct parsed_schemas *p, const struct contract *k, struct slice older)
 {
-    uint8_t key[2 * DIGEST_BYTES];
+    uint8_t key[PAIR_KEY_BYTES];
     bool *same = arena_alloc(&p->arena, sizeof *same);
     *same = parsed_same_text(p, k->value.format, k->value.schema_text, older);
     map_put(&p->pairs, pair_key(k->value.format, k->value.schema_text, older, key), same);
 }
 
-/* The versions before the contract's, as far back as a decision goes. */
+/* The versions before the contract's, as far back as a decision goes. Only those that are still
+ * readable are compiled. */
 static void compare_history(struct parsed_schemas *p, const struct view *v,
                             const struct view_topic *old, const struct contract *k,
                             struct schema **compiled)
 {
     const struct view_subject *s = view_topic_subject(v, old, false);
     const struct view_version *version = view_contract_version(s);
+    int32_t since = version ? version->since : 0;
     for (size_t bytes = 0;
          version && version > s->version && bytes <= CATALOGUE_COMPARED_MAX_BYTES;) {
         version--;
@@ -113,8 +119,12 @@ static void compare_history(struct parsed_schemas *p, const struct view *v,
         add_pair(p, k, view_schema_text(version->schema, &a));
         arena_free(&a);
         bytes += leaf->text.n;
-        if (schema_leaf_compiled(v, leaf, contract_variant(k, version->schema), &older))
-            *compiled = schema_with_comparisons(*compiled, older);
+        if (version->version < since || !*compiled ||
+            !schema_leaf_compiled(v, leaf, contract_variant(k, version->schema), &older) || !older)
+            continue;
+        *compiled = schema_with_comparisons(*compiled, older);
+        if (!schema_reads(*compiled, older, NULL))
+            since = version->version;
     }
 }
 
@@ -175,7 +185,7 @@ uint64_t parsed_options(const struct parsed_schemas *p, enum schema_format forma
 bool parsed_same_text(const struct parsed_schemas *p, enum schema_format format, struct slice a,
                       struct slice b)
 {
-    uint8_t key[2 * DIGEST_BYTES];
+    uint8_t key[PAIR_KEY_BYTES];
     const bool *same = p && p->pairs.n ? map_get(&p->pairs, pair_key(format, a, b, key)) : NULL;
     if (same)
         return *same;
