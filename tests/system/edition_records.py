@@ -209,7 +209,7 @@ def test_streams_starts_after_its_reset_tool(n: EventsNode) -> None:
     for name in *internal, "exempt-output", "taken-output":
         assert create(n, name)[0] == 0
         register(n, name + "-value", record(ID))
-    apply(n, topic("own-changelog"))
+    apply(n, topic("own-changelog"), {"kind": "Grant", "name": "streams", "principals": ["app"], "role": "owner", "topics": ["taken-s-changelog"]})
     assert document(n, "taken-s-changelog")["edition"] == 2027
     for name in *internal, "exempt-output", "taken-output", "own-changelog":
         with raw_client.Client(n) as c:
@@ -219,6 +219,7 @@ def test_streams_starts_after_its_reset_tool(n: EventsNode) -> None:
         assert (create(n, name)[0] == 0) == (name in internal), name
     assert produce(n, "taken-s-changelog", value=register(n, "taken-s-changelog-value", record(ID)) + b"\2") == 0
     writ(n, "topic", "undelete", "exempt-output")
+    assert "taken-s-changelog" in str(writ(n, "get", "grant", "streams", "-o", "json"))
 
 
 def test_the_sample_counts_every_misplaced_key(n: EventsNode) -> None:

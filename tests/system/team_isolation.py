@@ -8,7 +8,7 @@ from typing import Any
 
 from approvals import accept, admins, apply, request, send, set_up, team, token, topic
 from registry_references import register, schema
-from rights import PASSWORD, writ
+from rights import writ
 from self_service import can, grant, policy, producer, refusal
 from suites import suite
 from team_member import MemberNode
@@ -116,21 +116,6 @@ def test_a_reference_discloses_no_schema(n: Any) -> None:
     apply(n, None, grant("ads-sees", "ann", operations=["describe"], topics=["shop.money", "shop.hidden"]))
     register(n, "ann", "ads.type", bait)
     apply(n, "ann", contract | {"name": "ads.copy"})
-
-
-def test_only_a_deny_that_a_login_would_bypass_prevents_logins(n: Any) -> None:
-    def may_add_login(**denied: Any) -> bool:
-        apply(n, None, grant("not-pat", "pat", effect="deny", operations=["read"], **denied))
-        return send(n, "pat", "PUT", "/v1/users/team%2Fpay%2Fapp", {"password": PASSWORD})[0] == 200
-
-    apply(n, None, topic("ads.t3", "ads"), topic("ads.t37", "ads"), topic("pay.own", "pay"))
-    assert may_add_login(topics=["ads.*"], groups=["ads-*"])
-    apply(n, None, grant("pay-reads", "team:pay", operations=["read"], topics=["ads.t3"]))
-    assert may_add_login(topics=["ads.t37"])
-    for name in "ads.t3", "ads.*", "ads.t3.dead.*", "pay.own", "pay.later", "*":
-        assert not may_add_login(topics=[name]), name
-    assert not may_add_login(groups=["pay-x"])
-    assert send(n, None, "DELETE", "/v1/grants/not-pat")[0] == 204
 
 
 def test_listing_the_principal_of_another_team_needs_its_approval(n: Any) -> None:

@@ -4,6 +4,7 @@
 #include "catalogue/editions/view_edition.h"
 #include "catalogue/masks/view_personal.h"
 #include "decide/plan_waiting.h"
+#include "decide/soft_delete.h"
 #include "policy/attachments.h"
 #include "policy/delivery/quarantine.h"
 #include "policy/delivery/retry.h"
@@ -68,6 +69,7 @@ void departures_note_topic(struct plan *p, const struct view_topic *t, bool is_k
         return;
     if (!is_kept)
         note(p, DEPARTURE_TOPIC, name, p);
-    if (!view_is_derived(t) && edition_has(p->v->edition, EDITION_PERMISSIONS_END_WITH_TOPIC))
+    if (!view_is_derived(t) && !soft_delete_is_reset(p) &&
+        edition_has(p->v->edition, EDITION_PERMISSIONS_END_WITH_TOPIC))
         note(p, is_kept ? DEPARTURE_NAME_KEPT : DEPARTURE_NAME, name, t);
 }

@@ -2,14 +2,10 @@
 
 #include "base/name_summary.h"
 #include "catalogue/access/team_logins.h"
-#include "catalogue/access/team_names.h"
-#include "catalogue/access/team_quotas.h"
 #include "catalogue/access/team_rights.h"
 #include "catalogue/access/users.h"
 #include "decide/plan_caller.h"
 #include "policy/access/ownership.h"
-#include "policy/editions/edition.h"
-#include "policy/name_list.h"
 
 static bool is_service_name(struct slice name)
 {
@@ -40,96 +36,13 @@ static bool singles_out(struct plan *p, const struct grant *g, struct slice team
     return names_requester;
 }
 
-/* The name of a topic also stands for its derived topics. */
-static bool pattern_extends_to(struct slice pattern, struct slice other)
-{
-    struct slice stem = pattern_stem(pattern);
-    return slice_starts(other, stem) &&
-           (pattern_is_prefix(pattern) || other.n == stem.n || other.p[stem.n] == '.');
-}
-
-static bool patterns_overlap(struct name_list a, struct name_list b)
-{
-    for (size_t i = 0; i < a.n; i++)
-        for (size_t k = 0; k < b.n; k++)
-            if (pattern_extends_to(a.item[i], b.item[k]) ||
-                pattern_extends_to(b.item[k], a.item[i]))
-                return true;
-    return false;
-}
-
-static bool are_topics_of_others(const struct view *v, struct name_list topics, struct slice team)
-{
-    for (size_t i = 0; i < topics.n; i++) {
-        struct slice pattern = topics.item[i], stem = pattern_stem(pattern);
-        struct slice owner = policy_charged_team(v->policy, v->policies_n, v->governance, stem);
-        for (size_t k = view_topic_find(v, stem);
-             k < v->topics_n && !slice_eq(owner, team) &&
-             policy_grant_covers(pattern, view_topic_at(v, k)->name);
-             k++)
-            owner = view_topic_team(v, view_topic_at(v, k));
-        if (!stem.n || !owner.n || slice_eq(owner, team))
-            return false;
-    }
-    return true;
-}
-
-/* For groups and transactional IDs. */
-static bool are_names_of_others(const struct view *v, struct name_list names, struct slice team)
-{
-    for (size_t i = 0; i < names.n; i++) {
-        const struct team *owner = team_of_name(v, pattern_stem(names.item[i]));
-        if (!owner || slice_eq(owner->name, team) || policy_grant_covers(names.item[i], team))
-            return false;
-    }
-    return true;
-}
-
-static bool is_for_named_resources(const struct grant *g)
-{
-    return !g->cluster && g->topics.n + g->groups.n + g->transactional_ids.n > 0;
-}
-
-/* Can the document give the team something that `deny` names? `grantee` is "team:NAME". */
-static bool opens_denied(const struct document *d, const struct grant *deny, struct slice team,
-                         struct slice grantee)
-{
-    const struct grant *g = &d->grant;
-    if (d->kind == DOCUMENT_PRODUCER)
-        return slice_eq(d->producer.team, team) &&
-               patterns_overlap(d->producer.topics, deny->topics);
-    if (d->kind != DOCUMENT_GRANT || g->deny ||
-        !(name_list_has(g->principals, grantee) || name_list_has(g->principals, SLICE_LIT("*"))))
-        return false;
-    return (g->role != ACCESS_ROLE_NONE && !is_for_named_resources(g)) ||
-           patterns_overlap(g->topics, deny->topics) || patterns_overlap(g->groups, deny->groups) ||
-           patterns_overlap(g->transactional_ids, deny->transactional_ids);
-}
-
-/* Any team may deny its resources to anyone. That does not concern a team that cannot use them. */
-static bool deny_concerns_team(struct plan *p, const struct grant *deny, struct slice team)
-{
-    const struct view *v = p->v;
-    if (!edition_has(v->edition, EDITION_IGNORES_FOREIGN_DENIES) || !is_for_named_resources(deny) ||
-        !are_topics_of_others(v, deny->topics, team) ||
-        !are_names_of_others(v, deny->groups, team) ||
-        !are_names_of_others(v, deny->transactional_ids, team))
-        return true;
-    struct slice grantee = slice_str(arena_printf(&p->arena, "team:%.*s", SLICE_FMT(team)));
-    for (size_t i = 0; i < v->documents_n; i++)
-        if (opens_denied(view_document_at(v, i)->document, deny, team, grantee))
-            return true;
-    return false;
-}
-
 /* With the password of a login, a member could do what is denied to that member alone. */
 static bool is_denied_more_than_team(struct plan *p, struct slice team)
 {
     size_t from = 0, n = view_documents_of(p->v, DOCUMENT_GRANT, &from);
     for (size_t i = from; i < from + n; i++) {
         const struct grant *g = &view_document_at(p->v, i)->document->grant;
-        if (g->deny && (g->role != ACCESS_ROLE_NONE || g->operations) && singles_out(p, g, team) &&
-            deny_concerns_team(p, g, team))
+        if (g->deny && (g->role != ACCESS_ROLE_NONE || g->operations) && singles_out(p, g, team))
             return true;
     }
     return false;
