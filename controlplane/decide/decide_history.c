@@ -132,7 +132,9 @@ bool history_rewind(struct plan *p, const struct view_topic *t, int32_t partitio
 {
     struct history_list list;
     history_copy(&list, view_history(t, partition));
-    if (!list.refilling || history_is_pending(history_of(&list)) ||
+    /* An older leader ignores opens_session, and would acknowledge a batch without storing it. */
+    if (p->v->level < VIEW_LEVEL_SIXTH || !list.refilling ||
+        history_is_pending(history_of(&list)) ||
         !history_changed_since(history_of(&list), saved_epoch) ||
         (list.n > 1 && list.change[list.n - 2].leader_epoch > saved_epoch) ||
         offset < view_tier(t, partition).end)

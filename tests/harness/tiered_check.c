@@ -1,6 +1,7 @@
 /* Follows the committed manifests in the store, and compares them with the replicas. It uses the
  * format of blocks, but not the broker's search. */
 #include "harness/damage.h"
+#include "harness/known_faults.h"
 #include "harness/tiered.h"
 
 #include "base/minmax.h"
@@ -395,17 +396,21 @@ static bool may_be_committed(const struct tiered_partition *t, struct slice name
            (e.level == TIER_LEVEL_OBJECT ? e.first >= t->row.end : e.version > t->row.version);
 }
 
-/* Markers, probes and beacons have no records. A store that goes back can do so after the last
- * sweep. */
+/* A node that dies may leave its probe, or a marker that was not chosen. A store that goes back can
+ * do so after the last sweep. */
 static bool may_remain(const struct cluster *c, const struct sim_object *o)
 {
     for (size_t i = 0; i < c->tiered->partitions_n; i++) {
         const struct tiered_partition *t = &c->tiered->partition[i];
         struct slice name = slice_str(o->name);
         if (slice_take(&name, t->prefix))
-            return !t->is_removed && (t->row.version ? may_be_committed(t, name) : o->has_returned);
+            return !t->is_removed &&
+                   (t->row.version
+                        ? may_be_committed(t, name)
+                        : o->has_returned && known_fault_is_exempt(FAULT_orphan_in_store));
     }
-    return strstr(o->name, "/store-") || strstr(o->name, "/probe/");
+    return (strstr(o->name, "/store-") || strstr(o->name, "/probe/")) &&
+           known_fault_is_exempt(FAULT_orphan_in_store);
 }
 
 bool tiered_is_tidy(struct cluster *c, char *why, size_t size)

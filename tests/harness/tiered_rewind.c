@@ -61,7 +61,8 @@ static bool has_predecessor(const struct sim_store *now, const struct sim_store 
     struct tier_entry e;
     for (size_t at = sim_store_seek(snapshot, t->prefix); (o = file_at(snapshot, t, at)); at++)
         if (o->is_needed && object_entry(t, o, &e) && e.version < object->version &&
-            e.first <= object->first && e.end >= object->end && !sim_store_find(now, o->name))
+            e.first <= object->first && e.end >= object->end &&
+            !(sim_store_find(now, o->name) && known_fault_is_exempt(FAULT_deletion_follows_loss)))
             return true;
     return false;
 }
@@ -134,7 +135,8 @@ bool tiered_withholds_deletion(const struct cluster *c, const struct sim_object 
             !slice_starts(slice_str(o->name), slice_str(t->prefix)))
             continue;
         return !o->is_needed && o->has_returned && t->is_broken && t->row.root.size_bytes > 0 &&
-               !may_lose_records(t) && strstr(o->name, TIER_OBJECTS);
+               !may_lose_records(t) && strstr(o->name, TIER_OBJECTS) &&
+               known_fault_is_exempt(FAULT_deletion_follows_loss);
     }
     return false;
 }
@@ -163,7 +165,8 @@ static bool is_reported_unproven(const struct cluster *c, const struct tiered_pa
     (void)history_locate(view_history(tiered_topic(c, t), t->id.partition), object->end,
                          object->leader_epoch, &kept);
     return offset >= kept && strstr(d->message, "see the log") &&
-           memcmp(object->digest, d->object.digest, sizeof object->digest) != 0;
+           memcmp(object->digest, d->object.digest, sizeof object->digest) != 0 &&
+           known_fault_is_exempt(FAULT_stored_records_reported_lost);
 }
 
 static bool store_has(const struct cluster *c, const struct tiered_partition *t,
@@ -180,6 +183,36 @@ static bool store_has(const struct cluster *c, const struct tiered_partition *t,
             tiered_batches_match(c, t, found.bytes, batch->bytes))
             return true;
     return false;
+}
+
+static bool has_other_records(const struct cluster *c, const struct tiered_partition *t,
+                              const struct sim_object *o, const struct tier_entry *e)
+{
+    size_t at = tiered_seek(t, e->end - 1);
+    struct tier_batches found;
+    return at < t->batches_n && t->batch[at].first < e->end &&
+           tier_piece_range(buf_bytes(o->body), e->end - 1, INT64_MAX, 1, &found) &&
+           !tiered_batches_match(c, t, found.bytes, t->batch[at].bytes);
+}
+
+/* An upload of records that were lost with a disk snapshot disputes the current object. The
+ * operator moves it away, as the manual says, and the leader must then find the records. */
+static void remove_outdated_objects(struct cluster *c, const struct tiered_partition *t,
+                                    const struct tier_damage *d)
+{
+    const struct sim_store *s = &c->tiered->store.objects;
+    struct sim_object *o;
+    struct tier_entry e;
+    if (!c->result->snapshots || !strstr(d->message, "see the log"))
+        return;
+    for (size_t at = sim_store_seek(s, t->prefix); (o = file_at(s, t, at)); at++) {
+        if (o->is_lost || o->is_needed || !object_entry(t, o, &e) || e.first >= d->end ||
+            e.end <= d->first || !has_other_records(c, t, o, &e) ||
+            !known_fault_is_exempt(FAULT_stored_records_reported_lost))
+            continue;
+        cluster_trace(c, "the operator moves away %.140s", o->name);
+        o->is_lost = true;
+    }
 }
 
 /* NULL: the range is rightly reported as lost. */
@@ -211,7 +244,9 @@ static void lost_skip(struct cluster *c, struct sim_node *n, struct tiered_parti
             continue;
         why = misreport(c, n, t, p, d);
         wrong = d;
-        if (!why)
+        if (why)
+            remove_outdated_objects(c, t, d);
+        else
             c->tiered->skips +=
                 (unsigned)tier_skip_request(n->broker, p->tier, d->first, d->end - 1);
     }

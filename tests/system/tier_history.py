@@ -1,6 +1,7 @@
 """Tiered records survive an unclean election, a recovery from an outdated catalogue, and a store that is behind."""
 import json
 import shutil
+import subprocess
 import sys
 import tempfile
 from pathlib import Path
@@ -154,6 +155,94 @@ def test_a_refill_replaces_the_end_of_a_diverged_log() -> None:
         c.produce(TOPIC, lines(range(20, 30)))
         assert c.numbers(TOPIC) == list(range(30))
         assert [change["offset"] for change in c.partition(TOPIC)["history"]] == [20]
+
+
+def test_a_refill_passes_over_a_compacted_tail() -> None:
+    """The survivor's replaced records in partition 0 cannot be removed. Partition 1 is refilled all the same."""
+    def put(partition: int, numbers: list[int]) -> None:
+        c.produce(TOPIC, [f"{i}|{line}" for i, line in zip(numbers, lines(numbers), strict=True)],
+                  "-K|", "-p", str(partition), "-X", "enable.idempotence=true")
+
+    with TierCluster(None, "--governance", "off") as c, tempfile.TemporaryDirectory() as saved:
+        admin = KafkaAdminClient(bootstrap_servers=c.kafka)
+        compact = {"cleanup.policy": "compact", "max.compaction.lag.ms": "1", "min.cleanable.dirty.ratio": "0"}
+        admin.create_topics([NewTopic(TOPIC, -1, -1, {0: [1, 2], 1: [2, 3]}, {**compact, "min.insync.replicas": "1"})])
+        admin.close()
+        put(0, [0, 1])
+        c.call("term", "2")
+        put(0, [100, 100, 119])
+        node.wait(lambda: c.metric("writ_compaction_removed_records_total", at=1) > 0, 120)
+        c.call("term", "1")
+        c.call("start", "2")
+        node.wait(lambda: c.writ("topic", "elect", TOPIC, "0", "--unclean", "--accept", "loses-records", at=2, check=False).returncode == 0)
+        for partition in 0, 1:
+            put(partition, list(range(2, 10)))
+        c.writ("backup", saved, at=2)
+        c.call("kill", "2", "3")
+        recover(c, "--await-restore")
+        before = [change["offset"] for change in c.partition(TOPIC)["history"]]
+        done = c.writ("restore", saved, "--beside", at=1, check=False)
+        assert done.returncode == 1 and f"Cannot replace offsets 2-4 of {TOPIC}/0" in done.stderr, done.stderr
+        assert c.numbers(TOPIC, "-p", "0") == [0, 1, 100, 119] and c.numbers(TOPIC, "-p", "1") == list(range(2, 10))
+        assert [change["offset"] for change in c.partition(TOPIC)["history"]] == before
+
+
+def saved_from(data: str) -> list[int]:
+    """Backs up a data directory, which fails if it lacks anything, and restores that into another cluster."""
+    with tempfile.TemporaryDirectory() as saved, chosen_store() as store, TierCluster(store, "--governance", "off") as other:
+        subprocess.run([node.BINARY, "backup", saved, "--data", data], timeout=120, check=False)
+        other.command("restore", saved)
+        return other.numbers(TOPIC)
+
+
+def test_the_preview_names_a_survivor_with_other_records() -> None:
+    with TierCluster(None, "--governance", "off") as c:
+        admin = KafkaAdminClient(bootstrap_servers=c.kafka)
+        admin.create_topics([NewTopic(TOPIC, -1, -1, {0: [2, 3]}, {"min.insync.replicas": "1"})])
+        admin.close()
+        c.produce(TOPIC, lines(range(10)), "-X", "enable.idempotence=true")
+        c.call("term", "2")
+        c.produce(TOPIC, lines(range(100, 110)), "-X", "enable.idempotence=true")
+        c.call("term", "3")
+        c.call("start", "2")
+        elect(c, TOPIC)
+        c.produce(TOPIC, lines(range(10, 15)), "-X", "enable.idempotence=true")
+        c.call("kill", "1", "2")
+        for n in 2, 3:
+            c.writ("recover", "--save", f"{c.base}/{n}.survivor", at=n)
+        survivors = ("--survivor", f"{c.base}/2.survivor", "--survivor", f"{c.base}/3.survivor")
+        preview = c.writ("recover", *survivors, "--accept", "split-cluster", at=2, check=False)
+        assert f"{TOPIC}/0: node 3 may have other records than node 2" in preview.stdout, preview
+        assert saved_from(c.node(3)["data"]) == [*range(10), *range(100, 110)]
+
+
+def test_the_preview_names_the_last_copy_of_tiered_records() -> None:
+    """The survivor is behind the tier, which has lost the survivor's records."""
+    with chosen_store() as store, TierCluster(store, "--set", "tier-upload-after=200ms") as c:
+        def upload(first: int) -> None:
+            c.produce(TOPIC, lines(range(first, first + 10)), "-X", "enable.idempotence=true")
+            node.wait(lambda: c.offsets(TOPIC)["tier"]["end"] == first + 10, 120)
+
+        def preview() -> str:
+            return str(c.writ("recover", *tier_options(c), at=1, check=False).stderr)
+
+        c.make_tiered(TOPIC, retention=STAYS)
+        upload(0)
+        node.wait(lambda: all(r["end"] == r["tier"]["end"] == 10 for r in c.replicas(TOPIC)), 120)
+        lost = {name: store.read(name) for name in c.files(c.prefix(TOPIC) + "0/data/")}
+        c.call("term", "1")
+        upload(10)
+        c.call("kill", "2", "3")
+        for name in lost:
+            store.delete(name)
+        assert f"last copy:\n  {TOPIC}/0: offsets 0 to 9\n" in preview() and "without --tier-store" in preview()
+        assert saved_from(c.node(1)["data"]) == list(range(10))
+        for name, content in lost.items():
+            store.write(name, content)
+        assert "last copy" not in preview()
+        recover(c, *tier_options(c))
+        node.wait(lambda: c.fetch_error(TOPIC, 0) == 0, 120)
+        assert c.numbers(TOPIC) == list(range(20))
 
 
 def test_recovery_ignores_a_swept_root() -> None:

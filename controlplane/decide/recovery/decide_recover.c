@@ -52,7 +52,10 @@ static bool has_replaced(const struct view_topic *t, struct surviving_log a, str
 {
     struct partition_history h = view_history(t, a.log->partition);
     int64_t confirmed = b.log->end - b.log->unconfirmed;
-    if (a.log->epoch < 0 || a.log->epoch >= b.log->epoch)
+    int32_t known_epoch = t->partition[a.log->partition].leader_epoch;
+    /* A log that is in sync has all acknowledged records, unless the catalogue is outdated. */
+    if (a.log->epoch < 0 || a.log->epoch >= b.log->epoch ||
+        (b.is_in_sync && a.log->last_epoch <= known_epoch))
         return false;
     for (int32_t i = 0; i < h.n && !b.is_in_sync; i++) {
         const struct history_change *c = &h.change[i];
@@ -61,17 +64,36 @@ static bool has_replaced(const struct view_topic *t, struct surviving_log a, str
             (a.is_in_sync || a.log->last_epoch >= c->leader_epoch))
             return true;
     }
-    if (a.log->last_epoch > b.log->last_epoch) /* with fewer, it was started from a snapshot */
-        return a.log->end >= confirmed;
+    /* Up to there, it has nothing that b lacks, and may have been started from a snapshot. */
+    if (a.log->last_epoch > b.log->last_epoch)
+        return a.log->end > confirmed;
     return a.is_in_sync && !b.is_in_sync && a.log->end >= b.log->end &&
-           a.log->end - a.log->unconfirmed > confirmed &&
-           b.log->last_epoch < t->partition[a.log->partition].leader_epoch;
+           a.log->end - a.log->unconfirmed > confirmed && b.log->last_epoch < known_epoch;
 }
 
-static bool is_more_current(const struct view_topic *t, struct surviving_log a,
-                            struct surviving_log b)
+/* `log` is NULL if the node has no replica of the key's partition. */
+static struct surviving_log surviving_log_of(const struct recover_node *n,
+                                             const struct view_topic *t,
+                                             const struct recover_replica *key)
 {
-    return !b.log || has_replaced(t, a, b) || (!has_replaced(t, b, a) && is_longer(a.log, b.log));
+    const struct view_partition *p = &t->partition[key->partition];
+    return (struct surviving_log){
+        n->replicas_n
+            ? bsearch(key, n->replica, n->replicas_n, sizeof *key, recover_replica_compare)
+            : NULL,
+        view_ids_have(p->isr, p->isr_n, n->id) || view_ids_have(p->elr, p->elr_n, n->id)};
+}
+
+/* Never true of the log that ends in the earliest epoch, so one candidate always remains. */
+static bool is_replaced(const struct recovery *r, const struct view_topic *t,
+                        struct surviving_log own)
+{
+    for (size_t i = 0; i < r->survivors_n; i++) {
+        struct surviving_log other = surviving_log_of(&r->survivor[i], t, own.log);
+        if (other.log && has_replaced(t, other, own))
+            return true;
+    }
+    return false;
 }
 
 bool recover_uses_tier(const struct view_topic *t)
@@ -110,24 +132,18 @@ struct recover_partition recover_partition(const struct recovery *r, const struc
     const struct recover_replica key = {.topic = t->id, .partition = number};
     struct recover_partition out = {
         .state = RECOVER_LOST, .leader = -1, .last_epoch = p->leader_epoch};
-    struct surviving_log best = {0};
     for (size_t i = 0; i < r->survivors_n; i++) {
         const struct recover_node *n = &r->survivor[i];
-        const struct recover_replica *log =
-            n->replicas_n
-                ? bsearch(&key, n->replica, n->replicas_n, sizeof key, recover_replica_compare)
-                : NULL;
+        struct surviving_log own = surviving_log_of(n, t, &key);
+        const struct recover_replica *log = own.log;
         if (!log)
             continue;
         out.last_epoch = log->last_epoch > out.last_epoch ? log->last_epoch : out.last_epoch;
-        struct surviving_log own = {log, view_ids_have(p->isr, p->isr_n, n->id) ||
-                                             view_ids_have(p->elr, p->elr_n, n->id)};
         if (own.is_in_sync)
             out.state = RECOVER_IN_SYNC;
         else if (out.state == RECOVER_LOST)
             out.state = RECOVER_BEHIND;
-        if (is_more_current(t, own, best)) {
-            best = own;
+        if ((!out.log || is_longer(log, out.log)) && !is_replaced(r, t, own)) {
             out.log = log;
             out.leader = n->id;
         }

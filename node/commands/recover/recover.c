@@ -267,7 +267,7 @@ static int search_tier(struct job *j, bool *is_unread)
         (void)fprintf(stderr,
                       "Warning: the store lacks files for these records, so a survivor may have "
                       "their last copy:\n%sIt deletes them when it starts. First put the files "
-                      "back, or copy its data directory.\n",
+                      "back, or save the records with writ backup --data, without --tier-store.\n",
                       bytes_cstr(&j->tier.last_copies));
     if (j->tier.unknown.n > 0)
         (void)fprintf(stderr,

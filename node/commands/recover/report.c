@@ -139,8 +139,9 @@ static void print_rivals(const struct view_topic *t, const struct recovery *plan
                              (int32_t)min_i64(log->epoch, x->log->epoch), &kept);
         if (log->epoch > x->log->epoch || log->end - log->unconfirmed > kept)
             printf("  %.*s/%d: node %d may have other records than node %d, and deletes them; "
-                   "save them first with writ backup --data\n",
-                   SLICE_FMT(t->name), log->partition, n->id, x->leader);
+                   "save them first with writ backup --data%s\n",
+                   SLICE_FMT(t->name), log->partition, n->id, x->leader,
+                   x->tier.version > 0 ? ", without --tier-store" : "");
     }
 }
 

@@ -122,6 +122,8 @@ int refill_delete_again(struct restore *r, size_t i, const struct bound *before,
 /* Releases all partitions of the topic. filled[k]: partition k has all saved records. `adopts`: the
  * topic had never had records, and takes the place of the saved one. */
 int refill_end(struct restore *r, size_t i, const bool *filled, bool adopts, struct err *err);
+/* Of the response to a step, which owns it. NULL: there is none. */
+const cJSON *refill_first_item(const struct answer *a);
 
 /* restore_tail.c: if a held partition of topic i ends with records that the saved ones had
  * replaced, puts the first saved batch in their place, and updates the end in *now. With

@@ -37,6 +37,11 @@ static int send_step(struct restore *r, struct bytes *unit, struct err *err)
     return rc;
 }
 
+const cJSON *refill_first_item(const struct answer *a)
+{
+    return cJSON_GetArrayItem(cJSON_GetObjectItemCaseSensitive(a->json, "items"), 0);
+}
+
 int refill_find_held(struct restore *r)
 {
     struct answer a = {0};
@@ -246,7 +251,7 @@ static int find_cut(struct restore *r, const struct manifest_topic *t, int32_t p
     bytes_printf(&unit, "[{\"refill\":\"cut\",\"topic\":\"%s\",\"partitions\":[%d]}]", t->name,
                  partition);
     int rc = ask_step(r, &unit, true, &a, err);
-    const cJSON *cut = cJSON_GetArrayItem(cJSON_GetObjectItemCaseSensitive(a.json, "items"), 0);
+    const cJSON *cut = refill_first_item(&a);
     bool found = rc == 0 && strcmp(answer_text(cut, "kind"), "Cut") == 0;
     if (found)
         rc = find_last_epoch(r, t, p, &epoch, &known, err);

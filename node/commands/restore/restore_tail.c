@@ -86,18 +86,19 @@ static int send_rewind(struct restore *r, const struct bound *now, int64_t from,
     int rc = restore_send_units(r, bytes_slice(&unit), dry_run, &a) != 0 || a.status / 100 == 5
                  ? err_set(err, ERR_UNAVAILABLE, "the cluster does not respond")
                  : 0;
-    const cJSON *item = cJSON_GetArrayItem(cJSON_GetObjectItemCaseSensitive(a.json, "items"), 0);
-    if (rc == 0 && strcmp(answer_text(item, "kind"), "Rewind") != 0)
+    if (rc == 0 && strcmp(answer_text(refill_first_item(&a), "kind"), "Rewind") != 0)
         rc = ERR_LIMIT;
     answer_free(&a);
     bytes_free(&unit);
     return rc;
 }
 
-/* Once these batches are acknowledged, no replica that can lead has the replaced ones. */
-static int send_replacement(struct load *l, const struct bound *now, struct slice batches,
-                            struct err *err)
+/* Once these batches are acknowledged, no replica that can lead has the replaced ones. The history
+ * is rewound only when the leader waits for nothing else. ERR_LIMIT: the log stays as it is. */
+static int send_replacement(struct restore *r, const struct bound *now, int64_t from, int32_t epoch,
+                            struct slice batches, struct err *err)
 {
+    struct load *l = &r->l;
     struct wire_append_request req = {.purpose = WIRE_PURPOSE_RESTORE,
                                       .timeout_ms = TAIL_TIMEOUT_MS,
                                       .topic = now->topic,
@@ -112,15 +113,20 @@ static int send_replacement(struct load *l, const struct bound *now, struct slic
         rc = kafka_leader(&l->k, now->topic, now->partition, &node, err);
         if (rc == 0)
             rc = kafka_call(&l->k, node, WIRE_APPEND, WIRE_APPEND_VERSION, &req, &response, err);
-        if (rc == 0)
-            rc = kafka_error(((const struct wire_append_response *)response)->error_code, "topic",
-                             now->topic, now->partition, err);
+        if (rc != 0)
+            continue;
+        int16_t code = ((const struct wire_append_response *)response)->error_code;
+        if (code == WIRE_E_OFFSET_OUT_OF_RANGE)
+            return ERR_LIMIT;
+        if (code == WIRE_E_OFFSET_NOT_AVAILABLE)
+            rc = send_rewind(r, now, from, epoch, false, err);
+        rc = rc != 0 ? rc : kafka_error(code, "topic", now->topic, now->partition, err);
     } while (kafka_again(&l->k, rc, &since_ms));
     return rc;
 }
 
 static int replace_from(struct restore *r, const struct manifest_topic *t, struct bound *now,
-                        struct bytes *batches, struct err *err)
+                        int64_t from, struct bytes *batches, struct err *err)
 {
     struct load *l = &r->l;
     struct wire_batch b;
@@ -129,7 +135,9 @@ static int replace_from(struct restore *r, const struct manifest_topic *t, struc
                             &t->partition[now->partition], &erases, err);
     if (rc == 0 && erases)
         rc = erasing_filter(&l->erasing, batches, true, err);
-    rc = rc != 0 ? rc : send_replacement(l, now, bytes_slice(batches), err);
+    rc = rc != 0 ? rc
+                 : send_replacement(r, now, from, t->partition[now->partition].tip.epoch,
+                                    bytes_slice(batches), err);
     for (struct slice rest = bytes_slice(batches);
          rc == 0 && rest.n > 0 && wire_batch_parse(rest, &b, NULL) == 0;
          rest = slice_from(rest, b.bytes.n))
@@ -164,9 +172,14 @@ int restore_replace_tail(struct restore *r, size_t i, struct bound *now, bool on
     if (rc == 0 && last.partition_leader_epoch < p->tip.epoch)
         rc = find_divergence(&r->l, p, now, &from, &first, err);
     if (rc == 0 && from < end)
-        rc = send_rewind(r, now, from, p->tip.epoch, dry_run, err);
+        rc = send_rewind(r, now, from, p->tip.epoch, true, err);
     if (rc == 0 && from < end && !dry_run)
-        rc = replace_from(r, t, now, &first, err);
+        rc = replace_from(r, t, now, from, &first, err);
+    if (rc == ERR_LIMIT && from < end && !only_finds)
+        (void)fprintf(stderr,
+                      "Cannot replace offsets %lld-%lld of %s/%d by the saved records. To read "
+                      "those, restore the backup into another cluster.\n",
+                      (long long)from, (long long)end - 1, t->name, now->partition);
     if (rc == 0 && from < end && !only_finds)
         (void)fprintf(stderr,
                       "%s offsets %lld-%lld of %s/%d, which a later leader had replaced by the "

@@ -6,8 +6,12 @@
  *
  * A log has no gaps, so a batch can only go at its own offset. The first batch sets the start of
  * an empty log, a batch that is already stored is acknowledged, and any other misplaced batch is
- * rejected. Only a request with opens_session replaces records (commands/restore/restore_tail.c).
- */
+ * rejected.
+ *
+ * From the cluster level of release 0.6.0 on, a refill (commands/restore/restore_tail.c) can set
+ * opens_session, which older leaders ignore. It opens no session here, but has the leader of a held
+ * partition first truncate its log at the first batch. OFFSET_OUT_OF_RANGE says that it cannot.
+ * OFFSET_NOT_AVAILABLE says that it can, once history_rewind has recorded the offset. */
 #include "broker/partitions/restore/restore.h"
 #include "broker/lease.h"
 #include "broker/partitions/erasure/erase_arrival.h"
@@ -89,12 +93,14 @@ static bool remove_tail(struct broker *b, struct produce_part *part, int64_t off
     int64_t end = plog_end_offset(p->log);
     if (!part->append->link.opens_session || offset >= end || !tier_tail_is_provisional(p))
         return true;
-    if (offset < h.change[h.n - 1].offset || plog_stable_offset(p->log) < end) {
-        produce_refuse(b, part, WIRE_E_NOT_ENOUGH_REPLICAS, "the leader is not ready; try again");
+    bool is_done = offset >= max_i64(plog_start_wanted(p->log), plog_cleaned_offset(p->log)) &&
+                   offset >= partition_tier_row(p).end;
+    bool is_busy = plog_stable_offset(p->log) < end || (p->tier && p->tier->uploads_n > 0);
+    if (is_done && (is_busy || offset < h.change[h.n - 1].offset)) {
+        produce_refuse(b, part, is_busy ? WIRE_E_NOT_ENOUGH_REPLICAS : WIRE_E_OFFSET_NOT_AVAILABLE,
+                       "the leader is not ready; try again");
         return false;
     }
-    bool is_done = offset >= max_i64(plog_start_wanted(p->log), plog_cleaned_offset(p->log)) &&
-                   offset >= partition_tier_row(p).end && (!p->tier || p->tier->uploads_n == 0);
     if (is_done) {
         log_event(LOG_WARN, "broker", "a restore replaces records of a former leader",
                   LOG_S("topic", p->topic->name), LOG_I("partition", p->index),

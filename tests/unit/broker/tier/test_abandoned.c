@@ -1,12 +1,15 @@
 /* A store that also has the objects of an abandoned history, with the same offsets and epoch, as it
  * does after disks were put back from snapshots. A second broker writes those objects. */
+#include "../../../lib/expected_failure.h"
 #include "harness/client.h"
 #include "harness/sim_store.h"
 
 #include "base/mem.h"
 #include "broker/partitions/tier/state.h"
 #include "broker/partitions/tier/steps.h"
+#include "catalogue/erasure/erasures.h"
 #include "tier/piece.h"
+#include "wire/append.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -156,6 +159,7 @@ static void test_an_undecided_range_is_lost_until_one_object_is_removed(void **s
     (void)state;
     lose(s, "/root/");
     add_abandoned(s, "old", RECORDS, 2);
+    expect_failure("stored-records-reported-lost", replica(s)->tier->damages_n == 0);
     expect_lost(s, 0, RECORDS);
     expect_new(s, RECORDS);
     for (size_t i = 0; i < s->store.n; i++) {
@@ -229,7 +233,7 @@ static void change_history(struct site *s, int64_t kept)
     }
     world_start(s->w, NULL);
     s->conn = world_connect(s->w);
-    world_run_ms(s->w, SETTLE_MS);
+    world_run_ms(s->w, 100);
     assert_int_equal(view_history(replica(s)->topic->view, 0).change[0].offset, kept);
 }
 
@@ -263,6 +267,7 @@ static void test_an_object_from_before_a_change_of_history_replaces_a_lost_one(v
         int32_t leader_epoch = replica(s)->view->leader_epoch;
         produce(s, "new", RECORDS);
         change_history(s, RECORDS - is_understated);
+        world_run_ms(s->w, SETTLE_MS);
         produce(s, "new", RECORDS);
         world_run_ms(s->w, SETTLE_MS);
         assert_true(plog_start_offset(replica(s)->log) >= RECORDS);
@@ -312,7 +317,89 @@ static void test_a_late_upload_is_deleted_after_tiering_has_ended(void **state)
     world_run_ms(s->w, 4 * SETTLE_MS);
     assert_int_equal(partition_tier_row(replica(s)).version, 0);
     assert_null(sim_store_find(&s->store, name));
+    (void)sim_store_put(&s->store, name, body); /* the store goes back */
+    world_run_ms(s->w, 12 * SETTLE_MS);
+    expect_failure("orphan-in-store", sim_store_find(&s->store, name) == NULL);
     buf_unref(body);
+    site_free(s);
+}
+
+static void test_the_store_loses_an_object_that_an_erasure_has_just_written(void **state)
+{
+    struct site *s = site_new("new", BRIEFLY, RECORDS, 2);
+    struct request *r = request_new(REQUEST_ERASE);
+    struct slice guard = SLICE_LIT("loses-records");
+    struct erased_range range = {.max_timestamp = INT64_MAX / 2};
+    struct erasure_partition partition = {.end = 1, .records = 1, .range = &range, .range_n = 1};
+    struct erasure_topic topic = {
+        .id = replica(s)->topic->id, .partition = &partition, .partitions_n = 1};
+    uint64_t before = s->store.versions, version = partition_tier_row(replica(s)).version;
+    size_t old_n = 0;
+    (void)state;
+    r->accept = (struct name_list){&guard, 1};
+    r->erasure = (struct request_erasure){.topic = &topic, .topics_n = 1, .has_digest = true};
+    request_and_succeed(s, r);
+    for (int i = 0; i < 4 * SETTLE_MS && partition_tier_row(replica(s)).version == version; i++)
+        world_run_ms(s->w, 1);
+    for (size_t i = 0; i < s->store.n; i++) {
+        struct sim_object *o = s->store.object[i];
+        if (strstr(o->name, "/data/0000000000000000-")) {
+            o->is_lost = o->version > before;
+            old_n += !o->is_lost;
+        }
+    }
+    assert_int_equal(old_n, 1);
+    world_run_ms(s->w, 12 * SETTLE_MS);
+    expect_failure("deletion-follows-loss", replica(s)->tier->damages_n == 0);
+    site_free(s);
+}
+
+static void restore_step(const struct site *s, enum restore_step step, struct slice units)
+{
+    struct request *r = request_new(REQUEST_RESTORE);
+    r->restore =
+        (struct request_restore){.step = step, .backup_id = SLICE_LIT("b"), .units = units};
+    request_and_succeed(s, r);
+}
+
+/* Returns the error code of a refill's request to replace the records from offset 0 on. */
+static int16_t replace_records(const struct site *s)
+{
+    struct caller caller = {.via = CALLER_SOCKET, .principal = "admin"};
+    uint64_t conn = world_connect_as(s->w, (struct broker_visitor){.caller = &caller});
+    struct client_producer none = CLIENT_PRODUCER_NONE;
+    struct bytes batch = {0};
+    client_batch(s->w, &none, &(struct client_record){.value = SLICE_LIT("new")}, 1, &batch);
+    struct wire_append_request req = {.purpose = WIRE_PURPOSE_RESTORE,
+                                      .timeout_ms = SETTLE_MS,
+                                      .topic = SLICE_LIT("t"),
+                                      .records = bytes_slice(&batch),
+                                      .opens_session = true};
+    const struct wire_append_response *r =
+        world_call(s->w, conn, WIRE_APPEND, WIRE_APPEND_VERSION, &req);
+    bytes_free(&batch);
+    return r->error_code;
+}
+
+static void test_a_refill_waits_for_an_upload(void **state)
+{
+    struct site *s = site_new("old", LONG, 0, 0);
+    (void)state;
+    produce(s, "old", RECORDS);
+    change_history(s, 0);
+    for (int i = 0; i < SETTLE_MS && replica(s)->tier->uploads_n == 0; i++)
+        world_run_ms(s->w, 1);
+    s->store.drops_puts = true;
+    restore_step(s, RESTORE_STEP_BEGIN, SLICE_NULL);
+    restore_step(s, RESTORE_STEP_UNITS,
+                 SLICE_LIT("[{\"refill\":\"hold\",\"topic\":\"t\",\"partitions\":[0]}]"));
+    world_run_ms(s->w, 100);
+    assert_int_equal(replace_records(s), WIRE_E_NOT_ENOUGH_REPLICAS);
+    s->store.drops_puts = false;
+    world_run_ms(s->w, 4 * SETTLE_MS);
+    int16_t code = replace_records(s);
+    expect_failure("survivor-blocks-restore", code == 0);
+    assert_int_equal(code, WIRE_E_OFFSET_OUT_OF_RANGE);
     site_free(s);
 }
 
@@ -327,6 +414,8 @@ int main(void)
         cmocka_unit_test(test_an_object_from_before_a_change_of_history_replaces_a_lost_one),
         cmocka_unit_test(test_an_unproven_object_is_kept_and_reported),
         cmocka_unit_test(test_a_late_upload_is_deleted_after_tiering_has_ended),
+        cmocka_unit_test(test_the_store_loses_an_object_that_an_erasure_has_just_written),
+        cmocka_unit_test(test_a_refill_waits_for_an_upload),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

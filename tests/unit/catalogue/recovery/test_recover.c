@@ -1,5 +1,6 @@
 /* The recovery from a lost majority: who leads, what is left of each partition, and how a topic
  * gets its replicas and its min.insync.replicas back. */
+#include "../../../lib/expected_failure.h"
 #include "../cluster.h"
 
 #include "catalogue/internal.h"
@@ -158,6 +159,76 @@ static void test_a_recovery_keeps_the_result_of_an_unclean_election(void **state
     world_close(&w);
 }
 
+/* Returns the leader epoch of "t", which is at least 2. */
+static int32_t open_with_isr(struct world *w, const char *isr)
+{
+    cluster_open(w, 5);
+    cluster_topic(w, "t", 1, 4, 1);
+    cluster_place(w, "t", "1,2,3,4");
+    cluster_place(w, "t", "2,1,3,4");
+    cluster_place(w, "t", "4,1,2,3");
+    cluster_outcome(w, cluster_alter(w, "t", isr), ERR_OK, "");
+    assert_true(cluster_partition(w, "t", 0)->leader_epoch >= 2);
+    return cluster_partition(w, "t", 0)->leader_epoch;
+}
+
+static int32_t chosen(struct world *w, const struct recover_node *nodes, size_t n)
+{
+    return outcome(w, &(struct recovery){.survivor = nodes, .survivors_n = n}, "t").leader;
+}
+
+/* Node 2 has acknowledged records above its stored watermark. */
+static void test_a_log_from_a_snapshot_replaces_no_acknowledged_records(void **state)
+{
+    static const struct {
+        const char *isr;
+        int64_t unconfirmed;
+    } cases[] = {{"4,2", 10}, {"4,2", 20}, {"4,1,2", 20}, {"4,1", 10}, {"4", 10}};
+    (void)state;
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        struct world w;
+        int32_t epoch = open_with_isr(&w, cases[i].isr);
+        struct recover_replica a = replica(&w, "t", epoch - 2, 100),
+                               b = replica(&w, "t", epoch - 1, 110);
+        a.last_epoch = epoch;
+        b.unconfirmed = cases[i].unconfirmed;
+        assert_int_equal(chosen(&w, (struct recover_node[]){{1, &a, 1}, {2, &b, 1}}, 2), 2);
+        world_close(&w);
+    }
+}
+
+static void test_the_order_of_the_survivors_does_not_matter(void **state)
+{
+    (void)state;
+    struct world w;
+    int32_t epoch = open_with_isr(&w, "4");
+    struct recover_replica log[] = {replica(&w, "t", epoch - 2, 100),
+                                    replica(&w, "t", epoch - 1, 105),
+                                    replica(&w, "t", epoch - 2, 120)};
+    log[0].last_epoch = epoch;
+    log[1].unconfirmed = 15;
+    log[2].unconfirmed = 30;
+    for (int order = 0; order < 6; order++) {
+        struct recover_node nodes[3];
+        for (int i = 0; i < 3; i++)
+            nodes[(order + i * (1 + order / 3)) % 3] = (struct recover_node){i + 1, &log[i], 1};
+        assert_int_equal(chosen(&w, nodes, 3), 3);
+    }
+    world_close(&w);
+}
+
+/* After both survivors had failed, a lost node with the log of node 2 was elected uncleanly. */
+static void test_an_election_that_no_survivor_shows(void **state)
+{
+    (void)state;
+    struct world w;
+    int32_t epoch = open_with_isr(&w, "4,1");
+    struct recover_replica one = replica(&w, "t", epoch, 45), two = replica(&w, "t", epoch - 1, 50);
+    expect_failure("recovery-of-two-histories",
+                   chosen(&w, (struct recover_node[]){{1, &one, 1}, {2, &two, 1}}, 2) == 2);
+    world_close(&w);
+}
+
 static void restore_step(struct world *w, enum restore_step step, struct slice units)
 {
     struct request *r = world_request(w, REQUEST_RESTORE);
@@ -205,6 +276,33 @@ static void test_an_unknown_topic_is_restored_on_the_survivor(void **state)
     world_close(&w);
 }
 
+static void test_a_rewind_needs_leaders_that_can_truncate(void **state)
+{
+    (void)state;
+    for (enum view_level level = VIEW_LEVEL_FIFTH; level <= VIEW_LEVEL_SIXTH; level++) {
+        struct world w;
+        int32_t epoch = open_with_isr(&w, "4,1");
+        catalogue_allow_levels_to(w.a, level, NULL, 0);
+        cluster_do(&w, world_request(&w, REQUEST_LEVEL), true);
+        struct recover_replica log = replica(&w, "t", epoch, 30);
+        const struct recover_node node = {1, &log, 1};
+        recover(&w,
+                &(struct recovery){
+                    .survivor = &node, .survivors_n = 1, .first_voter = 1, .awaits_restore = true});
+        cluster_unfence(&w, 1);
+        restore_step(&w, RESTORE_STEP_BEGIN, SLICE_NULL);
+        restore_step(
+            &w, RESTORE_STEP_UNITS,
+            SLICE_LIT(
+                "[{\"refill\":\"rewind\",\"topic\":\"t\",\"partitions\":[0],\"from\":[10,1000]}]"));
+        const struct view *v = catalogue_view(w.a);
+        assert_int_equal(view_history(view_topic_by_name(v, SLICE_LIT("t")), 0).change[0].offset,
+                         level == VIEW_LEVEL_SIXTH ? 10 : 30);
+        view_unref(v);
+        world_close(&w);
+    }
+}
+
 static int32_t register_schema(struct world *w, const char *context, const char *text)
 {
     struct request *r = world_request(w, REQUEST_SUBJECT);
@@ -245,6 +343,10 @@ int main(void)
         cmocka_unit_test(test_two_of_five_survive),
         cmocka_unit_test(test_a_recovery_keeps_the_result_of_an_unclean_election),
         cmocka_unit_test(test_an_unknown_topic_is_restored_on_the_survivor),
+        cmocka_unit_test(test_a_log_from_a_snapshot_replaces_no_acknowledged_records),
+        cmocka_unit_test(test_the_order_of_the_survivors_does_not_matter),
+        cmocka_unit_test(test_an_election_that_no_survivor_shows),
+        cmocka_unit_test(test_a_rewind_needs_leaders_that_can_truncate),
         cmocka_unit_test(test_lost_schema_ids_are_not_assigned_again),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
