@@ -11,8 +11,12 @@
 void group_record_topic(struct group_shard *s, struct slice topic);
 /* Deletes the topic's offsets, and hides them until their tombstones are committed. */
 void topic_forget_offsets(struct group_shard *s, struct slice topic);
-/* Drops the topics that no longer have their recorded IDs, and records the IDs that earlier
- * releases have left out. Requires that group_config.topic_id returns IDs. */
-void group_reconcile_topics(struct group_shard *s);
+bool group_has_topic_id(struct group_shard *s, struct slice topic);
+
+typedef bool group_topic_test(const void *topics_arg, struct slice id);
+/* Drops the topics that are known to be deleted, and records the current IDs of the others. An
+ * unknown ID proves nothing: a recovery can lose a topic, and a restore brings it back with another
+ * ID. Requires that group_config.topic_id returns IDs. */
+void group_reconcile_topics(struct group_shard *s, group_topic_test *is_deleted);
 
 #endif

@@ -227,5 +227,39 @@ def test_several_survivors():
         wait(lambda: "cluster.recover" in c.sh(1, "writ audit --action cluster.recover"))
 
 
+def test_offsets_outlive_a_catalogue_that_went_back():
+    """The older catalogue knows only a deleted topic of the same name."""
+    with Cluster(3) as c:
+        c.contracts(3, 2)
+        c.sh(1, "writ apply -f orders.yaml")
+        assert c.group_reads(1) == []
+        c.sh(1, "writ delete topic shop.orders --accept loses-records")
+        c.sh(1, "echo '{\"kind\": \"Team\", \"name\": \"latecomers\"}' | writ apply -f -")
+        wait(lambda: c.sh(1, "grep -rla latecomers /var/lib/writ/raft", None))
+        c.call("term", "1")
+        c.sh(1, "mkdir older && cp -a /var/lib/writ/raft older")
+        c.call("start", "1")
+        c.await_ready(1)
+        c.await_in_sync(1, "__consumer_offsets", 3)
+        c.contracts(1, 1)
+        c.sh(1, "writ apply -f orders.yaml")
+        c.write(1, "shop.orders", ["a"])
+        c.sh(1, "writ backup hourly --topic shop.orders --data /var/lib/writ")
+        assert c.group_reads(1) == of_each("a")
+        c.await_in_sync(1, "__consumer_offsets", 3)
+        c.call("kill", "1", "2", "3")
+        c.sh(1, "rm -r /var/lib/writ/raft && cp -a older/* /var/lib/writ")
+        c.sh(1, "writ recover --data /var/lib/writ --accept loses-records")
+        c.call("start", "1")
+        c.await_ready(1)
+        assert "shop.orders" not in c.sh(1, "writ get topics")
+        c.sh(1, "writ restore hourly --beside --data /var/lib/writ")
+        c.call("term", "1")
+        c.call("start", "1")
+        c.await_ready(1)
+        c.write(1, "shop.orders", ["b"])
+        assert c.group_reads(1) == of_each("b")
+
+
 if __name__ == "__main__":
     main(sys.modules[__name__])

@@ -268,20 +268,30 @@ static void coordinator_forget_gone(struct broker *b, struct coordinator *c)
     map_init(&g.names, broker_random(b));
     group_each_offset(c->shard, SLICE_NULL, gone_offset, &g);
     while (map_next(&g.names, &it))
-        group_topic_gone(c->shard, it.key, b->now_ms);
+        if (!group_has_topic_id(c->shard, it.key))
+            group_topic_gone(c->shard, it.key, b->now_ms);
     map_free(&g.names);
     arena_free(&g.arena);
 }
 
-/* This node's view is newer than its election, so it has every topic that an earlier coordinator
- * has recorded, unless that is deleted. */
+/* view_topic_by_id would miss the deletion of a topic that a former standby has retained. */
+static bool topic_has_tombstone(const void *arg, struct slice id)
+{
+    const struct broker *b = arg;
+    const struct view_topic *t;
+    for (size_t i = 0; (t = view_tombstone_at(b->view, i)) != NULL; i++)
+        if (slice_eq(id, slice_of(t->id.bytes, sizeof t->id.bytes)))
+            return true;
+    return false;
+}
+
 void coordinator_reconcile_topics(struct broker *b, struct coordinator *c)
 {
     if (c->has_topic_ids || c->state != COORDINATOR_SERVES ||
         !view_allows(b->view, FEATURE_OFFSET_TOPICS))
         return;
     c->has_topic_ids = true;
-    group_reconcile_topics(c->shard);
+    group_reconcile_topics(c->shard, topic_has_tombstone);
     coordinator_mark(b, c);
 }
 

@@ -14,12 +14,18 @@ struct ids_fixture {
     struct test_log log;
     struct group_out out;
     const char *id;
+    const char *lost_id; /* the catalogue has no trace of it */
 };
 
 static struct slice current_id(const void *arg, struct slice topic)
 {
     (void)topic;
     return slice_str(((const struct ids_fixture *)arg)->id);
+}
+
+static bool id_is_deleted(const void *arg, struct slice id)
+{
+    return !slice_eq_str(id, ((const struct ids_fixture *)arg)->lost_id);
 }
 
 static void change_coordinator(struct ids_fixture *f, const char *id)
@@ -30,7 +36,7 @@ static void change_coordinator(struct ids_fixture *f, const char *id)
     group_shard_free(f->shard);
     f->id = id;
     f->shard = log_load(&f->log, &f->config, f->log.start, f->log.end, 1);
-    group_reconcile_topics(f->shard);
+    group_reconcile_topics(f->shard, id_is_deleted);
     group_shard_check_invariants(f->shard);
 }
 
@@ -55,7 +61,7 @@ static bool has_offset(const struct ids_fixture *f)
 static void test_offsets_belong_to_one_topic(void **state)
 {
     (void)state;
-    struct ids_fixture f = {.config = group_config_default(), .id = ""};
+    struct ids_fixture f = {.config = group_config_default(), .id = "", .lost_id = "lost"};
     f.config.topic_id = current_id;
     f.config.topics_arg = &f;
     f.shard = log_load(&f.log, &f.config, 0, 0, 1);
@@ -72,6 +78,20 @@ static void test_offsets_belong_to_one_topic(void **state)
     commit_to_topic(&f, false);
     change_coordinator(&f, "fourth");
     assert_true(has_offset(&f));
+    for (int commits = 0; commits <= 1; commits++) {
+        change_coordinator(&f, "lost");
+        commit_to_topic(&f, false);
+        change_coordinator(&f, "");
+        assert_true(has_offset(&f));
+        f.id = "restored";
+        if (commits)
+            commit_to_topic(&f, false);
+        else
+            change_coordinator(&f, "restored");
+        assert_true(has_offset(&f));
+        change_coordinator(&f, "");
+        assert_false(has_offset(&f));
+    }
     group_shard_free(f.shard);
     log_free(&f.log);
     group_out_free(&f.out);
