@@ -4,7 +4,6 @@
 
 enum {
     VERSION = 1,
-    VERSION_UNNAMED = 2, /* the same fields */
     AT_UPLOAD = 2,
     AT_PARTITION = AT_UPLOAD + OBJECT_ID_BYTES,
     AT_CHUNKS = AT_PARTITION + 4,
@@ -17,7 +16,7 @@ enum {
 
 void object_entry_write(const struct object_entry *e, uint8_t out[OBJECT_ENTRY_BYTES])
 {
-    out[0] = e->is_unnamed ? VERSION_UNNAMED : VERSION;
+    out[0] = VERSION;
     out[1] = (uint8_t)e->state;
     memcpy(out + AT_UPLOAD, e->upload, sizeof e->upload);
     be32_put(out + AT_PARTITION, (uint32_t)e->partition);
@@ -31,11 +30,10 @@ void object_entry_write(const struct object_entry *e, uint8_t out[OBJECT_ENTRY_B
 
 bool object_entry_read(struct slice in, struct object_entry *out)
 {
-    if (in.n != OBJECT_ENTRY_BYTES || (in.p[0] != VERSION && in.p[0] != VERSION_UNNAMED) ||
-        in.p[1] < OBJECT_OPEN || in.p[1] > OBJECT_GARBAGE)
+    if (in.n != OBJECT_ENTRY_BYTES || in.p[0] != VERSION || in.p[1] < OBJECT_OPEN ||
+        in.p[1] > OBJECT_GARBAGE)
         return false;
     *out = (struct object_entry){.state = (enum object_state)in.p[1],
-                                 .is_unnamed = in.p[0] == VERSION_UNNAMED,
                                  .partition = (int32_t)be32_get(in.p + AT_PARTITION),
                                  .chunks = be32_get(in.p + AT_CHUNKS),
                                  .time_ms = (int64_t)be64_get(in.p + AT_TIME),

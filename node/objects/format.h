@@ -38,8 +38,12 @@ struct object_entry {
     int64_t root_offset;
     uint8_t sha256[OBJECT_DIGEST_BYTES];
     uint8_t root_sha256[OBJECT_DIGEST_BYTES];
-    bool is_unnamed; /* no record has named it yet; needs FEATURE_UNNAMED_OBJECTS */
+    /* No record has named it yet; needs FEATURE_UNNAMED_OBJECTS. It is stored as a header of the
+     * index record, because earlier releases reject any other form of the value. */
+    bool is_unnamed;
 };
+
+#define OBJECT_UNNAMED_HEADER "unnamed"
 
 void object_entry_write(const struct object_entry *e, uint8_t out[OBJECT_ENTRY_BYTES]);
 bool object_entry_read(struct slice in, struct object_entry *out);

@@ -136,7 +136,7 @@ static void forget(struct object_index *ix, struct slice key)
 }
 
 bool object_index_load(struct object_index *ix, const struct object_host *host, int64_t offset,
-                       struct slice key, struct slice value)
+                       struct slice key, struct slice value, bool is_unnamed)
 {
     struct object_entry e;
     if (!value.p) {
@@ -145,6 +145,7 @@ bool object_index_load(struct object_index *ix, const struct object_host *host, 
     }
     if (!object_entry_read(value, &e) || !slice_eq(key, upload_key(e.upload)))
         return false;
+    e.is_unnamed = is_unnamed;
     struct object *o = apply(ix, host, offset, &e);
     o->may_have_been_named = e.state == OBJECT_STORED && !e.is_unnamed;
     if (!host->time_doubted && host->time_ms > e.time_ms)
@@ -156,7 +157,8 @@ static int64_t append_entry(const struct object_host *host, const struct object_
 {
     uint8_t value[OBJECT_ENTRY_BYTES];
     object_entry_write(e, value);
-    return host->append(host->arg, upload_key(e->upload), slice_of(value, sizeof value));
+    return host->append(host->arg, upload_key(e->upload), slice_of(value, sizeof value),
+                        e->is_unnamed);
 }
 
 void object_save_naming(struct object *o, const struct object_host *host)
@@ -284,11 +286,12 @@ enum object_presence object_index_claim(struct object_index *ix, const struct ob
 }
 
 bool object_index_save_claim(struct object_index *ix, const struct object_host *host,
-                             const uint8_t *sha256)
+                             const uint8_t *sha256, bool has_room)
 {
     struct object *o = map_get(&ix->by_digest, digest_key(sha256));
-    object_save_naming(o, host);
-    return o->named_end <= host->committed;
+    if (has_room)
+        object_save_naming(o, host);
+    return !o->entry.is_unnamed && o->named_end <= host->committed;
 }
 
 /* ---- deleting chunks ---- */
@@ -321,7 +324,7 @@ void object_index_dropped(struct object_index *ix, const struct object_host *hos
                           const struct object_drop *drop)
 {
     for (size_t i = 0; i < drop->n; i++) {
-        host->append(host->arg, upload_key(drop->upload[i].id), SLICE_NULL);
+        host->append(host->arg, upload_key(drop->upload[i].id), SLICE_NULL, false);
         forget(ix, upload_key(drop->upload[i].id));
     }
 }

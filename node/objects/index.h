@@ -23,7 +23,7 @@ struct object_host {
     int64_t committed; /* the high watermark */
     /* Appends a record to the index partition and returns its offset. A NULL value is a
      * tombstone. */
-    int64_t (*append)(void *arg, struct slice key, struct slice value);
+    int64_t (*append)(void *arg, struct slice key, struct slice value, bool is_unnamed);
     /* May other records have taken the offsets of this object's chunks? NULL: never. */
     bool (*may_be_lost)(void *arg, const struct object_entry *e);
     void *arg;
@@ -34,7 +34,7 @@ void object_index_free(struct object_index *ix); /* NULL is allowed */
 
 /* Applies a record that is already in the log. Returns false if it cannot be read. */
 bool object_index_load(struct object_index *ix, const struct object_host *host, int64_t offset,
-                       struct slice key, struct slice value);
+                       struct slice key, struct slice value, bool is_unnamed);
 
 enum object_written {
     OBJECT_WRITTEN,         /* durable when the log's current end is committed */
@@ -63,9 +63,10 @@ enum object_presence object_index_find(const struct object_index *ix,
 enum object_presence object_index_claim(struct object_index *ix, const struct object_host *host,
                                         const uint8_t *sha256);
 /* After the claim of a present object: saves that it is named, so that an erasure removes it under
- * any later leader. Appends at most one record, and returns false until that is committed. */
+ * any later leader. Appends at most one record, if there is room, and returns false until that
+ * is committed. */
 bool object_index_save_claim(struct object_index *ix, const struct object_host *host,
-                             const uint8_t *sha256);
+                             const uint8_t *sha256, bool has_room);
 
 /* Turns a limited number of abandoned uploads into garbage. */
 void object_index_expire(struct object_index *ix, const struct object_host *host);

@@ -9,6 +9,7 @@ from backup_beside import TEAM, WEB, apply
 from backup_kept import OFF, TOPIC, create_on, elect, lose_volume
 from cluster import Cluster
 from object_stores import SmallStore
+from objects import call, put, send
 from raw_client import Client
 from standby_node import pair
 from suites import needs
@@ -274,6 +275,22 @@ def test_0_4_0_reads_and_continues_a_backup_with_histories() -> None:
         backup(n, place / "b")
         assert '"history"' in manifest.read_text() and '"later"' not in manifest.read_text()
         assert restored(MAIN, place / "b") == [BOB, CY]
+
+
+@needs("0.5.0")
+def test_0_5_0_saves_erases_and_restores_attachments() -> None:
+    with Place() as place, node_of(MAIN) as n:
+        apply(n, TEAM, WEB, {**PEOPLE, **PERSONAL, "attachments": {"max_size": "1MiB"}})
+        ada, bob, unused = (put(n, "shop.people", data) for data in (b"photo-of-ada", b"photo-of-bob", b"unused"))
+        assert send(n, "shop.people", ada, line=ADA) and send(n, "shop.people", bob, line=BOB)
+        run("0.5.0", n, "backup", place / "b")
+        run(MAIN, n, "erase", "shop.people", "--partition", "0", "--offsets", "0", *ACCEPT)
+        run("0.5.0", n, "backup", place / "b")
+        saved = b"".join(path.read_bytes() for path in pathlib.Path(place / "b").rglob("*") if path.is_file())
+        assert b"photo-of-bob" in saved and b"photo-of-ada" not in saved
+        with node_of("0.5.0") as old:
+            run("0.5.0", old, "restore", place / "b")
+            assert [call(old, "GET", f"shop.people/objects/{r}")[0] for r in (ada, bob, unused)] == [404, 200, 200]
 
 
 if __name__ == "__main__":

@@ -130,6 +130,8 @@ def test_attachments() -> None:
         n.drain("shop.t")
         n.retain("shop.t", STAYS)
         assert send(n, "shop.t", small, line=record("ada")) and send(n, "shop.t", common, line=record("ada"))
+        n.kill()  # the log of the index says which objects were named
+        n.start()
 
         backup(n, place / "b")
         erase(n, "--subject", "ada")

@@ -123,6 +123,7 @@ static void test_entries(void **state)
                         read;
     uint8_t text[OBJECT_ENTRY_BYTES], again[OBJECT_ENTRY_BYTES];
     object_entry_write(&e, text);
+    assert_int_equal(text[0], 1); /* the only version that earlier releases read */
     assert_true(object_entry_read(slice_of(text, sizeof text), &read));
     object_entry_write(&read, again);
     assert_memory_equal(text, again, sizeof text);

@@ -34,7 +34,7 @@ struct world {
     struct object_host host;
     struct {
         uint8_t key[OBJECT_ID_BYTES], value[OBJECT_ENTRY_BYTES];
-        bool tombstone;
+        bool tombstone, is_unnamed;
     } log[LOG_MAX];
     int64_t end;
     bool has_chunks[STEPS]; /* by upload */
@@ -51,12 +51,13 @@ static uint32_t below(struct world *w, uint32_t n)
     return (uint32_t)(w->random >> 33) % n;
 }
 
-static int64_t append(void *arg, struct slice key, struct slice value)
+static int64_t append(void *arg, struct slice key, struct slice value, bool is_unnamed)
 {
     struct world *w = arg;
     assert_true(w->end < LOG_MAX);
     memcpy(w->log[w->end].key, key.p, key.n);
     w->log[w->end].tombstone = !value.p;
+    w->log[w->end].is_unnamed = is_unnamed;
     if (value.p)
         memcpy(w->log[w->end].value, value.p, value.n);
     return w->end++;
@@ -199,7 +200,8 @@ static void change_index_leader(struct world *w)
     for (int64_t at = 0; at < w->end; at++)
         assert_true(object_index_load(
             w->ix, &host, at, slice_of(w->log[at].key, OBJECT_ID_BYTES),
-            w->log[at].tombstone ? SLICE_NULL : slice_of(w->log[at].value, OBJECT_ENTRY_BYTES)));
+            w->log[at].tombstone ? SLICE_NULL : slice_of(w->log[at].value, OBJECT_ENTRY_BYTES),
+            w->log[at].is_unnamed));
 }
 
 static void pass_time(struct world *w, int64_t ms)
@@ -361,9 +363,11 @@ static void test_an_erasure_removes_an_object_that_may_have_been_named(void **st
         assert_true(exists(w, 0) && object_sweep_is_settled(w->ix)); /* it was never named */
         object_sweep_hasten(w->ix, false);
         assert_int_equal(object_index_claim(w->ix, &w->host, digest), OBJECT_PRESENT);
-        assert_false(object_index_save_claim(w->ix, &w->host, digest));
+        assert_false(object_index_save_claim(w->ix, &w->host, digest, false));
+        assert_int_equal(w->end, w->host.committed);
+        assert_false(object_index_save_claim(w->ix, &w->host, digest, true));
         w->host.committed = w->end;
-        assert_true(object_index_save_claim(w->ix, &w->host, digest));
+        assert_true(object_index_save_claim(w->ix, &w->host, digest, false)); /* needs no room */
         if (changes_leader)
             change_index_leader(w);
         sweep_often(w); /* its record is erased already */

@@ -19,15 +19,16 @@ enum {
 
 /* ---- the index's log ---- */
 
-static int64_t append_record(void *arg, struct slice key, struct slice value)
+static int64_t append_record(void *arg, struct slice key, struct slice value, bool is_unnamed)
 {
     struct object_keeper *k = arg;
     ASSERT(k->loaded == plog_end_offset(k->partition->log));
     struct broker *b = k->broker;
+    const struct wire_record_header unnamed = {SLICE_LIT(OBJECT_UNNAMED_HEADER), SLICE_LIT("")};
     struct wire_batch_builder builder;
     struct bytes batch = {0};
     wire_batch_builder_init(&builder, WIRE_CODEC_NONE);
-    wire_batch_builder_add(&builder, b->time_ms, key, value, NULL, 0);
+    wire_batch_builder_add(&builder, b->time_ms, key, value, &unnamed, is_unnamed ? 1 : 0);
     int code = wire_batch_builder_finish(&builder, &batch, NULL);
     ASSERT(code == 0);
     struct buf *buf = buf_from(batch.p, batch.n);

@@ -33,7 +33,10 @@ static bool load_batch(void *arg, int64_t base_offset, struct slice bytes)
         wire_record_iter_init(&it, batch.records, &batch, false);
         while ((more = wire_record_next(&it, &r, NULL)) == 1) {
             int64_t offset = base_offset + r.offset_delta;
-            if (offset >= k->loaded && !object_index_load(k->index, &host, offset, r.key, r.value))
+            struct slice unused;
+            bool is_unnamed = wire_record_header_find(&r, OBJECT_UNNAMED_HEADER, &unused);
+            if (offset >= k->loaded &&
+                !object_index_load(k->index, &host, offset, r.key, r.value, is_unnamed))
                 break;
         }
     }
@@ -179,17 +182,29 @@ bool object_store_decide(struct broker *b, struct produce_part *part)
 /* ---- claims ---- */
 
 enum { CLAIM_PENDING = -2 }; /* in place of a Kafka error */
+enum { CLAIM_HOLD_MS = 1000 };
 
 struct served_claim {
     struct peer_incoming *in;
     struct lead_check check;
+    int64_t began_ms;
 };
+
+/* Holds the call until its entries are committed. Polling adds about an eighth to the wait. */
+static int16_t claim_hold(struct broker *b, struct served_claim *c)
+{
+    int64_t waited_ms = b->now_ms - c->began_ms;
+    if (waited_ms >= CLAIM_HOLD_MS)
+        return WIRE_E_NOT_ENOUGH_REPLICAS;
+    broker_timer_set(b, &c->check.timer, 1 + waited_ms / 8);
+    return CLAIM_PENDING;
+}
 
 /* The sweeps that follow must know every source and leader that the sender knows, so this node's
  * view must be at least as new. */
-static int16_t claim(struct broker *b, struct slice request, struct lead_check *check,
-                     struct bytes *missing)
+static int16_t claim(struct broker *b, struct served_claim *c, struct bytes *missing)
 {
+    struct slice request = c->in->payload;
     int16_t error = 0;
     if (request.n < OBJECT_CLAIM_HEAD_BYTES ||
         (request.n - OBJECT_CLAIM_HEAD_BYTES) % OBJECT_DIGEST_BYTES != 0)
@@ -211,13 +226,13 @@ static int16_t claim(struct broker *b, struct slice request, struct lead_check *
         if (is == OBJECT_ABSENT)
             bytes_add(missing, request.p + at, OBJECT_DIGEST_BYTES);
         else if (saves)
-            is_saved &= store_room(b->store) >= OBJECT_APPEND_ROOM_BYTES &&
-                        object_index_save_claim(p->objects->index, &host, request.p + at);
+            is_saved &= object_index_save_claim(p->objects->index, &host, request.p + at,
+                                                store_room(b->store) >= OBJECT_APPEND_ROOM_BYTES);
     }
     if (!is_saved)
-        return WIRE_E_NOT_ENOUGH_REPLICAS;
+        return claim_hold(b, c);
     /* Another node may lead the index by now, and have the missing objects. */
-    enum lead_status status = missing->n > 0 ? lead_check_poll(b, check, p) : LEAD_CONFIRMED;
+    enum lead_status status = missing->n > 0 ? lead_check_poll(b, &c->check, p) : LEAD_CONFIRMED;
     if (status == LEAD_PENDING)
         return CLAIM_PENDING;
     return status == LEAD_CONFIRMED ? 0 : WIRE_E_NOT_LEADER_OR_FOLLOWER;
@@ -227,7 +242,7 @@ static void claim_poll(struct broker *b, struct broker_timer *timer)
 {
     struct served_claim *c = OWNER_OF(timer, struct served_claim, check.timer);
     struct bytes missing = {0};
-    int16_t error = claim(b, c->in->payload, &c->check, &missing);
+    int16_t error = claim(b, c, &missing);
     if (error != CLAIM_PENDING) {
         lead_check_end(b, &c->check);
         peer_reply(b, c->in, error, bytes_slice(&missing));
@@ -238,7 +253,7 @@ static void claim_poll(struct broker *b, struct broker_timer *timer)
 void object_store_serve_claim(struct broker *b, struct peer_incoming *in)
 {
     struct served_claim *c = arena_alloc(&in->arena, sizeof *c);
-    *c = (struct served_claim){in, {.arena = &in->arena, .timer.fire = claim_poll}};
+    *c = (struct served_claim){in, {.arena = &in->arena, .timer.fire = claim_poll}, b->now_ms};
     claim_poll(b, &c->check.timer);
 }
 
