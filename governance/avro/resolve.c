@@ -1,7 +1,9 @@
 /* Checks whether a reader's schema can read data written with another, either with the writer's
  * schema available (the specification's schema resolution) or from the bytes alone. Types may be
  * recursive, so each pair of types is examined only once. */
+#include "avro/branches.h"
 #include "avro/internal.h"
+#include "avro/reader.h"
 
 #include "base/map.h"
 #include "base/mem.h"
@@ -19,7 +21,8 @@ enum rules {
 struct resolver {
     const struct avro_schema *reader, *writer;
     enum rules rules;
-    struct map seen; /* pairs of types; one in progress counts as readable */
+    bool ignores_moves; /* of branches with the same shape */
+    struct map seen;    /* pairs of types; one in progress counts as readable */
     uint32_t depth;
     int64_t steps;                  /* remaining work budget */
     struct schema_conflicts *found; /* NULL: do not collect reasons */
@@ -293,18 +296,23 @@ static bool stands_enum(struct resolver *v, const struct avro_type *r, const str
     return true;
 }
 
-/* Does the name of `w` belong to another branch of the union than that at `position`? */
+/* Does the name of the written branch at `position` now belong to another branch? */
 static bool branch_has_moved(struct resolver *v, const struct avro_type *r, uint32_t position,
-                             const struct avro_type *w)
+                             const struct avro_type *written)
 {
-    if (!w->name.n || slice_eq(r->part[position]->name, w->name))
+    const struct avro_type *now = r->part[position], *w = written->part[position];
+    if (!w->name.n || slice_eq(now->name, w->name))
         return false;
-    bool is_alike = slice_eq(last_part(r->part[position]->name), last_part(w->name));
+    bool has_alias = is_alias(v->reader, now, now->aliases, w->name);
+    bool is_alike = has_alias || slice_eq(last_part(now->name), last_part(w->name));
+    bool owns_alias = has_alias && slice_eq(avro_space_of(now->name), avro_space_of(w->name));
     for (uint32_t i = 0; i < r->n && --v->steps >= 0; i++) {
         const struct avro_type *t = r->part[i];
-        if (i == position || t->kind != w->kind)
+        if (i == position || t->kind != w->kind ||
+            (i < written->n && slice_eq(t->name, written->part[i]->name)))
             continue;
-        if (slice_eq(t->name, w->name) || is_alias(v->reader, t, t->aliases, w->name) ||
+        if (slice_eq(t->name, w->name) ||
+            (!owns_alias && is_alias(v->reader, t, t->aliases, w->name)) ||
             (!is_alike && slice_eq(last_part(t->name), last_part(w->name))))
             return true;
     }
@@ -323,7 +331,7 @@ static bool stands_union(struct resolver *v, const struct avro_type *r, const st
                         SLICE_FMT(avro_branch_name(w->part[i])));
         if (!reads(v, r->part[i], w->part[i]))
             ok = false;
-        else if (branch_has_moved(v, r, i, w->part[i]))
+        else if (!v->ignores_moves && branch_has_moved(v, r, i, w))
             return fail(v, r, w, "union", "the branch %.*s has changed position",
                         SLICE_FMT(avro_branch_name(w->part[i])));
     }
@@ -554,4 +562,61 @@ bool avro_takes(const struct avro_schema *newer, const struct avro_schema *older
                 struct schema_conflicts *found)
 {
     return resolve(newer, older, RULES_UNCHANGED, found);
+}
+
+bool avro_takes_shape(const struct avro_schema *newer, const struct avro_schema *older)
+{
+    struct resolver v = {.reader = newer,
+                         .writer = older,
+                         .rules = RULES_UNCHANGED,
+                         .ignores_moves = true,
+                         .steps = AVRO_RESOLVE_STEPS};
+    bool ok = reads(&v, newer->root, older->root);
+    map_free(&v.seen);
+    return ok && v.steps >= 0;
+}
+
+/* Validation has limited the value's depth and its number of items. */
+static bool keeps_branches(struct resolver *v, const struct avro_type *r, const struct avro_type *w,
+                           struct reader *in)
+{
+    struct slice skipped;
+    uint64_t left;
+    int64_t n;
+    switch ((enum avro_kind)w->kind) {
+    case AVRO_UNION:
+        return read_int(in, &n) && n >= 0 && n < w->n && !branch_has_moved(v, r, (uint32_t)n, w) &&
+               keeps_branches(v, r->part[n], w->part[n], in);
+    case AVRO_RECORD:
+        for (uint32_t i = 0; i < w->n; i++)
+            if (!keeps_branches(v, r->part[i], w->part[i], in))
+                return false;
+        return true;
+    case AVRO_ARRAY:
+    case AVRO_MAP:
+        while (read_block(in, &left, &n) && left > 0)
+            for (; left > 0; left--)
+                if ((w->kind == AVRO_MAP && !read_sized(in, &skipped)) ||
+                    !keeps_branches(v, r->part[0], w->part[0], in))
+                    return false;
+        return true;
+    case AVRO_STRING:
+    case AVRO_BYTES:
+        return read_sized(in, &skipped);
+    case AVRO_FIXED:
+        return read_bytes(in, w->n, &skipped);
+    case AVRO_FLOAT:
+    case AVRO_DOUBLE:
+        return read_bytes(in, w->kind == AVRO_FLOAT ? 4 : 8, &skipped);
+    default:
+        return w->kind == AVRO_NULL || read_long(in, &n);
+    }
+}
+
+bool avro_keeps_branches(const struct avro_schema *newer, const struct avro_schema *older,
+                         struct slice value)
+{
+    struct resolver v = {.reader = newer, .writer = older, .steps = AVRO_RESOLVE_STEPS};
+    return keeps_branches(&v, newer->root, older->root,
+                          &(struct reader){value.p, slice_end(value)});
 }

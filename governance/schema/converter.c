@@ -2,6 +2,7 @@
 
 #include "base/codec.h"
 #include "base/mem.h"
+#include "schema/branches.h"
 #include "schema/canonical_key.h"
 #include "schema/from_json.h"
 
@@ -82,10 +83,12 @@ static bool would_be_misread(struct converter *c, size_t i)
     if (c->framing != FRAMING_NONE)
         return false;
     if (!o->meaning[i].known)
-        o->meaning[i].same = schema_takes_typed(c->current.schema, o->version[i].schema, c->type);
+        o->meaning[i].same = schema_takes_shape(c->current.schema, o->version[i].schema, c->type);
     o->meaning[i].known = true;
-    bool misread = !o->meaning[i].same && result_is_valid(c, &c->current);
-    for (size_t k = 0; k < i && !o->meaning[i].same && !misread; k++)
+    if (o->meaning[i].same)
+        return !schema_keeps_branches(c->current.schema, o->version[i].schema, c->data);
+    bool misread = result_is_valid(c, &c->current);
+    for (size_t k = 0; k < i && !misread; k++)
         misread = result_is_valid(c, &o->version[k]);
     return misread;
 }

@@ -1,6 +1,7 @@
 #include "schema/schema.h"
 
 #include "avro/avro.h"
+#include "avro/branches.h"
 #include "avro/field_path.h"
 #include "base/check.h"
 #include "base/mem.h"
@@ -8,6 +9,7 @@
 #include "protobuf/field_path.h"
 #include "protobuf/outline.h"
 #include "protobuf/protobuf.h"
+#include "schema/branches.h"
 #include "schema/comparisons.h"
 #include "schema/compiled.h"
 #include "schema/field_path.h"
@@ -624,6 +626,24 @@ bool schema_takes_typed(const struct schema *newer, const struct schema *older, 
 {
     return newer->room != older->room || !newer->room || !newer->room->takes ||
            newer->room->takes(newer->compiled, typed_or_root(older, type), NULL);
+}
+
+static bool are_compiled_avro(const struct schema *a, const struct schema *b)
+{
+    return a->format == SCHEMA_AVRO && b->format == SCHEMA_AVRO && a->compiled && b->compiled;
+}
+
+bool schema_takes_shape(const struct schema *newer, const struct schema *older, struct slice type)
+{
+    return are_compiled_avro(newer, older) ? avro_takes_shape(newer->compiled, older->compiled)
+                                           : schema_takes_typed(newer, older, type);
+}
+
+bool schema_keeps_branches(const struct schema *newer, const struct schema *older,
+                           struct slice payload)
+{
+    return !are_compiled_avro(newer, older) ||
+           avro_keeps_branches(newer->compiled, older->compiled, payload);
 }
 
 enum schema_verdict schema_judge_example(const struct schema *s, struct slice json,

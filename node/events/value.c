@@ -1,4 +1,5 @@
 #include "events/value.h"
+#include "events/unframed.h"
 
 #include "base/codec.h"
 #include "base/json_write.h"
@@ -143,11 +144,6 @@ bool values_print_by(struct values *v, const struct schema *schema, struct slice
 {
     return print_by(v, schema, NULL, &s, &v->text);
 }
-
-struct unframed {
-    struct values *values;
-    struct slice bytes;
-};
 
 static bool print_version(void *arg, const struct schema *schema, struct bytes *out)
 {

@@ -1,8 +1,10 @@
 #include "events/versions.h"
+#include "events/unframed.h"
 
 #include "base/codec.h"
 #include "base/mem.h"
 #include "policy/delivery/quarantine.h"
+#include "schema/branches.h"
 #include "schema/numbers.h"
 #include "schema/plain.h"
 
@@ -121,10 +123,11 @@ static bool keeps_meaning(const struct schema *newer, const struct schema *older
         return false;
     if (schema_format_of(newer) == SCHEMA_PROTOBUF)
         return schema_reads(newer, older, NULL) && schema_keeps_numbers(newer, older, NULL);
-    return schema_format_of(newer) != SCHEMA_AVRO || schema_takes(newer, older, NULL);
+    return schema_format_of(newer) != SCHEMA_AVRO || schema_takes_shape(newer, older, SLICE_NULL);
 }
 
-/* Do bytes that fit both of these different versions mean the same in them? */
+/* Do bytes that fit both of these different versions mean the same in them, apart from Avro
+ * branches that have changed places? */
 static bool versions_agree(struct versions *v, size_t a, size_t b)
 {
     size_t newer = a > b ? a : b, older = a > b ? b : a;
@@ -159,7 +162,7 @@ static bool has_all_values(struct versions *v, struct slice whole, struct slice 
 struct attempt {
     struct versions *v;
     versions_print *print;
-    void *arg;
+    struct unframed *arg;
     struct bytes *text;
     struct reading *out;
     size_t tried, writer;
@@ -212,6 +215,7 @@ static void prefer_current(struct attempt *a)
     struct versions *v = a->v;
     size_t last = v->history.n - 1;
     if (a->writer == last || !versions_agree(v, last, a->writer) ||
+        !schema_keeps_branches(v->current, version_schema(v, a->writer), a->arg->bytes) ||
         !a->print(a->arg, v->current, &v->other))
         return;
     struct slice now = bytes_slice(&v->other), then = bytes_slice(a->text);

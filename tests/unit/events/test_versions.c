@@ -90,8 +90,39 @@ static void test_places(void **state)
     schema_unref(second);
 }
 
+#define BRANCH(name) "{\"type\":\"record\",\"name\":\"" name "\",\"fields\":[]}"
+
+static void test_moved_branches(void **state)
+{
+    (void)state;
+    static const struct {
+        int64_t offset;
+        const char *payload, *json;
+    } rows[] = {{4, "\2", "{\"B\":{}}"}, {4, "\4", "{\"Renamed\":{}}"}, {5, "\2", "{\"A\":{}}"}};
+    struct schema *first = avro_of("[" BRANCH("A") "," BRANCH("B") "," BRANCH("C") "]");
+    struct schema *second = avro_of("[" BRANCH("B") "," BRANCH("A") "," BRANCH("Renamed") "]");
+    struct schema_start start = {5, 5};
+    struct schema_period period[] = {{1, 1, 1, FIRST_MS, NULL, 0}, {2, 2, 2, SECOND_MS, &start, 1}};
+    struct values v;
+    struct slice text;
+    values_init(&v, NULL, NULL);
+    v.value.schema = second;
+    v.versions[0] = (struct versions){
+        .history = {period, 2}, .current = second, .find = given_schema, .arg = first};
+    for (size_t i = 0; i < sizeof rows / sizeof *rows; i++) {
+        struct sign_record r = {.value = slice_str(rows[i].payload)};
+        v.place = (struct record_place){PLACE_CREATED, 0, rows[i].offset, SECOND_MS - 1};
+        assert_int_equal(values_show(&v, &v.value, &r, &text), SHOWN_JSON);
+        assert_true(slice_eq_str(text, rows[i].json));
+    }
+    values_free(&v);
+    schema_unref(first);
+    schema_unref(second);
+}
+
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(test_places)};
+    const struct CMUnitTest tests[] = {cmocka_unit_test(test_places),
+                                       cmocka_unit_test(test_moved_branches)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

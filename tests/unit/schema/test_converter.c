@@ -15,6 +15,10 @@
 #define AVRO(fields)   "{'type':'record','name':'R','fields':[" fields "]}"
 #define OPTIONAL(name) "{'name':'" name "','type':'int','default':0}"
 #define PROTO(fields)  "syntax='proto3';message M{" fields "}"
+#define EMPTY(name)    "{'type':'record','name':'" name "','fields':[]}"
+#define EVENTS(a, b)                                                                               \
+    "{'name':'e','type':{'type':'map','values':['float'," EMPTY(a) "," EMPTY(b) "]}}"
+#define REQUIRED(name) "{'name':'" name "','type':'int'}"
 
 static struct slice with_quotes(const char *text, struct arena *a)
 {
@@ -119,6 +123,14 @@ static void older_versions_convert_what_the_current_one_cannot(void **state)
          CONVERSION_REJECTED},
         {AVRO(OPTIONAL("a")), AVRO(OPTIONAL("b") "," OPTIONAL("a")), "{'a':1}", "00000000020002",
          FRAMING_CONFLUENT, CONVERSION_SAME},
+        /* Only values that use a moved branch would be misread. */
+        {AVRO(OPTIONAL("a") "," EVENTS("A", "B")), AVRO(REQUIRED("a") "," EVENTS("B", "A")),
+         "{'e':{'x':{'float':0}}}", "00020278000000000000", FRAMING_NONE, CONVERSION_REJECTED},
+        {AVRO(OPTIONAL("a") "," EVENTS("A", "B")), AVRO(REQUIRED("a") "," EVENTS("B", "A")),
+         "{'e':{'x':{'float':0},'y':{'A':{}}}}", "!", FRAMING_NONE, CONVERSION_REJECTED},
+        /* A renamed branch has not moved. */
+        {AVRO(OPTIONAL("a") "," EVENTS("p.A", "q.A")), AVRO(REQUIRED("a") "," EVENTS("p.B", "q.A")),
+         "{'e':{'x':{'p.A':{}}}}", "000202780200", FRAMING_NONE, CONVERSION_REJECTED},
         {PROTO("int32 a=1;"), PROTO("int32 b=1;"), "{'a':1}", "0801", FRAMING_NONE,
          CONVERSION_REJECTED},
         {PROTO("enum E{A=0;B=1;}E e=1;"), PROTO("enum E{A=0;C=1;}E e=1;"), "{'e':'B'}",
