@@ -277,6 +277,8 @@ void accidents_check(struct cluster *c, struct sim_node *n)
 
 /* ---- scripts, all on the first place of --losses ---- */
 
+enum { SETTLE_MS = 2500 };
+
 struct cast {
     struct sim_node *leader;
     struct sim_node *holder; /* has the last record, but does not know that it is acknowledged */
@@ -313,10 +315,8 @@ static bool write_one(struct cluster *c)
     return c->losses->place->acked_last;
 }
 
-/* Leaves the holder down. `is_noticed`: the third replica can tell that the leader is outdated. */
-static bool forget_last_record(struct cluster *c, bool is_noticed, struct cast *out)
+static bool choose_cast(struct cluster *c, struct cast *out)
 {
-    enum { SETTLE_MS = 2500 };
     if (!write_one(c))
         return false;
     script_wait(c, SETTLE_MS);
@@ -325,6 +325,14 @@ static bool forget_last_record(struct cluster *c, bool is_noticed, struct cast *
         return false;
     *out = (struct cast){&c->node[v->replicas[0] - 1], &c->node[v->replicas[1] - 1],
                          &c->node[v->replicas[2] - 1]};
+    return true;
+}
+
+/* Leaves the holder down. `is_noticed`: the third replica can tell that the leader is outdated. */
+static bool forget_last_record(struct cluster *c, bool is_noticed, struct cast *out)
+{
+    if (!choose_cast(c, out))
+        return false;
     snapshot_take(c, out->leader);
     if (is_noticed && !write_one(c))
         return false;
@@ -382,4 +390,59 @@ void script_move_after_snapshot(struct cluster *c)
         script_wait(c, 1000);
     }
     return_holder(c, &cast);
+}
+
+/* The leader stops with a record that no other replica has received. */
+static void stop_with_own_record(struct cluster *c, struct sim_node *n)
+{
+    for (int i = 0; i < c->nodes; i++)
+        c->cut[n->at][i] = c->cut[i][n->at] = i != n->at;
+    c->losses->place->acked_last = false;
+    c->losses->place->acked_last = script_await(c, has_sent);
+    script_wait(c, 200);
+    node_kill(c, n, true);
+    script_wait(c, (int64_t)2 * SETTLE_MS);
+    memset(c->cut, 0, sizeof c->cut);
+}
+
+static bool has_pending_change(struct cluster *c)
+{
+    int32_t index;
+    return history_is_pending(view_history(loss_topic(c, 0, &index), 0));
+}
+
+/* The second leader acknowledges another record at that offset, is put back, and yields to the
+ * first. `has_holder`: the third replica, which returns just then, has that record. */
+static void yield_to_diverged(struct cluster *c, bool has_holder)
+{
+    struct cast cast = {0};
+    if (choose_cast(c, &cast)) {
+        struct sim_node *second = cast.holder;
+        snapshot_take(c, second);
+        (void)write_one(c);
+        script_wait(c, SETTLE_MS);
+        if (!has_holder)
+            node_kill(c, cast.third, false);
+        stop_with_own_record(c, cast.leader);
+        (void)write_one(c);
+        if (has_holder)
+            node_kill(c, cast.third, true);
+        script_wait(c, (int64_t)2 * SETTLE_MS);
+        node_kill(c, second, false);
+        snapshot_put_back(c, second);
+        node_start(c, second);
+        node_start(c, cast.leader);
+        (void)script_await(c, has_pending_change);
+    }
+    return_holder(c, &(struct cast){.holder = cast.third});
+}
+
+void script_diverged_successor(struct cluster *c)
+{
+    yield_to_diverged(c, false);
+}
+
+void script_diverged_successor_and_holder(struct cluster *c)
+{
+    yield_to_diverged(c, true);
 }

@@ -94,6 +94,9 @@ struct loss_place {
     struct loss_log log[CLUSTER_NODES_MAX], tiered;
     struct loss_copy copy[LOSS_COPIES_MAX];
     int copies_n;
+    struct loss_log served; /* what is committed according to the latest leader */
+    int32_t served_epoch;
+    int64_t unnoticed_from; /* the lowest offset that a snapshot has taken unnoticed */
     int32_t accepted_epoch; /* the operator has given up the records of earlier epochs */
 };
 
@@ -116,6 +119,9 @@ void loss_check_end(struct cluster *c);
 
 /* ---- loss_history.c ---- */
 
+/* Updates unnoticed_from if `p`, which may be NULL, leads with `log`. */
+void loss_watch_leader(const struct cluster *c, struct loss_place *place, const struct partition *p,
+                       const struct loss_log *log);
 /* Copies the committed records of `log` if `p`, which may be NULL, leads. */
 void loss_copy_leader(struct loss_place *place, const struct partition *p,
                       const struct loss_log *log);

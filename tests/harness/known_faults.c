@@ -36,6 +36,8 @@ static const struct fixed_case fixed_cases[] = {
     {"damage-compacted-start", MODE_BIT(compact) | MODE_BIT(damage), script_damage_compacted_start},
     {"delete-during-resync", MODE_BIT(standby), script_delete_during_resync},
     {"move-after-snapshot", MODE_BIT(losses), script_move_after_snapshot},
+    {"diverged-successor", MODE_BIT(losses), script_diverged_successor},
+    {"diverged-successor-and-holder", MODE_BIT(losses), script_diverged_successor_and_holder},
     {"write-after-noticed-snapshot", MODE_BIT(losses), script_write_after_noticed_snapshot},
     {"fail-back-early", MODE_BIT(standby), script_fail_back_early},
     {"fail-over-after-compaction", MODE_BIT(standby), script_fail_over_after_compaction},

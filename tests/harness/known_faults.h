@@ -55,6 +55,8 @@ bool script_await(struct cluster *c, bool (*condition)(struct cluster *c));
 void script_write_after_unnoticed_snapshot(struct cluster *c);
 void script_write_after_noticed_snapshot(struct cluster *c);
 void script_move_after_snapshot(struct cluster *c);
+void script_diverged_successor(struct cluster *c);
+void script_diverged_successor_and_holder(struct cluster *c);
 
 /* cluster_scripts.c */
 void script_isolate_nodes(struct cluster *c);

@@ -103,8 +103,10 @@ static void loss_open(struct cluster *c)
     c->options.duration_ms *= 3;
     c->faults_end_us = c->now_us + (int64_t)c->options.duration_ms * 1000;
     c->losses = MEM_NEW(struct losses);
-    for (int i = 0; i < LOSS_PLACES; i++)
+    for (int i = 0; i < LOSS_PLACES; i++) {
         c->losses->place[i].line.heard = heard;
+        c->losses->place[i].unnoticed_from = INT64_MAX;
+    }
 }
 
 static void loss_free(struct cluster *c)
@@ -112,6 +114,7 @@ static void loss_free(struct cluster *c)
     for (int i = 0; i < LOSS_PLACES; i++) {
         mem_free(c->losses->place[i].record);
         mem_free(c->losses->place[i].tiered.record);
+        mem_free(c->losses->place[i].served.record);
         for (int k = 0; k < LOSS_COPIES_MAX; k++)
             mem_free(c->losses->place[i].copy[k].log.record);
         for (int k = 0; k < CLUSTER_NODES_MAX; k++)

@@ -36,6 +36,9 @@ static bool looks_unacknowledged(const struct cluster *c, const struct sim_node 
         return false;
     const struct plog *log = v->leader > 0 ? log_of(c, &c->node[v->leader - 1], at) : NULL;
     const struct partition *leader = log ? plog_user(log) : NULL;
+    /* A replica that was moved away can get consent before the leader serves. */
+    if (from < c->losses->place[at].unnoticed_from && log_of(c, n, at))
+        return false;
     return !leader || plog_end_offset(log) > from ||
            (plog_start_wanted(log) > 0 &&
             (!leader->standing.unproven || !view_ids_have(v->replicas, v->replicas_n, n->at + 1)));
@@ -163,6 +166,7 @@ void loss_follow(struct cluster *c, struct sim_node *n)
             plog_scan(n->broker->store, log, r.log->n, read_batch, &r, NULL))
             cluster_violation(c, "place %d: node %d cannot read its log", at, n->at + 1);
         check_successor(c, n, at, log ? plog_user(log) : NULL);
+        loss_watch_leader(c, r.place, log ? plog_user(log) : NULL, r.log);
         loss_copy_leader(r.place, log ? plog_user(log) : NULL, r.log);
     }
 }
@@ -222,7 +226,8 @@ void loss_check_end(struct cluster *c)
                 continue;
             if (history_locate(view_history(t, index), r->acked + 1, r->epoch, &resume) !=
                     HISTORY_REWIND &&
-                !(c->result->snapshots && known_fault_is_exempt(FAULT_snapshot_loss_unrecorded)))
+                !(r->acked >= place->unnoticed_from &&
+                  known_fault_is_exempt(FAULT_snapshot_loss_unrecorded)))
                 cluster_violation(c,
                                   "place %d: offset %lld of epoch %d is lost, but the partition's "
                                   "history does not say so",

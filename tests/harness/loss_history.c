@@ -22,16 +22,50 @@ static struct loss_copy *copy_for(struct loss_place *place, const struct view_to
     return copy;
 }
 
+static int64_t common_end(const struct loss_log *a, const struct loss_log *b)
+{
+    int64_t same = 0;
+    while (same < min_i64(a->n, b->n) && a->record[same] == b->record[same])
+        same++;
+    return same;
+}
+
+static void add_committed(struct loss_log *to, const struct loss_log *from)
+{
+    for (; to->n < min_i64(from->n, from->high_watermark); to->n++) {
+        MEM_ROOM(to->record, to->n, to->cap, 64);
+        to->record[to->n] = from->record[to->n];
+    }
+}
+
+/* A loss is unnoticed if a leader begins to serve without committed records, and the history has
+ * not changed since the previous leader. A change beyond the log's end preceded the loss. */
+void loss_watch_leader(const struct cluster *c, struct loss_place *place, const struct partition *p,
+                       const struct loss_log *log)
+{
+    if (!p || p->role != ROLE_LEADER || p->leader_epoch < place->served_epoch)
+        return;
+    if (p->leader_epoch > place->served_epoch) {
+        struct partition_history h = view_history(p->topic->view, p->index);
+        int64_t same = common_end(&place->served, log);
+        bool is_noticed =
+            history_changed_since(h, place->served_epoch) && h.change[h.n - 1].offset <= log->n;
+        if (c->result->snapshots && same < place->served.n && !is_noticed)
+            place->unnoticed_from = min_i64(place->unnoticed_from, same);
+        place->served.n = same;
+        place->served_epoch = p->leader_epoch;
+    }
+    add_committed(&place->served, log);
+}
+
 void loss_copy_leader(struct loss_place *place, const struct partition *p,
                       const struct loss_log *log)
 {
     if (!p || p->role != ROLE_LEADER || history_is_pending(view_history(p->topic->view, p->index)))
         return;
     struct loss_copy *copy = copy_for(place, p->topic->view, p->index);
-    for (; copy && copy->log.n < min_i64(log->n, log->high_watermark); copy->log.n++) {
-        MEM_ROOM(copy->log.record, copy->log.n, copy->log.cap, 64);
-        copy->log.record[copy->log.n] = log->record[copy->log.n];
-    }
+    if (copy)
+        add_committed(&copy->log, log);
 }
 
 void loss_check_copies(struct cluster *c, int at)
@@ -39,12 +73,12 @@ void loss_check_copies(struct cluster *c, int at)
     const struct loss_place *place = &c->losses->place[at];
     for (const struct loss_copy *a = place->copy; a < place->copy + place->copies_n; a++) {
         for (const struct loss_copy *b = place->copy; b < a; b++) {
-            int64_t agreement = history_agreement(&a->chain, &b->chain), same = 0;
+            int64_t agreement = history_agreement(&a->chain, &b->chain);
             int64_t end = min_i64(agreement, min_i64(a->log.n, b->log.n));
-            while (same < end && a->log.record[same] == b->log.record[same])
-                same++;
+            int64_t same = common_end(&a->log, &b->log);
             if ((agreement == HISTORY_UNKNOWN || same < end) &&
-                !(c->result->snapshots && known_fault_is_exempt(FAULT_snapshot_loss_unrecorded)))
+                !(same >= place->unnoticed_from &&
+                  known_fault_is_exempt(FAULT_snapshot_loss_unrecorded)))
                 cluster_violation(c,
                                   "place %d: the histories from the epochs %d and %d agree below "
                                   "offset %lld, but their records only below %lld",

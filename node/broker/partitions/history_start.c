@@ -66,6 +66,8 @@ static bool has_missed_a_leader(const struct broker *b, const struct partition *
     struct partition_history h = view_history(p->topic->view, p->index);
     if (compares_logs(b, p))
         return !standing_has_seen_all(b, p);
+    if (standing_replaces_snapshot(p))
+        return true; /* the outdated leader has forgotten in which epochs it wrote */
     return history_is_pending(h) && h.change[h.n - 1].cause == HISTORY_BY_ELECTION &&
            plog_last_epoch(p->log) < h.change[h.n - 1].leader_epoch - 2;
 }

@@ -118,10 +118,13 @@ static bool reaches_into_loss(const struct partition *p, const struct replica_su
 {
     struct partition_history h = view_history(p->topic->view, p->index);
     int32_t epoch = replica_summary_epoch_at(log, log->end - 1);
-    for (int32_t i = h.n - 1; i >= 0 && h.change[i].leader_epoch > epoch; i--)
-        if (h.change[i].cause == HISTORY_BY_SNAPSHOT &&
-            h.change[i].offset != HISTORY_OFFSET_PENDING && h.change[i].offset <= common)
+    for (int32_t i = h.n - 1; i >= 0 && h.change[i].leader_epoch > epoch; i--) {
+        int64_t from = h.change[i].offset;
+        if (from == HISTORY_OFFSET_PENDING)
+            from = p->high_watermark; /* where this replica will let it begin */
+        if (h.change[i].cause == HISTORY_BY_SNAPSHOT && from <= common)
             return true;
+    }
     return false;
 }
 

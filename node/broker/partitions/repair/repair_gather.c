@@ -228,7 +228,9 @@ static enum copy_outcome take_batches(struct repair_job *job, struct partition *
         r = &part;
     } else if (!is_forced && !compaction_allows(job, p, r, to)) {
         p->repair.why =
-            "the other replicas are compacted differently, and a deleted key could return";
+            "the other replicas are compacted differently, and a deleted key could return; "
+            "if this persists, accept their copy with "
+            "writ topic skip TOPIC PARTITION --force --accept loses-records";
         return COPY_LATER;
     }
     for (struct slice rest = r->batches;

@@ -242,27 +242,40 @@ static void test_a_complete_batch_of_a_replica_that_has_purged_more(void **state
     trio_free(t);
 }
 
-static void test_a_follower_that_has_missed_tombstones_keeps_the_last_copy(void **state)
+static void miss_tombstones(int32_t last_node)
 {
-    struct trio *t = filled(3);
-    (void)state;
-    trio_crash(t, 3, false);
-    t->part[0].isr = (struct trio_set){{1, 2}, 2};
+    struct trio *t = filled(last_node);
+    trio_crash(t, last_node, false);
+    t->part[0].isr = (struct trio_set){{1, 2}, last_node - 1};
     t->part[0].partition_epoch++;
+    t->min_insync = last_node - 1;
     trio_publish(t);
+    trio_run_ms(t, 100);
     put(t, 1, RECORDS, RECORDS + 5, -1);
     trio_run_ms(t, 20000);
-    for (int32_t node = 1; node <= 2; node++) {
+    for (int32_t node = 1; node < last_node; node++) {
         plog_set_purged_offset(t->node[node].broker->store, log_of(t, node), RECORDS + 5);
         flip(t, node, 9, 70);
     }
     scrub_all(t);
-    trio_start(t, 3);
+    t->min_insync = 2;
+    trio_start(t, last_node);
+    TRIO_UNTIL(t, 30000, has_alarm(t, 1, "writ topic skip TOPIC PARTITION --force"));
     trio_run_ms(t, 10000);
+    assert_false(trio_in_isr(t, 0, last_node));
     assert_int_equal(skip_on(t, 1, 0, RECORDS, true), 1);
-    TRIO_UNTIL(t, 30000, trio_in_isr(t, 0, 3));
-    assert_int_equal(consume(t, RECORDS + 5).records, RECORDS + 5);
+    TRIO_UNTIL(t, 30000, trio_in_isr(t, 0, last_node));
+    trio_run_ms(t, 100);
+    put(t, t->part[0].leader, RECORDS + 5, RECORDS + 6, -1);
+    assert_int_equal(consume(t, RECORDS + 6).records, RECORDS + 6);
     trio_free(t);
+}
+
+static void test_a_follower_that_has_missed_tombstones_keeps_the_last_copy(void **state)
+{
+    (void)state;
+    miss_tombstones(2);
+    miss_tombstones(3);
 }
 
 static void test_one_replica(void **state)
