@@ -90,7 +90,7 @@ def test_a_new_topic_keeps_the_mask(n: EventsNode) -> None:
 def test_a_policy_turns_the_values_off(n: EventsNode) -> None:
     def avro(name: str, *fields: str, **more: str) -> dict[str, Any]:
         schema = {"type": "record", "name": "P", "fields": [{"name": field, "type": "string", "default": ""} for field in fields]}
-        return topic(name, "shop", value={"format": "avro", "schema": schema}, **more)
+        return topic(name, "shop", value={"format": "avro", "schema": schema, "framing": "confluent"}, **more)
 
     apply(n, None, policy("loose.", deletion={"grace": "0s"}, safeguards={"permissions": False, "schemas": False}),
           grant("loose", "agency", operations=["read"], topics=["loose.a"]))
