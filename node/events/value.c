@@ -1,5 +1,4 @@
 #include "events/value.h"
-#include "events/unframed.h"
 
 #include "base/codec.h"
 #include "base/json_write.h"

@@ -1,5 +1,4 @@
 #include "events/versions.h"
-#include "events/unframed.h"
 
 #include "base/codec.h"
 #include "base/mem.h"
@@ -230,7 +229,7 @@ static void prefer_current(struct attempt *a)
 }
 
 void versions_read(struct versions *v, const struct record_place *place, versions_print *print,
-                   void *arg, struct bytes *text, struct reading *out)
+                   struct unframed *arg, struct bytes *text, struct reading *out)
 {
     struct attempt a = {.v = v, .print = print, .arg = arg, .text = text, .out = out};
     if (!v->state)

@@ -56,11 +56,17 @@ struct reading {
     size_t also_n;
 };
 
+/* A key or value without a frame. */
+struct unframed {
+    struct values *values;
+    struct slice bytes;
+};
+
 /* Replaces *out with the record's JSON by this schema, or returns false. */
 typedef bool versions_print(void *arg, const struct schema *schema, struct bytes *out);
 /* The history must not be empty. Unless it fails, *text has the reading of out->version. */
 void versions_read(struct versions *v, const struct record_place *place, versions_print *print,
-                   void *arg, struct bytes *text, struct reading *out);
+                   struct unframed *arg, struct bytes *text, struct reading *out);
 
 /* Uses the newest version that fits, whichever wrote the record. Returns false if none does. */
 bool versions_read_newest(struct versions *v, versions_print *print, void *arg, struct bytes *text);
