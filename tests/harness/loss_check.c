@@ -141,6 +141,7 @@ static void check_successor(struct cluster *c, const struct sim_node *n, int at,
     if (is->partition_epoch == was->partition_epoch + 1 &&
         view_ids_have(is->isr, is->isr_n, node) && !view_ids_have(was->isr, was->isr_n, node) &&
         !view_ids_have(was->elr, was->elr_n, node) &&
+        !history_is_pending(view_history(t, index)) && /* it gets its epoch when it is settled */
         !history_changed_since(view_history(t, index), was->leader_epoch))
         cluster_violation(c, "place %d: node %d takes over without a change of history", at, node);
 }
