@@ -20,6 +20,7 @@ struct waits {
     int32_t node;   /* that it needs */
 };
 struct waiting {
+    uint32_t movable_n; /* the partitions that another node can take */
     struct waits nowhere, leaderless, away;
 };
 
@@ -68,6 +69,7 @@ static void look(const struct controller *c, int32_t node, struct waiting *w)
             int32_t away;
             if (node < 0 ? !p->target_n : !view_ids_have(p->replicas, p->replicas_n, node))
                 continue;
+            w->movable_n += p->target_n || has_destination(c, p);
             if (p->leader < 0)
                 note(&w->leaderless, t, k, -1);
             else if (p->target_n && (away = awaited_node(c, t, k)) >= 0)
@@ -157,7 +159,7 @@ static bool rebuild_job(const struct controller *c, const struct view_node *v,
     } else if (absence != ABSENCE_LOST) {
         struct waiting w = {0};
         look(c, v->id, &w);
-        if (w.nowhere.n == left)
+        if (w.movable_n == 0)
             say(j, ", which no other node can take: start the node, or add one");
         else
             say(j, ", which will be rebuilt in %lld s unless it returns",
