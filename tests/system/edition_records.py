@@ -231,6 +231,16 @@ def test_the_sample_counts_every_misplaced_key(n: EventsNode) -> None:
         assert "would refuse 15:" in text and "key.window" not in text and "were added" not in text, text
 
 
+def test_the_sample_counts_old_records(n: EventsNode) -> None:
+    def aged(past: str) -> dict[str, Any]:
+        return topic("aged", retention={"time": "30d"}, timestamp={"past": past})
+
+    apply(n, aged("forever"))
+    assert [produce(n, "aged", age_ms=days * DAY_MS) for days in (10, 10, 1)] == [0, 0, 0]
+    assert "2 are older than timestamp.past" in plan(n, aged("7d"), "--sample", "100")
+    assert "are older than timestamp.past" not in plan(n, aged("20d"), "--sample", "100")
+
+
 def test_a_misplaced_window_names_its_field(n: EventsNode) -> None:
     apply(n, topic("hourly", **COMPACT))
     key = b"k" + struct.pack(">q", 1)

@@ -339,14 +339,18 @@ static void sample_unchanged(struct planning *p, const char *topic, const struct
     p->missed = rc ? rc : p->missed;
 }
 
-static bool changes_enforced_layout(struct planning *p, const cJSON *change,
-                                    const struct json_doc *request)
+/* Does a field change that only the edition makes relevant to a sample? */
+static bool changes_edition_checks(struct planning *p, const cJSON *change,
+                                   const struct json_doc *request)
 {
-    if (!p->sample || !(changes(change, "/key/partitioner") || changes(change, "/key/window")))
+    bool of_layout = changes(change, "/key/partitioner") || changes(change, "/key/window");
+    bool of_age = changes(change, "/timestamp/past");
+    if (!p->sample || !(of_layout || of_age))
         return false;
     struct document *d =
         document_named(p, request, "Topic", slice_str(answer_text(change, "name")));
-    bool is_enforced = d && contract_rejects_misplaced(&d->topic);
+    bool is_enforced = d && ((of_layout && contract_rejects_misplaced(&d->topic)) ||
+                             (of_age && edition_has(d->topic.edition, EDITION_REJECTS_EXPIRED)));
     document_free(d);
     return is_enforced;
 }
@@ -362,7 +366,7 @@ static void look_at(struct planning *p, const cJSON *change, const struct json_d
             sample_unchanged(p, topic, request);
         return;
     }
-    bool rules = !gone && (changes_rules(change) || changes_enforced_layout(p, change, request));
+    bool rules = !gone && (changes_rules(change) || changes_edition_checks(p, change, request));
     int rc = 0;
     if (rules || gone || changes(change, "/retention/time") || changes(change, "/retention/bytes"))
         rc = tell_readers(p, topic);

@@ -4,6 +4,7 @@
 #include "commands/records/accepted_schemas.h"
 #include "commands/records/internal.h"
 #include "os/clock.h"
+#include "policy/editions/edition.h"
 #include "policy/foreign_signature.h"
 #include "policy/masks/personal.h"
 #include "policy/partitioner.h"
@@ -27,6 +28,7 @@ struct sample {
     uint64_t judged, refused;
     int32_t partitions_n;              /* before the change */
     uint64_t misplaced_n, fit_fewer_n; /* the latter would fit a lower number of partitions */
+    uint64_t old_n;                    /* older by now than timestamp.past allows */
     struct who who[WHO_MAX];           /* on overflow, the last entry counts the rest */
     size_t who_n;
     struct bytes first;
@@ -210,7 +212,9 @@ static void judge(struct sample *s, const struct reader_record *r)
     const struct verdict *verdict = future_verdict(s->ctx.contract, r->time_ms);
     s->ctx.now_ms = r->time_ms; /* the log does not store the time of arrival */
     size_t n = judge_explain(&s->ctx, &rec, s->scratch, s->step), next = 0;
+    int64_t past_ms = contract_past_ms(s->ctx.contract);
     s->judged++;
+    s->old_n += past_ms >= 0 && r->time_ms >= 0 && clock_now_ms() - r->time_ms > past_ms;
     for (const struct judge_step *step = s->step; step < s->step + n; step++) {
         if (step->is_rule)
             count_rule(rule_of_step(s->report, step, &next), step, r);
@@ -257,6 +261,11 @@ static void tell(const struct sample *s, bool refuses, struct bytes *out)
         bytes_printf(out, "; the first is at %.*s", SLICE_FMT(bytes_slice(&s->first)));
     if (s->misplaced_n > 0 && s->fit_fewer_n == s->misplaced_n)
         bytes_add_str(out, "; if partitions were added, the misplaced keys may be older than that");
+    if (s->old_n > 0 && edition_has(s->ctx.contract->edition, EDITION_REJECTS_EXPIRED))
+        bytes_printf(out,
+                     "; %llu are older than timestamp.past allows, and would be rejected if they "
+                     "were sent now",
+                     (unsigned long long)s->old_n);
     if (s->refused > 0 && contract_masks(s->ctx.contract))
         bytes_add_str(
             out,
