@@ -1,5 +1,6 @@
 /* Decides a change to a contract's schema: which producers and consumers it breaks, and whether
  * the contract and the policies allow it. */
+#include "base/json_value.h"
 #include "base/log.h"
 #include "decide/decisions.h"
 #include "decide/plan_steps.h"
@@ -7,11 +8,12 @@
 #include "policy/editions/edition.h"
 #include "schema/comparisons.h"
 #include "schema/from_json.h"
+#include "schema/messages.h"
 #include "schema/numbers.h"
 
 #include <stdio.h>
 
-enum { CONFLICTS_MAX = COMPARISON_CONFLICTS_MAX, TEXT_MAX = 50 };
+enum { CONFLICTS_MAX = COMPARISON_CONFLICTS_MAX, TEXT_MAX = 50, HEADERS_COMPARED_MAX = 64 };
 enum { CONFLICT_BYTES_MAX = 239 }; /* plan_guard cuts a longer message */
 
 /* A version that the new schema is compared with. */
@@ -176,9 +178,9 @@ static enum schema_level level_of(struct plan *p, const struct contract *k)
     return schema_level_both(own, floor);
 }
 
-static bool has_avro(const struct contract *k, bool is_key)
+static enum schema_format format_of(const struct contract *k, bool is_key)
 {
-    return (is_key ? contract_key_schema(k) : k->value.format) == SCHEMA_AVRO;
+    return is_key ? contract_key_schema(k) : k->value.format;
 }
 
 /* An outdated file may also state an outdated edition. */
@@ -186,7 +188,8 @@ static bool keeps_layout(const struct change *of, const struct contract *was)
 {
     return (edition_has(of->k->edition, EDITION_KEEPS_AVRO_LAYOUT) ||
             edition_has(was->edition, EDITION_KEEPS_AVRO_LAYOUT)) &&
-           has_avro(was, of->is_key) && has_avro(of->k, of->is_key);
+           format_of(was, of->is_key) != SCHEMA_BYTES &&
+           format_of(was, of->is_key) == format_of(of->k, of->is_key);
 }
 
 /* Avro's schema resolution needs the writer's schema. Without a framing, readers decode by position
@@ -198,7 +201,8 @@ static void check_layout(const struct change *of, enum schema_level level,
     struct schema_conflicts found = {.item = &first, .cap = 1};
     const struct schema *older = of->was.schema;
     const char *why = NULL;
-    if (framing_of(of) != FRAMING_NONE || !keeps_layout(of, was))
+    if (framing_of(of) != FRAMING_NONE || schema_format_of(older) != SCHEMA_AVRO ||
+        !keeps_layout(of, was))
         return;
     if (schema_level_is_backward(level) && !schema_takes(of->now, older, &found))
         why = first.message;
@@ -215,12 +219,79 @@ static void check_layout(const struct change *of, enum schema_level level,
 static void check_framing(const struct change *of, const struct contract *was)
 {
     enum framing before = of->is_key ? was->key.framing : was->value.framing;
-    if ((before == FRAMING_NONE) != (framing_of(of) == FRAMING_NONE) && keeps_layout(of, was) &&
-        level_of(of->p, of->k) != LEVEL_NONE)
+    if (before != framing_of(of) && keeps_layout(of, was) && level_of(of->p, of->k) != LEVEL_NONE)
         plan_guard(of->p, of->index, GUARD_BREAKS_SCHEMA,
                    of->is_key ? "/key/framing" : "/value/framing",
-                   "with another framing, consumers cannot read both the stored and the new Avro "
+                   "with another framing, consumers cannot read both the stored and the new "
                    "records: create a new topic, unless this one has no records and no clients");
+}
+
+/* The messages that a contract's schema lists. */
+struct listed_messages {
+    struct json_doc doc;
+    uint32_t item[SCHEMA_MESSAGES_MAX];
+    size_t n;
+};
+
+static void list_messages(const struct contract *k, struct listed_messages *out)
+{
+    struct slice list = schema_messages_find(k->value.format, k->value.schema_text);
+    if (!list.n || json_parse(&out->doc, list, NULL, NULL) != 0)
+        return;
+    for (uint32_t i = json_first_item(&out->doc, 0); i != JSON_NONE && out->n < SCHEMA_MESSAGES_MAX;
+         i = json_sibling(&out->doc, 0, i))
+        if (json_type(&out->doc, i) == JSON_OBJECT)
+            out->item[out->n++] = i;
+}
+
+/* Returns the name of a constant header to which `now` gives another value, or SLICE_NULL. Several
+ * messages can have the same name, and one that agrees is enough. */
+static struct slice changed_header(const struct json_doc *was, uint32_t message,
+                                   const struct listed_messages *now, struct arena *a)
+{
+    struct slice name = json_get_text(was, message, "name", a), changed = SLICE_NULL;
+    uint32_t before = json_get(was, message, "headers");
+    for (size_t i = 0; i < now->n && json_type(was, before) == JSON_OBJECT; i++) {
+        if (!json_string_is(&now->doc, json_get(&now->doc, now->item[i], "name"), name))
+            continue;
+        uint32_t after = json_get(&now->doc, now->item[i], "headers");
+        changed = SLICE_NULL;
+        for (uint32_t h = json_first(was, before), n = 0;
+             h != JSON_NONE && n < HEADERS_COMPARED_MAX;
+             h = json_sibling(was, before, h + 1), n++) {
+            struct slice header = json_string(was, h, a);
+            uint32_t value = json_get_slice(&now->doc, after, header);
+            if (value != JSON_NONE && !json_equal(was, h + 1, &now->doc, value))
+                changed = header;
+        }
+        if (!changed.p)
+            break;
+    }
+    return changed;
+}
+
+/* Consumers identify a message by its constant headers. */
+static void check_headers(const struct change *of, const struct view_topic *old)
+{
+    struct listed_messages was = {0}, now = {0};
+    struct arena *a = &of->p->arena;
+    if (of->is_key || !keeps_layout(of, old->contract))
+        return;
+    list_messages(&view_topic_document(old, a)->topic, &was);
+    list_messages(of->k, &now);
+    for (size_t i = 0; i < was.n; i++) {
+        struct slice header = changed_header(&was.doc, was.item[i], &now, a);
+        if (!header.p)
+            continue;
+        struct slice name = json_get_text(&was.doc, was.item[i], "name", a);
+        plan_guard(of->p, of->index, GUARD_BREAKS_SCHEMA, pointer_of(of),
+                   "the constant header %.*s of %.*s changes, so consumers cannot identify both "
+                   "the stored and the new records: keep it, and add a message",
+                   SLICE_FMT(header), SLICE_FMT(name));
+        break;
+    }
+    json_free(&was.doc);
+    json_free(&now.doc);
 }
 
 typedef bool (*schema_comparison)(const struct schema *, const struct schema *,
@@ -464,8 +535,10 @@ static void plan_change_of(struct change *of, const struct view_topic *old)
         return;
     }
     if (level != LEVEL_NONE) {
-        if (old)
+        if (old) {
             check_layout(of, level, old->contract);
+            check_headers(of, old);
+        }
         check_level(of, level);
         check_root(of, level);
     }

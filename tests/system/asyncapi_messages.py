@@ -158,6 +158,30 @@ def test_unframed_avro_keeps_its_layout(n):
     writ(n, "apply", given=channel("plain", event("Added", "L"), removed, event("Moved"), compatibility="BACKWARD"))
 
 
+def test_framings_and_constant_headers_are_kept(n):
+    def channel(name, payload, kinds="ab", **value):
+        given = document({name: {f"M{i}": {"payload": payload, "headers": header(kind)} for i, kind in enumerate(kinds)}}, "wire.")
+        given["channels"][name]["x-writ"] = {"value": {"compatibility": "FULL", "framing": "confluent", **value}}
+        return given
+
+    for name, payload in ("json", schema("Order")), ("avro", record("A")), ("protobuf", proto("message A {}")):
+        writ(n, "apply", *EDITION, given=channel(name, payload))
+        writ(n, "apply", given=channel("old" + name, payload))
+        for change in {"framing": "none"}, {"framing": "header"}, {"kinds": "ac"}, {"kinds": "ba"}:
+            done = writ(n, "apply", given=channel(name, payload, **change), status=1)
+            assert ("constant header kind of M" if "kinds" in change else "another framing") in done.stdout + done.stderr, done
+            writ(n, "plan", "--accept", "breaks-schema", given=channel(name, payload, **change))
+            writ(n, "plan", given=channel("old" + name, payload, **change))
+        writ(n, "apply", given=channel(name, payload, "abc"))
+
+
+def test_any_list_of_messages_can_be_compared(n):
+    twins = [{"name": "a", "headers": {"k": value}} for value in "12"]
+    for listed in twins, twins[::-1], [1, {}, {"name": 1, "headers": {"k": []}}, {"name": "a", "headers": ["k"]}], twins[:1], 1, twins[1:]:
+        n.change("POST", "/v1/apply", {"documents": [{"kind": "Topic", "name": "edited", "team": "t", "edition": 2027, "value": {
+            "format": "json", "schema": {"type": "object", "x-writ-messages": listed}}}]})
+
+
 def test_messages_that_look_alike(n):
     pairs = {"same": (schema("Order"), schema("Order")), "optional": ({"properties": {"a": TEXT}}, {"properties": {"b": TEXT}}),
              "overlap": (having(k={"enum": [1, 2]}), having(k={"const": 2})), "avro": (record("A"), record("A")),
