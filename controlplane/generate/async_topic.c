@@ -211,6 +211,9 @@ static const char *declare_part(struct topic_module *t, const char *group, const
         t->uses[kind] = t->all->uses[kind] = true;
         if (is_framed)
             put_text_argument(&p.arguments, "framing", framing);
+        if (is_framed && kind == ASYNC_AVRO &&
+            slice_eq_str(setting_text(t, "value", "accept"), "resolvable"))
+            bytes_add_str(&p.arguments, "    resolvable=True,\n");
         if (!t->error && (is_framed || kind != ASYNC_PROTOBUF))
             put_text_argument(&p.arguments, "schema", p.schema);
     }

@@ -214,6 +214,7 @@ static struct slice root_name(struct slice type, struct slice topic)
 struct coding {
     struct slice format, framing, schema; /* framing and schema are empty if absent */
     const char *type;
+    bool is_resolvable;
 };
 
 static struct coding coding_of(const struct json_doc *doc, uint32_t k, const char *group,
@@ -224,6 +225,8 @@ static struct coding coding_of(const struct json_doc *doc, uint32_t k, const cha
                        .framing = json_string_or_null(doc, field(doc, k, group, "framing"), a),
                        .schema = json_string_or_null(doc, schema, a),
                        .type = "bytes"};
+    c.is_resolvable =
+        json_string_is(doc, field(doc, k, "value", "accept"), SLICE_LIT("resolvable"));
     if (!c.schema.p && schema != JSON_NONE && json_type(doc, schema) != JSON_NULL)
         c.schema = json_raw(doc, schema); /* the schema is inline JSON */
     /* Protobuf's framing also identifies the message type, so its bytes are passed through. */
@@ -265,6 +268,8 @@ static void put_coding(const struct coding *c, struct slice topic, const char *i
     bytes_printf(out, "%sformat=\"%.*s\",\n", indent, SLICE_FMT(c->format));
     if (c->framing.n)
         bytes_printf(out, "%sframing=\"%.*s\",\n", indent, SLICE_FMT(c->framing));
+    if (c->framing.n && c->is_resolvable)
+        bytes_printf(out, "%sresolvable=True,\n", indent);
     if (c->schema.n) {
         bytes_printf(out, "%sschema=", indent);
         python_string(c->schema, out);

@@ -16,6 +16,7 @@ from decimal import Decimal
 from fractions import Fraction
 from typing import Any
 
+from ._behaviour import BEHAVIOUR
 from ._values import Invalid, _Branch, _instance, _kept, _members, _name
 
 _PRIMITIVES = ("null", "boolean", "int", "long", "float", "double", "bytes", "string")
@@ -313,17 +314,18 @@ def _raised(t: _Type, value: Any) -> Any:
     return value
 
 
+def _short(name: str) -> str:
+    return name.rpartition(".")[2]
+
+
 def _matching_branch(written: _Type, union: _Type) -> int:
     """The branch of the reader that takes the writer's type: the same, one that it is promoted to, or its like."""
-    def short(name: str) -> str:
-        return name.rpartition(".")[2]
-
     def rank(t: _Type) -> int:
         if t.kind != written.kind:
             return 2 if t.kind in _PROMOTIONS.get(written.kind, ()) else 4
         if t.name == written.name:
             return 0
-        return 1 if short(written.name) in map(short, [t.name, *t.schema.get("aliases", ())]) else 3
+        return 1 if _short(written.name) in map(_short, [t.name, *t.schema.get("aliases", ())]) else 3
     ranks = [rank(t) for t in union.parts]
     best = min(ranks, default=4)
     if best == 4 or (best == 3 and ranks.count(3) > 1):
@@ -334,8 +336,8 @@ def _matching_branch(written: _Type, union: _Type) -> int:
 class _Reader:
     """Reads what was written with one type as another, by the specification's schema resolution."""
 
-    def __init__(self, data: bytes | bytearray) -> None:
-        self._data, self._at = bytes(data), 0
+    def __init__(self, data: bytes | bytearray, *, resolvable: bool = False) -> None:
+        self._data, self._at, self._resolvable = bytes(data), 0, resolvable
 
     def _take(self, n: int) -> bytes:
         if not 0 <= n <= len(self._data) - self._at:
@@ -404,15 +406,24 @@ class _Reader:
             return self._take(written.schema["size"])
         return self._take(1) != b"\0" if kind == "boolean" else None
 
-    def read(self, written: _Type, t: _Type) -> Any:
+    def _matches(self, written: _Type, t: _Type, branches: Sequence[_Type]) -> bool:
+        """For types with different full names. Namespaces are ignored, unless the writer's union has both types."""
+        if t.kind != written.kind:
+            return t.kind in _PROMOTIONS.get(written.kind, ())
+        if BEHAVIOUR in ("0.4", "0.5") or _short(written.name) in map(_short, t.schema.get("aliases", ())):
+            return True
+        return (self._resolvable or _short(written.name) == _short(t.name)) and all(b.name != t.name for b in branches)
+
+    def read(self, written: _Type, t: _Type, branches: Sequence[_Type] = ()) -> Any:
+        """branches: those of the writer's union, if `written` is one of them."""
         if written.kind == "union":
-            written = self._one_of(written.parts)
+            branches, written = written.parts, self._one_of(written.parts)
         if t.kind == "union":
             i = t.parts.index(written) if written in t.parts else _matching_branch(written, t)
-            value = self.read(written, t.parts[i])
+            value = self.read(written, t.parts[i], branches)
             plain = t.parts[i].kind in ("record", "array", "map") or _natural_branch(t, value) == i
             return value if plain else _kept(value, _Branch(t.parts[i].name))
-        if t.kind != written.kind and t.kind not in _PROMOTIONS.get(written.kind, ()):
+        if (t.kind != written.kind or t.name != written.name) and not self._matches(written, t, branches):
             raise ValueError(f"a {written.name} cannot be read as {t.name}")
         if t.kind == "record":
             return self._record(written, t)
@@ -439,13 +450,14 @@ def _use_uuids(t: _Type) -> None:
 
 
 class Codec:
-    """One schema. classes: those that were generated for its records. uuids: whether they have UUID in place of str."""
+    """One schema. classes: those that were generated for its records. uuids: whether they have UUID in place of str.
+    resolvable: whether the contract lets writers give the types their own names."""
 
-    def __init__(self, schema: str, classes: Sequence[Any], *, uuids: bool = False) -> None:
+    def __init__(self, schema: str, classes: Sequence[Any], *, uuids: bool = False, resolvable: bool = False) -> None:
         named: dict[str, _Type] = {}
         self._type = _parse(json.loads(schema), "", named)
         self._written = {schema: self._type}
-        self._named = named
+        self._named, self._resolvable = named, resolvable
         for t in (self._type, *named.values()) if uuids else ():
             _use_uuids(t)
         for generated in classes:
@@ -465,4 +477,5 @@ class Codec:
         """written: the schema that the value names, if it is another one."""
         if written is not None and written not in self._written:
             self._written[written] = _parse(json.loads(written), "", {})
-        return _Reader(data).read(self._type if written is None else self._written[written], self._type)
+        reader = _Reader(data, resolvable=self._resolvable)
+        return reader.read(self._type if written is None else self._written[written], self._type)

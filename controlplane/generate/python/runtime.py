@@ -84,6 +84,7 @@ class Topic(Generic[T]):
     key: Topic[Any] | None = None  # where keys have a schema: their type, format and framing
     partitioner: str | None = None
     messages: Messages | None = None  # where the type alone does not identify a message
+    resolvable: bool = dataclasses.field(default=False, repr=False, compare=False)  # value.accept
 
     def encode(self, value: T) -> bytes:
         """The record's value. Raises Invalid where the cluster would refuse it."""
@@ -113,7 +114,7 @@ class Topic(Generic[T]):
 
     @functools.cached_property
     def _avro(self) -> Any:
-        return importlib.import_module("._avro", __package__).Codec(self.schema, _classes(self.type, []))
+        return importlib.import_module("._avro", __package__).Codec(self.schema, _classes(self.type, []), resolvable=self.resolvable)
 
     @functools.cached_property
     def _validator(self) -> Any:

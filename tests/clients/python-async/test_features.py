@@ -129,7 +129,7 @@ def test_formats(shop, writ):
 
 def test_avro_of_an_older_version(shop):
     avro = module("avro.confluent")
-    older = json.dumps({"type": "record", "name": "Old", "fields": [{"name": "gone", "type": "int"}, AVRO["fields"][0]]})
+    older = json.dumps({"type": "record", "name": AVRO["name"], "fields": [{"name": "gone", "type": "int"}, AVRO["fields"][0]]})
     assert avro.TOPIC.value.decode_framed(b"\2\4", older, b"") == avro.Order(total=2)
 
 

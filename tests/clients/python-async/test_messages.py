@@ -9,11 +9,11 @@ import sys
 import typing
 
 import pytest
-from message_documents import CHANNELS, VALUES, document, in_version_2
+from message_documents import CHANNELS, VALUES, document, framed, in_version_2, record
 
 from node import Node
 
-# Only the suite `features` installs the packages for Protobuf and MessagePack.
+# Only the suite `features` installs the packages for Protobuf and MessagePack, and confluent-kafka.
 HAS_ALL_FORMATS = importlib.util.find_spec("msgpack") is not None
 TOPICS = [name for name in CHANNELS if HAS_ALL_FORMATS or not name.startswith(("protobuf", "msgpack"))]
 OWNERS = [{"kind": "Team", "name": "t"}, {"kind": "Producer", "name": "p", "team": "t", "topics": ["*"], "principals": ["anonymous", "admin"]}]
@@ -99,6 +99,32 @@ def test_no_event_arrives_as_another_class(tmp_path, behaviour):
     assert deliver(charged) is charged
     with fails(package.Undecodable):
         deliver(unidentified)
+
+
+@pytest.mark.parametrize("flags", [(), ("--asyncio",)] if HAS_ALL_FORMATS else [("--asyncio",)])
+@pytest.mark.parametrize(("behaviour", "accept"), [("0.5", "compatible"), ("0.6", "compatible"), ("0.6", "resolvable")])
+def test_names_of_avro_types(tmp_path, flags, behaviour, accept):
+    name, added = f"{accept}{behaviour[-1]}{len(flags)}", record("Added", n="int")
+    added["schema"]["aliases"] = ["Put"]
+    given = document({"cart": {"Added": framed(added)}})
+    given["channels"]["cart"]["x-writ"] = {"value": {"accept": accept}}
+    (tmp_path / "api.json").write_text(json.dumps(given))
+    subprocess.run(["writ", "generate", "python", name, *flags, "--team", "t", "-f", "api.json", "--behaviour", behaviour],
+                   cwd=tmp_path, check=True, timeout=120)
+    sys.path.insert(0, str(tmp_path / name))
+    package, cart = importlib.import_module(name), importlib.import_module(name + ".cart")
+
+    def is_read(*names):
+        """Writes the last of the types."""
+        types = [record(own, n="int")["schema"] for own in names]
+        data, written = (b"\2\2", json.dumps(types)) if types[1:] else (b"\2", json.dumps(types[0]))
+        with contextlib.suppress(package.Undecodable if flags else package.Invalid):
+            return (cart.TOPIC.value.decode_framed(data, written, b"") if flags else cart.TOPIC.decode(data, written)) == cart.Added(n=1)
+        return False
+
+    assert is_read("Put") and is_read("other.Added") and is_read("Removed", "Added")
+    assert is_read("Added", "Removed") == is_read("Added", "other.Added") == (behaviour == "0.5")
+    assert is_read("Removed") == (behaviour == "0.5" or accept == "resolvable")
 
 
 @pytest.mark.parametrize("mode", ["enforce", "quarantine"])

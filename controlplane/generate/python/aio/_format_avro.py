@@ -20,9 +20,9 @@ class Avro(Codec):
     needs_writer_schema = True
 
     def __init__(self, annotation: Any, *, framing: Framing = "none", schema: str,
-                 records: Sequence[type[AvroRecord]] = ()) -> None:
+                 records: Sequence[type[AvroRecord]] = (), resolvable: bool = False) -> None:
         super().__init__(annotation, framing=framing, schema=schema)
-        self._records, self._codec = records, AvroCodec(schema, records, uuids=True)
+        self._records, self._codec = records, AvroCodec(schema, records, uuids=True, resolvable=resolvable)
 
     def event_classes(self) -> list[type]:
         return [kind for kind in self._records if kind in self.alternatives]
