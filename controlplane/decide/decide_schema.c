@@ -186,8 +186,8 @@ static enum schema_format format_of(const struct contract *k, bool is_key)
 /* An outdated file may also state an outdated edition. */
 static bool keeps_layout(const struct change *of, const struct contract *was)
 {
-    return (edition_has(of->k->edition, EDITION_KEEPS_AVRO_LAYOUT) ||
-            edition_has(was->edition, EDITION_KEEPS_AVRO_LAYOUT)) &&
+    return (edition_has(of->k->edition, EDITION_KEEPS_ENCODING) ||
+            edition_has(was->edition, EDITION_KEEPS_ENCODING)) &&
            format_of(was, of->is_key) != SCHEMA_BYTES &&
            format_of(was, of->is_key) == format_of(of->k, of->is_key);
 }
