@@ -280,6 +280,8 @@ static void check_replica(struct cluster *c, struct sim_node *n, const struct pa
     r->term = v->site.status.term;
     if (committed_start(c, p) > log->start) /* 104 */
         fail_at(&s, committed_start(c, p), "records are deleted that no primary has deleted");
+    if (plog_stable_offset(p->log) < r->checked) /* a reset may leave the high watermark as it is */
+        r->last = NULL;
     if (r->checked > p->high_watermark || r->checked < start) {
         r->checked = max_i64(start, min_i64(r->checked, p->high_watermark));
         r->last = NULL;

@@ -99,15 +99,21 @@ bool standby_lacks_erasure_start(const struct broker *b, const struct partition 
            !history_changed_since(view_history(t, p->index), e->start.leader_epoch);
 }
 
-/* Such a truncation would leave only records of the abandoned history. Their transactions would
- * stay open after the records have expired. */
+/* Such a step would leave only records of the abandoned history. Their transactions would stay
+ * open after the records have expired. The leader reports no divergence for a log that ends exactly
+ * at its start. */
 static bool keeps_only_abandoned(const struct broker *b, const struct partition *p,
                                  const struct replica_decision *d, int64_t leader_start)
 {
     int64_t end = plog_end_offset(p->log);
+    if (plog_start_offset(p->log) >= leader_start || !site_copies(&b->view->site))
+        return false;
+    int32_t last_epoch = standby_last_epoch(p);
+    if (d->step == REPLICA_APPEND)
+        return end == leader_start && last_epoch >= 0 && standby_replaced_from(p) < end &&
+               standby_surplus_is_saved(b, p, end, last_epoch);
     return d->step == REPLICA_TRUNCATE && d->offset == leader_start && d->offset < end &&
-           plog_start_offset(p->log) < leader_start && site_copies(&b->view->site) &&
-           standby_is_from_before_resync(b, p, end, standby_last_epoch(p));
+           standby_is_from_before_resync(b, p, end, last_epoch);
 }
 
 /* A replica that was down may learn of a resync only when its site is the primary again. Records
