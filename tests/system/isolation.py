@@ -1,6 +1,7 @@
 """A node that reaches no other node cannot know whether they are down. tests/network has the real cuts."""
 import struct
 import sys
+import time
 import types
 
 from events_node import EventsCluster
@@ -11,6 +12,7 @@ from suites import suite
 import node
 
 NOT_LEADER = 6
+FOLLOWER_MISSED_SECONDS = 2  # longer than the liveness timeout below
 
 
 @suite("gate")
@@ -28,6 +30,7 @@ def test_the_last_node_serves_stored_records_and_sends_writers_away():
                 return f.read()
 
         node.wait(lambda: "reaches no majority" in log())
+        time.sleep(FOLLOWER_MISSED_SECONDS)  # until then, a write is stored and waits for the followers
         with Client(types.SimpleNamespace(kafka=address)) as writer:
             response = writer.send(PRODUCE, 3, produce_request(None, "t", 0, batch([(None, b"second")])))
             assert struct.unpack_from(">h", response, -22)[0] == NOT_LEADER
