@@ -31,6 +31,7 @@ struct change {
     const struct schema *now;
     struct beside was;
     int32_t was_id;
+    const struct contract *unpacked;    /* the old contract with its schema; only for values */
     const struct view_subject *subject; /* may be NULL */
 };
 
@@ -277,7 +278,7 @@ static void check_headers(const struct change *of, const struct view_topic *old)
     struct arena *a = &of->p->arena;
     if (of->is_key || !keeps_layout(of, old->contract))
         return;
-    list_messages(&view_topic_document(old, a)->topic, &was);
+    list_messages(of->unpacked, &was);
     list_messages(of->k, &now);
     for (size_t i = 0; i < was.n; i++) {
         struct slice header = changed_header(&was.doc, was.item[i], &now, a);
@@ -567,8 +568,8 @@ static bool is_same(const struct contract *was, const struct contract *now)
 static void plan_values(struct change of, int32_t id, const struct view_topic *old)
 {
     const struct view_version *latest = registered_latest(of.subject);
-    if (old ? !is_same(&view_topic_document(old, &of.p->arena)->topic, of.k)
-            : latest && latest->schema->id != id)
+    of.unpacked = old ? &view_topic_document(old, &of.p->arena)->topic : NULL;
+    if (old ? !is_same(of.unpacked, of.k) : latest && latest->schema->id != id)
         plan_change_of(&of, old);
     if (!old)
         tell_registered(&of);
