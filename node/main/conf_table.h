@@ -78,8 +78,9 @@ JOINS("initial-voters", initial_voters, NUMBER, "3", 1, 7, NULL,                
     "names, the largest odd number of them.")                                                      \
 GUARD("form-production", form_production, BOOL, "off", 0, 0, NULL,                                 \
     "A cluster that the nodes in cluster-nodes form begins with access control on, with the "      \
-    "user first-administrator, and with the production Policy. An existing cluster is not "        \
-    "changed. Set it on all nodes. It does not configure the listeners.")                          \
+    "user first-administrator, and with the edition or else the production Policy. "               \
+    "An existing cluster is not changed. "                                                         \
+    "Set it on all nodes. It does not configure the listeners.")                                   \
 GUARD("first-administrator", first_administrator, TEXT, "administrator", 1, 63, NULL,              \
     "With form-production, the name of the user that administers a new cluster.")                  \
 GUARD("first-password-file", first_password_file, TEXT, "", 0, 1000, "/run/secrets/password",      \

@@ -202,6 +202,25 @@ def test_the_first_named_node_decides() -> None:
         assert c.get(1, "/v1/cluster")[1]["edition"] == 2027
 
 
+def test_a_voter_that_has_not_started_lowers_no_default() -> None:
+    with Named() as c:
+        def start(n: int) -> None:
+            c.start(n, cluster_nodes="", cluster_secret_file="", formation_listen="", bundle=f"{c.base}/init/node-{n}.bundle")
+
+        writ("init", *EDITION, "--voters", ",".join(f"{n}@{c.address(n, 'peer')}" for n in (1, 2, 3)),
+             "--token-file", f"{c.base}/token", "--out", f"{c.base}/init")
+        c.write("shop.yaml", stream(TEAM, contract("a")))
+        start(1)
+        start(2)
+        c.cluster_of(1, 2)
+        done = c.writ("apply", "-f", f"{c.base}/shop.yaml")
+        assert "3 replicas need as many nodes" in done.stderr, (done, c.get(1, "/v1/topics/shop.a"))
+        start(3)
+        c.cluster_of(1, 2, 3)
+        c.writ("apply", "-f", f"{c.base}/shop.yaml").check_returncode()
+        assert c.get(1, "/v1/topics/shop.a")[1]["document"]["min_insync_replicas"] == 2
+
+
 def test_the_setting_counts_at_the_first_start() -> None:
     with Named() as c:
         for n, first, later in (1, "2027", ""), (2, "", "2027"):

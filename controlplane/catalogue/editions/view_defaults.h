@@ -18,6 +18,14 @@ static inline bool view_topic_precedes_edition(const void *view, struct slice to
     return t && !t->deleted && (v->edition == EDITION_NONE || t->created_ms < v->edition_since_ms);
 }
 
+/* A voter that has yet to start or is being replaced counts, so that a new topic is rejected
+ * meanwhile, and does not silently get fewer replicas for good. */
+static inline bool view_node_counts_for_replicas(const struct view_node *n)
+{
+    return view_node_takes_replicas(n) ||
+           (slice_eq_str(n->state, "joining") && slice_eq_str(n->role, "voter"));
+}
+
 static inline struct defaults_source view_defaults(const struct view *v)
 {
     struct defaults_source source = {.policies = v->policy,
@@ -27,7 +35,7 @@ static inline struct defaults_source view_defaults(const struct view *v)
                                      .edition = v->edition,
                                      .precedes_edition = view_topic_precedes_edition};
     for (size_t i = 0; i < v->nodes_n && !v->development; i++) /* none: as in production */
-        source.nodes_n += view_node_takes_replicas(&v->node[i]);
+        source.nodes_n += view_node_counts_for_replicas(&v->node[i]);
     return source;
 }
 
