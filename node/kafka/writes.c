@@ -5,6 +5,7 @@
 #include "kafka/access/checks.h"
 #include "kafka/handlers.h"
 #include "kafka/restoring.h"
+#include "wire/client_ids.h"
 
 struct append writes_new_append(struct request_row *row, const struct conn *c)
 {
@@ -51,6 +52,16 @@ int16_t writes_refused(struct broker *b, const struct request_row *row, enum app
     return refused;
 }
 
+/* A Link's records are exempt from the edition's checks of their age and partition. Anyone can send
+ * its client ID, so the sender also needs the permission to change the topic. */
+static bool is_from_link(const struct broker *b, const struct request_row *row,
+                         const struct view_topic *t)
+{
+    return slice_eq_str(row->header.client_id, WIRE_CLIENT_LINK) &&
+           (!t->contract || t->contract->edition == EDITION_NONE ||
+            access_shows(b, row, (struct access_need){ACCESS_ALTER, ACCESS_TOPIC}, t->name));
+}
+
 void writes_add(struct broker *b, const struct request_row *row, struct produce_part *part,
                 struct slice topic, int32_t partition, struct slice records)
 {
@@ -62,6 +73,7 @@ void writes_add(struct broker *b, const struct request_row *row, struct produce_
     }
     struct partition *p = restore_find_partition(b, row, t, partition, &error);
     if (p) {
+        part->is_copy = is_from_link(b, row, p->topic->view);
         append_add(b, part, p, records);
         return;
     }

@@ -33,6 +33,7 @@ struct produce_part {
     uint64_t job_id;         /* set while the pool has the job; otherwise 0 */
     uint64_t judged_version; /* of the view used for validation; 0: not validated */
     bool judged_governed;
+    bool is_copy;                   /* from a Link that reverts a migration */
     struct peer_call *away;         /* to the quarantine; in the append's arena, or NULL */
     uint64_t away_set;              /* admit_job's set of records already quarantined; 0: none */
     int64_t until_ms;               /* deadline of its wait for other replicas */

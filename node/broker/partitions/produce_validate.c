@@ -2,7 +2,6 @@
  * return in any order. Their number is bounded by the memory for requests. */
 #include "broker/partitions/outcomes.h"
 #include "broker/partitions/produce_steps.h"
-#include "wire/client_ids.h"
 
 #include <stdio.h>
 
@@ -26,7 +25,7 @@ static void part_set_layout(const struct broker *b, struct produce_part *part)
 {
     const struct append *a = part->append;
     const struct topic_row *t = part->partition->topic;
-    part->job->is_copy = slice_eq_str(a->client_id, WIRE_CLIENT_LINK);
+    part->job->is_copy = part->is_copy;
     bool is_counted = t->layout.partitioner != PARTITIONER_UNSET && a->origin == APPEND_CLIENT &&
                       a->catalogue_version <= b->view->version && !part->job->is_copy;
     part->job->rejects_misplaced = is_counted && contract_rejects_misplaced(t->view->contract) &&
