@@ -5,6 +5,7 @@
 #include "api/masks/clearance.h"
 #include "base/check.h"
 #include "catalogue/access/team_names.h"
+#include "catalogue/access/team_rights.h"
 #include "catalogue/access/view_permits.h"
 
 struct check {
@@ -31,6 +32,8 @@ static struct slice owning_team(struct check c)
     const struct view *v = c.x->view;
     if (c.need.resource == ACCESS_TOPIC) {
         const struct view_topic *t = view_topic_by_name(v, c.name);
+        if (t && c.need.operation == ACCESS_DELETE)
+            return team_for_deletion(v, t, c.x->principal);
         return t ? view_topic_team(v, t) : SLICE_NULL;
     }
     bool is_webhook = c.need.resource == ACCESS_WEBHOOK;

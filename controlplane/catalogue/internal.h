@@ -61,6 +61,7 @@ struct leaf_body {
     bool was_tiered;                /* tier_rows.h */
     struct slice schema_starts;     /* owned (schema_history.h) */
     struct slice skips;             /* owned (skips.h) */
+    struct slice retry_team;        /* owned (team_quotas.h) */
     struct view_cut *cut;           /* owned */
     struct view_deferral *deferral; /* owned */
     struct view_config *config;     /* owned, its slices too */

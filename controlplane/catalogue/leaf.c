@@ -345,6 +345,7 @@ static void body_unref(struct leaf_body *b)
     mem_free(b->deferral);
     mem_free((void *)(uintptr_t)b->schema_starts.p);
     mem_free((void *)(uintptr_t)b->skips.p);
+    mem_free((void *)(uintptr_t)b->retry_team.p);
     for (int32_t i = 0; i < b->history_n; i++)
         mem_free((void *)(uintptr_t)b->history[i].change);
     mem_free(b->history);

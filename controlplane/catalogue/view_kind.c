@@ -99,3 +99,12 @@ bool view_ladder_returns(const struct view *v, struct slice name)
     return v->restore != RESTORE_NONE && ladder_name_parse(name, &l) && with_contract(v, l.topic) &&
            !view_topic_live(v, name);
 }
+
+struct slice view_topic_team(const struct view *v, const struct view_topic *t)
+{
+    if (view_is_derived(t)) {
+        const struct view_topic *live = view_topic_live(v, t->parent.topic);
+        t = live ? live : view_topic_kept(v, t->parent.topic);
+    }
+    return t && t->contract ? t->contract->team : SLICE_NULL;
+}

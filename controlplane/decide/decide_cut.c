@@ -1,4 +1,5 @@
 /* writ topic cut: the catalogue records the offsets, and the leaders raise their log starts. */
+#include "catalogue/access/team_rights.h"
 #include "decide/placing.h"
 #include "decide/plan.h"
 #include "decide/plan_consent.h"
@@ -82,7 +83,7 @@ void decide_cut(struct plan *p)
         topic_not_internal(p, t->name) && object_store_is_not(p, t) ? count_lost(p, t) : -1;
     if (lost <= 0)
         return;
-    struct slice team = view_topic_team(p->v, t);
+    struct slice team = team_for_deletion(p->v, t, p->r->principal);
     if (team.n)
         plan_owner(p, -1, team);
     plan_guard(p, -1, GUARD_LOSES_RECORDS, "", "the cut deletes up to %lld records of %.*s",

@@ -1,4 +1,5 @@
 #include "access/rules.h"
+#include "catalogue/access/team_rights.h"
 #include "catalogue/document_row.h"
 #include "decide/access/access.h"
 #include "decide/links/link_rules.h"
@@ -38,7 +39,7 @@ void plan_topic_delete(struct plan *p, int index, const struct view_topic *t, bo
 {
     if (guarded)
         guard_records(p, index, t);
-    struct slice team = view_topic_team(p->v, t);
+    struct slice team = team_for_deletion(p->v, t, p->r->principal);
     if (team.n)
         plan_owner(p, index, team);
     personal_check_delete(p, index, t);

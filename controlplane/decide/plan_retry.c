@@ -1,7 +1,9 @@
 #include "decide/plan_steps.h"
 
 #include "catalogue/access/team_quotas.h"
+#include "catalogue/access/team_rights.h"
 #include "catalogue/config.h"
+#include "catalogue/groups/view_groups.h"
 #include "decide/access/team_shares.h"
 #include "decide/decisions.h"
 #include "decide/placing.h"
@@ -239,8 +241,32 @@ static bool name_is_free(struct plan *p, struct slice name)
     return false;
 }
 
+/* The row TOPIC_STATE_RETRY_TEAM of the topics that this request creates; empty for no row. The
+ * group's name counts only where it is plausible: for a principal of that team, and for an
+ * administrator or a node, which act for others. */
+static struct slice creating_team(struct plan *p, const struct ladder_name *l)
+{
+    if (!view_allows(p->v, FEATURE_TEAM_QUOTAS))
+        return SLICE_NULL;
+    char room[LADDER_NAME_SIZE];
+    const struct request_topic *asked = &p->r->topic;
+    bool has_worker = asked->partitions == REQUEST_DEAD_LETTERS_ONLY && asked->config_n == 1 &&
+                      slice_eq_str(asked->config[0].name, RETRY_WORKER_SETTING);
+    struct slice principal = has_worker ? asked->config[0].value : p->r->principal;
+    struct slice named = view_retry_team(p->v, l, SLICE_NULL);
+    bool is_consumer = has_worker || p->r->owner_checked || !p->v->access;
+    if (named.n && (!is_consumer || team_includes(p->v, named, principal) ||
+                    view_group_webhook(p->v, ladder_group(l, room), l->topic)))
+        return named;
+    struct principal_teams teams = {.by_principal.seed = p->documents.seed};
+    (void)principal_teams_follow(&teams, p->v);
+    struct slice team = arena_copy(&p->arena, principal_teams_find(&teams, principal));
+    principal_teams_free(&teams);
+    return !team.n && is_consumer && p->v->access ? SLICE_LIT(TEAM_NONE) : team;
+}
+
 static bool make(struct plan *p, const struct contract *k, const struct ladder_name *l, int rung,
-                 int32_t partitions)
+                 int32_t partitions, struct slice team)
 {
     struct slice name = ladder_name_of(l, rung, arena_alloc(&p->arena, LADDER_NAME_SIZE));
     if (!name_is_free(p, name))
@@ -259,6 +285,10 @@ static bool make(struct plan *p, const struct contract *k, const struct ladder_n
     topic_put_claim(p, name);
     topic_put_partitions(p, r.cell[TOPIC_ID].b, NULL, partitions, k->replicas);
     put_settings(p, k, nearest ? ladder_delay_ms(k, nearest) : 0, r.cell[TOPIC_ID].b, NULL, NULL);
+    if (team.n) {
+        struct row charged = topic_state_row(r.cell[TOPIC_ID].b, TOPIC_STATE_RETRY_TEAM, team);
+        facts_put_any(&p->facts, &charged);
+    }
     consent_leave_subjects(p, name, r.cell[TOPIC_ID].b);
     add_field(&fields, "/partitions", SLICE_LIT("null"), number(p, "", partitions).value);
     plan_change_fields(p, "create", DOCUMENT_TOPIC, name, bytes_slice(&fields));
@@ -307,18 +337,18 @@ static bool has_room(struct plan *p, const struct contract *k, size_t groups, si
 }
 
 /* Queues have dead-letter topics beyond the limit, which do not use up the reserve. */
-static bool may_use_group_reserve(struct plan *p, const struct view_topic *of,
-                                  const struct ladder_name *l, size_t groups)
+static bool may_use_group_reserve(struct plan *p, const struct view_topic *of, struct slice team,
+                                  size_t groups)
 {
     struct team_tally tally;
     size_t at = 0;
-    if (groups < LADDER_GROUPS_MAX || !view_retry_team(p->v, l).n)
+    if (groups < LADDER_GROUPS_MAX || !team.n)
         return false;
     team_tally_begin(&tally, p, LADDER_GROUPS_MAX);
     for (const struct view_topic *t; (t = ladder_next(p, of, &at));)
         if (t->parent.rung == 1)
-            team_tally_add(&tally, view_retry_team(p->v, &t->parent), 1);
-    return team_tally_end(&tally, view_retry_team(p->v, l), 1);
+            team_tally_add(&tally, view_charged_team(p->v, t), 1);
+    return team_tally_end(&tally, team, 1);
 }
 
 /* A new group gets all of its retry topics. Later it gets only those that it names, because a
@@ -329,10 +359,11 @@ static void make_wanted(struct plan *p, const struct view_topic *of, const struc
     size_t groups;
     bool all = is_first(p, of, l, &groups);
     int from = all ? LADDER_DEAD : l->rung, to = all ? (int)k->retry.n : l->rung;
-    bool is_limited = all && !may_use_group_reserve(p, of, l, groups);
+    struct slice team = creating_team(p, l);
+    bool is_limited = all && !may_use_group_reserve(p, of, view_retry_team(p->v, l, team), groups);
     bool good = has_room(p, k, is_limited ? groups : 0, (size_t)(to - from) + 1);
     for (int rung = from; good && rung <= to; rung++)
-        good = make(p, k, l, rung, k->partitions);
+        good = make(p, k, l, rung, k->partitions, team);
 }
 
 /* A restore creates each topic with its saved settings. */
@@ -382,7 +413,7 @@ static void make_dead_letters(struct plan *p)
         return;
     }
     if (has_room(p, of->contract, 0, 1))
-        make(p, of->contract, &l, LADDER_DEAD, of->contract->partitions);
+        make(p, of->contract, &l, LADDER_DEAD, of->contract->partitions, creating_team(p, &l));
 }
 
 bool decide_ladder(struct plan *p)
@@ -398,7 +429,7 @@ bool decide_ladder(struct plan *p)
     if (is_restored(p) && ladder_name_parse(p->r->name, &l)) {
         const struct contract *k = view_topic_live(p->v, l.topic)->contract;
         if (has_room(p, k, 0, 1))
-            make(p, k, &l, l.rung, p->r->topic.partitions);
+            make(p, k, &l, l.rung, p->r->topic.partitions, SLICE_NULL);
         return true;
     }
     if (!of || view_topic_live(p->v, p->r->name))

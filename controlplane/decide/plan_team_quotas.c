@@ -24,6 +24,7 @@ struct team_partitions {
 /* A topic whose row the plan writes or deletes. */
 struct written_topic {
     struct slice name, team; /* of the row */
+    struct slice retry_team; /* its row TOPIC_STATE_RETRY_TEAM */
     int64_t mark;            /* for topic_kind_parse */
     int64_t partitions;      /* one more than the highest that the plan writes */
     bool exists;
@@ -114,6 +115,10 @@ static void read_written_topics(struct partition_count *c)
                                       : NULL;
         if (t)
             t->partitions = max_i64(t->partitions, f.row.cell[PARTITION_NUMBER].i + 1);
+        if (is_put && f.row.table->id == TABLE_CONFIG &&
+            topic_state_of(f.row.cell[CONFIG_NAME].b) == TOPIC_STATE_RETRY_TEAM)
+            written_topic_of(c, f.row.cell[CONFIG_TOPIC].b)->retry_team =
+                f.row.cell[CONFIG_VALUE].b;
     }
 }
 
@@ -135,10 +140,8 @@ static struct slice parent_team_after(const struct partition_count *c, struct sl
     return written ? written->team : t ? view_topic_team(c->p->v, t) : SLICE_NULL;
 }
 
-static struct team_partitions *retry_topic_limit(const struct partition_count *c,
-                                                 const struct ladder_name *l)
+static struct team_partitions *retry_topic_limit(const struct partition_count *c, struct slice team)
 {
-    struct slice team = view_retry_team(c->p->v, l);
     return team.n ? map_get(&c->teams, team) : NULL;
 }
 
@@ -153,7 +156,7 @@ static struct team_partitions *written_limit(const struct partition_count *c,
 {
     struct ladder_name parent;
     if (is_written_retry_topic(t, &parent))
-        return retry_topic_limit(c, &parent);
+        return retry_topic_limit(c, view_retry_team(c->p->v, &parent, t->retry_team));
     bool is_derived = topic_kind_parse(t->name, t->mark, &parent) > TOPIC_INTERNAL;
     return limit_of(c, is_derived ? parent_team_after(c, parent.topic) : t->team, t->name);
 }
@@ -165,16 +168,18 @@ static void count_team_partitions(struct partition_count *c)
         const struct view_topic *t = view_topic_at(v, i);
         struct written_topic *written = map_get(&c->by_id, topic_id_bytes(t));
         struct team_partitions *limit =
-            view_is_ladder(t) ? retry_topic_limit(c, &t->parent)
+            view_is_ladder(t) ? retry_topic_limit(c, view_charged_team(v, t))
                               : limit_of(c, view_topic_team(v, t), view_topic_name(t));
         if (limit)
             limit->before += t->partitions_n;
         if (view_is_derived(t) && !view_is_ladder(t))
             limit = limit_of(c, parent_team_after(c, t->parent.topic), view_topic_name(t));
-        if (written)
+        if (written) {
             written->partitions = max_i64(written->partitions, t->partitions_n);
-        else if (limit)
+            written->retry_team = leaf_of(t)->body->retry_team;
+        } else if (limit) {
             limit->after += t->partitions_n;
+        }
     }
     for (const struct written_topic *t = c->first; t; t = t->next) {
         struct team_partitions *limit = t->exists ? written_limit(c, t) : NULL;
@@ -206,7 +211,8 @@ static bool is_exempt_retry_topic(const struct partition_count *c, const struct 
     struct ladder_name l;
     if (!is_written_retry_topic(t, &l))
         return false;
-    bool is_own = slice_eq(view_retry_team(c->p->v, &l), parent_team_after(c, l.topic));
+    bool is_own =
+        slice_eq(view_retry_team(c->p->v, &l, t->retry_team), parent_team_after(c, l.topic));
     return c->p->r->kind == REQUEST_TOPIC_CREATE ? is_own : !is_own;
 }
 

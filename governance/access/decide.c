@@ -256,13 +256,15 @@ static bool team_may(const struct access_question *q, struct slice team,
     return q->view && q->rules->team_may && q->rules->team_may(q, team, affiliation);
 }
 
-/* The further permissions of members and logins, which depend on the team's topics. */
-static bool by_team_rights(const struct access_question *q, struct access_answer *out)
+/* The further permissions of members and logins, which depend on the team's topics. Those of
+ * members do not extend to subjects. */
+static bool by_team_rights(const struct access_question *q, enum access_resource asked,
+                           struct access_answer *out)
 {
     struct slice team = access_login_team(q->rules, q->principal);
     bool allowed = team.n && team_may(q, team, ACCESS_AS_LOGIN);
     for (size_t i = 0; !allowed && (team = access_team(q->rules, q->principal, i)).p; i++)
-        allowed = team_may(q, team, ACCESS_AS_MEMBER);
+        allowed = asked != ACCESS_SUBJECT && team_may(q, team, ACCESS_AS_MEMBER);
     if (allowed)
         *out = (struct access_answer){true, ACCESS_BY_TEAM, team};
     return allowed;
@@ -278,7 +280,7 @@ static void by_rules(const struct access_question *q, enum access_resource asked
     const struct item *it = named ? search_named(q, source, n) : search_any(q, source, n);
     if (it)
         *out = (struct access_answer){!it->deny, it->why, it->rule};
-    else if (!by_team(q, asked, out) && !by_team_rights(q, out))
+    else if (!by_team(q, asked, out) && !by_team_rights(q, asked, out))
         *out = (struct access_answer){.why = ACCESS_BY_NOTHING};
 }
 

@@ -10,10 +10,12 @@ from approvals import accept, admins, apply, request, send, set_up, team, token,
 from registry_references import register, schema
 from rights import writ
 from self_service import can, grant, policy, producer, refusal
+from standby_node import SiteNode
 from suites import suite
 from team_member import MemberNode
 from team_rights import JSON, post, run
 from team_usage import usage
+from webhook_receiver import Receiver
 
 from node import Node, main, wait
 
@@ -37,18 +39,19 @@ def hands_back(n: Any, who: str, name: str) -> bool:
     return bool(n.kcat_as(who, "-P", "-t", name, "-H", "writ-retry-reason=bug", stdin="{}\n", check=False).returncode == 0)
 
 
+def reject(n: Any, name: str, group: str) -> None:
+    queue = f"/v1/topics/{name}/queues/{group}"
+    items: list[Any] = []
+
+    def takes() -> bool:
+        items.extend(send(n, "wes", "POST", f"{queue}/take?wait=1s&max=1&lock=1h", {})[1]["items"])
+        return bool(items)
+
+    wait(takes)
+    assert send(n, "wes", "POST", f"{queue}/reject", {"receipts": [items[0]["receipt"]]})[0] < 300
+
+
 def test_a_reader_pays_for_its_dead_letters(n: Any) -> None:
-    def reject(group: str) -> None:
-        queue = f"/v1/topics/shop.jobs/queues/{group}"
-        items: list[Any] = []
-
-        def takes() -> bool:
-            items.extend(send(n, "wes", "POST", f"{queue}/take?wait=1s&max=1&lock=1h", {})[1]["items"])
-            return bool(items)
-
-        wait(takes)
-        assert send(n, "wes", "POST", f"{queue}/reject", {"receipts": [items[0]["receipt"]]})[0] < 300
-
     def letters() -> int:
         return int(usage(n, "web")["stored_bytes"] // 40000)
 
@@ -56,10 +59,10 @@ def test_a_reader_pays_for_its_dead_letters(n: Any) -> None:
           grant("web-reads", "team:web", role="consumer", topics=["shop.jobs"], groups=["web.*"]))
     n.kcat_as("sam", "-P", "-t", "shop.jobs", stdin=os.urandom(20000).hex() + "\n")
     before = usage(n, "shop")
-    reject("web.a")
-    reject("web.b")
+    reject(n, "shop.jobs", "web.a")
+    reject(n, "shop.jobs", "web.b")
     wait(lambda: "the team web has reached its storage quota" in str(send(n, None, "GET", "/v1/status")))
-    reject("web.c")
+    reject(n, "shop.jobs", "web.c")
     wait(lambda: usage(n, "web")["partitions"] == 3)
     assert not hands_back(n, "wes", "shop.jobs.dead.web.c") and letters() == 2
     assert all(usage(n, "shop")[kind] == before[kind] for kind in ("partitions", "stored_bytes"))
@@ -74,6 +77,60 @@ def test_a_reader_pays_for_its_dead_letters(n: Any) -> None:
     assert hands_back(n, "sam", "shop.jobs.retry-1.shop.own")
     for name in "shop", "web":
         assert send(n, None, "DELETE", f"/v1/quotas/{name}")[0] == 204
+
+
+def test_dead_letters_belong_to_the_consumers_team_whatever_the_groups_name() -> None:
+    def partitions(node: Any) -> list[int]:
+        return [(usage(node, name) or {}).get("partitions", 0) for name in ("shop", "pay", "web")]
+
+    with shared() as (n,), Receiver() as receiver:
+        receiver.respond["/hook"] = lambda _: 500
+        apply(n, None, topic("shop.a", "shop", retry=["1h"], partitions=1), quota("web", partitions=7),
+              *(grant(f"reads-{i}", who, role="consumer", topics=["shop.a"], groups=["*"]) for i, who in enumerate(("team:web", "vic"))))
+        assert post(n, "sam", "shop.a") == 200
+        assert hands_back(n, "wes", "shop.a.dead.pay.x") and hands_back(n, "wes", "shop.a.dead.other")
+        assert hands_back(n, "vic", "shop.a.dead.pay.no-team") and hands_back(n, "ada", "shop.a.dead.pay.own")
+        reject(n, "shop.a", "shop.queue")
+        wait(lambda: partitions(n) == [1, 2, 5])
+        apply(n, None, policy("shop.", owner="shop", webhooks={"networks": ["127.0.0.1/32"]}),
+              receiver.hook("hook", "shop.a", team="web", retry=["100ms"]))
+        assert post(n, "sam", "shop.a") == 200
+        wait(lambda: partitions(n) == [1, 2, 6])
+        run(n, "ada", "delete", "webhook", "hook")
+        assert not hands_back(n, "wes", "shop.a.dead.third") and partitions(n) == [1, 2, 6]
+        run(n, "ada", "backup", f"{n.base}/saved")
+        with Node() as restored:
+            writ(restored, "restore", f"{n.base}/saved")
+            assert partitions(restored) == [1, 2, 6]
+        with SiteNode("--as-standby") as standby:
+            standby.link_site([n.me["admin"]], token(n, None, "site", "standby", "site"))
+            wait(lambda: partitions(standby) == [1, 2, 6])
+
+        dead, loss = "shop.a.dead.pay.x", ("--accept", "loses-records")
+        for who, name in ("pat", dead), ("vic", dead), ("wes", "shop.a"), ("wes", "shop.a.dead.pay.own"):
+            assert send(n, who, "DELETE", f"/v1/topics/{name}?accept=loses-records")[0] == 403
+        assert send(n, "wes", "DELETE", f"/subjects/{dead}-value")[0] == 403
+        assert "starts at offset 1" in run(n, "wes", "topic", "cut", dead, "--before", "end", *loss)
+        run(n, "ada", "delete", "grant", "reads-0")
+        run(n, "wes", "delete", "topic", dead, *loss)
+        run(n, "wes", "delete", "topic", dead, "--accept", "no-grace")
+        run(n, "sam", "delete", "topic", "shop.a.retry-1.pay.x", *loss, "--accept", "no-grace")
+        assert partitions(n) == [1, 2, 4]
+        apply(n, None, policy("shop.", owner="shop", deletion={"approval": True}),
+              grant("kept", "wes", effect="deny", operations=["delete"], topics=["shop.a.retry-*"]))
+        assert not can(n, "wes", "delete", "shop.a.retry-1.other")
+        assert send(n, "wes", "DELETE", "/v1/topics/shop.a.dead.other?accept=loses-records")[1]["code"] == "change.waits"
+
+
+def test_the_client_id_of_a_link_exempts_no_ordinary_producer(n: Any) -> None:
+    def accepted() -> int:
+        words = "-P", "-t", "pay.table", "-K:", "-X", "client.id=writ-link"
+        return sum(n.kcat_as("vic", *words, "-p", partition, stdin="k:1\n", check=False).returncode == 0 for partition in "01")
+
+    apply(n, None, topic("pay.table", "pay", partitions=2, retention={"cleanup": "compact"}), producer("mover", "pay", "vic", "pay.table"))
+    assert accepted() == 1
+    apply(n, None, grant("mover", "vic", operations=["alter"], topics=["pay.table"]))
+    assert accepted() == 2
 
 
 def test_a_deny_does_not_stop_monitoring_or_backups(n: Any) -> None:

@@ -1,7 +1,10 @@
 #include "catalogue/access/team_names.h"
 
+#include "catalogue/groups/view_groups.h"
 #include "catalogue/internal.h"
+#include "policy/limits.h"
 #include "policy/name_list.h"
+#include "policy/webhooks/webhook_group.h"
 
 bool team_has_member(const struct team *t, struct slice principal)
 {
@@ -24,6 +27,16 @@ const struct team *team_of_name(const struct view *v, struct slice name)
     return NULL;
 }
 
+struct slice team_named_by(const struct view *v, struct slice name)
+{
+    const struct team *t =
+        team_of_name(v, slice_of(name.p, name.n < POLICY_NAME_MAX ? name.n : POLICY_NAME_MAX));
+    if (!t || webhook_name_of_group(name).n > 0 ||
+        (name.n > t->name.n && !slice_find(SLICE_LIT("-._"), (char)name.p[t->name.n])))
+        return SLICE_NULL;
+    return t->name;
+}
+
 const struct team *team_with_prefix(const struct view *v, struct slice prefix, size_t i)
 {
     const struct view_document key = {.kind = DOCUMENT_TEAM, .name = prefix};
@@ -42,4 +55,13 @@ bool view_change_asks(const struct view *v, const struct view_change *c, struct 
             return true;
     }
     return view_team_has_member(v, c->team, principal);
+}
+
+const struct view_document *view_group_webhook(const struct view *v, struct slice group,
+                                               struct slice topic)
+{
+    struct slice name = webhook_name_of_group(group);
+    const struct view_document *d =
+        name.n ? view_document_by_name(v, DOCUMENT_WEBHOOK, name) : NULL;
+    return d && slice_eq(d->document->webhook.topic, topic) ? d : NULL;
 }

@@ -21,5 +21,9 @@ static inline struct slice pattern_stem(struct slice pattern)
 {
     return slice_of(pattern.p, pattern.n - pattern_is_prefix(pattern));
 }
+/* The team of a group or transactional ID, or empty. Stricter than team_of_name, because nobody has
+ * chosen these names: "shop" does not get the group "shopping", nor "webhook" those of all
+ * webhooks. */
+struct slice team_named_by(const struct view *v, struct slice name);
 
 #endif

@@ -1,9 +1,10 @@
 #include "catalogue/access/team_quotas.h"
 
+#include "catalogue/access/team_names.h"
 #include "catalogue/groups/view_groups.h"
+#include "catalogue/internal.h"
 #include "policy/access/ownership.h"
 #include "policy/editions/edition.h"
-#include "policy/webhooks/webhook_group.h"
 
 bool view_quota_applies(const struct view *v, const struct quota *q)
 {
@@ -23,21 +24,22 @@ struct slice policy_charged_team(const struct policy *const *policies, size_t n,
     return p ? p->owner : SLICE_NULL;
 }
 
-struct slice view_retry_team(const struct view *v, const struct ladder_name *l)
+struct slice view_retry_team(const struct view *v, const struct ladder_name *l, struct slice stored)
 {
     char room[LADDER_NAME_SIZE];
     struct slice group = ladder_group(l, room);
     const struct view_document *d = view_group_webhook(v, group, l->topic);
     if (d)
         return d->document->webhook.team;
-    const struct team *t = webhook_name_of_group(group).n ? NULL : team_of_name(v, group);
-    return t ? t->name : SLICE_NULL;
+    if (!stored.n)
+        return team_named_by(v, group);
+    return view_document_by_name(v, DOCUMENT_TEAM, stored) ? stored : SLICE_NULL;
 }
 
 struct slice view_charged_team(const struct view *v, const struct view_topic *t)
 {
     if (view_is_ladder(t))
-        return view_retry_team(v, &t->parent);
+        return view_retry_team(v, &t->parent, leaf_of(t)->body->retry_team);
     struct slice team = view_topic_team(v, t);
     return team.n
                ? team

@@ -12,11 +12,16 @@
  * edition says otherwise. */
 bool view_quota_applies(const struct view *v, const struct quota *q);
 
-/* The team whose consumers fill these retry and dead-letter topics: that of the webhook, or else
- * the one after which the group is named. Empty: none. */
-struct slice view_retry_team(const struct view *v, const struct ladder_name *l);
-/* The team of its contract or, for a derived topic, of its group or else of its parent. It includes
- * soft-deleted topics. Empty: none. */
+/* The only setting of a queue's request for a dead-letter topic: the principal of its worker. */
+#define RETRY_WORKER_SETTING "worker"
+
+/* The team whose consumers fill a retry or dead-letter topic: that of the webhook, or else
+ * `stored`, its row TOPIC_STATE_RETRY_TEAM. Without that row, the group's name decides. Empty:
+ * none. */
+struct slice view_retry_team(const struct view *v, const struct ladder_name *l,
+                             struct slice stored);
+/* That team for a retry or dead-letter topic, and otherwise the team of its contract or its
+ * parent's. It includes soft-deleted topics. Empty: none. */
 struct slice view_charged_team(const struct view *v, const struct view_topic *t);
 /* The same for a topic without a contract: the team for which a Policy adopts it, or else the
  * owner of its prefix. */

@@ -2,11 +2,11 @@
 
 #include "catalogue/access/team_logins.h"
 #include "catalogue/access/team_names.h"
+#include "catalogue/access/team_quotas.h"
 #include "catalogue/internal.h"
 #include "policy/access/ownership.h"
 #include "policy/editions/edition.h"
 #include "policy/limits.h"
-#include "policy/webhooks/webhook_group.h"
 
 #include <stdio.h>
 
@@ -34,17 +34,32 @@ static bool runs_any_topic(const struct view *v, struct slice team)
 
 /* ---- members and logins ---- */
 
-/* Stricter than team_of_name, because nobody has chosen these names: "shop" does not get the group
- * "shopping", nor "webhook" those of all webhooks. */
 static bool is_named_after(const struct view *v, struct slice name, struct slice team)
 {
-    if (!slice_starts(name, team) || webhook_name_of_group(name).n > 0)
-        return false;
-    if (name.n > team.n && !slice_find(SLICE_LIT("-._"), (char)name.p[team.n]))
-        return false;
-    const struct team *owner =
-        team_of_name(v, slice_of(name.p, name.n < POLICY_NAME_MAX ? name.n : POLICY_NAME_MAX));
-    return owner && slice_eq(owner->name, team);
+    return slice_starts(name, team) && slice_eq(team_named_by(v, name), team);
+}
+
+/* The team that may delete a retry or dead-letter topic because it is charged for it, or empty. */
+static struct slice paying_team(const struct view *v, const struct view_topic *t)
+{
+    const struct view_topic *of =
+        t && view_is_ladder(t) ? view_topic_live(v, t->parent.topic) : NULL;
+    return of && team_rights_cover(of->contract) ? view_charged_team(v, t) : SLICE_NULL;
+}
+
+static bool pays_for(const struct view *v, struct slice team, struct slice topic)
+{
+    const struct view_topic *live = view_topic_live(v, topic);
+    return slice_eq(paying_team(v, live ? live : view_topic_kept(v, topic)), team);
+}
+
+struct slice team_for_deletion(const struct view *v, const struct view_topic *t,
+                               struct slice principal)
+{
+    struct slice owner = view_topic_team(v, t), payer = paying_team(v, t);
+    return view_team_has_member(v, payer, principal) && !view_team_has_member(v, owner, principal)
+               ? payer
+               : owner;
 }
 
 static bool is_need_of_clients(struct access_need need)
@@ -57,6 +72,8 @@ static bool is_need_of_clients(struct access_need need)
 static bool client_may(const struct access_question *q, struct slice team, bool is_login)
 {
     const struct view *v = q->view;
+    if (q->need.resource == ACCESS_TOPIC && q->need.operation == ACCESS_DELETE)
+        return !is_login && q->name.n > 0 && pays_for(v, team, q->name);
     if (!is_need_of_clients(q->need))
         return false;
     switch (q->need.resource) {

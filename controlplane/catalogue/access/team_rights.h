@@ -26,6 +26,10 @@ bool team_sees_reader(const struct access_question *q, struct slice group, struc
 /* May whoever consumes as a group return its dead letters to `first`, its first retry topic? */
 bool team_may_redrive(const struct view *v, const struct permit_rules *rules,
                       const struct view_topic *first);
+/* The team whose member the principal must be to delete or cut the topic: its owner or, for a retry
+ * or dead-letter topic, the principal's own team if that is charged for it. Empty: none. */
+struct slice team_for_deletion(const struct view *v, const struct view_topic *t,
+                               struct slice principal);
 
 /* May the team's members create tokens for it? */
 bool team_may_have_tokens(const struct view *v, struct slice team);

@@ -7,15 +7,6 @@
 #include "catalogue/internal.h"
 #include "catalogue/standby/copied.h"
 
-struct slice view_topic_team(const struct view *v, const struct view_topic *t)
-{
-    if (view_is_derived(t)) {
-        const struct view_topic *live = view_topic_live(v, t->parent.topic);
-        t = live ? live : view_topic_kept(v, t->parent.topic);
-    }
-    return t && t->contract ? t->contract->team : SLICE_NULL;
-}
-
 /* Also covers soft-deleted topics, so that their team is told that the topic is deleted rather
  * than that permission is denied. */
 static struct slice team_of(const struct view *v, struct slice topic, bool of_subjects, bool *known)

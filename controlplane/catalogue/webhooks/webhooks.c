@@ -54,15 +54,6 @@ int64_t webhook_start_offset(const struct webhook_start *s, const struct view_to
     return offset;
 }
 
-const struct view_document *view_group_webhook(const struct view *v, struct slice group,
-                                               struct slice topic)
-{
-    struct slice name = webhook_name_of_group(group);
-    const struct view_document *d =
-        name.n ? view_document_by_name(v, DOCUMENT_WEBHOOK, name) : NULL;
-    return d && slice_eq(d->document->webhook.topic, topic) ? d : NULL;
-}
-
 int64_t view_group_start(const struct view *v, struct slice group, const struct view_topic *t,
                          int32_t partition, int64_t *time_ms)
 {

@@ -213,6 +213,9 @@ static bool put_settings(struct returning *t)
             return false;
         if (topic_state_of(r.cell[CONFIG_NAME].b) == TOPIC_STATE_CUT)
             continue; /* release 0.2.0 exports it as a setting */
+        if (topic_state_of(r.cell[CONFIG_NAME].b) == TOPIC_STATE_RETRY_TEAM &&
+            !view_allows(t->x->p->v, FEATURE_TEAM_QUOTAS))
+            continue;
         if (r.cell[CONFIG_NAME].b.n > SETTING_MAX_BYTES ||
             r.cell[CONFIG_VALUE].b.n > SETTING_MAX_BYTES)
             return false;

@@ -9,6 +9,7 @@
 #include "base/codec.h"
 #include "base/log.h"
 #include "base/minmax.h"
+#include "catalogue/access/team_quotas.h"
 #include "policy/delivery/quarantine.h"
 
 #include <inttypes.h>
@@ -283,6 +284,13 @@ static const struct view_topic *dead_topic(struct broker *b, struct led_queue *q
         struct request *r = request_new(REQUEST_TOPIC_CREATE);
         r->name = arena_copy(&r->arena, name);
         r->topic.partitions = REQUEST_DEAD_LETTERS_ONLY;
+        if (q->client->name.n > 0 && view_allows(b->view, FEATURE_TEAM_QUOTAS)) {
+            struct view_config *worker = arena_alloc(&r->arena, sizeof *worker);
+            *worker = (struct view_config){SLICE_LIT(RETRY_WORKER_SETTING),
+                                           arena_copy(&r->arena, q->client->name)};
+            r->topic.config = worker;
+            r->topic.config_n = 1;
+        }
         (void)catalogue_ask(b, r, NULL, 0, topic_asked);
     }
     write_failed(b, q, asks && !q->writer.failing_ms ? QUEUE_AGAIN_MS * 5 : CREATE_AGAIN_MS);
