@@ -4,6 +4,7 @@
 
 #include "access/rules.h"
 #include "base/codec.h"
+#include "base/json_value.h"
 #include "catalogue/access/team_logins.h"
 #include "catalogue/access/team_rights.h"
 #include "catalogue/schemas/subjects.h"
