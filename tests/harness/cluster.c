@@ -787,6 +787,8 @@ static void cluster_close(struct cluster *c)
     }
     for (int i = 0; i < WRITERS; i++)
         mem_free(c->writer[i].offset);
+    for (int i = 0; i < COMMITTERS; i++)
+        mem_free(c->committer[i].progress.known_us);
     ladder_close(c);
     members_free_all(c);
     workloads_close(c);

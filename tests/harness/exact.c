@@ -188,6 +188,8 @@ static void exact_free(struct cluster *c)
 {
     for (int i = 0; i < EXACT_PLACES; i++)
         mem_free(c->exact->ledger[i].fact);
+    for (int i = 0; i < TXN_NAMES; i++)
+        mem_free(c->exact->txn->name[i].offsets.known_us);
     ghosts_free(c);
     mem_free(c->exact->txn);
     mem_free(c->exact);
