@@ -97,6 +97,11 @@ static void add_skipped(struct broker *b, struct repair_job *job, const struct p
 
 /* ---- compaction ---- */
 
+static const char why_compacted[] =
+    "the other replicas are compacted differently, and a deleted key could return; "
+    "start any stopped node, and if this persists, accept their copy with "
+    "writ topic skip TOPIC PARTITION --force --accept loses-records";
+
 /* The copy may have records whose tombstones this replica has purged. */
 static bool copy_is_behind(const struct repair_job *job, const struct copy_response *r)
 {
@@ -227,10 +232,7 @@ static enum copy_outcome take_batches(struct repair_job *job, struct partition *
     if (!is_forced && part.batches.n > 0) {
         r = &part;
     } else if (!is_forced && !compaction_allows(job, p, r, to)) {
-        p->repair.why =
-            "the other replicas are compacted differently, and a deleted key could return; "
-            "if this persists, accept their copy with "
-            "writ topic skip TOPIC PARTITION --force --accept loses-records";
+        p->repair.why = why_compacted;
         return COPY_LATER;
     }
     for (struct slice rest = r->batches;
@@ -274,8 +276,10 @@ void gather_take(struct broker *b, struct repair_job *job, struct partition *p,
         job->gap_waits = true;
     job->gap_busy |= r && outcome == COPY_LATER;
     if (!r || outcome == COPY_UNSUPPORTED) {
-        p->repair.why = r ? "a node with another replica runs an earlier release; upgrade it"
-                          : "a node with another replica does not respond; start it";
+        if (r)
+            p->repair.why = "a node with another replica runs an earlier release; upgrade it";
+        else if (p->repair.why != why_compacted) /* which also helps if the node is gone */
+            p->repair.why = "a node with another replica does not respond; start it";
         if (job->silent_n < REPLICA_SET_MAX)
             job->silent[job->silent_n++] = node;
     }

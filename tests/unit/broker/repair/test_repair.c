@@ -278,6 +278,38 @@ static void test_a_follower_that_has_missed_tombstones_keeps_the_last_copy(void 
     miss_tombstones(3);
 }
 
+/* Writes then need the follower, so the alarm must name the remedy whichever node is asked last. */
+static void test_the_last_copy_has_missed_tombstones_and_a_node_is_down(void **state)
+{
+    (void)state;
+    for (int32_t behind = 2; behind <= 3; behind++) {
+        struct trio *t = filled(3);
+        int32_t down = behind == 2 ? 3 : 2;
+        trio_crash(t, behind, false);
+        t->part[0].isr = (struct trio_set){{1, down}, 2};
+        t->part[0].partition_epoch++;
+        trio_publish(t);
+        put(t, 1, RECORDS, RECORDS + 5, -1);
+        trio_crash(t, down, false);
+        t->part[0].isr = (struct trio_set){{1}, 1};
+        t->part[0].partition_epoch++;
+        trio_publish(t);
+        trio_run_ms(t, 20000);
+        plog_set_purged_offset(t->node[1].broker->store, log_of(t, 1), RECORDS + 5);
+        flip(t, 1, 9, 70);
+        scrub_all(t);
+        trio_start(t, behind);
+        trio_run_ms(t, 30000);
+        assert_false(trio_in_isr(t, 0, behind));
+        TRIO_UNTIL(t, 30000, !t->node[1].broker->partitions.repairs->job);
+        assert_true(has_alarm(t, 1, "skip TOPIC PARTITION --force --accept loses-records"));
+        assert_int_equal(skip_on(t, 1, 0, RECORDS, true), 1);
+        TRIO_UNTIL(t, 30000, trio_in_isr(t, 0, behind));
+        assert_int_equal(consume(t, RECORDS + 5).records, RECORDS + 5);
+        trio_free(t);
+    }
+}
+
 static void test_one_replica(void **state)
 {
     struct trio *t = filled(1);
@@ -511,6 +543,7 @@ int main(void)
         cmocka_unit_test(test_a_silent_replica_may_have_a_copy),
         cmocka_unit_test(test_a_complete_batch_of_a_replica_that_has_purged_more),
         cmocka_unit_test(test_a_follower_that_has_missed_tombstones_keeps_the_last_copy),
+        cmocka_unit_test(test_the_last_copy_has_missed_tombstones_and_a_node_is_down),
         cmocka_unit_test(test_one_replica),
         cmocka_unit_test(test_a_file_is_missing_or_short_at_the_start),
         cmocka_unit_test(test_a_file_that_the_disk_refuses),
