@@ -8,8 +8,9 @@
  *   only the time until a node is fenced, and never a lease.
  * - A replaced controller soon stops granting (lease_may_be_granted). Its successor allows for
  *   that, and for the longest duration of which it has heard (takeover_ms).
- * Release 0.5.0 neither sends nor reads the duration, and a node can be elected before it has heard
- * one. In these cases the argument needs the same catalogue-lease on all nodes. */
+ * A node gets the duration only once its view has the cluster level of release 0.6.0, and it can be
+ * elected before it has heard one. In these cases the argument needs the same catalogue-lease on
+ * all nodes. */
 #include "member/internal.h"
 
 enum {

@@ -202,6 +202,19 @@ static void next_run_step(struct cluster *c, struct job_runner *r)
     r->play->careful_jobs += r->step == RUN_STEPS && !r->is_careless;
 }
 
+/* A change of history, which a disk snapshot can cause, moves later positions to its offset. */
+static bool is_offset_of_run(const struct cluster *c, const struct job_runner *r, int64_t offset)
+{
+    const struct view *v = catalogue_view(c->truth);
+    struct partition_history h =
+        view_history(view_topic_by_name(v, slice_str(r->play->log.name)), 0);
+    bool is_moved = false;
+    for (int32_t i = 0; i < h.n; i++)
+        is_moved |= offset >= 0 && offset < r->run && offset == h.change[i].offset;
+    view_unref(v);
+    return offset == r->run || is_moved;
+}
+
 static void run_succeeded(struct cluster *c, struct job_runner *r, const void *response)
 {
     const struct wire_init_producer_id_response *init = response;
@@ -217,7 +230,7 @@ static void run_succeeded(struct cluster *c, struct job_runner *r, const void *r
         tagged_told(c, &r->play->log, r->run % TAGGED_PARTITIONS,
                     produce->responses[0].partition_responses[0].base_offset, r->run);
     } else if (r->step == RUN_FETCH_OFFSET &&
-               fetch->topics[0].partitions[0].committed_offset != r->run) {
+               !is_offset_of_run(c, r, fetch->topics[0].partitions[0].committed_offset)) {
         cluster_violation(c, "the group of job %d has lost its committed offset", r->run);
     }
     run->has_done[r->step] = true;

@@ -193,12 +193,10 @@ WRAPPED(void, heartbeat_encode, const struct heartbeat *h, struct bytes *out)
 
 WRAPPED(void, heartbeat_answer_encode, const struct heartbeat_answer *a, struct bytes *out)
 {
-    if (!is_mixed(FORMER_HEARTBEATS, a->controller)) {
-        __real_heartbeat_answer_encode(a, out);
-        return;
-    }
     struct heartbeat_answer sent = *a;
-    sent.has_probation = false;
+    sent.has_probation &= !is_mixed(FORMER_HEARTBEATS, a->controller);
+    /* The former response has no duration, so it needs the same catalogue-lease on all nodes. */
+    sent.granted &= sent.has_probation || !is_mixed(SHORT_LEASES, a->controller);
     __real_heartbeat_answer_encode(&sent, out);
 }
 
