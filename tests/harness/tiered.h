@@ -160,6 +160,7 @@ void tiered_note_document(struct cluster *c, struct slice topic_json);
 void bucket_submit(struct cluster *c, const struct sim_node *n, struct tier_op *op); /* takes it */
 void bucket_faults_tick(struct cluster *c);
 void bucket_add_foreign(struct cluster *c, const char *prefix, const char *name);
+bool bucket_is_deleting(const struct cluster *c, const char *name); /* a request is in flight */
 void bucket_close(struct cluster *c);
 
 /* ---- tiered_check.c ---- */
@@ -189,8 +190,6 @@ void tiered_rewind_tick(struct cluster *c);
 void tiered_note_replica(const struct cluster *c, struct tiered_partition *t,
                          const struct partition *p);
 bool tiered_is_doomed(const struct tiered_partition *t, int64_t offset);
-/* Does the store ignore a DELETE of the file? */
-bool tiered_withholds_deletion(const struct cluster *c, const struct sim_object *o);
 void tiered_check_gaps(struct cluster *c, struct tiered_partition *t, struct slice gaps);
 void tiered_skip_lost(struct cluster *c, struct sim_node *n);
 

@@ -70,17 +70,13 @@ static void execute(struct cluster *c, uint64_t id)
 {
     struct bucket_request r = request_take(c, id);
     struct bucket *s = &c->tiered->store;
-    struct sim_object *o = sim_store_find(&s->objects, r.op->name);
-    bool is_withheld = o && r.op->kind == TIER_OP_DELETE && tiered_withholds_deletion(c, o);
-    if (!is_withheld)
-        check_request(c, r.op);
+    check_request(c, r.op);
     if (r.op->kind == TIER_OP_PUT || r.op->kind == TIER_OP_DELETE)
         cluster_trace(c, "the store executes %s %.*s", tier_op_kind_name(r.op->kind), 140,
                       r.op->name);
     s->objects.page_names = cluster_random(c, 3) ? 100 : 1 + cluster_random(c, 20);
     s->objects.drops_puts = r.drops;
-    if (!is_withheld)
-        sim_store_execute(&s->objects, r.op);
+    sim_store_execute(&s->objects, r.op);
     if (r.damages && r.op->body && cluster_random(c, 8) == 0)
         r.op->body->n--;
     else if (r.damages && r.op->body)
@@ -89,6 +85,17 @@ static void execute(struct cluster *c, uint64_t id)
         tier_op_free(r.op);
     else
         request_after(c, r, cluster_between(c, 100, 4000), respond);
+}
+
+bool bucket_is_deleting(const struct cluster *c, const char *name)
+{
+    const struct bucket *s = &c->tiered->store;
+    for (uint64_t id = 1; id <= s->last_id; id++) {
+        const struct bucket_request *r = idmap_get(&s->requests, id);
+        if (r && r->op->kind == TIER_OP_DELETE && strcmp(r->op->name, name) == 0)
+            return true;
+    }
+    return false;
 }
 
 /* The operation takes effect although it has failed. */

@@ -396,18 +396,14 @@ static bool may_be_committed(const struct tiered_partition *t, struct slice name
            (e.level == TIER_LEVEL_OBJECT ? e.first >= t->row.end : e.version > t->row.version);
 }
 
-/* A node that dies may leave its probe, or a marker that was not chosen. A store that goes back can
- * do so after the last sweep. */
+/* A node that dies may leave its probe, or a marker that was not chosen. */
 static bool may_remain(const struct cluster *c, const struct sim_object *o)
 {
     for (size_t i = 0; i < c->tiered->partitions_n; i++) {
         const struct tiered_partition *t = &c->tiered->partition[i];
         struct slice name = slice_str(o->name);
         if (slice_take(&name, t->prefix))
-            return !t->is_removed &&
-                   (t->row.version
-                        ? may_be_committed(t, name)
-                        : o->has_returned && known_fault_is_exempt(FAULT_orphan_in_store));
+            return !t->is_removed && t->row.version && may_be_committed(t, name);
     }
     return (strstr(o->name, "/store-") || strstr(o->name, "/probe/")) &&
            known_fault_is_exempt(FAULT_orphan_in_store);
@@ -431,8 +427,6 @@ bool tiered_is_tidy(struct cluster *c, char *why, size_t size)
     for (size_t i = 0; i < s->n; i++) {
         const struct sim_object *o = s->object[i];
         if (o->is_needed || o->is_foreign || o->is_lost || may_remain(c, o))
-            continue;
-        if (tiered_withholds_deletion(c, o)) /* no request of a node can remove it */
             continue;
         (void)snprintf(why, size, "an orphan remains: %.150s", o->name);
         return false;

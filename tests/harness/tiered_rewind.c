@@ -52,17 +52,29 @@ static struct sim_object *file_at(const struct sim_store *s, const struct tiered
 
 /* ---- going back ---- */
 
-/* Does the snapshot have the object that an erasure has replaced by this one? One that the store
- * still has is about to be deleted, perhaps before any node can notice the loss. */
-static bool has_predecessor(const struct sim_store *now, const struct sim_store *snapshot,
+/* Has a node sent the deletion, or begun to read the replacements for this attempt? */
+static bool is_being_deleted(const struct cluster *c, const char *name)
+{
+    for (const struct sim_node *n = c->node; n < c->node + c->nodes; n++)
+        for (int i = 0; n->up && n->broker && i < TIER_DELETES_MAX; i++) {
+            const struct tier_deletion *d = &n->broker->partitions.tiering->garbage.deletion[i];
+            if (d->call.request && strcmp(d->call.request->name, name) == 0 &&
+                (d->call.id || d->probe.call.id || d->confirmed_end > 0))
+                return true;
+        }
+    return bucket_is_deleting(c, name);
+}
+
+/* Does the snapshot have the object that an erasure has replaced by this one? If that is being
+ * deleted, the store would lose a replacement that it has just confirmed, which is its own loss. */
+static bool has_predecessor(const struct cluster *c, const struct sim_store *snapshot,
                             const struct tiered_partition *t, const struct tier_entry *object)
 {
     const struct sim_object *o;
     struct tier_entry e;
     for (size_t at = sim_store_seek(snapshot, t->prefix); (o = file_at(snapshot, t, at)); at++)
         if (o->is_needed && object_entry(t, o, &e) && e.version < object->version &&
-            e.first <= object->first && e.end >= object->end &&
-            !(sim_store_find(now, o->name) && known_fault_is_exempt(FAULT_deletion_follows_loss)))
+            e.first <= object->first && e.end >= object->end && !is_being_deleted(c, o->name))
             return true;
     return false;
 }
@@ -80,7 +92,7 @@ static void partition_rewind(struct cluster *c, struct tiered_partition *t)
         if (may_lose_records(t)) {
             MEM_ROOM(t->doomed, t->doomed_n, t->doomed_cap, 16);
             t->doomed[t->doomed_n++] = (struct tier_gap){e.first, min_i64(e.end, released)};
-        } else if (!o->is_needed || c->result->elections || !has_predecessor(s, snapshot, t, &e)) {
+        } else if (!o->is_needed || c->result->elections || !has_predecessor(c, snapshot, t, &e)) {
             (void)sim_store_put(snapshot, o->name, o->body); /* the replica had got this one */
         }
     }
@@ -123,22 +135,6 @@ void tiered_note_replica(const struct cluster *c, struct tiered_partition *t,
     t->released = max_i64(t->released, r->is_awaited ? r->probe.object.end : 0);
     if (l->is_detached || l->reindex)
         t->rebuilt_us = c->now_us;
-}
-
-/* A deletion that is under way as the store goes back is a further loss, which only the workload's
- * own topics may have. */
-bool tiered_withholds_deletion(const struct cluster *c, const struct sim_object *o)
-{
-    for (size_t i = 0; i < c->tiered->partitions_n; i++) {
-        const struct tiered_partition *t = &c->tiered->partition[i];
-        if (!t->rebuilt_us || t->is_removed ||
-            !slice_starts(slice_str(o->name), slice_str(t->prefix)))
-            continue;
-        return !o->is_needed && o->has_returned && t->is_broken && t->row.root.size_bytes > 0 &&
-               !may_lose_records(t) && strstr(o->name, TIER_OBJECTS) &&
-               known_fault_is_exempt(FAULT_deletion_follows_loss);
-    }
-    return false;
 }
 
 void tiered_check_gaps(struct cluster *c, struct tiered_partition *t, struct slice gaps)

@@ -158,7 +158,7 @@ def test_a_refill_replaces_the_end_of_a_diverged_log() -> None:
 
 
 def test_a_refill_passes_over_a_compacted_tail() -> None:
-    """The survivor's replaced records in partition 0 cannot be removed. Partition 1 is refilled all the same."""
+    """The survivor's replaced records in partition 0 cannot be removed. Partition 1 is refilled, and both histories can be restored."""
     def put(partition: int, numbers: list[int]) -> None:
         c.produce(TOPIC, [f"{i}|{line}" for i, line in zip(numbers, lines(numbers), strict=True)],
                   "-K|", "-p", str(partition), "-X", "enable.idempotence=true")
@@ -185,6 +185,12 @@ def test_a_refill_passes_over_a_compacted_tail() -> None:
         assert done.returncode == 1 and f"Cannot replace offsets 2-4 of {TOPIC}/0" in done.stderr, done.stderr
         assert c.numbers(TOPIC, "-p", "0") == [0, 1, 100, 119] and c.numbers(TOPIC, "-p", "1") == list(range(2, 10))
         assert [change["offset"] for change in c.partition(TOPIC)["history"]] == before
+        survivor = f"{c.base}/survivor"
+        c.writ("backup", survivor, at=1)
+        for location, numbers in (saved, list(range(10))), (survivor, [0, 1, 100, 119]):
+            c.writ("delete", "topic", TOPIC, "--now", "--accept", "loses-records", at=1)
+            c.writ("restore", location, "--beside", "--topic", TOPIC, at=1)
+            assert c.numbers(TOPIC, "-p", "0") == numbers and c.numbers(TOPIC, "-p", "1") == list(range(2, 10))
 
 
 def saved_from(data: str) -> list[int]:
@@ -240,6 +246,8 @@ def test_the_preview_names_the_last_copy_of_tiered_records() -> None:
         for name, content in lost.items():
             store.write(name, content)
         assert "last copy" not in preview()
+        for name in lost:
+            store.delete(name)
         recover(c, *tier_options(c))
         node.wait(lambda: c.fetch_error(TOPIC, 0) == 0, 120)
         assert c.numbers(TOPIC) == list(range(20))

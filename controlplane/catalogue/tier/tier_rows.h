@@ -3,6 +3,7 @@
 #ifndef CATALOGUE_TIER_ROWS_H
 #define CATALOGUE_TIER_ROWS_H
 
+#include "catalogue/erasure/erasures.h"
 #include "catalogue/internal.h"
 #include "catalogue/pack.h"
 
@@ -15,8 +16,6 @@ struct row tier_row(const struct view_topic *t, int32_t partition,
 void tier_set(struct leaf_topic *leaf, int32_t partition, struct slice text);
 /* Frees the leaf's array if no row is left. */
 void tier_settle(struct leaf_topic *leaf);
-/* Could the store hold objects of this topic? */
-bool tier_was_used(const struct view_topic *t);
 
 struct row tier_purge_row(const struct topic_id *topic, int64_t removed_ms, struct arena *a);
 const struct view_tier_purge *part_purges_list(const struct part_purges *p, size_t *n);

@@ -12,6 +12,7 @@
 #include "broker/partitions/standby/positions_ask.h"
 #include "broker/partitions/standing.h"
 #include "broker/partitions/start.h"
+#include "broker/partitions/tier/rescue.h"
 #include "broker/partitions/tier/steps.h"
 #include "broker/partitions/tier/tiering.h"
 #include "broker/partitions/transactions/txn_cuts.h"
@@ -97,6 +98,18 @@ static bool role_was_handed_over(const struct broker *b, const struct partition 
     return !n->fenced || p->view->partition_epoch - 1 > p->known_partition_epoch;
 }
 
+/* Returns false while an elected log that does not continue the tier has to stay as it is. */
+static bool role_align(struct broker *b, struct partition *p, bool is_elected)
+{
+    if (is_elected && !p->is_local_only && tier_log_is_misaligned(p)) {
+        if (!tier_rescue_request(b, p))
+            return false;
+        tier_log_align(b, p);
+    }
+    tier_rescue_end(b, p);
+    return true;
+}
+
 void role_apply(struct broker *b, struct partition *p)
 {
     const struct view_partition *v = p->view;
@@ -110,11 +123,11 @@ void role_apply(struct broker *b, struct partition *p)
     p->known_leader = v->leader;
     p->known_partition_epoch = v->partition_epoch;
     bool is_elected = role == ROLE_LEADER || history_start_is_due(b, p);
-    bool is_new = v->leader_epoch != p->leader_epoch || role != p->role;
+    bool is_new = v->leader_epoch != p->leader_epoch || role != p->role || tier_rescue_exists(b, p);
     if (is_new) {
         role_resign(b, p);
-        if (is_elected && !p->is_local_only && tier_log_is_misaligned(p))
-            tier_log_align(b, p);
+        if (!role_align(b, p, is_elected))
+            role = ROLE_NONE;
         p->leader_epoch = v->leader_epoch;
         if (role == ROLE_LEADER)
             role_lead(b, p);

@@ -177,8 +177,9 @@ int restore_replace_tail(struct restore *r, size_t i, struct bound *now, bool on
         rc = replace_from(r, t, now, from, &first, err);
     if (rc == ERR_LIMIT && from < end && !only_finds)
         (void)fprintf(stderr,
-                      "Cannot replace offsets %lld-%lld of %s/%d by the saved records. To read "
-                      "those, restore the backup into another cluster.\n",
+                      "Cannot replace offsets %lld-%lld of %s/%d by the saved records. To get "
+                      "those, restore the backup into another cluster, or back this topic up to a "
+                      "new location, delete it, and restore it.\n",
                       (long long)from, (long long)end - 1, t->name, now->partition);
     if (rc == 0 && from < end && !only_finds)
         (void)fprintf(stderr,

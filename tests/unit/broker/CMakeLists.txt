@@ -38,7 +38,7 @@ writ_test(NAME broker_transactions_log SOURCES transactions/test_transactions_lo
 writ_test(NAME broker_tier_copies SOURCES tier/test_copies.c USES world recover
           WRAP tierstore_new tierstore_execute tierstore_free)
 writ_test(NAME broker_tier SOURCES tier/test_tier.c USES world)
-writ_test(NAME broker_tier_abandoned SOURCES tier/test_abandoned.c USES world)
+writ_test(NAME broker_tier_abandoned SOURCES tier/test_abandoned.c USES world WRAP sim_store_execute)
 writ_test(NAME broker_tier_bulk SOURCES tier/test_bulk.c USES world)
 # The same over many more histories.
 writ_test_run(NAME broker_crash_long OF broker_crash ARGS 1500 TIMEOUT 900 LABELS soak)

@@ -108,7 +108,7 @@ static void surplus_report(const struct tier_leader *l, const struct tier_block 
 
 /* A root that was never committed is as good as one that was: it lists only stable records, and its
  * files were stored before it. TIER_NONE: there is none that has all that the row has. */
-static enum tier_result find_fit(struct broker *b, struct tier_leader *l)
+static enum tier_result find_fit(struct broker *b, struct tier_leader *l, int64_t *end)
 {
     struct tier_asker asker;
     struct tier_block block;
@@ -121,6 +121,7 @@ static enum tier_result find_fit(struct broker *b, struct tier_leader *l)
         if (result == TIER_FOUND && tier_block_open(buf_bytes(c->bytes), &block) &&
             is_fit(l, &block)) {
             surplus_report(l, &block);
+            *end = tier_block_entry(&block, block.entries_n - 1).end;
             return result;
         }
     }
@@ -128,14 +129,14 @@ static enum tier_result find_fit(struct broker *b, struct tier_leader *l)
 }
 
 /* The offset of a change can be too low, so a root that seems abandoned may have the last copy. */
-static enum tier_result check_candidates(struct broker *b, struct tier_leader *l)
+static enum tier_result check_candidates(struct broker *b, struct tier_leader *l, int64_t *end)
 {
-    enum tier_result result = find_fit(b, l);
+    enum tier_result result = find_fit(b, l, end);
     if (result != TIER_NONE || l->attach.takes_any_history)
         return result;
     l->attach.takes_any_history = true;
     l->attach.unfit_n = 0;
-    return find_fit(b, l);
+    return find_fit(b, l, end);
 }
 
 /* Only a later commit deletes both copies of a root. Damage says nothing about the row, and a newer
@@ -151,9 +152,10 @@ enum tier_result tier_attach_search(struct broker *b, struct tier_leader *l,
     const struct partition *p = l->partition;
     if (!tier_is_usable(b) || l->attach.finds_none || b->now_ms < l->attach.again_ms)
         return TIER_WAIT;
+    int64_t root_end = 0;
     enum tier_result result = may_be_outdated(l) ? list_roots(b, l) : TIER_NONE;
     if (result == TIER_NONE && may_be_outdated(l))
-        result = check_candidates(b, l);
+        result = check_candidates(b, l, &root_end);
     if (result != TIER_FOUND && result != TIER_FAILED)
         tier_cache_await(b, l->partition);
     if (result == TIER_FAILED || result == TIER_NONE) {
@@ -171,7 +173,8 @@ enum tier_result tier_attach_search(struct broker *b, struct tier_leader *l,
         if (b->now_ms < l->attach.again_ms)
             return TIER_WAIT;
     }
-    change->attach_end = max_i64(l->row.end, p->start_wish);
+    /* A rebuild then searches for the objects between the root's end and the local start. */
+    change->attach_end = max_i64(l->row.end, min_i64(root_end, p->start_wish));
     change->adopted = tier_attach_candidate(l);
     change->last_epoch = -1;
     return TIER_FOUND;

@@ -24,6 +24,11 @@ static void attempt(struct broker *b, struct broker_timer *timer)
         broker_timer_set(b, timer, b->fx ? TIER_RETRY_FIRST_MS : 0);
         return;
     }
+    if (call->is_ready && !call->is_ready(b, call)) {
+        if (call->request)
+            broker_timer_set(b, timer, TIER_RETRY_FIRST_MS);
+        return;
+    }
     struct tier_op *op = memcpy(mem_alloc(sizeof *op), call->request, sizeof *op);
     op->id = call->id = ++all->last_id;
     op->kind = tier_call_kind(call);
@@ -150,6 +155,9 @@ bool tier_has_stray_uploads(const struct broker *b)
         if (erasures && erasures->sequence > l->erase.seen && (l->uploads_n > 0 || l->reindex))
             return true;
     }
+    for (const struct tier_rescue *r = TAILQ_FIRST(&all->rescues); r; r = TAILQ_NEXT(r, link))
+        if (r->next < r->missing_end)
+            return true;
     return all->cancelled_puts_n > 0 || b->now_ms < all->late_puts_until_ms;
 }
 

@@ -34,7 +34,7 @@ struct tier_op *tier_put_file(const char *prefix, const struct tier_entry *entry
                               struct buf *body);
 
 void tier_listing_begin(struct broker *b, struct tier_listing *l, const char *prefix);
-/* The current name without the prefix, valid until tier_listing_pass. TIER_NONE: there are no more.
+/* The current name without the prefix, valid until the next peek. TIER_NONE: there are no more.
  * After TIER_WAIT, tiering_step runs when the next page has arrived. */
 enum tier_result tier_listing_peek(struct broker *b, struct tier_listing *l, struct slice *name);
 void tier_listing_pass(struct tier_listing *l);

@@ -51,6 +51,7 @@ enum {
     TIER_REINDEX_NAMES_MAX = 1 << 22,    /* files of one partition */
     TIER_REINDEX_PAUSE_MOST_MS = 300000, /* between two searches for lost records */
 
+    TIER_RESCUES_MAX = 4,     /* that advance at a time, each with one object in memory */
     TIER_READ_BACKS_MAX = 32, /* partitions that read their objects back at a time */
     /* Local copies go early below the watermark plus as much again, within these limits. */
     TIER_RESERVE_LEAST_BYTES = 16 << 20,
@@ -64,6 +65,7 @@ enum {
     TIER_LATE_PUT_MS = 5000,    /* after its connection has ended, a PUT may still take effect */
 
     TIER_DELETES_MAX = 8,        /* in flight */
+    TIER_CONFIRMED_MS = 500,     /* from the confirmation of a replacement to the next request */
     TIER_SETTLE_MS = 7000,       /* TIER_LATE_PUT_MS, and time for a replaced leader to stop */
     TIER_GARBAGE_MAX = 4096,     /* names that wait for their deletion */
     TIER_DELETE_TURN_MS = 20000, /* until one that keeps failing lets the others go first */

@@ -181,14 +181,15 @@ void tier_reindex_committed(struct broker *b, struct tier_leader *l)
 
 /* ---- the stages ---- */
 
-/* Beyond an outdated row, records may have been deleted by a commit that nobody remembers. */
+/* Beyond an outdated row, records may have been deleted by a commit that nobody remembers. Only an
+ * operator gives up those that an object may have, because a sweep then deletes it. */
 static void give_up_unknown(struct tier_reindex *r)
 {
     for (size_t i = 0; i < r->covered.n; i++) {
         const struct tier_part *part = &r->covered.part[i];
-        if (part->is_missing && part->entry.end > r->row.end)
-            tier_gap_write(&r->gaps, (struct tier_gap){max_i64(part->entry.first, r->row.end),
-                                                       part->entry.end});
+        struct tier_gap gap = {max_i64(part->entry.first, r->row.end), part->entry.end};
+        if (part->is_missing && gap.first < gap.end && !reindex_rejected_in(r, gap.first, gap.end))
+            tier_gap_write(&r->gaps, gap);
     }
 }
 

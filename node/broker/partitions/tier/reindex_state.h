@@ -53,7 +53,7 @@ struct tier_vetting {
     enum tier_vetting_pass pass;
     size_t object, other; /* the current object, and with how many things it has been compared */
     struct tier_sample sample[2];
-    struct bytes rejected; /* the offsets of the objects that are not used, as gaps */
+    struct tier_names rejected; /* the objects that are not used from their valid_end on */
 };
 
 struct tier_reindex {
@@ -110,6 +110,9 @@ bool reindex_read_footers(struct broker *b, struct tier_reindex *r);
 
 /* Afterwards, objects that are or may be of an abandoned history are no longer described. */
 bool reindex_vet_objects(struct broker *b, struct tier_reindex *r);
+/* One of those that has any of these offsets; NULL: there is none. */
+const struct tier_entry *reindex_rejected_in(const struct tier_reindex *r, int64_t first,
+                                             int64_t end);
 void reindex_explain_losses(const struct tier_reindex *r); /* that these objects have left */
 void reindex_cancel_vetting(struct broker *b, struct tier_reindex *r);
 

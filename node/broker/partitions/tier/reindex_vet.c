@@ -232,7 +232,9 @@ static void object_reject(struct tier_reindex *r, const struct tier_entry *objec
 {
     const struct partition *p = r->leader->partition;
     char name[TIER_NAME_MAX];
-    tier_gap_write(&r->vetting.rejected, (struct tier_gap){first, object->end});
+    struct tier_names *all = &r->vetting.rejected;
+    tier_names_add(all, object);
+    all->file[all->n - 1].valid_end = first;
     tier_name(r->leader->prefix, object, false, name);
     log_event(LOG_WARN, "tier", "an object is not used to rebuild the manifest",
               LOG_S("topic", p->topic->name), LOG_I("partition", p->index), LOG_I("first", first),
@@ -253,6 +255,26 @@ static enum finding by_successor(struct broker *b, struct tier_reindex *r,
     return FINDING_NONE;
 }
 
+/* An operator vouches for an object by giving it the name of an upload after the change. */
+static void object_doubt(const struct broker *b, struct tier_reindex *r,
+                         const struct tier_listed *o)
+{
+    struct tier_entry renamed = o->entry;
+    struct bytes why = {0};
+    char name[TIER_NAME_MAX];
+    renamed.leader_epoch = r->row.root.leader_epoch;
+    tier_name("", &renamed, false, name);
+    bool is_rescued = o->entry.leader_epoch == TIER_EPOCH_UNCERTAIN;
+    bytes_add_str(&why, is_rescued ? "a later leader may have replaced or aborted its records"
+                                   : "a change of history may have replaced its records");
+    if (o->trust != TIER_TRUST_REFUTED &&
+        (is_rescued ||
+         (b->view->site.version == 0 && renamed.leader_epoch > o->entry.leader_epoch)))
+        bytes_printf(&why, "; to use them, rename it to %s", name);
+    object_reject(r, &o->entry, max_i64(o->entry.first, o->valid_end), bytes_cstr(&why));
+    bytes_free(&why);
+}
+
 /* The offset of a change is a lower bound, so an object counts beyond it if that can be proven. */
 static bool object_limit(struct broker *b, struct tier_reindex *r, struct tier_listed *o)
 {
@@ -265,11 +287,11 @@ static bool object_limit(struct broker *b, struct tier_reindex *r, struct tier_l
                                                              : FINDING_OTHER;
     if (finding == FINDING_PENDING)
         return false;
-    if (finding == FINDING_SAME)
+    /* Equal batches do not show how the open transactions of a rescued object have ended. */
+    if (finding == FINDING_SAME && o->entry.leader_epoch != TIER_EPOCH_UNCERTAIN)
         o->valid_end = usable_end(r, &o->entry);
     else if (o->trust != TIER_TRUST_UNNEEDED)
-        object_reject(r, &o->entry, max_i64(o->entry.first, o->valid_end),
-                      "a change of history may have replaced its records");
+        object_doubt(b, r, o);
     o->entry = tier_entry_cut(o->entry, o->valid_end);
     o->trust = TIER_TRUST_UNNEEDED; /* the next pass examines what is left */
     return true;
@@ -332,25 +354,40 @@ bool reindex_vet_objects(struct broker *b, struct tier_reindex *r)
     return true;
 }
 
-static void damage_explain(struct tier_damage *d, struct slice rejected)
+const struct tier_entry *reindex_rejected_in(const struct tier_reindex *r, int64_t first,
+                                             int64_t end)
 {
-    for (struct tier_gap gap; d->status == TIER_MISSING && tier_gap_take(&rejected, &gap);)
-        if (gap.first < d->end && d->first < gap.end)
-            (void)snprintf(d->message, sizeof d->message,
-                           "the files for these offsets have conflicting records; see the log");
+    for (size_t i = 0; i < r->vetting.rejected.n; i++) {
+        const struct tier_listed *o = &r->vetting.rejected.file[i];
+        if (o->valid_end < end && first < o->entry.end)
+            return &o->entry;
+    }
+    return NULL;
+}
+
+static void damage_explain(struct tier_damage *d, const struct tier_reindex *r)
+{
+    const struct tier_entry *object = reindex_rejected_in(r, d->first, d->end);
+    char name[TIER_NAME_MAX];
+    if (!object || d->status != TIER_MISSING)
+        return;
+    tier_name("", object, false, name);
+    (void)snprintf(d->message, sizeof d->message,
+                   "the files for these offsets have conflicting records; see the log about %s",
+                   name);
 }
 
 void reindex_explain_losses(const struct tier_reindex *r)
 {
     struct tier_leader *l = r->leader;
     for (size_t i = 0; i < l->damages_n; i++)
-        damage_explain(&l->damages[i], bytes_slice(&r->vetting.rejected));
-    damage_explain(&l->damage, bytes_slice(&r->vetting.rejected));
+        damage_explain(&l->damages[i], r);
+    damage_explain(&l->damage, r);
 }
 
 void reindex_cancel_vetting(struct broker *b, struct tier_reindex *r)
 {
     tier_call_cancel(b, &r->vetting.sample[0].call);
     tier_call_cancel(b, &r->vetting.sample[1].call);
-    bytes_free(&r->vetting.rejected);
+    tier_names_free(&r->vetting.rejected);
 }

@@ -15,6 +15,8 @@ struct tier_call {
     void (*done)(struct broker *b, struct tier_call *call, struct tier_op *op);
     /* Optional. May change `request` for the next attempt, or cancel the call. */
     void (*failed)(struct broker *b, struct tier_call *call, const struct tier_op *op);
+    /* Optional. Called before each attempt, and again until it is true. May cancel the call. */
+    bool (*is_ready)(struct broker *b, struct tier_call *call);
     struct tier_op *request; /* owned; NULL: not pending. Has the result of the last attempt. */
     uint64_t id;             /* of the attempt in flight */
     uint32_t failures;
@@ -249,6 +251,25 @@ struct tier_leader {
     bool is_woken, awaits_upload, awaits_writing;
 };
 
+/* In the name of a rescued object whose records only an operator can vouch for. It is stored. */
+enum { TIER_EPOCH_UNCERTAIN = INT32_MAX };
+
+/* See rescue.h. */
+struct tier_rescue {
+    struct plog_id partition;
+    int32_t leader_epoch;
+    char prefix[TIER_PREFIX_MAX];
+    int64_t next, end;      /* the offsets that the store has not confirmed */
+    int64_t missing_end;    /* it lacks those below this one */
+    int64_t intact_end;     /* the log could not be read there */
+    struct tier_build *job; /* on another thread; else NULL */
+    uint32_t failures;      /* of such jobs in a row */
+    int64_t again_ms;
+    struct tier_call call;
+    int64_t call_end; /* `next` after its success */
+    TAILQ_ENTRY(tier_rescue) link;
+};
+
 struct tier_marker {
     struct tier_call probe, check;
     uint64_t id;                /* of the marker that this node may write */
@@ -284,9 +305,18 @@ struct tier_space {
     bool is_short, holds_imports;
 };
 
+struct tier_deletion {
+    struct tier_call call;
+    /* The rest is for confirm.c. */
+    struct tier_leader *leader; /* NULL: the file is no object, or its partition has no tier */
+    struct tier_entry object;   /* end 0: unknown */
+    struct tier_probe probe;
+    int64_t confirmed_end, confirmed_ms; /* the store had the offsets below that end then */
+};
+
 struct tier_garbage {
-    struct tier_call call[TIER_DELETES_MAX];
-    struct bytes names; /* each ends with a NUL */
+    struct tier_deletion deletion[TIER_DELETES_MAX];
+    struct bytes names; /* each is followed by a NUL, and by its end offset or 0 as an int64_t */
     size_t at, n;
 };
 
@@ -314,6 +344,12 @@ struct tier_purge {
     bool is_final, found_any;
     bool is_finished; /* the catalogue may forget the topic */
     struct map begun; /* topic -> the time of its first pass, as an owned int64_t */
+};
+
+/* The search for files that have returned after their last sweep or purge (sweep.c). */
+struct tier_strays {
+    struct tier_listing listing;
+    int64_t next_ms;
 };
 
 struct tier_counters {
@@ -354,12 +390,14 @@ struct tiering {
 
     int64_t erased; /* tier_erase_progress */
 
+    TAILQ_HEAD(, tier_rescue) rescues; /* owned; at most one for each replica */
     struct tier_marker marker;
     struct tier_twin_search twin_search;
     struct tier_space space;
     struct tier_garbage garbage;
     struct tier_sweep sweep;
     struct tier_purge purge;
+    struct tier_strays strays;
     struct tier_verify verify;
     struct tier_probe recheck; /* of known damage */
     bool recheck_failed;       /* the last one got no result */

@@ -49,6 +49,12 @@ int64_t tier_commit_deadline_ms(const struct broker *b);
 /* Acts on the partition's row in the current view, if it has changed. */
 void tier_commit_observe(struct broker *b, struct tier_leader *l);
 
+/* ---- confirm.c: An object that the manifest omits is the last copy of its records if the store
+ * has lost those that replace it. Their footers are therefore read before each attempt to delete
+ * it. */
+/* TIER_FOUND: one attempt may begin now. TIER_NONE: the object must stay. */
+enum tier_result tier_confirm_replacements(struct broker *b, struct tier_deletion *d);
+
 /* ---- erase.c: Removes erased records from the store (docs/internals/erasure.md). */
 /* Advances the leader's part, and sets in l->erase what is to be committed. Call it before
  * tier_propose. */

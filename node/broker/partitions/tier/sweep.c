@@ -3,15 +3,59 @@
 #include "broker/partitions/tier/damage.h"
 #include "broker/partitions/tier/steps.h"
 
+#include "base/codec.h"
 #include "base/minmax.h"
+#include "catalogue/erasure/erasures.h"
+
+#include <stdio.h>
+
+/* What the whole name of a partition's file tells. */
+struct file_name {
+    struct topic_id topic;
+    int32_t index;
+    struct partition *partition; /* NULL: this node has no replica */
+    struct tier_entry entry;
+};
+
+/* `name` follows the cluster's directory. */
+static bool file_name_parse(struct broker *b, struct slice name, struct file_name *out)
+{
+    struct plog_id id = {0};
+    size_t n, digits = 2 * sizeof id.topic;
+    if (name.n < digits || !hex_get(slice_of(name.p, digits), id.topic, sizeof id.topic, &n))
+        return false;
+    name = slice_from(name, digits);
+    id.partition = slice_take(&name, "/") ? (int32_t)slice_take_int(&name, INT32_MAX) : -1;
+    if (id.partition < 0 || !slice_take(&name, "/"))
+        return false;
+    *out = (struct file_name){.index = id.partition, .partition = tier_partition_by_id(b, &id)};
+    memcpy(out->topic.bytes, id.topic, sizeof id.topic);
+    return tier_name_parse(name, &out->entry);
+}
 
 /* ---- names that wait for their deletion ---- */
 
-static void garbage_add(struct tier_garbage *g, const char *prefix, struct slice name)
+static void garbage_add(struct tier_garbage *g, const char *prefix, struct slice name, int64_t end)
 {
     bytes_printf(&g->names, "%s%.*s", prefix, SLICE_FMT(name));
     bytes_add_u8(&g->names, 0);
+    bytes_add(&g->names, &end, sizeof end);
     g->n++;
+}
+
+static const char *garbage_take(const struct bytes *names, size_t *at, int64_t *end)
+{
+    const char *name = (const char *)names->p + *at;
+    *at += strlen(name) + 1;
+    memcpy(end, names->p + *at, sizeof *end);
+    *at += sizeof *end;
+    return name;
+}
+
+static void deletion_cancel(struct broker *b, struct tier_deletion *d)
+{
+    tier_call_cancel(b, &d->probe.call);
+    tier_call_cancel(b, &d->call);
 }
 
 bool tier_garbage_add(struct broker *b, const char *prefix, const struct tier_entry *entry)
@@ -22,7 +66,7 @@ bool tier_garbage_add(struct broker *b, const char *prefix, const struct tier_en
         return false;
     for (int copy = 0; copy < (entry->level == TIER_LEVEL_OBJECT ? 1 : 2); copy++) {
         tier_name("", entry, copy, name);
-        garbage_add(g, prefix, slice_str(name));
+        garbage_add(g, prefix, slice_str(name), entry->has_excess ? 0 : entry->end);
     }
     return true;
 }
@@ -46,18 +90,19 @@ void tier_garbage_spare(struct broker *b, struct tier_leader *l, bool spares_roo
     g->names = (struct bytes){0};
     g->at = g->n = 0;
     for (; n > 0; n--) {
-        struct slice name = slice_str((const char *)queued.p + at);
-        at += name.n + 1;
+        int64_t end;
+        struct slice name = slice_str(garbage_take(&queued, &at, &end));
         if (!is_file_of(l, name, spares_roots))
-            garbage_add(g, "", name);
+            garbage_add(g, "", name, end);
     }
     bytes_free(&queued);
-    for (struct tier_call *call = g->call; call < g->call + TIER_DELETES_MAX; call++) {
+    for (struct tier_deletion *d = g->deletion; d < g->deletion + TIER_DELETES_MAX; d++) {
+        const struct tier_call *call = &d->call;
         if (!call->request || !is_file_of(l, slice_str(call->request->name), spares_roots))
             continue;
         if (call->id && is_file_of(l, slice_str(call->request->name), false))
             l->deleted_ms = b->now_ms;
-        tier_call_cancel(b, call);
+        deletion_cancel(b, d);
     }
     l->is_swept = false;
     l->erase.listed = 0;
@@ -93,18 +138,53 @@ static void deleted(struct broker *b, struct tier_call *call, struct tier_op *op
     b->partitions.tiering->is_due = true;
 }
 
+/* An object that must stay is left to a later sweep. */
+static bool deletion_is_ready(struct broker *b, struct tier_call *call)
+{
+    struct tiering *all = b->partitions.tiering;
+    struct tier_deletion *d = OWNER_OF(call, struct tier_deletion, call);
+    struct tier_leader *l = d->leader;
+    enum tier_result result = l ? tier_confirm_replacements(b, d) : TIER_FOUND;
+    if (result != TIER_NONE)
+        return result == TIER_FOUND;
+    deletion_cancel(b, d);
+    l->is_swept = false;
+    l->erase.listed = 0;
+    l->sweep_ms = min_i64(l->sweep_ms, b->now_ms + TIER_REINDEX_PAUSE_MOST_MS);
+    all->sweep.keeps_orphans |= all->sweep.leader == l;
+    all->is_due = true;
+    return false;
+}
+
+static void deletion_begin(struct broker *b, struct tier_garbage *g, struct tier_deletion *d)
+{
+    struct file_name file;
+    int64_t end;
+    const char *name = garbage_take(&g->names, &g->at, &end);
+    g->n--;
+    *d = (struct tier_deletion){
+        .call = {.done = deleted, .failed = deletion_failed, .is_ready = deletion_is_ready}};
+    if (file_name_parse(b, slice_from(slice_str(name), b->view->cluster_id.n + 1), &file) &&
+        file.partition && file.entry.level == TIER_LEVEL_OBJECT) {
+        d->leader = file.partition->tier;
+        d->object = file.entry;
+        d->object.end = end;
+    }
+    tier_call_begin(b, &d->call, tier_op_new(TIER_OP_DELETE, name));
+}
+
 /* A file that cannot be deleted, such as a locked one, must not hold up the others. */
 static void garbage_take_turns(struct broker *b, struct tier_garbage *g)
 {
-    for (struct tier_call *call = g->call; call < g->call + TIER_DELETES_MAX; call++)
-        if (!tier_call_is_pending(call) || call->failures == 0)
+    for (struct tier_deletion *d = g->deletion; d < g->deletion + TIER_DELETES_MAX; d++)
+        if (!tier_call_is_pending(&d->call) || (d->call.failures == 0 && d->call.id))
             return;
     /* The first one stays, and keeps the alarm up. */
-    for (struct tier_call *call = g->call + 1; call < g->call + TIER_DELETES_MAX; call++) {
-        if (g->n == 0 || b->now_ms - call->begun_ms < TIER_DELETE_TURN_MS)
+    for (struct tier_deletion *d = g->deletion + 1; d < g->deletion + TIER_DELETES_MAX; d++) {
+        if (g->n == 0 || b->now_ms - d->call.begun_ms < TIER_DELETE_TURN_MS)
             continue;
-        garbage_add(g, "", slice_str(call->request->name));
-        tier_call_cancel(b, call);
+        garbage_add(g, "", slice_str(d->call.request->name), d->object.end);
+        deletion_cancel(b, d);
     }
 }
 
@@ -112,16 +192,9 @@ static void garbage_step(struct broker *b)
 {
     struct tier_garbage *g = &b->partitions.tiering->garbage;
     garbage_take_turns(b, g);
-    for (struct tier_call *call = g->call; call < g->call + TIER_DELETES_MAX && g->n > 0; call++) {
-        if (tier_call_is_pending(call))
-            continue;
-        const char *name = (const char *)g->names.p + g->at;
-        call->done = deleted;
-        call->failed = deletion_failed;
-        tier_call_begin(b, call, tier_op_new(TIER_OP_DELETE, name));
-        g->at += strlen(name) + 1;
-        g->n--;
-    }
+    for (struct tier_deletion *d = g->deletion; d < g->deletion + TIER_DELETES_MAX; d++)
+        while (g->n > 0 && !tier_call_is_pending(&d->call))
+            deletion_begin(b, g, d);
     if (g->n == 0) {
         bytes_free(&g->names);
         g->at = 0;
@@ -140,7 +213,7 @@ static bool garbage_has_room(const struct tiering *all)
 bool tier_garbage_is_gone(const struct tiering *all)
 {
     for (int i = 0; i < TIER_DELETES_MAX; i++)
-        if (tier_call_is_pending(&all->garbage.call[i]))
+        if (tier_call_is_pending(&all->garbage.deletion[i].call))
             return false;
     return all->garbage.n == 0;
 }
@@ -154,7 +227,8 @@ static bool may_be_committed(const struct tier_leader *l, const struct tier_entr
 {
     int32_t epoch = l->partition->leader_epoch;
     uint64_t erased = (uint64_t)l->row.erased;
-    if (name->level == TIER_LEVEL_OBJECT && name->version < erased)
+    if (name->level == TIER_LEVEL_OBJECT &&
+        (name->version < erased || name->leader_epoch == TIER_EPOCH_UNCERTAIN))
         return false;
     bool is_passed = name->level == TIER_LEVEL_OBJECT
                          ? name->first < l->row.end && name->version == erased
@@ -199,7 +273,7 @@ static void orphans_release(struct tiering *all, struct tier_sweep *s)
 {
     for (size_t at = 0; s->orphans_n > 0; s->orphans_n--) {
         struct slice name = slice_str((const char *)s->orphans.p + at);
-        garbage_add(&all->garbage, s->listing.prefix, name);
+        garbage_add(&all->garbage, s->listing.prefix, name, 0);
         all->counters.orphans++;
         at += name.n + 1;
     }
@@ -455,7 +529,7 @@ static void purge_step(struct broker *b, bool is_tick)
     while (purge->listing.prefix[0] && garbage_has_room(all) &&
            (result = tier_listing_peek(b, &purge->listing, &name)) == TIER_FOUND) {
         if (is_tier_file(name)) {
-            garbage_add(&all->garbage, purge->listing.prefix, name);
+            garbage_add(&all->garbage, purge->listing.prefix, name, 0);
             purge->found_any = true;
         }
         tier_listing_pass(&purge->listing);
@@ -472,16 +546,89 @@ static void purge_step(struct broker *b, bool is_tick)
     all->has_ready |= purge->is_finished;
 }
 
+/* ---- files that return after the last sweep or purge ---- */
+
+static bool was_tiered(const struct view_topic *t)
+{
+    return !t->tiering.on && tier_was_used(t);
+}
+
+static bool may_have_strays(const struct broker *b)
+{
+    for (size_t i = 0; i < b->view->topics_all_n; i++)
+        if (was_tiered(view_topic_at(b->view, i)))
+            return true;
+    return b->view->controller == b->config.node_id && view_tombstone_at(b->view, 0);
+}
+
+/* An unknown topic may be one that the catalogue has lost. If tiering is turned on again, only the
+ * leader knows that before the first upload of its epoch. */
+static bool is_stray(const struct broker *b, const struct view_topic *t, const struct file_name *f)
+{
+    const struct partition *p = f->partition;
+    if (!t || t->deleted)
+        return t && b->view->controller == b->config.node_id;
+    return p && p->lead && !p->tier && was_tiered(t) &&
+           (f->entry.leader_epoch <= p->leader_epoch ||
+            f->entry.leader_epoch == TIER_EPOCH_UNCERTAIN);
+}
+
+/* The next page begins after a directory that is in use, so that costs one request at most. */
+static void stray_examine(struct broker *b, struct tier_listing *listing, struct slice name)
+{
+    struct tiering *all = b->partitions.tiering;
+    char prefix[TIER_PREFIX_MAX];
+    struct file_name f;
+    tier_listing_pass(listing);
+    if (!file_name_parse(b, name, &f))
+        return;
+    const struct view_topic *t = view_topic_by_id(b->view, &f.topic);
+    if (is_stray(b, t, &f)) {
+        garbage_add(&all->garbage, listing->prefix, name, 0);
+        all->counters.orphans++;
+        return;
+    }
+    tier_prefix(b->view->cluster_id, &f.topic, t && !t->deleted && was_tiered(t) ? f.index : -1,
+                prefix);
+    if (slice_starts(slice_str(listing->after), slice_str(prefix)))
+        (void)snprintf(listing->after, sizeof listing->after, "%sz", prefix);
+}
+
+static void strays_step(struct broker *b)
+{
+    struct tiering *all = b->partitions.tiering;
+    struct tier_strays *s = &all->strays;
+    enum tier_result result = TIER_WAIT;
+    char prefix[TIER_PREFIX_MAX];
+    struct slice name;
+    if (!s->next_ms)
+        s->next_ms = b->now_ms + latest_effect_ms(all);
+    if (!s->listing.prefix[0] && b->now_ms >= s->next_ms) {
+        s->next_ms = b->now_ms + all->config.sweep_ms;
+        (void)snprintf(prefix, sizeof prefix, "%.*s/", SLICE_FMT(b->view->cluster_id));
+        if (may_have_strays(b))
+            tier_listing_begin(b, &s->listing, prefix);
+    }
+    while (s->listing.prefix[0] && garbage_has_room(all) &&
+           (result = tier_listing_peek(b, &s->listing, &name)) == TIER_FOUND)
+        stray_examine(b, &s->listing, name);
+    if (result == TIER_NONE)
+        tier_listing_end(b, &s->listing);
+}
+
+/* ---- the step ---- */
+
 /* Later sweeps find again what is still to be deleted. */
 static void deletions_end(struct broker *b)
 {
     struct tiering *all = b->partitions.tiering;
     for (int i = 0; i < TIER_DELETES_MAX; i++)
-        tier_call_cancel(b, &all->garbage.call[i]);
+        deletion_cancel(b, &all->garbage.deletion[i]);
     bytes_free(&all->garbage.names);
     all->garbage.at = all->garbage.n = 0;
     tier_sweep_cancel(b, all->sweep.leader);
     tier_listing_end(b, &all->purge.listing);
+    tier_listing_end(b, &all->strays.listing);
 }
 
 void tier_sweep_step(struct broker *b, bool is_tick)
@@ -493,6 +640,7 @@ void tier_sweep_step(struct broker *b, bool is_tick)
         return;
     purge_step(b, is_tick);
     sweep_step(b, is_tick);
+    strays_step(b);
     garbage_step(b);
 }
 

@@ -4,7 +4,11 @@
 #include "harness/client.h"
 #include "harness/sim_store.h"
 
+#include "base/log.h"
 #include "base/mem.h"
+#include "broker/partitions/role.h"
+#include "broker/partitions/start.h"
+#include "broker/partitions/tier/skip.h"
 #include "broker/partitions/tier/state.h"
 #include "broker/partitions/tier/steps.h"
 #include "catalogue/erasure/erasures.h"
@@ -58,13 +62,15 @@ static struct site *site_new(const char *value, const char *local_ms, int first_
                                          {SLICE_LIT("retention.ms"), SLICE_LIT("-1")},
                                          {SLICE_LIT("local.retention.ms"), slice_str(local_ms)}};
     struct site *s = MEM_NEW(struct site);
-    s->w = world_new(&(struct world_options){
-        .seed = 1,
-        .governance_off = true,
-        .segment_bytes = 1024,
-        .tier_store = &s->store,
-        .tier = {
-            .piece_bytes = 200, .upload_after_ms = 1000, .commit_ms = 1000, .sweep_ms = 2000}});
+    s->w = world_new(&(struct world_options){.seed = 1,
+                                             .governance_off = true,
+                                             .segment_bytes = 1024,
+                                             .tier_store = &s->store,
+                                             .tier = {.piece_bytes = 200,
+                                                      .upload_after_ms = 1000,
+                                                      .commit_ms = 1000,
+                                                      .purge_ms = 2000,
+                                                      .sweep_ms = 2000}});
     s->conn = world_connect(s->w);
     client_create_topic(s->w, s->conn, "t", 1);
     struct request *r = request_new(REQUEST_CONFIG_SET);
@@ -100,19 +106,26 @@ static void scrub_tier(struct site *s)
     assert_false(tier_verify_is_running(world_broker(s->w)));
 }
 
-/* Adds the abandoned objects, which are marked as foreign, and restarts the broker. */
-static void add_abandoned(struct site *s, const char *value, int first_n, int objects_n)
+/* Adds the abandoned files of that directory, which are marked as foreign. */
+static void copy_abandoned(struct site *s, const char *directory, const char *value, int first_n,
+                           int objects_n)
 {
     struct site *old = site_new(value, LONG, first_n, objects_n);
     char name[TIER_NAME_MAX];
     for (size_t i = 0; i < old->store.n; i++) {
-        const char *rest = strstr(old->store.object[i]->name, TIER_OBJECTS);
+        const char *rest = strstr(old->store.object[i]->name, directory);
         if (!rest)
             continue;
         (void)snprintf(name, sizeof name, "%s%s", replica(s)->tier->prefix, rest);
         sim_store_put(&s->store, name, old->store.object[i]->body)->is_foreign = true;
     }
     site_free(old);
+}
+
+/* Also restarts the broker. */
+static void add_abandoned(struct site *s, const char *value, int first_n, int objects_n)
+{
+    copy_abandoned(s, TIER_OBJECTS, value, first_n, objects_n);
     world_crash(s->w);
     world_start(s->w, NULL);
     s->conn = world_connect(s->w);
@@ -276,24 +289,154 @@ static void test_an_object_from_before_a_change_of_history_replaces_a_lost_one(v
     }
 }
 
-static void test_an_unproven_object_is_kept_and_reported(void **state)
+/* The object that the report of the loss names. */
+static struct sim_object *reported_object(const struct site *s)
 {
-    struct site *s = site_new("new", BRIEFLY, 0, 0);
-    size_t kept_n = 0;
-    (void)state;
-    change_history(s, 0);
-    for (int i = 0; i < 2; i++) {
-        produce(s, "new", RECORDS);
-        world_run_ms(s->w, SETTLE_MS);
-    }
-    lose(s, "/root/");
-    lose(s, "/data/0000000000000000-");
-    add_abandoned(s, "old", RECORDS, 1);
-    expect_lost(s, 0, RECORDS);
+    char name[TIER_NAME_MAX];
+    const char *rest = strstr(replica(s)->tier->damage.message, TIER_OBJECTS);
+    assert_non_null(rest);
+    (void)snprintf(name, sizeof name, "%s%s", replica(s)->tier->prefix, rest);
+    assert_non_null(sim_store_find(&s->store, name));
+    return sim_store_find(&s->store, name);
+}
+
+static char advised_name[TIER_NAME_MAX];
+
+static void note_advice(void *arg, enum log_level level, const char *module, const char *event,
+                        const struct log_field *field, size_t n)
+{
+    (void)arg;
+    (void)level;
+    (void)module;
+    if (!strstr(event, "is not used"))
+        return;
+    const char *text = field[n - 1].text;
+    if (strstr(text, "rename it to " TIER_OBJECTS))
+        (void)snprintf(advised_name, sizeof advised_name, "%s", strstr(text, TIER_OBJECTS));
+}
+
+static void rename_as_advised(struct site *s)
+{
+    struct sim_object *o = reported_object(s);
+    char name[TIER_OP_NAME_MAX];
+    (void)snprintf(name, sizeof name, "%s%s", replica(s)->tier->prefix, advised_name);
+    o->is_lost = true;
+    (void)sim_store_put(&s->store, name, o->body);
+    scrub_tier(s);
+    world_run_ms(s->w, 2 * SETTLE_MS);
+}
+
+static size_t count_foreign(const struct site *s)
+{
+    size_t n = 0;
     for (size_t i = 0; i < s->store.n; i++)
-        kept_n += s->store.object[i]->is_foreign;
-    assert_int_equal(kept_n, 1);
+        n += s->store.object[i]->is_foreign;
+    return n;
+}
+
+static void test_an_unproven_object_is_kept_until_it_is_renamed_or_skipped(void **state)
+{
+    (void)state;
+    for (int skips = 0; skips < 2; skips++) {
+        struct site *s = site_new("new", BRIEFLY, 0, 0);
+        change_history(s, 0);
+        for (int i = 0; i < 2; i++) {
+            produce(s, "new", RECORDS);
+            world_run_ms(s->w, SETTLE_MS);
+        }
+        lose(s, "/root/");
+        lose(s, "/data/0000000000000000-");
+        add_abandoned(s, "new", RECORDS, 1);
+        expect_lost(s, 0, RECORDS);
+        assert_true(reported_object(s)->is_foreign);
+        if (skips) {
+            assert_int_equal(tier_skip_request(world_broker(s->w), replica(s)->tier, 0, RECORDS),
+                             1);
+            world_run_ms(s->w, 6 * SETTLE_MS);
+            assert_int_equal(count_foreign(s), 0);
+        } else {
+            rename_as_advised(s);
+            expect_new(s, 0);
+        }
+        assert_int_equal(replica(s)->tier->damages_n, 0);
+        site_free(s);
+    }
+}
+
+static void test_an_orphan_is_kept_while_the_listed_object_is_damaged(void **state)
+{
+    struct site *s = site_new("new", BRIEFLY, RECORDS, 2);
+    (void)state;
+    for (size_t i = 0; i < s->store.n; i++) /* the orphan ends in the second object */
+        s->store.object[i]->is_damaged =
+            strstr(s->store.object[i]->name, "/data/0000000000000008-");
+    add_abandoned(s, "old", RECORDS + 1, 1);
+    assert_int_equal(count_foreign(s), 1);
     site_free(s);
+}
+
+/* The store has a rival of the first object, or a newer root that lists only the first. */
+static void test_objects_beyond_an_outdated_row_are_kept(void **state)
+{
+    (void)state;
+    for (int is_disputed = 0; is_disputed < 2; is_disputed++) {
+        struct site *s = site_new("new", BRIEFLY, 0, 0);
+        world_run_ms(s->w, SETTLE_MS);
+        s->store.drops_puts = true;
+        produce(s, "new", 2 * RECORDS);
+        world_run_ms(s->w, SETTLE_MS);
+        copy_abandoned(s, TIER_OBJECTS, "new", RECORDS, 2);
+        copy_abandoned(s, is_disputed ? TIER_OBJECTS : TIER_ROOTS, is_disputed ? "old" : "new",
+                       RECORDS, 1);
+        start_wish(world_broker(s->w), replica(s), 2 * (int64_t)RECORDS);
+        tier_uploads_cancel(world_broker(s->w), replica(s)->tier);
+        s->store.drops_puts = false;
+        world_run_ms(s->w, 12 * SETTLE_MS);
+        assert_int_equal(count_foreign(s), 2 + is_disputed);
+        expect_new(s, RECORDS);
+        if (is_disputed)
+            expect_lost(s, 0, RECORDS);
+        site_free(s);
+    }
+}
+
+/* The log ends after the first of two objects, which the store has lost. */
+static struct site *site_behind_tier(int64_t high_watermark, bool loses_root)
+{
+    struct site *s = site_new("new", LONG, RECORDS, 1);
+    change_history(s, RECORDS);
+    produce(s, "new", RECORDS);
+    world_run_ms(s->w, SETTLE_MS);
+    struct broker *b = world_broker(s->w);
+    role_resign(b, replica(s));
+    assert_int_equal(plog_truncate(b->store, replica(s)->log, RECORDS, NULL), 0);
+    lose(s, "/data/0000000000000000-");
+    if (loses_root)
+        lose(s, "/root/");
+    s->store.drops_puts = true;
+    replica(s)->high_watermark = high_watermark;
+    role_apply(b, replica(s));
+    world_run_ms(s->w, 4 * SETTLE_MS);
+    assert_null(replica(s)->lead);
+    assert_int_equal(plog_end_offset(replica(s)->log), RECORDS);
+    s->store.drops_puts = false;
+    world_run_ms(s->w, 12 * SETTLE_MS);
+    assert_int_equal(plog_start_offset(replica(s)->log), 2 * RECORDS);
+    return s;
+}
+
+static void test_a_log_behind_the_tier_uploads_what_the_store_has_lost(void **state)
+{
+    (void)state;
+    for (int loses_root = 0; loses_root < 2; loses_root++) {
+        struct site *s = site_behind_tier(RECORDS - 2, loses_root);
+        expect_new(s, 0);
+        expect_lost(s, RECORDS - 2, RECORDS);
+        rename_as_advised(s);
+        expect_new(s, RECORDS - 1);
+        assert_int_equal(replica(s)->tier->damages_n, 0);
+        site_free(s);
+    }
 }
 
 static void test_a_late_upload_is_deleted_after_tiering_has_ended(void **state)
@@ -319,12 +462,53 @@ static void test_a_late_upload_is_deleted_after_tiering_has_ended(void **state)
     assert_null(sim_store_find(&s->store, name));
     (void)sim_store_put(&s->store, name, body); /* the store goes back */
     world_run_ms(s->w, 12 * SETTLE_MS);
-    expect_failure("orphan-in-store", sim_store_find(&s->store, name) == NULL);
+    assert_null(sim_store_find(&s->store, name));
     buf_unref(body);
     site_free(s);
 }
 
-static void test_the_store_loses_an_object_that_an_erasure_has_just_written(void **state)
+static void test_returned_files_of_a_removed_topic_are_deleted(void **state)
+{
+    struct site *s = site_new("new", BRIEFLY, RECORDS, 1);
+    struct slice topic = SLICE_LIT("t");
+    struct wire_delete_topics_request removal = {
+        .topic_names = &topic, .topic_names_n = 1, .timeout_ms = 1000};
+    struct tier_entry entry = {.level = TIER_LEVEL_OBJECT, .block_bytes = 1};
+    struct buf *body = buf_from("late", sizeof "late");
+    char prefix[TIER_PREFIX_MAX], name[TIER_NAME_MAX], unknown[TIER_NAME_MAX];
+    (void)state;
+    tier_name(replica(s)->tier->prefix, &entry, false, name);
+    tier_prefix(world_broker(s->w)->view->cluster_id, &(struct topic_id){{0}}, 0, prefix);
+    tier_name(prefix, &entry, false, unknown);
+    (void)world_call(s->w, s->conn, WIRE_DELETE_TOPICS, 4, &removal);
+    client_create_topic(s->w, s->conn, "t", 1);
+    world_run_ms(s->w, 4 * SETTLE_MS);
+    assert_int_equal(world_broker(s->w)->view->tier_purges_n, 0);
+    (void)sim_store_put(&s->store, name, body);
+    (void)sim_store_put(&s->store, unknown, body);
+    s->store.page_names = 1;
+    world_run_ms(s->w, SETTLE_MS);
+    assert_null(sim_store_find(&s->store, name));
+    expect_failure("orphan-in-store", sim_store_find(&s->store, unknown) == NULL);
+    buf_unref(body);
+    site_free(s);
+}
+
+static bool denies_deletions;
+
+void __real_sim_store_execute(struct sim_store *s, struct tier_op *op);
+void __wrap_sim_store_execute(struct sim_store *s, struct tier_op *op);
+
+void __wrap_sim_store_execute(struct sim_store *s, struct tier_op *op)
+{
+    if (denies_deletions && op->kind == TIER_OP_DELETE)
+        tier_op_fail(op, TIER_DENIED, "a simulated fault");
+    else
+        __real_sim_store_execute(s, op);
+}
+
+/* Deletions fail for that long before the loss. No sweep notices it. */
+static void lose_what_an_erasure_has_written(int64_t failing_ms)
 {
     struct site *s = site_new("new", BRIEFLY, RECORDS, 2);
     struct request *r = request_new(REQUEST_ERASE);
@@ -335,12 +519,15 @@ static void test_the_store_loses_an_object_that_an_erasure_has_just_written(void
         .id = replica(s)->topic->id, .partition = &partition, .partitions_n = 1};
     uint64_t before = s->store.versions, version = partition_tier_row(replica(s)).version;
     size_t old_n = 0;
-    (void)state;
+    world_broker(s->w)->partitions.tiering->config.sweep_ms = 20 * (int64_t)SETTLE_MS;
+    denies_deletions = failing_ms > 0;
     r->accept = (struct name_list){&guard, 1};
     r->erasure = (struct request_erasure){.topic = &topic, .topics_n = 1, .has_digest = true};
     request_and_succeed(s, r);
     for (int i = 0; i < 4 * SETTLE_MS && partition_tier_row(replica(s)).version == version; i++)
         world_run_ms(s->w, 1);
+    world_run_ms(s->w, failing_ms);
+    denies_deletions = false;
     for (size_t i = 0; i < s->store.n; i++) {
         struct sim_object *o = s->store.object[i];
         if (strstr(o->name, "/data/0000000000000000-")) {
@@ -350,8 +537,17 @@ static void test_the_store_loses_an_object_that_an_erasure_has_just_written(void
     }
     assert_int_equal(old_n, 1);
     world_run_ms(s->w, 12 * SETTLE_MS);
-    expect_failure("deletion-follows-loss", replica(s)->tier->damages_n == 0);
+    assert_int_equal(replica(s)->tier->damages_n, 0);
+    expect_new(s, 1);
+    assert_true(partition_tier_row(replica(s)).swept > 0);
     site_free(s);
+}
+
+static void test_the_store_loses_an_object_that_an_erasure_has_just_written(void **state)
+{
+    (void)state;
+    lose_what_an_erasure_has_written(0);
+    lose_what_an_erasure_has_written(SETTLE_MS);
 }
 
 static void restore_step(const struct site *s, enum restore_step step, struct slice units)
@@ -412,10 +608,15 @@ int main(void)
         cmocka_unit_test(test_the_manifest_refutes_an_object_of_other_size_or_overlap),
         cmocka_unit_test(test_the_local_log_refutes_the_only_objects),
         cmocka_unit_test(test_an_object_from_before_a_change_of_history_replaces_a_lost_one),
-        cmocka_unit_test(test_an_unproven_object_is_kept_and_reported),
+        cmocka_unit_test(test_an_unproven_object_is_kept_until_it_is_renamed_or_skipped),
+        cmocka_unit_test(test_an_orphan_is_kept_while_the_listed_object_is_damaged),
+        cmocka_unit_test(test_objects_beyond_an_outdated_row_are_kept),
+        cmocka_unit_test(test_a_log_behind_the_tier_uploads_what_the_store_has_lost),
+        cmocka_unit_test(test_returned_files_of_a_removed_topic_are_deleted),
         cmocka_unit_test(test_a_late_upload_is_deleted_after_tiering_has_ended),
         cmocka_unit_test(test_the_store_loses_an_object_that_an_erasure_has_just_written),
         cmocka_unit_test(test_a_refill_waits_for_an_upload),
     };
+    log_set_sink(note_advice, NULL, LOG_WARN);
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
