@@ -4,6 +4,7 @@
 #include "broker/coordinators/queue_shard.h"
 #include "broker/partitions/cleaner.h"
 #include "broker/partitions/deferred_sync.h"
+#include "broker/partitions/discard.h"
 #include "broker/partitions/erasure/erasure.h"
 #include "broker/partitions/fetch_wait.h"
 #include "broker/partitions/fetcher.h"
@@ -222,6 +223,7 @@ static void broker_tick(struct broker *b)
         if (!b->config.borrowed) {
             start_retain(b);
             cleaner_tick(b);
+            (void)discard_expire(b);
         }
     }
     groups_tick(b);

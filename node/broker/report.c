@@ -21,6 +21,7 @@
 #include "broker/transactions.h"
 
 #include "base/minmax.h"
+#include "log/discarded.h"
 
 static size_t report_count(const struct broker *b)
 {

@@ -4,6 +4,6 @@ writ_room(NAME log PURE
                   pace.c commit.c checkpoint.c flush.c large.c done.c hole.c overdue.c retain.c replay.c sweep.c recover.c check.c
                   clean_keys.c clean_batch.c clean_step.c clean.c
                   survey_step.c survey.c scrub.c salvage.c segment_list.c repair_step.c repair.c
-                  erase_batch.c erase.c wipe.c leftovers.c
+                  erase_batch.c erase.c wipe.c leftovers.c discarded.c
                   reconstruct.c reconstruct_journal.c reconstruct_segments.c
           USES base wire)

@@ -8,6 +8,7 @@
 #include "log/batch_reader.h"
 #include "log/commit.h"
 #include "log/damage.h"
+#include "log/discarded.h"
 #include "log/erased.h"
 #include "log/format.h"
 #include "log/journal_state.h"
@@ -335,6 +336,7 @@ struct store {
     struct log_commits commits;
     struct log_journal journal;
     struct log_wipe wipe;
+    struct discarded_files discarded;
     struct log_checkpoint checkpoint;
     struct log_loaded loaded[LOG_INDEXES_LOADED_MAX];
     uint32_t loaded_next;

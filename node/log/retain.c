@@ -222,7 +222,7 @@ void store_save_watermarks(struct store *s)
 
 int64_t store_deadline_ms(const struct store *s)
 {
-    int64_t t = s->first ? s->last_tick_ms + LOG_TICK_MS : INT64_MAX;
+    int64_t t = s->first || s->discarded.n ? s->last_tick_ms + LOG_TICK_MS : INT64_MAX;
     /* Only a time at which log_checkpoint_due will say yes: else the caller would spin. */
     if (log_journal_used(s) && !s->entries_n && !s->runs_n && !s->rows_failed &&
         s->journal.synced_lsn == s->journal.lsn && s->checkpoint.step == CHECKPOINT_NONE) {

@@ -290,6 +290,9 @@ void store_close(struct store *s)
         next = p->next;
         log_plog_free(p);
     }
+    while (s->discarded.first) {
+        discarded_forget(&s->discarded, s->discarded.first);
+    }
     map_free(&s->tails);
     map_free(&s->tail_buffers);
     map_free(&s->by_id);

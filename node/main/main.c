@@ -163,6 +163,9 @@ static int run_read(struct cli *c)
 {
     const char *from = cli_value(c, "from");
     bool follows = cli_flag(c, "follow") || (from && !strcmp(from, "end"));
+    if (cli_flag(c, "discarded"))
+        return follows ? cli_usage(c, "--discarded has no new records to follow")
+                       : alone_run_discarded(c, read_run);
     return follows ? read_run(c) : alone_run(c, read_run, c->argument[0]);
 }
 

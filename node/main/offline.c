@@ -3,6 +3,7 @@
 #include "commands/recover/install.h"
 #include "commands/recover/rewrite.h"
 #include "commands/recover/salvage.h"
+#include "log/discarded.h"
 #include "main/conf.h"
 #include "main/offline_tier.h"
 #include "main/serve.h"
@@ -192,12 +193,14 @@ static int run_alone(struct cli *c, int (*run)(struct cli *c), const char *topic
     int rc = pid < 0 ? err_set(&err, ERR_IO, "cannot start a process: %s", strerror(errno))
                      : await_ready(&pid, r->shadow.path, &err);
     rc = rc ? cli_fail(CLI_UNREACHABLE, "%s", err.msg) : run_on(c, run, r, &tier);
+    bool reads_logs = !cli_flag(c, "discarded");
     /* A backup names these records itself. */
-    if (offline_tier_is_partial(&tier, topic, topic != NULL) && !topic && !tier.has_store)
+    if (reads_logs && offline_tier_is_partial(&tier, topic, topic != NULL) && !topic &&
+        !tier.has_store)
         (void)fprintf(
             stderr, "writ: to save tiered records too, add --tier-store and use a new location\n");
     bool lost = r->damage.catalogue_lost || r->damage.records_lost || searched;
-    if ((tell_behind(r, &plan, topic) || lost) && !rc && !topic)
+    if (reads_logs && (tell_behind(r, &plan, topic) || lost) && !rc && !topic)
         rc = CLI_REFUSED;
     if (pid > 0 && kill(pid, SIGKILL) == 0)
         (void)waitpid(pid, NULL, 0);
@@ -222,6 +225,53 @@ int alone_run(struct cli *c, int (*run)(struct cli *c), const char *topic)
         rc = run_alone(c, run, topic, r, &search);
     }
     tier_search_free(&search);
+    remains_close(r);
+    return rc;
+}
+
+/* ---- discarded records ---- */
+
+static void give_default(struct cli *c, const char *name, const char *value)
+{
+    for (const struct cli_option *option = c->command->options; option->name; option++) {
+        if (strcmp(option->name, name) == 0 && !cli_flag(c, name) && c->given_n < CLI_OPTIONS_MAX) {
+            c->given[c->given_n].option = option;
+            c->given[c->given_n++].value = value;
+        }
+    }
+}
+
+static int run_on_file(const struct cli *c, int (*run)(struct cli *c), struct remains *r,
+                       const struct discarded_name *name)
+{
+    const struct view_topic *t = view_topic_by_name(r->view, slice_str(c->argument[0]));
+    if (!t || memcmp(t->id.bytes, name->id.topic, sizeof t->id.bytes) != 0)
+        return cli_fail(CLI_REFUSED, "this file does not belong to topic %s", c->argument[0]);
+    char partition[24], first[24];
+    struct cli own = *c;
+    (void)snprintf(partition, sizeof partition, "%d", name->id.partition);
+    (void)snprintf(first, sizeof first, "%lld", (long long)name->first);
+    give_default(&own, "partition", partition);
+    give_default(&own, "from", first);
+    remains_tell_damage(r);
+    return run_alone(&own, run, c->argument[0], r, &(struct tier_search){0});
+}
+
+int alone_run_discarded(struct cli *c, int (*run)(struct cli *c))
+{
+    const char *data = cli_value(c, "data"), *file = cli_value(c, "discarded");
+    const char *slash = strrchr(file, '/');
+    struct discarded_name name;
+    struct remains *r = NULL;
+    struct err err;
+    if (!data || cli_flag(c, "tier-store"))
+        return cli_usage(c,
+                         "--discarded requires --data, and cannot be combined with --tier-store");
+    if (!discarded_name_parse(slash ? slash + 1 : file, &name))
+        return cli_usage(c, "--discarded must name a file in %s/" DISCARDED_DIR, data);
+    int rc = remains_open_discarded(&r, data, &name, &err)
+                 ? cli_fail(CLI_UNREACHABLE, "%s", err.msg)
+                 : run_on_file(c, run, r, &name);
     remains_close(r);
     return rc;
 }

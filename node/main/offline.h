@@ -9,5 +9,7 @@
 /* Calls `run`, with a temporary node if one is needed. `topic` is the only topic of interest, or
  * NULL for all. */
 int alone_run(struct cli *c, int (*run)(struct cli *c), const char *topic);
+/* For writ read --discarded: the temporary node has only the records of that file. */
+int alone_run_discarded(struct cli *c, int (*run)(struct cli *c));
 
 #endif

@@ -66,8 +66,9 @@ bool accidents_move(struct cluster *c, const struct view_topic *t, int32_t index
 enum { LOSS_PLACES = 4 }; /* two partitions with min_insync_replicas 1, and two with 2 */
 
 struct loss_record {
-    int32_t epoch; /* of its batch, once a log has it */
-    int64_t acked; /* the offset that the producer was told; -1: none */
+    int32_t epoch;    /* of its batch, once a log has it */
+    int32_t saved_by; /* the node that has discarded its last copy; 0: none */
+    int64_t acked;    /* the offset that the producer was told; -1: none */
 };
 
 struct loss_log { /* what a node's disk holds of a partition: the number of each record */

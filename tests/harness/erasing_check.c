@@ -336,6 +336,8 @@ static void scan_disk(struct cluster *c, const struct sim_node *n)
         if (power_fails)
             sim_disk_power_cut_all(copy);
         s.disk->list(s.disk, s.dir, scan_entry, &s);
+        s.dir = "discarded";
+        s.disk->list(s.disk, s.dir, scan_entry, &s);
         s.dir = "topics";
         s.disk->list(s.disk, s.dir, scan_entry, &s);
         sim_disk_free(copy);

@@ -13,8 +13,6 @@ static const char *const names[KNOWN_FAULTS] = {
 static const struct fault_case cases[KNOWN_FAULTS] = {
     [FAULT_replaced_queue_leader] = {MODE_BIT(share), "after its end was confirmed",
                                      script_isolate_nodes},
-    [FAULT_snapshot_deletes_last_copy] = {MODE_BIT(losses), "deletes the last copy",
-                                          script_write_after_unnoticed_snapshot},
     [FAULT_snapshot_loss_unrecorded] = {MODE_BIT(losses), "history does not say so", NULL},
     [FAULT_deleted_records_reported_lost] = {MODE_BIT(standby) | MODE_BIT(tier), "misses a record",
                                              script_lose_leader_after_reset},
@@ -38,6 +36,7 @@ static const struct fixed_case fixed_cases[] = {
     {"move-after-snapshot", MODE_BIT(losses), script_move_after_snapshot},
     {"diverged-successor", MODE_BIT(losses), script_diverged_successor},
     {"diverged-successor-and-holder", MODE_BIT(losses), script_diverged_successor_and_holder},
+    {"write-after-unnoticed-snapshot", MODE_BIT(losses), script_write_after_unnoticed_snapshot},
     {"write-after-noticed-snapshot", MODE_BIT(losses), script_write_after_noticed_snapshot},
     {"fail-back-early", MODE_BIT(standby), script_fail_back_early},
     {"fail-over-after-compaction", MODE_BIT(standby), script_fail_over_after_compaction},

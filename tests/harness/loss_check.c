@@ -3,6 +3,8 @@
 #include "harness/known_faults.h"
 #include "harness/tiered.h"
 
+#include "log/discarded.h"
+
 #include <stdio.h>
 
 static struct plog *log_of(const struct cluster *c, const struct sim_node *n, int place)
@@ -17,9 +19,9 @@ static bool holds(const struct loss_log *log, int64_t offset, int32_t record)
     return offset < log->n && log->record[offset] == record;
 }
 
-/* The documented limit of the rule. A replica's last records can be acknowledged without its
+/* A replica's last records can be acknowledged without its
  * knowing, and then look like those that any crash leaves. Unless the snapshot was noticed, they
- * are deleted if the leader has other records at their offsets, or a log start that must not go
+ * leave the log if the leader has other records at their offsets, or a log start that must not go
  * back. `from` is the first of them. */
 static bool looks_unacknowledged(const struct cluster *c, const struct sim_node *n, int at,
                                  int64_t from)
@@ -44,25 +46,83 @@ static bool looks_unacknowledged(const struct cluster *c, const struct sim_node 
             (!leader->standing.unproven || !view_ids_have(v->replicas, v->replicas_n, n->at + 1)));
 }
 
+/* Returns the number of the record in the first batch. */
+static int32_t parse_record(struct slice bytes, struct wire_batch *batch)
+{
+    struct wire_record_iter it;
+    struct wire_record record;
+    struct bytes scratch = {0};
+    struct slice plain;
+    int32_t number;
+    int code = wire_batch_parse(bytes, batch, NULL);
+    code = code ? code : wire_batch_records(batch, 1 << 20, NULL, &scratch, &plain, NULL);
+    ASSERT(code == 0);
+    wire_record_iter_init(&it, plain, batch, true);
+    code = wire_record_next(&it, &record, NULL);
+    ASSERT(code == 1 && record.value.n == sizeof number);
+    memcpy(&number, record.value.p, sizeof number);
+    bytes_free(&scratch);
+    return number;
+}
+
+static bool file_holds(struct disk *disk, const struct discarded_file *f, int64_t offset,
+                       int32_t record)
+{
+    char path[DISK_PATH_MAX];
+    struct wire_batch batch;
+    void *bytes = mem_alloc(f->size_bytes + 1);
+    bool is_found = false;
+    discarded_path(&f->name, path);
+    int64_t n = disk->read(disk, path, 0, bytes, f->size_bytes);
+    ASSERT(n >= 0);
+    for (struct slice rest = slice_of(bytes, (size_t)n); rest.n > 0;
+         rest = slice_from(rest, batch.bytes.n))
+        is_found |= parse_record(rest, &batch) == record && batch.base_offset == offset &&
+                    wire_batch_check(&batch, NULL) == 0;
+    mem_free(bytes);
+    return is_found && offset >= f->name.first;
+}
+
+/* Could the record be read from the node's discarded records if the power failed now? */
+static bool is_saved(const struct cluster *c, const struct sim_node *n, int at, int64_t offset,
+                     int32_t record)
+{
+    struct sim_disk *copy = sim_disk_clone(n->disk, 1);
+    struct discarded_files all = {0};
+    struct plog_id id;
+    bool is_found = false;
+    memcpy(id.topic, loss_topic(c, at, &id.partition)->id.bytes, sizeof id.topic);
+    sim_disk_power_cut_all(copy);
+    (void)discarded_load(&all, sim_disk_disk(copy), NULL);
+    for (; all.first; discarded_forget(&all, all.first))
+        is_found |= memcmp(&all.first->name.id, &id, sizeof id) == 0 &&
+                    file_holds(sim_disk_disk(copy), all.first, offset, record);
+    sim_disk_free(copy);
+    return is_found;
+}
+
 /* 65: the node deletes its records from this offset on. */
 static void check_deleted(struct cluster *c, const struct sim_node *n, int at, int64_t from)
 {
     const struct loss_place *place = &c->losses->place[at];
     const struct loss_log *own = &place->log[n->at];
+    bool may_leave_log = false;
     for (int64_t offset = from; offset < own->n; offset++) {
-        const struct loss_record *r = &place->record[own->record[offset]];
+        struct loss_record *r = &place->record[own->record[offset]];
         bool last = r->acked == offset && r->epoch >= place->accepted_epoch &&
                     !holds(&place->tiered, offset, own->record[offset]);
         for (int i = 0; i < c->nodes; i++)
             last &= i == n->at || !holds(&place->log[i], offset, own->record[offset]);
         if (!last)
             continue;
-        if (!looks_unacknowledged(c, n, at, offset) ||
-            !known_fault_is_exempt(FAULT_snapshot_deletes_last_copy))
-            cluster_violation(c,
-                              "place %d: node %d deletes the last copy of offset %lld, which was "
-                              "acknowledged; its high watermark is %lld",
-                              at, n->at + 1, (long long)offset, (long long)own->high_watermark);
+        may_leave_log = may_leave_log || looks_unacknowledged(c, n, at, offset);
+        r->saved_by = n->at + 1;
+        if (may_leave_log && is_saved(c, n, at, offset, own->record[offset]))
+            continue;
+        cluster_violation(c,
+                          "place %d: node %d deletes the last copy of offset %lld, which was "
+                          "acknowledged; its high watermark is %lld",
+                          at, n->at + 1, (long long)offset, (long long)own->high_watermark);
         return;
     }
 }
@@ -76,19 +136,8 @@ static bool read_batch(void *arg, int64_t base_offset, struct slice bytes)
 {
     const struct reading *r = arg;
     struct wire_batch batch;
-    struct wire_record_iter it;
-    struct wire_record record;
-    struct bytes scratch = {0};
-    struct slice plain;
-    int32_t number;
-    int code = wire_batch_parse(bytes, &batch, NULL);
-    code = code ? code : wire_batch_records(&batch, 1 << 20, NULL, &scratch, &plain, NULL);
-    ASSERT(code == 0 && base_offset == r->log->n);
-    wire_record_iter_init(&it, plain, &batch, true);
-    code = wire_record_next(&it, &record, NULL);
-    ASSERT(code == 1 && record.value.n == sizeof number);
-    memcpy(&number, record.value.p, sizeof number);
-    bytes_free(&scratch);
+    int32_t number = parse_record(bytes, &batch);
+    ASSERT(base_offset == r->log->n);
     r->place->record[number].epoch = batch.partition_leader_epoch;
     MEM_ROOM(r->log->record, r->log->n, r->log->cap, 64);
     r->log->record[r->log->n++] = number;
@@ -174,8 +223,13 @@ void loss_follow(struct cluster *c, struct sim_node *n)
 
 void loss_forget(struct cluster *c, const struct sim_node *n)
 {
-    for (int at = 0; c->losses && at < LOSS_PLACES; at++)
-        c->losses->place[at].log[n->at].n = 0;
+    for (int at = 0; c->losses && at < LOSS_PLACES; at++) {
+        struct loss_place *place = &c->losses->place[at];
+        place->log[n->at].n = 0;
+        for (size_t i = 0; i < place->records_n; i++)
+            if (place->record[i].saved_by == n->at + 1)
+                place->record[i].saved_by = 0;
+    }
 }
 
 /* ---- at the end ---- */
@@ -225,6 +279,9 @@ void loss_check_end(struct cluster *c)
             int64_t resume;
             if (r->acked < 0 || holds(log, r->acked, (int32_t)i))
                 continue;
+            if (r->saved_by && !is_saved(c, &c->node[r->saved_by - 1], at, r->acked, (int32_t)i))
+                cluster_violation(c, "place %d: node %d has deleted the saved copy of offset %lld",
+                                  at, r->saved_by, (long long)r->acked);
             if (history_locate(view_history(t, index), r->acked + 1, r->epoch, &resume) !=
                     HISTORY_REWIND &&
                 !(r->acked >= place->unnoticed_from &&

@@ -5,7 +5,9 @@ import shutil
 import signal
 import struct
 import sys
+import time
 import types
+from pathlib import Path
 from typing import Any
 
 from cluster import Cluster
@@ -98,6 +100,17 @@ class Snapshots(Cluster):
 
     def actions(self) -> str:
         return str(self.writ("audit", "--all", "--limit", "1000", at=1).stdout)
+
+
+def discarded_files(c: Cluster, at: int) -> list[Path]:
+    return sorted(Path(c.node(at)["data"]).glob("discarded/*[0-9]"))
+
+
+def discarded(c: Cluster, at: int, topic: str) -> list[Any]:
+    """The records of a topic that a node has saved."""
+    runs = [c.writ("read", topic, "--discarded", str(file), "-o", "json", at=at, check=False) for file in discarded_files(c, at)]
+    assert all(not run.returncode or "does not belong" in run.stderr for run in runs), runs
+    return sorted((json.loads(line) for run in runs for line in run.stdout.splitlines()), key=lambda record: int(record["offset"]))
 
 
 def outdated_node_is_elected(c: Snapshots) -> None:
@@ -209,6 +222,78 @@ def test_an_operator_chooses_between_two_histories() -> None:
             p = c.partition(name)
             assert "conflict" not in p and [change["offset"] for change in p["history"]] == [len(EARLY)], p
         assert "conflicting" not in c.alarms(1)
+
+
+def test_a_follower_saves_what_it_takes_for_unacknowledged() -> None:
+    """Node 2 is killed before it stores that its last record is acknowledged, and returns after the offset is reused."""
+    with Snapshots() as c:
+        c.begin()
+        c.stop_first()
+        if c.partition("two", at=2)["leader"] == 2:
+            c.change_leader("two")
+        c.produce("two", ["only"], "-X", "enable.idempotence=true")
+        os.kill(c.node(2)["pid"], signal.SIGKILL)
+        c.call("kill", "all")
+        c.put_back()
+        c.call("start", "1", str(OLD))
+        node.wait(lambda: c.in_sync(1, OLD))
+        c.write(OTHER)
+        c.call("start", "2")
+        node.wait(lambda: c.in_sync(1, 2, OLD) or "conflict" in c.partition("two", at=1))
+        if "conflict" in c.partition("two", at=1):  # the kill came too late
+            c.writ("topic", "elect", "two", "0", "--unclean", "--node", "1", "--accept", "loses-records", at=1)
+            node.wait(lambda: c.in_sync(1, 2, OLD))
+        assert c.consume("two") == EARLY + OTHER
+        assert [(r["offset"], r["value"]) for r in discarded(c, 2, "two")] == [(len(EARLY), "only")]
+        c.writ("erase", "two", "--partition", "0", "--offsets", "0", "--accept", "loses-records")
+        assert not discarded_files(c, 2)
+
+
+def test_a_recovery_saves_the_history_that_it_does_not_choose() -> None:
+    with Snapshots() as c:
+        conflict(c)
+        c.call("kill", "all")
+        files = {at: os.path.join(c.base, f"{at}.survivor") for at in (1, 2)}
+        for at, file in files.items():
+            c.writ("recover", "--save", file, at=at)
+        for at in files:
+            c.writ("recover", "--survivor", files[1], "--survivor", files[2], "--accept", "loses-records", "--accept", "split-cluster", at=at)
+        c.call("start", "1", "2")
+        node.wait(lambda: c.in_sync(1, 2))
+        for name in TOPICS:
+            saved = [r["value"] for at in files for r in discarded(c, at, name)]
+            assert sorted(c.consume(name) + saved) == sorted(EARLY + LATE + ["last"] + OTHER), saved
+        c.writ("topic", "cut", "one", "--before", "2100-01-01", "--accept", "loses-records", at=1)
+        node.wait(lambda: sum(len(discarded_files(c, at)) for at in files) == 1)
+        c.writ("delete", "topic", "two", "--accept", "loses-records", at=1)
+        node.wait(lambda: not any(discarded_files(c, at) for at in files))
+
+
+def test_discarded_records_are_read_like_others_and_expire() -> None:
+    """The files are made from a segment, without the marker of its transaction."""
+    with Snapshots() as c:
+        documents: list[dict[str, Any]] = [
+            {"kind": "Team", "name": "t"},
+            {"kind": "Producer", "name": "p", "team": "t", "topics": ["people"], "principals": ["anonymous"]},
+            {"kind": "Topic", "name": "people", "team": "t", "replicas": 3, "retention": {"time": "7y"},
+             "value": {"format": "json", "schema": {"type": "object", "properties": {"mail": {"type": "string"}}}}}]
+        c.writ("apply", "-f", "-", stdin="\n".join(map(json.dumps, documents)))
+        c.produce("people", ['{"mail":"ada@example.org"}'], "-m", "60", "-X", "transactional.id=t")
+        data = Path(c.node(1)["data"])
+        node.wait(lambda: len(c.consume("people")) == 1)
+        c.writ("access", "on", "--accept", "no-administrator")
+        c.writ("apply", "-f", "-", stdin=json.dumps({**documents[-1], "personal": {"mode": "mask", "fields": ["/mail"]}}))
+        c.call("term", "1")
+        segment = next(file for file in data.glob("topics/*/*.log") if b"ada@" in file.read_bytes())
+        batch = segment.read_bytes()[:12 + struct.unpack_from(">i", segment.read_bytes(), 8)[0]]
+        (data / "discarded").mkdir(exist_ok=True)
+        for age_days in (29, 31):
+            saved_ms = int(time.time() - age_days * 86400) * 1000
+            (data / "discarded" / f"{segment.parent.name}.0-1-0-0-{saved_ms}-{saved_ms}").write_bytes(batch)
+        assert discarded(c, 1, "people") == 2 * [json.loads(c.writ("read", "people", "-o", "json", at=1).stdout)]
+        newer = discarded_files(c, 1)[1:]
+        c.call("start", "1", "--wait")
+        node.wait(lambda: discarded_files(c, 1) == newer)
 
 
 if __name__ == "__main__":

@@ -8,6 +8,7 @@ from pathlib import Path
 
 from backup_kept import elect, lose_volume
 from kafka.admin import KafkaAdminClient, NewTopic
+from snapshots import discarded
 from suites import suite
 from tier_node import MOVES, STAYS, TierCluster, TierNode, chosen_store, lines
 
@@ -251,6 +252,7 @@ def test_the_preview_names_the_last_copy_of_tiered_records() -> None:
         recover(c, *tier_options(c))
         node.wait(lambda: c.fetch_error(TOPIC, 0) == 0, 120)
         assert c.numbers(TOPIC) == list(range(20))
+        assert [r["offset"] for r in discarded(c, 1, TOPIC)] == list(range(10))
 
 
 def test_recovery_ignores_a_swept_root() -> None:

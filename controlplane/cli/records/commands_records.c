@@ -78,6 +78,9 @@ static const struct cli_option read_options[] = {
     {"readable", 0, NULL,
      "show decimals, dates, times and UUIDs as such (default on a terminal, except with -o)"},
     {"raw", 0, NULL, "print the stored bytes of keys and values, for an exact copy"},
+    {"discarded", 0, "FILE",
+     "with --data: read this file of its directory discarded/ instead, including aborted and open "
+     "transactions"},
     TIER_OPTIONS,
     END_OF_OPTIONS,
 };

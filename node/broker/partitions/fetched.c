@@ -1,6 +1,7 @@
 /* Answers of leaders. Batches go into the log exactly as they came: their bytes stay in the frame,
  * which the store refers to. Before that each is checked: structure, CRC, place, epoch. */
 #include "broker/partitions/cleaner.h"
+#include "broker/partitions/discard.h"
 #include "broker/partitions/erasure/erase_arrival.h"
 #include "broker/partitions/fetcher.h"
 #include "broker/partitions/offsets.h"
@@ -12,6 +13,7 @@
 #include "broker/partitions/tier/tiering.h"
 
 #include "base/log.h"
+#include "base/minmax.h"
 #include "log/clean.h"
 #include "log/limits.h"
 
@@ -249,6 +251,43 @@ static bool fetched_needs_consent(struct broker *b, struct partition *p)
     return true;
 }
 
+/* Returns the offset from which the decision deletes records that may have been acknowledged. A
+ * node that registers leaves the ISR, so the leader of an in-sync follower has forgotten nothing.
+ */
+static int64_t fetched_doubtful_from(const struct broker *b, const struct partition *p,
+                                     const struct replica_decision *d, int64_t leader_start)
+{
+    if (d->step == REPLICA_WAIT || (d->step == REPLICA_APPEND && p->leader_high_watermark >= 0))
+        return INT64_MAX;
+    if (b->partitions.registered && !d->loses_acknowledged &&
+        view_ids_have(p->view->isr, p->view->isr_n, b->config.node_id))
+        return INT64_MAX;
+    int64_t from = d->step == REPLICA_TRUNCATE ? d->offset : INT64_MAX;
+    if (!p->topic->view->tier && !p->topic->view->tiering.on)
+        return max_i64(from, leader_start);
+    /* The leader has no epochs below its local start, so the logs may differ there too. */
+    if ((leader_start > p->high_watermark || leader_start >= from) &&
+        plog_last_epoch(p->log) < p->leader_epoch)
+        return min_i64(from, discard_unproven_from(p->topic->view, p->log));
+    return from;
+}
+
+/* Returns true if the follower must wait, for the leader's consent or until records are saved. */
+static bool fetched_delays_deletion(struct broker *b, struct partition *p,
+                                    const struct replica_decision *d, int64_t leader_start)
+{
+    int64_t end = plog_end_offset(p->log);
+    /* Records below a tiered leader's local start have not expired, and the tier may have others.
+     */
+    bool deletes = d->step == REPLICA_RESET
+                       ? p->topic->view->tier && p->high_watermark > plog_start_offset(p->log)
+                       : d->step == REPLICA_TRUNCATE && d->offset < end;
+    if (deletes && fetched_needs_consent(b, p))
+        return true;
+    int64_t from = fetched_doubtful_from(b, p, d, leader_start);
+    return from < end && !discard_prepare(b, p->topic->view, p->log, from);
+}
+
 /* ---- one partition ---- */
 
 /* The partition that was asked about, if it is still followed as it was then: the answer belongs to
@@ -311,11 +350,7 @@ static void fetched_one(struct broker *b, struct partition *p,
     };
     plog_epoch_end(p->log, a.diverging_epoch, &log.own_epoch, &log.own_end);
     struct replica_decision d = replica_follower_decide(&a, &log);
-    /* Records below a tiered leader's local start have not expired, and the tier may have others.
-     */
-    bool deletes = d.step == REPLICA_RESET ? p->topic->view->tier && log.high_watermark > log.start
-                                           : d.step == REPLICA_TRUNCATE && d.offset < log.end;
-    if (deletes && fetched_needs_consent(b, p)) {
+    if (fetched_delays_deletion(b, p, &d, a.leader_start)) {
         fetcher_pause(b, p);
         return;
     }

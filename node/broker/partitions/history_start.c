@@ -34,6 +34,8 @@ static bool compares_logs(const struct broker *b, const struct partition *p)
 
 static bool can_report(const struct broker *b, const struct partition *p)
 {
+    if (p->standing.term.saves_log)
+        return false;
     if (standing_replaces_snapshot(p) && !standing_may_lead(p))
         return false;
     return history_start_is_due(b, p) && !tier_rescue_exists(b, p) &&

@@ -3,6 +3,7 @@
  * records: the move may have copied an outdated replica, or the voters may have forgotten a later
  * one. Otherwise the leader has the catalogue assign the replica to this node again. */
 #include "broker/partitions/orphans.h"
+#include "broker/partitions/discard.h"
 #include "broker/partitions/repair/compare.h"
 
 #include "base/log.h"
@@ -44,6 +45,9 @@ static void orphan_agreed(struct broker *b, const struct plog_id *id, int32_t le
     const struct view_partition *v = log ? moved_away(b, log) : NULL;
     if (!v || v->leader_epoch != leader_epoch)
         return;
+    const struct view_topic *t = topic_of(b, log);
+    if (!discard_prepare(b, t, log, discard_unproven_from(t, log)))
+        return; /* orphans_step asks again */
     orphan_remove(b, log);
     b->partitions.orphan_replicas--;
 }

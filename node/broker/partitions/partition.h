@@ -121,6 +121,7 @@ struct standing_term {
     bool disputed;         /* a replica has a longer log, but cannot lead yet */
     int32_t agreed_in;     /* after a loss of power: the partition epoch of `agreed` */
     bool saw_empty;        /* likewise: a replica has no log, so it may have lost its disk */
+    bool saves_log;        /* on the elected node: before it begins again at the tiered end */
     struct standing_yield yield;
 };
 

@@ -2,6 +2,7 @@
  * to one leader epoch; whatever waits for an older one is told so. */
 #include "broker/partitions/role.h"
 #include "broker/partitions/coordinator_hooks.h"
+#include "broker/partitions/discard.h"
 #include "broker/partitions/fetcher.h"
 #include "broker/partitions/history_start.h"
 #include "broker/partitions/isr.h"
@@ -101,8 +102,12 @@ static bool role_was_handed_over(const struct broker *b, const struct partition 
 /* Returns false while an elected log that does not continue the tier has to stay as it is. */
 static bool role_align(struct broker *b, struct partition *p, bool is_elected)
 {
+    p->standing.term.saves_log = false;
     if (is_elected && !p->is_local_only && tier_log_is_misaligned(p)) {
-        if (!tier_rescue_request(b, p))
+        /* The tier may have other records at these offsets, which a rescue does not notice. */
+        p->standing.term.saves_log =
+            !tier_rescue_exists(b, p) && !discard_prepare(b, p->topic->view, p->log, 0);
+        if (p->standing.term.saves_log || !tier_rescue_request(b, p))
             return false;
         tier_log_align(b, p);
     }
@@ -124,7 +129,7 @@ void role_apply(struct broker *b, struct partition *p)
     p->known_partition_epoch = v->partition_epoch;
     bool is_elected = role == ROLE_LEADER || history_start_is_due(b, p);
     bool is_new = v->leader_epoch != p->leader_epoch || role != p->role || tier_rescue_exists(b, p);
-    if (is_new) {
+    if (is_new || p->standing.term.saves_log) {
         role_resign(b, p);
         if (!role_align(b, p, is_elected))
             role = ROLE_NONE;

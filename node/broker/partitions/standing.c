@@ -78,7 +78,7 @@ bool standing_expire(struct broker *b, struct partition *p)
         wait_until(b, p, until_ms);
     else
         p->standing.term.wait_until_ms = 0;
-    return until_ms && until_ms <= b->now_ms;
+    return (until_ms && until_ms <= b->now_ms) || p->standing.term.saves_log;
 }
 
 /* ---- after a loss of power ---- */

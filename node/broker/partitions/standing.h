@@ -14,7 +14,8 @@ bool standing_replaces_snapshot(const struct partition *p);
 
 /* A replica has compared its log. `agrees`: it has nothing that this one needs. */
 void standing_heard(struct broker *b, struct partition *p, int32_t node, bool agrees);
-/* Ends the wait for other replicas if its time is over. Returns true if it has just ended. */
+/* Ends the wait for other replicas if its time is over. Returns true if it has just ended, or if
+ * the role waits for a copy (discard.h). */
 bool standing_expire(struct broker *b, struct partition *p);
 
 /* ---- after a loss of power (deferral_awaits_comparison) ---- */

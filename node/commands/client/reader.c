@@ -287,7 +287,7 @@ static int fetch_at(struct reader *r, int32_t node, struct wire_fetch_request_pa
     req.max_wait_ms = (int32_t)wait_ms;
     req.needs_real = !r->k->accepts_masked;
     req.min_bytes = 1;
-    req.isolation_level = 1;
+    req.isolation_level = r->reads_uncommitted ? 0 : 1;
     req.max_bytes = RECORDS_FETCH_BYTES;
     int rc = kafka_call(r->k, node, WIRE_FETCH, FETCH_VERSION, &req, &response, err);
     return rc != 0 ? rc : take_answer(r, response, came, err);

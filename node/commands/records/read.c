@@ -180,6 +180,7 @@ static int find_start(struct look *l)
     if (l->partition >= l->r.partitions_n)
         return cli_usage(l->c, "%s has only partitions 0 to %d", l->c->argument[0],
                          l->r.partitions_n - 1);
+    l->r.reads_uncommitted = cli_flag(l->c, "discarded"); /* the markers may be elsewhere */
     l->now_ms = clock_now_ms();
     rc = apply_bound(l, "from");
     if (rc == 0)

@@ -5,7 +5,7 @@
 #include "commands/recover/survivor_plan.h"
 #include "disk/files.h"
 #include "disk/limits.h"
-#include "log/store.h"
+#include "log/discarded.h"
 #include "member/member.h"
 #include "raft/offline.h"
 #include "threads/thread.h"
@@ -136,9 +136,27 @@ static int load_replicas(struct remains *r, int dir_fd, struct err *err)
     return rc ? rc : read_store(&r->self, dir_fd, false, err);
 }
 
+static int load_discarded(struct remains *r, int dir_fd, const struct discarded_name *file,
+                          struct err *err)
+{
+    struct files_root root = {.dir_fd = dir_fd, .borrowed = true};
+    struct files files;
+    struct disk *d = &files.disk;
+    files_init(&files, &root, FDCACHE_DISK_MAX);
+    int status = d->rename(d, "topics", "unused-topics");
+    status = status ? status : d->rename(d, "journal", "unused-journal");
+    status = status ? status : discarded_to_segment(file, d);
+    files_free(&files);
+    if (status)
+        return err_set(err, ERR_IO, "cannot read the discarded records: %s", strerror(-status));
+    int rc = salvage_journal(r, r->shadow.path, ".", err);
+    r->damage.journal = r->damage.ranges_n > 0; /* so that they are reported */
+    return rc ? rc : read_store(&r->self, dir_fd, false, err);
+}
+
 /* ---- opening and closing ---- */
 
-static int load(struct remains *r, int dir_fd, struct err *err)
+static int load(struct remains *r, int dir_fd, const struct discarded_name *file, struct err *err)
 {
     bool found;
     int rc = cluster_file_load(dir_fd, &r->bundle, &found, err);
@@ -152,14 +170,16 @@ static int load(struct remains *r, int dir_fd, struct err *err)
     r->self.raft_id = r->bundle.raft_id;
     r->self.broker_epoch = epoch_file_load(dir_fd);
     rc = load_catalogue(r, dir_fd, err);
-    rc = rc ? rc : load_replicas(r, dir_fd, err);
+    if (!rc)
+        rc = file ? load_discarded(r, dir_fd, file, err) : load_replicas(r, dir_fd, err);
     rc = rc ? rc : salvage_finish(r, err);
     if (!rc)
         survivor_list_members(&r->self, r->view);
     return rc;
 }
 
-int remains_open(struct remains **out, const char *data, bool salvages, struct err *err)
+static int open_copy(struct remains **out, const char *data, bool salvages,
+                     const struct discarded_name *file, struct err *err)
 {
     struct remains *r = *out = MEM_NEW(struct remains);
     r->salvages = salvages;
@@ -170,9 +190,20 @@ int remains_open(struct remains **out, const char *data, bool salvages, struct e
     int dir_fd = open(r->shadow.path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     if (dir_fd < 0)
         return err_set(err, ERR_IO, "cannot open %s: %s", r->shadow.path, strerror(errno));
-    rc = load(r, dir_fd, err);
+    rc = load(r, dir_fd, file, err);
     close(dir_fd);
     return rc ? err_wrap(err, "%s", data) : 0;
+}
+
+int remains_open(struct remains **out, const char *data, bool salvages, struct err *err)
+{
+    return open_copy(out, data, salvages, NULL, err);
+}
+
+int remains_open_discarded(struct remains **out, const char *data,
+                           const struct discarded_name *file, struct err *err)
+{
+    return open_copy(out, data, true, file, err);
 }
 
 void remains_tell_damage(const struct remains *r)

@@ -62,6 +62,10 @@ struct remains {
 /* With `salvages`, damage is no failure: what is intact is read, and the rest is described in
  * `damage`. Call remains_close even on failure. */
 int remains_open(struct remains **out, const char *data, bool salvages, struct err *err);
+/* The same, but the temporary copy has no records other than those of this file. */
+struct discarded_name;
+int remains_open_discarded(struct remains **out, const char *data,
+                           const struct discarded_name *file, struct err *err);
 void remains_tell_damage(const struct remains *r); /* on standard error */
 void remains_close(struct remains *r);
 

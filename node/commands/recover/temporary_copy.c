@@ -2,6 +2,7 @@
 
 #include "disk/linked_directory.h"
 #include "identity/cluster_file.h"
+#include "log/discarded.h"
 
 #include <dirent.h>
 #include <errno.h>
@@ -136,6 +137,7 @@ static int fill(struct filling *f)
     rc = rc ? rc : each_entry(f, "sites", copy_site);
     rc = rc ? rc : each_entry(f, "journal", copy_checkpoint);
     rc = rc ? rc : each_entry(f, "journal", copy_file);
+    rc = rc ? rc : each_entry(f, DISCARDED_DIR, link_file);
     return rc ? rc : each_entry(f, "topics", link_replica);
 }
 

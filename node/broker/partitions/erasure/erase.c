@@ -1,5 +1,6 @@
 /* The replicas make their passes independently (erase_pass.c). When all have finished the steps up
  * to some sequence, the store is wiped and searched for leftovers. */
+#include "broker/partitions/discard.h"
 #include "broker/partitions/erasure/erase_state.h"
 #include "broker/partitions/erasure/erasure.h"
 
@@ -128,7 +129,11 @@ static void listing_worked(struct broker *b, struct work *work)
     struct eraser *e = b->partitions.eraser;
     struct err err = {0};
     bool is_wanted = e->stage == ERASER_LISTS && !b->partitions.erase_taken_back;
-    if (store_leftovers_check(b->store, ((struct listing_work *)work)->leftovers, &b->ops, &err)) {
+    int code =
+        store_leftovers_check(b->store, ((struct listing_work *)work)->leftovers, &b->ops, &err);
+    if (!code && discard_expire(b))
+        code = err_set(&err, ERR_UNAVAILABLE, "a file in discarded/ has not been removed yet");
+    if (code) {
         (void)snprintf(e->leftover, sizeof e->leftover, "%.255s", err.msg);
         e->list_again_ms = b->now_ms + ERASE_LIST_AGAIN_MS;
     } else if (is_wanted) {

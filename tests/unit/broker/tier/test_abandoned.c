@@ -415,7 +415,8 @@ static struct site *site_behind_tier(int64_t high_watermark, bool loses_root)
         lose(s, "/root/");
     s->store.drops_puts = true;
     replica(s)->high_watermark = high_watermark;
-    role_apply(b, replica(s));
+    /* The next step applies the role, which has effects. */
+    replica(s)->standing.term.wait_until_ms = b->partitions.comparisons.expire_ms = b->now_ms;
     world_run_ms(s->w, 4 * SETTLE_MS);
     assert_null(replica(s)->lead);
     assert_int_equal(plog_end_offset(replica(s)->log), RECORDS);

@@ -1,6 +1,5 @@
 /* The recovery from a lost majority: who leads, what is left of each partition, and how a topic
  * gets its replicas and its min.insync.replicas back. */
-#include "../../../lib/expected_failure.h"
 #include "../cluster.h"
 
 #include "catalogue/internal.h"
@@ -217,15 +216,16 @@ static void test_the_order_of_the_survivors_does_not_matter(void **state)
     world_close(&w);
 }
 
-/* After both survivors had failed, a lost node with the log of node 2 was elected uncleanly. */
+/* After both survivors had failed, a lost node with the log of node 2 was elected uncleanly. The
+ * survivors look as they would without that, so node 2 follows, and saves the records that it
+ * discards (tests/system/snapshots.py). */
 static void test_an_election_that_no_survivor_shows(void **state)
 {
     (void)state;
     struct world w;
     int32_t epoch = open_with_isr(&w, "4,1");
     struct recover_replica one = replica(&w, "t", epoch, 45), two = replica(&w, "t", epoch - 1, 50);
-    expect_failure("recovery-of-two-histories",
-                   chosen(&w, (struct recover_node[]){{1, &one, 1}, {2, &two, 1}}, 2) == 2);
+    assert_int_equal(chosen(&w, (struct recover_node[]){{1, &one, 1}, {2, &two, 1}}, 2), 1);
     world_close(&w);
 }
 

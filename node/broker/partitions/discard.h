@@ -1,0 +1,19 @@
+/* A replica saves records before it gives them up, unless it knows that they were not acknowledged
+ * (docs/internals/history.md). */
+#ifndef BROKER_PARTITIONS_DISCARD_H
+#define BROKER_PARTITIONS_DISCARD_H
+
+#include "broker/partitions/partition.h"
+
+/* The offset from which a leader's consent does not prove that it has the records of this log. */
+int64_t discard_unproven_from(const struct view_topic *t, const struct plog *log);
+
+/* Saves the stable records from this offset on. Returns true if they may be deleted, because they
+ * are saved or cannot be. Otherwise call it again: when a copy ends, the partition's fetches
+ * resume, or its role is applied. */
+bool discard_prepare(struct broker *b, const struct view_topic *t, struct plog *log, int64_t from);
+
+/* Begins to remove the files that are due. Returns true while such a file exists. */
+bool discard_expire(struct broker *b);
+
+#endif

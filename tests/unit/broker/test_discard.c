@@ -1,0 +1,142 @@
+/* A replica saves the records that it gives up, and removes the copy when they are due. */
+#include "trio.h"
+
+#include "log/discarded.h"
+
+#include <errno.h>
+
+enum { COMMON = 5, OWN = 3, LATER = 7 };
+
+static void put(struct trio *t, int32_t node, int16_t acks, int n)
+{
+    uint64_t c = trio_connect(t, node, PEER_CLIENT);
+    for (int i = 0; i < n; i++)
+        assert_int_equal(trio_put(t, c, 0, acks, -1, -1, "x")->error_code, 0);
+}
+
+/* Node 1 is cut off, and has records that the new leader has replaced. */
+static struct trio *diverge(uint64_t seed)
+{
+    struct trio *t = trio_new(seed, 3, 1, 2);
+    put(t, 1, -1, COMMON);
+    trio_cut(t, 1, true);
+    put(t, 1, 1, OWN);
+    t->part[0].isr = (struct trio_set){{2, 3}, 2};
+    trio_elect(t, 0, 2);
+    trio_run_ms(t, 100);
+    put(t, 2, -1, LATER);
+    return t;
+}
+
+static void rejoin(struct trio *t)
+{
+    trio_cut(t, 1, false);
+    TRIO_UNTIL(t, 30000, trio_in_isr(t, 0, 1));
+    trio_assert_same(t, 0);
+}
+
+static void count_name(void *n, const char *name)
+{
+    (void)name;
+    ++*(int *)n;
+}
+
+static int files_n(const struct trio *t)
+{
+    struct disk *d = sim_disk_disk(t->node[1].disk);
+    int n = 0;
+    (void)d->list(d, DISCARDED_DIR, count_name, &n);
+    return n;
+}
+
+static struct discarded_file *saved(const struct trio *t)
+{
+    assert_int_equal(files_n(t), 1);
+    return store_discarded(t->node[1].broker->store)->first;
+}
+
+static void test_a_power_cut_at_any_moment_leaves_one_copy(void **state)
+{
+    (void)state;
+    bool is_in_sync = false;
+    for (uint64_t steps = 0; !is_in_sync; steps++) {
+        struct trio *t = diverge(1 + steps % 3);
+        struct slice log = trio_log(t, 1, 0, COMMON + OWN);
+        struct slice tail = slice_from(log, trio_log(t, 1, 0, COMMON).n);
+        trio_cut(t, 1, false);
+        while (store_discarded(t->node[1].broker->store)->n == 0 && !trio_in_isr(t, 0, 1))
+            assert_true(trio_step(t));
+        for (uint64_t i = 0; i < steps; i++)
+            (void)trio_step(t);
+        is_in_sync = trio_in_isr(t, 0, 1);
+        trio_crash(t, 1, true);
+        trio_start(t, 1);
+        rejoin(t);
+        char path[DISK_PATH_MAX], bytes[1024];
+        struct disk *d = sim_disk_disk(t->node[1].disk);
+        discarded_path(&saved(t)->name, path);
+        assert_int_equal(d->read(d, path, 0, bytes, sizeof bytes), tail.n);
+        assert_memory_equal(bytes, tail.p, tail.n);
+        trio_free(t);
+    }
+}
+
+static void test_a_failing_disk_does_not_stop_replication(void **state)
+{
+    (void)state;
+    for (uint64_t times = 0; times < 2; times++) { /* always, and once */
+        struct trio *t = diverge(1);
+        sim_disk_fail(t->node[1].disk, SIM_DISK_WRITE, DISCARDED_DIR, 1, ENOSPC, times);
+        rejoin(t);
+        assert_int_equal(files_n(t), times);
+        trio_free(t);
+    }
+}
+
+static void test_nothing_is_saved_beyond_the_limit_or_below_the_level(void **state)
+{
+    (void)state;
+    for (int is_older = 0; is_older < 2; is_older++) {
+        struct trio *t = diverge(1);
+        trio_set_full(t, 1, false);
+        t->node[1].broker->total_bytes = is_older ? -1 : 1000;
+        t->older = is_older;
+        trio_publish(t);
+        rejoin(t);
+        assert_int_equal(files_n(t), 0);
+        trio_free(t);
+    }
+}
+
+static void test_the_copy_is_removed_when_it_is_due(void **state)
+{
+    enum { BY_RETENTION, BY_LOG_START, CAUSES };
+    (void)state;
+    for (int cause = 0; cause < CAUSES; cause++) {
+        struct trio *t = diverge(1);
+        rejoin(t);
+        start_wish(t->node[2].broker, trio_part(t, 2, 0), COMMON);
+        trio_run_ms(t, 5000);
+        assert_int_equal(saved(t)->name.first, COMMON);
+        if (cause == BY_RETENTION) {
+            trio_cut(t, 1, true); /* so that its log start stays */
+            t->retention_ms = 1000;
+            trio_publish(t);
+        } else {
+            start_wish(t->node[2].broker, trio_part(t, 2, 0), COMMON + 1);
+        }
+        TRIO_UNTIL(t, 5000, files_n(t) == 0);
+        trio_free(t);
+    }
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_a_power_cut_at_any_moment_leaves_one_copy),
+        cmocka_unit_test(test_a_failing_disk_does_not_stop_replication),
+        cmocka_unit_test(test_nothing_is_saved_beyond_the_limit_or_below_the_level),
+        cmocka_unit_test(test_the_copy_is_removed_when_it_is_due),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
