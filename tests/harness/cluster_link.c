@@ -132,6 +132,8 @@ void link_letter(struct cluster *c, struct sim_node *n, struct letter *l)
 {
     if (!n->core || (l->kind != LETTER_LOST && !nodes_linked(c, l->from, n->at)))
         return;
+    if (l->kind != LETTER_LOST)
+        n->heard_us = c->now_us; /* even if its sender has died since */
     switch (l->kind) {
     case LETTER_MESSAGE:
         control_event(c, n,

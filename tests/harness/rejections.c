@@ -11,6 +11,7 @@ enum {
     REJECTED_FIRST_ID = 900000,
     REJECTED_PRODUCE_VERSION = 9,
     REJECTED_TIMEOUT_US = 3000000,
+    REJECTED_SETTLE_US = 60000000, /* for leaderships, after the last fault */
     REJECTED_INVALID_ONE_IN = 4,
     PLANT_SKIPS_AT_ONCE = 1800,
     PLANT_FORMER_LEADER_IGNORED,
@@ -201,6 +202,11 @@ static bool connect_to_leader(struct cluster *c, struct rejected_producer *p)
             : NULL;
     const struct view_partition *known = t ? &t->partition[p->partition] : NULL;
     if (known && known->leader > 0 && known->leader_epoch >= p->leader_epoch) {
+        /* Each new leader waits BROKER_GAP_MS before it accepts a gap, and the end of a probation
+         * moves leaderships long after the last fault. */
+        if (known->leader_epoch > p->leader_epoch && p->skips && p->last_invalid > 0 &&
+            c->now_us - c->faults_end_us < REJECTED_SETTLE_US)
+            c->last_stage_us = c->now_us;
         p->leader = known->leader - 1;
         p->leader_epoch = known->leader_epoch;
     }
