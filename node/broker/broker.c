@@ -29,7 +29,6 @@
 #include "broker/partitions/standby/positions_ask.h"
 #include "broker/partitions/start.h"
 #include "broker/partitions/team_storage.h"
-#include "broker/partitions/tier/rescue.h"
 #include "broker/partitions/tier/space.h"
 #include "broker/partitions/tier/tiering.h"
 #include "broker/partitions/topic_memory.h"
@@ -462,8 +461,6 @@ void broker_step(struct broker *b, const struct event *ev, int64_t now_ms, struc
     isr_sweep(b);
     if (positions_step(b))
         role_apply_all(b);
-    for (struct partition *p; (p = tier_rescue_step(b));)
-        role_apply(b, p);
     compare_step(b);
     orphans_step(b);
     repair_step_all(b);

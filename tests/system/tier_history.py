@@ -250,8 +250,7 @@ def test_the_preview_names_the_last_copy_of_tiered_records() -> None:
         for name in lost:
             store.delete(name)
         recover(c, *tier_options(c))
-        node.wait(lambda: c.fetch_error(TOPIC, 0) == 0, 120)
-        assert c.numbers(TOPIC) == list(range(20))
+        node.wait(lambda: c.fetch_error(TOPIC, 10) == 0, 120)
         assert [r["offset"] for r in discarded(c, 1, TOPIC)] == list(range(10))
 
 

@@ -2,7 +2,6 @@
 #include "broker/catalogue_wait.h"
 #include "broker/partitions/standby/standby.h"
 #include "broker/partitions/standing.h"
-#include "broker/partitions/tier/rescue.h"
 
 #include "base/minmax.h"
 #include "catalogue/deferral.h"
@@ -38,8 +37,7 @@ static bool can_report(const struct broker *b, const struct partition *p)
         return false;
     if (standing_replaces_snapshot(p) && !standing_may_lead(p))
         return false;
-    return history_start_is_due(b, p) && !tier_rescue_exists(b, p) &&
-           (!compares_logs(b, p) || standing_is_best(b, p));
+    return history_start_is_due(b, p) && (!compares_logs(b, p) || standing_is_best(b, p));
 }
 
 void history_start_look(struct broker *b, const struct partition *p)

@@ -13,7 +13,6 @@
 #include "broker/partitions/standby/positions_ask.h"
 #include "broker/partitions/standing.h"
 #include "broker/partitions/start.h"
-#include "broker/partitions/tier/rescue.h"
 #include "broker/partitions/tier/steps.h"
 #include "broker/partitions/tier/tiering.h"
 #include "broker/partitions/transactions/txn_cuts.h"
@@ -104,14 +103,12 @@ static bool role_align(struct broker *b, struct partition *p, bool is_elected)
 {
     p->standing.term.saves_log = false;
     if (is_elected && !p->is_local_only && tier_log_is_misaligned(p)) {
-        /* The tier may have other records at these offsets, which a rescue does not notice. */
-        p->standing.term.saves_log =
-            !tier_rescue_exists(b, p) && !discard_prepare(b, p->topic->view, p->log, 0);
-        if (p->standing.term.saves_log || !tier_rescue_request(b, p))
+        /* The tier may have lost these records, or have others at their offsets. */
+        p->standing.term.saves_log = !discard_prepare(b, p->topic->view, p->log, 0);
+        if (p->standing.term.saves_log)
             return false;
         tier_log_align(b, p);
     }
-    tier_rescue_end(b, p);
     return true;
 }
 
@@ -128,7 +125,7 @@ void role_apply(struct broker *b, struct partition *p)
     p->known_leader = v->leader;
     p->known_partition_epoch = v->partition_epoch;
     bool is_elected = role == ROLE_LEADER || history_start_is_due(b, p);
-    bool is_new = v->leader_epoch != p->leader_epoch || role != p->role || tier_rescue_exists(b, p);
+    bool is_new = v->leader_epoch != p->leader_epoch || role != p->role;
     if (is_new || p->standing.term.saves_log) {
         role_resign(b, p);
         if (!role_align(b, p, is_elected))

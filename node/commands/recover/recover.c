@@ -266,9 +266,8 @@ static int search_tier(struct job *j, bool *is_unread)
     if (j->tier.last_copies.n > 0)
         (void)fprintf(stderr,
                       "Warning: the store lacks files for these records, so a survivor may have "
-                      "their last copy:\n%sIt uploads them when it starts. To be safe, put the "
-                      "files back, or save the records with writ backup --data, without "
-                      "--tier-store.\n",
+                      "their last copy:\n%sIt deletes them when it starts. First put the files "
+                      "back, or save the records with writ backup --data, without --tier-store.\n",
                       bytes_cstr(&j->tier.last_copies));
     if (j->tier.unknown.n > 0)
         (void)fprintf(stderr,

@@ -12,7 +12,6 @@ struct tier_build {
     struct tier_upload *upload;
     struct tier_rewrite *rewrite;
     struct tier_reindex *reindex;
-    struct tier_rescue *rescue;
 
     struct plog_range range[TIER_UPLOAD_RANGES];
     bool is_timed[TIER_UPLOAD_RANGES]; /* plog_range_is_timed */

@@ -155,9 +155,6 @@ bool tier_has_stray_uploads(const struct broker *b)
         if (erasures && erasures->sequence > l->erase.seen && (l->uploads_n > 0 || l->reindex))
             return true;
     }
-    for (const struct tier_rescue *r = TAILQ_FIRST(&all->rescues); r; r = TAILQ_NEXT(r, link))
-        if (r->next < r->missing_end)
-            return true;
     return all->cancelled_puts_n > 0 || b->now_ms < all->late_puts_until_ms;
 }
 

@@ -51,7 +51,6 @@ enum {
     TIER_REINDEX_NAMES_MAX = 1 << 22,    /* files of one partition */
     TIER_REINDEX_PAUSE_MOST_MS = 300000, /* between two searches for lost records */
 
-    TIER_RESCUES_MAX = 4,     /* that advance at a time, each with one object in memory */
     TIER_READ_BACKS_MAX = 32, /* partitions that read their objects back at a time */
     /* Local copies go early below the watermark plus as much again, within these limits. */
     TIER_RESERVE_LEAST_BYTES = 16 << 20,

@@ -47,8 +47,7 @@ static int64_t valid_end_by_name(const struct broker *b, const struct tier_reind
 static bool is_from_the_future(const struct tier_reindex *r, const struct tier_entry *name)
 {
     return r->row.root.size_bytes > 0 && name->first < r->row.end &&
-           name->leader_epoch > r->row.root.leader_epoch &&
-           name->leader_epoch != TIER_EPOCH_UNCERTAIN;
+           name->leader_epoch > r->row.root.leader_epoch;
 }
 
 static void object_admit(struct tier_listed *o, struct tier_entry entry, int64_t end)
@@ -268,10 +267,6 @@ static void footer_arrived(struct broker *b, struct tier_call *call, struct tier
     if (!tier_describe(&entry, buf_bytes(op->body), (uint32_t)op->position, r->row.start,
                        r->newest_ms))
         return;
-    if (entry.leader_epoch == TIER_EPOCH_UNCERTAIN) {
-        object_admit(read->object, entry, entry.first);
-        return;
-    }
     object_admit(read->object, entry, valid_end_by_name(b, r, entry.end, &entry));
     if (names_tell_history(b) || read->object->valid_end == entry.end)
         return;

@@ -264,12 +264,9 @@ static void object_doubt(const struct broker *b, struct tier_reindex *r,
     char name[TIER_NAME_MAX];
     renamed.leader_epoch = r->row.root.leader_epoch;
     tier_name("", &renamed, false, name);
-    bool is_rescued = o->entry.leader_epoch == TIER_EPOCH_UNCERTAIN;
-    bytes_add_str(&why, is_rescued ? "a later leader may have replaced or aborted its records"
-                                   : "a change of history may have replaced its records");
-    if (o->trust != TIER_TRUST_REFUTED &&
-        (is_rescued ||
-         (b->view->site.version == 0 && renamed.leader_epoch > o->entry.leader_epoch)))
+    bytes_add_str(&why, "a change of history may have replaced its records");
+    if (o->trust != TIER_TRUST_REFUTED && b->view->site.version == 0 &&
+        renamed.leader_epoch > o->entry.leader_epoch)
         bytes_printf(&why, "; to use them, rename it to %s", name);
     object_reject(r, &o->entry, max_i64(o->entry.first, o->valid_end), bytes_cstr(&why));
     bytes_free(&why);
@@ -287,8 +284,7 @@ static bool object_limit(struct broker *b, struct tier_reindex *r, struct tier_l
                                                              : FINDING_OTHER;
     if (finding == FINDING_PENDING)
         return false;
-    /* Equal batches do not show how the open transactions of a rescued object have ended. */
-    if (finding == FINDING_SAME && o->entry.leader_epoch != TIER_EPOCH_UNCERTAIN)
+    if (finding == FINDING_SAME)
         o->valid_end = usable_end(r, &o->entry);
     else if (o->trust != TIER_TRUST_UNNEEDED)
         object_doubt(b, r, o);

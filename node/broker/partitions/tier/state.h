@@ -251,25 +251,6 @@ struct tier_leader {
     bool is_woken, awaits_upload, awaits_writing;
 };
 
-/* In the name of a rescued object whose records only an operator can vouch for. It is stored. */
-enum { TIER_EPOCH_UNCERTAIN = INT32_MAX };
-
-/* See rescue.h. */
-struct tier_rescue {
-    struct plog_id partition;
-    int32_t leader_epoch;
-    char prefix[TIER_PREFIX_MAX];
-    int64_t next, end;      /* the offsets that the store has not confirmed */
-    int64_t missing_end;    /* it lacks those below this one */
-    int64_t intact_end;     /* the log could not be read there */
-    struct tier_build *job; /* on another thread; else NULL */
-    uint32_t failures;      /* of such jobs in a row */
-    int64_t again_ms;
-    struct tier_call call;
-    int64_t call_end; /* `next` after its success */
-    TAILQ_ENTRY(tier_rescue) link;
-};
-
 struct tier_marker {
     struct tier_call probe, check;
     uint64_t id;                /* of the marker that this node may write */
@@ -390,7 +371,6 @@ struct tiering {
 
     int64_t erased; /* tier_erase_progress */
 
-    TAILQ_HEAD(, tier_rescue) rescues; /* owned; at most one for each replica */
     struct tier_marker marker;
     struct tier_twin_search twin_search;
     struct tier_space space;

@@ -227,8 +227,7 @@ static bool may_be_committed(const struct tier_leader *l, const struct tier_entr
 {
     int32_t epoch = l->partition->leader_epoch;
     uint64_t erased = (uint64_t)l->row.erased;
-    if (name->level == TIER_LEVEL_OBJECT &&
-        (name->version < erased || name->leader_epoch == TIER_EPOCH_UNCERTAIN))
+    if (name->level == TIER_LEVEL_OBJECT && name->version < erased)
         return false;
     bool is_passed = name->level == TIER_LEVEL_OBJECT
                          ? name->first < l->row.end && name->version == erased
@@ -568,9 +567,7 @@ static bool is_stray(const struct broker *b, const struct view_topic *t, const s
     const struct partition *p = f->partition;
     if (!t || t->deleted)
         return t && b->view->controller == b->config.node_id;
-    return p && p->lead && !p->tier && was_tiered(t) &&
-           (f->entry.leader_epoch <= p->leader_epoch ||
-            f->entry.leader_epoch == TIER_EPOCH_UNCERTAIN);
+    return p && p->lead && !p->tier && was_tiered(t) && f->entry.leader_epoch <= p->leader_epoch;
 }
 
 /* The next page begins after a directory that is in use, so that costs one request at most. */

@@ -2,7 +2,6 @@
 #include "broker/partitions/produce_steps.h"
 #include "broker/partitions/tier/cache.h"
 #include "broker/partitions/tier/call.h"
-#include "broker/partitions/tier/rescue.h"
 #include "broker/partitions/tier/skip.h"
 #include "broker/partitions/tier/steps.h"
 
@@ -36,7 +35,6 @@ void tiering_init(struct broker *b)
     TAILQ_INIT(&all->woken);
     TAILQ_INIT(&all->uploaders);
     TAILQ_INIT(&all->writers);
-    TAILQ_INIT(&all->rescues);
 }
 
 void tiering_free(struct broker *b)
@@ -44,7 +42,6 @@ void tiering_free(struct broker *b)
     struct tiering *all = b->partitions.tiering;
     while (!TAILQ_EMPTY(&all->leaders))
         tiering_resign(b, TAILQ_FIRST(&all->leaders)->partition);
-    tier_rescues_free(b);
     stored_batch_waits_free(b);
     tier_cache_free(b);
     tier_twin_search_free(b);

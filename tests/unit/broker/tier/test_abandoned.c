@@ -12,6 +12,7 @@
 #include "broker/partitions/tier/state.h"
 #include "broker/partitions/tier/steps.h"
 #include "catalogue/erasure/erasures.h"
+#include "log/discarded.h"
 #include "tier/piece.h"
 #include "wire/append.h"
 
@@ -400,44 +401,31 @@ static void test_objects_beyond_an_outdated_row_are_kept(void **state)
     }
 }
 
-/* The log ends after the first of two objects, which the store has lost. */
-static struct site *site_behind_tier(int64_t high_watermark, bool loses_root)
+/* The log ends after the first of two objects. */
+static void test_a_log_behind_a_lost_store_is_saved_and_leads(void **state)
 {
     struct site *s = site_new("new", LONG, RECORDS, 1);
+    (void)state;
     change_history(s, RECORDS);
     produce(s, "new", RECORDS);
     world_run_ms(s->w, SETTLE_MS);
     struct broker *b = world_broker(s->w);
     role_resign(b, replica(s));
     assert_int_equal(plog_truncate(b->store, replica(s)->log, RECORDS, NULL), 0);
-    lose(s, "/data/0000000000000000-");
-    if (loses_root)
-        lose(s, "/root/");
+    lose(s, "/");
     s->store.drops_puts = true;
-    replica(s)->high_watermark = high_watermark;
+    replica(s)->high_watermark = RECORDS;
     /* The next step applies the role, which has effects. */
     replica(s)->standing.term.wait_until_ms = b->partitions.comparisons.expire_ms = b->now_ms;
     world_run_ms(s->w, 4 * SETTLE_MS);
-    assert_null(replica(s)->lead);
-    assert_int_equal(plog_end_offset(replica(s)->log), RECORDS);
-    s->store.drops_puts = false;
-    world_run_ms(s->w, 12 * SETTLE_MS);
-    assert_int_equal(plog_start_offset(replica(s)->log), 2 * RECORDS);
-    return s;
-}
-
-static void test_a_log_behind_the_tier_uploads_what_the_store_has_lost(void **state)
-{
-    (void)state;
-    for (int loses_root = 0; loses_root < 2; loses_root++) {
-        struct site *s = site_behind_tier(RECORDS - 2, loses_root);
-        expect_new(s, 0);
-        expect_lost(s, RECORDS - 2, RECORDS);
-        rename_as_advised(s);
-        expect_new(s, RECORDS - 1);
-        assert_int_equal(replica(s)->tier->damages_n, 0);
-        site_free(s);
-    }
+    assert_non_null(replica(s)->lead);
+    produce(s, "new", 1);
+    expect_new(s, 2 * (int64_t)RECORDS);
+    int64_t saved_n = 0;
+    for (const struct discarded_file *f = store_discarded(b->store)->first; f; f = f->next)
+        saved_n += f->state == DISCARDED_SAVED ? f->name.end - f->name.first : 0;
+    assert_int_equal(saved_n, RECORDS);
+    site_free(s);
 }
 
 static void test_a_late_upload_is_deleted_after_tiering_has_ended(void **state)
@@ -612,7 +600,7 @@ int main(void)
         cmocka_unit_test(test_an_unproven_object_is_kept_until_it_is_renamed_or_skipped),
         cmocka_unit_test(test_an_orphan_is_kept_while_the_listed_object_is_damaged),
         cmocka_unit_test(test_objects_beyond_an_outdated_row_are_kept),
-        cmocka_unit_test(test_a_log_behind_the_tier_uploads_what_the_store_has_lost),
+        cmocka_unit_test(test_a_log_behind_a_lost_store_is_saved_and_leads),
         cmocka_unit_test(test_returned_files_of_a_removed_topic_are_deleted),
         cmocka_unit_test(test_a_late_upload_is_deleted_after_tiering_has_ended),
         cmocka_unit_test(test_the_store_loses_an_object_that_an_erasure_has_just_written),
