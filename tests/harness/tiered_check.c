@@ -396,14 +396,29 @@ static bool may_be_committed(const struct tiered_partition *t, struct slice name
            (e.level == TIER_LEVEL_OBJECT ? e.first >= t->row.end : e.version > t->row.version);
 }
 
-/* A node that dies may leave its probe, or a marker that was not chosen. */
+static bool has_changed_history(const struct cluster *c, const struct tiered_partition *t)
+{
+    const struct view *v = catalogue_view(c->truth);
+    struct topic_id id;
+    memcpy(id.bytes, t->id.topic, sizeof id.bytes);
+    const struct view_topic *topic = view_topic_by_id(v, &id);
+    bool has_changed = topic && !topic->deleted && view_history(topic, t->id.partition).n > 0;
+    view_unref(v);
+    return has_changed;
+}
+
+/* A node that dies may leave its probe, or a marker that was not chosen. After a change of history,
+ * a file that returns to a partition without a row could be the only copy. */
 static bool may_remain(const struct cluster *c, const struct sim_object *o)
 {
     for (size_t i = 0; i < c->tiered->partitions_n; i++) {
         const struct tiered_partition *t = &c->tiered->partition[i];
         struct slice name = slice_str(o->name);
         if (slice_take(&name, t->prefix))
-            return !t->is_removed && t->row.version && may_be_committed(t, name);
+            return !t->is_removed &&
+                   (t->row.version ? may_be_committed(t, name)
+                                   : o->has_returned && has_changed_history(c, t) &&
+                                         known_fault_is_exempt(FAULT_orphan_in_store));
     }
     return (strstr(o->name, "/store-") || strstr(o->name, "/probe/")) &&
            known_fault_is_exempt(FAULT_orphan_in_store);

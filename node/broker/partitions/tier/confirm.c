@@ -41,6 +41,15 @@ static void orphan_read(struct broker *b, struct tier_call *call, struct tier_op
     }
 }
 
+bool tier_confirm_end(struct broker *b, struct tier_deletion *d)
+{
+    if (d->object.end > 0 || !tier_probe_is_idle(&d->probe))
+        return d->object.end > 0;
+    d->probe = (struct tier_probe){.call = {.done = orphan_read, .failed = orphan_read_failed}};
+    tier_call_begin(b, &d->probe.call, tier_op_new(TIER_OP_GET, d->call.request->name));
+    return false;
+}
+
 /* ---- the objects that replace it ---- */
 
 static void replacement_probed(struct broker *b, struct tier_probe *probe, const struct tier_op *op)
@@ -91,9 +100,5 @@ enum tier_result tier_confirm_replacements(struct broker *b, struct tier_deletio
         return TIER_FOUND;
     if (b->now_ms - d->confirmed_ms >= TIER_CONFIRMED_MS)
         d->confirmed_end = 0;
-    if (d->object.end > 0)
-        return replacements_probe(b, d);
-    d->probe = (struct tier_probe){.call = {.done = orphan_read, .failed = orphan_read_failed}};
-    tier_call_begin(b, &d->probe.call, tier_op_new(TIER_OP_GET, d->call.request->name));
-    return TIER_WAIT;
+    return tier_confirm_end(b, d) ? replacements_probe(b, d) : TIER_WAIT;
 }

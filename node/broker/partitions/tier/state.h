@@ -330,6 +330,7 @@ struct tier_purge {
 /* The search for files that have returned after their last sweep or purge (sweep.c). */
 struct tier_strays {
     struct tier_listing listing;
+    char with_objects[TIER_PREFIX_MAX]; /* the last partition in which it has shown an object */
     int64_t next_ms;
 };
 

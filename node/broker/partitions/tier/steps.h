@@ -52,6 +52,8 @@ void tier_commit_observe(struct broker *b, struct tier_leader *l);
 /* ---- confirm.c: An object that the manifest omits is the last copy of its records if the store
  * has lost those that replace it. Their footers are therefore read before each attempt to delete
  * it. */
+/* Reads the object's footer unless d->object.end is known. Returns whether it is. */
+bool tier_confirm_end(struct broker *b, struct tier_deletion *d);
 /* TIER_FOUND: one attempt may begin now. TIER_NONE: the object must stay. */
 enum tier_result tier_confirm_replacements(struct broker *b, struct tier_deletion *d);
 

@@ -33,6 +33,27 @@ static bool file_name_parse(struct broker *b, struct slice name, struct file_nam
     return tier_name_parse(name, &out->entry);
 }
 
+static bool was_tiered(const struct view_topic *t)
+{
+    return !t->tiering.on && tier_was_used(t);
+}
+
+/* An unknown topic may be one that the catalogue has lost, but a deleted one never returns, because
+ * a restore assigns new IDs. After a change of history, the catalogue may have missed that tiering
+ * was turned on again. Otherwise, the leader knows that before the first upload of its epoch. */
+static bool is_stray(const struct broker *b, const struct view_topic *t, const struct file_name *f)
+{
+    const struct partition *p = f->partition;
+    if (!t || t->deleted)
+        return t && b->view->controller == b->config.node_id;
+    if (!p || !p->lead || p->tier || !was_tiered(t) || view_history(t, f->index).n > 0 ||
+        f->entry.leader_epoch > p->leader_epoch)
+        return false;
+    int64_t last = max_i64(f->entry.first, f->entry.end - 1); /* a name has no end */
+    return f->entry.level != TIER_LEVEL_OBJECT || last < plog_start_offset(p->log) ||
+           (last < p->high_watermark && plog_epoch_at(p->log, last) <= f->entry.leader_epoch);
+}
+
 /* ---- names that wait for their deletion ---- */
 
 static void garbage_add(struct tier_garbage *g, const char *prefix, struct slice name, int64_t end)
@@ -138,21 +159,39 @@ static void deleted(struct broker *b, struct tier_call *call, struct tier_op *op
     b->partitions.tiering->is_due = true;
 }
 
+/* For a file without a tier_leader. An object of a live topic is examined again with its end. */
+static enum tier_result stray_confirm(struct broker *b, struct tier_deletion *d)
+{
+    struct slice name = slice_from(slice_str(d->call.request->name), b->view->cluster_id.n + 1);
+    struct file_name f;
+    if (!file_name_parse(b, name, &f) || f.entry.level != TIER_LEVEL_OBJECT)
+        return TIER_FOUND;
+    const struct view_topic *t = view_topic_by_id(b->view, &f.topic);
+    if (!t || t->deleted)
+        return TIER_FOUND;
+    f.entry.end = d->object.end;
+    if (!is_stray(b, t, &f))
+        return TIER_NONE;
+    return tier_confirm_end(b, d) ? TIER_FOUND : TIER_WAIT;
+}
+
 /* An object that must stay is left to a later sweep. */
 static bool deletion_is_ready(struct broker *b, struct tier_call *call)
 {
     struct tiering *all = b->partitions.tiering;
     struct tier_deletion *d = OWNER_OF(call, struct tier_deletion, call);
     struct tier_leader *l = d->leader;
-    enum tier_result result = l ? tier_confirm_replacements(b, d) : TIER_FOUND;
+    enum tier_result result = l ? tier_confirm_replacements(b, d) : stray_confirm(b, d);
     if (result != TIER_NONE)
         return result == TIER_FOUND;
     deletion_cancel(b, d);
+    all->is_due = true;
+    if (!l)
+        return false;
     l->is_swept = false;
     l->erase.listed = 0;
     l->sweep_ms = min_i64(l->sweep_ms, b->now_ms + TIER_REINDEX_PAUSE_MOST_MS);
     all->sweep.keeps_orphans |= all->sweep.leader == l;
-    all->is_due = true;
     return false;
 }
 
@@ -547,27 +586,12 @@ static void purge_step(struct broker *b, bool is_tick)
 
 /* ---- files that return after the last sweep or purge ---- */
 
-static bool was_tiered(const struct view_topic *t)
-{
-    return !t->tiering.on && tier_was_used(t);
-}
-
 static bool may_have_strays(const struct broker *b)
 {
     for (size_t i = 0; i < b->view->topics_all_n; i++)
         if (was_tiered(view_topic_at(b->view, i)))
             return true;
     return b->view->controller == b->config.node_id && view_tombstone_at(b->view, 0);
-}
-
-/* An unknown topic may be one that the catalogue has lost. If tiering is turned on again, only the
- * leader knows that before the first upload of its epoch. */
-static bool is_stray(const struct broker *b, const struct view_topic *t, const struct file_name *f)
-{
-    const struct partition *p = f->partition;
-    if (!t || t->deleted)
-        return t && b->view->controller == b->config.node_id;
-    return p && p->lead && !p->tier && was_tiered(t) && f->entry.leader_epoch <= p->leader_epoch;
 }
 
 /* The next page begins after a directory that is in use, so that costs one request at most. */
@@ -580,7 +604,12 @@ static void stray_examine(struct broker *b, struct tier_listing *listing, struct
     if (!file_name_parse(b, name, &f))
         return;
     const struct view_topic *t = view_topic_by_id(b->view, &f.topic);
-    if (is_stray(b, t, &f)) {
+    tier_prefix(b->view->cluster_id, &f.topic, f.index, prefix);
+    bool is_object = f.entry.level == TIER_LEVEL_OBJECT;
+    if (is_object && t && !t->deleted)
+        (void)snprintf(all->strays.with_objects, TIER_PREFIX_MAX, "%s", prefix);
+    /* Objects are listed first, and a manifest stays as long as they do. */
+    if (is_stray(b, t, &f) && (is_object || strcmp(prefix, all->strays.with_objects) != 0)) {
         garbage_add(&all->garbage, listing->prefix, name, 0);
         all->counters.orphans++;
         return;
@@ -603,6 +632,7 @@ static void strays_step(struct broker *b)
     if (!s->listing.prefix[0] && b->now_ms >= s->next_ms) {
         s->next_ms = b->now_ms + all->config.sweep_ms;
         (void)snprintf(prefix, sizeof prefix, "%.*s/", SLICE_FMT(b->view->cluster_id));
+        s->with_objects[0] = '\0';
         if (may_have_strays(b))
             tier_listing_begin(b, &s->listing, prefix);
     }

@@ -112,12 +112,13 @@ static void copy_abandoned(struct site *s, const char *directory, const char *va
                            int objects_n)
 {
     struct site *old = site_new(value, LONG, first_n, objects_n);
-    char name[TIER_NAME_MAX];
+    char prefix[TIER_PREFIX_MAX], name[TIER_NAME_MAX];
+    tier_prefix(world_broker(s->w)->view->cluster_id, &replica(s)->topic->id, 0, prefix);
     for (size_t i = 0; i < old->store.n; i++) {
         const char *rest = strstr(old->store.object[i]->name, directory);
         if (!rest)
             continue;
-        (void)snprintf(name, sizeof name, "%s%s", replica(s)->tier->prefix, rest);
+        (void)snprintf(name, sizeof name, "%s%s", prefix, rest);
         sim_store_put(&s->store, name, old->store.object[i]->body)->is_foreign = true;
     }
     site_free(old);
@@ -428,22 +429,47 @@ static void test_a_log_behind_a_lost_store_is_saved_and_leads(void **state)
     site_free(s);
 }
 
-static void test_a_late_upload_is_deleted_after_tiering_has_ended(void **state)
+static void end_tiering(const struct site *s)
 {
     const struct view_config config[] = {{SLICE_LIT("remote.storage.enable"), SLICE_LIT("false")},
                                          {SLICE_LIT("retention.ms"), SLICE_LIT("1000")}};
-    struct site *s = site_new("new", BRIEFLY, RECORDS, 1);
-    struct buf *body = buf_from("late", sizeof "late");
-    char name[TIER_NAME_MAX];
-    (void)state;
-    tier_name(replica(s)->tier->prefix,
-              &(struct tier_entry){.level = TIER_LEVEL_OBJECT, .block_bytes = 1}, false, name);
     struct request *r = request_new(REQUEST_CONFIG_SET);
     r->name = SLICE_LIT("t");
     r->topic = (struct request_topic){.config = config, .config_n = 2};
     request_and_succeed(s, r);
     for (int i = 0; i < 600 && partition_tier_row(replica(s)).objects > 0; i++)
         world_run_ms(s->w, 100);
+}
+
+static void test_files_of_an_untiered_partition_stay_unless_its_log_covers_them(void **state)
+{
+    enum { COVERED, LONGER, CHANGED, CASES };
+    (void)state;
+    for (int i = 0; i < CASES; i++) {
+        struct site *s = site_new("new", BRIEFLY, RECORDS, 1);
+        end_tiering(s);
+        world_run_ms(s->w, 6 * SETTLE_MS);
+        assert_null(replica(s)->tier);
+        if (i == CHANGED)
+            change_history(s, RECORDS);
+        copy_abandoned(s, TIER_OBJECTS, "new", RECORDS + (i == LONGER), 1);
+        copy_abandoned(s, TIER_ROOTS, "new", RECORDS + (i == LONGER), 1);
+        size_t files_n = count_foreign(s);
+        world_run_ms(s->w, 12 * SETTLE_MS);
+        assert_int_equal(count_foreign(s), i == COVERED ? 0 : files_n);
+        site_free(s);
+    }
+}
+
+static void test_a_late_upload_is_deleted_after_tiering_has_ended(void **state)
+{
+    struct site *s = site_new("new", BRIEFLY, RECORDS, 1);
+    struct buf *body = buf_from("late", sizeof "late");
+    char name[TIER_NAME_MAX];
+    (void)state;
+    tier_name(replica(s)->tier->prefix,
+              &(struct tier_entry){.level = TIER_LEVEL_OBJECT, .block_bytes = 1}, false, name);
+    end_tiering(s);
     world_run_ms(s->w, TIER_LATE_PUT_MS);
     (void)sim_store_put(&s->store, name, body);
     world_run_ms(s->w, 4 * SETTLE_MS);
@@ -602,6 +628,7 @@ int main(void)
         cmocka_unit_test(test_objects_beyond_an_outdated_row_are_kept),
         cmocka_unit_test(test_a_log_behind_a_lost_store_is_saved_and_leads),
         cmocka_unit_test(test_returned_files_of_a_removed_topic_are_deleted),
+        cmocka_unit_test(test_files_of_an_untiered_partition_stay_unless_its_log_covers_them),
         cmocka_unit_test(test_a_late_upload_is_deleted_after_tiering_has_ended),
         cmocka_unit_test(test_the_store_loses_an_object_that_an_erasure_has_just_written),
         cmocka_unit_test(test_a_refill_waits_for_an_upload),
