@@ -107,11 +107,10 @@ def test_dead_letters_belong_to_the_consumers_team_whatever_the_groups_name() ->
             wait(lambda: partitions(standby) == [1, 2, 6])
 
         dead, loss = "shop.a.dead.pay.x", ("--accept", "loses-records")
-        for who, name in ("pat", dead), ("vic", dead), ("wes", "shop.a"), ("wes", "shop.a.dead.pay.own"):
+        for who, name in ("pat", dead), ("vic", dead), ("wes", "shop.a"), ("wes", "shop.a.dead.pay.own"), ("pat", "shop.a.dead.pay.own"):
             assert send(n, who, "DELETE", f"/v1/topics/{name}?accept=loses-records")[0] == 403
         assert send(n, "wes", "DELETE", f"/subjects/{dead}-value")[0] == 403
         assert "starts at offset 1" in run(n, "wes", "topic", "cut", dead, "--before", "end", *loss)
-        run(n, "ada", "delete", "grant", "reads-0")
         run(n, "wes", "delete", "topic", dead, *loss)
         run(n, "wes", "delete", "topic", dead, "--accept", "no-grace")
         run(n, "sam", "delete", "topic", "shop.a.retry-1.pay.x", *loss, "--accept", "no-grace")
@@ -120,6 +119,15 @@ def test_dead_letters_belong_to_the_consumers_team_whatever_the_groups_name() ->
               grant("kept", "wes", effect="deny", operations=["delete"], topics=["shop.a.retry-*"]))
         assert not can(n, "wes", "delete", "shop.a.retry-1.other")
         assert send(n, "wes", "DELETE", "/v1/topics/shop.a.dead.other?accept=loses-records")[1]["code"] == "change.waits"
+
+
+def test_a_groups_name_lets_no_team_delete_dead_letters() -> None:
+    with shared() as (n,):
+        apply(n, None, topic("pay.a", "pay", retry=["1h"], partitions=1))
+        assert hands_back(n, "ada", "pay.a.dead.late-sync")
+        apply(n, None, {"kind": "Team", "name": "late", "members": ["vic"]},
+              grant("reads", "team:late", role="consumer", topics=["pay.a"], groups=["late.*"]))
+        assert send(n, "vic", "DELETE", "/v1/topics/pay.a.dead.late-sync?accept=loses-records")[0] == 403
 
 
 def test_the_client_id_of_a_link_exempts_no_ordinary_producer(n: Any) -> None:

@@ -3,6 +3,7 @@
 #include "catalogue/access/team_logins.h"
 #include "catalogue/access/team_names.h"
 #include "catalogue/access/team_quotas.h"
+#include "catalogue/groups/view_groups.h"
 #include "catalogue/internal.h"
 #include "policy/access/ownership.h"
 #include "policy/editions/edition.h"
@@ -39,24 +40,35 @@ static bool is_named_after(const struct view *v, struct slice name, struct slice
     return slice_starts(name, team) && slice_eq(team_named_by(v, name), team);
 }
 
-/* The team that may delete a retry or dead-letter topic because it is charged for it, or empty. */
-static struct slice paying_team(const struct view *v, const struct view_topic *t)
+/* The team for which the principal may delete a retry or dead-letter topic, or empty. The group's
+ * name proves nothing, and even the row can come from it, so the principal must be a reader. */
+static struct slice paying_team(struct access_question q, const struct view_topic *t)
 {
+    const struct view *v = q.view;
+    char room[LADDER_NAME_SIZE];
     const struct view_topic *of =
         t && view_is_ladder(t) ? view_topic_live(v, t->parent.topic) : NULL;
-    return of && team_rights_cover(of->contract) ? view_charged_team(v, t) : SLICE_NULL;
+    if (!of || !team_rights_cover(of->contract))
+        return SLICE_NULL;
+    bool is_known = leaf_of(t)->body->retry_team.n > 0 ||
+                    view_group_webhook(v, ladder_group(&t->parent, room), of->name);
+    q.need = (struct access_need){ACCESS_READ, ACCESS_TOPIC};
+    q.name = of->name;
+    q.bounds = NULL;
+    return is_known && access_allows(&q) ? view_charged_team(v, t) : SLICE_NULL;
 }
 
-static bool pays_for(const struct view *v, struct slice team, struct slice topic)
+static bool pays_for(const struct access_question *q, struct slice team)
 {
-    const struct view_topic *live = view_topic_live(v, topic);
-    return slice_eq(paying_team(v, live ? live : view_topic_kept(v, topic)), team);
+    const struct view_topic *live = view_topic_live(q->view, q->name);
+    return slice_eq(paying_team(*q, live ? live : view_topic_kept(q->view, q->name)), team);
 }
 
 struct slice team_for_deletion(const struct view *v, const struct view_topic *t,
                                struct slice principal)
 {
-    struct slice owner = view_topic_team(v, t), payer = paying_team(v, t);
+    struct access_question q = {.principal = principal, .rules = v->access, .view = v};
+    struct slice owner = view_topic_team(v, t), payer = paying_team(q, t);
     return view_team_has_member(v, payer, principal) && !view_team_has_member(v, owner, principal)
                ? payer
                : owner;
@@ -73,7 +85,7 @@ static bool client_may(const struct access_question *q, struct slice team, bool 
 {
     const struct view *v = q->view;
     if (q->need.resource == ACCESS_TOPIC && q->need.operation == ACCESS_DELETE)
-        return !is_login && q->name.n > 0 && pays_for(v, team, q->name);
+        return !is_login && q->name.n > 0 && pays_for(q, team);
     if (!is_need_of_clients(q->need))
         return false;
     switch (q->need.resource) {
