@@ -215,6 +215,9 @@ def test_a_voter_that_has_not_started_lowers_no_default() -> None:
         c.cluster_of(1, 2)
         done = c.writ("apply", "-f", f"{c.base}/shop.yaml")
         assert "3 replicas need as many nodes" in done.stderr, (done, c.get(1, "/v1/topics/shop.a"))
+        for existing in contract("b", replicas=2), contract("b"), contract("b"):
+            c.write("existing.yaml", stream(TEAM, existing))
+            c.writ("apply", "-f", f"{c.base}/existing.yaml").check_returncode()
         start(3)
         c.cluster_of(1, 2, 3)
         c.writ("apply", "-f", f"{c.base}/shop.yaml").check_returncode()

@@ -18,12 +18,19 @@ static inline bool view_topic_precedes_edition(const void *view, struct slice to
     return t && !t->deleted && (v->edition == EDITION_NONE || t->created_ms < v->edition_since_ms);
 }
 
-/* A voter that has yet to start or is being replaced counts, so that a new topic is rejected
- * meanwhile, and does not silently get fewer replicas for good. */
-static inline bool view_node_counts_for_replicas(const struct view_node *n)
+/* A voter that has yet to start or is being replaced counts for a new topic, so that this is
+ * rejected meanwhile, and does not silently get fewer replicas for good. */
+static inline int32_t view_awaited_nodes(const void *view, struct slice topic)
 {
-    return view_node_takes_replicas(n) ||
-           (slice_eq_str(n->state, "joining") && slice_eq_str(n->role, "voter"));
+    const struct view *v = view;
+    const struct view_topic *t = view_topic_by_name(v, topic);
+    int32_t awaited_n = 0;
+    if (v->development || (t && !t->deleted))
+        return 0;
+    for (size_t i = 0; i < v->nodes_n; i++)
+        awaited_n +=
+            slice_eq_str(v->node[i].state, "joining") && slice_eq_str(v->node[i].role, "voter");
+    return awaited_n;
 }
 
 static inline struct defaults_source view_defaults(const struct view *v)
@@ -33,9 +40,10 @@ static inline struct defaults_source view_defaults(const struct view *v)
                                      .stored = view_stored_contract,
                                      .arg = v,
                                      .edition = v->edition,
-                                     .precedes_edition = view_topic_precedes_edition};
+                                     .precedes_edition = view_topic_precedes_edition,
+                                     .awaited_nodes = view_awaited_nodes};
     for (size_t i = 0; i < v->nodes_n && !v->development; i++) /* none: as in production */
-        source.nodes_n += view_node_counts_for_replicas(&v->node[i]);
+        source.nodes_n += view_node_takes_replicas(&v->node[i]);
     return source;
 }
 

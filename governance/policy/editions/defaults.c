@@ -320,7 +320,10 @@ static int64_t edition_count(enum edition edition, const char *path)
 static void collect_counts(struct completion *c, enum edition edition)
 {
     int64_t most = edition_count(edition, "replicas");
-    int64_t possible = c->source->nodes_n > 0 ? c->source->nodes_n : most;
+    int64_t nodes_n = c->source->nodes_n;
+    if (c->source->awaited_nodes)
+        nodes_n += c->source->awaited_nodes(c->source->arg, c->topic);
+    int64_t possible = nodes_n > 0 ? nodes_n : most;
     int64_t replicas = min_i64(most, max_i64(possible, c->stored ? c->stored->replicas : 1));
     put_of_edition(c, "edition", arena_printf(&c->arena, "%d", (int)edition));
     put_of_edition(c, "replicas", arena_printf(&c->arena, "%d", (int)replicas));

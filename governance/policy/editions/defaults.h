@@ -19,6 +19,8 @@ struct defaults_source {
     /* Did the topic exist before the cluster had that edition? May be NULL: none did. */
     bool (*precedes_edition)(const void *arg, struct slice topic);
     int32_t nodes_n; /* that can take replicas; 0: enough */
+    /* The further nodes that count for this topic. May be NULL. */
+    int32_t (*awaited_nodes)(const void *arg, struct slice topic);
 };
 
 /* The edition of a contract that states none. `stored` is the topic's contract in force, or NULL.
