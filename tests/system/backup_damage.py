@@ -1,11 +1,13 @@
 """Backups with damaged files, a full destination, and clusters whose history is no longer the backup's."""
 import glob
+import json
 import os
 import resource
 import shutil
 import signal
 import subprocess
 import sys
+from pathlib import Path
 
 from backup import Place, backup, json_of, restore, writ
 from cluster import Cluster
@@ -42,6 +44,20 @@ def delete(n: node.Node, topic: str) -> None:
     admin = KafkaAdminClient(bootstrap_servers=n.kafka)
     admin.delete_topics([topic])
     admin.close()
+
+
+def test_an_earlier_state_of_the_finished_run_is_not_resumed() -> None:
+    with Place() as place, node.Node("--governance", "off") as n:
+        manifests = []
+        for topic in "t", "gone":
+            n.produce(topic, ["one"])
+            backup(n, place / "b")
+            manifests.append(json.loads(Path(place / "b/manifest.json").read_bytes()))
+        claim = manifests[0] | {key: manifests[1][key] for key in ("run", "base")}
+        Path(place / "b/unfinished.json").write_text(json.dumps(claim), encoding="utf-8")
+        delete(n, "gone")
+        assert "is repeated" not in backup(n, place / "b").stderr
+        assert " 2 records" in verified(place), verified(place)
 
 
 def test_a_damaged_file_stops_no_later_run() -> None:

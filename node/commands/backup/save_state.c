@@ -44,11 +44,10 @@ void save_end(struct save *s)
 }
 
 /* Can this unfinished manifest be resumed? If another run has committed since, it may name
- * deleted files. */
+ * deleted files. If its own run has, it may be an earlier state that a store has brought back. */
 static bool continues(const struct manifest *work, const struct manifest *done)
 {
-    return strcmp(work->base, done->run) == 0 ||
-           (work->run[0] != '\0' && strcmp(work->run, done->run) == 0);
+    return strcmp(work->base, done->run) == 0;
 }
 
 int save_open(struct save *s, struct err *err)
