@@ -151,8 +151,14 @@ void restore_append_batch(struct broker *b, const struct produce_part *part,
         .producer_epoch = batch->producer_epoch,
         .base_sequence = -1,
     };
-    int64_t at = store_append(b->store, p->log, &in, p->leader_epoch, b->now_ms);
-    ASSERT(at == batch->base_offset);
+    if (batch->base_offset < plog_end_offset(p->log)) { /* starts_within_batch */
+        wire_batch_set_leader_epoch(in.buf->data + (in.bytes.p - in.buf->data), p->leader_epoch);
+        int code = store_append_replica(b->store, p->log, in.buf, in.bytes, b->now_ms, NULL);
+        ASSERT(code == 0);
+    } else {
+        int64_t at = store_append(b->store, p->log, &in, p->leader_epoch, b->now_ms);
+        ASSERT(at == batch->base_offset);
+    }
     buf_unref(own);
     rebuild_replicated(b, p, batch);
     p->topic->counters.batches_in++;
@@ -182,6 +188,15 @@ static void refuse_place(struct broker *b, struct produce_part *part, int64_t fi
     produce_refuse(b, part, WIRE_E_OFFSET_OUT_OF_RANGE, why);
 }
 
+/* A cut can leave the start within a batch. An empty log takes that batch whole, as a follower's
+ * does. */
+static bool starts_within_batch(const struct partition *p, int64_t first)
+{
+    int64_t next = plog_end_offset(p->log);
+    return first < next && next <= INT64_MAX - INT32_MAX && partition_start(p) == next &&
+           plog_first_offset(p->log) == next && plog_size_bytes(p->log) == 0;
+}
+
 bool restore_decide(struct broker *b, struct produce_part *part)
 {
     struct partition *p = part->partition;
@@ -208,7 +223,8 @@ bool restore_decide(struct broker *b, struct produce_part *part)
         part->base_offset = first;
         part->needed_offset = end;
         produce_wait(b, part);
-    } else if (first != next && (next > 0 || plog_start_wanted(p->log) > 0)) {
+    } else if (first != next && !starts_within_batch(p, first) &&
+               (next > 0 || plog_start_wanted(p->log) > 0)) {
         refuse_place(b, part, first, next);
     } else if (!lease_holds(b, p) || !replica_leader_accepts(p->lead) || store_is_full(b->store)) {
         produce_refuse(b, part, WIRE_E_NOT_ENOUGH_REPLICAS,
@@ -218,7 +234,7 @@ bool restore_decide(struct broker *b, struct produce_part *part)
     } else if (tier_space_holds_import(b, p)) {
         produce_refuse(b, part, WIRE_E_NOT_ENOUGH_REPLICAS, WIRE_APPEND_AWAITS_UPLOADS);
     } else {
-        if (first != next)
+        if (first > next)
             begin_at(b, p, first);
         append_run(b, part);
         part->base_offset = first;
