@@ -90,6 +90,7 @@ struct jobs_partition {
     struct job *last_of[JOBS_KEYS + 1];
     int64_t start, end, letters_end; /* how far the logs have been removed, and read */
     struct bytes letters;            /* the last batch */
+    int32_t history_epoch;           /* of the last change of history that a queue has seen */
     bool has_open_transaction;
 };
 

@@ -67,8 +67,28 @@ struct observation observation_of(const struct queue *core)
     return o;
 }
 
+/* A change of history, which a disk snapshot can cause, begins one new round from its offset on. */
+static void follow_history(const struct observation *o)
+{
+    const struct partition *led = o->queue->partition;
+    struct jobs_partition *p = &o->jobs->partition[led->index];
+    struct partition_history h = view_history(led->topic->view, led->index);
+    for (int32_t i = 0; i < h.n && !history_is_pending(h); i++) {
+        if (h.change[i].leader_epoch <= p->history_epoch)
+            continue;
+        p->history_epoch = h.change[i].leader_epoch;
+        for (int64_t offset = h.change[i].offset; offset < p->end; offset++) {
+            struct job *job = &p->job[offset];
+            job->extra_letters += job->was_given_up;
+            job->confirmed = (struct job_confirmed){0};
+            job->round++;
+        }
+    }
+}
+
 void observation_read_logs(const struct observation *o)
 {
+    follow_history(o);
     damage_hide(o->c, o->node, true);
     jobs_follow(o->c, o->jobs, o->node);
     damage_hide(o->c, o->node, false);
