@@ -332,6 +332,7 @@ static void broker_set_space(struct broker *b, const struct event *ev)
         b->store, ev->free_bytes + tier_space_observe(b, ev->free_bytes, ev->watermark_bytes),
         ev->watermark_bytes);
     store_set_sync_ns(b->store, ev->sync_ns);
+    discard_observe_space(b, ev->free_bytes, ev->watermark_bytes);
     groups_room(b);
     produce_room(b);
 }

@@ -10,8 +10,6 @@
 
 #define PARTIAL_SUFFIX "~"
 
-enum { COPY_STEP_BYTES = 4 << 20 };
-
 /* ---- names ---- */
 
 bool discarded_name_parse(const char *text, struct discarded_name *out)
@@ -56,11 +54,49 @@ struct discarded_files *store_discarded(struct store *s)
     return &s->discarded;
 }
 
+bool store_lacks_space(const struct store *s)
+{
+    return s->space_low;
+}
+
+struct file_key {
+    uint8_t topic[16];
+    int64_t partition, end, epoch;
+};
+
+static struct slice key_of(const struct discarded_name *name, struct file_key *key)
+{
+    *key =
+        (struct file_key){.partition = name->id.partition, .end = name->end, .epoch = name->epoch};
+    memcpy(key->topic, name->id.topic, sizeof key->topic);
+    return slice_of(key, sizeof *key);
+}
+
+struct discarded_file *discarded_find(const struct discarded_files *all,
+                                      const struct discarded_name *name)
+{
+    struct file_key key;
+    return map_get(&all->by_end, key_of(name, &key));
+}
+
+static void unindex(struct discarded_files *all, const struct discarded_file *file)
+{
+    struct file_key key;
+    if (discarded_find(all, &file->name) == file)
+        (void)map_remove(&all->by_end, key_of(&file->name, &key));
+}
+
 struct discarded_file *discarded_add(struct discarded_files *all, const struct discarded_name *name,
                                      uint64_t size_bytes)
 {
     struct discarded_file *file = MEM_NEW(struct discarded_file);
     *file = (struct discarded_file){.next = all->first, .name = *name, .size_bytes = size_bytes};
+    if (all->first)
+        all->first->previous = file;
+    else
+        map_init(&all->by_end, (uint64_t)name->saved_ms);
+    struct file_key key;
+    (void)map_put(&all->by_end, key_of(name, &key), file);
     all->first = file;
     all->n++;
     all->size_bytes += size_bytes;
@@ -69,26 +105,37 @@ struct discarded_file *discarded_add(struct discarded_files *all, const struct d
 
 void discarded_forget(struct discarded_files *all, struct discarded_file *file)
 {
-    struct discarded_file **at = &all->first;
-    while (*at != file)
-        at = &(*at)->next;
-    *at = file->next;
+    *(file == all->first ? &all->first : &file->previous->next) = file->next;
+    if (file->next)
+        file->next->previous = file->previous;
+    unindex(all, file);
+    if (!all->first)
+        map_free(&all->by_end);
     all->n--;
     all->size_bytes -= file->size_bytes;
+    mem_free(file->copy);
     mem_free(file);
 }
 
-static int load_file(struct discarded_files *all, struct disk *disk, const char *text)
+/* A partial file that cannot be removed is listed, so that the broker tries again. */
+static void load_file(struct discarded_files *all, struct disk *disk, const char *text)
 {
-    char path[DISK_PATH_MAX];
+    char path[DISK_PATH_MAX], stem[DISK_PATH_MAX];
     struct discarded_name name;
     if (snprintf(path, sizeof path, DISCARDED_DIR "/%s", text) >= (int)sizeof path)
-        return 0;
-    if (!discarded_name_parse(text, &name))
-        return strstr(text, PARTIAL_SUFFIX) ? disk->remove(disk, path) : 0;
-    int64_t size_bytes = disk->size(disk, path);
-    discarded_add(all, &name, (uint64_t)max_i64(size_bytes, 0))->state = DISCARDED_SAVED;
-    return 0;
+        return;
+    size_t n = strcspn(text, PARTIAL_SUFFIX);
+    bool is_partial = strcmp(text + n, PARTIAL_SUFFIX) == 0;
+    (void)snprintf(stem, sizeof stem, "%.*s", (int)n, text);
+    if (!discarded_name_parse(is_partial ? stem : text, &name) ||
+        (is_partial && disk->remove(disk, path) == 0))
+        return;
+    struct discarded_file *file =
+        discarded_add(all, &name, (uint64_t)max_i64(disk->size(disk, path), 0));
+    if (is_partial)
+        unindex(all, file);
+    else
+        file->state = DISCARDED_SAVED;
 }
 
 static void note_name(void *names, const char *name)
@@ -102,7 +149,7 @@ int discarded_load(struct discarded_files *all, struct disk *disk, struct err *e
     struct bytes names = {0};
     int status = disk->list(disk, DISCARDED_DIR, note_name, &names);
     for (size_t at = 0; !status && at < names.n; at += strlen((char *)names.p + at) + 1)
-        status = load_file(all, disk, (const char *)names.p + at);
+        load_file(all, disk, (const char *)names.p + at);
     bytes_free(&names);
     status = status ? status : disk->sync_dir(disk, DISCARDED_DIR);
     return status && status != -ENOENT ? log_disk_error(err, "read", DISCARDED_DIR, status) : 0;
@@ -136,7 +183,8 @@ struct discarded_copy plog_plan_discarded(struct plog *p, int64_t from, int64_t 
 
 static int copy_bytes(struct discarded_copy *copy, struct disk *disk, const char *to)
 {
-    size_t n = (size_t)min_i64((int64_t)(copy->size_bytes - copy->copied_bytes), COPY_STEP_BYTES);
+    size_t n =
+        (size_t)min_i64((int64_t)(copy->size_bytes - copy->copied_bytes), DISCARDED_STEP_BYTES);
     void *bytes = mem_alloc(n + 1);
     int64_t got = disk->read(disk, copy->source, copy->position + copy->copied_bytes, bytes, n);
     int status = got < 0 ? (int)got : -EIO;
@@ -147,33 +195,74 @@ static int copy_bytes(struct discarded_copy *copy, struct disk *disk, const char
     return status;
 }
 
-int discarded_copy_step(struct discarded_copy *copy, struct disk *disk)
-{
-    char partial[DISK_PATH_MAX], path[DISK_PATH_MAX];
-    put_path(&copy->name, PARTIAL_SUFFIX, partial);
-    discarded_path(&copy->name, path);
-    int status = disk->make_dir(disk, DISCARDED_DIR);
-    status = status ? status : copy_bytes(copy, disk, partial);
-    if (!status && copy->copied_bytes < copy->size_bytes)
-        return 0;
-    status = status ? status : disk->sync(disk, partial);
-    status = status ? status : disk->sync_dir(disk, ".");
-    status = status ? status : disk->rename(disk, partial, path);
-    status = status ? status : disk->sync_dir(disk, DISCARDED_DIR);
-    if (status)
-        (void)discarded_remove(&copy->name, disk);
-    return status;
-}
-
-int discarded_remove(const struct discarded_name *name, struct disk *disk)
+static int remove_names(const struct discarded_name *name, struct disk *disk)
 {
     char path[DISK_PATH_MAX];
     put_path(name, PARTIAL_SUFFIX, path);
     int status = disk->remove(disk, path);
     discarded_path(name, path);
     status = status ? status : disk->remove(disk, path);
-    status = status ? status : disk->sync_dir(disk, DISCARDED_DIR);
     return status == -ENOENT ? 0 : status;
+}
+
+static int task_begin(struct discarded_task *task, struct disk *disk)
+{
+    char path[DISK_PATH_MAX];
+    if (task->state == DISCARDED_REMOVING)
+        return remove_names(&task->copy.name, disk);
+    put_path(&task->copy.name, task->state == DISCARDED_SAVING ? PARTIAL_SUFFIX : "", path);
+    if (task->state == DISCARDED_SAVED)
+        return (int)min_i64(disk->size(disk, path), 0);
+    int status = disk->make_dir(disk, DISCARDED_DIR);
+    return status ? status : copy_bytes(&task->copy, disk, path);
+}
+
+static bool is_copied(const struct discarded_task *task)
+{
+    return task->state == DISCARDED_SAVING && !task->status &&
+           task->copy.copied_bytes == task->copy.size_bytes;
+}
+
+static bool changes_directory(const struct discarded_task *task)
+{
+    return is_copied(task) || (task->state == DISCARDED_REMOVING && !task->status);
+}
+
+/* Syncs the complete copies together, and gives them their names. */
+static void publish_copies(struct discarded_task *task, size_t n, struct disk *disk)
+{
+    struct disk_sync *sync = mem_zalloc(n + 1, sizeof *sync);
+    size_t copies_n = 0, which;
+    for (size_t i = 0; i < n; i++)
+        if (is_copied(&task[i]))
+            put_path(&task[i].copy.name, PARTIAL_SUFFIX, sync[copies_n++].path);
+    sync[copies_n] = (struct disk_sync){.path = ".", .is_dir = true};
+    int status = copies_n > 0 ? disk->sync_all(disk, sync, copies_n + 1, &which) : 0;
+    for (size_t i = 0, k = 0; i < n; i++) {
+        char path[DISK_PATH_MAX];
+        discarded_path(&task[i].copy.name, path);
+        if (is_copied(&task[i]))
+            task[i].status = status ? status : disk->rename(disk, sync[k++].path, path);
+    }
+    mem_free(sync);
+}
+
+void discarded_run(struct discarded_task *task, size_t n, struct disk *disk)
+{
+    ASSERT(n > 0 && n <= DISCARDED_BATCH_MAX);
+    bool needs_sync = false;
+    for (size_t i = 0; i < n; i++) {
+        task[i].status = task_begin(&task[i], disk);
+        needs_sync |= changes_directory(&task[i]);
+    }
+    publish_copies(task, n, disk);
+    int status = needs_sync ? disk->sync_dir(disk, DISCARDED_DIR) : 0;
+    for (size_t i = 0; i < n; i++) {
+        if (changes_directory(&task[i]))
+            task[i].status = status == -ENOENT && task[i].state == DISCARDED_REMOVING ? 0 : status;
+        if (task[i].state == DISCARDED_SAVING && task[i].status)
+            (void)remove_names(&task[i].copy.name, disk);
+    }
 }
 
 int discarded_to_segment(const struct discarded_name *name, struct disk *disk)

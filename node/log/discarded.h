@@ -5,6 +5,7 @@
 #ifndef LOG_DISCARDED_H
 #define LOG_DISCARDED_H
 
+#include "base/map.h"
 #include "log/store.h"
 
 #define DISCARDED_DIR "discarded"
@@ -22,25 +23,46 @@ struct discarded_name {
 bool discarded_name_parse(const char *text, struct discarded_name *out);
 void discarded_path(const struct discarded_name *name, char out[DISK_PATH_MAX]);
 
+enum discarded_state {
+    DISCARDED_UNSAVED,
+    DISCARDED_SAVING,
+    DISCARDED_SAVED,
+    DISCARDED_REMOVING,
+    DISCARDED_REMOVED, /* remembered, so that its replica does not begin the copy again */
+};
+
 struct discarded_file {
-    struct discarded_file *next;
+    struct discarded_file *next, *previous, *next_queued;
     struct discarded_name name;
+    struct discarded_copy *copy; /* owned; while it is being saved */
     uint64_t size_bytes;
-    enum { DISCARDED_UNSAVED, DISCARDED_SAVING, DISCARDED_SAVED, DISCARDED_REMOVING } state;
+    enum discarded_state state;
     int attempts; /* to save it */
+    bool is_busy; /* in the queue or in the running batch */
 };
 
 struct discarded_files {
     struct discarded_file *first; /* owned */
+    struct map by_end;
     size_t n;
     uint64_t size_bytes;
+    /* The rest is maintained by the broker. */
+    struct discarded_file *first_queued, *last_queued;
+    bool is_working;
+    uint64_t saving_bytes;
+    uint64_t spare_bytes; /* free space above the watermark */
+    int64_t forget_at_ms, check_at_ms, warn_at_ms;
 };
 
 struct discarded_files *store_discarded(struct store *s);
+bool store_lacks_space(const struct store *s); /* unlike store_is_full, not after other failures */
+/* The file with this partition, end and epoch that was added last, or NULL. */
+struct discarded_file *discarded_find(const struct discarded_files *all,
+                                      const struct discarded_name *name);
 struct discarded_file *discarded_add(struct discarded_files *all, const struct discarded_name *name,
                                      uint64_t size_bytes);
 void discarded_forget(struct discarded_files *all, struct discarded_file *file);
-/* Lists the complete files, and removes the others. */
+/* Lists the complete files, and removes the partial ones. */
 int discarded_load(struct discarded_files *all, struct disk *disk, struct err *err);
 
 struct discarded_copy {
@@ -54,12 +76,21 @@ struct discarded_copy {
 struct discarded_copy plog_plan_discarded(struct plog *p, int64_t from, int64_t end,
                                           int64_t time_ms);
 
-/* ---- On any thread. They return 0 or -errno. ---- */
+/* ---- on any thread ---- */
 
-/* The file is durable when all bytes are copied. Damaged bytes are copied as they are. */
-int discarded_copy_step(struct discarded_copy *copy, struct disk *disk);
-int discarded_remove(const struct discarded_name *name, struct disk *disk); /* durably */
-/* Makes the file a segment of its partition, for store_reconstruct. */
+enum { DISCARDED_STEP_BYTES = 4 << 20, DISCARDED_BATCH_MAX = 256 };
+
+/* SAVING copies one step, with damaged bytes as they are, and the last step makes the file durable.
+ * REMOVING removes it durably. SAVED checks that it exists. */
+struct discarded_task {
+    enum discarded_state state;
+    struct discarded_copy copy; /* only the name, unless it is being saved */
+    int status;                 /* 0 or -errno */
+};
+
+/* The tasks of a batch share their syncs. */
+void discarded_run(struct discarded_task *task, size_t n, struct disk *disk);
+/* Makes the file a segment of its partition, for store_reconstruct. Returns 0 or -errno. */
 int discarded_to_segment(const struct discarded_name *name, struct disk *disk);
 
 #endif

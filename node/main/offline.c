@@ -139,15 +139,22 @@ static size_t tell_behind(const struct remains *r, const struct recovery *plan, 
     return n;
 }
 
-static int load(struct remains **r, const char *data, enum state state, struct err *err)
+static int open_remains(struct remains **r, const char *data, bool salvages,
+                        const struct discarded_name *file, struct err *err)
+{
+    return file ? remains_open_discarded(r, data, file, err) : remains_open(r, data, salvages, err);
+}
+
+static int load(struct remains **r, const char *data, enum state state,
+                const struct discarded_name *file, struct err *err)
 {
     if (install_is_pending(data))
         return err_set(err, ERR_CONFLICT,
                        "a recovery of %s was interrupted: run writ recover again first", data);
-    int rc = remains_open(r, data, state == STOPPED, err);
-    for (int i = 1; rc && state == CUT_OFF && i < TRIES_MAX; i++) {
+    int rc = open_remains(r, data, state == STOPPED, file, err);
+    for (int i = 1; rc && state != STOPPED && i < TRIES_MAX; i++) {
         remains_close(*r);
-        rc = remains_open(r, data, i + 1 == TRIES_MAX, err);
+        rc = open_remains(r, data, i + 1 == TRIES_MAX, file, err);
     }
     const struct view_node *own = rc ? NULL : view_node_by_id((*r)->view, (*r)->self.id);
     if (!rc && (!own || view_node_is_gone(own)))
@@ -155,7 +162,7 @@ static int load(struct remains **r, const char *data, enum state state, struct e
                      "%s has no catalogue in which its node is a member: use the data directory of "
                      "another node",
                      data);
-    return rc ? rc : salvage_unknown_replicas(*r, err);
+    return rc || file ? rc : salvage_unknown_replicas(*r, err);
 }
 
 static int run_on(struct cli *c, int (*run)(struct cli *c), const struct remains *r,
@@ -216,7 +223,7 @@ int alone_run(struct cli *c, int (*run)(struct cli *c), const char *topic)
     enum state state = data && is_readable(data) ? state_of(data) : IN_CLUSTER;
     if (state == IN_CLUSTER)
         return run(c);
-    int rc = load(&r, data, state, &err) ? cli_fail(CLI_UNREACHABLE, "%s", err.msg) : 0;
+    int rc = load(&r, data, state, NULL, &err) ? cli_fail(CLI_UNREACHABLE, "%s", err.msg) : 0;
     if (!rc) {
         (void)fprintf(stderr, "writ: node %d %s; reading the replicas in %s\n", r->self.id,
                       state == STOPPED ? "is not running" : "cannot reach a majority of the voters",
@@ -269,9 +276,8 @@ int alone_run_discarded(struct cli *c, int (*run)(struct cli *c))
                          "--discarded requires --data, and cannot be combined with --tier-store");
     if (!discarded_name_parse(slash ? slash + 1 : file, &name))
         return cli_usage(c, "--discarded must name a file in %s/" DISCARDED_DIR, data);
-    int rc = remains_open_discarded(&r, data, &name, &err)
-                 ? cli_fail(CLI_UNREACHABLE, "%s", err.msg)
-                 : run_on_file(c, run, r, &name);
+    int rc = load(&r, data, state_now(data), &name, &err) ? cli_fail(CLI_UNREACHABLE, "%s", err.msg)
+                                                          : run_on_file(c, run, r, &name);
     remains_close(r);
     return rc;
 }

@@ -1,13 +1,16 @@
 #include "broker/partitions/discard.h"
 #include "broker/partitions/fetcher.h"
 #include "broker/partitions/standby/standby.h"
-#include "broker/partitions/tier/space.h"
 
 #include "base/log.h"
 #include "base/minmax.h"
 #include "catalogue/erasure/erasures.h"
 #include "catalogue/restore/view_hold.h"
+#include "catalogue/view.h"
 #include "log/discarded.h"
+
+#include <errno.h>
+#include <stdlib.h>
 
 enum {
     DISCARD_FILES_MAX = 16384,
@@ -15,14 +18,18 @@ enum {
     DISCARD_ATTEMPTS_MAX = 3,
     DISCARD_RESUME_MS = 50,           /* so that many copies share one pass over all replicas */
     DISCARD_FAILURE_MS = 3600 * 1000, /* for which failed attempts are remembered */
+    DISCARD_REMOVED_MS = 60000,   /* for which removed files are remembered after the last copy */
+    DISCARD_CHECK_MS = 60000,     /* between searches for files that an operator has removed */
+    DISCARD_WARN_MS = 10000,      /* between warnings; the lines in between have the level info */
+    DISCARD_RECLAIM_DIVISOR = 16, /* a full disk frees at least this part of its watermark */
 };
 #define DISCARD_KEEP_MS (INT64_C(30) * 86400000)
 
 struct discard_work {
     struct work work;
-    struct discarded_file *file; /* the store's; only the data thread uses it */
-    struct discarded_copy copy;  /* a removal has only the name */
-    int status;
+    size_t n;
+    struct discarded_file *file[DISCARDED_BATCH_MAX]; /* the store's; only for the data thread */
+    struct discarded_task task[DISCARDED_BATCH_MAX];
 };
 
 static const struct view_topic *topic_of(const struct broker *b, const struct plog_id *id)
@@ -33,16 +40,13 @@ static const struct view_topic *topic_of(const struct broker *b, const struct pl
     return t && !t->deleted && id->partition < t->partitions_n ? t : NULL;
 }
 
-static void work_free(struct work *work)
+static enum log_level warning_level(struct broker *b)
 {
-    mem_free(work);
-}
-
-static void work_submit(struct broker *b, struct discard_work *w)
-{
-    w->work.free = work_free;
-    w->work.disk = b->disk;
-    broker_effect(b, EFFECT_WORK)->work = &w->work;
+    struct discarded_files *all = store_discarded(b->store);
+    if (b->now_ms < all->warn_at_ms)
+        return LOG_INFO;
+    all->warn_at_ms = b->now_ms + DISCARD_WARN_MS;
+    return LOG_WARN;
 }
 
 /* ---- how long records are kept ---- */
@@ -70,68 +74,44 @@ static bool has_expired(const struct broker *b, const struct view_topic *t,
             b->time_ms - name->newest_ms > t->retention_ms);
 }
 
-/* No search sees the files, so any erasure in the partition removes them. NULL: it may be kept. */
-static const char *why_not_kept(const struct broker *b, const struct discarded_name *name)
+/* No search sees the files, so any erasure in the partition removes them. A deleted topic no longer
+ * shows its erasures. */
+static const char *why_erased(const struct view_topic *t, const struct discarded_name *name)
 {
-    const struct view_topic *t = topic_of(b, &name->id);
     if (!t)
         return "the topic was deleted";
     const struct partition_erasures *e = view_erased(t, name->id.partition);
-    if (e && e->sequence > name->erased)
-        return "an erasure covers the partition";
-    if (deleted_below(b, t, &name->id, name->epoch) > name->first)
+    return e && e->sequence > name->erased ? "an erasure covers the partition" : NULL;
+}
+
+static const char *why_deleted(const struct broker *b, const struct discarded_name *name)
+{
+    const struct view_topic *t = topic_of(b, &name->id);
+    if (t && deleted_below(b, t, &name->id, name->epoch) > name->first)
         return "their offsets were deleted";
-    return has_expired(b, t, name) ? "they have expired" : NULL;
+    return why_erased(t, name);
 }
 
-static void removal_run(struct work *work)
+/* NULL: it may be kept. */
+static const char *why_not_kept(const struct broker *b, const struct discarded_name *name)
 {
-    struct discard_work *w = (struct discard_work *)work;
-    w->status = discarded_remove(&w->copy.name, work->disk);
+    const struct view_topic *t = topic_of(b, &name->id);
+    return t && has_expired(b, t, name) ? "they have expired" : why_deleted(b, name);
 }
 
-static void removal_done(struct broker *b, struct work *work)
+/* ---- the queue: a file's state selects its task, and one batch runs at a time ---- */
+
+static void enqueue(struct discarded_files *all, struct discarded_file *file,
+                    enum discarded_state state)
 {
-    struct discard_work *w = (struct discard_work *)work;
-    if (w->status)
-        w->file->state = DISCARDED_UNSAVED;
-    else
-        discarded_forget(store_discarded(b->store), w->file);
-    work_free(work);
+    file->state = state;
+    if (file->is_busy)
+        return;
+    file->is_busy = true;
+    file->next_queued = NULL;
+    *(all->first_queued ? &all->last_queued->next_queued : &all->first_queued) = file;
+    all->last_queued = file;
 }
-
-static void removal_begin(struct broker *b, struct discarded_file *file, const char *why)
-{
-    char path[DISK_PATH_MAX];
-    discarded_path(&file->name, path);
-    if (file->state == DISCARDED_SAVED)
-        log_event(LOG_INFO, "broker", "discarded records are removed", LOG_T("file", path),
-                  LOG_T("why", why));
-    struct discard_work *w = MEM_NEW(struct discard_work);
-    *w = (struct discard_work){.work = {.run = removal_run, .done = removal_done},
-                               .file = file,
-                               .copy = {.name = file->name}};
-    file->state = DISCARDED_REMOVING;
-    work_submit(b, w);
-}
-
-bool discard_expire(struct broker *b)
-{
-    bool is_any_due = false;
-    if (!b->partitions.registered || !b->broker_epoch) /* the view may be older than the files */
-        return store_discarded(b->store)->n > 0;
-    for (struct discarded_file *f = store_discarded(b->store)->first; f; f = f->next) {
-        const char *why = why_not_kept(b, &f->name);
-        if (f->state == DISCARDED_UNSAVED && b->time_ms - f->name.saved_ms > DISCARD_FAILURE_MS)
-            why = "they were not saved";
-        if (why && (f->state == DISCARDED_SAVED || f->state == DISCARDED_UNSAVED))
-            removal_begin(b, f, why);
-        is_any_due |= why != NULL;
-    }
-    return is_any_due;
-}
-
-/* ---- saving ---- */
 
 static void report_saved(const struct view_topic *t, const struct discarded_name *name)
 {
@@ -143,64 +123,209 @@ static void report_saved(const struct view_topic *t, const struct discarded_name
               LOG_T("read_with", "writ read TOPIC --data DIR --discarded FILE"));
 }
 
-static void copy_run(struct work *work)
+/* A replica that was moved away asks again by itself (orphans_step). */
+static void resume_replica(struct broker *b, const struct plog_id *id)
 {
-    struct discard_work *w = (struct discard_work *)work;
-    w->status = discarded_copy_step(&w->copy, work->disk);
-}
-
-static void copy_done(struct broker *b, struct work *work)
-{
-    struct discard_work *w = (struct discard_work *)work;
-    if (!w->status && w->copy.copied_bytes < w->copy.size_bytes) {
-        work_submit(b, w);
-        return;
-    }
-    const struct view_topic *t = topic_of(b, &w->copy.name.id);
-    const struct plog *log = store_find(b->store, &w->copy.name.id);
+    const struct plog *log = store_find(b->store, id);
     struct partition *p = log ? plog_user(log) : NULL;
     struct comparisons *all = &b->partitions.comparisons;
-    w->file->state = w->status ? DISCARDED_UNSAVED : DISCARDED_SAVED;
-    if (w->status)
-        log_event(LOG_WARN, "broker", "a segment's records cannot be copied",
-                  LOG_T("path", w->copy.source), LOG_I("errno", -w->status));
-    else if (t)
-        report_saved(t, &w->copy.name);
-    work_free(work);
     int64_t resume_ms = b->now_ms + DISCARD_RESUME_MS;
     if (p && p->fetcher)
         fetcher_resume(b, p);
     else if (p)
         all->expire_ms = all->expire_ms ? min_i64(all->expire_ms, resume_ms) : resume_ms;
-    else
-        all->orphans_again_ms = min_i64(all->orphans_again_ms, resume_ms);
 }
 
-/* Logs with the same epoch at an offset have the same records up to it (invariant 4). */
+static void copy_done(struct broker *b, struct discarded_file *file,
+                      const struct discarded_task *task)
+{
+    struct discarded_files *all = store_discarded(b->store);
+    const struct view_topic *t = topic_of(b, &file->name.id);
+    all->forget_at_ms = b->now_ms + DISCARD_REMOVED_MS;
+    bool is_partial = task->copy.copied_bytes < task->copy.size_bytes;
+    if (!t || why_not_kept(b, &file->name) || (is_partial && store_lacks_space(b->store))) {
+        enqueue(all, file, DISCARDED_REMOVING);
+    } else if (task->status) {
+        file->state = DISCARDED_UNSAVED;
+        log_event(LOG_WARN, "broker", "a segment's records cannot be copied",
+                  LOG_T("path", task->copy.source), LOG_I("errno", -task->status));
+    } else if (is_partial) {
+        *file->copy = task->copy;
+        enqueue(all, file, DISCARDED_SAVING);
+        return;
+    } else {
+        file->state = DISCARDED_SAVED;
+        report_saved(t, &file->name);
+    }
+    all->saving_bytes -= file->size_bytes;
+    mem_free(file->copy);
+    file->copy = NULL;
+    resume_replica(b, &file->name.id);
+}
+
+static void task_done(struct broker *b, struct discarded_file *file,
+                      const struct discarded_task *task)
+{
+    struct discarded_files *all = store_discarded(b->store);
+    file->is_busy = false;
+    if (task->state == DISCARDED_SAVING) {
+        copy_done(b, file, task);
+    } else if (task->state == DISCARDED_SAVED) {
+        if (file->state == DISCARDED_REMOVING || task->status == -ENOENT)
+            enqueue(all, file, DISCARDED_REMOVING);
+    } else if (task->status) {
+        file->state = DISCARDED_UNSAVED;
+        file->attempts = DISCARD_ATTEMPTS_MAX;
+    } else {
+        file->state = DISCARDED_REMOVED;
+        all->size_bytes -= file->size_bytes;
+        file->size_bytes = 0;
+    }
+}
+
+static void batch_run(struct work *work)
+{
+    struct discard_work *w = (struct discard_work *)work;
+    discarded_run(w->task, w->n, work->disk);
+}
+
+static void batch_free(struct work *work)
+{
+    mem_free(work);
+}
+
+static void batch_begin(struct broker *b);
+
+static void batch_done(struct broker *b, struct work *work)
+{
+    struct discard_work *w = (struct discard_work *)work;
+    for (size_t i = 0; i < w->n; i++)
+        task_done(b, w->file[i], &w->task[i]);
+    batch_free(work);
+    store_discarded(b->store)->is_working = false;
+    batch_begin(b);
+}
+
+/* Replicas wait for it, so it uses the thread of uploads, which does not pause. */
+static void batch_begin(struct broker *b)
+{
+    struct discarded_files *all = store_discarded(b->store);
+    if (all->is_working || !all->first_queued)
+        return;
+    struct discard_work *w = MEM_NEW(struct discard_work);
+    w->work = (struct work){
+        .disk = b->disk, .uploads = true, .run = batch_run, .done = batch_done, .free = batch_free};
+    uint64_t size_bytes = 0;
+    while (all->first_queued && w->n < DISCARDED_BATCH_MAX && size_bytes < DISCARDED_STEP_BYTES) {
+        struct discarded_file *file = w->file[w->n] = all->first_queued;
+        struct discarded_task *task = &w->task[w->n++];
+        all->first_queued = file->next_queued;
+        if (file->copy)
+            task->copy = *file->copy;
+        task->copy.name = file->name;
+        task->state = file->state;
+        size_bytes += task->copy.size_bytes - task->copy.copied_bytes;
+    }
+    all->is_working = true;
+    broker_effect(b, EFFECT_WORK)->work = &w->work;
+}
+
+/* ---- removing ---- */
+
+static void removal_begin(struct broker *b, struct discarded_file *file, enum log_level level,
+                          const char *why)
+{
+    char path[DISK_PATH_MAX];
+    discarded_path(&file->name, path);
+    if (file->state == DISCARDED_SAVED)
+        log_event(level, "broker", "discarded records are removed", LOG_T("file", path),
+                  LOG_T("why", why));
+    enqueue(store_discarded(b->store), file, DISCARDED_REMOVING);
+}
+
+bool discard_expire(struct broker *b)
+{
+    struct discarded_files *all = store_discarded(b->store);
+    if (!b->partitions.registered || !b->broker_epoch) /* the view may be older than the files */
+        return all->n > 0;
+    bool has_erased = false, is_check_due = b->now_ms >= all->check_at_ms;
+    if (is_check_due)
+        all->check_at_ms = b->now_ms + DISCARD_CHECK_MS;
+    for (struct discarded_file *f = all->first, *next; f; f = next) {
+        next = f->next;
+        if (f->state == DISCARDED_REMOVED) {
+            if (all->saving_bytes == 0 && b->now_ms >= all->forget_at_ms)
+                discarded_forget(all, f);
+            continue;
+        }
+        const char *why = why_not_kept(b, &f->name);
+        if (f->state == DISCARDED_UNSAVED && b->time_ms - f->name.saved_ms > DISCARD_FAILURE_MS)
+            why = "they were not saved";
+        if (why && (f->state == DISCARDED_SAVED || f->state == DISCARDED_UNSAVED))
+            removal_begin(b, f, LOG_INFO, why);
+        else if (is_check_due && f->state == DISCARDED_SAVED)
+            enqueue(all, f, DISCARDED_SAVED);
+        has_erased |= why && why_erased(topic_of(b, &f->name.id), &f->name);
+    }
+    batch_begin(b);
+    return has_erased;
+}
+
+struct aged_file {
+    struct discarded_file *file;
+};
+
+static int by_age(const void *a, const void *b)
+{
+    const struct discarded_name *x = &((const struct aged_file *)a)->file->name;
+    const struct discarded_name *y = &((const struct aged_file *)b)->file->name;
+    if (x->saved_ms != y->saved_ms)
+        return x->saved_ms < y->saved_ms ? -1 : 1;
+    return x->end != y->end ? (x->end < y->end ? -1 : 1) : memcmp(&x->id, &y->id, sizeof x->id);
+}
+
+void discard_observe_space(struct broker *b, uint64_t free_bytes, uint64_t watermark_bytes)
+{
+    struct discarded_files *all = store_discarded(b->store);
+    all->spare_bytes = free_bytes - min_u64(free_bytes, watermark_bytes);
+    if (!store_lacks_space(b->store) || b->config.borrowed || all->is_working || all->n == 0)
+        return;
+    int64_t wanted_bytes = max_i64((int64_t)watermark_bytes - (int64_t)free_bytes,
+                                   (int64_t)watermark_bytes / DISCARD_RECLAIM_DIVISOR);
+    struct aged_file *saved = mem_alloc(all->n * sizeof *saved);
+    size_t n = 0;
+    for (struct discarded_file *f = all->first; f; f = f->next)
+        if (f->state == DISCARDED_SAVED)
+            saved[n++].file = f;
+    qsort(saved, n, sizeof *saved, by_age);
+    for (size_t i = 0; i < n && wanted_bytes >= 0; i++) {
+        wanted_bytes -= (int64_t)saved[i].file->size_bytes;
+        removal_begin(b, saved[i].file, i == 0 ? LOG_WARN : LOG_INFO, "the disk is full");
+    }
+    mem_free(saved);
+    batch_begin(b);
+}
+
+/* ---- saving ---- */
+
+/* Logs with the same epoch at an offset have the same records up to it (invariant 4). A file that
+ * has expired is found too, because another copy would expire in the same way. */
 static struct discarded_file *find_file(const struct broker *b, const struct discarded_name *name)
 {
-    for (struct discarded_file *f = store_discarded(b->store)->first; f; f = f->next)
-        if (f->name.end == name->end && f->name.epoch == name->epoch &&
-            f->name.first <= name->first && memcmp(&f->name.id, &name->id, sizeof name->id) == 0 &&
-            f->state != DISCARDED_REMOVING && !why_not_kept(b, &f->name))
-            return f;
-    return NULL;
+    struct discarded_file *f = discarded_find(store_discarded(b->store), name);
+    return f && f->name.first <= name->first && !why_deleted(b, &f->name) ? f : NULL;
 }
 
-/* Half of the space above the reserve is left to producers and the journal. */
+/* Half of the space above the watermark is left to producers and the journal. */
 static bool has_space(const struct broker *b, uint64_t size_bytes)
 {
     const struct discarded_files *all = store_discarded(b->store);
-    const struct tier_space *space = &b->partitions.tiering->space;
-    if (all->n >= DISCARD_FILES_MAX || tier_space_is_short(b))
+    if (all->n >= DISCARD_FILES_MAX || store_is_full(b->store))
         return false;
     if (b->total_bytes <= 0)
         return true;
-    uint64_t pending_bytes = size_bytes;
-    for (const struct discarded_file *f = all->first; f; f = f->next)
-        pending_bytes += f->state == DISCARDED_SAVING ? f->size_bytes : 0;
     return all->size_bytes + size_bytes <= (uint64_t)b->total_bytes / DISCARD_DISK_DIVISOR &&
-           pending_bytes <= (space->free_bytes - space->reserve_bytes) / 2;
+           all->saving_bytes + size_bytes <= all->spare_bytes / 2;
 }
 
 /* Returns why the records cannot be saved, or NULL. */
@@ -217,25 +342,25 @@ static const char *save(struct broker *b, const struct discarded_copy *copy, boo
     if (file->state == DISCARDED_UNSAVED) {
         if (file->attempts == DISCARD_ATTEMPTS_MAX)
             return "the disk fails";
-        struct discard_work *w = MEM_NEW(struct discard_work);
-        *w = (struct discard_work){
-            .work = {.run = copy_run, .done = copy_done}, .file = file, .copy = *copy};
+        file->copy = MEM_NEW(struct discarded_copy);
+        *file->copy = *copy;
         file->name.first = copy->name.first;
-        w->copy.name = file->name;
         file->attempts++;
-        file->state = DISCARDED_SAVING;
-        work_submit(b, w);
+        store_discarded(b->store)->saving_bytes += file->size_bytes;
+        enqueue(store_discarded(b->store), file, DISCARDED_SAVING);
     }
     *is_pending |= file->state == DISCARDED_SAVING;
-    return NULL;
+    bool is_removed = file->state == DISCARDED_REMOVING || file->state == DISCARDED_REMOVED;
+    return is_removed ? "their copy has expired, or its space was needed" : NULL;
 }
 
-int64_t discard_unproven_from(const struct view_topic *t, const struct plog *log)
+int64_t discard_unproven_from(const struct view_topic *t, const struct plog *log,
+                              int64_t common_end)
 {
+    int64_t proven = max_i64(plog_high_watermark(log), common_end), resume;
     int32_t epoch = plog_epoch_at(log, plog_end_offset(log) - 1);
-    return history_changed_since(view_history(t, plog_id(log)->partition), epoch)
-               ? 0
-               : plog_high_watermark(log);
+    struct partition_history h = view_history(t, plog_id(log)->partition);
+    return history_locate(h, proven, epoch, &resume) == HISTORY_PENDING ? 0 : resume;
 }
 
 bool discard_prepare(struct broker *b, const struct view_topic *t, struct plog *log, int64_t from)
@@ -246,6 +371,7 @@ bool discard_prepare(struct broker *b, const struct view_topic *t, struct plog *
     int64_t end = plog_stable_offset(log);
     const char *why = NULL;
     bool is_pending = false;
+    uint64_t before_bytes = store_discarded(b->store)->saving_bytes;
     from = max_i64(from, plog_start_wanted(log));
     from = max_i64(from, deleted_below(b, t, plog_id(log), plog_epoch_at(log, end - 1)));
     for (int64_t next = end; next > from;) {
@@ -254,9 +380,18 @@ bool discard_prepare(struct broker *b, const struct view_topic *t, struct plog *
         why = why ? why : obstacle;
         next = copy.name.first;
     }
-    if (why && !is_pending)
-        log_event(LOG_WARN, "broker", "discarded records are not all saved",
+    batch_begin(b);
+    uint64_t begun_bytes = store_discarded(b->store)->saving_bytes - before_bytes;
+    if (begun_bytes > 0 && t->partition[plog_id(log)->partition].leader == b->config.node_id)
+        log_event(LOG_WARN, "broker",
+                  "a partition has no leader until its discarded records are saved",
                   LOG_S("topic", view_topic_name(t)), LOG_I("partition", plog_id(log)->partition),
-                  LOG_I("first", from), LOG_I("last", end - 1), LOG_T("why", why));
-    return !is_pending;
+                  LOG_I("bytes", (int64_t)begun_bytes));
+    if (!why || is_pending)
+        return !is_pending;
+    enum log_level level = warning_level(b);
+    log_event(level, "broker", "discarded records are not all saved",
+              LOG_S("topic", view_topic_name(t)), LOG_I("partition", plog_id(log)->partition),
+              LOG_I("first", from), LOG_I("last", end - 1), LOG_T("why", why));
+    return true;
 }

@@ -5,15 +5,20 @@
 
 #include "broker/partitions/partition.h"
 
-/* The offset from which a leader's consent does not prove that it has the records of this log. */
-int64_t discard_unproven_from(const struct view_topic *t, const struct plog *log);
+/* The offset from which a leader's consent does not prove that it has the records of this log.
+ * `common_end` is the one that came with the consent, or 0. */
+int64_t discard_unproven_from(const struct view_topic *t, const struct plog *log,
+                              int64_t common_end);
 
 /* Saves the stable records from this offset on. Returns true if they may be deleted, because they
  * are saved or cannot be. Otherwise call it again: when a copy ends, the partition's fetches
  * resume, or its role is applied. */
 bool discard_prepare(struct broker *b, const struct view_topic *t, struct plog *log, int64_t from);
 
-/* Begins to remove the files that are due. Returns true while such a file exists. */
+/* Begins to remove the files that are due. Returns true while one may have erased records. */
 bool discard_expire(struct broker *b);
+
+/* For each EVENT_SPACE. Begins to remove the oldest files if the disk is too full for writes. */
+void discard_observe_space(struct broker *b, uint64_t free_bytes, uint64_t watermark_bytes);
 
 #endif

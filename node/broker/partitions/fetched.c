@@ -232,8 +232,10 @@ static void fetched_reset(struct broker *b, struct partition *p, int64_t offset,
 
 /* ---- the leader's consent (compare_ask.c) ---- */
 
-static void fetched_agreed(struct broker *b, const struct plog_id *id, int32_t leader_epoch)
+static void fetched_agreed(struct broker *b, const struct plog_id *id, int32_t leader_epoch,
+                           int64_t common_end)
 {
+    (void)common_end;
     const struct plog *log = store_find(b->store, id);
     struct partition *p = log ? plog_user(log) : NULL;
     if (!p || !p->fetcher || p->leader_epoch != leader_epoch)
@@ -268,7 +270,7 @@ static int64_t fetched_doubtful_from(const struct broker *b, const struct partit
     /* The leader has no epochs below its local start, so the logs may differ there too. */
     if ((leader_start > p->high_watermark || leader_start >= from) &&
         plog_last_epoch(p->log) < p->leader_epoch)
-        return min_i64(from, discard_unproven_from(p->topic->view, p->log));
+        return min_i64(from, discard_unproven_from(p->topic->view, p->log, 0));
     return from;
 }
 

@@ -39,14 +39,15 @@ static void orphan_remove(struct broker *b, struct plog *log)
     store_delete(b->store, log, &b->ops);
 }
 
-static void orphan_agreed(struct broker *b, const struct plog_id *id, int32_t leader_epoch)
+static void orphan_agreed(struct broker *b, const struct plog_id *id, int32_t leader_epoch,
+                          int64_t common_end)
 {
     struct plog *log = store_find(b->store, id);
     const struct view_partition *v = log ? moved_away(b, log) : NULL;
     if (!v || v->leader_epoch != leader_epoch)
         return;
     const struct view_topic *t = topic_of(b, log);
-    if (!discard_prepare(b, t, log, discard_unproven_from(t, log)))
+    if (!discard_prepare(b, t, log, discard_unproven_from(t, log, common_end)))
         return; /* orphans_step asks again */
     orphan_remove(b, log);
     b->partitions.orphan_replicas--;

@@ -130,6 +130,100 @@ static void test_the_copy_is_removed_when_it_is_due(void **state)
     }
 }
 
+static void test_a_copy_that_expires_is_not_begun_again(void **state)
+{
+    (void)state;
+    struct trio *t = diverge(1);
+    struct discarded_files *all = store_discarded(t->node[1].broker->store);
+    trio_cut(t, 1, false);
+    while (all->n == 0)
+        assert_true(trio_step(t));
+    all->first->name.saved_ms -= INT64_C(31) * 86400000;
+    rejoin(t);
+    trio_run_ms(t, 5000);
+    assert_int_equal(all->n, 1);
+    assert_int_equal(all->first->state, DISCARDED_REMOVED);
+    trio_free(t);
+}
+
+static void test_space_returns_on_a_full_disk_and_after_a_manual_removal(void **state)
+{
+    (void)state;
+    for (int is_manual = 0; is_manual < 2; is_manual++) {
+        struct trio *t = diverge(1);
+        struct disk *d = sim_disk_disk(t->node[1].disk);
+        char path[DISK_PATH_MAX];
+        rejoin(t);
+        discarded_path(&saved(t)->name, path);
+        if (is_manual)
+            assert_int_equal(d->remove(d, path), 0);
+        else
+            trio_set_full(t, 1, true);
+        TRIO_UNTIL(t, 70000, store_discarded(t->node[1].broker->store)->size_bytes == 0);
+        assert_int_equal(files_n(t), 0);
+        trio_free(t);
+    }
+}
+
+static void test_a_start_leaves_unknown_files_alone(void **state)
+{
+    (void)state;
+    struct trio *t = diverge(1);
+    struct disk *d = sim_disk_disk(t->node[1].disk);
+    rejoin(t);
+    assert_int_equal(d->write(d, DISCARDED_DIR "/notes~", 0, "x", 1), 0);
+    trio_crash(t, 1, false);
+    trio_start(t, 1);
+    assert_int_equal(files_n(t), 2);
+    trio_free(t);
+}
+
+static void test_a_moved_replica_saves_nothing_that_the_leader_has(void **state)
+{
+    (void)state;
+    struct trio *t = trio_new(1, 3, 1, 2);
+    trio_elect(t, 0, 2);
+    trio_run_ms(t, 100);
+    put(t, 2, -1, COMMON);
+    trio_cut(t, 3, true); /* so that the high watermark stays */
+    put(t, 2, 1, OWN);
+    trio_run_ms(t, 100);
+    assert_int_equal(trio_end(t, 1, 0), COMMON + OWN);
+    trio_crash(t, 1, false);
+    t->part[0].replicas = t->part[0].isr = (struct trio_set){{2, 3}, 2};
+    trio_elect(t, 0, 2);
+    trio_start(t, 1);
+    TRIO_UNTIL(t, 10000, !store_next(t->node[1].broker->store, NULL));
+    assert_int_equal(files_n(t), 0);
+    trio_free(t);
+}
+
+static void test_a_batch_is_durable_although_one_copy_fails(void **state)
+{
+    (void)state;
+    struct trio *t = trio_new(1, 3, 1, 2);
+    struct disk *d = sim_disk_disk(t->node[1].disk);
+    struct discarded_task task[3];
+    assert_int_equal(d->write(d, "source", 0, "abc", 3), 0);
+    for (int i = 0; i < 3; i++)
+        task[i] = (struct discarded_task){.state = DISCARDED_SAVING,
+                                          .copy = {.name = {.end = i},
+                                                   .source = "source",
+                                                   .position = (uint64_t)i,
+                                                   .size_bytes = i == 1 ? 9 : 1}};
+    discarded_run(task, 3, d);
+    trio_crash(t, 1, true);
+    assert_int_equal(task[1].status, -EIO);
+    assert_int_equal(files_n(t), 2);
+    for (int i = 0; i < 3; i += 2) {
+        char path[DISK_PATH_MAX], byte;
+        discarded_path(&task[i].copy.name, path);
+        assert_int_equal(d->read(d, path, 0, &byte, 1), 1);
+        assert_int_equal(byte, 'a' + i);
+    }
+    trio_free(t);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -137,6 +231,11 @@ int main(void)
         cmocka_unit_test(test_a_failing_disk_does_not_stop_replication),
         cmocka_unit_test(test_nothing_is_saved_beyond_the_limit_or_below_the_level),
         cmocka_unit_test(test_the_copy_is_removed_when_it_is_due),
+        cmocka_unit_test(test_a_copy_that_expires_is_not_begun_again),
+        cmocka_unit_test(test_space_returns_on_a_full_disk_and_after_a_manual_removal),
+        cmocka_unit_test(test_a_start_leaves_unknown_files_alone),
+        cmocka_unit_test(test_a_moved_replica_saves_nothing_that_the_leader_has),
+        cmocka_unit_test(test_a_batch_is_durable_although_one_copy_fails),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

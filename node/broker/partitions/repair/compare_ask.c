@@ -1,5 +1,6 @@
 #include "broker/partitions/repair/compare.h"
 
+#include "base/codec.h"
 #include "base/minmax.h"
 #include "log/repair.h"
 
@@ -40,9 +41,9 @@ static void call_done(struct broker *b, struct peer_call *call, int16_t error,
                       struct slice response)
 {
     struct compare_call *c = OWNER_OF(call, struct compare_call, call);
-    (void)response;
     if (!error)
-        c->agreed(b, &c->id, c->leader_epoch);
+        c->agreed(b, &c->id, c->leader_epoch,
+                  response.n >= sizeof(int64_t) ? (int64_t)be64_get(response.p) : 0);
     call_free(b, c);
 }
 

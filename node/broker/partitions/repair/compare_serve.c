@@ -210,7 +210,17 @@ static struct partition *elected(const struct broker *b, const uint8_t *head)
     return is && p->standing.term.yield.cause == YIELD_NONE ? p : NULL;
 }
 
-static int16_t answer(struct broker *b, struct slice in)
+static void put_common_end(const struct partition *p, const struct replica_summary *other,
+                           struct bytes *out)
+{
+    struct replica_summary own;
+    compare_summarize(p->log, p->high_watermark, &own);
+    int64_t common = min_i64(replica_common_end(&own, other), plog_stable_offset(p->log));
+    if (common > other->start) /* otherwise the logs may share no epoch */
+        bytes_add_be64(out, (uint64_t)common);
+}
+
+static int16_t answer(struct broker *b, struct slice in, struct bytes *out)
 {
     struct question q;
     if (in.n < COMPARE_HEAD_BYTES ||
@@ -237,12 +247,17 @@ static int16_t answer(struct broker *b, struct slice in)
     standing_heard(b, p, q.node, agrees);
     if (standing_may_lead(p) != might)
         role_apply(b, p);
+    if (agrees && b->view->level >= VIEW_LEVEL_SIXTH)
+        put_common_end(p, &q.log, out);
     return agrees ? 0 : WIRE_E_NOT_LEADER_OR_FOLLOWER;
 }
 
 void compare_serve(struct broker *b, struct peer_incoming *in)
 {
-    peer_reply(b, in, answer(b, in->payload), SLICE_NULL);
+    struct bytes response = {0};
+    int16_t error = answer(b, in->payload, &response);
+    peer_reply(b, in, error, response.n > 0 ? bytes_slice(&response) : SLICE_NULL);
+    bytes_free(&response);
 }
 
 /* ---- the request to the catalogue ---- */
