@@ -28,6 +28,7 @@
 #include "base/log.h"
 #include "base/minmax.h"
 #include "log/clean.h"
+#include "log/place.h"
 #include "txn/marker.h"
 #include "wire/append.h"
 
@@ -193,8 +194,9 @@ static void refuse_place(struct broker *b, struct produce_part *part, int64_t fi
 static bool starts_within_batch(const struct partition *p, int64_t first)
 {
     int64_t next = plog_end_offset(p->log);
+    struct plog_span oldest;
     return first < next && next <= INT64_MAX - INT32_MAX && partition_start(p) == next &&
-           plog_first_offset(p->log) == next && plog_size_bytes(p->log) == 0;
+           plog_span_at(p->log, 0, &oldest) && oldest.first == next && oldest.size_bytes == 0;
 }
 
 bool restore_decide(struct broker *b, struct produce_part *part)
