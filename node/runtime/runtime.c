@@ -422,6 +422,7 @@ int runtime_run(struct runtime *rt, const struct view *view, struct err *err)
     struct event epoch = {.kind = EVENT_EPOCH, .id = rt->config.broker.broker_epoch};
     if (epoch.id != rt->epoch_told) /* it has come after runtime_open */
         runtime_step(rt, &epoch);
+    tell_space(rt); /* the first view can make replicas save discarded records */
     struct event ev = {.kind = EVENT_VIEW, .view = view_ref(view)};
     runtime_step(rt, &ev);
     /* From now on it looks at single headers. What the kernel would read ahead for these is up to
