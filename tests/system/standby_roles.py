@@ -318,9 +318,11 @@ def test_a_frozen_primary_resumes():
         a.await_role("frozen")
         assert commit_error(a, worker) == NO_COORDINATOR
         a.await_role("primary")
-        idle.end()
-        worker.produce("t", b"resumed")
-        worker.end()
+        with Client(a) as again:  # a reloaded coordinator closes older connections
+            idle.client = worker.client = again
+            idle.end()
+            worker.produce("t", b"resumed")
+            worker.end()
         a.balancer.is_stalled = False
         wait(lambda: values(b, "t") == ["begun", "kept", "finished", "resumed"])
 

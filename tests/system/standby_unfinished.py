@@ -80,7 +80,8 @@ def test_writes_resume_while_the_standby_is_silent():
         b.balancer.is_stalled = True
         a.await_role("preparing")
         wait(lambda: write_error(a, "t") == 0)
-        worker.end()
+        with Client(a) as worker.client:  # a reloaded coordinator closes older connections
+            worker.end()
         b.balancer.is_stalled = False
         b.await_role("primary")
         wait(lambda: values(b, "t") == ["kept", "{}"])
