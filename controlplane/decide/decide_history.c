@@ -72,6 +72,15 @@ void history_begin(struct plan *p, const struct view_topic *t, int32_t partition
     put_for_view(p, t, partition, &list);
 }
 
+/* The offset below which a log belongs to the history that a resync has brought. */
+static int64_t copied_end(const struct plan *p, const struct view_topic *t, int32_t partition,
+                          int64_t end, int32_t last_epoch)
+{
+    if (!t->internal && view_is_saved_namesake(p->v, t, partition, last_epoch))
+        return 0;
+    return view_abandoned_from(t, partition, end, last_epoch);
+}
+
 void history_refilled(struct plan *p, const struct view_topic *t, int32_t partition, int64_t end,
                       int32_t last_epoch)
 {
@@ -87,7 +96,7 @@ void history_refilled(struct plan *p, const struct view_topic *t, int32_t partit
         (last->cause == HISTORY_BY_SNAPSHOT && last->offset == HISTORY_OFFSET_PENDING);
     if (has_waited && p->r->now_ms > last->time_ms)
         last->time_ms = p->r->now_ms;
-    history_settle(&list, view_abandoned_from(t, partition, end, last_epoch), last_epoch);
+    history_settle(&list, copied_end(p, t, partition, end, last_epoch), last_epoch);
     keep_tiered(p, t, partition, end, &list);
     put_for_view(p, t, partition, &list);
 }
@@ -179,7 +188,7 @@ void history_failed_over(struct plan *p, const struct view_topic *t, int32_t par
     history_copy(&list, view_history(t, partition));
     history_append(&list, leader_epoch, HISTORY_BY_FAILOVER, p->r->now_ms);
     if (end)
-        history_settle(&list, view_abandoned_from(t, partition, end->offset, end->last_epoch),
+        history_settle(&list, copied_end(p, t, partition, end->offset, end->last_epoch),
                        end->last_epoch);
     put_for_view(p, t, partition, &list);
 }

@@ -156,7 +156,7 @@ def test_expected_failures_must_fail_unless_they_vary():
 
 def test_the_list_is_well_formed():
     listed = read_list()
-    assert {kind for _, kind, _ in listed} <= {"simulator", "seed", "unit", "company", "company>=1", "varies"}
+    assert {kind for _, kind, _ in listed} <= {"simulator", "unit", "company", "company>=1", "varies"}
     assert len({name for name, _, _ in listed}) == len(listed)
 
 

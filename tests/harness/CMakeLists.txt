@@ -216,9 +216,6 @@ foreach(line IN LISTS found)
   add_test(NAME ${name} COMMAND cluster_sim ${arguments} --quiet)
   set_tests_properties(${name} PROPERTIES TIMEOUT 300 LABELS "unit;slow")
 endforeach()
-# The expected failure record-missing-from-surplus
-set_tests_properties(cluster_sim_tier_standby_seed_700034 PROPERTIES
-                     PASS_REGULAR_EXPRESSION "is neither in the log nor in a saved surplus")
 
 # The list of expected failures gives each exemption its constant, and each case its test. A change to the
 # broker changes what a seed plays, so the test ends at the first of several seeds that shows the fault.

@@ -242,9 +242,12 @@ static bool save_partition(struct cluster *c, const struct view_topic *t, int32_
     if (!p || !p->lead || p->high_watermark < plog_end_offset(p->log) ||
         c->node[t->partition[index].leader - 1].broker->view->site.version != site->version)
         return false;
-    struct local_log log = {view_history(t, index), p->high_watermark,
+    struct local_log log = {view_history(t, index),
+                            p->high_watermark,
                             plog_epoch_at(p->log, p->high_watermark - 1),
-                            site->status.role == SITE_DEPOSED};
+                            site->status.role == SITE_DEPOSED,
+                            view_history(t, 0),
+                            view_history(there ? there : t, 0)};
     int64_t first = there && index < there->partitions_n
                         ? history_shared_end(&log, view_history(there, index))
                         : 0;

@@ -5,6 +5,7 @@
 #include "catalogue/history/history_chain.h"
 #include "catalogue/history/skips.h"
 #include "catalogue/internal.h"
+#include "catalogue/links/links.h"
 
 static void put_topic_name(struct json_writer *w, const char *prefix, const struct view_topic *t,
                            struct bytes *scratch)
@@ -40,6 +41,29 @@ void view_put_site_histories(const struct view *v, struct json_writer *w)
     bytes_free(&text);
 }
 
+static bool has_change_between(struct partition_history h, int64_t from_ms, int64_t to_ms)
+{
+    for (int32_t i = 0; i < h.n; i++)
+        if (h.change[i].time_ms >= from_ms && h.change[i].time_ms <= to_ms)
+            return true;
+    return false;
+}
+
+/* Was the partition added after a failover that the other site has not copied? A failover changes
+ * the history of all partitions that exist, so partition 0 shows each one. */
+static bool is_added_alone(struct partition_history own, struct partition_history first,
+                           struct partition_history others_first)
+{
+    for (int32_t i = first.n - 1; i >= 0; i--) {
+        int64_t time_ms = first.change[i].time_ms;
+        if (has_change_between(others_first, time_ms, time_ms))
+            break;
+        if (first.change[i].cause == HISTORY_BY_FAILOVER && !has_change_between(own, 0, time_ms))
+            return true;
+    }
+    return false;
+}
+
 int64_t history_shared_end(const struct local_log *log, struct partition_history primary)
 {
     struct history_chain here, there;
@@ -49,9 +73,34 @@ int64_t history_shared_end(const struct local_log *log, struct partition_history
     /* A failover changes the history of all partitions, so each site has added this one itself. */
     if (log->is_deposed && history_includes(&here, there.step[there.n - 1].id))
         return 0;
+    if (is_added_alone(log->history, log->first_here, log->first_there) ||
+        is_added_alone(primary, log->first_there, log->first_here))
+        return 0;
     if (history_locate(primary, log->end, log->last_epoch, &resume) == HISTORY_PENDING)
         return 0;
     return min_i64(resume, history_agreement(&here, &there));
+}
+
+/* A failover changes the history of all partitions, and later ones begin in the same jump of
+ * epochs as partition 0, or above it (site_first_epoch). */
+bool view_is_saved_namesake(const struct view *v, const struct view_topic *t, int32_t partition,
+                            int32_t last_epoch)
+{
+    struct partition_history first = view_history(t, 0);
+    struct partition_history own = view_history(t, partition);
+    /* Release 0.4.0 could begin a partition lower. If the primary's partition has a change of
+     * history in the log's range of epochs, the log is a copy of that partition. */
+    const int32_t range = SITE_EPOCH_JUMP / 2; /* a partition can begin in the middle of a jump */
+    if (own.n > 0 && own.change[0].leader_epoch / range == last_epoch / range)
+        return false;
+    for (int32_t i = 0; i < first.n && last_epoch >= 0 && own.n < HISTORY_CHANGES_MAX; i++) {
+        const struct history_change *c = &first.change[i];
+        if (c->cause == HISTORY_BY_FAILOVER && c->time_ms <= v->site.status.resynced_ms &&
+            (own.n == 0 || own.change[0].time_ms > c->time_ms) &&
+            last_epoch / SITE_EPOCH_JUMP < c->leader_epoch / SITE_EPOCH_JUMP)
+            return true;
+    }
+    return false;
 }
 
 static bool take_field(struct slice *text, const char *separator, int64_t *out)

@@ -22,9 +22,14 @@ struct local_log {
     int64_t end;
     int32_t last_epoch; /* of its last batch; -1: unknown */
     bool is_deposed;
+    struct partition_history first_here, first_there; /* of partition 0, at both sites */
 };
 /* The offset below which the primary certainly has had the same records. */
 int64_t history_shared_end(const struct local_log *log, struct partition_history primary);
+/* Is this the log of a partition that a deposed site had added, and a resync has saved? The primary
+ * has added another one with the same number. */
+bool view_is_saved_namesake(const struct view *v, const struct view_topic *t, int32_t partition,
+                            int32_t last_epoch);
 /* Lowers the end of a log to where it has left the copied history, if its last epoch belongs to a
  * change of history that a resync has replaced (decide/standby/site_abandoned.c). */
 int64_t view_abandoned_from(const struct view_topic *t, int32_t partition, int64_t end,

@@ -209,6 +209,22 @@ static bool read_history(const struct site_entry *topic, int32_t partition,
     return text != NULL;
 }
 
+/* Completes `log` with the histories. Nothing is shared if the primary lacks the partition. */
+static int64_t compare_sites(const struct site_entry *local, const struct site_entry *partner,
+                             int32_t partition, struct local_log log)
+{
+    struct history_list here, there, first_here, first_there;
+    if (!read_history(partner, partition, &there))
+        return 0;
+    (void)read_history(local, partition, &here);
+    (void)read_history(local, 0, &first_here);
+    (void)read_history(partner, 0, &first_there);
+    log.history = history_of(&here);
+    log.first_here = history_of(&first_here);
+    log.first_there = history_of(&first_there);
+    return history_shared_end(&log, history_of(&there));
+}
+
 /* Sets out->shared_end, and clears out->skips if the primary continues this log. */
 static int find_shared_end(struct save *s, const struct site_entry *local,
                            const struct site_entry *partner, const struct save_topic *t, size_t k,
@@ -216,7 +232,7 @@ static int find_shared_end(struct save *s, const struct site_entry *local,
 {
     const struct bound *b = &t->bound[k];
     struct surplus_log *out = &s->surplus->log[b - s->bound];
-    struct history_list here, there;
+    struct history_list there;
     struct manifest_tip tip = {0};
     int64_t end = b->offset[BOUND_END];
     if (s->surplus->saves_recopied) {
@@ -225,12 +241,11 @@ static int find_shared_end(struct save *s, const struct site_entry *local,
         return 0;
     }
     int rc = end > b->offset[BOUND_START] ? save_read_tip(s, b, end, &tip, err) : 0;
-    (void)read_history(local, b->partition, &here);
-    struct local_log log = {history_of(&here), end, tip.end > 0 ? tip.epoch : -1,
-                            s->surplus->is_deposed};
-    out->shared_end = read_history(partner, b->partition, &there)
-                          ? history_shared_end(&log, history_of(&there))
-                          : 0;
+    struct local_log log = {.end = end,
+                            .last_epoch = tip.end > 0 ? tip.epoch : -1,
+                            .is_deposed = s->surplus->is_deposed};
+    out->shared_end = compare_sites(local, partner, b->partition, log);
+    (void)read_history(partner, b->partition, &there);
     if (out->shared_end >= end && !history_changed_since(history_of(&there), log.last_epoch))
         out->skips = SLICE_NULL;
     else if (rc == 0)
@@ -473,19 +488,20 @@ static const struct site_entry *find_deleted(struct save *s, const struct map *h
 static void note_shared(struct save *s, const struct map *local, const struct map *partner,
                         const struct wire_site_response_end *e, struct map *shared)
 {
-    struct history_list here, there;
     struct bytes text = {0};
     base64url_add(&text, slice_of(e->topic_id, sizeof e->topic_id));
     const char *id = arena_strdup(&s->notes, bytes_slice(&text));
     bytes_free(&text);
-    if (!read_history(find_deleted(s, local, id), e->partition, &here))
+    const struct site_entry *here = find_deleted(s, local, id),
+                            *there = find_deleted(s, partner, id);
+    if (here == NULL || (size_t)e->partition >= here->partitions.n)
         return;
-    struct local_log log = {history_of(&here), e->end_offset, e->last_epoch,
-                            s->surplus->is_deposed};
-    bool is_there = read_history(find_deleted(s, partner, id), e->partition, &there) ||
-                    read_history(map_get(partner, slice_str(id)), e->partition, &there);
+    if (there == NULL)
+        there = map_get(partner, slice_str(id));
+    struct local_log log = {
+        .end = e->end_offset, .last_epoch = e->last_epoch, .is_deposed = s->surplus->is_deposed};
     if (e->start_offset == e->end_offset ||
-        (is_there && history_shared_end(&log, history_of(&there)) >= e->end_offset))
+        compare_sites(here, there, e->partition, log) >= e->end_offset)
         map_put(shared, slice_str(arena_printf(&s->notes, "%s/%d", id, e->partition)), s);
 }
 

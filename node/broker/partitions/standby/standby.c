@@ -6,26 +6,10 @@
 #include "catalogue/standby/site_histories.h"
 #include "log/clean.h"
 
-/* A failover changes the history of all partitions, and later ones begin in the same jump of
- * epochs as partition 0, or above it (site_first_epoch). */
 bool standby_is_saved_namesake(const struct broker *b, const struct partition *p,
                                int32_t last_epoch)
 {
-    struct partition_history first = view_history(p->topic->view, 0);
-    struct partition_history own = view_history(p->topic->view, p->index);
-    /* Release 0.4.0 could begin a partition lower. If the primary's partition has a change of
-     * history in the log's range of epochs, the log is a copy of that partition. */
-    const int32_t range = SITE_EPOCH_JUMP / 2; /* a partition can begin in the middle of a jump */
-    if (own.n > 0 && own.change[0].leader_epoch / range == last_epoch / range)
-        return false;
-    for (int32_t i = 0; i < first.n && last_epoch >= 0 && own.n < HISTORY_CHANGES_MAX; i++) {
-        const struct history_change *c = &first.change[i];
-        if (c->cause == HISTORY_BY_FAILOVER && c->time_ms <= b->view->site.status.resynced_ms &&
-            (own.n == 0 || own.change[0].time_ms > c->time_ms) &&
-            last_epoch / SITE_EPOCH_JUMP < c->leader_epoch / SITE_EPOCH_JUMP)
-            return true;
-    }
-    return false;
+    return view_is_saved_namesake(b->view, p->topic->view, p->index, last_epoch);
 }
 
 bool standby_surplus_is_saved(const struct broker *b, const struct partition *p, int64_t end,

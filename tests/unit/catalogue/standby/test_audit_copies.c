@@ -94,8 +94,34 @@ static void test_shared_ends(void **state)
         struct history_list here, there;
         history_read(slice_str(cases[i].here), &here);
         history_read(slice_str(cases[i].there), &there);
-        struct local_log log = {history_of(&here), 100, cases[i].last_epoch, cases[i].is_deposed};
+        struct local_log log = {history_of(&here),   100,
+                                cases[i].last_epoch, cases[i].is_deposed,
+                                history_of(&here),   history_of(&there)};
         assert_int_equal(history_shared_end(&log, history_of(&there)), cases[i].shared_end);
+    }
+}
+
+/* The cause 4 is a failover, and 0 an election. */
+static void test_added_partitions(void **state)
+{
+    static const struct {
+        const char *text[4]; /* the partition here and there, then partition 0 here and there */
+        int64_t shared_end;
+    } cases[] = {
+        {{"", "90:4:61:8,", "70:4:11:5,", "90:4:21:8,"}, 0}, /* this site has added it alone */
+        {{"", "91:0:61:9,", "", "90:4:21:8,"}, 0}, /* the primary has, and then elected a log */
+        {{"", "90:4:61:8,", "70:4:11:5,", "70:4:11:5,90:4:21:8,"}, 60}, /* it was copied */
+        {{"", "90:4:61:8,", "4:0:11:5,", "90:4:21:8,"}, 60},
+        {{"", "90:4:61:8,", "50:4:9:2,70:4:11:5,", "70:4:9:5,90:4:21:8,"}, 60}, /* merged there */
+        {{"70:4:41:5,", "90:4:61:8,", "70:4:11:5,", "90:4:21:8,"}, 40},
+    };
+    (void)state;
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        struct history_list h[4];
+        for (size_t k = 0; k < 4; k++)
+            history_read(slice_str(cases[i].text[k]), &h[k]);
+        struct local_log log = {history_of(h), 100, 70, true, history_of(h + 2), history_of(h + 3)};
+        assert_int_equal(history_shared_end(&log, history_of(h + 1)), cases[i].shared_end);
     }
 }
 
@@ -104,6 +130,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_audit_pages),
         cmocka_unit_test(test_shared_ends),
+        cmocka_unit_test(test_added_partitions),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

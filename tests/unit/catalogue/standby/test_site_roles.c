@@ -127,6 +127,37 @@ static void an_added_partition_begins_between_two_failovers(void **state)
     assert_int_not_equal(epoch, status_of(b).term * SITE_EPOCH_JUMP); /* release 0.4.0's choice */
 }
 
+/* Both sites add a partition, and the first takes over again with a log of 20 records. */
+static int64_t offset_of_failback(struct world *a, bool has_copied_log)
+{
+    struct world *b = a + 1;
+    cluster_topic(a, "t", 1, 3, 0);
+    (void)sites_copy(a, b);
+    int32_t own_epoch = add_second_partition(a);
+    sites_fail_over(b);
+    int32_t copied_epoch = add_second_partition(b);
+    sites_resync(a, b);
+    (void)sites_copy(b, a);
+    cluster_do(a, sites_request(a, SITE_FAILOVER), true);
+    struct request *r = sites_request(a, SITE_TAKE_OVER);
+    const struct request_site_end end = {view_topic_at(cat_view(a->a), 0)->id, 1,
+                                         has_copied_log ? copied_epoch : own_epoch, 20};
+    r->site.end = &end;
+    r->site.ends_n = 1;
+    cluster_do(a, r, true);
+    return changes_of(a, 1).change[0].offset;
+}
+
+static void a_failback_shares_nothing_of_its_own_partition(void **state)
+{
+    assert_int_equal(offset_of_failback(*state, false), 0);
+}
+
+static void a_failback_shares_what_it_has_copied(void **state)
+{
+    assert_int_equal(offset_of_failback(*state, true), 20);
+}
+
 static void a_salvaged_partition_begins_after_the_failover(void **state)
 {
     struct world *a = *state, *b = a + 1;
@@ -238,6 +269,8 @@ int main(void)
         PAIR(a_failover_changes_histories_and_skips_ids),
         PAIR(a_failover_after_yielding_outranks_the_other_site),
         PAIR(failovers_without_a_copy_outrank_each_other),
+        PAIR(a_failback_shares_nothing_of_its_own_partition),
+        PAIR(a_failback_shares_what_it_has_copied),
         PAIR(an_added_partition_begins_between_two_failovers),
         PAIR(a_salvaged_partition_begins_after_the_failover),
         PAIR(a_failover_knows_where_an_untruncated_log_branched),
