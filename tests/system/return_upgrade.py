@@ -1,4 +1,5 @@
 """Until the cluster level rises, an upgraded node can return to the previous release."""
+import os
 import sys
 from typing import Any
 
@@ -18,6 +19,7 @@ from upgrade import (
 import node
 
 CASE_DEFAULTS = needs("previous release")
+ELECTIONS_MAX = 5
 TEAM = {"kind": "Team", "name": "other"}
 TOPIC = {"kind": "Topic", "name": "other.t", "team": "other", "value": {"format": "bytes"}}
 POLICY = {"kind": "Policy", "name": "other", "prefix": "other."}
@@ -35,11 +37,40 @@ def start(c: Upgraded, number: int, release: str) -> None:
     c.call("start", str(number), "--wait")
 
 
-def stop_controller(c: Upgraded, number: int, how: str) -> None:
-    """The node also leads partitions."""
-    leaders = {c.partition(topic)["leader"] for topic in c.topics}
-    assert controller(c, 1, 2, 3) == number and number in leaders, (c.status, leaders)
-    c.call(how, str(number))
+def start_in_turn(c: Upgraded, releases: dict[int, str]) -> None:
+    """The election ends before the second node starts. The first may need that node to get in sync."""
+    (early, early_release), (late, late_release) = releases.items()
+    c.upgrade(early_release)
+    c.call("start", str(early))
+    node.wait(lambda: c.at(early, "GET", "/readyz")[0] == 200, 120)
+    start(c, late, late_release)
+    c.writ("node", "wait", str(early), timeout=300)
+
+
+def change_catalogue(c: Upgraded) -> None:
+    c.apply_at_new_level([{**TEAM, "description": os.urandom(8).hex()}])
+
+
+def give_all_roles(c: Upgraded, number: int, others: dict[int, str]) -> None:
+    """Restarts the other two nodes with their releases. The one that returns first lacks a change, so it cannot be elected."""
+    behind, ahead = others
+    c.call("term", str(behind))
+    change_catalogue(c)
+    c.call("term", str(ahead))
+    start_in_turn(c, others)
+
+
+def stop_controller(c: Upgraded, number: int, how: str, others: dict[int, str]) -> None:
+    """The node also leads partitions. A stall of the machine can have moved either role."""
+    def has_roles() -> bool:
+        return controller(c, 1, 2, 3) == number and any(c.partition(topic, at=number)["leader"] == number for topic in c.topics)
+
+    for _ in range(ELECTIONS_MAX):
+        if has_roles():
+            c.call(how, str(number))
+            return
+        give_all_roles(c, number, others)
+    raise AssertionError(f"node {number} keeps losing its roles: {c.status}")
 
 
 def test_nodes_return_with_all_that_they_have_stored() -> None:
@@ -50,17 +81,15 @@ def test_nodes_return_with_all_that_they_have_stored() -> None:
         c.restart(2)
         c.call("term", "3")
         first = controller(c, 1, 2)
+        second = 3 - first
         start(c, 3, PREVIOUS)
         c.fill_as(PREVIOUS)
         with under_load(c, "return"):
-            stop_controller(c, first, "kill")
-            c.apply_at_new_level([TEAM])  # the first node lacks this change, so only the second can be elected
+            stop_controller(c, first, "kill", {second: MAIN, 3: PREVIOUS})
+            change_catalogue(c)  # the first node lacks this change, so only the second can be elected
             c.call("term", "3")
-            c.call("start", str(first))
-            second = controller(c, 3 - first)
-            start(c, 3, PREVIOUS)
-            c.writ("node", "wait", str(first), timeout=300)
-            stop_controller(c, second, "term")
+            start_in_turn(c, {first: PREVIOUS, 3: PREVIOUS})
+            stop_controller(c, second, "term", {first: PREVIOUS, 3: PREVIOUS})
             start(c, second, PREVIOUS)
         assert {n["version"] for n in c.http("GET", "/v1/status")[1]["nodes"]} == {PREVIOUS} and c.levels() == [CLUSTER_LEVELS[PREVIOUS]]
         go_on(c)
