@@ -52,7 +52,8 @@ class Cluster(Node):
 
     @property
     def me(self):
-        return self.asked or next(n for n in self.status["nodes"] if n["state"] == "up")
+        """The status may date from a moment without a controller, when no running node was ready."""
+        return self.asked or next(n for state in ("up", "starting") for n in self.status["nodes"] if n["state"] == state)
 
     def writ(self, *words, at=None, check=True, stdin=None, timeout=60):
         node = self.node(at) if at else self.me

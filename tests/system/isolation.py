@@ -1,4 +1,5 @@
 """A node that reaches no other node cannot know whether they are down. tests/network has the real cuts."""
+import os
 import struct
 import sys
 import time
@@ -23,10 +24,12 @@ def test_the_last_node_serves_stored_records_and_sends_writers_away():
         address = c.node(last)["kafka"]
         stream = Stream(c, "t", at=last, from_=0, partition=0)
         assert stream.next().name == ""
+        earlier = os.path.getsize(c.node(last)["log"])  # a slow first election isolates a node too
         c.call("kill", *(str(other) for other in (1, 2, 3) if other != last))
 
         def log():
             with open(c.node(last)["log"], encoding="utf-8") as f:
+                f.seek(earlier)
                 return f.read()
 
         node.wait(lambda: "reaches no majority" in log())
@@ -42,7 +45,7 @@ def test_the_last_node_serves_stored_records_and_sends_writers_away():
         assert "writ recover" in c.writ("status", at=last).stdout
         c.call("start", "all", "--wait")
         node.wait(lambda: "in contact with the cluster again" in log())
-        c.kcat("-P", "-t", "t", "-X", "acks=all", stdin="third\n")
+        c.kcat("-P", "-t", "t", "-X", "enable.idempotence=true", stdin="third\n")
         assert c.kcat("-C", "-t", "t", "-e", "-q").stdout == "first\nthird\n"
 
 

@@ -61,11 +61,15 @@ def test_a_bucket_without_its_latest_files() -> None:
         assert n.numbers(TOPIC) == list(range(20))
 
 
+def await_ready(c: TierCluster, *numbers: int) -> None:
+    node.wait(lambda: c.call("status") and all(c.node(number)["state"] == "up" for number in numbers), 120)
+
+
 def recover(c: TierCluster, *options: str) -> None:
     """Node 1 is the only survivor."""
     c.writ("recover", "--accept", "loses-records", *options, at=1)
     c.call("start", "1")
-    node.wait(lambda: c.call("status") and c.node(1)["state"] == "up", 120)
+    await_ready(c, 1)
 
 
 @suite("soak")
@@ -117,19 +121,35 @@ def tier_options(c: TierCluster) -> list[str]:
     return [word for key, value in c.store.settings.items() for word in ("--" + key, value)]
 
 
+def await_copies(c: TierCluster, count: int, end: int) -> None:
+    """Of partition 0. A write is also acknowledged while a stalled replica is out of sync."""
+    node.wait(lambda: c.call("status") and [r["end"] for r in c.replicas(TOPIC) if r["partition"] == 0] == [end] * count
+              and len(c.partition(TOPIC)["isr"]) == count, 120, lambda: c.replicas(TOPIC))
+
+
+def elect_node_2(c: TierCluster) -> None:
+    """An election changes nothing until the stopped leader is fenced."""
+    def leads() -> bool:
+        c.writ("topic", "elect", TOPIC, "0", "--unclean", "--accept", "loses-records", at=2, check=False)
+        return bool(c.partition(TOPIC, at=2)["leader"] == 2)
+
+    await_ready(c, 2)
+    node.wait(leads, 120)
+
+
 def replace_first_leader(c: TierCluster) -> None:
     """Node 1 dies with 30 records. The others have 20, which differ from offset 10 on."""
     admin = KafkaAdminClient(bootstrap_servers=c.kafka)
     admin.create_topics([NewTopic(TOPIC, -1, -1, {0: [1, 2, 3]}, {"remote.storage.enable": "true"})])
     admin.close()
-    c.produce(TOPIC, lines(range(10)))
+    c.produce(TOPIC, lines(range(10)), "-X", "enable.idempotence=true")
     node.wait(lambda: c.leaders(TOPIC) == [1] and len(c.partition(TOPIC)["isr"]) == 3, 120)
     c.call("kill", "2", "3")
     c.produce(TOPIC, lines(range(100, 120)), "-b", c.node(1)["kafka"], "-X", "acks=1")
     node.wait(lambda: any(b'"n": 119' in file.read_bytes() for file in Path(c.node(1)["data"], "journal").iterdir()))
     c.call("kill", "1")
     c.call("start", "2", "3")
-    node.wait(lambda: c.call("status") and c.node(2)["state"] == c.node(3)["state"] == "up", 120)
+    await_ready(c, 2, 3)
     c.produce(TOPIC, lines(range(10, 20)), "-X", "enable.idempotence=true")
 
 
@@ -170,12 +190,13 @@ def test_a_refill_passes_over_a_compacted_tail() -> None:
         admin.create_topics([NewTopic(TOPIC, -1, -1, {0: [1, 2], 1: [2, 3]}, {**compact, "min.insync.replicas": "1"})])
         admin.close()
         put(0, [0, 1])
+        await_copies(c, 2, end=2)
         c.call("term", "2")
         put(0, [100, 100, 119])
         node.wait(lambda: c.metric("writ_compaction_removed_records_total", at=1) > 0, 120)
         c.call("term", "1")
         c.call("start", "2")
-        node.wait(lambda: c.writ("topic", "elect", TOPIC, "0", "--unclean", "--accept", "loses-records", at=2, check=False).returncode == 0)
+        elect_node_2(c)
         for partition in 0, 1:
             put(partition, list(range(2, 10)))
         c.writ("backup", saved, at=2)
@@ -208,11 +229,12 @@ def test_the_preview_names_a_survivor_with_other_records() -> None:
         admin.create_topics([NewTopic(TOPIC, -1, -1, {0: [2, 3]}, {"min.insync.replicas": "1"})])
         admin.close()
         c.produce(TOPIC, lines(range(10)), "-X", "enable.idempotence=true")
+        await_copies(c, 2, end=10)
         c.call("term", "2")
         c.produce(TOPIC, lines(range(100, 110)), "-X", "enable.idempotence=true")
         c.call("term", "3")
         c.call("start", "2")
-        elect(c, TOPIC)
+        elect_node_2(c)
         c.produce(TOPIC, lines(range(10, 15)), "-X", "enable.idempotence=true")
         c.call("kill", "1", "2")
         for n in 2, 3:
@@ -234,10 +256,12 @@ def test_the_preview_names_the_last_copy_of_tiered_records() -> None:
             return str(c.writ("recover", *tier_options(c), at=1, check=False).stderr)
 
         c.make_tiered(TOPIC, retention=STAYS)
+        await_ready(c, 1, 2, 3)
         upload(0)
         node.wait(lambda: all(r["end"] == r["tier"]["end"] == 10 for r in c.replicas(TOPIC)), 120)
         lost = {name: store.read(name) for name in c.files(c.prefix(TOPIC) + "0/data/")}
         c.call("term", "1")
+        await_ready(c, 2, 3)
         upload(10)
         c.call("kill", "2", "3")
         for name in lost:
