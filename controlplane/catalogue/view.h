@@ -150,6 +150,8 @@ struct view_topic {
 
 /* All zero if the partition has no row. */
 struct partition_tier view_tier(const struct view_topic *t, int32_t partition);
+/* Could the tier store hold objects of this topic? */
+bool tier_was_used(const struct view_topic *t);
 
 /* A removed topic whose objects may still be in the store. */
 struct view_tier_purge {

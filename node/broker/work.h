@@ -19,8 +19,8 @@ struct work {
      * it for the duration of `run`. */
     struct disk *pool_disk;
     bool overwrites; /* writes into the middle of a file; else only appends */
-    /* With `disk`: it prepares an object for the tier. It only reads, and must keep up with the
-     * producers, so it does not share the thread and the pauses of compaction. */
+    /* With `disk`: it prepares an object for the tier, or saves or removes discarded records.
+     * Producers or replicas wait for it, so it avoids the thread and the pauses of compaction. */
     bool uploads;
     void (*run)(struct work *w);
     void (*done)(struct broker *b, struct work *w); /* in a step; takes ownership of the work */

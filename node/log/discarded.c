@@ -54,11 +54,6 @@ struct discarded_files *store_discarded(struct store *s)
     return &s->discarded;
 }
 
-bool store_lacks_space(const struct store *s)
-{
-    return s->space_low;
-}
-
 struct file_key {
     uint8_t topic[16];
     int64_t partition, end, epoch;

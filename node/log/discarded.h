@@ -1,4 +1,4 @@
-/* Copies of batches that a replica has given up, although they may have been acknowledged. Each
+/* Copies of batches that a replica has removed, although they may have been acknowledged. Each
  * file has the end of one segment, and its name has all that is known about it. The files are not
  * in the replica's directory, because they outlive a replica that is moved away. The broker decides
  * what is saved and for how long (broker/partitions/discard.h). */
@@ -55,7 +55,6 @@ struct discarded_files {
 };
 
 struct discarded_files *store_discarded(struct store *s);
-bool store_lacks_space(const struct store *s); /* unlike store_is_full, not after other failures */
 /* The file with this partition, end and epoch that was added last, or NULL. */
 struct discarded_file *discarded_find(const struct discarded_files *all,
                                       const struct discarded_name *name);

@@ -50,6 +50,11 @@ bool store_is_full(const struct store *s)
     return s->failed || s->space_low || s->rows_failed;
 }
 
+bool store_lacks_space(const struct store *s)
+{
+    return s->space_low;
+}
+
 bool store_is_pressed(const struct store *s)
 {
     const struct log_journal *j = &s->journal;

@@ -129,6 +129,7 @@ uint64_t store_room(const struct store *s);
 uint64_t store_room_max(const struct store *s); /* a batch larger than this never fits */
 /* No room, and waiting for the disk does not help: failed, or full. Answer a retriable error. */
 bool store_is_full(const struct store *s);
+bool store_lacks_space(const struct store *s); /* unlike store_is_full, not after other failures */
 
 /* Packs what waits into operations. Call after each step, and at store_sync_deadline_ms. */
 void store_flush(struct store *s, int64_t now_ms, struct disk_ops *ops);

@@ -429,7 +429,6 @@ int runtime_run(struct runtime *rt, const struct view *view, struct err *err)
      * the reader thread, and once begun the kernel would go on with it beside the sending. */
     fdcache_clear(&rt->files.cache);
     rt->files.cache.random = true;
-    tell_space(rt);
     uv_prepare_start(&rt->prepare, on_prepare);
     uv_check_start(&rt->check, on_check);
     uv_timer_start(&rt->second, on_second, 1000, 1000);

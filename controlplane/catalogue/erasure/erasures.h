@@ -227,8 +227,6 @@ const struct erasure_partition *erasure_partition_of(const struct erasure_topic 
 
 /* May the tier have its records in a removed topic that is not purged yet? */
 bool erasure_awaits_purge(const struct view *v, const struct view_erasure *e);
-/* Could the tier store hold objects of this topic? */
-bool tier_was_used(const struct view_topic *t);
 
 const char *erasure_part_name(enum erasure_part part);
 const char *erasure_state_name(enum erasure_state state);

@@ -32,11 +32,16 @@ struct discard_work {
     struct discarded_task task[DISCARDED_BATCH_MAX];
 };
 
-static const struct view_topic *topic_of(const struct broker *b, const struct plog_id *id)
+const struct view_topic *discard_find_topic(const struct broker *b, const struct plog_id *id)
 {
     struct topic_id topic;
     memcpy(topic.bytes, id->topic, sizeof topic.bytes);
-    const struct view_topic *t = view_topic_by_id(b->view, &topic);
+    return view_topic_by_id(b->view, &topic);
+}
+
+static const struct view_topic *live_topic(const struct broker *b, const struct plog_id *id)
+{
+    const struct view_topic *t = discard_find_topic(b, id);
     return t && !t->deleted && id->partition < t->partitions_n ? t : NULL;
 }
 
@@ -86,7 +91,7 @@ static const char *why_erased(const struct view_topic *t, const struct discarded
 
 static const char *why_deleted(const struct broker *b, const struct discarded_name *name)
 {
-    const struct view_topic *t = topic_of(b, &name->id);
+    const struct view_topic *t = live_topic(b, &name->id);
     if (t && deleted_below(b, t, &name->id, name->epoch) > name->first)
         return "their offsets were deleted";
     return why_erased(t, name);
@@ -95,7 +100,7 @@ static const char *why_deleted(const struct broker *b, const struct discarded_na
 /* NULL: it may be kept. */
 static const char *why_not_kept(const struct broker *b, const struct discarded_name *name)
 {
-    const struct view_topic *t = topic_of(b, &name->id);
+    const struct view_topic *t = live_topic(b, &name->id);
     return t && has_expired(b, t, name) ? "they have expired" : why_deleted(b, name);
 }
 
@@ -140,7 +145,7 @@ static void copy_done(struct broker *b, struct discarded_file *file,
                       const struct discarded_task *task)
 {
     struct discarded_files *all = store_discarded(b->store);
-    const struct view_topic *t = topic_of(b, &file->name.id);
+    const struct view_topic *t = live_topic(b, &file->name.id);
     all->forget_at_ms = b->now_ms + DISCARD_REMOVED_MS;
     bool is_partial = task->copy.copied_bytes < task->copy.size_bytes;
     if (!t || why_not_kept(b, &file->name) || (is_partial && store_lacks_space(b->store))) {
@@ -265,7 +270,7 @@ bool discard_expire(struct broker *b)
             removal_begin(b, f, LOG_INFO, why);
         else if (is_check_due && f->state == DISCARDED_SAVED)
             enqueue(all, f, DISCARDED_SAVED);
-        has_erased |= why && why_erased(topic_of(b, &f->name.id), &f->name);
+        has_erased |= why && why_erased(live_topic(b, &f->name.id), &f->name);
     }
     batch_begin(b);
     return has_erased;
@@ -365,7 +370,7 @@ int64_t discard_unproven_from(const struct view_topic *t, const struct plog *log
 
 bool discard_prepare(struct broker *b, const struct view_topic *t, struct plog *log, int64_t from)
 {
-    if (b->view->level < VIEW_LEVEL_SIXTH || b->config.borrowed || t->internal ||
+    if (!view_allows(b->view, FEATURE_DISCARDED) || b->config.borrowed || t->internal ||
         standby_holds_copies(b))
         return true;
     int64_t end = plog_stable_offset(log);

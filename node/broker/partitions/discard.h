@@ -1,9 +1,12 @@
-/* A replica saves records before it gives them up, unless it knows that they were not acknowledged
+/* A replica saves records before it removes them, unless it knows that they were not acknowledged
  * (docs/internals/history.md). */
 #ifndef BROKER_PARTITIONS_DISCARD_H
 #define BROKER_PARTITIONS_DISCARD_H
 
 #include "broker/partitions/partition.h"
+
+/* The topic of a log or a file, even if it is deleted. NULL: the view does not have it. */
+const struct view_topic *discard_find_topic(const struct broker *b, const struct plog_id *id);
 
 /* The offset from which a leader's consent does not prove that it has the records of this log.
  * `common_end` is the one that came with the consent, or 0. */

@@ -10,18 +10,11 @@
 
 enum { ASK_AGAIN_MS = 1000 };
 
-static const struct view_topic *topic_of(const struct broker *b, const struct plog *log)
-{
-    struct topic_id id;
-    memcpy(id.bytes, plog_id(log)->topic, sizeof id.bytes);
-    return view_topic_by_id(b->view, &id);
-}
-
 /* Its partition, if the view assigns it to others. The view must include this process's
  * registration, because an earlier one may be older than the replica. */
 static const struct view_partition *moved_away(const struct broker *b, const struct plog *log)
 {
-    const struct view_topic *t = plog_user(log) ? NULL : topic_of(b, log);
+    const struct view_topic *t = plog_user(log) ? NULL : discard_find_topic(b, plog_id(log));
     int32_t index = plog_id(log)->partition;
     if (!t || !b->partitions.registered || !b->broker_epoch || t->deleted ||
         index >= t->partitions_n)
@@ -32,7 +25,7 @@ static const struct view_partition *moved_away(const struct broker *b, const str
 
 static void orphan_remove(struct broker *b, struct plog *log)
 {
-    const struct view_topic *t = topic_of(b, log);
+    const struct view_topic *t = discard_find_topic(b, plog_id(log));
     log_event(LOG_INFO, "broker",
               t->deleted ? "topic removed" : "replica of an earlier life removed",
               LOG_S("topic", view_topic_name(t)), LOG_I("partition", plog_id(log)->partition));
@@ -46,7 +39,7 @@ static void orphan_agreed(struct broker *b, const struct plog_id *id, int32_t le
     const struct view_partition *v = log ? moved_away(b, log) : NULL;
     if (!v || v->leader_epoch != leader_epoch)
         return;
-    const struct view_topic *t = topic_of(b, log);
+    const struct view_topic *t = discard_find_topic(b, plog_id(log));
     if (!discard_prepare(b, t, log, discard_unproven_from(t, log, common_end)))
         return; /* orphans_step asks again */
     orphan_remove(b, log);
@@ -61,7 +54,7 @@ void orphans_look(struct broker *b)
         next = store_next(b->store, log);
         if (plog_user(log))
             continue;
-        const struct view_topic *t = topic_of(b, log);
+        const struct view_topic *t = discard_find_topic(b, plog_id(log));
         bool moved = moved_away(b, log) != NULL;
         bool has_records = plog_end_offset(log) > plog_start_wanted(log);
         if ((t && t->deleted) || (moved && !(compares && has_records))) {
