@@ -47,6 +47,10 @@ groups:
         expr: increase(writ_truncations_committed_total[10m]) > 0 or (writ_truncations_committed_total > 0 and time() - process_start_time_seconds < 600)
         labels: {severity: page}
         annotations: {summary: "{{ $labels.instance }} truncated acknowledged records"}
+      - alert: WritRecordsDiscarded
+        expr: writ_discarded_review_files > 0
+        labels: {severity: ticket}
+        annotations: {summary: "{{ $labels.instance }} has discarded records that may be the last copy"}
       - alert: WritLeaderOutdated # the counter rises before the first scrape, which increase() would miss
         expr: writ_outdated_leaders_total > 0 unless writ_outdated_leaders_total == writ_outdated_leaders_total offset 10m
         labels: {severity: page}

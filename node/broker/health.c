@@ -1,6 +1,7 @@
 #include "broker/health.h"
 #include "alarm/table.h"
 #include "broker/partitions/cleaner.h"
+#include "broker/partitions/discard.h"
 #include "broker/partitions/masks/redact.h"
 #include "broker/partitions/once/once_memory.h"
 #include "broker/partitions/tier/steps.h"
@@ -75,6 +76,7 @@ void broker_health(const struct broker *b, struct broker_health *h, struct alarm
     alarm_replay(b, h, out);
     accounting_alarms(b, &h->full_limits, out);
     alarm_outdated(b, h, out);
+    discard_alarm(b, out);
     alarm_compaction(b, out);
     tier_store_alarm(b, out);
     tier_damage_alarm(b, out);

@@ -3,6 +3,7 @@
 #include "broker/coordinators/groups.h"
 #include "broker/damage.h"
 #include "broker/partitions/cleaner.h"
+#include "broker/partitions/discard.h"
 #include "broker/partitions/fetch_wait.h"
 #include "broker/partitions/fetcher.h"
 #include "broker/partitions/objects/steps.h"

@@ -1,5 +1,6 @@
 #include "log/discarded.h"
 
+#include "base/log.h"
 #include "base/mem.h"
 #include "base/minmax.h"
 #include "log/internal.h"
@@ -9,6 +10,7 @@
 #include <stdio.h>
 
 #define PARTIAL_SUFFIX "~"
+#define REVIEW_SUFFIX  ".review"
 
 /* ---- names ---- */
 
@@ -24,6 +26,7 @@ bool discarded_name_parse(const char *text, struct discarded_name *out)
         if (*field[i] < 0)
             return false;
     }
+    out->needs_review = slice_take(&rest, REVIEW_SUFFIX);
     (void)snprintf(replica, sizeof replica, "%.*s", (int)n, text);
     return rest.n == 0 &&
            strlen(text) + sizeof(DISCARDED_DIR "/" PARTIAL_SUFFIX) <= DISK_PATH_MAX &&
@@ -34,11 +37,12 @@ static void put_path(const struct discarded_name *name, const char *suffix, char
 {
     char replica[DISK_PATH_MAX];
     log_path_dir(&name->id, replica);
-    int n = snprintf(out, DISK_PATH_MAX,
-                     DISCARDED_DIR "%s.%" PRId64 "-%" PRId64 "-%" PRId64 "-%" PRId64 "-%" PRId64
-                                   "-%" PRId64 "%s",
-                     replica + strlen("topics"), name->first, name->end, name->epoch, name->erased,
-                     name->newest_ms, name->saved_ms, suffix);
+    int n =
+        snprintf(out, DISK_PATH_MAX,
+                 DISCARDED_DIR "%s.%" PRId64 "-%" PRId64 "-%" PRId64 "-%" PRId64 "-%" PRId64
+                               "-%" PRId64 "%s%s",
+                 replica + strlen("topics"), name->first, name->end, name->epoch, name->erased,
+                 name->newest_ms, name->saved_ms, name->needs_review ? REVIEW_SUFFIX : "", suffix);
     ASSERT(n < DISK_PATH_MAX);
 }
 
@@ -95,7 +99,17 @@ struct discarded_file *discarded_add(struct discarded_files *all, const struct d
     all->first = file;
     all->n++;
     all->size_bytes += size_bytes;
+    all->review_n += name->needs_review;
+    all->review_bytes += name->needs_review ? size_bytes : 0;
     return file;
+}
+
+void discarded_set_removed(struct discarded_files *all, struct discarded_file *file)
+{
+    file->state = DISCARDED_REMOVED;
+    all->size_bytes -= file->size_bytes;
+    all->review_n -= file->name.needs_review;
+    all->review_bytes -= file->name.needs_review ? file->size_bytes : 0;
 }
 
 void discarded_forget(struct discarded_files *all, struct discarded_file *file)
@@ -107,7 +121,8 @@ void discarded_forget(struct discarded_files *all, struct discarded_file *file)
     if (!all->first)
         map_free(&all->by_end);
     all->n--;
-    all->size_bytes -= file->size_bytes;
+    if (file->state != DISCARDED_REMOVED)
+        discarded_set_removed(all, file);
     mem_free(file->copy);
     mem_free(file);
 }
@@ -139,7 +154,7 @@ static void note_name(void *names, const char *name)
 }
 
 /* The process may have ended before it had synced a new name or a removal. */
-int discarded_load(struct discarded_files *all, struct disk *disk, struct err *err)
+void discarded_load(struct discarded_files *all, struct disk *disk)
 {
     struct bytes names = {0};
     int status = disk->list(disk, DISCARDED_DIR, note_name, &names);
@@ -147,7 +162,12 @@ int discarded_load(struct discarded_files *all, struct disk *disk, struct err *e
         load_file(all, disk, (const char *)names.p + at);
     bytes_free(&names);
     status = status ? status : disk->sync_dir(disk, DISCARDED_DIR);
-    return status && status != -ENOENT ? log_disk_error(err, "read", DISCARDED_DIR, status) : 0;
+    if (!status || status == -ENOENT)
+        return;
+    all->is_unreadable = true;
+    log_event(LOG_WARN, "log", "discarded records cannot be listed", LOG_I("errno", -status));
+    for (const struct discarded_file *f = all->first; f; f = f->next)
+        unindex(all, f); /* its name may not be durable */
 }
 
 /* ---- the files ---- */

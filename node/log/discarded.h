@@ -10,7 +10,7 @@
 
 #define DISCARDED_DIR "discarded"
 
-/* TOPIC_ID-PARTITION.FIRST-END-EPOCH-ERASED-NEWEST_MS-SAVED_MS */
+/* TOPIC_ID-PARTITION.FIRST-END-EPOCH-ERASED-NEWEST_MS-SAVED_MS[.review] */
 struct discarded_name {
     struct plog_id id;
     int64_t first, end; /* the first batch may begin below `first` */
@@ -18,6 +18,7 @@ struct discarded_name {
     int64_t erased;     /* the sequence up to which the log had finished all erasures */
     int64_t newest_ms;  /* from which the topic's retention counts */
     int64_t saved_ms;
+    bool needs_review; /* it is more than the tail that any crash leaves */
 };
 
 bool discarded_name_parse(const char *text, struct discarded_name *out);
@@ -44,8 +45,9 @@ struct discarded_file {
 struct discarded_files {
     struct discarded_file *first; /* owned */
     struct map by_end;
-    size_t n;
-    uint64_t size_bytes;
+    size_t n, review_n; /* only `n` includes the removed ones */
+    uint64_t size_bytes, review_bytes;
+    bool is_unreadable; /* the directory may have further files */
     /* The rest is maintained by the broker. */
     struct discarded_file *first_queued, *last_queued;
     bool is_working;
@@ -60,9 +62,10 @@ struct discarded_file *discarded_find(const struct discarded_files *all,
                                       const struct discarded_name *name);
 struct discarded_file *discarded_add(struct discarded_files *all, const struct discarded_name *name,
                                      uint64_t size_bytes);
+void discarded_set_removed(struct discarded_files *all, struct discarded_file *file);
 void discarded_forget(struct discarded_files *all, struct discarded_file *file);
-/* Lists the complete files, and removes the partial ones. */
-int discarded_load(struct discarded_files *all, struct disk *disk, struct err *err);
+/* Lists the complete files, and removes the partial ones. A failure sets is_unreadable. */
+void discarded_load(struct discarded_files *all, struct disk *disk);
 
 struct discarded_copy {
     struct discarded_name name;

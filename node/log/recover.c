@@ -536,7 +536,9 @@ int store_open_with(struct store **out, struct disk *disk, const struct store_co
     if (!e) {
         e = r->order_n ? open_existing(r) : open_fresh(r);
     }
-    e = e ? e : discarded_load(&s->discarded, disk, r->err);
+    if (!e) {
+        discarded_load(&s->discarded, disk);
+    }
     mem_free(r->image);
     mem_free(r->group);
     mem_free(r);

@@ -93,7 +93,7 @@ static bool is_saved(const struct cluster *c, const struct sim_node *n, int at, 
     bool is_found = false;
     memcpy(id.topic, loss_topic(c, at, &id.partition)->id.bytes, sizeof id.topic);
     sim_disk_power_cut_all(copy);
-    (void)discarded_load(&all, sim_disk_disk(copy), NULL);
+    discarded_load(&all, sim_disk_disk(copy));
     for (; all.first; discarded_forget(&all, all.first))
         is_found |= memcmp(&all.first->name.id, &id, sizeof id) == 0 &&
                     file_holds(sim_disk_disk(copy), all.first, offset, record);

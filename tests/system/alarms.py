@@ -304,8 +304,13 @@ def test_limits() -> set[str]:
         n.produce("small", ["still fits"], "-H", "id=1")
         assert '"once-memory is full"' in n.log()
         node.wait(lambda: "no room for new ids of large" in writ(n, "status"))
-        p.fire("WritReplayMemoryFull", repeat=True,
-               by=lambda: send(n, "signed", [[("x-jws-signature", signer.sign("signed", None, b"v"))] for _ in range(2000)]))
+
+        def fill_replay_memory() -> None:
+            """A signature takes at least 16 bytes. A busy machine needs minutes for so many, so no deadline applies."""
+            for _ in range((1 << 20) // 16 // 2048):
+                send(n, "signed", [[("x-jws-signature", signer.sign("signed", None, b"v"))] for _ in range(2048)])
+
+        p.fire("WritReplayMemoryFull", by=fill_replay_memory)
         node.wait(lambda: "replay-memory is full" in writ(n, "status"))
 
         n.produce("small", ["has no id"], check=False)
@@ -573,7 +578,7 @@ def test_cluster_has_a_flapping_node() -> set[str]:
 
 
 @suite("soak")
-@fires("WritDamageNotRepaired", "WritAcknowledgedRecordsTakenBack")
+@fires("WritDamageNotRepaired", "WritAcknowledgedRecordsTakenBack", "WritRecordsDiscarded")
 def test_cluster_loses_records() -> set[str]:
     with Cluster(*settings(scrub_rate=0)) as c, watch(c) as p:
         declare(c, topic("t", replicas=2, min_insync_replicas=1))
@@ -599,7 +604,7 @@ def test_cluster_loses_records() -> set[str]:
                       and c.partition("t", at=third)["leader"] == second)
             c.call("cont", str(first))
 
-        p.fire("WritAcknowledgedRecordsTakenBack", by=elect_a_replica_that_is_behind)
+        p.fire("WritAcknowledgedRecordsTakenBack", "WritRecordsDiscarded", by=elect_a_replica_that_is_behind)
         return p.fired
 
 

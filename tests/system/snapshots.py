@@ -103,7 +103,7 @@ class Snapshots(Cluster):
 
 
 def discarded_files(c: Cluster, at: int) -> list[Path]:
-    return sorted(Path(c.node(at)["data"]).glob("discarded/*[0-9]"))
+    return sorted(Path(c.node(at)["data"]).glob("discarded/*[!~]"))
 
 
 def discarded(c: Cluster, at: int, topic: str) -> list[Any]:
@@ -263,10 +263,12 @@ def test_a_recovery_saves_the_history_that_it_does_not_choose() -> None:
         for name in TOPICS:
             saved = [r["value"] for at in files for r in discarded(c, at, name)]
             assert sorted(c.consume(name) + saved) == sorted(EARLY + LATE + ["last"] + OTHER), saved
+        node.wait(lambda: ".review, then remove it" in c.alarms(1))
         c.writ("topic", "cut", "one", "--before", "2100-01-01", "--accept", "loses-records", at=1)
         node.wait(lambda: sum(len(discarded_files(c, at)) for at in files) == 1)
         c.writ("delete", "topic", "two", "--accept", "loses-records", at=1)
         node.wait(lambda: not any(discarded_files(c, at) for at in files))
+        node.wait(lambda: "--discarded" not in c.alarms(1))
 
 
 def test_discarded_records_are_read_like_others_and_expire() -> None:
@@ -287,7 +289,7 @@ def test_discarded_records_are_read_like_others_and_expire() -> None:
         segment = next(file for file in data.glob("topics/*/*.log") if b"ada@" in file.read_bytes())
         batch = segment.read_bytes()[:12 + struct.unpack_from(">i", segment.read_bytes(), 8)[0]]
         (data / "discarded").mkdir(exist_ok=True)
-        for age_days in (29, 31):
+        for age_days in (6 * 365, 8 * 365):
             saved_ms = int(time.time() - age_days * 86400) * 1000
             (data / "discarded" / f"{segment.parent.name}.0-1-0-0-{saved_ms}-{saved_ms}").write_bytes(batch)
         assert discarded(c, 1, "people") == 2 * [json.loads(c.writ("read", "people", "-o", "json", at=1).stdout)]

@@ -2,6 +2,7 @@
 #include "broker/partitions/fetcher.h"
 #include "broker/partitions/standby/standby.h"
 
+#include "alarm/table.h"
 #include "base/log.h"
 #include "base/minmax.h"
 #include "catalogue/erasure/erasures.h"
@@ -14,6 +15,7 @@
 
 enum {
     DISCARD_FILES_MAX = 16384,
+    DISCARD_LISTED_MAX = 2 * DISCARD_FILES_MAX, /* with those that make room or were removed */
     DISCARD_DISK_DIVISOR = 10, /* all files together take at most this part of the disk */
     DISCARD_ATTEMPTS_MAX = 3,
     DISCARD_RESUME_MS = 50,           /* so that many copies share one pass over all replicas */
@@ -21,9 +23,8 @@ enum {
     DISCARD_REMOVED_MS = 60000,   /* for which removed files are remembered after the last copy */
     DISCARD_CHECK_MS = 60000,     /* between searches for files that an operator has removed */
     DISCARD_WARN_MS = 10000,      /* between warnings; the lines in between have the level info */
-    DISCARD_RECLAIM_DIVISOR = 16, /* a full disk frees at least this part of its watermark */
+    DISCARD_RECLAIM_DIVISOR = 16, /* the least part of the watermark or the files to free */
 };
-#define DISCARD_KEEP_MS (INT64_C(30) * 86400000)
 
 struct discard_work {
     struct work work;
@@ -56,16 +57,20 @@ static enum log_level warning_level(struct broker *b)
 
 /* ---- how long records are kept ---- */
 
-/* Records of this epoch below the result have been deleted on purpose. */
-static int64_t deleted_below(const struct broker *b, const struct view_topic *t,
-                             const struct plog_id *id, int64_t epoch)
+/* An operator has cut the records of this epoch below the result. */
+static int64_t cut_below(const struct view_topic *t, const struct plog_id *id, int64_t epoch)
 {
-    const struct plog *log = store_find(b->store, id);
     const struct view_cut *cut = id->partition < t->cuts_n ? &t->cut[id->partition] : NULL;
-    int64_t start = log ? plog_start_offset(log) : 0;
+    return cut && epoch <= cut->leader_epoch ? cut->offset : 0;
+}
+
+static int64_t start_offset(const struct broker *b, const struct view_topic *t,
+                            const struct plog_id *id)
+{
     if (t->tiering.on || view_tier(t, id->partition).version > 0)
-        start = view_tier(t, id->partition).start;
-    return cut && epoch <= cut->leader_epoch ? max_i64(start, cut->offset) : start;
+        return view_tier(t, id->partition).start;
+    const struct plog *log = store_find(b->store, id);
+    return log ? plog_start_offset(log) : 0;
 }
 
 static bool has_expired(const struct broker *b, const struct view_topic *t,
@@ -74,7 +79,7 @@ static bool has_expired(const struct broker *b, const struct view_topic *t,
     int64_t age_ms = b->time_ms - name->saved_ms;
     if (b->group_time.doubted || view_suspends_retention(b->view, t))
         return false;
-    return age_ms > DISCARD_KEEP_MS || (t->compaction.on && age_ms > t->compaction.max_lag_ms) ||
+    return (t->compaction.on && age_ms > t->compaction.max_lag_ms) ||
            (t->cleanup != CLEANUP_COMPACT && t->retention_ms >= 0 &&
             b->time_ms - name->newest_ms > t->retention_ms);
 }
@@ -92,7 +97,8 @@ static const char *why_erased(const struct view_topic *t, const struct discarded
 static const char *why_deleted(const struct broker *b, const struct discarded_name *name)
 {
     const struct view_topic *t = live_topic(b, &name->id);
-    if (t && deleted_below(b, t, &name->id, name->epoch) > name->first)
+    if (t && (start_offset(b, t, &name->id) >= name->end ||
+              cut_below(t, &name->id, name->epoch) > name->first))
         return "their offsets were deleted";
     return why_erased(t, name);
 }
@@ -182,9 +188,7 @@ static void task_done(struct broker *b, struct discarded_file *file,
         file->state = DISCARDED_UNSAVED;
         file->attempts = DISCARD_ATTEMPTS_MAX;
     } else {
-        file->state = DISCARDED_REMOVED;
-        all->size_bytes -= file->size_bytes;
-        file->size_bytes = 0;
+        discarded_set_removed(all, file);
     }
 }
 
@@ -252,7 +256,7 @@ bool discard_expire(struct broker *b)
 {
     struct discarded_files *all = store_discarded(b->store);
     if (!b->partitions.registered || !b->broker_epoch) /* the view may be older than the files */
-        return all->n > 0;
+        return all->n > 0 || all->is_unreadable;
     bool has_erased = false, is_check_due = b->now_ms >= all->check_at_ms;
     if (is_check_due)
         all->check_at_ms = b->now_ms + DISCARD_CHECK_MS;
@@ -273,7 +277,7 @@ bool discard_expire(struct broker *b)
         has_erased |= why && why_erased(live_topic(b, &f->name.id), &f->name);
     }
     batch_begin(b);
-    return has_erased;
+    return has_erased || all->is_unreadable;
 }
 
 struct aged_file {
@@ -289,26 +293,109 @@ static int by_age(const void *a, const void *b)
     return x->end != y->end ? (x->end < y->end ? -1 : 1) : memcmp(&x->id, &y->id, sizeof x->id);
 }
 
+static bool is_evictable(const struct discarded_file *f)
+{
+    return f->state == DISCARDED_SAVED && !f->name.needs_review;
+}
+
+struct amount {
+    int64_t files, bytes;
+};
+
+static struct amount count_evictable(const struct discarded_files *all)
+{
+    struct amount sum = {0};
+    for (const struct discarded_file *f = all->first; f; f = f->next)
+        if (is_evictable(f))
+            sum = (struct amount){sum.files + 1, sum.bytes + (int64_t)f->size_bytes};
+    return sum;
+}
+
+/* Begins to remove at least this much, if it can, oldest first. Returns the bytes. */
+static uint64_t evict(struct broker *b, struct amount wanted, const char *why)
+{
+    struct discarded_files *all = store_discarded(b->store);
+    struct aged_file *saved = mem_alloc(all->n * sizeof *saved);
+    int64_t n = 0, freed_bytes = 0;
+    for (struct discarded_file *f = all->first; f; f = f->next)
+        if (is_evictable(f))
+            saved[n++].file = f;
+    qsort(saved, (size_t)n, sizeof *saved, by_age);
+    for (int64_t i = 0; i < n && (i < wanted.files || freed_bytes < wanted.bytes); i++) {
+        freed_bytes += (int64_t)saved[i].file->size_bytes;
+        removal_begin(b, saved[i].file, i == 0 ? LOG_WARN : LOG_INFO, why);
+    }
+    mem_free(saved);
+    return (uint64_t)freed_bytes;
+}
+
+static uint64_t limit_bytes(const struct broker *b)
+{
+    return (uint64_t)(b->total_bytes > 0 ? b->total_bytes : INT64_MAX) / DISCARD_DISK_DIVISOR;
+}
+
 void discard_observe_space(struct broker *b, uint64_t free_bytes, uint64_t watermark_bytes)
 {
     struct discarded_files *all = store_discarded(b->store);
     all->spare_bytes = free_bytes - min_u64(free_bytes, watermark_bytes);
-    if (!store_lacks_space(b->store) || b->config.borrowed || all->is_working || all->n == 0)
+    if (b->config.borrowed || all->n == 0)
         return;
-    int64_t wanted_bytes = max_i64((int64_t)watermark_bytes - (int64_t)free_bytes,
-                                   (int64_t)watermark_bytes / DISCARD_RECLAIM_DIVISOR);
-    struct aged_file *saved = mem_alloc(all->n * sizeof *saved);
-    size_t n = 0;
-    for (struct discarded_file *f = all->first; f; f = f->next)
-        if (f->state == DISCARDED_SAVED)
-            saved[n++].file = f;
-    qsort(saved, n, sizeof *saved, by_age);
-    for (size_t i = 0; i < n && wanted_bytes >= 0; i++) {
-        wanted_bytes -= (int64_t)saved[i].file->size_bytes;
-        removal_begin(b, saved[i].file, i == 0 ? LOG_WARN : LOG_INFO, "the disk is full");
+    if (store_lacks_space(b->store) && !all->is_working) {
+        int64_t wanted_bytes = max_i64((int64_t)watermark_bytes - (int64_t)free_bytes,
+                                       (int64_t)watermark_bytes / DISCARD_RECLAIM_DIVISOR);
+        (void)evict(b, (struct amount){1, wanted_bytes}, "the disk is full");
+    } else if (all->n > DISCARD_FILES_MAX || all->size_bytes > limit_bytes(b)) {
+        struct amount excess = count_evictable(all);
+        excess.files += (int64_t)all->review_n - DISCARD_FILES_MAX;
+        excess.bytes += (int64_t)all->review_bytes - (int64_t)limit_bytes(b);
+        (void)evict(b, excess, "the files exceed their limits");
     }
-    mem_free(saved);
     batch_begin(b);
+}
+
+/* ---- files that an operator must review ---- */
+
+/* After an ordinary crash, a replica discards only records above its high watermark. */
+static bool needs_review(const struct view_topic *t, const struct plog *log, int64_t from)
+{
+    struct partition_history h = view_history(t, plog_id(log)->partition);
+    for (; history_changed_since(h, plog_last_epoch(log)); h.n--) {
+        enum history_cause cause = h.change[h.n - 1].cause;
+        if (cause == HISTORY_BY_RECOVERY || cause == HISTORY_BY_SNAPSHOT)
+            return true;
+    }
+    return from < plog_high_watermark(log);
+}
+
+static const struct discarded_file *next_for_review(const struct discarded_file *f)
+{
+    while (f && !(f->state == DISCARDED_SAVED && f->name.needs_review))
+        f = f->next;
+    return f;
+}
+
+size_t discard_count_for_review(const struct broker *b)
+{
+    size_t n = 0;
+    const struct discarded_file *f = next_for_review(store_discarded(b->store)->first);
+    for (; f; f = next_for_review(f->next))
+        n++;
+    return n;
+}
+
+void discard_alarm(const struct broker *b, struct alarms *out)
+{
+    const struct discarded_files *all = store_discarded(b->store);
+    if (all->is_unreadable)
+        ALARM_RAISE(DISCARDED_UNREADABLE, out);
+    const struct discarded_file *f = next_for_review(all->first);
+    const struct view_topic *t = f && b->view ? live_topic(b, &f->name.id) : NULL;
+    if (!t)
+        return;
+    char path[DISK_PATH_MAX];
+    discarded_path(&f->name, path);
+    ALARM_RAISE(RECORDS_DISCARDED, out, discard_count_for_review(b), SLICE_FMT(view_topic_name(t)),
+                f->name.id.partition, path);
 }
 
 /* ---- saving ---- */
@@ -318,29 +405,45 @@ void discard_observe_space(struct broker *b, uint64_t free_bytes, uint64_t water
 static struct discarded_file *find_file(const struct broker *b, const struct discarded_name *name)
 {
     struct discarded_file *f = discarded_find(store_discarded(b->store), name);
-    return f && f->name.first <= name->first && !why_deleted(b, &f->name) ? f : NULL;
+    if (!f || (name->needs_review && !f->name.needs_review))
+        return NULL;
+    return f->name.first <= name->first && !why_deleted(b, &f->name) ? f : NULL;
 }
 
-/* Half of the space above the watermark is left to producers and the journal. */
-static bool has_space(const struct broker *b, uint64_t size_bytes)
+/* Evictable files do not count against the limits, because discard_observe_space removes the
+ * excess. `log_bytes` includes the later segments of the same log, which the copy must not evict.
+ */
+static bool make_space(struct broker *b, const struct discarded_copy *copy, uint64_t log_bytes)
 {
-    const struct discarded_files *all = store_discarded(b->store);
-    if (all->n >= DISCARD_FILES_MAX || store_is_full(b->store))
+    struct discarded_files *all = store_discarded(b->store);
+    bool has_priority = copy->name.needs_review;
+    uint64_t saving_bytes = all->saving_bytes + copy->size_bytes;
+    uint64_t new_bytes = has_priority ? copy->size_bytes : max_u64(saving_bytes, log_bytes);
+    if (store_is_full(b->store) || all->review_n >= DISCARD_FILES_MAX ||
+        all->review_bytes + new_bytes > limit_bytes(b) ||
+        (!has_priority && all->n >= DISCARD_LISTED_MAX))
         return false;
-    if (b->total_bytes <= 0)
+    /* Half of the space above the watermark is left to producers and the journal. */
+    int64_t missing_bytes = 2 * (int64_t)saving_bytes - (int64_t)all->spare_bytes;
+    if (b->total_bytes <= 0 || missing_bytes <= 0)
         return true;
-    return all->size_bytes + size_bytes <= (uint64_t)b->total_bytes / DISCARD_DISK_DIVISOR &&
-           all->saving_bytes + size_bytes <= all->spare_bytes / 2;
+    struct amount old = count_evictable(all);
+    if (2 * max_u64(saving_bytes, new_bytes) > all->spare_bytes + (uint64_t)old.bytes)
+        return false;
+    struct amount wanted = {old.files / DISCARD_RECLAIM_DIVISOR, missing_bytes};
+    all->spare_bytes += evict(b, wanted, "newer records need the space"); /* ahead in the queue */
+    return true;
 }
 
 /* Returns why the records cannot be saved, or NULL. */
-static const char *save(struct broker *b, const struct discarded_copy *copy, bool *is_pending)
+static const char *save(struct broker *b, const struct discarded_copy *copy, uint64_t log_bytes,
+                        bool *is_pending)
 {
     const char *why = why_not_kept(b, &copy->name);
     if (why)
         return why;
     struct discarded_file *file = find_file(b, &copy->name);
-    if (!file && !has_space(b, copy->size_bytes))
+    if (!file && !make_space(b, copy, log_bytes))
         return "there is no space for them";
     if (!file)
         file = discarded_add(store_discarded(b->store), &copy->name, copy->size_bytes);
@@ -378,10 +481,14 @@ bool discard_prepare(struct broker *b, const struct view_topic *t, struct plog *
     bool is_pending = false;
     uint64_t before_bytes = store_discarded(b->store)->saving_bytes;
     from = max_i64(from, plog_start_wanted(log));
-    from = max_i64(from, deleted_below(b, t, plog_id(log), plog_epoch_at(log, end - 1)));
+    from = max_i64(from, start_offset(b, t, plog_id(log)));
+    from = max_i64(from, cut_below(t, plog_id(log), plog_epoch_at(log, end - 1)));
+    uint64_t log_bytes = 0;
     for (int64_t next = end; next > from;) {
         struct discarded_copy copy = plog_plan_discarded(log, from, next, b->time_ms);
-        const char *obstacle = save(b, &copy, &is_pending);
+        copy.name.needs_review = needs_review(t, log, from);
+        log_bytes += copy.size_bytes;
+        const char *obstacle = save(b, &copy, log_bytes, &is_pending);
         why = why ? why : obstacle;
         next = copy.name.first;
     }
@@ -394,7 +501,7 @@ bool discard_prepare(struct broker *b, const struct view_topic *t, struct plog *
                   LOG_I("bytes", (int64_t)begun_bytes));
     if (!why || is_pending)
         return !is_pending;
-    enum log_level level = warning_level(b);
+    enum log_level level = needs_review(t, log, from) ? LOG_WARN : warning_level(b);
     log_event(level, "broker", "discarded records are not all saved",
               LOG_S("topic", view_topic_name(t)), LOG_I("partition", plog_id(log)->partition),
               LOG_I("first", from), LOG_I("last", end - 1), LOG_T("why", why));

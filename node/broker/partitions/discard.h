@@ -21,7 +21,12 @@ bool discard_prepare(struct broker *b, const struct view_topic *t, struct plog *
 /* Begins to remove the files that are due. Returns true while one may have erased records. */
 bool discard_expire(struct broker *b);
 
-/* For each EVENT_SPACE. Begins to remove the oldest files if the disk is too full for writes. */
+/* For each EVENT_SPACE. Begins to remove the oldest files that need no review, if the files exceed
+ * their limits or the disk is too full for writes. */
 void discard_observe_space(struct broker *b, uint64_t free_bytes, uint64_t watermark_bytes);
+
+struct alarms;
+void discard_alarm(const struct broker *b, struct alarms *out);
+size_t discard_count_for_review(const struct broker *b);
 
 #endif

@@ -137,7 +137,8 @@ static int fill(struct filling *f)
     rc = rc ? rc : each_entry(f, "sites", copy_site);
     rc = rc ? rc : each_entry(f, "journal", copy_checkpoint);
     rc = rc ? rc : each_entry(f, "journal", copy_file);
-    rc = rc ? rc : each_entry(f, DISCARDED_DIR, link_file);
+    if (!rc && faccessat(f->from, DISCARDED_DIR, R_OK, AT_EACCESS) == 0) /* no log needs it */
+        rc = each_entry(f, DISCARDED_DIR, link_file);
     return rc ? rc : each_entry(f, "topics", link_replica);
 }
 

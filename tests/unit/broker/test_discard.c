@@ -1,11 +1,15 @@
-/* A replica saves the records that it gives up, and removes the copy when they are due. */
+/* A replica saves the records that it discards, and removes the copy when they are due. */
 #include "trio.h"
 
+#include "alarm/table.h"
+#include "broker/health.h"
+#include "broker/partitions/discard.h"
 #include "log/discarded.h"
 
 #include <errno.h>
 
-enum { COMMON = 5, OWN = 3, LATER = 7 };
+enum { COMMON = 5, OWN = 3, LATER = 7, OLD_BYTES = 1000 };
+#define YEAR_MS (INT64_C(365) * 86400000)
 
 static void put(struct trio *t, int32_t node, int16_t acks, int n)
 {
@@ -115,15 +119,18 @@ static void test_the_copy_is_removed_when_it_is_due(void **state)
     for (int cause = 0; cause < CAUSES; cause++) {
         struct trio *t = diverge(1);
         rejoin(t);
-        start_wish(t->node[2].broker, trio_part(t, 2, 0), COMMON);
+        start_wish(t->node[2].broker, trio_part(t, 2, 0), COMMON + OWN - 1);
+        saved(t)->name.saved_ms -= YEAR_MS;
         trio_run_ms(t, 5000);
+        assert_int_equal(saved(t)->state, DISCARDED_SAVED);
+        saved(t)->name.saved_ms += YEAR_MS;
         assert_int_equal(saved(t)->name.first, COMMON);
         if (cause == BY_RETENTION) {
             trio_cut(t, 1, true); /* so that its log start stays */
             t->retention_ms = 1000;
             trio_publish(t);
         } else {
-            start_wish(t->node[2].broker, trio_part(t, 2, 0), COMMON + 1);
+            start_wish(t->node[2].broker, trio_part(t, 2, 0), COMMON + OWN);
         }
         TRIO_UNTIL(t, 5000, files_n(t) == 0);
         trio_free(t);
@@ -135,10 +142,12 @@ static void test_a_copy_that_expires_is_not_begun_again(void **state)
     (void)state;
     struct trio *t = diverge(1);
     struct discarded_files *all = store_discarded(t->node[1].broker->store);
+    t->retention_ms = YEAR_MS;
+    trio_publish(t);
     trio_cut(t, 1, false);
     while (all->n == 0)
         assert_true(trio_step(t));
-    all->first->name.saved_ms -= INT64_C(31) * 86400000;
+    all->first->name.newest_ms -= 2 * YEAR_MS;
     rejoin(t);
     trio_run_ms(t, 5000);
     assert_int_equal(all->n, 1);
@@ -224,6 +233,98 @@ static void test_a_batch_is_durable_although_one_copy_fails(void **state)
     trio_free(t);
 }
 
+static bool has_alarm(const struct trio *t, enum alarm_cause cause)
+{
+    struct broker_health health = {0};
+    struct alarms all = {0};
+    bool is_raised = false;
+    broker_health(t->node[1].broker, &health, &all);
+    for (size_t i = 0; i < all.n; i++)
+        is_raised |= all.item[i].cause == cause;
+    alarms_free(&all);
+    return is_raised;
+}
+
+static void test_only_files_for_review_raise_the_alarm_and_survive_a_full_disk(void **state)
+{
+    static const struct {
+        enum history_cause cause;
+        bool is_earlier, is_acknowledged, needs_review;
+    } cases[] = {{HISTORY_BY_RECOVERY, true, false, false},
+                 {HISTORY_BY_RECOVERY, false, false, true},
+                 {HISTORY_BY_SNAPSHOT, false, false, true},
+                 {HISTORY_BY_ELECTION, false, false, false},
+                 {HISTORY_BY_ELECTION, false, true, true}};
+    (void)state;
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        struct trio *t = diverge(1);
+        struct disk *d = sim_disk_disk(t->node[1].disk);
+        char path[DISK_PATH_MAX];
+        t->change = &(struct history_change){t->part[0].leader_epoch - cases[i].is_earlier,
+                                             cases[i].cause, COMMON, 0};
+        if (cases[i].is_acknowledged)
+            plog_set_high_watermark(t->node[1].broker->store, trio_part(t, 1, 0)->log, COMMON + 1);
+        trio_publish(t);
+        trio_run_ms(t, 100);
+        rejoin(t);
+        trio_crash(t, 1, true);
+        trio_start(t, 1);
+        trio_run_ms(t, 2000);
+        discarded_path(&saved(t)->name, path);
+        assert_int_equal(has_alarm(t, ALARM_RECORDS_DISCARDED), cases[i].needs_review);
+        trio_set_full(t, 1, true);
+        trio_run_ms(t, 2000);
+        assert_int_equal(files_n(t), cases[i].needs_review);
+        (void)d->remove(d, path);
+        TRIO_UNTIL(t, 70000, store_discarded(t->node[1].broker->store)->review_n == 0);
+        assert_false(has_alarm(t, ALARM_RECORDS_DISCARDED));
+        trio_free(t);
+    }
+}
+
+static void test_the_oldest_ordinary_file_makes_room(void **state)
+{
+    enum { BY_SIZE, BY_NUMBER, BY_FREE_SPACE, CAUSES };
+    (void)state;
+    for (int cause = 0; cause < CAUSES; cause++) {
+        struct trio *t = diverge(1);
+        struct broker *b = t->node[1].broker;
+        struct discarded_files *all = store_discarded(b->store);
+        struct discarded_name name = {.id = *plog_id(trio_part(t, 1, 0)->log), .end = 1};
+        all->check_at_ms = INT64_MAX; /* the old files are only in the list */
+        for (; name.saved_ms < (cause == BY_NUMBER ? 16384 : 3); name.saved_ms++) {
+            name.needs_review = name.saved_ms == 0;
+            discarded_add(all, &name, OLD_BYTES)->state = DISCARDED_SAVED;
+        }
+        b->total_bytes = cause == BY_SIZE ? 30 * OLD_BYTES : INT32_MAX;
+        discard_observe_space(b, cause == BY_FREE_SPACE ? 1 : INT32_MAX, 0);
+        rejoin(t);
+        assert_int_equal(saved(t)->name.first, COMMON);
+        trio_set_space(t, 1, INT32_MAX, (uint64_t)b->total_bytes);
+        trio_run_ms(t, 1000);
+        for (const struct discarded_file *f = all->first; f; f = f->next)
+            assert_int_equal(f->state, f->name.saved_ms == 1 ? DISCARDED_REMOVED : DISCARDED_SAVED);
+        trio_free(t);
+    }
+}
+
+static void test_an_unreadable_directory_stops_only_erasures(void **state)
+{
+    (void)state;
+    struct trio *t = diverge(1);
+    rejoin(t);
+    for (int fails = 1; fails >= 0; fails--) {
+        trio_crash(t, 1, false);
+        sim_disk_fail(t->node[1].disk, fails ? SIM_DISK_READ : 0, DISCARDED_DIR, 1, EACCES, 0);
+        trio_start(t, 1);
+        trio_run_ms(t, 5000);
+        rejoin(t);
+        assert_int_equal(discard_expire(t->node[1].broker), fails);
+        assert_int_equal(has_alarm(t, ALARM_DISCARDED_UNREADABLE), fails);
+    }
+    trio_free(t);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -236,6 +337,9 @@ int main(void)
         cmocka_unit_test(test_a_start_leaves_unknown_files_alone),
         cmocka_unit_test(test_a_moved_replica_saves_nothing_that_the_leader_has),
         cmocka_unit_test(test_a_batch_is_durable_although_one_copy_fails),
+        cmocka_unit_test(test_only_files_for_review_raise_the_alarm_and_survive_a_full_disk),
+        cmocka_unit_test(test_the_oldest_ordinary_file_makes_room),
+        cmocka_unit_test(test_an_unreadable_directory_stops_only_erasures),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

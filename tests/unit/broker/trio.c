@@ -124,7 +124,7 @@ static const struct view *make_view(struct trio *t)
     size_t topics_n = t->groups ? 2 : 1;
     for (int i = 0; i < t->parts_n; i++) {
         const struct trio_part *p = &t->part[i];
-        history[i].refilling = t->refilling;
+        history[i] = (struct partition_history){t->change, !!t->change, t->refilling, {0}};
         vp[i] = (struct view_partition){.leader = p->leader,
                                         .leader_epoch = p->leader_epoch,
                                         .partition_epoch = p->partition_epoch,
@@ -151,7 +151,7 @@ static const struct view *make_view(struct trio *t)
                               .version = t->version,
                               .partition = vp,
                               .partitions_n = t->parts_n,
-                              .history = t->refilling ? history : NULL,
+                              .history = t->refilling || t->change ? history : NULL,
                               .retention_ms = t->retention_ms,
                               .log_append_time = t->log_append_time,
                               .retention_bytes = -1,
@@ -730,11 +730,18 @@ static void start(struct trio *t, int32_t node)
     event(t, node, &(struct event){.kind = EVENT_VIEW, .view = make_view(t)});
 }
 
-void trio_set_full(struct trio *t, int32_t node, bool full)
+void trio_set_space(struct trio *t, int32_t node, uint64_t free_bytes, uint64_t total_bytes)
 {
     event(t, node,
-          &(struct event){
-              .kind = EVENT_SPACE, .free_bytes = full ? 1 : 1u << 30, .watermark_bytes = 2});
+          &(struct event){.kind = EVENT_SPACE,
+                          .free_bytes = free_bytes,
+                          .total_bytes = total_bytes,
+                          .watermark_bytes = 2});
+}
+
+void trio_set_full(struct trio *t, int32_t node, bool full)
+{
+    trio_set_space(t, node, full ? 1 : 1u << 30, 0);
 }
 
 void trio_set_isolated(struct trio *t, int32_t node, bool is_isolated)

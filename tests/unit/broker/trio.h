@@ -94,7 +94,8 @@ struct trio {
     int parts_n;
     uint64_t version;
     int32_t min_insync;
-    int64_t retention_ms; /* -1: everything is kept */
+    int64_t retention_ms;                /* -1: everything is kept */
+    const struct history_change *change; /* of every partition; NULL: none */
     bool log_append_time;
     bool refilling;    /* a restore holds every partition back from clients */
     bool refuse_alter; /* the catalogue answers that it is away */
@@ -125,6 +126,7 @@ struct trio *trio_new_groups(uint64_t seed, int nodes, int partitions, int32_t m
 void trio_free(struct trio *t);
 /* Its disk takes no records, or does again. */
 void trio_set_full(struct trio *t, int32_t node, bool full);
+void trio_set_space(struct trio *t, int32_t node, uint64_t free_bytes, uint64_t total_bytes);
 void trio_set_isolated(struct trio *t, int32_t node, bool is_isolated);
 bool trio_step(struct trio *t);
 void trio_run_ms(struct trio *t, int64_t ms);

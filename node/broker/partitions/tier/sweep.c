@@ -5,7 +5,6 @@
 
 #include "base/codec.h"
 #include "base/minmax.h"
-#include "catalogue/erasure/erasures.h"
 
 #include <stdio.h>
 
