@@ -263,6 +263,8 @@ def test_a_recovery_saves_the_history_that_it_does_not_choose() -> None:
         for name in TOPICS:
             saved = [r["value"] for at in files for r in discarded(c, at, name)]
             assert sorted(c.consume(name) + saved) == sorted(EARLY + LATE + ["last"] + OTHER), saved
+        assert "--discarded" not in c.alarms(1)
+        c.writ("upgrade", "--edition", "2027", at=1)
         node.wait(lambda: ".review, then remove it" in c.alarms(1))
         c.writ("topic", "cut", "one", "--before", "2100-01-01", "--accept", "loses-records", at=1)
         node.wait(lambda: sum(len(discarded_files(c, at)) for at in files) == 1)

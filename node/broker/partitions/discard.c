@@ -9,6 +9,7 @@
 #include "catalogue/restore/view_hold.h"
 #include "catalogue/view.h"
 #include "log/discarded.h"
+#include "policy/editions/edition.h"
 
 #include <errno.h>
 #include <stdlib.h>
@@ -390,7 +391,7 @@ void discard_alarm(const struct broker *b, struct alarms *out)
         ALARM_RAISE(DISCARDED_UNREADABLE, out);
     const struct discarded_file *f = next_for_review(all->first);
     const struct view_topic *t = f && b->view ? live_topic(b, &f->name.id) : NULL;
-    if (!t)
+    if (!t || !edition_has(b->view->edition, EDITION_REPORTS_DISCARDED))
         return;
     char path[DISK_PATH_MAX];
     discarded_path(&f->name, path);

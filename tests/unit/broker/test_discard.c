@@ -271,6 +271,9 @@ static void test_only_files_for_review_raise_the_alarm_and_survive_a_full_disk(v
         trio_start(t, 1);
         trio_run_ms(t, 2000);
         discarded_path(&saved(t)->name, path);
+        assert_int_equal(discard_count_for_review(t->node[1].broker), cases[i].needs_review);
+        assert_false(has_alarm(t, ALARM_RECORDS_DISCARDED));
+        ((struct view *)t->node[1].broker->view)->edition = EDITION_2027;
         assert_int_equal(has_alarm(t, ALARM_RECORDS_DISCARDED), cases[i].needs_review);
         trio_set_full(t, 1, true);
         trio_run_ms(t, 2000);
