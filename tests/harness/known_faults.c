@@ -14,8 +14,8 @@ static const struct fault_case cases[KNOWN_FAULTS] = {
     [FAULT_replaced_queue_leader] = {MODE_BIT(share), "after its end was confirmed",
                                      script_isolate_nodes},
     [FAULT_snapshot_loss_unrecorded] = {MODE_BIT(losses), "history does not say so", NULL},
-    [FAULT_deleted_records_reported_lost] = {MODE_BIT(standby) | MODE_BIT(tier), "misses a record",
-                                             script_lose_leader_after_reset},
+    [FAULT_start_forgotten_in_resync] = {MODE_BIT(standby) | MODE_BIT(tier), "misses a record",
+                                         script_fail_back_before_sweep},
     [FAULT_repair_of_compacted] = {MODE_BIT(compact) | MODE_BIT(damage), "cannot be read",
                                    script_damage_compacted_replicas},
 };
@@ -38,6 +38,8 @@ static const struct fixed_case fixed_cases[] = {
     {"diverged-successor-and-holder", MODE_BIT(losses), script_diverged_successor_and_holder},
     {"write-after-unnoticed-snapshot", MODE_BIT(losses), script_write_after_unnoticed_snapshot},
     {"write-after-noticed-snapshot", MODE_BIT(losses), script_write_after_noticed_snapshot},
+    {"lose-leader-after-reset", MODE_BIT(standby) | MODE_BIT(tier), script_lose_leader_after_reset},
+    {"fail-back-after-cut", MODE_BIT(standby) | MODE_BIT(tier), script_fail_back_after_cut},
     {"fail-back-early", MODE_BIT(standby), script_fail_back_early},
     {"fail-over-after-compaction", MODE_BIT(standby), script_fail_over_after_compaction},
 };

@@ -24,19 +24,12 @@ static void fail_read(struct cluster *c, const struct site_reader *r, int64_t of
                       at->partition, offset, what);
 }
 
-static bool is_deleted_before_failover(const struct cluster *c, const struct site_reader *r,
-                                       const struct site_entry *e)
-{
-    return (c->options.modes & MODE_BIT(tier)) && sites->failovers > 0 &&
-           e->offset < r->log->start && known_fault_is_exempt(FAULT_deleted_records_reported_lost);
-}
-
 /* 171. The offsets from the reader's own up to `end` precede `last`, or are in its batch. */
 static void check_skipped(struct cluster *c, const struct site_reader *r,
                           const struct site_entry *last, int64_t end)
 {
     for (const struct site_entry *e = last; e && e->offset >= r->offset; e = e->parent)
-        if (e->offset < end && e->tag && !e->erasure && !is_deleted_before_failover(c, r, e))
+        if (e->offset < end && e->tag && !e->erasure)
             fail_read(c, r, e->offset, "a reader misses a record");
 }
 

@@ -1,6 +1,8 @@
 /* The scripts of the known faults of a pair of sites. `a` is the first primary. */
 #include "harness/sites.h"
+#include "harness/tiered.h"
 
+#include "broker/partitions/tier/state.h"
 #include "catalogue/masks/view_personal.h"
 #include "catalogue/standby/checkpoint.h"
 
@@ -190,24 +192,115 @@ static bool begins_beyond_tier(struct cluster *c)
     return p && plog_start_offset(p->log) > partition_tier_row(p).end;
 }
 
+static void keep_store_well(struct cluster *c)
+{
+    c->tiered->store.fault = STORE_WELL;
+    c->tiered->store.until_us = INT64_MAX;
+}
+
+/* A deletion would remove a gap before a reader meets it. */
+static void pause_deletions(bool is_paused)
+{
+    sites->trimmer.is_paused = sites->producer[PLACE_TRIMMED].client.is_paused = is_paused;
+}
+
+static void fail_over_beyond_tier(struct cluster *c)
+{
+    pause_deletions(true);
+    if (fail_over_to(c))
+        script_wait(c->site == 0 ? c : c->other, 8000);
+    if (begins_beyond_tier(c))
+        cluster_violation(c, "the log still begins beyond its tier");
+}
+
+/* Meanwhile delays the leader's commits, except one for which its log waits. */
+static bool begins_before_commit(struct cluster *c)
+{
+    const struct partition *p = trimmed_leader(c);
+    if (p && p->tier) {
+        struct broker *b = c->node[p->view->leader - 1].broker;
+        bool is_awaited = p->tier->is_cutting && p->tier->proposal.state == PROPOSAL_READY;
+        b->partitions.tiering->commit_again_ms = b->now_ms + (is_awaited ? 0 : 1000);
+    }
+    return begins_beyond_tier(c);
+}
+
 /* The leader is lost before it has committed the new start to the tier. */
 void script_lose_leader_after_reset(struct cluster *a)
 {
     struct cluster *b = a->other;
+    keep_store_well(b);
     if (!script_await(a, has_exact_checkpoint) || !script_await(b, has_tiered_records))
         return;
     cut_sites(a, true);
     script_wait(a, 8000);
     cut_sites(a, false);
-    if (!script_await(b, begins_beyond_tier))
+    if (!script_await(b, begins_before_commit))
         return;
-    script_wait(a, cluster_between(a, 1, 20));
+    script_wait(a, 20);
     cut_sites(a, true);
     int32_t leader = site_topic(b, PLACE_TRIMMED)->partition[0].leader;
     if (leader > 0)
         node_kill(b, &b->node[leader - 1], false);
-    if (fail_over_to(b))
-        script_wait(a, 8000);
+    fail_over_beyond_tier(b);
+    pause_deletions(false);
+}
+
+/* Removes the objects before the one that has the start, as a sweep would. */
+static void remove_deleted_objects(struct sim_store *s, const struct tier_leader *l)
+{
+    bool has_passed_start = l->row.start == l->row.end;
+    size_t prefix_n = strlen(l->prefix);
+    int64_t first = l->row.start;
+    struct tier_entry e;
+    for (size_t at = s->n; at-- > 0;) {
+        struct sim_object *o = s->object[at];
+        if (strncmp(o->name, l->prefix, prefix_n) != 0 ||
+            !tier_name_parse(slice_str(o->name + prefix_n), &e) || e.level != TIER_LEVEL_OBJECT ||
+            e.first > first)
+            continue;
+        first = has_passed_start ? first : e.first;
+        has_passed_start = true;
+        o->is_lost |= e.first < first;
+    }
+}
+
+static bool is_cut_after_sweep(struct cluster *c)
+{
+    const struct partition *p = trimmed_leader(c);
+    if (p && p->tier)
+        remove_deleted_objects(&c->tiered->store.objects, p->tier);
+    return begins_beyond_tier(c);
+}
+
+/* The former primary has deleted more than the new one, so its resync lowers the start of its tier.
+ * It takes over before its log begins there too, and has no root that shows the former start. */
+static void fail_back_after_cut(struct cluster *a, bool (*is_cut)(struct cluster *c))
+{
+    keep_store_well(a);
+    if (!script_await(a, has_exact_checkpoint))
+        return;
+    cut_sites(a, true);
+    script_wait(a, 6000);
+    pause_deletions(true);
+    bool has_failed_over = fail_over_to(a->other);
+    cut_sites(a, false);
+    if (has_failed_over && script_await(a, has_resynced) && script_await(a, is_cut)) {
+        cut_sites(a, true);
+        bucket_lose_roots(a);
+        fail_over_beyond_tier(a);
+    }
+    pause_deletions(false);
+}
+
+void script_fail_back_after_cut(struct cluster *a)
+{
+    fail_back_after_cut(a, is_cut_after_sweep);
+}
+
+void script_fail_back_before_sweep(struct cluster *a)
+{
+    fail_back_after_cut(a, begins_beyond_tier);
 }
 
 /* ---- A commit that the clocks put before a failover ---- */

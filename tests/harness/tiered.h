@@ -162,6 +162,7 @@ void bucket_faults_tick(struct cluster *c);
 void bucket_add_foreign(struct cluster *c, const char *prefix, const char *name);
 bool bucket_is_deleting(const struct cluster *c, const char *name); /* a request is in flight */
 void bucket_close(struct cluster *c);
+void bucket_lose_roots(struct cluster *c);
 
 /* ---- tiered_check.c ---- */
 

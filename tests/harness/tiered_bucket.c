@@ -192,8 +192,9 @@ static bool histories_are_exact(const struct cluster *c)
 }
 
 /* In a pair of sites, this takes the place of going back in time. It loses no record. */
-static void lose_roots(struct cluster *c, struct sim_store *all)
+void bucket_lose_roots(struct cluster *c)
 {
+    struct sim_store *all = &c->tiered->store.objects;
     if (!histories_are_exact(c))
         return;
     cluster_trace(c, "the store loses all roots");
@@ -212,7 +213,7 @@ void bucket_faults_tick(struct cluster *c)
     if (cluster_random(c, HURT_ONE_IN) == 0)
         hurt_a_copy(c, s);
     if (c->other && c->tiered->goes_back && cluster_random(c, 8 * (uint64_t)HURT_ONE_IN) == 0)
-        lose_roots(c, &s->objects);
+        bucket_lose_roots(c);
     if (c->now_us < s->until_us)
         return;
     s->fault = cluster_random(c, 2) ? STORE_WELL

@@ -5,6 +5,7 @@
 #include "broker/partitions/standby/standby.h"
 #include "broker/partitions/tier/state.h"
 #include "broker/partitions/tier/tiering.h"
+#include "broker/partitions/transactions/stable.h"
 
 #include "base/log.h"
 #include "base/minmax.h"
@@ -40,6 +41,17 @@ static int64_t tiered_end_to_keep(const struct partition *p, int64_t offset, int
         return offset;
     offset = min_i64(offset, standby_replaced_from(p));
     return p->outcomes || offset < row.start ? min_i64(offset, primary_start) : offset;
+}
+
+/* Before a log begins again beyond its tier, all that may have been uploaded is deleted. Another
+ * leader would otherwise take the offsets in between for lost ones. The primary's start is not
+ * awaited, because it may rise faster than it can be committed here. */
+static int64_t tiered_start_to_keep(const struct partition *p, struct replica_decision d)
+{
+    struct partition_tier row = partition_tier_row(p);
+    if (d.step != REPLICA_RESET || row.version == 0 || d.offset <= row.end)
+        return 0;
+    return max_i64(row.end, min_i64(d.offset, partition_stable_offset(p)));
 }
 
 /* A truncation is not enough if the removed records have caused earlier ones to be deleted. */
@@ -148,8 +160,9 @@ int16_t standby_align(struct broker *b, struct partition *p, const struct wire_a
         *why = "the log has records that the primary lacks";
         return WIRE_E_POLICY_VIOLATION;
     }
-    if (p->tier && !tiering_cut(b, p, tiered_end_to_keep(p, d.offset, in->log_start_offset))) {
-        *why = "the records that the primary has replaced are being removed from the tier";
+    if (p->tier && !tiering_cut(b, p, tiered_start_to_keep(p, d),
+                                tiered_end_to_keep(p, d.offset, in->log_start_offset))) {
+        *why = "the records that the primary no longer has are being removed from the tier";
         return WIRE_E_NOT_ENOUGH_REPLICAS;
     }
     if (change_log(b, p, truncates ? widen_truncation(p, d.offset, in->log_start_offset) : d, in))

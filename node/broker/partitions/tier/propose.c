@@ -164,6 +164,11 @@ static void propose_cut(struct broker *b, struct tier_leader *l)
                                  .attach_end = l->cut_end,
                                  .last_epoch = plog_epoch_at(l->partition->log, l->cut_end - 1)};
     struct partition_tier empty = {.version = l->row.version, .last_epoch = -1};
+    if (l->row.version > 0 && l->row.start < l->start_wish && l->start_wish <= l->cut_end &&
+        l->proposal.state < PROPOSAL_READY) {
+        tier_proposal_end(b, l); /* a deletion must not depend on the store */
+        propose_start(b, l, l->start_wish);
+    }
     if (l->proposal.state != PROPOSAL_NONE || l->row.end <= l->cut_end)
         return;
     if (l->cut_end <= l->row.start) {
@@ -178,7 +183,7 @@ static enum tier_result propose_rebuilt(struct broker *b, struct tier_leader *l)
 {
     struct tier_rebuilt rebuilt;
     struct tier_change change;
-    if (!tier_is_usable(b) || !tier_reindex_change(l, &rebuilt, &change))
+    if (!tier_is_usable(b) || !tier_reindex_change(b, l, &rebuilt, &change))
         return TIER_WAIT;
     return propose_manifest(b, l, &l->row, &change);
 }

@@ -1,3 +1,4 @@
+#include "broker/partitions/standby/standby.h"
 #include "broker/partitions/tier/cache.h"
 #include "broker/partitions/tier/call.h"
 #include "broker/partitions/tier/damage.h"
@@ -141,8 +142,30 @@ static void reindex_finish(struct broker *b, struct tier_leader *l)
         tier_cache_await(b, l->partition);
 }
 
-bool tier_reindex_change(const struct tier_leader *l, struct tier_rebuilt *rebuilt,
-                         struct tier_change *change)
+/* A standby empties its tier before its log begins again elsewhere (tiering_cut), and a failover
+ * can interrupt that. After a recovery, an empty row may instead be outdated. */
+static bool was_emptied_by_standby(const struct broker *b, const struct tier_leader *l)
+{
+    struct partition_history h = view_history(l->partition->topic->view, l->partition->index);
+    bool has_failed_over = false;
+    for (int32_t i = h.n; i-- > 0 && h.change[i].cause != HISTORY_BY_RECOVERY;)
+        has_failed_over |= h.change[i].cause == HISTORY_BY_FAILOVER;
+    return l->row.start == l->row.end && (has_failed_over || standby_holds_copies(b));
+}
+
+/* Such a tier has not lost the offsets before its first object. As with an adopted root, the log
+ * starts there. */
+static int64_t rebuilt_start(const struct broker *b, const struct tier_leader *l)
+{
+    const struct tier_reindex *r = l->reindex;
+    struct tier_gap range = {l->row.start, r->end};
+    if (!was_emptied_by_standby(b, l))
+        return l->row.start;
+    return tier_gaps_exclude(bytes_slice(&r->gaps), &range) ? range.first : r->end;
+}
+
+bool tier_reindex_change(const struct broker *b, const struct tier_leader *l,
+                         struct tier_rebuilt *rebuilt, struct tier_change *change)
 {
     const struct tier_reindex *r = l->reindex;
     if (r->stage != REINDEX_READY)
@@ -158,6 +181,7 @@ bool tier_reindex_change(const struct tier_leader *l, struct tier_rebuilt *rebui
                       ? (int64_t)min_u64(r->least_version, (uint64_t)l->row.erased)
                       : 0};
     *change = (struct tier_change){.retention = {.expired_ms = INT64_MIN, .keep_bytes = -1},
+                                   .start = rebuilt_start(b, l),
                                    .attach_end = r->end,
                                    .last_epoch = -1,
                                    .rebuilt = rebuilt};

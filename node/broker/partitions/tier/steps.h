@@ -134,8 +134,8 @@ void tier_read_back_reset(struct broker *b, struct tier_leader *l);
 void tier_reindex_look(struct broker *b, struct tier_leader *l);
 /* Sets the change that commits the rebuilt manifest; it borrows from *rebuilt and the leader.
  * False: the rebuild is not that far. */
-bool tier_reindex_change(const struct tier_leader *l, struct tier_rebuilt *rebuilt,
-                         struct tier_change *change);
+bool tier_reindex_change(const struct broker *b, const struct tier_leader *l,
+                         struct tier_rebuilt *rebuilt, struct tier_change *change);
 /* That change has been committed. */
 void tier_reindex_committed(struct broker *b, struct tier_leader *l);
 /* An erasure has begun, whose records the current upload may have. */

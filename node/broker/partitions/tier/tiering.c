@@ -133,13 +133,14 @@ void tiering_delete_before(struct broker *b, struct partition *p, int64_t offset
     tier_wake(b, p->tier);
 }
 
-bool tiering_cut(struct broker *b, struct partition *p, int64_t end)
+bool tiering_cut(struct broker *b, struct partition *p, int64_t start, int64_t end)
 {
     struct tier_leader *l = p->tier;
     l->is_cutting = true;
+    l->start_wish = start;
     l->cut_end = end;
     tier_wake(b, l);
-    return l->row.end <= end && l->proposal.state < PROPOSAL_READY;
+    return l->row.start >= start && l->row.end <= end && l->proposal.state < PROPOSAL_READY;
 }
 
 /* A replica that has not found the store could not serve what it gives up. */

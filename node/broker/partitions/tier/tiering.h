@@ -19,9 +19,9 @@ void tiering_forget(struct partition *p); /* before it is freed */
 
 /* For a partition that has p->tier: deletes the records below the offset. */
 void tiering_delete_before(struct broker *b, struct partition *p, int64_t offset);
-/* Likewise, at a standby: removes the records from `end` on from the tier, and commits nothing else
- * until the leadership ends. Returns true once that is done. */
-bool tiering_cut(struct broker *b, struct partition *p, int64_t end);
+/* Likewise, at a standby: removes the records outside [start, end) from the tier, and commits
+ * nothing else until the leadership ends. Returns true once that is done. */
+bool tiering_cut(struct broker *b, struct partition *p, int64_t start, int64_t end);
 /* On a follower: how far it follows its leader's wish for a higher local start, which the leader's
  * own log has up to `held`. */
 int64_t tiering_local_start_consent(const struct broker *b, const struct partition *p, int64_t wish,
