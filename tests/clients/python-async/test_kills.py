@@ -129,6 +129,27 @@ def test_exactly_the_stored_orders_are_confirmed_and_handled(way, tmp_path):
         print(f"{way}: {len(confirmed)} orders were stored and handled, {len(rejected)} rejected")
 
 
+async def start_while_a_node_begins_to_hang(package, status):
+    """The first bootstrap address serves one connection, and then accepts others without responding."""
+    accepted = []
+
+    async def copy(reader, writer):
+        with contextlib.closing(writer):
+            while data := await reader.read(65536):
+                writer.write(data)
+
+    async def serve(reader, writer):
+        accepted.append(writer)
+        if len(accepted) == 1:
+            from_node, to_node = await asyncio.open_connection(*status["nodes"][0]["kafka"].split(":"))
+            await asyncio.gather(copy(reader, to_node), copy(from_node, writer))
+
+    with contextlib.closing(await asyncio.start_server(serve, "127.0.0.1", 0)) as server, mock.patch("random.shuffle"):
+        bootstrap = f"127.0.0.1:{server.sockets[0].getsockname()[1]},{status['bootstrap']}"
+        async with asyncio.timeout(60), package.Producer(status | {"bootstrap": bootstrap}, request_timeout_ms=3_600_000):
+            assert accepted
+
+
 async def outlive_a_hung_node(package, status):
     """The node probably coordinates some of the groups. No request times out, so only the other nodes can end a wait."""
     events, patient = importlib.import_module("hung.t"), {"request_timeout_ms": 3_600_000}
@@ -167,4 +188,5 @@ def test_a_hung_node_is_left(tmp_path, monkeypatch):
         c.writ("apply", "-f", "-", stdin="\n---\n".join(map(json.dumps, documents)))
         c.writ("generate", "python", tmp_path, "--package", "hung", "--asyncio")
         monkeypatch.syspath_prepend(tmp_path)
+        asyncio.run(start_while_a_node_begins_to_hang(importlib.import_module("hung"), c.status))
         asyncio.run(outlive_a_hung_node(importlib.import_module("hung"), c.status))

@@ -53,24 +53,24 @@ async def _first_result(attempts: Iterable[Callable[[], Awaitable[T]]]) -> T:
 
 class Client(AIOKafkaClient):  # type: ignore[misc,unused-ignore]
     _get_conn_lock = contextlib.nullcontext()  # with one lock for all nodes, each connection would wait for the slowest
+    _sync_task: asyncio.Task[None] | None
 
     def __init__(self, **options: Any) -> None:
         super().__init__(**options)
         self._connection_options = accepted_by(create_conn, options)
         self._connecting: dict[tuple[Any, Any], asyncio.Lock] = collections.defaultdict(asyncio.Lock)
-        self._first_host: tuple[str, int] | None = None
-
-    @property
-    def hosts(self) -> list[Any]:
-        return sorted(super().hosts, key=lambda host: host[:2] != self._first_host)
 
     async def bootstrap(self) -> None:
-        async def reach(host: str, port: int) -> tuple[str, int]:
-            (await create_conn(host, port, **self._connection_options)).close()
-            return host, port
+        async def ask(host: str, port: int) -> Any:
+            with contextlib.closing(await create_conn(host, port, **self._connection_options)) as connection:
+                return await connection.send(MetadataRequest([]))
 
         if len(self.hosts) > 1:
-            self._first_host = await _first_result(functools.partial(reach, host, port) for host, port, _ in self.hosts)
+            metadata = await _first_result(functools.partial(ask, host, port) for host, port, _ in self.hosts)
+            if metadata.brokers:
+                self.cluster.update_metadata(metadata)
+                self._sync_task = self._sync_task or asyncio.create_task(self._md_synchronizer())
+                return
         await super().bootstrap()
 
     async def send_to_any(self, request: Any, first: int | None = None) -> tuple[int, Any]:
