@@ -380,6 +380,10 @@ static bool time_visit(void *arg, uint32_t position, const struct log_batch *b)
     int64_t checked_ms;
     bool passed =
         (b->max_timestamp < t->ms && !t->g->belied) || b->base_offset + b->last_delta < t->from;
+    const struct plog_damage *d = log_damage_above(t->g, b->base_offset);
+    if (d && d->first <= b->base_offset && d->next <= t->p->start) {
+        return true; /* damage below the log start is never repaired */
+    }
     /* A damaged header would make the caller miss the records of its batch. */
     if (passed && (t->by_header ||
                    log_verified_has(t->s, t->g, position, position + b->size_bytes, &checked_ms))) {

@@ -842,6 +842,7 @@ void cluster_run(const struct cluster_options *options, struct cluster_result *r
     int64_t healed_us = c->now_us;
     while (!result->violated) {
         cluster_until(c, c->now_us + STEP_MS * 1000);
+        (void)snprintf(why, sizeof why, "a workload has not finished");
         if (damage_is_healed(c, why, sizeof why) && workloads_are_done(c, why, sizeof why))
             break;
         if (c->now_us - healed_us > WHOLE_MS * 1000 &&

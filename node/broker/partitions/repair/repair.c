@@ -149,6 +149,12 @@ static void survey_worked(struct broker *b, struct repair_work *w)
         log_event(LOG_ERROR, "broker", "a segment cannot be examined", LOG_T("why", err.msg));
     } else if (p) {
         announce_found(b, p);
+        /* Damage below the log start is not announced, but can have hidden signatures. */
+        if (!plog_has_damage(p->log) && p->replay_blind_until_ms > b->early_ms) {
+            p->repair.found_ms = b->now_ms;
+            /* The reload can raise the next suspicion. */
+            b->partitions.repairs->survey_again_ms = b->now_ms + BROKER_REPAIR_AGAIN_MS;
+        }
         fetch_repaired(b, p);
     }
 }
