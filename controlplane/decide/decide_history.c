@@ -66,8 +66,13 @@ void history_begin(struct plan *p, const struct view_topic *t, int32_t partition
 {
     struct history_list list;
     history_copy(&list, view_history(t, partition));
-    if (history_is_pending(history_of(&list))) /* nobody has led since then */
-        leader_epoch = list.change[list.n - 1].leader_epoch;
+    if (history_is_pending(history_of(&list))) { /* nobody has led since then */
+        const struct history_change *last = &list.change[list.n - 1];
+        /* Any replica has a prefix of the other site's log, and a resync must find the failover. */
+        if (last->cause == HISTORY_BY_FAILOVER && cause == HISTORY_BY_ELECTION)
+            return;
+        leader_epoch = last->leader_epoch;
+    }
     history_append(&list, leader_epoch, cause, p->r->now_ms);
     put_for_view(p, t, partition, &list);
 }

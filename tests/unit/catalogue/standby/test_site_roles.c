@@ -158,6 +158,27 @@ static void a_failback_shares_what_it_has_copied(void **state)
     assert_int_equal(offset_of_failback(*state, true), 20);
 }
 
+static void an_election_keeps_a_pending_failover(void **state)
+{
+    struct world *a = *state;
+    cluster_topic(a, "t", 1, 2, 0);
+    cluster_place(a, "t", "1,2");
+    sites_yield(a, a + 1);
+    cluster_fence(a, 2);
+    cluster_fence(a, 1);
+    cluster_unfence(a, 2);
+    cluster_do(a, sites_request(a, SITE_FAILOVER), true);
+    cluster_do(a, sites_request(a, SITE_TAKE_OVER), true);
+    const struct history_change failover = changes_of(a, 0).change[0];
+    struct request *r = cluster_ask(a, REQUEST_ELECT, "t", 0, NULL);
+    ((struct request_partition *)r->partitions.item)->unclean = true;
+    cluster_outcome(a, r, ERR_OK, "");
+    assert_int_equal(cluster_partition(a, "t", 0)->leader, 2);
+    assert_int_equal(changes_of(a, 0).n, 1);
+    assert_int_equal(changes_of(a, 0).change[0].cause, HISTORY_BY_FAILOVER);
+    assert_int_equal(changes_of(a, 0).change[0].time_ms, failover.time_ms);
+}
+
 static void a_salvaged_partition_begins_after_the_failover(void **state)
 {
     struct world *a = *state, *b = a + 1;
@@ -271,6 +292,7 @@ int main(void)
         PAIR(failovers_without_a_copy_outrank_each_other),
         PAIR(a_failback_shares_nothing_of_its_own_partition),
         PAIR(a_failback_shares_what_it_has_copied),
+        PAIR(an_election_keeps_a_pending_failover),
         PAIR(an_added_partition_begins_between_two_failovers),
         PAIR(a_salvaged_partition_begins_after_the_failover),
         PAIR(a_failover_knows_where_an_untruncated_log_branched),
