@@ -143,13 +143,17 @@ static void reindex_finish(struct broker *b, struct tier_leader *l)
 }
 
 /* A standby empties its tier before its log begins again elsewhere (tiering_cut), and a failover
- * can interrupt that. After a recovery, an empty row may instead be outdated. */
+ * can interrupt that. After a recovery or a snapshot, an empty row may instead be outdated. */
 static bool was_emptied_by_standby(const struct broker *b, const struct tier_leader *l)
 {
     struct partition_history h = view_history(l->partition->topic->view, l->partition->index);
     bool has_failed_over = false;
-    for (int32_t i = h.n; i-- > 0 && h.change[i].cause != HISTORY_BY_RECOVERY;)
-        has_failed_over |= h.change[i].cause == HISTORY_BY_FAILOVER;
+    for (int32_t i = h.n; i-- > 0;) {
+        enum history_cause cause = h.change[i].cause;
+        if (cause == HISTORY_BY_RECOVERY || cause == HISTORY_BY_SNAPSHOT)
+            break;
+        has_failed_over |= cause == HISTORY_BY_FAILOVER;
+    }
     return l->row.start == l->row.end && (has_failed_over || standby_holds_copies(b));
 }
 
@@ -198,6 +202,12 @@ void tier_reindex_committed(struct broker *b, struct tier_leader *l)
               LOG_S("topic", l->partition->topic->name), LOG_I("partition", l->partition->index),
               LOG_I("first", r->parts.start), LOG_I("last", r->end - 1),
               LOG_I("objects_uploaded", uploaded_n));
+    int64_t start = rebuilt_start(b, l);
+    if (start > l->row.start)
+        log_event(LOG_WARN, "tier", "the log start rises past offsets that the store lacks",
+                  LOG_S("topic", l->partition->topic->name),
+                  LOG_I("partition", l->partition->index), LOG_I("first", l->row.start),
+                  LOG_I("last", start - 1));
     b->partitions.tiering->counters.rebuilds++;
     tier_cache_cancel(b, l->partition, (struct tier_gap){-1, INT64_MAX});
     reindex_finish(b, l);
