@@ -16,6 +16,9 @@ static const struct fault_case cases[KNOWN_FAULTS] = {
     [FAULT_snapshot_loss_unrecorded] = {MODE_BIT(losses), "history does not say so", NULL},
     [FAULT_start_forgotten_in_resync] = {MODE_BIT(standby) | MODE_BIT(tier), "misses a record",
                                          script_fail_back_before_sweep},
+    [FAULT_tiered_outcome_after_resync] = {MODE_BIT(standby) | MODE_BIT(tier),
+                                           "serves an aborted transaction as committed",
+                                           script_resync_tiered_transaction},
     [FAULT_repair_of_compacted] = {MODE_BIT(compact) | MODE_BIT(damage), "cannot be read",
                                    script_damage_compacted_replicas},
 };

@@ -70,6 +70,7 @@ void script_fail_back_early(struct cluster *c);
 void script_abandon_masked_term(struct cluster *c);
 void script_lose_leader_after_reset(struct cluster *c);
 void script_fail_back_after_cut(struct cluster *c);
+void script_resync_tiered_transaction(struct cluster *c);
 void script_fail_back_before_sweep(struct cluster *c);
 void script_commit_after_failover(struct cluster *c);
 void script_delete_during_resync(struct cluster *c);

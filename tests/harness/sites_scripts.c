@@ -3,6 +3,7 @@
 #include "harness/tiered.h"
 
 #include "broker/partitions/tier/state.h"
+#include "broker/partitions/transactions/stable.h"
 #include "catalogue/masks/view_personal.h"
 #include "catalogue/standby/checkpoint.h"
 
@@ -384,4 +385,111 @@ void script_delete_during_resync(struct cluster *a)
         script_wait(a, 3000);
     }
     producer->is_paused = false;
+}
+
+/* ---- A transaction with tiered records whose marker a resync truncates ---- */
+
+static struct spanning_transaction {
+    int64_t producer_id, offset;
+    enum { SERVED_NOT, SERVED_COMMITTED, SERVED_ABORTED } served;
+} spanning;
+static struct line outcome_lines[SITES];
+
+static const struct partition *first_leader(struct cluster *c)
+{
+    const struct view_topic *t = site_topic(c, PLACE_FIRST);
+    return t && t->partition[0].leader > 0 ? site_replica(c, t->partition[0].leader, t, 0) : NULL;
+}
+
+/* Meanwhile pauses each producer that has one. */
+static bool has_all_transactions_open(struct cluster *a)
+{
+    const struct partition *p = first_leader(a);
+    bool are_open = true;
+    spanning.offset = INT64_MAX;
+    for (int i = SITE_PLACES; i < SITE_PLACES + SITES_TRANSACTORS; i++) {
+        struct site_producer *k = &sites->producer[i];
+        int64_t offset = p ? partition_open_since(p, k->id) : -1;
+        k->client.is_paused = offset >= 0 && k->step == PRODUCER_ADDS_OFFSET;
+        are_open &= k->client.is_paused;
+        if (offset < spanning.offset)
+            spanning = (struct spanning_transaction){.producer_id = k->id, .offset = offset};
+    }
+    return are_open;
+}
+
+static bool has_tiered_transaction(struct cluster *a)
+{
+    const struct partition *p = first_leader(a);
+    return p && partition_tier_row(p).end > spanning.offset;
+}
+
+static bool has_it_only_in_tier(struct cluster *a)
+{
+    const struct partition *p = first_leader(a);
+    return p && plog_start_offset(p->log) > spanning.offset;
+}
+
+static void outcome_heard(struct cluster *c, struct line *l, void *response)
+{
+    (void)c;
+    (void)l;
+    const struct wire_fetch_response *r = response;
+    const struct wire_fetch_response_partition *p =
+        r && r->responses_n > 0 ? r->responses->partitions : NULL;
+    struct wire_batch b;
+    if (!p || wire_batch_parse(p->records, &b, NULL) || b.producer_id != spanning.producer_id)
+        return;
+    spanning.served = SERVED_COMMITTED;
+    for (int32_t i = 0; i < p->aborted_transactions_n; i++)
+        if (p->aborted_transactions[i].first_offset == spanning.offset)
+            spanning.served = SERVED_ABORTED;
+}
+
+/* Meanwhile fetches the transaction's first batch as read_committed. */
+static bool has_served_outcome(struct cluster *c)
+{
+    enum { COMMITTED_FETCH_VERSION = 12 };
+    struct line *l = &outcome_lines[c->site];
+    struct wire_fetch_request request = wire_fetch_request_default;
+    struct wire_fetch_request_partition p = wire_fetch_request_partition_default;
+    p.fetch_offset = spanning.offset;
+    p.partition_max_bytes = request.max_bytes = request.min_bytes = 1;
+    request.isolation_level = 1;
+    request.max_wait_ms = 200;
+    request.topics_n = 1;
+    request.topics = &(struct wire_fetch_request_topic){
+        .topic = slice_str(site_places[PLACE_FIRST].topic), .partitions = &p, .partitions_n = 1};
+    if (spanning.served == SERVED_NOT && line_is_free(c, l))
+        (void)line_ask(c, l, site_leader(c, PLACE_FIRST), WIRE_FETCH, COMMITTED_FETCH_VERSION,
+                       &request);
+    return spanning.served != SERVED_NOT;
+}
+
+static bool read_outcome(struct cluster *c)
+{
+    outcome_lines[c->site] = (struct line){.heard = outcome_heard};
+    spanning.served = SERVED_NOT;
+    return script_await(c, has_served_outcome);
+}
+
+/* Both sites have the records of two open transactions. The earlier one ends when the standby is
+ * cut off, and the later one keeps the end of the tier below the divergence. */
+void script_resync_tiered_transaction(struct cluster *a)
+{
+    bool has_failed_over = false;
+    keep_store_well(a);
+    if (script_await(a, has_exact_checkpoint) && script_await(a, has_all_transactions_open)) {
+        script_wait(a, 500);
+        cut_sites(a, true);
+        for (int i = SITE_PLACES; i < SITE_PLACES + SITES_TRANSACTORS; i++)
+            sites->producer[i].client.is_paused = sites->producer[i].id != spanning.producer_id;
+        has_failed_over = script_await(a, has_tiered_transaction) && fail_over_to(a->other);
+        cut_sites(a, false);
+    }
+    bool is_ready = has_failed_over && script_await(a, has_caught_up);
+    pause_consumers(false);
+    if (is_ready && script_await(a, has_it_only_in_tier) && read_outcome(a->other) &&
+        spanning.served == SERVED_ABORTED && read_outcome(a) && spanning.served == SERVED_COMMITTED)
+        cluster_violation(a, "the resynced site serves an aborted transaction as committed");
 }
