@@ -4,6 +4,7 @@
 
 #include <setjmp.h>
 #include <signal.h>
+#include <spawn.h>
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdio.h>
@@ -27,6 +28,15 @@ uint64_t __wrap_uv_now(const uv_loop_t *loop)
 {
     (void)loop;
     return now_ms;
+}
+
+/* The kernel cannot run a cross-compiled program without the script that starts its emulator. */
+__typeof__(posix_spawn) __real_posix_spawn, __wrap_posix_spawn;
+int __wrap_posix_spawn(pid_t *pid, const char *path, const posix_spawn_file_actions_t *files,
+                       const posix_spawnattr_t *attributes, char *const argv[], char *const envp[])
+{
+    const char *script = getenv("EMULATED_SELF");
+    return __real_posix_spawn(pid, script ? script : path, files, attributes, argv, envp);
 }
 
 /* "wait" never ends. "step" reports one step and then waits. A number prints a result with so many
