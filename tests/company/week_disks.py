@@ -59,6 +59,7 @@ def slow_disk(week):
         time.sleep(4)
         p90_s = quantile(week.waits(start), 0.9)
         if week.ordinary_p90_s:
+            week.company.say(f"  90th percentile {duration(p90_s)} {week.profile.explain(start, time.monotonic())}")
             week.target("90th-percentile", p90_s <= 2 * week.ordinary_p90_s, duration(p90_s), duration(2 * week.ordinary_p90_s))
         week.expect("in-sync", 1, lambda: in_sync_sets(week, number, QUIET))
 
