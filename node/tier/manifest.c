@@ -270,6 +270,7 @@ static enum tier_result draw_up(struct draft *d, const struct partition_tier *ro
     ASSERT(next->start <= next->end);
     next->last_epoch = next->end == row->end ? row->last_epoch : c->last_epoch;
     next->last_crc = next->end == row->end && !c->adopted ? row->last_crc : c->last_crc;
+    next->markers_end = next->end > row->end ? c->markers_end : row->markers_end;
     result = prune(d);
     if (result != TIER_FOUND)
         return result;

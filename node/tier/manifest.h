@@ -33,6 +33,7 @@ struct tier_change {
     size_t objects_n;
     int32_t last_epoch;              /* of the batch before the new end, if the end moves */
     int64_t last_crc;                /* likewise, as in the row */
+    int64_t markers_end;             /* for the row, if the end rises */
     struct tier_retention retention; /* keep_bytes is what the tier has to hold */
     struct tier_gap skip;            /* becomes a gap, unless it is empty */
     /* Without objects: the new end, for an outdated row or a standby's cut. It is not below the

@@ -4,6 +4,7 @@
 #include "base/codec.h"
 #include "base/map.h"
 #include "base/mem.h"
+#include "base/minmax.h"
 #include "txn/limits.h"
 
 #include <string.h>
@@ -42,6 +43,9 @@ struct txn_outcomes {
     struct unsettled *marker; /* by offset */
     size_t markers_n, markers_cap;
     int64_t settled_offset; /* offset after the last settled marker */
+    /* The greatest distance from a transaction's first offset to a marker that decides it. The note
+     * lacks it, so it covers only the markers from measured_from on. */
+    int64_t longest_span, measured_from;
     struct txn_aborted aborted;
 };
 
@@ -183,6 +187,9 @@ void txn_outcomes_marker(struct txn_outcomes *o, const struct txn_marker *m, int
                          int64_t now_ms)
 {
     struct writer *w = writer_heard(o, m->producer_id, now_ms);
+    int64_t first =
+        min_i64(w->open ? w->open->first_offset : offset, txn_aborted_first_revoked(m->index));
+    o->longest_span = max_i64(o->longest_span, offset - max_i64(first, 0));
     if (m->index.n)
         txn_aborted_listed(&o->aborted, offset, m->index);
     if (w->open && !m->commit)
@@ -271,6 +278,14 @@ int64_t txn_outcomes_last_marker(const struct txn_outcomes *o)
     if (!o)
         return -1;
     return o->markers_n > 0 ? o->marker[o->markers_n - 1].offset : o->settled_offset - 1;
+}
+
+int64_t txn_outcomes_markers_end(const struct txn_outcomes *o, int64_t offset)
+{
+    int64_t end = txn_outcomes_last_marker(o) + 1;
+    if (!o || end - offset <= o->longest_span)
+        return end;
+    return min_i64(end, max_i64(offset + o->longest_span, o->measured_from));
 }
 
 void txn_outcomes_each_ended(const struct txn_outcomes *o, int64_t from,
@@ -426,6 +441,7 @@ bool txn_outcomes_decode(struct txn_outcomes *o, struct slice in, txn_list_at li
         return false;
     for (struct writer *w = TAILQ_FIRST(&o->by_age); w; w = TAILQ_NEXT(w, link))
         w->marker_offset = txn_outcomes_last_marker(o);
+    o->measured_from = txn_outcomes_last_marker(o) + 1;
     for (size_t at = 0; at < index.n; at += 8) {
         int64_t offset = (int64_t)be64_get(index.p + at);
         struct slice listed = list(arg, offset);

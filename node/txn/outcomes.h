@@ -66,6 +66,9 @@ void txn_outcomes_each_open(const struct txn_outcomes *o,
                             void (*visit)(void *arg, int64_t producer_id), void *arg);
 /* The offset of the last marker; -1: there is none. o may be NULL. */
 int64_t txn_outcomes_last_marker(const struct txn_outcomes *o);
+/* For an offset up to the last stable one: returns an offset above the markers that have ended or
+ * revoked the transactions which this replica saw begin below it. o may be NULL. */
+int64_t txn_outcomes_markers_end(const struct txn_outcomes *o, int64_t offset);
 /* Visits at least the producers with a marker from this offset on, with their last numbers. */
 void txn_outcomes_each_ended(const struct txn_outcomes *o, int64_t from,
                              void (*visit)(void *arg, int64_t producer_id, int64_t number),

@@ -16,9 +16,6 @@ static const struct fault_case cases[KNOWN_FAULTS] = {
     [FAULT_snapshot_loss_unrecorded] = {MODE_BIT(losses), "history does not say so", NULL},
     [FAULT_start_forgotten_in_resync] = {MODE_BIT(standby) | MODE_BIT(tier), "misses a record",
                                          script_fail_back_before_sweep},
-    [FAULT_tiered_outcome_after_resync] = {MODE_BIT(standby) | MODE_BIT(tier),
-                                           "serves an aborted transaction as committed",
-                                           script_resync_tiered_transaction},
     [FAULT_repair_of_compacted] = {MODE_BIT(compact) | MODE_BIT(damage), "cannot be read",
                                    script_damage_compacted_replicas},
 };
@@ -43,6 +40,8 @@ static const struct fixed_case fixed_cases[] = {
     {"write-after-noticed-snapshot", MODE_BIT(losses), script_write_after_noticed_snapshot},
     {"lose-leader-after-reset", MODE_BIT(standby) | MODE_BIT(tier), script_lose_leader_after_reset},
     {"fail-back-after-cut", MODE_BIT(standby) | MODE_BIT(tier), script_fail_back_after_cut},
+    {"resync-tiered-transaction", MODE_BIT(standby) | MODE_BIT(tier),
+     script_resync_tiered_transaction},
     {"fail-back-early", MODE_BIT(standby), script_fail_back_early},
     {"fail-over-after-compaction", MODE_BIT(standby), script_fail_over_after_compaction},
 };

@@ -489,7 +489,10 @@ void script_resync_tiered_transaction(struct cluster *a)
     }
     bool is_ready = has_failed_over && script_await(a, has_caught_up);
     pause_consumers(false);
-    if (is_ready && script_await(a, has_it_only_in_tier) && read_outcome(a->other) &&
-        spanning.served == SERVED_ABORTED && read_outcome(a) && spanning.served == SERVED_COMMITTED)
+    if (!is_ready || !script_await(a, has_it_only_in_tier) || !read_outcome(a->other) ||
+        spanning.served != SERVED_ABORTED || !read_outcome(a))
+        return;
+    cluster_trace(a, "script: both sites have served the transaction");
+    if (spanning.served == SERVED_COMMITTED)
         cluster_violation(a, "the resynced site serves an aborted transaction as committed");
 }

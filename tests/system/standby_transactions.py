@@ -173,6 +173,7 @@ def fail_over_beyond(a, b, make_final):
     b.command(*FAILOVER)
     a.balancer.stalled_topic = None
     a.follow_again()
+    assert pathlib.Path(a.base, "surplus", "recopied").is_dir()
     for site in b, a:
         await_values(site, table=["kept"])
     assert stored(b, "table") == ["kept", "lost"]

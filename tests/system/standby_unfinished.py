@@ -1,10 +1,12 @@
 """Work that is unfinished or not yet copied when the sites change roles, and what a standby cannot know."""
+import json
 import shutil
 import struct
 import sys
 
 import raw_client
 from events_queue import numbers_of, report, send, take_exactly
+from kafka.admin import ConfigResource
 from raw_client import Client, Transactions, text
 from standby_node import SiteNode, pair
 from standby_records import TIERED, One, standby_of
@@ -208,6 +210,46 @@ def test_tiered_transactions_that_a_failover_cuts_are_in_the_surplus():
         a.await_role("deposed")
         told = a.command("link", "resync", "site", "--save", f"{a.base}/surplus").stdout
         assert "and 4 records that" in told, told
+
+
+@suite("soak")
+def test_a_resync_empties_a_tier_only_if_it_truncates_its_markers():
+    def tier(topic):
+        return a.replicas(topic)[0]["tier"]
+
+    topics = ("ordinary", "spanning")
+    with One("--tier", "--set", "tier-upload-after=200ms") as a, standby_of(a, "--tier") as b:
+        a.new_topic("ordinary", 1, TIERED)
+        a.new_topic("spanning", 1, {"remote.storage.enable": "true"})
+        with Client(a) as client:
+            writer, holder = Transactions(client, "writer"), Transactions(client, "holder")
+            for topic in topics:
+                writer.produce(topic, b"shared")
+            writer.end()
+            wait(lambda: all(values(b, topic) == ["shared"] for topic in topics))
+            a.drain("ordinary")
+            writer.produce("spanning", b"cut")
+            for topic in topics:
+                holder.produce(topic, b"open")  # keeps the tier below the divergence
+                wait(lambda t=topic: b.bounds(t) == a.bounds(t))
+            b.kill()
+            writer.produce("ordinary", b"surplus")
+            writer.end()
+            wait(lambda: tier("spanning")["end"] == 3, seen=lambda: tier("spanning"))
+        a.kill()
+        b.start()
+        b.fail_over()
+        # A second copy would now stay on the disk.
+        b.admin("alter_configs", [ConfigResource("TOPIC", "ordinary", {"remote.storage.enable": "true"})])
+        a.start()
+        a.await_role("deposed")
+        saved = json.loads(a.command("link", "resync", "site", "--save", f"{a.base}/surplus", "-o", "json").stdout)
+        a.await_health("healthy")
+        assert tier("ordinary")["local_start"] == 2, tier("ordinary")
+        b.admin("alter_configs", [ConfigResource("TOPIC", "spanning", TIERED)])
+        a.drain("spanning")
+        assert [values(a, topic) for topic in topics] == [["shared"]] * 2
+        assert [p["topic"] for p in saved["recopied"]["partitions"]] == ["spanning"], saved
 
 
 @suite("soak")

@@ -31,6 +31,8 @@ struct partition_tier {
     /* Sequences of erasures (docs/internals/erasure.md). The manifest's objects reflect all
      * steps up to `erased`. The store has no other file with records of those up to `swept`. */
     int64_t erased, swept;
+    /* The markers that decide the tiered transactions are below this offset; 0: unknown. */
+    int64_t markers_end;
 };
 
 #endif

@@ -58,14 +58,16 @@ void recopied_ask_leaders(struct recopied *r, struct save *s)
 
 /* What a site has not reported counts in favour of saving the log. */
 void recopied_consider(struct recopied *r, const struct save_topic *t, const struct bound *b,
-                       int64_t shared_end)
+                       int64_t shared_end, int64_t first_cut)
 {
     struct slice key = recopied_key(r, t->id, b->partition);
     const int64_t *below = map_get(&r->emptied_below, key);
     const int64_t *primary_start = map_get(&r->primary_starts, key);
     int64_t start = b->offset[BOUND_START], end = b->offset[BOUND_END];
     bool starts_higher = start > (primary_start != NULL ? *primary_start : 0);
-    bool diverges_too_low = shared_end < min_i64(end, below != NULL ? *below : INT64_MAX);
+    /* A revoked commit changes shared records too (checkpoint_takes_batch). */
+    int64_t changed_from = min_i64(shared_end, max_i64(first_cut, start));
+    bool diverges_too_low = changed_from < min_i64(end, below != NULL ? *below : INT64_MAX);
     if (start < min_i64(shared_end, end) && (starts_higher || diverges_too_low))
         r->chosen_n += map_put(&r->chosen, key, r) == NULL;
 }

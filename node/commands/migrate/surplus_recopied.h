@@ -22,9 +22,10 @@ void recopied_init(struct recopied *r, const struct body_link_histories *sites);
 void recopied_free(struct recopied *r);
 void recopied_ask_leaders(struct recopied *r, struct save *s);
 /* For a log whose history the primary has changed, while the bound still has the log's own start.
- * Chooses it if the resync will empty it, and the primary shares some of its records. */
+ * Chooses it if the resync will empty it, and the primary shares some of its records. first_cut is
+ * the first offset of the transactions that the failover has left out, or INT64_MAX. */
 void recopied_consider(struct recopied *r, const struct save_topic *t, const struct bound *b,
-                       int64_t shared_end);
+                       int64_t shared_end, int64_t first_cut);
 bool recopied_is_chosen(struct recopied *r, const struct save_topic *t, const struct bound *b);
 
 #endif

@@ -120,6 +120,9 @@ static void compare(struct model *m)
     int64_t offset = m->end ? below(m, m->end) : 0;
     if (!m->end || m->at[offset].kind != BATCH)
         return;
+    if (offset < first_open)
+        assert_in_range(txn_outcomes_markers_end(m->o, offset + 1), marker_of(m, offset) + 1,
+                        m->end);
     struct told t = {offset, m->at[offset].producer, -1, false};
     txn_aborted_each(txn_outcomes_aborted(m->o), offset - below(m, 9), offset + 1 + below(m, 9),
                      tell, &t);
@@ -181,9 +184,28 @@ static void test_crowds(void **state)
     txn_outcomes_free(o);
 }
 
+static void test_old_records_do_not_depend_on_new_markers(void **state)
+{
+    struct txn_outcomes *o = txn_outcomes_new(1);
+    struct bytes list = {0};
+    (void)state;
+    for (int64_t offset = 0; offset < 100; offset += 10) {
+        txn_outcomes_batch(o, 0, offset, 0);
+        txn_outcomes_marker(o, &(struct txn_marker){.commit = true}, offset + 5, 0);
+    }
+    txn_outcomes_settle(o, 100);
+    assert_int_equal(txn_outcomes_markers_end(o, 11), 16);
+    txn_aborted_put_revoked(&list, 0, 10, 15);
+    txn_outcomes_marker(o, &(struct txn_marker){.index = bytes_slice(&list)}, 100, 0);
+    assert_int_equal(txn_outcomes_markers_end(o, 11), 101);
+    bytes_free(&list);
+    txn_outcomes_free(o);
+}
+
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(test_histories),
-                                       cmocka_unit_test(test_crowds)};
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_histories), cmocka_unit_test(test_crowds),
+        cmocka_unit_test(test_old_records_do_not_depend_on_new_markers)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -36,11 +36,10 @@ static struct replica_decision decide(const struct partition *p,
 /* Objects list the aborted transactions, and one that spans the cut may now end differently. */
 static int64_t tiered_end_to_keep(const struct partition *p, int64_t offset, int64_t primary_start)
 {
-    struct partition_tier row = partition_tier_row(p);
-    if (row.end <= offset)
-        return offset;
+    if (partition_tier_row(p).end <= offset)
+        return offset < tiering_markers_end(p) ? min_i64(offset, primary_start) : offset;
     offset = min_i64(offset, standby_replaced_from(p));
-    return p->outcomes || offset < row.start ? min_i64(offset, primary_start) : offset;
+    return offset < standby_emptied_below(p) ? min_i64(offset, primary_start) : offset;
 }
 
 /* Before a log begins again beyond its tier, all that may have been uploaded is deleted. Another
@@ -74,7 +73,7 @@ int64_t standby_emptied_below(const struct partition *p)
 {
     struct partition_tier row = partition_tier_row(p);
     if (row.version > 0)
-        return p->outcomes ? row.end : row.start;
+        return max_i64(p->outcomes ? row.end : row.start, tiering_markers_end(p));
     return p->topic->view->compaction.on ? INT64_MAX : plog_cleaned_offset(p->log);
 }
 

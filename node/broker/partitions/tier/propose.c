@@ -3,6 +3,7 @@
 #include "broker/partitions/tier/cache.h"
 #include "broker/partitions/tier/call.h"
 #include "broker/partitions/tier/steps.h"
+#include "broker/partitions/tier/tiering.h"
 
 #include "base/backoff.h"
 #include "base/minmax.h"
@@ -195,10 +196,14 @@ static enum tier_result propose_uploads(struct broker *b, struct tier_leader *l)
     struct tier_change change = {.object = object, .retention = l->retention, .skip = l->skip};
     const struct tier_upload *u = TAILQ_FIRST(&l->uploads);
     int64_t end = row.end;
+    /* A standby's log can shrink below the stored bound, and get the same markers again. */
+    int64_t stored_end = row.start < row.end ? row.markers_end : 0;
+    change.markers_end = max_i64(tiering_markers_end(l->partition), max_i64(stored_end, 1));
     for (; u && u->is_stored; u = TAILQ_NEXT(u, link)) {
         object[change.objects_n++] = u->entry;
         change.last_epoch = u->last_epoch;
         change.last_crc = (int64_t)u->last_crc + 1;
+        change.markers_end = max_i64(change.markers_end, u->markers_end);
         end = u->entry.end;
         /* These bytes were counted as not yet tiered. */
         change.retention.keep_bytes += l->retention.keep_bytes > 0 ? u->entry.size_bytes : 0;

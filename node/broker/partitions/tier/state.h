@@ -73,6 +73,7 @@ struct tier_upload {
     struct tier_entry entry; /* until it is built, only the offsets and the version */
     int32_t last_epoch;
     uint32_t last_crc;
+    int64_t markers_end;
     bool is_stored;
     TAILQ_ENTRY(tier_upload) link;
 };

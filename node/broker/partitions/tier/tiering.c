@@ -143,6 +143,16 @@ bool tiering_cut(struct broker *b, struct partition *p, int64_t start, int64_t e
     return l->row.start >= start && l->row.end <= end && l->proposal.state < PROPOSAL_READY;
 }
 
+int64_t tiering_markers_end(const struct partition *p)
+{
+    struct partition_tier row = partition_tier_row(p);
+    if (row.start == row.end)
+        return 0;
+    if (row.markers_end == 0)
+        return txn_outcomes_last_marker(p->outcomes) + 1;
+    return min_i64(row.markers_end, plog_end_offset(p->log));
+}
+
 /* A replica that has not found the store could not serve what it gives up. */
 int64_t tiering_local_start_consent(const struct broker *b, const struct partition *p, int64_t wish,
                                     int64_t held)

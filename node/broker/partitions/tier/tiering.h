@@ -22,6 +22,8 @@ void tiering_delete_before(struct broker *b, struct partition *p, int64_t offset
 /* Likewise, at a standby: removes the records outside [start, end) from the tier, and commits
  * nothing else until the leadership ends. Returns true once that is done. */
 bool tiering_cut(struct broker *b, struct partition *p, int64_t start, int64_t end);
+/* No marker of the log from this offset on decides a transaction with tiered records. */
+int64_t tiering_markers_end(const struct partition *p);
 /* On a follower: how far it follows its leader's wish for a higher local start, which the leader's
  * own log has up to `held`. */
 int64_t tiering_local_start_consent(const struct broker *b, const struct partition *p, int64_t wish,

@@ -155,6 +155,7 @@ static void upload_begin(struct broker *b, struct tier_leader *l)
         .build = job,
         .put.done = stored,
         .entry = {.first = job->first, .end = job->end, .version = job->version},
+        .markers_end = txn_outcomes_markers_end(p->outcomes, job->end),
         .last_epoch = plog_epoch_at(p->log, job->end - 1)};
     TAILQ_INSERT_TAIL(&l->uploads, u, link);
     l->uploads_n++;

@@ -75,12 +75,18 @@ static struct request *removal(struct world *w)
 static void send(struct world *w, struct request *r, bool takes_effect)
 {
     struct bytes wire = {0};
+    request_encode_at(r, VIEW_LEVEL_FIFTH, &wire);
+    size_t older_n = wire.n; /* the only prefix that is valid */
+    bytes_clear(&wire);
     request_encode(r, &wire);
     request_free(r);
     assert_int_equal(request_decode(bytes_slice(&wire), &r, NULL), 0);
     for (size_t n = 0; n < wire.n; n++) {
         struct request *cut;
-        assert_int_equal(request_decode(slice_of(wire.p, n), &cut, NULL), ERR_INVALID);
+        int rc = request_decode(slice_of(wire.p, n), &cut, NULL);
+        assert_int_equal(rc, n == older_n ? ERR_OK : ERR_INVALID);
+        if (rc == ERR_OK)
+            request_free(cut);
     }
     bytes_free(&wire);
     struct result out = world_do(w, r);
@@ -126,7 +132,8 @@ static void test_every_field_is_kept(void **state)
                                  INT64_MAX - 6,
                                  {UINT32_MAX, INT32_MAX, UINT64_MAX, {1, [31] = 2}},
                                  0,
-                                 0};
+                                 0,
+                                 INT64_MAX - 7};
     item_of(r)->row = row;
     send(&w, r, true);
     assert_non_null(strstr(w.audit_line, "\"action\":\"tier.commit\",\"target\":\"Topic/t/0\""));
@@ -136,7 +143,7 @@ static void test_every_field_is_kept(void **state)
         assert_true(x.last_epoch == -1 && x.size_bytes == row.size_bytes);
         assert_true(x.objects == row.objects && x.newest_ms == row.newest_ms);
         assert_true(x.oldest_end == row.oldest_end && x.oldest_bytes == row.oldest_bytes);
-        assert_true(x.oldest_ms == row.oldest_ms);
+        assert_true(x.oldest_ms == row.oldest_ms && x.markers_end == row.markers_end);
         assert_memory_equal(&x.root, &row.root, sizeof x.root);
         assert_int_equal(view_tier(topic_of(&w), 1).version, 0);
         assert_int_equal(view_tier(topic_of(&w), 2).version, 0);
