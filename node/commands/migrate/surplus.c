@@ -503,7 +503,8 @@ static void note_shared(struct save *s, const struct map *local, const struct ma
     bytes_free(&text);
     const struct site_entry *here = find_deleted(s, local, id),
                             *there = find_deleted(s, partner, id);
-    if (here == NULL || (size_t)e->partition >= here->partitions.n)
+    struct history_list own;
+    if (!read_history(here, e->partition, &own))
         return;
     if (there == NULL)
         there = map_get(partner, slice_str(id));
