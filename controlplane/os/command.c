@@ -78,6 +78,7 @@ static bool await_child(struct child *c)
             return true;
         }
     }
+    (void)kill(c->pid, SIGKILL); /* under an emulator, its group may not exist yet */
     (void)kill(-c->pid, SIGKILL);
     (void)waitpid(c->pid, NULL, 0);
     return false;
