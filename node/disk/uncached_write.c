@@ -139,7 +139,7 @@ static bool is_cached(int fd, uint64_t offset, size_t n)
 {
     size_t page = (size_t)sysconf(_SC_PAGESIZE), span = offset % page + n;
     unsigned char first = 0, last = 0;
-    uint8_t *mapped = mmap(NULL, span, PROT_NONE, MAP_SHARED, fd, (off_t)(offset - offset % page));
+    uint8_t *mapped = mmap(NULL, span, PROT_READ, MAP_SHARED, fd, (off_t)(offset - offset % page));
     if (mapped == MAP_FAILED) {
         return false;
     }
