@@ -10,7 +10,9 @@
 #include <stdio.h>
 
 #define PARTIAL_SUFFIX "~"
-#define REVIEW_SUFFIX  ".review"
+
+static const char kind_suffix[DISCARDED_KINDS][sizeof ".review"] = {
+    [DISCARDED_KEEP] = ".keep", [DISCARDED_REVIEW] = ".review"};
 
 /* ---- names ---- */
 
@@ -26,7 +28,9 @@ bool discarded_name_parse(const char *text, struct discarded_name *out)
         if (*field[i] < 0)
             return false;
     }
-    out->needs_review = slice_take(&rest, REVIEW_SUFFIX);
+    out->kind = slice_take(&rest, kind_suffix[DISCARDED_REVIEW]) ? DISCARDED_REVIEW
+                : slice_take(&rest, kind_suffix[DISCARDED_KEEP]) ? DISCARDED_KEEP
+                                                                 : DISCARDED_TAIL;
     (void)snprintf(replica, sizeof replica, "%.*s", (int)n, text);
     return rest.n == 0 &&
            strlen(text) + sizeof(DISCARDED_DIR "/" PARTIAL_SUFFIX) <= DISK_PATH_MAX &&
@@ -37,12 +41,11 @@ static void put_path(const struct discarded_name *name, const char *suffix, char
 {
     char replica[DISK_PATH_MAX];
     log_path_dir(&name->id, replica);
-    int n =
-        snprintf(out, DISK_PATH_MAX,
-                 DISCARDED_DIR "%s.%" PRId64 "-%" PRId64 "-%" PRId64 "-%" PRId64 "-%" PRId64
-                               "-%" PRId64 "%s%s",
-                 replica + strlen("topics"), name->first, name->end, name->epoch, name->erased,
-                 name->newest_ms, name->saved_ms, name->needs_review ? REVIEW_SUFFIX : "", suffix);
+    int n = snprintf(out, DISK_PATH_MAX,
+                     DISCARDED_DIR "%s.%" PRId64 "-%" PRId64 "-%" PRId64 "-%" PRId64 "-%" PRId64
+                                   "-%" PRId64 "%s%s",
+                     replica + strlen("topics"), name->first, name->end, name->epoch, name->erased,
+                     name->newest_ms, name->saved_ms, kind_suffix[name->kind], suffix);
     ASSERT(n < DISK_PATH_MAX);
 }
 
@@ -99,8 +102,8 @@ struct discarded_file *discarded_add(struct discarded_files *all, const struct d
     all->first = file;
     all->n++;
     all->size_bytes += size_bytes;
-    all->review_n += name->needs_review;
-    all->review_bytes += name->needs_review ? size_bytes : 0;
+    all->of_kind[name->kind].files++;
+    all->of_kind[name->kind].bytes += (int64_t)size_bytes;
     return file;
 }
 
@@ -108,8 +111,8 @@ void discarded_set_removed(struct discarded_files *all, struct discarded_file *f
 {
     file->state = DISCARDED_REMOVED;
     all->size_bytes -= file->size_bytes;
-    all->review_n -= file->name.needs_review;
-    all->review_bytes -= file->name.needs_review ? file->size_bytes : 0;
+    all->of_kind[file->name.kind].files--;
+    all->of_kind[file->name.kind].bytes -= (int64_t)file->size_bytes;
 }
 
 void discarded_forget(struct discarded_files *all, struct discarded_file *file)

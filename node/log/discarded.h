@@ -10,7 +10,14 @@
 
 #define DISCARDED_DIR "discarded"
 
-/* TOPIC_ID-PARTITION.FIRST-END-EPOCH-ERASED-NEWEST_MS-SAVED_MS[.review] */
+enum discarded_kind {
+    DISCARDED_TAIL,   /* not acknowledged, or its loss is accepted; only this kind is evicted */
+    DISCARDED_KEEP,   /* a crash's tail, unless a disk was put back without the cluster's knowing */
+    DISCARDED_REVIEW, /* more than the tail that any crash leaves */
+    DISCARDED_KINDS
+};
+
+/* TOPIC_ID-PARTITION.FIRST-END-EPOCH-ERASED-NEWEST_MS-SAVED_MS[.keep|.review] */
 struct discarded_name {
     struct plog_id id;
     int64_t first, end; /* the first batch may begin below `first` */
@@ -18,7 +25,7 @@ struct discarded_name {
     int64_t erased;     /* the sequence up to which the log had finished all erasures */
     int64_t newest_ms;  /* from which the topic's retention counts */
     int64_t saved_ms;
-    bool needs_review; /* it is more than the tail that any crash leaves */
+    enum discarded_kind kind;
 };
 
 bool discarded_name_parse(const char *text, struct discarded_name *out);
@@ -38,21 +45,38 @@ struct discarded_file {
     struct discarded_copy *copy; /* owned; while it is being saved */
     uint64_t size_bytes;
     enum discarded_state state;
-    int attempts; /* to save it */
-    bool is_busy; /* in the queue or in the running batch */
+    int attempts;        /* to save it */
+    int64_t retry_at_ms; /* once the attempts are used up */
+    bool is_busy;        /* in the queue or in the running batch */
+};
+
+struct discarded_amount {
+    int64_t files, bytes;
+};
+
+/* The replica that last had to keep records in its log, because they could not be saved. */
+struct discarded_wait {
+    struct plog_id id;
+    int64_t from;
+    uint64_t size_bytes;
+    const char *why;  /* static */
+    int64_t until_ms; /* it no longer waits then, unless it has tried again */
 };
 
 struct discarded_files {
     struct discarded_file *first; /* owned */
     struct map by_end;
-    size_t n, review_n; /* only `n` includes the removed ones */
-    uint64_t size_bytes, review_bytes;
+    size_t n; /* only `n` includes the removed ones */
+    uint64_t size_bytes;
+    struct discarded_amount of_kind[DISCARDED_KINDS];
     bool is_unreadable; /* the directory may have further files */
     /* The rest is maintained by the broker. */
     struct discarded_file *first_queued, *last_queued;
     bool is_working;
     uint64_t saving_bytes;
-    uint64_t spare_bytes; /* free space above the watermark */
+    uint64_t spare_bytes;   /* free space above the watermark */
+    uint64_t reserve_bytes; /* what copies may use of the free space below it */
+    struct discarded_wait wait;
     int64_t forget_at_ms, check_at_ms, warn_at_ms;
 };
 

@@ -4,6 +4,7 @@
 
 #include "base/minmax.h"
 #include "broker/partitions/transactions/stable.h"
+#include "log/discarded.h"
 
 #include <stdio.h>
 
@@ -209,6 +210,21 @@ static const char *erasing_documents(struct cluster *c)
                         erasing->min_lag_ms);
 }
 
+/* Under the edition, erasures wait until the operator has removed these files. */
+static void review_discarded(const struct sim_node *n)
+{
+    struct discarded_files *all = store_discarded(n->broker->store);
+    struct disk *disk = sim_disk_disk(n->disk);
+    for (const struct discarded_file *f = all->first; f; f = f->next) {
+        char path[DISK_PATH_MAX];
+        if (f->state != DISCARDED_SAVED || f->name.kind != DISCARDED_REVIEW)
+            continue;
+        discarded_path(&f->name, path);
+        (void)disk->remove(disk, path);
+        all->check_at_ms = 0; /* instead of a minute's wait */
+    }
+}
+
 static void erasing_tick(struct cluster *c)
 {
     for (int at = 0; at < ERASING_PLACES; at++) {
@@ -224,6 +240,9 @@ static void erasing_tick(struct cluster *c)
         if (line_is_free(c, &place->reader.line) && !(c->ending && c->tiered))
             consume(c, &place->reader);
     }
+    for (int i = 0; i < c->nodes && (c->options.modes & MODE_BIT(edition)); i++)
+        if (c->node[i].broker)
+            review_discarded(&c->node[i]);
     erasing_operator_tick(c);
 }
 

@@ -83,7 +83,8 @@ static bool file_holds(struct disk *disk, const struct discarded_file *f, int64_
     return is_found && offset >= f->name.first;
 }
 
-/* Could the record be read from the node's discarded records if the power failed now? */
+/* Could the record be read from the node's discarded records if the power failed now, and the disk
+ * were full? */
 static bool is_saved(const struct cluster *c, const struct sim_node *n, int at, int64_t offset,
                      int32_t record)
 {
@@ -96,6 +97,7 @@ static bool is_saved(const struct cluster *c, const struct sim_node *n, int at, 
     discarded_load(&all, sim_disk_disk(copy));
     for (; all.first; discarded_forget(&all, all.first))
         is_found |= memcmp(&all.first->name.id, &id, sizeof id) == 0 &&
+                    all.first->name.kind != DISCARDED_TAIL &&
                     file_holds(sim_disk_disk(copy), all.first, offset, record);
     sim_disk_free(copy);
     return is_found;

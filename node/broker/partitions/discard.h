@@ -14,19 +14,20 @@ int64_t discard_unproven_from(const struct view_topic *t, const struct plog *log
                               int64_t common_end);
 
 /* Saves the stable records from this offset on. Returns true if they may be deleted, because they
- * are saved or cannot be. Otherwise call it again: when a copy ends, the partition's fetches
+ * are saved or need not be. Otherwise call it again: when a copy ends, the partition's fetches
  * resume, or its role is applied. */
 bool discard_prepare(struct broker *b, const struct view_topic *t, struct plog *log, int64_t from);
 
 /* Begins to remove the files that are due. Returns true while one may have erased records. */
 bool discard_expire(struct broker *b);
 
-/* For each EVENT_SPACE. Begins to remove the oldest files that need no review, if the files exceed
- * their limits or the disk is too full for writes. */
+/* For each EVENT_SPACE. Begins to remove the oldest files that are no last copy, if the files
+ * exceed their limits or the disk is too full for writes. */
 void discard_observe_space(struct broker *b, uint64_t free_bytes, uint64_t watermark_bytes);
 
 struct alarms;
 void discard_alarm(const struct broker *b, struct alarms *out);
+/* An unreadable directory and the replicas that wait each count as one file. */
 size_t discard_count_for_review(const struct broker *b);
 
 #endif

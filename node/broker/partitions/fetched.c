@@ -287,7 +287,14 @@ static bool fetched_delays_deletion(struct broker *b, struct partition *p,
     if (deletes && fetched_needs_consent(b, p))
         return true;
     int64_t from = fetched_doubtful_from(b, p, d, leader_start);
-    return from < end && !discard_prepare(b, p->topic->view, p->log, from);
+    if (from >= end || discard_prepare(b, p->topic->view, p->log, from))
+        return false;
+    if (p->standing.term.may_truncate) { /* retention must be able to free space for the copy */
+        int64_t proven = min_i64(d->offset, discard_unproven_from(p->topic->view, p->log, 0));
+        start_follow(b, p, min_i64(proven, tiering_local_start_consent(b, p, leader_start, -1)),
+                     -1);
+    }
+    return true;
 }
 
 /* ---- one partition ---- */

@@ -4,6 +4,8 @@
 #include "alarm/table.h"
 #include "broker/health.h"
 #include "broker/partitions/discard.h"
+#include "catalogue/erasure/erasures.h"
+#include "catalogue/outage.h"
 #include "log/discarded.h"
 
 #include <errno.h>
@@ -279,7 +281,7 @@ static void test_only_files_for_review_raise_the_alarm_and_survive_a_full_disk(v
         trio_run_ms(t, 2000);
         assert_int_equal(files_n(t), cases[i].needs_review);
         (void)d->remove(d, path);
-        TRIO_UNTIL(t, 70000, store_discarded(t->node[1].broker->store)->review_n == 0);
+        TRIO_UNTIL(t, 70000, store_discarded(t->node[1].broker->store)->size_bytes == 0);
         assert_false(has_alarm(t, ALARM_RECORDS_DISCARDED));
         trio_free(t);
     }
@@ -296,7 +298,7 @@ static void test_the_oldest_ordinary_file_makes_room(void **state)
         struct discarded_name name = {.id = *plog_id(trio_part(t, 1, 0)->log), .end = 1};
         all->check_at_ms = INT64_MAX; /* the old files are only in the list */
         for (; name.saved_ms < (cause == BY_NUMBER ? 16384 : 3); name.saved_ms++) {
-            name.needs_review = name.saved_ms == 0;
+            name.kind = name.saved_ms == 0 ? DISCARDED_REVIEW : DISCARDED_TAIL;
             discarded_add(all, &name, OLD_BYTES)->state = DISCARDED_SAVED;
         }
         b->total_bytes = cause == BY_SIZE ? 30 * OLD_BYTES : INT32_MAX;
@@ -328,6 +330,125 @@ static void test_an_unreadable_directory_stops_only_erasures(void **state)
     trio_free(t);
 }
 
+/* ---- what may be the last copy ---- */
+
+enum event_since { FAILOVER, OUTAGE, RECOVERY, UNCLEAN_ELECTION, EVENTS };
+
+static struct trio *diverge_by(enum event_since event, bool has_edition)
+{
+    struct trio *t = diverge(1);
+    struct history_change *change = arena_alloc(&t->arena, sizeof *change);
+    *change = (struct history_change){t->part[0].leader_epoch,
+                                      event == RECOVERY ? HISTORY_BY_RECOVERY : HISTORY_BY_ELECTION,
+                                      COMMON, 0};
+    t->change = event >= RECOVERY ? change : NULL;
+    t->edition = has_edition ? EDITION_2027 : EDITION_NONE;
+    t->part[0].leader_epoch += event == FAILOVER ? 0 : OUTAGE_SKIP_LEAST_EPOCHS;
+    if (event == UNCLEAN_ELECTION)
+        plog_set_high_watermark(t->node[1].broker->store, trio_part(t, 1, 0)->log, COMMON + 1);
+    trio_elect(t, 0, 2);
+    trio_run_ms(t, 100);
+    return t;
+}
+
+static void check_waiting(enum event_since event, bool has_edition, bool is_full)
+{
+    struct trio *t = diverge_by(event, has_edition);
+    bool waits = has_edition && (event == OUTAGE || event == RECOVERY);
+    trio_set_full(t, 1, is_full);
+    sim_disk_fail(t->node[1].disk, is_full ? 0 : SIM_DISK_WRITE, DISCARDED_DIR, 1, EIO, 0);
+    trio_cut(t, 1, false);
+    trio_run_ms(t, 60000);
+    assert_int_equal(trio_end(t, 1, 0) == COMMON + OWN, waits);
+    assert_int_equal(has_alarm(t, ALARM_DISCARDED_UNSAVED), waits);
+    assert_int_equal(discard_count_for_review(t->node[1].broker), waits);
+    put(t, 2, -1, 1);
+    trio_set_full(t, 1, false);
+    sim_disk_fail(t->node[1].disk, 0, DISCARDED_DIR, 1, EIO, 0);
+    rejoin(t);
+    assert_int_equal(files_n(t), waits);
+    assert_false(has_alarm(t, ALARM_DISCARDED_UNSAVED));
+    trio_free(t);
+}
+
+static void test_only_a_last_copy_stays_in_the_log_until_it_is_saved(void **state)
+{
+    (void)state;
+    for (enum event_since event = FAILOVER; event < EVENTS; event++)
+        for (int i = 0; i < 4; i++)
+            check_waiting(event, i / 2, i % 2);
+}
+
+static void test_a_tail_from_before_an_outage_is_not_evicted(void **state)
+{
+    (void)state;
+    struct trio *t = diverge_by(OUTAGE, false);
+    rejoin(t);
+    trio_crash(t, 1, true);
+    trio_start(t, 1);
+    trio_run_ms(t, 2000);
+    trio_set_full(t, 1, true);
+    trio_run_ms(t, 2000);
+    assert_int_equal(files_n(t), 1);
+    assert_int_equal(discard_count_for_review(t->node[1].broker), 0);
+    trio_free(t);
+}
+
+static void test_a_small_last_copy_is_saved_on_a_full_disk_and_beyond_the_limit(void **state)
+{
+    (void)state;
+    struct trio *t = diverge_by(OUTAGE, true);
+    trio_set_space(t, 1, 1, 1000);
+    discard_observe_space(t->node[1].broker, 1000, 2000);
+    trio_cut(t, 1, false);
+    TRIO_UNTIL(t, 30000, plog_end_offset(trio_part(t, 1, 0)->log) == COMMON);
+    assert_int_equal(files_n(t), 1);
+    trio_free(t);
+}
+
+static void test_a_waiting_replica_follows_the_log_start(void **state)
+{
+    (void)state;
+    struct trio *t = diverge_by(RECOVERY, true);
+    trio_set_full(t, 1, true);
+    trio_cut(t, 1, false);
+    start_wish(t->node[2].broker, trio_part(t, 2, 0), COMMON - 1);
+    TRIO_UNTIL(t, 30000, plog_start_offset(trio_part(t, 1, 0)->log) == COMMON - 1);
+    assert_int_equal(trio_end(t, 1, 0), COMMON + OWN);
+    start_wish(t->node[2].broker, trio_part(t, 2, 0), COMMON + OWN);
+    trio_run_ms(t, 40000);
+    assert_false(has_alarm(t, ALARM_DISCARDED_UNSAVED));
+    trio_set_full(t, 1, false);
+    TRIO_UNTIL(t, 30000, trio_in_isr(t, 0, 1));
+    assert_int_equal(files_n(t), 0);
+    trio_free(t);
+}
+
+static void test_a_missed_erasure_waits_for_the_review(void **state)
+{
+    (void)state;
+    for (int i = 0; i < 2 * EVENTS; i++) {
+        struct trio *t = diverge_by((enum event_since)(i / 2), i % 2);
+        bool waits = i / 2 == RECOVERY && i % 2;
+        const struct partition_erasures *erased = &(struct partition_erasures){.sequence = 1};
+        t->erasures = &(struct topic_erasures){.partition = &erased, .partitions_n = 1};
+        trio_publish(t);
+        trio_run_ms(t, 100);
+        rejoin(t);
+        trio_run_ms(t, 5000);
+        assert_int_equal(files_n(t), waits);
+        assert_int_equal(discard_expire(t->node[1].broker), waits);
+        if (waits) {
+            struct disk *d = sim_disk_disk(t->node[1].disk);
+            char path[DISK_PATH_MAX];
+            discarded_path(&saved(t)->name, path);
+            assert_int_equal(d->remove(d, path), 0);
+            TRIO_UNTIL(t, 70000, !discard_expire(t->node[1].broker));
+        }
+        trio_free(t);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -343,6 +464,11 @@ int main(void)
         cmocka_unit_test(test_only_files_for_review_raise_the_alarm_and_survive_a_full_disk),
         cmocka_unit_test(test_the_oldest_ordinary_file_makes_room),
         cmocka_unit_test(test_an_unreadable_directory_stops_only_erasures),
+        cmocka_unit_test(test_only_a_last_copy_stays_in_the_log_until_it_is_saved),
+        cmocka_unit_test(test_a_tail_from_before_an_outage_is_not_evicted),
+        cmocka_unit_test(test_a_small_last_copy_is_saved_on_a_full_disk_and_beyond_the_limit),
+        cmocka_unit_test(test_a_waiting_replica_follows_the_log_start),
+        cmocka_unit_test(test_a_missed_erasure_waits_for_the_review),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

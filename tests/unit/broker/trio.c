@@ -152,6 +152,7 @@ static const struct view *make_view(struct trio *t)
                               .partition = vp,
                               .partitions_n = t->parts_n,
                               .history = t->refilling || t->change ? history : NULL,
+                              .erasures = t->erasures,
                               .retention_ms = t->retention_ms,
                               .log_append_time = t->log_append_time,
                               .retention_bytes = -1,
@@ -170,6 +171,7 @@ static const struct view *make_view(struct trio *t)
     full->parts.deleted = none;
     full->v = (struct view){.version = t->version,
                             .level = t->older ? 0 : VIEW_LEVEL_LAST,
+                            .edition = t->edition,
                             .cluster_id = SLICE_LIT("trio"),
                             .governance = GOVERNANCE_OFF,
                             .restore = t->refilling ? RESTORE_BESIDE : RESTORE_NONE,

@@ -96,6 +96,8 @@ struct trio {
     int32_t min_insync;
     int64_t retention_ms;                /* -1: everything is kept */
     const struct history_change *change; /* of every partition; NULL: none */
+    const struct topic_erasures *erasures;
+    enum edition edition;
     bool log_append_time;
     bool refilling;    /* a restore holds every partition back from clients */
     bool refuse_alter; /* the catalogue answers that it is away */

@@ -133,7 +133,8 @@ static void listing_worked(struct broker *b, struct work *work)
         store_leftovers_check(b->store, ((struct listing_work *)work)->leftovers, &b->ops, &err);
     if (!code && discard_expire(b))
         code = err_set(&err, ERR_UNAVAILABLE,
-                       "discarded/ cannot be read, or a file in it has not been removed yet");
+                       "discarded/ cannot be read, or a file in it has not been removed yet (see "
+                       "writ status)");
     if (code) {
         (void)snprintf(e->leftover, sizeof e->leftover, "%.255s", err.msg);
         e->list_again_ms = b->now_ms + ERASE_LIST_AGAIN_MS;

@@ -1,0 +1,164 @@
+#include "broker/partitions/discard_state.h"
+
+#include "base/minmax.h"
+#include "catalogue/erasure/erasures.h"
+#include "catalogue/outage.h"
+#include "catalogue/restore/view_hold.h"
+#include "catalogue/view.h"
+#include "policy/editions/edition.h"
+
+const struct view_topic *discard_find_topic(const struct broker *b, const struct plog_id *id)
+{
+    struct topic_id topic;
+    memcpy(topic.bytes, id->topic, sizeof topic.bytes);
+    return view_topic_by_id(b->view, &topic);
+}
+
+const struct view_topic *discard_live_topic(const struct broker *b, const struct plog_id *id)
+{
+    const struct view_topic *t = discard_find_topic(b, id);
+    return t && !t->deleted && id->partition < t->partitions_n ? t : NULL;
+}
+
+/* ---- which records may be the last copy ---- */
+
+int64_t discard_unproven_from(const struct view_topic *t, const struct plog *log,
+                              int64_t common_end)
+{
+    int64_t proven = max_i64(plog_high_watermark(log), common_end), resume;
+    int32_t epoch = plog_epoch_at(log, plog_end_offset(log) - 1);
+    struct partition_history h = view_history(t, plog_id(log)->partition);
+    return history_locate(h, proven, epoch, &resume) == HISTORY_PENDING ? 0 : resume;
+}
+
+enum loss { LOSS_UNRECORDED, LOSS_ACCEPTED, LOSS_UNREVIEWED };
+
+/* What the history says about records up to this epoch that leave the topic from this offset on. In
+ * a recovery, the operator gives up only what the lost nodes had. */
+static enum loss loss_of(const struct view_topic *t, const struct plog_id *id, int64_t epoch,
+                         int64_t from)
+{
+    struct partition_history h = view_history(t, id->partition);
+    for (; history_changed_since(h, (int32_t)epoch); h.n--) {
+        const struct history_change *c = &h.change[h.n - 1];
+        if (c->cause == HISTORY_BY_RECOVERY || c->cause == HISTORY_BY_SNAPSHOT)
+            return LOSS_UNREVIEWED;
+        if (c->offset <= from)
+            return LOSS_ACCEPTED;
+    }
+    return LOSS_UNRECORDED;
+}
+
+/* After an ordinary crash, a replica discards only records above its high watermark. */
+static bool needs_review(const struct view_topic *t, const struct plog *log, int64_t from)
+{
+    struct partition_history h = view_history(t, plog_id(log)->partition);
+    for (; history_changed_since(h, plog_last_epoch(log)); h.n--) {
+        enum history_cause cause = h.change[h.n - 1].cause;
+        if (cause == HISTORY_BY_RECOVERY || cause == HISTORY_BY_SNAPSHOT)
+            return true;
+    }
+    return from < plog_high_watermark(log);
+}
+
+/* Without an outage, each leader was in sync and running when it was elected, so it has all that
+ * was acknowledged. The gap counts from the last common record, because the voters may have
+ * forgotten later epochs. A single replica skips no epochs. */
+static bool may_precede_outage(const struct view_topic *t, const struct plog *log, int64_t from)
+{
+    const struct view_partition *v = &t->partition[plog_id(log)->partition];
+    return v->replicas_n == 1 ||
+           v->leader_epoch - OUTAGE_SKIP_LEAST_EPOCHS >= plog_epoch_at(log, from - 1);
+}
+
+enum discarded_kind discard_classify(const struct view_topic *t, const struct plog *log,
+                                     int64_t from)
+{
+    if (needs_review(t, log, from))
+        return DISCARDED_REVIEW;
+    bool is_accepted = loss_of(t, plog_id(log), plog_last_epoch(log), from) == LOSS_ACCEPTED;
+    return !is_accepted && may_precede_outage(t, log, from) ? DISCARDED_KEEP : DISCARDED_TAIL;
+}
+
+/* Without a recorded loss, an elected replica discards only what was uploaded to the tier. */
+bool discard_must_save(const struct broker *b, const struct view_topic *t, const struct plog *log,
+                       int64_t from)
+{
+    enum loss loss = loss_of(t, plog_id(log), plog_last_epoch(log), from);
+    if (!edition_has(b->view->edition, EDITION_REPORTS_DISCARDED) || loss == LOSS_ACCEPTED)
+        return false;
+    if (t->partition[plog_id(log)->partition].leader == b->config.node_id)
+        return loss == LOSS_UNREVIEWED;
+    return discard_classify(t, log, from) != DISCARDED_TAIL;
+}
+
+/* ---- how long records are kept ---- */
+
+/* An operator has cut the records of this epoch below the result. */
+static int64_t cut_below(const struct view_topic *t, const struct plog_id *id, int64_t epoch)
+{
+    const struct view_cut *cut = id->partition < t->cuts_n ? &t->cut[id->partition] : NULL;
+    return cut && epoch <= cut->leader_epoch ? cut->offset : 0;
+}
+
+static int64_t start_offset(const struct broker *b, const struct view_topic *t,
+                            const struct plog_id *id)
+{
+    if (t->tiering.on || view_tier(t, id->partition).version > 0)
+        return view_tier(t, id->partition).start;
+    const struct plog *log = store_find(b->store, id);
+    return log ? plog_start_offset(log) : 0;
+}
+
+int64_t discard_deleted_below(const struct broker *b, const struct view_topic *t,
+                              const struct plog *log)
+{
+    int64_t start = max_i64(plog_start_wanted(log), start_offset(b, t, plog_id(log)));
+    int32_t epoch = plog_epoch_at(log, plog_stable_offset(log) - 1);
+    return max_i64(start, cut_below(t, plog_id(log), epoch));
+}
+
+static bool has_expired(const struct broker *b, const struct view_topic *t,
+                        const struct discarded_name *name)
+{
+    int64_t age_ms = b->time_ms - name->saved_ms;
+    if (b->group_time.doubted || view_suspends_retention(b->view, t))
+        return false;
+    return (t->compaction.on && age_ms > t->compaction.max_lag_ms) ||
+           (t->cleanup != CLEANUP_COMPACT && t->retention_ms >= 0 &&
+            b->time_ms - name->newest_ms > t->retention_ms);
+}
+
+/* No search sees the files, so any erasure in the partition covers them. A deleted topic no longer
+ * shows its erasures. */
+const char *discard_why_erased(const struct view_topic *t, const struct discarded_name *name)
+{
+    if (!t)
+        return "the topic was deleted";
+    const struct partition_erasures *e = view_erased(t, name->id.partition);
+    return e && e->sequence > name->erased ? "an erasure covers the partition" : NULL;
+}
+
+/* The file has other people's records too, and its alarm already asks the operator to remove it. */
+static bool delays_erasures(const struct broker *b, const struct view_topic *t,
+                            const struct discarded_name *name)
+{
+    return name->kind == DISCARDED_REVIEW &&
+           edition_has(b->view->edition, EDITION_REPORTS_DISCARDED) &&
+           loss_of(t, &name->id, name->epoch, name->first) == LOSS_UNREVIEWED;
+}
+
+const char *discard_why_deleted(const struct broker *b, const struct discarded_name *name)
+{
+    const struct view_topic *t = discard_live_topic(b, &name->id);
+    if (t && (start_offset(b, t, &name->id) >= name->end ||
+              cut_below(t, &name->id, name->epoch) > name->first))
+        return "their offsets were deleted";
+    return t && delays_erasures(b, t, name) ? NULL : discard_why_erased(t, name);
+}
+
+const char *discard_why_not_kept(const struct broker *b, const struct discarded_name *name)
+{
+    const struct view_topic *t = discard_live_topic(b, &name->id);
+    return t && has_expired(b, t, name) ? "they have expired" : discard_why_deleted(b, name);
+}
