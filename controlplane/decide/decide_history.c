@@ -81,7 +81,7 @@ void history_begin(struct plan *p, const struct view_topic *t, int32_t partition
 static int64_t copied_end(const struct plan *p, const struct view_topic *t, int32_t partition,
                           int64_t end, int32_t last_epoch)
 {
-    if (!t->internal && view_is_saved_namesake(p->v, t, partition, last_epoch))
+    if (!t->internal && view_is_saved_unrelated_log(p->v, t, partition, last_epoch))
         return 0;
     return view_abandoned_from(t, partition, end, last_epoch);
 }

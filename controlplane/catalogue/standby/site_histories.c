@@ -83,8 +83,8 @@ int64_t history_shared_end(const struct local_log *log, struct partition_history
 
 /* A failover changes the history of all partitions, and later ones begin in the same jump of
  * epochs as partition 0, or above it (site_first_epoch). */
-bool view_is_saved_namesake(const struct view *v, const struct view_topic *t, int32_t partition,
-                            int32_t last_epoch)
+bool view_is_saved_unrelated_log(const struct view *v, const struct view_topic *t,
+                                 int32_t partition, int32_t last_epoch)
 {
     struct partition_history first = view_history(t, 0);
     struct partition_history own = view_history(t, partition);

@@ -28,8 +28,8 @@ struct local_log {
 int64_t history_shared_end(const struct local_log *log, struct partition_history primary);
 /* Is this the log of a partition that a deposed site had added, and a resync has saved? The primary
  * has added another one with the same number. */
-bool view_is_saved_namesake(const struct view *v, const struct view_topic *t, int32_t partition,
-                            int32_t last_epoch);
+bool view_is_saved_unrelated_log(const struct view *v, const struct view_topic *t,
+                                 int32_t partition, int32_t last_epoch);
 /* Lowers the end of a log to where it has left the copied history, if its last epoch belongs to a
  * change of history that a resync has replaced (decide/standby/site_abandoned.c). */
 int64_t view_abandoned_from(const struct view_topic *t, int32_t partition, int64_t end,

@@ -13,8 +13,8 @@ void checkpoint_follow_role(struct plan *p, const struct site_status *next);
 
 /* ---- The leader epoch in which a new partition begins. Internal to the module. */
 /* The primary of an earlier term may have added a partition with the same number. A resync tells
- * the two apart by the failover's epoch in partition 0 (standby_is_saved_namesake), which can be
- * several jumps ahead of the term. `t` is NULL for a new topic. */
+ * the two apart by the failover's epoch in partition 0 (standby_is_saved_unrelated_log), which can
+ * be several jumps ahead of the term. `t` is NULL for a new topic. */
 static inline int32_t site_first_epoch(const struct view *v, const struct view_topic *t)
 {
     int64_t term = v->site.status.term;

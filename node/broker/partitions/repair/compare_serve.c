@@ -34,7 +34,7 @@ static bool loss_is_accepted(const struct broker *b, const struct partition *p,
     int64_t kept;
     if (standby_holds_copies(b))
         return standby_accepts_loss(b, p, follower->end, epoch);
-    if (standby_is_saved_namesake(b, p, epoch))
+    if (standby_is_saved_unrelated_log(b, p, epoch))
         return true;
     while (h.n > 0 && h.change[h.n - 1].cause == HISTORY_BY_SNAPSHOT)
         h.n--; /* nobody has accepted it */

@@ -6,10 +6,10 @@
 #include "catalogue/standby/site_histories.h"
 #include "log/clean.h"
 
-bool standby_is_saved_namesake(const struct broker *b, const struct partition *p,
-                               int32_t last_epoch)
+bool standby_is_saved_unrelated_log(const struct broker *b, const struct partition *p,
+                                    int32_t last_epoch)
 {
-    return view_is_saved_namesake(b->view, p->topic->view, p->index, last_epoch);
+    return view_is_saved_unrelated_log(b->view, p->topic->view, p->index, last_epoch);
 }
 
 bool standby_surplus_is_saved(const struct broker *b, const struct partition *p, int64_t end,
@@ -18,7 +18,7 @@ bool standby_surplus_is_saved(const struct broker *b, const struct partition *p,
     struct partition_history all = view_history(p->topic->view, p->index);
     struct partition_history saved = history_until(all, b->view->site.status.resynced_ms);
     int64_t replaced_from, saved_from;
-    if (standby_is_saved_namesake(b, p, last_epoch))
+    if (standby_is_saved_unrelated_log(b, p, last_epoch))
         return true;
     (void)history_locate(saved, end, last_epoch, &saved_from);
     return history_changed_since(saved, last_epoch) &&
@@ -50,7 +50,7 @@ int64_t standby_hidden_from(const struct broker *b, const struct partition *p)
     int32_t last_epoch = standby_last_epoch(p);
     int64_t from = INT64_MAX;
     if (standby_is_from_before_resync(b, p, plog_end_offset(p->log), last_epoch))
-        from = standby_is_saved_namesake(b, p, last_epoch) ? 0 : standby_replaced_from(p);
+        from = standby_is_saved_unrelated_log(b, p, last_epoch) ? 0 : standby_replaced_from(p);
     from = view_abandoned_from(p->topic->view, p->index, from, last_epoch);
     return max_i64(from, partition_start(p));
 }

@@ -24,8 +24,8 @@ static inline int32_t standby_last_epoch(const struct partition *p)
 
 /* Is this the log of a partition that a deposed site had added, and a resync has saved? The primary
  * has added another one with the same number. */
-bool standby_is_saved_namesake(const struct broker *b, const struct partition *p,
-                               int32_t last_epoch);
+bool standby_is_saved_unrelated_log(const struct broker *b, const struct partition *p,
+                                    int32_t last_epoch);
 /* Has a resync saved all that the primary has replaced of a log with this end? */
 bool standby_surplus_is_saved(const struct broker *b, const struct partition *p, int64_t end,
                               int32_t last_epoch);
