@@ -61,6 +61,14 @@ static void keep_tiered(const struct plan *p, const struct view_topic *t, int32_
         *offset = max_i64(*offset, min_i64(end, row.end));
 }
 
+static void append_change(struct plan *p, struct history_list *list, int32_t leader_epoch,
+                          enum history_cause cause)
+{
+    if (p->v->level < VIEW_LEVEL_SIXTH) /* an older node reads nothing after a pending change */
+        list->n = history_settled_count(history_of(list));
+    history_append(list, leader_epoch, cause, p->r->now_ms);
+}
+
 void history_begin(struct plan *p, const struct view_topic *t, int32_t partition,
                    int32_t leader_epoch, enum history_cause cause)
 {
@@ -73,7 +81,7 @@ void history_begin(struct plan *p, const struct view_topic *t, int32_t partition
             return;
         leader_epoch = last->leader_epoch;
     }
-    history_append(&list, leader_epoch, cause, p->r->now_ms);
+    append_change(p, &list, leader_epoch, cause);
     put_for_view(p, t, partition, &list);
 }
 
@@ -180,7 +188,7 @@ void history_recovered(struct plan *p, const struct view_topic *t, int32_t parti
     history_copy(&list, view_history(t, partition));
     list.refilling |= holds;
     (void)loosen_restore(p, &list, holds ? INT64_MAX : 0);
-    history_append(&list, leader_epoch, HISTORY_BY_RECOVERY, p->r->now_ms);
+    append_change(p, &list, leader_epoch, HISTORY_BY_RECOVERY);
     history_settle(&list, end, last_epoch);
     keep_tiered(p, t, partition, end, &list);
     put_for_view(p, t, partition, &list);
@@ -191,7 +199,7 @@ void history_failed_over(struct plan *p, const struct view_topic *t, int32_t par
 {
     struct history_list list;
     history_copy(&list, view_history(t, partition));
-    history_append(&list, leader_epoch, HISTORY_BY_FAILOVER, p->r->now_ms);
+    append_change(p, &list, leader_epoch, HISTORY_BY_FAILOVER);
     if (end)
         history_settle(&list, copied_end(p, t, partition, end->offset, end->last_epoch),
                        end->last_epoch);

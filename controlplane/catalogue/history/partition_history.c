@@ -1,6 +1,7 @@
 #include "catalogue/history/partition_history.h"
 
 #include "base/check.h"
+#include "base/minmax.h"
 #include "catalogue/values.h"
 #include "catalogue/view.h"
 
@@ -38,6 +39,13 @@ bool history_changed_since(struct partition_history h, int32_t leader_epoch)
 bool history_is_pending(struct partition_history h)
 {
     return h.n > 0 && h.change[h.n - 1].offset == HISTORY_OFFSET_PENDING;
+}
+
+int32_t history_settled_count(struct partition_history h)
+{
+    while (history_is_pending(h))
+        h.n--;
+    return h.n;
 }
 
 struct partition_history history_until(struct partition_history h, int64_t time_ms)
@@ -86,15 +94,20 @@ void history_copy(struct history_list *list, struct partition_history h)
         list->change[list->n] = h.change[list->n];
 }
 
+static bool ends_with_replaceable(const struct history_list *list)
+{
+    return history_is_pending(history_of(list)) &&
+           list->change[list->n - 1].cause != HISTORY_BY_FAILOVER;
+}
+
 void history_append(struct history_list *list, int32_t leader_epoch, enum history_cause cause,
                     int64_t time_ms)
 {
     struct history_change *change = list->change;
     ASSERT(leader_epoch >= 0 && !history_changed_since(history_of(list), leader_epoch));
-    list->n -= history_is_pending(history_of(list));
+    list->n -= ends_with_replaceable(list);
     if (list->n == HISTORY_CHANGES_MAX) {
-        if (change[0].offset < change[1].offset)
-            change[1].offset = change[0].offset;
+        change[1].offset = max_i64(min_i64(change[0].offset, change[1].offset), 0);
         memmove(change, change + 1, (size_t)--list->n * sizeof *change);
     }
     change[list->n++] = (struct history_change){leader_epoch, cause, HISTORY_OFFSET_PENDING,
@@ -105,7 +118,11 @@ void history_settle(struct history_list *list, int64_t end, int32_t last_epoch)
 {
     ASSERT(list->n > 0 && end >= 0);
     struct partition_history earlier = {.change = list->change, .n = list->n - 1};
-    list->change[list->n - 1].offset = common_prefix(earlier, end, last_epoch);
+    int64_t offset = common_prefix(earlier, end, last_epoch);
+    /* If the log has grown since a pending failover, the catalogue has lost that one's offset. */
+    for (int32_t i = history_settled_count(earlier); i < earlier.n; i++)
+        list->change[i].offset = last_epoch < list->change[i].leader_epoch ? offset : 0;
+    list->change[list->n - 1].offset = offset;
 }
 
 /* ---- the stored form ---- */
@@ -125,10 +142,11 @@ void history_read(struct slice text, struct history_list *out)
     const uint8_t *mark = text.n > 0 ? slice_find(text, '<') : NULL;
     out->inherited = mark ? slice_from(text, (size_t)(mark - text.p) + 1) : SLICE_NULL;
     struct unpack u = unpack_of(text);
-    for (out->n = 0; out->n < HISTORY_CHANGES_MAX && !history_is_pending(history_of(out));) {
+    for (out->n = 0; out->n < HISTORY_CHANGES_MAX && !ends_with_replaceable(out);) {
         struct history_change next = {0};
         if (!unpack_history_change(&u, NULL, &next) ||
-            history_changed_since(history_of(out), next.leader_epoch))
+            history_changed_since(history_of(out), next.leader_epoch) ||
+            (history_is_pending(history_of(out)) && next.offset != HISTORY_OFFSET_PENDING))
             break;
         out->change[out->n++] = next;
     }

@@ -31,7 +31,7 @@ struct history_change {
 };
 
 struct partition_history {
-    const struct history_change *change; /* borrowed; oldest first; only the last can be pending */
+    const struct history_change *change; /* borrowed; oldest first; pending ones come last */
     int32_t n;
     /* A restore is putting back records that the partition has lost, and will then raise the offset
      * of the last change. The partition accepts no other records, and serves none to clients. */
@@ -60,6 +60,7 @@ enum history_verdict history_locate(struct partition_history h, int64_t offset,
 /* Is there a change with a higher epoch? */
 bool history_changed_since(struct partition_history h, int32_t leader_epoch);
 bool history_is_pending(struct partition_history h);
+int32_t history_settled_count(struct partition_history h); /* the changes that are not pending */
 /* Without the changes after that time. */
 struct partition_history history_until(struct partition_history h, int64_t time_ms);
 /* For a position that has a time but no epoch: the first epoch of the history at that time. */
@@ -86,11 +87,12 @@ static inline struct partition_history history_of(const struct history_list *lis
 
 void history_copy(struct history_list *list, struct partition_history h);
 /* Appends a change whose offset is pending. It replaces a pending one, under which nothing was
- * read or written. */
+ * read or written, but not a failover: that shows which partitions both sites have had. */
 void history_append(struct history_list *list, int32_t leader_epoch, enum history_cause cause,
                     int64_t time_ms);
 /* Sets the offset of the last change, whose history begins with a log that ends at `end` and in
- * `last_epoch`. If that log has missed earlier changes, the offset is at most theirs. */
+ * `last_epoch`. If that log has missed earlier changes, the offset is at most theirs. Pending
+ * failovers before it get their offsets too. */
 void history_settle(struct history_list *list, int64_t end, int32_t last_epoch);
 
 /* The stored form is "epoch:cause:offset+1:time," for each change, after an "R" during a refill.

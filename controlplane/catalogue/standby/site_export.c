@@ -42,7 +42,7 @@ static bool settle_history(struct exporting *x, struct slice *text)
     struct history_list list;
     struct bytes settled = {0};
     history_read(*text, &list);
-    list.n -= history_is_pending(history_of(&list));
+    list.n = history_settled_count(history_of(&list));
     list.refilling = false;
     history_write(history_of(&list), x->v->level, &settled);
     *text = arena_copy(&x->c->scratch, bytes_slice(&settled));

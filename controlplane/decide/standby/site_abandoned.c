@@ -29,7 +29,7 @@ void abandoned_note(struct plan *p, const struct row *now)
     struct history_chain here, there;
     struct bytes text = {0};
     history_read(now->cell[CONFIG_VALUE].b, &copied);
-    own.n -= history_is_pending(own);
+    own.n = history_settled_count(own);
     history_chain_within_topic(own, &here);
     history_chain_within_topic(history_of(&copied), &there);
     /* The link of each change follows that of the topic's creation. */

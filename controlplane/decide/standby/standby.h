@@ -19,7 +19,7 @@ static inline int32_t site_first_epoch(const struct view *v, const struct view_t
 {
     int64_t term = v->site.status.term;
     struct partition_history h = t ? view_history(t, 0) : (struct partition_history){0};
-    /* Any cause counts, because another change can replace a failover's pending one. */
+    /* Any cause counts, because a change replaces a pending failover below level SIXTH. */
     int64_t changed = h.n > 0 ? h.change[h.n - 1].leader_epoch : 0;
     int64_t jumps = changed / SITE_EPOCH_JUMP;
     if (term == 0 || jumps <= term)

@@ -289,7 +289,7 @@ static int search_partition(struct tier_search *s, struct roots *r, const struct
     r->least_epoch = history.n > 0 ? history.change[history.n - 1].leader_epoch : 0;
     view_history_chain(t, number, &r->history);
     /* A pending change has neither its offset nor its final ID, so it would reject every root. */
-    r->history.n -= history_is_pending(history);
+    r->history.n -= history.n - history_settled_count(history);
     int rc = list_roots(r, err);
     for (size_t i = r->n; i-- > 0 && row.version == 0 && (rc == 0 || rc == ERR_CORRUPT);) {
         int failure = adopt(r, i, &row, err);

@@ -158,7 +158,7 @@ static void dump_topic(const struct view_topic *t, struct bytes *out)
                  t->min_insync_wanted, (long long)t->retention_ms, (long long)t->kept_until_ms);
     for (int32_t i = 0; i < t->partitions_n; i++) {
         struct partition_history h = view_history(t, i);
-        h.n -= history_is_pending(h);
+        h.n = history_settled_count(h);
         history_write(h, VIEW_LEVEL_LAST, out);
         const struct partition_erasures *e = view_erased(t, i);
         for (int64_t offset = 0; e && offset < 60; offset++)

@@ -2,6 +2,7 @@
 #include "../sites.h"
 
 #include "catalogue/links/links.h"
+#include "catalogue/standby/site_histories.h"
 #include "decide/recovery/recover.h"
 
 #include <setjmp.h>
@@ -179,6 +180,77 @@ static void an_election_keeps_a_pending_failover(void **state)
     assert_int_equal(changes_of(a, 0).change[0].time_ms, failover.time_ms);
 }
 
+/* The leader reports the loss of a snapshot, and then a log of 20 records. */
+static void report_snapshot(struct world *w, int32_t partition, int32_t last_epoch)
+{
+    for (int step = 0; step < 2; step++) {
+        const struct view_partition *now = cluster_partition(w, "t", partition);
+        struct request *r = cluster_ask(w, REQUEST_HISTORY_START, "t", partition, NULL);
+        struct request_partition *item = (struct request_partition *)r->partitions.item;
+        r->partitions.sender_id = now->leader;
+        r->partitions.sender_epoch = cluster_broker_epoch(w, now->leader);
+        item->leader_epoch = now->leader_epoch;
+        item->unclean = step == 0;
+        item->end_offset = 20;
+        item->last_epoch = last_epoch;
+        w->now_ms += 1000;
+        cluster_outcome(w, r, ERR_OK, "");
+    }
+}
+
+/* Of a log of 30 records at the deposed site `a`. */
+static int64_t shared_end_of(const struct world *a, int32_t partition)
+{
+    const struct local_log log = {changes_of(a, partition), 30, 0, true, changes_of(a, 0),
+                                  changes_of(a + 1, 0)};
+    return history_shared_end(&log, changes_of(a + 1, partition));
+}
+
+static void a_snapshot_keeps_a_shared_partition_shared(void **state)
+{
+    struct world *a = *state, *b = a + 1;
+    cluster_topic(a, "t", 3, 3, 0);
+    (void)sites_copy(a, b);
+    sites_fail_over(b);
+    report_snapshot(b, 1, 0);
+    assert_int_equal(shared_end_of(a, 1), 20);
+    report_snapshot(b, 2, changes_of(b, 2).change[0].leader_epoch); /* it has newer records */
+    assert_int_equal(shared_end_of(a, 2), 0);
+}
+
+static void a_snapshot_keeps_added_partitions_apart(void **state)
+{
+    struct world *a = *state, *b = a + 1;
+    cluster_topic(a, "t", 1, 3, 0);
+    (void)sites_copy(a, b);
+    (void)add_second_partition(a);
+    cluster_do(b, sites_request(b, SITE_FAILOVER), true);
+    cluster_do(b, sites_request(b, SITE_TAKE_OVER), true);
+    report_snapshot(b, 0, 0);
+    report_snapshot(b, 1, add_second_partition(b));
+    assert_int_equal(shared_end_of(a, 0), 20);
+    assert_int_equal(shared_end_of(a, 1), 0);
+}
+
+static void no_cause_replaces_a_pending_failover(void **state)
+{
+    (void)state;
+    for (enum history_cause cause = 0; cause < HISTORY_CAUSES; cause++) {
+        struct history_list list = {0};
+        struct bytes text = {0};
+        history_append(&list, 70, HISTORY_BY_FAILOVER, 1);
+        history_append(&list, 70, HISTORY_BY_POWER_LOSS, 2);
+        history_append(&list, 71, cause, 3);
+        history_write(history_of(&list), VIEW_LEVEL_SIXTH, &text);
+        history_read(bytes_slice(&text), &list);
+        assert_true(list.n == 2 && history_settled_count(history_of(&list)) == 0);
+        history_settle(&list, 20, 0);
+        assert_true(list.change[0].time_ms == 1 && list.change[0].offset == 20);
+        assert_true(list.change[1].cause == cause && list.change[1].offset == 20);
+        bytes_free(&text);
+    }
+}
+
 static void a_salvaged_partition_begins_after_the_failover(void **state)
 {
     struct world *a = *state, *b = a + 1;
@@ -293,6 +365,9 @@ int main(void)
         PAIR(a_failback_shares_nothing_of_its_own_partition),
         PAIR(a_failback_shares_what_it_has_copied),
         PAIR(an_election_keeps_a_pending_failover),
+        PAIR(a_snapshot_keeps_a_shared_partition_shared),
+        PAIR(a_snapshot_keeps_added_partitions_apart),
+        cmocka_unit_test(no_cause_replaces_a_pending_failover),
         PAIR(an_added_partition_begins_between_two_failovers),
         PAIR(a_salvaged_partition_begins_after_the_failover),
         PAIR(a_failover_knows_where_an_untruncated_log_branched),
