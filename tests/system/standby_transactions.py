@@ -158,7 +158,7 @@ def test_long_a_backup_waits_until_a_resync_has_discarded_the_surplus():
         assert "1 new records" in a.command("backup", place).stdout
 
 
-def fail_over_beyond(a, b, make_final):
+def fail_over_beyond(a, b, make_final, before_resync=lambda: None):
     """The topic `table` gets the committed values "kept" and "lost". make_final() runs at the primary before the failover."""
     with Client(a) as client:
         worker = Transactions(client, "worker")
@@ -172,6 +172,7 @@ def fail_over_beyond(a, b, make_final):
     make_final()
     b.command(*FAILOVER)
     a.balancer.stalled_topic = None
+    before_resync()
     a.follow_again()
     assert pathlib.Path(a.base, "surplus", "recopied").is_dir()
     for site in b, a:
@@ -194,6 +195,21 @@ def test_tiered_records_are_left_out_at_both_sites():
         for site in b, a:
             site.drain("table")
             assert values(site, "table") == ["kept"]
+
+
+@suite("soak")
+def test_a_resync_saves_a_revoked_commit_that_the_primary_has_forgotten():
+    def forget():
+        await_values(b, table=["kept"])
+        b.drain("table")
+        wait(lambda: cut_by(b, "--accept", "loses-records") == [])
+
+    with balanced(One, One, "--tier") as (a, b):
+        a.new_topic("table", 1, TIERED)
+        fail_over_beyond(a, b, lambda: a.drain("table"), forget)
+        with One("--tier") as temporary:
+            temporary.command("restore", f"{a.base}/surplus/recopied")
+            assert values(temporary, "table") == ["kept", "lost"]
 
 
 if __name__ == "__main__":

@@ -249,7 +249,41 @@ def test_a_resync_empties_a_tier_only_if_it_truncates_its_markers():
         b.admin("alter_configs", [ConfigResource("TOPIC", "spanning", TIERED)])
         a.drain("spanning")
         assert [values(a, topic) for topic in topics] == [["shared"]] * 2
-        assert [p["topic"] for p in saved["recopied"]["partitions"]] == ["spanning"], saved
+        assert [p["topic"] for p in saved["recopied"]["partitions"]] == list(topics), saved
+
+
+@suite("soak")
+def test_a_resync_saves_the_logs_whose_tier_grows_after_the_save():
+    topics = ("early", "late", "plain")  # "late" is tiered only after the failover, and "plain" has no transactions
+    with balanced(One, One, "--tier") as (a, b):
+        for topic in topics:
+            a.new_topic(topic, 1, {"remote.storage.enable": str(topic != "late").lower()})
+        with Client(a) as client:
+            writer = Transactions(client, "writer")
+            for topic in "early", "late":
+                writer.produce(topic, b"shared")
+            writer.end()
+        a.produce("plain", ["shared"])
+        wait(lambda: all(values(b, topic) == ["shared"] for topic in topics))
+        b.kill()
+        for topic in topics:
+            a.produce(topic, ["surplus"])
+        a.kill()
+        b.start()
+        b.fail_over()
+        b.produce("plain", ["new"])
+        b.admin("alter_configs", [ConfigResource("TOPIC", topic, TIERED) for topic in topics])
+        b.balancer.stalled_topic = topic_id(b, "early")
+        a.start()
+        a.await_role("deposed")
+        saved = json.loads(a.command("link", "resync", "site", "--save", f"{a.base}/surplus", "-o", "json").stdout)
+        a.drain("early")
+        whole = saved.get("recopied", {}).get("partitions", [])
+        assert [(p["topic"], p["records"]) for p in whole] == [("early", 2), ("late", 2)], saved
+        b.balancer.stalled_topic = None
+        a.await_health("healthy")
+        for topic in topics:
+            a.await_records(b, topic)
 
 
 @suite("soak")

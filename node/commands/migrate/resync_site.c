@@ -140,8 +140,8 @@ static int save_recopied(struct cli *c, const char *where, const struct surplus 
     result->recopied = (struct body_recopied_logs){
         .is_present = true, .saved_to = inner, .partitions = u.partitions, .records = u.records};
     (void)fprintf(stderr,
-                  "Saved to %s: all records of %zu %s that this site empties and copies again. "
-                  "Delete that backup when the site has caught up.\n",
+                  "Saved to %s: all records of %zu %s that this site may empty and copy again. "
+                  "Keep that backup at least until the site has caught up.\n",
                   inner, u.recopied->chosen_n,
                   u.recopied->chosen_n == 1 ? "partition" : "partitions");
     warn_of_erasures(c, inner);

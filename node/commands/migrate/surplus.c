@@ -225,15 +225,6 @@ static int64_t compare_sites(const struct site_entry *local, const struct site_e
     return history_shared_end(&log, history_of(&there));
 }
 
-static int64_t first_cut_of(const struct surplus *u, const struct bound *b)
-{
-    int64_t first = INT64_MAX;
-    BODY_EACH (cut, u->sites->cuts)
-        if (cut->partition == b->partition && slice_eq_str(b->topic, cut->topic))
-            first = min_i64(first, cut->first_offset);
-    return first;
-}
-
 /* Sets out->shared_end, and clears out->skips if the primary continues this log. */
 static int find_shared_end(struct save *s, const struct site_entry *local,
                            const struct site_entry *partner, const struct save_topic *t, size_t k,
@@ -258,7 +249,7 @@ static int find_shared_end(struct save *s, const struct site_entry *local,
     if (out->shared_end >= end && !history_changed_since(history_of(&there), log.last_epoch))
         out->skips = SLICE_NULL;
     else if (rc == 0)
-        recopied_consider(s->surplus->recopied, t, b, out->shared_end, first_cut_of(s->surplus, b));
+        recopied_consider(s->surplus->recopied, t, b, out->shared_end);
     return rc;
 }
 

@@ -5,22 +5,30 @@
 #include "cli/internal.h"
 #include "wire/site.h"
 
+static void index_offsets(struct slice json, struct arena *a, struct map *out)
+{
+    struct body_entries entries = body_read_entries(json, a);
+    map_init(out, 0);
+    BODY_EACH (entry, entries)
+        map_put(out, slice_str(entry->name), BODY_READ(integer, entry->json, a));
+}
+
 void recopied_init(struct recopied *r, const struct body_link_histories *sites)
 {
     *r = (struct recopied){0};
     arena_init(&r->arena, 0);
-    map_init(&r->primary_starts, 0);
     map_init(&r->emptied_below, 0);
     map_init(&r->chosen, 0);
-    struct body_entries starts = body_read_entries(sites->partner.starts, &r->arena);
-    BODY_EACH (start, starts)
-        map_put(&r->primary_starts, slice_str(start->name),
-                BODY_READ(integer, start->json, &r->arena));
+    index_offsets(sites->partner.starts, &r->arena, &r->primary_starts);
+    index_offsets(sites->partner.ends, &r->arena, &r->primary_ends);
+    index_offsets(sites->partner.emptied_below, &r->arena, &r->primary_emptied_below);
 }
 
 void recopied_free(struct recopied *r)
 {
     map_free(&r->primary_starts);
+    map_free(&r->primary_ends);
+    map_free(&r->primary_emptied_below);
     map_free(&r->emptied_below);
     map_free(&r->chosen);
     arena_free(&r->arena);
@@ -56,18 +64,26 @@ void recopied_ask_leaders(struct recopied *r, struct save *s)
     bytes_free(&id);
 }
 
-/* What a site has not reported counts in favour of saving the log. */
+static int64_t offset_or(const struct map *offsets, struct slice key, int64_t absent)
+{
+    const int64_t *offset = map_get(offsets, key);
+    return offset != NULL ? *offset : absent;
+}
+
 void recopied_consider(struct recopied *r, const struct save_topic *t, const struct bound *b,
-                       int64_t shared_end, int64_t first_cut)
+                       int64_t shared_end)
 {
     struct slice key = recopied_key(r, t->id, b->partition);
-    const int64_t *below = map_get(&r->emptied_below, key);
-    const int64_t *primary_start = map_get(&r->primary_starts, key);
     int64_t start = b->offset[BOUND_START], end = b->offset[BOUND_END];
-    bool starts_higher = start > (primary_start != NULL ? *primary_start : 0);
-    /* A revoked commit changes shared records too (checkpoint_takes_batch). */
-    int64_t changed_from = min_i64(shared_end, max_i64(first_cut, start));
-    bool diverges_too_low = changed_from < min_i64(end, below != NULL ? *below : INT64_MAX);
+    bool starts_higher = start > offset_or(&r->primary_starts, key, 0);
+    /* The log gets the primary's settings before it is aligned. */
+    int64_t below = max_i64(offset_or(&r->emptied_below, key, INT64_MAX),
+                            offset_or(&r->primary_emptied_below, key, 0));
+    /* Whatever the primary has appended may revoke shared commits (checkpoint_takes_batch). Its
+     * list of cuts does not rule that out, because it lacks markers that are tiered or compacted.
+     */
+    int64_t changed_from = offset_or(&r->primary_ends, key, 0) > shared_end ? start : shared_end;
+    bool diverges_too_low = changed_from < min_i64(end, below);
     if (start < min_i64(shared_end, end) && (starts_higher || diverges_too_low))
         r->chosen_n += map_put(&r->chosen, key, r) == NULL;
 }

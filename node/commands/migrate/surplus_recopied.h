@@ -12,8 +12,8 @@
 struct recopied {
     struct arena arena;
     /* By "ID/PARTITION": */
-    struct map primary_starts; /* as the primary has reported them */
-    struct map emptied_below;  /* as the local leaders have reported it */
+    struct map primary_starts, primary_ends, primary_emptied_below;
+    struct map emptied_below; /* as the local leaders have reported it */
     struct map chosen;
     size_t chosen_n;
 };
@@ -22,10 +22,9 @@ void recopied_init(struct recopied *r, const struct body_link_histories *sites);
 void recopied_free(struct recopied *r);
 void recopied_ask_leaders(struct recopied *r, struct save *s);
 /* For a log whose history the primary has changed, while the bound still has the log's own start.
- * Chooses it if the resync will empty it, and the primary shares some of its records. first_cut is
- * the first offset of the transactions that the failover has left out, or INT64_MAX. */
+ * Chooses it if the resync may empty it, and the primary shares some of its records. */
 void recopied_consider(struct recopied *r, const struct save_topic *t, const struct bound *b,
-                       int64_t shared_end, int64_t first_cut);
+                       int64_t shared_end);
 bool recopied_is_chosen(struct recopied *r, const struct save_topic *t, const struct bound *b);
 
 #endif

@@ -56,7 +56,8 @@ static void describe_end(const struct broker *b, const struct partition *p,
     e->high_watermark = p->high_watermark;
     e->last_epoch = standby_last_epoch(p);
     e->own_start = standby_own_start(b, p);
-    e->emptied_below = max_i64(standby_emptied_below(p), 1); /* 0 is the default of the tag */
+    int64_t below = standby_emptied_below(p);
+    e->emptied_below = below > e->start_offset ? below : -1; /* 0 is the default of the tag */
 }
 
 static void describe_transactions(struct broker *b, struct wire_site_response *r)

@@ -76,11 +76,28 @@ static void put_cuts(const struct inspection *x, struct json_writer *w)
     json_end_array(w);
 }
 
-/* The log starts above 0, by "ID/PARTITION". Only a deposed site has asked for them. */
-static void put_starts(const struct inspection *x, struct json_writer *w)
+static int64_t reported_start(const struct wire_site_response_end *e)
+{
+    return e->start_offset;
+}
+
+static int64_t reported_end(const struct wire_site_response_end *e)
+{
+    return e->end_offset;
+}
+
+static int64_t reported_emptied_below(const struct wire_site_response_end *e)
+{
+    return e->emptied_below;
+}
+
+/* The offsets above 0, by "ID/PARTITION". Only a deposed site has asked for them. */
+static void put_log_offsets(const struct inspection *x, const char *member,
+                            int64_t (*offset_of)(const struct wire_site_response_end *e),
+                            struct json_writer *w)
 {
     struct bytes name = {0};
-    json_name(w, "starts");
+    json_name(w, member);
     json_begin_object(w);
     for (size_t i = 1; i < x->histories.n; i++) {
         const struct wire_site_response *r = x->histories.item[i].reply->response;
@@ -88,8 +105,8 @@ static void put_starts(const struct inspection *x, struct json_writer *w)
             bytes_clear(&name);
             base64url_add(&name, slice_of(r->ends[k].topic_id, sizeof r->ends[k].topic_id));
             bytes_printf(&name, "/%d", r->ends[k].partition);
-            if (r->ends[k].start_offset > 0)
-                json_member_int(w, bytes_cstr(&name), r->ends[k].start_offset);
+            if (offset_of(&r->ends[k]) > 0)
+                json_member_int(w, bytes_cstr(&name), offset_of(&r->ends[k]));
         }
     }
     json_end_object(w);
@@ -137,7 +154,9 @@ void inspect_write_histories(struct inspection *x, struct json_writer *w)
     const struct wire_site_response *r = x->histories.item->reply->response;
     begin_site(w, "partner", (enum site_role)r->role, r->term);
     json_put_raw(w, r->page);
-    put_starts(x, w);
+    put_log_offsets(x, "starts", reported_start, w);
+    put_log_offsets(x, "ends", reported_end, w);
+    put_log_offsets(x, "emptied_below", reported_emptied_below, w);
     json_end_object(w);
     put_cuts(x, w);
 }

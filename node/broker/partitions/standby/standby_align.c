@@ -36,10 +36,12 @@ static struct replica_decision decide(const struct partition *p,
 /* Objects list the aborted transactions, and one that spans the cut may now end differently. */
 static int64_t tiered_end_to_keep(const struct partition *p, int64_t offset, int64_t primary_start)
 {
-    if (partition_tier_row(p).end <= offset)
+    struct partition_tier row = partition_tier_row(p);
+    if (row.end <= offset)
         return offset < tiering_markers_end(p) ? min_i64(offset, primary_start) : offset;
     offset = min_i64(offset, standby_replaced_from(p));
-    return offset < standby_emptied_below(p) ? min_i64(offset, primary_start) : offset;
+    int64_t final_end = max_i64(p->outcomes ? row.end : row.start, tiering_markers_end(p));
+    return offset < final_end ? min_i64(offset, primary_start) : offset;
 }
 
 /* Before a log begins again beyond its tier, all that may have been uploaded is deleted. Another
@@ -68,13 +70,16 @@ static struct replica_decision widen_truncation(const struct partition *p, int64
     return (struct replica_decision){.step = REPLICA_TRUNCATE, .offset = offset};
 }
 
-/* The prediction of tiered_end_to_keep and widen_truncation. */
+/* An upper bound for tiered_end_to_keep, widen_truncation and checkpoint_takes_batch. It ignores
+ * how far compaction and the tier have come, because they continue during a resync. */
 int64_t standby_emptied_below(const struct partition *p)
 {
+    const struct view_topic *t = p->topic->view;
     struct partition_tier row = partition_tier_row(p);
-    if (row.version > 0)
-        return max_i64(p->outcomes ? row.end : row.start, tiering_markers_end(p));
-    return p->topic->view->compaction.on ? INT64_MAX : plog_cleaned_offset(p->log);
+    bool has_transactions = p->outcomes || row.markers_end > 1; /* a tier without any has 1 */
+    if (t->compaction.on || (has_transactions && (t->tiering.on || row.version > 0)))
+        return INT64_MAX;
+    return max_i64(row.start, plog_cleaned_offset(p->log));
 }
 
 static bool truncate_log(struct broker *b, struct partition *p, int64_t offset)

@@ -13,7 +13,7 @@ int16_t standby_align(struct broker *b, struct partition *p, const struct wire_a
 /* The start of a resynced log that has copied nothing since, or 0. The site may have raised it
  * while it was the primary. If it is above the primary's, an alignment copies the log again. */
 int64_t standby_own_start(const struct broker *b, const struct partition *p);
-/* If the primary's log diverges below this offset, an alignment copies the whole log again. */
+/* If the primary's log differs below this offset, an alignment may copy the whole log again. */
 int64_t standby_emptied_below(const struct partition *p);
 
 #endif
