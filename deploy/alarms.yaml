@@ -48,9 +48,9 @@ groups:
         labels: {severity: page}
         annotations: {summary: "{{ $labels.instance }} truncated acknowledged records"}
       - alert: WritRecordsDiscarded
-        expr: writ_discarded_review_files > 0
+        expr: writ_discarded_review_files > 0 or writ_tier_unused_directories > 0
         labels: {severity: ticket}
-        annotations: {summary: "{{ $labels.instance }} has discarded records that may be the last copy"}
+        annotations: {summary: "{{ $labels.instance }} has discarded records, or found unused ones in the tier store, that may be the last copy"}
       - alert: WritLeaderOutdated # the counter rises before the first scrape, which increase() would miss
         expr: writ_outdated_leaders_total > 0 unless writ_outdated_leaders_total == writ_outdated_leaders_total offset 10m
         labels: {severity: page}

@@ -80,6 +80,7 @@ void broker_health(const struct broker *b, struct broker_health *h, struct alarm
     alarm_compaction(b, out);
     tier_store_alarm(b, out);
     tier_damage_alarm(b, out);
+    tier_unaccounted_alarm(b, out);
     redact_alarm(b, out);
     queues_alarm(b, out);
     count_unreported_topics(b, &out->omitted);

@@ -163,6 +163,9 @@ static void tiered_tick(struct cluster *c)
     if (!is_allowed)
         return;
     tiered_rewind_tick(c);
+    for (int i = 0; i < c->nodes; i++)
+        if (c->node[i].serving)
+            tiered_remove_reported(c, &c->node[i]);
     tiered_space_tick(c);
     operator_play(c);
     own_topics_tick(c);

@@ -173,6 +173,8 @@ const struct view_topic *tiered_topic(const struct cluster *c, const struct tier
 size_t tiered_seek(const struct tiered_partition *t, int64_t offset);
 void tiered_check_replicas(struct cluster *c, struct sim_node *n);
 bool tiered_is_tidy(struct cluster *c, char *why, size_t size);
+/* After the faults, the operator removes the returned files that this node reports. */
+void tiered_remove_reported(struct cluster *c, const struct sim_node *n);
 
 /* ---- tiered_erase.c ---- */
 

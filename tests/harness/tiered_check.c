@@ -407,8 +407,43 @@ static bool has_changed_history(const struct cluster *c, const struct tiered_par
     return has_changed;
 }
 
-/* A node that dies may leave its probe, or a marker that was not chosen. After a change of history,
- * a file that returns to a partition without a row could be the only copy. */
+/* After a change of history, a file that returns to a partition without a row could be the only
+ * copy. */
+static bool needs_operator(const struct cluster *c, const struct tiered_partition *t,
+                           const struct sim_object *o)
+{
+    return !t->is_removed && !t->row.version && o->has_returned && has_changed_history(c, t) &&
+           known_fault_is_exempt(FAULT_orphan_in_store);
+}
+
+/* The foreign files of unknown topics stay for invariant 94, unless an erasure waits for them. */
+static bool operator_removes(const struct cluster *c, const struct view *v,
+                             const struct sim_object *o)
+{
+    for (size_t i = 0; i < c->tiered->partitions_n; i++)
+        if (strstr(o->name, c->tiered->partition[i].prefix))
+            return needs_operator(c, &c->tiered->partition[i], o);
+    return o->is_foreign && v->edition != EDITION_NONE && view_pending_erasure(v, 0);
+}
+
+void tiered_remove_reported(struct cluster *c, const struct sim_node *n)
+{
+    const struct tier_strays *strays = &n->broker->partitions.tiering->strays;
+    const struct sim_store *s = &c->tiered->store.objects;
+    char prefix[TIER_PREFIX_MAX];
+    if (!c->ending || tier_unaccounted_count(n->broker, NULL) == 0)
+        return;
+    for (size_t i = 0; i < strays->found.n; i++) {
+        const struct tier_directory *d = &strays->found.directory[i];
+        tier_prefix(n->broker->view->cluster_id, &d->topic, d->index, prefix);
+        for (size_t at = sim_store_seek(s, prefix);
+             at < s->n && strstr(s->object[at]->name, prefix); at++)
+            s->object[at]->is_lost |= operator_removes(c, n->broker->view, s->object[at]);
+    }
+}
+
+/* A node that dies may leave its probe, or a marker that was not chosen. A manifest has no records,
+ * and is not reported. */
 static bool may_remain(const struct cluster *c, const struct sim_object *o)
 {
     for (size_t i = 0; i < c->tiered->partitions_n; i++) {
@@ -417,8 +452,7 @@ static bool may_remain(const struct cluster *c, const struct sim_object *o)
         if (slice_take(&name, t->prefix))
             return !t->is_removed &&
                    (t->row.version ? may_be_committed(t, name)
-                                   : o->has_returned && has_changed_history(c, t) &&
-                                         known_fault_is_exempt(FAULT_orphan_in_store));
+                                   : !slice_take(&name, TIER_OBJECTS) && needs_operator(c, t, o));
     }
     return (strstr(o->name, "/store-") || strstr(o->name, "/probe/")) &&
            known_fault_is_exempt(FAULT_orphan_in_store);

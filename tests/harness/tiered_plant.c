@@ -99,7 +99,8 @@ WRAPPED(enum tier_result, tier_manifest_next, const struct tier_source *source,
 WRAPPED(void, tier_sweep_step, struct broker *b, bool is_tick)
 {
     if (tier_planted(PLANT_REMOVED_TOPIC_FORGOTTEN))
-        b->partitions.tiering->strays.next_ms = INT64_MAX;
+        b->partitions.tiering->strays =
+            (struct tier_strays){.next_ms = INT64_MAX, .is_listed = true};
     __real_tier_sweep_step(b, is_tick);
     if (tier_planted(PLANT_REMOVED_TOPIC_FORGOTTEN) && b->view->tier_purges_n > 0) {
         b->partitions.tiering->purge.topic = b->view->tier_purge->topic;

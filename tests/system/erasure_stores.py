@@ -76,6 +76,28 @@ def test_tier() -> None:
         assert not trace(n, "ada")["items"] and not n.alarms()
 
 
+@suite("soak")
+def test_long_an_erasure_waits_for_unused_files() -> None:
+    with DirectoryStore() as store, TierNode(store, *TIER_SOON) as n:
+        n.make_tiered("shop.t", **PERSONAL)
+        n.produce("shop.t", [record("ada"), record("bob")])
+        n.drain("shop.t")
+        (name,) = n.files(n.prefix("shop.t") + "0/data/")
+        unused = Path(store.path, name.replace("/0/data/", "/1/data/"))  # of a forgotten partition
+        unused.parent.mkdir(parents=True)
+        unused.write_bytes(store.read(name))
+        n.command("scrub", "--tier")
+        wait(lambda: "\nwrit_tier_unused_directories 1\n" in n.http("GET", "/metrics")[1], 60)
+
+        begin(n, "--subject", "ada")
+        wait(lambda: name not in n.files(), 60)
+        assert people(n, "shop.t") == ["bob"] and erasures(n)[0]["state"] == "removing"
+        unused.unlink()
+        n.command("scrub", "--tier")
+        await_done(n)
+        assert "\nwrit_tier_unused_directories 0\n" in n.http("GET", "/metrics")[1]
+
+
 def delay_ada_and_bob(n: Any) -> None:
     """In an ordered queue, offsets 0 and 1 then wait for a day, and 2 and 3 wait for their keys."""
     for key, person in (("a", "ada"), ("b", "bob"), ("a", "cyd"), ("b", "dan")):

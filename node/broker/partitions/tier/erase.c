@@ -151,9 +151,9 @@ int64_t tier_erase_progress(struct broker *b)
     for (size_t i = 0; i < v->topics_all_n; i++)
         if (view_topic_at(v, i)->erasures)
             most = topic_progress(b, view_topic_at(v, i), most);
-    for (size_t i = 0; v->tier_purges_n > 0 && (e = view_pending_erasure(v, i)); i++)
-        if (erasure_awaits_purge(v, e))
-            most = min_i64(most, e->sequence - 1);
+    for (size_t i = 0; (e = view_pending_erasure(v, i)); i++)
+        if (e->sequence <= most && (erasure_awaits_purge(v, e) || tier_unaccounted_hold(b, e)))
+            most = e->sequence - 1;
     if (most > all->erased)
         tier_cache_drop_erased(b);
     return all->erased = max_i64(all->erased, most);

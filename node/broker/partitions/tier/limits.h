@@ -70,6 +70,9 @@ enum {
     TIER_DELETE_TURN_MS = 20000, /* until one that keeps failing lets the others go first */
     TIER_ORPHANS_MAX = 1024,     /* that a sweep keeps until it has seen all needed files */
     TIER_SWEEP_STEP = 200,       /* names that are examined in one step */
+
+    TIER_UNACCOUNTED_MAX = 100,  /* directories with unaccounted objects that a node names */
+    TIER_UNACCOUNTED_ROUNDS = 3, /* listings in a row until it does, so deletions can end first */
 };
 
 #endif

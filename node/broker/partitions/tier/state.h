@@ -328,11 +328,27 @@ struct tier_purge {
     struct map begun; /* topic -> the time of its first pass, as an owned int64_t */
 };
 
+struct tier_directory {
+    struct topic_id topic;
+    int32_t index;
+};
+
+/* The partitions in which one listing has shown unaccounted objects (unaccounted.c). */
+struct tier_unaccounted {
+    struct tier_directory directory[TIER_UNACCOUNTED_MAX];
+    size_t n, omitted_n;
+};
+
 /* The search for files that have returned after their last sweep or purge (sweep.c). */
 struct tier_strays {
     struct tier_listing listing;
     char with_objects[TIER_PREFIX_MAX]; /* the last partition in which it has shown an object */
+    bool has_marker; /* it has shown one; a missing mount would look like a clean store */
     int64_t next_ms;
+    bool is_wanted;                         /* the next listing does not wait for that time */
+    bool is_listed;                         /* one has been completed since the node's start */
+    struct tier_unaccounted finding, found; /* by the current one, and by the last complete one */
+    int64_t rounds;                         /* listings in a row that have found some */
 };
 
 struct tier_counters {

@@ -196,6 +196,18 @@ enum tier_result tier_sweep_keeps(struct broker *b, struct tier_leader *l,
 void tier_twin_search_step(struct broker *b);
 void tier_twin_search_free(struct broker *b);
 
+/* ---- unaccounted.c: Objects of a partition that has neither a row nor a purge. They may be the
+ * last copy, or have erased records, so those that sweep.c cannot delete are left to an operator.
+ * Every node looks for them, so that no change of roles loses a finding. */
+void tier_unaccounted_note(struct broker *b,
+                           struct tier_directory directory); /* it has an object */
+void tier_unaccounted_publish(struct broker *b);             /* the listing is complete */
+/* The directories to report. `first` is NULL, or has TIER_PREFIX_MAX bytes for the name of one. */
+size_t tier_unaccounted_count(const struct broker *b, char *first);
+void tier_unaccounted_alarm(const struct broker *b, struct alarms *out);
+/* Must the erasure wait for them? Also requests the node's first listing, if that has to decide. */
+bool tier_unaccounted_hold(struct broker *b, const struct view_erasure *e);
+
 /* ---- upload.c: Uploads of a leader's records. A partition may have several under way, which are
  * committed in the order of their offsets. */
 /* Where the next commit begins: the row's end, or the local start while there is no row. */

@@ -585,14 +585,6 @@ static void purge_step(struct broker *b, bool is_tick)
 
 /* ---- files that return after the last sweep or purge ---- */
 
-static bool may_have_strays(const struct broker *b)
-{
-    for (size_t i = 0; i < b->view->topics_all_n; i++)
-        if (was_tiered(view_topic_at(b->view, i)))
-            return true;
-    return b->view->controller == b->config.node_id && view_tombstone_at(b->view, 0);
-}
-
 /* The next page begins after a directory that is in use, so that costs one request at most. */
 static void stray_examine(struct broker *b, struct tier_listing *listing, struct slice name)
 {
@@ -600,21 +592,23 @@ static void stray_examine(struct broker *b, struct tier_listing *listing, struct
     char prefix[TIER_PREFIX_MAX];
     struct file_name f;
     tier_listing_pass(listing);
+    all->strays.has_marker |= slice_starts(name, SLICE_LIT("store-"));
     if (!file_name_parse(b, name, &f))
         return;
     const struct view_topic *t = view_topic_by_id(b->view, &f.topic);
     tier_prefix(b->view->cluster_id, &f.topic, f.index, prefix);
     bool is_object = f.entry.level == TIER_LEVEL_OBJECT;
-    if (is_object && t && !t->deleted)
+    if (is_object && strcmp(prefix, all->strays.with_objects) != 0) {
         (void)snprintf(all->strays.with_objects, TIER_PREFIX_MAX, "%s", prefix);
-    /* Objects are listed first, and a manifest stays as long as they do. */
-    if (is_stray(b, t, &f) && (is_object || strcmp(prefix, all->strays.with_objects) != 0)) {
+        tier_unaccounted_note(b, (struct tier_directory){f.topic, f.index});
+    }
+    /* Objects are listed first, and a live topic's manifest stays as long as they do. */
+    if (t && is_stray(b, t, &f) &&
+        (is_object || t->deleted || strcmp(prefix, all->strays.with_objects) != 0)) {
         garbage_add(&all->garbage, listing->prefix, name, 0);
         all->counters.orphans++;
         return;
     }
-    tier_prefix(b->view->cluster_id, &f.topic, t && !t->deleted && was_tiered(t) ? f.index : -1,
-                prefix);
     if (slice_starts(slice_str(listing->after), slice_str(prefix)))
         (void)snprintf(listing->after, sizeof listing->after, "%sz", prefix);
 }
@@ -628,18 +622,24 @@ static void strays_step(struct broker *b)
     struct slice name;
     if (!s->next_ms)
         s->next_ms = b->now_ms + latest_effect_ms(all);
-    if (!s->listing.prefix[0] && b->now_ms >= s->next_ms) {
+    if (!s->listing.prefix[0] && (b->now_ms >= s->next_ms || s->is_wanted)) {
         s->next_ms = b->now_ms + all->config.sweep_ms;
         (void)snprintf(prefix, sizeof prefix, "%.*s/", SLICE_FMT(b->view->cluster_id));
         s->with_objects[0] = '\0';
-        if (may_have_strays(b))
-            tier_listing_begin(b, &s->listing, prefix);
+        s->is_wanted = s->has_marker = false;
+        s->finding.n = s->finding.omitted_n = 0;
+        tier_listing_begin(b, &s->listing, prefix);
     }
     while (s->listing.prefix[0] && garbage_has_room(all) &&
            (result = tier_listing_peek(b, &s->listing, &name)) == TIER_FOUND)
         stray_examine(b, &s->listing, name);
-    if (result == TIER_NONE)
-        tier_listing_end(b, &s->listing);
+    if (result != TIER_NONE)
+        return;
+    tier_listing_end(b, &s->listing);
+    if (s->has_marker)
+        tier_unaccounted_publish(b);
+    else
+        s->next_ms = min_i64(s->next_ms, b->now_ms + TIER_IDLE_MS);
 }
 
 /* ---- the step ---- */
@@ -654,6 +654,7 @@ static void deletions_end(struct broker *b)
     all->garbage.at = all->garbage.n = 0;
     tier_sweep_cancel(b, all->sweep.leader);
     tier_listing_end(b, &all->purge.listing);
+    all->strays.is_wanted |= all->strays.listing.prefix[0] != '\0';
     tier_listing_end(b, &all->strays.listing);
 }
 

@@ -38,7 +38,7 @@ void tier_verify_request(struct broker *b, const struct topic_id *topic)
             (struct tier_verified){.id = *plog_id(l->partition->log), .end = l->row.end};
         v->progress.total_bytes += (uint64_t)l->row.size_bytes;
     }
-    all->is_due = true;
+    all->strays.is_wanted = all->is_due = true;
 }
 
 static void give_up(struct tier_verify *v, const struct tier_leader *l, const char *why)

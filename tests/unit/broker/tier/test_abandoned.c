@@ -2,6 +2,7 @@
  * does after disks were put back from snapshots. A second broker writes those objects. */
 #include "../../../lib/expected_failure.h"
 #include "harness/client.h"
+#include "harness/first_alarm.h"
 #include "harness/sim_store.h"
 
 #include "base/log.h"
@@ -441,6 +442,36 @@ static void end_tiering(const struct site *s)
         world_run_ms(s->w, 100);
 }
 
+static void erase_first_record(const struct site *s)
+{
+    struct request *r = request_new(REQUEST_ERASE);
+    struct slice guard = SLICE_LIT("loses-records");
+    struct erased_range range = {.max_timestamp = INT64_MAX / 2};
+    struct erasure_partition partition = {.end = 1, .records = 1, .range = &range, .range_n = 1};
+    struct erasure_topic topic = {
+        .id = replica(s)->topic->id, .partition = &partition, .partitions_n = 1};
+    r->accept = (struct name_list){&guard, 1};
+    r->erasure = (struct request_erasure){.topic = &topic, .topics_n = 1, .has_digest = true};
+    request_and_succeed(s, r);
+}
+
+static bool confirms_erasure(const struct site *s)
+{
+    const struct broker *b = world_broker(s->w);
+    world_run_ms(s->w, 4 * SETTLE_MS);
+    return view_erasure_confirmed(b->view, b->config.node_id, ERASURE_TIER) ==
+           view_erasure_sequence(b->view);
+}
+
+static void expect_nothing_served(const struct site *s)
+{
+    for (int64_t offset = 0; offset <= RECORDS; offset++) {
+        struct client_fetch from = {.offset = offset, .max_wait_ms = 1000, .leader_epoch = -1};
+        assert_int_equal(
+            client_fetch(s->w, s->conn, "t", 0, &from)->responses[0].partitions[0].records.n, 0);
+    }
+}
+
 static void test_files_of_an_untiered_partition_stay_unless_its_log_covers_them(void **state)
 {
     enum { COVERED, LONGER, CHANGED, CASES };
@@ -457,6 +488,16 @@ static void test_files_of_an_untiered_partition_stay_unless_its_log_covers_them(
         size_t files_n = count_foreign(s);
         world_run_ms(s->w, 12 * SETTLE_MS);
         assert_int_equal(count_foreign(s), i == COVERED ? 0 : files_n);
+        assert_int_equal(tier_unaccounted_count(world_broker(s->w), NULL), i != COVERED);
+        expect_nothing_served(s);
+        erase_first_record(s);
+        assert_int_equal(confirms_erasure(s), i == COVERED);
+        world_crash(s->w);
+        world_start(s->w, NULL);
+        assert_int_equal(confirms_erasure(s), i == COVERED);
+        lose(s, "/data/");
+        assert_true(confirms_erasure(s));
+        assert_int_equal(tier_unaccounted_count(world_broker(s->w), NULL), 0);
         site_free(s);
     }
 }
@@ -505,6 +546,20 @@ static void test_returned_files_of_a_removed_topic_are_deleted(void **state)
     world_run_ms(s->w, SETTLE_MS);
     assert_null(sim_store_find(&s->store, name));
     expect_failure("orphan-in-store", sim_store_find(&s->store, unknown) == NULL);
+    expect_nothing_served(s);
+    erase_first_record(s);
+    assert_true(confirms_erasure(s)); /* without the edition */
+    struct broker *b = world_broker(s->w);
+    char text[512];
+    assert_false(first_alarm(tier_unaccounted_alarm, b, text, sizeof text));
+    ((struct view *)b->view)->edition = EDITION_2027;
+    assert_true(first_alarm(tier_unaccounted_alarm, b, text, sizeof text));
+    assert_non_null(strstr(text, prefix));
+    assert_true(tier_unaccounted_hold(b, view_erasure_at(b->view, 0)));
+    lose(s, "/"); /* a missing mount */
+    scrub_tier(s);
+    world_run_ms(s->w, SETTLE_MS);
+    assert_int_equal(tier_unaccounted_count(b, NULL), 1);
     buf_unref(body);
     site_free(s);
 }
@@ -526,19 +581,11 @@ void __wrap_sim_store_execute(struct sim_store *s, struct tier_op *op)
 static void lose_what_an_erasure_has_written(int64_t failing_ms)
 {
     struct site *s = site_new("new", BRIEFLY, RECORDS, 2);
-    struct request *r = request_new(REQUEST_ERASE);
-    struct slice guard = SLICE_LIT("loses-records");
-    struct erased_range range = {.max_timestamp = INT64_MAX / 2};
-    struct erasure_partition partition = {.end = 1, .records = 1, .range = &range, .range_n = 1};
-    struct erasure_topic topic = {
-        .id = replica(s)->topic->id, .partition = &partition, .partitions_n = 1};
     uint64_t before = s->store.versions, version = partition_tier_row(replica(s)).version;
     size_t old_n = 0;
     world_broker(s->w)->partitions.tiering->config.sweep_ms = 20 * (int64_t)SETTLE_MS;
     denies_deletions = failing_ms > 0;
-    r->accept = (struct name_list){&guard, 1};
-    r->erasure = (struct request_erasure){.topic = &topic, .topics_n = 1, .has_digest = true};
-    request_and_succeed(s, r);
+    erase_first_record(s);
     for (int i = 0; i < 4 * SETTLE_MS && partition_tier_row(replica(s)).version == version; i++)
         world_run_ms(s->w, 1);
     world_run_ms(s->w, failing_ms);
