@@ -271,6 +271,7 @@ static enum tier_result draw_up(struct draft *d, const struct partition_tier *ro
     next->last_epoch = next->end == row->end ? row->last_epoch : c->last_epoch;
     next->last_crc = next->end == row->end && !c->adopted ? row->last_crc : c->last_crc;
     next->markers_end = next->end > row->end ? c->markers_end : row->markers_end;
+    next->former_start = 0;
     result = prune(d);
     if (result != TIER_FOUND)
         return result;
@@ -318,6 +319,7 @@ void tier_manifest_raise_start(const struct partition_tier *row, int64_t start, 
     out->row.end = start;
     out->leaves_orphans = row->root.size_bytes > 0;
     row_without_manifest(&out->row);
+    out->row.former_start = row->former_start > start ? row->former_start : 0;
 }
 
 void tier_manifest_free(struct tier_manifest *m)

@@ -14,8 +14,6 @@ static const struct fault_case cases[KNOWN_FAULTS] = {
     [FAULT_replaced_queue_leader] = {MODE_BIT(share), "after its end was confirmed",
                                      script_isolate_nodes},
     [FAULT_snapshot_loss_unrecorded] = {MODE_BIT(losses), "history does not say so", NULL},
-    [FAULT_start_forgotten_in_resync] = {MODE_BIT(standby) | MODE_BIT(tier), "misses a record",
-                                         script_fail_back_before_sweep},
     [FAULT_repair_of_compacted] = {MODE_BIT(compact) | MODE_BIT(damage), "cannot be read",
                                    script_damage_compacted_replicas},
 };
@@ -40,6 +38,7 @@ static const struct fixed_case fixed_cases[] = {
     {"write-after-noticed-snapshot", MODE_BIT(losses), script_write_after_noticed_snapshot},
     {"lose-leader-after-reset", MODE_BIT(standby) | MODE_BIT(tier), script_lose_leader_after_reset},
     {"fail-back-after-cut", MODE_BIT(standby) | MODE_BIT(tier), script_fail_back_after_cut},
+    {"fail-back-before-sweep", MODE_BIT(standby) | MODE_BIT(tier), script_fail_back_before_sweep},
     {"resync-tiered-transaction", MODE_BIT(standby) | MODE_BIT(tier),
      script_resync_tiered_transaction},
     {"fail-back-early", MODE_BIT(standby), script_fail_back_early},

@@ -285,11 +285,14 @@ static void fail_back_after_cut(struct cluster *a, bool (*is_cut)(struct cluster
     script_wait(a, 6000);
     pause_deletions(true);
     bool has_failed_over = fail_over_to(a->other);
+    int64_t start = view_tier(site_topic(a, PLACE_TRIMMED), 0).start;
     cut_sites(a, false);
     if (has_failed_over && script_await(a, has_resynced) && script_await(a, is_cut)) {
         cut_sites(a, true);
         bucket_lose_roots(a);
         fail_over_beyond_tier(a);
+        if (view_tier(site_topic(a, PLACE_TRIMMED), 0).start < start)
+            cluster_violation(a, "records that the site had deleted have returned");
     }
     pause_deletions(false);
 }

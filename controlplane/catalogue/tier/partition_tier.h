@@ -19,7 +19,7 @@ struct tier_root {
 struct partition_tier {
     uint64_t version; /* 1, 2, ...; 0: the partition has no row */
     /* The log start that clients see, and the offset below which all records are in the store.
-     * start <= end, and neither decreases. */
+     * start <= end, and only a standby lowers them. */
     int64_t start, end;
     int32_t last_epoch; /* of the batch before `end`; -1: unknown */
     int64_t last_crc;   /* of that batch as it was uploaded, plus 1; 0: unknown */
@@ -33,6 +33,8 @@ struct partition_tier {
     int64_t erased, swept;
     /* The markers that decide the tiered transactions are below this offset; 0: unknown. */
     int64_t markers_end;
+    /* Of an empty tier: the start before a standby lowered it; 0: none. */
+    int64_t former_start;
 };
 
 #endif

@@ -149,6 +149,20 @@ static void propose_start(struct broker *b, struct tier_leader *l, int64_t start
     make_ready(b, l);
 }
 
+/* If the log has not begun again after a cut, the start that the cut has lowered applies again. A
+ * root from after the cut shows that the row is outdated instead. `root` is NULL if none fits. */
+static bool propose_former_start(struct broker *b, struct tier_leader *l,
+                                 const struct tier_entry *root)
+{
+    int64_t start = min_i64(l->row.former_start, l->partition->start_wish);
+    if (start <= l->row.start ||
+        (root ? root->version > l->row.version : !tier_was_emptied_by_standby(b, l)))
+        return false;
+    tier_attach_reset(b, l);
+    propose_start(b, l, start);
+    return true;
+}
+
 static enum tier_result propose_attach(struct broker *b, struct tier_leader *l)
 {
     struct tier_change change = {.retention = {.expired_ms = INT64_MIN, .keep_bytes = -1}};
@@ -156,6 +170,8 @@ static enum tier_result propose_attach(struct broker *b, struct tier_leader *l)
         standby_replaced_from(l->partition) < plog_end_offset(l->partition->log))
         return TIER_WAIT; /* the row has been cut, and the log not yet */
     enum tier_result result = tier_attach_search(b, l, &change);
+    if ((result == TIER_FOUND || result == TIER_NONE) && propose_former_start(b, l, change.adopted))
+        return TIER_FOUND;
     return result == TIER_FOUND ? propose_manifest(b, l, &l->row, &change) : result;
 }
 
@@ -164,7 +180,9 @@ static void propose_cut(struct broker *b, struct tier_leader *l)
     struct tier_change change = {.retention = {.expired_ms = INT64_MIN, .keep_bytes = -1},
                                  .attach_end = l->cut_end,
                                  .last_epoch = plog_epoch_at(l->partition->log, l->cut_end - 1)};
-    struct partition_tier empty = {.version = l->row.version, .last_epoch = -1};
+    struct partition_tier empty = {.version = l->row.version,
+                                   .last_epoch = -1,
+                                   .former_start = max_i64(l->row.start, l->row.former_start)};
     if (l->row.version > 0 && l->row.start < l->start_wish && l->start_wish <= l->cut_end &&
         l->proposal.state < PROPOSAL_READY) {
         tier_proposal_end(b, l); /* a deletion must not depend on the store */

@@ -144,7 +144,7 @@ static void reindex_finish(struct broker *b, struct tier_leader *l)
 
 /* A standby empties its tier before its log begins again elsewhere (tiering_cut), and a failover
  * can interrupt that. After a recovery or a snapshot, an empty row may instead be outdated. */
-static bool was_emptied_by_standby(const struct broker *b, const struct tier_leader *l)
+bool tier_was_emptied_by_standby(const struct broker *b, const struct tier_leader *l)
 {
     struct partition_history h = view_history(l->partition->topic->view, l->partition->index);
     bool has_failed_over = false;
@@ -163,7 +163,7 @@ static int64_t rebuilt_start(const struct broker *b, const struct tier_leader *l
 {
     const struct tier_reindex *r = l->reindex;
     struct tier_gap range = {l->row.start, r->end};
-    if (!was_emptied_by_standby(b, l))
+    if (!tier_was_emptied_by_standby(b, l))
         return l->row.start;
     return tier_gaps_exclude(bytes_slice(&r->gaps), &range) ? range.first : r->end;
 }

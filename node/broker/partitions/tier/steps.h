@@ -132,6 +132,8 @@ void tier_read_back_reset(struct broker *b, struct tier_leader *l);
  * l->reindex exists, the leader commits no other manifest and sweeps nothing. */
 /* Begins a rebuild if one is due, and continues it. One that changes nothing also ends here. */
 void tier_reindex_look(struct broker *b, struct tier_leader *l);
+/* Does the partition's history suggest that an empty row is from a cut, and not outdated? */
+bool tier_was_emptied_by_standby(const struct broker *b, const struct tier_leader *l);
 /* Sets the change that commits the rebuilt manifest; it borrows from *rebuilt and the leader.
  * False: the rebuild is not that far. */
 bool tier_reindex_change(const struct broker *b, const struct tier_leader *l,

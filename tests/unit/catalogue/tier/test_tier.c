@@ -133,7 +133,8 @@ static void test_every_field_is_kept(void **state)
                                  {UINT32_MAX, INT32_MAX, UINT64_MAX, {1, [31] = 2}},
                                  0,
                                  0,
-                                 INT64_MAX - 7};
+                                 INT64_MAX - 7,
+                                 INT64_MAX - 8};
     item_of(r)->row = row;
     send(&w, r, true);
     assert_non_null(strstr(w.audit_line, "\"action\":\"tier.commit\",\"target\":\"Topic/t/0\""));
@@ -144,6 +145,7 @@ static void test_every_field_is_kept(void **state)
         assert_true(x.objects == row.objects && x.newest_ms == row.newest_ms);
         assert_true(x.oldest_end == row.oldest_end && x.oldest_bytes == row.oldest_bytes);
         assert_true(x.oldest_ms == row.oldest_ms && x.markers_end == row.markers_end);
+        assert_int_equal(x.former_start, row.former_start);
         assert_memory_equal(&x.root, &row.root, sizeof x.root);
         assert_int_equal(view_tier(topic_of(&w), 1).version, 0);
         assert_int_equal(view_tier(topic_of(&w), 2).version, 0);
