@@ -199,6 +199,8 @@ static bool pair_is_done(struct cluster *c, char *why, size_t size)
     }
     if (sites->final_term == 0)
         sites->final_term = sites->newest_term + 1;
+    if (sites->newest_term >= sites->final_term && sites_have_read_all())
+        sites_read_committed();
     if (!sites_have_read_all())
         (void)snprintf(why, size, "the readers do not reach the ends of the logs");
     return sites->newest_term >= sites->final_term && sites_have_read_all();

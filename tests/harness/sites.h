@@ -72,6 +72,7 @@ struct site_entry {
     bool is_revoked;          /* a commit marker, in the final history */
     bool is_superseded;       /* by a later record of its key, in any history */
     bool is_consumed, is_aborted;
+    bool is_served_as_committed, is_served_as_aborted; /* by either site, at the end */
     unsigned erasure;      /* the request that names it, which may have failed; 0: none */
     int64_t erased[SITES]; /* the sequence of the first step with it at each site; 0: none */
 };
@@ -173,7 +174,7 @@ struct site_worker {
 
 struct site_reader {
     struct line line; /* the first member */
-    bool reads_all;
+    bool reads_all, reads_committed;
     int place; /* in site_read_places; after the last when it has read all */
     int64_t offset;
     /* As they were when it sent the request. */
@@ -305,6 +306,7 @@ void sites_change_topic(struct cluster *c, enum site_place place);
 void sites_command(struct cluster *c, struct request_site what);
 void sites_play_reader(struct cluster *c);
 bool sites_have_read_all(void);
+void sites_read_committed(void); /* the first call has the readers read everything again */
 /* What some node reports about the link, with this code or (NULL) any; or NULL. */
 const char *site_problem(struct cluster *c, const char *code);
 

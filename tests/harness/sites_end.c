@@ -138,6 +138,10 @@ static void check_history(struct cluster *c, const struct partition *p, struct s
         const char *wrong = marker ? wrong_outcome(r->transaction, marker) : NULL;
         e->is_aborted = !marker || !marker->commits || marker->is_revoked;
         r->is_visible |= !e->is_aborted;
+        if (e->is_aborted && e->is_served_as_committed) /* 171 */
+            wrong = "a site serves an aborted record as committed";
+        if (!e->is_aborted && e->is_served_as_aborted)
+            wrong = "a site serves a committed record as aborted";
         if (wrong)
             site_violation(c, p, e->offset, wrong);
     }

@@ -1,6 +1,7 @@
 /* A reader without a group and without clearance at each site, whatever its role. It reads from
- * arbitrary offsets, and when the sites have converged it reads everything. Whether a record comes
- * from a log, a tier or a copy of either, it is compared with the tree of histories. */
+ * arbitrary offsets, and when the sites have converged it reads everything, at each isolation
+ * level. Whether a record comes from a log, a tier or a copy of either, it is compared with the
+ * tree of histories. */
 #include "harness/known_faults.h"
 #include "harness/sites.h"
 #include "harness/workload.h"
@@ -52,7 +53,29 @@ static void check_record(struct cluster *c, const struct site_reader *r, const s
         workload_took_effect(c, MODE_standby);
 }
 
-static void read_batch(struct cluster *c, struct site_reader *r, const struct wire_batch *b)
+/* As in Kafka's clients, a listed transaction lasts until the next abort marker of its producer. */
+static bool is_listed_as_aborted(const struct wire_fetch_response_partition *p,
+                                 const struct wire_batch *b)
+{
+    int64_t marker_offset = -1;
+    struct wire_batch earlier;
+    for (struct slice rest = p->records;
+         wire_batch_parse(rest, &earlier, NULL) == 0 && earlier.base_offset < b->base_offset;
+         rest = slice_from(rest, earlier.bytes.n))
+        if (earlier.producer_id == b->producer_id && (earlier.attributes & WIRE_BATCH_CONTROL) &&
+            !exact_marker_commits(&earlier))
+            marker_offset = earlier.base_offset;
+    for (int32_t i = 0; i < p->aborted_transactions_n; i++) {
+        const struct wire_fetch_response_aborted_transaction *a = &p->aborted_transactions[i];
+        if (a->producer_id == b->producer_id && a->first_offset > marker_offset &&
+            a->first_offset <= wire_batch_last_offset(b))
+            return b->attributes & WIRE_BATCH_TRANSACTIONAL;
+    }
+    return false;
+}
+
+static void read_batch(struct cluster *c, struct site_reader *r, const struct wire_batch *b,
+                       bool is_aborted)
 {
     int64_t last_offset = wire_batch_last_offset(b);
     const struct site_entry *last = site_entry_in(r->log, b, last_offset);
@@ -70,7 +93,10 @@ static void read_batch(struct cluster *c, struct site_reader *r, const struct wi
         if (offset < r->offset)
             continue;
         check_skipped(c, r, last, offset);
-        check_record(c, r, site_entry_at(r->log, offset, b->partition_leader_epoch), &record);
+        struct site_entry *e = site_entry_at(r->log, offset, b->partition_leader_epoch);
+        check_record(c, r, e, &record);
+        e->is_served_as_committed |= r->reads_committed && !is_aborted;
+        e->is_served_as_aborted |= is_aborted;
         r->offset = offset + 1;
     }
     check_skipped(c, r, last, last_offset + 1);
@@ -95,7 +121,7 @@ static void reader_heard(struct cluster *c, struct line *l, void *response)
         return;
     for (struct slice rest = p->records; wire_batch_parse(rest, &b, NULL) == 0;
          rest = slice_from(rest, b.bytes.n))
-        read_batch(c, r, &b);
+        read_batch(c, r, &b, r->reads_committed && is_listed_as_aborted(p, &b));
     if (r->reads_all && r->offset >= p->high_watermark) {
         r->place++;
         r->offset = 0;
@@ -121,6 +147,7 @@ static void ask_records(struct cluster *c, struct site_reader *r)
     p.fetch_offset = r->offset;
     p.partition_max_bytes = request.max_bytes =
         (int32_t)cluster_between(c, 1, SITES_READ_MOST_BYTES);
+    request.isolation_level = r->reads_committed ? 1 : 0;
     request.max_wait_ms = 200;
     request.min_bytes = 1;
     request.topics_n = 1;
@@ -143,6 +170,16 @@ void sites_play_reader(struct cluster *c)
     /* The pieces that it leaves unread would fill a small cache of the tier. */
     if (r->place < SITES_READ_PLACES && (r->reads_all || !c->ending))
         ask_records(c, r);
+}
+
+void sites_read_committed(void)
+{
+    for (int i = 0; i < SITES; i++) {
+        struct site_reader *r = &sites->site[i].reader;
+        if (!r->reads_committed)
+            r->place = 0;
+        r->reads_committed = true;
+    }
 }
 
 bool sites_have_read_all(void)
