@@ -216,13 +216,17 @@ void tier_reindex_committed(struct broker *b, struct tier_leader *l)
 /* ---- the stages ---- */
 
 /* Beyond an outdated row, records may have been deleted by a commit that nobody remembers. Only an
- * operator gives up those that an object may have, because a sweep then deletes it. */
-static void give_up_unknown(struct tier_reindex *r)
+ * operator gives up those that an object may have, because a sweep then deletes it. The objects
+ * before the first usable one of an emptied tier are a surplus, which a resync has given up. */
+static void give_up_unknown(const struct broker *b, struct tier_reindex *r)
 {
+    bool is_cut = tier_was_emptied_by_standby(b, r->leader) && b->view->site.status.resynced_ms > 0;
     for (size_t i = 0; i < r->covered.n; i++) {
         const struct tier_part *part = &r->covered.part[i];
         struct tier_gap gap = {max_i64(part->entry.first, r->row.end), part->entry.end};
-        if (part->is_missing && gap.first < gap.end && !reindex_rejected_in(r, gap.first, gap.end))
+        is_cut &= part->is_missing;
+        if (part->is_missing && gap.first < gap.end &&
+            (is_cut || !reindex_rejected_in(r, gap.first, gap.end)))
             tier_gap_write(&r->gaps, gap);
     }
 }
@@ -255,7 +259,7 @@ static bool reindex_cover(struct broker *b, struct tier_reindex *r)
     r->differs |= r->least_version != UINT64_MAX;
     if (r->least_version != UINT64_MAX)
         r->settled_ms = tier_garbage_reclaim(b, r->leader, substitutes_end(r));
-    give_up_unknown(r);
+    give_up_unknown(b, r);
     tier_parts_free(&r->known);
     tier_names_free(&r->objects);
     return true;

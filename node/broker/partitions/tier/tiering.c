@@ -62,12 +62,22 @@ void tiering_returned(struct broker *b, struct tier_op *op)
 
 /* ---- leaders ---- */
 
+/* A replica that has begun its log again accepts the revoking marker (checkpoint_takes_batch). That
+ * has not cut the tier if another node was the leader. */
+static bool has_revoked_commits(const struct broker *b, const struct tier_leader *l)
+{
+    const struct partition *p = l->partition;
+    return site_copies(&b->view->site) && p->checkpoint.again_end > plog_end_offset(p->log) &&
+           max_i64(p->checkpoint.again_from, l->row.start) < l->row.end;
+}
+
 static void leader_begin(struct broker *b, struct partition *p)
 {
     struct tiering *all = b->partitions.tiering;
     struct tier_leader *l = p->tier = MEM_NEW(struct tier_leader);
     l->partition = p;
     l->row = partition_tier_row(p);
+    p->checkpoint.must_copy_again |= has_revoked_commits(b, l);
     l->inherited_end = plog_end_offset(p->log);
     l->retention = (struct tier_retention){.expired_ms = INT64_MIN, .keep_bytes = -1};
     /* Late enough for the requests of the previous leader to have ended. */
