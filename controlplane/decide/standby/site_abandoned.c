@@ -32,10 +32,16 @@ void abandoned_note(struct plan *p, const struct row *now)
     own.n = history_settled_count(own);
     history_chain_within_topic(own, &here);
     history_chain_within_topic(history_of(&copied), &there);
-    /* The link of each change follows that of the topic's creation. */
+    /* The link of each change follows that of the topic's creation. The other site's own changes
+     * apply too, even if their epochs are below the abandoned ones. */
+    int64_t shared_end = INT64_MAX;
+    for (int32_t i = copied.n - 1; i >= 0 && !history_includes(&here, there.step[i + 1].id); i--)
+        if (copied.change[i].offset != HISTORY_OFFSET_PENDING)
+            shared_end = min_i64(shared_end, copied.change[i].offset);
     for (int32_t i = own.n - 1; i >= 0 && !history_includes(&there, here.step[i + 1].id); i--)
         bytes_printf(&text, "%d:%d:%" PRId64 ",", own.change[i].leader_epoch,
-                     t->partition[partition].leader_epoch, own.change[i].offset);
+                     t->partition[partition].leader_epoch,
+                     min_i64(own.change[i].offset, shared_end));
     if (text.n == 0)
         return;
     struct row r = stored_row(p, t, partition);
