@@ -1,6 +1,7 @@
 /* Which transactions survive a failover. */
 #include "mirror/standby/survivors.h"
 
+#include "../../lib/expected_failure.h"
 #include "base/minmax.h"
 
 #include <setjmp.h>
@@ -146,6 +147,23 @@ static void test_log_starts_are_listed_without_work_for_their_partitions(void **
     arena_free(&a);
 }
 
+static void test_commits_survive_with_offsets_that_cannot_be_taken_back(void **state)
+{
+    const struct checkpoint_producer last = {.id = 1, .whole = 4};
+    const struct site_checkpoint c = {.state = CHECKPOINT_HOLDING};
+    struct checkpoint_report all = {
+        .producer = &last, .producers_n = 1, .has_unexplained_offsets = true};
+    struct arena a;
+    (void)state;
+    arena_init(&a, 0);
+    struct site_checkpoint decided = survivors_decide(&c, &all, true, &a);
+    assert_int_equal(kept_below(&decided, 1), 4);
+    decided = survivors_decide(&c, &all, false, &a);
+    assert_false(decided.is_exact);
+    expect_failure("offsets-without-output", kept_below(&decided, 1) == 4);
+    arena_free(&a);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -153,6 +171,7 @@ int main(void)
         cmocka_unit_test(test_what_readers_have_seen_survives),
         cmocka_unit_test(test_a_commit_with_a_marker_is_finished),
         cmocka_unit_test(test_log_starts_are_listed_without_work_for_their_partitions),
+        cmocka_unit_test(test_commits_survive_with_offsets_that_cannot_be_taken_back),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
