@@ -208,7 +208,7 @@ void api_elect_leader(struct api_ctx *x)
     }
     struct request *r = api_request_new(x, REQUEST_ELECT);
     struct request_partition *one = arena_zalloc(&r->arena, 1, sizeof *one);
-    /* With a leader there is nothing to lose; should it go at this moment, nothing was accepted. */
+    /* Without the guard, the election stays clean even if the leader goes at this moment. */
     *one = (struct request_partition){
         .topic = t->id, .partition = number, .unclean = unclean && accepts_loss(x)};
     int32_t *node = arena_alloc(&r->arena, sizeof *node);

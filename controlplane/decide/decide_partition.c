@@ -7,6 +7,7 @@
 #include "decide/decisions.h"
 #include "decide/exclusion.h"
 #include "decide/placing.h"
+#include "policy/editions/edition.h"
 
 #include <stdio.h>
 
@@ -180,10 +181,29 @@ static bool choose_unclean(struct placing *g, struct judged *j)
     return true;
 }
 
+/* After a recovery or a snapshot, a leader whose log does not continue the tier waits until it can
+ * save that log. An unclean election that names it accepts the loss. Any other log stays whole. */
+static bool ends_wait_for_saving(const struct view *v, const struct judged *j)
+{
+    const struct request_partition *a = j->asked;
+    struct partition_history h = view_history(j->t, a->partition);
+    if (!edition_has(v->edition, EDITION_REPORTS_DISCARDED) || !site_originates(&v->site) ||
+        a->replicas_n == 0 || a->replica[0] != j->old.leader || h.n == 0)
+        return false;
+    enum history_cause cause = h.change[h.n - 1].cause;
+    return view_tier(j->t, a->partition).version > 0 &&
+           (cause == HISTORY_BY_RECOVERY || cause == HISTORY_BY_SNAPSHOT);
+}
+
 static void elect(struct placing *g, struct judged *j)
 {
     if (!j->asked->unclean && j->old.leader >= 0) {
         elect_preferred(g, j);
+        return;
+    }
+    if (j->old.leader >= 0 && ends_wait_for_saving(g->p->v, j)) {
+        g->p->action = "partition.elect-unclean";
+        history_begin(g->p, j->t, j->asked->partition, ++j->now.leader_epoch, HISTORY_BY_ELECTION);
         return;
     }
     if (j->old.leader >= 0) {

@@ -83,8 +83,8 @@ static bool file_holds(struct disk *disk, const struct discarded_file *f, int64_
     return is_found && offset >= f->name.first;
 }
 
-/* Could the record be read from the node's discarded records if the power failed now, and the disk
- * were full? */
+/* Could the record be read from the node's discarded records if the power failed now? An ordinary
+ * tail does not count, because it is evicted first. */
 static bool is_saved(const struct cluster *c, const struct sim_node *n, int at, int64_t offset,
                      int32_t record)
 {

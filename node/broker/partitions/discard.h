@@ -21,7 +21,7 @@ bool discard_prepare(struct broker *b, const struct view_topic *t, struct plog *
 /* Begins to remove the files that are due. Returns true while one may have erased records. */
 bool discard_expire(struct broker *b);
 
-/* For each EVENT_SPACE. Begins to remove the oldest files that are no last copy, if the files
+/* For each EVENT_SPACE. Begins to remove the oldest evictable files, if the files
  * exceed their limits or the disk is too full for writes. */
 void discard_observe_space(struct broker *b, uint64_t free_bytes, uint64_t watermark_bytes);
 

@@ -3,6 +3,7 @@
 
 #include "base/log.h"
 #include "base/minmax.h"
+#include "policy/editions/edition.h"
 
 #include <errno.h>
 #include <stdlib.h>
@@ -220,39 +221,64 @@ struct aged_file {
     struct discarded_file *file;
 };
 
-static int by_age(const void *a, const void *b)
+static int by_kind_and_age(const void *a, const void *b)
 {
     const struct discarded_name *x = &((const struct aged_file *)a)->file->name;
     const struct discarded_name *y = &((const struct aged_file *)b)->file->name;
+    if (x->kind != y->kind)
+        return x->kind < y->kind ? -1 : 1;
     if (x->saved_ms != y->saved_ms)
         return x->saved_ms < y->saved_ms ? -1 : 1;
     return x->end != y->end ? (x->end < y->end ? -1 : 1) : memcmp(&x->id, &y->id, sizeof x->id);
 }
 
-static bool is_evictable(const struct discarded_file *f)
+/* The kinds below this one are evicted. Until the registration, the view may lack the edition. */
+static enum discarded_kind first_kept(const struct broker *b)
 {
-    return f->state == DISCARDED_SAVED && f->name.kind == DISCARDED_TAIL;
+    bool lacks_edition = b->view && b->partitions.registered && b->broker_epoch &&
+                         !edition_has(b->view->edition, EDITION_REPORTS_DISCARDED);
+    return lacks_edition ? DISCARDED_REVIEW : DISCARDED_KEEP;
 }
 
-static struct discarded_amount count_evictable(const struct discarded_files *all)
+static bool is_evictable(const struct discarded_file *f, enum discarded_kind kept)
+{
+    return f->state == DISCARDED_SAVED && f->name.kind < kept;
+}
+
+/* The files of the kinds [first, end), even if they are not saved yet. It does not walk the list.
+ */
+static struct discarded_amount sum_kinds(const struct discarded_files *all,
+                                         enum discarded_kind first, enum discarded_kind end)
+{
+    struct discarded_amount sum = {0};
+    for (enum discarded_kind k = first; k < end; k++) {
+        sum.files += all->of_kind[k].files;
+        sum.bytes += all->of_kind[k].bytes;
+    }
+    return sum;
+}
+
+static struct discarded_amount count_evictable(const struct discarded_files *all,
+                                               enum discarded_kind kept)
 {
     struct discarded_amount sum = {0};
     for (const struct discarded_file *f = all->first; f; f = f->next)
-        if (is_evictable(f))
+        if (is_evictable(f, kept))
             sum = (struct discarded_amount){sum.files + 1, sum.bytes + (int64_t)f->size_bytes};
     return sum;
 }
 
-/* Begins to remove at least this much, if it can, oldest first. Returns the bytes. */
-static uint64_t evict(struct broker *b, struct discarded_amount wanted, const char *why)
+/* Begins to remove at least this much, if it can. Returns the bytes. */
+static uint64_t evict(struct broker *b, enum discarded_kind kept, struct discarded_amount wanted,
+                      const char *why)
 {
     struct discarded_files *all = store_discarded(b->store);
     struct aged_file *saved = mem_alloc(all->n * sizeof *saved);
     int64_t n = 0, freed_bytes = 0;
     for (struct discarded_file *f = all->first; f; f = f->next)
-        if (is_evictable(f))
+        if (is_evictable(f, kept))
             saved[n++].file = f;
-    qsort(saved, (size_t)n, sizeof *saved, by_age);
+    qsort(saved, (size_t)n, sizeof *saved, by_kind_and_age);
     for (int64_t i = 0; i < n && (i < wanted.files || freed_bytes < wanted.bytes); i++) {
         freed_bytes += (int64_t)saved[i].file->size_bytes;
         removal_begin(b, saved[i].file, i == 0 ? LOG_WARN : LOG_INFO, why);
@@ -266,40 +292,31 @@ static uint64_t limit_bytes(const struct broker *b)
     return (uint64_t)(b->total_bytes > 0 ? b->total_bytes : INT64_MAX) / DISCARD_DISK_DIVISOR;
 }
 
-/* Adds the files that are never evicted, and that take precedence over a new one of this kind. */
-static struct discarded_amount add_kept(const struct discarded_files *all, enum discarded_kind kind,
-                                        struct discarded_amount sum)
-{
-    for (int k = kind == DISCARDED_REVIEW ? DISCARDED_REVIEW : DISCARDED_KEEP; k < DISCARDED_KINDS;
-         k++) {
-        sum.files += all->of_kind[k].files;
-        sum.bytes += all->of_kind[k].bytes;
-    }
-    return sum;
-}
-
 void discard_observe_space(struct broker *b, uint64_t free_bytes, uint64_t watermark_bytes)
 {
     struct discarded_files *all = store_discarded(b->store);
     all->spare_bytes = free_bytes - min_u64(free_bytes, watermark_bytes);
     all->reserve_bytes = min_u64(free_bytes, watermark_bytes) / DISCARD_RESERVE_DIVISOR;
-    if (b->config.borrowed || all->of_kind[DISCARDED_TAIL].files == 0)
+    enum discarded_kind kept = first_kept(b);
+    if (b->config.borrowed || sum_kinds(all, DISCARDED_TAIL, kept).files == 0)
         return;
     if (store_lacks_space(b->store) && !all->is_working) {
         int64_t wanted_bytes = max_i64((int64_t)watermark_bytes - (int64_t)free_bytes,
                                        (int64_t)watermark_bytes / DISCARD_RECLAIM_DIVISOR);
-        (void)evict(b, (struct discarded_amount){1, wanted_bytes}, "the disk is full");
+        (void)evict(b, kept, (struct discarded_amount){1, wanted_bytes}, "the disk is full");
     } else if (all->n > DISCARD_FILES_MAX || all->size_bytes > limit_bytes(b)) {
-        struct discarded_amount excess = add_kept(all, DISCARDED_TAIL, count_evictable(all));
-        excess.files -= DISCARD_FILES_MAX;
-        excess.bytes -= (int64_t)limit_bytes(b);
-        (void)evict(b, excess, "the files exceed their limits");
+        struct discarded_amount excess = count_evictable(all, kept);
+        struct discarded_amount others = sum_kinds(all, kept, DISCARDED_KINDS);
+        excess.files += others.files - DISCARD_FILES_MAX;
+        excess.bytes += others.bytes - (int64_t)limit_bytes(b);
+        (void)evict(b, kept, excess, "the files exceed their limits");
     }
     discard_run_queue(b);
 }
 
 /* Half of the space above the watermark is left to producers and the journal. */
-static bool find_spare(struct broker *b, uint64_t saving_bytes, uint64_t new_bytes)
+static bool find_spare(struct broker *b, enum discarded_kind kept, uint64_t saving_bytes,
+                       uint64_t new_bytes)
 {
     struct discarded_files *all = store_discarded(b->store);
     if (store_is_full(b->store))
@@ -307,26 +324,32 @@ static bool find_spare(struct broker *b, uint64_t saving_bytes, uint64_t new_byt
     int64_t missing_bytes = 2 * (int64_t)saving_bytes - (int64_t)all->spare_bytes;
     if (b->total_bytes <= 0 || missing_bytes <= 0)
         return true;
-    struct discarded_amount old = count_evictable(all);
-    if (2 * max_u64(saving_bytes, new_bytes) > all->spare_bytes + (uint64_t)old.bytes)
+    uint64_t needed_bytes = 2 * max_u64(saving_bytes, new_bytes);
+    if (needed_bytes > all->spare_bytes + (uint64_t)sum_kinds(all, DISCARDED_TAIL, kept).bytes)
+        return false; /* each replica that waits asks repeatedly */
+    struct discarded_amount old = count_evictable(all, kept);
+    if (needed_bytes > all->spare_bytes + (uint64_t)old.bytes)
         return false;
     struct discarded_amount wanted = {old.files / DISCARD_RECLAIM_DIVISOR, missing_bytes};
-    all->spare_bytes += evict(b, wanted, "newer records need the space"); /* ahead in the queue */
+    all->spare_bytes +=
+        evict(b, kept, wanted, "newer records need the space"); /* ahead in the queue */
     return true;
 }
 
 /* Evictable files do not count against the limits, because discard_observe_space removes the
- * excess. */
+ * excess. An ordinary tail evicts only its own kind. */
 bool discard_make_space(struct broker *b, const struct discarded_copy *copy, uint64_t log_bytes)
 {
     const struct discarded_files *all = store_discarded(b->store);
-    bool has_priority = copy->name.kind != DISCARDED_TAIL;
+    enum discarded_kind kind = copy->name.kind;
+    enum discarded_kind kept = kind == DISCARDED_TAIL ? DISCARDED_KEEP : first_kept(b);
+    bool has_priority = kind >= kept;
     uint64_t saving_bytes = all->saving_bytes + copy->size_bytes;
     uint64_t new_bytes = has_priority ? copy->size_bytes : max_u64(saving_bytes, log_bytes);
-    struct discarded_amount sum =
-        add_kept(all, copy->name.kind, (struct discarded_amount){1, (int64_t)new_bytes});
-    return sum.files <= DISCARD_FILES_MAX && (uint64_t)sum.bytes <= limit_bytes(b) &&
-           (has_priority || all->n < DISCARD_LISTED_MAX) && find_spare(b, saving_bytes, new_bytes);
+    struct discarded_amount sum = sum_kinds(all, has_priority ? kind : kept, DISCARDED_KINDS);
+    return sum.files < DISCARD_FILES_MAX && (uint64_t)sum.bytes + new_bytes <= limit_bytes(b) &&
+           (has_priority || all->n < DISCARD_LISTED_MAX) &&
+           find_spare(b, kept, saving_bytes, new_bytes);
 }
 
 /* The log returns the space after the copy, so a full disk can lend enough for a crash's tail. */
@@ -335,5 +358,6 @@ bool discard_claim_space(struct broker *b, uint64_t size_bytes)
     const struct discarded_files *all = store_discarded(b->store);
     uint64_t saving_bytes = all->saving_bytes + size_bytes;
     return all->n < DISCARD_REQUIRED_MAX &&
-           (saving_bytes <= all->reserve_bytes || find_spare(b, saving_bytes, size_bytes));
+           (saving_bytes <= all->reserve_bytes ||
+            find_spare(b, first_kept(b), saving_bytes, size_bytes));
 }

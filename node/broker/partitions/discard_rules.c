@@ -33,6 +33,11 @@ int64_t discard_unproven_from(const struct view_topic *t, const struct plog *log
 
 enum loss { LOSS_UNRECORDED, LOSS_ACCEPTED, LOSS_UNREVIEWED };
 
+static bool is_unreviewed(const struct history_change *c)
+{
+    return c->cause == HISTORY_BY_RECOVERY || c->cause == HISTORY_BY_SNAPSHOT;
+}
+
 /* What the history says about records up to this epoch that leave the topic from this offset on. In
  * a recovery, the operator gives up only what the lost nodes had. */
 static enum loss loss_of(const struct view_topic *t, const struct plog_id *id, int64_t epoch,
@@ -41,9 +46,9 @@ static enum loss loss_of(const struct view_topic *t, const struct plog_id *id, i
     struct partition_history h = view_history(t, id->partition);
     for (; history_changed_since(h, (int32_t)epoch); h.n--) {
         const struct history_change *c = &h.change[h.n - 1];
-        if (c->cause == HISTORY_BY_RECOVERY || c->cause == HISTORY_BY_SNAPSHOT)
+        if (is_unreviewed(c))
             return LOSS_UNREVIEWED;
-        if (c->offset <= from)
+        if (c->offset != HISTORY_OFFSET_PENDING && c->offset <= from)
             return LOSS_ACCEPTED;
     }
     return LOSS_UNRECORDED;
@@ -53,11 +58,9 @@ static enum loss loss_of(const struct view_topic *t, const struct plog_id *id, i
 static bool needs_review(const struct view_topic *t, const struct plog *log, int64_t from)
 {
     struct partition_history h = view_history(t, plog_id(log)->partition);
-    for (; history_changed_since(h, plog_last_epoch(log)); h.n--) {
-        enum history_cause cause = h.change[h.n - 1].cause;
-        if (cause == HISTORY_BY_RECOVERY || cause == HISTORY_BY_SNAPSHOT)
+    for (; history_changed_since(h, plog_last_epoch(log)); h.n--)
+        if (is_unreviewed(&h.change[h.n - 1]))
             return true;
-    }
     return from < plog_high_watermark(log);
 }
 
@@ -80,6 +83,21 @@ enum discarded_kind discard_classify(const struct view_topic *t, const struct pl
     return !is_accepted && may_precede_outage(t, log, from) ? DISCARDED_KEEP : DISCARDED_TAIL;
 }
 
+/* One leader has written the last records of both, so the log only lags (invariant 4). */
+static bool is_prefix_of_tier(const struct view_topic *t, const struct plog *log)
+{
+    struct partition_tier row = view_tier(t, plog_id(log)->partition);
+    int64_t end = plog_end_offset(log);
+    return end <= row.end && row.last_epoch >= 0 && plog_epoch_at(log, end - 1) == row.last_epoch;
+}
+
+/* The elected replica reports a pending offset only after it has discarded its records. */
+static bool begins_accepted_change(const struct view_topic *t, const struct plog *log)
+{
+    struct partition_history h = view_history(t, plog_id(log)->partition);
+    return history_is_pending(h) && !is_unreviewed(&h.change[h.n - 1]);
+}
+
 /* Without a recorded loss, an elected replica discards only what was uploaded to the tier. */
 bool discard_must_save(const struct broker *b, const struct view_topic *t, const struct plog *log,
                        int64_t from)
@@ -88,7 +106,8 @@ bool discard_must_save(const struct broker *b, const struct view_topic *t, const
     if (!edition_has(b->view->edition, EDITION_REPORTS_DISCARDED) || loss == LOSS_ACCEPTED)
         return false;
     if (t->partition[plog_id(log)->partition].leader == b->config.node_id)
-        return loss == LOSS_UNREVIEWED;
+        return loss == LOSS_UNREVIEWED && !begins_accepted_change(t, log) &&
+               !is_prefix_of_tier(t, log);
     return discard_classify(t, log, from) != DISCARDED_TAIL;
 }
 

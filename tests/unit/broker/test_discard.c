@@ -3,7 +3,7 @@
 
 #include "alarm/table.h"
 #include "broker/health.h"
-#include "broker/partitions/discard.h"
+#include "broker/partitions/discard_state.h"
 #include "catalogue/erasure/erasures.h"
 #include "catalogue/outage.h"
 #include "log/discarded.h"
@@ -382,7 +382,7 @@ static void test_only_a_last_copy_stays_in_the_log_until_it_is_saved(void **stat
 static void test_a_tail_from_before_an_outage_is_not_evicted(void **state)
 {
     (void)state;
-    struct trio *t = diverge_by(OUTAGE, false);
+    struct trio *t = diverge_by(OUTAGE, true);
     rejoin(t);
     trio_crash(t, 1, true);
     trio_start(t, 1);
@@ -392,6 +392,34 @@ static void test_a_tail_from_before_an_outage_is_not_evicted(void **state)
     assert_int_equal(files_n(t), 1);
     assert_int_equal(discard_count_for_review(t->node[1].broker), 0);
     trio_free(t);
+}
+
+static void test_without_the_edition_such_tails_are_evicted_last(void **state)
+{
+    (void)state;
+    for (int has_ordinary = 0; has_ordinary < 2; has_ordinary++) {
+        struct trio *t = diverge_by(OUTAGE, false);
+        struct broker *b = t->node[1].broker;
+        struct discarded_files *all = store_discarded(b->store);
+        struct discarded_name name = {.id = *plog_id(trio_part(t, 1, 0)->log), .end = 1};
+        all->check_at_ms = INT64_MAX; /* the old files are only in the list */
+        for (; name.saved_ms < 2; name.saved_ms++) {
+            name.kind = has_ordinary && name.saved_ms == 1 ? DISCARDED_TAIL : DISCARDED_KEEP;
+            discarded_add(all, &name, OLD_BYTES)->state = DISCARDED_SAVED;
+        }
+        b->total_bytes = 20 * (int64_t)OLD_BYTES;
+        discard_observe_space(b, 1, 0);
+        rejoin(t);
+        assert_int_equal(saved(t)->name.first, COMMON);
+        for (const struct discarded_file *f = all->first; f; f = f->next)
+            assert_int_equal(f->state == DISCARDED_REMOVED, f->name.saved_ms == has_ordinary);
+        for (int left_n = 1; left_n >= 0; left_n--) { /* each report of the space evicts one */
+            trio_set_full(t, 1, true);
+            trio_run_ms(t, 2000);
+            assert_int_equal(all->of_kind[DISCARDED_KEEP].files, left_n);
+        }
+        trio_free(t);
+    }
 }
 
 static void test_a_small_last_copy_is_saved_on_a_full_disk_and_beyond_the_limit(void **state)
@@ -449,6 +477,24 @@ static void test_a_missed_erasure_waits_for_the_review(void **state)
     }
 }
 
+static void test_a_pending_election_accepts_no_earlier_loss(void **state)
+{
+    (void)state;
+    struct trio *t = diverge_by(RECOVERY, true);
+    const struct partition_erasures *erased = &(struct partition_erasures){.sequence = 1};
+    t->erasures = &(struct topic_erasures){.partition = &erased, .partitions_n = 1};
+    trio_publish(t);
+    rejoin(t);
+    struct history_change change[] = {
+        *t->change, {t->part[0].leader_epoch + 1, HISTORY_BY_ELECTION, HISTORY_OFFSET_PENDING, 0}};
+    ((struct view_topic *)trio_part(t, 1, 0)->topic->view)->history =
+        &(struct partition_history){.change = change, .n = 2};
+    assert_null(discard_why_deleted(t->node[1].broker, &saved(t)->name));
+    change[1].offset = COMMON;
+    assert_non_null(discard_why_deleted(t->node[1].broker, &saved(t)->name));
+    trio_free(t);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -466,9 +512,11 @@ int main(void)
         cmocka_unit_test(test_an_unreadable_directory_stops_only_erasures),
         cmocka_unit_test(test_only_a_last_copy_stays_in_the_log_until_it_is_saved),
         cmocka_unit_test(test_a_tail_from_before_an_outage_is_not_evicted),
+        cmocka_unit_test(test_without_the_edition_such_tails_are_evicted_last),
         cmocka_unit_test(test_a_small_last_copy_is_saved_on_a_full_disk_and_beyond_the_limit),
         cmocka_unit_test(test_a_waiting_replica_follows_the_log_start),
         cmocka_unit_test(test_a_missed_erasure_waits_for_the_review),
+        cmocka_unit_test(test_a_pending_election_accepts_no_earlier_loss),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -349,6 +349,7 @@ struct tier_strays {
     bool is_listed;                         /* one has been completed since the node's start */
     struct tier_unaccounted finding, found; /* by the current one, and by the last complete one */
     int64_t rounds;                         /* listings in a row that have found some */
+    int64_t held_sequence, warn_ms; /* the erasure that waits, and when that is logged next */
 };
 
 struct tier_counters {

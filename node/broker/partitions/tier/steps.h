@@ -201,6 +201,7 @@ void tier_twin_search_free(struct broker *b);
 /* ---- unaccounted.c: Objects of a partition that has neither a row nor a purge. They may be the
  * last copy, or have erased records, so those that sweep.c cannot delete are left to an operator.
  * Every node looks for them, so that no change of roles loses a finding. */
+bool tier_unaccounted_can_decide(const struct broker *b); /* an outdated view lacks new rows */
 void tier_unaccounted_note(struct broker *b,
                            struct tier_directory directory); /* it has an object */
 void tier_unaccounted_publish(struct broker *b);             /* the listing is complete */

@@ -622,6 +622,8 @@ static void strays_step(struct broker *b)
     struct slice name;
     if (!s->next_ms)
         s->next_ms = b->now_ms + latest_effect_ms(all);
+    if (!tier_unaccounted_can_decide(b))
+        return;
     if (!s->listing.prefix[0] && (b->now_ms >= s->next_ms || s->is_wanted)) {
         s->next_ms = b->now_ms + all->config.sweep_ms;
         (void)snprintf(prefix, sizeof prefix, "%.*s/", SLICE_FMT(b->view->cluster_id));

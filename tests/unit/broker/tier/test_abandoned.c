@@ -3,6 +3,7 @@
 #include "../../../lib/expected_failure.h"
 #include "harness/client.h"
 #include "harness/first_alarm.h"
+#include "harness/sim_disk.h"
 #include "harness/sim_store.h"
 
 #include "base/log.h"
@@ -17,6 +18,7 @@
 #include "tier/piece.h"
 #include "wire/append.h"
 
+#include <errno.h>
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -305,12 +307,15 @@ static struct sim_object *reported_object(const struct site *s)
 
 static char advised_name[TIER_NAME_MAX];
 
+static size_t erasure_warnings_n;
+
 static void note_advice(void *arg, enum log_level level, const char *module, const char *event,
                         const struct log_field *field, size_t n)
 {
     (void)arg;
     (void)level;
     (void)module;
+    erasure_warnings_n += strstr(event, "an erasure waits for the tier") != NULL;
     if (!strstr(event, "is not used"))
         return;
     const char *text = field[n - 1].text;
@@ -430,6 +435,56 @@ static void test_a_log_behind_a_lost_store_is_saved_and_leads(void **state)
     site_free(s);
 }
 
+static void move_to_edition(const struct site *s)
+{
+    struct request *r = request_new(REQUEST_EDITION);
+    r->edition.year = EDITION_2027;
+    request_and_succeed(s, r);
+}
+
+/* An unclean request about the partition, by this node and for this node. */
+static void request_unclean(const struct site *s, enum request_kind kind)
+{
+    const struct broker *b = world_broker(s->w);
+    struct request *r = request_new(kind);
+    struct request_partition item = {.topic = replica(s)->topic->id,
+                                     .leader_epoch = replica(s)->view->leader_epoch,
+                                     .replica = &b->config.node_id,
+                                     .replicas_n = 1,
+                                     .unclean = true};
+    r->partitions = (struct request_partitions){
+        .item = &item, .n = 1, .sender_id = b->config.node_id, .sender_epoch = b->broker_epoch};
+    request_and_succeed(s, r);
+    world_run_ms(s->w, 4 * SETTLE_MS);
+}
+
+static void test_an_unsaved_log_leads_if_it_only_lags_or_its_loss_is_accepted(void **state)
+{
+    (void)state;
+    for (int only_lags = 0; only_lags < 2; only_lags++) {
+        struct site *s = site_new("new", LONG, RECORDS, 1);
+        move_to_edition(s);
+        if (!only_lags)
+            change_history(s, RECORDS);
+        produce(s, "new", RECORDS);
+        world_run_ms(s->w, SETTLE_MS);
+        struct broker *b = world_broker(s->w);
+        sim_disk_fail(world_disk(s->w), SIM_DISK_WRITE, DISCARDED_DIR, 1, ENOSPC, 0);
+        role_resign(b, replica(s));
+        assert_int_equal(plog_truncate(b->store, replica(s)->log, RECORDS, NULL), 0);
+        replica(s)->high_watermark = RECORDS;
+        request_unclean(s, REQUEST_HISTORY_START);
+        assert_int_equal(replica(s)->lead != NULL, only_lags);
+        if (only_lags) /* a needless election loses nothing */
+            produce(s, "new", 1);
+        request_unclean(s, REQUEST_ELECT);
+        produce(s, "new", 1);
+        assert_int_equal(plog_end_offset(replica(s)->log), 2 * RECORDS + 1 + only_lags);
+        expect_new(s, 0);
+        site_free(s);
+    }
+}
+
 static void end_tiering(const struct site *s)
 {
     const struct view_config config[] = {{SLICE_LIT("remote.storage.enable"), SLICE_LIT("false")},
@@ -474,14 +529,17 @@ static void expect_nothing_served(const struct site *s)
 
 static void test_files_of_an_untiered_partition_stay_unless_its_log_covers_them(void **state)
 {
-    enum { COVERED, LONGER, CHANGED, CASES };
+    enum { COVERED, LONGER, CHANGED, NO_EDITION, CASES };
     (void)state;
     for (int i = 0; i < CASES; i++) {
+        bool waits = i == LONGER || i == CHANGED;
         struct site *s = site_new("new", BRIEFLY, RECORDS, 1);
         end_tiering(s);
         world_run_ms(s->w, 6 * SETTLE_MS);
         assert_null(replica(s)->tier);
-        if (i == CHANGED)
+        if (i != NO_EDITION)
+            move_to_edition(s);
+        if (i >= CHANGED)
             change_history(s, RECORDS);
         copy_abandoned(s, TIER_OBJECTS, "new", RECORDS + (i == LONGER), 1);
         copy_abandoned(s, TIER_ROOTS, "new", RECORDS + (i == LONGER), 1);
@@ -490,16 +548,49 @@ static void test_files_of_an_untiered_partition_stay_unless_its_log_covers_them(
         assert_int_equal(count_foreign(s), i == COVERED ? 0 : files_n);
         assert_int_equal(tier_unaccounted_count(world_broker(s->w), NULL), i != COVERED);
         expect_nothing_served(s);
+        erasure_warnings_n = 0;
         erase_first_record(s);
-        assert_int_equal(confirms_erasure(s), i == COVERED);
+        assert_int_equal(confirms_erasure(s), !waits);
+        assert_int_equal(erasure_warnings_n, waits);
         world_crash(s->w);
         world_start(s->w, NULL);
-        assert_int_equal(confirms_erasure(s), i == COVERED);
+        assert_int_equal(confirms_erasure(s), !waits);
         lose(s, "/data/");
         assert_true(confirms_erasure(s));
         assert_int_equal(tier_unaccounted_count(world_broker(s->w), NULL), 0);
         site_free(s);
     }
+}
+
+static void test_an_outdated_view_reports_no_directory(void **state)
+{
+    struct site *s = site_new("new", BRIEFLY, RECORDS, 1);
+    struct broker *b = world_broker(s->w);
+    const struct tier_strays *strays = &b->partitions.tiering->strays;
+    struct view_topic *t = (struct view_topic *)replica(s)->topic->view;
+    const struct partition_tier *rows = t->tier;
+    (void)state;
+    t->tier = NULL;
+    for (int32_t index = 0; index < 2; index++) { /* only the first partition exists */
+        tier_unaccounted_note(b, (struct tier_directory){t->id, index});
+        assert_int_equal(strays->finding.n, index);
+    }
+    t->tier = rows;
+    end_tiering(s);
+    world_run_ms(s->w, 6 * SETTLE_MS);
+    b->config.lease_checked = true;
+    world_set_lease(s->w, 0);
+    copy_abandoned(s, TIER_OBJECTS, "new", RECORDS + 1, 1);
+    world_run_ms(s->w, 12 * SETTLE_MS);
+    assert_int_equal(strays->found.n, 0);
+    b->config.lease_checked = false;
+    world_run_ms(s->w, 12 * SETTLE_MS);
+    for (int i = 3; i >= 0; i--) {
+        b->config.lease_checked = i % 2;
+        b->partitions.registered = i < 2;
+        assert_int_equal(tier_unaccounted_count(b, NULL), i == 0);
+    }
+    site_free(s);
 }
 
 static void test_a_late_upload_is_deleted_after_tiering_has_ended(void **state)
@@ -674,6 +765,8 @@ int main(void)
         cmocka_unit_test(test_an_orphan_is_kept_while_the_listed_object_is_damaged),
         cmocka_unit_test(test_objects_beyond_an_outdated_row_are_kept),
         cmocka_unit_test(test_a_log_behind_a_lost_store_is_saved_and_leads),
+        cmocka_unit_test(test_an_unsaved_log_leads_if_it_only_lags_or_its_loss_is_accepted),
+        cmocka_unit_test(test_an_outdated_view_reports_no_directory),
         cmocka_unit_test(test_returned_files_of_a_removed_topic_are_deleted),
         cmocka_unit_test(test_files_of_an_untiered_partition_stay_unless_its_log_covers_them),
         cmocka_unit_test(test_a_late_upload_is_deleted_after_tiering_has_ended),
