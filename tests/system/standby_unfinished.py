@@ -140,6 +140,29 @@ def test_a_redrive_overtakes_the_copy():
         assert not b.records("shop.jobs.dead.q") and numbers_of(take_exactly(b, "q", 4)) == [0, 1, 2, 3]
 
 
+@suite("soak")
+def test_a_redrive_overtakes_the_copy_and_later_records_follow():
+    def accept(*types):
+        a.make_topic("shop.t", value={"format": "json", "schema": {"type": list(types)}}, mode="quarantine")
+
+    def log(site, topic):
+        return site.replicas(topic)[0]
+
+    with balanced(One, One, *OPTIONAL) as (a, b):
+        accept("object")
+        a.produce("shop.t", ["[0]"])
+        wait(lambda: b.records("shop.t.quarantine"))
+        b.kill()
+        a.produce("shop.t", [json.dumps({"backlog": "x" * 100_000})] * 50 + ["[1]"])
+        accept("object", "array")
+        a.command("redrive", "shop.t")
+        a.produce("shop.t", ["2"])
+        a.balancer.bytes_per_s = 1_000_000
+        b.start()
+        wait(lambda: b.bounds("shop.t.quarantine") == a.bounds("shop.t.quarantine"))
+        assert log(b, "shop.t")["end"] == log(a, "shop.t")["end"], log(b, "shop.t")
+
+
 def test_a_standby_says_what_it_does_not_know():
     with pair() as (a, b), Client(a) as client:
         a.new_topic("t")

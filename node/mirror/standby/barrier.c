@@ -72,7 +72,9 @@ static bool is_reached(const struct barrier *b, const site_end *target)
     const site_end *copy = site_ends_find(&b->ends, target);
     if (b->scope == BARRIER_ALL_TOPICS && awaits_truncation(b->run->view, target, copy))
         return false;
-    if (target->end_offset == 0 || (t && t->internal && b->scope == BARRIER_WITHOUT_GROUPS))
+    if (target->end_offset == 0 || (t && t->internal && b->scope != BARRIER_ALL_TOPICS))
+        return true;
+    if (t && barrier_guards_start(t) && b->scope == BARRIER_INDEPENDENT)
         return true;
     if (t && barrier_guards_start(t) && target->start_offset >= target->end_offset)
         return true; /* nothing is left to copy, and emptying the copy waits for a barrier */

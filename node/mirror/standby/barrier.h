@@ -7,7 +7,12 @@
 
 #include "mirror/run.h"
 
-enum barrier_scope { BARRIER_WITHOUT_GROUPS, BARRIER_ALL_TOPICS, BARRIER_SCOPES };
+enum barrier_scope {
+    BARRIER_INDEPENDENT, /* only the topics that never wait for a barrier */
+    BARRIER_WITHOUT_GROUPS,
+    BARRIER_ALL_TOPICS,
+    BARRIER_SCOPES
+};
 
 /* A redrive deletes the records of such a topic after it has put them back elsewhere. */
 static inline bool barrier_guards_start(const struct view_topic *t)

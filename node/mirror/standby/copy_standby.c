@@ -193,20 +193,21 @@ static bool continues_after_gap(const struct copy_partition *p,
 }
 
 /* Beginning anew would delete the copied records before their redrive has arrived. If the primary
- * has later records, the barrier needs those, so the log cannot wait for it. */
+ * has later records, the groups wait for those, so the log cannot wait for the groups. */
 static bool awaits_redrive(struct copy_partition *p,
                            const struct wire_fetch_response_partition *got)
 {
     struct copier *c = p->topic->copier;
     struct copy_exact *x = &p->exact;
-    if (!barrier_guards_start(p->topic->view) || p->next == 0 || got->log_start_offset <= p->next ||
-        got->log_start_offset < got->high_watermark)
+    if (!barrier_guards_start(p->topic->view) || p->next == 0 || got->log_start_offset <= p->next)
         return false;
-    if (x->redriven_start != got->log_start_offset) {
+    if (x->redriven_start <= p->next) { /* a start that keeps rising must not prolong the wait */
         x->redriven_start = got->log_start_offset;
         x->redriven_ms = copy_now_ms(c);
     }
-    return !barrier_has_passed(barrier_of(c, BARRIER_ALL_TOPICS), x->redriven_ms);
+    enum barrier_scope scope =
+        got->log_start_offset < got->high_watermark ? BARRIER_INDEPENDENT : BARRIER_ALL_TOPICS;
+    return !barrier_has_passed(barrier_of(c, scope), x->redriven_ms);
 }
 
 /* The primary cannot detect a divergence below its log start. That matters for a copy which keeps
