@@ -3,6 +3,7 @@ import json
 import shutil
 import struct
 import sys
+import time
 
 import raw_client
 from events_queue import numbers_of, report, send, take_exactly
@@ -272,7 +273,51 @@ def test_a_resync_empties_a_tier_only_if_it_truncates_its_markers():
         b.admin("alter_configs", [ConfigResource("TOPIC", "spanning", TIERED)])
         a.drain("spanning")
         assert [values(a, topic) for topic in topics] == [["shared"]] * 2
-        assert [p["topic"] for p in saved["recopied"]["partitions"]] == list(topics), saved
+        assert [p["topic"] for p in saved["recopied"]["partitions"]] == ["spanning"], saved
+
+
+@suite("soak")
+def test_a_tier_waits_for_the_resync():
+    def commit(value):
+        writer.produce("t", value)
+        writer.end()
+
+    def assert_tier_stays():
+        time.sleep(5)
+        assert a.replicas("t")[0]["tier"]["end"] == 2, a.replicas("t")
+
+    def configure(site, settings):
+        site.admin("alter_configs", [ConfigResource("TOPIC", "t", settings)])
+
+    with balanced(One, One, "--tier") as (a, b), Client(a) as client:
+        a.new_topic("t", 1, TIERED)
+        writer = Transactions(client, "writer")
+        commit(b"tiered")
+        a.drain("t")
+        wait(lambda: values(b, "t") == ["tiered"])
+        configure(a, {"remote.storage.enable": "true"})
+        a.balancer.stalled_topic = topic_id(a, "__consumer_offsets")
+        commit(b"revoked")
+        wait(lambda: b.bounds("t") == a.bounds("t"))
+        b.kill()
+        configure(a, {**TIERED, "local.retention.ms": "5000"})
+        commit(b"surplus")
+        a.kill()
+        b.start()
+        b.fail_over()
+        b.produce("t", ["new"])
+        a.balancer.stalled_topic, b.balancer.stalled_topic = None, topic_id(b, "t")
+        a.start()
+        a.await_role("deposed")
+        assert_tier_stays()
+        told = a.command("link", "resync", "site", "--save", f"{a.base}/surplus")
+        assert "and 2 records that" in told.stdout and "recopied" not in told.stderr, told
+        configure(b, TIERED)
+        assert_tier_stays()
+        b.balancer.stalled_topic = None
+        a.await_health("healthy")
+        a.drain("t")
+        assert values(a, "t") == ["tiered", "new"]
 
 
 @suite("soak")

@@ -225,6 +225,17 @@ static int64_t compare_sites(const struct site_entry *local, const struct site_e
     return history_shared_end(&log, history_of(&there));
 }
 
+/* Is a failover at the shared end the only change that the log has missed? */
+static bool is_one_failover(struct partition_history primary, int32_t last_epoch,
+                            int64_t shared_end)
+{
+    if (!history_changed_since(primary, last_epoch))
+        return false;
+    const struct history_change *last = &primary.change[--primary.n];
+    return last->cause == HISTORY_BY_FAILOVER && last->offset == shared_end &&
+           !history_changed_since(primary, last_epoch);
+}
+
 /* Sets out->shared_end, and clears out->skips if the primary continues this log. */
 static int find_shared_end(struct save *s, const struct site_entry *local,
                            const struct site_entry *partner, const struct save_topic *t, size_t k,
@@ -249,7 +260,8 @@ static int find_shared_end(struct save *s, const struct site_entry *local,
     if (out->shared_end >= end && !history_changed_since(history_of(&there), log.last_epoch))
         out->skips = SLICE_NULL;
     else if (rc == 0)
-        recopied_consider(s->surplus->recopied, t, b, out->shared_end);
+        recopied_consider(s->surplus->recopied, t, b, out->shared_end,
+                          is_one_failover(history_of(&there), log.last_epoch, out->shared_end));
     return rc;
 }
 

@@ -12,8 +12,8 @@
 struct recopied {
     struct arena arena;
     /* By "ID/PARTITION": */
-    struct map primary_starts, primary_ends, primary_emptied_below;
-    struct map emptied_below; /* as the local leaders have reported it */
+    struct map primary_starts, primary_ends, primary_emptied_below, primary_unchanged_below;
+    struct map emptied_below, held_tier_ends; /* as the local leaders have reported them */
     struct map chosen;
     size_t chosen_n;
 };
@@ -24,7 +24,7 @@ void recopied_ask_leaders(struct recopied *r, struct save *s);
 /* For a log whose history the primary has changed, while the bound still has the log's own start.
  * Chooses it if the resync may empty it, and the primary shares some of its records. */
 void recopied_consider(struct recopied *r, const struct save_topic *t, const struct bound *b,
-                       int64_t shared_end);
+                       int64_t shared_end, bool is_one_failover);
 bool recopied_is_chosen(struct recopied *r, const struct save_topic *t, const struct bound *b);
 
 #endif

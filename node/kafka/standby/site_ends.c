@@ -58,6 +58,7 @@ static void describe_end(const struct broker *b, const struct partition *p,
     e->own_start = standby_own_start(b, p);
     int64_t below = standby_emptied_below(p);
     e->emptied_below = below > e->start_offset ? below : -1; /* 0 is the default of the tag */
+    e->held_tier_end = standby_held_tier_end(b, p);
 }
 
 static void describe_transactions(struct broker *b, struct wire_site_response *r)
@@ -107,6 +108,8 @@ void site_describe_ends(struct broker *b, struct request_row *row, struct wire_s
             if (!p || !p->lead || awaits_failover(b, p) ||
                 (req->subject == WIRE_SITE_CUTS && !cuts_each(b, p, &budget_bytes, add_cut, &cuts)))
                 continue;
+            if (req->subject == WIRE_SITE_CUTS && site_role_leads(b->view->site.status.role))
+                r->ends[r->ends_n].unchanged_below = cuts_unchanged_below(p);
             describe_end(b, p, &r->ends[r->ends_n++]);
             markers.partition = p;
             if (req->subject == WIRE_SITE_CUTS && !is_exact && p->outcomes)

@@ -91,6 +91,11 @@ static int64_t reported_emptied_below(const struct wire_site_response_end *e)
     return e->emptied_below;
 }
 
+static int64_t reported_unchanged_below(const struct wire_site_response_end *e)
+{
+    return e->unchanged_below;
+}
+
 /* The offsets above 0, by "ID/PARTITION". Only a deposed site has asked for them. */
 static void put_log_offsets(const struct inspection *x, const char *member,
                             int64_t (*offset_of)(const struct wire_site_response_end *e),
@@ -157,6 +162,7 @@ void inspect_write_histories(struct inspection *x, struct json_writer *w)
     put_log_offsets(x, "starts", reported_start, w);
     put_log_offsets(x, "ends", reported_end, w);
     put_log_offsets(x, "emptied_below", reported_emptied_below, w);
+    put_log_offsets(x, "unchanged_below", reported_unchanged_below, w);
     json_end_object(w);
     put_cuts(x, w);
 }

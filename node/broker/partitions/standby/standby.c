@@ -1,4 +1,5 @@
 #include "broker/partitions/standby/standby.h"
+#include "broker/failover.h"
 
 #include "base/minmax.h"
 #include "catalogue/links/links.h"
@@ -70,6 +71,26 @@ enum missed_resync standby_missed_resync(const struct broker *b, const struct pa
         !standby_is_from_before_resync(b, p, log.end, log.last_epoch))
         return MISSED_RESYNC_NONE;
     return log.start > partition_tier_row(p).end ? MISSED_RESYNC_COPY_AGAIN : MISSED_RESYNC_TIERED;
+}
+
+bool standby_holds_tier(const struct broker *b, const struct partition *p)
+{
+    const struct view_site *site = &b->view->site;
+    struct partition_tier row = partition_tier_row(p);
+    if (b->view->level < VIEW_LEVEL_SIXTH || row.end == 0 || (!p->outcomes && row.markers_end <= 1))
+        return false;
+    if (site->status.role == SITE_DEPOSED || b->site.holds_writes)
+        return true;
+    if (!site_copies(site) || site->status.resynced_ms == 0 ||
+        view_checkpoint(b->view)->state != CHECKPOINT_AWAITED)
+        return false;
+    if (site->copied_version == 0) /* the primary's histories are not known yet */
+        return true;
+    const struct history_change *failover = partition_failover(p);
+    int64_t end = plog_end_offset(p->log);
+    return failover && row.end <= failover->offset && end >= failover->offset &&
+           (standby_last_epoch(p) < failover->leader_epoch ||
+            end - failover->offset < STANDBY_FAILOVER_OFFSETS);
 }
 
 /* A start that a leader has reported never falls within a term and a history, so the copy reaches

@@ -59,6 +59,11 @@ bool standby_start_is_outdated(const struct broker *b, const struct partition *p
 bool standby_is_from_before_resync(const struct broker *b, const struct partition *p, int64_t end,
                                    int32_t last_epoch);
 
+/* A failover's markers normally lie within this many offsets after it. */
+enum { STANDBY_FAILOVER_OFFSETS = 1024 };
+/* Do uploads wait, because a failover may have changed the outcome of their transactions? */
+bool standby_holds_tier(const struct broker *b, const struct partition *p);
+
 /* May the replica have or still receive records that the primary had deleted before an erasure
  * searched it? `e` may be NULL. */
 bool standby_lacks_erasure_start(const struct broker *b, const struct partition *p,

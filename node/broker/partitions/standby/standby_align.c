@@ -82,6 +82,18 @@ int64_t standby_emptied_below(const struct partition *p)
     return max_i64(row.start, plog_cleaned_offset(p->log));
 }
 
+int64_t standby_held_tier_end(const struct broker *b, const struct partition *p)
+{
+    const struct tier_leader *l = p->tier;
+    if (b->view->site.status.role != SITE_DEPOSED || !l || !standby_holds_tier(b, p) ||
+        l->is_detached || l->space_end > l->row.end || p->topic->view->compaction.on)
+        return 0;
+    int64_t end = max_i64(partition_tier_row(p).end, tiering_markers_end(p));
+    for (const struct tier_upload *u = TAILQ_FIRST(&l->uploads); u; u = TAILQ_NEXT(u, link))
+        end = max_i64(end, max_i64(u->entry.end, u->markers_end));
+    return max_i64(end, plog_cleaned_offset(p->log));
+}
+
 static bool truncate_log(struct broker *b, struct partition *p, int64_t offset)
 {
     bool are_gone = rebuild_before_truncation(b, p, offset);

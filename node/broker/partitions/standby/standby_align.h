@@ -15,5 +15,8 @@ int16_t standby_align(struct broker *b, struct partition *p, const struct wire_a
 int64_t standby_own_start(const struct broker *b, const struct partition *p);
 /* If the primary's log differs below this offset, an alignment may copy the whole log again. */
 int64_t standby_emptied_below(const struct partition *p);
+/* At a deposed site, a lower such offset, or 0. It is valid only if the primary does not compact
+ * the log, and has changed it by one failover (cuts_unchanged_below). */
+int64_t standby_held_tier_end(const struct broker *b, const struct partition *p);
 
 #endif

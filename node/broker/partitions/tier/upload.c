@@ -174,7 +174,8 @@ static bool is_due(struct broker *b, struct tier_leader *l)
     struct partition *p = l->partition;
     const struct view_topic *t = p->topic->view;
     int64_t next = next_offset(l), stable = partition_stable_offset(p);
-    if (!t->tiering.on || next >= stable || (l->space_end <= next && tier_tail_is_provisional(p))) {
+    if (!t->tiering.on || next >= stable ||
+        (l->space_end <= next && (tier_tail_is_provisional(p) || standby_holds_tier(b, p)))) {
         l->waiting_since_ms = 0;
         return false;
     }

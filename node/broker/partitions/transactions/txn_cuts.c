@@ -2,11 +2,13 @@
 #include "broker/catalogue_wait.h"
 #include "broker/failover.h"
 #include "broker/partitions/standby/checkpoint_tail.h"
+#include "broker/partitions/standby/standby.h"
 #include "broker/partitions/transactions/stable.h"
 #include "broker/partitions/transactions/txn_markers.h"
 
 #include "base/log.h"
 #include "base/minmax.h"
+#include "log/clean.h"
 
 enum { CUTS_AGAIN_MS = 100, CUTS_KEPT_MS = 24 * 3600 * 1000 };
 
@@ -110,6 +112,24 @@ int64_t cuts_kept_from(const struct broker *b, const struct partition *p)
     struct search s = {p, partition_failover(p), note_lowest_cut, &lowest};
     if (p->outcomes && s.failover && b->time_ms - s.failover->time_ms < CUTS_KEPT_MS)
         each_of_last_failover(&s, s.failover->offset + 1);
+    return lowest;
+}
+
+int64_t cuts_unchanged_below(const struct partition *p)
+{
+    const struct history_change *failover = partition_failover(p);
+    if (!failover || p->incomplete || p->topic->view->compaction.on ||
+        max_i64(plog_start_offset(p->log), plog_cleaned_offset(p->log)) > failover->offset)
+        return 0;
+    const struct txn_aborted *a = p->outcomes ? txn_outcomes_aborted(p->outcomes) : NULL;
+    int64_t lowest = failover->offset;
+    for (size_t i = 0; a && i < a->revocations_n; i++) {
+        const struct txn_revocation *r = &a->revocation[i];
+        if (r->listed_offset - failover->offset >= STANDBY_FAILOVER_OFFSETS)
+            return 0;
+        if (r->listed_offset >= failover->offset)
+            lowest = min_i64(lowest, r->first_offset);
+    }
     return lowest;
 }
 

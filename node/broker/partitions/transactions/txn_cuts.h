@@ -16,6 +16,10 @@ bool cuts_each(struct broker *b, struct partition *p, int64_t *budget_bytes, cut
 /* The first offset that a recent failover has left out, or INT64_MAX. Compaction waits there, so
  * that an operator can save those records. */
 int64_t cuts_kept_from(const struct broker *b, const struct partition *p);
+/* At a primary that has applied its last failover: the lower of that failover's offset and the
+ * first revoked record. Returns 0 if the log is compacted, may have forgotten a revocation, or has
+ * one that standby_holds_tier does not wait for. */
+int64_t cuts_unchanged_below(const struct partition *p);
 
 void cuts_lead(struct broker *b, const struct partition *p);
 void cuts_abort_soon(struct broker *b); /* in all partitions that this node leads */
