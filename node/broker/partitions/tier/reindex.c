@@ -216,11 +216,12 @@ void tier_reindex_committed(struct broker *b, struct tier_leader *l)
 /* ---- the stages ---- */
 
 /* Beyond an outdated row, records may have been deleted by a commit that nobody remembers. Only an
- * operator gives up those that an object may have, because a sweep then deletes it. The objects
- * before the first usable one of an emptied tier are a surplus, which a resync has given up. */
+ * operator gives up those that an object may have, because a sweep then deletes it. A resync has
+ * done so for a surplus, which can precede the first usable object of an emptied tier. */
 static void give_up_unknown(const struct broker *b, struct tier_reindex *r)
 {
-    bool is_cut = tier_was_emptied_by_standby(b, r->leader) && b->view->site.status.resynced_ms > 0;
+    bool is_cut =
+        tier_was_emptied_by_standby(b, r->leader) && r->vetting.surplus_n == r->vetting.rejected.n;
     for (size_t i = 0; i < r->covered.n; i++) {
         const struct tier_part *part = &r->covered.part[i];
         struct tier_gap gap = {max_i64(part->entry.first, r->row.end), part->entry.end};

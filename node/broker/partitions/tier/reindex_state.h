@@ -54,6 +54,7 @@ struct tier_vetting {
     size_t object, other; /* the current object, and with how many things it has been compared */
     struct tier_sample sample[2];
     struct tier_names rejected; /* the objects that are not used from their valid_end on */
+    size_t surplus_n;           /* those of them that a resync has given up */
 };
 
 struct tier_reindex {

@@ -255,6 +255,18 @@ static enum finding by_successor(struct broker *b, struct tier_reindex *r,
     return FINDING_NONE;
 }
 
+/* Is the change of history that limits it one whose replaced records a resync has given up? */
+static bool object_is_surplus(const struct broker *b, const struct partition *p,
+                              const struct tier_listed *o)
+{
+    struct partition_history saved =
+        history_until(view_history(p->topic->view, p->index), b->view->site.status.resynced_ms);
+    for (int32_t i = 0; i < saved.n; i++)
+        if (saved.change[i].offset == o->valid_end)
+            return true;
+    return false;
+}
+
 /* An operator vouches for an object by giving it the name of an upload after the change. */
 static void object_doubt(const struct broker *b, struct tier_reindex *r,
                          const struct tier_listed *o)
@@ -269,6 +281,7 @@ static void object_doubt(const struct broker *b, struct tier_reindex *r,
         renamed.leader_epoch > o->entry.leader_epoch)
         bytes_printf(&why, "; to use them, rename it to %s", name);
     object_reject(r, &o->entry, max_i64(o->entry.first, o->valid_end), bytes_cstr(&why));
+    r->vetting.surplus_n += object_is_surplus(b, r->leader->partition, o);
     bytes_free(&why);
 }
 

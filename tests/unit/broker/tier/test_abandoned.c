@@ -387,7 +387,8 @@ static void test_an_orphan_is_kept_while_the_listed_object_is_damaged(void **sta
 static void test_objects_beyond_an_outdated_row_are_kept(void **state)
 {
     (void)state;
-    for (int is_disputed = 0; is_disputed < 2; is_disputed++) {
+    for (int i = 0; i < 3; i++) {
+        bool is_disputed = i > 0;
         struct site *s = site_new("new", BRIEFLY, 0, 0);
         world_run_ms(s->w, SETTLE_MS);
         s->store.drops_puts = true;
@@ -396,6 +397,9 @@ static void test_objects_beyond_an_outdated_row_are_kept(void **state)
         copy_abandoned(s, TIER_OBJECTS, "new", RECORDS, 2);
         copy_abandoned(s, is_disputed ? TIER_OBJECTS : TIER_ROOTS, is_disputed ? "old" : "new",
                        RECORDS, 1);
+        if (i == 2) /* a resync has given up neither rival */
+            ((struct view *)world_broker(s->w)->view)->site.status =
+                (struct site_status){.role = SITE_TAKING_OVER, .resynced_ms = 1};
         start_wish(world_broker(s->w), replica(s), 2 * (int64_t)RECORDS);
         tier_uploads_cancel(world_broker(s->w), replica(s)->tier);
         s->store.drops_puts = false;
