@@ -90,11 +90,18 @@ void checkpoint_resign(struct partition *p)
 
 /* ---- Revocations that come too late ---- */
 
+/* An upload lists its aborted transactions when it begins, long before it is committed. */
+static int64_t uploaded_end(const struct partition *p)
+{
+    const struct tier_upload *last = TAILQ_LAST(&p->tier->uploads, tier_uploads);
+    return max_i64(partition_tier_row(p).end, last ? last->entry.end : p->tier->row.end);
+}
+
 /* Only a standby's leader answers for the tier. A follower shares its leader's. */
 static bool has_made_final(const struct partition *p, int64_t offset)
 {
     return max_i64(offset, plog_start_offset(p->log)) < plog_cleaned_offset(p->log) ||
-           (p->tier && max_i64(offset, partition_start(p)) < partition_tier_row(p).end);
+           (p->tier && max_i64(offset, partition_start(p)) < uploaded_end(p));
 }
 
 bool checkpoint_takes_batch(struct partition *p, const struct wire_batch *batch)
@@ -103,16 +110,16 @@ bool checkpoint_takes_batch(struct partition *p, const struct wire_batch *batch)
     struct txn_marker marker;
     if (c->must_copy_again)
         return false;
-    if (batch->base_offset < c->again_end)
-        return true;
-    c->again_end = 0;
+    if (batch->base_offset >= c->again_end)
+        c->again_end = 0;
     int64_t first =
         txn_marker_read(batch, &marker) ? txn_aborted_first_revoked(marker.index) : INT64_MAX;
-    if (first == INT64_MAX || !has_made_final(p, first))
+    bool is_held = c->again_end > 0 && first >= c->again_from;
+    if (first == INT64_MAX || is_held || !has_made_final(p, first))
         return true;
     c->must_copy_again = true;
     c->again_from = first;
-    c->again_end = batch->base_offset + 1;
+    c->again_end = max_i64(c->again_end, batch->base_offset + 1);
     log_event(LOG_WARN, "transactions",
               "a failover has left out transactions that this replica has already compacted or "
               "tiered, so the log is copied again",

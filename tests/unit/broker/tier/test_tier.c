@@ -4,6 +4,7 @@
 
 #include "base/mem.h"
 #include "broker/lag.h"
+#include "broker/partitions/standby/checkpoint_hold.h"
 #include "broker/partitions/tier/skip.h"
 #include "broker/partitions/tier/steps.h"
 #include "broker/partitions/tier/tiering.h"
@@ -616,6 +617,45 @@ static void test_an_erasure_waits_for_the_purge_of_a_removed_topic(void **state)
 
 #define SCENE(test) cmocka_unit_test_setup_teardown(test, scene_open, scene_close)
 
+static bool takes_revocation(struct partition *p, int64_t first_offset, int64_t offset)
+{
+    struct bytes list = {0}, marker = {0};
+    struct wire_batch batch;
+    txn_aborted_put_revoked(&list, 1, first_offset, first_offset + 1);
+    txn_marker_build(
+        &(struct txn_marker){.producer_id = 1, .number = -1, .index = bytes_slice(&list)}, 0,
+        &marker);
+    assert_int_equal(wire_batch_parse(bytes_slice(&marker), &batch, NULL), 0);
+    batch.base_offset = offset;
+    bool is_taken = checkpoint_takes_batch(p, &batch);
+    p->checkpoint.must_copy_again = false; /* as when the log has begun again */
+    bytes_free(&list);
+    bytes_free(&marker);
+    return is_taken;
+}
+
+static void test_an_upload_is_final_before_its_commit(void **state)
+{
+    struct scene *s = *state;
+    struct partition *p = topic_by_name(world_broker(s->w), SLICE_LIT("t"))->partition[0];
+    s->store.drops_puts = true;
+    fill(s);
+    assert_true(p->tier->uploads_n > 0 && partition_tier_row(p).end == 0);
+    assert_true(takes_revocation(p, RECORDS, RECORDS + 2));
+    assert_false(takes_revocation(p, 0, RECORDS + 3));
+}
+
+static void test_a_second_copy_checks_earlier_revocations(void **state)
+{
+    struct scene *s = *state;
+    struct partition *p = topic_by_name(world_broker(s->w), SLICE_LIT("t"))->partition[0];
+    fill(s);
+    assert_false(takes_revocation(p, 50, RECORDS + 1));
+    assert_false(takes_revocation(p, 10, RECORDS));
+    assert_int_equal(checkpoint_held_offset(p), 10);
+    assert_true(takes_revocation(p, 10, RECORDS) && takes_revocation(p, 50, RECORDS + 1));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -637,6 +677,8 @@ int main(void)
         SCENE(test_a_store_that_is_gone_is_no_damage),
         SCENE(test_known_damage_outlasts_a_missing_marker),
         SCENE(test_nothing_is_deleted_from_a_store_that_a_twin_uses),
+        SCENE(test_an_upload_is_final_before_its_commit),
+        SCENE(test_a_second_copy_checks_earlier_revocations),
         SCENE(test_nothing_is_uploaded_without_a_row),
         cmocka_unit_test_setup_teardown(test_pieces_that_readers_have_left_make_room,
                                         scene_open_small_cache, scene_close),
