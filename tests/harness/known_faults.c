@@ -42,6 +42,7 @@ static const struct fixed_case fixed_cases[] = {
     {"resync-tiered-transaction", MODE_BIT(standby) | MODE_BIT(tier),
      script_resync_tiered_transaction},
     {"fail-back-early", MODE_BIT(standby), script_fail_back_early},
+    {"fail-over-after-rewrite", MODE_BIT(standby), script_fail_over_after_rewrite},
     {"fail-over-after-compaction", MODE_BIT(standby), script_fail_over_after_compaction},
 };
 

@@ -65,6 +65,7 @@ void script_recover_from_replaced_leader(struct cluster *c);
 
 /* sites_scripts.c */
 void script_fail_over_after_compaction(struct cluster *c);
+void script_fail_over_after_rewrite(struct cluster *c);
 void script_fail_over_when_cut_off(struct cluster *c);
 void script_fail_back_early(struct cluster *c);
 void script_abandon_masked_term(struct cluster *c);

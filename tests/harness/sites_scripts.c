@@ -2,6 +2,7 @@
 #include "harness/sites.h"
 #include "harness/tiered.h"
 
+#include "broker/coordinators/groups.h"
 #include "broker/partitions/tier/state.h"
 #include "broker/partitions/transactions/stable.h"
 #include "catalogue/masks/view_personal.h"
@@ -30,13 +31,18 @@ static bool fail_over_to(struct cluster *c)
     return script_await(c, is_primary);
 }
 
+static void pause_transactors(bool is_paused)
+{
+    for (int i = SITE_PLACES; i < SITE_PLACES + SITES_TRANSACTORS; i++)
+        sites->producer[i].client.is_paused = is_paused;
+}
+
 /* The groups, the queue's worker and the transactional producers, which all store positions. */
 static void pause_consumers(bool is_paused)
 {
     for (int i = 0; i < SITES_GROUPS; i++)
         sites->consumer[i].client.is_paused = is_paused;
-    for (int i = SITE_PLACES; i < SITE_PLACES + SITES_TRANSACTORS; i++)
-        sites->producer[i].client.is_paused = is_paused;
+    pause_transactors(is_paused);
     sites->worker.client.is_paused = is_paused;
 }
 
@@ -78,6 +84,68 @@ void script_fail_over_after_compaction(struct cluster *a)
         return;
     cut_sites(a, true);
     (void)fail_over_to(a->other);
+}
+
+/* ---- Offsets that arrive without their transactions ---- */
+
+static int64_t missed_end; /* of the first transactor's log of groups, when it was paused */
+
+static const struct partition *offsets_leader(struct cluster *c)
+{
+    const struct view_topic *t = view_topic_by_name(site_view(c), SLICE_LIT(VIEW_GROUPS_TOPIC));
+    if (!t)
+        return NULL;
+    int32_t i =
+        group_shard_of(slice_str(sites->producer[SITE_PLACES].client.name), t->partitions_n);
+    return t->partition[i].leader > 0 ? site_replica(c, t->partition[i].leader, t, i) : NULL;
+}
+
+/* Meanwhile pauses each producer that has not sent its offset. */
+static bool has_no_pending_offsets(struct cluster *a)
+{
+    bool are_paused = true;
+    (void)a;
+    for (int i = SITE_PLACES; i < SITE_PLACES + SITES_TRANSACTORS; i++) {
+        sites->producer[i].client.is_paused |= sites->producer[i].step == PRODUCER_SENDS;
+        are_paused &= sites->producer[i].client.is_paused;
+    }
+    return are_paused;
+}
+
+/* Meanwhile makes a rewrite due. */
+static bool has_rewritten_offsets(struct cluster *c)
+{
+    const struct partition *p = offsets_leader(c);
+    if (p && p->coordinator)
+        p->coordinator->since_rewrite_bytes += BROKER_GROUP_LOG_BYTES;
+    return p && plog_start_offset(p->log) >= missed_end;
+}
+
+static bool has_copied_rewrite(struct cluster *c)
+{
+    const struct partition *p = offsets_leader(c), *original = offsets_leader(c->other);
+    return p && original && p->high_watermark > plog_start_offset(original->log);
+}
+
+/* All transactions of a group fall into a part of the groups' log that the standby misses. */
+void script_fail_over_after_rewrite(struct cluster *a)
+{
+    pause_transactors(true);
+    if (script_await(a, has_exact_checkpoint)) {
+        cut_sites(a, true);
+        pause_transactors(false);
+        script_wait(a, 3000);
+        (void)script_await(a, has_no_pending_offsets);
+        script_wait(a, 500);
+        missed_end = offsets_leader(a) ? plog_end_offset(offsets_leader(a)->log) : 0;
+        bool is_rewritten = script_await(a, has_rewritten_offsets);
+        cut_sites(a, false);
+        if (is_rewritten && script_await(a->other, has_copied_rewrite)) {
+            cut_sites(a, true);
+            (void)fail_over_to(a->other);
+        }
+    }
+    pause_transactors(false);
 }
 
 /* ---- A former primary that takes over again before it has caught up ---- */

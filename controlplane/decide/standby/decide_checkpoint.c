@@ -155,6 +155,9 @@ static void decide_survivors(struct plan *p, const struct checkpoint_change *cha
     next.producer_id_limit = old->state == CHECKPOINT_HOLDING
                                  ? meta_number(p->c, meta_name(META_KEY_NEXT_PRODUCER_ID), 1)
                                  : old->producer_id_limit;
+    /* A missing report may have has_unexplained_offsets, and has producers that no list names. */
+    if (old->state == CHECKPOINT_HOLDING && !old->is_exact && !change->lists_all)
+        next.producer_id_limit = 0; /* keeps all commits */
     list_pending_partitions(p, change, &next);
     if (next.partitions_n == 0)
         next.producers_n = next.endings_n = 0;

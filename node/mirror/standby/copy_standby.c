@@ -82,14 +82,16 @@ static enum copy_admission admit(struct copy_lane *l, struct mirror_problem *why
         mirror_problem_set(why, "link.catalogue", "records wait for this site's first checkpoint");
         return COPY_HOLD;
     }
-    if (l->is_dependent)
-        return admit_groups(l);
+    /* The barrier comes first, so that each sample after the mark has the offsets' transactions. */
+    if (l->is_dependent && admit_groups(l) == COPY_WAIT)
+        return COPY_WAIT;
     if (view_allows(view, FEATURE_WHOLE_TRANSACTIONS) && copy_awaits_inexact_checkpoint(l)) {
         mirror_problem_set(why, "link.catalogue",
                            "compacted records wait for a change of this site's checkpoint");
         return COPY_HOLD;
     }
-    if (l->copier->unacknowledged_bytes >= l->copier->kind->unacknowledged_bytes) {
+    if (!l->is_dependent &&
+        l->copier->unacknowledged_bytes >= l->copier->kind->unacknowledged_bytes) {
         mirror_problem_set(why, "link.local", "earlier records are still being replicated");
         return COPY_HOLD;
     }

@@ -154,7 +154,7 @@ static void choose_survivors(const struct site_checkpoint *c, const struct check
     out->producers_n = n;
 }
 
-/* During its first copy, a standby can get offsets without the markers of the transactions that
+/* A rewrite can bring a standby offsets without the markers of the transactions that
  * have committed them. Leaving out any commit could then make an application skip its input. */
 static void keep_all_commits(const struct checkpoint_report *all, struct site_checkpoint *out)
 {
@@ -229,7 +229,7 @@ bool survivors_need_all_reports(const struct site_checkpoint *c)
     for (size_t i = 0; i < c->producers_n; i++)
         if (c->producer[i].visible < c->producer[i].whole)
             return true;
-    return c->state != CHECKPOINT_HOLDING;
+    return c->state != CHECKPOINT_HOLDING || !c->is_exact;
 }
 
 struct site_checkpoint survivors_decide(const struct site_checkpoint *c,

@@ -1,7 +1,6 @@
 /* Which transactions survive a failover. */
 #include "mirror/standby/survivors.h"
 
-#include "../../lib/expected_failure.h"
 #include "base/minmax.h"
 
 #include <setjmp.h>
@@ -160,7 +159,7 @@ static void test_commits_survive_with_offsets_that_cannot_be_taken_back(void **s
     assert_int_equal(kept_below(&decided, 1), 4);
     decided = survivors_decide(&c, &all, false, &a);
     assert_false(decided.is_exact);
-    expect_failure("offsets-without-output", kept_below(&decided, 1) == 4);
+    assert_true(survivors_need_all_reports(&c));
     arena_free(&a);
 }
 

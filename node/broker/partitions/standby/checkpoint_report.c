@@ -118,7 +118,8 @@ static bool survey_tail(struct node_survey *s, struct partition *p)
     if (t->offsets)
         tail_offsets_report(s->broker, t->offsets, &s->items);
     s->report.has_unexplained_offsets |=
-        t->offsets && !s->checkpoint->is_exact && plog_start_offset(p->log) > p->checkpoint.end;
+        t->offsets && !s->checkpoint->is_exact &&
+        (plog_start_offset(p->log) > p->checkpoint.end || tail_offsets_has_unexplained(t->offsets));
     survey_commits(s, t);
     if (t->offsets ? p->outcomes || may_be_abandoned : t->commits_n > 0)
         survey_add_partition(s, p);

@@ -343,6 +343,18 @@ void tail_offsets_report(const struct broker *b, struct tail_offsets *t, struct 
             (struct checkpoint_item){.at = t->at, .producer_id = (int64_t)be64_get(it.key.p)});
 }
 
+bool tail_offsets_has_unexplained(struct tail_offsets *t)
+{
+    for (struct map_iter it = {0}; t->has_gap && map_next(&t->slots, &it);) {
+        const struct offset_slot *slot = it.value;
+        const struct wire_offset_commit_key *key = slot->has_gap ? decode_slot(t, slot) : NULL;
+        if (key && !map_get(&t->groups, key->group) &&
+            !slice_eq(bytes_slice(&slot->value), slot->before_gap))
+            return true;
+    }
+    return false;
+}
+
 /* ---- Applying the decision ---- */
 
 static void slot_want(struct offset_slot *slot, struct slice value)

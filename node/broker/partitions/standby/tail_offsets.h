@@ -19,6 +19,9 @@ struct tail_items {
 };
 void tail_items_add(struct tail_items *all, struct bytes *list, struct checkpoint_item item);
 void tail_offsets_report(const struct broker *b, struct tail_offsets *t, struct tail_items *out);
+/* Has an offset changed since a gap, in a group that shows no transactions and so will not return?
+ */
+bool tail_offsets_has_unexplained(struct tail_offsets *t);
 
 /* Appends the records that make the offsets those of the surviving transactions. No coordinator may
  * have run since the failover, so a new leader can do it again. Returns false if it must be called

@@ -2,6 +2,7 @@
 #include "../sites.h"
 
 #include "catalogue/links/links.h"
+#include "catalogue/standby/checkpoint.h"
 #include "catalogue/standby/site_histories.h"
 #include "decide/recovery/recover.h"
 
@@ -354,6 +355,36 @@ static void test_a_resync_ends_an_interrupted_restore(void **state)
     view_unref(v);
 }
 
+static void change_checkpoint(struct world *w, struct checkpoint_change change)
+{
+    struct request *r = sites_request(w, SITE_FAILOVER);
+    struct bytes packed = {0};
+    change.version = view_checkpoint(cat_view(w->a))->version;
+    checkpoint_change_pack(&change, &packed);
+    r->kind = REQUEST_SITE_CHECKPOINT;
+    r->site.version = cat_view(w->a)->site.version;
+    r->site.data = arena_copy(&r->arena, bytes_slice(&packed));
+    bytes_free(&packed);
+    cluster_do(w, r, true);
+}
+
+static void a_failover_that_cannot_know_the_offsets_keeps_all_commits(void **state)
+{
+    for (int i = 0; i < 4; i++) {
+        bool is_exact = i & 1, lists_all = i & 2;
+        (void)sites_open_pair(state);
+        struct world *a = *state, *b = a + 1;
+        change_checkpoint(
+            b, (struct checkpoint_change){.step = CHECKPOINT_ADVANCE, .to.is_exact = is_exact});
+        cluster_do(b, sites_request(b, SITE_FAILOVER), true);
+        change_checkpoint(
+            b, (struct checkpoint_change){.step = CHECKPOINT_DECIDE, .lists_all = lists_all});
+        assert_int_equal(checkpoint_keeps(view_checkpoint(cat_view(b->a)), 0, 3),
+                         !is_exact && !lists_all);
+        (void)sites_close_pair(state);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -371,6 +402,7 @@ int main(void)
         PAIR(an_added_partition_begins_between_two_failovers),
         PAIR(a_salvaged_partition_begins_after_the_failover),
         PAIR(a_failover_knows_where_an_untruncated_log_branched),
+        cmocka_unit_test(a_failover_that_cannot_know_the_offsets_keeps_all_commits),
         PAIR(a_standby_manages_its_own_nodes),
         PAIR(a_large_takeover_is_staged),
     };
