@@ -383,29 +383,35 @@ static void test_an_orphan_is_kept_while_the_listed_object_is_damaged(void **sta
     site_free(s);
 }
 
-/* The store has a rival of the first object, or a newer root that lists only the first. */
+/* The store has a newer root that lists only the first object, or a rival of that, or a change of
+ * history has replaced both objects. A resync gives them up only if it covers that change. */
 static void test_objects_beyond_an_outdated_row_are_kept(void **state)
 {
+    enum { ROOT, RIVAL, RIVAL_AFTER_RESYNC, REPLACED_AFTER_RESYNC, SURPLUS };
     (void)state;
-    for (int i = 0; i < 3; i++) {
-        bool is_disputed = i > 0;
+    for (int i = ROOT; i <= SURPLUS; i++) {
+        bool is_disputed = i == RIVAL || i == RIVAL_AFTER_RESYNC;
         struct site *s = site_new("new", BRIEFLY, 0, 0);
+        if (i >= REPLACED_AFTER_RESYNC)
+            change_history(s, 0);
         world_run_ms(s->w, SETTLE_MS);
         s->store.drops_puts = true;
         produce(s, "new", 2 * RECORDS);
         world_run_ms(s->w, SETTLE_MS);
         copy_abandoned(s, TIER_OBJECTS, "new", RECORDS, 2);
-        copy_abandoned(s, is_disputed ? TIER_OBJECTS : TIER_ROOTS, is_disputed ? "old" : "new",
-                       RECORDS, 1);
-        if (i == 2) /* a resync has given up neither rival */
-            ((struct view *)world_broker(s->w)->view)->site.status =
-                (struct site_status){.role = SITE_TAKING_OVER, .resynced_ms = 1};
+        if (i < REPLACED_AFTER_RESYNC)
+            copy_abandoned(s, is_disputed ? TIER_OBJECTS : TIER_ROOTS, is_disputed ? "old" : "new",
+                           RECORDS, 1);
+        if (i >= RIVAL_AFTER_RESYNC)
+            ((struct view *)world_broker(s->w)->view)->site.status = (struct site_status){
+                .role = SITE_TAKING_OVER, .resynced_ms = i == SURPLUS ? INT64_MAX : 1};
         start_wish(world_broker(s->w), replica(s), 2 * (int64_t)RECORDS);
         tier_uploads_cancel(world_broker(s->w), replica(s)->tier);
         s->store.drops_puts = false;
         world_run_ms(s->w, 12 * SETTLE_MS);
-        assert_int_equal(count_foreign(s), 2 + is_disputed);
-        expect_new(s, RECORDS);
+        assert_int_equal(count_foreign(s), i == SURPLUS ? 0 : 2 + is_disputed);
+        if (i < REPLACED_AFTER_RESYNC)
+            expect_new(s, RECORDS);
         if (is_disputed)
             expect_lost(s, 0, RECORDS);
         site_free(s);

@@ -622,9 +622,8 @@ static bool takes_revocation(struct partition *p, int64_t first_offset, int64_t 
     struct bytes list = {0}, marker = {0};
     struct wire_batch batch;
     txn_aborted_put_revoked(&list, 1, first_offset, first_offset + 1);
-    txn_marker_build(
-        &(struct txn_marker){.producer_id = 1, .number = -1, .index = bytes_slice(&list)}, 0,
-        &marker);
+    struct txn_marker m = {.producer_id = 1, .number = -1, .index = bytes_slice(&list)};
+    txn_marker_build(&m, 0, &marker);
     assert_int_equal(wire_batch_parse(bytes_slice(&marker), &batch, NULL), 0);
     batch.base_offset = offset;
     bool is_taken = checkpoint_takes_batch(p, &batch);
@@ -656,6 +655,18 @@ static void test_a_second_copy_checks_earlier_revocations(void **state)
     assert_true(takes_revocation(p, 10, RECORDS) && takes_revocation(p, 50, RECORDS + 1));
 }
 
+static void test_a_new_leader_cuts_a_tier_with_revoked_commits(void **state)
+{
+    struct scene *s = *state;
+    struct partition *p = topic_by_name(world_broker(s->w), SLICE_LIT("t"))->partition[0];
+    fill(s);
+    assert_false(takes_revocation(p, 50, RECORDS));
+    ((struct view *)world_broker(s->w)->view)->site.status.role = SITE_STANDBY;
+    tiering_resign(world_broker(s->w), p);
+    tiering_apply(world_broker(s->w), p);
+    assert_true(p->checkpoint.must_copy_again);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -679,6 +690,7 @@ int main(void)
         SCENE(test_nothing_is_deleted_from_a_store_that_a_twin_uses),
         SCENE(test_an_upload_is_final_before_its_commit),
         SCENE(test_a_second_copy_checks_earlier_revocations),
+        SCENE(test_a_new_leader_cuts_a_tier_with_revoked_commits),
         SCENE(test_nothing_is_uploaded_without_a_row),
         cmocka_unit_test_setup_teardown(test_pieces_that_readers_have_left_make_room,
                                         scene_open_small_cache, scene_close),
