@@ -37,6 +37,7 @@ writ_test(NAME broker_holders SOURCES transactions/test_holders.c USES world)
 writ_test(NAME broker_transactions_log SOURCES transactions/test_transactions_log.c USES world)
 writ_test(NAME broker_tier_copies SOURCES tier/test_copies.c USES world recover
           WRAP tierstore_new tierstore_execute tierstore_free)
+writ_test(NAME broker_replaced_commit SOURCES test_replaced_commit.c USES world)
 writ_test(NAME broker_tier SOURCES tier/test_tier.c USES world)
 writ_test(NAME broker_tier_abandoned SOURCES tier/test_abandoned.c USES world WRAP sim_store_execute)
 writ_test(NAME broker_tier_bulk SOURCES tier/test_bulk.c USES world)
