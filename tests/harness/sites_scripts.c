@@ -273,11 +273,13 @@ static void pause_deletions(bool is_paused)
     sites->trimmer.is_paused = sites->producer[PLACE_TRIMMED].client.is_paused = is_paused;
 }
 
+/* A new leader's rebuild waits for earlier deletions to settle, then for the next tick, and at most
+ * one more for its commit. */
 static void fail_over_beyond_tier(struct cluster *c)
 {
     pause_deletions(true);
     if (fail_over_to(c))
-        script_wait(c->site == 0 ? c : c->other, 8000);
+        script_wait(c->site == 0 ? c : c->other, TIER_SETTLE_MS + 2 * TIER_TICK_MS);
     if (begins_beyond_tier(c))
         cluster_violation(c, "the log still begins beyond its tier");
 }
