@@ -182,7 +182,7 @@ static bool choose_unclean(struct placing *g, struct judged *j)
 }
 
 /* After a recovery or a snapshot, a leader whose log does not continue the tier waits until it can
- * save that log. An unclean election that names it accepts the loss. Any other log stays whole. */
+ * save that log. An unclean election that names it accepts the loss, for all replicas. */
 static bool ends_wait_for_saving(const struct view *v, const struct judged *j)
 {
     const struct request_partition *a = j->asked;

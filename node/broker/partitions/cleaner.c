@@ -3,6 +3,7 @@
 #include "broker/partitions/cleaner.h"
 #include "broker/partitions/rebuild.h"
 #include "broker/partitions/standby/standby.h"
+#include "broker/partitions/start.h"
 #include "broker/partitions/tier/space.h"
 #include "broker/partitions/transactions/stable.h"
 #include "broker/partitions/transactions/txn_cuts.h"
@@ -349,6 +350,8 @@ void cleaner_standby_fetched(const struct broker *b, struct partition *p, int64_
 /* What this replica has copied may have been compacted by an earlier leader. */
 int64_t cleaner_compacted_end(const struct partition *p)
 {
+    if (p->topic->view->internal) /* a rewrite repeats offsets without their transactions */
+        return p->outcomes ? start_for_clients(p) : 0;
     int64_t end = plog_purged_offset(p->log);
     if (p->outcomes)
         end = max_i64(end, plog_cleaned_offset(p->log));

@@ -30,26 +30,19 @@ static bool may_be_compacted(const struct copy_partition *p,
     return false;
 }
 
-/* The primary compacts the log of groups by a rewrite, which repeats offsets without their
- * transactions, and then raises its start. */
-static int64_t compacted_end_of(const struct copy_partition *p,
-                                const struct wire_fetch_response_partition *got)
-{
-    return p->topic->view->internal ? got->log_start_offset : got->compacted_end;
-}
-
-/* These records follow a gap, or are the first of a log that does not begin at 0. */
+/* These records follow a gap, or are the first of a log that does not begin at 0. A rewrite of the
+ * groups' log matters only if that has had transactions, as compacted_end shows. */
 static bool may_be_rewritten(const struct copy_partition *p,
                              const struct wire_fetch_response_partition *got)
 {
-    return got->records.n > 0 &&
+    return got->records.n > 0 && got->compacted_end > 0 &&
            (p->exact.gap_end > p->next || (p->next > 0 && p->exact.last_epoch < 0));
 }
 
 static bool needs_inexact_checkpoint(const struct copy_partition *p,
                                      const struct wire_fetch_response_partition *got)
 {
-    int64_t end = compacted_end_of(p, got);
+    int64_t end = got->compacted_end;
     if (got->error_code || got->diverging_epoch.end_offset >= 0 || end < p->exact.marked_end ||
         end == INT64_MAX)
         return false;
@@ -105,7 +98,7 @@ bool copy_awaits_inexact_checkpoint(struct copy_lane *l)
                 continue;
             waits = true;
             if (!c->rows_reply)
-                p->exact.marking_end = compacted_end_of(p, got) + 1;
+                p->exact.marking_end = got->compacted_end + 1;
         }
     }
     if (waits && !c->rows_reply)

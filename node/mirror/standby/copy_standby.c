@@ -88,7 +88,7 @@ static enum copy_admission admit(struct copy_lane *l, struct mirror_problem *why
     if (view_allows(view, FEATURE_WHOLE_TRANSACTIONS) && copy_awaits_inexact_checkpoint(l)) {
         mirror_problem_set(why, "link.catalogue",
                            "compacted records wait for a change of this site's checkpoint");
-        return COPY_HOLD;
+        return l->is_dependent ? COPY_WAIT : COPY_HOLD; /* the barrier can outlast a hold */
     }
     if (!l->is_dependent &&
         l->copier->unacknowledged_bytes >= l->copier->kind->unacknowledged_bytes) {

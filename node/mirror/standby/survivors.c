@@ -237,7 +237,7 @@ struct site_checkpoint survivors_decide(const struct site_checkpoint *c,
                                         struct arena *a)
 {
     struct site_checkpoint out = {.producer = c->producer, .producers_n = c->producers_n};
-    if (c->state == CHECKPOINT_HOLDING && all->has_unexplained_offsets && lists_all)
+    if (c->state == CHECKPOINT_HOLDING && (lists_all ? all->has_unexplained_offsets : !c->is_exact))
         keep_all_commits(all, &out);
     else if (c->state == CHECKPOINT_HOLDING)
         choose_survivors(c, all, a, &out);

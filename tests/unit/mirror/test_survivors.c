@@ -157,7 +157,9 @@ static void test_commits_survive_with_offsets_that_cannot_be_taken_back(void **s
     arena_init(&a, 0);
     struct site_checkpoint decided = survivors_decide(&c, &all, true, &a);
     assert_int_equal(kept_below(&decided, 1), 4);
+    all.has_unexplained_offsets = false; /* the missing report may have some */
     decided = survivors_decide(&c, &all, false, &a);
+    assert_int_equal(kept_below(&decided, 1), 4);
     assert_false(decided.is_exact);
     assert_true(survivors_need_all_reports(&c));
     arena_free(&a);
