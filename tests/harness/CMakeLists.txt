@@ -56,7 +56,8 @@ target_sources(cluster_sim PRIVATE sim_gateway.c sim_http.c tagged.c http_plant.
                http_rules.c http_masks.c)
 writ_link(cluster_sim USES mirror webhook events)
 foreach(name IN ITEMS idempotency_stamp wire_batch_set_producer once_memory_find_key scan_next cursor_read ticket_open
-        object_sweep_scanned object_index_claim object_sweep_decide rule_set_new clearance_of read_topic_mask)
+        object_sweep_scanned object_index_claim object_index_save_claim object_sweep_decide rule_set_new clearance_of
+        read_topic_mask)
   target_link_options(cluster_sim PRIVATE "LINKER:--wrap=${name}")
 endforeach()
 
@@ -235,7 +236,7 @@ foreach(fault IN LISTS faults)
 endforeach()
 file(GENERATE OUTPUT known_faults.def CONTENT "${definitions}")
 target_include_directories(cluster_sim PRIVATE ${CMAKE_CURRENT_BINARY_DIR})
-target_sources(cluster_sim PRIVATE known_faults.c cluster_scripts.c sites_scripts.c)
+target_sources(cluster_sim PRIVATE known_faults.c cluster_scripts.c plant_scripts.c sites_scripts.c)
 
 set(plants ${CMAKE_CURRENT_SOURCE_DIR}/cluster_plants.sh $<TARGET_FILE:cluster_sim> 600)
 add_test(NAME cluster_sim_plants COMMAND ${plants} --sample)

@@ -12,8 +12,8 @@
  * history; if N are too few for that, further seeds are played, but only those that may help.
  * --expect plays the case of a known fault (known_faults.h), and the exit status is 0 only when an
  * invariant reports that fault in one of the histories. --script plays that of a fixed fault. */
-#include "harness/known_faults.h"
 #include "harness/modes.h"
+#include "harness/plant_scripts.h"
 
 #include "broker/peer_call.h"
 
@@ -116,6 +116,8 @@ static bool read_arguments(int argc, char **argv, struct arguments *a)
     }
     if (a->expected != KNOWN_FAULTS)
         a->modes |= known_fault_case(a->expected)->modes;
+    if (!a->fixed)
+        a->fixed = plant_script_of(a->plant);
     if (a->fixed)
         a->modes |= a->fixed->modes;
     if (a->count == 0 || (a->plant && !add_modes_of_plant(a)) || !modes_go_together(a->modes))

@@ -1,5 +1,6 @@
 #include "harness/damage.h"
-#include "harness/known_faults.h"
+#include "harness/erasing.h"
+#include "harness/plant_scripts.h"
 #include "harness/table.h"
 
 #include "base/minmax.h"
@@ -430,4 +431,45 @@ void script_damage_compacted_start(struct cluster *c)
 void script_damage_compacted_replicas(struct cluster *c)
 {
     damage_compacted_replicas(c, false);
+}
+
+/* ---- the script of a planted bug ---- */
+
+static bool has_personal_records(struct cluster *c)
+{
+    return erasing->place[ERASING_LOG].facts.n >= ERASING_KEYS && exact_is_in_sync(c);
+}
+
+static struct sim_node *erasing_leader(struct cluster *c)
+{
+    return &c->node[erasing_topic(c, ERASING_LOG)->partition->leader - 1];
+}
+
+static bool leader_has_erased(struct cluster *c)
+{
+    const struct partition *p = erasing_partition(erasing_leader(c), ERASING_LOG);
+    const struct partition_erasures *e = view_erased(p->topic->view, 0);
+    return e && e->range_n > 0 && plog_erased(p->log).finished >= e->range[e->range_n - 1].sequence;
+}
+
+/* A batch from which the leader has erased a record is damaged. The other replicas get their views
+ * late, so their copies still have the record. */
+void script_repair_erased_batch(struct cluster *c)
+{
+    erasing->leave_us = INT64_MAX;
+    if (!script_await(c, has_personal_records))
+        return;
+    for (struct sim_node *n = c->node; n < c->node + c->nodes; n++)
+        if (n != erasing_leader(c))
+            n->view_us = c->now_us + 4000000;
+    erasing->leave_us = c->now_us;
+    if (!script_await(c, leader_has_erased))
+        return;
+    erasing->leave_us = INT64_MAX; /* a further erasure would remove the record again */
+    const struct partition *p = erasing_partition(erasing_leader(c), ERASING_LOG);
+    const struct partition_erasures *e = view_erased(p->topic->view, 0);
+    int64_t offset = e->range[e->range_n - 1].last;
+    wound_batch(c, erasing_leader(c), p->log, offset);
+    plog_suspect(p->log, offset, offset + 1); /* instead of a wait for the scrub */
+    script_wait(c, 2000);
 }

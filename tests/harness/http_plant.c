@@ -108,6 +108,15 @@ WRAPPED(enum object_presence, object_index_claim, struct object_index *ix,
     return http_planted(PLANT_CLAIM_ALWAYS_GRANTED) ? OBJECT_PRESENT : presence;
 }
 
+/* A missing object has no entry in which to save the claim. */
+WRAPPED(bool, object_index_save_claim, struct object_index *ix, const struct object_host *host,
+        const uint8_t *sha256, bool has_room)
+{
+    return (http_planted(PLANT_CLAIM_ALWAYS_GRANTED) &&
+            __real_object_index_claim(ix, host, sha256) != OBJECT_PRESENT) ||
+           __real_object_index_save_claim(ix, host, sha256, has_room);
+}
+
 WRAPPED(bool, object_sweep_decide, struct object_index *ix, const struct object_host *host,
         int64_t unused_ms)
 {

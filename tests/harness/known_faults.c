@@ -1,4 +1,5 @@
 #include "harness/known_faults.h"
+#include "harness/plant_scripts.h"
 
 enum { AWAIT_MAX_MS = 10000 };
 
@@ -74,7 +75,7 @@ const struct fixed_case *fixed_case_named(const char *name)
     for (size_t i = 0; i < sizeof fixed_cases / sizeof *fixed_cases; i++)
         if (strcmp(fixed_cases[i].name, name) == 0)
             return &fixed_cases[i];
-    return NULL;
+    return plant_script_named(name);
 }
 
 void known_faults_begin(enum known_fault expected, const struct fixed_case *fixed)

@@ -1,6 +1,6 @@
 /* The workload --link: the applications of both clusters, and the operator. */
 #include "harness/moving.h"
-#include "harness/known_faults.h"
+#include "harness/plant_scripts.h"
 #include "harness/tagged.h"
 
 #include "mirror/report.h"
@@ -311,6 +311,80 @@ void script_diverge_below_log_start(struct cluster *c)
         note_change(c, t);
         script_wait(c, 3000);
     }
+}
+
+/* ---- The scripts of planted bugs ---- */
+
+static bool follows_recreated(struct cluster *c)
+{
+    const struct moving_topic *t = &moving->topic[MODEL_RECREATED];
+    int64_t end = moving->source.now.topic[MODEL_RECREATED].log[0]->end;
+    (void)c;
+    return t->view && end > 0 && t->copy.partition[0].end == end;
+}
+
+/* The source has only the Fetch by name. The new topic has the leader and the epoch of the old
+ * one, and a batch that begins at the end of the copy. */
+void script_recreate_at_source(struct cluster *c)
+{
+    struct kafka_model *m = &moving->source;
+    struct moving_topic *t = &moving->topic[MODEL_RECREATED];
+    m->is_old = true;
+    moving->has_losses = false;
+    t->quiet_us = t->promote_us = INT64_MAX;
+    if (!script_await(c, follows_recreated))
+        return;
+    model_recreate(m, MODEL_RECREATED);
+    struct model_log *l = m->now.topic[MODEL_RECREATED].log[0];
+    l->leader = l->older->leader;
+    l->epoch = l->epochs[0].epoch = l->older->epoch;
+    for (l->end = 0; l->end <= l->older->end;)
+        model_append(
+            l, (struct model_record){
+                   .tag = ++m->tags_n, .batch = l->end, .transaction = -1, .producer_id = -1});
+    note_change(c, t);
+    script_wait(c, 1000);
+}
+
+/* Also makes a group commit here. */
+static bool is_copied_and_read(struct cluster *c)
+{
+    struct moving_topic *t = &moving->topic[MODEL_PLAIN];
+    bool is_read = t->copy.partition[0].position[0].is_own;
+    if (t->view && !is_read && line_is_free(c, &t->committer))
+        commit_here(c, t);
+    return is_read && exact_is_in_sync(c) &&
+           t->copy.partition[0].end == moving->source.now.topic[MODEL_PLAIN].log[0]->end;
+}
+
+/* A leader's gateway gets its views late, so it misses its replacement. The source deletes
+ * what only the successor has copied, which to the old leader is a gap that a group would miss. */
+static void replace_link_leader(struct cluster *c, struct moving_topic *t)
+{
+    struct kafka_model *m = &moving->source;
+    const int32_t *ids = t->view->partition->replicas;
+    struct sim_node *old = &c->node[ids[0] - 1];
+    script_delay_views(c, old, 3000);
+    m->cut_until_us[old->at] = INT64_MAX;
+    script_assign(c, t->view->id, (int32_t[]){ids[1], ids[2], ids[0]});
+    model_write(m, m->now.topic[t->index].log[0], false);
+    note_change(c, t);
+    if (script_await(c, is_copied_and_read))
+        model_delete_before(m->now.topic[t->index].log[0], t->copy.partition[0].end);
+    m->cut_until_us[old->at] = 0;
+    script_wait(c, 3000);
+}
+
+void script_replace_link_leader(struct cluster *c)
+{
+    struct moving_topic *t = &moving->topic[MODEL_PLAIN];
+    moving->has_losses = t->moves_late = t->is_written_late = false;
+    for (int i = 0; i < MODEL_TOPICS; i++) { /* a result of the catalogue would bring a new view */
+        moving->topic[i].quiet_us = c->now_us;
+        moving->topic[i].promote_us = INT64_MAX;
+    }
+    for (int i = 0; i < REPLICATION && script_await(c, is_copied_and_read); i++)
+        replace_link_leader(c, t);
 }
 
 /* ---- The workload ---- */

@@ -1,4 +1,5 @@
 /* The shell of a simulated gateway: its life, timers, broker connections and webhook requests. */
+#include "harness/plant_scripts.h"
 #include "harness/sim_gateway_impl.h"
 
 #include "catalogue/access/tokens.h"
@@ -580,4 +581,11 @@ void sim_gateway_killed(struct cluster *c, struct sim_node *n)
                           LIST_FIRST(&s->core.requests)->x.route->spec->path, n->at + 1);
     gateway_close(&s->core);
     mem_free(s);
+}
+
+void script_delay_views(struct cluster *c, struct sim_node *n, int64_t delay_ms)
+{
+    sim_gateway_view(c, n, member_view(n->core)); /* later views wait for this one's timer */
+    struct sim_gateway *s = c->gateways->of[n->at];
+    gateway_timer_start(&s->core, &s->view_timer, delay_ms, sim_gateway_refresh_view, s);
 }
