@@ -17,6 +17,8 @@ static const struct fault_case cases[KNOWN_FAULTS] = {
     [FAULT_snapshot_loss_unrecorded] = {MODE_BIT(losses), "history does not say so", NULL},
     [FAULT_repair_of_compacted] = {MODE_BIT(compact) | MODE_BIT(damage), "cannot be read",
                                    script_damage_compacted_replicas},
+    [FAULT_surplus_unmasked] = {MODE_BIT(standby) | MODE_BIT(masks), "gets a hidden value",
+                                script_abandon_masked_term},
 };
 
 static const struct fixed_case fixed_cases[] = {

@@ -237,7 +237,10 @@ void script_abandon_masked_term(struct cluster *a)
     if (leader > 0)
         b->wan.is_cut[leader - 1] = true;
     cut_sites(a, false);
-    if (script_await(b, has_resynced))
+    if (!script_await(b, has_resynced))
+        return;
+    script_wait(a, 3000);
+    if (known_fault_is_played() && fail_over_to(b)) /* FAULT_surplus_unmasked */
         script_wait(a, 3000);
 }
 
