@@ -1,5 +1,6 @@
 /* Damage on one replica or several: what consumers see, what is repaired from where, what is
  * reported as lost, and what a skip does. Each batch has one record. */
+#include "../../../lib/expected_failure.h"
 #include "../trio.h"
 
 #include "alarm/table.h"
@@ -496,6 +497,48 @@ static void test_an_incomplete_replica_sleeps_until_its_log_is_stable(void **sta
     trio_free(t);
 }
 
+/* Node 2 starts without a note of the first batch, which the others have removed, and then leads.
+ * Returns the offset with which it answers a retry of that batch. */
+static int64_t retry_below_the_start(bool is_damaged)
+{
+    struct trio *t = trio_new(5, 3, 1, 2);
+    struct bytes note = {0};
+    trio_run_ms(t, 1000);
+    txn_encode(trio_part(t, 2, 0)->producers, &note);
+    uint64_t c = trio_connect(t, 1, PEER_CLIENT);
+    assert_int_equal(trio_put(t, c, 0, -1, PID + 1, 0, "first")->base_offset, 0);
+    put(t, 1, 0, RECORDS, -1);
+    trio_run_ms(t, 20000);
+    plog_set_note(t->node[2].broker->store, log_of(t, 2), 0, bytes_slice(&note));
+    bytes_free(&note);
+    trio_run_ms(t, 7000);
+    if (is_damaged)
+        flip(t, 2, 5, 70);
+    trio_crash(t, 2, true);
+    put(t, 1, RECORDS, RECORDS + 1, 1);
+    TRIO_UNTIL(t, 60000, !trio_in_isr(t, 0, 2));
+    start_wish(t->node[1].broker, trio_part(t, 1, 0), RECORDS / 2);
+    TRIO_UNTIL(t, 60000, plog_start_offset(log_of(t, 1)) == RECORDS / 2);
+    trio_start(t, 2);
+    trio_run_ms(t, 15000);
+    assert_true(trio_in_isr(t, 0, 2));
+    trio_elect(t, 0, 2);
+    trio_run_ms(t, 1000);
+    const struct wire_produce_response_partition *r =
+        trio_put(t, trio_connect(t, 2, PEER_CLIENT), 0, -1, PID + 1, 0, "first");
+    assert_int_equal(r->error_code, 0);
+    int64_t offset = r->base_offset;
+    trio_free(t);
+    return offset;
+}
+
+static void test_the_start_passes_damage_behind_the_producers_note(void **state)
+{
+    (void)state;
+    assert_int_equal(retry_below_the_start(false), 0);
+    expect_failure("producers-lost-with-damage", retry_below_the_start(true) == 0);
+}
+
 /* Nobody else has them, and no producer with acks=all was told that they are stored. */
 static void test_damage_that_was_never_replicated(void **state)
 {
@@ -553,6 +596,7 @@ int main(void)
         cmocka_unit_test(test_producers_are_read_again_when_lost_records_return),
         cmocka_unit_test(test_an_incomplete_leader_hands_over),
         cmocka_unit_test(test_an_incomplete_replica_sleeps_until_its_log_is_stable),
+        cmocka_unit_test(test_the_start_passes_damage_behind_the_producers_note),
         cmocka_unit_test(test_damage_that_was_never_replicated),
         cmocka_unit_test(test_the_background_scrub_keeps_its_rate),
     };
