@@ -131,7 +131,7 @@ void site_client_ask(struct site_client *k, int node, int16_t api, int16_t versi
 
 void site_client_ask_offset(struct site_client *k, enum site_place place)
 {
-    enum { OFFSETS_VERSION = 7 };
+    enum { SITE_OFFSETS_VERSION = 7 };
     struct wire_offset_fetch_request request = wire_offset_fetch_request_default;
     int32_t index = site_places[place].partition;
     request.group_id = slice_str(k->name);
@@ -142,7 +142,7 @@ void site_client_ask_offset(struct site_client *k, enum site_place place)
                                                   .partition_indexes = &index,
                                                   .partition_indexes_n = 1};
     site_client_ask(k, true_coordinator(sites->site[k->site].cluster, k->name), WIRE_OFFSET_FETCH,
-                    OFFSETS_VERSION, &request);
+                    SITE_OFFSETS_VERSION, &request);
 }
 
 int site_leader(struct cluster *c, enum site_place place)

@@ -92,14 +92,14 @@ static void add_token(struct world *w, uint64_t n)
 
 static void test_tokens(void **state)
 {
-    enum { TOKENS = 1000, STEP = 367 };
+    enum { TOKENS = 1000, TOKEN_STEP = 367 };
     struct world w;
     (void)state;
     open_world(&w);
     add_token(&w, 0);
     const struct view *first = catalogue_view(w.a);
     for (uint64_t n = 1; n < TOKENS; n++)
-        add_token(&w, n * STEP % TOKENS);
+        add_token(&w, n * TOKEN_STEP % TOKENS);
     struct request *r = world_request(&w, REQUEST_TOKEN_REVOKE);
     r->name = request_text(r, "t500");
     must(&w, r);

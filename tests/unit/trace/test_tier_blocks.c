@@ -45,25 +45,25 @@ static void test_the_hash_does_not_change(void **state)
 
 static void test_every_entry_is_in_its_bucket(void **state)
 {
-    enum { IDS = 10000, SPREAD = 429496 };
+    enum { IDS_N = 10000, SPREAD = 429496 };
     struct tier_writer w;
     struct tier_ids ids = {.head = {.key = 1, .rules = 2, .has_undecodable = true}};
     struct tier_ids_head head;
     (void)state;
     object_begin(&w);
-    for (uint32_t position = 0; position < 2 * IDS; position++)
-        tier_ids_add(&ids, position * 7919 % IDS * SPREAD, position);
+    for (uint32_t position = 0; position < 2 * IDS_N; position++)
+        tier_ids_add(&ids, position * 7919 % IDS_N * SPREAD, position);
     tier_ids_write(&ids, &w);
     struct tier_block footer = object_end(&w);
     assert_true(tier_ids_open(&footer, &head) && head.key == 1 && head.rules == 2 &&
                 head.has_undecodable);
-    for (uint32_t position = 0, found; position < IDS; position++) {
-        uint32_t hash = position * 7919 % IDS * SPREAD;
+    for (uint32_t position = 0, found; position < IDS_N; position++) {
+        uint32_t hash = position * 7919 % IDS_N * SPREAD;
         struct tier_entry entry;
         assert_true(tier_ids_bucket(&footer, hash, &entry) && entry.block_bytes < w.body->n / 4);
         struct slice bucket = block_of(&w, &entry);
         assert_true(tier_ids_next(bucket, hash, 0, &found) && found == position);
-        assert_true(tier_ids_next(bucket, hash, position + 1, &found) && found == position + IDS);
+        assert_true(tier_ids_next(bucket, hash, position + 1, &found) && found == position + IDS_N);
         assert_false(tier_ids_next(bucket, hash, found + 1, &found));
         assert_false(tier_ids_next(bucket, hash + 1, 0, &found));
     }
