@@ -19,7 +19,9 @@ static const char *hold_cause(const struct view *v)
 {
     if (!v->hold.is_after_recovery)
         return "restore";
-    return v->site.status.term > 0 && edition_has(v->edition, EDITION_HOLDS_FAILOVER)
+    bool holds_surplus = v->hold.cluster == HOLD_ALL;
+    return v->site.status.term > 0 &&
+                   (holds_surplus || edition_has(v->edition, EDITION_HOLDS_FAILOVER))
                ? "failover or a recovery"
                : "recovery";
 }

@@ -17,14 +17,13 @@ static const struct fault_case cases[KNOWN_FAULTS] = {
     [FAULT_snapshot_loss_unrecorded] = {MODE_BIT(losses), "history does not say so", NULL},
     [FAULT_repair_of_compacted] = {MODE_BIT(compact) | MODE_BIT(damage), "cannot be read",
                                    script_damage_compacted_replicas},
-    [FAULT_surplus_unmasked] = {MODE_BIT(standby) | MODE_BIT(masks), "gets a hidden value",
-                                script_abandon_masked_term},
 };
 
 static const struct fixed_case fixed_cases[] = {
     {"delay-deletions", MODE_BIT(tier), script_delay_deletions},
     {"recover-from-replaced-leader", MODE_BIT(backup), script_recover_from_replaced_leader},
     {"abandon-masked-term", MODE_BIT(standby) | MODE_BIT(masks), script_abandon_masked_term},
+    {"fail-back-without-mask", MODE_BIT(standby) | MODE_BIT(masks), script_fail_back_without_mask},
     {"fail-over-when-cut-off", MODE_BIT(standby) | MODE_BIT(edition),
      script_fail_over_when_cut_off},
     {"diverge-below-log-start", MODE_BIT(link) | MODE_BIT(edition), script_diverge_below_log_start},

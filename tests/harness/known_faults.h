@@ -68,6 +68,7 @@ void script_fail_over_after_compaction(struct cluster *c);
 void script_fail_over_after_rewrite(struct cluster *c);
 void script_fail_over_when_cut_off(struct cluster *c);
 void script_fail_back_early(struct cluster *c);
+void script_fail_back_without_mask(struct cluster *a);
 void script_abandon_masked_term(struct cluster *c);
 void script_lose_leader_after_reset(struct cluster *c);
 void script_fail_back_after_cut(struct cluster *c);

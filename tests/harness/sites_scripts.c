@@ -237,10 +237,14 @@ void script_abandon_masked_term(struct cluster *a)
     if (leader > 0)
         b->wan.is_cut[leader - 1] = true;
     cut_sites(a, false);
-    if (!script_await(b, has_resynced))
-        return;
-    script_wait(a, 3000);
-    if (known_fault_is_played() && fail_over_to(b)) /* FAULT_surplus_unmasked */
+    if (script_await(b, has_resynced))
+        script_wait(a, 3000);
+}
+
+void script_fail_back_without_mask(struct cluster *a)
+{
+    script_abandon_masked_term(a);
+    if (has_resynced(a->other) && fail_over_to(a->other))
         script_wait(a, 3000);
 }
 

@@ -2,9 +2,11 @@
  * site keeps fetching from it. A response without an error counts as serving the topic. */
 #include "harness/sites_stale.h"
 #include "harness/cluster_plant.h"
+#include "harness/guest.h"
 #include "harness/tagged.h"
 
 #include "catalogue/access/disclosure.h"
+#include "catalogue/masks/view_personal.h"
 
 #include <inttypes.h>
 
@@ -30,6 +32,7 @@ static struct guarded {
     enum { HOLD_BEGINS, HOLD_ENDS_RESTORE, HOLD_LASTS, HOLD_MAY_END } hold;
     int64_t ask_us, open_us;
     int64_t cut_us; /* then the sites are separated for longer than a lease; 0: never */
+    bool had_mask;  /* the first topic, at either site */
     int changes;
     uint64_t version_of[GUARDED_CHANGES_MAX]; /* of the contract; 0: not seen */
     int64_t era_of[GUARDED_CHANGES_MAX];      /* in which it was requested */
@@ -152,6 +155,18 @@ static void outlast_lease(struct cluster *c)
     sites->site[c->site].wan_until_us = c->now_us + cluster_between(c, 4500000, 7000000);
 }
 
+static bool masks_first_topic(struct cluster *c)
+{
+    return site_view(c)->access && view_mask_origin(site_view(c), site_topic(c, PLACE_FIRST));
+}
+
+static void repeat_mask(struct cluster *c)
+{
+    guarded.ask_us = c->now_us + GUARDED_AGAIN_US;
+    if (access_turn_on(c))
+        sites_change_topic(c, PLACE_FIRST);
+}
+
 static void operate_guarded(struct cluster *c)
 {
     const struct view *v = site_view(c);
@@ -164,8 +179,10 @@ static void operate_guarded(struct cluster *c)
     if (guarded.hold == HOLD_LASTS && (c->now_us >= guarded.open_us || c->ending))
         guarded.hold = HOLD_MAY_END;
     bool may_open = guarded.hold == HOLD_MAY_END && hold_exists(&v->hold);
-    /* After a failover, the operator first applies the contract again. */
-    if (may_open && (era_of_view(v) == 0 || guarded.acknowledged[era_of_view(v)] > 0))
+    /* After a failover, the operator first applies the mask and the contract again. */
+    if (may_open && v->hold.cluster == HOLD_ALL && guarded.had_mask && !masks_first_topic(c))
+        repeat_mask(c);
+    else if (may_open && (era_of_view(v) == 0 || guarded.acknowledged[era_of_view(v)] > 0))
         submit_restore_step(c, RESTORE_STEP_OPEN);
     else if ((!t || !c->ending || may_open) && guarded.changes < GUARDED_CHANGES_MAX)
         change_guarded_topic(c);
@@ -225,6 +242,7 @@ static void fetch_guarded(struct cluster *c)
 
 void stale_play(struct cluster *c)
 {
+    guarded.had_mask |= masks_first_topic(c);
     if (c == sites_primary()) {
         outlast_lease(c);
         operate_guarded(c);

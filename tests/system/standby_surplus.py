@@ -25,9 +25,10 @@ def masked_fields(n: Any) -> Any:
     return n.http("GET", f"/v1/topics/{GUARDED}")[1]["document"]["personal"]["fields"]
 
 
-def test_a_failover_holds_an_untruncated_surplus() -> None:
+def check_held_failback(has_edition: bool) -> None:
     with pair(SiteNode, SiteNode, "--governance", "on") as (a, b):
-        a.command("upgrade", "--edition", "2027")
+        if has_edition:
+            a.command("upgrade", "--edition", "2027")
         fill(a, "serve")
         a.command("access", "on", "--accept", "no-administrator")
         a.produce(GUARDED, [RECORD.replace("c-1", "c-2")])
@@ -57,6 +58,14 @@ def test_a_failover_holds_an_untruncated_surplus() -> None:
         a.command("restore", "--open")
         node.wait(lambda: shows(a, GUARDED, b"{"))
         assert not shows(a, GUARDED, b"bob@")
+
+
+def test_a_failover_holds_an_untruncated_surplus() -> None:
+    check_held_failback(has_edition=True)
+
+
+def test_a_weakened_mask_holds_it_without_the_edition() -> None:
+    check_held_failback(has_edition=False)
 
 
 if __name__ == "__main__":

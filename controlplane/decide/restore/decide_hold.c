@@ -7,6 +7,7 @@
 #include "catalogue/standby/site_rows.h"
 #include "catalogue/values.h"
 #include "decide/decisions.h"
+#include "decide/standby/standby.h"
 
 static void put_hold(struct plan *p, struct view_hold hold)
 {
@@ -141,7 +142,8 @@ void hold_after_failover(struct plan *p)
 bool hold_surplus(struct plan *p)
 {
     struct view_hold h = p->v->hold;
-    if (!edition_has(p->v->edition, EDITION_HOLDS_FAILOVER) || h.cluster == HOLD_ALL)
+    if (h.cluster == HOLD_ALL ||
+        !(edition_has(p->v->edition, EDITION_HOLDS_FAILOVER) || abandoned_masks_hid_more(p)))
         return false;
     h.cluster = HOLD_ALL;
     h.is_after_recovery = true;
@@ -153,11 +155,13 @@ void hold_open(struct plan *p)
 {
     p->action = "restore.open";
     p->target = slice_str(arena_printf(&p->arena, "Cluster/%.*s", SLICE_FMT(p->v->cluster_id)));
-    if (p->v->restore != RESTORE_NONE)
+    if (p->v->restore != RESTORE_NONE) {
         outcome_set(p->out, ERR_CONFLICT, "restore.unfinished",
                     "a restore is in progress: finish it, or end it with writ restore --give-up");
-    else if (hold_exists(&p->v->hold))
+    } else if (hold_exists(&p->v->hold)) {
         put_hold(p, (struct view_hold){0});
+        abandoned_masks_forget(p);
+    }
 }
 
 /* ---- Restored credentials ---- */

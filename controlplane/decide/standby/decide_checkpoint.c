@@ -112,6 +112,8 @@ static void advance_checkpoint(struct plan *p, const struct site_checkpoint *to)
         partition_list_add(p, &list, &to->partition[i]);
     partition_list_sort(&list, &next);
     put_checkpoint(p, &next);
+    if (view_checkpoint(p->v)->state != CHECKPOINT_HOLDING)
+        abandoned_masks_forget(p);
 }
 
 /* Without a checkpoint that holds, all that the log has is final. */

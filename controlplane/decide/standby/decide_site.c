@@ -131,6 +131,7 @@ static void resync(struct plan *p)
         struct row ended = meta_row(META_KEY_RESTORING, RESTORE_NONE, SLICE_LIT(""));
         facts_put_any(&p->facts, &ended);
     }
+    abandoned_masks_note(p);
     put_status(p, s, false);
 }
 
@@ -224,6 +225,8 @@ static void take_over(struct plan *p)
         if (!view_topic_at(p->v, i)->is_retained)
             lead_topic(&g, view_topic_at(p->v, i), steps);
     placing_close(&g);
+    if (p->v->hold.cluster != HOLD_ALL)
+        abandoned_masks_forget(p);
     if (is_failover) {
         skip_ids(p, steps);
         hold_after_failover(p);
