@@ -8,5 +8,5 @@ writ_test(NAME mirror_token SOURCES source/test_token.c USES mirror events sasl 
 writ_test(NAME mirror_survivors SOURCES test_survivors.c USES mirror catalogue base)
 writ_test(NAME mirror_checkpoint_pace SOURCES test_checkpoint_pace.c USES mirror base)
 writ_test(NAME mirror_task SOURCES test_task.c USES mirror catalogue base)
-writ_test(NAME mirror_standby_admission SOURCES test_standby_admission.c USES mirror catalogue base
+writ_test(NAME mirror_standby_admission SOURCES test_standby_admission.c USES mirror events catalogue base
   WRAP barrier_has_passed view_checkpoint)

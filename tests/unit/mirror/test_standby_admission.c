@@ -2,6 +2,7 @@
 #include "mirror/copy/copy.h"
 
 #include "catalogue/standby/checkpoint.h"
+#include "events/loop/state.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -42,7 +43,8 @@ static enum copy_admission admit_rewrite(int64_t compacted_end, int64_t marked_e
     struct task_reply fetched = {.response = &response}, in_flight = {0};
     struct view view = {.level = VIEW_LEVEL_SIXTH};
     struct view_topic groups = {.internal = true};
-    struct link_run run = {.view = &view};
+    static struct gateway gateway; /* has the barrier's timer */
+    struct link_run run = {.gateway = &gateway, .view = &view};
     struct copier c = {.kind = &copy_from_primary, .run = &run, .rows_reply = &in_flight};
     struct copy_lane lane = {.copier = &c, .is_dependent = true, .reply = &fetched};
     struct copy_partition p = {.next = COPIED_END,
