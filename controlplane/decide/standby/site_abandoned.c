@@ -64,11 +64,9 @@ void abandoned_delete(struct plan *p, const struct view_topic *t, int32_t partit
 
 /* ---- Masks ---- */
 
-/* The row has "mask" in place of a partition's number, so views ignore it. */
 static bool get_noted_mask(struct plan *p, const struct view_topic *t, struct row *r)
 {
-    const char *name = arena_printf(&p->arena, "%smask", topic_state_name(TOPIC_STATE_ABANDONED));
-    *r = config_row(topic_id_slice(&t->id), slice_str(name), SLICE_LIT(""));
+    *r = topic_state_row(topic_id_slice(&t->id), TOPIC_STATE_FORMER_MASK, SLICE_LIT(""));
     return p->v->site.status.resynced_ms > 0 && rows_get(&p->c->rows, r, &p->arena);
 }
 
@@ -101,7 +99,7 @@ static bool hid_more(struct plan *p, const struct view_topic *t, struct slice no
  * value is then empty, which no mask satisfies. */
 void abandoned_masks_note(struct plan *p)
 {
-    if (!view_allows(p->v, FEATURE_DISCARDED))
+    if (!view_allows(p->v, FEATURE_FORMER_MASKS))
         return;
     for (size_t i = 0; i < p->v->topics_all_n; i++) {
         const struct view_topic *t = view_topic_at(p->v, i);
