@@ -33,7 +33,7 @@ static void note_lines(struct slice lines, enum view_level *level)
     struct json_doc d = {0};
     for (const uint8_t *end; lines.n > 0 && (end = slice_find(lines, '\n')) != NULL;) {
         struct slice line = slice_of(lines.p, (size_t)(end - lines.p));
-        lines = slice_from(lines, line.n + 1);
+        lines = slice_of(end + 1, lines.n - line.n - 1);
         if (memmem(line.p, line.n, LEVEL_ACTION, strlen(LEVEL_ACTION)) != NULL &&
             json_parse(&d, line, NULL, NULL) == 0)
             releases_note_entry(&d, 0, level);
