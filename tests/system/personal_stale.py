@@ -245,5 +245,21 @@ def test_long_a_cut_off_node_and_its_recovery() -> None:
         node.wait(lambda: serves(GUARDED))
 
 
+def test_long_a_cut_off_node_of_a_site_serves_nothing_under_the_edition() -> None:
+    with LinkCluster("--governance", "on") as c:
+        fill(c, "serve", replicas=3, partitions=3)
+
+        def serves() -> bool:
+            return any(isinstance(fetch(c, PLAIN, partition), bytes) for partition in range(3))
+
+        c.command("upgrade", "--edition", "2027")
+        c.command("token", "add", "site", "--role", "standby")
+        node.wait(serves)
+        c.call("kill", "2", "3")
+        node.wait(lambda: not serves())
+        c.call("start", "2", "3")
+        node.wait(lambda: "c-1" in c.command("read", PLAIN, code=None).stdout)
+
+
 if __name__ == "__main__":
     node.main(sys.modules[__name__])

@@ -1,6 +1,7 @@
 #include "api/health/health.h"
 
 #include "base/json_read.h"
+#include "catalogue/access/disclosure.h"
 
 bool health_is_cut(const struct health_reach *r, int32_t node)
 {
@@ -114,6 +115,8 @@ static struct health health_without_majority(const struct health_reach *r,
         return unavailable_because("The leader does not respond, and no majority can replace it.");
     if (r->view->access)
         return unavailable_because("Permissions cannot be confirmed without a majority.");
+    if (view_reads_need_lease(r->view))
+        return unavailable_because("The site's records cannot be confirmed without a majority.");
     if (t->governed || view_is_ladder(t))
         return unwritable_because("The contract cannot be confirmed without a majority.");
     if (!whole_isr_responds(r, p) || p->isr_n < t->min_insync_replicas)

@@ -3,6 +3,8 @@
 #include "access/rules.h"
 #include "catalogue/access/view_permits.h"
 #include "catalogue/masks/view_personal.h"
+#include "catalogue/standby/site_rows.h"
+#include "policy/editions/edition.h"
 
 /* ---- Is the view confirmed? ---- */
 
@@ -37,12 +39,17 @@ static bool has_masked_topic(const struct view *v)
     return false;
 }
 
-/* The rule without `stale: refuse`. A node without a lease may have missed a revocation. It then
- * serves no records, and quotes none if any topic has a mask. */
-static bool may_miss_revocation(const struct view *v, const struct recipient *to,
-                                enum disclosure_purpose purpose, struct view_lease lease)
+bool view_reads_need_lease(const struct view *v)
 {
-    if (lease.node || !v->access || (to->caller && caller_is_root(to->caller)))
+    return v->access || (edition_has(v->edition, EDITION_CONFIRMS_READS) && view_has_partner(v));
+}
+
+/* The rule without `stale: refuse`. A node that lacks a needed lease serves no records, and quotes
+ * none if any topic has a mask. */
+static bool lacks_needed_lease(const struct view *v, const struct recipient *to,
+                               enum disclosure_purpose purpose, struct view_lease lease)
+{
+    if (lease.node || !view_reads_need_lease(v) || (to->caller && caller_is_root(to->caller)))
         return false;
     return purpose == PURPOSE_READ || purpose == PURPOSE_COPY || purpose == PURPOSE_ATTACHMENT ||
            has_masked_topic(v);
@@ -69,7 +76,7 @@ static bool is_confirmed(const struct view *v, const struct recipient *to,
     /* These copy the rules with the records. A backup must be possible without a majority. */
     if (to->is_node || to->is_link || (to->administers && to->backs_up))
         return true;
-    if (may_miss_revocation(v, to, purpose, lease))
+    if (lacks_needed_lease(v, to, purpose, lease))
         return false;
     enum hold_scope hold = hold_for(v, to, t);
     if (hold == HOLD_NOTHING && view_lease_is_whole(v, lease))
@@ -86,6 +93,8 @@ bool view_confirms_search(const struct view *v, const struct recipient *to, stru
 
 const char *view_unconfirmed_reason(const struct view *v, struct view_lease lease)
 {
+    if (!lease.node && !v->access && view_reads_need_lease(v))
+        return "this node has lost contact with the controller and cannot confirm its records";
     if (!lease.node)
         return "this node has lost contact with the controller and cannot confirm permissions";
     if (!view_lease_is_whole(v, lease))

@@ -52,6 +52,8 @@ enum disclosure view_disclose(const struct view *v, const struct recipient *to,
  * from those that a restore has added beside others? It may examine all topics. */
 bool view_confirms_search(const struct view *v, const struct recipient *to,
                           struct view_lease lease);
+/* Without its lease, a node may have missed a revocation, or a resync that replaced its records. */
+bool view_reads_need_lease(const struct view *v);
 /* Why a result was DISCLOSURE_UNCONFIRMED, as a static sentence. */
 const char *view_unconfirmed_reason(const struct view *v, struct view_lease lease);
 

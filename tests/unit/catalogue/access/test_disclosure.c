@@ -2,6 +2,7 @@
 #include "../help.h"
 
 #include "catalogue/access/disclosure.h"
+#include "policy/editions/edition.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -125,6 +126,25 @@ static void test_only_a_copying_standby_can_use_the_site_lease(void **state)
     }
 }
 
+static void test_a_site_needs_the_node_lease_only_under_the_edition(void **state)
+{
+    (void)state;
+    struct world w;
+    open_upgraded(&w);
+    world_must(&w, "[" TEAM("t") "," BYTES_TOPIC("plain", "") "]", true);
+    struct view *v = (struct view *)catalogue_view(w.a);
+    v->site.version = 1;
+    expect_in(v, &to_anonymous, "plain", no_lease, "RRRRRRR");
+    v->edition = EDITION_LAST;
+    expect_in(v, &to_anonymous, "plain", no_lease, "UUURRRR");
+    expect_in(v, &to_anonymous, "plain", VIEW_LEASE_VALID, "RRRRRRR");
+    expect_in(v, &to_root, "plain", no_lease, "RRRRRRR");
+    v->site.version = 0;
+    expect_in(v, &to_anonymous, "plain", no_lease, "RRRRRRR");
+    view_unref(v);
+    world_close(&w);
+}
+
 static void take_step(struct world *w, struct request_restore step, const char *reason)
 {
     struct request *r = world_request(w, REQUEST_RESTORE);
@@ -195,6 +215,7 @@ int main(void)
         cmocka_unit_test(test_clearance_and_the_node_lease),
         cmocka_unit_test(test_refuse_needs_neither_masks_nor_access_control),
         cmocka_unit_test(test_only_a_copying_standby_can_use_the_site_lease),
+        cmocka_unit_test(test_a_site_needs_the_node_lease_only_under_the_edition),
         cmocka_unit_test(test_a_restore_holds_until_it_is_opened),
         cmocka_unit_test(test_the_number_of_held_restores_is_limited),
     };
