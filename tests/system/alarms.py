@@ -570,7 +570,7 @@ def test_cluster_has_a_flapping_node() -> set[str]:
         crash()
         p.scrape()
         p.fire("WritNodeFlapping", by=crash)
-        node.wait(lambda: "has failed repeatedly" in c.writ("status", check=False).stdout)
+        node.wait(lambda: "has failed repeatedly" in c.writ("status", at=c.status["controller"], check=False).stdout)
         for step in ("term", str(flapping)), ("start", str(flapping), "--wait"):
             c.call(*step)
         p.end("WritNodeFlapping")
