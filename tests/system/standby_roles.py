@@ -37,8 +37,11 @@ def balanced(primary=SiteNode, standby=SiteNode, *flags, round_trip_s=0, **optio
 
 
 def error_of(site, key, version, body, at):
-    with Client(site) as client:
-        return struct.unpack_from(">h", client.send(key, version, body), at)[0]
+    """Reconnects as clients do: a site closes connections when it stops being the primary, and after it has rejected a write."""
+    for _ in range(3):
+        with Client(site) as client, contextlib.suppress(ConnectionError, struct.error):
+            return struct.unpack_from(">h", client.send(key, version, body), at)[0]
+    raise AssertionError(f"request {key} got no complete response on three connections")
 
 
 def write_error(site, topic):
@@ -187,6 +190,8 @@ def test_a_failover_skips_nothing():
         a.start()
         assert write_error(a, "out") != 0
         a.await_role("deposed")
+        read_all = ("-C", "-q", "-e", "-t", "out", "-X", "isolation.level=read_uncommitted")
+        wait(lambda: a.kcat(*read_all, check=False).stdout.split() == ["half", "missing"])
 
 
 def test_dead_letters_stay_until_their_redrive_is_copied():
