@@ -89,6 +89,12 @@ static bool all_connected(void)
     return true;
 }
 
+static void connect_all(void)
+{
+    introduce_all();
+    RING_UNTIL(&ring, 8000, all_connected());
+}
+
 static void one_step(void)
 {
     size_t a = random_below(N), b = random_below(N);
@@ -125,10 +131,12 @@ static void churn(bool plain, uint64_t seed, uint64_t ms)
     introduce_all();
     for (uint64_t end = ring_now() + ms; ring_now() < end;)
         one_step();
-    for (uint64_t end = ring_now() + 60000; !count_answered() && ring_now() < end;)
-        one_step(); /* a busy machine has not got far yet */
-    introduce_all();
-    RING_UNTIL(&ring, 8000, all_connected());
+    /* On a busy machine, the steps can interrupt every handshake. */
+    for (uint64_t end = ring_now() + 60000; !count_answered() && ring_now() < end;) {
+        connect_all();
+        one_step();
+    }
+    connect_all();
     for (size_t i = 0; i < N; i++)
         look(i);
     ring_close(&ring);
