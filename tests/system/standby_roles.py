@@ -36,16 +36,21 @@ def balanced(primary=SiteNode, standby=SiteNode, *flags, round_trip_s=0, **optio
         yield stack.enter_context(pair(primary, standby, *flags, route=route, **options))
 
 
-def error_of(site, key, version, body, at):
+def error_of(site, key, version, body, at, attempts=3):
     """Reconnects as clients do: a site closes connections when it stops being the primary, and after it has rejected a write."""
-    for _ in range(3):
-        with Client(site) as client, contextlib.suppress(ConnectionError, struct.error):
-            return struct.unpack_from(">h", client.send(key, version, body), at)[0]
-    raise AssertionError(f"request {key} got no complete response on three connections")
+    for _ in range(attempts):
+        with Client(site) as client:
+            try:
+                response = client.send(key, version, body)
+            except (ConnectionError, struct.error):
+                continue
+        return struct.unpack_from(">h", response, at)[0]
+    raise AssertionError(f"the site closed the connection instead of responding to request {key}")
 
 
-def write_error(site, topic):
-    return error_of(site, raw_client.PRODUCE, 3, raw_client.produce_request(None, topic, 0, raw_client.batch([(None, b"{}")])), -22)
+def write_error(site, topic, **options):
+    request = raw_client.produce_request(None, topic, 0, raw_client.batch([(None, b"{}")]))
+    return error_of(site, raw_client.PRODUCE, 3, request, -22, **options)
 
 
 def commit_error(site, transactions):
@@ -119,7 +124,7 @@ def test_work_continues_after_a_switchover():
 
         with Client(b) as sibling:
             assert struct.unpack_from(">hiii", metadata_of(sibling, "t"), 18) == (0, 0, 1, -1)  # the leader has no epoch
-            assert write_error(b, "t") == NOT_ENOUGH_REPLICAS and sibling.responses.read(1) == b""
+            assert write_error(b, "t", attempts=1) == NOT_ENOUGH_REPLICAS and sibling.responses.read(1) == b""
         assert error_of(b, raw_client.INIT_PRODUCER_ID, 0, text(None) + struct.pack(">i", 0), 4) == LOADING
         commit = text("g") + struct.pack(">ihq", -1, 0, -1) + one_partition("t", 0, struct.pack(">qh", 1, 0))
         assert error_of(b, raw_client.OFFSET_COMMIT, 2, commit, -2) == commit_error(b, idle) == NO_COORDINATOR
@@ -191,7 +196,9 @@ def test_a_failover_skips_nothing():
         assert write_error(a, "out") != 0
         a.await_role("deposed")
         read_all = ("-C", "-q", "-e", "-t", "out", "-X", "isolation.level=read_uncommitted")
-        wait(lambda: a.kcat(*read_all, check=False).stdout.split() == ["half", "missing"])
+        wait(lambda: "missing" in a.kcat(*read_all, check=False).stdout)
+        stored = a.kcat(*read_all).stdout.split()
+        assert stored == ["half", "missing"], stored
 
 
 def test_dead_letters_stay_until_their_redrive_is_copied():
