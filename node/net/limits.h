@@ -67,6 +67,8 @@ enum {
     PEER_LOG_MS = 5000,      /* of losing one node again and again, one line in that time */
     PEER_CONNECT_MS = 1000,  /* for each address of its name, and for the first answer to that */
     PEER_SEARCH_MS = 1000,   /* between look-ups of a name, while it is dialled */
+    /* The time left for connecting to an address once its name resolves to others. */
+    PEER_FORMER_ADDRESS_MS = 50,
     PEER_RECEIVING_MS = 100, /* between reports that more of one response has arrived */
     PEER_DIAL_CHECK_MS = 50,
 };

@@ -130,6 +130,18 @@ static void try_next(struct peer *p, const char *why)
     lose(p, why);
 }
 
+/* Writes wait for this connection, so an address that the name no longer has gets little more time.
+ * It gets some, because the resolver may be the one that is out of date. */
+static void hurry_to_new_addresses(struct peer *p)
+{
+    uint64_t soon_ms = uv_now(p->net->loop) + PEER_FORMER_ADDRESS_MS;
+    if (!p->conn || !p->conn->connecting || addresses_find(&p->found, &p->dialled) < p->found.n)
+        return;
+    p->tried = 0;
+    if (soon_ms < p->deadline_ms)
+        p->deadline_ms = soon_ms;
+}
+
 /* The last answer stays when there is no new one. */
 static void take_answer(struct peer *p)
 {
@@ -142,6 +154,8 @@ static void take_answer(struct peer *p)
         addresses_prefer(&p->found, &before.v[0]);
     if (waits)
         try_next(p, rc ? err.msg : "no address");
+    else if (!rc)
+        hurry_to_new_addresses(p);
 }
 
 static void on_searched(uv_async_t *h)

@@ -8,6 +8,8 @@ static struct resolver_name names[] = {
     {.name = "slow.test", .address = {"127.0.0.1"}, .delay_ms = 2 * PEER_CONNECT_MS},
     {.name = "dead.test", .delay_ms = 2 * PEER_CONNECT_MS},
     {.name = "two.test", .address = {"127.0.0.2", "127.0.0.1"}},
+    {.name = "moved.test", .address = {"127.0.0.1"}},
+    {.name = "stale.test", .address = {"127.0.0.2"}},
     {0},
 };
 
@@ -69,12 +71,42 @@ static void test_a_silent_address(void **state)
     pair_tear_down(&w);
 }
 
+/* The resolver contradicts the known address, and only 127.0.0.1 responds. */
+static void expect_one_dial(const char *name, const char *known)
+{
+    struct world w;
+    struct silent silent;
+    struct addresses at;
+    pair_set_up(&w, true);
+    silent_open(&silent, "127.0.0.2", net_replica_port(w.b.net));
+    assert_true(address_number(known, 1, &at));
+    address_remember(name, &at);
+    ask_until_answered(&w, name);
+    assert_int_equal(w.a.peer_closed, 0);
+    silent_close(&silent);
+    pair_tear_down(&w);
+}
+
+static void test_a_new_address_replaces_a_silent_one(void **state)
+{
+    (void)state;
+    expect_one_dial("moved.test", "127.0.0.2");
+}
+
+static void test_an_outdated_resolver_interrupts_nothing(void **state)
+{
+    (void)state;
+    expect_one_dial("stale.test", "127.0.0.1");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_a_slow_resolver),
         cmocka_unit_test(test_a_dead_resolver),
         cmocka_unit_test(test_a_silent_address),
+        cmocka_unit_test(test_a_new_address_replaces_a_silent_one),
+        cmocka_unit_test(test_an_outdated_resolver_interrupts_nothing),
     };
     resolver_names = names;
     return cmocka_run_group_tests(tests, NULL, NULL);
