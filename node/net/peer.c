@@ -131,14 +131,16 @@ static void try_next(struct peer *p, const char *why)
 }
 
 /* Writes wait for this connection, so an address that the name no longer has gets little more time.
- * It gets some, because the resolver may be the one that is out of date. */
+ * It is tried again after the others, because the resolver may be out of date. */
 static void hurry_to_new_addresses(struct peer *p)
 {
     uint64_t soon_ms = uv_now(p->net->loop) + PEER_FORMER_ADDRESS_MS;
-    if (!p->conn || !p->conn->connecting || addresses_find(&p->found, &p->dialled) < p->found.n)
+    if (!p->conn || p->open || addresses_find(&p->found, &p->dialled) < p->found.n)
         return;
     p->tried = 0;
-    if (soon_ms < p->deadline_ms)
+    if (p->found.n < ADDRESSES_MAX)
+        p->found.v[p->found.n++] = p->dialled;
+    if (p->conn->connecting && soon_ms < p->deadline_ms)
         p->deadline_ms = soon_ms;
 }
 
