@@ -121,7 +121,9 @@ def check_metrics_and_logs(n: node.Node, c: Collector) -> None:
         return {m.name: m for m in c.resources("metrics")[-1].scope_metrics[0].metrics}
 
     node.wait(lambda: metrics()["writ_otlp_exported_total"].sum.data_points[0].as_double >= 7)
-    assert set(re.findall(r"^# TYPE (\S+) \w+\n(?!#|$)", n.http("GET", "/metrics")[1], re.MULTILINE)) <= set(metrics())
+    # A metric can get its first sample after the latest export, so a later export must have what was scraped.
+    scraped = set(re.findall(r"^# TYPE (\S+) \w+\n(?!#|$)", n.http("GET", "/metrics")[1], re.MULTILINE))
+    node.wait(lambda: scraped <= set(metrics()), seen=lambda: scraped - set(metrics()))
     assert metrics()["writ_requests_received_total"].sum.is_monotonic and metrics()["writ_raft_term"].gauge.data_points[0].as_double > 0
     point = metrics()["writ_http_request_seconds"].histogram.data_points[0]
     assert sum(point.bucket_counts) == point.count > 0 and len(point.bucket_counts) == len(point.explicit_bounds) + 1
