@@ -13,6 +13,7 @@ from node import CHECK_SPEED, Node, main, wait
 
 CASE_DEFAULTS = suite("gate")
 QUICK = ("--set", "group-initial-rebalance-delay=0ms", "--set", "group-lag-interval=200ms")
+LATE_POLL_S = 0 if CHECK_SPEED else 60  # the metrics change only when a poll ends
 
 
 def series(text, name, group):
@@ -52,6 +53,7 @@ def test_one_node():
         want = {("t", "0"): 7.0, ("t", "1"): 7.0}
         wait(lambda: series(metrics(c), "writ_group_lag_records", "g") == want)
         time.sleep(2)
+        wait(lambda: min(series(metrics(c), "writ_group_lag_seconds", "g").values(), default=0) >= 1.5, LATE_POLL_S)
         waited = series(metrics(c), "writ_group_lag_seconds", "g")
         assert all(v >= 1.5 and (v < 30 or not CHECK_SPEED) for v in waited.values()), waited
         assert 'writ_group_size{group="g",state="Empty"} 0' in metrics(c)
@@ -102,8 +104,11 @@ def test_three_nodes():
         [coordinator] = told_by()
         before = series(metrics(c, coordinator), "writ_group_lag_seconds", "idle")
         time.sleep(1.5)
-        after = series(metrics(c, coordinator), "writ_group_lag_seconds", "idle")
-        assert len(after) == 6 and all(after[k] >= before[k] + 1 for k in after), (before, after)
+
+        def ages():
+            return series(metrics(c, coordinator), "writ_group_lag_seconds", "idle")
+        wait(lambda: len(after := ages()) == 6 and all(after[k] >= before[k] + 1 for k in after), LATE_POLL_S,
+             lambda: (before, ages()))
         for n in (1, 2, 3):
             status, group, _ = c.at(n, "GET", "/v1/groups/idle")
             assert status == 200, (n, status, group)

@@ -1,4 +1,5 @@
 """Export by OTLP, decoded by OpenTelemetry's own package of the protocol."""
+import contextlib
 import gzip
 import http.server
 import os
@@ -120,10 +121,11 @@ def check_metrics_and_logs(n: node.Node, c: Collector) -> None:
     def metrics() -> dict[str, Any]:
         return {m.name: m for m in c.resources("metrics")[-1].scope_metrics[0].metrics}
 
+    def unexported() -> set[str]:
+        return set(re.findall(r"^# TYPE (\S+) \w+\n(?!#|$)", n.http("GET", "/metrics")[1], re.MULTILINE)) - set(metrics())
+
     node.wait(lambda: metrics()["writ_otlp_exported_total"].sum.data_points[0].as_double >= 7)
-    # A metric can get its first sample after the latest export, so a later export must have what was scraped.
-    scraped = set(re.findall(r"^# TYPE (\S+) \w+\n(?!#|$)", n.http("GET", "/metrics")[1], re.MULTILINE))
-    node.wait(lambda: scraped <= set(metrics()), seen=lambda: scraped - set(metrics()))
+    node.wait(lambda: not unexported(), seen=unexported)  # a metric can get its first sample after the latest export
     assert metrics()["writ_requests_received_total"].sum.is_monotonic and metrics()["writ_raft_term"].gauge.data_points[0].as_double > 0
     point = metrics()["writ_http_request_seconds"].histogram.data_points[0]
     assert sum(point.bucket_counts) == point.count > 0 and len(point.bucket_counts) == len(point.explicit_bounds) + 1
@@ -186,7 +188,7 @@ def test_off_without_a_usable_endpoint() -> None:
     with node.Node(env={"OTEL_EXPORTER_OTLP_LOGS_ENDPOINT": "127.0.0.1:1"}) as n:
         threads = set()
         for task in os.listdir(f"/proc/{n.pid()}/task"):
-            with open(f"/proc/{n.pid()}/task/{task}/comm", encoding="utf-8") as f:
+            with contextlib.suppress(OSError), open(f"/proc/{n.pid()}/task/{task}/comm", encoding="utf-8") as f:
                 threads.add(f.read().strip())
         assert "logstore" in threads and "otlp" not in threads and "writ_otlp" not in n.http("GET", "/metrics")[1]
         assert n.log().count("invalid OpenTelemetry setting") == 1
