@@ -9,6 +9,7 @@ from sites import PATIENCE_S, Site
 from node import wait
 
 HISTORY = "store-goes-back.history"  # also covers what the backup and the restore lack for that reason
+REBUILD_S = 600
 
 
 def expect_records(week, name, site, topic):
@@ -27,6 +28,10 @@ def store_goes_back(week):
         company.writ("scrub", "--topic", ARCHIVE, "--tier", check=False)  # brings the next commit of the manifest forward
         return (a := archive())["tier"]["end"] == a["end"]
 
+    def unreplaced():
+        return {n["id"]: n["replicas"] for n in company.get("/v1/nodes")["items"] if n["id"] not in company.nodes and n["replicas"]}
+
+    wait(lambda: not unreplaced(), REBUILD_S, unreplaced)  # otherwise the kill leaves some partitions with one replica
     with week.traffic.store_fault(week.findings):
         wait(week.probes.send(ARCHIVE, 10), PATIENCE_S)
         wait(is_uploaded, PATIENCE_S, archive)
