@@ -257,6 +257,8 @@ def test_long_a_cut_off_node_of_a_site_serves_nothing_under_the_edition() -> Non
         node.wait(serves)
         c.call("kill", "2", "3")
         node.wait(lambda: not serves())
+        for_admin = [c.at(1, "GET", f"/v1/topics/{PLAIN}/records?partition={partition}")[1] for partition in range(3)]
+        assert all(body.get("code") == "catalogue.unconfirmed" for body in for_admin), for_admin
         c.call("start", "2", "3")
         node.wait(lambda: "c-1" in c.command("read", PLAIN, code=None).stdout)
 

@@ -39,20 +39,28 @@ static bool has_masked_topic(const struct view *v)
     return false;
 }
 
+static bool confirms_records(const struct view *v)
+{
+    return edition_has(v->edition, EDITION_CONFIRMS_READS) && view_has_partner(v);
+}
+
 bool view_reads_need_lease(const struct view *v)
 {
-    return v->access || (edition_has(v->edition, EDITION_CONFIRMS_READS) && view_has_partner(v));
+    return v->access || confirms_records(v);
 }
 
 /* The rule without `stale: refuse`. A node that lacks a needed lease serves no records, and quotes
- * none if any topic has a mask. */
+ * none if any topic has a mask. No revocation affects the admin token, but a resync does. */
 static bool lacks_needed_lease(const struct view *v, const struct recipient *to,
                                enum disclosure_purpose purpose, struct view_lease lease)
 {
-    if (lease.node || !view_reads_need_lease(v) || (to->caller && caller_is_root(to->caller)))
+    if (lease.node)
         return false;
-    return purpose == PURPOSE_READ || purpose == PURPOSE_COPY || purpose == PURPOSE_ATTACHMENT ||
-           has_masked_topic(v);
+    bool is_whole =
+        purpose == PURPOSE_READ || purpose == PURPOSE_COPY || purpose == PURPOSE_ATTACHMENT;
+    if (to->caller && caller_is_root(to->caller))
+        return is_whole && confirms_records(v);
+    return view_reads_need_lease(v) && (is_whole || has_masked_topic(v));
 }
 
 /* `t` NULL: the hold of the whole cluster. A restore in progress has not been confirmed either. */
@@ -93,7 +101,7 @@ bool view_confirms_search(const struct view *v, const struct recipient *to, stru
 
 const char *view_unconfirmed_reason(const struct view *v, struct view_lease lease)
 {
-    if (!lease.node && !v->access && view_reads_need_lease(v))
+    if (!lease.node && confirms_records(v))
         return "this node has lost contact with the controller and cannot confirm its records";
     if (!lease.node)
         return "this node has lost contact with the controller and cannot confirm permissions";

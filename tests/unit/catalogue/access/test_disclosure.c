@@ -138,8 +138,10 @@ static void test_a_site_needs_the_node_lease_only_under_the_edition(void **state
     v->edition = EDITION_LAST;
     expect_in(v, &to_anonymous, "plain", no_lease, "UUURRRR");
     expect_in(v, &to_anonymous, "plain", VIEW_LEASE_VALID, "RRRRRRR");
-    expect_in(v, &to_root, "plain", no_lease, "RRRRRRR");
+    expect_in(v, &to_root, "plain", no_lease, "UUURRRR");
+    expect_in(v, &to_root, "plain", VIEW_LEASE_VALID, "RRRRRRR");
     v->site.version = 0;
+    expect_in(v, &to_root, "plain", no_lease, "RRRRRRR");
     expect_in(v, &to_anonymous, "plain", no_lease, "RRRRRRR");
     view_unref(v);
     world_close(&w);
