@@ -3,8 +3,8 @@
 #include "harness/workload.h"
 
 #include "base/minmax.h"
+#include "broker/partitions/discard_state.h"
 #include "broker/partitions/transactions/stable.h"
-#include "log/discarded.h"
 
 #include <stdio.h>
 
@@ -217,7 +217,7 @@ static void review_discarded(const struct sim_node *n)
     struct disk *disk = sim_disk_disk(n->disk);
     for (const struct discarded_file *f = all->first; f; f = f->next) {
         char path[DISK_PATH_MAX];
-        if (f->state != DISCARDED_SAVED || f->name.kind != DISCARDED_REVIEW)
+        if (f->state != DISCARDED_SAVED || !discard_awaits_review(n->broker, &f->name))
             continue;
         discarded_path(&f->name, path);
         (void)disk->remove(disk, path);

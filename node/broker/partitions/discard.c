@@ -17,14 +17,14 @@ static const char no_space[] = "there is no space for them";
 /* ---- what an operator must attend to ---- */
 
 /* Returns their number, and sets *example if there are any. */
-static size_t find_for_review(const struct discarded_files *all,
-                              const struct discarded_file **example)
+static size_t find_for_review(const struct broker *b, const struct discarded_file **example)
 {
+    const struct discarded_files *all = store_discarded(b->store);
     size_t n = 0;
-    if (all->of_kind[DISCARDED_REVIEW].files == 0)
+    if (all->of_kind[DISCARDED_KEEP].files + all->of_kind[DISCARDED_REVIEW].files == 0)
         return 0;
     for (const struct discarded_file *f = all->first; f; f = f->next)
-        if (f->state == DISCARDED_SAVED && f->name.kind == DISCARDED_REVIEW && n++ == 0)
+        if (f->state == DISCARDED_SAVED && discard_awaits_review(b, &f->name) && n++ == 0)
             *example = f;
     return n;
 }
@@ -33,7 +33,7 @@ size_t discard_count_for_review(const struct broker *b)
 {
     const struct discarded_files *all = store_discarded(b->store);
     const struct discarded_file *example = NULL;
-    return find_for_review(all, &example) + all->is_unreadable + (b->now_ms < all->wait.until_ms);
+    return find_for_review(b, &example) + all->is_unreadable + (b->now_ms < all->wait.until_ms);
 }
 
 void discard_alarm(const struct broker *b, struct alarms *out)
@@ -49,7 +49,7 @@ void discard_alarm(const struct broker *b, struct alarms *out)
         ALARM_RAISE(DISCARDED_UNSAVED, out, SLICE_FMT(view_topic_name(t)), w->id.partition,
                     (long long)w->size_bytes, (long long)w->from, w->why);
     const struct discarded_file *f = NULL;
-    size_t n = find_for_review(all, &f);
+    size_t n = find_for_review(b, &f);
     t = f ? discard_live_topic(b, &f->name.id) : NULL;
     if (!t)
         return;

@@ -137,15 +137,24 @@ int64_t discard_deleted_below(const struct broker *b, const struct view_topic *t
     return max_i64(start, cut_below(t, plog_id(log), epoch));
 }
 
-static bool has_expired(const struct broker *b, const struct view_topic *t,
-                        const struct discarded_name *name)
+static bool is_ageing(const struct broker *b, const struct view_topic *t)
 {
-    int64_t age_ms = b->time_ms - name->saved_ms;
-    if (b->group_time.doubted || view_suspends_retention(b->view, t))
-        return false;
-    return (t->compaction.on && age_ms > t->compaction.max_lag_ms) ||
-           (t->cleanup != CLEANUP_COMPACT && t->retention_ms >= 0 &&
-            b->time_ms - name->newest_ms > t->retention_ms);
+    return !b->group_time.doubted && !view_suspends_retention(b->view, t);
+}
+
+static bool exceeds_retention(const struct broker *b, const struct view_topic *t,
+                              const struct discarded_name *name)
+{
+    return t->cleanup != CLEANUP_COMPACT && t->retention_ms >= 0 &&
+           b->time_ms - name->newest_ms > t->retention_ms && is_ageing(b, t);
+}
+
+/* Some of the records may have been replaced or deleted since. */
+static bool exceeds_max_lag(const struct broker *b, const struct view_topic *t,
+                            const struct discarded_name *name)
+{
+    return t->compaction.on && b->time_ms - name->saved_ms > t->compaction.max_lag_ms &&
+           is_ageing(b, t);
 }
 
 /* No search sees the files, so any erasure in the partition covers them. A deleted topic no longer
@@ -158,26 +167,46 @@ const char *discard_why_erased(const struct view_topic *t, const struct discarde
     return e && e->sequence > name->erased ? "an erasure covers the partition" : NULL;
 }
 
-/* The file has other people's records too, and its alarm already asks the operator to remove it. */
-static bool delays_erasures(const struct broker *b, const struct view_topic *t,
-                            const struct discarded_name *name)
+static const char *why_partly_deleted(const struct view_topic *t, const struct discarded_name *name)
 {
-    return name->kind == DISCARDED_REVIEW &&
+    return cut_below(t, &name->id, name->epoch) > name->first ? "some of their offsets were cut"
+                                                              : discard_why_erased(t, name);
+}
+
+/* Such a file is removed only by a rule that applies to all its records. A rule that applies to a
+ * part of them raises the alarm instead, because files are not rewritten. */
+static bool may_be_last_copy(const struct broker *b, const struct view_topic *t,
+                             const struct discarded_name *name)
+{
+    return name->kind != DISCARDED_TAIL &&
            edition_has(b->view->edition, EDITION_REPORTS_DISCARDED) &&
-           loss_of(t, &name->id, name->epoch, name->first) == LOSS_UNREVIEWED;
+           loss_of(t, &name->id, name->epoch, name->first) != LOSS_ACCEPTED;
 }
 
 const char *discard_why_deleted(const struct broker *b, const struct discarded_name *name)
 {
     const struct view_topic *t = discard_live_topic(b, &name->id);
-    if (t && (start_offset(b, t, &name->id) >= name->end ||
-              cut_below(t, &name->id, name->epoch) > name->first))
+    if (!t)
+        return discard_why_erased(t, name);
+    if (max_i64(start_offset(b, t, &name->id), cut_below(t, &name->id, name->epoch)) >= name->end)
         return "their offsets were deleted";
-    return t && delays_erasures(b, t, name) ? NULL : discard_why_erased(t, name);
+    return may_be_last_copy(b, t, name) ? NULL : why_partly_deleted(t, name);
 }
 
 const char *discard_why_not_kept(const struct broker *b, const struct discarded_name *name)
 {
     const struct view_topic *t = discard_live_topic(b, &name->id);
-    return t && has_expired(b, t, name) ? "they have expired" : discard_why_deleted(b, name);
+    if (t && (exceeds_retention(b, t, name) ||
+              (exceeds_max_lag(b, t, name) && !may_be_last_copy(b, t, name))))
+        return "they have expired";
+    return discard_why_deleted(b, name);
+}
+
+bool discard_awaits_review(const struct broker *b, const struct discarded_name *name)
+{
+    if (name->kind != DISCARDED_KEEP)
+        return name->kind == DISCARDED_REVIEW;
+    const struct view_topic *t = b->view ? discard_live_topic(b, &name->id) : NULL;
+    return t && (why_partly_deleted(t, name) || exceeds_max_lag(b, t, name)) &&
+           !discard_why_not_kept(b, name);
 }

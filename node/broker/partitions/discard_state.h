@@ -27,6 +27,8 @@ bool discard_must_save(const struct broker *b, const struct view_topic *t, const
 const char *discard_why_erased(const struct view_topic *t, const struct discarded_name *name);
 const char *discard_why_deleted(const struct broker *b, const struct discarded_name *name);
 const char *discard_why_not_kept(const struct broker *b, const struct discarded_name *name);
+/* Must an operator read and remove the file? */
+bool discard_awaits_review(const struct broker *b, const struct discarded_name *name);
 
 /* ---- discard_files.c: the queue of copies and removals, and the space ---- */
 

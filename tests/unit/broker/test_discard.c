@@ -452,12 +452,21 @@ static void test_a_waiting_replica_follows_the_log_start(void **state)
     trio_free(t);
 }
 
+static void remove_as_operator(struct trio *t)
+{
+    struct disk *d = sim_disk_disk(t->node[1].disk);
+    char path[DISK_PATH_MAX];
+    discarded_path(&saved(t)->name, path);
+    assert_int_equal(d->remove(d, path), 0);
+    TRIO_UNTIL(t, 70000, !has_alarm(t, ALARM_RECORDS_DISCARDED));
+}
+
 static void test_a_missed_erasure_waits_for_the_review(void **state)
 {
     (void)state;
     for (int i = 0; i < 2 * EVENTS; i++) {
         struct trio *t = diverge_by((enum event_since)(i / 2), i % 2);
-        bool waits = i / 2 == RECOVERY && i % 2;
+        bool waits = (i / 2 == OUTAGE || i / 2 == RECOVERY) && i % 2;
         const struct partition_erasures *erased = &(struct partition_erasures){.sequence = 1};
         t->erasures = &(struct topic_erasures){.partition = &erased, .partitions_n = 1};
         trio_publish(t);
@@ -466,15 +475,54 @@ static void test_a_missed_erasure_waits_for_the_review(void **state)
         trio_run_ms(t, 5000);
         assert_int_equal(files_n(t), waits);
         assert_int_equal(discard_expire(t->node[1].broker), waits);
+        assert_int_equal(has_alarm(t, ALARM_RECORDS_DISCARDED), waits);
         if (waits) {
-            struct disk *d = sim_disk_disk(t->node[1].disk);
-            char path[DISK_PATH_MAX];
-            discarded_path(&saved(t)->name, path);
-            assert_int_equal(d->remove(d, path), 0);
-            TRIO_UNTIL(t, 70000, !discard_expire(t->node[1].broker));
+            remove_as_operator(t);
+            TRIO_UNTIL(t, 5000, !discard_expire(t->node[1].broker));
         }
         trio_free(t);
     }
+}
+
+enum rule { CUT_OF_PART, ERASURE, MAX_LAG, CUT_OF_ALL, RETENTION, RULES };
+
+static void check_rule(enum rule rule, enum event_since event, bool has_edition)
+{
+    struct trio *t = diverge_by(event, has_edition);
+    rejoin(t);
+    trio_run_ms(t, 2000);
+    assert_int_equal(files_n(t), 1);
+    assert_int_equal(discard_count_for_review(t->node[1].broker), event >= RECOVERY);
+
+    struct view_topic *topic = (struct view_topic *)trio_part(t, 1, 0)->topic->view;
+    const struct partition_erasures *erased = &(struct partition_erasures){.sequence = 1};
+    struct topic_erasures erasures = {.partition = &erased, .partitions_n = 1};
+    struct view_cut cut = {COMMON + (rule == CUT_OF_ALL ? OWN : 1), t->part[0].leader_epoch};
+    topic->cut = &cut;
+    topic->cuts_n = rule == CUT_OF_PART || rule == CUT_OF_ALL;
+    topic->erasures = rule == ERASURE ? &erasures : NULL;
+    topic->compaction.on = rule == MAX_LAG;
+    topic->compaction.max_lag_ms = 1000;
+    topic->retention_ms = rule == RETENTION ? YEAR_MS : -1;
+    saved(t)->name.newest_ms -= 2 * YEAR_MS;
+    bool is_kept = has_edition && (event == OUTAGE || event == RECOVERY) && rule < CUT_OF_ALL;
+    assert_int_equal(discard_why_not_kept(t->node[1].broker, &saved(t)->name) == NULL, is_kept);
+    if (is_kept) {
+        saved(t)->name.newest_ms += 2 * YEAR_MS;
+        trio_run_ms(t, 5000);
+        assert_int_equal(discard_count_for_review(t->node[1].broker), 1);
+        assert_true(has_alarm(t, ALARM_RECORDS_DISCARDED));
+        remove_as_operator(t);
+    }
+    trio_free(t);
+}
+
+static void test_only_a_rule_for_all_its_records_removes_a_last_copy(void **state)
+{
+    (void)state;
+    for (enum rule rule = CUT_OF_PART; rule < RULES; rule++)
+        for (int i = 0; i < 2 * EVENTS; i++)
+            check_rule(rule, (enum event_since)(i / 2), i % 2);
 }
 
 static void test_a_pending_election_accepts_no_earlier_loss(void **state)
@@ -516,6 +564,7 @@ int main(void)
         cmocka_unit_test(test_a_small_last_copy_is_saved_on_a_full_disk_and_beyond_the_limit),
         cmocka_unit_test(test_a_waiting_replica_follows_the_log_start),
         cmocka_unit_test(test_a_missed_erasure_waits_for_the_review),
+        cmocka_unit_test(test_only_a_rule_for_all_its_records_removes_a_last_copy),
         cmocka_unit_test(test_a_pending_election_accepts_no_earlier_loss),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
