@@ -11,10 +11,23 @@ from node import wait
 
 KINDS, COMMANDS = "NODE TOKEN LISTENERS", "node add, node remove, node tokens, serve"
 REPLACED_YEARLY = 24  # each machine is rebuilt every quarter
+STEADY_S = 3
 
 
 def memory_bytes(node):
-    return 1024 * int(re.search(r"RssAnon:\s*(\d+)", Path(f"/proc/{node.pid}/status").read_text())[1])
+    """The most that the process has used so far."""
+    return 1024 * int(re.search(r"VmHWM:\s*(\d+)", Path(f"/proc/{node.pid}/status").read_text())[1])
+
+
+def memory_of_start(node):
+    """A node is ready before its memory has peaked, and the projection multiplies any error by more than 100."""
+    def has_peaked():
+        before = memory_bytes(node)
+        time.sleep(STEADY_S)
+        return memory_bytes(node) == before
+
+    wait(has_peaked, PATIENCE_S)
+    return memory_bytes(node)
 
 
 def add(c):
@@ -36,7 +49,7 @@ def visit(c):
     company.stop(number)
     start = time.monotonic()
     company.start(number)
-    cost = {"start-seconds": time.monotonic() - start, "memory-bytes": memory_bytes(company.nodes[number])}
+    cost = {"start-seconds": time.monotonic() - start, "memory-bytes": memory_of_start(company.nodes[number])}
     remove(c, number)
     return cost
 
