@@ -145,13 +145,17 @@ static enum replica_verdict verdict_on(const struct broker *b, const struct part
 }
 
 /* A retained topic has lost its changes of history, so nothing shows that a resync has truncated
- * this log. It has if the log continues in a later term, and it may have if the log is shorter. */
+ * this log. It has if the log continues in a later term, and it may have if the log is shorter.
+ * Copies of the primary's log conflict only if one has missed a resync. That is the other one,
+ * whatever its epochs, unless this log may come from a snapshot. */
 static enum replica_verdict verdict_after_resync(const struct partition *p,
                                                  const struct replica_summary *other,
                                                  enum replica_verdict verdict)
 {
     int32_t epoch = replica_summary_epoch_at(other, other->end - 1);
-    if (standby_last_epoch(p) / SITE_EPOCH_JUMP > epoch / SITE_EPOCH_JUMP)
+    bool is_confirmed = !p->standing.unproven || p->view->isr_n > 1;
+    if (standby_last_epoch(p) / SITE_EPOCH_JUMP > epoch / SITE_EPOCH_JUMP ||
+        (verdict == REPLICA_CONFLICT && is_confirmed))
         return REPLICA_FOLLOWS;
     return verdict == REPLICA_COMPLETE ? REPLICA_LONGER : verdict;
 }
