@@ -20,7 +20,7 @@ def memory_bytes(node):
 
 
 def memory_of_start(node):
-    """A node is ready before its memory has peaked, and the projection multiplies any error by more than 100."""
+    """A node is ready before its memory has peaked."""
     def has_peaked():
         before = memory_bytes(node)
         time.sleep(STEADY_S)

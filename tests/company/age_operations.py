@@ -79,9 +79,11 @@ def deleted_topic(c, i):
     c.call("DELETE", f"/v1/topics/{name}?accept=loses-records")
 
 
-@operation(DAYS, "NEXT_SCHEMA_ID_IN", row_bytes=VARIOUS)
+@operation(DAYS, "NEXT_SCHEMA_ID_IN", most=10 * DAYS, row_bytes=VARIOUS)
 def registered_schema(c, i):
-    """An application registers a subject, at worst in a context of its own, and nobody deletes it."""
+    """An application registers a subject, at worst in a context of its own, and nobody deletes it.
+
+    All ten years are played, so that the catalogue grows by more than a node's memory varies between two starts."""
     c.register(f":.project-{i}:event", schema(f"event-{i}"))
 
 

@@ -1,4 +1,5 @@
 """Follows the manual's ways to shrink, which must lower their gauges."""
+import concurrent.futures
 import time
 from urllib.parse import quote
 
@@ -11,10 +12,10 @@ from node import wait
 
 def delete_subjects(c):
     registered = c.call("GET", "/subjects?subjectPrefix=:*:event")
-    for subject in registered:
-        c.call("DELETE", "/subjects/" + quote(subject))
-    for subject in registered + c.call("GET", "/subjects?deletedOnly=true&subjectPrefix=age."):
-        c.call("DELETE", f"/subjects/{quote(subject)}?permanent=true")
+    of_deleted_topics = c.call("GET", "/subjects?deletedOnly=true&subjectPrefix=age.")
+    with concurrent.futures.ThreadPoolExecutor(4) as pool:
+        list(pool.map(lambda subject: c.call("DELETE", "/subjects/" + quote(subject)), registered))
+        list(pool.map(lambda subject: c.call("DELETE", f"/subjects/{quote(subject)}?permanent=true"), registered + of_deleted_topics))
 
 
 def delete_groups(c):
