@@ -39,14 +39,14 @@ static bool has_masked_topic(const struct view *v)
     return false;
 }
 
-static bool confirms_records(const struct view *v)
+static bool site_reads_need_lease(const struct view *v)
 {
     return edition_has(v->edition, EDITION_CONFIRMS_READS) && view_has_partner(v);
 }
 
 bool view_reads_need_lease(const struct view *v)
 {
-    return v->access || confirms_records(v);
+    return v->access || site_reads_need_lease(v);
 }
 
 /* The rule without `stale: refuse`. A node that lacks a needed lease serves no records, and quotes
@@ -59,7 +59,7 @@ static bool lacks_needed_lease(const struct view *v, const struct recipient *to,
     bool is_whole =
         purpose == PURPOSE_READ || purpose == PURPOSE_COPY || purpose == PURPOSE_ATTACHMENT;
     if (to->caller && caller_is_root(to->caller))
-        return is_whole && confirms_records(v);
+        return is_whole && site_reads_need_lease(v);
     return view_reads_need_lease(v) && (is_whole || has_masked_topic(v));
 }
 
@@ -101,7 +101,7 @@ bool view_confirms_search(const struct view *v, const struct recipient *to, stru
 
 const char *view_unconfirmed_reason(const struct view *v, struct view_lease lease)
 {
-    if (!lease.node && confirms_records(v))
+    if (!lease.node && site_reads_need_lease(v))
         return "this node has lost contact with the controller and cannot confirm its records";
     if (!lease.node)
         return "this node has lost contact with the controller and cannot confirm permissions";

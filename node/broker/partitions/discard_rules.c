@@ -137,7 +137,7 @@ int64_t discard_deleted_below(const struct broker *b, const struct view_topic *t
     return max_i64(start, cut_below(t, plog_id(log), epoch));
 }
 
-static bool is_ageing(const struct broker *b, const struct view_topic *t)
+static bool may_expire(const struct broker *b, const struct view_topic *t)
 {
     return !b->group_time.doubted && !view_suspends_retention(b->view, t);
 }
@@ -146,7 +146,7 @@ static bool exceeds_retention(const struct broker *b, const struct view_topic *t
                               const struct discarded_name *name)
 {
     return t->cleanup != CLEANUP_COMPACT && t->retention_ms >= 0 &&
-           b->time_ms - name->newest_ms > t->retention_ms && is_ageing(b, t);
+           b->time_ms - name->newest_ms > t->retention_ms && may_expire(b, t);
 }
 
 /* Some of the records may have been replaced or deleted since. */
@@ -154,7 +154,7 @@ static bool exceeds_max_lag(const struct broker *b, const struct view_topic *t,
                             const struct discarded_name *name)
 {
     return t->compaction.on && b->time_ms - name->saved_ms > t->compaction.max_lag_ms &&
-           is_ageing(b, t);
+           may_expire(b, t);
 }
 
 /* No search sees the files, so any erasure in the partition covers them. A deleted topic no longer
