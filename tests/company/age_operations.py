@@ -83,7 +83,7 @@ def deleted_topic(c, i):
 def registered_schema(c, i):
     """An application registers a subject, at worst in a context of its own, and nobody deletes it.
 
-    All ten years are played, so that the catalogue grows by more than a node's memory varies between two starts."""
+    Scale 1 plays all ten years, so that the catalogue grows by more than a node's memory varies between two starts."""
     c.register(f":.project-{i}:event", schema(f"event-{i}"))
 
 
