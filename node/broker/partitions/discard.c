@@ -199,7 +199,7 @@ static void report_unsaved(struct broker *b, const struct view_topic *t, const s
 bool discard_prepare(struct broker *b, const struct view_topic *t, struct plog *log, int64_t from)
 {
     if (!view_allows(b->view, FEATURE_DISCARDED) || b->config.borrowed || t->internal ||
-        standby_holds_copies(b))
+        (standby_holds_copies(b) && !t->is_retained))
         return true;
     struct discarded_files *all = store_discarded(b->store);
     const struct plog_id *id = plog_id(log);

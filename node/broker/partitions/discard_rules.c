@@ -77,8 +77,9 @@ static bool may_precede_outage(const struct view_topic *t, const struct plog *lo
 enum discarded_kind discard_classify(const struct view_topic *t, const struct plog *log,
                                      int64_t from)
 {
+    /* Records of a retained topic are replaced by a resync, unless a snapshot went unnoticed. */
     if (needs_review(t, log, from))
-        return DISCARDED_REVIEW;
+        return t->is_retained ? DISCARDED_KEEP : DISCARDED_REVIEW;
     bool is_accepted = loss_of(t, plog_id(log), plog_last_epoch(log), from) == LOSS_ACCEPTED;
     return !is_accepted && may_precede_outage(t, log, from) ? DISCARDED_KEEP : DISCARDED_TAIL;
 }

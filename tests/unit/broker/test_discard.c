@@ -543,6 +543,22 @@ static void test_a_pending_election_accepts_no_earlier_loss(void **state)
     trio_free(t);
 }
 
+static void test_a_standby_saves_what_it_discards_of_a_retained_topic(void **state)
+{
+    (void)state;
+    struct trio *t = diverge_by(FAILOVER, true);
+    plog_set_high_watermark(t->node[1].broker->store, trio_part(t, 1, 0)->log, COMMON + OWN);
+    t->is_retained = true;
+    trio_publish(t);
+    rejoin(t);
+    assert_int_equal(t->node[2].broker->metrics.outdated_leaders, 0);
+    assert_int_equal(saved(t)->name.kind, DISCARDED_KEEP);
+    assert_int_equal(saved(t)->name.first, COMMON);
+    assert_int_equal(saved(t)->name.end, COMMON + OWN);
+    assert_int_equal(discard_count_for_review(t->node[1].broker), 0);
+    trio_free(t);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -566,6 +582,7 @@ int main(void)
         cmocka_unit_test(test_a_missed_erasure_waits_for_the_review),
         cmocka_unit_test(test_only_a_rule_for_all_its_records_removes_a_last_copy),
         cmocka_unit_test(test_a_pending_election_accepts_no_earlier_loss),
+        cmocka_unit_test(test_a_standby_saves_what_it_discards_of_a_retained_topic),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

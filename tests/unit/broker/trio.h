@@ -98,6 +98,7 @@ struct trio {
     const struct history_change *change; /* of every partition; NULL: none */
     const struct topic_erasures *erasures;
     enum edition edition;
+    bool is_retained; /* by a standby that has been resynced */
     bool log_append_time;
     bool refilling;    /* a restore holds every partition back from clients */
     bool refuse_alter; /* the catalogue answers that it is away */

@@ -146,8 +146,8 @@ static enum replica_verdict verdict_on(const struct broker *b, const struct part
 
 /* A retained topic has lost its changes of history, so nothing shows that a resync has truncated
  * this log. It has if the log continues in a later term, and it may have if the log is shorter.
- * Copies of the primary's log conflict only if one has missed a resync. That is the other one,
- * whatever its epochs, unless this log may come from a snapshot. */
+ * Copies of the primary's log conflict only if one has missed a resync. Unless this replica has
+ * restarted and is alone in the ISR, the other one gives way, and saves its records. */
 static enum replica_verdict verdict_after_resync(const struct partition *p,
                                                  const struct replica_summary *other,
                                                  enum replica_verdict verdict)
