@@ -281,8 +281,11 @@ static const struct view_node *begin_asked(struct member *m, enum change_kind wh
 void votes_promote(struct member *m, const struct member_event *ev)
 {
     const struct view_node *n = begin_asked(m, PROMOTE, ev);
-    if (n)
-        promote(m, n);
+    if (!n)
+        return;
+    if (m->votes->leaving == n->id) /* otherwise end_handover would demote it again */
+        m->votes->leaving = 0;
+    promote(m, n);
 }
 
 void votes_forget(struct member *m, const struct member_event *ev)

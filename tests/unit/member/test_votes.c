@@ -3,6 +3,7 @@
 #include "member/internal.h"
 
 #include "base/mem.h"
+#include "placement/voters.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -45,6 +46,24 @@ bool __wrap_controller_is_drained(const struct controller *c, int32_t id)
 {
     (void)c, (void)id;
     return drained;
+}
+
+void __wrap_controller_judge_voter(const struct controller *c, struct voter_facts *facts)
+{
+    (void)c;
+    facts->is_settled = true;
+}
+
+bool __wrap_catalogue_is_applying(const struct catalogue *c)
+{
+    (void)c;
+    return false;
+}
+
+bool __wrap_chosen_role_applies(struct catalogue *c, const struct view_node *n)
+{
+    (void)c, (void)n;
+    return false;
 }
 
 /* ---- the stage ---- */
@@ -445,6 +464,45 @@ static void test_voters_leave_one_by_one(void **state)
     catalogue_says(1, ERR_OK, "");
 }
 
+static void test_a_promotion_right_after_a_move_of_the_vote_stays(void **state)
+{
+    (void)state;
+    struct view_node four[4] = {node[0], node[1], node[1], node[1]};
+    static const char *const racks[] = {"a", "a", "b", "c"};
+    for (int i = 0; i < 4; i++) {
+        four[i].id = i + 1;
+        four[i].raft_id = (uint64_t)i + 71;
+        four[i].rack = slice_str(racks[i]);
+    }
+    four[3].role = SLICE_LIT("observer");
+    view.node = four;
+    view.nodes_n = 4;
+    view.level = VIEW_LEVEL_LAST;
+    member.config.self.id = 1;
+    member.config.rebalance_ms = 1;
+    member.now.raft.servers_n = 3;
+    tick(10);
+    tick(1500);
+    assert_int_equal(raft_call[0].id, 74);
+    raft_says(0, MEMBER_APPLIED, "");
+    catalogue_says(0, ERR_OK, "");
+    four[3].role = SLICE_LIT("voter");
+    member.now.raft.server[3] = (struct member_server){.raft_id = 74, .votes = true};
+    member.now.raft.servers_n = 4;
+    tick(1510);
+    assert_string_equal(raft_call[1].what, "remove");
+    assert_int_equal(raft_call[1].id, 72);
+    raft_says(1, MEMBER_APPLIED, "");
+    catalogue_says(1, ERR_OK, "");
+    member.now.raft.server[1].votes = false;
+    promote(2, 0); /* before the next tick */
+    raft_says(2, MEMBER_APPLIED, "");
+    catalogue_says(2, ERR_OK, "");
+    member.now.raft.server[1].votes = true;
+    tick(1520);
+    assert_int_equal(raft_calls, 3);
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, open_stage, close_stage)
@@ -462,6 +520,7 @@ int main(void)
         TEST(test_a_ghost_loses_its_vote),
         TEST(test_voters_are_odd),
         TEST(test_voters_leave_one_by_one),
+        TEST(test_a_promotion_right_after_a_move_of_the_vote_stays),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
