@@ -4,6 +4,7 @@ import hashlib
 import json
 import shutil
 import sys
+import time
 from pathlib import Path
 
 import objects
@@ -27,6 +28,7 @@ from suites import suite
 import node
 
 CASE_DEFAULTS = suite("soak")
+CLOCK_SKEW_S = 1  # a log that is shorter than its copy counts as another one only if its last entry is later by this much
 
 
 def test_nodes_and_sites_are_replaced():
@@ -119,10 +121,13 @@ def test_primary_is_recovered():
         a.produce("t", ["lost"])
         for i in range(10):
             a.standby_token(f"lost-{i}")
-        log = own_log(a)
+        path = Path(a.node(2)["data"], "audit/audit.log")  # node 1 lacks these entries
+        node.wait(lambda: b"lost-9" in path.read_bytes())
+        log = path.read_bytes().rpartition(b"\n")[0]
         await_log(b.data, a_id, log)
         b.await_records(a, "t")
         a.call("kill", "2", "3")
+        time.sleep(CLOCK_SKEW_S)
         recover(a)
         a.produce("t", ["new"])
         await_log(b.data, f"{a_id}.2", own_log(a))
