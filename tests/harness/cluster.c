@@ -845,7 +845,7 @@ void cluster_run(const struct cluster_options *options, struct cluster_result *r
         (void)snprintf(why, sizeof why, "a workload has not finished");
         if (damage_is_healed(c, why, sizeof why) && workloads_are_done(c, why, sizeof why))
             break;
-        if (c->now_us - healed_us > WHOLE_MS * 1000 &&
+        if (c->now_us - healed_us > WHOLE_MS * 1000 && c->now_us > c->busy_until_us &&
             c->now_us - c->last_stage_us > WHOLE_MS * 1000)
             cluster_violation(c, "not whole %d s after the last fault: %s", WHOLE_MS / 1000, why);
     }

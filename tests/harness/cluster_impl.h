@@ -417,6 +417,7 @@ struct cluster {
     uint64_t rng;
     int64_t now_us, began_us, faults_end_us;
     int64_t last_stage_us; /* when work began that had to wait for all other workloads */
+    int64_t busy_until_us; /* a workload that is slow by design is advancing, and not overdue */
     uint64_t order;
     struct item *heap;
     size_t heap_n, heap_cap;

@@ -3,6 +3,7 @@
 #include "harness/tiered.h"
 
 #include "base/minmax.h"
+#include "broker/partitions/tier/limits.h"
 #include "log/batch.h"
 
 #include <inttypes.h>
@@ -79,8 +80,12 @@ static void fetch_heard(struct cluster *c, struct auditor *a,
     check_start_told(c, a, p->log_start_offset);
     int64_t next = check_records(c, a, p->records);
     c->tiered->reads += next > a->offset;
-    if (c->ending && a->offset <= max_i64(t->audited, t->row.start))
-        t->audited = max_i64(t->audited, next);
+    if (!c->ending || a->offset > max_i64(t->audited, t->row.start) || next <= t->audited)
+        return;
+    t->audited = next;
+    /* In a cache for one piece, each piece that nobody reads stops all readers for seconds. */
+    if (c->tiered->config.cache_bytes < c->tiered->config.piece_bytes)
+        c->busy_until_us = c->now_us + 2 * TIER_UNREAD_KEPT_MS * INT64_C(1000);
 }
 
 /* The start may have risen meanwhile, so only a record that is still there can be missed. */
