@@ -529,6 +529,22 @@ static void cluster_faults(struct cluster *c)
     }
 }
 
+static bool is_whole(struct cluster *c, char *why, size_t size)
+{
+    (void)snprintf(why, size, "a workload has not finished");
+    return damage_is_healed(c, why, size) && workloads_are_done(c, why, size);
+}
+
+/* Work that waits for all other workloads may begin here, and then has its own time limit. */
+static bool awaits_only_slow_auditors(struct cluster *c, char *why, size_t size)
+{
+    c->ignores_auditors = c->now_us <= c->slow_auditors_until_us;
+    bool is_excused =
+        c->ignores_auditors && (is_whole(c, why, size) || c->last_stage_us == c->now_us);
+    c->ignores_auditors = false;
+    return is_excused;
+}
+
 /* All faults end: what is down starts, what is cut is mended. */
 static void cluster_heal(struct cluster *c)
 {
@@ -842,11 +858,11 @@ void cluster_run(const struct cluster_options *options, struct cluster_result *r
     int64_t healed_us = c->now_us;
     while (!result->violated) {
         cluster_until(c, c->now_us + STEP_MS * 1000);
-        (void)snprintf(why, sizeof why, "a workload has not finished");
-        if (damage_is_healed(c, why, sizeof why) && workloads_are_done(c, why, sizeof why))
+        if (is_whole(c, why, sizeof why))
             break;
-        if (c->now_us - healed_us > WHOLE_MS * 1000 && c->now_us > c->busy_until_us &&
-            c->now_us - c->last_stage_us > WHOLE_MS * 1000)
+        if (c->now_us - healed_us > WHOLE_MS * 1000 &&
+            c->now_us - c->last_stage_us > WHOLE_MS * 1000 &&
+            !awaits_only_slow_auditors(c, why, sizeof why))
             cluster_violation(c, "not whole %d s after the last fault: %s", WHOLE_MS / 1000, why);
     }
     result->end_ms = (c->now_us - healed_us) / 1000;

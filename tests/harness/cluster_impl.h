@@ -416,8 +416,9 @@ struct cluster {
     struct cluster_result *result;
     uint64_t rng;
     int64_t now_us, began_us, faults_end_us;
-    int64_t last_stage_us; /* when work began that had to wait for all other workloads */
-    int64_t busy_until_us; /* a workload that is slow by design is advancing, and not overdue */
+    int64_t last_stage_us;          /* when work began that had to wait for all other workloads */
+    int64_t slow_auditors_until_us; /* the tier's auditors advance as fast as its cache allows */
+    bool ignores_auditors;
     uint64_t order;
     struct item *heap;
     size_t heap_n, heap_cap;

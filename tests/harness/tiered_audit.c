@@ -85,7 +85,7 @@ static void fetch_heard(struct cluster *c, struct auditor *a,
     t->audited = next;
     /* In a cache for one piece, each piece that nobody reads stops all readers for seconds. */
     if (c->tiered->config.cache_bytes < c->tiered->config.piece_bytes)
-        c->busy_until_us = c->now_us + 2 * TIER_UNREAD_KEPT_MS * INT64_C(1000);
+        c->slow_auditors_until_us = c->now_us + 2 * TIER_UNREAD_KEPT_MS * INT64_C(1000);
 }
 
 /* The start may have risen meanwhile, so only a record that is still there can be missed. */
@@ -217,7 +217,7 @@ void auditors_tick(struct cluster *c)
 
 bool auditors_are_done(const struct cluster *c, char *why, size_t size)
 {
-    for (size_t i = 0; i < c->tiered->partitions_n; i++) {
+    for (size_t i = 0; i < c->tiered->partitions_n && !c->ignores_auditors; i++) {
         const struct tiered_partition *t = &c->tiered->partition[i];
         if (is_audited(t))
             continue;
