@@ -18,6 +18,8 @@ void plog_place_find(struct store *s, struct plog *p, int64_t offset, struct plo
         place->position = p->stable.position;
     else if (plog_read(s, p, offset, 1, INT64_MAX, &range, NULL) == 0 && range.size_bytes > 0)
         place->position = (uint32_t)range.position;
+    else
+        place->is_unknown = offset > g->base;
 }
 
 uint64_t plog_bytes_from(const struct plog *p, const struct plog_place *place)
@@ -30,6 +32,13 @@ uint64_t plog_bytes_from(const struct plog *p, const struct plog_place *place)
         n += g->size > from ? g->size - from : 0;
     }
     return n;
+}
+
+uint64_t plog_least_bytes_from(const struct plog *p, const struct plog_place *place)
+{
+    struct plog_place latest = *place;
+    latest.position = place->is_unknown ? UINT32_MAX : place->position;
+    return plog_bytes_from(p, &latest);
 }
 
 bool plog_span_at(const struct plog *p, uint32_t i, struct plog_span *out)

@@ -10,12 +10,15 @@ struct plog_place {
     int64_t offset;
     uint64_t segment; /* its handle */
     uint32_t position;
+    bool is_unknown; /* the offset is somewhere after `position` in its segment */
 };
 
 /* Does nothing if the place has this offset already. An offset that cannot be looked up counts as
  * the beginning of its segment. */
 void plog_place_find(struct store *s, struct plog *p, int64_t offset, struct plog_place *place);
 uint64_t plog_bytes_from(const struct plog *p, const struct plog_place *place);
+/* Likewise, but without a segment in which the place is unknown. */
+uint64_t plog_least_bytes_from(const struct plog *p, const struct plog_place *place);
 
 /* What one segment holds, including records below the start. */
 struct plog_span {

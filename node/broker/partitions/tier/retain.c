@@ -31,7 +31,7 @@ void tier_retain(struct broker *b, struct tier_leader *l)
     int64_t aged = plog_retention_within(p->log, keep_ms, -1, b->now_ms);
     int64_t excess = plog_retention_within(p->log, -1, keep_bytes, b->now_ms);
     plog_place_find(b->store, p->log, base, &l->end_place);
-    int64_t untiered = (int64_t)plog_bytes_from(p->log, &l->end_place);
+    int64_t untiered = (int64_t)plog_least_bytes_from(p->log, &l->end_place);
     /* What is still local expires no sooner than it would without the tier. */
     l->retention = (struct tier_retention){
         .expired_ms = by_age ? b->time_ms - keep_ms : INT64_MIN,
