@@ -356,6 +356,19 @@ static int sim_allocate(struct disk *d, const char *path, uint64_t size)
     return e ? e : allocate_now(sd, path, size);
 }
 
+/* Names are kept by their paths, so a new directory would inherit those of a removed one. */
+static void forget_names_below(struct sim_disk *sd, const char *dir)
+{
+    size_t length = strlen(dir);
+    for (struct name *n = sd->first; n; n = n->next) {
+        if (strncmp(n->path, dir, length) == 0 && n->path[length] == '/') {
+            inode_unlink(sd, n->durable);
+            n->durable = NULL;
+            n->durable_dir = false;
+        }
+    }
+}
+
 static int sim_make_dir(struct disk *d, const char *path)
 {
     struct sim_disk *sd = (struct sim_disk *)d;
@@ -363,10 +376,15 @@ static int sim_make_dir(struct disk *d, const char *path)
     if (!e && !parent_exists(sd, path)) {
         e = -ENOENT;
     }
-    if (!e) {
-        name_get(sd, path, true)->now_dir = true;
+    if (e) {
+        return e;
     }
-    return e;
+    const struct name *former = name_get(sd, path, false);
+    if (former && !former->now_dir && !former->durable_dir) {
+        forget_names_below(sd, path);
+    }
+    name_get(sd, path, true)->now_dir = true;
+    return 0;
 }
 
 static int sim_rename(struct disk *d, const char *from, const char *to)
