@@ -61,7 +61,8 @@ struct ledger { /* of one partition */
 
 struct id_fate {               /* in one partition, or in the whole of EXACT_WIDE */
     bool logged, counts, owed; /* owed: somebody was told that it is stored */
-    int64_t offset;            /* where it counts */
+    int place;                 /* where it counts */
+    int64_t offset;
 };
 
 struct exact {

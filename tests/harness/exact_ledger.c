@@ -24,10 +24,11 @@ static void fact_counts(struct cluster *c, int place, int64_t offset)
     struct fact *f = &c->exact->ledger[place].fact[offset];
     struct id_fate *id = ledger_id(c, place, f->value.id);
     if (id->counts) /* 54 */
-        cluster_violation(c, "place %d: id %d is stored at %lld, and was at %lld", place,
-                          f->value.id, (long long)offset, (long long)id->offset);
+        cluster_violation(c, "place %d: id %d is stored at %lld, and was at %lld of place %d",
+                          place, f->value.id, (long long)offset, (long long)id->offset, id->place);
     f->state = FACT_COUNTS;
     id->counts = true;
+    id->place = place;
     id->offset = offset;
 }
 

@@ -1,5 +1,6 @@
 /* Replication over several brokers: logs that have parted and become one again, replicas that come
  * and go, who may call itself one. */
+#include "../../lib/expected_failure.h"
 #include "trio.h"
 
 #include "broker/partitions/fetcher.h"
@@ -55,6 +56,46 @@ static void test_old_leader_truncates(void **state)
     trio_run_ms(t, 1000);
     trio_assert_same(t, 0);
     trio_free(t);
+}
+
+/* Node 2 leads without the second record, and so reports its ID as unused. Returns the end of the
+ * partition after node 1, which has that record, has come back. */
+static int64_t end_after_an_idle_leader(bool has_outage)
+{
+    struct trio *t = trio_new(7, 3, 1, 2);
+    uint64_t c = trio_connect(t, 1, PEER_CLIENT);
+    assert_int_equal(trio_put(t, c, 0, -1, -1, -1, "kept")->error_code, 0);
+    trio_cut(t, 1, true);
+    trio_produce(t, c, 0, -1, 30000, -1, -1, "left out");
+    trio_run_ms(t, 100);
+    assert_int_equal(trio_end(t, 1, 0), 2);
+    trio_crash(t, 1, false);
+    trio_cut(t, 1, false);
+    t->part[0].isr = (struct trio_set){{2, 3}, 2};
+    trio_elect(t, 0, 2);
+    trio_run_ms(t, 1000);
+    assert_int_equal(trio_part(t, 2, 0)->high_watermark, 1);
+    if (has_outage) {
+        trio_crash(t, 2, false);
+        trio_crash(t, 3, false);
+        t->part[0].isr = (struct trio_set){{2}, 1};
+        trio_start(t, 2);
+        trio_start(t, 3);
+        trio_elect(t, 0, 2);
+    }
+    trio_start(t, 1);
+    TRIO_UNTIL(t, 10000, t->part[0].isr.n == 3);
+    trio_assert_same(t, 0);
+    int64_t end = trio_end(t, 2, 0);
+    trio_free(t);
+    return end;
+}
+
+static void test_a_record_that_a_leader_left_out_does_not_return(void **state)
+{
+    (void)state;
+    assert_int_equal(end_after_an_idle_leader(false), 1);
+    expect_failure("once-repeated-after-outage", end_after_an_idle_leader(true) == 1);
 }
 
 /* An idempotent producer's retry after a failover is found (invariant 19), the next is next. */
@@ -819,6 +860,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_old_leader_truncates),
+        cmocka_unit_test(test_a_record_that_a_leader_left_out_does_not_return),
         cmocka_unit_test(test_producer_survives_failover),
         cmocka_unit_test(test_truncated_sequence_is_stored_again),
         cmocka_unit_test(test_earlier_life_does_not_lead),
