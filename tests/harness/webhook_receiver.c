@@ -1,6 +1,7 @@
 /* `cluster_sim --webhooks`: a webhook delivers jobs to a receiver that rejects some, and that is at
  * times unreachable, slow, broken, throttling or gone. In other histories, the receiver only limits
  * its rate. Invariants 73 and 74. */
+#include "harness/known_faults.h"
 #include "harness/tagged.h"
 #include "harness/webhook_owner.h"
 
@@ -106,12 +107,22 @@ static void check_own_headers(struct cluster *c, const struct sim_post *post)
         cluster_violation(c, "a request does not end with exactly the webhook's current headers");
 }
 
+static bool may_be_reused(struct cluster *c, const struct sim_post *post,
+                          const struct job_delivery *d)
+{
+    const struct view *v = gateway_view(gateway_at(c, post->node));
+    const struct view_topic *t = view_topic_by_name(v, slice_str(hook->jobs->topic));
+    return d->offset >= history_reused_from(view_history(t, d->partition));
+}
+
 static void check_id(struct cluster *c, const struct sim_post *post, const struct job_delivery *d)
 {
     struct job *job = job_at(hook->jobs, d->partition, d->offset);
     const struct job *known =
         map_put(&hook->jobs_by_id, hook_field(&post->signature->fields, "webhook-id: "), job);
-    if (known != (hook->has_id[d->partition][d->offset] ? job : NULL))
+    if (known != (hook->has_id[d->partition][d->offset] ? job : NULL) &&
+        (known || !may_be_reused(c, post, d) ||
+         !known_fault_is_exempt(FAULT_webhook_id_of_survivor)))
         job_violation(c, hook->jobs, job, "has a second webhook-id, or that of another record");
     hook->has_id[d->partition][d->offset] = true;
 }

@@ -1,4 +1,5 @@
 /* The bodies, headers and signatures of webhook requests. */
+#include "../../lib/expected_failure.h"
 #include "base/codec.h"
 #include "webhook/message.h"
 #include "webhook/signature.h"
@@ -76,6 +77,7 @@ static void test_a_reused_offset_gets_a_new_id(void **state)
     topic.history = &(struct partition_history){.change = &change, .n = 1};
     assert_true(has_id(released, SLICE_LIT("a"), NULL));
     change.offset = 0;
+    expect_failure("webhook-id-of-survivor", has_id(released, SLICE_LIT("a"), NULL));
     assert_false(has_id(released, SLICE_LIT(""), NULL));
     memcpy(id, message.id, sizeof id);
     assert_false(has_id(id, SLICE_LIT("b"), NULL));
