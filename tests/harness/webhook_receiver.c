@@ -41,7 +41,7 @@ static struct hook_play {
     int64_t outage_until_us;
     struct hook_sender sender[CLUSTER_NODES_MAX];
     struct map jobs_by_id;
-    bool has_id[JOBS_PARTITIONS][JOBS_OFFSETS];
+    uint8_t ids_n[JOBS_PARTITIONS][JOBS_OFFSETS];
 } * hook;
 
 /* ---- what a request must be like ---- */
@@ -120,11 +120,14 @@ static void check_id(struct cluster *c, const struct sim_post *post, const struc
     struct job *job = job_at(hook->jobs, d->partition, d->offset);
     const struct job *known =
         map_put(&hook->jobs_by_id, hook_field(&post->signature->fields, "webhook-id: "), job);
-    if (known != (hook->has_id[d->partition][d->offset] ? job : NULL) &&
-        (known || !may_be_reused(c, post, d) ||
-         !known_fault_is_exempt(FAULT_webhook_id_of_survivor)))
+    uint8_t *ids_n = &hook->ids_n[d->partition][d->offset];
+    if (!known)
+        ++*ids_n;
+    if (known == job || (!known && *ids_n == 1))
+        return;
+    if (known || *ids_n > 2 || !may_be_reused(c, post, d) ||
+        !known_fault_is_exempt(FAULT_webhook_id_of_survivor))
         job_violation(c, hook->jobs, job, "has a second webhook-id, or that of another record");
-    hook->has_id[d->partition][d->offset] = true;
 }
 
 static struct hook_sender *hook_sender_at(const struct cluster *c, int node)

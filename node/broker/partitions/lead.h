@@ -10,7 +10,8 @@ void lead_assign(struct broker *b, struct partition *p); /* same epoch, new repl
 void lead_end(struct partition *p);                      /* does nothing if not the leader */
 /* Is it certain that no record missing from this log can reappear? A replica that has not
  * fetched in this epoch may hold such records and become the next leader. So may a replica
- * outside the ISR while too few are in sync (KIP-966). */
+ * outside the ISR while too few are in sync (KIP-966). This does not cover a longer log that takes
+ * over after an outage (repair/compare_serve.c). */
 bool lead_is_settled(const struct partition *p);
 /* Can a write with acks=all succeed? An isolated node cannot remove a follower from the ISR. */
 bool lead_can_replicate(const struct broker *b, const struct partition *p);

@@ -4,6 +4,7 @@
 #include "trio.h"
 
 #include "broker/partitions/fetcher.h"
+#include "broker/partitions/lead.h"
 
 #include "base/slice.h"
 
@@ -58,8 +59,8 @@ static void test_old_leader_truncates(void **state)
     trio_free(t);
 }
 
-/* Node 2 leads without the second record, and so reports its ID as unused. Returns the end of the
- * partition after node 1, which has that record, has come back. */
+/* Node 2 leads without the second record, and is settled, so it would report that record's ID as
+ * unused. Returns the end of the partition after node 1, which has the record, has come back. */
 static int64_t end_after_an_idle_leader(bool has_outage)
 {
     struct trio *t = trio_new(7, 3, 1, 2);
@@ -75,6 +76,7 @@ static int64_t end_after_an_idle_leader(bool has_outage)
     trio_elect(t, 0, 2);
     trio_run_ms(t, 1000);
     assert_int_equal(trio_part(t, 2, 0)->high_watermark, 1);
+    assert_true(lead_is_settled(trio_part(t, 2, 0)));
     if (has_outage) {
         trio_crash(t, 2, false);
         trio_crash(t, 3, false);
@@ -87,6 +89,7 @@ static int64_t end_after_an_idle_leader(bool has_outage)
     TRIO_UNTIL(t, 10000, t->part[0].isr.n == 3);
     trio_assert_same(t, 0);
     int64_t end = trio_end(t, 2, 0);
+    assert_in_range(end, 1, 2);
     trio_free(t);
     return end;
 }
