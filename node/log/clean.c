@@ -39,10 +39,8 @@ void plog_clean_request(struct plog *p, int64_t offset)
 bool plog_range_is_replaced(const struct plog *p, const struct plog_range *r)
 {
     const struct log_segment *g = &p->segment[log_segment_at(p, r->first_offset)];
-    if (log_segment_handle(p, g) == r->segment) {
-        return r->size_bytes && r->position < g->hole;
-    }
-    return r->size_bytes && (g->generation & LOG_GENERATION_CLEANED);
+    return r->size_bytes && (log_segment_handle(p, g) != r->segment || r->position < g->hole ||
+                             r->position + r->size_bytes > g->size);
 }
 
 bool store_clean_prepare(struct store *s)

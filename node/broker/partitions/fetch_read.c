@@ -113,7 +113,7 @@ void fetch_verify(struct broker *b, struct fetch_part *part)
         return;
     }
     if (p && plog_range_is_replaced(p->log, &part->range))
-        part->range.size_bytes = 0; /* compacted meanwhile; the client will retry */
+        part->range.size_bytes = 0; /* compacted or truncated meanwhile; the client will retry */
     if (p && part->from < plog_start_offset(p->log))
         part->range.size_bytes = 0; /* its file may be gone, although the range is verified */
     if (!p || part->error || part->range.size_bytes == 0)

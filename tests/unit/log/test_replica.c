@@ -5,6 +5,7 @@
 #include "base/codec.h"
 #include "base/crc32c.h"
 #include "base/mem.h"
+#include "log/clean.h"
 #include "log/internal.h"
 
 #include <errno.h>
@@ -317,6 +318,30 @@ static void test_truncate_keeps_what_was_given_out(void **state)
     /* A check that ends late marks nothing. */
     plog_range_verified(p, &before);
     store_check_invariants(fx.s);
+    fx_free(&fx);
+}
+
+/* A standby's leader truncates within its epoch, so a reader cannot tell from the epoch. */
+static void test_a_truncated_range_is_replaced(void **state)
+{
+    (void)state;
+    struct fixture fx;
+    struct plog *p = open_one(&fx, 5);
+    for (int i = 0; i < 4; i++) {
+        lead(&fx, p, 1, 1, 1000);
+    }
+    fx_drain(&fx);
+    struct plog_range front, whole;
+    assert_int_equal(plog_read(fx.s, p, 0, 1 << 20, 2, &front, &fx.err), 0);
+    assert_int_equal(plog_read(fx.s, p, 0, 1 << 20, INT64_MAX, &whole, &fx.err), 0);
+    assert_false(plog_range_is_replaced(p, &whole));
+    assert_int_equal(plog_truncate(fx.s, p, 2, &fx.err), 0);
+    assert_int_equal(follow(&fx, p, 2, 1, 2), 0);
+    assert_false(plog_range_is_replaced(p, &front));
+    assert_true(plog_range_is_replaced(p, &whole));
+    assert_int_equal(plog_truncate(fx.s, p, 0, &fx.err), 0);
+    assert_int_equal(follow(&fx, p, 0, 1, 4), 0);
+    assert_true(plog_range_is_replaced(p, &front));
     fx_free(&fx);
 }
 
@@ -869,6 +894,7 @@ int main(void)
         cmocka_unit_test(test_written_is_told_before_the_sync),
         cmocka_unit_test(test_truncate_anywhere),
         cmocka_unit_test(test_truncate_keeps_what_was_given_out),
+        cmocka_unit_test(test_a_truncated_range_is_replaced),
         cmocka_unit_test(test_truncate_that_cannot_read),
         cmocka_unit_test(test_truncate_under_a_checkpoint),
         cmocka_unit_test(test_truncation_that_comes_and_goes),
