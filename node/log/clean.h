@@ -51,7 +51,7 @@ int plog_clean_reach(struct plog *p, const struct clean_rules *rules, int64_t no
 /* As plog_clean_request, for a result of plog_clean_reach. The rounds do not wait until the rest of
  * that segment is old enough. */
 void plog_clean_force(struct plog *p, int64_t offset);
-/* Has any of the range left the log, by a round, a truncation or the deletion of its file? */
+/* Has a part of the range been replaced, punched out or truncated, or has its file been removed? */
 bool plog_range_is_replaced(const struct plog *p, const struct plog_range *r);
 
 /* Compaction needs a journal file that older releases reject. Returns false while that file is

@@ -304,6 +304,8 @@ struct slice plog_note(const struct plog *p, int64_t *offset); /* NULL: none */
  * ERR_IO, ERR_CORRUPT: the place could not be found on disk; ERR_LIMIT: too many segments. Then
  * nothing has changed. */
 int plog_truncate(struct store *s, struct plog *p, int64_t to_offset, struct err *err);
+/* Changes whenever a truncation or a reset removes records. The leader epoch need not. */
+uint32_t plog_generation(const struct plog *p);
 /* Empties the log, which then starts (and ends) at start_offset: a follower whose end is below the
  * leader's log start. Epochs and note go, the high watermark becomes start_offset. Journalled with
  * the next group; until that is synced plog_start_offset, plog_stable_offset and

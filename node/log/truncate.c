@@ -388,6 +388,11 @@ static void push_truncate(struct store *s, struct plog *p, const struct log_cut 
     e->next_generation = cut->next_generation;
 }
 
+uint32_t plog_generation(const struct plog *p)
+{
+    return p->generation;
+}
+
 int plog_truncate(struct store *s, struct plog *p, int64_t to_offset, struct err *err)
 {
     ASSERT(!p->deleted && to_offset >= 0);

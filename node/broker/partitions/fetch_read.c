@@ -58,6 +58,17 @@ static void fetch_find(struct broker *b, struct fetch_part *part, int64_t limit)
     part->sifted.pieces_n = 0;
 }
 
+/* A standby or a restore truncates a leader's log within its epoch. */
+static void forget_truncated(struct fetch_part *part)
+{
+    if (!part->partition || part->generation == plog_generation(part->partition->log))
+        return;
+    part->generation = plog_generation(part->partition->log);
+    part->from = part->offset;
+    part->tiered = NULL;
+    part->range.size_bytes = 0;
+}
+
 void fetch_look(struct broker *b, struct fetch_part *part, uint64_t room, bool first)
 {
     struct partition *p = part->partition;
@@ -65,6 +76,7 @@ void fetch_look(struct broker *b, struct fetch_part *part, uint64_t room, bool f
     int64_t limit = fetch_limit(b, part);
     uint64_t max = part->max_bytes < 0 ? 0 : (uint64_t)part->max_bytes;
     int64_t start = work->follower < 0 ? partition_start(p) : plog_start_offset(p->log);
+    forget_truncated(part);
     part->range = (struct plog_range){0};
     part->tiered = NULL;
     part->seen_bytes = limit == plog_end_offset(p->log) ? plog_size_bytes(p->log) : UINT64_MAX;
@@ -103,6 +115,7 @@ void fetch_verify(struct broker *b, struct fetch_part *part)
 {
     struct partition *p = part->partition;
     struct err err = {0};
+    forget_truncated(part);
     if (part->tiered && part->is_in_job)
         return;         /* the job has a copy */
     if (part->tiered) { /* the cache may have dropped it while other parts were being read */
@@ -113,7 +126,7 @@ void fetch_verify(struct broker *b, struct fetch_part *part)
         return;
     }
     if (p && plog_range_is_replaced(p->log, &part->range))
-        part->range.size_bytes = 0; /* compacted or truncated meanwhile; the client will retry */
+        part->range.size_bytes = 0; /* compacted meanwhile; the client will retry */
     if (p && part->from < plog_start_offset(p->log))
         part->range.size_bytes = 0; /* its file may be gone, although the range is verified */
     if (!p || part->error || part->range.size_bytes == 0)

@@ -20,8 +20,9 @@ struct fetch_part {
     LIST_ENTRY(fetch_part) link;       /* in the partition's list of waiters */
     bool waiting;
     int64_t offset;
-    int64_t from;       /* read position; [offset, from) has no records */
-    int32_t from_epoch; /* leader epoch in which `from` was determined */
+    int64_t from;        /* read position; [offset, from) has no records */
+    int32_t from_epoch;  /* leader epoch in which `from` was determined */
+    uint32_t generation; /* of the log to which `from` and `range` refer */
     int64_t max_bytes;
     uint64_t room;       /* its byte limit in the response */
     bool is_first;       /* may exceed room: no earlier partition has records */

@@ -2,6 +2,7 @@
  * repeats that an idempotent producer sends to a topic with `once`. */
 #include "governed.h"
 
+#include "broker/partitions/lead.h"
 #include "harness/sim_disk.h"
 
 #define TOPIC "shop.paid"
@@ -233,6 +234,26 @@ static void test_a_gap_at_the_end_is_no_reason_to_respond(void **state)
     scene_close(s);
 }
 
+/* A standby's leader truncates within its epoch, and the offsets can then get records. */
+static void test_a_truncated_gap_is_not_passed(void **state)
+{
+    (void)state;
+    struct scene *s = scene_open(1, 0);
+    append(s, "x . . .");
+    uint64_t reader = world_connect(s->shop.w);
+    send_fetch(s, reader, 1, 1);
+    world_run_ms(s->shop.w, WAIT_MS / 4);
+    struct broker *b = world_broker(s->shop.w);
+    struct partition *p = topic_by_name(b, SLICE_LIT(TOPIC))->partition[0];
+    lead_end(p);
+    assert_int_equal(plog_truncate(b->store, p->log, 2, NULL), 0);
+    p->high_watermark = s->end = 2;
+    lead_begin(b, p);
+    append(s, "x");
+    assert_int_equal(receive(s, reader, 1).first_record, 2);
+    scene_close(s);
+}
+
 /* A consumer that always finds records in other partitions reaches the end, too. */
 static void test_the_filler_goes_with_other_records(void **state)
 {
@@ -439,6 +460,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_every_offset_brings_the_next_record),
         cmocka_unit_test(test_a_gap_at_the_end_is_no_reason_to_respond),
+        cmocka_unit_test(test_a_truncated_gap_is_not_passed),
         cmocka_unit_test(test_the_filler_goes_with_other_records),
         cmocka_unit_test(test_the_last_batch_is_sent_for_its_own_gap),
         cmocka_unit_test(test_a_long_gap_is_searched_once),
