@@ -1,4 +1,4 @@
-"""deploy/quickstart stops at Ctrl-C and ignores personal settings. tests/packages/first-command runs it on bare Debian."""
+"""deploy/quickstart stops at Ctrl-C and ignores personal settings and client logs. tests/packages/first-command runs it on bare Debian."""
 import os
 import pathlib
 import shutil
@@ -18,6 +18,19 @@ trap : INT
 if mkdir "$0.interrupted" 2>/dev/null; then kill -INT 0; fi
 exec {kcat} "$@"
 """
+
+# Since version 2.5, librdkafka logs such a line in some runs, even with -q.
+LOGGING_KCAT = """#!/bin/sh
+case " $* " in *" log_level=4 "*) ;; *) echo "%6|0|GETSUBSCRIPTIONS|rdkafka| Telemetry client instance id changed" >&2 ;; esac
+exec {kcat} "$@"
+"""
+
+
+def path_with_kcat(directory, script):
+    kcat = pathlib.Path(directory, "kcat")
+    kcat.write_text(script.format(kcat=shutil.which("kcat")), encoding="utf-8")
+    kcat.chmod(0o755)
+    return f"{directory}:{os.environ['PATH']}"
 
 
 def quickstart(directory, **variables):
@@ -40,12 +53,15 @@ def test_personal_settings():
         assert done.returncode == 0 and "\n12. " in done.stdout, done
 
 
+def test_client_logs():
+    with tempfile.TemporaryDirectory() as directory:
+        done = quickstart(directory, PATH=path_with_kcat(directory, LOGGING_KCAT), PIP_NO_INDEX="1")
+        assert done.returncode == 0 and "\n12. " in done.stdout, done
+
+
 def test_interrupt():
     with tempfile.TemporaryDirectory() as directory:
-        kcat = pathlib.Path(directory, "kcat")
-        kcat.write_text(KCAT.format(kcat=shutil.which("kcat")), encoding="utf-8")
-        kcat.chmod(0o755)
-        done = quickstart(directory, PATH=f"{directory}:{os.environ['PATH']}")
+        done = quickstart(directory, PATH=path_with_kcat(directory, KCAT))
         assert done.returncode == 130 and "\n4. " in done.stdout and "\n5. " not in done.stdout, done
         assert f"dev-cluster down --dir {directory}/run/cluster" in done.stderr, done.stderr
 
