@@ -67,7 +67,7 @@ def test_damage_heals_and_what_has_no_copy_is_skipped() -> None:
         leader = c.partition("t")["leader"]
         second, third = (n for n in (1, 2, 3) if n != leader)
         change(c.node(leader)["data"], 1500)
-        read = c.kcat("-C", "-t", "t", "-o", "beginning", "-e", "-q")
+        read = c.kcat("-C", "-t", "t", "-o", "beginning", "-e", "-q", "-X", "log_level=4")
         assert read.stdout.splitlines() == ["first", *LINES] and not read.stderr, read.stderr
         node.wait(lambda: audited(c, "repaired") and audited(c, "leader-moved"))
         found = audited(c, "found")[0]
