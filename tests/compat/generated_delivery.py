@@ -24,7 +24,7 @@ ORDER = {"type": "object", "required": ["id", "total"], "properties": {
     "line": {"type": "object", "properties": {"unitPrice": {"type": "integer"}}}}}
 RULED = {"value": {"format": "json", "schema": ORDER}, "rules": [{"name": "limit", "expression": "value.total <= 1000"}]}
 TOPICS = {
-    **dict.fromkeys(("callers", "tasks", "exits", "slow", "green", "read"), RULED),
+    **dict.fromkeys(("callers", "tasks", "exits", "threads", "slow", "green", "read"), RULED),
     "signed": {**RULED, "partitions": 3, "signing": {"required": True}},
     **{name: {**RULED, "partitions": 5, "key": {"partitioner": name}} for name in ("murmur2", "crc32")},
     "unstated": {**RULED, "partitions": 5},
@@ -180,6 +180,16 @@ def test_exceptions_and_exit(n):
         assert said.count("not sent: ") == 1 and f"with key 'o-{index * 3 + 1}'" in said, said
         assert ("Invalid: payload.invalid" in said) == (index == 0), said
     assert [i for _, _, i in stored(n, "exits")] == [0, 2, 3, 5, 6, 8, 9, 11, 12, 14, 15]
+
+
+def test_the_producers_threads_import_nothing(n):
+    """The child of a fork during an import would wait for that module's lock forever."""
+    watch = ("import threading, types\nmain = threading.get_ident()\n"
+             "def find_spec(name, *_):\n    if threading.get_ident() != main:\n        print(name)\n"
+             "sys.meta_path.insert(0, types.SimpleNamespace(find_spec=find_spec))\n")
+    done = script(n, "threads", f"{watch}with Producer(SERVERS) as p:\n    for total in {GOOD}, {BAD}:\n"
+                                "        p.send(TOPIC, Order(id=1, total=total))")
+    assert "NotSent: 1 not taken" in done.stderr and done.stdout == "", done
 
 
 def test_a_timeout_names_the_records(n):

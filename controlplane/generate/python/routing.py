@@ -14,6 +14,9 @@ from typing import Any
 
 import confluent_kafka
 
+# list_topics would import this in the lookup thread. A child forked during that import would wait forever for the module.
+from confluent_kafka import admin  # noqa: F401
+
 _LOOKUP_S = 5.0
 _LOOKUP_WITHOUT_THREAD_S = 1.0
 _PATIENCE_S = 0.25  # for a lookup, if an earlier result can be used instead
