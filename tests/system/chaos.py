@@ -18,12 +18,13 @@ WRIT_BINARY and CHAOS_WRITER name the programs. Exit status 77: what it needs is
 """
 import argparse
 import collections
+import contextlib
 import glob
 import json
 import os
 import random
+import re
 import shutil
-import signal
 import struct
 import subprocess
 import sys
@@ -427,12 +428,38 @@ def load(cluster, folder):
     return acked, writer, orders
 
 
-def finish(writer, orders, timeout_s=120):
+def ignored_leaders(dumps: str) -> set[str]:
+    """The leaders that librdkafka knows, although it sends their partitions to another node. One dump could show a move."""
+    seen = collections.Counter(re.findall(r"\[(\d+)\] broker \S+/(\d+), leader_id \S+/(\d+)\n", dumps))
+    return {leader for (_, used, leader), times in seen.items() if used != leader and times > 1}
+
+
+def end_writer(cluster: Cluster, writer: subprocess.Popen, log: str, timeout_s: int = 120) -> int:
+    """Lets chaos_writer send what it has left, and returns its exit status.
+
+    A node that has just been cut off still names itself as a leader. If that response arrives right before a current one,
+    librdkafka can move the partition to that node, and take it for a preferred replica until the leader changes.
+    Only in that case, the leader is restarted. Every record must still arrive."""
+    writer.terminate()
+    restarted: set[str] = set()
+    for _ in range(timeout_s):
+        with contextlib.suppress(subprocess.TimeoutExpired):
+            return writer.wait(1)
+        with open(log, encoding="utf-8", errors="replace") as f:
+            leaders = ignored_leaders(f.read()) - restarted
+        for leader in sorted(leaders):
+            say(f"librdkafka ignores the leader {leader}, which is therefore restarted")
+            cluster.call("term", leader)
+            cluster.call("start", leader, "--wait")
+        restarted |= leaders
+    raise TimeoutError("the writer has not ended")
+
+
+def finish(cluster, folder, writer, orders):
     orders.ending = True
-    writer.send_signal(signal.SIGTERM)
-    text, _ = writer.communicate(timeout=timeout_s)
+    end_writer(cluster, writer, os.path.join(folder, "writer.log"))
     orders.join(60)
-    return json.loads(text)
+    return json.load(writer.stdout)
 
 
 def run(args, folder, net, disks):
@@ -451,7 +478,7 @@ def run(args, folder, net, disks):
             disks.copy()
             disks.lose()
             cluster.call("start", "all", "--wait")
-            outcome = finish(writer, orders)
+            outcome = finish(cluster, folder, writer, orders)
             done = {"power": 1}
         else:
             kinds = args.only.split(",")
@@ -461,7 +488,7 @@ def run(args, folder, net, disks):
                 net.mend()
             cluster.call("cont", "all")
             cluster.call("start", "all", "--wait")
-            outcome = finish(writer, orders)
+            outcome = finish(cluster, folder, writer, orders)
         n_acked, more = check_records(cluster.facts["bootstrap"], acked)
         wrong += more
         wrong += check_orders(cluster.facts["bootstrap"], orders)

@@ -10,7 +10,8 @@
 #include <string.h>
 #include <time.h>
 
-enum { PARTITIONS_MAX = 64, UNDER_WAY_MAX = 5000, FLUSH_MS = 60000, PAUSES_PER_S = 200 };
+enum { PARTITIONS_MAX = 64, UNDER_WAY_MAX = 5000, PAUSES_PER_S = 200 };
+enum { FLUSHES = 12, FLUSH_MS = 5000 };
 
 static volatile sig_atomic_t ending;
 static FILE *acked;
@@ -96,10 +97,9 @@ int main(int argc, char **argv)
         if (turn % burst == 0)
             nanosleep(&(struct timespec){0, 1000000000L / rate * burst}, NULL);
     }
-    rd_kafka_flush(rk, FLUSH_MS);
+    for (int i = 0; i < FLUSHES && rd_kafka_flush(rk, FLUSH_MS); i++)
+        rd_kafka_dump(stderr, rk); /* shows at which node, and in which queue, records wait */
     int left = rd_kafka_outq_len(rk);
-    if (left) /* shows at which node, and in which queue, they wait */
-        rd_kafka_dump(stderr, rk);
     fclose(acked);
     printf("{\"delivered\": %llu, \"failed\": %llu, \"unknown\": %d}\n", delivered, failed, left);
     return failed || left ? 1 : 0;

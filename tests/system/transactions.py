@@ -234,8 +234,7 @@ class Run:
                 if re.fullmatch(r"writ_transactions_(open|ending) [1-9].*", line)]
 
     def check(self) -> dict[str, Any]:
-        self.helpers[0].terminate()
-        assert self.helpers[0].wait(PATIENCE_S) == 0, self.text("writer.log")[-2000:]
+        assert chaos.end_writer(self.cluster, self.helpers[0], self.path("writer.log"), PATIENCE_S) == 0, self.text("writer.log")[-2000:]
         given = self.acknowledged()
         self.wait(lambda: self.offsets() == {p: len(given[p]) for p in given}, self.offsets)
         self.wait(lambda: not self.unfinished(), self.unfinished)
