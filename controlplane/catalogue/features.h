@@ -7,13 +7,14 @@
 
 /* The controller raises the cluster level when all nodes have reported that they support it. */
 enum view_level {
-    VIEW_LEVEL_FIRST,  /* release 0.1.0 */
-    VIEW_LEVEL_ONCE,   /* release 0.2.0 */
-    VIEW_LEVEL_THIRD,  /* release 0.3.0 */
-    VIEW_LEVEL_FOURTH, /* release 0.4.0 */
-    VIEW_LEVEL_FIFTH,  /* release 0.5.0 */
-    VIEW_LEVEL_SIXTH,  /* release 0.6.0 */
-    VIEW_LEVEL_LAST = VIEW_LEVEL_SIXTH,
+    VIEW_LEVEL_FIRST,   /* release 0.1.0 */
+    VIEW_LEVEL_ONCE,    /* release 0.2.0 */
+    VIEW_LEVEL_THIRD,   /* release 0.3.0 */
+    VIEW_LEVEL_FOURTH,  /* release 0.4.0 */
+    VIEW_LEVEL_FIFTH,   /* release 0.5.0 */
+    VIEW_LEVEL_SIXTH,   /* release 0.6.0 */
+    VIEW_LEVEL_SEVENTH, /* release 0.7.0 */
+    VIEW_LEVEL_LAST = VIEW_LEVEL_SEVENTH,
 };
 
 enum feature {
