@@ -117,6 +117,58 @@ static void put_default(struct bytes *out, const struct field *f)
         bytes_printf(out, "`%s`", f->standard);
 }
 
+/* The edition's defaults. The last one follows from the rule REJECTS_EXPIRED. */
+static const struct edition_value {
+    enum document_kind kind;
+    const char *path, *json;
+} edition_values[] = {
+#define DEFAULT(edition, path, json, ...) {DOCUMENT_TOPIC, path, json},
+#define POLICY(edition, path, json, ...)  {DOCUMENT_POLICY, path, json},
+#include "policy/editions/editions.def"
+    {DOCUMENT_TOPIC, "timestamp.past", "retention.time"},
+};
+
+/* NULL if the edition does not change the field's default. */
+static const char *edition_json(const struct field_table *t, const struct field *f)
+{
+    for (size_t i = 0; i < sizeof edition_values / sizeof *edition_values; i++) {
+        const struct edition_value *v = &edition_values[i];
+        if (field_table_of(v->kind) == t && strcmp(v->path, f->path) == 0)
+            return v->json;
+    }
+    return NULL;
+}
+
+static void put_unquoted(struct bytes *out, const char *json)
+{
+    bool is_quoted = json[0] == '"';
+    bytes_printf(out, "%.*s", (int)strlen(json) - 2 * is_quoted, json + is_quoted);
+}
+
+/* A description can end with the default that applies without the edition. Nodes publish it in that
+ * form, but here it would contradict the edition's default, so it moves to the same column. */
+static void put_default_and_description(struct bytes *out, const struct field_table *t,
+                                        const struct field *f)
+{
+    static const char label[] = " Default: ";
+    const char *json = edition_json(t, f);
+    const char *stated = json != NULL ? strstr(f->about, label) : NULL;
+    if (json != NULL) {
+        bytes_add_str(out, "`");
+        put_unquoted(out, json);
+        bytes_add_str(out, "`; without the edition, ");
+    }
+    if (stated == NULL) {
+        put_default(out, f);
+        bytes_printf(out, " | %s", f->about);
+        return;
+    }
+    const char *value = stated + strlen(label);
+    size_t length = strlen(value);
+    ASSERT(length > 0 && value[length - 1] == '.' && strstr(value, ". ") == NULL);
+    bytes_printf(out, "%.*s | %.*s", (int)length - 1, value, (int)(stated - f->about), f->about);
+}
+
 static void put_meanings(struct bytes *out, const struct field *f)
 {
     for (const struct field_choice *c = f->choices; c != NULL && c->name != NULL; c++) {
@@ -143,8 +195,7 @@ static void put_table(struct bytes *out, const struct field_table *t)
         if (f->third != NULL)
             bytes_printf(out, ", `%s`", f->third);
         bytes_add_str(out, " | ");
-        put_default(out, f);
-        bytes_printf(out, " | %s", f->about);
+        put_default_and_description(out, t, f);
         put_limit(out, f);
         put_meanings(out, f);
         bytes_add_str(out, " |\n");
@@ -212,9 +263,9 @@ static void put_behaviours(struct bytes *out)
 static void put_edition_value(struct bytes *out, const char *kind, const char *path,
                               const char *json, const char *effect)
 {
-    bool is_quoted = json[0] == '"';
-    bytes_printf(out, "| %s | `%s: %.*s` | %s |\n", kind, path, (int)strlen(json) - 2 * is_quoted,
-                 json + is_quoted, effect);
+    bytes_printf(out, "| %s | `%s: ", kind, path);
+    put_unquoted(out, json);
+    bytes_printf(out, "` | %s |\n", effect);
 }
 
 static void put_editions(struct bytes *out)
