@@ -110,6 +110,11 @@ def test_the_command_of_0_5_0_keeps_working() -> None:
     keeps_working("0.5.0")
 
 
+@needs("0.6.0")
+def test_the_command_of_0_6_0_keeps_working() -> None:
+    keeps_working("0.6.0")
+
+
 @needs("0.3.0", "0.4.0")
 def test_a_feature_that_was_removed_again_leaves_backups_readable() -> None:
     with Place() as place, node_of(MAIN) as n:

@@ -83,7 +83,7 @@ def test_planted_differences_are_found() -> None:
     planted = (
         (b"; the catalogue's version is", b"\n the catalogue's version is", "writ apply .* => /text gained:  the catalogue"),
         (b"/v1/deleted-topics\0", b"/v1/removed-topics\0", "GET /v1/deleted-topics => /status: 200 became 404"),
-        (b"\0leader_epoch\0", b"\0leader_EPOCH\0", "GET .*/partitions => /json/items/0/leader_epoch is missing"),
+        (b"leader_epoch\0", b"leader_EPOCH\0", "GET .*/partitions => /json/items/0/leader_epoch is missing"),
         (b"/v1/topics/%.*s\0", b"/v2/topics/%.*s\0", "deliveries to cloudevent => /json/0/json/source: "),
         (b"feature levels cannot", b"Feature levels cannot", "Kafka UpdateFeatures v1 => /json/error_message: "))
     old, report = files_of(PREVIOUS), Report(Changes(), patience_s=0)

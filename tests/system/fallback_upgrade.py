@@ -26,7 +26,7 @@ from upgrade import CLUSTER_LEVELS, MAIN, Upgraded
 
 import node
 
-# For each release, fields of a contract that need the next one.
+# For each release, fields of a contract that need the next one. No field needs a later release than 0.6.0.
 NEWER = {"0.2.0": {"index": ["/id"]}, "0.3.0": PERSONAL, "0.4.0": {"behaviour": {"decoding": "newest"}},
          "0.5.0": {"edition": 2027, "key": {"partitioner": "any"}, "timestamp": {"past": "7d"}}}
 

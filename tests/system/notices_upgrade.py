@@ -1,4 +1,4 @@
-"""Plans and changes say on standard error which backup jobs and checks of the previous release they will stop."""
+"""Plans and changes say on standard error which backup jobs and checks of an earlier release they will stop."""
 import json
 import pathlib
 import re
@@ -8,14 +8,15 @@ from typing import Any
 from backup import Place
 from commands_upgrade import PEOPLE, fill, node_of, rejected, run
 from fallback_upgrade import NEWER, upgrade
-from suites import PREVIOUS, needs
+from suites import needs
 from upgrade import CLUSTER_LEVELS, MAIN, Upgraded
 
 import node
 
-CASE_DEFAULTS = needs("previous release")
+CASE_DEFAULTS = needs("0.5.0")
+RELEASE = "0.5.0"  # the last one whose checks stop at a newer field
 PLAIN = {"kind": "Topic", "name": "shop.plain", "team": "shop", "value": {"format": "bytes"}, "timestamp": {"source": "append"}}
-FIRST, SECOND = ({**PLAIN, "name": f"shop.{name}", **NEWER[PREVIOUS]} for name in ("first", "second"))
+FIRST, SECOND = ({**PLAIN, "name": f"shop.{name}", **NEWER[RELEASE]} for name in ("first", "second"))
 BOTH = ["older.backup", "older.check"]
 
 
@@ -39,7 +40,7 @@ def notices(n: Any, *words: str) -> list[str]:
 def planned(n: Any, file: str) -> list[str]:
     codes = notices(n, "plan", "-f", file)
     assert notices(n, "plan", "-f", file, "-o", "json") == codes
-    assert run(MAIN, n, "plan", "-f", file).stdout == run(PREVIOUS, n, "plan", "-f", file).stdout
+    assert run(MAIN, n, "plan", "-f", file).stdout == run(RELEASE, n, "plan", "-f", file).stdout
     return codes
 
 
@@ -51,25 +52,25 @@ def check_passes(release: str, n: Any, place: Place) -> bool:
 def change_stops_both(n: Any, place: Place, *output: str) -> None:
     """Only the change that stops them says so, and only once for all its documents."""
     assert not notices(n, "apply", "-f", write(place, "plain.json", PLAIN), *output)
-    assert check_passes(PREVIOUS, n, place)
+    assert check_passes(RELEASE, n, place)
     file = write(place, "newer.json", FIRST, SECOND)
     assert planned(n, file) == notices(n, "apply", "-f", file, *output) == BOTH
-    rejected(PREVIOUS, n, "cannot restore", "backup", place / "b")
-    assert not check_passes(PREVIOUS, n, place) and check_passes(MAIN, n, place)
+    rejected(RELEASE, n, "cannot restore", "backup", place / "b")
+    assert not check_passes(RELEASE, n, place) and check_passes(MAIN, n, place)
     file = write(place, "more.json", FIRST, {**FIRST, "name": "shop.third"})
     assert not planned(n, file) and not notices(n, "apply", "-f", file, *output)
 
 
 def test_an_upgraded_cluster() -> None:
-    with Place() as place, Upgraded(1, PREVIOUS) as n:
+    with Place() as place, Upgraded(1, RELEASE) as n:
         fill(n)
-        run(PREVIOUS, n, "backup", place / "b")
+        run(RELEASE, n, "backup", place / "b")
         upgrade(n)
         file = write(place, "first.json", FIRST)
         assert planned(n, file) == BOTH and "if its release is before" in run(MAIN, n, "plan", "-f", file).stderr
         run(MAIN, n, "backup", place / "b")
         assert planned(n, file) == ["older.check"]
-        run(PREVIOUS, n, "backup", place / "b")
+        run(RELEASE, n, "backup", place / "b")
         change_stops_both(n, place)
 
 
@@ -77,9 +78,9 @@ def test_a_new_cluster_with_an_older_backup_job() -> None:
     with Place() as place, Upgraded(1, MAIN) as n:
         fill(n)
         node.wait(lambda: CLUSTER_LEVELS[MAIN] in n.levels())
-        run(PREVIOUS, n, "backup", place / "b")
+        run(RELEASE, n, "backup", place / "b")
         run(MAIN, n, "backup", place / "other")
-        assert f"writ backup of release {PREVIOUS}, which last ran at" in run(MAIN, n, "plan", "-f", write(place, "first.json", FIRST)).stderr
+        assert f"writ backup of release {RELEASE}, which last ran at" in run(MAIN, n, "plan", "-f", write(place, "first.json", FIRST)).stderr
         change_stops_both(n, place, "-o", "json")
 
 

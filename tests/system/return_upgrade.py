@@ -23,8 +23,10 @@ ELECTIONS_MAX = 5
 TEAM = {"kind": "Team", "name": "other"}
 TOPIC = {"kind": "Topic", "name": "other.t", "team": "other", "value": {"format": "bytes"}}
 POLICY = {"kind": "Policy", "name": "other", "prefix": "other."}
-NEWER_DOCUMENTS = [{**TOPIC, **NEWER[PREVIOUS]}, {**TOPIC, "policy_defaults": {"key.partitioner": "any"}},
-                   {**POLICY, "defaults": {"key": {"partitioner": "any"}}}, {**POLICY, "defaults": {"timestamp": {"past": "forever"}}}]
+# For a release, documents that need the next one.
+NEWER_DOCUMENTS = {
+    "0.5.0": [{**TOPIC, **NEWER["0.5.0"]}, {**TOPIC, "policy_defaults": {"key.partitioner": "any"}},
+              {**POLICY, "defaults": {"key": {"partitioner": "any"}}}, {**POLICY, "defaults": {"timestamp": {"past": "forever"}}}]}
 
 
 def controller(c: Upgraded, *among: int) -> int:
@@ -97,31 +99,49 @@ def test_nodes_return_with_all_that_they_have_stored() -> None:
         node.wait(lambda: CLUSTER_LEVELS[MAIN] in c.levels())
 
 
-def test_the_level_waits_for_a_node_that_is_down() -> None:
+def level_waits_for_a_node_that_is_down(release: str) -> None:
     """The observer is upgraded last, so the controller keeps its majority and the last report of the stopped voter."""
     def awaited(document: dict[str, Any]) -> str:
         status, problem, _ = c.http("POST", "/v1/apply", {"documents": [TEAM, document]})
         assert status == 503 or problem.get("code") == "nodes.older", (document, problem)
         return str(problem["detail"])
 
-    with Upgraded(3, PREVIOUS) as c:
+    def has_reported_upgrade(number: int) -> bool:
+        nodes = c.at(controller(c, 1, 2, 3), "GET", "/v1/status")[1]["nodes"]
+        return any(n["node"] == number and n.get("version") not in (None, release) for n in nodes)
+
+    documents = NEWER_DOCUMENTS.get(release, [])
+    with Upgraded(3, release) as c:
         c.call("add", "--wait")
         for number in 1, 2, 3:
             c.restart(number)
-        for document in NEWER_DOCUMENTS:
+        for document in documents:
             node.wait(lambda document=document: "for node 4:" in awaited(document))
         # A contract stores these values as omitted fields.
         c.apply_at_new_level([TEAM, {**TOPIC, "name": "other.plain", "edition": "none", "key": {"partitioner": "any"}}])
         stopped = controller(c, 1, 2, 3) % 3 + 1
         c.call("kill", str(stopped))
         c.restart(4)
-        node.wait(lambda: f"for node {stopped}:" in awaited(NEWER_DOCUMENTS[0]))
-        start(c, stopped, PREVIOUS)
+        node.wait(lambda: has_reported_upgrade(4))
+        for document in documents:
+            node.wait(lambda document=document: f"for node {stopped}:" in awaited(document))
+        change_catalogue(c)
+        start(c, stopped, release)
         assert c.at(stopped, "GET", "/v1/topics/other.plain")[0] == 200
-        assert c.levels() == [CLUSTER_LEVELS[PREVIOUS]] and {directory_format(c, number) for number in (1, 2, 3, 4)} == {format_of(PREVIOUS)}
+        assert c.levels() == [CLUSTER_LEVELS[release]] and {directory_format(c, number) for number in (1, 2, 3, 4)} == {format_of(release)}
         c.restart(stopped)
-        for document in NEWER_DOCUMENTS:
+        node.wait(lambda: CLUSTER_LEVELS[MAIN] in c.levels())
+        for document in documents:
             c.apply_at_new_level([document])
+
+
+def test_the_level_waits_for_a_node_that_is_down() -> None:
+    level_waits_for_a_node_that_is_down(PREVIOUS)
+
+
+@needs("0.5.0")
+def test_newer_documents_wait_for_a_node_of_0_5_0() -> None:
+    level_waits_for_a_node_that_is_down("0.5.0")
 
 
 if __name__ == "__main__":

@@ -307,6 +307,16 @@ def test_one_node_after_0_5_0_was_killed() -> None:
     one_node_opens("0.5.0", "kill")
 
 
+@needs("0.6.0")
+def test_one_node_after_0_6_0_stopped() -> None:
+    one_node_opens("0.6.0", "term")
+
+
+@needs("0.6.0")
+def test_one_node_after_0_6_0_was_killed() -> None:
+    one_node_opens("0.6.0", "kill")
+
+
 def backup_is_restored(release: str, with_summaries: bool = False) -> None:
     with Upgraded(1, release) as old, Upgraded(1, MAIN) as new, Place() as place:
         old.fill_as(release, with_summaries)
@@ -347,6 +357,11 @@ def test_a_backup_of_0_4_0_is_restored() -> None:
 @needs("0.5.0")
 def test_a_backup_of_0_5_0_is_restored() -> None:
     backup_is_restored("0.5.0")
+
+
+@needs("0.6.0")
+def test_a_backup_of_0_6_0_is_restored() -> None:
+    backup_is_restored("0.6.0")
 
 
 @suite("soak")
@@ -431,7 +446,12 @@ def test_three_nodes_go_from_0_5_0_one_by_one() -> None:
     three_nodes_go_from("0.5.0")
 
 
-@needs("0.1.0", "0.2.0", "0.3.0", "0.4.0", "0.5.0")
+@needs("0.6.0")
+def test_three_nodes_go_from_0_6_0_one_by_one() -> None:
+    three_nodes_go_from("0.6.0")
+
+
+@needs("0.1.0", "0.2.0", "0.3.0", "0.4.0", "0.5.0", "0.6.0")
 def test_three_nodes_go_through_every_release() -> None:
     with Upgraded(3) as c:
         c.fill()
@@ -443,6 +463,7 @@ def test_three_nodes_go_through_every_release() -> None:
         c.fill_0_4_0()
         roll(c, "0.5.0")
         c.fill_0_5_0()
+        roll(c, "0.6.0")
         roll(c, MAIN)
         go_on(c)
 
@@ -487,6 +508,11 @@ def test_writ_upgrade_from_0_4_0() -> None:
 @needs("0.5.0")
 def test_writ_upgrade_from_0_5_0() -> None:
     writ_upgrade_leads_through("0.5.0")
+
+
+@needs("0.6.0")
+def test_writ_upgrade_from_0_6_0() -> None:
+    writ_upgrade_leads_through("0.6.0")
 
 
 def writ_upgrade_leads_through(release: str) -> None:
@@ -620,6 +646,11 @@ def test_the_level_rises_with_the_last_node_of_0_4_0() -> None:
 @needs("0.5.0")
 def test_the_level_rises_with_the_last_node_of_0_5_0() -> None:
     level_rises_with_the_last_node("0.5.0")
+
+
+@needs("0.6.0")
+def test_the_level_rises_with_the_last_node_of_0_6_0() -> None:
+    level_rises_with_the_last_node("0.6.0")
 
 
 if __name__ == "__main__":

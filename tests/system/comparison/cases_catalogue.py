@@ -1,8 +1,13 @@
 """Documents, plans and the schema registry."""
+import contextlib
+import http.client
 import json
 import re
+import subprocess
+import urllib.parse
 from typing import Any
 
+from comparison.results import parse_output
 from comparison.shop import (
     JSON,
     KEY,
@@ -56,6 +61,7 @@ def documents(s: Side) -> None:
         s.await_leaders()
         s.run(f"delete {kind} extra --reason unused")
     s.show("topic list", "get topics --team shop --mode shadow", "describe topic shop.full", "describe topic shop.parcels")
+    s.get(*(f"/v1/topics/shop.{name}/fields" for name in ("full", "rows", "parcels")))
     s.query("get team shop -o yaml")
     s.on_terminal("get topics")
     s.on_terminal("describe topic shop.rows")
@@ -209,4 +215,37 @@ def program(s: Side) -> None:
     s.query("check-config wrong.conf", "serve --config wrong.conf", fails=True)
 
 
-PARTS = (documents, plans, exports, drafts, proposals, registry, adoption, deletion, program)
+def development(s: Side) -> None:
+    """The command is its own node."""
+    def send(url: str, value: str) -> dict[str, Any]:
+        with contextlib.closing(http.client.HTTPConnection(urllib.parse.urlsplit(url).netloc, timeout=120)) as connection:
+            connection.request("POST", "/v1/topics/shop.tried/records", value, {"Content-Type": "application/json"})
+            response = connection.getresponse()
+            return {"status": response.status, "code": json.load(response).get("code")}
+
+    s.write("tried.json", topic("tried"))
+    line = "dev -f tried.json --data tried --port 0 -o json"
+    with subprocess.Popen([s.program, *line.split()], env=s.environment(), cwd=s.directory, stdout=subprocess.PIPE, stderr=subprocess.DEVNULL) as dev:
+        try:
+            assert dev.stdout
+            printed = parse_output(dev.stdout.readline())
+            s.alias(printed["json"]["token"], "token of writ dev")
+            for name in "bootstrap", "admin", "events":
+                s.alias(printed["json"][name], f"{name} of writ dev")
+            s.step(f"writ {line}", lambda: (printed, None))
+            s.note("records sent to writ dev", [send(printed["json"]["events"], order(total)) for total in (1, -1)])
+        finally:
+            dev.terminate()
+        s.note("the end of writ dev", {"output": dev.stdout.read().decode(), "exit": dev.wait()})
+
+
+def edition(s: Side) -> None:
+    s.query("upgrade --edition 2027 --dry-run")
+    for is_dry_run in True, False:
+        s.http("PUT /v1/cluster/edition", {"edition": 2027, "dry_run": is_dry_run})
+    s.run("upgrade --edition 2027")
+    s.apply(topic("later"))
+    s.show("get topic shop.later")
+
+
+PARTS = (documents, plans, exports, drafts, proposals, registry, adoption, deletion, program, development, edition)

@@ -44,6 +44,7 @@ def one_node(s: Side) -> None:
     s.on_terminal("status")
     s.get("/healthz", "/readyz", "/syncz", "/v1/histories")
     s.get("/metrics", shape=metrics_of)
+    s.get("/v1/usage", "/v1/usage?team=shop")
     s.http("PUT /v1/teams/hr", {}, {"X-Request-Id": "request-1"})
     s.get("/v1/logs?request_id=request-1", until=lambda page: page["items"])
     s.show("logs --request-id request-1")
@@ -120,6 +121,15 @@ def damage(s: Side) -> None:
     s.get("/v1/damage", until=lambda found: not found["nodes"][0]["ranges"])
     s.show("read shop.orders --from start")
     s.http("POST /v1/scrub?topic=shop.orders")
+
+
+def unused(s: Side) -> None:
+    path = "/v1/unused?principal=anonymous&for=1s"
+    s.get(path, until=lambda found: found["groups"]["count"])
+    s.query("delete unused anonymous --for 1s", fails=True)
+    s.http(f"DELETE {path}", fails=True)
+    s.http(f"DELETE {path}&accept=loses-offsets")
+    s.run("delete unused anonymous --for 1s --accept loses-offsets")
 
 
 def two_nodes(s: Side) -> None:
@@ -204,5 +214,5 @@ def recovery(s: Side) -> None:
     s.get("/v1/histories")
 
 
-STORAGE = (one_node, findings, backups, damage)
+STORAGE = (one_node, findings, backups, damage, unused)
 CLUSTER = (two_nodes, join_tokens, outage, membership, recovery)

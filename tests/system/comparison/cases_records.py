@@ -265,6 +265,8 @@ def webhooks(s: Side) -> None:
     s.http(f"PUT {path}/headers", {"headers": ["X-Shop: one"]})
     s.run("webhook headers value --set", "X-Shop: two\n")
     s.query("webhook headers value")
+    key = {"key": "01" * 32}
+    s.http("POST /v1/restore/secrets", key | s.http("POST /v1/backups/secrets", key)["items"][0])
     s.receiver.deliveries.clear()
     for action in "test", "pause", "resume":
         s.run(f"webhook {action} value")

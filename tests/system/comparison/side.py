@@ -122,11 +122,13 @@ class Side(contextlib.ExitStack):
 
     # ---- commands ----
 
+    def environment(self) -> dict[str, str]:
+        inherited = {name: value for name, value in os.environ.items() if name == "PATH" or name.endswith("SAN_OPTIONS")}
+        return inherited | {"HOME": str(self.directory), "TZ": "UTC", "COLUMNS": "200"}
+
     def execute(self, line: str, stdin: str = "", token: str = "", stdout: int = subprocess.PIPE) -> subprocess.CompletedProcess[bytes]:
         """Runs a command without comparing it."""
-        env = {name: value for name, value in os.environ.items() if name == "PATH" or name.endswith("SAN_OPTIONS")}
-        env |= {"HOME": str(self.directory), "TZ": "UTC", "COLUMNS": "200", "WRIT_SERVER": self.n.me["admin"],
-                "WRIT_TOKEN": token or self.n.status["token"]}
+        env = self.environment() | {"WRIT_SERVER": self.n.me["admin"], "WRIT_TOKEN": token or self.n.status["token"]}
         return subprocess.run([self.program, *shlex.split(line)], input=stdin.encode(), env=env, cwd=self.directory, stdout=stdout,
                               stderr=subprocess.PIPE, timeout=200, check=False)
 

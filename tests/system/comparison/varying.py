@@ -34,7 +34,7 @@ RANDOM = [
     ("POST /v1/webhooks/.*/secret", "/public_key"),
     ("erase export|/erasures/export", "/erasures/(key|salt|digest)|/identities"),
     ("/histories", "/chain/(id|parent)"),
-    ("/secret/export", "^/json/sealed"),
+    ("/secret/export|/backups/secrets", "^/json(/items)?/sealed"),
     ("/restore/users", "/(salt|stored_key|server_key|sha256)"),
     ("/v1/activity", "^/json/start"),
     ("logs", "^/json/follow"),
@@ -58,6 +58,7 @@ MEASURED = [
     ("logs", "/(seq|took_us)"),
     ("transaction list", "/open_ms"),
     ("DescribeLogDirs", "/usable_bytes"),
+    ("/v1/usage|team", "/(connections|validation_ms|in_bytes|out_bytes)"),
 ]
 # Parts of text. The groups of the pattern vary, and RELEASE stands for the version of either program.
 TEXTS = [
