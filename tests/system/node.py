@@ -314,6 +314,7 @@ def main(module, jobs=1):
         chosen = [n for n in names if (n == asked[1:] if asked.startswith("=") else asked in n)]
     if not chosen:
         sys.exit(f"{module.__file__}: no test matches {asked!r}; it has: {' '.join(names) or 'none'}")
+    print(f"program: {BINARY} (set WRIT_BINARY to test another)", file=sys.stderr, flush=True)
     if jobs > 1 and not asked:
         sys.exit(1 if side_by_side(module.__file__, names, jobs) else 0)
     gc.freeze()  # or the collector would examine all imported modules again, also in each copy of this process
