@@ -105,7 +105,7 @@ def check_catalogue(findings, new, growths):
     others = project(new, [g for g in growths if g.operation.name != "erasure"], YEARS, gauge)
     findings.check("age.catalogue-without-erasures", others < most, f"{text(others, gauge)} in {YEARS} years; the limit is {text(most, gauge)}")
     total = project(new, growths, YEARS, gauge)
-    findings.target("age.catalogue-in-ten-years", total <= most, text(total, gauge), text(most, gauge))
+    findings.target("age.catalogue-in-ten-years", total <= most, text(total, gauge), text(most, gauge), total / (1 << 20))
 
 
 def show(findings, gauge, after, most):

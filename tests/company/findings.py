@@ -3,29 +3,24 @@ import collections
 import contextlib
 import traceback
 
-from paths import ROOT
+import paths  # noqa: F401
+from expected_failures import LIST, ceilings_of, excess
 
-LIST = "tests/expected-failures.txt"
 Target = collections.namedtuple("Target", "is_met value wanted")
-
-
-def read_list(text=None):
-    """Returns the name, the kind and the fault of each line."""
-    text = (ROOT / LIST).read_text() if text is None else text
-    return [line.split(None, 2) for line in text.splitlines() if line.strip() and not line.startswith("#")]
 
 
 class Findings:
     """The name of a check or a target begins with its step and a period, as in `age.catalogue`."""
 
-    def __init__(self, listed=(), scale=1, say=print):
+    def __init__(self, listed=(), scale=1, say=print, has_ceilings=False):
+        """has_ceilings: the run has the load for which the ceilings are stated."""
         self.say, self.checks, self.targets, self.figures = say, {}, {}, []
         self.known = {name: fault for name, kind, fault in listed if kind == "company" or (kind == "company>=1" and scale >= 1)}
-        self.varying = {name: fault for name, kind, fault in listed if kind == "varies"}
+        self.ceilings, self.has_ceilings, self.excesses = ceilings_of(listed), has_ceilings, []
 
     def expected(self, name):
         """The listed fault that explains a failure, or None."""
-        return self.known.get(name) or self.varying.get(name)
+        return self.known.get(name)
 
     def check(self, name, ok, detail=""):
         """A check that is made several times keeps its first failure."""
@@ -35,8 +30,10 @@ class Findings:
                 self.say(f"  {'expected failure' if self.expected(name) else 'FAIL'} {name}: {self.checks[name][1][:600]}")
         return bool(ok)
 
-    def target(self, name, is_met, value, wanted):
-        """A missed target is reported, but does not fail the run, because most depend on the machine's speed."""
+    def target(self, name, is_met, value, wanted, result):
+        """A missed target is reported. It fails the run only if `result`, a number in the unit of its line, is beyond its ceiling."""
+        if self.has_ceilings and name in self.ceilings and (problem := excess(name, result, self.ceilings[name])):
+            self.excesses.append(problem)
         self.targets[name] = Target(bool(is_met), text_of(value), text_of(wanted))
 
     def figure(self, name, value, limit=""):
@@ -63,7 +60,7 @@ class Findings:
                     found.append(f"{name} is in {LIST}, but was not checked")
             elif self.checks[name][0]:
                 found.append(f"{name} passes; remove it from {LIST} ({self.checks[name][1]})")
-        return found
+        return found + self.excesses
 
 
 def text_of(value):

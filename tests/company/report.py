@@ -24,11 +24,11 @@ def show_table(rows):
 
 def show_targets(findings):
     for name, (is_met, value, wanted) in sorted(findings.targets.items(), key=lambda item: not item[1].is_met):
-        fault = findings.varying.get(name)
+        ceiling = findings.ceilings.get(name)
         if is_met:
-            print(f"met    {name}: {value} (target: {wanted})" + ("; listed as missed" if fault else ""))
+            print(f"met    {name}: {value} (target: {wanted})" + ("; listed as missed" if ceiling else ""))
         else:
-            print(f"MISSED {name}: {value} (target: {wanted}); " + ("expected" if fault else f"not in {LIST}"))
+            print(f"MISSED {name}: {value} (target: {wanted}); " + (f"listed with the ceiling {ceiling.number:g}" if ceiling else f"not in {LIST}"))
 
 
 def show(rows, findings, problems):

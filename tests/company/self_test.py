@@ -19,8 +19,11 @@ import disks
 import load
 import report
 from bucket import Bucket
-from findings import Findings, read_list
-from paths import HERE
+from findings import Findings
+from paths import HERE, ROOT
+
+# isort: split
+from expected_failures import ceilings_of, read_list
 
 from node import main, wait
 
@@ -142,12 +145,12 @@ def test_free_space_follows_use(_disk):
     assert free_mib() == 64
 
 
-def test_expected_failures_must_fail_unless_they_vary():
-    listed = read_list("# comment\na.x company A fault.\nb.x company>=1 Another fault.\nc.x varies A third.\nd simulator A fourth.\n")
+def test_expected_failures_must_fail():
+    listed = read_list("# comment\na.x company A fault.\nb.x company>=1 Another fault.\nc.x varies<=1 A third.\nd simulator A fourth.\n")
     for scale, results, skipped, problems in [
             (0.1, [("a.x", False), ("a.x", True), ("b.x", True)], (), 0), (0.1, [("a.x", True)], (), 1),
             (0.1, [("a.x", False), ("b.x", False)], (), 1), (1, [("a.x", False)], (), 1), (1, [("a.x", False)], ("b",), 0),
-            (0.1, [("c.x", False)], ("a",), 0), (0.1, [("c.x", True)], ("a",), 0), (0.1, [("d", False)], ("a",), 1)]:
+            (0.1, [("c.x", False)], ("a",), 1), (0.1, [("c.x", True)], ("a",), 0), (0.1, [("d", False)], ("a",), 1)]:
         findings = Findings(listed, scale, lambda _: None)
         for name, ok in results:
             findings.check(name, ok)
@@ -156,7 +159,7 @@ def test_expected_failures_must_fail_unless_they_vary():
 
 def test_the_list_is_well_formed():
     listed = read_list()
-    assert {kind for _, kind, _ in listed} <= {"simulator", "unit", "company", "company>=1", "varies"}
+    assert {kind for name, kind, _ in listed if name not in ceilings_of(listed)} <= {"simulator", "unit", "company", "company>=1", "tolerated"}
     assert len({name for name, _, _ in listed}) == len(listed)
 
 
@@ -166,17 +169,43 @@ def test_each_fault_of_the_kind_unit_has_its_case():
 
 
 def test_missed_targets_are_printed_as_missed():
-    findings, printed = Findings(read_list("a.x varies A fault.\nb.x varies Another fault.\n")), io.StringIO()
+    findings, printed = Findings(read_list("a.x varies<=4 A fault.\nb.x varies<=4 Another fault.\n")), io.StringIO()
     for name, value in ("a.x", 2), ("b.x", 1), ("c.x", 3):
-        findings.target(name, value <= 1, value, 1)
+        findings.target(name, value <= 1, value, 1, value)
     with contextlib.redirect_stdout(printed):
         report.show([report.Row("slow", 9, 2, 1, 1, "ok"), report.Row("fast", 9, 1, 1, 1, "ok")], findings, findings.problems())
     lines = printed.getvalue().splitlines()
     assert [line.split()[0] for line in lines if " missed " in line and " s " in line] == ["slow"], lines
     assert [line for line in lines if ".x" in line] == [
-        "met    b.x: 1 (target: 1); listed as missed", "MISSED a.x: 2 (target: 1); expected",
+        "met    b.x: 1 (target: 1); listed as missed", "MISSED a.x: 2 (target: 1); listed with the ceiling 4",
         "MISSED c.x: 3 (target: 1); not in tests/expected-failures.txt"], lines
     assert lines[-1].startswith("ok:") and lines[-1].endswith("missed targets: 2 of 3"), lines
+
+
+def test_a_result_beyond_its_ceiling_fails_only_a_run_that_has_ceilings():
+    listed = read_list()
+    for name, (relation, number) in ceilings_of(listed).items():
+        worse = number * (1.01 if relation == "<=" else 0.99)
+        for result, has_ceilings, problems in (number, True, 0), (worse, True, 1), (math.nan, True, 1), (worse, False, 0):
+            findings = Findings([line for line in listed if line[0] == name], has_ceilings=has_ceilings)
+            findings.target(name, False, result, 0, result)
+            assert len(findings.problems()) == problems, (name, result)
+
+
+def test_a_script_can_compare_a_result_with_its_ceiling():
+    name, ceiling = next((name, c) for name, c in ceilings_of(read_list()).items() if c.relation == "<=")
+    for line, result, status in (name, ceiling.number, 0), (name, ceiling.number + 1, 1), ("not.listed", 0, 1):
+        done = subprocess.run([ROOT / "tests/lib/expected_failures.py", line, str(result)], capture_output=True, check=False)
+        assert done.returncode == status, done
+
+
+def test_each_ceiling_is_compared_with_a_result():
+    company = "".join(path.read_text() for path in HERE.glob("*.py"))
+    targets = set(re.findall(r'\.target\("([^"]+)"', company))
+    targets |= {f"{event}.{name}" for event in re.findall(r'(?m)^    "([\w-]+)": \(', (HERE / "story.py").read_text()) for name in targets}
+    others = "".join(path.read_text() for path in (*ROOT.glob("tests/bench/run_*"), ROOT / "tests/network/main.py", ROOT / ".ci/release-steps"))
+    named = set(re.findall(r"\b(?:benchmark|release-check)\.[\w-]+", others))
+    assert ceilings_of(read_list()).keys() - targets == named
 
 
 def test_the_load_leaves_the_wanted_share_idle():

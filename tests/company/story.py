@@ -19,7 +19,8 @@ import week_copies
 import week_disks
 import week_nodes
 from company import BACKUP, Company, say
-from findings import Findings, read_list
+from expected_failures import read_list
+from findings import Findings
 from probes import PULSE, QUIET
 from traffic import Traffic
 from week import Week
@@ -104,7 +105,8 @@ The cluster keeps running, with its supervisor, its bucket and an hourly backup 
 
 def run(options, detach):
     """Returns the exit status. With --keep, passes it to detach() instead, and serves until a signal ends the process."""
-    findings, rows, sites, start = Findings(read_list(), options.scale, say), [], [], time.monotonic()
+    has_ceilings = options.scale == 1 and not (options.idle or options.endure or options.standby or options.source)
+    findings, rows, sites, start = Findings(read_list(), options.scale, say, has_ceilings), [], [], time.monotonic()
     say(f"six nodes, with --seed {options.seed} --scale {options.scale:g}")
     age.check_coverage(findings)
     settings = (week_careless.SETTINGS if "careless-team" in options.steps else {}) | dict(pair.split("=", 1) for pair in options.set)
@@ -129,7 +131,7 @@ def run(options, detach):
         findings.check("company.crashes", not company.supervisor.crashes, company.supervisor.crashes[:3])
         minutes = (time.monotonic() - start) / 60
         if options.scale <= 1 and not options.endure:
-            findings.target("company.minutes", minutes <= RUN_MINUTES, minutes, RUN_MINUTES)
+            findings.target("company.minutes", minutes <= RUN_MINUTES, minutes, RUN_MINUTES, minutes)
         problems = findings.problems(skipped=set(STEPS) - set(options.steps))
         report.show(rows, findings, problems)
         if options.logs:

@@ -51,8 +51,8 @@ class Week:
     def check(self, name, ok, detail):
         return self.findings.check(f"{self.event}.{name}", ok, detail)
 
-    def target(self, name, is_met, value, wanted):
-        self.findings.target(f"{self.event}.{name}", is_met, value, wanted)
+    def target(self, name, is_met, value, wanted, result):
+        self.findings.target(f"{self.event}.{name}", is_met, value, wanted, result)
 
     def patience_s(self, name, usual_s):
         """An expected failure gets the time that a correct cluster usually needs. Other checks allow for an overloaded machine."""
@@ -134,7 +134,7 @@ class Week:
         if target_s and row.pause_s > target_s and self.is_timed:
             self.company.say(f"  {self.explain_longest_wait(start)}")
         if target_s:
-            self.target("pause-target", row.pause_s <= target_s, duration(row.pause_s), duration(target_s))
+            self.target("pause-target", row.pause_s <= target_s, duration(row.pause_s), duration(target_s), row.pause_s)
         if self.is_timed:
             self.check("pause", row.pause_s < PAUSE_MAX_S,
                        f"a write waited {row.pause_s:.1f} s; {self.traffic.describe_waits(start, PAUSE_MAX_S / 2)}")

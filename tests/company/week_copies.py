@@ -50,7 +50,7 @@ def check_backups(week, runs):
     if all(done.returncode for done in runs):
         runs.append(week.company.backup(check=False))
     succeeded = sum(not done.returncode for done in runs)
-    week.findings.target("company.every-backup", succeeded == len(runs), f"{succeeded} succeeded", len(runs))
+    week.findings.target("company.every-backup", succeeded == len(runs), f"{succeeded} succeeded", len(runs), len(runs) - succeeded)
     assert succeeded, f"all {len(runs)} backups failed, the last without any fault: {runs[-1].stderr[-1000:]}"
 
 

@@ -29,8 +29,9 @@ def bulk_load(week):
     seconds, cpu_s, operations, files, lone = (after - first for first, after in zip(before, counters(), strict=True))
     week.more_spans = load["spans"]
     week.more_waits, rate = load["round_trips"], operations / seconds / len(company.nodes)
-    week.target("mb-per-second", load["mb_s"] >= ACCEPTED_SHARE * load["offered_mb_s"], load["mb_s"], load["offered_mb_s"])
-    week.target("wait-with-queue", max(load["waits"]) <= BULK_PAUSE_S, duration(max(load["waits"])), duration(BULK_PAUSE_S))
+    week.target("mb-per-second", load["mb_s"] >= ACCEPTED_SHARE * load["offered_mb_s"], load["mb_s"], load["offered_mb_s"], load["mb_s"])
+    wait_s = max(load["waits"])
+    week.target("wait-with-queue", wait_s <= BULK_PAUSE_S, duration(wait_s), duration(BULK_PAUSE_S), wait_s)
     week.findings.figure("bulk-load: cores that the nodes use", cpu_s / seconds)
     if week.is_timed:  # a long wait alone could be due to the processors
         week.check("checkpoints", max(load["round_trips"]) < STALL_S or lone <= files / 2,
@@ -60,7 +61,8 @@ def slow_disk(week):
         p90_s = quantile(week.waits(start), 0.9)
         if week.ordinary_p90_s:
             week.company.say(f"  90th percentile {duration(p90_s)} {week.profile.explain(start, time.monotonic())}")
-            week.target("90th-percentile", p90_s <= 2 * week.ordinary_p90_s, duration(p90_s), duration(2 * week.ordinary_p90_s))
+            week.target("90th-percentile", p90_s <= 2 * week.ordinary_p90_s, duration(p90_s), duration(2 * week.ordinary_p90_s),
+                        p90_s / week.ordinary_p90_s)
         week.expect("in-sync", 1, lambda: in_sync_sets(week, number, QUIET))
 
 

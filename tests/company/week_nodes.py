@@ -24,7 +24,7 @@ def rolling_restart(week):
     leaders = [n["leaders"] for n in week.members()]
     week.findings.figure(f"{week.event}: seconds for the slowest node", longest_s)
     even = math.ceil(sum(leaders) / len(leaders))
-    week.target("most-leaderships", max(leaders) <= even, max(leaders), even)
+    week.target("most-leaderships", max(leaders) <= even, max(leaders), even, max(leaders) / even)
 
 
 def votes(week):
@@ -75,6 +75,6 @@ def added_nodes(week):
     time.sleep(week.seconds(20, 0))
     used = [n.disk.used_bytes for n in company.nodes.values()]
     moved, share = replicas(), 3 * len(week.catalogue.partitions) * len(numbers) // len(used)
-    week.target("replicas-on-them", moved >= share, moved, share)
+    week.target("replicas-on-them", moved >= share, moved, share, moved)
     fullest = max(used) * len(used) / sum(used)
-    week.target("most-bytes", fullest <= FULLEST_MAX, f"{fullest:.2f} times the mean", FULLEST_MAX)
+    week.target("most-bytes", fullest <= FULLEST_MAX, f"{fullest:.2f} times the mean", FULLEST_MAX, fullest)

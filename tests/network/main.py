@@ -1,11 +1,13 @@
 """Measures how long unmodified clients pause when a node fails. WRIT_BINARY names the program.
 
-A missed target is only reported. The run fails if a send fails or an acknowledged record is missing.
+A missed target is only reported. The run fails if a send fails, if an acknowledged record is missing, or if a pause on the
+default network exceeds its ceiling in tests/expected-failures.txt.
 """
 import argparse
 import collections
 import contextlib
 import pathlib
+import runpy
 import shutil
 import signal
 import sys
@@ -26,6 +28,8 @@ JAVA = ("java", "-Xmx256m", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-XX:
 Library = collections.namedtuple("Library", "command format")
 LIBRARIES = {"java": Library(JAVA, "java"), "librdkafka": Library((*PYTHON, "librdkafka"), "librdkafka"),
              "aiokafka": Library((*PYTHON, "aiokafka"), "json")}
+is_tolerated = runpy.run_path(str(HERE.parent / "lib/expected_failures.py"))["is_tolerated"]
+DELAY_MS, LOSS_PERCENT = 1, 0.1
 MEMORY = pathlib.Path("/run")  # a tmpfs of this run, so that the machine's disk does not count
 
 
@@ -35,8 +39,8 @@ def parse():
     parser.add_argument("--library", action="append", choices=LIBRARIES, help="run only these clients; can be repeated")
     parser.add_argument("--controller", action="store_true", help="the node that fails is the controller")
     parser.add_argument("--client-config", action="store_true", help="use the settings of writ client-config in every scenario")
-    parser.add_argument("--delay-ms", type=float, default=1, help="the delay of a packet (default: %(default)s)")
-    parser.add_argument("--loss-percent", type=float, default=0.1, help="the share of packets that is lost (default: %(default)s)")
+    parser.add_argument("--delay-ms", type=float, default=DELAY_MS, help="the delay of a packet (default: %(default)s)")
+    parser.add_argument("--loss-percent", type=float, default=LOSS_PERCENT, help="the share of packets that is lost (default: %(default)s)")
     parser.add_argument("--logs", type=pathlib.Path, default=WORK / "logs", help="where the logs of nodes and clients go")
     options = parser.parse_args()
     if unknown := set(options.scenarios) - set(SCENARIOS):
@@ -77,19 +81,27 @@ def show(results, target_s):
                          "missed" if result.pause_s > target_s else "met", result.missing, failed), flush=True)
 
 
+def exceeds_ceiling(name, results, options):
+    if name != "rolling-update" or (options.delay_ms, options.loss_percent) != (DELAY_MS, LOSS_PERCENT):
+        return False
+    pauses = [result.pause_s for result in results if result.library == "aiokafka" and not result.client.endswith("producer")]
+    return not is_tolerated("benchmark.network", max(pauses, default=0))
+
+
 def main():
     options = parse()
     signal.signal(signal.SIGTERM, lambda *_: sys.exit(1))  # the first process of a PID namespace has no default action
     run("mount", "-t", "tmpfs", "tmpfs", MEMORY)
-    missed = failed = missing = 0
+    missed = failed = missing = exceeded = 0
     for name in dict.fromkeys(options.scenarios or SCENARIOS):
         results = measure(name, options)
         show(results, SCENARIOS[name].target_s)
         missed += sum(result.pause_s > SCENARIOS[name].target_s for result in results)
+        exceeded += exceeds_ceiling(name, results, options)
         failed += sum(result.failed.total() for result in results)
         missing += sum(result.missing for result in results)
-    print(f"\n{'FAILED' if failed or missing else 'ok'}: missing records: {missing}; failed sends: {failed}; missed targets: {missed}")
-    return int(failed + missing > 0)
+    print(f"\n{'FAILED' if failed or missing or exceeded else 'ok'}: missing records: {missing}; failed sends: {failed}; missed targets: {missed}")
+    return int(failed + missing + exceeded > 0)
 
 
 if __name__ == "__main__":
