@@ -3,6 +3,7 @@
 #include "base/json.h"
 #include "base/json_write.h"
 #include "link/identity.h"
+#include "policy/editions/years.h"
 
 #include <sodium.h>
 #include <stdio.h>
@@ -154,6 +155,14 @@ static int read_production(struct reader *r, struct link_production *p)
     return get_text(r, obj, "administrator", p->administrator, sizeof p->administrator);
 }
 
+static int read_edition(struct reader *r, int64_t *year)
+{
+    int e = get_int(r, 0, "edition", 1, EDITION_LAST, year);
+    if (!e && !edition_exists(*year))
+        return wrong(r, "edition");
+    return e;
+}
+
 static int read_bundle(struct reader *r, struct link_bundle *b)
 {
     struct link_identity *id = &b->identity;
@@ -184,7 +193,7 @@ static int read_bundle(struct reader *r, struct link_bundle *b)
     e = e ? e : read_voters(r, b);
     e = e || !b->production.is_on ? e : read_production(r, &b->production);
     if (!e && has_edition)
-        e = get_int(r, 0, "edition", LINK_EDITION_FIRST, LINK_EDITION_LAST, &edition);
+        e = read_edition(r, &edition);
     b->edition = (int32_t)edition;
     id->node_id = (int32_t)node;
     b->raft_id = (uint64_t)raft;

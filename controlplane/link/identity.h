@@ -43,8 +43,6 @@ struct link_production {
     uint8_t verifiers[LINK_VERIFIERS_BYTES];        /* of the administrator's first password */
 };
 
-enum { LINK_EDITION_FIRST = 2027, LINK_EDITION_LAST = 2027 }; /* policy/editions/edition.h */
-
 /* What a node starts with. A single node makes itself one. */
 struct link_bundle {
     struct link_identity identity; /* incarnation 0 */

@@ -8,6 +8,7 @@
 #include "base/arena.h"
 #include "base/json.h"
 #include "policy/access/access.h"
+#include "policy/editions/years.h"
 #include "schema/frame.h"
 #include "schema/schema.h"
 
@@ -26,8 +27,6 @@ enum document_kind {
     DOCUMENT_LINK,    /* since 0.4.0 */
     DOCUMENT_KINDS,
 };
-/* See edition.h. */
-enum edition { EDITION_NONE, EDITION_2027 = 2027, EDITION_LAST = EDITION_2027 };
 /* `timestamp.past: forever`, which only an edition makes different from an unset field. */
 #define CONTRACT_PAST_FOREVER INT64_MAX
 

@@ -4,6 +4,10 @@
 #include "base/json_write.h"
 #include "policy/fields.h"
 
+/* A year may be a number or a string. */
+#define YEAR_VALUES(year) #year ",\"" #year "\","
+#define EDITION_VALUES    "[" EDITIONS(YEAR_VALUES, YEAR_VALUES) "\"none\",null]"
+
 /* A field that has a default may be null, which selects the default. */
 static bool may_be_null(const struct field *f)
 {
@@ -189,7 +193,7 @@ static void put_field(struct json_writer *w, const struct field *f)
         json_name(w, "type");
         json_put_raw(w, SLICE_LIT("[\"integer\",\"string\",\"null\"]"));
         json_name(w, "enum");
-        json_put_raw(w, SLICE_LIT("[2027,\"2027\",\"none\",null]"));
+        json_put_raw(w, SLICE_LIT(EDITION_VALUES));
         break;
     case FIELD_CHOICE:
     case FIELD_CHOICE_BOOL:

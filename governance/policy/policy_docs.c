@@ -24,7 +24,8 @@ static const char *type_text(const struct field *f)
     case FIELD_INT:
         return "whole number";
     case FIELD_EDITION:
-        return "`2027`, `none`";
+#define YEAR_CHOICE(year) "`" #year "`, "
+        return EDITIONS(YEAR_CHOICE, YEAR_CHOICE) "`none`";
     case FIELD_DURATION:
         return "duration";
     case FIELD_SIZE:

@@ -12,6 +12,7 @@
 #include "main/conf_parts.h"
 #include "main/conf_table.h"
 #include "oidc/oidc.h"
+#include "policy/editions/years.h"
 #include "threads/logger.h"
 
 #include <stdio.h>

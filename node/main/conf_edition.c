@@ -1,14 +1,6 @@
 #include "main/conf_parts.h"
 
-#include "link/identity.h"
 #include "policy/editions/edition.h"
-
-_Static_assert((int)LINK_EDITION_LAST == (int)EDITION_LAST, "a bundle holds the edition");
-
-const char conf_edition_warning[] =
-    "warning: without --edition 2027, the cluster keeps unsafe defaults. For example, queues drop "
-    "the jobs that they give up, records that have already expired are acknowledged, and one key "
-    "can land in two partitions (docs/reference/editions.md)\n";
 
 int conf_parse_edition(const char *what, const char *text, int32_t *out, struct err *err)
 {

@@ -22,8 +22,11 @@ int conf_parse_edition(const char *what, const char *text, int32_t *out, struct 
 int conf_check_edition(const struct config *c, struct err *err);
 int32_t conf_edition(const struct config *c);
 
-/* What writ init prints on standard error if no edition was chosen. */
-extern const char conf_edition_warning[];
+/* What writ init prints on standard error if no edition was chosen: a format for EDITION_LAST. */
+#define CONF_EDITION_WARNING                                                                       \
+    "warning: without --edition %d, the cluster keeps unsafe defaults. For example, queues drop "  \
+    "the jobs that they give up, records that have already expired are acknowledged, and one key " \
+    "can land in two partitions (docs/reference/editions.md)\n"
 
 /* ---- conf_keys.c: writ check-config: the key and certificate files that a configuration names. */
 /* Loads the files as a starting node does, and fails if the node could not use them. A file that

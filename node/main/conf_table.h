@@ -58,8 +58,8 @@ GUARD("governance", governance, GOVERNANCE, "on", 0, 0, NULL,                   
     "contract, and existing contracts are enforced. off: contracts are not enforced.")             \
 KEY("edition", edition, TEXT, "", 0, 15, "2027",                                                   \
     "The edition of a cluster that this node begins alone, or that it forms as the first of "      \
-    "cluster-nodes: 2027 or none. It does not change an existing cluster (see writ upgrade "       \
-    "--edition), or one from the bundles of writ init. Empty: none.")                              \
+    "cluster-nodes: " EDITION_CHOICES ". It does not change an existing cluster (see writ "        \
+    "upgrade --edition), or one from the bundles of writ init. Empty: none.")                      \
 SECTION("Forming a cluster from names")                                                            \
 JOINS("cluster-nodes", cluster_nodes, LIST, "", 0, 16000, "writ-1,writ-2,writ-3",                  \
     "The nodes in the order of their ids, as HOST or HOST:PORT of the formation listener. "        \

@@ -6,6 +6,7 @@
 #include "identity/cluster_file.h"
 #include "main/conf.h"
 #include "main/conf_parts.h"
+#include "policy/editions/years.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -42,7 +43,8 @@ static const char help[] =
     "  --hosts       the name or address at which other nodes and clients reach each node; the\n"
     "                listeners use the default ports (9092 for clients, 9192, 9292 and 9392)\n"
     "  --data        the data directory on each node (/var/lib/writ)\n"
-    "  --edition     2027: the cluster begins with safer defaults (docs/reference/editions.md)\n"
+    "  --edition     " EDITION_YEARS
+    ": the cluster begins with safer defaults (docs/reference/editions.md)\n"
     "  --governance  on: every topic needs a contract; optional; off (on)\n"
     "  --restore     locks clients out of the new cluster until writ restore has finished\n"
     "  --standby     the new cluster is the standby of another: it accepts no writes, and copies\n"
@@ -545,6 +547,6 @@ int init_run(int argc, char **argv)
     if (w.hosts_n)
         tell_next(&w);
     if (!w.edition_flag && !w.restore && !w.standby) /* those get the edition of their source */
-        fputs(conf_edition_warning, stderr);
+        fprintf(stderr, CONF_EDITION_WARNING, (int)EDITION_LAST);
     return 0;
 }

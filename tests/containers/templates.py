@@ -1,6 +1,10 @@
 """What the Helm chart renders from the values that it accepts, and which values it rejects."""
 import base64
 import json
+import re
+import runpy
+import shutil
+from pathlib import Path
 
 import yaml
 from runtime import run
@@ -216,6 +220,22 @@ def check_production(chart, scratch):
         assert "production" in template(chart, {"production": True, **values}, check=False).stderr, values
 
 
+def check_trial_edition(chart, scratch):
+    """A later edition, which only the generated files know, gets all that the last one gets."""
+    files = runpy.run_path(str(Path(__file__).resolve().parents[1] / "layer/edition_files.py"))
+    years = files["years_of"]((files["ROOT"] / files["TABLE"]).read_text())
+    trial = Path(shutil.copytree(chart, scratch / "trial-chart"))
+    (trial / "values.schema.json").write_text(files["updated"]("deploy/helm/writ/values.schema.json", [*years, 9999]))
+
+    def rendered(edition):
+        values = PRODUCTION | {"edition": edition, "existingSecret": "s", "tls": {"secretName": "tls"}}
+        return re.sub(r"checksum.*", "", template(trial, values).stdout).replace(f'edition: "{edition}"', "")
+
+    assert rendered(9999) == rendered("9999") == rendered(years[-1]) and "scram-sha-256" in rendered(9999)
+    assert not any("scram-sha-256" in rendered(edition) for edition in ("", "none", None))
+    assert template(chart, {"edition": 9999}, check=False).returncode
+
+
 def check_empty_sections(chart):
     """A section whose entries are all commented out is null, which removes its defaults."""
     for name, default in yaml.safe_load((chart / "values.yaml").read_text()).items():
@@ -238,6 +258,7 @@ def check(chart, scratch):
     check_standby(chart)
     check_backup_secrets(chart)
     check_production(chart, scratch)
+    check_trial_edition(chart, scratch)
     check_empty_sections(chart)
     assert render(chart, EVERYTHING) == render(chart, EVERYTHING)  # as GitOps tools require
     assert not set(render(chart, {}, NAMES[-1])) & set(render(chart, {}, NAMES[-2]))

@@ -29,7 +29,7 @@ ROOMS = {
     "member": ("controlplane", True, ["base", "schema", "sign", "policy", "catalogue", "decide", "placement"]),
     "raft": ("controlplane", False, ["base"]),
     "address": ("controlplane", False, ["base"]),
-    "link": ("controlplane", False, ["base", "address"]),
+    "link": ("controlplane", False, ["base", "policy", "address"]),
     "http": ("controlplane", False, ["base", "usage", "address"]),
     "os": ("controlplane", False, ["base"]),
     "httpclient": ("controlplane", False, ["base", "os"]),

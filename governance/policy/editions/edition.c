@@ -29,7 +29,11 @@ bool edition_has(enum edition edition, enum edition_rule rule)
 
 bool edition_parse(struct slice text, enum edition *out)
 {
-    *out = slice_eq_str(text, "2027") ? EDITION_2027 : EDITION_NONE;
+    *out = EDITION_NONE;
+#define MATCH_YEAR(year)                                                                           \
+    if (slice_eq_str(text, #year))                                                                 \
+        *out = EDITION_##year;
+    EDITIONS(MATCH_YEAR, MATCH_YEAR)
     return *out != EDITION_NONE || slice_eq_str(text, "none");
 }
 

@@ -23,8 +23,6 @@ static inline enum edition contract_edition(const struct contract *c)
 
 /* Reads a year or "none". */
 bool edition_parse(struct slice text, enum edition *out);
-/* For messages, after "must be". */
-#define EDITION_CHOICES "2027 or none"
 
 /* A row DEFAULT or POLICY. */
 struct edition_value {

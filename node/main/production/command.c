@@ -424,7 +424,7 @@ static void describe_cluster(const struct production_options *o, struct bytes *o
                      "there; use three racks\n",
                      rack);
     if (!o->edition && !o->restore && !o->standby) /* those get the edition of their source */
-        bytes_add_str(out, conf_edition_warning);
+        bytes_printf(out, CONF_EDITION_WARNING, (int)EDITION_LAST);
     if (!o->backup)
         bytes_add_str(out, "warning: without --backup, nothing backs up this cluster\n");
     else if (o->restore)

@@ -102,7 +102,7 @@ node
 {{- if .Values.production }}
 {{- $_ := set $settings "metrics-login" "on" }}
 {{- $_ := set $settings "replace-after" "10m" }}
-{{- $login := eq (toString .Values.edition) "2027" | ternary "scram-sha-512,scram-sha-256" "scram-sha-512" }}
+{{- $login := ne (.Values.edition | default "none" | toString) "none" | ternary "scram-sha-512,scram-sha-256" "scram-sha-512" }}
 {{- if not (regexMatch "login=|certificates=" $options) }}{{ $options = print $options " login=" $login | trim }}{{ end }}
 {{- end }}
 {{- $listeners := list }}
