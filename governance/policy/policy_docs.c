@@ -170,8 +170,23 @@ static void put_default_and_description(struct bytes *out, const struct field_ta
     bytes_printf(out, "%.*s | %.*s", (int)length - 1, value, (int)(stated - f->about), f->about);
 }
 
+/* Does the description name a field of contracts that has the same choices? */
+static bool refers_to_choices(const struct field *f)
+{
+    const struct field_table *t = field_table_of(DOCUMENT_TOPIC);
+    for (const struct field *other = t->field; other < t->field + t->n; other++) {
+        char name[128];
+        (void)snprintf(name, sizeof name, "`%s`", other->path);
+        if (other != f && other->choices == f->choices && strstr(f->about, name) != NULL)
+            return true;
+    }
+    return false;
+}
+
 static void put_meanings(struct bytes *out, const struct field *f)
 {
+    if (refers_to_choices(f))
+        return;
     for (const struct field_choice *c = f->choices; c != NULL && c->name != NULL; c++) {
         if (c->built && c->about != NULL && f->type != FIELD_CHOICES)
             bytes_printf(out, " `%s`: %s.", c->name, c->about);
