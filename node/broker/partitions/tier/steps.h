@@ -66,6 +66,38 @@ void tier_erase_reset(struct broker *b, struct tier_leader *l);
 /* The sequence up to which this node can confirm ERASURE_TIER. */
 int64_t tier_erase_progress(struct broker *b);
 
+/* ---- garbage.c: The queue of deletions from the store. */
+/* What the whole name of a partition's file tells. */
+struct tier_file_name {
+    struct topic_id topic;
+    int32_t index;
+    struct partition *partition; /* NULL: this node has no replica */
+    struct tier_entry entry;
+};
+
+/* `name` follows the cluster's directory. */
+bool tier_file_name_parse(struct broker *b, struct slice name, struct tier_file_name *out);
+/* May this node delete the file, although no manifest decides on it? `t` may be NULL. */
+bool tier_is_stray(const struct broker *b, const struct view_topic *t,
+                   const struct tier_file_name *f);
+/* How long a request that has timed out may take to have its effect. */
+int64_t tier_latest_effect_ms(const struct tiering *all);
+
+/* Queues a listed name, whatever the room. `end` is an object's end offset; 0: unknown. */
+void tier_garbage_add_name(struct tier_garbage *g, const char *prefix, struct slice name,
+                           int64_t end);
+bool tier_garbage_has_room(const struct tiering *all); /* for listed names */
+/* Queues the deletion of an entry's file and its copy. False: the queue is full. */
+bool tier_garbage_add(struct broker *b, const char *prefix, const struct tier_entry *entry);
+/* Gives up the deletions of a partition's files, which a rebuild may need. A sweep repeats them. */
+void tier_garbage_spare(struct broker *b, struct tier_leader *l, bool spares_roots);
+/* For a manifest that is to have files, with offsets below `end`, which the committed one may lack.
+ * Returns the time from which it may be proposed, and keeps the other copies for longer. */
+int64_t tier_garbage_reclaim(struct broker *b, struct tier_leader *l, int64_t end);
+bool tier_garbage_is_gone(const struct tiering *all); /* every deletion has succeeded */
+void tier_garbage_step(struct broker *b);
+void tier_garbage_cancel(struct broker *b); /* gives up all deletions */
+
 /* ---- join.c: Joins consecutive pieces into one range, so that a response can span many small
  * objects. */
 /* The pieces from which one read has taken records. Initialize it to zero. */
@@ -171,16 +203,8 @@ bool tier_rewrite_step(struct broker *b, struct tier_leader *l, const struct tie
                        struct tier_entry *out);
 void tier_rewrite_cancel(struct broker *b, struct tier_leader *l); /* it need not have one */
 
-/* ---- sweep.c: Deletion from the store: what a commit has dropped, orphans, and the objects of
- * removed topics. */
-/* Queues the deletion of an entry's file and its copy. False: the queue is full. */
-bool tier_garbage_add(struct broker *b, const char *prefix, const struct tier_entry *entry);
-/* Gives up the deletions of a partition's files, which a rebuild may need. A sweep repeats them. */
-void tier_garbage_spare(struct broker *b, struct tier_leader *l, bool spares_roots);
-/* For a manifest that is to have files, with offsets below `end`, which the committed one may lack.
- * Returns the time from which it may be proposed, and keeps the other copies for longer. */
-int64_t tier_garbage_reclaim(struct broker *b, struct tier_leader *l, int64_t end);
-bool tier_garbage_is_gone(const struct tiering *all); /* every deletion has succeeded */
+/* ---- sweep.c: Finds the files that no commit has queued for deletion: orphans, those of removed
+ * topics, and those that have returned. */
 /* Continues all three. `is_tick` also looks for the next sweep or purge. */
 void tier_sweep_step(struct broker *b, bool is_tick);
 void tier_sweep_cancel(struct broker *b, const struct tier_leader *l);
