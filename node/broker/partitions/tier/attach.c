@@ -18,6 +18,9 @@ static bool was_recovered(const struct partition *p)
     return false;
 }
 
+/* The local start never passes the tiered end (invariant 88), so a row that says otherwise is
+ * outdated. So may be one whose root is lost, because a later manifest deletes that root. Without
+ * a row, a raised local start is suspect only after a recovery, which may have lost the row. */
 void tier_attach_look(struct broker *b, struct tier_leader *l)
 {
     const struct partition *p = l->partition;
@@ -153,9 +156,12 @@ enum tier_result tier_attach_search(struct broker *b, struct tier_leader *l,
     if (!tier_is_usable(b) || l->attach.finds_none || b->now_ms < l->attach.again_ms)
         return TIER_WAIT;
     int64_t root_end = 0;
-    enum tier_result result = may_be_outdated(l) ? list_roots(b, l) : TIER_NONE;
-    if (result == TIER_NONE && may_be_outdated(l))
-        result = check_candidates(b, l, &root_end);
+    enum tier_result result = TIER_NONE;
+    if (may_be_outdated(l)) {
+        result = list_roots(b, l);
+        if (result == TIER_NONE) /* the listing is complete */
+            result = check_candidates(b, l, &root_end);
+    }
     if (result != TIER_FOUND && result != TIER_FAILED)
         tier_cache_await(b, l->partition);
     if (result == TIER_FAILED || result == TIER_NONE) {

@@ -8,6 +8,8 @@
 
 /* ---- the outcome ---- */
 
+/* The view's row may be from an earlier proposal that had been given up, and which drops other
+ * files than this one. */
 static bool is_proposed(const struct tier_proposal *proposal, const struct partition_tier *row)
 {
     const struct partition_tier *own = &proposal->manifest.row;
@@ -21,7 +23,7 @@ static bool is_proposed(const struct tier_proposal *proposal, const struct parti
 static void replacements_committed(struct broker *b, struct tier_leader *l, size_t n)
 {
     struct tier_erase *x = &l->erase;
-    n = n < x->staged_n ? n : x->staged_n;
+    n = (size_t)min_u64(n, x->staged_n);
     for (size_t i = 0; i < n; i++)
         tier_cache_cancel(b, l->partition,
                           (struct tier_gap){x->staged[i].old.first, x->staged[i].old.end});
@@ -30,13 +32,16 @@ static void replacements_committed(struct broker *b, struct tier_leader *l, size
         memmove(x->staged, x->staged + n, x->staged_n * sizeof *x->staged);
 }
 
-static void committed(struct broker *b, struct tier_leader *l)
+/* Files are queued only now that the view has the new row. Until then, the old manifest may stay in
+ * force (invariant 89). What is not queued here is left to a sweep, which is made due. */
+static void dropped_files_delete(struct broker *b, struct tier_leader *l)
 {
-    const struct partition *p = l->partition;
     const struct tier_proposal *proposal = &l->proposal;
     const struct tier_manifest *m = &proposal->manifest;
+    ASSERT(proposal->state >= PROPOSAL_READY);
+    ASSERT(partition_tier_row(l->partition).version == m->row.version);
+    /* A manifest that was given up for a deletion may have been written in part. */
     bool leaves_orphans = m->leaves_orphans || proposal->patience_ms > 0;
-    b->partitions.tiering->counters.commits++;
     for (size_t i = 0; i < m->dropped_n; i++)
         leaves_orphans |= !tier_garbage_add(b, l->prefix, &m->dropped[i]);
     /* A root of an abandoned history may have a high epoch, and must not be adopted later. */
@@ -46,6 +51,15 @@ static void committed(struct broker *b, struct tier_leader *l)
             (void)tier_garbage_add(b, l->prefix, &l->attach.root[i]);
     if (leaves_orphans || m->row.erased > l->row.erased)
         l->sweep_ms = min_i64(l->sweep_ms, b->now_ms);
+}
+
+static void committed(struct broker *b, struct tier_leader *l)
+{
+    const struct partition *p = l->partition;
+    const struct tier_proposal *proposal = &l->proposal;
+    const struct tier_manifest *m = &proposal->manifest;
+    b->partitions.tiering->counters.commits++;
+    dropped_files_delete(b, l);
     if (m->files_n > 0)
         tier_cache_add(b, p, &m->file[m->files_n - 1].entry, m->file[m->files_n - 1].body);
     if (proposal->attaches)
@@ -54,6 +68,7 @@ static void committed(struct broker *b, struct tier_leader *l)
                   LOG_I("from", l->row.end), LOG_I("to", m->row.end));
     if ((proposal->attaches || proposal->is_rebuilt) && m->files_n > 0)
         tier_damage_report_gaps(b, l, &m->row, buf_bytes(m->file[m->files_n - 1].body));
+    /* Such a manifest may have other objects than those that were read back. */
     if (proposal->attaches || proposal->is_rebuilt)
         tier_read_back_reset(b, l);
     else

@@ -1,3 +1,11 @@
+/* An erasure reaches the store in two stages, whose progress is committed in the row:
+ *
+ * 1. A pass replaces each object that may have erased records. The row's `erased` rises when a
+ *    whole pass has found none, and no older upload awaits its commit.
+ * 2. Once no old object can arrive any more, a sweep queues those that the manifest does not have.
+ *    The row's `swept` rises when they are deleted.
+ *
+ * A node confirms an erasure only when all the rows that it covers are swept. */
 #include "broker/partitions/standby/standby.h"
 #include "broker/partitions/tier/cache.h"
 #include "broker/partitions/tier/steps.h"
@@ -31,14 +39,19 @@ static bool pass_advance(struct broker *b, struct tier_leader *l,
     tier_asker_init(&a, b, l->partition);
     while (x->staged_n < 2 * (size_t)TIER_REPLACEMENTS_DUE) {
         enum tier_result result = tier_find_stale(&a.source, &l->row, erasures, &x->pass, &stale);
-        if (result != TIER_WAIT && (result != TIER_FOUND || stale.is_lost))
+        if (result == TIER_WAIT)
+            return false;
+        if (result != TIER_FOUND) {
             tier_rewrite_cancel(b, l);
-        if (result != TIER_FOUND)
             return result == TIER_NONE;
+        }
+        /* An entry whose offsets have all been given up needs no copy, only a placeholder. */
         struct tier_entry with =
             tier_placeholder(stale.entry.first, stale.entry.end, stale.entry.newest_ms);
-        if (!stale.is_lost && !tier_rewrite_step(b, l, &stale, &with))
-            break;
+        if (stale.is_lost)
+            tier_rewrite_cancel(b, l);
+        else if (!tier_rewrite_step(b, l, &stale, &with))
+            return false;
         stage(x, &stale.entry, &with);
     }
     return false;
@@ -50,11 +63,13 @@ static void pass_look(struct broker *b, struct tier_leader *l,
                       const struct partition_erasures *erasures)
 {
     struct tier_erase *x = &l->erase;
+    ASSERT(erasures->sequence > l->row.erased);
     if (x->pass.sequence <= l->row.erased) {
         x->pass = (struct tier_pass){.sequence = erasures->sequence};
         x->has_replaced = false;
     }
     bool is_through = pass_advance(b, l, erasures);
+    /* The replacements of this pass are committed, so another one checks the result. */
     if (is_through && x->has_replaced && x->staged_n == 0) {
         x->pass.next = 0;
         x->has_replaced = false;
@@ -74,10 +89,12 @@ static bool uploads_have_ended(const struct broker *b, const struct tier_leader 
 {
     const struct tiering *all = b->partitions.tiering;
     const struct view *v = b->view;
-    for (const struct view_node *n = v->node; n < v->node + v->nodes_n; n++)
-        if (n->id != b->config.node_id && !view_node_is_gone(n) && !view_node_is_awaited(n) &&
-            view_erasure_confirmed(v, n->id, ERASURE_LOGS) < l->row.erased)
+    for (const struct view_node *n = v->node; n < v->node + v->nodes_n; n++) {
+        if (n->id == b->config.node_id || view_node_is_gone(n) || view_node_is_awaited(n))
+            continue;
+        if (view_erasure_confirmed(v, n->id, ERASURE_LOGS) < l->row.erased)
             return false;
+    }
     return all->cancelled_puts_n == 0 && b->now_ms >= all->late_puts_until_ms &&
            b->now_ms >= l->foreign_puts_until_ms;
 }
@@ -131,9 +148,11 @@ static int64_t topic_progress(const struct broker *b, const struct view_topic *t
         const struct partition_erasures *erasures = view_erased(t, i);
         const struct partition *p = own && i < own->partitions_n ? own->partition[i] : NULL;
         struct partition_tier row = view_tier(t, i);
-        if (erasures && row.version > 0 && row.swept < erasures->sequence)
+        if (!erasures)
+            continue;
+        if (row.version > 0 && row.swept < erasures->sequence)
             most = min_i64(most, row.swept);
-        if (erasures && p && p->tier && p->tier->is_detached)
+        if (p && p->tier && p->tier->is_detached) /* the store may have more than the row shows */
             most = 0;
     }
     return most;
@@ -146,8 +165,10 @@ int64_t tier_erase_progress(struct broker *b)
     const struct view_erasure *e;
     struct tiering *all = b->partitions.tiering;
     int64_t most = view_erasure_sequence(v);
-    if (all->erased >= most)
-        return all->erased = most;
+    if (all->erased >= most) {
+        all->erased = most;
+        return most;
+    }
     for (size_t i = 0; i < v->topics_all_n; i++)
         if (view_topic_at(v, i)->erasures)
             most = topic_progress(b, view_topic_at(v, i), most);
@@ -156,5 +177,6 @@ int64_t tier_erase_progress(struct broker *b)
             most = e->sequence - 1;
     if (most > all->erased)
         tier_cache_drop_erased(b);
-    return all->erased = max_i64(all->erased, most);
+    all->erased = max_i64(all->erased, most);
+    return all->erased;
 }

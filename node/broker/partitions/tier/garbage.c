@@ -1,3 +1,25 @@
+/* Deletes files from the store. Every object, page and root that is deleted passes through this
+ * queue. Its age is never a reason by itself: retention first commits a manifest without the file
+ * (retain.c). A name is queued in one of four ways:
+ *
+ * 1. A commit has dropped it (commit.c), and the leader has seen the new row in its view. Retention
+ *    drops whole objects, and erasures replace objects. Each new root drops the previous one.
+ * 2. A sweep by the partition's leader has found an orphan (sweep.c): the committed manifest does
+ *    not need the file, and no leader can commit it any more. This also finds the files that were
+ *    left out of the first way, such as after a DeleteRecords that changed only the row.
+ * 3. The controller purges a topic that the catalogue has removed (sweep.c).
+ * 4. A listing of the whole store has found a stray file (tier_is_stray).
+ *
+ * A queued deletion begins only if this node has found the cluster's marker in the store, and has
+ * found no twin cluster that uses it (tier_sweep_step). Each attempt also needs the controller's
+ * lease (call.c), so that a replaced leader stops.
+ *
+ * Pages and roots are only an index, and need nothing more. An object may be the last copy of its
+ * records, so deletion_is_ready decides again before each attempt. Unless its records are deleted
+ * or outside the tier, the objects that now have them are read first (confirm.c).
+ *
+ * The queue is only in memory, and giving up a deletion is always safe, because a later sweep finds
+ * the file. A leader gives up a partition's deletions when it resigns, or needs a rebuild. */
 #include "broker/partitions/tier/call.h"
 #include "broker/partitions/tier/steps.h"
 
@@ -11,7 +33,9 @@ bool tier_file_name_parse(struct broker *b, struct slice name, struct tier_file_
     if (name.n < digits || !hex_get(slice_of(name.p, digits), id.topic, sizeof id.topic, &n))
         return false;
     name = slice_from(name, digits);
-    id.partition = slice_take(&name, "/") ? (int32_t)slice_take_int(&name, INT32_MAX) : -1;
+    if (!slice_take(&name, "/"))
+        return false;
+    id.partition = (int32_t)slice_take_int(&name, INT32_MAX);
     if (id.partition < 0 || !slice_take(&name, "/"))
         return false;
     *out =
@@ -20,26 +44,40 @@ bool tier_file_name_parse(struct broker *b, struct slice name, struct tier_file_
     return tier_name_parse(name, &out->entry);
 }
 
-static bool was_tiered(const struct view_topic *t)
-{
-    return !t->tiering.on && tier_was_used(t);
-}
-
-/* An unknown topic may be one that the catalogue has lost, but a deleted one never returns, because
- * a restore assigns new IDs. After a change of history, the catalogue may have missed that tiering
- * was turned on again. Otherwise, the leader knows that before the first upload of its epoch. */
+/* A file is stray if its topic is deleted, or if the partition has given up its row after tiering
+ * was turned off. Such a file has arrived late, or the store has got it back. */
 bool tier_is_stray(const struct broker *b, const struct view_topic *t,
                    const struct tier_file_name *f)
 {
     const struct partition *p = f->partition;
-    if (!t || t->deleted)
-        return t && b->view->controller == b->config.node_id;
-    if (!p || !p->lead || p->tier || !was_tiered(t) || view_history(t, f->index).n > 0 ||
-        f->entry.leader_epoch > p->leader_epoch)
+
+    /* An unknown topic may be one that the catalogue has lost. A deleted one never returns, because
+     * a restore assigns new IDs. It has no leader, so the controller deletes its files. */
+    if (!t)
         return false;
-    int64_t last = max_i64(f->entry.first, f->entry.end - 1); /* a name has no end */
-    return f->entry.level != TIER_LEVEL_OBJECT || last < plog_start_offset(p->log) ||
-           (last < p->high_watermark && plog_epoch_at(p->log, last) <= f->entry.leader_epoch);
+    if (t->deleted)
+        return b->view->controller == b->config.node_id;
+
+    /* Only the leader decides, and only while it has no row, which would have its own sweeps. */
+    if (!p || !p->lead || p->tier)
+        return false;
+    if (t->tiering.on || !tier_was_used(t))
+        return false;
+
+    /* After a change of history, the catalogue may have missed that tiering was turned on again.
+     * Otherwise, a leader knows that before the first upload of its epoch, but this one may have
+     * been replaced. */
+    if (view_history(t, f->index).n > 0 || f->entry.leader_epoch > p->leader_epoch)
+        return false;
+    if (f->entry.level != TIER_LEVEL_OBJECT)
+        return true;
+
+    /* An object's records must be deleted, or be replicated in the log and not newer than the
+     * object. A name has no end offset, so stray_confirm repeats this with that of the footer. */
+    int64_t last = max_i64(f->entry.first, f->entry.end - 1);
+    if (last < plog_start_offset(p->log))
+        return true;
+    return last < p->high_watermark && plog_epoch_at(p->log, last) <= f->entry.leader_epoch;
 }
 
 /* ---- names that wait for their deletion ---- */
@@ -55,6 +93,7 @@ void tier_garbage_add_name(struct tier_garbage *g, const char *prefix, struct sl
 
 static const char *garbage_take(const struct bytes *names, size_t *at, int64_t *end)
 {
+    ASSERT(*at < names->n);
     const char *name = (const char *)names->p + *at;
     *at += strlen(name) + 1;
     memcpy(end, names->p + *at, sizeof *end);
@@ -74,9 +113,11 @@ bool tier_garbage_add(struct broker *b, const char *prefix, const struct tier_en
     char name[TIER_NAME_MAX];
     if (g->n + 2 > TIER_GARBAGE_MAX)
         return false;
-    for (int copy = 0; copy < (entry->level == TIER_LEVEL_OBJECT ? 1 : 2); copy++) {
+    int copies = entry->level == TIER_LEVEL_OBJECT ? 1 : 2;
+    int64_t end = entry->has_excess ? 0 : entry->end; /* only the footer has the file's own end */
+    for (int copy = 0; copy < copies; copy++) {
         tier_name("", entry, copy, name);
-        tier_garbage_add_name(g, prefix, slice_str(name), entry->has_excess ? 0 : entry->end);
+        tier_garbage_add_name(g, prefix, slice_str(name), end);
     }
     return true;
 }
@@ -109,6 +150,7 @@ void tier_garbage_spare(struct broker *b, struct tier_leader *l, bool spares_roo
         const struct tier_call *call = &d->call;
         if (!call->request || !is_file_of(l, slice_str(call->request->name), spares_roots))
             continue;
+        /* An attempt in flight may take effect although it is cancelled. */
         if (call->id && is_file_of(l, slice_str(call->request->name), false))
             l->deleted_ms = b->now_ms;
         deletion_cancel(b, d);
@@ -131,11 +173,14 @@ int64_t tier_garbage_reclaim(struct broker *b, struct tier_leader *l, int64_t en
     return last_ms + TIER_SETTLE_MS;
 }
 
+/* Unless the store has denied it, a failed deletion may still take effect. */
 static void deletion_failed(struct broker *b, struct tier_call *call, const struct tier_op *op)
 {
     struct tier_leader *l = TAILQ_FIRST(&b->partitions.tiering->leaders);
     (void)call;
-    for (; l && op->status != TIER_DENIED; l = TAILQ_NEXT(l, link))
+    if (op->status == TIER_DENIED)
+        return;
+    for (; l; l = TAILQ_NEXT(l, link))
         if (is_file_of(l, slice_str(op->name), false))
             l->deleted_ms = b->now_ms;
 }
@@ -147,39 +192,49 @@ static void deleted(struct broker *b, struct tier_call *call, struct tier_op *op
     b->partitions.tiering->is_due = true;
 }
 
-/* For a file without a tier_leader. An object of a live topic is examined again with its end. */
-enum tier_result stray_confirm(struct broker *b, struct tier_deletion *d)
+/* For a page, a root, or an object whose partition has no tier_leader on this node. Only an object
+ * of a live topic can be a last copy, so it is examined again, with its end offset. */
+static enum tier_deletion_verdict stray_confirm(struct broker *b, struct tier_deletion *d)
 {
     struct slice name = slice_from(slice_str(d->call.request->name), b->view->cluster_id.n + 1);
     struct tier_file_name f;
     if (!tier_file_name_parse(b, name, &f) || f.entry.level != TIER_LEVEL_OBJECT)
-        return TIER_FOUND;
+        return TIER_DELETION_BEGINS;
     const struct view_topic *t = view_topic_by_id(b->view, &f.topic);
-    if (!t || t->deleted)
-        return TIER_FOUND;
+    if (!t || t->deleted) /* it was queued while the view had the topic or its purge */
+        return TIER_DELETION_BEGINS;
     f.entry.end = d->object.end;
     if (!tier_is_stray(b, t, &f))
-        return TIER_NONE;
-    return tier_confirm_end(b, d) ? TIER_FOUND : TIER_WAIT;
+        return TIER_DELETION_DENIED;
+    if (!tier_confirm_end(b, d))
+        return TIER_DELETION_WAITS;
+    return TIER_DELETION_BEGINS;
 }
 
-/* An object that must stay is left to a later sweep. */
+/* Called before each attempt, also after a failed one. */
 static bool deletion_is_ready(struct broker *b, struct tier_call *call)
 {
     struct tiering *all = b->partitions.tiering;
     struct tier_deletion *d = OWNER_OF(call, struct tier_deletion, call);
     struct tier_leader *l = d->leader;
-    enum tier_result result = l ? tier_confirm_replacements(b, d) : stray_confirm(b, d);
-    if (result != TIER_NONE)
-        return result == TIER_FOUND;
+    ASSERT(call->request->kind == TIER_OP_DELETE);
+    enum tier_deletion_verdict verdict = l ? tier_confirm_replacements(b, d) : stray_confirm(b, d);
+    if (verdict == TIER_DELETION_BEGINS)
+        return true;
+    if (verdict == TIER_DELETION_WAITS)
+        return false;
+
+    /* The object is left to a later sweep. It may have erased records, so neither an earlier sweep
+     * nor the current one counts as complete. */
     deletion_cancel(b, d);
     all->is_due = true;
-    if (!l)
-        return false;
-    l->is_swept = false;
-    l->erase.listed = 0;
-    l->sweep_ms = min_i64(l->sweep_ms, b->now_ms + TIER_REINDEX_PAUSE_MOST_MS);
-    all->sweep.keeps_orphans |= all->sweep.leader == l;
+    if (l) {
+        l->is_swept = false;
+        l->erase.listed = 0;
+        l->sweep_ms = min_i64(l->sweep_ms, b->now_ms + TIER_REINDEX_PAUSE_MOST_MS);
+        if (all->sweep.leader == l)
+            all->sweep.keeps_orphans = true;
+    }
     return false;
 }
 
@@ -187,6 +242,8 @@ static void deletion_begin(struct broker *b, struct tier_garbage *g, struct tier
 {
     struct tier_file_name file;
     int64_t end;
+    ASSERT(g->n > 0 && !tier_call_is_pending(&d->call));
+    ASSERT(tier_is_usable(b) && b->partitions.tiering->twin_search.is_alone);
     const char *name = garbage_take(&g->names, &g->at, &end);
     g->n--;
     *d = (struct tier_deletion){
@@ -226,7 +283,8 @@ void tier_garbage_step(struct broker *b)
         bytes_free(&g->names);
         g->at = 0;
     } else if (g->at > g->names.n / 2) {
-        memmove(g->names.p, g->names.p + g->at, g->names.n -= g->at);
+        g->names.n -= g->at;
+        memmove(g->names.p, g->names.p + g->at, g->names.n);
         g->at = 0;
     }
 }

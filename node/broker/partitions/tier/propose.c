@@ -70,10 +70,12 @@ static void file_store(struct broker *b, struct tier_leader *l)
                     tier_put_file(l->prefix, &file->entry, proposal->written % 2, file->body));
 }
 
+/* A row is proposed only when both copies of each new page and of the root have been read back. */
 static void file_stored(struct broker *b, struct tier_call *call, struct tier_op *op)
 {
     struct tier_leader *l = OWNER_OF(call, struct tier_leader, proposal.put);
     (void)op;
+    ASSERT(l->proposal.state == PROPOSAL_WRITING);
     if (++l->proposal.written < 2 * l->proposal.manifest.files_n) {
         file_store(b, l);
         return;
@@ -86,9 +88,10 @@ static void file_stored(struct broker *b, struct tier_call *call, struct tier_op
 /* Without a row, the first one continues from the local start. */
 static struct partition_tier row_in_force(const struct tier_leader *l)
 {
+    if (l->row.version > 0)
+        return l->row;
     int64_t base = tier_upload_base(l);
-    return l->row.version ? l->row
-                          : (struct partition_tier){.start = base, .end = base, .last_epoch = -1};
+    return (struct partition_tier){.start = base, .end = base, .last_epoch = -1};
 }
 
 static struct bytes history_for_root(const struct broker *b, const struct partition *p)
@@ -108,6 +111,7 @@ static enum tier_result propose_manifest(struct broker *b, struct tier_leader *l
     struct tiering *all = b->partitions.tiering;
     struct tier_proposal *proposal = &l->proposal;
     struct tier_asker a;
+    ASSERT(proposal->state == PROPOSAL_NONE);
     if (all->manifests_n >= TIER_MANIFESTS_MAX) {
         writers_join(all, l);
         return TIER_WAIT;
@@ -138,8 +142,11 @@ static enum tier_result propose_manifest(struct broker *b, struct tier_leader *l
     return TIER_FOUND;
 }
 
-/* ---- the kinds of proposal ---- */
+/* ---- the kinds of proposal ----
+ * Their results: TIER_FOUND if a proposal has begun, and TIER_NONE if there is nothing to change.
+ * After TIER_WAIT or TIER_FAILED, it is tried again in a later step. */
 
+/* Changes only the row, so it needs no store. A later manifest or a sweep removes the objects. */
 static void propose_start(struct broker *b, struct tier_leader *l, int64_t start)
 {
     struct partition_tier row = row_in_force(l);
@@ -155,8 +162,11 @@ static bool propose_former_start(struct broker *b, struct tier_leader *l,
                                  const struct tier_entry *root)
 {
     int64_t start = min_i64(l->row.former_start, l->partition->start_wish);
-    if (start <= l->row.start ||
-        (root ? root->version > l->row.version : !tier_was_emptied_by_standby(b, l)))
+    if (start <= l->row.start)
+        return false;
+    if (root && root->version > l->row.version)
+        return false;
+    if (!root && !tier_was_emptied_by_standby(b, l))
         return false;
     tier_attach_reset(b, l);
     propose_start(b, l, start);
@@ -172,9 +182,12 @@ static enum tier_result propose_attach(struct broker *b, struct tier_leader *l)
     enum tier_result result = tier_attach_search(b, l, &change);
     if ((result == TIER_FOUND || result == TIER_NONE) && propose_former_start(b, l, change.adopted))
         return TIER_FOUND;
-    return result == TIER_FOUND ? propose_manifest(b, l, &l->row, &change) : result;
+    if (result != TIER_FOUND)
+        return result;
+    return propose_manifest(b, l, &l->row, &change);
 }
 
+/* For a standby (tiering_cut). The start is raised first, and the end is lowered by a later row. */
 static void propose_cut(struct broker *b, struct tier_leader *l)
 {
     struct tier_change change = {.retention = {.expired_ms = INT64_MIN, .keep_bytes = -1},
@@ -183,8 +196,10 @@ static void propose_cut(struct broker *b, struct tier_leader *l)
     struct partition_tier empty = {.version = l->row.version,
                                    .last_epoch = -1,
                                    .former_start = max_i64(l->row.start, l->row.former_start)};
-    if (l->row.version > 0 && l->row.start < l->start_wish && l->start_wish <= l->cut_end &&
-        l->proposal.state < PROPOSAL_READY) {
+    ASSERT(l->is_cutting);
+    bool raises_start =
+        l->row.version > 0 && l->row.start < l->start_wish && l->start_wish <= l->cut_end;
+    if (raises_start && l->proposal.state < PROPOSAL_READY) {
         tier_proposal_end(b, l); /* a deletion must not depend on the store */
         propose_start(b, l, l->start_wish);
     }
@@ -224,7 +239,8 @@ static enum tier_result propose_uploads(struct broker *b, struct tier_leader *l)
         change.markers_end = max_i64(change.markers_end, u->markers_end);
         end = u->entry.end;
         /* These bytes were counted as not yet tiered. */
-        change.retention.keep_bytes += l->retention.keep_bytes > 0 ? u->entry.size_bytes : 0;
+        if (l->retention.keep_bytes > 0)
+            change.retention.keep_bytes += u->entry.size_bytes;
     }
     if (l->retention.keep_bytes == 0 && change.objects_n > 0)
         change.retention.keep_bytes = l->partition->topic->view->retention_bytes;
@@ -259,11 +275,14 @@ static enum tier_result propose_replacements(struct broker *b, struct tier_leade
 static enum tier_result propose_erasure(struct broker *b, struct tier_leader *l)
 {
     const struct tier_erase *x = &l->erase;
+    /* A sweep has only queued the old objects, so the row claims it when they are gone. */
     if (x->listed > l->row.swept && tier_garbage_is_gone(b->partitions.tiering))
         return propose_progress(b, l, l->row.erased, x->listed);
     if (x->is_complete)
         return propose_progress(b, l, x->pass.sequence, l->row.swept);
-    return x->commits_staged ? propose_replacements(b, l) : TIER_NONE;
+    if (x->commits_staged)
+        return propose_replacements(b, l);
+    return TIER_NONE;
 }
 
 /* Commits cost requests and an audit record, so most wait for the next routine one. */
@@ -275,19 +294,32 @@ static bool wants_manifest(const struct broker *b, struct tier_leader *l)
         return false;
     bool is_due = has_objects || tier_retention_is_due(&l->row, &l->retention);
     l->is_routine = is_due && (l->is_routine || b->partitions.tiering->is_routine);
-    return l->is_routine || l->skip.end > 0 || l->renews_root ||
-           (has_objects &&
-            (max_i64(l->wanted_end, l->expired_end) > tier_upload_base(l) || l->row.version == 1 ||
-             l->erase.awaits_uploads || l->uploads_n >= TIER_STAGED_MAX / 2));
+    if (l->is_routine || l->skip.end > 0 || l->renews_root)
+        return true;
+    if (!has_objects)
+        return false;
+
+    /* Local copies cannot go, and an erasure cannot end, until these objects are committed. */
+    if (max_i64(l->wanted_end, l->expired_end) > tier_upload_base(l) || l->erase.awaits_uploads)
+        return true;
+    /* Nor do a partition's first objects wait, or so many that uploads would soon stop. */
+    return l->row.version == 1 || l->uploads_n >= TIER_STAGED_MAX / 2;
 }
 
-/* Tiering is off and has left nothing, and the replicas keep the log start by themselves again. */
+/* May the row be removed? */
 static bool row_is_spent(const struct broker *b, const struct tier_leader *l)
 {
     const struct partition *p = l->partition;
-    return !p->topic->view->tiering.on && l->row.version > 0 && l->row.root.size_bytes == 0 &&
-           l->uploads_n == 0 && l->is_swept && tier_garbage_is_gone(b->partitions.tiering) &&
-           b->partitions.tiering->twin_search.is_alone && start_told(p) >= l->row.start;
+    const struct tiering *all = b->partitions.tiering;
+    if (p->topic->view->tiering.on || l->row.version == 0)
+        return false;
+    if (l->row.root.size_bytes > 0 || l->uploads_n > 0)
+        return false;
+    /* Only a partition with a row is swept, so the store must have nothing left. */
+    if (!l->is_swept || !tier_garbage_is_gone(all) || !all->twin_search.is_alone)
+        return false;
+    /* The local start becomes the log start again, which must not move back (invariant 13). */
+    return start_told(p) >= l->row.start;
 }
 
 /* A deletion must not depend on the store, so it does not wait long for a manifest. */
@@ -303,11 +335,20 @@ static bool gives_way(struct broker *b, struct tier_leader *l)
     return true;
 }
 
+/* Should the log start rise to this offset? While the row may be outdated, the store may have
+ * records up to the local start, so a lower offset waits until the row is up to date. */
+static bool start_is_due(const struct tier_leader *l, int64_t start)
+{
+    if (start <= partition_start(l->partition))
+        return false;
+    return !l->is_detached || start >= l->partition->start_wish;
+}
+
+/* A partition has one proposal at a time, so the order of the branches is their priority. */
 void tier_propose(struct broker *b, struct tier_leader *l)
 {
     int64_t start = max_i64(l->start_wish, 0), base = tier_upload_base(l);
-    bool deletes = start > partition_start(l->partition) &&
-                   (!l->is_detached || start >= l->partition->start_wish);
+    bool deletes = start_is_due(l, start);
     if (l->is_cutting) {
         if (l->reindex && l->proposal.state == PROPOSAL_NONE)
             (void)propose_rebuilt(b, l);
@@ -318,27 +359,37 @@ void tier_propose(struct broker *b, struct tier_leader *l)
         propose_start(b, l, start);
     if (l->proposal.state != PROPOSAL_NONE)
         return;
+
     enum tier_result result = TIER_NONE;
-    if (deletes && (start >= base || l->is_detached))
-        result = TIER_NONE;
-    else if (l->reindex)
+    if (deletes && (start >= base || l->is_detached)) {
+        result = TIER_NONE; /* the manifest goes as a whole, or cannot be relied on */
+    } else if (l->reindex) {
         result = propose_rebuilt(b, l);
-    else if (l->is_detached)
+    } else if (l->is_detached) {
         result = propose_attach(b, l);
-    else if (l->needs_reindex && l->row.version > 0)
-        result = TIER_WAIT;
-    else if (propose_erasure(b, l) == TIER_FOUND)
+    } else if (l->needs_reindex && l->row.version > 0) {
+        result = TIER_WAIT; /* nothing builds on a manifest that lacks a file */
+    } else if (propose_erasure(b, l) == TIER_FOUND) {
         return;
-    else if (wants_manifest(b, l))
-        result = propose_uploads(b, l);
+    } else if (wants_manifest(b, l)) {
+        result = propose_uploads(b, l); /* it also applies the start and retention */
+    }
     l->is_routine &= result == TIER_WAIT;
-    if (result != TIER_FOUND && deletes) {
+    if (result == TIER_FOUND)
+        return;
+
+    /* No manifest has begun. What remains changes only the row. */
+    ASSERT(l->proposal.state == PROPOSAL_NONE);
+    if (deletes) {
         propose_start(b, l, start);
-    } else if (result == TIER_NONE && row_is_spent(b, l)) {
+        return;
+    }
+    if (result != TIER_NONE)
+        return;
+    if (row_is_spent(b, l)) {
         propose_start(b, l, l->row.start);
         l->proposal.removes_row = true;
-    } else if (l->row.version == 0 && !l->is_detached && result == TIER_NONE && l->due_ms &&
-               tier_is_usable(b)) {
+    } else if (l->row.version == 0 && !l->is_detached && l->due_ms && tier_is_usable(b)) {
         propose_start(b, l, base); /* the first upload waits for a row */
     }
 }

@@ -99,6 +99,15 @@ static void mark_damaged(struct tier_reindex *r)
     }
 }
 
+static struct tier_names *names_of_level(struct tier_reindex *r, uint8_t level)
+{
+    if (level == TIER_LEVEL_OBJECT)
+        return &r->objects;
+    if (level == TIER_LEVEL_ROOT)
+        return &r->roots;
+    return &r->pages;
+}
+
 static bool reindex_list(struct broker *b, struct tier_reindex *r)
 {
     struct tier_entry entry;
@@ -107,10 +116,7 @@ static bool reindex_list(struct broker *b, struct tier_reindex *r)
     while (r->objects.n + r->pages.n + r->roots.n < TIER_REINDEX_NAMES_MAX &&
            (result = tier_listing_peek(b, &r->listing, &name)) == TIER_FOUND) {
         if (tier_name_parse(name, &entry))
-            tier_names_add(entry.level == TIER_LEVEL_OBJECT ? &r->objects
-                           : entry.level == TIER_LEVEL_ROOT ? &r->roots
-                                                            : &r->pages,
-                           &entry);
+            tier_names_add(names_of_level(r, entry.level), &entry);
         tier_listing_pass(&r->listing);
     }
     if (result == TIER_FOUND)

@@ -1,3 +1,36 @@
+/* Decides which records of a tiered partition are deleted, and which only leave the disks. Only the
+ * leader decides. The partition has three offsets:
+ *
+ *   log start    l->row.start   The records below it are deleted, and clients cannot read them.
+ *   tiered end   l->row.end     The committed manifest has the records from the log start to here.
+ *   local start  p->start_wish  The replicas remove the records below it from their disks.
+ *
+ * DELETING RECORDS. Retention (tier_retain) drops the oldest object if its newest record is older
+ * than the limit of time, or if the partition reaches the limit of size even without it.
+ * DeleteRecords, an operator's cut, and retention that passes all objects request a log start in
+ * l->start_wish instead. Either way, nothing is deleted until the catalogue has committed a row
+ * with the higher log start (propose.c). Only a standby also lowers the tiered end (tiering_cut).
+ * garbage.c says when the objects then leave the store.
+ *
+ * REMOVING LOCAL COPIES. tier_trim raises the local start, never beyond the high watermark. Records
+ * below the committed log start go without further conditions, even if they were never uploaded.
+ * Any other record goes only if all of this holds:
+ *
+ * 1. There is a reason: a local limit or a replica's need for space (tier_retain_locally), or
+ *    damage to the local copy (tier_trim).
+ * 2. It is neither in a window of deduplication (windows_start) nor at or above the last stable
+ *    offset. An operator who skips local damage overrides the windows.
+ * 3. It is below the tiered end (invariant 88). An upload that is stored but not committed does not
+ *    count, because the next leader would delete it as an orphan.
+ * 4. It is below the first damage that is known in the tier (trim_limit).
+ * 5. The store is known to have it: this leader has read its object's footer when the record was
+ *    about to go. tier_read_back has the conditions, and one exception for a disk that is filling.
+ *
+ * The followers raise their starts first (tiering_local_start_consent), and the leader raises its
+ * own when all in-sync replicas have done so, if there are at least min.insync.replicas (start.c).
+ * Each replica removes a segment's file once its start is durable and has reached the end of that
+ * segment (log_plog_trim), and may deallocate the beginning of a file earlier (log/hole.c).
+ * Segments do not correspond to objects, so all rules are in terms of offsets. */
 #include "broker/partitions/once/once_memory.h"
 #include "broker/partitions/start.h"
 #include "broker/partitions/tier/damage.h"
@@ -9,6 +42,8 @@
 #include "catalogue/restore/view_hold.h"
 #include "policy/contract.h"
 
+/* ---- the log start ---- */
+
 /* While an unfinished record is only in the tier, or has expired, all records wait with it. */
 static int64_t time_to_keep(const struct broker *b, const struct partition *p)
 {
@@ -18,32 +53,67 @@ static int64_t time_to_keep(const struct broker *b, const struct partition *p)
     return max_i64(keep_ms, unfinished_retention_ms(b, p->topic->view));
 }
 
+/* The log start that the retention limits demand without a reading of the manifest; 0: none.
+ * `aged` and `excess` are the starts that the limits of time and size give for the local log. A
+ * start deletes all that is below it, so they count only if the tiered records may go too. */
+static int64_t start_by_local_log(const struct tier_leader *l, int64_t aged, int64_t excess)
+{
+    int64_t local = plog_start_wanted(l->partition->log), base = tier_upload_base(l);
+    int64_t offset = 0;
+
+    /* By time, the newest tiered record must have expired. If no local segment has, `aged` is just
+     * the local start, and is used only if the tier ends exactly there. */
+    bool tier_has_expired =
+        l->row.root.size_bytes == 0 || l->row.newest_ms < l->retention.expired_ms;
+    if (tier_has_expired && (aged > local || aged == base))
+        offset = aged;
+
+    /* By size, the records that are not tiered must fill the limit by themselves. Otherwise the
+     * next manifest decides which objects stay. */
+    if (excess > local && excess >= base)
+        offset = max_i64(offset, excess);
+    return offset;
+}
+
 void tier_retain(struct broker *b, struct tier_leader *l)
 {
     struct partition *p = l->partition;
     const struct view_topic *t = p->topic->view;
+    ASSERT(p->tier == l);
+
+    /* A standby takes its log start from the primary. A link or a restore's hold can suspend
+     * retention. */
     bool originates = site_originates(&b->view->site);
-    bool keeps_all = !originates || view_suspends_retention(b->view, t);
-    int64_t keep_ms = keeps_all ? -1 : time_to_keep(b, p);
-    int64_t keep_bytes = keeps_all ? -1 : t->retention_bytes;
-    int64_t base = tier_upload_base(l), local = plog_start_wanted(p->log);
-    bool by_age = keep_ms >= 0 && !b->group_time.doubted;
+    int64_t keep_ms = -1, keep_bytes = -1;
+    if (originates && !view_suspends_retention(b->view, t)) {
+        keep_ms = time_to_keep(b, p);
+        keep_bytes = t->retention_bytes;
+    }
     int64_t aged = plog_retention_within(p->log, keep_ms, -1, b->now_ms);
     int64_t excess = plog_retention_within(p->log, -1, keep_bytes, b->now_ms);
-    plog_place_find(b->store, p->log, base, &l->end_place);
-    int64_t untiered = (int64_t)plog_least_bytes_from(p->log, &l->end_place);
-    /* What is still local expires no sooner than it would without the tier. */
-    l->retention = (struct tier_retention){
-        .expired_ms = by_age ? b->time_ms - keep_ms : INT64_MIN,
-        .expirable = aged,
-        .keep_bytes = keep_bytes < 0 ? -1 : max_i64(keep_bytes - untiered, 0)};
-    bool has_aged = l->row.root.size_bytes == 0 || l->row.newest_ms < l->retention.expired_ms;
-    int64_t offset = has_aged && (aged > local || aged == base) ? aged : 0;
-    offset = max_i64(offset, excess > local && excess >= base ? excess : 0);
-    offset = max_i64(min_i64(offset, partition_stable_offset(p)), start_cut(p));
+    plog_place_find(b->store, p->log, tier_upload_base(l), &l->end_place);
+    int64_t untiered_bytes = (int64_t)plog_least_bytes_from(p->log, &l->end_place);
+
+    /* The limits by which the next manifest drops whole objects, oldest first. What is still local
+     * expires no sooner than it would without the tier, and nothing ages while the clock is in
+     * doubt. The size limit is for the whole partition, so untiered records count against it. */
+    l->retention =
+        (struct tier_retention){.expired_ms = INT64_MIN, .expirable = aged, .keep_bytes = -1};
+    if (keep_ms >= 0 && !b->group_time.doubted)
+        l->retention.expired_ms = b->time_ms - keep_ms;
+    if (keep_bytes >= 0)
+        l->retention.keep_bytes = max_i64(keep_bytes - untiered_bytes, 0);
+
+    /* Retention leaves an open transaction whole, but an operator's cut does not wait for one. */
+    int64_t offset = min_i64(start_by_local_log(l, aged, excess), partition_stable_offset(p));
+    offset = max_i64(offset, start_cut(p));
+
+    /* An outdated row says nothing about the age of the records that the store really has. */
     if (originates && !l->is_detached && offset > partition_start(p))
         l->start_wish = max_i64(l->start_wish, offset);
 }
+
+/* ---- which local copies should go ---- */
 
 /* The end of the first segments whose last append was before that time. */
 static int64_t appended_before(const struct partition *p, int64_t time_ms)
@@ -67,16 +137,19 @@ static int64_t window_first(const struct broker *b, const struct partition *p,
     return max_i64(by_timestamps, appended_before(p, b->early_ms - window_ms - margin_ms));
 }
 
-/* Any topic may have idempotency keys, and a leader loads them only when a request brings one. It
- * therefore looks for those of earlier leaders before it removes records of their window. */
+/* The first offset that has to stay for its idempotency key, if the records below `offset` are to
+ * go; INT64_MAX: none has. Any topic may have such keys, and a leader loads them only when a
+ * request brings one. It therefore loads those of earlier leaders before it removes records of
+ * their window. */
 static int64_t keys_start(struct broker *b, struct tier_leader *l, int64_t offset)
 {
     struct partition *p = l->partition;
     if (l->inherited_end > 0) {
         int64_t first = once_memory_keys_start(b, p);
-        if (first >= offset ||
-            (first < l->inherited_end && !once_memory_loads_keys(b, p, l->inherited_end)))
-            return first;
+        if (first >= offset)
+            return first; /* the window is not affected, so nothing has to be loaded yet */
+        if (first < l->inherited_end && !once_memory_loads_keys(b, p, l->inherited_end))
+            return first; /* the whole window stays until it is known whether it has keys */
         l->inherited_end = 0;
     }
     if (!p->keys || txn_once_count(p->keys->ids) == 0)
@@ -84,25 +157,29 @@ static int64_t keys_start(struct broker *b, struct tier_leader *l, int64_t offse
     return window_first(b, p, once_memory_keys_start(b, p), p->keys->window_ms);
 }
 
-/* IDs and signatures are reloaded from the local log, so their windows stay there. */
+/* The first offset in any window of deduplication; INT64_MAX: there is none. Idempotency keys, IDs
+ * and signatures are reloaded only from the local log, so without these records a new leader would
+ * accept duplicates and replays. */
 static int64_t windows_start(struct broker *b, struct tier_leader *l, int64_t offset)
 {
     struct partition *p = l->partition;
-    int64_t first = keys_start(b, l, offset), signed_from;
-    if (p->once)
-        first = min_i64(
-            first, window_first(b, p, once_memory_window_start(b, p->once), p->once->window_ms));
+    int64_t first = keys_start(b, l, offset);
+    if (p->once) {
+        int64_t ids_from = once_memory_window_start(b, p->once);
+        first = min_i64(first, window_first(b, p, ids_from, p->once->window_ms));
+    }
     if (p->signed_until_ms <= b->early_ms)
         return first;
-    if (plog_find_batch_time(b->store, p->log, b->early_ms - 2 * p->replay_window_ms, &signed_from,
-                             NULL))
-        return 0;
-    return signed_from >= 0
-               ? min_i64(first, window_first(b, p, signed_from, 2 * p->replay_window_ms))
-               : first;
+    int64_t window_ms = 2 * p->replay_window_ms, signed_from;
+    if (plog_find_batch_time(b->store, p->log, b->early_ms - window_ms, &signed_from, NULL))
+        return 0; /* the window is unknown, so everything stays */
+    if (signed_from >= 0)
+        first = min_i64(first, window_first(b, p, signed_from, window_ms));
+    return first;
 }
 
-/* The log keeps records for some minutes whatever their timestamps, because it may have their only
+/* The end of the segments whose timestamps are older than local_ms, as far as uploads have begun.
+ * The log keeps records for some minutes whatever their timestamps, because it may have their only
  * copy. That is needless for tiered ones, unless they would then expire from the tier too. */
 static int64_t expired_end(const struct broker *b, const struct tier_leader *l, int64_t local_ms)
 {
@@ -120,36 +197,61 @@ static int64_t expired_end(const struct broker *b, const struct tier_leader *l, 
     return min_i64(end, last ? last->entry.end : l->row.end);
 }
 
-/* A record counts as no younger than its append, so no producer's clock keeps it on the disk. */
+/* Rules 1 and 2. The results may be above the tiered end, which makes an upload or a commit due. */
 void tier_retain_locally(struct broker *b, struct tier_leader *l)
 {
     struct partition *p = l->partition;
     const struct view_topic *t = p->topic->view;
-    int64_t local_ms = t->tiering.local_ms >= 0 ? t->tiering.local_ms : once_memory_retention_ms(t);
-    int64_t offset = plog_retention_look(b->store, p->log, b->now_ms), expired = 0;
-    offset = max_i64(offset, t->tiering.on ? l->space_end : min_i64(l->space_end, l->row.end));
-    if (t->tiering.on && local_ms >= 0) {
-        offset = max_i64(offset, appended_before(p, b->early_ms - local_ms));
-        expired = expired_end(b, l, local_ms);
+    ASSERT(p->tier == l);
+
+    /* The log's own limits are the lower of the local and the total ones (topics.c). */
+    int64_t wanted = plog_retention_look(b->store, p->log, b->now_ms), expired = 0;
+    if (t->tiering.on) {
+        int64_t local_ms = t->tiering.local_ms;
+        if (local_ms < 0)
+            local_ms = once_memory_retention_ms(t);
+        wanted = max_i64(wanted, l->space_end);
+        /* A record counts as no younger than its append, so no producer's clock keeps it here. */
+        if (local_ms >= 0) {
+            wanted = max_i64(wanted, appended_before(p, b->early_ms - local_ms));
+            expired = expired_end(b, l, local_ms);
+        }
+    } else {
+        /* Nothing more is uploaded, so only what is already tiered can make space. */
+        wanted = max_i64(wanted, min_i64(l->space_end, l->row.end));
     }
-    int64_t most = min_i64(max_i64(offset, expired), partition_stable_offset(p));
-    most = most > p->start_wish ? min_i64(most, windows_start(b, l, most)) : 0;
-    l->wanted_end = offset > p->start_wish ? min_i64(offset, most) : 0;
+
+    /* Finding the windows may read from the disk, so it is done only if something would go. */
+    int64_t most = min_i64(max_i64(wanted, expired), partition_stable_offset(p));
+    if (most > p->start_wish)
+        most = min_i64(most, windows_start(b, l, most));
+    else
+        most = 0;
+    l->wanted_end = wanted > p->start_wish ? min_i64(wanted, most) : 0;
     l->expired_end = min_i64(expired, most);
 }
 
-/* The end of the tiered records that no replica has intact on its disk. */
-static int64_t lost_end(struct broker *b, const struct tier_leader *l)
+/* ---- which of them may go ---- */
+
+/* The end of the last tiered records that no replica has intact on its disk; 0: there are none, or
+ * they have to stay. Once the local start has passed them, they are read from the store. */
+static int64_t lost_end(struct broker *b, struct tier_leader *l)
 {
     struct partition *p = l->partition;
     int64_t end = 0;
-    for (const struct plog_damage *d = plog_has_damage(p->log) ? plog_damage_from(p->log, 0) : NULL;
-         d && d->first < l->row.end; d = plog_damage_from(p->log, d->next))
-        end = d->marks.state == DAMAGE_LOST ? min_i64(d->next, l->row.end) : end;
-    return end > p->start_wish && end <= windows_start(b, p->tier, end) ? end : 0;
+    if (plog_has_damage(p->log)) {
+        const struct plog_damage *d = plog_damage_from(p->log, 0);
+        for (; d && d->first < l->row.end; d = plog_damage_from(p->log, d->next))
+            if (d->marks.state == DAMAGE_LOST)
+                end = min_i64(d->next, l->row.end);
+    }
+    if (end <= p->start_wish || end > windows_start(b, l, end))
+        return 0;
+    return end;
 }
 
-/* Local records may be the last copy of those that are damaged in the tier. */
+/* Rules 3 and 4. Local records may be the last copy of those that are damaged in the tier, and a
+ * rebuild uploads them again (reindex_local.c). */
 static int64_t trim_limit(const struct tier_leader *l)
 {
     const struct tier_damage *d = tier_damage_from(l, l->partition->start_wish);
@@ -159,9 +261,13 @@ static int64_t trim_limit(const struct tier_leader *l)
 void tier_trim(struct broker *b, struct tier_leader *l)
 {
     struct partition *p = l->partition;
-    int64_t wanted =
-        max_i64(max_i64(l->wanted_end, l->expired_end), max_i64(l->drop_end, lost_end(b, l)));
-    wanted = min_i64(wanted, trim_limit(l));
+    ASSERT(p->tier == l && p->lead);
+    int64_t by_limits = max_i64(l->wanted_end, l->expired_end);
+    int64_t by_damage = max_i64(l->drop_end, lost_end(b, l));
+    int64_t wanted = min_i64(max_i64(by_limits, by_damage), trim_limit(l));
     int64_t offset = min_i64(wanted, tier_read_back(b, l, wanted));
-    start_wish(b, p, min_i64(max_i64(offset, l->row.start), p->high_watermark));
+
+    /* Deleted records need no copy in the store, so they go even while it is down. */
+    offset = max_i64(offset, l->row.start);
+    start_wish(b, p, min_i64(offset, p->high_watermark));
 }

@@ -11,8 +11,11 @@ uint64_t tier_skip_request(struct broker *b, struct tier_leader *l, int64_t firs
     for (struct tier_damage *d = l->damages; d && d < l->damages + l->damages_n; d++) {
         if (!d->is_lost || d->first < first || d->end - 1 > last)
             continue;
-        l->needs_reindex |= d->skip == TIER_SKIP_NO;
-        d->skip = d->skip == TIER_SKIP_NO ? TIER_SKIP_WANTED : d->skip;
+        /* Records are given up only after another search for them has failed (enum tier_skip). */
+        if (d->skip == TIER_SKIP_NO) {
+            d->skip = TIER_SKIP_WANTED;
+            l->needs_reindex = true;
+        }
         d->look_ms = 0;
         n++;
     }

@@ -70,7 +70,10 @@ void tier_space_request(struct broker *b, struct partition *p, int32_t node, int
         MEM_ROOM(l->need, l->needs_n, l->needs_cap, 2);
         l->need[l->needs_n++] = (struct tier_space_need){.node = node};
     }
-    l->need[i].end = offset > 0 ? max_i64(l->need[i].end, min_i64(offset, p->high_watermark)) : 0;
+    if (offset > 0)
+        l->need[i].end = max_i64(l->need[i].end, min_i64(offset, p->high_watermark));
+    else
+        l->need[i].end = 0;
     needs_review(b, l);
 }
 
@@ -100,10 +103,15 @@ static void drop_request(struct broker *b, struct partition *p, int64_t offset)
         fetcher_moved(b, p);
 }
 
+/* May this replica request that its copies go early? That only adds a reason, and the other rules
+ * of retain.c still apply. */
 static bool may_drop(const struct broker *b, const struct partition *p)
 {
-    return p && p->topic->view->tier && partition_tier_row(p).version > 0 &&
-           (p->tier || (p->fetcher && view_allows(b->view, FEATURE_TIER_SPACE)));
+    if (!p || !p->topic->view->tier || partition_tier_row(p).version == 0)
+        return false;
+    if (p->tier)
+        return true;
+    return p->fetcher && view_allows(b->view, FEATURE_TIER_SPACE);
 }
 
 /* Records stay within a window of deduplication, and while they have not been read back. */

@@ -54,8 +54,13 @@ void tier_commit_observe(struct broker *b, struct tier_leader *l);
  * it. */
 /* Reads the object's footer unless d->object.end is known. Returns whether it is. */
 bool tier_confirm_end(struct broker *b, struct tier_deletion *d);
-/* TIER_FOUND: one attempt may begin now. TIER_NONE: the object must stay. */
-enum tier_result tier_confirm_replacements(struct broker *b, struct tier_deletion *d);
+enum tier_deletion_verdict {
+    TIER_DELETION_BEGINS, /* one attempt, at once */
+    TIER_DELETION_WAITS,  /* for a download */
+    TIER_DELETION_DENIED, /* the file may be the last copy of its records */
+};
+/* For an object of a partition that has a tier_leader on this node. */
+enum tier_deletion_verdict tier_confirm_replacements(struct broker *b, struct tier_deletion *d);
 
 /* ---- erase.c: Removes erased records from the store (docs/internals/erasure.md). */
 /* Advances the leader's part, and sets in l->erase what is to be committed. Call it before
@@ -66,7 +71,7 @@ void tier_erase_reset(struct broker *b, struct tier_leader *l);
 /* The sequence up to which this node can confirm ERASURE_TIER. */
 int64_t tier_erase_progress(struct broker *b);
 
-/* ---- garbage.c: The queue of deletions from the store. */
+/* ---- garbage.c: The queue of deletions from the store. That file states when a file may go. */
 /* What the whole name of a partition's file tells. */
 struct tier_file_name {
     struct topic_id topic;
@@ -187,7 +192,8 @@ uint64_t tier_waiting_bytes(const struct partition *p); /* for upload; 0 unless 
 /* A site of a pair that has never had an object store keeps all records on its disks. */
 bool tiering_is_on(const struct broker *b, const struct view_topic *t);
 
-/* ---- retain.c: Retention of a tiered partition: of all its records, and of those on the disks. */
+/* ---- retain.c: Retention of a tiered partition: of all its records, and of those on the disks.
+ * That file states when a local copy may go. */
 /* Sets l->retention for the next manifest, and raises l->start_wish as far as the row alone shows
  * records to have expired. */
 void tier_retain(struct broker *b, struct tier_leader *l);
@@ -209,10 +215,6 @@ void tier_rewrite_cancel(struct broker *b, struct tier_leader *l); /* it need no
 void tier_sweep_step(struct broker *b, bool is_tick);
 void tier_sweep_cancel(struct broker *b, const struct tier_leader *l);
 void tier_sweep_free(struct broker *b);
-
-/* Can the file of this name be deleted? TIER_NONE: yes. TIER_FOUND: it is needed, or may be. */
-enum tier_result tier_sweep_keeps(struct broker *b, struct tier_leader *l,
-                                  const struct tier_entry *name);
 
 /* ---- twin_search.c: A cluster that was started from snapshots of another one's disks has its ID,
  * and would take the other's objects for orphans. Each running node therefore keeps a beacon in the

@@ -1,3 +1,11 @@
+/* Three searches that list the store, and queue obsolete files for garbage.c:
+ *
+ * - A partition's leader *sweeps* its directory for orphans. A file is an orphan if the committed
+ *   manifest does not need it, and epochs and versions show that no leader can commit it any more.
+ *   The orphans are queued only after the listing has shown every object and the root of the
+ *   manifest. If an object is known to be lost, the orphans that begin below its end stay.
+ * - The controller *purges* the directories of removed topics.
+ * - Every node searches the whole store for *strays*, which no sweep or purge would find. */
 #include "broker/partitions/tier/cache.h"
 #include "broker/partitions/tier/call.h"
 #include "broker/partitions/tier/damage.h"
@@ -9,29 +17,31 @@
 
 /* ---- orphans ---- */
 
-/* Only this leader can commit a file of its epoch, and it appends only at the row's end and in the
- * row's next version. No leader of an earlier epoch can commit anything. An object replaces another
- * only while its version is above the row's `erased`, and none below that is committed. */
+/* Could a later manifest have this file? It may be an upload whose commit is on its way, so no age
+ * would make its deletion safe. */
 static bool may_be_committed(const struct tier_leader *l, const struct tier_entry *name)
 {
     int32_t epoch = l->partition->leader_epoch;
     uint64_t erased = (uint64_t)l->row.erased;
-    if (name->level == TIER_LEVEL_OBJECT && name->version < erased)
-        return false;
-    bool is_passed = name->level == TIER_LEVEL_OBJECT
-                         ? name->first < l->row.end && name->version == erased
-                         : name->version <= l->row.version;
-    return name->leader_epoch > epoch || (name->leader_epoch == epoch && !is_passed);
-}
+    bool is_object = name->level == TIER_LEVEL_OBJECT;
 
-enum tier_result tier_sweep_keeps(struct broker *b, struct tier_leader *l,
-                                  const struct tier_entry *name)
-{
-    struct tier_asker a;
-    if (may_be_committed(l, name))
-        return TIER_FOUND;
-    tier_asker_init(&a, b, l->partition);
-    return tier_needs(&a.source, &l->row, name);
+    /* An object's version is the sequence of erasures that it reflects, and none below the row's is
+     * committed. */
+    if (is_object && name->version < erased)
+        return false;
+
+    /* A file is committed only in the epoch that wrote it (invariant 90). One of a later epoch
+     * belongs to a successor that this node does not know yet. */
+    if (name->leader_epoch != epoch)
+        return name->leader_epoch > epoch;
+
+    /* This leader writes pages and roots only for the row's next version. */
+    if (!is_object)
+        return name->version > l->row.version;
+
+    /* It appends objects only at the row's end. Below that, an object replaces another only while
+     * its version is above the row's `erased`. */
+    return name->first >= l->row.end || name->version > erased;
 }
 
 void tier_sweep_cancel(struct broker *b, const struct tier_leader *l)
@@ -74,16 +84,18 @@ static void orphans_release(struct tiering *all, struct tier_sweep *s)
 static void orphan_add(struct tiering *all, struct tier_sweep *s, const struct tier_entry *entry,
                        struct slice name)
 {
+    ASSERT(s->orphans_n <= TIER_ORPHANS_MAX && !may_be_committed(s->leader, entry));
     if (entry->level == TIER_LEVEL_OBJECT && entry->first < s->lost_end) {
         s->keeps_orphans = true;
         return;
     }
-    if (s->orphans_n == TIER_ORPHANS_MAX && !s->is_repeated) {
-        s->has_more_orphans = true;
-        return;
-    }
-    if (s->orphans_n == TIER_ORPHANS_MAX)
+    if (s->orphans_n == TIER_ORPHANS_MAX) {
+        if (!s->is_repeated) {
+            s->has_more_orphans = true;
+            return;
+        }
         orphans_release(all, s);
+    }
     bytes_add_slice(&s->orphans, name);
     bytes_add_u8(&s->orphans, 0);
     s->orphans_n++;
@@ -105,8 +117,11 @@ static enum tier_result object_is_unlisted(struct broker *b, struct tier_sweep *
     const struct tier_damage *d = tier_damage_from(l, s->seen_end);
     if (object->version > (uint64_t)s->row.erased && l->row.root.version != s->row.root.version)
         return TIER_FOUND; /* an erasure may have stored it since */
-    if ((!d || d->first >= object->end) && l->damages_n < TIER_DAMAGES_MAX)
+    bool is_known_damage = d && d->first < object->end;
+    if (!is_known_damage && l->damages_n < TIER_DAMAGES_MAX)
         return sweep_needs_reindex(b, s);
+
+    /* Any orphan that begins below its end may have the lost records, so all found so far stay. */
     s->keeps_orphans |= s->orphans_n > 0;
     s->orphans.n = s->orphans_n = 0;
     s->lost_end = max_i64(s->lost_end, object->end);
@@ -114,7 +129,7 @@ static enum tier_result object_is_unlisted(struct broker *b, struct tier_sweep *
 }
 
 /* Follows the manifest up to this name of an object, or to its end if `name` is NULL. Both ascend
- * by offset. */
+ * by offset. TIER_FOUND: every object on the way was listed, or its loss has been noted. */
 static enum tier_result follow_manifest(struct broker *b, struct tier_sweep *s,
                                         const struct tier_entry *name)
 {
@@ -122,45 +137,60 @@ static enum tier_result follow_manifest(struct broker *b, struct tier_sweep *s,
     struct tier_place place;
     struct tier_asker a;
     tier_asker_init(&a, b, l->partition);
-    while ((s->seen_end = max_i64(s->seen_end, l->row.start)) < min_i64(s->row.end, l->row.end)) {
+    /* Objects that were committed after the listing began need not be in it. */
+    int64_t end = min_i64(s->row.end, l->row.end);
+    s->seen_end = max_i64(s->seen_end, l->row.start);
+    while (s->seen_end < end) {
         struct tier_query query = {
             .offset = s->seen_end, .least_ms = INT64_MIN, .level = TIER_LEVEL_OBJECT};
         enum tier_result result = tier_find(&a.source, &l->row, query, &place);
+        ASSERT(result != TIER_NONE); /* an offset that a manifest lacks is TIER_FAILED */
         if (result != TIER_FOUND)
             return result;
         if (name && !place.is_gap && tier_name_eq(&place.entry, name))
             s->seen = *name;
         bool is_seen = place.is_gap || tier_name_eq(&place.entry, &s->seen);
         if (!is_seen && name && place.entry.first >= name->first)
-            break;
+            break; /* the listing may still show it */
         if (!is_seen && object_is_unlisted(b, s, &place.entry) == TIER_FAILED)
             return TIER_FAILED;
-        s->seen_end = place.entry.end;
+        s->seen_end = max_i64(place.entry.end, l->row.start);
     }
     return TIER_FOUND;
 }
 
+/* Examines one listed name. TIER_FOUND: that is done, whether or not it is an orphan. */
 static enum tier_result sweep_name(struct broker *b, struct tier_sweep *s, struct slice name)
 {
+    struct tier_leader *l = s->leader;
     struct tier_entry entry, root = tier_entry_of_row(&s->row);
     if (!tier_name_parse(name, &entry))
-        return TIER_FOUND;
-    enum tier_result result =
+        return TIER_FOUND; /* a file that Writ has not written is never deleted */
+    enum tier_result followed =
         follow_manifest(b, s, entry.level == TIER_LEVEL_OBJECT ? &entry : NULL);
-    if (result == TIER_FOUND)
-        result = tier_sweep_keeps(b, s->leader, &entry);
-    s->has_undecided |= may_be_committed(s->leader, &entry);
+    bool is_undecided = may_be_committed(l, &entry);
+    s->has_undecided |= is_undecided;
     s->has_root |= tier_name_eq(&entry, &root);
-    if (result == TIER_NONE)
-        orphan_add(b->partitions.tiering, s, &entry, name);
-    return result == TIER_NONE ? TIER_FOUND : result;
+    if (followed != TIER_FOUND || is_undecided)
+        return followed;
+
+    /* The current row decides, not the one with which the sweep began. */
+    struct tier_asker a;
+    tier_asker_init(&a, b, l->partition);
+    enum tier_result needed = tier_needs(&a.source, &l->row, &entry);
+    if (needed != TIER_NONE)
+        return needed;
+    orphan_add(b->partitions.tiering, s, &entry, name);
+    return TIER_FOUND;
 }
 
+/* Until this time, an upload of this leader or of the previous one may appear in the store. */
 static int64_t last_arrival_ms(const struct broker *b, const struct tier_leader *l)
 {
-    return max_i64(l->written_ms + TIER_SETTLE_MS,
-                   l->inherited_ms ? l->inherited_ms + tier_latest_effect_ms(b->partitions.tiering)
-                                   : 0);
+    int64_t inherited_until_ms = 0;
+    if (l->inherited_ms)
+        inherited_until_ms = l->inherited_ms + tier_latest_effect_ms(b->partitions.tiering);
+    return max_i64(l->written_ms + TIER_SETTLE_MS, inherited_until_ms);
 }
 
 static void sweep_list(struct broker *b, struct tier_sweep *s, struct tier_leader *l)
@@ -171,7 +201,7 @@ static void sweep_list(struct broker *b, struct tier_sweep *s, struct tier_leade
 }
 
 /* The second listing can delete orphans as it goes, because the first has found what is lost. */
-static enum tier_result sweep_repeat(struct broker *b, struct tier_sweep *s)
+static void sweep_repeat(struct broker *b, struct tier_sweep *s)
 {
     struct tier_leader *l = s->leader;
     int64_t lost_end = s->lost_end;
@@ -179,50 +209,78 @@ static enum tier_result sweep_repeat(struct broker *b, struct tier_sweep *s)
     sweep_list(b, s, l);
     s->lost_end = lost_end;
     s->is_repeated = true;
-    return TIER_WAIT;
 }
 
-/* Returns TIER_NONE if the orphans can go. */
-static enum tier_result sweep_finish(struct broker *b, struct tier_sweep *s)
+enum sweep_outcome {
+    SWEEP_WAITS,
+    SWEEP_FAILED,   /* the manifest cannot be read or relied on; the waiting orphans stay */
+    SWEEP_FINISHED, /* all names have been examined, and the orphans are queued */
+};
+
+static enum sweep_outcome outcome_of_obstacle(enum tier_result result)
+{
+    ASSERT(result == TIER_WAIT || result == TIER_FAILED);
+    return result == TIER_WAIT ? SWEEP_WAITS : SWEEP_FAILED;
+}
+
+/* At the end of the listing. */
+static enum sweep_outcome sweep_finish(struct broker *b, struct tier_sweep *s)
 {
     const struct tier_root *root = &s->leader->row.root;
     enum tier_result result = follow_manifest(b, s, NULL);
     if (result != TIER_FOUND)
-        return result;
+        return outcome_of_obstacle(result);
+
+    /* A root that was in force during the whole listing must be in it. Otherwise the store has lost
+     * it or the row is outdated, and the orphans may be what a rebuild needs. */
     if (root->size_bytes > 0 && root->version == s->row.root.version && !s->has_root)
-        return sweep_needs_reindex(b, s);
-    if (s->has_more_orphans)
-        return sweep_repeat(b, s);
+        return outcome_of_obstacle(sweep_needs_reindex(b, s));
+    if (s->has_more_orphans) {
+        sweep_repeat(b, s);
+        return SWEEP_WAITS;
+    }
     orphans_release(b->partitions.tiering, s);
-    return TIER_NONE;
+    return SWEEP_FINISHED;
 }
 
-/* Returns TIER_NONE when all names have been examined. */
-static enum tier_result sweep_names(struct broker *b, struct tier_sweep *s)
+static enum sweep_outcome sweep_names(struct broker *b, struct tier_sweep *s)
 {
     for (int i = 0; tier_garbage_has_room(b->partitions.tiering); i++) {
         struct slice name;
         if (i == TIER_SWEEP_STEP) {
             tier_cache_await(b, s->leader->partition);
-            break;
+            return SWEEP_WAITS;
         }
         enum tier_result listed = tier_listing_peek(b, &s->listing, &name);
-        enum tier_result result = listed == TIER_WAIT ? listed : row_is_current(b, s->leader);
-        if (result == TIER_FOUND)
-            result = listed == TIER_FOUND ? sweep_name(b, s, name) : sweep_finish(b, s);
+        if (listed == TIER_WAIT)
+            return SWEEP_WAITS;
+        enum tier_result result = row_is_current(b, s->leader);
         if (result != TIER_FOUND)
-            return result;
+            return outcome_of_obstacle(result);
+        if (listed == TIER_NONE)
+            return sweep_finish(b, s);
+        result = sweep_name(b, s, name);
+        if (result != TIER_FOUND)
+            return outcome_of_obstacle(result);
         tier_listing_pass(&s->listing);
     }
-    return TIER_WAIT;
+    return SWEEP_WAITS;
+}
+
+static bool sweep_is_due(const struct broker *b, const struct tier_leader *l)
+{
+    /* The orphans may be needed if a late deletion hits the manifest's files, or for a rebuild. */
+    if (b->now_ms < l->at_risk_until_ms || l->is_detached || l->needs_reindex || l->reindex)
+        return false;
+    return b->now_ms >= l->sweep_ms;
 }
 
 static void sweep_begin(struct broker *b, struct tier_sweep *s)
 {
     struct tiering *all = b->partitions.tiering;
     struct tier_leader *l = TAILQ_FIRST(&all->leaders);
-    while (l && (max_i64(l->sweep_ms, l->at_risk_until_ms) > b->now_ms || l->is_detached ||
-                 l->needs_reindex || l->reindex))
+    ASSERT(!s->leader);
+    while (l && !sweep_is_due(b, l))
         l = TAILQ_NEXT(l, link);
     if (!l)
         return;
@@ -232,28 +290,43 @@ static void sweep_begin(struct broker *b, struct tier_sweep *s)
     sweep_list(b, s, l);
 }
 
+/* Records in the leader what the sweep has shown, and when the next one is needed. */
+static void sweep_conclude(struct broker *b, const struct tier_sweep *s, enum sweep_outcome outcome)
+{
+    struct tier_leader *l = s->leader;
+    bool is_complete = outcome == SWEEP_FINISHED && !s->keeps_orphans;
+    l->is_swept =
+        is_complete && l->row.version == s->row.version && !s->has_undecided && !s->is_early;
+
+    /* Nothing is swept once the row has been removed, so that waits for one more sweep. */
+    bool row_will_go = !l->partition->topic->view->tiering.on && l->row.root.size_bytes == 0;
+    if (s->is_early && row_will_go) {
+        int64_t again_ms = max_i64(last_arrival_ms(b, l), b->now_ms + TIER_TICK_MS);
+        l->sweep_ms = min_i64(l->sweep_ms, again_ms);
+    }
+
+    /* An erasure counts only a listing that began after its last old object could have arrived, and
+     * only if its progress has not been reset since. */
+    if (is_complete && s->settled > l->erase.listed && s->settled <= l->erase.settled) {
+        l->erase.listed = s->settled;
+        tier_wake(b, l);
+    }
+    if (outcome == SWEEP_FAILED)
+        l->sweep_ms = min_i64(l->sweep_ms, b->now_ms + TIER_IDLE_MS);
+}
+
 static void sweep_step(struct broker *b, bool is_tick)
 {
     struct tier_sweep *s = &b->partitions.tiering->sweep;
     if (!s->leader && is_tick)
         sweep_begin(b, s);
     /* Ends at the latest with the next sweep, which waits for its first page. */
-    for (enum tier_result result; s->leader && (result = sweep_names(b, s)) != TIER_WAIT;) {
-        struct tier_leader *l = s->leader;
-        bool is_complete = result == TIER_NONE && !s->keeps_orphans;
-        l->is_swept =
-            is_complete && l->row.version == s->row.version && !s->has_undecided && !s->is_early;
-        /* Nothing is swept once the row has been removed. */
-        if (s->is_early && !l->partition->topic->view->tiering.on && l->row.root.size_bytes == 0)
-            l->sweep_ms =
-                min_i64(l->sweep_ms, max_i64(last_arrival_ms(b, l), b->now_ms + TIER_TICK_MS));
-        if (is_complete && s->settled > l->erase.listed && s->settled <= l->erase.settled) {
-            l->erase.listed = s->settled;
-            tier_wake(b, l);
-        }
-        if (result == TIER_FAILED)
-            l->sweep_ms = min_i64(l->sweep_ms, b->now_ms + TIER_IDLE_MS);
-        tier_sweep_cancel(b, l);
+    while (s->leader) {
+        enum sweep_outcome outcome = sweep_names(b, s);
+        if (outcome == SWEEP_WAITS)
+            return;
+        sweep_conclude(b, s, outcome);
+        tier_sweep_cancel(b, s->leader);
         sweep_begin(b, s);
     }
 }
@@ -272,8 +345,10 @@ static void purge_forget(struct tier_purge *purge)
     map_free(&purge->begun);
 }
 
-/* The last pass waits for uploads that were in flight when the topic was removed. The time of day
- * survives a change of controller, but can be wrong in either direction. */
+/* A removed topic's files are deleted at once, by a first pass. The final pass waits for uploads
+ * that were in flight at the removal, and is repeated until it finds nothing. Only then does the
+ * catalogue forget the purge. The time of day survives a change of controller, but can be wrong in
+ * either direction, so this node also measures a least wait by itself. */
 static void purge_begin(struct broker *b, struct tier_purge *purge)
 {
     const struct tiering *all = b->partitions.tiering;
@@ -355,8 +430,9 @@ static void stray_examine(struct broker *b, struct tier_listing *listing, struct
         tier_unaccounted_note(b, (struct tier_directory){f.topic, f.index});
     }
     /* Objects are listed first, and a live topic's manifest stays as long as they do. */
-    if (t && tier_is_stray(b, t, &f) &&
-        (is_object || t->deleted || strcmp(prefix, all->strays.with_objects) != 0)) {
+    bool is_needed_index =
+        t && !t->deleted && !is_object && strcmp(prefix, all->strays.with_objects) == 0;
+    if (!is_needed_index && tier_is_stray(b, t, &f)) {
         tier_garbage_add_name(&all->garbage, listing->prefix, name, 0);
         all->counters.orphans++;
         return;
@@ -412,8 +488,10 @@ static void deletions_end(struct broker *b)
 void tier_sweep_step(struct broker *b, bool is_tick)
 {
     const struct tier_twin_search *twin_search = &b->partitions.tiering->twin_search;
+    /* A twin's objects look like orphans (twin_search.c), so even the queued names are given up. */
     if (twin_search->twin[0])
         deletions_end(b);
+    /* Nothing begins until the store is known to be this cluster's, and no other's. */
     if (!tier_is_usable(b) || !twin_search->is_alone)
         return;
     purge_step(b, is_tick);

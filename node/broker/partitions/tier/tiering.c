@@ -163,7 +163,8 @@ int64_t tiering_markers_end(const struct partition *p)
     return min_i64(row.markers_end, plog_end_offset(p->log));
 }
 
-/* A replica that has not found the store could not serve what it gives up. */
+/* A replica that has not found the store could not serve what it gives up. It gives up only what is
+ * deleted, or what the leader no longer has. While it is in sync, the leader waits for it. */
 int64_t tiering_local_start_consent(const struct broker *b, const struct partition *p, int64_t wish,
                                     int64_t held)
 {

@@ -104,6 +104,8 @@ static void beacon_remove(struct broker *b, struct tier_twin_search *c, struct s
  * original's objects are still needed while the original is stopped. */
 static void conclude(struct broker *b, struct tier_twin_search *c)
 {
+    /* A deleted beacon is from an earlier run or from a twin. The next round shows which, because
+     * only a running node writes it again. */
     bool is_open = c->returned[0] || (c->deleting.n > 0 && c->deleted.n == 0);
     c->returns = c->returned[0] ? c->returns + 1 : 0;
     if (c->returns == TWIN_RETURNS) {
@@ -111,6 +113,8 @@ static void conclude(struct broker *b, struct tier_twin_search *c)
         log_event(LOG_ERROR, "tier", "another cluster with this ID uses the store",
                   LOG_T("beacon", c->twin));
     }
+    /* One return stops deletions. They resume after a round without doubt, unless a twin was found
+     * before this node had ever been alone. */
     if (c->returns > 0) {
         c->is_alone = false;
     } else if (!is_open && (c->was_alone || !c->twin[0])) {
@@ -123,8 +127,8 @@ static void conclude(struct broker *b, struct tier_twin_search *c)
     c->deleted = c->deleting;
     c->deleting = (struct bytes){0};
     c->returned[0] = 0;
-    c->next_ms = b->now_ms + beacon_period_ms(b->partitions.tiering) *
-                                 (is_open ? TIER_BEACON_RETURN_PERIODS : TIER_TWIN_SEARCH_PERIODS);
+    int64_t periods = is_open ? TIER_BEACON_RETURN_PERIODS : TIER_TWIN_SEARCH_PERIODS;
+    c->next_ms = b->now_ms + periods * beacon_period_ms(b->partitions.tiering);
 }
 
 void tier_twin_search_step(struct broker *b)

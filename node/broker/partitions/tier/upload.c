@@ -174,8 +174,12 @@ static bool is_due(struct broker *b, struct tier_leader *l)
     struct partition *p = l->partition;
     const struct view_topic *t = p->topic->view;
     int64_t next = next_offset(l), stable = partition_stable_offset(p);
-    if (!t->tiering.on || next >= stable ||
-        (l->space_end <= next && (tier_tail_is_provisional(p) || standby_holds_tier(b, p)))) {
+    /* Only stable records are uploaded. Those that a refill or a resync may yet replace wait,
+     * unless a replica needs their space. */
+    bool has_records = t->tiering.on && next < stable;
+    bool is_held = has_records && l->space_end <= next &&
+                   (tier_tail_is_provisional(p) || standby_holds_tier(b, p));
+    if (!has_records || is_held) {
         l->waiting_since_ms = 0;
         return false;
     }
@@ -194,16 +198,21 @@ static bool is_due(struct broker *b, struct tier_leader *l)
            object_bytes(all, t);
 }
 
-/* Only a partition that has a row is swept after tiering is turned off, so the row comes first. */
 static bool may_begin(const struct broker *b, const struct tier_leader *l)
 {
     const struct partition *p = l->partition;
     /* The object would have deleted records, and a version that says it is erased. */
     if (standby_lacks_erasure_start(b, p, view_erased(p->topic->view, p->index)))
         return false;
-    return tier_is_usable(b) && l->row.version > 0 && !l->is_detached && !p->incomplete &&
-           l->uploads_n < TIER_STAGED_MAX && b->now_ms >= l->upload_again_ms &&
-           l->start_wish <= next_offset(l) && next_offset(l) >= plog_start_wanted(p->log);
+    if (!tier_is_usable(b) || l->is_detached || p->incomplete)
+        return false;
+    /* Only a partition that has a row is swept after tiering is turned off, so that comes first. */
+    if (l->row.version == 0)
+        return false;
+    if (l->uploads_n >= TIER_STAGED_MAX || b->now_ms < l->upload_again_ms)
+        return false;
+    /* The next records must not be about to be deleted, and the log must still have them. */
+    return next_offset(l) >= l->start_wish && next_offset(l) >= plog_start_wanted(p->log);
 }
 
 void tier_upload_look(struct broker *b, struct tier_leader *l)
