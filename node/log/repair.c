@@ -251,7 +251,8 @@ static void note_overwritten(struct plog *p, const struct repair *r)
     }
 }
 
-int store_repair_stepped(struct store *s, struct repair *r, struct disk_ops *ops, struct err *err)
+enum repair_outcome store_repair_stepped(struct store *s, struct repair *r, struct disk_ops *ops,
+                                         struct err *err)
 {
     struct plog *p = plog_unchanged(s, r);
     if (r->phase == REPAIR_OVER) {
@@ -260,7 +261,8 @@ int store_repair_stepped(struct store *s, struct repair *r, struct disk_ops *ops
             log_path_dir(&r->id, dir);
             disk_ops_add(ops, DISK_FILES, DISK_REMOVE, dir);
         }
-        return err_set(err, r->err.code, "%s", r->err.msg);
+        err_set(err, r->err.code, "%s", r->err.msg);
+        return r->err.code == ERR_CONFLICT ? REPAIR_GIVEN_UP : REPAIR_FAILED;
     }
     if (!p || r->code) {
         if (!p) {
@@ -268,16 +270,16 @@ int store_repair_stepped(struct store *s, struct repair *r, struct disk_ops *ops
         } else if (r->found_more) {
             plog_suspect(p, r->old.base, r->end);
         }
-        r->phase = REPAIR_ENDS;
-        return 1;
+        r->phase = REPAIR_ENDS; /* one more step removes the new file */
+        return REPAIR_GOES_ON;
     }
     if (r->phase != REPAIR_MADE) {
-        return 1;
+        return REPAIR_GOES_ON;
     }
     if (r->overwrites) {
         note_overwritten(p, r);
     } else {
         put_in_place(p, r, ops);
     }
-    return 0;
+    return REPAIR_DONE;
 }

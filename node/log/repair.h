@@ -96,10 +96,15 @@ int store_repair_plan(struct store *s, struct repair *r, const struct repair_pla
                       struct err *err);
 bool repair_overwrites(const struct repair *r);
 void repair_step(struct repair *r, struct disk *disk); /* any thread */
-/* Call after each step. Returns 1 if another step is needed, or 0 when the batches are in place.
- * ERR_CONFLICT means that the log changed meanwhile and nothing was done. Other errors come from
- * the disk. */
-int store_repair_stepped(struct store *s, struct repair *r, struct disk_ops *ops, struct err *err);
+enum repair_outcome {
+    REPAIR_GOES_ON,  /* another step */
+    REPAIR_DONE,     /* the batches are in place */
+    REPAIR_GIVEN_UP, /* the log has changed meanwhile, and nothing was done; ERR_CONFLICT */
+    REPAIR_FAILED,
+};
+/* Call after each step. The last two outcomes set *err. */
+enum repair_outcome store_repair_stepped(struct store *s, struct repair *r, struct disk_ops *ops,
+                                         struct err *err);
 void repair_free(struct repair *r); /* frees memory only */
 
 /* ---- scrubs ---- */

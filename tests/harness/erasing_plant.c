@@ -86,9 +86,12 @@ WRAPPED(struct repair *, plog_erase_begin, struct plog *p, const struct erase_ne
                : __real_plog_erase_begin(p, need, offset, end, ops);
 }
 
-WRAPPED(int64_t, cleaner_reach, const struct broker *b, const struct partition *p, int64_t end)
+WRAPPED(bool, cleaner_reach, const struct broker *b, const struct partition *p, int64_t *end)
 {
-    return is_planted(PLANT_NOT_COMPACTED_FIRST) ? 0 : __real_cleaner_reach(b, p, end);
+    if (!is_planted(PLANT_NOT_COMPACTED_FIRST))
+        return __real_cleaner_reach(b, p, end);
+    *end = 0;
+    return true;
 }
 
 WRAPPED(int, erase_batch, const struct erase_rule *rule, const struct wire_batch *b,

@@ -63,8 +63,7 @@ static struct clean_rules topic_rules(const struct view_topic *t, bool has_signa
     const struct contract *k = t->governed ? t->contract : NULL;
     bool remembers = k && (has_signatures || k->signing.required || k->once.id != ONCE_NONE);
     int64_t least_ms = remembers ? contract_remembers_ms(k) : 0;
-    int64_t min_lag_ms = t->compaction.min_lag_ms;
-    return (struct clean_rules){.min_lag_ms = min_lag_ms > least_ms ? min_lag_ms : least_ms,
+    return (struct clean_rules){.min_lag_ms = max_i64(t->compaction.min_lag_ms, least_ms),
                                 .max_lag_ms = t->compaction.max_lag_ms,
                                 .delete_retention_ms = t->compaction.delete_retention_ms,
                                 .dirty_ratio = t->compaction.dirty_ratio};
@@ -78,25 +77,31 @@ int64_t cleaner_segment_ms(const struct broker *b, const struct view_topic *t)
     return t->compaction.on && lag < set ? lag : own;
 }
 
-/* A follower that misses a tombstone must copy the whole log again, so the leader keeps
- * tombstones for live followers and the standby. Otherwise a slow copy might never finish. */
+/* Tombstones and markers may be purged only below this offset. A follower that misses one must copy
+ * the whole log again, so the leader keeps them for live followers and the standby. Otherwise a
+ * slow copy might never finish. */
 static int64_t purge_below(const struct broker *b, const struct partition *p)
 {
-    struct replica_follower_facts fact[REPLICA_SET_MAX];
-    size_t n = p->lead ? replica_leader_facts(p->lead, fact, REPLICA_SET_MAX) : 0;
-    int64_t below = INT64_MAX, purged = plog_purged_offset(p->log);
+    int64_t below = INT64_MAX;
     const struct topic_link *link = p->topic->view->link;
-    if (link && link->link.n > 0 && !link->status.is_forced &&
-        (link->status.state == LINK_PROMOTED || link->status.state == LINK_REVERTING))
-        below = link_partition(link, p->index).end_offset; /* a revert needs the later ones */
-    if (p->lead && b->now_ms < p->standby_until_ms && p->standby_offset < below)
-        below = p->standby_offset;
-    for (size_t i = 0; i < n; i++) {
-        const struct view_node *node = view_node_by_id(b->view, fact[i].node);
-        if (node && !node->fenced && fact[i].end < below)
-            below = fact[i].end;
+    if (link && link->link.n > 0 && !link->status.is_forced) {
+        /* A revert needs those that were written after the promotion. */
+        if (link->status.state == LINK_PROMOTED || link->status.state == LINK_REVERTING)
+            below = link_partition(link, p->index).end_offset;
     }
-    return below > purged ? below : purged;
+    if (p->lead) {
+        struct replica_follower_facts fact[REPLICA_SET_MAX];
+        size_t n = replica_leader_facts(p->lead, fact, REPLICA_SET_MAX);
+        if (b->now_ms < p->standby_until_ms)
+            below = min_i64(below, p->standby_offset);
+        for (size_t i = 0; i < n; i++) {
+            const struct view_node *node = view_node_by_id(b->view, fact[i].node);
+            if (node && !node->fenced)
+                below = min_i64(below, fact[i].end);
+        }
+    }
+    /* Purging below the purged offset does not raise it, so it makes no copy begin again. */
+    return max_i64(below, plog_purged_offset(p->log));
 }
 
 /* Compaction makes committed records ordinary ones, which a failover could not leave out, and it
@@ -112,22 +117,28 @@ static int64_t transactions_kept_from(const struct broker *b, const struct parti
 static struct clean_rules partition_rules(const struct broker *b, const struct partition *p)
 {
     struct clean_rules rules = topic_rules(p->topic->view, p->signed_until_ms > b->early_ms);
+    /* A record may supersede others only when no truncation or abort can remove it. */
     rules.below = min_i64(partition_stable_offset(p), transactions_kept_from(b, p));
     rules.purge_below = purge_below(b, p);
     return rules;
 }
 
-/* No compaction during a restore, which compares the log with the backup. */
+/* Asked before a round and after each of its steps. `p` may be NULL. */
 static bool may_clean(const struct broker *b, const struct partition *p)
 {
-    return p && cleaner_is_on(b, p->topic->view) && b->view->restore == RESTORE_NONE &&
-           b->now_ms >= p->clean_again_ms && !plog_has_damage(p->log) && !p->is_rewritten;
+    if (!p || !cleaner_is_on(b, p->topic->view) || b->now_ms < p->clean_again_ms)
+        return false;
+    /* A restore compares the log with the backup. */
+    if (b->view->restore != RESTORE_NONE)
+        return false;
+    /* A round cannot read damaged records, and an erasure's rewrite replaces the same files. */
+    return !plog_has_damage(p->log) && !p->is_rewritten;
 }
 
-int64_t cleaner_reach(const struct broker *b, const struct partition *p, int64_t end)
+bool cleaner_reach(const struct broker *b, const struct partition *p, int64_t *end)
 {
     struct clean_rules rules = partition_rules(b, p);
-    return plog_clean_reach(p->log, &rules, b->now_ms, &end) ? -1 : end;
+    return plog_clean_reach(p->log, &rules, b->now_ms, end) == 0;
 }
 
 const char *cleaner_force(const struct broker *b, const struct partition *p, int64_t offset)
@@ -139,7 +150,9 @@ const char *cleaner_force(const struct broker *b, const struct partition *p, int
         return "compaction waits because the clock is in doubt";
     if (b->now_ms < p->clean_again_ms)
         return "compaction has failed; see this node's log";
-    return partition_stable_offset(p) < offset ? "compaction waits for an open transaction" : NULL;
+    if (partition_stable_offset(p) < offset)
+        return "compaction waits for an open transaction";
+    return NULL;
 }
 
 static struct partition *partition_of(const struct broker *b, const struct cleaner_turn *turn)
@@ -316,8 +329,12 @@ bool cleaner_has_missed(struct broker *b, struct partition *p, int64_t leader_pu
     int64_t own = plog_purged_offset(p->log), end = plog_end_offset(p->log);
     if (p->checkpoint.must_copy_again)
         return true;
-    if (leader_purged < 0 || leader_purged == own || (leader_purged <= end && own <= end))
+    if (leader_purged < 0 || leader_purged == own)
         return false;
+    if (leader_purged <= end && own <= end)
+        return false;
+    /* An empty log has no record that a purged tombstone applied to. It notes the offset, so that
+     * it notices if that changes before the copy has passed it. */
     if (plog_start_wanted(p->log) == end) {
         plog_set_purged_offset(b->store, p->log, leader_purged);
         return false;

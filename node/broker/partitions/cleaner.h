@@ -14,9 +14,9 @@ void cleaner_tick(struct broker *b); /* with each tick of the store */
 void cleaner_worked(struct broker *b, struct work *work);
 
 bool cleaner_is_on(const struct broker *b, const struct view_topic *t);
-/* How far towards `end` the topic's minimum lag allows compaction now; -1: the log is unreadable.
+/* Lowers *end to where the topic's minimum lag allows compaction now. False: the log is unreadable.
  */
-int64_t cleaner_reach(const struct broker *b, const struct partition *p, int64_t end);
+bool cleaner_reach(const struct broker *b, const struct partition *p, int64_t *end);
 /* Makes rounds due up to such an offset. Returns what prevents them, or NULL. */
 const char *cleaner_force(const struct broker *b, const struct partition *p, int64_t offset);
 

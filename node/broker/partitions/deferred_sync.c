@@ -19,10 +19,13 @@ static bool holds_a_replica(const struct broker *b, const struct view_topic *t)
     return false;
 }
 
+/* Does the catalogue have a deferral that this node has ended, or lack one that it wants? */
 static bool needs_request(const struct broker *b, const struct topic_row *t)
 {
     uint64_t version = own_deferral(b, t);
-    return version ? version == t->ended_deferral : t->wants_deferral;
+    if (version == 0)
+        return t->wants_deferral;
+    return version == t->ended_deferral;
 }
 
 /* A deferral that was given up is never used again, because its removal may be on its way. */
@@ -35,6 +38,8 @@ void deferred_sync_look(struct broker *b, struct topic_row *t)
     b->partitions.deferrals.due |= needs_request(b, t);
 }
 
+/* Records are acknowledged without a sync only while the catalogue has this node's deferral, which
+ * tells the cluster that a loss of power may have cost them. deferred_end bounds such records. */
 bool deferred_sync_choose(const struct broker *b, struct partition *p)
 {
     uint64_t version = own_deferral(b, p->topic);
@@ -55,6 +60,7 @@ int64_t deferred_sync_committable(const struct partition *p)
 
 /* ---- the request ---- */
 
+/* A deferral may be removed only when a loss of power can cost none of its records any more. */
 static bool deferred_records_are_synced(const struct topic_row *t)
 {
     for (int32_t i = 0; i < t->partitions_n; i++) {

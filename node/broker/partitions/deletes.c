@@ -14,7 +14,7 @@ void deletes_settle(struct broker *b, struct delete_part *part, int16_t error, i
 
 void deletes_moved(struct broker *b, struct partition *p)
 {
-    int64_t start = p->lead ? start_for_clients(p) : -1;
+    int64_t start = p->lead ? start_for_clients(p) : -1; /* -1 settles no request */
     struct delete_part **at = &p->deletes;
     while (*at) {
         struct delete_part *part = *at;
@@ -38,6 +38,7 @@ void deletes_fail_all(struct broker *b, struct partition *p, int16_t error)
 
 void deletes_begin(struct broker *b, struct delete_part *part, struct partition *p, int64_t offset)
 {
+    /* Only replicated records can be deleted (invariant 14). Open transactions are no obstacle. */
     part->wanted = offset == -1 ? p->high_watermark : offset;
     if (part->wanted < 0 || part->wanted > p->high_watermark) {
         deletes_settle(b, part, WIRE_E_OFFSET_OUT_OF_RANGE, -1);
@@ -46,6 +47,7 @@ void deletes_begin(struct broker *b, struct delete_part *part, struct partition 
     part->partition = p;
     part->next = p->deletes;
     p->deletes = part;
+    /* A tiered partition has its log start in the catalogue, and its local start follows that. */
     if (p->tier)
         tiering_delete_before(b, p, part->wanted);
     else
@@ -55,9 +57,12 @@ void deletes_begin(struct broker *b, struct delete_part *part, struct partition 
 
 void deletes_expire(struct broker *b, struct delete_part *part)
 {
+    ASSERT(part->partition);
     struct delete_part **at = &part->partition->deletes;
-    while (*at != part)
+    while (*at != part) {
+        ASSERT(*at);
         at = &(*at)->next;
+    }
     *at = part->next;
     deletes_settle(b, part, WIRE_E_REQUEST_TIMED_OUT, -1);
 }

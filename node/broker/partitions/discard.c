@@ -85,20 +85,26 @@ static struct discarded_copy plan_copy(const struct broker *b, const struct savi
 static struct discarded_file *find_file(const struct broker *b, const struct discarded_name *name)
 {
     struct discarded_file *f = discarded_find(store_discarded(b->store), name);
-    if (!f || f->name.kind < name->kind)
+    if (!f)
         return NULL;
-    return f->name.first <= name->first && !discard_why_deleted(b, &f->name) ? f : NULL;
+    /* It must have all these records, and must not be removed sooner than a new copy would be. */
+    if (f->name.first > name->first || f->name.kind < name->kind)
+        return NULL;
+    return discard_why_deleted(b, &f->name) ? NULL : f;
 }
 
+/* For records that are not required. The log waits for a copy under way, but not for space. */
 static void save_if_possible(struct broker *b, struct saving *s, const struct discarded_copy *copy)
 {
+    ASSERT(!s->is_required);
     struct discarded_file *file = find_file(b, &copy->name);
-    if (!file && !discard_make_space(b, copy, s->size_bytes)) {
-        s->why = no_space;
-        return;
-    }
-    if (!file)
+    if (!file) {
+        if (!discard_make_space(b, copy, s->size_bytes)) {
+            s->why = no_space;
+            return;
+        }
         file = discarded_add(store_discarded(b->store), &copy->name, copy->size_bytes);
+    }
     if (file->state == DISCARDED_UNSAVED && file->attempts < DISCARD_ATTEMPTS_MAX)
         discard_queue_copy(b, file, copy);
     if (file->state == DISCARDED_SAVING)
@@ -112,6 +118,7 @@ static void save_if_possible(struct broker *b, struct saving *s, const struct di
 /* For required records. Returns true if the copy has to begin, and otherwise notes why not. */
 static bool is_due(const struct broker *b, struct saving *s, const struct discarded_copy *copy)
 {
+    ASSERT(s->is_required);
     const struct discarded_file *file = find_file(b, &copy->name);
     if (!file)
         return true;
@@ -196,10 +203,19 @@ static void report_unsaved(struct broker *b, const struct view_topic *t, const s
               LOG_T("why", s->obstacle ? s->obstacle : s->why));
 }
 
+static bool saves_records_of(const struct broker *b, const struct view_topic *t)
+{
+    if (!view_allows(b->view, FEATURE_DISCARDED) || b->config.borrowed || t->internal)
+        return false;
+    /* A standby's records are copies, except in a topic that it has retained. */
+    return !standby_holds_copies(b) || t->is_retained;
+}
+
+/* The log keeps its records while a copy is under way. If the copy fails or finds no space, only
+ * required records stay (discard_must_save). Others go, and that is logged. */
 bool discard_prepare(struct broker *b, const struct view_topic *t, struct plog *log, int64_t from)
 {
-    if (!view_allows(b->view, FEATURE_DISCARDED) || b->config.borrowed || t->internal ||
-        (standby_holds_copies(b) && !t->is_retained))
+    if (!saves_records_of(b, t))
         return true;
     struct discarded_files *all = store_discarded(b->store);
     const struct plog_id *id = plog_id(log);
@@ -212,6 +228,7 @@ bool discard_prepare(struct broker *b, const struct view_topic *t, struct plog *
                        .kind = discard_classify(t, log, from),
                        .is_required = discard_must_save(b, t, log, from)};
     save(b, &s);
+    ASSERT(s.is_required || !s.obstacle);
     bool waits = s.is_pending || s.obstacle;
     if (is_elected && all->saving_bytes > before_bytes)
         log_event(LOG_WARN, "broker",

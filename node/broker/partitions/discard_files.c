@@ -38,7 +38,10 @@ static void enqueue(struct discarded_files *all, struct discarded_file *file,
         return;
     file->is_busy = true;
     file->next_queued = NULL;
-    *(all->first_queued ? &all->last_queued->next_queued : &all->first_queued) = file;
+    if (all->first_queued)
+        all->last_queued->next_queued = file;
+    else
+        all->first_queued = file;
     all->last_queued = file;
 }
 
@@ -90,8 +93,9 @@ static void copy_done(struct broker *b, struct discarded_file *file,
     file->retry_at_ms = b->now_ms + DISCARD_RETRY_MS;
     uint64_t rest_bytes = task->copy.size_bytes - task->copy.copied_bytes;
     uint64_t reserve_bytes = file->name.kind == DISCARDED_TAIL ? 0 : all->reserve_bytes;
-    if (!t || discard_why_not_kept(b, &file->name) ||
-        (store_lacks_space(b->store) && rest_bytes > reserve_bytes)) {
+    /* The topic's rules and the free space may have changed since the copy began. */
+    bool lacks_space = store_lacks_space(b->store) && rest_bytes > reserve_bytes;
+    if (!t || discard_why_not_kept(b, &file->name) || lacks_space) {
         enqueue(all, file, DISCARDED_REMOVING);
     } else if (task->status) {
         file->state = DISCARDED_UNSAVED;
@@ -115,13 +119,15 @@ static void task_done(struct broker *b, struct discarded_file *file,
                       const struct discarded_task *task)
 {
     struct discarded_files *all = store_discarded(b->store);
+    ASSERT(file->is_busy);
     file->is_busy = false;
     if (task->state == DISCARDED_SAVING) {
         copy_done(b, file, task);
     } else if (task->state == DISCARDED_SAVED) {
+        /* Its removal was requested during the check, or an operator has removed it. */
         if (file->state == DISCARDED_REMOVING || task->status == -ENOENT)
             enqueue(all, file, DISCARDED_REMOVING);
-    } else if (task->status) {
+    } else if (task->status) { /* the removal has failed, and discard_expire repeats it */
         file->state = DISCARDED_UNSAVED;
         file->attempts = DISCARD_ATTEMPTS_MAX;
     } else {
@@ -180,6 +186,7 @@ static void removal_begin(struct broker *b, struct discarded_file *file, enum lo
                           const char *why)
 {
     char path[DISK_PATH_MAX];
+    ASSERT(file->state == DISCARDED_SAVED || file->state == DISCARDED_UNSAVED);
     discarded_path(&file->name, path);
     if (file->state == DISCARDED_SAVED)
         log_event(level, "broker", "discarded records are removed", LOG_T("file", path),
@@ -229,7 +236,9 @@ static int by_kind_and_age(const void *a, const void *b)
         return x->kind < y->kind ? -1 : 1;
     if (x->saved_ms != y->saved_ms)
         return x->saved_ms < y->saved_ms ? -1 : 1;
-    return x->end != y->end ? (x->end < y->end ? -1 : 1) : memcmp(&x->id, &y->id, sizeof x->id);
+    if (x->end != y->end)
+        return x->end < y->end ? -1 : 1;
+    return memcmp(&x->id, &y->id, sizeof x->id);
 }
 
 /* The kinds below this one are evicted. Until the registration, the view may lack the edition. */
@@ -275,6 +284,7 @@ static uint64_t evict(struct broker *b, enum discarded_kind kept, struct discard
     struct discarded_files *all = store_discarded(b->store);
     struct aged_file *saved = mem_alloc(all->n * sizeof *saved);
     int64_t n = 0, freed_bytes = 0;
+    ASSERT(kept <= DISCARDED_REVIEW); /* files for review never make room for others */
     for (struct discarded_file *f = all->first; f; f = f->next)
         if (is_evictable(f, kept))
             saved[n++].file = f;
@@ -347,9 +357,11 @@ bool discard_make_space(struct broker *b, const struct discarded_copy *copy, uin
     uint64_t saving_bytes = all->saving_bytes + copy->size_bytes;
     uint64_t new_bytes = has_priority ? copy->size_bytes : max_u64(saving_bytes, log_bytes);
     struct discarded_amount sum = sum_kinds(all, has_priority ? kind : kept, DISCARDED_KINDS);
-    return sum.files < DISCARD_FILES_MAX && (uint64_t)sum.bytes + new_bytes <= limit_bytes(b) &&
-           (has_priority || all->n < DISCARD_LISTED_MAX) &&
-           find_spare(b, kept, saving_bytes, new_bytes);
+    if (sum.files >= DISCARD_FILES_MAX || (uint64_t)sum.bytes + new_bytes > limit_bytes(b))
+        return false;
+    if (!has_priority && all->n >= DISCARD_LISTED_MAX)
+        return false;
+    return find_spare(b, kept, saving_bytes, new_bytes);
 }
 
 /* The log returns the space after the copy, so a full disk can lend enough for a crash's tail. */
@@ -357,7 +369,9 @@ bool discard_claim_space(struct broker *b, uint64_t size_bytes)
 {
     const struct discarded_files *all = store_discarded(b->store);
     uint64_t saving_bytes = all->saving_bytes + size_bytes;
-    return all->n < DISCARD_REQUIRED_MAX &&
-           (saving_bytes <= all->reserve_bytes ||
-            find_spare(b, first_kept(b), saving_bytes, size_bytes));
+    if (all->n >= DISCARD_REQUIRED_MAX)
+        return false;
+    if (saving_bytes <= all->reserve_bytes)
+        return true;
+    return find_spare(b, first_kept(b), saving_bytes, size_bytes);
 }

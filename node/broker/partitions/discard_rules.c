@@ -17,7 +17,9 @@ const struct view_topic *discard_find_topic(const struct broker *b, const struct
 const struct view_topic *discard_live_topic(const struct broker *b, const struct plog_id *id)
 {
     const struct view_topic *t = discard_find_topic(b, id);
-    return t && !t->deleted && id->partition < t->partitions_n ? t : NULL;
+    if (!t || t->deleted || id->partition >= t->partitions_n)
+        return NULL;
+    return t;
 }
 
 /* ---- which records may be the last copy ---- */
@@ -28,10 +30,18 @@ int64_t discard_unproven_from(const struct view_topic *t, const struct plog *log
     int64_t proven = max_i64(plog_high_watermark(log), common_end), resume;
     int32_t epoch = plog_epoch_at(log, plog_end_offset(log) - 1);
     struct partition_history h = view_history(t, plog_id(log)->partition);
-    return history_locate(h, proven, epoch, &resume) == HISTORY_PENDING ? 0 : resume;
+    /* A later change of history may have replaced even those records. Until its offset is known,
+     * that could be any of them. */
+    if (history_locate(h, proven, epoch, &resume) == HISTORY_PENDING)
+        return 0;
+    return resume;
 }
 
-enum loss { LOSS_UNRECORDED, LOSS_ACCEPTED, LOSS_UNREVIEWED };
+enum loss {
+    LOSS_UNRECORDED, /* no change of history covers the records */
+    LOSS_ACCEPTED,   /* one does, such as an unclean election or a restore */
+    LOSS_UNREVIEWED, /* a recovery or a snapshot came after them, and may have lost them unseen */
+};
 
 static bool is_unreviewed(const struct history_change *c)
 {
@@ -81,7 +91,9 @@ enum discarded_kind discard_classify(const struct view_topic *t, const struct pl
     if (needs_review(t, log, from))
         return t->is_retained ? DISCARDED_KEEP : DISCARDED_REVIEW;
     bool is_accepted = loss_of(t, plog_id(log), plog_last_epoch(log), from) == LOSS_ACCEPTED;
-    return !is_accepted && may_precede_outage(t, log, from) ? DISCARDED_KEEP : DISCARDED_TAIL;
+    if (is_accepted || !may_precede_outage(t, log, from))
+        return DISCARDED_TAIL;
+    return DISCARDED_KEEP;
 }
 
 /* One leader has written the last records of both, so the log only lags (invariant 4). */
@@ -99,17 +111,22 @@ static bool begins_accepted_change(const struct view_topic *t, const struct plog
     return history_is_pending(h) && !is_unreviewed(&h.change[h.n - 1]);
 }
 
-/* Without a recorded loss, an elected replica discards only what was uploaded to the tier. */
 bool discard_must_save(const struct broker *b, const struct view_topic *t, const struct plog *log,
                        int64_t from)
 {
     enum loss loss = loss_of(t, plog_id(log), plog_last_epoch(log), from);
     if (!edition_has(b->view->edition, EDITION_REPORTS_DISCARDED) || loss == LOSS_ACCEPTED)
         return false;
-    if (t->partition[plog_id(log)->partition].leader == b->config.node_id)
-        return loss == LOSS_UNREVIEWED && !begins_accepted_change(t, log) &&
-               !is_prefix_of_tier(t, log);
-    return discard_classify(t, log, from) != DISCARDED_TAIL;
+
+    /* A follower or a moved replica waits for all records that may have been acknowledged. */
+    if (t->partition[plog_id(log)->partition].leader != b->config.node_id)
+        return discard_classify(t, log, from) != DISCARDED_TAIL;
+
+    /* While an elected replica waits, the partition has no leader. Without a recorded loss, it
+     * discards only what was uploaded to the tier. */
+    if (loss == LOSS_UNRECORDED)
+        return false;
+    return !begins_accepted_change(t, log) && !is_prefix_of_tier(t, log);
 }
 
 /* ---- how long records are kept ---- */
@@ -117,8 +134,10 @@ bool discard_must_save(const struct broker *b, const struct view_topic *t, const
 /* An operator has cut the records of this epoch below the result. */
 static int64_t cut_below(const struct view_topic *t, const struct plog_id *id, int64_t epoch)
 {
-    const struct view_cut *cut = id->partition < t->cuts_n ? &t->cut[id->partition] : NULL;
-    return cut && epoch <= cut->leader_epoch ? cut->offset : 0;
+    if (id->partition >= t->cuts_n)
+        return 0;
+    const struct view_cut *cut = &t->cut[id->partition];
+    return epoch <= cut->leader_epoch ? cut->offset : 0;
 }
 
 static int64_t start_offset(const struct broker *b, const struct view_topic *t,
@@ -170,8 +189,9 @@ const char *discard_why_erased(const struct view_topic *t, const struct discarde
 
 static const char *why_partly_deleted(const struct view_topic *t, const struct discarded_name *name)
 {
-    return cut_below(t, &name->id, name->epoch) > name->first ? "some of their offsets were cut"
-                                                              : discard_why_erased(t, name);
+    if (cut_below(t, &name->id, name->epoch) > name->first)
+        return "some of their offsets were cut";
+    return discard_why_erased(t, name);
 }
 
 /* Such a file is removed only by a rule that applies to all its records. A rule that applies to a
@@ -191,14 +211,20 @@ const char *discard_why_deleted(const struct broker *b, const struct discarded_n
         return discard_why_erased(t, name);
     if (max_i64(start_offset(b, t, &name->id), cut_below(t, &name->id, name->epoch)) >= name->end)
         return "their offsets were deleted";
-    return may_be_last_copy(b, t, name) ? NULL : why_partly_deleted(t, name);
+    if (may_be_last_copy(b, t, name))
+        return NULL;
+    return why_partly_deleted(t, name);
 }
 
 const char *discard_why_not_kept(const struct broker *b, const struct discarded_name *name)
 {
     const struct view_topic *t = discard_live_topic(b, &name->id);
-    if (t && (exceeds_retention(b, t, name) ||
-              (exceeds_max_lag(b, t, name) && !may_be_last_copy(b, t, name))))
+    if (!t)
+        return discard_why_deleted(b, name);
+    /* Retention applies to all the records, but compaction only to some. */
+    if (exceeds_retention(b, t, name))
+        return "they have expired";
+    if (exceeds_max_lag(b, t, name) && !may_be_last_copy(b, t, name))
         return "they have expired";
     return discard_why_deleted(b, name);
 }
@@ -208,6 +234,9 @@ bool discard_awaits_review(const struct broker *b, const struct discarded_name *
     if (name->kind != DISCARDED_KEEP)
         return name->kind == DISCARDED_REVIEW;
     const struct view_topic *t = b->view ? discard_live_topic(b, &name->id) : NULL;
-    return t && (why_partly_deleted(t, name) || exceeds_max_lag(b, t, name)) &&
-           !discard_why_not_kept(b, name);
+    if (!t)
+        return false;
+    /* A rule demands that some of its records go, but none removes the whole file. */
+    bool is_partly_due = why_partly_deleted(t, name) || exceeds_max_lag(b, t, name);
+    return is_partly_due && !discard_why_not_kept(b, name);
 }

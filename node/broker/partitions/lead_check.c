@@ -42,9 +42,11 @@ static enum lead_status lead_query_poll(struct broker *b, struct lead_check *che
         q = check->first = arena_alloc(check->arena, sizeof *q);
         *q = wanted;
     }
-    if (q->status == LEAD_PENDING && b->now_ms >= check->until_ms)
+    if (q->status != LEAD_PENDING)
+        return q->status;
+    if (b->now_ms >= check->until_ms) /* a silent follower may be the new leader */
         return LEAD_UNCONFIRMED;
-    if (q->status == LEAD_PENDING && !peer_call_is_pending(&q->call))
+    if (!peer_call_is_pending(&q->call))
         peer_call(b, &q->call,
                   &(struct peer_request){.kind = PEER_CALL_LEAD_CHECK,
                                          .node = node,
@@ -64,12 +66,15 @@ enum lead_status lead_check_poll(struct broker *b, struct lead_check *check,
         check->until_ms = b->now_ms + LEAD_WAIT_MS;
     size_t n = replica_leader_facts(p->lead, follower, REPLICA_SET_MAX);
     for (size_t i = 0; i < n; i++) {
+        /* While a change of the ISR is undecided, the catalogue may already count a follower that
+         * has caught up, and could elect it. */
         bool may_have_joined =
             !replica_leader_is_settled(p->lead) && follower[i].synced >= p->high_watermark;
         if (!follower[i].in_sync && !may_have_joined)
             continue;
         enum lead_status status = lead_query_poll(b, check, p, follower[i].node);
-        worst = status > worst ? status : worst;
+        if (status > worst)
+            worst = status;
     }
     if (worst == LEAD_PENDING) /* a follower may leave the in-sync replicas instead of responding */
         broker_timer_set(b, &check->timer, LEAD_POLL_MS);

@@ -16,15 +16,15 @@ static void watermark_rise(struct broker *b, struct partition *p, int64_t offset
     partition_note(b, p, CHANGED_WATERMARK);
 }
 
+/* Waiting producers are acknowledged by the leader's value, so replica/leader.c has the rule. */
 void offsets_watermark(struct broker *b, struct partition *p)
 {
     if (p->lead) {
         watermark_rise(b, p, replica_leader_high_watermark(p->lead));
         plog_set_held_start(p->log, start_told(p));
     } else if (p->leader_high_watermark >= 0) {
-        watermark_rise(
-            b, p,
-            replica_follower_high_watermark(p->leader_high_watermark, plog_stable_offset(p->log)));
+        int64_t stable = plog_stable_offset(p->log);
+        watermark_rise(b, p, replica_follower_high_watermark(p->leader_high_watermark, stable));
     }
 }
 

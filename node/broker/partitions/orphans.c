@@ -14,10 +14,11 @@ enum { ASK_AGAIN_MS = 1000 };
  * registration, because an earlier one may be older than the replica. */
 static const struct view_partition *moved_away(const struct broker *b, const struct plog *log)
 {
-    const struct view_topic *t = plog_user(log) ? NULL : discard_find_topic(b, plog_id(log));
+    if (plog_user(log) || !b->partitions.registered || !b->broker_epoch)
+        return NULL;
+    const struct view_topic *t = discard_find_topic(b, plog_id(log));
     int32_t index = plog_id(log)->partition;
-    if (!t || !b->partitions.registered || !b->broker_epoch || t->deleted ||
-        index >= t->partitions_n)
+    if (!t || t->deleted || index >= t->partitions_n)
         return NULL;
     const struct view_partition *v = &t->partition[index];
     return view_ids_have(v->replicas, v->replicas_n, b->config.node_id) ? NULL : v;
@@ -26,6 +27,7 @@ static const struct view_partition *moved_away(const struct broker *b, const str
 static void orphan_remove(struct broker *b, struct plog *log)
 {
     const struct view_topic *t = discard_find_topic(b, plog_id(log));
+    ASSERT(t && !plog_user(log));
     log_event(LOG_INFO, "broker",
               t->deleted ? "topic removed" : "replica of an earlier life removed",
               LOG_S("topic", view_topic_name(t)), LOG_I("partition", plog_id(log)->partition));
@@ -36,9 +38,13 @@ static void orphan_agreed(struct broker *b, const struct plog_id *id, int32_t le
                           int64_t common_end)
 {
     struct plog *log = store_find(b->store, id);
-    const struct view_partition *v = log ? moved_away(b, log) : NULL;
+    if (!log)
+        return;
+    /* The replica may have been assigned here again, and a later leader may lack its records. */
+    const struct view_partition *v = moved_away(b, log);
     if (!v || v->leader_epoch != leader_epoch)
         return;
+    /* Records for which the consent proves nothing are saved first. */
     const struct view_topic *t = discard_find_topic(b, plog_id(log));
     if (!discard_prepare(b, t, log, discard_unproven_from(t, log, common_end)))
         return; /* orphans_step asks again */
@@ -57,7 +63,10 @@ void orphans_look(struct broker *b)
         const struct view_topic *t = discard_find_topic(b, plog_id(log));
         bool moved = moved_away(b, log) != NULL;
         bool has_records = plog_end_offset(log) > plog_start_wanted(log);
-        if ((t && t->deleted) || (moved && !(compares && has_records))) {
+        /* An empty replica needs no consent, and below FEATURE_HISTORY no leader can give one. */
+        bool needs_consent = compares && has_records;
+        bool is_deleted = t && t->deleted;
+        if (is_deleted || (moved && !needs_consent)) {
             orphan_remove(b, log);
             continue;
         }

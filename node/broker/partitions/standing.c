@@ -35,13 +35,18 @@ void standing_look(struct broker *b, struct partition *p)
     /* A node that registers leaves every ISR that has other members, so these have joined since. */
     if (in_sync && (v->isr_n == v->replicas_n || (v->leader >= 0 && v->leader != self)))
         s->unproven = false;
-    s->exempt = !compares || (s->exempt && !in_sync &&
-                              !deferral_awaits_comparison(b->view, p->topic->view, p->index));
+    if (!compares)
+        s->exempt = true;
+    else if (s->exempt)
+        s->exempt = !in_sync && !deferral_awaits_comparison(b->view, p->topic->view, p->index);
     if (s->term.leader_epoch == v->leader_epoch)
         return;
     s->term = (struct standing_term){.leader_epoch = v->leader_epoch};
-    if (compares && v->leader == self && v->isr_n == 1 &&
-        (standing_replaces_snapshot(p) || (s->unproven && !history_starts_in_this_epoch(p))))
+
+    /* Only a leader that is alone in the ISR waits, and only if its log may be outdated. */
+    if (!compares || v->leader != self || v->isr_n != 1)
+        return;
+    if (standing_replaces_snapshot(p) || (s->unproven && !history_starts_in_this_epoch(p)))
         wait_until(b, p, b->now_ms + WAIT_FOR_ANY_MS);
 }
 
@@ -59,7 +64,8 @@ void standing_heard(struct broker *b, struct partition *p, int32_t node, bool ag
         return;
     for (int32_t i = 0; i < v->replicas_n; i++) {
         uint64_t bit = (uint64_t)1 << (i % 64);
-        term->agreed |= agrees && v->replicas[i] == node ? bit : 0;
+        if (agrees && v->replicas[i] == node)
+            term->agreed |= bit;
         all &= v->replicas[i] == b->config.node_id || (term->agreed & bit) != 0;
     }
     if (!agrees && !term->disputed)

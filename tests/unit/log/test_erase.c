@@ -115,9 +115,11 @@ static int rewrite_at(struct erased_store *m, int64_t offset, uint64_t room_byte
     int64_t end;
     struct repair *r = plog_erase_begin(m->p, &need, offset, &end, &m->fx.ops);
     int code = r ? store_repair_plan(m->fx.s, r, &plan, &m->fx.err) : ERR_UNAVAILABLE;
-    for (code = code ? code : 1; code == 1;) {
+    for (enum repair_outcome outcome = REPAIR_GOES_ON; !code && outcome == REPAIR_GOES_ON;) {
         repair_step(r, sim_disk_disk(m->fx.sd));
-        code = store_repair_stepped(m->fx.s, r, &m->fx.ops, &m->fx.err);
+        outcome = store_repair_stepped(m->fx.s, r, &m->fx.ops, &m->fx.err);
+        if (outcome == REPAIR_GIVEN_UP || outcome == REPAIR_FAILED)
+            code = m->fx.err.code;
     }
     repair_free(r);
     m->rewrites += code == 0;

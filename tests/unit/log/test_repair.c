@@ -118,9 +118,12 @@ static int repair(struct made *m, uint64_t set, bool may_overwrite)
          i++) {
         fx_drain(&m->fx);
     }
-    for (code = code ? code : 1; code == 1;) {
+    for (enum repair_outcome outcome = REPAIR_GOES_ON; !code && outcome == REPAIR_GOES_ON;) {
+        struct err err = {0};
         repair_step(r, sim_disk_disk(m->fx.sd));
-        code = store_repair_stepped(m->fx.s, r, &m->fx.ops, NULL);
+        outcome = store_repair_stepped(m->fx.s, r, &m->fx.ops, &err);
+        code = err.code;
+        assert_int_equal(code != 0, outcome == REPAIR_GIVEN_UP || outcome == REPAIR_FAILED);
     }
     repair_free(r);
     fx_drain(&m->fx);

@@ -239,11 +239,13 @@ static void damage_and_repair(struct play *p)
     for (int i = 0;
          (code = store_repair_plan(m->fx.s, repair, &plan, NULL)) == ERR_UNAVAILABLE && i < 3; i++)
         fx_drain(&m->fx);
-    for (code = code ? code : 1; code == 1;) {
-        repair_step(repair, p->disk);
-        code = store_repair_stepped(m->fx.s, repair, &m->fx.ops, NULL);
-    }
     assert_int_equal(code, 0);
+    enum repair_outcome outcome = REPAIR_GOES_ON;
+    while (outcome == REPAIR_GOES_ON) {
+        repair_step(repair, p->disk);
+        outcome = store_repair_stepped(m->fx.s, repair, &m->fx.ops, NULL);
+    }
+    assert_int_equal(outcome, REPAIR_DONE);
     repair_free(repair);
     fx_drain(&m->fx);
     seen.repairs++;

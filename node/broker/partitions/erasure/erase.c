@@ -1,5 +1,11 @@
-/* The replicas make their passes independently (erase_pass.c). When all have finished the steps up
- * to some sequence, the store is wiped and searched for leftovers. */
+/* A node confirms ERASURE_LOGS for a sequence only when no byte of the erased records is left on
+ * its disk. That takes three stages:
+ *
+ * 1. Every replica finishes the steps up to that sequence, in a pass of its own (erase_pass.c).
+ * 2. The journal, which has copies of the batches, is wiped (log/wipe.h).
+ * 3. The directories are listed, because the log does not notice a failed deletion.
+ *
+ * If a replica takes back its progress (erase_arrival.h), the stages begin again. */
 #include "broker/partitions/discard.h"
 #include "broker/partitions/erasure/erase_state.h"
 #include "broker/partitions/erasure/erasure.h"
@@ -50,7 +56,10 @@ static void waiting_add(const struct broker *b, struct erase_waiting *w, const s
 {
     int64_t finished = plog_erased(log).finished;
     w->has_later_work |= finished < sequence;
-    if (finished >= min_i64(sequence, b->partitions.eraser->target) || w->replicas_n++)
+    if (finished >= min_i64(sequence, b->partitions.eraser->target))
+        return;
+    w->replicas_n++;
+    if (w->replicas_n > 1)
         return;
     w->topic = topic;
     w->partition = plog_id(log)->partition;
@@ -78,11 +87,15 @@ static void look_at_orphan(const struct broker *b, const struct plog *log, struc
     struct topic_id id;
     memcpy(id.bytes, plog_id(log)->topic, sizeof id.bytes);
     const struct view_topic *t = view_topic_by_id(b->view, &id);
-    const struct partition_erasures *e = t ? view_erased(t, plog_id(log)->partition) : NULL;
-    if (e)
-        waiting_add(b, w, log, e->sequence, view_topic_name(t),
-                    "a replica that was moved away waits for its leader's consent to be removed");
-    for (size_t i = t ? 0 : view_erasures_n(b->view); i > 0; i--) {
+    if (t) {
+        const struct partition_erasures *e = view_erased(t, plog_id(log)->partition);
+        if (e)
+            waiting_add(
+                b, w, log, e->sequence, view_topic_name(t),
+                "a replica that was moved away waits for its leader's consent to be removed");
+        return;
+    }
+    for (size_t i = view_erasures_n(b->view); i > 0; i--) {
         const struct view_erasure *erasure = view_erasure_at(b->view, i - 1);
         const struct erasure_topic *named = erasure_topic_by_id(erasure, &id);
         if (named) {
@@ -128,6 +141,8 @@ static void listing_worked(struct broker *b, struct work *work)
 {
     struct eraser *e = b->partitions.eraser;
     struct err err = {0};
+    ASSERT(e->is_listing);
+    /* If a replica has taken back its progress meanwhile, this listing proves nothing. */
     bool is_wanted = e->stage == ERASER_LISTS && !b->partitions.erase_taken_back;
     int code =
         store_leftovers_check(b->store, ((struct listing_work *)work)->leftovers, &b->ops, &err);
@@ -162,6 +177,16 @@ static void listing_begin(struct broker *b)
 
 /* ---- the step ---- */
 
+static const char *why_disk_waits(const struct broker *b)
+{
+    const struct eraser *e = b->partitions.eraser;
+    if (e->stage == ERASER_LISTS)
+        return e->leftover;
+    if (store_is_full(b->store))
+        return "the disk is full, and the journal needs another file";
+    return "the journal is being zeroed";
+}
+
 static void tell_waiting(const struct broker *b, const struct erase_waiting *w)
 {
     struct eraser *e = b->partitions.eraser;
@@ -174,21 +199,25 @@ static void tell_waiting(const struct broker *b, const struct erase_waiting *w)
                   LOG_I("replicas", w->replicas_n));
     else
         log_event(LOG_WARN, "broker", "an erasure waits for the disk",
-                  LOG_T("why", e->stage == ERASER_LISTS ? e->leftover
-                               : store_is_full(b->store)
-                                   ? "the disk is full, and the journal needs another file"
-                                   : "the journal is being zeroed"));
+                  LOG_T("why", why_disk_waits(b)));
 }
 
 static void advance_stage(struct broker *b, const struct erase_waiting *w)
 {
     struct eraser *e = b->partitions.eraser;
-    if (w->replicas_n || !b->partitions.registered)
+    ASSERT(e->target != 0);
+
+    /* A wipe counts only if it began after all replicas had finished. Without this run's
+     * registration, the view may be older than the disk. */
+    if (w->replicas_n > 0 || !b->partitions.registered) {
         e->stage = ERASER_AWAITS_REPLICAS;
-    if (w->replicas_n || !b->partitions.registered || store_is_wiping(b->store) || e->is_listing)
+        return;
+    }
+    if (store_is_wiping(b->store) || e->is_listing)
         return;
     if (e->stage == ERASER_AWAITS_REPLICAS) {
-        e->target = w->has_later_work ? e->target : view_erasure_sequence(b->view);
+        if (!w->has_later_work) /* the same wipe serves the steps that have come since */
+            e->target = view_erasure_sequence(b->view);
         e->stage = ERASER_WIPES;
         store_wipe_begin(b->store);
     } else if (b->now_ms >= e->list_again_ms) {
@@ -243,7 +272,7 @@ int64_t erase_deadline_ms(const struct broker *b)
 {
     if (!eraser_is_on(b))
         return INT64_MAX;
-    return b->partitions.erase_taken_back
-               ? b->now_ms
-               : earlier_ms(b->partitions.erase_wake_ms, erase_confirm_deadline_ms(b));
+    if (b->partitions.erase_taken_back)
+        return b->now_ms;
+    return earlier_ms(b->partitions.erase_wake_ms, erase_confirm_deadline_ms(b));
 }

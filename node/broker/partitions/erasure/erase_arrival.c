@@ -78,6 +78,7 @@ static int admit_to_compacted(struct broker *b, struct partition *p,
     if (code || unfinished == INT64_MAX)
         return code;
     take_back(b, p, unapplied, unfinished);
+    /* The batch must not be stored while the catalogue may count this node as finished. */
     if (erase_may_be_confirmed(b, ERASURE_LOGS, unfinished))
         return err_set(err, ERR_UNAVAILABLE, "the confirmation of an erasure is being withdrawn");
     return 0;
@@ -94,10 +95,18 @@ int erase_from_replicated(struct broker *b, struct partition *p, const struct wi
         return err_set(err, ERR_UNAVAILABLE, "the catalogue is older than the log's erasures");
     if (!e || !batch->records_count || (batch->attributes & WIRE_BATCH_CONTROL))
         return 0;
-    bool is_compacted = cleaner_is_on(b, p->topic->view);
-    int code = is_compacted ? admit_to_compacted(b, p, e, batch, err) : 0;
-    struct erase_rule rule = erase_rule_of(is_compacted ? NULL : e, plog_start_wanted(p->log));
-    return code ? code : filter_arrived(&rule, batch, own, err);
+
+    /* A compacted topic stores the erased records for now. Those below the log start go in any
+     * topic, because no search has seen them. */
+    const struct partition_erasures *to_remove = e;
+    if (cleaner_is_on(b, p->topic->view)) {
+        int code = admit_to_compacted(b, p, e, batch, err);
+        if (code)
+            return code;
+        to_remove = NULL;
+    }
+    struct erase_rule rule = erase_rule_of(to_remove, plog_start_wanted(p->log));
+    return filter_arrived(&rule, batch, own, err);
 }
 
 /* Its `ctx` is NULL if nothing is erased. */
@@ -130,7 +139,8 @@ size_t erase_imported_bytes(const struct broker *b, struct partition *p, struct 
     struct wire_batch batch;
     while (rule_for_imports(b, p).ctx && !wire_batch_parse(batches, &batch, NULL)) {
         struct buf *own = erase_from_imported(b, p, &batch);
-        n += own && own->n > batch.bytes.n ? own->n - batch.bytes.n : 0;
+        if (own && own->n > batch.bytes.n)
+            n += own->n - batch.bytes.n;
         buf_unref(own);
         batches = slice_from(batches, batch.bytes.n);
     }

@@ -2,6 +2,8 @@
 #include "broker/partitions/erasure/erasure.h"
 #include "broker/partitions/tier/call.h"
 
+#include "base/minmax.h"
+
 enum { CONFIRM_AGAIN_MS = 100 };
 
 struct erase_confirmations {
@@ -32,17 +34,26 @@ bool erase_may_be_confirmed(const struct broker *b, enum erasure_part part, int6
            view_erasure_confirmed(b->view, b->config.node_id, part) >= sequence;
 }
 
-/* A view without this run's registration may be older than the disk. The leaders of tiered
- * partitions rely on a confirmation of logs to mean that no old upload from them is under way. */
 static bool confirmation_is_due(const struct broker *b, enum erasure_part part)
 {
     const struct part_confirmation *c = &b->partitions.confirmations->part[part];
-    if (!c->is_known || c->is_sent || !b->partitions.registered || b->config.borrowed)
+    if (!c->is_known || c->is_sent || b->config.borrowed)
         return false;
+
+    /* A view without this run's registration may be older than the disk. */
+    if (!b->partitions.registered || c->sequence > view_erasure_sequence(b->view))
+        return false;
+
+    /* Even a value that the view shows is sent again if a higher one may still take effect. */
     int64_t shown = view_erasure_confirmed(b->view, b->config.node_id, part);
-    return c->sequence <= view_erasure_sequence(b->view) &&
-           (c->unsure > c->sequence || c->sequence != shown) &&
-           (part != ERASURE_LOGS || c->sequence <= shown || !tier_has_stray_uploads(b));
+    if (c->sequence == shown && c->unsure <= c->sequence)
+        return false;
+
+    /* The leaders of tiered partitions rely on a confirmation of logs to mean that no old upload
+     * from this node is under way. A withdrawal does not wait. */
+    if (part == ERASURE_LOGS && c->sequence > shown)
+        return !tier_has_stray_uploads(b);
+    return true;
 }
 
 static void confirmation_answered(struct broker *b, struct request_row *row, uint32_t part,
@@ -51,7 +62,8 @@ static void confirmation_answered(struct broker *b, struct request_row *row, uin
     (void)row;
     struct part_confirmation *c = &b->partitions.confirmations->part[part];
     c->is_sent = false;
-    c->unsure = catalogue_error(r) ? c->unsure : 0;
+    if (!catalogue_error(r))
+        c->unsure = 0;
     c->again_ms = b->now_ms + CONFIRM_AGAIN_MS;
 }
 
@@ -66,7 +78,7 @@ void erase_confirm_step(struct broker *b)
                                               .node_id = b->config.node_id,
                                               .broker_epoch = b->broker_epoch,
                                               .part = part};
-        c->unsure = c->sequence > c->unsure ? c->sequence : c->unsure;
+        c->unsure = max_i64(c->unsure, c->sequence);
         c->is_sent = catalogue_ask(b, r, NULL, part, confirmation_answered);
         c->again_ms = b->now_ms + CONFIRM_AGAIN_MS;
     }

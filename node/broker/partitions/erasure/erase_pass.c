@@ -61,20 +61,20 @@ static void rewrite_worked(struct broker *b, struct work *work)
     struct rewrite_work *w = (struct rewrite_work *)work;
     struct partition *p = repair_partition(b, &w->topic, w->index);
     struct err err = {0};
-    int code = store_repair_stepped(b->store, w->repair, &b->ops, &err);
-    if (code == 1) {
+    enum repair_outcome outcome = store_repair_stepped(b->store, w->repair, &b->ops, &err);
+    if (outcome == REPAIR_GOES_ON) {
         work->disk = b->disk;
         broker_effect(b, EFFECT_WORK)->work = work;
         return;
     }
-    if (p && !code) {
+    if (p && outcome == REPAIR_DONE) {
         log_event(LOG_INFO, "broker", "segment rewritten for an erasure",
                   LOG_S("topic", p->topic->name), LOG_I("partition", p->index),
                   LOG_I("from", w->first), LOG_I("to", w->end),
                   LOG_I("records", repair_erased_records(w->repair)),
                   LOG_I("ms", b->now_ms - w->began_ms));
         fetch_repaired(b, p);
-    } else if (p && p->erase_pass && code != ERR_CONFLICT) {
+    } else if (p && p->erase_pass && outcome == REPAIR_FAILED) {
         rewrite_failed(b, p->erase_pass, err.msg);
     }
     if (p)
@@ -89,6 +89,7 @@ static void rewrite_begin(struct broker *b, struct partition *p, const struct er
 {
     struct err err = {0};
     int64_t end;
+    ASSERT(!p->is_rewritten && !b->partitions.erase_rewrites); /* one at a time on a node */
     struct repair *repair = plog_erase_begin(p->log, need, offset, &end, &b->ops);
     if (!repair)
         return;
@@ -149,7 +150,8 @@ static const char *rewrite_segments(struct broker *b, struct partition *p)
     return b->now_ms < pass->again_ms ? pass->failure : is_rewriting;
 }
 
-/* Until then the log may have a tail that will be truncated, or records that the other replicas
+/* Waits until the replica is in sync, and all that it then had is replicated. Sets pass->start.
+ * Until then the log may have a tail that will be truncated, or records that the other replicas
  * have deleted or compacted. No search has seen those. */
 static const char *await_sync(const struct broker *b, const struct partition *p)
 {
@@ -169,9 +171,12 @@ static const char *await_sync(const struct broker *b, const struct partition *p)
         return "it has records that the primary has lost; run writ link resync";
     if (standby_lacks_erasure_start(b, p, pass->erasures))
         return lacks_start;
-    pass->end = pass->end < 0 ? plog_end_offset(log) : min_i64(pass->end, plog_end_offset(log));
+    /* The end is noted once, so that appends cannot delay the pass. Only a truncation lowers it. */
+    if (pass->end < 0 || pass->end > plog_end_offset(log))
+        pass->end = plog_end_offset(log);
     if (p->high_watermark < pass->end)
         return "its last records are not replicated yet";
+    /* The pass removes the bytes below the start, so that must be durable and up to date. */
     if (plog_start_offset(log) != plog_start_wanted(log) ||
         plog_start_offset(log) < min_i64(partition_start(p), pass->end))
         return "its log start is being raised";
@@ -195,11 +200,15 @@ static const char *await_compaction(struct broker *b, struct partition *p)
     struct erase_pass *pass = p->erase_pass;
     if (plog_has_damage(p->log))
         return is_damaged;
-    int64_t goal = pass->clean_goal < 0 ? cleaner_reach(b, p, pass->end) : pass->clean_goal;
-    if (goal < 0)
-        return is_damaged;
-    if (pass->clean_goal < 0 && goal < pass->end && b->now_ms - pass->began_ms < CLOCKS_APART_MS)
-        return is_compacting;
+    int64_t goal = pass->clean_goal;
+    if (goal < 0) {
+        goal = pass->end;
+        if (!cleaner_reach(b, p, &goal))
+            return is_damaged;
+        /* The goal must cover whatever another replica may have compacted before the search. */
+        if (goal < pass->end && b->now_ms - pass->began_ms < CLOCKS_APART_MS)
+            return is_compacting;
+    }
     pass->clean_goal = min_i64(goal, plog_end_offset(p->log));
     int64_t cleaned = plog_cleaned_offset(p->log);
     if (max_i64(cleaned, plog_start_offset(p->log)) < pass->clean_goal) {
@@ -212,19 +221,33 @@ static const char *await_compaction(struct broker *b, struct partition *p)
     return NULL;
 }
 
+/* Returns NULL if the pass has finished, and otherwise what it waits for. */
 static const char *pass_run(struct broker *b, struct partition *p)
 {
     struct plog_erased erased = plog_erased(p->log);
-    const char *why = await_sync(b, p), *unwritten;
-    if (cleaner_is_on(b, p->topic->view) && (why || (why = await_compaction(b, p))))
-        return why;
-    if ((unwritten = rewrite_segments(b, p)))
-        return unwritten;
-    why = why ? why : plog_has_damage(p->log) ? is_damaged : NULL;
+    const char *unfinished = await_sync(b, p);
+
+    /* In a compacted topic, an erased record must first supersede the older ones of its key. Other
+     * topics are rewritten at once, even if the pass cannot finish yet. */
+    if (cleaner_is_on(b, p->topic->view)) {
+        if (!unfinished)
+            unfinished = await_compaction(b, p);
+        if (unfinished)
+            return unfinished;
+    }
+    const char *unapplied = rewrite_segments(b, p);
+    if (unapplied)
+        return unapplied;
+
+    /* The steps are applied, so readers need no filter. They are finished only if the replica is in
+     * sync, and has no damaged bytes, which may hold the records. */
     erased.applied = max_i64(erased.applied, p->erase_pass->sequence);
-    erased.finished = why ? erased.finished : p->erase_pass->sequence;
+    if (!unfinished && plog_has_damage(p->log))
+        unfinished = is_damaged;
+    if (!unfinished)
+        erased.finished = p->erase_pass->sequence;
     plog_set_erased(b->store, p->log, erased);
-    return why;
+    return unfinished;
 }
 
 static void pass_begin(const struct broker *b, struct partition *p)
@@ -245,6 +268,7 @@ const char *erase_pass_continue(struct broker *b, struct partition *p)
     int64_t newest = view_erasure_sequence(b->view);
     if (p->is_rewritten)
         return is_rewriting;
+    /* An empty log has nothing to erase, and what arrives later is checked (erase_arrival.h). */
     if (!plog_size_bytes(p->log)) {
         erase_pass_drop(p);
         if (standby_lacks_erasure_start(b, p, view_erased(p->topic->view, p->index)))
@@ -256,9 +280,16 @@ const char *erase_pass_continue(struct broker *b, struct partition *p)
         pass_begin(b, p);
     const struct erase_pass *pass = p->erase_pass;
     const char *why = pass_run(b, p);
-    bool is_blocked = why != is_rewriting && why != is_compacting && why != pass->failure &&
-                      b->now_ms - pass->began_ms >= PASS_RENEW_MS;
-    if (!why || (is_blocked && view_erased(p->topic->view, p->index)->sequence > pass->sequence))
+    if (!why) {
+        erase_pass_drop(p);
+        return NULL;
+    }
+
+    /* A pass that is working keeps its steps, so that new erasures cannot delay it for ever. One
+     * that is blocked gives way to a new one, so that the newer steps are at least applied. */
+    bool is_working = why == is_rewriting || why == is_compacting || why == pass->failure;
+    bool is_blocked = !is_working && b->now_ms - pass->began_ms >= PASS_RENEW_MS;
+    if (is_blocked && view_erased(p->topic->view, p->index)->sequence > pass->sequence)
         erase_pass_drop(p);
     return why;
 }

@@ -246,12 +246,12 @@ static void job_worked(struct broker *b, struct repair_work *w)
 {
     struct partition *p = repair_partition(b, &w->topic, w->index);
     struct err err = {0};
-    int code = store_repair_stepped(b->store, w->repair, &b->ops, &err);
-    if (code == 1) {
+    enum repair_outcome outcome = store_repair_stepped(b->store, w->repair, &b->ops, &err);
+    if (outcome == REPAIR_GOES_ON) {
         work_push(b, w);
         return;
     }
-    if (p && code && code != ERR_CONFLICT) {
+    if (p && outcome == REPAIR_FAILED) {
         log_event(LOG_ERROR, "broker", "a repair has failed, and is tried again later",
                   LOG_S("topic", p->topic->name), LOG_I("partition", p->index),
                   LOG_T("why", err.msg));
@@ -260,7 +260,7 @@ static void job_worked(struct broker *b, struct repair_work *w)
     }
     work_free(&w->work);
     if (p)
-        job_end(b, p, !code, code != 0);
+        job_end(b, p, outcome == REPAIR_DONE, outcome != REPAIR_DONE);
     else
         job_free(b->partitions.repairs);
 }
