@@ -10,9 +10,12 @@ import subprocess
 import sys
 from pathlib import Path
 
+from system_files import files_in, imported_by
 from walls import ROOMS, module_of
 
 ROOT = Path(__file__).resolve().parents[2]
+SYSTEM = ROOT / "tests/system"
+SCRIPTS = {path.stem: path for path in files_in(SYSTEM).values() if path.parent.name not in ("comparison", "support")}
 # The modules through which the system tests of a file reach the program. Any other file tests `main`, which uses all.
 SYSTEM_TESTS = {
     r"backup\w*|restore\w*": "backup admin",
@@ -36,18 +39,18 @@ def with_users(modules):
 
 
 def imported(script, found):
-    """The script and the files beside it that it imports, directly or not."""
+    """The script and the files of tests/system that it imports, directly or not."""
     found.add(script)
-    for name in re.findall(r"^\s*(?:from|import) (\w+)", script.read_text(), re.MULTILINE):
-        if (other := script.with_name(name + ".py")).exists() and other not in found:
+    for other in imported_by(script, SYSTEM):
+        if other not in found:
             imported(other, found)
     return found
 
 
 def subject_of(name, directory):
     """The modules that a test exercises, and the files and directories of the test itself."""
-    script = directory / (name.removeprefix("system_").split(".")[0] + ".py")
-    if directory.name == "system" and script.exists():
+    script = SCRIPTS.get(name.removeprefix("system_").split(".")[0])
+    if directory.name == "system" and script:
         modules = next((words for pattern, words in SYSTEM_TESTS.items() if re.fullmatch(pattern, script.stem)), "main")
         return set(modules.split()), imported(script, set())
     if directory.name in ("system", "clients") and directory.parent.name == "tests":
@@ -69,13 +72,13 @@ def select(tests, paths):
         elif path.parts[:2] == ("governance", "clients"):
             files.add(ROOT / "tests/unit/clients")
         elif path.suffix == ".md":
-            files.add(ROOT / "tests/system/pages.py")
-        elif path.match("tests/system/*.py") or path.parts[:2] in [("tests", part) for part in
-                                                                  ("unit", "harness", "layer", "fuzz", "compat", "clients", "bench")]:
+            files.add(SCRIPTS["pages"])
+        elif path.match("tests/system/*.py") or (path.match("tests/system/*/*.py") and path.parent.name != "comparison"):
+            files.add(ROOT / path)
+        elif path.parts[:2] in [("tests", part) for part in ("unit", "harness", "layer", "fuzz", "compat", "clients", "bench")]:
             files.update((ROOT / path, *(ROOT / path).parents[:len(path.parts) - 2]))
         else:
             return set(tests)
-    files.discard(ROOT / "tests/system")
     modules = with_users(modules)
     subjects = {name: subject_of(name, directory) for name, directory in tests.items()}
     return {name for name, (exercised, own) in subjects.items()

@@ -19,6 +19,7 @@ import sys
 from pathlib import Path
 
 import compiled
+import system_files
 
 RUNS_SUITE = {"quick": "tests/run", "gate": ".ci/run", "soak": ".ci/soak"}
 ENTRY_POINTS = (".ci/run", ".ci/release-steps", ".ci/soak")
@@ -58,7 +59,7 @@ def check_suites(root, tests, suites):
 def check_cases(root, tests):
     words = {word for command in tests.values() for word in command}
     endings = {tuple(command[-2:]) for command in tests.values()}
-    for path in sorted((root / "tests/system").glob("*.py")):
+    for path in system_files.files_in(root / "tests/system").values():
         if str(path.with_suffix(".sh")) in words:
             continue  # that script runs all its cases
         seen = set()
@@ -106,7 +107,7 @@ def names(text, caller, script):
     """Whether the text runs or imports the script. A name without an extension needs its directory."""
     if script.stem not in text:
         return False
-    if script.suffix == ".py" and re.search(rf"^\s*(from|import) {script.stem}\b", text, re.MULTILINE):
+    if script.suffix == ".py" and re.search(rf"^\s*(from|import) (\w+\.|\w+ import )?{script.stem}\b", text, re.MULTILINE):
         return True
     if script.suffix or (caller and caller.parent in script.parents):
         return re.search(rf"(?<![\w.-]){re.escape(script.name)}(?![\w.-])", text) is not None
@@ -132,7 +133,7 @@ def speed_tests(root, tests, programs):
     for path in files(root):
         if path.match("test_*.c") and marks.search(path.read_text()):
             yield from tests_of(programs.get(path, set()), tests)
-        elif path.match("system/*.py"):
+        elif path.match("system/*.py") or path.match("system/*/*.py"):
             for node in ast.parse(path.read_text()).body:
                 if isinstance(node, ast.FunctionDef) and marks.search(ast.unparse(node)):
                     case = "shared" if node.args.args else node.name[5:]

@@ -34,6 +34,15 @@ class Runners(unittest.TestCase):
         got = [status(sys.executable, "-B", script, name) for name in ("one", "=test_one", "two", "=test_on")]
         self.assertEqual(got, [0, 0, 1, 1])
 
+    def test_the_runner_provides_the_modules_and_names_the_program(self):
+        script = self.write("cases.py", "import sys\nimport node\ndef test_one(): pass\ndef test_two(): pass\n"
+                                        "node.main(sys.modules[__name__], jobs=2)\n")
+        run = sys.executable, "-B", ROOT / "tests/system/run"
+        done = subprocess.run([*run, script], capture_output=True, text=True, env={"WRIT_BINARY": "/some/writ"}, check=True)
+        self.assertEqual(done.stdout.count("ok   test_"), 2)
+        self.assertIn("/some/writ", done.stderr)
+        self.assertEqual([status(*run, name) for name in ("list_cases", "no_such_file")], [0, 1])
+
     def test_a_failed_case_neither_hides_nor_spoils_those_that_share_its_node(self):
         script = self.write("cases.py", f"import contextlib, sys\nsys.path.insert(0, '{ROOT}/tests/system')\nimport node\n"
                                         "def shared(): return contextlib.nullcontext([])\n"

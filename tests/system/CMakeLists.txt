@@ -58,7 +58,8 @@ include(cases.cmake)
 
 # writ_script_test(NAME LABELS TIMEOUT SCRIPT [ARGUMENT...]): a script that has no test_* functions.
 function(writ_script_test name labels timeout script)
-  add_test(NAME ${name} COMMAND ${WRIT_PYTHON} ${CMAKE_CURRENT_SOURCE_DIR}/${script} ${ARGN})
+  get_filename_component(file ${script} NAME_WE)
+  add_test(NAME ${name} COMMAND ${WRIT_PYTHON} ${CMAKE_CURRENT_SOURCE_DIR}/run ${path_of_${file}} ${ARGN})
   set_tests_properties(${name} PROPERTIES LABELS "${labels}" TIMEOUT ${timeout} SKIP_RETURN_CODE 77
                        ENVIRONMENT "${environment}" COST 60)
 endfunction()

@@ -32,7 +32,7 @@ if pathlib.Path(sys.prefix) != WORK / "venv":
                    check=True, stdout=subprocess.DEVNULL)
     if not (WORK / AXE).exists():
         subprocess.run(["npm", "pack", "--silent", "axe-core@4.14.1"], cwd=WORK, check=True, stdout=subprocess.DEVNULL)
-    os.execv(WORK / "venv/bin/python", [str(WORK / "venv/bin/python"), *sys.argv])
+    os.execv(WORK / "venv/bin/python", [str(WORK / "venv/bin/python"), *sys.orig_argv[1:]])
 
 from playwright.sync_api import expect, sync_playwright
 

@@ -69,7 +69,7 @@ def arguments_of(declared: Declared) -> Iterator[str]:
 
 def main(paths: list[Path]) -> None:
     print(f"set(releases {' '.join(RELEASES.values())})\nset(previous_release {RELEASES[PREVIOUS]})")
-    for path in paths:
+    for path in sorted(paths, key=lambda path: path.name):
         try:
             for selector, declared in tests_of(path.read_text("utf-8")).items():
                 print(f"add_case({' '.join((path.stem, selector, *arguments_of(declared)))})")

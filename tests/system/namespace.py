@@ -11,4 +11,4 @@ def enter_namespace(setup=":"):
     command = ["unshare", "-n" if os.getuid() == 0 else "-rn", "sh", "-c", f'ip link set lo up && {setup} && exec "$@"', "sh"]
     if subprocess.run([*command, "true"], check=False).returncode:
         sys.exit(77)
-    os.execvpe(command[0], [*command, sys.executable, *sys.argv], {**os.environ, "WRIT_TEST_NAMESPACE": "1"})
+    os.execvpe(command[0], [*command, sys.executable, *sys.orig_argv[1:]], {**os.environ, "WRIT_TEST_NAMESPACE": "1"})

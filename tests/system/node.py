@@ -259,8 +259,8 @@ def side_by_side(path, names, jobs):
     import concurrent.futures  # slow to import, and not needed by ctest
 
     def run(name):
-        return subprocess.run([sys.executable, path, "=" + name], stdout=subprocess.PIPE,
-                              stderr=subprocess.STDOUT, text=True, check=False)
+        return subprocess.run([sys.executable, os.path.join(ROOT, "tests", "system", "run"), path, "=" + name],
+                              stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, check=False)
     failed = 0
     with concurrent.futures.ThreadPoolExecutor(jobs) as pool:
         for done in concurrent.futures.as_completed([pool.submit(run, n) for n in names]):
