@@ -22,7 +22,7 @@ foreach(name IN ITEMS fetcher_follow replica_diverges replica_leader_new replica
         replica_leader_propose replica_leader_raise_start decision_begin decision_entry controller_enforced
         lease_end_ms requests_leadership lease_enforced ask_in_force feed_restored
         controller_new group_shard_load group_shard_committed rebuild_replicated rebuild_producers rebuild_truncated rebuild_start_moved
-        quarantine_decide sequence_is_stored sequence_check sequence_put_off sequence_lead txn_ids_add plog_stable_offset plog_truncate
+        quarantine_decide sequence_is_stored sequence_check sequence_put_off sequence_lead txn_ids_add plog_stable_offset cut_truncate
         ladder_bound produce_wait admit_ladder ladder_name_of ladder_delay_ms
         members_may_commit group_sync members_resign members_tick groups_resign groups_lead
         reconcile reconcile_would_move group_consumer_heartbeat modern_may_commit modern_loaded mixed_upgrade ownership_give

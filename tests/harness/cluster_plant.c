@@ -10,6 +10,7 @@
 #include "harness/table_plant.h"
 
 #include "broker/coordinators/groups.h"
+#include "broker/partitions/cut.h"
 #include "broker/partitions/lead_check.h"
 #include "broker/partitions/produce_steps.h"
 #include "broker/partitions/rebuild.h"
@@ -263,11 +264,11 @@ int64_t cluster_stable_offset(const struct plog *p)
     return __real_plog_stable_offset(p);
 }
 
-WRAPPED(int, plog_truncate, struct store *s, struct plog *p, int64_t to_offset, struct err *err)
+WRAPPED(int, cut_truncate, struct broker *b, struct partition *p, int64_t offset, struct err *err)
 {
-    if (plant == PLANT_SHORT_TRUNCATION && to_offset < plog_end_offset(p))
-        to_offset++;
-    return __real_plog_truncate(s, p, to_offset, err);
+    if (plant == PLANT_SHORT_TRUNCATION && offset < plog_end_offset(p->log))
+        offset++;
+    return __real_cut_truncate(b, p, offset, err);
 }
 
 WRAPPED(void, sequence_put_off, const struct broker *b, struct partition *p,

@@ -10,7 +10,7 @@
   length     files of at most 700 lines, functions of at most 75
   documents  what is generated is up to date
   papers     every page that is named somewhere exists
-  disclosure one function decides who gets real data, and one file reads field paths
+  disclosure one function decides who gets real data, one file reads field paths, and one cuts logs
   handlers   the handler of each command has the type that its table declares
   problems   every error code and its status are declared, and only one file searches messages for words
   paths      every source path that a page names exists
@@ -285,7 +285,7 @@ def check_documents(root, build):
 
 
 def check_disclosure(root):
-    """Only view_disclose turns clearance into a decision, and only base/field_path.c knows the escapes of pointers."""
+    """Each of SINGLE_RULES is implemented only where its row allows."""
     for _, path in sources(root):
         name = os.path.relpath(path, root)
         with open(path, encoding="utf-8") as f:
@@ -433,7 +433,7 @@ def self_test():
         for room, files in (("replica", CYCLE_FILES_MAX), ("timer", CYCLE_FILES_MAX + 1)):
             ring(t, room, files)
         walls.CYCLES = {"wire": 9}
-        put(t, "node/kafka/own.c", 'view_is_cleared(v, c, t); add("~1");\n')
+        put(t, "node/kafka/own.c", 'view_is_cleared(v, c, t); add("~1"); plog_reset(s, p, 0); rebuild_reset(b, p, x);\n')
         put(t, "controlplane/cli/commands_a.c", "cli_handler a,\n    b;\nint a(struct cli *c)\n{\n}\nvoid b(struct cli *c)\n{\n}\n")
         put(t, "controlplane/cli/untyped.c", "cJSON_Delete(json);\n")
         put(t, "controlplane/api/components.json", '{"schemas": {"Thing": {}}}')
@@ -455,7 +455,7 @@ def self_test():
             "data": (list(check_data(build)), 1), "names": (list(check_names(build)), 1),
             "cycles": (list(check_cycles(t)), 2), "length": (list(check_length(t)), 2), "documents": (list(check_documents(t, build)), 1),
             "papers": (list(check_papers(t)), 1), "paths": (list(check_paths(t)), 2),
-            "parts": (list(check_parts(t)), 2), "disclosure": (list(check_disclosure(t)), 2), "bodies": (list(check_bodies(t)), 2),
+            "parts": (list(check_parts(t)), 2), "disclosure": (list(check_disclosure(t)), 4), "bodies": (list(check_bodies(t)), 2),
             "handlers": (list(check_handlers(t)), 1),
             "problems": (list(check_problems(t)), 9),
         }

@@ -217,5 +217,8 @@ SINGLE_RULES = [
       "controlplane/decide/", "controlplane/api/access/permissions.c", "controlplane/api/masks/personal.c"),
      "ask view_disclose instead"),
     (r"[=!]= STALE_REFUSE", ("governance/policy/", "controlplane/catalogue/access/disclosure.c"), "ask view_disclose instead"),
+    (r"\b(plog_truncate|plog_reset)\(", ("node/log/", "node/broker/partitions/cut.c"), "use broker/partitions/cut.h"),
+    (r"\brebuild_(before_truncation|truncated|reset)\(", ("node/broker/partitions/rebuild.", "node/broker/partitions/cut.c"),
+     "use broker/partitions/cut.h"),
     (r'"~[01]"', ("governance/base/field_path.",), "use base/field_path.h"),
 ]

@@ -1,6 +1,7 @@
 /* Answers of leaders. Batches go into the log exactly as they came: their bytes stay in the frame,
  * which the store refers to. Before that each is checked: structure, CRC, place, epoch. */
 #include "broker/partitions/cleaner.h"
+#include "broker/partitions/cut.h"
 #include "broker/partitions/discard.h"
 #include "broker/partitions/erasure/erase_arrival.h"
 #include "broker/partitions/fetcher.h"
@@ -199,12 +200,10 @@ static void fetched_truncate(struct broker *b, struct partition *p,
     int64_t end = plog_end_offset(p->log);
     if (d->loses_acknowledged)
         fetched_tell_loss(b, p, d);
-    bool gone = rebuild_before_truncation(b, p, d->offset);
-    if (plog_truncate(b->store, p->log, d->offset, &err)) {
+    if (cut_truncate(b, p, d->offset, &err)) {
         log_event(LOG_ERROR, "broker", "the log could not be truncated",
                   LOG_S("topic", p->topic->name), LOG_I("partition", p->index),
                   LOG_I("offset", d->offset), LOG_T("why", err.msg));
-        rebuild_truncated(b, p, false); /* the signatures are needed yet */
         fetcher_pause(b, p);
         return;
     }
@@ -212,9 +211,6 @@ static void fetched_truncate(struct broker *b, struct partition *p,
     log_event(LOG_INFO, "broker", "truncated to its leader's log", LOG_S("topic", p->topic->name),
               LOG_I("partition", p->index), LOG_I("from", end),
               LOG_I("to", plog_end_offset(p->log)), LOG_I("epoch", p->leader_epoch));
-    if (p->high_watermark > plog_end_offset(p->log))
-        p->high_watermark = plog_end_offset(p->log);
-    rebuild_truncated(b, p, gone && plog_end_offset(p->log) >= d->offset);
     fetcher_bar(b, p);
 }
 
@@ -224,9 +220,9 @@ static void fetched_reset(struct broker *b, struct partition *p, int64_t offset,
     log_event(LOG_INFO, "broker", "begins anew at its leader's log start",
               LOG_S("topic", p->topic->name), LOG_I("partition", p->index),
               LOG_I("from", plog_end_offset(p->log)), LOG_I("to", offset));
-    plog_reset(b->store, p->log, offset);
-    rebuild_reset(b, p, producers);
-    p->high_watermark = plog_high_watermark(p->log) > 0 ? plog_high_watermark(p->log) : 0;
+    struct cut_start start = {
+        .offset = offset, .producers = producers, .last_epoch = -1, .moves_high_watermark = true};
+    cut_reset(b, p, &start);
     fetcher_bar(b, p);
 }
 

@@ -2,6 +2,7 @@
  * which it opens to learn the end of the log. Opening one ends the previous session, so a request
  * that is delayed cannot add records that the copier does not know of. */
 #include "broker/partitions/links/linked.h"
+#include "broker/partitions/cut.h"
 #include "broker/partitions/erasure/erase_arrival.h"
 #include "broker/partitions/fetcher.h"
 #include "broker/partitions/links/early_producers.h"
@@ -92,7 +93,7 @@ static int append_exact(struct broker *b, struct produce_part *part, const struc
     struct partition *p = part->partition;
     struct slice bytes = batch->bytes;
     if (batch->partition_leader_epoch < plog_last_epoch(p->log)) /* drops this site's empty epoch */
-        (void)plog_truncate(b->store, p->log, plog_end_offset(p->log), NULL);
+        cut_empty_epochs(b, p);
     int code = fetched_append_one(b, p, part->append->buf, &bytes, err);
     if (code)
         return code;

@@ -14,6 +14,7 @@
  * OFFSET_NOT_AVAILABLE says that it can, once history_rewind has recorded the offset. */
 #include "broker/partitions/restore/restore.h"
 #include "broker/lease.h"
+#include "broker/partitions/cut.h"
 #include "broker/partitions/erasure/erase_arrival.h"
 #include "broker/partitions/isr.h"
 #include "broker/partitions/lead.h"
@@ -79,9 +80,7 @@ static void begin_at(struct broker *b, struct partition *p, int64_t offset)
     log_event(LOG_INFO, "broker", "restored from an offset on", LOG_S("topic", p->topic->name),
               LOG_I("partition", p->index), LOG_I("offset", offset));
     lead_end(p);
-    plog_reset(b->store, p->log, offset);
-    rebuild_truncated(b, p, true);
-    p->high_watermark = plog_high_watermark(p->log) > 0 ? plog_high_watermark(p->log) : 0;
+    cut_skip_to(b, p, offset);
     lead_again(b, p);
 }
 
@@ -108,13 +107,7 @@ static bool remove_tail(struct broker *b, struct produce_part *part, int64_t off
                   LOG_I("first", offset), LOG_I("last", end - 1));
         tiering_resign(b, p);
         lead_end(p);
-        bool are_gone = rebuild_before_truncation(b, p, offset);
-        is_done = plog_truncate(b->store, p->log, offset, NULL) == 0;
-        rebuild_truncated(b, p, is_done && are_gone && plog_end_offset(p->log) >= offset);
-        p->high_watermark = min_i64(p->high_watermark, plog_stable_offset(p->log));
-        p->waiting = (struct partition_waiting){0}; /* these are valid for a whole leader epoch */
-        p->gap = (struct partition_gap){0};
-        p->oldest = (struct partition_oldest){.offset = -1};
+        is_done = cut_truncate(b, p, offset, NULL) == 0;
         lead_again(b, p);
         tiering_apply(b, p);
     }

@@ -1,6 +1,6 @@
 #include "broker/partitions/standby/standby_align.h"
 #include "broker/partitions/cleaner.h"
-#include "broker/partitions/rebuild.h"
+#include "broker/partitions/cut.h"
 #include "broker/partitions/role.h"
 #include "broker/partitions/standby/standby.h"
 #include "broker/partitions/tier/state.h"
@@ -94,15 +94,6 @@ int64_t standby_held_tier_end(const struct broker *b, const struct partition *p)
     return max_i64(end, plog_cleaned_offset(p->log));
 }
 
-static bool truncate_log(struct broker *b, struct partition *p, int64_t offset)
-{
-    bool are_gone = rebuild_before_truncation(b, p, offset);
-    bool is_done = plog_truncate(b->store, p->log, offset, NULL) == 0;
-    rebuild_truncated(b, p, is_done && are_gone && plog_end_offset(p->log) >= offset);
-    b->metrics.truncations += is_done;
-    return is_done;
-}
-
 /* The leadership begins again in the same epoch, without what it knew of the followers. */
 static bool change_log(struct broker *b, struct partition *p, struct replica_decision d,
                        const struct wire_append_request_alignment *in)
@@ -115,17 +106,17 @@ static bool change_log(struct broker *b, struct partition *p, struct replica_dec
               LOG_I("from", plog_end_offset(p->log)), LOG_I("to", d.offset));
     role_resign(b, p);
     if (d.step == REPLICA_RESET) {
-        plog_reset(b->store, p->log, d.offset);
-        plog_set_purged_offset(b->store, p->log, in->purged_offset);
-        rebuild_reset(b, p, in->producers);
+        struct cut_start start = {.offset = d.offset,
+                                  .producers = in->producers,
+                                  .purged_offset = in->purged_offset,
+                                  .last_epoch = -1};
+        cut_reset(b, p, &start);
     } else {
-        is_done = truncate_log(b, p, d.offset);
+        is_done = cut_truncate(b, p, d.offset, NULL) == 0;
+        b->metrics.truncations += is_done;
     }
-    p->high_watermark = min_i64(p->high_watermark, plog_stable_offset(p->log));
+    /* Unlike that of any other leader, this log's start may have fallen. */
     p->start_held = min_i64(p->start_held, plog_start_offset(p->log));
-    p->waiting = (struct partition_waiting){0}; /* these are valid for a whole leader epoch */
-    p->gap = (struct partition_gap){0};
-    p->oldest = (struct partition_oldest){.offset = -1};
     role_apply(b, p);
     if (p->tier)
         tiering_delete_before(b, p, min_i64(in->log_start_offset, plog_end_offset(p->log)));

@@ -1,5 +1,5 @@
+#include "broker/partitions/cut.h"
 #include "broker/partitions/history_start.h"
-#include "broker/partitions/rebuild.h"
 #include "broker/partitions/tier/steps.h"
 
 #include "base/log.h"
@@ -39,9 +39,10 @@ void tier_log_align(struct broker *b, struct partition *p)
     log_event(LOG_WARN, "tier", "the elected replica begins again at the tiered end",
               LOG_S("topic", p->topic->name), LOG_I("partition", p->index),
               LOG_I("from", plog_end_offset(p->log)), LOG_I("to", row.end));
-    plog_reset(b->store, p->log, row.end);
-    if (row.last_epoch >= 0 && row.last_epoch < p->view->leader_epoch)
-        plog_set_epoch(b->store, p->log, row.last_epoch);
-    rebuild_reset(b, p, SLICE_NULL);
-    p->high_watermark = plog_stable_offset(p->log);
+    /* Followers compare their logs by the epoch of the last tiered record. The new leader's own
+     * epoch is recorded later, and must be the highest. */
+    struct cut_start start = {.offset = row.end, .last_epoch = -1};
+    if (row.last_epoch < p->view->leader_epoch)
+        start.last_epoch = row.last_epoch;
+    cut_reset(b, p, &start);
 }
