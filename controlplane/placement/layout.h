@@ -29,11 +29,6 @@ static inline struct node_mask mask_of(size_t node)
     return (struct node_mask){node < 64 ? bit : 0, node < 64 ? 0 : bit};
 }
 
-static inline struct node_mask mask_or(struct node_mask a, struct node_mask b)
-{
-    return (struct node_mask){a.low | b.low, a.high | b.high};
-}
-
 static inline struct node_mask mask_and(struct node_mask a, struct node_mask b)
 {
     return (struct node_mask){a.low & b.low, a.high & b.high};
