@@ -121,6 +121,7 @@ static void fetch_fill(const struct broker *b, const struct fetch_part *part,
     if (req->reports_state && p->lead) {
         int64_t begun = replica_leader_epoch_start(p->lead);
         o->unconfirmed_end = p->high_watermark < begun ? begun : 0;
+        o->log_generation = plog_generation(p->log);
         o->schemas_revision = view_schemas_revision(b->view, p->topic->view);
     }
     uint64_t size_bytes = fetch_size_bytes(part);

@@ -135,6 +135,7 @@ struct plog {
     struct log_mark end, synced, written, stable; /* `synced` includes deferred batches */
     uint32_t generation; /* rises with each truncation, so that no file name comes twice */
     uint32_t generation_packed, generation_durable;
+    uint32_t rewinds;      /* see struct plog_segments */
     uint32_t holds;        /* rows, entries and the group under way that point here */
     struct log_gone *gone; /* owned; in order of cut */
     uint32_t gone_n, gone_cap;

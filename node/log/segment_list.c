@@ -4,7 +4,8 @@
 
 struct plog_segments plog_list_segments(const struct plog *p, struct arena *a)
 {
-    struct plog_segments list = {.id = p->id, .number = p->no, .start = p->start};
+    struct plog_segments list = {
+        .id = p->id, .number = p->no, .rewinds = p->rewinds, .start = p->start};
     if (p->stable.offset <= p->start)
         return list;
     list.segment = arena_alloc(a, p->segments_n * sizeof *list.segment);

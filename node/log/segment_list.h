@@ -18,6 +18,9 @@ struct plog_segment {
 struct plog_segments {
     struct plog_id id;
     uint32_t number; /* of the replica; never reused in its data directory */
+    /* The truncations and resets since the store was opened that have lowered the high watermark.
+     * Unlike the generation, it does not count those that remove only uncommitted records. */
+    uint32_t rewinds;
     int64_t start;
     struct plog_segment *segment; /* those that have stable batches, in order */
     size_t n;

@@ -55,6 +55,7 @@ static void cut_segment(struct plog *p, struct log_segment *g, const struct log_
 static void begin_again(struct plog *p, int64_t offset, uint32_t generation)
 {
     p->generation = generation;
+    p->rewinds += offset < p->watermark;
     p->cleaned = p->cleaned < offset ? p->cleaned : offset;
     p->purged = p->purged < offset ? p->purged : offset;
     p->clean_goal = p->clean_forced = 0;

@@ -28,8 +28,8 @@ struct object_scan {
 struct object_scanned {
     int64_t start, end; /* of the log */
     int64_t next;       /* after the last scanned record */
-    /* Changes whenever compaction removes records. If it differs from the request's in a first
-     * scan, the leader has scanned from the start of its log. */
+    /* Changes whenever compaction or a cut removes records. If it differs from the request's in a
+     * first scan, the leader has scanned from the start of its log. */
     int64_t compacted;
     struct slice uses; /* OBJECT_USE_BYTES each: a digest and the offset of a record naming it */
 };

@@ -33,6 +33,7 @@ struct series {
 /* One partition of __consumer_offsets. */
 struct shard {
     uint32_t replica;         /* its number plus one; 0: none */
+    uint32_t rewinds;         /* of its log; not saved, as the log also counts from 0 again */
     int64_t next;             /* the first offset that has not been read */
     int64_t gap_end, doubted; /* records before gap_end were missed; until `doubted`, a group's
                                * first record may repeat a missed one */
@@ -350,6 +351,14 @@ static struct shard *shard_of(struct commits *c, size_t index)
     return &c->shard[index];
 }
 
+/* Does the log still have what was read from it? It may have regained its length after a cut. */
+static bool is_continued(const struct shard *h, const struct plog_segments *log)
+{
+    if (h->replica != log->number + 1 || h->rewinds != log->rewinds)
+        return false;
+    return log->n == 0 || h->next <= log->segment[log->n - 1].end;
+}
+
 uint64_t commits_read(struct commits *c, struct disk *disk, const struct plog_segments *log,
                       int64_t high_watermark, uint64_t max_bytes)
 {
@@ -358,11 +367,11 @@ uint64_t commits_read(struct commits *c, struct disk *disk, const struct plog_se
     struct wire_batch b;
     uint64_t done = 0;
     bool goes_on = true;
-    if (h->replica != log->number + 1 || (log->n && h->next > log->segment[log->n - 1].end)) {
-        c->has_dead |= h->replica != 0; /* the log was replaced or truncated */
+    if (!is_continued(h, log)) {
+        c->has_dead |= h->replica != 0;
         h->replica = 0;
         remove_dead(c);
-        *h = (struct shard){.replica = log->number + 1};
+        *h = (struct shard){.replica = log->number + 1, .rewinds = log->rewinds};
     }
     h->read = true;
     for (size_t i = 0; i < log->n && goes_on; i++) {

@@ -386,8 +386,15 @@ def test_three_nodes_lose_records_that_the_standby_keeps():
         b.await_values("shop.t", ["old", "lost"])
         a.command("erase", "shop.t", "--partition", "0", "--offsets", "2", "--no-wait", "--accept", "loses-records")
         node.wait(lambda: "records that the primary has lost" in b.log())  # no search has seen them, so it must not confirm
+
+        def read_over_http():
+            status, page, _ = b.http("GET", "/v1/topics/shop.t/records?from=earliest")
+            return [r["value"] for r in page["items"]] if status == 200 else None
+
+        node.wait(lambda: read_over_http() == ["old", "lost"], seen=read_over_http)
         b.resync()
         b.await_values("shop.t", ["old", "new"])
+        assert "lost" not in (read_over_http() or ())  # although it was cached
         node.wait(lambda: all(b.http("GET", "/v1/erasures/1")[1]["nodes"][0]["parts"].values()))
 
 

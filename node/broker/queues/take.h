@@ -43,6 +43,7 @@ struct queue_take_part {
     uint32_t pieces_n;
     uint64_t size_bytes;
     int32_t leader_epoch;
+    uint32_t log_generation;
     bool has_dead_letters; /* the queue keeps the records that it gives up */
 
     /* Not for the caller. */

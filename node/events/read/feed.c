@@ -224,6 +224,22 @@ static void diverged(struct feed_demand *d, int64_t end, int64_t now_ms)
         finish(d, FEED_TRUNCATED, end < d->at.offset ? end : d->at.offset);
 }
 
+/* Drops the chunks if the leader's log has been cut since they were read. Returns false if the
+ * response may be from before a cut that is already known, because responses can overtake each
+ * other. */
+static bool follow_generation(const struct feed_demand *d, int64_t generation)
+{
+    struct feed *f = d->feed;
+    if (generation == f->generation)
+        return true;
+    if (d->serial <= f->generation_serial)
+        return false;
+    feed_clear(f);
+    f->generation = generation;
+    f->generation_serial = f->feeds->serial;
+    return true;
+}
+
 size_t feed_demand_done(struct feed_demand *d, const struct wire_fetch_response_partition *got,
                         size_t max_bytes, int64_t now_ms)
 {
@@ -233,6 +249,10 @@ size_t feed_demand_done(struct feed_demand *d, const struct wire_fetch_response_
     int64_t end = got->diverging_epoch.end_offset;
     if ((got->error_code != 0 && !outside) || got->log_start_offset < 0) {
         feed_demand_failed(d, now_ms);
+        return 0;
+    }
+    if (!follow_generation(d, got->log_generation)) {
+        feed_demand_again(d);
         return 0;
     }
     f->start = got->log_start_offset;

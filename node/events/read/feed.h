@@ -66,6 +66,10 @@ struct feed {
     int64_t tiered_end; /* earlier records may be only in the tier; set by the shell */
     struct slice skips; /* the topic's (catalogue/history/skips.h); borrowed; set by the shell */
     uint64_t serial;    /* of the latest fetch that succeeded */
+    /* The generation of the leader's log from which the chunks were read, and feeds.serial when it
+     * was first reported. */
+    int64_t generation;
+    uint64_t generation_serial;
     struct chunk_list chunks; /* newest first */
     size_t chunks_n;
     LIST_HEAD(, feed_demand) demands;

@@ -53,10 +53,17 @@ static bool needs_redaction(const struct broker *b, const struct share_work *wor
     return p && (share_is_masked(b, work, p->topic) || has_erased(p, part->taken));
 }
 
+/* Has the partition had neither another leader nor a cut since the take? */
+static bool is_same_log(const struct partition *p, const struct queue_take_part *taken)
+{
+    return p && p->leader_epoch == taken->leader_epoch &&
+           plog_generation(p->log) == taken->log_generation;
+}
+
 /* Do the file ranges still hold what the take has found in an earlier step? */
 static bool is_intact(const struct partition *p, const struct queue_take_part *taken)
 {
-    if (!p || p->leader_epoch != taken->leader_epoch)
+    if (!is_same_log(p, taken))
         return false;
     for (const struct send_part *s = taken->piece; s < taken->piece + taken->pieces_n; s++)
         if (!s->buf && (s->range.next_offset <= plog_start_offset(p->log) ||
@@ -186,7 +193,7 @@ static bool may_be_sent(const struct broker *b, const struct share_work *work,
     const struct partition *p = partition_of(b, part);
     if (!item)
         return is_intact(p, part->taken) && !needs_redaction(b, work, part);
-    return p && p->leader_epoch == part->taken->leader_epoch && item->result &&
+    return is_same_log(p, part->taken) && item->result &&
            item->masks == share_is_masked(b, work, p->topic) &&
            redact_item_is_current(b, &work->redaction, item, p);
 }

@@ -2,8 +2,11 @@
 #include "trio.h"
 
 #include "base/codec.h"
+#include "broker/partitions/cut.h"
 #include "broker/partitions/fetch_read.h"
+#include "broker/partitions/objects/serve.h"
 #include "broker/partitions/produce.h"
+#include "broker/partitions/role.h"
 
 #include <stdio.h>
 
@@ -334,6 +337,57 @@ static void test_an_append_wakes_a_read_without_any_request(void **state)
     trio_free(t);
 }
 
+/* ---- scans for attachments ---- */
+
+static void scanned(struct broker *b, struct peer_call *call, int16_t error, struct slice response)
+{
+    struct asking *a = call->arg;
+    (void)b;
+    assert_int_equal(error, 0);
+    a->completions++;
+    memcpy(a->response, response.p, OBJECT_SCANNED_HEAD_BYTES);
+}
+
+/* Returns the state of the log. The next sweep reads the log again only if that has changed. */
+static uint64_t scan_state(struct trio *t)
+{
+    const struct partition *p = trio_part(t, 1, 0);
+    uint8_t text[OBJECT_SCAN_BYTES] = {[OBJECT_SCAN_FIRST] = 1};
+    memcpy(text + OBJECT_SCAN_STORE, p->topic->id.bytes, sizeof p->topic->id.bytes);
+    memcpy(text + OBJECT_SCAN_TOPIC, p->topic->id.bytes, sizeof p->topic->id.bytes);
+    be32_put(text + OBJECT_SCAN_STORE_EPOCH, (uint32_t)p->leader_epoch);
+    be32_put(text + OBJECT_SCAN_EPOCH, (uint32_t)p->leader_epoch);
+    struct asking a = {
+        .call = {.done = scanned, .arg = &a},
+        .request = {PEER_CALL_OBJECT_SCAN, 1, SLICE_NULL, 300, slice_of(text, sizeof text)}};
+    in_step(t, 1, call_now, &a);
+    TRIO_UNTIL(t, 400, a.completions > 0);
+    return be64_get((const uint8_t *)a.response + 24);
+}
+
+static void cut_now(struct broker *b, void *partition)
+{
+    role_resign(b, partition);
+    assert_int_equal(cut_truncate(b, partition, 1, NULL), 0);
+    role_apply(b, partition);
+}
+
+/* A restore replaces the last records of a leader within its epoch. */
+static void test_a_cut_log_is_scanned_again(void **state)
+{
+    (void)state;
+    struct trio *t = trio_new(1, 1, 1, 1);
+    uint64_t c = trio_connect(t, 1, PEER_CLIENT);
+    assert_int_equal(trio_put(t, c, 0, -1, -1, 0, "kept")->error_code, 0);
+    uint64_t before = scan_state(t);
+    assert_int_equal(trio_put(t, c, 0, -1, -1, 0, "replaced")->error_code, 0);
+    assert_int_equal(scan_state(t), before);
+    in_step(t, 1, cut_now, trio_part(t, 1, 0));
+    assert_int_equal(trio_put(t, c, 0, -1, -1, 0, "other")->base_offset, 1);
+    assert_int_not_equal(scan_state(t), before);
+    trio_free(t);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -343,6 +397,7 @@ int main(void)
         cmocka_unit_test(test_below_the_level_only_old_forms_are_sent),
         cmocka_unit_test(test_only_nodes_call_and_bad_payloads_are_survived),
         cmocka_unit_test(test_an_append_wakes_a_read_without_any_request),
+        cmocka_unit_test(test_a_cut_log_is_scanned_again),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -22,7 +22,7 @@ struct log {
     struct wire_fetch_response_aborted_transaction aborted[BATCHES_MAX];
     int32_t aborted_n;
     int32_t epoch;
-    int64_t epoch_start;
+    int64_t epoch_start, generation;
     bool down;
     bool downloads; /* its records are in the tier, and have not arrived */
 };
@@ -110,6 +110,7 @@ static void respond(struct world *w, struct feed_demand *d)
     got.partition_index = d->feed->partition;
     got.log_start_offset = l->start;
     got.last_stable_offset = l->end;
+    got.log_generation = l->generation;
     got.aborted_transactions = l->aborted;
     got.aborted_transactions_n = l->aborted_n;
     while (got.aborted_transactions_n > 0 &&
@@ -371,6 +372,39 @@ static void test_gaps_are_reported(void **state)
     world_free(w);
 }
 
+/* A standby's leader truncates its log and refills it, and the view stays the same. */
+static void test_a_cut_empties_the_cache(void **state)
+{
+    (void)state;
+    struct world *w = world_new(1);
+    struct log *l = &w->log[0];
+    struct scan s;
+    struct scan_result r;
+    struct feed_waiter slow = {0};
+    append(w, l, 1, 0, 0);
+    append(w, l, 1, 0, 0);
+    open_scan(w, &s, false);
+    expect_record(w, &s, 0);
+    feed_wait(&w->feed[0], (struct position){1, -1}, false, &slow);
+    struct feed_demand *overtaken = slow.demand;
+    feed_demand_send(overtaken);
+    feed_leave(&slow);
+
+    l->end = 1;
+    l->n = 1;
+    l->generation++;
+    append(w, l, 1, 0, 0);
+    reopen(w, &s);
+    assert_int_equal(next(w, &s, &r), SCAN_RECORD);
+    assert_int_equal(r.record->time_ms, w->now_ms);
+
+    l->generation--; /* a response from before the cut must not bring its generation back */
+    respond(w, overtaken);
+    assert_int_equal(w->feed[0].generation, 1);
+    scan_free(&s);
+    world_free(w);
+}
+
 /* The log's epochs diverge at 2. The catalogue knows of an earlier divergence, or of a refill. */
 static void test_the_catalogue_says_where_histories_diverge(void **state)
 {
@@ -515,6 +549,7 @@ int main(void)
         cmocka_unit_test(test_each_committed_record_once_in_order),
         cmocka_unit_test(test_readers_at_the_tail_share_a_fetch),
         cmocka_unit_test(test_gaps_are_reported),
+        cmocka_unit_test(test_a_cut_empties_the_cache),
         cmocka_unit_test(test_skipped_records_are_a_gap),
         cmocka_unit_test(test_the_catalogue_says_where_histories_diverge),
         cmocka_unit_test(test_an_unavailable_partition_delays_no_other),

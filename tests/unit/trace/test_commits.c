@@ -140,9 +140,36 @@ static void test_deleted_offsets_are_forgotten(void **state)
     fx_free(&h.fx);
 }
 
+/* An ordinary follower truncates only what was not committed, and so keeps its history. */
+static void test_truncated_commits_are_forgotten(void **state)
+{
+    struct history h;
+    (void)state;
+    open_history(&h);
+    commit(&h, 'g', 10, START_MS);
+    commit(&h, 'g', 20, START_MS + 1000);
+    plog_set_high_watermark(h.fx.s, h.p, 2);
+    catch_up(&h);
+    assert_int_equal(plog_delete_before(h.fx.s, h.p, 1, NULL), 0);
+    commit(&h, 'g', 30, START_MS + 2000);
+    assert_int_equal(plog_truncate(h.fx.s, h.p, 2, NULL), 0);
+    fx_drain(&h.fx);
+    catch_up(&h);
+    assert_int_equal(ask(&h, 9).time_ms, START_MS);
+
+    assert_int_equal(plog_truncate(h.fx.s, h.p, 1, NULL), 0);
+    commit(&h, 'g', 15, START_MS + 3000); /* the log regains its length */
+    catch_up(&h);
+    assert_int_equal(ask(&h, 14).time_ms, START_MS + 3000);
+    assert_int_equal(ask(&h, 19).time_ms, 0);
+    commits_free(h.c);
+    fx_free(&h.fx);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {cmocka_unit_test(test_times_survive_thinning_and_a_restart),
-                                       cmocka_unit_test(test_deleted_offsets_are_forgotten)};
+                                       cmocka_unit_test(test_deleted_offsets_are_forgotten),
+                                       cmocka_unit_test(test_truncated_commits_are_forgotten)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -23,9 +23,13 @@ struct scanning {
     bool unreadable;
 };
 
+/* Changes when compaction removes records, and when a cut does. After a cut, offsets that have been
+ * scanned can get other records, whose attachments would otherwise seem unused. */
 static int64_t compaction_state(const struct partition *p)
 {
-    return plog_cleaned_offset(p->log) + plog_purged_offset(p->log);
+    uint64_t compacted =
+        (uint64_t)plog_cleaned_offset(p->log) + (uint64_t)plog_purged_offset(p->log);
+    return (int64_t)(compacted ^ (uint64_t)plog_generation(p->log) << 40);
 }
 
 static int64_t scan_from(const struct scanning *s, const struct partition *p)

@@ -1,7 +1,9 @@
 /* Masked and erased records in Fetch and in queues (docs/internals/broker.md). */
 #include "../transactional.h"
 
+#include "broker/partitions/cut.h"
 #include "broker/partitions/masks/redact.h"
+#include "broker/partitions/role.h"
 #include "broker/queues/led_queue.h"
 #include "catalogue/erasure/erasures.h"
 #include "harness/first_alarm.h"
@@ -624,6 +626,27 @@ static void test_an_interrupted_take_uses_no_attempt(void **state)
     world_free(w);
 }
 
+/* The job has its own copy of the records, and the leader epoch stays the same. */
+static void test_a_take_does_not_outlive_a_cut(void **state)
+{
+    (void)state;
+    struct world *w = with_coordinator(open_seed(1, EMAIL));
+    struct broker *b = world_broker(w);
+    struct partition *p = topic_by_name(b, SLICE_LIT("t"))->partition[0];
+    take(w, 10, "");
+    append(w, 0, 0, "xx");
+    uint64_t c = send_take(w, 10);
+    while (queue_stats(p->queues->core).held == 0)
+        assert_true(world_step(w));
+    assert_int_not_equal(broker_conn_pending(b, c), 0);
+    role_resign(b, p);
+    assert_int_equal(cut_truncate(b, p, 0, NULL), 0);
+    role_apply(b, p);
+    const struct wire_queue_take_response *r = world_receive(w, c);
+    assert_true(r->partitions_n == 0 || r->partitions->acquired_records_n == 0);
+    world_free(w);
+}
+
 static void test_erased_records_leave_a_queue(void **state)
 {
     (void)state;
@@ -707,6 +730,7 @@ int main(void)
         cmocka_unit_test(test_a_queue_gives_up_withheld_records),
         cmocka_unit_test(test_without_dead_letters_they_stay_in_the_queue),
         cmocka_unit_test(test_an_interrupted_take_uses_no_attempt),
+        cmocka_unit_test(test_a_take_does_not_outlive_a_cut),
         cmocka_unit_test(test_erased_records_leave_a_queue),
         cmocka_unit_test(test_a_dead_letter_that_waits_is_built_again),
         cmocka_unit_test(test_tiered_records),
