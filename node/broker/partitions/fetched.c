@@ -249,46 +249,65 @@ static bool fetched_needs_consent(struct broker *b, struct partition *p)
     return true;
 }
 
-/* Returns the offset from which the decision deletes records that may have been acknowledged. A
- * node that registers leaves the ISR, so the leader of an in-sync follower has forgotten nothing.
- */
+/* Returns the offset from which the decision deletes records that may have been acknowledged, or
+ * INT64_MAX if it deletes none. */
 static int64_t fetched_doubtful_from(const struct broker *b, const struct partition *p,
                                      const struct replica_decision *d, int64_t leader_start)
 {
-    if (d->step == REPLICA_WAIT || (d->step == REPLICA_APPEND && p->leader_high_watermark >= 0))
+    if (d->step == REPLICA_WAIT)
         return INT64_MAX;
-    if (b->partitions.registered && !d->loses_acknowledged &&
-        view_ids_have(p->view->isr, p->view->isr_n, b->config.node_id))
+    /* An earlier response of this leader has already shown that it continues the log. */
+    if (d->step == REPLICA_APPEND && p->leader_high_watermark >= 0)
         return INT64_MAX;
+    /* A node that registers leaves the ISR, so the leader of an in-sync follower has forgotten
+     * nothing. */
+    bool is_in_sync =
+        b->partitions.registered && view_ids_have(p->view->isr, p->view->isr_n, b->config.node_id);
+    if (is_in_sync && !d->loses_acknowledged)
+        return INT64_MAX;
+
+    /* Without a tier, the records below the leader's start have been deleted on purpose. */
     int64_t from = d->step == REPLICA_TRUNCATE ? d->offset : INT64_MAX;
     if (!p->topic->view->tier && !p->topic->view->tiering.on)
         return max_i64(from, leader_start);
-    /* The leader has no epochs below its local start, so the logs may differ there too. */
-    if ((leader_start > p->high_watermark || leader_start >= from) &&
-        plog_last_epoch(p->log) < p->leader_epoch)
+
+    /* With one, they have not. The leader has no epochs below its local start, so the logs may
+     * differ there too, unless this one has already been continued in the leader's epoch. */
+    bool is_uncompared = leader_start > p->high_watermark || leader_start >= from;
+    if (is_uncompared && plog_last_epoch(p->log) < p->leader_epoch)
         return min_i64(from, discard_unproven_from(p->topic->view, p->log, 0));
     return from;
 }
 
-/* Returns true if the follower must wait, for the leader's consent or until records are saved. */
+/* Does the decision delete records that the leader might need, should it have lost its own? */
+static bool fetched_deletes(const struct partition *p, const struct replica_decision *d)
+{
+    if (d->step == REPLICA_TRUNCATE)
+        return d->offset < plog_end_offset(p->log);
+    /* A reset deletes only records below the leader's local start. Those have expired, unless the
+     * topic is tiered, and the tier may have others at their offsets. */
+    if (d->step == REPLICA_RESET)
+        return p->topic->view->tier && p->high_watermark > plog_start_offset(p->log);
+    return false;
+}
+
+/* A follower deletes records only after the leader has consented, and after it has saved those that
+ * may have been acknowledged. Returns true if it must wait for either. */
 static bool fetched_delays_deletion(struct broker *b, struct partition *p,
                                     const struct replica_decision *d, int64_t leader_start)
 {
-    int64_t end = plog_end_offset(p->log);
-    /* Records below a tiered leader's local start have not expired, and the tier may have others.
-     */
-    bool deletes = d->step == REPLICA_RESET
-                       ? p->topic->view->tier && p->high_watermark > plog_start_offset(p->log)
-                       : d->step == REPLICA_TRUNCATE && d->offset < end;
-    if (deletes && fetched_needs_consent(b, p))
+    if (fetched_deletes(p, d) && fetched_needs_consent(b, p))
         return true;
     int64_t from = fetched_doubtful_from(b, p, d, leader_start);
-    if (from >= end || discard_prepare(b, p->topic->view, p->log, from))
+    if (from >= plog_end_offset(p->log) || discard_prepare(b, p->topic->view, p->log, from))
         return false;
-    if (p->standing.term.may_truncate) { /* retention must be able to free space for the copy */
+
+    /* Retention must be able to free space for the copy. Meanwhile the log therefore follows the
+     * leader's start, but only through records that the leader is known to have had. */
+    if (p->standing.term.may_truncate) {
         int64_t proven = min_i64(d->offset, discard_unproven_from(p->topic->view, p->log, 0));
-        start_follow(b, p, min_i64(proven, tiering_local_start_consent(b, p, leader_start, -1)),
-                     -1);
+        int64_t start = tiering_local_start_consent(b, p, leader_start, -1);
+        start_follow(b, p, min_i64(proven, start), -1);
     }
     return true;
 }
@@ -328,13 +347,35 @@ static bool fetched_is_spoilt(struct broker *b, struct partition *p,
 {
     if (in->log_start_offset < 0)
         return false;
-    if (d->step != REPLICA_TRUNCATE)
-        return d->step == REPLICA_APPEND && cleaner_has_missed(b, p, in->purged_offset);
-    bool spoilt = d->loses_acknowledged &&
-                  (p->topic->view->compaction.on || d->offset < plog_cleaned_offset(p->log));
+    if (d->step == REPLICA_APPEND)
+        return cleaner_has_missed(b, p, in->purged_offset);
+    /* Compaction acts only on acknowledged records, so an ordinary truncation is harmless. */
+    if (d->step != REPLICA_TRUNCATE || !d->loses_acknowledged)
+        return false;
+    bool spoilt = p->topic->view->compaction.on || d->offset < plog_cleaned_offset(p->log);
+    /* An unstable log is not cut yet, and the loss is reported only once. */
     if (spoilt && plog_stable_offset(p->log) == plog_end_offset(p->log))
         fetched_tell_loss(b, p, d);
     return spoilt;
+}
+
+/* Replaces the decision by a reset if the records that it would keep are not the leader's either.
+ */
+static struct replica_decision fetched_widen(struct broker *b, struct partition *p,
+                                             struct replica_decision d,
+                                             const struct wire_fetch_response_partition *in)
+{
+    struct replica_decision reset = {.step = REPLICA_RESET, .offset = in->log_start_offset};
+    if (standby_start_is_outdated(b, p, &d, in->log_start_offset)) {
+        p->start_held = -1; /* it belongs to the abandoned history */
+        return reset;
+    }
+    if (!fetched_is_spoilt(b, p, &d, in))
+        return d;
+    /* If the logs do not diverge, clients may have seen this log's start, so it must not fall. */
+    if (d.step == REPLICA_APPEND)
+        reset.offset = max_i64(reset.offset, plog_start_wanted(p->log));
+    return reset;
 }
 
 static void fetched_one(struct broker *b, struct partition *p,
@@ -359,15 +400,7 @@ static void fetched_one(struct broker *b, struct partition *p,
         fetcher_pause(b, p);
         return;
     }
-    if (standby_start_is_outdated(b, p, &d, a.leader_start)) {
-        d = (struct replica_decision){.step = REPLICA_RESET, .offset = a.leader_start};
-        p->start_held = -1;
-    } else if (fetched_is_spoilt(b, p, &d, in)) {
-        int64_t start = plog_start_wanted(p->log);
-        bool may_keep = start > a.leader_start && d.step == REPLICA_APPEND;
-        d = (struct replica_decision){.step = REPLICA_RESET,
-                                      .offset = may_keep ? start : a.leader_start};
-    }
+    d = fetched_widen(b, p, d, in);
     if ((d.step == REPLICA_TRUNCATE || d.step == REPLICA_RESET) &&
         plog_stable_offset(p->log) < log.end) {
         fetcher_bar(b,

@@ -63,7 +63,7 @@ static bool check_run(struct slice records, int64_t *first, int64_t *end, struct
     return *first >= 0;
 }
 
-/* After lead_end, in the same epoch. */
+/* Begins the leadership again after lead_end and a cut. The leader epoch stays the same. */
 static void lead_again(struct broker *b, struct partition *p)
 {
     lead_begin(b, p);
@@ -84,36 +84,79 @@ static void begin_at(struct broker *b, struct partition *p, int64_t offset)
     lead_again(b, p);
 }
 
-/* Followers find the divergence by their epochs, because this leader has appended nothing yet. A
- * repeated request finds its own batch there. Returns false after it has rejected the request. */
+enum tail_state {
+    TAIL_REMOVABLE,
+    TAIL_FIXED,      /* it can never be removed */
+    TAIL_BUSY,       /* not until the disk and the uploads have caught up */
+    TAIL_UNRECORDED, /* not until the catalogue has the offset */
+};
+
+/* May the records from `offset` on be removed from a log whose tail is provisional? */
+static enum tail_state check_tail(const struct partition *p, int64_t offset)
+{
+    /* A truncation cannot bring back what retention or compaction has removed, possibly because of
+     * the tail, and it does not change the tier. */
+    if (offset < plog_start_wanted(p->log) || offset < plog_cleaned_offset(p->log) ||
+        offset < partition_tier_row(p).end)
+        return TAIL_FIXED;
+
+    /* The cut reads the tail to forget its signatures, and an upload may contain a part of it. */
+    if (plog_stable_offset(p->log) < plog_end_offset(p->log))
+        return TAIL_BUSY;
+    if (p->tier && p->tier->uploads_n > 0)
+        return TAIL_BUSY;
+
+    /* Positions below the offset of the last change of history count as valid, so that offset must
+     * be lowered before any record below it is replaced. */
+    struct partition_history h = view_history(p->topic->view, p->index);
+    ASSERT(h.n > 0); /* a tail is provisional only after a change */
+    if (offset < h.change[h.n - 1].offset)
+        return TAIL_UNRECORDED;
+    return TAIL_REMOVABLE;
+}
+
+/* Followers find the divergence by their epochs, because this leader has appended nothing yet.
+ * Returns false if the log could not be truncated. */
+static bool truncate_tail(struct broker *b, struct partition *p, int64_t offset)
+{
+    log_event(LOG_WARN, "broker", "a restore replaces records of a former leader",
+              LOG_S("topic", p->topic->name), LOG_I("partition", p->index), LOG_I("first", offset),
+              LOG_I("last", plog_end_offset(p->log) - 1));
+    tiering_resign(b, p);
+    lead_end(p);
+    int code = cut_truncate(b, p, offset, NULL);
+    lead_again(b, p);
+    tiering_apply(b, p);
+    return code == 0;
+}
+
+/* Removes the records from `offset` on if the request demands it. Returns false after it has
+ * rejected the request. */
 static bool remove_tail(struct broker *b, struct produce_part *part, int64_t offset)
 {
     struct partition *p = part->partition;
-    struct partition_history h = view_history(p->topic->view, p->index);
-    int64_t end = plog_end_offset(p->log);
-    if (!part->append->link.opens_session || offset >= end || !tier_tail_is_provisional(p))
+    if (!part->append->link.opens_session || offset >= plog_end_offset(p->log))
         return true;
-    bool is_done = offset >= max_i64(plog_start_wanted(p->log), plog_cleaned_offset(p->log)) &&
-                   offset >= partition_tier_row(p).end;
-    bool is_busy = plog_stable_offset(p->log) < end || (p->tier && p->tier->uploads_n > 0);
-    if (is_done && (is_busy || offset < h.change[h.n - 1].offset)) {
-        produce_refuse(b, part, is_busy ? WIRE_E_NOT_ENOUGH_REPLICAS : WIRE_E_OFFSET_NOT_AVAILABLE,
-                       "the leader is not ready; try again");
+    /* A repeated request finds its own batch there, which must stay. */
+    if (!tier_tail_is_provisional(p))
+        return true;
+
+    switch (check_tail(p, offset)) {
+    case TAIL_BUSY:
+        produce_refuse(b, part, WIRE_E_NOT_ENOUGH_REPLICAS, "the leader is not ready; try again");
         return false;
+    case TAIL_UNRECORDED:
+        produce_refuse(b, part, WIRE_E_OFFSET_NOT_AVAILABLE, "the leader is not ready; try again");
+        return false;
+    case TAIL_REMOVABLE:
+        if (truncate_tail(b, p, offset))
+            return true;
+        break;
+    case TAIL_FIXED:
+        break;
     }
-    if (is_done) {
-        log_event(LOG_WARN, "broker", "a restore replaces records of a former leader",
-                  LOG_S("topic", p->topic->name), LOG_I("partition", p->index),
-                  LOG_I("first", offset), LOG_I("last", end - 1));
-        tiering_resign(b, p);
-        lead_end(p);
-        is_done = cut_truncate(b, p, offset, NULL) == 0;
-        lead_again(b, p);
-        tiering_apply(b, p);
-    }
-    if (!is_done)
-        produce_refuse(b, part, WIRE_E_OFFSET_OUT_OF_RANGE, "its last records cannot be replaced");
-    return is_done;
+    produce_refuse(b, part, WIRE_E_OFFSET_OUT_OF_RANGE, "its last records cannot be replaced");
+    return false;
 }
 
 /* Returns the run without its leading batches below `next`, which are already stored. */
@@ -182,14 +225,33 @@ static void refuse_place(struct broker *b, struct produce_part *part, int64_t fi
     produce_refuse(b, part, WIRE_E_OFFSET_OUT_OF_RANGE, why);
 }
 
-/* A cut can leave the start within a batch. An empty log takes that batch whole, as a follower's
- * does. */
+/* Deleting records can leave the start within a batch. An empty log takes that batch whole, as a
+ * follower's does. */
 static bool starts_within_batch(const struct partition *p, int64_t first)
 {
     int64_t next = plog_end_offset(p->log);
     struct plog_span oldest;
-    return first < next && next <= INT64_MAX - INT32_MAX && partition_start(p) == next &&
-           plog_span_at(p->log, 0, &oldest) && oldest.first == next && oldest.size_bytes == 0;
+    if (first >= next || next > INT64_MAX - INT32_MAX || partition_start(p) != next)
+        return false;
+    return plog_span_at(p->log, 0, &oldest) && oldest.first == next && oldest.size_bytes == 0;
+}
+
+/* Can a run that begins at this offset be appended, without a gap or an overlap? */
+static bool continues_log(const struct partition *p, int64_t first)
+{
+    int64_t next = plog_end_offset(p->log);
+    if (first == next || starts_within_batch(p, first))
+        return true;
+    return next == 0 && plog_start_wanted(p->log) == 0; /* an unused log can begin anywhere */
+}
+
+/* The response waits until all in-sync replicas have the offsets [first, end). */
+static void await_replicas(struct broker *b, struct produce_part *part, int64_t first, int64_t end)
+{
+    ASSERT(end <= plog_end_offset(part->partition->log));
+    part->base_offset = first;
+    part->needed_offset = end;
+    produce_wait(b, part);
 }
 
 bool restore_decide(struct broker *b, struct produce_part *part)
@@ -214,27 +276,36 @@ bool restore_decide(struct broker *b, struct produce_part *part)
     size_t size_bytes = erase_imported_bytes(b, p, records);
     if (size_bytes > store_room_max(b->store)) {
         produce_refuse(b, part, WIRE_E_MESSAGE_TOO_LARGE, "too large for one journal write");
-    } else if (end <= next) { /* a retry after a lost response */
-        part->base_offset = first;
-        part->needed_offset = end;
-        produce_wait(b, part);
-    } else if (first != next && !starts_within_batch(p, first) &&
-               (next > 0 || plog_start_wanted(p->log) > 0)) {
+        return true;
+    }
+
+    /* A retry after a lost response. The batches are stored, but may not be replicated yet. */
+    if (end <= next) {
+        await_replicas(b, part, first, end);
+        return true;
+    }
+    if (!continues_log(p, first)) {
         refuse_place(b, part, first, next);
-    } else if (!lease_holds(b, p) || !replica_leader_accepts(p->lead) || store_is_full(b->store)) {
+        return true;
+    }
+
+    /* The remaining obstacles are temporary. They are checked last, so that the command does not
+     * repeat a request that can never succeed. */
+    if (!lease_holds(b, p) || !replica_leader_accepts(p->lead) || store_is_full(b->store)) {
         produce_refuse(b, part, WIRE_E_NOT_ENOUGH_REPLICAS,
                        "too few replicas are in sync, or the disk is full; try again");
-    } else if (store_room(b->store) < size_bytes) {
-        return false;
-    } else if (tier_space_holds_import(b, p)) {
-        produce_refuse(b, part, WIRE_E_NOT_ENOUGH_REPLICAS, WIRE_APPEND_AWAITS_UPLOADS);
-    } else {
-        if (first > next)
-            begin_at(b, p, first);
-        append_run(b, part);
-        part->base_offset = first;
-        part->needed_offset = end;
-        produce_wait(b, part);
+        return true;
     }
+    if (store_room(b->store) < size_bytes)
+        return false;
+    if (tier_space_holds_import(b, p)) {
+        produce_refuse(b, part, WIRE_E_NOT_ENOUGH_REPLICAS, WIRE_APPEND_AWAITS_UPLOADS);
+        return true;
+    }
+
+    if (first > next)
+        begin_at(b, p, first);
+    append_run(b, part);
+    await_replicas(b, part, first, end);
     return true;
 }
