@@ -81,6 +81,7 @@ static void declare_models(struct topic_module *t, struct topic_part *p, enum as
         p->type = is_key ? type_of_json(m, &tree, SLICE_LIT("Key"))
                          : messages_type_of(&t->messages, &tree, false, root_class_name(t, &tree));
         p->codec_class = format == ASYNC_MSGPACK ? "_format_msgpack.Msgpack" : "_format_json.Json";
+        bytes_add_str(&p->arguments, m->has_narrowed && !is_key ? "    has_envelope=True,\n" : "");
     }
     json_free(&tree);
 }
@@ -303,12 +304,14 @@ const char *async_topic_write(struct async_topics *all, const struct json_doc *d
                               uint32_t contract, struct slice module_name, struct bytes *out)
 {
     static const char *const taken[] = {"Field", "TOPIC", "UUID"};
-    struct topic_module t = {
-        .all = all,
-        .m = {.arena = all->arena, .models = true, .keeps_0_5 = all->keeps_0_5},
-        .doc = doc,
-        .contract = contract,
-        .name = json_get_text(doc, contract, "name", all->arena)};
+    struct topic_module t = {.all = all,
+                             .m = {.arena = all->arena,
+                                   .models = true,
+                                   .keeps_0_5 = all->keeps_0_5,
+                                   .is_exact = all->is_exact},
+                             .doc = doc,
+                             .contract = contract,
+                             .name = json_get_text(doc, contract, "name", all->arena)};
     for (size_t i = 0; i < sizeof taken / sizeof *taken; i++)
         (void)name_choose(&t.m.classes, NAME_CLASS, slice_str(taken[i]), all->arena);
     messages_open(&t.messages, &t.m, doc, contract);

@@ -20,6 +20,8 @@ void messages_open(struct messages *ms, struct module *m, const struct json_doc 
     struct slice text = json_string_or_null(doc, schema, m->arena), list = SLICE_NULL;
     enum schema_format format;
     *ms = (struct messages){.m = m};
+    if (m->is_exact)
+        return;
     if (stated != JSON_NONE)
         list = json_verbatim(doc, stated);
     else if (schema != JSON_NONE &&

@@ -22,6 +22,10 @@ struct module {
     /* As in release 0.5.0: values without a type are dicts, optional constants have no default, and
      * the headers that a sender gives are not replaced. */
     bool keeps_0_5;
+    /* With keeps_0_5, the classes are exactly those of release 0.5.0: messages have none of their
+     * own, required constants have no default, and no member is narrowed or takes a UUID. */
+    bool is_exact;
+    bool has_narrowed; /* a member has a constant in place of its envelope's type */
     bool models;       /* pydantic models (models.h) instead of dataclasses */
     const char *codec; /* with models: the variable that has the schema's codec */
 };

@@ -281,7 +281,9 @@ static void put_module(struct package *p, const struct json_doc *doc, uint32_t k
                        struct slice topic)
 {
     struct arena *a = &p->out->arena;
-    struct module m = {.arena = a, .keeps_0_5 = p->behaviour < PYTHON_BEHAVIOUR_0_6};
+    struct module m = {.arena = a,
+                       .keeps_0_5 = p->behaviour < PYTHON_BEHAVIOUR_0_6,
+                       .is_exact = python_behaviour_is_exact(p->behaviour)};
     struct bytes text = {0};
     struct coding value = coding_of(doc, k, "value", a), key = coding_of(doc, k, "key", a);
     struct messages messages;
@@ -355,18 +357,33 @@ static const char package_text[] =
     "\"StillSending\", \"Topic\", \"Unsent\"]\n";
 
 static const char behaviour_text[] =
-    "\"\"\"`writ generate python` keeps this value, unless it is given --behaviour.\"\"\"\n"
-    "BEHAVIOUR: str = \"%s\"\n";
+    "\"\"\"`writ generate python` keeps these values, unless it is given --behaviour.\"\"\"\n"
+    "BEHAVIOUR: str = \"%s\"\n"
+    "IS_EXACT: bool = %s  # whether the package lacks later additions that change results\n";
 
 const char *python_behaviour_name(enum python_behaviour behaviour)
 {
-    static const char *const names[PYTHON_BEHAVIOURS] = {"0.4", "0.5", "0.6"};
+    static const char *const names[PYTHON_BEHAVIOURS] = {"0.4.0", "0.4", "0.5.0", "0.5", "0.6"};
     return names[behaviour];
+}
+
+enum python_behaviour python_behaviour_extended(enum python_behaviour behaviour)
+{
+    if (behaviour == PYTHON_BEHAVIOUR_0_4_0)
+        return PYTHON_BEHAVIOUR_0_4;
+    return behaviour == PYTHON_BEHAVIOUR_0_5_0 ? PYTHON_BEHAVIOUR_0_5 : behaviour;
+}
+
+bool python_behaviour_is_exact(enum python_behaviour behaviour)
+{
+    return python_behaviour_extended(behaviour) != behaviour;
 }
 
 struct slice python_behaviour_file(enum python_behaviour behaviour, struct arena *a)
 {
-    return slice_str(arena_printf(a, behaviour_text, python_behaviour_name(behaviour)));
+    const char *name = python_behaviour_name(python_behaviour_extended(behaviour));
+    const char *is_exact = python_behaviour_is_exact(behaviour) ? "True" : "False";
+    return slice_str(arena_printf(a, behaviour_text, name, is_exact));
 }
 
 static void put_rest(struct package *p)
@@ -405,6 +422,17 @@ static bool has_text(struct slice text, const char *part)
     return text.n > 0 && memmem(text.p, text.n, part, strlen(part)) != NULL;
 }
 
+/* Reads a _behaviour.py. That of release 0.6.0 has no IS_EXACT. */
+static enum python_behaviour stated_behaviour(struct slice text)
+{
+    bool is_exact = has_text(text, "IS_EXACT: bool = True");
+    if (has_text(text, "0.4"))
+        return is_exact ? PYTHON_BEHAVIOUR_0_4_0 : PYTHON_BEHAVIOUR_0_4;
+    if (has_text(text, "0.5"))
+        return is_exact ? PYTHON_BEHAVIOUR_0_5_0 : PYTHON_BEHAVIOUR_0_5;
+    return has_text(text, "0.6") ? PYTHON_BEHAVIOUR_0_6 : PYTHON_BEHAVIOUR_DEFAULT;
+}
+
 /* Each release leaves the files that only another one writes, so their presence proves nothing. */
 enum python_behaviour python_behaviour_find(struct slice package, python_read_fn *read,
                                             void *context)
@@ -419,14 +447,12 @@ enum python_behaviour python_behaviour_find(struct slice package, python_read_fn
     names_free(&scope);
     arena_free(&a);
     if (has_text(init, GENERATED_ASYNC_MARK))
-        return has_text(stated, GENERATED_ASYNC_MARK) && has_text(stated, "0.6")
-                   ? PYTHON_BEHAVIOUR_0_6
-                   : PYTHON_BEHAVIOUR_0_5;
+        return has_text(stated, GENERATED_ASYNC_MARK) ? stated_behaviour(stated)
+                                                      : PYTHON_BEHAVIOUR_0_5_0;
     if (has_text(runtime, "class Consumer(") && !has_text(runtime, "._behaviour import"))
-        return has_text(runtime, "._progress import") ? PYTHON_BEHAVIOUR_0_5 : PYTHON_BEHAVIOUR_0_4;
-    return has_text(stated, "0.4")   ? PYTHON_BEHAVIOUR_0_4
-           : has_text(stated, "0.5") ? PYTHON_BEHAVIOUR_0_5
-                                     : PYTHON_BEHAVIOUR_0_6;
+        return has_text(runtime, "._progress import") ? PYTHON_BEHAVIOUR_0_5_0
+                                                      : PYTHON_BEHAVIOUR_0_4_0;
+    return stated_behaviour(stated);
 }
 
 void generate_python(const struct json_doc *documents, struct slice package,

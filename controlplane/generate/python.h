@@ -20,16 +20,28 @@ struct generated {
 };
 
 /* Releases 0.2.0 to 0.4.0 and later ones differ in the names that pydantic writes, and in whether
- * the Consumer confirms the last record of a loop. For 0.6, see module.keeps_0_5. */
+ * the Consumer confirms the last record of a loop. For 0.6, see module.keeps_0_5.
+ *
+ * 0.4.0 and 0.5.0 are exact: they give the results of those releases. 0.4 and 0.5 are what release
+ * 0.6.0 generated for them, which also has most of that release's additions (module.is_exact). */
 enum python_behaviour {
+    PYTHON_BEHAVIOUR_0_4_0,
     PYTHON_BEHAVIOUR_0_4,
+    PYTHON_BEHAVIOUR_0_5_0,
     PYTHON_BEHAVIOUR_0_5,
     PYTHON_BEHAVIOUR_0_6,
     PYTHON_BEHAVIOURS
 };
 
+/* That of an empty directory. It never changes, because many builds start from one. A change of
+ * results needs a new behaviour, which only --behaviour selects. */
+#define PYTHON_BEHAVIOUR_DEFAULT PYTHON_BEHAVIOUR_0_6
+
 /* Such as "0.5". */
 const char *python_behaviour_name(enum python_behaviour behaviour);
+/* Returns 0.4 for 0.4.0, 0.5 for 0.5.0, and any other behaviour itself. */
+enum python_behaviour python_behaviour_extended(enum python_behaviour behaviour);
+bool python_behaviour_is_exact(enum python_behaviour behaviour);
 /* Returns the text of the package's _behaviour.py. */
 struct slice python_behaviour_file(enum python_behaviour behaviour, struct arena *a);
 
@@ -37,7 +49,7 @@ struct slice python_behaviour_file(enum python_behaviour behaviour, struct arena
  * text must stay valid until python_behaviour_find returns. */
 typedef struct slice python_read_fn(void *context, const char *path);
 
-/* Returns the behaviour of the existing package of this name, or 0.6 if there is none. */
+/* Returns the behaviour of the existing package of this name, or the default if there is none. */
 enum python_behaviour python_behaviour_find(struct slice package, python_read_fn *read,
                                             void *context);
 

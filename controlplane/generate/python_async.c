@@ -118,7 +118,9 @@ void generate_python_async(const struct json_doc *documents, struct slice packag
                            enum python_behaviour behaviour, struct generated_async *out)
 {
     struct generated *g = &out->package;
-    struct async_topics all = {.arena = &g->arena, .keeps_0_5 = behaviour < PYTHON_BEHAVIOUR_0_6};
+    struct async_topics all = {.arena = &g->arena,
+                               .keeps_0_5 = behaviour < PYTHON_BEHAVIOUR_0_6,
+                               .is_exact = python_behaviour_is_exact(behaviour)};
     struct names packages = {0}, modules = {0};
     size_t most = (size_t)documents->node[0].count + RUNTIME_FILES + OTHER_FILES;
     *out = (struct generated_async){0};

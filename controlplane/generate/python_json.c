@@ -163,6 +163,8 @@ static const char *type_narrowed(struct typing *t, const struct sources *s, stru
                                  const char *type)
 {
     struct sources own = {.n = 0};
+    if (t->m->is_exact)
+        return type;
     if (strcmp(type, "str") != 0 && strcmp(type, "int") != 0 && strcmp(type, "bool") != 0 &&
         strcmp(type, "Any") != 0 && strncmp(type, "Literal[", strlen("Literal[")) != 0)
         return type;
@@ -174,8 +176,11 @@ static const char *type_narrowed(struct typing *t, const struct sources *s, stru
         uint32_t node = own.item[k].node, list = get(t, node, "enum");
         bool is_constant = get(t, node, "const") != JSON_NONE ||
                            (list != JSON_NONE && t->doc->node[list].count == 1);
-        if (own.item[k].sure && is_constant && take_literals(t, node, &c))
-            return choices_type(&c, t->m);
+        if (own.item[k].sure && is_constant && take_literals(t, node, &c)) {
+            const char *narrowed = choices_type(&c, t->m);
+            t->m->has_narrowed |= strcmp(narrowed, type) != 0;
+            return narrowed;
+        }
     }
     return type;
 }
@@ -247,7 +252,7 @@ static bool identifies(struct typing *t, uint32_t object, struct slice name, uin
 static uint32_t constant_of(struct typing *t, const struct sources *s, struct slice name)
 {
     uint32_t value = only_value_of(t, s, name);
-    if (json_type(t->doc, value) == JSON_NULL)
+    if (t->m->is_exact || json_type(t->doc, value) == JSON_NULL)
         return JSON_NONE;
     if (is_required(t, s, name))
         return t->m->models ? value : JSON_NONE;
@@ -341,7 +346,8 @@ static const char *type_of_object(struct typing *t, uint32_t node, struct slice 
 static const char *type_of_text(struct typing *t, uint32_t node)
 {
     struct slice format = text_at(t, node, "format");
-    if (t->m->models && slice_starts(format, SLICE_LIT("uuid"))) /* pydantic also has uuid4 */
+    bool is_uuid = slice_starts(format, SLICE_LIT("uuid")); /* pydantic also has uuid4 */
+    if (is_uuid && t->m->models && !t->m->is_exact)
         return "_models.Uuid";
     return slice_eq_str(format, "date-time") ? "datetime"
            : slice_eq_str(format, "date")    ? "date"

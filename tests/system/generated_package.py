@@ -87,30 +87,38 @@ def test_a_directory_keeps_its_behaviour():
             has_note = "keeps the behaviour" in generate(directory, *flags)
             scope = {}
             exec((package / "_behaviour.py").read_text(), scope)  # noqa: S102
-            return scope["BEHAVIOUR"], has_note
+            return scope["BEHAVIOUR"] + ".0" * scope["IS_EXACT"], has_note
 
         def write_runtime_of(commit):
             (package / "_writ.py").write_bytes(subprocess.check_output(
                 ["git", "-C", node.ROOT, "show", f"{commit}:controlplane/generate/python/runtime.py"]))
 
-        assert outcome() == outcome() == ("0.6", False)
+        assert outcome() == outcome() == ("0.6", False), "the default behaviour must never change"
         for commit in "a6785ca", "64f4ee2d", "e132e98f":
             write_runtime_of(commit)
-            assert outcome() == outcome() == ("0.4", True)
+            assert outcome() == outcome() == ("0.4.0", True)
             assert outcome("--behaviour", "0.5") == outcome() == ("0.5", False)
         assert (outcome("--behaviour", "0.4"), outcome()) == (("0.4", False), ("0.4", True))
         write_runtime_of("8f56890a")
-        assert outcome() == ("0.5", False)
-        outcome("--behaviour", "0.4")
+        assert (outcome("--behaviour", "0.5"), outcome()) == (("0.5.0", False), ("0.5.0", True))
+        assert "--behaviour 0.4.0 or 0.5.0" in generate(directory, "--behaviour", "0.4")
         assert not generate(directory, "--package", "other")
         assert "--behaviour" in generate(directory, "--behaviour", "0.3", status=2)
-        assert "asyncio" in generate(directory, "--behaviour", "0.4", "--asyncio", status=2)
+        assert all("asyncio" in generate(directory, "--behaviour", name, "--asyncio", status=2) for name in ("0.4", "0.4.0"))
         assert "cannot keep" in generate(directory, "--asyncio") and not generate(directory, "--asyncio")
         assert outcome() == ("0.5", False)
         assert outcome("--asyncio", "--behaviour", "0.6") == outcome("--asyncio") == outcome() == ("0.6", False)
         outcome("--asyncio")
         (package / "_behaviour.py").unlink()  # as in a package of 0.5.0
+        assert outcome("--asyncio") == outcome("--asyncio") == ("0.5.0", True)
+        stated = package / "_behaviour.py"
+        stated.write_text(stated.read_text().partition("IS_EXACT")[0])  # as after release 0.6.0 has generated it again
         assert outcome("--asyncio") == outcome("--asyncio") == ("0.5", False)
+        assert outcome("--asyncio", "--behaviour", "0.5.0") == ("0.5.0", False)
+        stated.unlink()
+        (package / "__init__.py").unlink()
+        (package / "_writ.py").unlink(missing_ok=True)
+        assert outcome("--asyncio") == ("0.6", False), "the default behaviour must never change"
 
 
 def test_pydantic_writes_python_names_and_reads_both(n):

@@ -186,34 +186,55 @@ static struct slice read_existing(void *context, const char *path)
     return found;
 }
 
+static enum python_behaviour existing_behaviour(struct cli *c, struct slice package)
+{
+    struct existing e = {.folder = c->argument[0]};
+    arena_init(&e.arena, 0);
+    enum python_behaviour found = python_behaviour_find(package, read_existing, &e);
+    arena_free(&e.arena);
+    return found;
+}
+
+static int take_behaviour(struct cli *c, enum python_behaviour existing, enum python_behaviour *out,
+                          const char **note)
+{
+    enum python_behaviour asked = PYTHON_BEHAVIOUR_0_4_0;
+    const char *name = cli_value(c, "behaviour");
+    while (asked < PYTHON_BEHAVIOURS && strcmp(name, python_behaviour_name(asked)) != 0)
+        asked++;
+    if (asked == PYTHON_BEHAVIOURS)
+        return cli_usage(c, "--behaviour must be 0.4.0, 0.4, 0.5.0, 0.5 or 0.6");
+    if (asked <= PYTHON_BEHAVIOUR_0_4 && cli_flag(c, "asyncio"))
+        return cli_usage(c, "a package for asyncio cannot have --behaviour %s", name);
+    /* Whoever gives 0.5 for a package of 0.5.0 wants to keep its results. */
+    *out = python_behaviour_extended(existing) == asked ? existing : asked;
+    if (*out != existing && (*out == PYTHON_BEHAVIOUR_0_4 || *out == PYTHON_BEHAVIOUR_0_5))
+        *note =
+            "behaviours 0.4 and 0.5 include the message classes and other additions of release "
+            "0.6.0. For the exact results of an earlier release, use --behaviour 0.4.0 or 0.5.0";
+    return 0;
+}
+
 /* Sets *note if the user should learn what becomes of an existing package's behaviour. */
 static int choose_behaviour(struct cli *c, struct slice package, enum python_behaviour *out,
                             const char **note)
 {
-    const char *asked = cli_value(c, "behaviour");
-    if (asked != NULL) {
-        *out = PYTHON_BEHAVIOUR_0_4;
-        while (*out < PYTHON_BEHAVIOURS && strcmp(asked, python_behaviour_name(*out)) != 0)
-            (*out)++;
-        if (*out == PYTHON_BEHAVIOURS)
-            return cli_usage(c, "--behaviour must be 0.4, 0.5 or 0.6");
-        if (*out == PYTHON_BEHAVIOUR_0_4 && cli_flag(c, "asyncio"))
-            return cli_usage(c, "a package for asyncio cannot have --behaviour 0.4");
-        return 0;
-    }
-    struct existing e = {.folder = c->argument[0]};
-    arena_init(&e.arena, 0);
-    *out = python_behaviour_find(package, read_existing, &e);
-    arena_free(&e.arena);
-    if (*out == PYTHON_BEHAVIOUR_0_4 && cli_flag(c, "asyncio")) {
+    *out = existing_behaviour(c, package);
+    if (cli_value(c, "behaviour") != NULL)
+        return take_behaviour(c, *out, out, note);
+    if (*out <= PYTHON_BEHAVIOUR_0_4 && cli_flag(c, "asyncio")) {
         *out = PYTHON_BEHAVIOUR_0_5;
         *note = "the replaced package had behaviour 0.4, which a package for asyncio cannot keep: "
                 "pydantic now writes JSON with the schema's names";
-    } else if (*out == PYTHON_BEHAVIOUR_0_4) {
+    } else if (*out <= PYTHON_BEHAVIOUR_0_4) {
         *note = "the package keeps the behaviour of releases before 0.5.0: pydantic writes JSON "
                 "with the Python names of fields, and the Consumer confirms the last record of a "
-                "loop or poll that ends without an exception. Use --behaviour 0.5 to change both, "
-                "or --behaviour 0.4 to keep them in any directory";
+                "loop or poll that ends without an exception. Use --behaviour 0.6 to change both";
+    } else if (*out == PYTHON_BEHAVIOUR_0_5_0) {
+        *note = "the package keeps the behaviour of release 0.5.0: messages have no classes of "
+                "their own, constants have no default, and handlers do not get your own models. "
+                "Use --behaviour 0.6 to change that, or --behaviour 0.5.0 to keep it in any "
+                "directory";
     }
     return 0;
 }
@@ -226,7 +247,7 @@ int cli_generate_python(struct cli *c)
     struct generated *g = &all.package;
     const char *folder = c->argument[0], *package = cli_value(c, "package");
     struct slice name = package != NULL ? slice_str(package) : last_name(folder);
-    enum python_behaviour behaviour = PYTHON_BEHAVIOUR_0_6;
+    enum python_behaviour behaviour = PYTHON_BEHAVIOUR_DEFAULT;
     const char *note = NULL;
     int rc = choose_behaviour(c, name, &behaviour, &note);
     if (rc != 0)

@@ -73,8 +73,7 @@ static const struct cli_option generate_options[] = {
     {"package", 0, "NAME", "name of the Python package (default: the directory name)"},
     {"asyncio", 0, NULL, "generate pydantic models, and a producer and a consumer for asyncio"},
     {"behaviour", 0, "RELEASE",
-     "behave as a package of 0.4, 0.5 or 0.6 does (default: as the package in DIR does, or else "
-     "0.6)"},
+     "one of 0.4.0, 0.4, 0.5.0, 0.5 and 0.6 (default: that of the package in DIR, or else 0.6)"},
     PARAMETER_OPTION,
     END_OF_OPTIONS,
 };
@@ -255,11 +254,10 @@ static const struct cli_command commands[] = {
      "Writes a producer, a consumer, and one module for each topic with a class for its values. "
      "Values that the cluster would reject are rejected before they are sent. Run the command "
      "again after contracts change.\n\n"
-     "With behaviour 0.4, which packages of releases before 0.5.0 have, pydantic writes fields by "
-     "their Python names, and the consumer confirms the last record of a loop or poll that ends "
-     "without an exception. With 0.5, pydantic writes the schema's names, and a program that "
-     "leaves its loop calls commit(). With 0.6, every message of an AsyncAPI channel has its class "
-     "and its constants.\n\n"
+     "A package keeps its behaviour when it is generated again, and the default for an empty "
+     "directory never changes. Behaviours 0.4.0 and 0.5.0 give the results of those releases. 0.4 "
+     "and 0.5 give those of the same packages after release 0.6.0 has generated them again. With "
+     "0.6, every message of an AsyncAPI channel has its class and its constants.\n\n"
      "With --asyncio, the cluster validates each record, and each send returns the record's offset "
      "or reports why it was rejected. Protobuf schemas then need protoc, or a python3 that has "
      "grpcio-tools.\n\n"

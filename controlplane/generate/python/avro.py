@@ -479,3 +479,19 @@ class Codec:
             self._written[written] = _parse(json.loads(written), "", {})
         reader = _Reader(data, resolvable=self._resolvable)
         return reader.read(self._type if written is None else self._written[written], self._type)
+
+    def decode_unknown(self, data: bytes, written: str) -> tuple[str, dict[str, Any], Any] | None:
+        """For a value that decode has rejected. If it is a record with an unknown name, returns that name, its fields,
+        and the value as this schema's only record, or None in its place if the fields do not allow that."""
+        reader, t = _Reader(data, resolvable=self._resolvable), self._written[written]
+        branches = t.parts if t.kind == "union" else []
+        t = reader._one_of(branches) if branches else t
+        records = [own for own in (self._type.parts if self._type.kind == "union" else [self._type]) if own.kind == "record"]
+        if t.kind != "record" or not records or any(own.name == t.name or reader._matches(t, own, branches) for own in records):
+            return None
+        rest = data[reader._at:]
+        fields = reader.read(t, t)
+        try:
+            return t.name, fields, _Reader(rest, resolvable=True)._record(t, records[0]) if len(records) == 1 else None
+        except ValueError:
+            return t.name, fields, None

@@ -14,7 +14,15 @@ from collections.abc import Callable, Mapping, Sequence
 from typing import Any, Literal
 
 from ._behaviour import BEHAVIOUR
-from ._values import Invalid, _is_class, _members, _typed, _typed_strictly, _Unfit
+from ._values import (
+    Invalid,
+    _is_class,
+    _members,
+    _plain,
+    _typed,
+    _typed_strictly,
+    _Unfit,
+)
 
 Header = tuple[str, bytes | None]
 _Rank = tuple[int, ...]
@@ -119,7 +127,7 @@ class Messages:
 
     def add_headers(self, value: object, headers: list[Header]) -> None:
         """The constants replace other values, which may have been copied from the record of another message."""
-        if not self._has_headers or value is None:
+        if not self._has_headers or value is None or hasattr(type(value), "_is_unknown"):
             return
         only = self._all[0] if len(self._all) == 1 else None
         message = next((self._by_class[kind] for kind in type(value).__mro__ if kind in self._by_class), only)
@@ -158,6 +166,32 @@ class Messages:
         members, given = data if isinstance(data, dict) else {}, dict(headers)
         ranked = [(rank, message) for message in messages if (rank := message.rank(members, given)) is not None]
         return sorted(ranked, key=lambda pair: pair[0], reverse=True)
+
+    def is_unknown(self, data: Any, headers: Sequence[Header]) -> bool:
+        """Whether the constants exclude all messages, or a header has a value that no message gives it."""
+        for name, value in dict(headers).items():
+            known = {message._headers[name] for message in self._all if name in message._headers}
+            if known and value not in known:
+                return True
+        return not self._ranked(self._all, data, headers)
+
+    def is_guessed(self, value: Any) -> bool:
+        """Whether the discriminator of a decoded value names none of the messages, and neither a header nor a member is
+        particular to its class."""
+        own = self._by_class.get(type(value))
+        if BEHAVIOUR != "0.6" or not own or not own.selector or own.headers or not _is_class(own.kind):
+            return False
+        member = next((member for member in _members(own.kind) if member.name == own.selector[0]), None)
+        given = getattr(value, member.attribute) if member else None
+        if not member or not isinstance(given, str) or given in own.selector[1:]:
+            return False
+        others = [message for message in self._all if message is not own]
+        if not others or any(typing.get_origin(kind) is Literal for kind in _alternatives(member.kind)):
+            return False
+        if any(given.casefold() == name.casefold() for message in self._all for name in message.selector[1:]):
+            return False
+        shared = frozenset.intersection(*(message._names for message in others))
+        return not (_plain(value).keys() & own._names) - shared
 
     def identify(self, value: Any, headers: Sequence[Header]) -> Any:
         """For formats that say the type of a value: returns it as the message of that type that the headers select."""

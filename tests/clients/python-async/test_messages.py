@@ -4,12 +4,25 @@ import contextlib
 import importlib
 import importlib.util
 import json
+import pickle
 import subprocess
 import sys
 import typing
 
+import pydantic
 import pytest
-from message_documents import CHANNELS, VALUES, document, framed, in_version_2, record
+from message_documents import (
+    CHANNELS,
+    TEXT,
+    VALUES,
+    document,
+    framed,
+    having,
+    header,
+    in_version_2,
+    proto,
+    record,
+)
 
 from node import Node
 
@@ -99,6 +112,82 @@ def test_no_event_arrives_as_another_class(tmp_path, behaviour):
     assert deliver(charged) is charged
     with fails(package.Undecodable):
         deliver(unidentified)
+
+
+@pytest.fixture(scope="module")
+def newer(tmp_path_factory):
+    """Returns the modules of a package in an empty directory, by their names."""
+    directory = tmp_path_factory.mktemp("newer")
+    sent = having(sentAt={"type": "string", "format": "date-time"}, version={"const": 1})
+    sent["properties"] |= {"source": {"const": "shop"}, "note": TEXT}
+    channels = {topic: CHANNELS[topic] for topic in ("headers", "avro", "inline", "avro-types", "pets")} | {
+        "one": {"Sent": {"payload": sent, "headers": header("sent")}}, "row": {"Row": framed(record("Row", rowId="int"))},
+        "envelope": {"placed": CHANNELS["envelope"]["placed"]}}
+    if HAS_ALL_FORMATS:
+        channels["door"] = {"Knock": {"payload": proto("package newer;\nmessage Knock { string id = 1; }"), "headers": header("knock")}}
+    (directory / "api.json").write_text(json.dumps(document(channels)))
+    subprocess.run(["writ", "generate", "python", "newer", "--asyncio", "--team", "t", "-f", "api.json"], cwd=directory, check=True, timeout=120)
+    sys.path.insert(0, str(directory / "newer"))
+    return lambda name: importlib.import_module("newer." + name)
+
+
+def delivered(newer, topic, data, kind=None, annotation=None, written=None):
+    """Returns what a handler gets of a record, or None."""
+    def handler(event): ...
+    handler.__annotations__ = {"event": annotation} if annotation else {}
+    (own,) = newer("_own").topics_for(handler, [newer(topic).TOPIC])
+    try:
+        if written:
+            return own.value.decode_framed(data, json.dumps(written["schema"]), b"")
+        value = own.value.decode_record(data, [("kind", kind)] if kind else [])
+        return own._event_of(value)
+    except newer("_errors").Undecodable as error:
+        with contextlib.suppress(type(error)):
+            return own._payload_of(error)
+    return None
+
+
+def test_an_unknown_message_arrives_as_a_plain_payload(newer):
+    data = b'{"sentAt":"2026-01-02T03:04:05Z","version":1,"more":2}'
+    for topic, given, kind in (("one", data, b"new"), ("one", data.replace(b":1,", b":2,"), b"sent"), ("one", b'{"other":1}', b"new"),
+                               ("headers", b'{"id":"a"}', b"new"), ("inline", b'{"kind":"new","detail":{"created":"a"}}', None),
+                               ("envelope", b'{"type":"new","data":{}}', None), ("avro", b"\0\2", b"new"),
+                               ("pets", b'{"species":"Bird","wings":2}', None)):
+        event, own = delivered(newer, topic, given, kind), newer(topic).TOPIC
+        assert isinstance(event, pydantic.BaseModel) and not isinstance(event, tuple(own.messages.classes() if own.messages else own.value.alternatives))
+        headers = [("kind", kind)]
+        if own.messages:
+            own.messages.add_headers(event, headers)
+        assert (own.value.encode(pickle.loads(pickle.dumps(event))), headers) == (given, [("kind", kind)])
+    event = delivered(newer, "one", data, b"new")
+    assert (event.sent_at.year, event.source, event.more) == (2026, None, 2) and newer("_topic").topic_of(event) is newer("one").TOPIC
+    assert json.loads(event.model_dump_json(exclude_none=True)) == json.loads(data)
+    for known, name in (b'{"species":"Cat"}', "CatSeen"), (b'{"species":"cat"}', "CatSeen"), (b'{"species":"hound","tricks":1}', "DogSeen"):
+        assert type(delivered(newer, "pets", known)).__name__ == name
+    if HAS_ALL_FORMATS:
+        knock = delivered(newer, "door", b"\n\1a", b"new")
+        assert knock.id == "a" and not isinstance(knock, newer("door").Knock)
+
+
+def test_an_unknown_avro_type_arrives_as_a_plain_payload(newer):
+    similar = delivered(newer, "row", b"\2\4", written=record("Other", rowId="int", more="int"))
+    other = delivered(newer, "avro_types", b"\2a", written=record("Tied", id="string"))
+    assert (similar.row_id, similar.more, other.id) == (1, 2, "a")
+    for topic, event in (newer("row").TOPIC, similar), (newer("avro_types").TOPIC, other):
+        assert not isinstance(event, topic.value.alternatives)
+        with pytest.raises(newer("_errors").Rejected):
+            topic.value.encode(event)
+    assert delivered(newer, "row", b"\2", written=record("Row", renamed="int")) is None
+
+
+def test_the_annotation_must_allow_an_unknown_message(newer):
+    data, own = b'{"sentAt":"2026-01-02T03:04:05Z","version":1}', pydantic.create_model("Own", version=int)
+    for annotation in typing.Any, object, pydantic.BaseModel | None, own | pydantic.BaseModel:
+        assert delivered(newer, "one", data, b"new", annotation).version == 1
+    for annotation in newer("one").Sent, own, "ImportedOnlyForTypeCheckers":
+        assert delivered(newer, "one", data, b"new", annotation) is None
+    for topic, invalid, kind in ("one", b'{"version":1}', b"sent"), ("one", b"{", b"new"), ("inline", b'{"kind":"created"}', None):
+        assert delivered(newer, topic, invalid, kind) is None
 
 
 @pytest.mark.parametrize("flags", [(), ("--asyncio",)] if HAS_ALL_FORMATS else [("--asyncio",)])

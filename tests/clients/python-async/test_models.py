@@ -86,6 +86,9 @@ def test_the_annotation_chooses_the_class(m):
     assert type(received(m, m.price.TOPIC, create_model("Twin", amount=int) | Price, data)) is Price
     with pytest.raises(m.errors.Undecodable, match="lastDigits"):
         received(m, m.price.TOPIC, Card, data)
+    for annotation in BaseModel, BaseModel | None, Card | BaseModel:
+        assert type(received(m, m.price.TOPIC, annotation, data)) is m.price.Price
+    assert type(received(m, m.price.TOPIC, Price | BaseModel, data)) is Price
     assert received(m, m.price.TOPIC, Card | create_model("Renamed", amount=int), data).amount == 1
 
 

@@ -2,12 +2,14 @@
 
     programs.py SERVERS RUN    prints the results as JSON; the package `contracts` must be in PYTHONPATH
 
-RUN distinguishes the consumer groups and the written keys of one execution."""
+RUN distinguishes the consumer groups and the written keys of one execution. The programs for AsyncAPI channels use what
+release 0.5.0 had, and run if the package has those channels."""
 import concurrent.futures
 import contextlib
 import dataclasses
 import datetime
 import decimal
+import importlib.util
 import itertools
 import json
 import socket
@@ -153,8 +155,34 @@ def sends_while_no_node_responds():
     return found
 
 
+def finds_handlers_by_class():
+    events, found = importlib.import_module("contracts.events"), []
+    handlers = {events.Order: "ordered", events.Payment: "paid"}
+    with consumer("classes", events.TOPIC) as source:
+        for record in itertools.islice(source, 4):
+            try:
+                found.append(f"{type(record.value).__name__} {handlers.get(type(record.value))}")
+            except Invalid:
+                found.append("invalid")
+    return found
+
+
+def reads_envelopes():
+    topic = importlib.import_module("contracts.envelopes").TOPIC
+    return [type(topic.decode(b'{"type":"%s","itemId":"a"}' % name)).__name__ for name in (b"added", b"removed")]
+
+
+def sends_a_message():
+    notices = importlib.import_module("contracts.notices")
+    with Producer(SERVERS) as producer:
+        producer.send(notices.TOPIC, notices.TOPIC.decode(b'{"id":"n"}'), headers={"run": RUN})
+    return [name for name, _ in own_records("notices", notices.TOPIC, 1)[0].headers]
+
+
 PROGRAMS = (reads_in_chunks, polls_once_in_each_run, polls_in_a_block, leaves_its_loop, closes_in_its_loop, returns_its_own_json,
             accepts_its_own_json, converts_values, sends_invalid_values, sends_by_key, learns_of_a_rejection, sends_while_no_node_responds)
+if importlib.util.find_spec("contracts.events"):
+    PROGRAMS += (finds_handlers_by_class, reads_envelopes, sends_a_message)
 
 if __name__ == "__main__":
     with concurrent.futures.ThreadPoolExecutor(len(PROGRAMS)) as pool:

@@ -216,7 +216,7 @@ class Consumer:
         if isinstance(handler, ThreadedHandler):
             handler = functools.partial(handler, (records[0].topic, records[0].partition))
             subscription = subscription._replace(handler=handler)
-        decode, is_plain = topic.value.decode, topic.value.framing == "none" and not takes_record and not topic.convert
+        decode, is_plain = topic._decode_plain, topic.value.framing == "none" and not takes_record
         for raw in records:
             if turns.is_over():
                 await turns.wait()

@@ -38,3 +38,11 @@ class Unconfirmed(SendError):
 
 class Undecodable(Exception):
     """A stored key or value does not fit the generated type."""
+
+    _payload: object = None  # if it is a message that this package lacks: the value, in no message's class
+
+
+def unknown_message(why: str, payload: object) -> Undecodable:
+    error = Undecodable(why)
+    error._payload = payload
+    return error

@@ -1,11 +1,13 @@
 """Avro values."""
 from __future__ import annotations
 
+import contextlib
 from collections.abc import Sequence
 from typing import Any
 
+from . import _payloads
 from ._avro import Codec as AvroCodec
-from ._errors import Rejected, Undecodable
+from ._errors import Rejected, unknown_message
 from ._models import AvroRecord
 from ._own import is_own
 from ._own_avro import to_avro
@@ -51,4 +53,11 @@ class Avro(Codec):
         try:
             return self._codec.decode(data, writer_schema)
         except Exception as error:
-            raise Undecodable(repr(error)) from error
+            raise unknown_message(repr(error), self._unknown_payload(data, writer_schema)) from error
+
+    def _unknown_payload(self, data: bytes, writer_schema: str) -> Any:
+        """Returns None unless the value is a record with an unknown name."""
+        with contextlib.suppress(Exception):  # the value or its schema is malformed
+            if found := self._codec.decode_unknown(data, writer_schema):
+                return _payloads.of_avro(*found)
+        return None

@@ -10,8 +10,10 @@ from typing import Any
 
 from pydantic_core import to_jsonable_python
 
-from ._errors import Rejected, Undecodable
-from ._messages import Messages
+from . import _payloads
+from ._behaviour import IS_EXACT
+from ._errors import Rejected, Undecodable, unknown_message
+from ._messages import Message, Messages
 from ._models import Model, ObjectWithDefaults, parse_json
 from ._own import is_own
 from ._own_sending import to_data
@@ -43,11 +45,14 @@ def _property_lists(schema: Any) -> Iterator[dict[str, Any]]:
 
 
 class Json(Codec):
+    """With `has_envelope`, the classes differ in the constants that they give to the members of a shared schema. They
+    then count as messages, even if the contract does not list any."""
+
     schema_type = "JSON"
 
-    def __init__(self, annotation: Any, *, framing: Framing = "none", schema: str = "") -> None:
+    def __init__(self, annotation: Any, *, framing: Framing = "none", schema: str = "", has_envelope: bool = False) -> None:
         super().__init__(annotation, framing=framing, schema=schema)
-        self._annotation = annotation
+        self._annotation, self._has_envelope = annotation, has_envelope
         for kind in _classes(annotation, []):
             if schema and issubclass(kind, ObjectWithDefaults):
                 self._omit_invalid_defaults(kind)
@@ -63,7 +68,7 @@ class Json(Codec):
 
     def encode(self, value: Any) -> bytes:
         try:
-            return self._serialize(to_data(value, self._shapes) if is_own(type(value)) else value)
+            return self._serialize(to_data(value, self._shapes) if is_own(type(value)) and not IS_EXACT else value)
         except Invalid as error:
             raise Rejected(error.code, error.why, error.path, "value.format") from None
         except (ValueError, TypeError, OverflowError) as error:
@@ -75,12 +80,28 @@ class Json(Codec):
     def decode_record(self, data: bytes, headers: Sequence[Header]) -> Any:
         try:
             plain = self._parse(data)
+        except Exception as error:  # each format's parser has its own
+            raise Undecodable(str(error) or repr(error)) from error
+        try:
             if self.messages:
                 with contextlib.suppress(_Unfit):
                     return self.messages.read(plain, headers, self._check)
             return _read(self._annotation, plain, self._check)
         except Exception as error:  # jsonschema has its own, such as for a reference that leads nowhere
-            raise Undecodable(str(error) or repr(error)) from error
+            raise unknown_message(str(error) or repr(error), self._unknown_payload(plain, headers)) from error
+
+    def _unknown_payload(self, data: Any, headers: Sequence[Header]) -> Any:
+        """For data that is none of the messages. Returns None if it is only invalid."""
+        kinds, messages = self.event_classes(), self.messages
+        if not messages and self._has_envelope and kinds:
+            messages = Messages(*map(Message, kinds))
+        if not messages:
+            return None
+        with contextlib.suppress(Exception):  # as in decode_record
+            return self.as_payload(_read(self._annotation, data, self._check))
+        with contextlib.suppress(RecursionError):
+            return _payloads.of_json(data, kinds) if messages.is_unknown(data, headers) else None
+        return None
 
     def _serialize(self, value: Any) -> bytes:
         plain = _plain(value)

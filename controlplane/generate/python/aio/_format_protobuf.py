@@ -8,7 +8,7 @@ from typing import Any
 
 from google.protobuf import descriptor_pb2, message  # type: ignore[import-untyped,unused-ignore]
 
-from ._errors import Rejected, Undecodable
+from ._errors import Rejected, Undecodable, unknown_message
 from ._topic import Codec, Framing
 from ._wire import read_varint, varint
 
@@ -41,6 +41,19 @@ def _name_at(serialized_file: str, index: bytes) -> str:
     return ".".join(names)
 
 
+class Payload:
+    """An unknown message that was read as a known one. It has the attributes of that value, but not its class."""
+
+    def __init__(self, value: Any) -> None:
+        self._value = value
+
+    def __getattr__(self, name: str) -> Any:
+        return getattr(object.__getattribute__(self, "_value"), name)
+
+    def __repr__(self) -> str:
+        return f"Payload({self._value!r})"
+
+
 class Protobuf(Codec):
     """`imported` has the text of the file of each type that the schema lists but does not declare. `prefix` is what
     the generator has put in front of the schema's packages."""
@@ -57,6 +70,9 @@ class Protobuf(Codec):
 
     def event_classes(self) -> list[type]:
         return list(self.alternatives)
+
+    def as_payload(self, value: Any) -> Any:
+        return Payload(value)
 
     def subjects(self, topic: str, part: str) -> dict[type | None, tuple[str, str]]:
         found = super().subjects(topic, part)
@@ -93,7 +109,8 @@ class Protobuf(Codec):
         try:
             kind = self._classes[_name_at(writer_schema, index)]
         except LookupError as error:
-            raise Undecodable(f"the record has a type that this package lacks: {error}") from error
+            payload = data if isinstance(error, KeyError) else None  # otherwise the index is not in the schema
+            raise unknown_message(f"the record has a type that this package lacks: {error}", payload) from error
         return self._parse(kind, data)
 
     @staticmethod

@@ -16,12 +16,13 @@ from typing import Annotated, Any, ClassVar, Protocol, Self
 
 from pydantic import BaseModel, RootModel, TypeAdapter
 
-from ._behaviour import BEHAVIOUR
+from ._behaviour import BEHAVIOUR, IS_EXACT
 from ._errors import Undecodable
 from ._models import Model
 from ._topic import Codec, Topic
 from ._values import _plain
 
+_Unreadable = typing.TypeVar("_Unreadable")  # stands for an annotation that cannot be evaluated
 _log = logging.getLogger(__package__)
 
 
@@ -32,7 +33,7 @@ class OwnModel(Protocol):
 
 
 def is_own(kind: Any) -> bool:
-    return isinstance(kind, type) and issubclass(kind, BaseModel) and not issubclass(kind, Model)
+    return isinstance(kind, type) and issubclass(kind, BaseModel) and kind is not BaseModel and not issubclass(kind, Model)
 
 
 @functools.cache
@@ -125,7 +126,8 @@ def _with_numbers(data: Any) -> Any:
 
 class _Converter:
     """Converts a generated event, which has all that its record had, to the annotated type. A model that has the name
-    of a generated class gets the events of that class, and the other models get the rest."""
+    of a generated class gets the events of that class, and the other models get the rest. BaseModel takes what
+    remains as it is."""
 
     def __init__(self, hint: Any, codec: Codec) -> None:
         kinds = list(_alternatives(hint))
@@ -137,10 +139,19 @@ class _Converter:
         self._generated = tuple(kind for kind in kinds if isinstance(kind, type) and issubclass(kind, Model))
         self._renames = any(map(_unread_names, _models_in(hint, [])))
         self._is_avro = codec.schema_type == "AVRO"
+        self._takes_any_model = BaseModel in kinds
 
     def __call__(self, event: Any) -> Any:
         if event is None or isinstance(event, self._generated):
             return event
+        try:
+            return self._convert(event)
+        except Undecodable:
+            if self._takes_any_model and isinstance(event, BaseModel):
+                return event
+            raise
+
+    def _convert(self, event: Any) -> Any:
         names = (*(kind.__name__ for kind in type(event).__mro__), "")
         target = next((self._targets[name] for name in names if name in self._targets), None)
         if not target:
@@ -170,7 +181,7 @@ def _event_hint(handler: Callable[..., object]) -> Any:
         return typing.get_type_hints(holder, names, include_extras=True)["event"]
     except (NameError, TypeError, AttributeError, SyntaxError) as error:
         _log.warning("the handler %r gets the generated classes, because its annotation cannot be evaluated: %s", handler, error)
-        return Any
+        return _Unreadable
 
 
 def _restricted(topic: Topic[Any], kinds: list[Any]) -> Topic[Any]:
@@ -198,11 +209,23 @@ def _restricted(topic: Topic[Any], kinds: list[Any]) -> Topic[Any]:
     return dataclasses.replace(topic, convert=check)
 
 
+def _with_unknown_messages(topic: Topic[Any], kinds: list[Any]) -> Topic[Any]:
+    """Returns a topic that also delivers the payloads of unknown messages, as far as these types allow them."""
+    allowed: tuple[type, ...] = tuple(kind for kind in kinds if kind is BaseModel or (isinstance(kind, type) and issubclass(kind, Model)))
+    if any(kind in (Any, object, inspect.Parameter.empty) for kind in kinds):
+        allowed = (object,)
+    return dataclasses.replace(topic, payload_types=allowed) if allowed else topic
+
+
 def topics_for(handler: Callable[..., object], topics: Sequence[Topic[Any]], *, is_batch: bool = False) -> tuple[Topic[Any], ...]:
     """Returns the topics as they deliver to this handler, which takes one event or else a list of them."""
+    if IS_EXACT:
+        return tuple(topics)
     hint = _event_hint(handler)
-    hint = next(iter(typing.get_args(hint)), Any) if is_batch else hint
+    if is_batch and hint is not _Unreadable:
+        hint = next(iter(typing.get_args(hint)), Any)
     kinds = list(_alternatives(hint))
+    topics = [_with_unknown_messages(topic, kinds) for topic in topics]
     if not any(map(is_own, kinds)):
         return tuple(_restricted(topic, kinds) for topic in topics)
 

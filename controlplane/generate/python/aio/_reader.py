@@ -80,8 +80,11 @@ class Reader:
     async def value(self, topic: Topic[Any], raw: Any) -> Any:
         """Raises Undecodable if the record is at fault, and OSError if the registry is."""
         if raw.value is not None:
-            value = await self._registry.decode("value", topic.value, raw.value, raw.headers)
-            return topic.convert(value) if topic.convert else value
+            try:
+                value = await self._registry.decode("value", topic.value, raw.value, raw.headers)
+            except Undecodable as error:
+                return topic._payload_of(error)
+            return topic._event_of(value)
         if not topic.tombstones:
             raise Undecodable("the record is a tombstone, which the contract of this package does not allow")
         return None

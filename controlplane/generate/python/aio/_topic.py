@@ -10,8 +10,9 @@ import uuid
 from collections.abc import Callable, Sequence
 from typing import Any, Generic, Literal, TypeAlias, TypeVar
 
+from . import _payloads
 from ._drift import differences
-from ._errors import Undecodable
+from ._errors import Undecodable, unknown_message
 from ._messages import Messages
 from ._values import Invalid
 
@@ -50,7 +51,12 @@ class Codec(abc.ABC):
         try:
             return self.messages.identify(value, headers) if self.messages else value
         except Invalid as error:
-            raise Undecodable(str(error)) from error
+            raise unknown_message(str(error), self.as_payload(value)) from error
+
+    def as_payload(self, value: Any) -> Any:
+        """Returns a decoded value without the class of a message. A class that several messages extend is not one."""
+        is_message = self.messages and type(value) in self.messages.classes()
+        return _payloads.of_model(value) if is_message else value
 
     def decode_record(self, data: bytes, headers: Sequence[Header]) -> Any:
         return self.identify(self.decode(data), headers)
@@ -116,9 +122,10 @@ class Topic(Generic[T]):
     quarantines: bool = False
     messages: Messages | None = None  # where the type alone does not identify a message
     convert: Callable[[Any], Any] | None = None  # only in a handler's copy: gives a decoded value the annotated type
+    payload_types: tuple[type, ...] = ()  # only in a handler's copy: those in which it takes unknown messages
 
     def __post_init__(self) -> None:
-        if self.convert:
+        if self.convert or self.payload_types:
             return
         if self.messages:
             self.value.declare(self.messages)
@@ -128,6 +135,29 @@ class Topic(Generic[T]):
 
     def __repr__(self) -> str:
         return f"Topic({self.name!r})"
+
+    def _payload_of(self, error: Undecodable) -> Any:
+        """Raises the error unless its cause is an unknown message whose payload the handler takes."""
+        if error._payload is None or not isinstance(error._payload, self.payload_types):
+            raise error
+        return error._payload
+
+    def _event_of(self, value: Any) -> Any:
+        """Returns a decoded value as the handler gets it."""
+        if self.convert:
+            return self.convert(value)
+        if self.payload_types and self.messages and self.messages.is_guessed(value):
+            payload = self.value.as_payload(value)
+            return payload if isinstance(payload, self.payload_types) else value
+        return value
+
+    def _decode_plain(self, data: bytes) -> Any:
+        """As Reader.value, for a value without framing and headers."""
+        try:
+            value = self.value.decode(data)
+        except Undecodable as error:
+            return self._payload_of(error)
+        return self._event_of(value)
 
     def assert_matches(self, model: Any) -> None:
         """For tests: raises AssertionError with the differences between the contract and your own pydantic model, or
@@ -157,7 +187,7 @@ def _escape(group: str) -> str:
 
 def topic_of(value: object) -> Topic[Any]:
     """Returns the topic to which the value's class belongs."""
-    for kind in type(value).__mro__:
+    for kind in (value._like if isinstance(value, _payloads.Payload) else type(value)).__mro__:
         if topics := _topics_by_class.get(kind):
             if len(topics) > 1:
                 raise TypeError(f"{kind.__name__} belongs to {topics}; pass the topic to send()")
