@@ -430,7 +430,7 @@ static enum python_behaviour stated_behaviour(struct slice text)
         return is_exact ? PYTHON_BEHAVIOUR_0_4_0 : PYTHON_BEHAVIOUR_0_4;
     if (has_text(text, "0.5"))
         return is_exact ? PYTHON_BEHAVIOUR_0_5_0 : PYTHON_BEHAVIOUR_0_5;
-    return has_text(text, "0.6") ? PYTHON_BEHAVIOUR_0_6 : PYTHON_BEHAVIOUR_DEFAULT;
+    return PYTHON_BEHAVIOUR_DEFAULT; /* it says 0.6, or there is no package */
 }
 
 /* Each release leaves the files that only another one writes, so their presence proves nothing. */
