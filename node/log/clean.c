@@ -63,6 +63,7 @@ int64_t clean_segment_ms(const struct clean_rules *rules)
     return max_i64((rules->max_lag_ms - rules->min_lag_ms) / 2, least_ms);
 }
 
+/* Does min_lag_ms protect any of its records? It does if their timestamps are not known. */
 static bool is_young(const struct log_segment *g, const struct clean_rules *rules, int64_t time_ms)
 {
     int64_t newest = g->max_timestamp < 0 ? g->appended_ms : g->max_timestamp;
@@ -79,9 +80,11 @@ int plog_clean_reach(struct plog *p, const struct clean_rules *rules, int64_t no
     if (g > log_active(p)) {
         return 0;
     }
-    int e = g->timed && !g->belied && g->max_timestamp >= 0
-                ? plog_find_batch_time(p->store, p, time_ms - rules->min_lag_ms + 1, &young, NULL)
-                : 0;
+    /* Without reliable timestamps, the whole segment is protected. */
+    int e = 0;
+    if (g->timed && !g->belied && g->max_timestamp >= 0) {
+        e = plog_find_batch_time(p->store, p, time_ms - rules->min_lag_ms + 1, &young, NULL);
+    }
     *end = min_i64(*end, min_i64(max_i64(young, g->base), log_segment_end(p, g)));
     return e;
 }
@@ -110,6 +113,7 @@ struct clean_need plog_clean_need(const struct plog *p, const struct clean_rules
     if (p->store->time_doubted || !is_settled(p)) {
         return need;
     }
+    /* A round takes only closed segments that lie wholly below the limit. */
     for (const struct log_segment *g = &p->segment[log_segment_at(p, p->start)];
          g != log_active(p) && g[1].base <= below; g++) {
         if (g < dirty) {
@@ -117,6 +121,7 @@ struct clean_need plog_clean_need(const struct plog *p, const struct clean_rules
             need.purges |=
                 g->horizon_ms && g->horizon_ms <= time_ms && g[1].base <= rules->purge_below;
         } else if (is_young(g, rules, time_ms)) {
+            /* The first young segment ends the round. A forced one takes its older keys too. */
             if (p->clean_forced > need.end) {
                 need.dirty_bytes += g->size;
                 need.end = g[1].base;
@@ -131,6 +136,8 @@ struct clean_need plog_clean_need(const struct plog *p, const struct clean_rules
     int64_t age_ms = from < p->end.offset ? time_ms - dirty->created_ms : 0;
     need.late_ms = max_i64(age_ms - max_i64(rules->max_lag_ms, rules->min_lag_ms), 0);
     if (need.dirty_bytes) {
+        /* A round is due if one was requested or left unfinished, if enough bytes are dirty, or if
+         * the oldest of them are halfway between the two lags (clean_segment_ms). */
         bool goes_on = p->cleaned < p->clean_goal || p->cleaned > dirty->base;
         need.dirty_ratio = (double)need.dirty_bytes / (double)(need.dirty_bytes + clean_bytes);
         need.supersedes = goes_on || need.dirty_ratio > rules->dirty_ratio ||
@@ -205,6 +212,7 @@ static void put_in_place(struct plog *p, struct clean_round *r, struct disk_ops 
     struct clean_output *o = &r->out;
     const struct clean_input *first = &r->input[o->first], *last = &r->input[r->at];
     char path[DISK_PATH_MAX];
+    ASSERT(r->phase == PHASE_MADE && !r->code && is_settled(p));
     uint64_t before = 0;
     bool spared = false;
     for (const struct clean_input *in = first; in <= last; in++) {
@@ -255,8 +263,13 @@ static void counts_move(struct clean_counts *to, struct clean_counts *from)
 
 static void end_early(struct clean_round *r, enum clean_state outcome)
 {
-    r->outcome = r->outcome == CLEAN_DONE ? outcome : r->outcome;
-    r->phase = r->phase == PHASE_OVER ? PHASE_OVER : PHASE_END;
+    ASSERT(outcome == CLEAN_GIVEN_UP || outcome == CLEAN_FAILED);
+    if (r->outcome == CLEAN_DONE) { /* the first reason counts */
+        r->outcome = outcome;
+    }
+    if (r->phase != PHASE_OVER) {
+        r->phase = PHASE_END;
+    }
 }
 
 /* Uses only the synced log start. Until a new start is synced, records below it can still be
@@ -291,8 +304,11 @@ enum clean_state store_clean_stepped(struct store *s, struct clean_round *r, boo
 {
     struct plog *p = log_plog_by_no(s, r->plog_no);
     char dir[DISK_PATH_MAX];
-    if (!wanted || s->failed || !p || !is_settled(p) || p->generation != r->plog_generation ||
-        p->repairs != r->plog_repairs) {
+    /* The output is valid only for the log that the round has read. A truncation may have removed
+     * the records that superseded others, and a repair or an erasure has changed the input. */
+    bool is_unchanged =
+        p && is_settled(p) && p->generation == r->plog_generation && p->repairs == r->plog_repairs;
+    if (!wanted || s->failed || !is_unchanged) {
         end_early(r, CLEAN_GIVEN_UP);
     } else {
         look(p, r, ops);

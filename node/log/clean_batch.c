@@ -4,6 +4,7 @@
 #include "log/clean_round.h"
 
 #include "base/mem.h"
+#include "base/minmax.h"
 #include "wire/batch_filter.h"
 
 #include <stdlib.h>
@@ -61,9 +62,10 @@ static bool is_aborted(const struct clean_round *r, const struct wire_batch *b)
 static struct clean_producer *producer_of(const struct clean_round *r, const struct wire_batch *b)
 {
     struct clean_producer key = {.id = b->producer_id};
-    return b->producer_id >= 0 && r->producers_n
-               ? bsearch(&key, r->producer, r->producers_n, sizeof key, by_producer)
-               : NULL;
+    if (b->producer_id < 0 || !r->producers_n) {
+        return NULL;
+    }
+    return bsearch(&key, r->producer, r->producers_n, sizeof key, by_producer);
 }
 
 /* ---- records ---- */
@@ -123,6 +125,7 @@ int clean_batch_keys(struct clean_round *r, const struct wire_batch *b)
     if (producer && producer->seeks) {
         producer->from = b->base_offset;
     }
+    /* Cleaned records have superseded the older ones already, and aborted ones never do. */
     if (wire_batch_last_offset(b) < r->from || is_aborted(r, b)) {
         return 0;
     }
@@ -148,6 +151,8 @@ struct sifted {
     bool deletes; /* a tombstone or marker is kept */
 };
 
+/* May a tombstone or marker be purged? An earlier round must have put a horizon in its batch's base
+ * timestamp. That time must have passed, and no replica may still need the record. */
 static bool is_over(const struct clean_round *r, const struct wire_batch *b, int64_t offset)
 {
     return (b->attributes & WIRE_BATCH_DELETE_HORIZON) && b->base_timestamp <= r->time_ms &&
@@ -164,17 +169,25 @@ static int sift(struct clean_round *r, const struct wire_batch *b, bool pinned, 
     for (const struct keyed *k; (k = walk_next(r, &w));) {
         const struct wire_record *record = &k->record;
         int64_t offset = wire_record_offset(b, record), time = wire_record_timestamp(b, record);
-        bool keyed = !marker && record->key.p, deletes = marker || (keyed && !record->value.p);
+        bool keyed = !marker && record->key.p;
+        bool deletes = marker || (keyed && !record->value.p);
+
+        /* A record goes if the round has read a later one with its key. */
         bool stays = !keyed || clean_keys_get(&r->keys, k->key) <= offset;
-        if (stays && deletes && !(marker && pinned) && is_over(r, b, offset)) {
+
+        /* A tombstone or marker also goes after its time, except a remembered producer's marker. */
+        bool may_expire = deletes && !(marker && pinned);
+        if (stays && may_expire && is_over(r, b, offset)) {
             stays = false;
             r->out.purged = offset + 1;
             r->out.purged_records++;
         }
         bytes_add_u8(&r->stays, stays);
-        out->n += stays;
-        out->deletes |= stays && deletes;
-        out->newest = stays && time > out->newest ? time : out->newest;
+        if (stays) {
+            out->n++;
+            out->deletes |= deletes;
+            out->newest = max_i64(out->newest, time);
+        }
     }
     if (out->n && (b->attributes & WIRE_BATCH_LOG_APPEND_TIME)) {
         out->newest = b->max_timestamp;
@@ -222,6 +235,7 @@ static struct wire_batch header_of(const struct clean_round *r, const struct wir
         h.base_timestamp = -1;
     } else if (f->deletes && !(b->attributes & WIRE_BATCH_DELETE_HORIZON) &&
                wire_batch_last_offset(b) < r->keys_end) {
+        /* Its time begins only when this round has removed the older records of its keys. */
         h.attributes |= WIRE_BATCH_DELETE_HORIZON;
         h.base_timestamp = r->horizon_ms;
     }
@@ -238,12 +252,17 @@ int clean_batch_left(struct clean_round *r, const struct wire_batch *b, struct c
         *out = (struct clean_left){.bytes = b->bytes};
         return 0;
     }
-    int e = !marker && is_aborted(r, b) ? 0 : sift(r, b, pinned, &f);
+    /* No record of an aborted transaction stays, except its marker. */
+    int e = 0;
+    if (marker || !is_aborted(r, b)) {
+        e = sift(r, b, pinned, &f);
+    }
     if (e) {
         return e;
     }
     r->out.removed_records += (uint64_t)(b->records_count - f.n);
     *out = (struct clean_left){.may_grow = !pinned && !marker};
+    /* Of an emptied batch, only a remembered producer's header stays, for its sequence number. */
     if (!f.n && (!pinned || marker)) {
         return 0;
     }

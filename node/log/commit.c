@@ -4,6 +4,7 @@
 #include "log/internal.h"
 
 #include "base/mem.h"
+#include "base/minmax.h"
 
 static uint32_t syncs_max(const struct log_commits *c)
 {
@@ -13,14 +14,18 @@ static uint32_t syncs_max(const struct log_commits *c)
 bool log_commit_may_pack(const struct store *s, int64_t now_ms)
 {
     const struct log_commits *c = &s->commits;
+    /* One group is written at a time, and none follows a barrier until that is synced. */
     if (c->written_lsn < s->journal.lsn || s->journal.synced_lsn < c->barrier_lsn) {
         return false;
     }
+    /* A deferred batch waits only for its write. Writes stop while a sync hangs, which limits what
+     * a loss of power can cost. */
     if (c->has_deferred_entry) {
         return !c->syncs_n || now_ms - c->sync[c->sync_first].began_ms < LOG_DEFERRED_STALL_MS;
     }
     /* A group that could not be synced at once would only make the next one smaller. */
-    return c->syncs_n + (c->covered_lsn < c->wanted_lsn) < syncs_max(c);
+    uint32_t waiting_n = c->covered_lsn < c->wanted_lsn ? 1 : 0;
+    return c->syncs_n + waiting_n < syncs_max(c);
 }
 
 void log_commit_want_sync(struct store *s)
@@ -55,21 +60,31 @@ enum disk_op_kind log_commit_packed(struct store *s, uint64_t start_lsn)
 {
     struct log_commits *c = &s->commits;
     const struct log_journal *j = &s->journal;
+
+    /* A replica's batches become stable, and can be acknowledged, when their group is synced. Only
+     * deferred ones do so when it is written. That needs a log that defers its syncs, and has no
+     * entry that awaits one, such as a transactional batch or a new epoch (strict_lsn). */
     bool is_wanted = c->barrier_lsn == j->lsn || c->syncs_everything;
     for (size_t i = c->written_n; i < c->touched_n; i++) {
         struct log_touched *t = &c->touched[i];
         t->is_deferred = t->plog->settings.defers_sync && t->plog->strict_lsn <= j->synced_lsn &&
                          !c->syncs_everything;
-        c->deferred_lsn = t->is_deferred ? j->lsn : c->deferred_lsn;
-        is_wanted |= !t->is_deferred;
+        if (t->is_deferred) {
+            c->deferred_lsn = j->lsn;
+        } else {
+            is_wanted = true;
+        }
     }
     if (is_wanted) {
         log_commit_want_sync(s);
     }
     c->has_deferred_entry &= s->entries_n > 0;
-    /* A direct write syncs only its own bytes, so no earlier group may be unsynced. */
-    c->write_syncs =
-        is_wanted && syncs_max(c) == 1 && j->synced_lsn == start_lsn && c->deferred_lsn < j->lsn;
+
+    /* A direct write syncs only its own bytes, so no earlier group may be unsynced. Deferred
+     * batches would have to wait for it. */
+    bool follows_synced = j->synced_lsn == start_lsn;
+    bool has_deferred = c->deferred_lsn >= j->lsn;
+    c->write_syncs = is_wanted && syncs_max(c) == 1 && follows_synced && !has_deferred;
     return c->write_syncs ? DISK_WRITE_SYNC : DISK_WRITE;
 }
 
@@ -84,10 +99,15 @@ void log_commit_start_sync(struct store *s, int64_t now_ms, struct disk_ops *ops
 {
     struct log_commits *c = &s->commits;
     int64_t due_ms = store_sync_deadline_ms(s);
-    bool is_wanted = c->covered_lsn < c->wanted_lsn && c->wanted_lsn <= c->written_lsn;
-    if (due_ms == INT64_MAX || (!is_wanted && now_ms < due_ms)) {
+    if (due_ms == INT64_MAX) {
         return;
     }
+    /* A sync begins before its time only if it covers all that is being waited for. */
+    bool is_wanted = c->covered_lsn < c->wanted_lsn && c->wanted_lsn <= c->written_lsn;
+    if (!is_wanted && now_ms < due_ms) {
+        return;
+    }
+    ASSERT(c->syncs_n < DISK_JOURNAL_SYNCS_N && c->covered_lsn < c->written_lsn);
     char path[DISK_PATH_MAX];
     log_path_journal(s->journal.current, path);
     uint32_t sync = (c->sync_first + c->syncs_n++) % DISK_JOURNAL_SYNCS_N;
@@ -109,7 +129,9 @@ void log_commit_written(struct store *s, int64_t now_ms)
         c->due_ms = now_ms + LOG_DEFERRED_SYNC_MS;
     }
     /* A sync that was wanted for an earlier group must not wait for the groups that follow. */
-    c->due_ms = c->covered_lsn < c->wanted_lsn ? now_ms : c->due_ms;
+    if (c->covered_lsn < c->wanted_lsn) {
+        c->due_ms = now_ms;
+    }
     c->written_lsn = s->journal.lsn;
     if (c->write_syncs) {
         s->journal.synced_lsn = c->covered_lsn = c->written_lsn;
@@ -120,22 +142,29 @@ void log_commit_written(struct store *s, int64_t now_ms)
 void log_commit_synced(struct store *s, uint32_t sync, int64_t now_ms)
 {
     struct log_commits *c = &s->commits;
+    ASSERT(sync < DISK_JOURNAL_SYNCS_N && c->syncs_n > 0 && !c->sync[sync].is_done);
     c->sync[sync].is_done = true;
     if (now_ms == c->sync[sync].began_ms) {
         c->sync_ns = 0; /* overlapping syncs are not measured, but this one was fast */
     }
+    /* A later sync counts only when the earlier ones have succeeded too. */
     while (c->syncs_n && c->sync[c->sync_first].is_done) {
         s->journal.synced_lsn = c->sync[c->sync_first].lsn;
         c->sync_first = (c->sync_first + 1) % DISK_JOURNAL_SYNCS_N;
         c->syncs_n--;
     }
-    c->sync_first = c->syncs_n ? c->sync_first : 0; /* light load needs only one thread */
+    if (c->syncs_n == 0) {
+        c->sync_first = 0; /* light load needs only one thread */
+    }
 }
 
 void log_commit_cut(struct store *s, struct plog *p, int64_t from, const struct log_mark *to)
 {
     struct log_commits *c = &s->commits;
-    p->durable_offset = p->durable_offset < from ? p->durable_offset : to->offset;
+    if (p->durable_offset >= from) {
+        p->durable_offset = to->offset;
+    }
+    /* A sync that is still to come must not make the removed offsets stable. */
     for (size_t i = 0; p->touched_lsn > s->journal.synced_lsn && i < c->touched_n; i++) {
         if (c->touched[i].plog == p && c->touched[i].mark.offset >= from) {
             c->touched[i].mark = *to;
@@ -156,6 +185,9 @@ bool store_has_deferred(const struct store *s)
 
 int64_t plog_durable_offset(const struct plog *p)
 {
-    bool is_synced = p->touched_lsn <= p->store->journal.synced_lsn;
-    return is_synced || p->stable.offset < p->durable_offset ? p->stable.offset : p->durable_offset;
+    /* durable_offset is maintained only while the replica has an unsynced group. */
+    if (p->touched_lsn <= p->store->journal.synced_lsn) {
+        return p->stable.offset;
+    }
+    return min_i64(p->stable.offset, p->durable_offset);
 }

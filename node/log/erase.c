@@ -1,5 +1,6 @@
 #include "log/erase.h"
 
+#include "base/minmax.h"
 #include "log/repair_state.h"
 
 struct plog_erased plog_erased(const struct plog *p)
@@ -29,9 +30,10 @@ void plog_erase_forget(struct plog *p)
     }
 }
 
+/* May the segment have a record of a step that it does not reflect yet? If not, that is noted. */
 static bool holds_erased(const struct plog *p, struct log_segment *g, const struct erase_need *need)
 {
-    int64_t after = g->erased > p->erased.applied ? g->erased : p->erased.applied;
+    int64_t after = max_i64(g->erased, p->erased.applied);
     if (after >= need->sequence) {
         return false;
     }
@@ -48,10 +50,12 @@ struct erase_search plog_erase_search(struct plog *p, const struct erase_need *n
     struct erase_search found = {.offset = -1};
     for (uint32_t i = 0; i < p->segments_n && found.offset < 0; i++) {
         struct log_segment *g = &p->segment[i];
+        /* No search has seen the bytes below the log start, so they go too. */
         bool has_deleted = g->base < need->rule.below && g->erased_below < need->rule.below;
         if (!g->size || (!has_deleted && !holds_erased(p, g, need))) {
             continue;
         }
+        /* Damaged batches cannot be filtered, so their segment waits for its repair. */
         if (g->suspect_to || log_damage_above(g, p->start)) {
             found.is_damaged = true;
         } else {

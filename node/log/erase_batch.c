@@ -8,8 +8,8 @@ static int drop_if_erased(void *ctx, const struct wire_batch *b, const struct wi
     (void)replacement;
     const struct erase_rule *rule = ctx;
     const struct record_identity identity = wire_record_identity(b, record);
-    return identity.offset < rule->below || rule->contains(rule->ctx, &identity) ? WIRE_FILTER_DROP
-                                                                                 : WIRE_FILTER_KEEP;
+    bool is_erased = identity.offset < rule->below || rule->contains(rule->ctx, &identity);
+    return is_erased ? WIRE_FILTER_DROP : WIRE_FILTER_KEEP;
 }
 
 static bool is_decodable(const struct wire_batch *b, struct wire_filter *scratch)
@@ -48,12 +48,16 @@ int erase_batch(const struct erase_rule *rule, const struct wire_batch *b,
     scratch->ctx = NULL;
     if (!e) {
         *dropped = scratch->dropped;
-        out->n = *dropped ? out->n : start;
+        if (!*dropped) {
+            out->n = start;
+        }
         return 0;
     }
+    /* A failure to rebuild a readable batch must not cost its other records. */
     if (is_decodable(b, scratch)) {
         return e;
     }
+    /* The records of an undecodable batch cannot be told apart, so they all go or all stay. */
     if (overlaps || wire_batch_last_offset(b) < rule->below) {
         *dropped = b->records_count;
         wire_batch_add_emptied(b, out);

@@ -58,9 +58,11 @@ static void plan(struct store *s, struct plog *p, struct log_segment *g)
 {
     struct first_live f = {.start = p->start};
     bool active = g == log_active(p);
+    ASSERT(!p->hole_serial && p->start > g->base && s->hole_looks_left > 0);
     if (p->start != p->start_wanted || (!active && g[1].base <= p->start)) {
         return; /* recovery might drop the segment before replaying the record */
     }
+    /* An active segment gets a hole only if it can be closed now. */
     if (active && (p->stable.offset != p->end.offset || !log_segment_may_add(p))) {
         return;
     }
@@ -93,14 +95,20 @@ void log_hole_tick(struct store *s, struct plog *p, int64_t now_ms, struct disk_
     if (p->hole_serial || p->reset_wanted || p->start <= g->base) {
         return;
     }
-    bool is_due = has_dead_damage(p, g) ||
-                  (p->start != p->hole_start && g->size - g->hole > s->config.hole_least_bytes);
+    /* The journal has the hole by now, so recovery will not read the bytes that go. */
     if (g->punched < g->hole) {
         char path[DISK_PATH_MAX];
         log_path_segment(&p->id, g->base, g->generation, ".log", path);
-        disk_ops_add(ops, DISK_BACKGROUND, DISK_PUNCH, path)->offset = g->punched = g->hole;
-    } else if (is_due && p->start < p->stable.offset && s->hole_looks_left &&
-               checkpoint_can_hold(s, now_ms)) {
+        disk_ops_add(ops, DISK_BACKGROUND, DISK_PUNCH, path)->offset = g->hole;
+        g->punched = g->hole;
+        return;
+    }
+    bool may_free_enough =
+        p->start != p->hole_start && g->size - g->hole > s->config.hole_least_bytes;
+    if (!may_free_enough && !has_dead_damage(p, g)) {
+        return;
+    }
+    if (p->start < p->stable.offset && s->hole_looks_left && checkpoint_can_hold(s, now_ms)) {
         plan(s, p, g);
     }
 }

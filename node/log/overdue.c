@@ -3,6 +3,8 @@
  * than the topic retains, so the cut point is searched for inside it. */
 #include "log/internal.h"
 
+#include "base/minmax.h"
+
 static bool may_look(struct store *s)
 {
     if (!s->overdue_looks_left) {
@@ -14,7 +16,7 @@ static bool may_look(struct store *s)
 
 static void cut_at(struct plog *p, int64_t offset)
 {
-    p->overdue.offset = offset > p->overdue.offset ? offset : p->overdue.offset;
+    p->overdue.offset = max_i64(p->overdue.offset, offset);
 }
 
 static int64_t segment_end(const struct plog *p, const struct log_segment *g)
@@ -38,23 +40,29 @@ static bool position_visit(void *arg, uint32_t position, const struct log_batch 
     return (uint64_t)position + b->size_bytes <= f->position;
 }
 
+/* Cuts at the last batch from which retention_bytes still remain. */
 static void look_by_size(struct store *s, struct plog *p, struct log_segment *g)
 {
     struct log_overdue *o = &p->overdue;
     uint64_t keep = (uint64_t)p->settings.retention_bytes, total = 0;
+    /* A segment that was sized for the current limit goes as a whole. */
     if (p->settings.retention_bytes < 0 || g->size <= log_segment_most_bytes(p)) {
         return;
     }
     for (const struct log_segment *x = g; x <= log_active(p); x++) {
         total += x->size;
     }
-    struct by_position f = {.position = total > keep ? total - keep : 0, .offset = g->base};
     uint32_t readable = log_readable(p, g, &p->stable);
+    uint64_t excess = total - min_u64(total, keep);
+    struct by_position f = {.position = min_u64(excess, readable), .offset = g->base};
+
+    /* The search reads from the disk, so it waits until the cut would move noticeably. */
     uint64_t last = o->segment == log_segment_handle(p, g) ? o->position : 0;
-    f.position = f.position < readable ? f.position : readable;
+    if (f.position <= last + keep / LOG_OVERDUE_STEPS) {
+        return;
+    }
     struct log_index *x;
-    if (f.position <= last + keep / LOG_OVERDUE_STEPS || !may_look(s) ||
-        log_index_get(s, p, g, &x, NULL)) {
+    if (!may_look(s) || log_index_get(s, p, g, &x, NULL)) {
         return;
     }
     o->segment = log_segment_handle(p, g);
@@ -84,20 +92,26 @@ void log_ages_note(struct plog *p, bool step)
 /* Records below this offset were appended long enough ago to delete, whatever their timestamps. */
 static int64_t aged_offset(const struct plog *p, const struct log_segment *g, int64_t time_ms)
 {
-    int64_t keep_ms = p->settings.retention_ms;
-    int64_t least_ms = keep_ms < LOG_RETENTION_LEAST_MS ? keep_ms : LOG_RETENTION_LEAST_MS;
+    ASSERT(p->settings.retention_ms >= 0);
+    int64_t least_ms = min_i64(p->settings.retention_ms, LOG_RETENTION_LEAST_MS);
+    if (time_ms - g->appended_ms > least_ms) {
+        return segment_end(p, g);
+    }
     int64_t aged = p->aged[(least_ms + LOG_AGE_STEP_MS - 1) / LOG_AGE_STEP_MS];
-    return time_ms - g->appended_ms > least_ms || aged > segment_end(p, g) ? segment_end(p, g)
-                                                                           : aged;
+    return min_i64(aged, segment_end(p, g));
 }
 
+/* Cuts at the first batch that has a record within retention_ms, but not beyond aged_offset. */
 static void look_by_time(struct store *s, struct plog *p, struct log_segment *g, int64_t from,
                          int64_t now_ms)
 {
     struct log_overdue *o = &p->overdue;
     int64_t keep_ms = p->settings.retention_ms, time_ms = log_time_ms(s, now_ms), offset;
-    if (keep_ms < 0 || s->time_doubted || !g->timed || g->max_timestamp < 0 ||
-        now_ms < o->again_ms || aged_offset(p, g, time_ms) <= from) {
+    /* Nothing goes by age unless both the clock and the segment's timestamps are known. */
+    if (keep_ms < 0 || s->time_doubted || !g->timed || g->max_timestamp < 0) {
+        return;
+    }
+    if (now_ms < o->again_ms || aged_offset(p, g, time_ms) <= from) {
         return;
     }
     if (!o->timed || o->first != from) {
@@ -108,9 +122,12 @@ static void look_by_time(struct store *s, struct plog *p, struct log_segment *g,
         o->timed = !plog_time_at(s, p, from, &o->first_ms, NULL);
         o->again_ms = o->timed ? 0 : now_ms + LOG_OVERDUE_AGAIN_MS;
     }
+    if (!o->timed || o->first_ms < 0) {
+        return;
+    }
     /* No record gets this old in a segment that was sized for the current limit. */
-    if (!o->timed || o->first_ms < 0 ||
-        time_ms - o->first_ms - log_segment_retention_ms(p) <= keep_ms || !may_look(s)) {
+    bool is_overdue = time_ms - o->first_ms - log_segment_retention_ms(p) > keep_ms;
+    if (!is_overdue || !may_look(s)) {
         return;
     }
     int64_t aged = aged_offset(p, g, time_ms);
@@ -118,10 +135,12 @@ static void look_by_time(struct store *s, struct plog *p, struct log_segment *g,
     /* The exact search verifies the batches that the header search skips. A damaged timestamp
      * must not cause a deletion, because all replicas would follow it. */
     int64_t found_ms;
-    if (!plog_find_time(s, p, time_ms - keep_ms, &offset, &found_ms, NULL) &&
-        !plog_find_batch_time(s, p, time_ms - keep_ms, &offset, NULL)) {
-        cut_at(p, offset < 0 || offset > aged ? aged : offset);
+    if (plog_find_time(s, p, time_ms - keep_ms, &offset, &found_ms, NULL) ||
+        plog_find_batch_time(s, p, time_ms - keep_ms, &offset, NULL)) {
+        return;
     }
+    bool have_all_expired = offset < 0;
+    cut_at(p, have_all_expired ? aged : min_i64(offset, aged));
 }
 
 /* ---- entry point ---- */
@@ -129,17 +148,18 @@ static void look_by_time(struct store *s, struct plog *p, struct log_segment *g,
 int64_t plog_retention_look(struct store *s, struct plog *p, int64_t now_ms)
 {
     int64_t from = plog_retention_offset(p, now_ms), most = log_removable(p);
+    /* After a truncation, the cut that was found may refer to other records. */
     if (p->overdue.generation != p->generation) {
         p->overdue = (struct log_overdue){.generation = p->generation};
     }
-    from = from > p->overdue.offset ? from : p->overdue.offset;
+    from = max_i64(from, p->overdue.offset);
     struct log_segment *g = &p->segment[log_segment_at(p, from)];
     bool spared = g->spared && log_time_ms(s, now_ms) < s->spared.until_ms;
     if (from < most && !spared && !p->reset_wanted) {
         look_by_size(s, p, g);
         look_by_time(s, p, g, from, now_ms);
     }
-    from = from > p->overdue.offset ? from : p->overdue.offset;
-    from = from < most ? from : most;
-    return from > p->start_wanted ? from : p->start_wanted;
+    /* Only replicated records go (invariant 14), and the start never moves back. */
+    from = min_i64(max_i64(from, p->overdue.offset), most);
+    return max_i64(from, p->start_wanted);
 }

@@ -60,9 +60,13 @@ static void wipe_clear(struct store *s)
     bool is_saved = s->snapshot_kept >= w->snapshot;
     w->wants_file = must_leave && !c.has_free;
     w->leaves_file = must_leave && c.has_zeroed && is_idle;
-    w->wants_checkpoint =
-        must_leave ? !c.has_free && c.has_uncovered : !is_saved || c.has_tainted_uncovered;
-    if (!must_leave && !c.has_tainted && is_saved) {
+    if (must_leave) {
+        w->wants_checkpoint = !c.has_free && c.has_uncovered; /* it frees a file to move to */
+        return;
+    }
+    /* A file can be zeroed only when a checkpoint has made its replay unnecessary. */
+    w->wants_checkpoint = !is_saved || c.has_tainted_uncovered;
+    if (!c.has_tainted && is_saved) {
         w->step = WIPE_NONE;
     }
 }
@@ -70,6 +74,8 @@ static void wipe_clear(struct store *s)
 void log_wipe_step(struct store *s)
 {
     struct log_wipe *w = &s->wipe;
+    /* Entries that were queued before the wipe may have erased records. Once they are packed, every
+     * file in use counts as tainted. */
     if (w->step == WIPE_DRAINS && (!s->entries_n || log_entry_at(s, 0)->serial > w->entry_serial)) {
         for (int i = 0; i < LOG_SLOTS_MAX; i++) {
             s->journal.slot[i].tainted = s->journal.slot[i].used_bytes > 0;
