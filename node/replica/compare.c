@@ -41,9 +41,12 @@ static bool covers(const struct replica_summary *log, const struct replica_summa
     int64_t end = other->acknowledged;
     if (end <= other->start)
         return true;
-    if (end <= log->start &&
-        (log->epochs_n == 0 || replica_summary_epoch_at(other, end - 1) <= log->epoch[0].epoch))
-        return true;
+    /* The records count as deleted only if they are no newer than the first epoch of `log`. Newer
+     * ones have to be found in an epoch that both logs share. */
+    if (end <= log->start) {
+        if (log->epochs_n == 0 || replica_summary_epoch_at(other, end - 1) <= log->epoch[0].epoch)
+            return true;
+    }
     return replica_common_end(log, other) >= end;
 }
 
@@ -53,13 +56,19 @@ enum replica_verdict replica_compare(const struct replica_summary *leader,
     bool follower_covers = covers(follower, leader);
     if (!covers(leader, follower))
         return follower_covers ? REPLICA_COMPLETE : REPLICA_CONFLICT;
+
+    /* The leader has all that the follower knows to be acknowledged. That settles it, unless the
+     * leader's log may be outdated and the follower's high watermark late. */
+    if (!unproven)
+        return REPLICA_FOLLOWS;
+
     /* Ordinary crashes lead here too, so the change of leader must cost nothing: neither records
      * that were acknowledged with acks=1, nor a log start that clients were told (invariant 13). */
     bool costs_nothing =
         follower_covers && leader->acknowledged == leader->end && follower->start >= leader->start;
     bool ahead = follower->end > leader->end ||
                  (follower->end == leader->end && follower->start > leader->start);
-    return unproven && costs_nothing && ahead ? REPLICA_LONGER : REPLICA_FOLLOWS;
+    return costs_nothing && ahead ? REPLICA_LONGER : REPLICA_FOLLOWS;
 }
 
 bool replica_is_better(const struct replica_summary *a, const struct replica_summary *b)
@@ -68,7 +77,9 @@ bool replica_is_better(const struct replica_summary *a, const struct replica_sum
     int32_t b_epoch = replica_summary_epoch_at(b, b->end);
     if (a_epoch != b_epoch)
         return a_epoch > b_epoch;
-    return a->end != b->end ? a->end > b->end : a->start > b->start;
+    if (a->end != b->end)
+        return a->end > b->end;
+    return a->start > b->start;
 }
 
 /* ---- between nodes: start, end, acknowledged (8 bytes each), then epoch (4) and start (8) ---- */

@@ -73,12 +73,13 @@ static enum tier_result load(struct draft *d, const struct partition_tier *row)
     struct tier_block block = {0};
     int64_t covered = next->start;
     root.end = next->end = c->attach_end ? c->attach_end : row->end;
-    enum tier_result result =
-        root.block_bytes && !c->rebuilt ? entries_add(d, &root, &block) : TIER_FOUND;
-    if (result != TIER_FOUND)
-        return result;
-    if (c->rebuilt)
+    if (c->rebuilt) {
         rebuilt_add(d, c->rebuilt, &block);
+    } else if (root.block_bytes) {
+        enum tier_result result = entries_add(d, &root, &block);
+        if (result != TIER_FOUND)
+            return result;
+    }
     if (c->adopted) /* only its objects' versions tell which erasures it reflects */
         next->erased = next->swept = 0;
     if (c->adopted && d->n > 0)
@@ -97,11 +98,16 @@ static enum tier_result load(struct draft *d, const struct partition_tier *row)
     return TIER_FOUND;
 }
 
+/* Does retention drop the manifest's first entry? It removes only a prefix (invariant 14), so an
+ * entry that stays protects all later ones. `total_bytes` includes the entry. */
 static bool is_passed(const struct tier_retention *r, const struct tier_entry *first,
                       int64_t total_bytes)
 {
-    return (first->newest_ms < r->expired_ms && first->end <= r->expirable) ||
-           (r->keep_bytes >= 0 && total_bytes - first->size_bytes >= r->keep_bytes);
+    /* By time, all its records must have expired, also by the rules of the local log. */
+    if (first->newest_ms < r->expired_ms && first->end <= r->expirable)
+        return true;
+    /* By size, the others must hold as much as retention promises (invariant 92). */
+    return r->keep_bytes >= 0 && total_bytes - first->size_bytes >= r->keep_bytes;
 }
 
 /* Replaces an entry, a page, by its entries. */
@@ -163,13 +169,18 @@ static enum tier_result prune(struct draft *d)
             total += d->entry[i].size_bytes;
         if (first.end <= next->start || is_passed(&d->change->retention, &first, total)) {
             next->start = max_i64(next->start, first.end);
+            /* A page goes without being read, so the files below it are left to a sweep. */
             d->m.leaves_orphans |= first.level != TIER_LEVEL_OBJECT;
             drop(&d->m, first);
             memmove(d->entry, d->entry + 1, --d->n * sizeof *d->entry);
+        } else if (first.level == TIER_LEVEL_OBJECT) {
+            break; /* it stays whole, even if the start lies within it */
         } else {
-            enum tier_result result = first.level == TIER_LEVEL_OBJECT ? TIER_NONE : expand(d, 0);
+            enum tier_result result = expand(d, 0);
+            if (result == TIER_WAIT)
+                return TIER_WAIT;
             if (result != TIER_FOUND)
-                return result == TIER_WAIT ? TIER_WAIT : TIER_FOUND;
+                break;
         }
         d->differs = true;
     }
@@ -275,11 +286,13 @@ static enum tier_result draw_up(struct draft *d, const struct partition_tier *ro
     result = prune(d);
     if (result != TIER_FOUND)
         return result;
-    if (!d->differs && next->start == row->start && next->end == row->end && !c->adopted &&
-        !c->renews_root && c->skip.first >= c->skip.end)
+    bool has_moved = next->start != row->start || next->end != row->end;
+    bool needs_root = c->adopted || c->renews_root || c->skip.first < c->skip.end;
+    if (!d->differs && !has_moved && !needs_root)
         return TIER_NONE;
     if (row->root.size_bytes)
         drop(&d->m, tier_entry_of_row(row));
+    /* `dropped` lacks the files that an adopted root or a lowered end leaves unused. */
     d->m.leaves_orphans |= c->adopted != NULL || next->end < row->end;
     finish(d);
     return TIER_FOUND;

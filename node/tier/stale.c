@@ -16,7 +16,8 @@ bool tier_gaps_include(struct slice gaps, int64_t first, int64_t end)
         struct slice rest = gaps;
         before = first;
         for (struct tier_gap gap; tier_gap_take(&rest, &gap);)
-            first = gap.first <= first ? max_i64(first, gap.end) : first;
+            if (gap.first <= first)
+                first = max_i64(first, gap.end);
     }
     return first >= end;
 }
@@ -48,8 +49,10 @@ static bool may_be_stale(const struct stale_search *s, const struct tier_entry *
     int64_t reflected = max_i64(s->row->erased, has_version ? (int64_t)e->version : 0);
     if (reflected >= s->pass->sequence || tier_entry_is_placeholder(e))
         return false;
-    return e->has_excess || e->first < s->row->start || gaps_overlap(s->gaps, e) ||
-           tier_has_erased(s->erasures, e, reflected);
+    /* No search has seen the records that readers cannot reach, so they may be the person's. */
+    if (e->has_excess || e->first < s->row->start || gaps_overlap(s->gaps, e))
+        return true;
+    return tier_has_erased(s->erasures, e, reflected);
 }
 
 /* In a block whose offsets are in use up to `end`. */

@@ -41,10 +41,13 @@ uint64_t erased_digest(uint64_t salt, const struct record_identity *r)
 bool erased_range_has(const struct erased_range *range, const struct record_identity *r,
                       bool in_any_epoch)
 {
-    bool has_epoch = !in_any_epoch && range->leader_epoch != ERASED_EPOCH_UNKNOWN;
-    if (r->offset < range->first || r->offset > range->last ||
-        (has_epoch && r->leader_epoch != range->leader_epoch))
+    if (r->offset < range->first || r->offset > range->last)
         return false;
+    /* After a change of history, another record can have the offset, but not in the same epoch. */
+    bool has_epoch = !in_any_epoch && range->leader_epoch != ERASED_EPOCH_UNKNOWN;
+    if (has_epoch && r->leader_epoch != range->leader_epoch)
+        return false;
+    /* The digest decides if there is one. Timestamps are used only if nothing else is known. */
     if (range->digest)
         return erased_digest(range->salt, r) == range->digest;
     return has_epoch || inferred_range_has(range, r->timestamp);

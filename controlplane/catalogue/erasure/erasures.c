@@ -232,12 +232,15 @@ enum erasure_state view_erasure_state(const struct view *v, const struct view_er
 {
     if (e->done_ms)
         return ERASURE_DONE;
-    return !e->is_checked && site_accepts_writes(&v->site) &&
-                   view_erasure_nodes_confirmed(v) >= e->sequence
-               ? ERASURE_CHECKING
-               : ERASURE_REMOVING;
+    /* Only a site that accepts writes makes the last search, once all its nodes have confirmed. */
+    bool awaits_search = !e->is_checked && site_accepts_writes(&v->site);
+    if (awaits_search && view_erasure_nodes_confirmed(v) >= e->sequence)
+        return ERASURE_CHECKING;
+    return ERASURE_REMOVING;
 }
 
+/* An erasure is finished when its last search was clean, and its newest step is confirmed by every
+ * node for every part, and by the standby if there is one. A node that is down is waited for. */
 const struct view_erasure *view_finished_erasure(const struct view *v)
 {
     const struct view_erasure *e = view_pending_erasure(v, 0);
@@ -246,9 +249,10 @@ const struct view_erasure *view_finished_erasure(const struct view *v)
     int64_t confirmed = view_erasure_nodes_confirmed(v);
     if (erasure_needs_standby(v))
         confirmed = min_i64(confirmed, view_erasure_standby_confirmed(v));
-    for (size_t i = 1; e && !(e->is_checked && e->sequence <= confirmed); i++)
-        e = view_pending_erasure(v, i);
-    return e;
+    for (size_t i = 0; (e = view_pending_erasure(v, i)); i++)
+        if (e->is_checked && e->sequence <= confirmed)
+            return e;
+    return NULL;
 }
 
 /* No search can look into a removed topic, so any of them may have the person's records. */

@@ -1,5 +1,6 @@
 #include "decide/erasure/decide_erasure.h"
 
+#include "base/check.h"
 #include "base/codec.h"
 #include "base/minmax.h"
 #include "base/name_summary.h"
@@ -204,6 +205,7 @@ void erasure_ask_approval(struct plan *p, const struct erasure_topic *topic, str
     struct slice name = view_topic_name(t), governed = view_is_derived(t) ? t->parent.topic : name;
     const struct policy policy = policy_resolve(p->v->policy, p->v->policies_n, governed);
     bool has_minimum = policy.retention_min_ms > 0;
+    /* Records that only the last search will find may be of any age. */
     bool has_more = p->r->kind != REQUEST_ERASE || p->r->erasure.more_records > 0;
     bool overrides = has_minimum &&
                      (has_more || has_record_since(topic, p->r->now_ms - policy.retention_min_ms));
@@ -372,8 +374,10 @@ static void note_clean_search(struct plan *p, const struct view_erasure *e)
 {
     struct erasure_head head = erasure_head_of(e);
     p->action = "erasure.checked";
-    if (e->is_checked || erasure_home_of(e)->is_packed || e->sequence != p->r->erasure.sequence ||
-        view_erasure_nodes_confirmed(p->v) < e->sequence)
+    if (e->is_checked || erasure_home_of(e)->is_packed)
+        return;
+    /* A clean search counts only for the newest step, and only while all nodes confirm that. */
+    if (e->sequence != p->r->erasure.sequence || view_erasure_nodes_confirmed(p->v) < e->sequence)
         return;
     head.checked_steps = e->steps;
     head.done_steps = erasure_done_steps(e);
@@ -426,7 +430,10 @@ void decide_erasure_extend(struct plan *p)
         outcome_set(p->out, ERR_CONFLICT, "state.moved", "an erasure has a newer step: try again");
         return;
     }
-    if (!take_step(p, &step) || step.topics_n == 0 || !(if_sequence || adds_something(e, &step)))
+    if (!take_step(p, &step) || step.topics_n == 0)
+        return;
+    /* A request with if_sequence cannot take effect twice, because it changes the sequence. */
+    if (!if_sequence && !adds_something(e, &step))
         return;
     step.time_ms = max_i64(step.time_ms, e->updated_ms + 1); /* so that its hash is new */
     if (erasure_put_step(p, e->key, step) && erasure_home_of(e)->is_packed) {
@@ -460,11 +467,12 @@ void decide_erasure_confirm(struct plan *p)
         outcome_set(p->out, ERR_CONFLICT, "broker-epoch", "node %d has restarted since", n->id);
         return;
     }
+    /* A node may have restarted with an older disk, so it confirms every part again. */
     if (n && c.broker_epoch != n->broker_epoch)
         c = (struct erasure_confirmation){.node = n->id, .broker_epoch = n->broker_epoch};
     if (view_erasures_n(p->v) == 0 || asked->sequence == c.sequence[part])
         return;
-    c.sequence[part] = asked->sequence;
+    c.sequence[part] = asked->sequence; /* a lower one withdraws a confirmation */
     put_if_unchanged(p, erasure_confirmation_row(&c, plan_level(p), &p->arena));
     if (n)
         p->target = slice_str(arena_printf(&p->arena, "Node/%d", n->id));
@@ -475,10 +483,12 @@ void decide_erasure_finish(struct plan *p)
 {
     const struct view_erasure *e = view_finished_erasure(p->v);
     p->action = e ? "erasure.done" : "erasure.archived";
-    if (!e && view_erasures_need_archiving(p->v))
-        archive_continue(p);
-    if (!e)
+    if (!e) {
+        if (view_erasures_need_archiving(p->v))
+            archive_continue(p);
         return;
+    }
+    ASSERT(e->is_checked);
     struct erasure_head head = erasure_head_of(e);
     head.done_steps = e->steps;
     head.e.done_ms = max_i64(p->r->now_ms, 1);

@@ -11,6 +11,8 @@ static bool sender_is_current(const struct plan *p)
     return n && !n->fenced && n->broker_epoch == p->r->tier.sender_epoch;
 }
 
+/* May the row be committed? Leaders delete local records and the store's files by it. An item that
+ * does not fit is ignored without an error, because its sender goes by the view. */
 static bool item_fits(const struct plan *p, const struct view_topic *t,
                       const struct request_tier_item *item)
 {
@@ -18,16 +20,29 @@ static bool item_fits(const struct plan *p, const struct view_topic *t,
         return false;
     const struct view_partition *partition = &t->partition[item->partition];
     const struct partition_tier *now = &item->row, old = view_tier(t, item->partition);
-    if (partition->leader != p->r->tier.sender_id ||
-        partition->leader_epoch != item->leader_epoch || now->version != old.version + 1)
+
+    /* A successor's sweep deletes the uncommitted files of earlier epochs (invariant 90). */
+    if (partition->leader != p->r->tier.sender_id || partition->leader_epoch != item->leader_epoch)
+        return false;
+
+    /* It must build on the current row, whose commit may have dropped files of an older one. */
+    if (now->version != old.version + 1)
         return false;
     if (item->removes)
         return old.version && !t->tiering.on;
+
+    /* Versions begin again after a row is removed, so a first row must be for the topic as it is
+     * now. */
     if (!old.version && (!t->tiering.on || item->topic_version != t->version))
         return false;
-    /* A standby gives up tiered records that the primary has replaced. */
-    return now->start <= now->end &&
-           ((now->start >= old.start && now->end >= old.end) || site_copies(&p->v->site));
+    if (now->start > now->end)
+        return false;
+
+    /* A standby gives up tiered records that the primary has replaced. Otherwise the log start
+     * never falls (invariant 13), nor does the end, below which replicas may have no records. */
+    if (site_copies(&p->v->site))
+        return true;
+    return now->start >= old.start && now->end >= old.end;
 }
 
 /* Writes the item on the condition that everything item_fits has read is unchanged. */
@@ -69,9 +84,12 @@ static size_t put_items(struct plan *p)
         if (!item_fits(p, t, item) || !is_first_mention(p, item))
             continue;
         put_item(p, t, item);
-        p->target = n++ ? SLICE_NULL
-                        : slice_str(arena_printf(&p->arena, "Topic/%.*s/%d",
-                                                 SLICE_FMT(view_topic_name(t)), item->partition));
+        n++;
+        if (n == 1)
+            p->target = slice_str(arena_printf(&p->arena, "Topic/%.*s/%d",
+                                               SLICE_FMT(view_topic_name(t)), item->partition));
+        else
+            p->target = SLICE_NULL;
     }
     struct row node = row_new(TABLE_NODE);
     node.cell[NODE_ID].i = asked->sender_id;
@@ -114,8 +132,10 @@ void decide_tier(struct plan *p)
                     REQUEST_TIER_ITEMS_MAX, REQUEST_TIER_ITEMS_MAX);
         return;
     }
-    bytes_printf(&p->detail, ",\"node\":%d,\"partitions\":%zu", asked->sender_id,
-                 sender_is_current(p) ? put_items(p) : 0);
+    size_t committed_n = 0;
+    if (sender_is_current(p))
+        committed_n = put_items(p);
+    bytes_printf(&p->detail, ",\"node\":%d,\"partitions\":%zu", asked->sender_id, committed_n);
     put_store_id(p);
     delete_purged(p);
 }
