@@ -9,7 +9,6 @@
 enum {
     REJECTED_PRODUCERS = 6,
     REJECTED_FIRST_ID = 900000,
-    REJECTED_PRODUCE_VERSION = 9,
     REJECTED_TIMEOUT_US = 3000000,
     REJECTED_SETTLE_US = 60000000, /* for leaderships, after the last fault */
     REJECTED_INVALID_ONE_IN = 4,
@@ -76,10 +75,7 @@ static int index_of_producer(const struct rejected_producer *p)
 static void send_pending(struct cluster *c, struct rejected_producer *p,
                          const struct pending_batch *b)
 {
-    struct wire_produce_request request = wire_produce_request_default;
-    struct wire_produce_request_topic topic = wire_produce_request_topic_default;
     struct wire_batch_builder builder;
-    struct bytes batch = {0};
     wire_batch_builder_init(&builder, WIRE_CODEC_NONE);
     builder.producer_id = REJECTED_FIRST_ID + index_of_producer(p);
     builder.producer_epoch = p->epoch;
@@ -87,20 +83,7 @@ static void send_pending(struct cluster *c, struct rejected_producer *p,
     wire_batch_builder_add(&builder, b->time_ms, SLICE_NULL,
                            slice_str(tagged_value(c, b->tag, !rejections->is_invalid[b->tag])),
                            NULL, 0);
-    int code = wire_batch_builder_finish(&builder, &batch, NULL);
-    ASSERT(code == 0);
-    wire_batch_builder_free(&builder);
-    struct wire_produce_request_partition partition = {.index = p->partition,
-                                                       .records = bytes_slice(&batch)};
-    topic.name = slice_str(rejections->log.name);
-    topic.partition_data = &partition;
-    topic.partition_data_n = 1;
-    request.acks = -1;
-    request.timeout_ms = 2000;
-    request.topic_data = &topic;
-    request.topic_data_n = 1;
-    caller_ask(c, &p->at, ASKED_FETCH, WIRE_PRODUCE, REJECTED_PRODUCE_VERSION, &request);
-    bytes_free(&batch);
+    tagged_produce(c, &rejections->log, &p->at, p->partition, &builder, 2000);
 }
 
 static void end_round(struct cluster *c, struct rejected_producer *p)
@@ -169,7 +152,7 @@ static void on_rejected_response(struct cluster *c, struct sim_caller *at, const
 {
     struct rejected_producer *p = (struct rejected_producer *)at;
     const struct wire_produce_response *r =
-        client_answer(c, frame, WIRE_PRODUCE, REJECTED_PRODUCE_VERSION);
+        client_answer(c, frame, WIRE_PRODUCE, TAGGED_PRODUCE_VERSION);
     if (!r)
         return;
     ASSERT(p->heard_n < p->sent_n);
@@ -192,35 +175,24 @@ static void on_rejected_response(struct cluster *c, struct sim_caller *at, const
         end_round(c, p);
 }
 
-/* Like a real client, it ignores metadata that is older than what it has. */
 static bool connect_to_leader(struct cluster *c, struct rejected_producer *p)
 {
-    const struct sim_node *asked = &c->node[cluster_random(c, (uint64_t)c->nodes)];
-    const struct view_topic *t =
-        p->leader < 0 && asked->serving
-            ? view_topic_by_name(asked->broker->view, slice_str(rejections->log.name))
-            : NULL;
-    const struct view_partition *known = t ? &t->partition[p->partition] : NULL;
-    if (known && known->leader > 0 && known->leader_epoch >= p->leader_epoch) {
+    int32_t leader_epoch = p->leader_epoch;
+    int leader = tagged_find_leader(c, &rejections->log, p->partition, &leader_epoch);
+    if (p->leader < 0 && leader >= 0) {
         /* Each new leader waits BROKER_GAP_MS before it accepts a gap, and the end of a probation
          * moves leaderships long after the last fault. */
-        if (known->leader_epoch > p->leader_epoch && p->skips && p->last_invalid > 0 &&
+        if (leader_epoch > p->leader_epoch && p->skips && p->last_invalid > 0 &&
             c->now_us - c->faults_end_us < REJECTED_SETTLE_US)
             c->last_stage_us = c->now_us;
-        p->leader = known->leader - 1;
-        p->leader_epoch = known->leader_epoch;
+        p->leader = leader;
+        p->leader_epoch = leader_epoch;
     }
     if (p->leader < 0 || !c->node[p->leader].up) {
         p->leader = -1;
         return false;
     }
-    struct sim_conn *k = p->at.conn ? net_find(c, p->at.conn) : NULL;
-    if (!k || k->server != p->leader) {
-        caller_again(c, &p->at, 0);
-        k = net_open(c, p->leader, -1);
-        k->caller = &p->at;
-        p->at.conn = k->id;
-    }
+    tagged_connect(c, &p->at, p->leader);
     return true;
 }
 

@@ -113,6 +113,53 @@ static void note_place(struct cluster *c, struct tagged_topic *t, int32_t partit
     *p = (struct tag_place){true, partition, offset};
 }
 
+int tagged_find_leader(struct cluster *c, const struct tagged_topic *t, int32_t partition,
+                       int32_t *leader_epoch)
+{
+    const struct sim_node *asked = &c->node[cluster_random(c, (uint64_t)c->nodes)];
+    const struct view_topic *topic =
+        asked->serving ? view_topic_by_name(asked->broker->view, slice_str(t->name)) : NULL;
+    const struct view_partition *known = topic ? &topic->partition[partition] : NULL;
+    if (!known || known->leader <= 0 || known->leader_epoch < *leader_epoch)
+        return -1;
+    *leader_epoch = known->leader_epoch;
+    return known->leader - 1;
+}
+
+bool tagged_connect(struct cluster *c, struct sim_caller *at, int node)
+{
+    struct sim_conn *k = at->conn ? net_find(c, at->conn) : NULL;
+    if (k && k->server == node)
+        return false;
+    caller_again(c, at, 0);
+    k = net_open(c, node, -1);
+    k->caller = at;
+    at->conn = k->id;
+    return true;
+}
+
+void tagged_produce(struct cluster *c, const struct tagged_topic *t, struct sim_caller *at,
+                    int32_t partition, struct wire_batch_builder *builder, int32_t timeout_ms)
+{
+    struct wire_produce_request request = wire_produce_request_default;
+    struct wire_produce_request_topic topic = wire_produce_request_topic_default;
+    struct bytes batch = {0};
+    int code = wire_batch_builder_finish(builder, &batch, NULL);
+    ASSERT(code == 0);
+    wire_batch_builder_free(builder);
+    struct wire_produce_request_partition data = {.index = partition,
+                                                  .records = bytes_slice(&batch)};
+    topic.name = slice_str(t->name);
+    topic.partition_data = &data;
+    topic.partition_data_n = 1;
+    request.acks = -1;
+    request.timeout_ms = timeout_ms;
+    request.topic_data = &topic;
+    request.topic_data_n = 1;
+    caller_ask(c, at, ASKED_FETCH, WIRE_PRODUCE, TAGGED_PRODUCE_VERSION, &request);
+    bytes_free(&batch);
+}
+
 void tagged_told(struct cluster *c, struct tagged_topic *t, int64_t partition, int64_t offset,
                  int32_t tag)
 {

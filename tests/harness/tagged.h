@@ -7,7 +7,7 @@
 #include "harness/sim_gateway.h"
 #include "harness/workload.h"
 
-enum { TAGGED_PARTITIONS = 2, TAGS_MAX = 8192, NO_RECORD = -1 };
+enum { TAGGED_PARTITIONS = 2, TAGS_MAX = 8192, NO_RECORD = -1, TAGGED_PRODUCE_VERSION = 9 };
 
 struct tagged_topic {
     const char *name;
@@ -35,6 +35,16 @@ int32_t tagged_new_tag(struct tagged_topic *t);
 const char *tagged_value(struct cluster *c, int32_t tag,
                          bool is_valid); /* `n` is the tag modulo 3 */
 int32_t tag_in(struct slice text);       /* or NO_RECORD */
+
+/* For Kafka producers. Asks a random node for the partition's leader, and returns its index, or -1.
+ * Like a real client, it ignores metadata that is older than *leader_epoch, which it updates. */
+int tagged_find_leader(struct cluster *c, const struct tagged_topic *t, int32_t partition,
+                       int32_t *leader_epoch);
+/* Connects the caller to the node, unless it is connected to it. True: the connection is new. */
+bool tagged_connect(struct cluster *c, struct sim_caller *at, int node);
+/* Sends the builder's batch with acks=all, and frees the builder. */
+void tagged_produce(struct cluster *c, const struct tagged_topic *t, struct sim_caller *at,
+                    int32_t partition, struct wire_batch_builder *builder, int32_t timeout_ms);
 
 /* A client has been told where the record is. */
 void tagged_told(struct cluster *c, struct tagged_topic *t, int64_t partition, int64_t offset,
