@@ -5,10 +5,12 @@
 #include "broker/sessions/isolation.h"
 #include "broker/sessions/nodes.h"
 #include "broker/sessions/off_primary.h"
+#include "broker/sessions/quotas.h"
 #include "catalogue/access/view_permits.h"
 #include "kafka/access/checks.h"
 #include "kafka/handlers.h"
 #include "kafka/restoring.h"
+#include "kafka/software.h"
 #include "kafka/transactions/transaction.h"
 #include "kafka/writes.h"
 #include "policy/delivery/once_headers.h"
@@ -17,7 +19,7 @@
 enum { PRODUCE_ZSTD = 7, PRODUCE_RECORD_ERRORS = 8, PRODUCE_BY_ID = 13 };
 enum {
     KAFKA_PYTHON_LAST_PATCH = 13
-}; /* of 3.0, the last version that tell_to_renew was tested with */
+}; /* of 3.0, the last version that adapt_rejection was tested with */
 
 struct produce_work {
     struct append append; /* its parts are in the order of the request */
@@ -120,18 +122,29 @@ static void hide_checksums(const struct broker *b, const struct request_row *row
             o->outcomes[i].detail = SLICE_LIT("");
 }
 
-/* kafka-python 3.0 never sends again after INVALID_RECORD, but takes a new producer ID after
- * OUT_OF_ORDER_SEQUENCE_NUMBER. If several records are listed, it raises InvalidRecordError for
- * them whatever the code, so the application sees the same errors as with INVALID_RECORD. */
-static void tell_to_renew(struct arena *arena, struct wire_produce_response_partition *o)
+static void list_twice(struct arena *arena, struct wire_produce_response_partition *o)
 {
-    o->error_code = WIRE_E_OUT_OF_ORDER_SEQUENCE_NUMBER;
-    if (o->record_errors_n > 1)
-        return;
+    ASSERT(o->record_errors_n == 1);
     struct wire_produce_response_record_error *twice = arena_alloc(arena, 2 * sizeof *twice);
     twice[0] = twice[1] = o->record_errors[0];
     o->record_errors = twice;
     o->record_errors_n = 2;
+}
+
+/* Gives a rejection the form from which the client's library draws the right conclusions. */
+static void adapt_rejection(const struct produce_part *part,
+                            struct wire_produce_response_partition *o)
+{
+    /* kafka-python 3.0 never sends again after INVALID_RECORD, but takes a new producer ID after
+     * OUT_OF_ORDER_SEQUENCE_NUMBER. If several records are listed, it raises InvalidRecordError for
+     * them whatever the code, so the application sees the same errors as with INVALID_RECORD. */
+    bool renews = rejected_needs_new_id(part);
+    /* librdkafka tells the valid records from the invalid ones only if several are listed. */
+    bool marks = part->append->library == APPEND_LIBRARY_RDKAFKA && part->batch.records_count > 1;
+    if (renews)
+        o->error_code = WIRE_E_OUT_OF_ORDER_SEQUENCE_NUMBER;
+    if ((renews || marks) && o->record_errors_n == 1)
+        list_twice(part->append->arena, o);
 }
 
 /* By the name and version that the client has sent in ApiVersions (KIP-511). */
@@ -143,6 +156,8 @@ static enum append_library library_of(const struct request_row *row, const struc
         return APPEND_LIBRARY_OTHER;
     if (slice_starts(software, SLICE_LIT("apache-kafka-java/")))
         return APPEND_LIBRARY_JAVA;
+    if (c && software_is_librdkafka(c))
+        return APPEND_LIBRARY_RDKAFKA;
     bool stops =
         slice_starts(software, slice_str(python)) &&
         slice_to_int(slice_str(c->software + sizeof python - 1), KAFKA_PYTHON_LAST_PATCH) >= 0;
@@ -189,8 +204,9 @@ static void produce_finish(struct broker *b, struct append *a)
             o->log_append_time_ms = part->append_time_ms;
             o->record_errors = writes_record_errors(&row->arena, part);
             o->record_errors_n = part->record_errors_n;
-            if (rejected_needs_new_id(part))
-                tell_to_renew(&row->arena, o);
+            adapt_rejection(part, o);
+            if (part->is_split)
+                quotas_expect_again(row->conn, in->partition_data[j].records.n);
             o->repeats = part->repeats;
             o->outcomes = part->outcome;
             o->outcomes_n = part->outcomes_n;
@@ -236,6 +252,7 @@ static struct append *produce_new_append(struct broker *b, struct request_row *r
     a->acks = req->acks;
     a->forbids_zstd = row->header.api_version < PRODUCE_ZSTD;
     a->library = library_of(row, c);
+    a->can_split = c && software_halves_batches(c);
     a->timeout_ms = req->timeout_ms;
     a->lists_outcomes = req->lists_outcomes;
     a->catalogue_version = (uint64_t)req->catalogue_version;

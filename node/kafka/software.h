@@ -22,4 +22,17 @@ static inline bool software_skips_internal_topics(const struct conn *c)
            slice_starts(software, SLICE_LIT("kafka-python/"));
 }
 
+/* Does the producer halve a batch each time that it gets MESSAGE_TOO_LARGE? Java's does from 4.2 on
+ * (KAFKA-8350). Earlier ones repeat the batch, and can lose its records (KAFKA-19479), so a version
+ * counts only if it has exactly the form of Apache's. Confluent numbers its builds of any Kafka
+ * from 5 upwards. */
+static inline bool software_halves_batches(const struct conn *c)
+{
+    struct slice version = slice_str(c->software);
+    if (!slice_take(&version, "apache-kafka-java/4."))
+        return false;
+    int64_t minor = slice_take_int(&version, INT16_MAX);
+    return minor >= 2 && slice_take(&version, ".") && slice_to_int(version, INT16_MAX) >= 0;
+}
+
 #endif

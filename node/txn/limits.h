@@ -19,6 +19,9 @@ enum {
     TXN_UNSTORED_MAX = 2 * TXN_BATCHES,
     TXN_REASONS_MAX = 4, /* that are sent for its client's log within: */
     TXN_REASON_MS = 60000,
+    /* So often in a row is it asked to split the same batch. Java's first split is by `batch.size`,
+     * and normally returns the batch unchanged. It cannot split a few very small records at all. */
+    TXN_SPLIT_TIMES_MAX = 2,
 };
 
 enum {

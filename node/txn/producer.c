@@ -400,6 +400,7 @@ void txn_note_unstored(struct txn_producers *t, const struct txn_sending *s, enu
     }
     if (is_rejected) {
         note_rejection(p);
+        txn_splitting_finish(&unstored_of(p)->splitting, s->batch.records_n, now_ms);
     }
     struct txn_attempt a = attempt_of(s);
     txn_unstored_add(unstored_of(p), &a, fate);
@@ -436,6 +437,13 @@ bool txn_reason_is_new(struct txn_producers *t, int64_t producer_id, uint64_t ha
     return p && txn_unstored_reason_is_new(unstored_of(p), hash, now_ms);
 }
 
+bool txn_ask_to_split(struct txn_producers *t, int64_t producer_id,
+                      const struct txn_split_request *r, int64_t now_ms)
+{
+    struct producer *p = find_or_make(t, producer_id, now_ms);
+    return p && txn_splitting_ask(&unstored_of(p)->splitting, r, now_ms);
+}
+
 /* ---- what is stored ---- */
 
 static void store(struct txn_producers *t, struct producer *p, const struct txn_batch *b,
@@ -461,6 +469,7 @@ static void store(struct txn_producers *t, struct producer *p, const struct txn_
     if (p->unstored) {
         txn_unstored_advance(p->unstored, b->base_sequence,
                              sequence_add(b->base_sequence, b->records_n));
+        txn_splitting_finish(&p->unstored->splitting, b->records_n, now_ms);
     }
     list_remove(t, p);
     list_push(t, p);

@@ -6,6 +6,7 @@
 #define TXN_UNSTORED_H
 
 #include "txn/limits.h"
+#include "txn/splitting.h"
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -38,6 +39,7 @@ struct txn_unstored {
         uint64_t hash;
         int64_t until_ms;
     } reason[TXN_REASONS_MAX];
+    struct txn_splitting splitting;
 };
 
 /* Numbers wrap, so half of all others lie behind a number. */

@@ -34,8 +34,9 @@ struct append_link {
 /* Client libraries that need a rejection in a form of their own (rejected.h). */
 enum append_library {
     APPEND_LIBRARY_OTHER,
-    APPEND_LIBRARY_JAVA,  /* gives a batch's valid records no reason, but logs retriable errors */
-    APPEND_LIBRARY_STOPS, /* its idempotent producer treats INVALID_RECORD as fatal */
+    APPEND_LIBRARY_JAVA,    /* gives a batch's valid records no reason, but logs retriable errors */
+    APPEND_LIBRARY_STOPS,   /* its idempotent producer treats INVALID_RECORD as fatal */
+    APPEND_LIBRARY_RDKAFKA, /* ignores a list of errors that has only one entry */
 };
 
 /* Everything here is borrowed, and must remain valid until `done`. */
@@ -55,6 +56,7 @@ struct append {
     const struct wire_produce_outcome *unconverted; /* records that the sender has found invalid */
     int32_t unconverted_n;
     enum append_library library;
+    bool can_split; /* the library halves a batch that gets MESSAGE_TOO_LARGE, and loses nothing */
     struct append_source source;
     struct append_link link;
     void (*done)(struct broker *b, struct append *a);

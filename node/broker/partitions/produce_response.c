@@ -34,7 +34,7 @@ void produce_answer(struct broker *b, struct produce_part *part, int16_t error)
     part->job = NULL;
     if (error)
         part->base_offset = part->append_time_ms = -1;
-    if (error >= 0 && error < METRIC_ERRORS)
+    if (error >= 0 && error < METRIC_ERRORS && !part->is_split)
         b->metrics.produce_error[error]++;
     if (dooms(part) || error == WIRE_E_MESSAGE_TOO_LARGE || error == WIRE_E_INVALID_TIMESTAMP)
         sequence_rejected_in_transaction(b, p, &part->batch);
@@ -336,6 +336,38 @@ static bool warn_first(struct broker *b, struct produce_part *part, const struct
     return true;
 }
 
+/* Would any record of the batch be stored without these n? */
+static bool has_valid_records(const struct produce_part *part, size_t n)
+{
+    if (n >= (size_t)part->batch.records_count)
+        return false;
+    if (n < ADMIT_REFUSALS_MAX) /* the list is complete */
+        return true;
+    /* Beyond the list, records are examined only under a contract. */
+    return !part->partition->topic->view->governed || part->job->valid_n > 0;
+}
+
+/* Kafka's protocol cannot acknowledge a part of a batch. But a client that is told that its batch
+ * is too large sends the halves, until each invalid record is rejected alone. The records are
+ * counted, traced and entered in the ledger then, and not now. True: the client was asked. */
+static bool ask_to_split(struct broker *b, struct produce_part *part,
+                         const struct admit_refusal *refusal, size_t n)
+{
+    const struct view_topic *t = part->partition->topic->view;
+    char text[VERDICT_TEXT_BYTES];
+    if (!has_valid_records(part, n) || !rejected_needs_split(b, part))
+        return false;
+    verdict_text(&refusal->verdict, t->name, t->governed ? t->version : 0, text, sizeof text);
+    part->error_message = arena_printf(
+        part->append->arena,
+        "this batch is not too large, but must be split so that only its invalid records fail: %s",
+        text);
+    part->is_split = true;
+    part->span = NULL;
+    produce_answer(b, part, WIRE_E_MESSAGE_TOO_LARGE);
+    return true;
+}
+
 /* Counts the valid ones among the batch's records that are not listed as rejected. */
 static void count_neighbours(struct broker *b, const struct produce_part *part,
                              const struct admit_refusal *refusal, size_t n, uint32_t unlisted)
@@ -361,6 +393,8 @@ void produce_refuse_records(struct broker *b, struct produce_part *part, int16_t
     uint32_t neighbours = (size_t)records_n > n ? (uint32_t)((size_t)records_n - n) : 0;
     if (outcomes_are_wanted(part)) /* its producer sends the other records again */
         neighbours = 0;
+    if (neighbours && ask_to_split(b, part, refusal, n))
+        return;
     if (neighbours && warn_first(b, part, &refusal->verdict))
         return;
     span_reject_records(b, part, refusal, n);

@@ -114,6 +114,30 @@ enum rejected_gap rejected_check_gap(const struct broker *b, const struct produc
     return is_given_up(b, part->partition, &s.batch) ? REJECTED_GAP_SKIPPED : REJECTED_GAP_UNSURE;
 }
 
+/* A timestamp that lies ahead says nothing about the time that the batch has waited. */
+static int64_t age_of(const struct wire_batch *batch, int64_t time_ms)
+{
+    if (batch->base_timestamp < 0 || batch->base_timestamp > time_ms + BROKER_CLIENT_SKEW_MS)
+        return INT64_MAX;
+    return time_ms - batch->base_timestamp;
+}
+
+/* Without idempotence, the batches in flight would overtake the pieces. In a transaction, the
+ * invalid record aborts the others anyway. */
+bool rejected_needs_split(const struct broker *b, const struct produce_part *part)
+{
+    const struct wire_batch *batch = &part->batch;
+    if (!part->append->can_split || !is_idempotent_client(part) || is_transactional(part))
+        return false;
+    struct txn_split_request request = {
+        .batch = {part->append->payer, batch->producer_epoch, batch->base_sequence,
+                  batch->records_count},
+        .timeout_ms = part->append->timeout_ms,
+        .age_ms = age_of(batch, b->time_ms),
+    };
+    return txn_ask_to_split(part->partition->producers, batch->producer_id, &request, b->now_ms);
+}
+
 /* An idempotent producer has retries, and they cannot change the order of its records. */
 bool rejected_needs_warning(const struct broker *b, const struct produce_part *part,
                             const struct verdict *verdict)

@@ -19,6 +19,10 @@ enum rejected_gap {
 enum rejected_gap rejected_check_gap(const struct broker *b, const struct produce_part *part,
                                      int64_t transaction);
 
+/* Is the client to split this batch, which has both valid and invalid records, so that the valid
+ * ones can be stored? If so, the request is recorded. */
+bool rejected_needs_split(const struct broker *b, const struct produce_part *part);
+
 /* Is the verdict to be sent in a retriable error first, so that the client writes it to its log?
  * The repetition of the batch then gets false. */
 bool rejected_needs_warning(const struct broker *b, const struct produce_part *part,

@@ -35,6 +35,7 @@ struct conn {
     char software[BROKER_SOFTWARE_NAME_MAX * 2 + 2]; /* "name/version" from ApiVersions v3+ */
     struct request_row *first, *last;                /* requests with unsent responses, in order */
     uint32_t pending;
+    uint64_t expected_again_bytes;     /* see quotas_expect_again */
     struct fetch_session *session;     /* owned; NULL: none */
     LIST_HEAD(, share_session) shares; /* owned list */
     uint32_t sent_on;                  /* redirects to a nearer replica (kafka/fetch_nearest.c) */

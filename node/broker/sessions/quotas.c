@@ -48,14 +48,28 @@ static bool carries_client_traffic(const struct conn *c)
              strcmp(c->caller.principal, TAKE_WEBHOOK_PRINCIPAL) == 0);
 }
 
+static void count_received(struct conn *c, uint64_t size_bytes)
+{
+    uint64_t again = size_bytes < c->expected_again_bytes ? size_bytes : c->expected_again_bytes;
+    c->expected_again_bytes -= again;
+    holder_count(c->holder, USAGE_BYTES_IN, (int64_t)(size_bytes - again));
+}
+
 void quotas_charge(struct broker *b, struct conn *c, enum quota_kind kind, uint64_t amount)
 {
     struct quota_payer *p = payer_of(b, c);
-    if ((kind == QUOTA_PRODUCE || kind == QUOTA_FETCH) && carries_client_traffic(c))
-        holder_count(c->holder, kind == QUOTA_PRODUCE ? USAGE_BYTES_IN : USAGE_BYTES_OUT,
-                     (int64_t)amount);
+    if (kind == QUOTA_PRODUCE && carries_client_traffic(c))
+        count_received(c, amount);
+    if (kind == QUOTA_FETCH && carries_client_traffic(c))
+        holder_count(c->holder, USAGE_BYTES_OUT, (int64_t)amount);
     if (p)
         quota_charge(p, kind, amount, b->now_ms);
+}
+
+void quotas_expect_again(struct conn *c, uint64_t size_bytes)
+{
+    if (c)
+        c->expected_again_bytes += size_bytes;
 }
 
 /* Returns the quotas that throttle a request, as bits. As in Kafka, only the request time quota

@@ -11,6 +11,9 @@ void quotas_view_moved(struct broker *b);
 void quotas_teams_moved(struct broker *b); /* clients may belong to other teams now */
 /* Charges this amount to the client's quotas and, if it is bytes, to its account. */
 void quotas_charge(struct broker *b, struct conn *c, enum quota_kind kind, uint64_t amount);
+/* The client was asked to send these bytes of records again. Its account has them already, but its
+ * quotas are charged for every transmission. c may be NULL. */
+void quotas_expect_again(struct conn *c, uint64_t size_bytes);
 /* Returns the pause to report in the response to a request of this API; 0: none. */
 int32_t quotas_pause_ms(struct broker *b, struct conn *c, int16_t api_key);
 /* Returns the limit on the record data that one Fetch may return to the client. */

@@ -3,6 +3,7 @@
 #include "harness/inside.h"
 
 #include "broker/partitions/partition.h"
+#include "broker/sessions/conn.h"
 #include "catalogue/history/partition_history.h"
 
 #define STRICT "shop.strict"
@@ -271,6 +272,125 @@ static void test_kafka_python_is_made_to_take_a_new_id(void **state)
     world_free(s.w);
 }
 
+enum { SPLIT = WIRE_E_MESSAGE_TOO_LARGE };
+
+static void test_java_splits_until_the_invalid_record_is_alone(void **state)
+{
+    const struct world_rejection *entry;
+    struct shop s = open_strict();
+    (void)state;
+    connect_as(&s, "apache-kafka-java", "4.2.0");
+    struct client_outcome o = send_as(&s, PID, 0, "12x3");
+    assert_int_equal(o.error, SPLIT);
+    assert_non_null(strstr(o.message, "payload.invalid"));
+    assert_int_equal(o.record_errors_n, 0);
+    assert_true(wire_error_is_retriable(send_as(&s, PID, 4, "4").error)); /* it was in flight */
+    EXPECT(&s, 0, "12x3", SPLIT);
+    EXPECT(&s, 0, "12", 0);
+    EXPECT(&s, 2, "x3", SPLIT);
+    assert_int_equal(world_rejections(s.w, &entry), 0);
+    EXPECT(&s, 2, "x", BAD);
+    EXPECT(&s, 2, "3", 0);
+    EXPECT(&s, 3, "4", 0);
+    assert_int_equal(stored(&s), 4);
+    assert_int_equal(world_rejections(s.w, &entry), 1);
+    assert_int_equal(row_of(&s)->counters.records_in, 4);
+    assert_int_equal(row_of(&s)->counters.verdict[VERDICT_PAYLOAD_INVALID], 1);
+    assert_int_equal(row_of(&s)->counters.neighbours, 0);
+    assert_int_equal(world_broker(s.w)->metrics.produce_error[SPLIT], 0);
+    world_free(s.w);
+}
+
+static void test_only_known_versions_are_asked_to_split(void **state)
+{
+    static const struct {
+        const char *name, *version;
+        bool splits;
+    } cases[] = {
+        {"apache-kafka-java", "4.2.0", true},      {"apache-kafka-java", "4.10.11", true},
+        {"apache-kafka-java", "4.1.2", false},     {"apache-kafka-java", "3.9.2", false},
+        {"apache-kafka-java", "7.9.0-ccs", false}, {"apache-kafka-java", "5.5.0", false},
+        {"apache-kafka-java", "unknown", false},   {"apache-kafka-java", "4.2.0-SNAPSHOT", false},
+        {"apache-kafka-java", "4.2", false},       {"apache-kafka-java", "44.2.0", false},
+        {"kafka-python", "3.0.12", false},         {"librdkafka", "4.2.0", false},
+    };
+    struct shop s = open_strict();
+    (void)state;
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        connect_as(&s, cases[i].name, cases[i].version);
+        assert_int_equal(send_as(&s, PID + (int64_t)i, 0, "1x").error == SPLIT, cases[i].splits);
+    }
+    world_free(s.w);
+}
+
+static void test_a_split_must_be_able_to_save_a_record(void **state)
+{
+    char text[ADMIT_REFUSALS_MAX + 3] = {0};
+    struct shop s = open_strict();
+    (void)state;
+    connect_as(&s, "apache-kafka-java", "4.3.1");
+    assert_int_equal(send_as(&s, -1, -1, "1x").error, BAD); /* the pieces could be overtaken */
+    EXPECT(&s, 0, "xx", BAD);
+    memset(text, 'x', sizeof text - 1);
+    assert_int_not_equal(send_as(&s, PID, 0, text).error, SPLIT);
+    text[sizeof text - 2] = '1'; /* beyond the records that a response lists */
+    EXPECT(&s, 0, text, SPLIT);
+    world_free(s.w);
+}
+
+static void test_a_batch_that_returns_unsplit_is_rejected(void **state)
+{
+    struct shop s = open_strict();
+    (void)state;
+    connect_as(&s, "apache-kafka-java", "4.3.1");
+    EXPECT(&s, 0, "1x", SPLIT);
+    EXPECT(&s, 0, "1x", SPLIT);
+    EXPECT(&s, 0, "1x", WIRE_E_CORRUPT_MESSAGE);
+    struct client_outcome o = send_as(&s, PID, 0, "1x");
+    assert_int_equal(o.error, BAD);
+    assert_int_equal(o.record_errors_n, 1);
+    assert_int_equal(row_of(&s)->counters.neighbours, 1);
+    EXPECT(&s, 0, "12x", SPLIT);
+    world_free(s.w);
+}
+
+static void test_records_that_are_sent_again_count_once_as_usage(void **state)
+{
+    char text[RECORDS_MAX + 1] = {0};
+    struct shop s = open_strict();
+    (void)state;
+    connect_as(&s, "apache-kafka-java", "4.3.1");
+    const struct conn *c = idmap_get(&world_broker(s.w)->sessions.conns, s.conn);
+    memset(text, '1', RECORDS_MAX);
+    text[0] = 'x';
+    int64_t before = c->holder->used[USAGE_BYTES_IN];
+    EXPECT(&s, 0, text, SPLIT);
+    int64_t once = c->holder->used[USAGE_BYTES_IN] - before;
+    EXPECT(&s, 0, text, SPLIT);
+    EXPECT(&s, 0, "x", BAD);
+    EXPECT(&s, 0, text + 1, 0);
+    assert_true(once > RECORDS_MAX);
+    assert_in_range(c->holder->used[USAGE_BYTES_IN] - before, once, once + once / 10);
+    world_free(s.w);
+}
+
+static void test_librdkafka_gets_a_single_error_twice(void **state)
+{
+    struct shop s = open_strict();
+    (void)state;
+    assert_int_equal(send_as(&s, -1, -1, "1x1").record_errors_n, 1);
+    connect_as(&s, "confluent-kafka-python", "2.15.1-rdkafka-2.15.1");
+    struct client_outcome o = send_as(&s, -1, -1, "1x1");
+    assert_int_equal(o.error, BAD);
+    assert_int_equal(o.record_errors_n, 2);
+    assert_int_equal(o.record_error_index[0], 1);
+    assert_int_equal(o.record_error_index[1], 1);
+    assert_int_equal(row_of(&s)->counters.verdict[VERDICT_PAYLOAD_INVALID], 2);
+    assert_int_equal(send_as(&s, -1, -1, "x1x1x").record_errors_n, 3);
+    assert_int_equal(send_as(&s, -1, -1, "x").record_errors_n, 1); /* it keeps the error's code */
+    world_free(s.w);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -283,6 +403,12 @@ int main(void)
         cmocka_unit_test(test_a_gap_that_may_be_a_loss_is_reported),
         cmocka_unit_test(test_java_gets_the_reason_in_a_retriable_error_first),
         cmocka_unit_test(test_kafka_python_is_made_to_take_a_new_id),
+        cmocka_unit_test(test_java_splits_until_the_invalid_record_is_alone),
+        cmocka_unit_test(test_only_known_versions_are_asked_to_split),
+        cmocka_unit_test(test_a_split_must_be_able_to_save_a_record),
+        cmocka_unit_test(test_a_batch_that_returns_unsplit_is_rejected),
+        cmocka_unit_test(test_records_that_are_sent_again_count_once_as_usage),
+        cmocka_unit_test(test_librdkafka_gets_a_single_error_twice),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
