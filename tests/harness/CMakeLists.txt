@@ -164,14 +164,15 @@ foreach(name IN ITEMS deferral_after_event standing_is_best replica_is_better de
 endforeach()
 
 # Idempotent producers whose batches are rejected.
-target_sources(cluster_sim PRIVATE rejections.c)
-foreach(name IN ITEMS txn_note_unstored txn_gap_cause)
+target_sources(cluster_sim PRIVATE rejections.c splitting.c)
+foreach(name IN ITEMS txn_note_unstored txn_gap_cause txn_ask_to_split)
   target_link_options(cluster_sim PRIVATE "LINKER:--wrap=${name}")
 endforeach()
 add_test(NAME cluster_sim_edition COMMAND cluster_sim --edition --mix --count 6 --quiet)
 set_tests_properties(cluster_sim_edition PROPERTIES TIMEOUT 600 LABELS "unit;slow")
 add_test(NAME cluster_sim_rejections COMMAND cluster_sim --rejections --count 8 --quiet)
-set_tests_properties(cluster_sim_rejections PROPERTIES TIMEOUT 600 LABELS "unit;slow")
+add_test(NAME cluster_sim_splitting COMMAND cluster_sim --splitting --count 8 --quiet)
+set_tests_properties(cluster_sim_rejections cluster_sim_splitting PROPERTIES TIMEOUT 600 LABELS "unit;slow")
 
 # One client fills the tables that all share.
 target_sources(cluster_sim PRIVATE careless.c careless_jobs.c)
