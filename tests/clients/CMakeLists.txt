@@ -47,6 +47,11 @@ add_test(NAME once_flink
          COMMAND ${WRIT_PYTHON} -B ${CMAKE_CURRENT_SOURCE_DIR}/once/run $<TARGET_FILE:writ> ${CMAKE_BINARY_DIR}/clients flink flink-ids)
 set_tests_properties(once_clients once_flink PROPERTIES RESOURCE_LOCK once TIMEOUT 900 LABELS soak SKIP_RETURN_CODE 77)
 
+# The valid records around an invalid one, from Java's producer, Spring, Kafka Streams and Kafka Connect.
+add_test(NAME clients_neighbours
+         COMMAND ${WRIT_PYTHON} -B ${CMAKE_CURRENT_SOURCE_DIR}/neighbours/run $<TARGET_FILE:writ> ${CMAKE_BINARY_DIR}/clients)
+set_tests_properties(clients_neighbours PROPERTIES TIMEOUT 1200 LABELS soak SKIP_RETURN_CODE 77)
+
 # The reason for a rejection in Spark's log.
 add_test(NAME clients_spark
          COMMAND ${WRIT_PYTHON} -B ${CMAKE_CURRENT_SOURCE_DIR}/spark/run $<TARGET_FILE:writ> ${CMAKE_BINARY_DIR}/clients)
