@@ -240,17 +240,17 @@ WRAPPED(bool, quarantine_decide, struct broker *b, struct produce_part *part)
     return __real_quarantine_decide(b, part);
 }
 
-WRAPPED(int16_t, sequence_check, struct broker *b, const struct produce_part *part,
-        struct txn_stored *stored, const char **message)
+WRAPPED(struct sequence_result, sequence_check, struct broker *b, const struct produce_part *part)
 {
+    const struct sequence_result next = {0};
     if (plant == PLANT_NO_DUPLICATES)
-        return 0;
-    int16_t answer = __real_sequence_check(b, part, stored, message);
+        return next;
+    struct sequence_result answer = __real_sequence_check(b, part);
     struct txn_batch t = sequence_batch(&part->batch);
-    bool gap = answer > 0 && answer != WIRE_E_INVALID_PRODUCER_EPOCH;
+    bool fenced = answer.error == WIRE_E_INVALID_PRODUCER_EPOCH, gap = answer.error && !fenced;
     if (plant == PLANT_GAP_ACCEPTED && gap && txn_is_ahead(part->partition->producers, &t))
-        return 0;
-    return plant == PLANT_NOT_FENCED && answer == WIRE_E_INVALID_PRODUCER_EPOCH ? 0 : answer;
+        return next;
+    return plant == PLANT_NOT_FENCED && fenced ? next : answer;
 }
 
 WRAPPED(int64_t, plog_stable_offset, const struct plog *p)

@@ -10,11 +10,11 @@
 
 /* ---- partitions ---- */
 
-WRAPPED(int16_t, gate_check, struct broker *b, struct partition *p, struct txn_gate *g)
+WRAPPED(struct gate_result, gate_check, struct broker *b, struct partition *p, struct txn_gate *g)
 {
-    int16_t found = __real_gate_check(b, p, g);
-    bool late = !p->coordinator && found == WIRE_E_INVALID_TXN_STATE;
-    return exact_planted(PLANT_LATE_PRODUCE_TAKEN) && late ? 0 : found;
+    struct gate_result found = __real_gate_check(b, p, g);
+    bool late = !p->coordinator && found.error == WIRE_E_INVALID_TXN_STATE;
+    return exact_planted(PLANT_LATE_PRODUCE_TAKEN) && late ? (struct gate_result){0} : found;
 }
 
 WRAPPED(void, gate_doom, struct broker *b, struct partition *p, struct produce_part *part)

@@ -35,8 +35,10 @@ static bool list_if_known(struct broker *b, struct produce_part *part, const str
 {
     uint8_t first[WIRE_IDEMPOTENCY_BYTES];
     int64_t offset = once_memory_find_key(b, part->partition, k->id, first);
-    if (offset < 0 || offset >= part->partition->high_watermark)
-        return offset < 0;
+    if (offset < 0)
+        return true;
+    if (offset >= part->partition->high_watermark) /* a change of leader can still lose it */
+        return false;
     bool quarantined = first[LAST_BYTE] & QUARANTINED_BIT;
     first[LAST_BYTE] &= (uint8_t)~QUARANTINED_BIT;
     if (memcmp(first, k->id, sizeof first) != 0)

@@ -305,32 +305,33 @@ static bool part_store(struct broker *b, struct produce_part *part)
     return true;
 }
 
-static int16_t part_sequence(struct broker *b, struct produce_part *part, struct txn_stored *stored,
-                             const char **message)
+static struct sequence_result part_sequence(struct broker *b, struct produce_part *part)
 {
     if (!part_is_redrive(part)) {
-        int16_t error = sequence_check(b, part, stored, message);
-        if (error < 0)
-            stored->base_offset = once_offset_again(b, part, stored->base_offset);
-        return error > 0 && once_is_stored_rest(b, part, stored) ? -1 : error;
+        struct sequence_result r = sequence_check(b, part);
+        if (r.is_duplicate)
+            r.stored.base_offset = once_offset_again(b, part, r.stored.base_offset);
+        if (r.error && once_is_stored_rest(b, part, &r.stored))
+            return (struct sequence_result){.is_duplicate = true, .stored = r.stored};
+        return r;
     }
     if (!part->job->error)
         produce_tell_returned(part);
-    return sequence_returned(b, part, stored, message);
+    return sequence_returned(b, part);
 }
 
-/* 0: it is in no transaction and need not be, or in one that may write here. */
-static int16_t part_gate(struct broker *b, struct produce_part *part)
+/* No error: it is in no transaction and need not be, or in one that may write here. */
+static struct gate_result part_gate(struct broker *b, struct produce_part *part)
 {
     const struct wire_batch *batch = &part->batch;
     if (part->gate.id.p)
         return gate_check(b, part->partition, &part->gate);
     if (batch->producer_id < 0 || !part->partition->outcomes)
-        return 0;
+        return (struct gate_result){0};
     struct txn_writer w = txn_outcomes_writer(part->partition->outcomes, batch->producer_id);
-    return w.last.epoch > batch->producer_epoch ? WIRE_E_PRODUCER_FENCED
-           : w.open_offset >= 0                 ? WIRE_E_INVALID_TXN_STATE
-                                                : 0;
+    if (w.last.epoch > batch->producer_epoch)
+        return (struct gate_result){.error = WIRE_E_PRODUCER_FENCED};
+    return (struct gate_result){.error = w.open_offset >= 0 ? WIRE_E_INVALID_TXN_STATE : 0};
 }
 
 static void part_refuse_gate(struct broker *b, struct produce_part *part, int16_t error)
@@ -424,25 +425,23 @@ static bool part_decide(struct broker *b, struct produce_part *part)
     if (!append_is_validated(origin))
         return part_decide_unvalidated(b, part);
     const struct admit_job *job = part->job;
-    struct txn_stored stored;
-    const char *message = NULL;
-    int16_t gate = part_gate(b, part);
-    if (gate == TXN_WAIT)
+    struct gate_result gate = part_gate(b, part);
+    if (gate.must_wait)
         return false;
-    int16_t sequence = part_sequence(b, part, &stored, &message);
+    struct sequence_result sequence = part_sequence(b, part);
     const char *why = NULL;
     enum idempotency_result keys =
-        sequence < 0 || gate ? IDEMPOTENCY_NEW : idempotency_check(b, part, &why);
+        sequence.is_duplicate || gate.error ? IDEMPOTENCY_NEW : idempotency_check(b, part, &why);
     if (keys == IDEMPOTENCY_WAIT)
         return false;
     if (origin == APPEND_REDRIVE_DRY_RUN && !job->error)
         return part_finish_dry_run(b, part);
-    if (sequence < 0) {
-        part_is_duplicate(b, part, stored.base_offset, stored.last_offset);
+    if (sequence.is_duplicate) {
+        part_is_duplicate(b, part, sequence.stored.base_offset, sequence.stored.last_offset);
     } else if (link_forbids_writes(p->topic->view->link)) {
         linked_reject(b, part);
-    } else if (gate) {
-        part_refuse_gate(b, part, gate);
+    } else if (gate.error) {
+        part_refuse_gate(b, part, gate.error);
     } else if (keys == IDEMPOTENCY_PUT_OFF) {
         part_put_off(b, part, why);
     } else if (keys == IDEMPOTENCY_LISTED) { /* also if the records are no longer valid */
@@ -458,8 +457,8 @@ static bool part_decide(struct broker *b, struct produce_part *part)
             produce_refuse_records(b, part, job->error, job->refusal, job->refusals_n);
         else
             produce_refuse(b, part, job->error, job->message);
-    } else if (sequence) {
-        produce_refuse(b, part, sequence, message);
+    } else if (sequence.error) {
+        produce_refuse(b, part, sequence.error, sequence.message);
     } else if (!lease_holds(b, p)) {
         part_refuse_stale(b, part);
     } else if (part->acks == -1 && !replica_leader_accepts(p->lead)) {

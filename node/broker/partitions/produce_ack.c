@@ -1,5 +1,13 @@
-/* Holds appended batches and their duplicates until they can be acknowledged: when the high
- * watermark has passed them (acks=all), or when they are on this node's disk (acks=1). */
+/* Holds appended batches and their duplicates until they can be acknowledged. That takes two
+ * things:
+ *
+ * 1. The batch's last record is safe enough for the producer's `acks`. With acks=all, the high
+ *    watermark has passed it, so every in-sync replica has it (replica/leader.c). With acks=1, it
+ * is below the stable offset of this node's log (log/store.h). With acks=0, nothing is awaited.
+ * 2. At that moment, this node has any lease that the topic needs (broker/lease.h).
+ *
+ * A duplicate waits for its original, which may not be safe yet either. If this node stops leading
+ * first, produce_fail_all responds with an error, because the next leader may lack the batch. */
 #include "broker/lease.h"
 #include "broker/partitions/produce_queue.h"
 #include "broker/partitions/produce_steps.h"
@@ -7,25 +15,29 @@
 static int64_t part_reached(const struct produce_part *part)
 {
     const struct partition *p = part->partition;
-    return part->acks == -1 ? p->high_watermark : plog_stable_offset(p->log);
+    if (part->acks == -1)
+        return p->high_watermark;
+    return plog_stable_offset(p->log);
 }
 
-/* The final check before a record is acknowledged: this node's lease must still be valid. */
+/* The lease is checked again, because it may have expired since the append. The controller may then
+ * have reported a new contract as being in force, and this batch was validated under the old one.
+ */
 static void part_acknowledge(struct broker *b, struct produce_part *part)
 {
     ASSERT(part->acks == 0 || part_reached(part) >= part->needed_offset);
     const struct partition *p = part->partition;
-    if (lease_holds(b, p)) {
-        if (p->topic->view->log_append_time &&
-            part->append_time_ms < 0) /* duplicate: use the original's time */
-            plog_time_at(b->store, p->log, part->needed_offset - 1, &part->append_time_ms, NULL);
-        produce_answer(b, part, 0);
+    if (!lease_holds(b, p)) {
+        b->metrics.lease_refusals++;
+        produce_refuse(b, part, WIRE_E_NOT_ENOUGH_REPLICAS,
+                       "catalogue.stale: this node lost contact with the cluster before the record "
+                       "could be acknowledged; send it again");
         return;
     }
-    b->metrics.lease_refusals++;
-    produce_refuse(b, part, WIRE_E_NOT_ENOUGH_REPLICAS,
-                   "catalogue.stale: this node lost contact with the cluster before the record "
-                   "could be acknowledged; send it again");
+    /* Only a duplicate has no time of its own, and reports its original's. */
+    if (p->topic->view->log_append_time && part->append_time_ms < 0)
+        plog_time_at(b->store, p->log, part->needed_offset - 1, &part->append_time_ms, NULL);
+    produce_answer(b, part, 0);
 }
 
 /* The stored batch remains, and a retry finds it (KIP-98). */
@@ -35,6 +47,7 @@ static void part_expire(struct broker *b, struct produce_part *part)
     struct produce_queue *q = &part->partition->ack;
     struct produce_part *before = NULL, *at = q->first;
     while (at != part) {
+        ASSERT(at); /* only parts with acks=all have a deadline */
         before = at;
         at = at->next;
     }
@@ -84,6 +97,7 @@ static void part_set_timeout(struct broker *b, struct produce_part *part)
 void produce_wait(struct broker *b, struct produce_part *part)
 {
     struct partition *p = part->partition;
+    ASSERT(part->state != PART_APPENDED && part->state != PART_ANSWERED);
     span_stored(b, part);
     if (part_reached(part) >= part->needed_offset || part->acks == 0) {
         part_acknowledge(b, part);
@@ -99,10 +113,15 @@ void produce_wait(struct broker *b, struct produce_part *part)
     queue_insert(part->acks == -1 ? &p->ack : &p->ack_local, part);
 }
 
+/* The queue is in the order of needed_offset, so no later part can be due before the first. */
 static void queue_acknowledge(struct broker *b, struct produce_queue *q)
 {
-    while (q->first && q->first->needed_offset <= part_reached(q->first))
-        part_acknowledge(b, queue_pop(q));
+    while (q->first && q->first->needed_offset <= part_reached(q->first)) {
+        struct produce_part *part = queue_pop(q);
+        ASSERT(part->state == PART_APPENDED);
+        ASSERT(!q->first || q->first->needed_offset >= part->needed_offset);
+        part_acknowledge(b, part);
+    }
 }
 
 void produce_acknowledge(struct broker *b, struct partition *p)

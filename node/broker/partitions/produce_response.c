@@ -26,6 +26,7 @@ static bool dooms(const struct produce_part *part)
 void produce_answer(struct broker *b, struct produce_part *part, int16_t error)
 {
     struct partition *p = part->partition;
+    ASSERT(p && part->state != PART_ANSWERED); /* each part releases its append once */
     part->error = error;
     part->state = PART_ANSWERED;
     part->start_offset = p->lead ? start_for_clients(p) : -1;
@@ -146,9 +147,12 @@ static void spared_tell(struct broker *b, const struct produce_part *part, struc
 {
     struct topic_row *t = part->partition->topic;
     bool away = part->job && part->job->away && j.code != VERDICT_ACKS_REQUIRED;
-    (away ? t->counters.quarantined : t->counters.shadow)[j.code] += count;
-    if (away)
+    if (away) {
+        t->counters.quarantined[j.code] += count;
         produce_flow_rejected(b, part, j.key_id, count);
+    } else {
+        t->counters.shadow[j.code] += count;
+    }
     bool is_traced = away && count == 1 && (j.correlation_id.n || j.id_keys.n);
     if (!is_traced && !spared_may_be_told(b, t))
         return;
@@ -376,9 +380,11 @@ static void count_neighbours(struct broker *b, const struct produce_part *part,
     if (!t->view->governed || unlisted == 0)
         return;
     /* The replay check, which follows a successful validation, stops at the limit. */
-    uint32_t valid = part->job && part->job->error ? part->job->valid_n
-                     : n < ADMIT_REFUSALS_MAX      ? unlisted
-                                                   : 0;
+    uint32_t valid = 0;
+    if (part->job && part->job->error)
+        valid = part->job->valid_n;
+    else if (n < ADMIT_REFUSALS_MAX)
+        valid = unlisted;
     t->counters.neighbours += valid;
     produce_flow_neighbours(b, part, slice_str(refusal->key_id), valid);
 }

@@ -105,10 +105,12 @@ static bool quarantine_is_stale(const struct broker *b, struct partition *p,
         return true;
     if (correlation_id >= 0 || epoch < 0) /* it cannot be ordered */
         return false;
-    if (b->now_ms < last->until_ms && last->partition == q->from_partition &&
-        last->is_queue == is_queue &&
-        (epoch < last->leader_epoch || (epoch == last->leader_epoch &&
-                                        !peer_call_is_later(correlation_id, last->correlation_id))))
+    bool has_same_sender = b->now_ms < last->until_ms && last->partition == q->from_partition &&
+                           last->is_queue == is_queue;
+    if (has_same_sender && epoch < last->leader_epoch)
+        return true;
+    if (has_same_sender && epoch == last->leader_epoch &&
+        !peer_call_is_later(correlation_id, last->correlation_id))
         return true;
     p->sender = (struct partition_sender){q->from_partition, epoch, correlation_id, is_queue,
                                           b->now_ms + BROKER_QUARANTINE_SENDER_MS};
@@ -174,13 +176,13 @@ static bool quarantine_is_from_leader(const struct broker *b, const struct produ
 }
 
 /* Rejected records belong to the transaction that sent them. */
-static int16_t quarantine_gate(struct broker *b, struct produce_part *part)
+static struct gate_result quarantine_gate(struct broker *b, struct produce_part *part)
 {
     const struct append *a = part->append;
     if (!(part->batch.attributes & WIRE_BATCH_TRANSACTIONAL))
-        return 0;
+        return (struct gate_result){0};
     if (!a->transactional_id.p || a->source.transaction < 0)
-        return WIRE_E_INVALID_TXN_STATE;
+        return (struct gate_result){.error = WIRE_E_INVALID_TXN_STATE};
     if (!part->gate.id.p)
         part->gate = (struct txn_gate){.id = a->transactional_id,
                                        .producer_id = part->batch.producer_id,
@@ -201,35 +203,51 @@ static bool quarantine_has(const struct broker *b, const struct produce_part *pa
             txn_find_by_sequence(p->producers, sequence_batch(&part->batch), stored));
 }
 
+/* Returns false if the batch must wait. */
+static bool quarantine_store(struct broker *b, struct produce_part *part)
+{
+    bool lacks_replicas = part->acks == -1 && !replica_leader_accepts(part->partition->lead);
+    bool lacks_space = store_is_full(b->store) || part->batch.bytes.n > store_room_max(b->store);
+    if (lacks_replicas || lacks_space) {
+        produce_refuse(b, part, WIRE_E_NOT_ENOUGH_REPLICAS, NULL);
+        return true;
+    }
+    if (store_room(b->store) < part->batch.bytes.n)
+        return false;
+    /* The gate is checked last, so that the transaction cannot end between it and the append. */
+    struct gate_result gate = quarantine_gate(b, part);
+    if (gate.must_wait)
+        return false;
+    if (gate.error) {
+        produce_refuse(b, part, gate.error, NULL);
+        return true;
+    }
+    produce_store(b, part, part->append->buf, &part->batch);
+    produce_wait(b, part);
+    return true;
+}
+
 /* A producer's retry after a lost response arrives here with the same sequence number. Gaps in
  * the sequence are normal: those batches had no rejected records. */
 bool quarantine_decide(struct broker *b, struct produce_part *part)
 {
-    struct partition *p = part->partition;
     struct txn_stored stored;
     struct err why = {0};
-    int16_t gate;
     if (wire_batch_parse(part->batch.bytes, &part->batch, &why) ||
         wire_batch_check(&part->batch, &why)) {
         produce_refuse(b, part, WIRE_E_INVALID_RECORD, why.msg);
-    } else if (!quarantine_is_from_leader(b, part)) {
-        produce_refuse(b, part, WIRE_E_NOT_LEADER_OR_FOLLOWER, NULL);
-    } else if (quarantine_has(b, part, &stored)) {
-        p->topic->counters.duplicates++;
-        part->base_offset = stored.base_offset;
-        part->needed_offset = stored.last_offset + 1;
-        produce_wait(b, part);
-    } else if ((part->acks == -1 && !replica_leader_accepts(p->lead)) || store_is_full(b->store) ||
-               part->batch.bytes.n > store_room_max(b->store)) {
-        produce_refuse(b, part, WIRE_E_NOT_ENOUGH_REPLICAS, NULL);
-    } else if (store_room(b->store) < part->batch.bytes.n ||
-               (gate = quarantine_gate(b, part)) == TXN_WAIT) {
-        return false;
-    } else if (gate) {
-        produce_refuse(b, part, gate, NULL);
-    } else {
-        produce_store(b, part, part->append->buf, &part->batch);
-        produce_wait(b, part);
+        return true;
     }
+    if (!quarantine_is_from_leader(b, part)) {
+        produce_refuse(b, part, WIRE_E_NOT_LEADER_OR_FOLLOWER, NULL);
+        return true;
+    }
+    if (!quarantine_has(b, part, &stored))
+        return quarantine_store(b, part);
+    /* The first copy may not be replicated yet, so the duplicate waits for it. */
+    part->partition->topic->counters.duplicates++;
+    part->base_offset = stored.base_offset;
+    part->needed_offset = stored.last_offset + 1;
+    produce_wait(b, part);
     return true;
 }

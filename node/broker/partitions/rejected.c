@@ -86,9 +86,13 @@ static bool may_be_rejections(const struct produce_part *part, const struct txn_
     enum txn_gap_cause cause = txn_gap_cause(p->producers, t, transaction);
     int64_t last_offset = txn_last_offset(p->producers, t->producer_id);
     bool validates = topic->contract || view_is_ladder(topic);
-    return (cause == TXN_GAP_REJECTION || (cause == TXN_GAP_FORMER_LEADER && validates)) &&
-           last_offset >= 0 && !may_have_lost_batches(p, last_offset) &&
-           !continues_transaction(part);
+    bool has_cause = cause == TXN_GAP_REJECTION || (cause == TXN_GAP_FORMER_LEADER && validates);
+    if (!has_cause)
+        return false;
+    if (last_offset < 0) /* sequence.c decides where an unknown producer may begin */
+        return false;
+    /* A transaction with a gap would commit without the missing records. */
+    return !may_have_lost_batches(p, last_offset) && !continues_transaction(part);
 }
 
 /* A client that still has an earlier batch sends it before it repeats this one, except while it

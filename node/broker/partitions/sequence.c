@@ -170,96 +170,105 @@ static int16_t check_room(struct broker *b, const struct produce_part *part, enu
     return refusing ? WIRE_E_NOT_ENOUGH_REPLICAS : 0;
 }
 
-int16_t sequence_check(struct broker *b, const struct produce_part *part, struct txn_stored *stored,
-                       const char **message)
+static const struct sequence_result in_sequence = {0};
+
+static struct sequence_result sequence_error(int16_t error, const char *message)
 {
+    return (struct sequence_result){.error = error, .message = message};
+}
+
+struct sequence_result sequence_check(struct broker *b, const struct produce_part *part)
+{
+    struct txn_stored stored;
+    const char *message = NULL;
     struct partition *p = part->partition;
     const struct wire_batch *batch = &part->batch;
     if (batch->producer_id < 0)
-        return 0;
+        return in_sequence;
     static const char early[] =
         "earlier batches of this producer have not arrived yet; send this one again after them";
     struct txn_batch t = sequence_batch(batch);
-    enum txn_answer answer = classify_batch(b, p, &t, stored);
-    int16_t full = check_room(b, part, answer, message);
+    enum txn_answer answer = classify_batch(b, p, &t, &stored);
+    int16_t full = check_room(b, part, answer, &message);
     if (full) {
         sequence_put_off(b, p, batch, full);
-        return full;
+        return sequence_error(full, message);
     }
     if (answer == TXN_OUT_OF_ORDER || answer == TXN_UNKNOWN_PRODUCER) {
         int64_t transaction = transaction_of(p, batch);
         if (txn_follows_rejected(p->producers, &t, transaction))
-            return 0;
+            return in_sequence;
         enum rejected_gap gap = rejected_check_gap(b, part, transaction);
         if (gap == REJECTED_GAP_SKIPPED)
-            return 0;
+            return in_sequence;
         if (gap == REJECTED_GAP_UNSURE) {
-            *message = "an earlier batch of this producer is missing, and may have been rejected; "
-                       "send this one again";
-            return b->now_ms - p->put_off_ms < BROKER_GAP_MS ? p->put_off_error
-                                                             : WIRE_E_NOT_LEADER_OR_FOLLOWER;
+            return sequence_error(
+                b->now_ms - p->put_off_ms < BROKER_GAP_MS ? p->put_off_error
+                                                          : WIRE_E_NOT_LEADER_OR_FOLLOWER,
+                "an earlier batch of this producer is missing, and may have been rejected; "
+                "send this one again");
         }
     }
     if (answer == TXN_OUT_OF_ORDER && gap_spans_failover(p, &t))
         answer = TXN_UNKNOWN_PRODUCER;
     switch (answer) {
     case TXN_NEXT:
-        return 0;
+        return in_sequence;
     case TXN_DUPLICATE:
-        return -1;
+        return (struct sequence_result){.is_duplicate = true, .stored = stored};
     case TXN_OUT_OF_ORDER:
         if (txn_is_ahead(p->producers, &t) && gap_may_close(b, p, &t)) {
-            *message = early;
-            return p->put_off_error;
+            return sequence_error(p->put_off_error, early);
         }
         if (p->replicated && !lease_confirmed(b)) { /* a new leader may have what is missing */
-            *message = early;
-            return WIRE_E_NOT_LEADER_OR_FOLLOWER;
+            return sequence_error(WIRE_E_NOT_LEADER_OR_FOLLOWER, early);
         }
-        *message = "the batch's sequence number is not the next one for its producer";
-        return WIRE_E_OUT_OF_ORDER_SEQUENCE_NUMBER;
+        return sequence_error(WIRE_E_OUT_OF_ORDER_SEQUENCE_NUMBER,
+                              "the batch's sequence number is not the next one for its producer");
     case TXN_INVALID_EPOCH:
-        *message = "the producer has a newer epoch";
-        return WIRE_E_INVALID_PRODUCER_EPOCH;
+        return sequence_error(WIRE_E_INVALID_PRODUCER_EPOCH, "the producer has a newer epoch");
     case TXN_UNKNOWN_PRODUCER:
-        *message = early;
-        return may_begin_here(b, p, &t) ? 0 : WIRE_E_NOT_LEADER_OR_FOLLOWER;
+        if (may_begin_here(b, p, &t))
+            return in_sequence;
+        return sequence_error(WIRE_E_NOT_LEADER_OR_FOLLOWER, early);
     case TXN_FULL:
         break;
     }
     UNREACHABLE();
 }
 
-int16_t sequence_returned(struct broker *b, const struct produce_part *part,
-                          struct txn_stored *stored, const char **message)
+struct sequence_result sequence_returned(struct broker *b, const struct produce_part *part)
 {
+    struct txn_stored stored;
+    const char *message = NULL;
     struct partition *p = part->partition;
     const struct wire_batch *batch = &part->batch;
     if (batch->producer_id < 0) {
-        *message = "a redriven batch needs a producer id, by which a repetition is recognized";
-        return WIRE_E_INVALID_RECORD;
+        return sequence_error(
+            WIRE_E_INVALID_RECORD,
+            "a redriven batch needs a producer id, by which a repetition is recognized");
     }
     struct txn_batch t = sequence_batch(batch);
-    enum txn_answer answer = txn_check(p->producers, &t, b->now_ms, stored);
-    int16_t full = check_room(b, part, answer, message);
+    enum txn_answer answer = txn_check(p->producers, &t, b->now_ms, &stored);
+    int16_t full = check_room(b, part, answer, &message);
     if (full)
-        return full;
+        return sequence_error(full, message);
     switch (answer) {
     case TXN_DUPLICATE:
-        return -1;
+        return (struct sequence_result){.is_duplicate = true, .stored = stored};
     case TXN_NEXT:
     case TXN_UNKNOWN_PRODUCER:
-        return 0;
+        return in_sequence;
     case TXN_OUT_OF_ORDER:
         if (txn_is_ahead(p->producers, &t))
-            return 0;
+            return in_sequence;
         break;
     case TXN_INVALID_EPOCH:
     case TXN_FULL:
         break;
     }
-    *message = "these records were already redriven: another redrive is running";
-    return WIRE_E_OUT_OF_ORDER_SEQUENCE_NUMBER;
+    return sequence_error(WIRE_E_OUT_OF_ORDER_SEQUENCE_NUMBER,
+                          "these records were already redriven: another redrive is running");
 }
 
 void sequence_appended(struct broker *b, struct partition *p, const struct wire_batch *batch,

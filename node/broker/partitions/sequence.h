@@ -21,14 +21,20 @@ static inline struct txn_batch sequence_batch(const struct wire_batch *batch)
  * original. Gaps are evaluated later, when the batch reaches the head of the queue. */
 bool sequence_is_stored(const struct broker *b, struct partition *p, const struct wire_batch *batch,
                         struct txn_stored *stored);
-/* Checks the batch at the head of the queue. Returns 0 if it is next in sequence or not
- * idempotent, -1 if it is a duplicate of *stored, or else the Kafka error. */
-int16_t sequence_check(struct broker *b, const struct produce_part *part, struct txn_stored *stored,
-                       const char **message);
+
+/* All zero: the batch is next in sequence, or not idempotent. */
+struct sequence_result {
+    bool is_duplicate; /* of `stored` */
+    struct txn_stored stored;
+    int16_t error; /* Kafka's; 0 for a duplicate */
+    const char *message;
+};
+
+/* Checks the batch at the head of the queue. */
+struct sequence_result sequence_check(struct broker *b, const struct produce_part *part);
 /* Like sequence_check, for a batch redriven from the quarantine. Gaps are allowed, and no batch
  * is stored twice. */
-int16_t sequence_returned(struct broker *b, const struct produce_part *part,
-                          struct txn_stored *stored, const char **message);
+struct sequence_result sequence_returned(struct broker *b, const struct produce_part *part);
 void sequence_appended(struct broker *b, struct partition *p, const struct wire_batch *batch,
                        int64_t base_offset);
 /* On a leader: charges the batch's producer to the sender, unless it has a holder. */

@@ -61,10 +61,12 @@ static void commit_resume(struct broker *b, struct request_row *row)
     struct commit_work *work = row->work;
     struct coordinator *c;
     int16_t error = groups_find(b, work->commit.group_id, true, &c);
-    if (!error)
-        error = gate_check(b, c->partition, &work->gate);
-    if (error == TXN_WAIT)
-        return;
+    if (!error) {
+        struct gate_result gate = gate_check(b, c->partition, &work->gate);
+        if (gate.must_wait)
+            return;
+        error = gate.error;
+    }
     if (error) {
         commit_answer(b, row, error);
         return;

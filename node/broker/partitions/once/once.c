@@ -41,8 +41,22 @@ static size_t ids_count(const struct admit_job *job)
     return n;
 }
 
+/* The number of leading records whose first copies are the last records of the log, in order. */
+static size_t count_front(const struct firsts *f, size_t records_n, int64_t end)
+{
+    if (f->offset[0] < 0 || f->offset[0] >= end || (uint64_t)(end - f->offset[0]) > records_n)
+        return 0;
+    size_t front = (size_t)(end - f->offset[0]);
+    for (size_t i = 1; i < front; i++)
+        if (f->offset[i] != f->offset[0] + (int64_t)i)
+            return 0;
+    return front;
+}
+
 /* Looks for first copies in this partition and earlier in the batch. To find the latter, new IDs
- * are added temporarily as if they were stored. */
+ * are added temporarily as if they were stored. A copy in an aborted transaction does not count.
+ * The search ends at a copy that may still be aborted, and returns that outcome: dropping the
+ * record as a repeat could lose it. */
 static enum txn_outcome firsts_find(struct broker *b, const struct produce_part *part,
                                     struct firsts *f)
 {
@@ -54,12 +68,17 @@ static enum txn_outcome firsts_find(struct broker *b, const struct produce_part 
     for (size_t i = 0; i < job->signatures_n && worst == TXN_OUTCOME_COUNTS; i++) {
         const struct admit_id *id = &job->id_of[i];
         int64_t at = id->present ? once_memory_find(b, p, id->bytes) : -1;
-        enum txn_outcome outcome =
-            at >= 0 && at < end ? txn_outcome_of(b, p, at, &asker) : TXN_OUTCOME_COUNTS;
-        f->offset[i] = at = outcome == TXN_OUTCOME_ABORTED ? -1 : at;
-        worst = outcome == TXN_OUTCOME_ABORTED ? worst : outcome;
+        if (at >= 0 && at < end) {
+            enum txn_outcome outcome = txn_outcome_of(b, p, at, &asker);
+            if (outcome == TXN_OUTCOME_ABORTED)
+                at = -1;
+            else
+                worst = outcome;
+        }
+        f->offset[i] = at;
         f->repeats += at >= 0;
-        f->most = at < end && at > f->most ? at : f->most;
+        if (at < end && at > f->most)
+            f->most = at;
         if (at >= 0 || !id->present)
             continue;
         f->news++;
@@ -69,11 +88,8 @@ static enum txn_outcome firsts_find(struct broker *b, const struct produce_part 
             f->full = true;
     }
     txn_once_truncate(p->once->ids, end);
-    int64_t front = f->offset[0] >= 0 ? end - f->offset[0] : 0;
-    while (worst == TXN_OUTCOME_COUNTS && (int64_t)f->front < front &&
-           f->front < job->signatures_n && f->offset[f->front] == f->offset[0] + (int64_t)f->front)
-        f->front++;
-    f->front = (int64_t)f->front == front ? f->front : 0;
+    if (worst == TXN_OUTCOME_COUNTS)
+        f->front = count_front(f, job->signatures_n, end);
     return worst;
 }
 
@@ -130,7 +146,10 @@ static enum once_result firsts_decide(struct produce_part *part, const struct fi
         named[i] = front ? i < f->front : f->offset[i] >= 0;
     mem_free(job->repeats);
     job->repeats = NULL;
-    *(front ? &job->stored : &job->repeats) = named;
+    if (front)
+        job->stored = named;
+    else
+        job->repeats = named;
     return ONCE_JUDGE;
 }
 
@@ -210,10 +229,12 @@ enum once_result once_check(struct broker *b, struct produce_part *part, const c
     else
         result = once_find(b, part, &f, why);
     mem_free(f.offset);
-    if (result == ONCE_PUT_OFF)
-        ++*(*why == no_room ? &b->partitions.once.full : &b->partitions.once.undecided);
-    if (result == ONCE_PUT_OFF && *why == no_room)
+    if (result == ONCE_PUT_OFF && *why == no_room) {
+        b->partitions.once.full++;
         once_memory_note_full(b, p->topic);
+    } else if (result == ONCE_PUT_OFF) {
+        b->partitions.once.undecided++;
+    }
     return result;
 }
 

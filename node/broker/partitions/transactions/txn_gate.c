@@ -70,35 +70,43 @@ void gate_wake_part(struct broker *b, struct txn_gate *g)
     partition_note(b, OWNER_OF(g, struct produce_part, gate)->partition, CHANGED_HEAD);
 }
 
-/* Returns TXN_WAIT if the partition's own state is not enough to decide. */
-static int16_t gate_look(const struct broker *b, const struct partition *p, struct txn_gate *g)
+/* Decides by the partition's own state, if that is enough. */
+static struct gate_result gate_look(const struct broker *b, const struct partition *p,
+                                    struct txn_gate *g)
 {
     int64_t permitted =
         txn_outcomes_permitted(p->outcomes, g->producer_id, g->epoch, p->leader_epoch);
-    if (permitted >= 0 && (g->number < 0 || g->number == permitted) &&
+    /* A write that has waited must not enter a later transaction of its producer. */
+    bool is_its_transaction = permitted >= 0 && (g->number < 0 || g->number == permitted);
+    if (is_its_transaction &&
         txn_outcomes_permit_is_of(p->outcomes, g->producer_id, hash_bytes(g->id, b->config.seed))) {
         g->number = permitted;
         if (txn_outcomes_takes_batch(p->outcomes, g->producer_id))
-            return 0;
+            return (struct gate_result){0};
         log_limit("broker", "open transactions in a partition", "too many transactions are open",
                   LOG_S("topic", p->topic->name), LOG_I("partition", p->index),
                   LOG_I("most", TXN_OPEN_MAX));
-        return WIRE_E_COORDINATOR_NOT_AVAILABLE;
+        return (struct gate_result){.error = WIRE_E_COORDINATOR_NOT_AVAILABLE};
     }
     struct txn_last last = txn_outcomes_writer(p->outcomes, g->producer_id).last;
     if (last.epoch > g->epoch)
-        return WIRE_E_PRODUCER_FENCED;
-    return g->number >= 0 && last.number >= g->number ? WIRE_E_INVALID_TXN_STATE : TXN_WAIT;
+        return (struct gate_result){.error = WIRE_E_PRODUCER_FENCED};
+    /* Its marker is in the log, so no further one would end the write. */
+    if (g->number >= 0 && last.number >= g->number)
+        return (struct gate_result){.error = WIRE_E_INVALID_TXN_STATE};
+    return (struct gate_result){.must_wait = true};
 }
 
-int16_t gate_check(struct broker *b, struct partition *p, struct txn_gate *g)
+struct gate_result gate_check(struct broker *b, struct partition *p, struct txn_gate *g)
 {
-    int16_t found = gate_look(b, p, g);
-    if (found != TXN_WAIT || g->error)
-        return found != TXN_WAIT ? found : g->error;
+    struct gate_result found = gate_look(b, p, g);
+    if (!found.must_wait)
+        return found;
+    if (g->error)
+        return (struct gate_result){.error = g->error};
     if (!g->question)
         question_new(b, p, g, g->joins ? TXN_JOIN : TXN_ASK);
-    return TXN_WAIT;
+    return found;
 }
 
 static void doom_answered(struct broker *b, struct txn_gate *g)
@@ -144,7 +152,7 @@ void gate_hear(struct broker *b, const struct wire_txn_post *post)
         return;
     /* A permit is not usable yet if the coordinator's view or a marker is lagging. */
     if (passes_soon(error) ||
-        (!error && q->post.kind != TXN_DOOM && p && gate_look(b, p, q->gate) == TXN_WAIT))
+        (!error && q->post.kind != TXN_DOOM && p && gate_look(b, p, q->gate).must_wait))
         question_again(b, q, BROKER_TXN_ASK_SOON_MS);
     else
         question_end(b, q, error);

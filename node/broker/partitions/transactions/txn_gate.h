@@ -21,10 +21,15 @@ struct txn_gate {
     void (*answered)(struct broker *b, struct txn_gate *g);
 };
 
-/* Returns 0 if the write may be stored now. On TXN_WAIT, call again after `answered`, or when the
- * partition reports CHANGED_HEAD. On COORDINATOR_NOT_AVAILABLE, the client must retry. Any other
- * error is the reason for a rejection. */
-int16_t gate_check(struct broker *b, struct partition *p, struct txn_gate *g);
+struct gate_result {
+    /* Undecided: check again after `answered`, or when the partition reports CHANGED_HEAD. */
+    bool must_wait;
+    /* Otherwise 0 if the write may be stored now. On COORDINATOR_NOT_AVAILABLE, the client must
+     * retry. Any other error is the reason for a rejection. */
+    int16_t error;
+};
+
+struct gate_result gate_check(struct broker *b, struct partition *p, struct txn_gate *g);
 void gate_leave(struct broker *b, struct txn_gate *g); /* call before the gate is freed */
 /* The `answered` function for the gate of a produce_part. */
 void gate_wake_part(struct broker *b, struct txn_gate *g);
