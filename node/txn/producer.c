@@ -437,11 +437,11 @@ bool txn_reason_is_new(struct txn_producers *t, int64_t producer_id, uint64_t ha
     return p && txn_unstored_reason_is_new(unstored_of(p), hash, now_ms);
 }
 
-bool txn_ask_to_split(struct txn_producers *t, int64_t producer_id,
-                      const struct txn_split_request *r, int64_t now_ms)
+bool txn_request_split(struct txn_producers *t, int64_t producer_id,
+                       const struct txn_split_request *r, int64_t now_ms)
 {
     struct producer *p = find_or_make(t, producer_id, now_ms);
-    return p && txn_splitting_ask(&unstored_of(p)->splitting, r, now_ms);
+    return p && txn_splitting_request(&unstored_of(p)->splitting, r, now_ms);
 }
 
 /* ---- what is stored ---- */

@@ -31,8 +31,8 @@ enum txn_gap_cause txn_gap_cause(const struct txn_producers *t, const struct txn
 /* See txn_unstored_reason_is_new. False if there is no room for the producer. */
 bool txn_reason_is_new(struct txn_producers *t, int64_t producer_id, uint64_t hash, int64_t now_ms);
 
-/* See txn_splitting_ask. False if there is no room for the producer. */
-bool txn_ask_to_split(struct txn_producers *t, int64_t producer_id,
-                      const struct txn_split_request *r, int64_t now_ms);
+/* See txn_splitting_request. False if there is no room for the producer. */
+bool txn_request_split(struct txn_producers *t, int64_t producer_id,
+                       const struct txn_split_request *r, int64_t now_ms);
 
 #endif

@@ -36,7 +36,8 @@ static bool has_time(const struct txn_splitting *s, const struct txn_split_reque
     return waited_ms < r->timeout_ms / 2;
 }
 
-bool txn_splitting_ask(struct txn_splitting *s, const struct txn_split_request *r, int64_t now_ms)
+bool txn_splitting_request(struct txn_splitting *s, const struct txn_split_request *r,
+                           int64_t now_ms)
 {
     ASSERT(r->batch.records_n > 1);
     s->limit_ms = max_i64(r->timeout_ms, 0) * 2 / 3;

@@ -33,7 +33,8 @@ struct txn_splitting {
 
 /* True if the producer is to be asked, which is then recorded. Otherwise the batch is rejected as a
  * whole. */
-bool txn_splitting_ask(struct txn_splitting *s, const struct txn_split_request *r, int64_t now_ms);
+bool txn_splitting_request(struct txn_splitting *s, const struct txn_split_request *r,
+                           int64_t now_ms);
 /* A batch of the producer was stored or finally rejected. */
 void txn_splitting_finish(struct txn_splitting *s, int32_t records_n, int64_t now_ms);
 

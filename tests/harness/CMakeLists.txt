@@ -165,7 +165,7 @@ endforeach()
 
 # Idempotent producers whose batches are rejected.
 target_sources(cluster_sim PRIVATE rejections.c splitting.c)
-foreach(name IN ITEMS txn_note_unstored txn_gap_cause txn_ask_to_split)
+foreach(name IN ITEMS txn_note_unstored txn_gap_cause txn_request_split)
   target_link_options(cluster_sim PRIVATE "LINKER:--wrap=${name}")
 endforeach()
 add_test(NAME cluster_sim_edition COMMAND cluster_sim --edition --mix --count 6 --quiet)

@@ -17,8 +17,8 @@ enum {
     /* The timeouts of the requests. Faults never use up the first, and easily the second. */
     PATIENT_MS = 3600000,
     IMPATIENT_MS = 300,
-    PLANT_NEVER_ASKS = 1810,
-    PLANT_ALWAYS_ASKS,
+    PLANT_NEVER_SPLITS = 1810,
+    PLANT_ALWAYS_SPLITS,
 };
 
 struct split_batch {
@@ -52,18 +52,18 @@ static struct splitting {
 } * splitting;
 
 static const struct cluster_plant splitting_plants[] = {
-    {PLANT_NEVER_ASKS, "192", "a batch with valid records is rejected as a whole"},
-    {PLANT_ALWAYS_ASKS, "192", "a producer is asked for ever to split the same batch"},
+    {PLANT_NEVER_SPLITS, "192", "a batch with valid records is rejected as a whole"},
+    {PLANT_ALWAYS_SPLITS, "192", "a producer is asked for ever to split the same batch"},
     {0},
 };
 
-WRAPPED(bool, txn_ask_to_split, struct txn_producers *t, int64_t producer_id,
+WRAPPED(bool, txn_request_split, struct txn_producers *t, int64_t producer_id,
         const struct txn_split_request *r, int64_t now_ms)
 {
-    if (cluster_planted((enum plant)PLANT_NEVER_ASKS))
+    if (cluster_planted((enum plant)PLANT_NEVER_SPLITS))
         return false;
-    return __real_txn_ask_to_split(t, producer_id, r, now_ms) ||
-           cluster_planted((enum plant)PLANT_ALWAYS_ASKS);
+    return __real_txn_request_split(t, producer_id, r, now_ms) ||
+           cluster_planted((enum plant)PLANT_ALWAYS_SPLITS);
 }
 
 static int splitter_index(const struct splitting_producer *p)

@@ -34,7 +34,7 @@ OLDER_WORDS = {
     "look": ("check", 92),
     "rung": ("retry topic", 7),
     "sighting": ("sample", 2),
-    "tell": ("print or report", 291),
+    "tell": ("print or report", 290),
     "wing": ("layer", 0),
 }
 

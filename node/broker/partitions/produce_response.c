@@ -354,8 +354,8 @@ static bool has_valid_records(const struct produce_part *part, size_t n)
 /* Kafka's protocol cannot acknowledge a part of a batch. But a client that is told that its batch
  * is too large sends the halves, until each invalid record is rejected alone. The records are
  * counted, traced and entered in the ledger then, and not now. True: the client was asked. */
-static bool ask_to_split(struct broker *b, struct produce_part *part,
-                         const struct admit_refusal *refusal, size_t n)
+static bool request_split(struct broker *b, struct produce_part *part,
+                          const struct admit_refusal *refusal, size_t n)
 {
     const struct view_topic *t = part->partition->topic->view;
     char text[VERDICT_TEXT_BYTES];
@@ -399,7 +399,7 @@ void produce_refuse_records(struct broker *b, struct produce_part *part, int16_t
     uint32_t neighbours = (size_t)records_n > n ? (uint32_t)((size_t)records_n - n) : 0;
     if (outcomes_are_wanted(part)) /* its producer sends the other records again */
         neighbours = 0;
-    if (neighbours && ask_to_split(b, part, refusal, n))
+    if (neighbours && request_split(b, part, refusal, n))
         return;
     if (neighbours && warn_first(b, part, &refusal->verdict))
         return;

@@ -139,7 +139,7 @@ bool rejected_needs_split(const struct broker *b, const struct produce_part *par
         .timeout_ms = part->append->timeout_ms,
         .age_ms = age_of(batch, b->time_ms),
     };
-    return txn_ask_to_split(part->partition->producers, batch->producer_id, &request, b->now_ms);
+    return txn_request_split(part->partition->producers, batch->producer_id, &request, b->now_ms);
 }
 
 /* An idempotent producer has retries, and they cannot change the order of its records. */

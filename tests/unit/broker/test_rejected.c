@@ -301,7 +301,7 @@ static void test_java_splits_until_the_invalid_record_is_alone(void **state)
     world_free(s.w);
 }
 
-static void test_only_known_versions_are_asked_to_split(void **state)
+static void test_only_known_versions_must_split(void **state)
 {
     static const struct {
         const char *name, *version;
@@ -404,7 +404,7 @@ int main(void)
         cmocka_unit_test(test_java_gets_the_reason_in_a_retriable_error_first),
         cmocka_unit_test(test_kafka_python_is_made_to_take_a_new_id),
         cmocka_unit_test(test_java_splits_until_the_invalid_record_is_alone),
-        cmocka_unit_test(test_only_known_versions_are_asked_to_split),
+        cmocka_unit_test(test_only_known_versions_must_split),
         cmocka_unit_test(test_a_split_must_be_able_to_save_a_record),
         cmocka_unit_test(test_a_batch_that_returns_unsplit_is_rejected),
         cmocka_unit_test(test_records_that_are_sent_again_count_once_as_usage),

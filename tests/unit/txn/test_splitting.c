@@ -15,10 +15,10 @@ struct producer_model {
     int64_t now_ms;
 };
 
-static bool ask(struct producer_model *p, int32_t records_n, int64_t age_ms)
+static bool must_split(struct producer_model *p, int32_t records_n, int64_t age_ms)
 {
     struct txn_split_request r = {{1, 0, p->sequence, records_n}, TIMEOUT_MS, age_ms};
-    return txn_splitting_ask(&p->state, &r, p->now_ms);
+    return txn_splitting_request(&p->state, &r, p->now_ms);
 }
 
 static void finish(struct producer_model *p, int32_t records_n)
@@ -30,7 +30,7 @@ static void finish(struct producer_model *p, int32_t records_n)
 /* A batch with an invalid record takes split_ms if it is split, and whole_ms if it is rejected. */
 static bool send_mixed(struct producer_model *p, int64_t age_ms, int64_t split_ms, int64_t whole_ms)
 {
-    bool is_split = ask(p, RECORDS, age_ms);
+    bool is_split = must_split(p, RECORDS, age_ms);
     p->now_ms += is_split ? split_ms : 0;
     finish(p, RECORDS);
     p->now_ms += is_split ? 0 : whole_ms;
@@ -51,7 +51,7 @@ static void test_a_backlog_takes_half_the_timeout_and_twice_its_own_time(void **
     }
 }
 
-static void test_a_producer_without_a_backlog_is_always_asked(void **state)
+static void test_a_producer_without_a_backlog_always_splits(void **state)
 {
     struct producer_model busy = {0}, pausing = {0};
     (void)state;
@@ -67,16 +67,16 @@ static void test_one_long_batch_is_given_up_and_the_producer_recovers(void **sta
     struct producer_model p = {0};
     int32_t left = 1000;
     (void)state;
-    for (; left > 1 && ask(&p, left, INT64_MAX); left--) {
+    for (; left > 1 && must_split(&p, left, INT64_MAX); left--) {
         p.now_ms += STEP_MS;
         finish(&p, 1);
     }
     assert_int_equal(p.now_ms, TIMEOUT_MS * 2 / 3);
     p.now_ms += 3600000; /* the delay has a ceiling */
     finish(&p, left);
-    assert_false(ask(&p, RECORDS, INT64_MAX));
+    assert_false(must_split(&p, RECORDS, INT64_MAX));
     p.now_ms += TIMEOUT_MS / 5;
-    assert_true(ask(&p, RECORDS, INT64_MAX));
+    assert_true(must_split(&p, RECORDS, INT64_MAX));
 }
 
 static void test_repetitions_count_on_one_connection(void **state)
@@ -85,10 +85,10 @@ static void test_repetitions_count_on_one_connection(void **state)
     struct txn_split_request r = {{1, 0, 0, 2}, TIMEOUT_MS, 0};
     (void)state;
     for (; r.batch.conn <= 2; r.batch.conn++) {
-        assert_true(txn_splitting_ask(&s, &r, 0));
-        assert_true(txn_splitting_ask(&s, &r, 0));
-        assert_false(txn_splitting_ask(&s, &r, 0));
-        assert_false(txn_splitting_ask(&s, &r, 0));
+        assert_true(txn_splitting_request(&s, &r, 0));
+        assert_true(txn_splitting_request(&s, &r, 0));
+        assert_false(txn_splitting_request(&s, &r, 0));
+        assert_false(txn_splitting_request(&s, &r, 0));
     }
 }
 
@@ -99,7 +99,7 @@ static void test_any_timeout_is_handled(void **state)
     for (size_t i = 0; i < sizeof timeouts_ms / sizeof *timeouts_ms; i++) {
         struct txn_splitting s = {0};
         struct txn_split_request r = {{1, 0, 0, INT32_MAX}, timeouts_ms[i], 0};
-        assert_int_equal(txn_splitting_ask(&s, &r, 1), timeouts_ms[i] > 0);
+        assert_int_equal(txn_splitting_request(&s, &r, 1), timeouts_ms[i] > 0);
     }
 }
 
@@ -107,7 +107,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_a_backlog_takes_half_the_timeout_and_twice_its_own_time),
-        cmocka_unit_test(test_a_producer_without_a_backlog_is_always_asked),
+        cmocka_unit_test(test_a_producer_without_a_backlog_always_splits),
         cmocka_unit_test(test_one_long_batch_is_given_up_and_the_producer_recovers),
         cmocka_unit_test(test_repetitions_count_on_one_connection),
         cmocka_unit_test(test_any_timeout_is_handled),
