@@ -240,6 +240,32 @@ static void fetch_linger(struct broker *b, struct request_row *row)
     }
 }
 
+static bool fetch_may_be_diverted(const struct broker *b, const struct request_row *row)
+{
+    return conn_should_leave(b, row->conn) && software_is_librdkafka(row->conn);
+}
+
+static bool part_may_be_replicated(const struct fetch_part *part)
+{
+    return !part->partition || part->partition->view->replicas_n > 1;
+}
+
+/* Returns true if the client has waited in vain, and gets errors that make it ask for metadata. */
+static bool fetch_divert(struct broker *b, struct request_row *row)
+{
+    struct fetch_work *work = row->work;
+    bool is_replicated = false;
+    for (uint32_t i = 0; i < work->parts_n; i++)
+        is_replicated |= part_may_be_replicated(&work->part[i]);
+    isolation_note_fetch(b, row->conn, is_replicated);
+    if (!is_replicated || !conn_is_diverted(b, row->conn))
+        return false;
+    for (struct fetch_part *part = work->part; part != work->part + work->parts_n; part++)
+        if (!part->error && part_may_be_replicated(part))
+            part->error = WIRE_E_NOT_LEADER_OR_FOLLOWER;
+    return true;
+}
+
 static void fetch_decide(struct broker *b, struct request_row *row)
 {
     const struct wire_fetch_request *req = row->request;
@@ -250,6 +276,8 @@ static void fetch_decide(struct broker *b, struct request_row *row)
     fetch_recheck_clearance(b, work);
     uint64_t found = fetch_look_all(b, row, &wrong);
     isolation_note_result(b, row->conn, found > 0 || work->tier_waits > 0);
+    if (fetch_may_be_diverted(b, row))
+        wrong |= fetch_divert(b, row);
     bool enough = work->is_full || found >= (uint64_t)(req->min_bytes > 0 ? req->min_bytes : 0);
     /* A consumer that closes its session requests no partitions, and waits for the response. */
     bool idle = work->parts_n == 0 && work->follower < 0 && !work->session;
@@ -456,7 +484,7 @@ static bool fetch_is_early(const struct broker *b, const struct fetch_work *work
 static void fetch_hurry(struct broker *b, struct request_row *row)
 {
     struct fetch_work *work = row->work;
-    if (!peer_is_node(row->conn->node))
+    if (!peer_is_node(row->conn->node) && !fetch_may_be_diverted(b, row))
         return;
     work->expired = true;
     if (!work->dirty) /* otherwise it is processed before the step ends */

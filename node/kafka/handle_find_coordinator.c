@@ -3,6 +3,7 @@
  * is too old for transactions, they are rejected as that node would reject them, with the
  * controller's reason. */
 #include "broker/coordinators/groups.h"
+#include "broker/sessions/isolation.h"
 #include "broker/sessions/nodes.h"
 #include "kafka/handlers.h"
 #include "kafka/metadata/metadata.h"
@@ -85,12 +86,13 @@ static struct found find_one(struct broker *b, const struct request_row *row,
         return (struct found){WIRE_E_POLICY_VIOLATION,
                               "groups and transactions are served only by the primary site",
                               nowhere};
-    if (key_type == KEY_GROUP)
-        return find_group(b, alive, key);
-    if (key_type == KEY_TRANSACTION)
-        return find_transaction(b, row, alive, key);
-    return (struct found){
-        .error = WIRE_E_INVALID_REQUEST, .message = "no such kind of coordinator", .node = nowhere};
+    if (key_type != KEY_GROUP && key_type != KEY_TRANSACTION)
+        return (struct found){WIRE_E_INVALID_REQUEST, "no such kind of coordinator", nowhere};
+    struct found found =
+        key_type == KEY_GROUP ? find_group(b, alive, key) : find_transaction(b, row, alive, key);
+    if (found.error || found.node.id == b->config.node_id)
+        isolation_note_dead_end(b, row->conn);
+    return found;
 }
 
 static void find_answer(struct broker *b, struct request_row *row)

@@ -1,10 +1,12 @@
 /* Metadata (3): brokers, topics, leaders; and automatic creation of topics where governance is off.
  */
 #include "broker/catalogue_wait.h"
+#include "broker/sessions/isolation.h"
 #include "broker/sessions/nodes.h"
 #include "kafka/access/checks.h"
 #include "kafka/handlers.h"
 #include "kafka/metadata/metadata.h"
+#include "kafka/software.h"
 
 #include "base/log.h"
 #include "catalogue/editions/view_defaults.h"
@@ -96,9 +98,12 @@ static bool metadata_one(struct broker *b, struct request_row *row, int32_t i,
         if (t->described_in == row->id)
             return false;
         t->described_in = row->id;
+        if (conn_should_leave(b, row->conn) && software_is_librdkafka(row->conn))
+            isolation_note_reader(b, row->conn);
         metadata_topic(b, t->view, row, m, o);
         return true;
     }
+    isolation_note_dead_end(b, row->conn);
     o->name = in->name;
     memcpy(o->topic_id, in->topic_id, sizeof o->topic_id);
     o->error_code = refused;

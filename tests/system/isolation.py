@@ -1,10 +1,13 @@
 """A node that reaches no other node cannot know whether they are down. tests/network has the real cuts."""
+import contextlib
 import os
 import struct
+import subprocess
 import sys
 import time
 import types
 
+from cluster import Cluster
 from events_node import EventsCluster
 from events_reader import Stream
 from raw_client import PRODUCE, Client, batch, produce_request
@@ -13,6 +16,7 @@ from suites import suite
 import node
 
 NOT_LEADER = 6
+OUTAGE_SECONDS = 20  # for several attempts at each node
 FOLLOWER_MISSED_SECONDS = 2  # longer than the liveness timeout below
 
 
@@ -47,6 +51,26 @@ def test_the_last_node_serves_stored_records_and_sends_writers_away():
         node.wait(lambda: "in contact with the cluster again" in log())
         c.kcat("-P", "-t", "t", "-X", "enable.idempotence=true", stdin="third\n")
         assert c.kcat("-C", "-t", "t", "-e", "-q").stdout == "first\nthird\n"
+
+
+@suite("soak")
+def test_kcat_reads_on_after_a_majority_was_down():
+    """kcat exits if it loses its last connection. The last node leads the partition of only one of these three."""
+    with Cluster("--governance", "off", "--set", "default-partitions=3") as c, contextlib.ExitStack() as stack:
+        readers = []
+        for partition in "012":
+            c.produce("t", ["before"], "-p", partition)
+            reader = stack.enter_context(subprocess.Popen(["kcat", "-C", "-u", "-q", "-c", "2", "-b", c.kafka, "-t", "t", "-p", partition],
+                                                          stdout=subprocess.PIPE, text=True))
+            stack.callback(reader.kill)
+            assert reader.stdout.readline() == "before\n"
+            readers.append(reader)
+        c.call("kill", "2", "3")
+        time.sleep(OUTAGE_SECONDS)
+        c.call("start", "all", "--wait")
+        for partition, reader in enumerate(readers):
+            c.produce("t", ["after"], "-p", str(partition))
+            assert reader.communicate(timeout=120)[0] == "after\n"
 
 
 if __name__ == "__main__":

@@ -53,6 +53,13 @@ struct conn {
     bool is_dismissed;     /* it is closed when its requests have been answered */
     bool is_served;        /* its latest read or write was of use */
     bool has_old_metadata; /* it has asked for them during the isolation */
+    struct diversion {
+        bool is_reader;   /* librdkafka has fetched on it, or asked for the leaders of topics */
+        bool is_possible; /* its latest Fetch had a partition with another replica */
+        bool is_useless;  /* it has made a request for which only a disconnection helps */
+        uint32_t count;   /* selects the replica */
+        int64_t until_ms;
+    } diversion;
 
     /* conn_limit.c */
     struct connection place;
@@ -133,7 +140,8 @@ struct handler {
     /* Called when all parts of the row are settled, or the row must be rechecked. NULL: the row
      * never waits for the broker. */
     void (*resume)(struct broker *b, struct request_row *row);
-    /* Called when a later request of the connection is waiting behind this one. May be NULL. */
+    /* Called when a later request of the connection is waiting behind this one, or it waits in
+     * vain at an isolated node. May be NULL. */
     void (*hurry)(struct broker *b, struct request_row *row);
     /* Called when the deadline has passed; must respond. NULL: the handler sets no deadline. */
     void (*expire)(struct broker *b, struct request_row *row);

@@ -4,6 +4,7 @@ enum {
     /* Both exceed the longest pause of Java's client between metadata requests, which is 1 s. */
     PATIENCE_MS = 1250,
     REFUSAL_MS = 1250,
+    DIVERSION_MS = 3000, /* for a new connection with a login, and a few requests for metadata */
     SWEEP_MS = 250,
     REFUSED_MAX = 65536,
 };
@@ -40,10 +41,18 @@ static void begin_waiting(const struct broker *b, struct conn *c)
         c->dismiss_ms = b->now_ms + PATIENCE_MS;
 }
 
+/* librdkafka sends the requests of groups on a connection of their own. */
+static bool needs_disconnection(int16_t api_key)
+{
+    return api_key == WIRE_PRODUCE || (depends_on_roles(api_key) && api_key != WIRE_METADATA &&
+                                       api_key != WIRE_FIND_COORDINATOR);
+}
+
 /* A consumer that is working through stored records also asks for metadata. */
 void isolation_note_request(const struct broker *b, struct conn *c, int16_t api_key)
 {
     c->has_old_metadata |= api_key == WIRE_METADATA;
+    c->diversion.is_useless |= needs_disconnection(api_key);
     if (depends_on_roles(api_key) && !(c->is_served && api_key == WIRE_METADATA))
         begin_waiting(b, c);
 }
@@ -54,9 +63,53 @@ void isolation_note_result(const struct broker *b, struct conn *c, bool is_serve
         return;
     c->is_served = is_served;
     if (is_served)
-        c->dismiss_ms = 0;
+        c->dismiss_ms = c->diversion.until_ms = 0;
     else
         begin_waiting(b, c);
+}
+
+/* ---- librdkafka's consumer ---- */
+
+void isolation_note_dead_end(const struct broker *b, struct conn *c)
+{
+    if (conn_should_leave(b, c))
+        c->diversion.is_useless = true;
+}
+
+/* A client that has been diverted also finds its coordinator through the other node. */
+static bool stays_connected(const struct conn *c)
+{
+    return c->diversion.is_reader && (c->diversion.is_possible || !c->diversion.is_useless);
+}
+
+/* A connection that only asks for metadata is diverted too, because the client may have a second
+ * one to this node under a bootstrap name. */
+void isolation_note_reader(const struct broker *b, struct conn *c)
+{
+    ASSERT(conn_should_leave(b, c));
+    c->diversion.is_reader = true;
+    if (!stays_connected(c) || !c->dismiss_ms || b->now_ms < c->dismiss_ms)
+        return;
+    c->diversion.count++;
+    c->diversion.until_ms = b->now_ms + DIVERSION_MS;
+    /* In between, the client returns and gets any records that have become readable. */
+    c->dismiss_ms = c->diversion.until_ms + PATIENCE_MS;
+}
+
+void isolation_note_fetch(const struct broker *b, struct conn *c, bool is_replicated)
+{
+    c->diversion.is_possible = is_replicated;
+    isolation_note_reader(b, c);
+}
+
+int32_t isolation_diverted_leader(const struct broker *b, const struct conn *c,
+                                  const struct view_partition *p)
+{
+    if (p->leader != b->config.node_id || p->replicas_n < 2)
+        return p->leader;
+    int32_t last = p->replicas_n - 1;
+    int32_t node = p->replicas[c->diversion.count % (uint32_t)last];
+    return node == p->leader ? p->replicas[last] : node;
 }
 
 /* ---- Java's client ----
@@ -114,9 +167,14 @@ static bool may_wait_for_peers(const struct request_row *row)
 static void look_at(struct broker *b, struct conn *c)
 {
     bool may_close = !c->first || may_wait_for_peers(c->first);
-    if (may_close && c->first && b->now_ms - c->first->received_ms >= PATIENCE_MS)
-        begin_waiting(b, c); /* the request may have arrived before the isolation */
-    if (!may_close || !c->dismiss_ms || b->now_ms < c->dismiss_ms) {
+    if (c->first) /* the request may have arrived before the isolation */
+        c->diversion.is_useless |= needs_disconnection(c->first->header.api_key);
+    if (may_close && c->first && b->now_ms - c->first->received_ms >= PATIENCE_MS) {
+        begin_waiting(b, c);
+        if (c->first->header.api_key == WIRE_FETCH && c->first->state == ROW_ACTIVE)
+            c->first->handler->hurry(b, c->first);
+    }
+    if (!may_close || stays_connected(c) || !c->dismiss_ms || b->now_ms < c->dismiss_ms) {
         c->is_dismissed = false;
         return;
     }
@@ -153,5 +211,6 @@ void isolation_set(struct broker *b, bool is_isolated)
     for (struct conn *c; (c = idmap_next(&s->conns, &at));) {
         c->dismiss_ms = 0;
         c->is_dismissed = c->has_old_metadata = false;
+        c->diversion = (struct diversion){0};
     }
 }

@@ -1,5 +1,6 @@
 /* A list holds for each topic its head, its name and its encoding. One pass over this memory is
  * several times faster than one over the view, in which each topic is several allocations. */
+#include "broker/sessions/isolation.h"
 #include "broker/sessions/off_primary.h"
 #include "kafka/metadata/metadata.h"
 
@@ -53,7 +54,7 @@ static bool is_told_as_others(const struct broker *b, const struct request_row *
     const struct wire_metadata_request *req = row->request;
     const struct conn *c = row->conn;
     return c && c->node == PEER_CLIENT && !c->administers && conn_leader_epoch(b, c, 0) == 0 &&
-           !req->include_topic_authorized_operations;
+           !conn_is_diverted(b, c) && !req->include_topic_authorized_operations;
 }
 
 /* The encoding of a derived topic for this client; empty if it is omitted. */

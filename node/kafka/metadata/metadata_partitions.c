@@ -1,4 +1,5 @@
 #include "kafka/metadata/metadata_partitions.h"
+#include "broker/sessions/isolation.h"
 #include "broker/sessions/off_primary.h"
 #include "kafka/restoring.h"
 
@@ -86,10 +87,13 @@ static void write_partitions(const struct wire_array_writer *self, bool flexible
     const struct view_topic *t = w->topic;
     int16_t version = m->row->header.api_version;
     bool may_hide = t->history || view_topic_is_closed(m->b->view, t);
+    bool is_diverted = conn_is_diverted(m->b, m->row->conn);
     for (int32_t i = 0; i < t->partitions_n; i++) {
         const struct view_partition *p = &t->partition[i];
         bool hidden = may_hide && restore_hides(m->b, m->row, t, i);
         int32_t leader = hidden ? -1 : p->leader;
+        if (is_diverted && !hidden)
+            leader = isolation_diverted_leader(m->b, m->row->conn, p);
         /* librdkafka validates its position only if the leader appears with a new epoch. */
         int32_t epoch = p->leader_epoch - (hidden && p->leader_epoch > 0);
         ASSERT(p->replicas_n <= NODES_MAX && p->isr_n <= NODES_MAX);

@@ -120,14 +120,73 @@ static void test_java_cannot_return_at_once(void **state)
     assert_true(is_open(t, connect_as(t, "apache-kafka-java")));
 }
 
+static int32_t leader_told(struct trio *t, uint64_t conn, bool names_topic)
+{
+    struct wire_metadata_request_topic topic = {.name = trio_part(t, 1, 0)->topic->name};
+    struct wire_metadata_request req = {.topics = &topic, .topics_n = names_topic ? 1 : -1};
+    const struct wire_metadata_response *r = trio_call(t, conn, WIRE_METADATA, 12, &req);
+    return r->topics[0].partitions[0].leader_id;
+}
+
+static void fetch_until_diverted(struct trio *t, uint64_t conn)
+{
+    TRIO_UNTIL(t, SOON_MS, trio_fetch(t, conn, 0, 1)->error_code == WIRE_E_NOT_LEADER_OR_FOLLOWER);
+}
+
+/* kcat exits when it loses its last connection. */
+static void test_librdkafka_tries_each_replica_and_stays_connected(void **state)
+{
+    struct trio *t = *state;
+    uint64_t conn = connect_as(t, "librdkafka");
+    uint64_t other = connect_as(t, "librdkafka");
+    int32_t told[2];
+    isolate(t);
+    for (int i = 0; i < 2; i++) {
+        assert_int_equal(leader_told(t, conn, true), 1);
+        fetch_until_diverted(t, conn);
+        told[i] = leader_told(t, conn, true);
+        assert_int_equal(leader_told(t, conn, false), told[i]);
+        assert_true(trio_fetch(t, other, 0, 0)->records.n > 0);
+        assert_int_equal(leader_told(t, other, false), 1);
+        TRIO_UNTIL(t, 2 * SOON_MS, leader_told(t, conn, true) == 1);
+    }
+    assert_int_equal(told[0] * told[1], 2 * 3);
+    fetch_until_diverted(t, conn);
+    trio_set_isolated(t, 1, false);
+    assert_int_equal(leader_told(t, conn, true), 1);
+    assert_int_equal(trio_fetch(t, conn, 0, 1)->error_code, 0);
+}
+
+/* Its partitions may all be on the nodes that are down. */
+static void test_librdkafka_may_wait_for_leaders(void **state)
+{
+    struct trio *t = *state;
+    uint64_t reader = connect_as(t, "librdkafka");
+    uint64_t writer = connect_as(t, "librdkafka");
+    uint64_t admin = connect_as(t, "librdkafka");
+    isolate(t);
+    assert_int_equal(leader_told(t, reader, true), 1);
+    assert_int_equal(leader_told(t, writer, true), 1);
+    assert_int_equal(leader_told(t, admin, false), 1);
+    (void)trio_put(t, writer, 0, -1, -1, 0, "refused");
+    trio_run_ms(t, SOON_MS);
+    assert_false(is_open(t, writer));
+    assert_false(is_open(t, admin));
+    assert_int_not_equal(leader_told(t, reader, true), 1);
+}
+
 #define CASE(name) cmocka_unit_test_setup_teardown(name, cut_off, close_trio)
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        CASE(test_writers_are_sent_away),      CASE(test_a_writer_with_acks_1_is_served),
-        CASE(test_stored_records_are_served),  CASE(test_nobody_is_sent_away_before_or_after),
+        CASE(test_writers_are_sent_away),
+        CASE(test_a_writer_with_acks_1_is_served),
+        CASE(test_stored_records_are_served),
+        CASE(test_nobody_is_sent_away_before_or_after),
         CASE(test_java_cannot_return_at_once),
+        CASE(test_librdkafka_tries_each_replica_and_stays_connected),
+        CASE(test_librdkafka_may_wait_for_leaders),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
