@@ -13,6 +13,7 @@
 #include "kafka/fetch.h"
 #include "kafka/handlers.h"
 #include "kafka/restoring.h"
+#include "kafka/software.h"
 
 #include "base/log.h"
 #include "base/minmax.h"
@@ -189,6 +190,18 @@ static bool list_end_check(struct broker *b, struct request_row *row)
     return true;
 }
 
+/* A client names only partitions from its metadata, which may be newer than this node's view. For
+ * UNKNOWN_TOPIC_OR_PARTITION, librdkafka would report an error and apply auto.offset.reset. */
+static int16_t list_absent(const struct broker *b, const struct request_row *row,
+                           struct slice topic, int16_t error)
+{
+    bool may_be_new =
+        error == WIRE_E_UNKNOWN_TOPIC_OR_PARTITION && !topic_is_known_as_deleted(b, topic);
+    return may_be_new && row->conn && software_is_librdkafka(row->conn)
+               ? WIRE_E_NOT_LEADER_OR_FOLLOWER
+               : error;
+}
+
 static int16_t list_partition(struct broker *b, struct request_row *row, struct slice topic,
                               const struct wire_list_offsets_request_partition *in,
                               int64_t *budget_bytes,
@@ -197,7 +210,7 @@ static int16_t list_partition(struct broker *b, struct request_row *row, struct 
     struct partition *p = restore_find_partition(b, row, topic_by_name(b, topic),
                                                  in->partition_index, &out->error_code);
     if (!p)
-        return out->error_code;
+        return list_absent(b, row, topic, out->error_code);
     if (in->object.p && row->conn && row->conn->by_gateway)
         return list_object(b, row, p, in->object, &out->object_entry);
     int16_t error =

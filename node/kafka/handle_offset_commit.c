@@ -5,6 +5,7 @@
 #include "broker/sessions/isolation.h"
 #include "broker/sessions/off_primary.h"
 #include "kafka/access/audit.h"
+#include "kafka/groups/group_requests.h"
 #include "kafka/handlers.h"
 #include "kafka/reader_flows.h"
 #include "kafka/restoring.h"
@@ -135,6 +136,8 @@ static void commit_begin(struct broker *b, struct request_row *row)
                   slice_eq_str(row->header.client_id, WIRE_CLIENT_GROUP_RESET);
     if (!error && work->reset && first_error(work))
         error = WIRE_E_OPERATION_NOT_ATTEMPTED;
+    if (!error)
+        error = commit_await_view(b, work->item, work->n);
     if (!error && work->n > GROUP_ITEMS_MAX)
         error = WIRE_E_INVALID_COMMIT_OFFSET_SIZE;
     /* The member's heartbeats would wait behind the commit until the connection is closed. */

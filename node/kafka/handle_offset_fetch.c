@@ -6,8 +6,9 @@
 #include "broker/partitions/retry_delay.h"
 #include "kafka/handlers.h"
 #include "kafka/restoring.h"
+#include "kafka/software.h"
 
-enum { FETCH_SEVERAL = 8, FETCH_GROUP_ERROR = 2 };
+enum { FETCH_SEVERAL = 8, FETCH_STABLE = 7, FETCH_GROUP_ERROR = 2 };
 
 /* The offset that accompanies UNSTABLE_OFFSET_COMMIT; Kafka sends -1. If its assignment has changed
  * since the request, librdkafka starts from this offset in spite of the error: -1 makes it apply
@@ -162,8 +163,15 @@ static enum lead_status offsets_confirm(struct broker *b, struct request_row *ro
                                         const struct coordinator *c)
 {
     struct offsets_work *work = row->work;
-    return groups_may_be_old(b, c) ? LEAD_UNCONFIRMED
-                                   : lead_check_poll(b, &work->check, c->partition);
+    return groups_may_be_old(b, c) ? LEAD_REPLACED : lead_check_poll(b, &work->check, c->partition);
+}
+
+/* A silent follower is no reason to look for another coordinator. */
+static int16_t confirmation_error(enum lead_status status)
+{
+    if (status == LEAD_CONFIRMED)
+        return 0;
+    return status == LEAD_REPLACED ? WIRE_E_NOT_COORDINATOR : WIRE_E_COORDINATOR_LOAD_IN_PROGRESS;
 }
 
 static bool offsets_must_wait(struct broker *b, struct request_row *row, struct slice group_id)
@@ -178,6 +186,44 @@ static bool offsets_end_check(struct broker *b, struct request_row *row)
     return true;
 }
 
+/* Repeats an error for each requested partition. */
+static void offsets_refuse(struct arena *a, const asked_group *in, int16_t error, told_group *out)
+{
+    out->topics_n = in->topics_n > 0 ? in->topics_n : 0;
+    out->topics = arena_alloc(a, (size_t)out->topics_n * sizeof *out->topics);
+    for (int32_t i = 0; i < out->topics_n; i++) {
+        struct wire_offset_fetch_response_group_topic *t = &out->topics[i];
+        *t = wire_offset_fetch_response_group_topic_default;
+        t->name = in->topics[i].name;
+        t->partitions_n = in->topics[i].partition_indexes_n;
+        t->partitions = arena_alloc(a, (size_t)t->partitions_n * sizeof *t->partitions);
+        for (int32_t k = 0; k < t->partitions_n; k++) {
+            t->partitions[k] = wire_offset_fetch_response_group_partition_default;
+            t->partitions[k].partition_index = in->topics[i].partition_indexes[k];
+            t->partitions[k].committed_offset =
+                error == WIRE_E_UNSTABLE_OFFSET_COMMIT ? OFFSET_ASK_AGAIN : -1;
+            t->partitions[k].error_code = error;
+        }
+    }
+}
+
+/* The error of each partition if the group has `error`, or 0 to list no partitions, as Kafka does
+ * from version 2 on. Two clients do not recover from a temporary error of the group alone:
+ * - librdkafka looks up the coordinator, but repeats the request only for unstable offsets. Without
+ *   them, it holds its partitions and never reads.
+ * - aiokafka ignores the group's error, and applies auto.offset.reset to the partitions that are
+ *   not listed. For a partition, COORDINATOR_NOT_AVAILABLE is fatal. It sends version 3. */
+static int16_t partitions_error(const struct request_row *row, int16_t error)
+{
+    int16_t version = row->header.api_version;
+    if (error != WIRE_E_COORDINATOR_LOAD_IN_PROGRESS && error != WIRE_E_COORDINATOR_NOT_AVAILABLE &&
+        error != WIRE_E_NOT_COORDINATOR)
+        return version < FETCH_GROUP_ERROR ? error : 0;
+    if (version >= FETCH_STABLE)
+        return row->conn && software_is_librdkafka(row->conn) ? WIRE_E_UNSTABLE_OFFSET_COMMIT : 0;
+    return error == WIRE_E_COORDINATOR_NOT_AVAILABLE ? WIRE_E_NOT_COORDINATOR : error;
+}
+
 static void offsets_of(struct broker *b, struct request_row *row, const asked_group *in,
                        told_group *out)
 {
@@ -185,9 +231,9 @@ static void offsets_of(struct broker *b, struct request_row *row, const asked_gr
     *out = wire_offset_fetch_response_group_default;
     out->group_id = in->group_id;
     out->error_code = access_group(b, row, ACCESS_DESCRIBE, in->group_id, true, &c);
-    if (c && offsets_confirm(b, row, c) != LEAD_CONFIRMED)
-        out->error_code = WIRE_E_NOT_COORDINATOR; /* the client asks another node who it is */
-    else if (c && (out->error_code = group_may_fetch(c->shard, in)) == 0)
+    if (c)
+        out->error_code = confirmation_error(offsets_confirm(b, row, c));
+    if (c && !out->error_code && (out->error_code = group_may_fetch(c->shard, in)) == 0)
         group_offset_fetch(c->shard, in, &row->arena, out);
     if (c) {
         offsets_follow_history(b, row, c, out);
@@ -197,6 +243,9 @@ static void offsets_of(struct broker *b, struct request_row *row, const asked_gr
         offsets_hold_back(c, out);
     offsets_hide(b, row, in->topics_n >= 0, out);
     offsets_of_retries(b, out);
+    int16_t error = partitions_error(row, out->error_code);
+    if (error)
+        offsets_refuse(&row->arena, in, error, out);
 }
 
 /* ---- several groups ---- */
@@ -265,26 +314,6 @@ static void offsets_tell(struct arena *a, const told_group *in,
     }
 }
 
-/* Version 1 has no error of the group: each partition has it. */
-static void offsets_refuse(struct arena *a, const asked_group *in, told_group *out)
-{
-    out->topics_n = in->topics_n > 0 ? in->topics_n : 0;
-    out->topics = arena_alloc(a, (size_t)out->topics_n * sizeof *out->topics);
-    for (int32_t i = 0; i < out->topics_n; i++) {
-        struct wire_offset_fetch_response_group_topic *t = &out->topics[i];
-        *t = wire_offset_fetch_response_group_topic_default;
-        t->name = in->topics[i].name;
-        t->partitions_n = in->topics[i].partition_indexes_n;
-        t->partitions = arena_alloc(a, (size_t)t->partitions_n * sizeof *t->partitions);
-        for (int32_t k = 0; k < t->partitions_n; k++) {
-            t->partitions[k] = wire_offset_fetch_response_group_partition_default;
-            t->partitions[k].partition_index = in->topics[i].partition_indexes[k];
-            t->partitions[k].committed_offset = -1;
-            t->partitions[k].error_code = out->error_code;
-        }
-    }
-}
-
 static void offset_fetch_poll(struct broker *b, struct broker_timer *timer)
 {
     struct request_row *row = OWNER_OF(timer, struct offsets_work, check.timer)->row;
@@ -300,8 +329,6 @@ static void offset_fetch_poll(struct broker *b, struct broker_timer *timer)
         return;
     offsets_ask(&row->arena, req, &in);
     offsets_of(b, row, &in, &out);
-    if (out.error_code && row->header.api_version < FETCH_GROUP_ERROR)
-        offsets_refuse(&row->arena, &in, &out);
     offsets_tell(&row->arena, &out, &resp);
     offsets_end_check(b, row);
     row_answer(b, row, &resp);

@@ -21,7 +21,7 @@ static void lead_query_done(struct broker *b, struct peer_call *call, int16_t er
     (void)response;
     if (error && error != WIRE_E_FENCED_LEADER_EPOCH)
         return;
-    OWNER_OF(call, struct lead_query, call)->status = error ? LEAD_UNCONFIRMED : LEAD_CONFIRMED;
+    OWNER_OF(call, struct lead_query, call)->status = error ? LEAD_REPLACED : LEAD_CONFIRMED;
     broker_timer_set(b, &check->timer, 0);
 }
 

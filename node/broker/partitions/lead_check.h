@@ -18,7 +18,12 @@ struct lead_check {
     struct lead_query *first;
 };
 
-enum lead_status { LEAD_CONFIRMED, LEAD_PENDING, LEAD_UNCONFIRMED };
+enum lead_status {
+    LEAD_CONFIRMED,
+    LEAD_PENDING,
+    LEAD_UNCONFIRMED, /* a replica has not responded in time */
+    LEAD_REPLACED,    /* a replica knows a newer leader epoch */
+};
 
 /* Begins or continues the check of a partition that this node leads. */
 enum lead_status lead_check_poll(struct broker *b, struct lead_check *check,

@@ -1,4 +1,5 @@
 #include "kafka/groups/group_requests.h"
+#include "broker/lease.h"
 
 int16_t subscription_refused(const struct broker *b, const struct request_row *row,
                              const struct slice *topic, int32_t topics_n, const char **why)
@@ -18,6 +19,21 @@ int16_t heartbeat_overruled(bool may_be_old, const struct group_reply *reply,
     if (response_error)
         return 0;
     return reply->error;
+}
+
+int16_t commit_await_view(const struct broker *b, struct group_commit_item *item, size_t items_n)
+{
+    int16_t error = 0;
+    if (lease_confirmed(b))
+        return 0;
+    for (size_t i = 0; i < items_n; i++) {
+        if (item[i].error != WIRE_E_UNKNOWN_TOPIC_OR_PARTITION ||
+            topic_is_known_as_deleted(b, item[i].topic))
+            continue;
+        item[i].error = 0;
+        error = WIRE_E_COORDINATOR_LOAD_IN_PROGRESS;
+    }
+    return error;
 }
 
 int32_t distinct_group_ids(struct broker *b, struct request_row *row, const struct slice *id,

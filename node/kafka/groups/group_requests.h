@@ -15,6 +15,10 @@ int16_t subscription_refused(const struct broker *b, const struct request_row *r
  * `may_be_old` is what groups_may_be_old returned when the request arrived. */
 int16_t heartbeat_overruled(bool may_be_old, const struct group_reply *reply,
                             int16_t response_error);
+/* Returns COORDINATOR_LOAD_IN_PROGRESS if a commit names a partition that this node may only not
+ * have learned of, or else 0. franz-go does not repeat a commit after UNKNOWN_TOPIC_OR_PARTITION,
+ * and looks only at the first partition's error. Such items lose their own error. */
+int16_t commit_await_view(const struct broker *b, struct group_commit_item *item, size_t items_n);
 /* Sets *out to the IDs without their repetitions, in the row's arena, and returns their number. */
 int32_t distinct_group_ids(struct broker *b, struct request_row *row, const struct slice *id,
                            int32_t ids_n, struct slice **out);

@@ -4,6 +4,7 @@
 #include "broker/partitions/links/early_producers.h"
 #include "kafka/access/checks.h"
 #include "kafka/handlers.h"
+#include "kafka/software.h"
 #include "kafka/transactions/transaction.h"
 
 enum { FENCED_FROM = 2 };
@@ -71,11 +72,27 @@ static struct add_work *add_work(struct broker *b, struct request_row *row)
     return work;
 }
 
+/* The error of the partitions that have none of their own, if another one has. librdkafka retries
+ * for an unknown partition, such as one that this node has not learned of yet, but aborts the
+ * transaction for OPERATION_NOT_ATTEMPTED. */
+static int16_t not_attempted_error(const struct request_row *row)
+{
+    const struct add_work *work = row->work;
+    for (size_t i = 0; i < work->n; i++)
+        if (work->error[i] && work->error[i] != WIRE_E_UNKNOWN_TOPIC_OR_PARTITION)
+            return WIRE_E_OPERATION_NOT_ATTEMPTED;
+    return row->conn && software_is_librdkafka(row->conn) ? WIRE_E_COORDINATOR_LOAD_IN_PROGRESS
+                                                          : WIRE_E_OPERATION_NOT_ATTEMPTED;
+}
+
 static void add_answer(struct broker *b, struct request_row *row, int16_t error)
 {
     const struct wire_add_partitions_to_txn_request *req = row->request;
     const struct add_work *work = row->work;
     const int16_t *own = work->error;
+    bool is_not_attempted = error == WIRE_E_OPERATION_NOT_ATTEMPTED;
+    if (is_not_attempted)
+        error = not_attempted_error(row);
     struct wire_add_partitions_to_txn_response resp = wire_add_partitions_to_txn_response_default;
     resp.results_n = req->topics_n;
     resp.results = arena_zalloc(&row->arena, (size_t)req->topics_n, sizeof *resp.results);
@@ -86,8 +103,7 @@ static void add_answer(struct broker *b, struct request_row *row, int16_t error)
         o->results = arena_zalloc(&row->arena, (size_t)o->results_n, sizeof *o->results);
         for (int32_t k = 0; k < o->results_n; k++, own++) {
             o->results[k].partition_index = req->topics[i].partitions[k];
-            o->results[k].error_code =
-                *own && error == WIRE_E_OPERATION_NOT_ATTEMPTED ? *own : error;
+            o->results[k].error_code = *own && is_not_attempted ? *own : error;
         }
     }
     row_answer(b, row, &resp);

@@ -1,5 +1,6 @@
 /* TxnOffsetCommit (28): the group holds the offsets until the transaction's marker arrives. */
 #include "broker/partitions/transactions/txn_gate.h"
+#include "kafka/groups/group_requests.h"
 #include "kafka/handlers.h"
 #include "kafka/reader_flows.h"
 #include "kafka/transactions/transaction.h"
@@ -114,6 +115,8 @@ static void commit_begin(struct broker *b, struct request_row *row)
                                          .transactional = true,
                                          .producer_id = req->producer_id};
     commit_items(b, row, refused, &work->commit);
+    if (!refused)
+        refused = commit_await_view(b, work->commit.item, work->commit.items_n);
     if (refused)
         commit_answer(b, row, refused);
     else

@@ -199,6 +199,12 @@ static void test_cut_off_shows_nothing_old(void **state)
     uint64_t c1 = trio_connect(t, 1, PEER_CLIENT), c2 = trio_connect(t, 2, PEER_CLIENT);
     wait_serves(t, c1, "g");
     assert_int_equal(commit(t, c1, "g", 1), 0);
+    /* Without a lease, it cannot know that a topic does not exist. */
+    struct commit_request unknown;
+    commit_fill(&unknown, "g", 1, SLICE_LIT(""), -1);
+    unknown.topic.name = SLICE_LIT("new");
+    assert_int_equal(commit_error(trio_call(t, c1, WIRE_OFFSET_COMMIT, 8, &unknown.req)),
+                     WIRE_E_COORDINATOR_LOAD_IN_PROGRESS);
     trio_run_ms(t, 2 * BROKER_GROUP_FOLLOWED_MS);
     assert_int_equal(committed(t, c1, "g", &offset), 0);
     assert_int_equal(offset, 1);
@@ -238,9 +244,95 @@ static void test_replaced_within_its_lease_shows_nothing_old(void **state)
         trio_run_ms(t, 100);
         wait_serves(t, c2, "g");
         assert_int_equal(commit(t, c2, "g", 2), 0);
-        assert_int_equal(committed(t, c1, "g", &offset), WIRE_E_NOT_COORDINATOR);
+        assert_int_equal(committed(t, c1, "g", &offset),
+                         is_cut ? WIRE_E_COORDINATOR_LOAD_IN_PROGRESS : WIRE_E_NOT_COORDINATOR);
         trio_free(t);
     }
+}
+
+static uint64_t connect_librdkafka(struct trio *t, int32_t node)
+{
+    uint64_t c = trio_connect(t, node, PEER_CLIENT);
+    struct wire_api_versions_request req = {.client_software_name = SLICE_LIT("librdkafka"),
+                                            .client_software_version = SLICE_LIT("2.0.2")};
+    (void)trio_call(t, c, WIRE_API_VERSIONS, 3, &req);
+    return c;
+}
+
+/* librdkafka and aiokafka do not repeat the request for an error of the group alone. */
+static void assert_offsets_are_refused(struct trio *t, int32_t node, int16_t group_error,
+                                       int16_t old_partition_error)
+{
+    int32_t partition = 0;
+    struct wire_offset_fetch_request_topic topic = {
+        .name = SLICE_LIT("t"), .partition_indexes = &partition, .partition_indexes_n = 1};
+    struct wire_offset_fetch_request req = {
+        .group_id = SLICE_LIT("g"), .topics = &topic, .topics_n = 1};
+    const struct wire_offset_fetch_response *r =
+        trio_call(t, connect_librdkafka(t, node), WIRE_OFFSET_FETCH, 7, &req);
+    assert_int_equal(r->error_code, group_error);
+    assert_int_equal(r->topics_n, 1);
+    assert_int_equal(r->topics[0].partitions[0].error_code, WIRE_E_UNSTABLE_OFFSET_COMMIT);
+    assert_int_equal(r->topics[0].partitions[0].committed_offset, -1000);
+    r = trio_call(t, trio_connect(t, node, PEER_CLIENT), WIRE_OFFSET_FETCH, 3, &req);
+    assert_int_equal(r->error_code, group_error);
+    assert_int_equal(r->topics_n, 1);
+    assert_int_equal(r->topics[0].partitions[0].error_code, old_partition_error);
+}
+
+static void test_offset_fetch_fails_so_that_clients_repeat_it(void **state)
+{
+    (void)state;
+    struct trio *t = trio_new_groups(9, 3, 1, 2, &quick);
+    wait_serves(t, trio_connect(t, 1, PEER_CLIENT), "g");
+    assert_offsets_are_refused(t, 2, WIRE_E_NOT_COORDINATOR, WIRE_E_NOT_COORDINATOR);
+    t->refuse_alter = true;
+    trio_cut(t, 3, true);
+    assert_offsets_are_refused(t, 1, WIRE_E_COORDINATOR_LOAD_IN_PROGRESS,
+                               WIRE_E_COORDINATOR_LOAD_IN_PROGRESS);
+    trio_elect(t, 0, -1);
+    trio_run_ms(t, 100);
+    assert_offsets_are_refused(t, 1, WIRE_E_COORDINATOR_NOT_AVAILABLE, WIRE_E_NOT_COORDINATOR);
+    trio_free(t);
+}
+
+/* The node's view may be behind the client's metadata. librdkafka would reset its position. */
+static void test_librdkafka_looks_for_the_leader_of_an_unknown_partition(void **state)
+{
+    (void)state;
+    struct trio *t = trio_new_groups(11, 3, 1, 2, &quick);
+    struct wire_list_offsets_request_partition partition = {.timestamp = -2};
+    struct wire_list_offsets_request_topic topic = {
+        .name = SLICE_LIT("new"), .partitions = &partition, .partitions_n = 1};
+    struct wire_list_offsets_request req = {.replica_id = -1, .topics = &topic, .topics_n = 1};
+    const struct wire_list_offsets_response *r =
+        trio_call(t, connect_librdkafka(t, 1), WIRE_LIST_OFFSETS, 2, &req);
+    assert_int_equal(r->topics[0].partitions[0].error_code, WIRE_E_NOT_LEADER_OR_FOLLOWER);
+    r = trio_call(t, trio_connect(t, 1, PEER_CLIENT), WIRE_LIST_OFFSETS, 2, &req);
+    assert_int_equal(r->topics[0].partitions[0].error_code, WIRE_E_UNKNOWN_TOPIC_OR_PARTITION);
+    trio_free(t);
+}
+
+/* librdkafka aborts its transaction for OPERATION_NOT_ATTEMPTED. */
+static void test_an_unknown_partition_delays_the_others_of_a_transaction(void **state)
+{
+    (void)state;
+    struct trio *t = trio_new_groups(10, 3, 1, 2, &quick);
+    int32_t partitions[] = {0, 1000};
+    struct wire_add_partitions_to_txn_request_topic topic = {
+        .name = SLICE_LIT("t"), .partitions = partitions, .partitions_n = 2};
+    struct wire_add_partitions_to_txn_request req = {
+        .transactional_id = SLICE_LIT("id"), .topics = &topic, .topics_n = 1};
+    for (int is_librdkafka = 0; is_librdkafka <= 1; is_librdkafka++) {
+        uint64_t c = is_librdkafka ? connect_librdkafka(t, 1) : trio_connect(t, 1, PEER_CLIENT);
+        const struct wire_add_partitions_to_txn_response *r =
+            trio_call(t, c, WIRE_ADD_PARTITIONS_TO_TXN, 3, &req);
+        assert_int_equal(r->results[0].results[0].error_code,
+                         is_librdkafka ? WIRE_E_COORDINATOR_LOAD_IN_PROGRESS
+                                       : WIRE_E_OPERATION_NOT_ATTEMPTED);
+        assert_int_equal(r->results[0].results[1].error_code, WIRE_E_UNKNOWN_TOPIC_OR_PARTITION);
+    }
+    trio_free(t);
 }
 
 /* A member keeps its id, generation and assignment over a change of coordinators: it notices
@@ -518,6 +610,9 @@ int main(int argc, char **argv)
         cmocka_unit_test(test_failover),
         cmocka_unit_test(test_cut_off_shows_nothing_old),
         cmocka_unit_test(test_replaced_within_its_lease_shows_nothing_old),
+        cmocka_unit_test(test_offset_fetch_fails_so_that_clients_repeat_it),
+        cmocka_unit_test(test_an_unknown_partition_delays_the_others_of_a_transaction),
+        cmocka_unit_test(test_librdkafka_looks_for_the_leader_of_an_unknown_partition),
         cmocka_unit_test(test_members_survive),
         cmocka_unit_test(test_resign_answers),
         cmocka_unit_test(test_too_few_replicas),
