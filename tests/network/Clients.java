@@ -14,7 +14,7 @@ import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.serialization.StringDeserializer;
 import org.apache.kafka.common.serialization.StringSerializer;
 
-/** Clients SETTINGS TOPIC:GROUP...: producers and consumers with the input and output that clients.py describes. */
+/** Clients SETTINGS TOPIC:GROUP:PROTOCOL...: producers and consumers with the input and output that clients.py describes. */
 public final class Clients {
     /** Each producer has a thread, because send() can block. */
     private record Sender(KafkaProducer<String, String> producer, Executor thread) {
@@ -24,10 +24,10 @@ public final class Clients {
         }
     }
 
-    private static void consume(Properties common, String topic, String group) {
+    private static void consume(Properties common, String topic, String group, String protocol) {
         Properties settings = new Properties();
         settings.putAll(common);
-        settings.putAll(Map.of("group.id", group, "auto.offset.reset", "earliest"));
+        settings.putAll(Map.of("group.id", group, "group.protocol", protocol, "auto.offset.reset", "earliest"));
         try (var consumer = new KafkaConsumer<>(settings, new StringDeserializer(), new StringDeserializer())) {
             consumer.subscribe(List.of(topic));
             while (true) {
@@ -46,7 +46,7 @@ public final class Clients {
             String[] names = subscription.split(":");
             senders.computeIfAbsent(names[0], topic -> new Sender(
                 new KafkaProducer<>(settings, new StringSerializer(), new StringSerializer()), Executors.newSingleThreadExecutor()));
-            new Thread(() -> consume(settings, names[0], names[1])).start();
+            new Thread(() -> consume(settings, names[0], names[1], names[2])).start();
         }
         new BufferedReader(new InputStreamReader(System.in)).lines().map(line -> line.split(" "))
             .forEach(words -> senders.get(words[0]).send(words[0], Integer.parseInt(words[1]), words[2]));

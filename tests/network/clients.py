@@ -1,4 +1,4 @@
-"""clients.py librdkafka|aiokafka SETTINGS TOPIC:GROUP...: a producer for each topic, and a consumer for each group.
+"""clients.py librdkafka|aiokafka SETTINGS TOPIC:GROUP:PROTOCOL...: a producer for each topic, and a consumer for each group.
 
 A line `TOPIC PARTITION NUMBER` on standard input sends a record. The lines on standard output are `stored NUMBER`,
 `failed NUMBER REASON` and `read NUMBER GROUP`. Clients.java does the same.
@@ -21,8 +21,8 @@ def run_librdkafka(text, subscriptions):
 
     settings = dict(line.split("=", 1) for line in text.splitlines() if not line.startswith("#"))
 
-    def consume(topic, group):
-        consumer = confluent_kafka.Consumer({**settings, "group.id": group, "auto.offset.reset": "earliest"})
+    def consume(topic, group, protocol):
+        consumer = confluent_kafka.Consumer({**settings, "group.id": group, "group.protocol": protocol, "auto.offset.reset": "earliest"})
         consumer.subscribe([topic])
         while True:
             if (message := consumer.poll(1)) is not None and not message.error():
@@ -35,8 +35,8 @@ def run_librdkafka(text, subscriptions):
     def delivered(error, message):
         report(*(("failed", int(message.value()), error.name()) if error else ("stored", int(message.value()))))
 
-    producers = {topic: confluent_kafka.Producer(settings) for topic in dict(subscriptions)}
-    for target, arguments in [(consume, pair) for pair in subscriptions] + [(poll, [producer]) for producer in producers.values()]:
+    producers = {topic: confluent_kafka.Producer(settings) for topic in {words[0] for words in subscriptions}}
+    for target, arguments in [(consume, words) for words in subscriptions] + [(poll, [producer]) for producer in producers.values()]:
         threading.Thread(target=target, args=arguments, daemon=True).start()
     for topic, partition, number in map(str.split, sys.stdin):
         producers[topic].produce(topic, number, partition=int(partition), on_delivery=delivered)
@@ -63,14 +63,14 @@ async def run_aiokafka(text, subscriptions):
             report("failed", number, type(error).__name__)
 
     # With its default of acks=1, an acknowledgement would promise nothing.
-    producers = {topic: aiokafka.AIOKafkaProducer(acks="all", **settings["producer"]) for topic in dict(subscriptions)}
+    producers = {topic: aiokafka.AIOKafkaProducer(acks="all", **settings["producer"]) for topic in {words[0] for words in subscriptions}}
     for producer in producers.values():
         await producer.start()
     commands = asyncio.StreamReader()
     await asyncio.get_running_loop().connect_read_pipe(lambda: asyncio.StreamReaderProtocol(commands), sys.stdin)
     async with asyncio.TaskGroup() as tasks:
-        for pair in subscriptions:
-            tasks.create_task(consume(*pair))
+        for topic, group, _ in subscriptions:
+            tasks.create_task(consume(topic, group))
         async for line in commands:
             tasks.create_task(send(*line.decode().split()))
 

@@ -25,9 +25,10 @@ PYTHON = (WORK / "venv/bin/python", "-B", HERE / "clients.py")
 JAVA = ("java", "-Xmx256m", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-XX:-UsePerfData", "-Dsun.net.inetaddr.ttl=0",
         "-Dorg.slf4j.simpleLogger.showDateTime=true", "-Dorg.slf4j.simpleLogger.dateTimeFormat=HH:mm:ss.SSS",
         "-cp", f"{WORK}/java/classes:{WORK}/java/lib/*", "Clients")
-Library = collections.namedtuple("Library", "command format")
-LIBRARIES = {"java": Library(JAVA, "java"), "librdkafka": Library((*PYTHON, "librdkafka"), "librdkafka"),
-             "aiokafka": Library((*PYTHON, "aiokafka"), "json")}
+Library = collections.namedtuple("Library", "command format protocols")
+BOTH = "classic", "consumer"
+LIBRARIES = {"java": Library(JAVA, "java", BOTH), "librdkafka": Library((*PYTHON, "librdkafka"), "librdkafka", BOTH),
+             "aiokafka": Library((*PYTHON, "aiokafka"), "json", ("classic",))}
 is_tolerated = runpy.run_path(str(HERE.parent / "lib/expected_failures.py"))["is_tolerated"]
 DELAY_MS, LOSS_PERCENT = 1, 0.1
 MEMORY = pathlib.Path("/run")  # a tmpfs of this run, so that the machine's disk does not count
@@ -73,7 +74,7 @@ def measure(name, options):
 
 
 def show(results, target_s):
-    row = "{:11} {:34} {:>13} {:>7} {:7} {:>7}  {}"
+    row = "{:11} {:43} {:>13} {:>7} {:7} {:>7}  {}"
     print(row.format("LIBRARY", "CLIENT", "LONGEST PAUSE", "TARGET", "", "MISSING", "FAILED SENDS"))
     for result in results:
         failed = ", ".join(f"{count} {error}" for error, count in result.failed.items()) or "0"

@@ -1,6 +1,7 @@
 """Runs the clients of three libraries, tells them what to send, and records when each record is stored and read.
 
-Each library has a producer and two groups for each topic. The coordinator of one group is the node that will fail.
+Each library has a producer and two groups for each topic. The coordinator of one group is the node that will fail. So is
+that of a third group with group.protocol=consumer, if the library has that protocol.
 """
 import collections
 import dataclasses
@@ -16,7 +17,7 @@ BUSY, IDLE = TOPICS = ("test.busy", "test.idle")
 SEND_EVERY_S = 0.12
 DRAIN_S = 90
 
-Group = collections.namedtuple("Group", "name library topic loses_coordinator")
+Group = collections.namedtuple("Group", "name library topic loses_coordinator protocol")
 Result = collections.namedtuple("Result", "library client pause_s failed missing")
 
 
@@ -39,16 +40,18 @@ class Traffic:
     def __init__(self, cluster, host, victim, libraries):
         self.cluster, self.host = cluster, host
         self.records, self.processes, self.topics, self.is_open = [], {}, TOPICS, True
-        self.groups = [Group(cluster.group_at({victim} if loses else set(NODES) - {victim}, f"{library}-{topic}"), library, topic, loses)
-                       for library in libraries for topic in TOPICS for loses in (False, True)]
+        self.groups = [Group(cluster.group_at({victim} if loses else set(NODES) - {victim}, f"{library}-{topic}-{protocol}"),
+                             library, topic, loses, protocol)
+                       for library in libraries for topic in TOPICS
+                       for loses, protocol in [(False, "classic"), *((True, protocol) for protocol in libraries[library].protocols)]]
         self.libraries = libraries
         self.sender = threading.Thread(target=self.send, daemon=True)
 
     def start(self, uses_client_config):
-        for library, (command, form) in self.libraries.items():
+        for library, (command, form, _) in self.libraries.items():
             settings = self.cluster.logs / f"{library}.settings"
             settings.write_text(self.settings(form, uses_client_config))
-            words = [*command, settings, *(f"{g.topic}:{g.name}" for g in self.groups if g.library == library)]
+            words = [*command, settings, *(f"{g.topic}:{g.name}:{g.protocol}" for g in self.groups if g.library == library)]
             with (self.cluster.logs / f"{library}.log").open("w") as log:
                 self.processes[library] = self.host.start(words, stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=log, text=True, bufsize=1)
             threading.Thread(target=self.listen, args=[self.processes[library].stdout], daemon=True).start()
@@ -133,4 +136,5 @@ def consumer_result(group, records, since):
             pause_s = max(pause_s, next_read[record.partition] - record.sent)
     missing = sum(record.is_stored and group.name not in record.read for record in records)
     name = f"{group.topic.removeprefix('test.')} consumer" + (" of that coordinator" if group.loses_coordinator else "")
+    name += ", KIP-848" if group.protocol == "consumer" else ""
     return Result(group.library, name, pause_s, collections.Counter(), missing)

@@ -197,7 +197,7 @@ final class Group {
 
     String playInShort() throws Exception {
         try {
-            return String.join("; ", join(), rebalance(), consume(), leave(), commits());
+            return String.join("; ", join(), rebalance(), consume(), nodeKilled(), leave(), commits());
         } finally {
             for (Member member : members) {
                 member.end();

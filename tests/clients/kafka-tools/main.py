@@ -264,7 +264,7 @@ class Group(scenes.Group):
 def new_protocol():
     group = Group(Client(), "new-", new_protocol=True)
     try:
-        said = [act() for act in (group.join, group.rebalance, group.consume, group.leave, group.commits)]
+        said = [act() for act in (group.join, group.rebalance, group.consume, group.node_killed, group.leave, group.commits)]
         check(group.id in tool("consumer-groups", "--list", "--type", "consumer").split(), "it is listed by its type")
     finally:
         for member in group.members:

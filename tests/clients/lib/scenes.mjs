@@ -174,7 +174,8 @@ async function newProtocol(client) {
   // If the client drops a commit that races with a new epoch, everything is committed before a member
   // leaves. The other member then gets new records, so that it must commit all partitions in the new epoch.
   const leave = client.dropsStaleCommits ? ['commits', 'leave', 'consumeAlone'] : ['leave'];
-  const said = await new Group(client, 'new-', true).play(['join', 'rebalance', 'consume', ...leave, 'commits']);
+  const faults = client.keepsCoordinator ? [] : ['nodeKilled'];
+  const said = await new Group(client, 'new-', true).play(['join', 'rebalance', 'consume', ...faults, ...leave, 'commits']);
   return said.join('; ');
 }
 

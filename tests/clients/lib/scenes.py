@@ -180,8 +180,9 @@ def new_protocol(client):
     if "new-protocol" in client.LACKS:
         raise Skip(client.LACKS["new-protocol"])
     group = Group(client, "new-", new_protocol=True)
+    faults = [] if os.environ.get("CLIENTS_SHORT") else [group.node_killed]
     try:
-        return "; ".join(act() for act in (group.join, group.rebalance, group.consume, group.leave, group.commits))
+        return "; ".join(act() for act in (group.join, group.rebalance, group.consume, *faults, group.leave, group.commits))
     finally:
         for member in group.members:
             member.close()

@@ -237,8 +237,8 @@ bool step_new_protocol(struct told *t)
     memset(members, 0, sizeof(members));
     sent = places = distinct = 0;
     new_protocol = true;
-    bool good =
-        step_join(t) && step_rebalance(t) && step_consume(t) && step_leave(t) && step_commits(t);
+    bool good = step_join(t) && step_rebalance(t) && step_consume(t) && step_killed(t) &&
+                step_leave(t) && step_commits(t);
     close_members();
     return good;
 }

@@ -63,7 +63,7 @@ func newProtocol(c Client) string {
 	n := c.(NewProtocol)
 	g := newGroup(c, Prefix+"new-", n.NewMember)
 	defer g.close()
-	said := []string{g.join(), g.rebalance(), g.consume(), g.leave(), g.commits()}
+	said := []string{g.join(), g.rebalance(), g.consume(), g.nodeKilled(), g.leave(), g.commits()}
 	Expect(n.IsNew(g.id), "the group is of the new protocol")
 	return strings.Join(said, "; ")
 }

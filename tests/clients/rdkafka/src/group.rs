@@ -190,6 +190,8 @@ pub fn play(kafka: &Kafka) {
     g.members.into_iter().for_each(Member::close);
     let (topic, id) = (prefixed("new-group"), prefixed("new-readers"));
     let mut g = Group { kafka, topic, id, protocol: NEW, members: Vec::new(), seen: Seen::default(), sent: 0 };
-    step("new-protocol", json!({}), || Ok([g.join()?, g.rebalance()?, g.consume()?, g.leave()?, g.commits()?].join("; ")));
+    step("new-protocol", json!({}), || {
+        Ok([g.join()?, g.rebalance()?, g.consume()?, g.node_killed()?, g.leave()?, g.commits()?].join("; "))
+    });
     g.members.into_iter().for_each(Member::close);
 }
