@@ -9,9 +9,11 @@
 #include "kafka/handlers.h"
 #include "kafka/reader_flows.h"
 #include "kafka/restoring.h"
+#include "kafka/software.h"
 #include "wire/client_ids.h"
 
 enum { RESET_OFFSETS_AUDITED = 100 };
+enum { LOAD_WAIT_MS = 2000, LOAD_POLL_MS = 20 }; /* the member's heartbeats wait as long */
 
 struct commit_work {
     struct group_commit_item *item; /* in the order of the request */
@@ -122,9 +124,24 @@ static struct commit_work *commit_items(const struct broker *b, struct request_r
     return work;
 }
 
+/* librdkafka fails a commit after three attempts within 0.3 s, which a coordinator may need to
+ * load. Only a connection's first request waits, so that waiting commits keep their order. */
+static bool commit_awaits_load(struct broker *b, const struct request_row *row)
+{
+    const struct wire_offset_commit_request *req = row->request;
+    struct coordinator *c;
+    return row->conn && row->conn->first == row && software_is_librdkafka(row->conn) &&
+           b->now_ms - row->received_ms < LOAD_WAIT_MS &&
+           groups_find(b, req->group_id, true, &c) == WIRE_E_COORDINATOR_LOAD_IN_PROGRESS;
+}
+
 static void commit_begin(struct broker *b, struct request_row *row)
 {
     const struct wire_offset_commit_request *req = row->request;
+    if (commit_awaits_load(b, row)) {
+        row_set_deadline(b, row, LOAD_POLL_MS);
+        return;
+    }
     int16_t refused = access_refused(b, row, ACCESS_READ, ACCESS_GROUP, req->group_id);
     struct commit_work *work = row->work = commit_items(b, row, refused);
     struct coordinator *c;
@@ -175,5 +192,6 @@ static void commit_reply(struct broker *b, struct request_row *row, const struct
 
 const struct handler handler_offset_commit = {
     .begin = commit_begin,
+    .expire = commit_begin,
     .group_reply = commit_reply,
 };

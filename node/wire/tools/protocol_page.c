@@ -65,13 +65,14 @@ static const char TEMPORARY_ERRORS[] =
     "meanwhile. |\n\n"
     "librdkafka repeats a commit only a few times, so an application must repeat a synchronous "
     "commit that fails with one of these errors.\n\n"
-    "Where a client would not recover from Kafka's response, it gets a different one:\n\n"
+    "Some responses are adapted to clients that would otherwise not recover:\n\n"
     "- A failed OffsetFetch also lists the partitions. They have the error before version 7, and "
     "UNSTABLE_OFFSET_COMMIT for librdkafka.\n"
     "- For an unknown partition, librdkafka gets NOT_LEADER_OR_FOLLOWER from ListOffsets. In "
     "AddPartitionsToTxn, the other partitions get COORDINATOR_LOAD_IN_PROGRESS.\n"
     "- A node without a lease answers a commit for an unknown partition with "
-    "COORDINATOR_LOAD_IN_PROGRESS.\n";
+    "COORDINATOR_LOAD_IN_PROGRESS.\n"
+    "- A commit of librdkafka waits up to 2 s for a coordinator that is loading.\n";
 
 int main(void)
 {

@@ -296,6 +296,34 @@ static void test_offset_fetch_fails_so_that_clients_repeat_it(void **state)
     trio_free(t);
 }
 
+/* librdkafka would use up its attempts at once. */
+static void test_a_commit_of_librdkafka_waits_for_the_load(void **state)
+{
+    (void)state;
+    struct trio *t = trio_new_groups(12, 3, 1, 1, &quick);
+    uint64_t c1 = trio_connect(t, 1, PEER_CLIENT), c2 = connect_librdkafka(t, 2);
+    wait_serves(t, c1, "g");
+    t->refuse_alter = true;
+    trio_cut(t, 3, true);
+    commit_send(t, c1, "g", 1); /* the next coordinator loads until node 3 has it, or is removed */
+    trio_run_ms(t, 200);
+    trio_elect(t, 0, 2);
+    trio_run_ms(t, 100);
+    assert_int_equal(commit(t, c2, "g", 2), WIRE_E_COORDINATOR_LOAD_IN_PROGRESS);
+    commit_send(t, c2, "g", 3);
+    trio_run_ms(t, 500);
+    assert_null(trio_poll(t, c2, WIRE_OFFSET_COMMIT, 8));
+    t->part[0].isr = (struct trio_set){{1, 2}, 2};
+    t->part[0].partition_epoch++;
+    t->refuse_alter = false;
+    trio_publish(t);
+    const struct wire_offset_commit_response *r;
+    TRIO_UNTIL(t, 1000, (r = trio_poll(t, c2, WIRE_OFFSET_COMMIT, 8)) != NULL);
+    assert_int_equal(commit_error(r), 0);
+    assert_int_equal(committed_wait(t, c2, "g"), 3);
+    trio_free(t);
+}
+
 /* The node's view may be behind the client's metadata. librdkafka would reset its position. */
 static void test_librdkafka_looks_for_the_leader_of_an_unknown_partition(void **state)
 {
@@ -613,6 +641,7 @@ int main(int argc, char **argv)
         cmocka_unit_test(test_offset_fetch_fails_so_that_clients_repeat_it),
         cmocka_unit_test(test_an_unknown_partition_delays_the_others_of_a_transaction),
         cmocka_unit_test(test_librdkafka_looks_for_the_leader_of_an_unknown_partition),
+        cmocka_unit_test(test_a_commit_of_librdkafka_waits_for_the_load),
         cmocka_unit_test(test_members_survive),
         cmocka_unit_test(test_resign_answers),
         cmocka_unit_test(test_too_few_replicas),
