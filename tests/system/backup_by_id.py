@@ -2,6 +2,8 @@
 import json
 import os
 import re
+import shlex
+import subprocess
 import sys
 from pathlib import Path
 
@@ -53,6 +55,39 @@ def test_each_topic_of_a_name_is_saved_and_can_return() -> None:
         assert not has(where, "of-") and not Path(where, "unfinished.json").exists()
 
 
+def advice(done: subprocess.CompletedProcess[str]) -> dict[str, list[list[str]]]:
+    """For each topic that the restore warns of, the arguments of the printed commands."""
+    found = re.findall(r"^Warning: an older topic named (\S+) has records.*\n((?:    writ .*\n)+)", done.stderr, re.MULTILINE)
+    assert "older topic" not in done.stdout and len(found) == done.stderr.count("older topic"), done
+    return {topic: [shlex.split(line)[1:] for line in lines.splitlines()] for topic, lines in found}
+
+
+def test_a_restore_names_older_topics_with_commands_that_restore_them() -> None:
+    """The newer shop.used has records, shop.empty has none, and shop.narrow has too few partitions."""
+    topics = {name: {**ORDERS, "name": name, "partitions": 2} for name in ("shop.used", "shop.empty", "shop.narrow", "shop.unused", "shop.kept")}
+    replaced = ["shop.used", "shop.empty", "shop.narrow"]
+    with Place() as place, node.Node() as n, node.Node() as other:
+        where = place / "week 51"
+        apply(n, TEAM, WEB, *topics.values())
+        for name in *replaced, "shop.kept":
+            n.produce(name, ['{"id":1}', "invalid"], "-p", "1")
+        backup(n, where)
+        delete(n, *replaced, "shop.unused")
+        apply(n, *(topics | {"shop.narrow": {**topics["shop.narrow"], "partitions": 1}}).values())
+        n.produce("shop.used", ['{"id":2}', "also invalid"])
+        backup(n, where)
+
+        assert list(advice(restore(n, where, "--beside", "--dry-run", "--topic", "shop.used"))) == ["shop.used"]
+        commands = advice(restore(other, where, "--governance", "on"))
+        assert other.consume("shop.used") == ['{"id":2}'] and other.consume("shop.empty") == []
+        assert {name: [words[0] for words in each] for name, each in commands.items()} == {
+            "shop.used": ["delete", "restore"], "shop.empty": ["restore"], "shop.narrow": ["delete", "restore"]}
+        for name in replaced:
+            for words in commands[name]:
+                assert not advice(writ(*words))
+            assert other.consume(name) == ['{"id":1}'] and other.consume(f"{name}.quarantine") == ["invalid"]
+
+
 def test_only_the_named_topic_is_forgotten() -> None:
     with Place() as place, node.Node("--governance", "off") as n:
         where, topics = place / "b", ["a", "b", "a.dead.c"]
@@ -99,6 +134,12 @@ def test_an_earlier_quarantine_is_forgotten_with_its_restored_topic() -> None:
         apply(n, ORDERS)
         backup(n, where)
         assert earlier(where, "shop.orders.quarantine")
+        n.produce("shop.orders", ["second invalid"])
+        backup(n, where)
+        [words] = advice(restore(n, where, "--beside"))["shop.orders.quarantine"]
+        with node.Node() as other:
+            writ(*words, "--data", other.data)
+            assert other.consume("shop.orders") == ['{"id":1}'] and other.consume("shop.orders.quarantine") == ["first invalid"]
         delete(n, "shop.orders")
         restore(n, where, "--beside", "--topic", "shop.orders")
         backup(n, where)

@@ -134,6 +134,8 @@ static int finish(struct restore *r, int exit)
             "Until then, retention pauses, and restored users and tokens can change "
             "nothing. writ restore --open --dry-run lists what will expire or has no mask.\n",
             stderr);
+    if (exit == 0 && ended == 0 && !stays_open)
+        restore_warn_earlier(r);
     if (exit == 0 && r->failures > 0)
         exit = cli_fail(r->unreachable == r->failures ? CLI_UNREACHABLE : CLI_REFUSED,
                         "the restore is incomplete: %zu %s named above %s be restored", r->failures,
@@ -249,6 +251,7 @@ int restore_run(struct cli *c)
     if (c->arguments_n == 0)
         return cli_usage(c, "name the directory or bucket of the backup");
     arena_init(&names, 0);
+    r.given_location = c->argument[0];
     bool names_first = restore_names_first(c, &names);
     if (location_open_when_free(c, c->argument[0], &r.l.location, &err) != 0) {
         arena_free(&names);

@@ -19,6 +19,7 @@ enum restore_topic {
 
 struct restore {
     struct cli *c;
+    const char *given_location; /* the argument, before restore_names_first */
     bool beside, dry_run;
     enum edition edition; /* the cluster's or the backup's, whichever is later */
     bool older_cluster;   /* it cannot hold partitions for a refill */
@@ -63,6 +64,15 @@ bool restore_names_first(struct cli *c, struct arena *a);
 /* Names the location's successors. Fails if the edition of the cluster or of any of the backups
  * requires the choice of one. */
 int restore_check_successors(struct restore *r);
+/* For a command that the user can paste, these append a space and a quoted word, or the given
+ * options. `is_wanted` NULL: all of them. */
+void restore_add_word(struct bytes *out, const char *word);
+void restore_add_options(struct bytes *out, const struct cli *c,
+                         bool (*is_wanted)(const struct cli_option *option));
+
+/* restore_earlier.c: after the restore has ended, warns of each earlier topic with records whose
+ * name a loaded topic has. */
+void restore_warn_earlier(struct restore *r);
 
 /* restore_histories.c */
 /* Whether the histories show that the last offset which the partition and the backup have in common

@@ -40,23 +40,32 @@ static bool needs_choice(struct location *location, const char *directory, struc
     return edition_has(edition, EDITION_RESTORES_NAMED_BACKUP);
 }
 
-static void add_word(struct bytes *out, const char *word)
+void restore_add_word(struct bytes *out, const char *word)
 {
     bytes_add_u8(out, ' ');
     shell_add_word(out, slice_str(word));
+}
+
+void restore_add_options(struct bytes *out, const struct cli *c,
+                         bool (*is_wanted)(const struct cli_option *option))
+{
+    for (size_t i = 0; i < c->given_n; i++) {
+        if (is_wanted != NULL && !is_wanted(c->given[i].option))
+            continue;
+        bytes_printf(out, " --%s", c->given[i].option->name);
+        if (c->given[i].option->value != NULL)
+            restore_add_word(out, c->given[i].value);
+    }
 }
 
 static void add_command(struct bytes *out, const struct cli *c, int number, struct manifest *m)
 {
     bytes_printf(out, "  As of %s%s:\n    writ restore", TIME_TEXT(m->finished_ms),
                  number == 0 ? ", with the records that a later cluster may have lost" : "");
-    add_word(out, arena_printf(&m->arena, "%.*s/" KEPT_SUCCESSOR,
-                               SLICE_FMT(without_slashes(slice_str(c->argument[0]))), number));
-    for (size_t i = 0; i < c->given_n; i++) {
-        bytes_printf(out, " --%s", c->given[i].option->name);
-        if (c->given[i].option->value != NULL)
-            add_word(out, c->given[i].value);
-    }
+    restore_add_word(out,
+                     arena_printf(&m->arena, "%.*s/" KEPT_SUCCESSOR,
+                                  SLICE_FMT(without_slashes(slice_str(c->argument[0]))), number));
+    restore_add_options(out, c, NULL);
     bytes_add_u8(out, '\n');
 }
 
