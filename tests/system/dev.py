@@ -62,11 +62,11 @@ personal: {mode: mask, fields: [/email]}
 
 
 class Dev:
-    def __init__(self, root, *arguments):
+    def __init__(self, root, *arguments, program=BINARY):
         self.root = root
         (root / "output").write_text("")
         with open(root / "output", "ab") as output:
-            self.process = subprocess.Popen([BINARY, "dev", "--port", "0", "-o", "json", *arguments], cwd=root, stdout=subprocess.PIPE,
+            self.process = subprocess.Popen([program, "dev", "--port", "0", "-o", "json", *arguments], cwd=root, stdout=subprocess.PIPE,
                                             stderr=output, env=dict(os.environ, TMPDIR=str(root / "tmp")))
         self.at = json.loads(self.process.stdout.readline() or "null")
         assert self.at, self.output()

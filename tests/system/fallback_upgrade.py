@@ -1,5 +1,7 @@
 """A backup job runs on after an upgrade: the earlier release keeps a backup, and the location keeps its behaviour."""
+import json
 import os
+import pathlib
 import shutil
 import sys
 from typing import Any
@@ -106,6 +108,32 @@ def test_0_4_0_keeps_a_fallback() -> None:
 @needs("0.5.0")
 def test_0_5_0_keeps_a_fallback() -> None:
     keeps_a_fallback("0.5.0")
+
+
+@needs("0.6.0")
+def test_0_6_0_goes_on_with_its_newest_features() -> None:
+    """Its jobs are neither stopped nor warned of, and need no fallback, whichever command has begun the location."""
+    with Place() as place, Upgraded(1, "0.6.0") as n:
+        fill(n)
+        run("0.6.0", n, "backup", place / "before")
+        upgrade(n)
+        run(MAIN, n, "backup", place / "after")
+        pathlib.Path(place / "newer.json").write_text(json.dumps({**PEOPLE, **NEWER["0.5.0"]}))
+        for words in ("apply", "-f", place / "newer.json"), ("upgrade", "--edition", "2027"):
+            assert "older." not in run(MAIN, n, *words).stderr
+        pathlib.Path(place / "export.yaml").write_text(run("0.6.0", n, "export").stdout)
+        run("0.6.0", None, "check", "-f", place / "newer.json", "--against", place / "export.yaml")
+        run("0.6.0", n, "plan", "-f", place / "newer.json")
+        n.produce("shop.people", [CY])
+        for where in place / "before", place / "after":
+            for release in MAIN, "0.6.0", MAIN:
+                run(release, n, "backup", where)
+            assert not list(pathlib.Path(where).glob("release-*"))
+        for where, nodes in (place / "before", "0.6.0"), (place / "after", MAIN):
+            with node_of(nodes) as other:
+                run("0.6.0", other, "restore", where)
+                run("0.6.0", other, "restore", "--open")
+                assert other.consume("shop.people") == [ADA, BOB, CY]
 
 
 @needs("0.3.0")

@@ -1,5 +1,6 @@
 """The surplus of a resynced site that takes over again."""
 import sys
+from collections.abc import Callable
 from typing import Any
 
 from personal_stale import (
@@ -25,8 +26,8 @@ def masked_fields(n: Any) -> Any:
     return n.http("GET", f"/v1/topics/{GUARDED}")[1]["document"]["personal"]["fields"]
 
 
-def check_held_failback(has_edition: bool) -> None:
-    with pair(SiteNode, SiteNode, "--governance", "on") as (a, b):
+def check_held_failback(has_edition: bool, site: type[SiteNode] = SiteNode, after_resync: Callable[[Any], None] = lambda _: None) -> None:
+    with pair(site, site, "--governance", "on") as (a, b):
         if has_edition:
             a.command("upgrade", "--edition", "2027")
         fill(a, "serve")
@@ -49,6 +50,7 @@ def check_held_failback(has_edition: bool) -> None:
         a.command("link", "resync", "site", "--save", f"{a.base}/surplus")
         node.wait(lambda: masked_fields(a) == ["/id"])
         b.kill()
+        after_resync(a)
 
         warnings = a.command("link", "failover", "site", "--accept", "loses-records", "--save", f"{a.base}/left-out").stderr
         assert fetch(a, GUARDED) is None, fetch(a, GUARDED)

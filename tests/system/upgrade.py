@@ -20,6 +20,7 @@ from suites import RELEASES, needs, suite
 from upgrade_state import StateOf030
 from upgrade_state_0_4_0 import StateOf040
 from upgrade_state_0_5_0 import StateOf050
+from upgrade_state_0_6_0 import StateOf060
 from webhook_receiver import Receiver
 
 import node
@@ -46,9 +47,9 @@ def files_of(release: str) -> tuple[str, str]:
 class Upgraded(Cluster):
     """Starts with a release's program and its dev-cluster; upgrade() installs a later one for the next start."""
 
-    def __init__(self, nodes: int, release: str = "0.1.0") -> None:
+    def __init__(self, nodes: int, release: str = "0.1.0", governance: str = "on") -> None:
         files_of(release)
-        super(Cluster, self).__init__("--nodes", str(nodes), "--governance", "on",
+        super(Cluster, self).__init__("--nodes", str(nodes), "--governance", governance,
                                       "--set", "group-initial-rebalance-delay=0s")
         self.program = os.path.join(self.base, "writ")
         self.env["WRIT_BINARY"] = self.program
@@ -57,6 +58,7 @@ class Upgraded(Cluster):
         self.of_0_3_0: StateOf030 | None = None
         self.of_0_4_0: StateOf040 | None = None
         self.of_0_5_0: StateOf050 | None = None
+        self.of_0_6_0: StateOf060 | None = None
         self.others = contextlib.ExitStack()
         self.upgrade(release)
 
@@ -78,9 +80,10 @@ class Upgraded(Cluster):
         self.upgrade(release)
         self.call("start", str(number), "--wait")
 
-    def fill_as(self, release: str, with_summaries: bool = False) -> None:
+    def fill_as(self, release: str, with_summaries: bool = False, with_edition: bool = True) -> None:
         self.fill()
-        for fill in (self.fill_more, self.fill_0_3_0, self.fill_0_4_0, self.fill_0_5_0)[:CLUSTER_LEVELS[release]]:
+        for fill in (self.fill_more, self.fill_0_3_0, self.fill_0_4_0, self.fill_0_5_0,
+                     lambda: self.fill_0_6_0(with_edition))[:CLUSTER_LEVELS[release]]:
             fill()
         if with_summaries:
             assert self.of_0_5_0
@@ -101,6 +104,11 @@ class Upgraded(Cluster):
         assert self.of_0_4_0
         self.of_0_5_0 = StateOf050(self.of_0_4_0)
         self.of_0_5_0.fill()
+
+    def fill_0_6_0(self, with_edition: bool) -> None:
+        assert self.of_0_5_0
+        self.of_0_6_0 = StateOf060(self.of_0_5_0)
+        self.of_0_6_0.fill(with_edition)
 
     def add_tier_store(self) -> None:
         if "WRIT_TIER_STORE" in self.env:
@@ -235,6 +243,8 @@ def go_on(c: Upgraded) -> None:
         c.of_0_4_0.go_on()
     if c.of_0_3_0:
         c.of_0_3_0.go_on()
+    if c.of_0_6_0:  # last, because it may move the cluster to the edition
+        c.of_0_6_0.go_on()
 
 
 def go_on_with_more(c: Upgraded) -> None:
@@ -248,9 +258,9 @@ def go_on_with_more(c: Upgraded) -> None:
     assert c.http("GET", "/subjects/loose-value/versions/1")[1]["schema"] == '"long"'
 
 
-def one_node_opens(release: str, stop: str, with_summaries: bool = False) -> None:
+def one_node_opens(release: str, stop: str, **options: bool) -> None:
     with Upgraded(1, release) as c:
-        c.fill_as(release, with_summaries)
+        c.fill_as(release, **options)
         before = c.look()
         c.restart(1, stop=stop)
         compare(before, c.look())
@@ -309,7 +319,7 @@ def test_one_node_after_0_5_0_was_killed() -> None:
 
 @needs("0.6.0")
 def test_one_node_after_0_6_0_stopped() -> None:
-    one_node_opens("0.6.0", "term")
+    one_node_opens("0.6.0", "term", with_edition=False)
 
 
 @needs("0.6.0")
@@ -337,6 +347,8 @@ def backup_is_restored(release: str, with_summaries: bool = False) -> None:
             old.of_0_4_0.go_on_after_restore()
         if old.of_0_5_0:
             old.of_0_5_0.go_on_after_restore()
+        if old.of_0_6_0:
+            old.of_0_6_0.go_on_after_restore()
 
 
 @needs("0.2.0")
@@ -464,6 +476,7 @@ def test_three_nodes_go_through_every_release() -> None:
         roll(c, "0.5.0")
         c.fill_0_5_0()
         roll(c, "0.6.0")
+        c.fill_0_6_0(with_edition=False)
         roll(c, MAIN)
         go_on(c)
 
