@@ -42,7 +42,7 @@ RANDOM = [
 # Measurements, counters of background work and opaque values. Their type is compared. The catalogue's version is among
 # them, because the cluster's own changes also raise it, and so is the cluster level, which each release raises.
 MEASURED = [
-    ("", "/headers/(content-length|catalogue-version)|/(catalogue|applied|enforced)_version|_per_second|/lag_seconds"),
+    ("", "/headers/(content-length|(catalogue|standby)-version)|/(catalogue|applied|enforced)_version|_per_second|/lag_seconds"),
     (CATALOGUE_VERSION, "^/json(/items|(/status)?/topics)?/version|^/headers/etag"),
     (AUDIT, "/(seq|head_seq|records)"),
     ("Kafka Site", "/level"),
