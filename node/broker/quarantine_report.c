@@ -16,9 +16,9 @@ static int64_t oldest_arrival_ms(const struct broker *b, struct partition *p)
     int64_t start = plog_start_offset(p->log);
     if (view_erased(p->topic->view, p->index))
         start = unread_first(b, p, start, p->high_watermark).offset;
-    if (o->time_ms > 0 && o->offset == start && o->leader_epoch == p->leader_epoch)
+    if (o->time_ms > 0 && o->offset == start && partition_has_version(p, o->version))
         return o->time_ms;
-    *o = (struct partition_oldest){.offset = start, .time_ms = -1, .leader_epoch = p->leader_epoch};
+    *o = (struct partition_oldest){.offset = start, .time_ms = -1, .version = partition_version(p)};
     (void)plog_time_at(b->store, p->log, start, &o->time_ms, NULL);
     return o->time_ms;
 }

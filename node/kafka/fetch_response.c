@@ -1,5 +1,6 @@
 /* Builds the Fetch response. Records are sent as segment file ranges between the encoded fields. */
 #include "broker/partitions/cleaner.h"
+#include "broker/partitions/lead.h"
 #include "broker/partitions/standby/standby.h"
 #include "broker/partitions/start.h"
 #include "broker/partitions/transactions/stable.h"
@@ -264,7 +265,7 @@ static void fetch_park(const struct broker *b, const struct fetch_part *part,
         if (!p->lead || asked->fetch_offset != part->offset ||
             asked->synced_offset != part->offset || part->start < p->start_wish)
             return;
-        where.lead = &p->lead;
+        where.lead = lead_address(p);
         where.follower = work->follower;
         where.is_brief = !view_ids_have(p->view->isr, p->view->isr_n, work->follower);
     }

@@ -15,7 +15,7 @@ WRAPPED(int64_t, ladder_bound, const struct broker *b, struct partition *p, bool
         int64_t bound)
 {
     if (cluster_planted(PLANT_DELAY_OF_ONE_LEADER) && p->lead && p->leader_epoch > 0 &&
-        view_is_rung(p->topic->view) && p->waiting.epoch != p->leader_epoch)
+        view_is_rung(p->topic->view) && p->waiting.version.leader_epoch != p->leader_epoch)
         return bound;
     return __real_ladder_bound(b, p, skips_delay, bound);
 }

@@ -3,6 +3,7 @@
 
   includes   who may include whom, by room
   parts      the parts of the broker use neither the headers nor the state of one another
+  owners     each member of struct partition is written only by its owner
   calls      nm -u of each pure room against its allow-list
   data       no writable file-scope data in a pure room
   names      no function of one room has the name of another room's: the linker would take either
@@ -30,6 +31,7 @@ import sys
 import tempfile
 
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
+import owners  # noqa: E402
 import problems  # noqa: E402
 import walls  # noqa: E402
 
@@ -383,7 +385,8 @@ def update(root, build):
 
 
 def run(root, build):
-    checks = [("includes", check_includes(root)), ("parts", check_parts(root)), ("calls", check_calls(build)),
+    checks = [("includes", check_includes(root)), ("parts", check_parts(root)), ("owners", owners.check(root)),
+              ("calls", check_calls(build)),
               ("data", check_data(build)), ("names", check_names(build)), ("cycles", check_cycles(root)), ("length", check_length(root)),
               ("documents", check_documents(root, build)), ("papers", check_papers(root)),
               ("paths", check_paths(root)), ("disclosure", check_disclosure(root)), ("handlers", check_handlers(root)),
@@ -456,7 +459,7 @@ def self_test():
             "cycles": (list(check_cycles(t)), 2), "length": (list(check_length(t)), 2), "documents": (list(check_documents(t, build)), 1),
             "papers": (list(check_papers(t)), 1), "paths": (list(check_paths(t)), 2),
             "parts": (list(check_parts(t)), 2), "disclosure": (list(check_disclosure(t)), 4), "bodies": (list(check_bodies(t)), 2),
-            "handlers": (list(check_handlers(t)), 1),
+            "handlers": (list(check_handlers(t)), 1), "owners": owners.self_test(),
             "problems": (list(check_problems(t)), 9),
         }
     failed = 0

@@ -357,6 +357,12 @@ void cleaner_lead(struct broker *b, struct partition *p)
         plog_set_purged_offset(b->store, p->log, plog_end_offset(p->log));
 }
 
+void cleaner_retry_now(const struct broker *b, struct partition *p)
+{
+    if (p->clean_again_ms > b->now_ms)
+        p->clean_again_ms = b->now_ms;
+}
+
 void cleaner_standby_fetched(const struct broker *b, struct partition *p, int64_t offset)
 {
     enum { HOLD_MS = 5 * 60000 };

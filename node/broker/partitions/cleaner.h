@@ -25,6 +25,7 @@ const char *cleaner_force(const struct broker *b, const struct partition *p, int
  * must copy the log again. */
 bool cleaner_has_missed(struct broker *b, struct partition *p, int64_t leader_purged);
 void cleaner_lead(struct broker *b, struct partition *p);
+void cleaner_retry_now(const struct broker *b, struct partition *p); /* after a failed round */
 /* On a leader: keeps the tombstones and markers from this offset on for some minutes. */
 void cleaner_standby_fetched(const struct broker *b, struct partition *p, int64_t offset);
 /* On a leader: below this offset, compaction may have changed the batches of transactions, or

@@ -1,21 +1,16 @@
 #include "broker/partitions/cut.h"
+#include "broker/partitions/offsets.h"
 #include "broker/partitions/rebuild.h"
 
-#include "base/minmax.h"
 #include "log/clean.h"
 
 /* The last step of every cut, after the state of producers and signatures has been rebuilt. */
 static void finish_cut(struct partition *p, bool moves_high_watermark)
 {
     if (moves_high_watermark)
-        p->high_watermark = max_i64(plog_high_watermark(p->log), 0);
+        offsets_load_watermark(p);
     else
-        p->high_watermark = min_i64(p->high_watermark, plog_stable_offset(p->log));
-
-    /* These results of searches in the log are otherwise kept for a whole leader epoch. */
-    p->waiting = (struct partition_waiting){0};
-    p->gap = (struct partition_gap){0};
-    p->oldest = (struct partition_oldest){0};
+        offsets_lower_watermark(p);
 
     int64_t end = plog_end_offset(p->log);
     ASSERT(p->high_watermark >= 0 && p->high_watermark <= end);

@@ -1,14 +1,13 @@
 /* Cuts a partition's log: truncates it, or empties it so that it begins at another offset. Only
- * cut.c does so, and it brings everything in struct partition that is derived from the records into
- * line with the log (partition.h says how).
+ * cut.c does so. struct partition says what a cut does to each group of its members.
  *
  * The caller decides whether the records may be removed, and saves them first if necessary
  * (discard.h). A leader ends its leadership before the cut and begins it again afterwards, because
  * what it knows of its followers refers to the old log.
  *
  * A cut need not change the leader epoch: a standby and a restore cut a leader's log, whose
- * followers then do the same. Whatever keeps records or offsets outside struct partition must
- * therefore compare plog_generation. */
+ * followers then do the same. Whatever caches records or offsets must therefore compare the log's
+ * generation too (partition_has_version). */
 #ifndef BROKER_PARTITIONS_CUT_H
 #define BROKER_PARTITIONS_CUT_H
 

@@ -10,6 +10,7 @@
 #include "broker/partitions/repair/compare.h"
 #include "broker/partitions/standby/checkpoint_hold.h"
 #include "broker/partitions/standby/standby.h"
+#include "broker/partitions/standing.h"
 #include "broker/partitions/start.h"
 #include "broker/partitions/tier/tiering.h"
 
@@ -122,7 +123,7 @@ static struct slice fetched_append(struct broker *b, struct partition *p, struct
                   LOG_I("leader", p->fetcher->node), LOG_I("offset", plog_end_offset(p->log)),
                   LOG_T("why", err.msg));
     } else {
-        p->fetch_failures = 0;
+        fetcher_succeeded(p);
     }
     if (any)
         fetcher_appended(b, p);
@@ -236,7 +237,7 @@ static void fetched_agreed(struct broker *b, const struct plog_id *id, int32_t l
     struct partition *p = log ? plog_user(log) : NULL;
     if (!p || !p->fetcher || p->leader_epoch != leader_epoch)
         return;
-    p->standing.term.may_truncate = true;
+    standing_allow_truncation(p);
     fetcher_resume(b, p);
 }
 
@@ -367,7 +368,7 @@ static struct replica_decision fetched_widen(struct broker *b, struct partition 
 {
     struct replica_decision reset = {.step = REPLICA_RESET, .offset = in->log_start_offset};
     if (standby_start_is_outdated(b, p, &d, in->log_start_offset)) {
-        p->start_held = -1; /* it belongs to the abandoned history */
+        start_forget_held(p); /* it belongs to the abandoned history */
         return reset;
     }
     if (!fetched_is_spoilt(b, p, &d, in))
@@ -409,10 +410,9 @@ static void fetched_one(struct broker *b, struct partition *p,
     }
     switch (d.step) {
     case REPLICA_APPEND:
-        p->standing.exempt = !view_allows(b->view, FEATURE_HISTORY);
+        standing_note_continued(b, p);
         fetched_keep(p, fetched_append(b, p, in->records, frame), frame);
-        if (in->high_watermark >= 0)
-            p->leader_high_watermark = in->high_watermark;
+        offsets_note_leader(p, in->high_watermark);
         copy_took(b, p, in->records.n);
         start_follow(b, p,
                      tiering_local_start_consent(b, p, in->log_start_offset, in->held_start_offset),
@@ -430,22 +430,6 @@ static void fetched_one(struct broker *b, struct partition *p,
         fetched_waits(b, p, in->error_code);
         break;
     }
-}
-
-/* What brought something goes to the end of the line: no partition starves behind a busy one. */
-static void fetched_rotate(struct fetcher *f, struct partition *p)
-{
-    if (f->last == p)
-        return;
-    if (p->fetch_prev)
-        p->fetch_prev->fetch_next = p->fetch_next;
-    else
-        f->first = p->fetch_next;
-    p->fetch_next->fetch_prev = p->fetch_prev;
-    p->fetch_prev = f->last;
-    p->fetch_next = NULL;
-    f->last->fetch_next = p;
-    f->last = p;
 }
 
 bool fetched_take(struct broker *b, struct fetcher *f, int32_t correlation_id,
@@ -466,7 +450,7 @@ bool fetched_take(struct broker *b, struct fetcher *f, int32_t correlation_id,
                 continue;
             fetched_one(b, p, in, frame);
             if (in->records.n > 0)
-                fetched_rotate(f, p);
+                fetcher_rotate(f, p);
         }
     }
     return true;

@@ -69,6 +69,9 @@ enum { FETCH_VERSION = 16 };
 
 void fetcher_follow(struct broker *b, struct partition *p, int32_t node);
 void fetcher_leave(struct broker *b, struct partition *p);
+void fetcher_rotate(struct fetcher *f, struct partition *p); /* it comes last in the next request */
+void fetcher_untouch(struct partition *p); /* the leader has been sent its changes */
+void fetcher_set_asked(struct partition *p, bool is_in_session);
 /* The partition's next fetch waits until its log is stable to its end. */
 void fetcher_bar(struct broker *b, struct partition *p);
 void fetcher_appended(struct broker *b, struct partition *p); /* records that it fetched */
@@ -77,6 +80,7 @@ void fetcher_changed(struct broker *b, struct fetcher *f); /* there is something
 void fetcher_pause(struct broker *b, struct partition *p); /* after an error of one partition */
 void fetcher_rest(struct broker *b, struct partition *p, int64_t until_ms); /* not fetched before */
 void fetcher_resume(struct broker *b, struct partition *p); /* the cause of its pause is gone */
+void fetcher_succeeded(struct partition *p); /* the next pause is a short one again */
 /* Ends the pauses that are over. Returns when the next one will be. */
 int64_t fetcher_end_pauses(struct broker *b, struct fetcher *f);
 struct fetcher *fetcher_of(struct broker *b, int32_t node); /* NULL: nothing is followed there */
@@ -101,6 +105,7 @@ void fetcher_tell(struct broker *b, struct fetcher *f, const struct view_node *t
 
 /* ---- fetcher_copy.c: replicas that a reassignment adds, held to a rate ---- */
 
+void copy_begin(struct partition *p); /* it follows another leader */
 int32_t copy_max_bytes(const struct broker *b, const struct partition *p); /* of one Fetch */
 /* An answer brought so many bytes, 0 too: it may have to rest. */
 void copy_took(struct broker *b, struct partition *p, size_t n);

@@ -59,6 +59,12 @@ int32_t copy_max_bytes(const struct broker *b, const struct partition *p)
     return (int32_t)(n < all ? n : all);
 }
 
+void copy_begin(struct partition *p)
+{
+    p->copy_free = false;
+    p->copy_from = p->copy_to = -1;
+}
+
 static void copy_round(struct partition *p)
 {
     int64_t end = plog_end_offset(p->log), left = p->leader_high_watermark - end;

@@ -43,7 +43,7 @@ static void request_add(const struct broker *b, struct request_parts *r, struct 
     int64_t end = plog_end_offset(p->log);
     if (!p->asked || p->told_end != end)
         p->asked_in = asked_in;
-    p->asked = true;
+    fetcher_set_asked(p, true);
     *out = wire_fetch_request_partition_default;
     out->partition = p->index;
     out->current_leader_epoch = p->leader_epoch;
@@ -86,9 +86,8 @@ static size_t stale_count(const struct fetcher *f)
 
 static void stale_clear(struct fetcher *f)
 {
-    for (struct partition *p = LIST_FIRST(&f->stale); p; p = LIST_NEXT(p, stale_link))
-        p->stale = false;
-    LIST_INIT(&f->stale);
+    while (!LIST_EMPTY(&f->stale))
+        fetcher_untouch(LIST_FIRST(&f->stale));
     f->gone_n = 0;
 }
 
@@ -99,7 +98,7 @@ static void request_fill_all(struct broker *b, struct fetcher *f, struct wire_fe
         if (may_ask(p))
             request_add(b, &r, p, f->correlation_id);
         else
-            p->asked = false;
+            fetcher_set_asked(p, false);
     }
     req->session_id = req->session_epoch = 0;
 }
@@ -112,7 +111,7 @@ static void request_fill_news(struct broker *b, struct fetcher *f, struct wire_f
         if (may_ask(p)) {
             request_add(b, &r, p, f->correlation_id);
         } else if (p->asked) {
-            p->asked = false;
+            fetcher_set_asked(p, false);
             request_forget(b, &r, p->topic->id.bytes, p->index);
         }
     }
@@ -149,8 +148,7 @@ void fetcher_tell(struct broker *b, struct fetcher *f, const struct view_node *t
         bool news = p->asked && may_ask(p) && plog_stable_offset(p->log) > p->told_synced;
         if (!news)
             continue;
-        LIST_REMOVE(p, stale_link);
-        p->stale = false;
+        fetcher_untouch(p);
         request_add(b, &r, p, f->correlation_id + 1);
     }
     if (r.n == 0)

@@ -29,6 +29,13 @@ static void fetcher_unlink(struct fetcher *f, struct partition *p)
     f->partitions_n--;
 }
 
+/* What brought something goes to the end of the line: no partition starves behind a busy one. */
+void fetcher_rotate(struct fetcher *f, struct partition *p)
+{
+    fetcher_unlink(f, p);
+    fetcher_link(f, p);
+}
+
 struct fetcher *fetcher_of(struct broker *b, int32_t node)
 {
     struct fetcher *f = b->partitions.fetchers;
@@ -54,6 +61,18 @@ static void fetcher_touch(struct broker *b, struct fetcher *f, struct partition 
     }
     f->wake_ms = b->now_ms;
     b->partitions.fetchers_dirty = true;
+}
+
+void fetcher_untouch(struct partition *p)
+{
+    if (p->stale)
+        LIST_REMOVE(p, stale_link);
+    p->stale = false;
+}
+
+void fetcher_set_asked(struct partition *p, bool is_in_session)
+{
+    p->asked = is_in_session;
 }
 
 void fetcher_changed(struct broker *b, struct fetcher *f)
@@ -86,8 +105,6 @@ void fetcher_follow(struct broker *b, struct partition *p, int32_t node)
     p->fetch_again_ms = 0;
     p->fetch_failures = 0;
     p->asked = false;
-    p->copy_free = false;
-    p->copy_from = p->copy_to = -1;
     fetcher_link(f, p);
     fetcher_changed(b, f);
     fetcher_bar(b, p); /* a former leader's last records may not be synced yet */
@@ -101,9 +118,7 @@ void fetcher_leave(struct broker *b, struct partition *p)
     fetcher_settle(f, p);
     p->barred = false;
     f->paused_n -= p->fetch_again_ms > 0;
-    if (p->stale)
-        LIST_REMOVE(p, stale_link);
-    p->stale = false;
+    fetcher_untouch(p);
     if (p->asked)
         fetcher_gone(f, p);
     p->asked = false;
@@ -155,6 +170,11 @@ void fetcher_rest(struct broker *b, struct partition *p, int64_t until_ms)
 void fetcher_pause(struct broker *b, struct partition *p)
 {
     fetcher_rest(b, p, b->now_ms + replica_backoff_ms(++p->fetch_failures));
+}
+
+void fetcher_succeeded(struct partition *p)
+{
+    p->fetch_failures = 0;
 }
 
 void fetcher_resume(struct broker *b, struct partition *p)

@@ -38,8 +38,6 @@ void lead_begin(struct broker *b, struct partition *p)
     p->lead =
         replica_leader_new(b->config.node_id, b->config.replica_lag_ms, &a, p->high_watermark, end,
                            plog_written_offset(p->log), deferred_sync_committable(p), b->now_ms);
-    if (plog_held_start(p->log) > p->start_held) /* as known before a restart */
-        p->start_held = plog_held_start(p->log);
     p->led_since_ms = b->now_ms;
     start_lead(p);
     cleaner_lead(b, p);
@@ -62,6 +60,11 @@ void lead_end(struct partition *p)
     replica_leader_free(p->lead);
     p->lead = NULL;
     p->link_session = 0;
+}
+
+void lead_open_link_session(struct partition *p, int64_t session)
+{
+    p->link_session = session;
 }
 
 bool lead_is_settled(const struct partition *p)

@@ -5,6 +5,8 @@
 #include "broker/partitions/rebuild.h"
 #include "broker/partitions/start.h"
 
+#include "base/minmax.h"
+
 static void watermark_rise(struct broker *b, struct partition *p, int64_t offset)
 {
     if (offset <= p->high_watermark)
@@ -36,4 +38,25 @@ void offsets_moved(struct broker *b, struct partition *p)
     offsets_watermark(b, p);
     rebuild_start_moved(b, p);
     usage_note(b, p, 0, 0);
+}
+
+void offsets_load_watermark(struct partition *p)
+{
+    p->high_watermark = max_i64(plog_high_watermark(p->log), 0);
+}
+
+void offsets_lower_watermark(struct partition *p)
+{
+    p->high_watermark = min_i64(p->high_watermark, plog_stable_offset(p->log));
+}
+
+void offsets_note_leader(struct partition *p, int64_t high_watermark)
+{
+    if (high_watermark >= 0)
+        p->leader_high_watermark = high_watermark;
+}
+
+void offsets_forget_leader(struct partition *p)
+{
+    p->leader_high_watermark = -1;
 }

@@ -61,11 +61,17 @@ enum partition_role {
     ROLE_FOLLOWER,
 };
 
+/* What was read from a partition's log is valid as long as this is the same. */
+struct partition_version {
+    int32_t leader_epoch;
+    uint32_t generation; /* plog_generation */
+};
+
 /* For a retry topic: the first record that was not yet due at the last lookup in the log. */
 struct partition_waiting {
     int64_t offset, appended_ms; /* appended_ms 0: no such record is known */
     int64_t found_ms;            /* all earlier records were appended by this time */
-    int32_t epoch;
+    struct partition_version version;
 };
 
 /* Progress of the repair of a damaged replica (repair.c). */
@@ -87,7 +93,7 @@ struct partition_repair {
 /* Offsets [from, to) in which unread.c has found no record for consumers. */
 struct partition_gap {
     int64_t from, to;
-    int32_t epoch;
+    struct partition_version version;
 };
 
 /* In a quarantine: the last call that brought records (quarantine.c). */
@@ -101,7 +107,7 @@ struct partition_sender {
 /* In a quarantine: the time of its first record, kept to spare the disk (quarantine_report.c). */
 struct partition_oldest {
     int64_t offset, time_ms;
-    int32_t leader_epoch;
+    struct partition_version version;
 };
 
 /* The request with which a leader gives up the partition (enum yield_cause). */
@@ -153,99 +159,286 @@ struct partition_checkpoint {
     struct checkpoint_tail *tail; /* owned; on a leader that reads beyond the checkpoint */
 };
 
+/* One replica on this node. Any file may read its members, but each group is written only by its
+ * owner: a directory, or a file with its header. Other files call the owner's functions, and
+ * tests/layer/owners.py checks that.
+ *
+ * Each group says what happens to it when the leader epoch or this node's role changes (role.c),
+ * and when the log is truncated or emptied (cut.h). Around a cut, a standby's leader gives up its
+ * whole role, and a restore only the leadership and the tier. */
 struct partition {
+    /* Which replica this is.
+     * Owner: topics.c
+     * New leader: `view` is that of the new view.
+     * Cut: no change. */
     struct topic_row *topic;
     int32_t index;
     const struct view_partition *view;
     struct plog *log;
+    bool is_local_only; /* of a borrowed directory without a store: the tier is ignored */
+
+    /* The role.
+     * Owner: role.c
+     * New leader: it ends, and the view gives the next one.
+     * Cut: it is the same afterwards, and so is the epoch. */
     enum partition_role role;
-    int32_t leader_epoch;   /* of the role */
-    int64_t high_watermark; /* as this node knows it; never above the stable offset */
-    /* The local start (start.c). On a leader, the offset to which followers must raise theirs; the
-     * leader raises its own last. On a follower, the value last reported to the leader. */
-    int64_t start_wish;
-    int64_t start_noted;         /* start_told at the last check */
-    int64_t start_held;          /* log start known on every possible leader; -1: unknown */
+    int32_t leader_epoch; /* of the role */
+    bool replicated;      /* this is the leader, and it has followers */
+    int32_t known_leader; /* in leader_epoch; -1: none */
+    int32_t known_partition_epoch;
+    bool handed_over; /* the leader of the previous epoch had not failed */
+
+    /* The leadership.
+     * Owner: lead.c
+     * New leader: it ends, and begins anew if this node leads.
+     * Cut: it ends before, and begins anew afterwards. */
     struct replica_leader *lead; /* owned; only on the leader */
     int64_t led_since_ms;        /* on the leader */
-    bool replicated;             /* this is the leader, and it has followers */
     int64_t link_session; /* the one that may append in this leader epoch (linked.c); 0: none */
-    int64_t standby_offset, standby_until_ms; /* the standby has fetched here (cleaner.c) */
-    /* Follower state: */
+
+    /* Comparisons with other replicas.
+     * Owner: standing.c
+     * New leader: `term` begins anew with the epoch.
+     * Cut: no change. */
+    struct partition_standing standing;
+
+    /* The high watermark.
+     * Owner: offsets.c
+     * New leader: this replica's stays, and the former leader's is forgotten.
+     * Cut: it falls to the stable offset. That of a follower's emptied log moves to the new
+     * start. */
+    int64_t high_watermark; /* as this node knows it; on a leader, never above the stable offset */
+    int64_t leader_high_watermark; /* on a follower: as last reported by the leader; -1: not yet */
+
+    /* The local start.
+     * Owner: start.c
+     * New leader: start_wish begins again at the log's start. start_held does not fall.
+     * Cut: likewise, except that a resync can lower start_held. */
+    /* On a leader, the offset to which followers must raise theirs; the leader raises its own last.
+     * On a follower, the value last reported to the leader. */
+    int64_t start_wish;
+    int64_t start_noted; /* start_told at the last check */
+    int64_t start_held;  /* log start known on every possible leader; -1: unknown */
+
+    /* Deferred syncs.
+     * Owner: deferred_sync.c
+     * New leader: no change.
+     * Cut: no change. The bound is then too high, which is safe. */
+    int64_t deferred_end; /* no record from here on is stable before its sync */
+
+    /* Following a leader.
+     * Owner: follow.c
+     * New leader: all is cleared, and the partition moves to that node's fetcher.
+     * Cut: the partition is barred until the cut is stable. */
     struct fetcher *fetcher; /* for the leader's node; has a list of partitions */
     struct partition *fetch_prev, *fetch_next;
-    int64_t leader_high_watermark; /* as last reported by the leader; -1: not yet */
-    int64_t readers_until_ms;      /* consumers may read from this replica until then */
-    bool barred;                   /* no fetch until the whole log is stable: may need truncating */
-    bool unsynced;                 /* fetched records are not stable yet */
-    bool asked;                    /* in the leader's session, or in the Fetch that starts one */
+    bool barred;   /* no fetch until the whole log is stable: may need truncating */
+    bool unsynced; /* fetched records are not stable yet */
+    bool asked;    /* in the leader's session, or in the Fetch that starts one */
+    bool stale;    /* on the fetcher's list of partitions with changes to send */
+    LIST_ENTRY(partition) stale_link;
+    int64_t fetch_again_ms;  /* earliest time of the next fetch; 0: no pause */
+    uint32_t fetch_failures; /* consecutive */
+
+    /* What the follower has sent.
+     * Owner: fetcher_request.c
+     * New leader: it is ignored until `asked` is set again.
+     * Cut: no change. Responses are ignored while told_end is not the log's end. */
     int32_t asked_in;              /* correlation ID of the first Fetch that reflects told_end */
     int64_t told_end, told_synced; /* end and stable offset last sent to the leader */
-    bool stale;                    /* on the fetcher's list of partitions with changes to send */
-    LIST_ENTRY(partition) stale_link;
-    int64_t fetch_again_ms;     /* earliest time of the next fetch; 0: no pause */
-    uint32_t fetch_failures;    /* consecutive */
-    int64_t copy_from, copy_to; /* fetcher_copy.c: this round's range; -1: none yet */
+
+    /* The rate of a reassignment's copy.
+     * Owner: fetcher_copy.c
+     * New leader: the rounds begin again.
+     * Cut: no change. */
+    int64_t copy_from, copy_to; /* this round's range; -1: none yet */
     bool copy_free;             /* that range is no longer held */
-    struct partition_standing standing;
-    int64_t deferred_end; /* no record from here on is stable before its sync (deferred_sync.c) */
-    struct partition_repair repair;
-    struct erase_pass *erase_pass;           /* owned; NULL: none is under way (erase_state.h) */
-    struct erased_at_source *erased_by_name; /* owned; of a linked topic (erase_arrival.c) */
-    bool is_rewritten; /* an erasure is rewriting a segment, so compaction waits */
+
+    /* Reads from a follower.
+     * Owner: kafka/fetch_nearest.c
+     * New leader: no change.
+     * Cut: no change. */
+    int64_t readers_until_ms; /* consumers may read from this replica until then */
+
+    /* The state of producers, and its note in the journal.
+     * Owner: rebuild.c
+     * New leader: it stays, because followers keep it too.
+     * Cut: it loses the removed batches or is loaded again, and a new note is written. */
+    struct txn_producers *producers;
     /* Damage prevented the producer and transaction state from being loaded. Until it is loaded,
      * the replica does not lead and writes no note. */
     bool incomplete;
     /* If not 0, that state was loaded without the lost records, while this many offsets were
      * damaged. No note is written, and the state is reloaded when fewer are damaged. */
     int64_t gapped;
-    struct txn_producers *producers;
-    struct txn_outcomes *outcomes; /* owned; NULL: no transaction seen */
-    struct partition_checkpoint checkpoint;
-    int64_t put_off_ms;            /* when a batch was last deferred; later ones are too */
-    int16_t put_off_error;         /* the error that deferred batches get */
+    int64_t noted_offset; /* producer state is saved up to here */
+    uint64_t since_note_bytes, note_after_bytes;
+    int64_t appended_ms; /* last append */
+    bool unnoted;        /* on the broker's list of partitions with bytes since the note */
+    struct partition *unnoted_next;
+
+    /* The replay memory.
+     * Owner: rebuild.c
+     * New leader: it stays, because followers keep it too.
+     * Cut: it forgets the removed signatures, or is filled again under a new ID. */
     uint64_t replay_id;            /* its ID in the replay memory */
     int64_t replay_window_ms;      /* 0: not governed */
     int64_t replay_blind_until_ms; /* replay memory incomplete: reject until then */
-    struct once_memory *once;      /* owned; when its contract has `once` */
-    struct once_memory *keys;      /* owned; on a leader that has received idempotency keys */
     int64_t signed_until_ms;       /* its last signature is remembered until then */
-    int64_t noted_offset;          /* producer state is saved up to here */
-    uint64_t since_note_bytes, note_after_bytes;
-    int64_t clean_again_ms; /* retry time after a failed compaction; 0: no failure */
-    int64_t appended_ms;    /* last append */
-    bool unnoted;           /* on the broker's list of partitions with bytes since the note */
-    struct partition *unnoted_next;
+
+    /* Transactions.
+     * Owner: transactions/
+     * New leader: they stay, because followers keep them too.
+     * Cut: they lose the removed batches and markers, or are loaded again. */
+    struct txn_outcomes *outcomes; /* owned; NULL: no transaction seen */
+
+    /* Deduplication.
+     * Owner: once/
+     * New leader: `once` stays. A former leader frees `keys` when its log next moves.
+     * Cut: `once` forgets the removed IDs, and `keys` is freed. */
+    struct once_memory *once; /* owned; when its contract has `once` */
+    struct once_memory *keys; /* owned; on a leader that has received idempotency keys */
+
+    /* Deferred batches.
+     * Owner: sequence.c
+     * New leader: no change.
+     * Cut: no change. */
+    int64_t put_off_ms;    /* when a batch was last deferred; later ones are too */
+    int16_t put_off_error; /* the error that deferred batches get */
+
+    /* Batches that are not appended yet.
+     * Owner: produce.c
+     * New leader: they fail with NOT_LEADER_OR_FOLLOWER.
+     * Cut: likewise at a standby. A restore cuts for the first batch, and all of them stay. */
     struct produce_queue admission; /* first in, first out */
+
+    /* Waiting for room in the store.
+     * Owner: produce_room.h
+     * New leader: the partition leaves the list.
+     * Cut: likewise at a standby. */
+    bool waits_room; /* on the broker's list of partitions that wait for the store */
+    struct partition *room_next;
+
+    /* Batches that wait for their acknowledgement.
+     * Owner: produce_ack.c
+     * New leader: those that cannot be acknowledged at once fail with NOT_LEADER_OR_FOLLOWER.
+     * Cut: likewise at a standby. A restore cuts before it has appended anything. */
     struct produce_queue ack;       /* acks=all: appended batches and their duplicates */
     struct produce_queue ack_local; /* acks=1: appended batches and their duplicates */
-    struct partition_waiting waiting;
-    struct partition_gap gap;
+
+    /* The order of a quarantine's calls.
+     * Owner: quarantine.c
+     * New leader: no change.
+     * Cut: no change. */
     struct partition_sender sender;
-    struct partition_oldest oldest;
-    struct partition_usage usage;
+
+    /* Waiting fetches.
+     * Owner: fetch_wait.c
+     * New leader: they are checked again.
+     * Cut: they drop what they have found (fetch_read.c). */
     LIST_HEAD(, fetch_part) waiters;
-    struct partition_watches watches; /* of sessions that have everything */
-    struct delete_part *deletes;      /* DeleteRecords that wait for the journal */
-    struct coordinator *coordinator;  /* group coordinator, on a leader of the internal topic */
-    struct led_queue *queues;         /* of the groups that take its records, on a leader */
-    int32_t known_leader;             /* in leader_epoch; -1: none */
-    int32_t known_partition_epoch;
-    bool handed_over;              /* the leader of the previous epoch had not failed */
-    struct object_keeper *objects; /* owned; on the leader of an object index */
-    uint64_t object_scans;         /* sweeps that have begun to scan it (objects/sweep.h) */
-    struct tier_leader *tier;      /* owned; on the leader of a tiered partition */
-    bool is_local_only; /* of a borrowed directory without a store: the tier is ignored */
-    bool awaits_tier;   /* it is in the list of those whose readers wait for a block */
+
+    /* Fetch sessions that have everything. They add and remove themselves (broker/watch.h).
+     * Owner: kafka/fetch_response.c
+     * New leader: they are woken.
+     * Cut: they are woken on a leader. */
+    struct partition_watches watches;
+
+    /* DeleteRecords that wait for the journal.
+     * Owner: deletes.c
+     * New leader: they fail with NOT_LEADER_OR_FOLLOWER.
+     * Cut: likewise at a standby. */
+    struct delete_part *deletes;
+
+    /* A cache of the next retry that is due.
+     * Owner: retry_delay.c
+     * New leader: its version is outdated.
+     * Cut: likewise. */
+    struct partition_waiting waiting;
+
+    /* A cache of offsets without records.
+     * Owner: unread.c
+     * New leader: its version is outdated.
+     * Cut: likewise. */
+    struct partition_gap gap;
+
+    /* A cache of a quarantine's age.
+     * Owner: broker/quarantine_report.c
+     * New leader: its version is outdated.
+     * Cut: likewise. */
+    struct partition_oldest oldest;
+
+    /* Compaction.
+     * Owner: cleaner.c
+     * New leader: no change.
+     * Cut: no change. */
+    int64_t standby_offset, standby_until_ms; /* the standby has fetched here */
+    int64_t clean_again_ms; /* retry time after a failed compaction; 0: no failure */
+
+    /* Repairs.
+     * Owner: repair/
+     * New leader: no change.
+     * Cut: no change. It is cleared later if no damage is left. */
+    struct partition_repair repair;
+
+    /* Erasures.
+     * Owner: erasure/
+     * New leader: no change.
+     * Cut: no change. Records that are copied again are checked as they arrive. */
+    struct erase_pass *erase_pass;           /* owned; NULL: none is under way (erase_state.h) */
+    struct erased_at_source *erased_by_name; /* owned; of a linked topic (erase_arrival.c) */
+    bool is_rewritten; /* an erasure is rewriting a segment, so compaction waits */
+
+    /* A standby's checkpoint.
+     * Owner: standby/
+     * New leader: `tail` and the delayed start are dropped.
+     * Cut: likewise on a standby's leader. first_held is cleared if it is beyond the end, and
+     * emptying the log clears must_copy_again. */
+    struct partition_checkpoint checkpoint;
+
+    /* Tiered storage.
+     * Owner: tier/
+     * New leader: `tier` is freed, and created anew if this node leads. The rest stays.
+     * Cut: likewise. */
+    struct tier_leader *tier; /* owned; on the leader of a tiered partition */
+    bool awaits_tier;         /* it is in the list of those whose readers wait for a block */
     LIST_ENTRY(partition) tier_link;
     struct {
         int64_t end;             /* this node needs the space of the records below it; 0: none */
         int64_t start, moved_ms; /* the local start, and since when it has not moved towards it */
     } drop;                      /* tier/space.c */
-    unsigned changed;            /* partition_change bits; not 0: on b->partitions.changed */
+
+    /* Attachments.
+     * Owner: objects/
+     * New leader: `objects` is freed, and loaded anew if this node leads.
+     * Cut: likewise at a standby. The next sweep scans the whole log. */
+    struct object_keeper *objects; /* owned; on the leader of an object index */
+    uint64_t object_scans;         /* sweeps that have begun to scan it (objects/sweep.h) */
+
+    /* The group coordinator.
+     * Owner: broker/coordinators/
+     * New leader: it resigns, and the new leader loads the log.
+     * Cut: likewise at a standby. */
+    struct coordinator *coordinator; /* on a leader of the internal topic */
+
+    /* Queues.
+     * Owner: broker/queues/
+     * New leader: they are closed, and the new leader opens them on demand.
+     * Cut: likewise at a standby. None is served during a refill. */
+    struct led_queue *queues; /* of the groups that take its records, on a leader */
+
+    /* Usage.
+     * Owner: usage.c
+     * New leader: `leads` follows the role.
+     * Cut: the size is measured again when the log next moves. */
+    struct partition_usage usage;
+
+    /* Changes that the waiters have not seen yet.
+     * Owner: partition.h
+     * New leader: CHANGED_ROLE is recorded.
+     * Cut: likewise on a leader. */
+    unsigned changed; /* partition_change bits; not 0: on b->partitions.changed */
     struct partition *changed_next;
-    bool waits_room; /* on the broker's list of partitions that wait for the store */
-    struct partition *room_next;
 };
 
 static inline void partition_note(struct broker *b, struct partition *p,
@@ -256,6 +449,31 @@ static inline void partition_note(struct broker *b, struct partition *p,
         b->partitions.changed = p;
     }
     p->changed |= change;
+}
+
+/* Returns the recorded changes, and forgets them. */
+static inline unsigned partition_take_changes(struct broker *b, struct partition *p)
+{
+    unsigned changes = p->changed;
+    struct partition **at = &b->partitions.changed;
+    if (!changes)
+        return 0;
+    while (*at != p)
+        at = &(*at)->changed_next;
+    *at = p->changed_next;
+    p->changed = 0;
+    return changes;
+}
+
+static inline struct partition_version partition_version(const struct partition *p)
+{
+    return (struct partition_version){p->leader_epoch, plog_generation(p->log)};
+}
+
+/* Has the partition had neither another leader nor a cut since it had this version? */
+static inline bool partition_has_version(const struct partition *p, struct partition_version v)
+{
+    return v.leader_epoch == p->leader_epoch && v.generation == plog_generation(p->log);
 }
 
 static inline struct partition_tier partition_tier_row(const struct partition *p)
@@ -285,11 +503,6 @@ static inline struct admit_scratch *broker_scratch(struct broker *b)
     if (!b->partitions.scratch)
         b->partitions.scratch = admit_scratch_new();
     return b->partitions.scratch;
-}
-
-static inline void partition_signed(struct partition *p, int64_t until_ms)
-{
-    p->signed_until_ms = until_ms > p->signed_until_ms ? until_ms : p->signed_until_ms;
 }
 
 struct topic_row *topic_by_name(const struct broker *b, struct slice name);

@@ -511,11 +511,9 @@ void produce_judged(struct broker *b, struct admit_job *job)
 
 void produce_room(struct broker *b)
 {
-    struct partition *p = b->partitions.room_first;
-    b->partitions.room_first = b->partitions.room_last = NULL;
+    struct partition *p = partition_take_room_list(b);
     while (p) {
-        struct partition *next = p->room_next;
-        p->waits_room = false;
+        struct partition *next = partition_end_room_wait(p);
         produce_kick(b, p);
         p = next;
     }
@@ -653,10 +651,7 @@ void produce_fail_all(struct broker *b, struct partition *p, int16_t error)
         object_claim_cancel(b, part);
         produce_answer(b, part, error);
     }
-    while (p->ack_local.first)
-        produce_answer(b, queue_pop(&p->ack_local), error);
-    while (p->ack.first)
-        produce_answer(b, queue_pop(&p->ack), error);
+    produce_fail_appended(b, p, error);
     partition_forget_room(b, p);
 }
 

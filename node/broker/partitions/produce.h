@@ -98,6 +98,7 @@ bool produce_may_be_in_time(const struct broker *b, const struct admit_job *job)
 /* Responds when needed_offset is reached. */
 void produce_wait(struct broker *b, struct produce_part *part);
 void produce_acknowledge(struct broker *b, struct partition *p); /* parts whose offset is reached */
+void produce_fail_appended(struct broker *b, struct partition *p, int16_t error); /* all others */
 
 /* ---- produce_limit.c ---- */
 

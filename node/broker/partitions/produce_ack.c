@@ -129,3 +129,11 @@ void produce_acknowledge(struct broker *b, struct partition *p)
     queue_acknowledge(b, &p->ack_local);
     queue_acknowledge(b, &p->ack);
 }
+
+void produce_fail_appended(struct broker *b, struct partition *p, int16_t error)
+{
+    while (p->ack_local.first)
+        produce_answer(b, queue_pop(&p->ack_local), error);
+    while (p->ack.first)
+        produce_answer(b, queue_pop(&p->ack), error);
+}

@@ -20,6 +20,21 @@ static inline void partition_wait_room(struct broker *b, struct partition *p)
     b->partitions.room_last = p;
 }
 
+/* Empties the list, and returns its first partition. Call partition_end_room_wait for each. */
+static inline struct partition *partition_take_room_list(struct broker *b)
+{
+    struct partition *first = b->partitions.room_first;
+    b->partitions.room_first = b->partitions.room_last = NULL;
+    return first;
+}
+
+/* Returns the next partition of the list that was taken. This one may then wait again. */
+static inline struct partition *partition_end_room_wait(struct partition *p)
+{
+    p->waits_room = false;
+    return p->room_next;
+}
+
 static inline void partition_forget_room(struct broker *b, struct partition *p)
 {
     struct partition *before = NULL;

@@ -5,6 +5,7 @@
 #include "broker/partitions/rebuild.h"
 #include "broker/partitions/once/once_memory.h"
 #include "broker/partitions/sequence.h"
+#include "broker/partitions/standby/checkpoint_hold.h"
 #include "broker/partitions/topic_memory.h"
 #include "broker/partitions/transactions/stable.h"
 
@@ -86,6 +87,11 @@ bool rebuild_gap_closed(struct partition *p)
     return n < p->gapped;
 }
 
+void rebuild_mark_incomplete(struct partition *p)
+{
+    p->incomplete = true;
+}
+
 static struct slice list_at(void *arg, int64_t offset)
 {
     struct rebuild_producers *r = arg;
@@ -120,12 +126,11 @@ static int note_decode(struct rebuild_producers *r, struct slice note, struct er
 static void memories_empty(struct broker *b, struct partition *p)
 {
     txn_producers_free(p->producers);
-    txn_outcomes_free(p->outcomes);
+    txn_outcomes_free(partition_swap_outcomes(p, NULL));
     p->producers = txn_producers_new(
         &(struct txn_config){.seed = broker_random(b), .usage = &b->partitions.producers});
-    p->outcomes = NULL;
     p->incomplete = false;
-    p->checkpoint.first_held = 0;
+    checkpoint_forget_first_held(p);
     p->gapped = 0;
 }
 
@@ -153,6 +158,12 @@ void rebuild_producers(struct broker *b, struct partition *p)
                   LOG_T("why", err.msg));
         arg.next = pass_over(p, arg.next);
     }
+}
+
+void rebuild_init(struct broker *b, struct partition *p)
+{
+    p->replay_id = ++b->partitions.next_replay_id;
+    p->note_after_bytes = BROKER_NOTE_BYTES;
 }
 
 /* It will go on, and may send its last batch again. */
@@ -357,15 +368,14 @@ void rebuild_truncated(struct broker *b, struct partition *p, bool signatures_go
      * from the last note on. */
     int64_t end = plog_end_offset(p->log);
     if (p->checkpoint.first_held > end)
-        p->checkpoint.first_held = 0;
+        checkpoint_forget_first_held(p);
     if (p->incomplete || p->gapped || (p->outcomes && !txn_outcomes_truncate(p->outcomes, end))) {
         rebuild_producers(b, p);
     } else if (!txn_truncate(p->producers, end)) {
-        struct txn_outcomes *kept = p->outcomes; /* it knows of records that are gone */
-        p->outcomes = NULL;
+        /* it knows of records that are gone */
+        struct txn_outcomes *kept = partition_swap_outcomes(p, NULL);
         rebuild_producers(b, p);
-        txn_outcomes_free(p->outcomes);
-        p->outcomes = kept;
+        txn_outcomes_free(partition_swap_outcomes(p, kept));
     }
     rebuild_note(b, p);
     once_memory_truncated(b, p);
@@ -373,15 +383,14 @@ void rebuild_truncated(struct broker *b, struct partition *p, bool signatures_go
         return;
     /* Under a new name the old entries are found no more, and expire. */
     p->replay_id = ++b->partitions.next_replay_id;
-    p->replay_window_ms = 0;
-    rebuild_replay(b, p);
+    rebuild_replay_again(b, p);
 }
 
 /* Of producers that wrote what was missed only the leader knows the sequences. Who is unknown here
  * is told so, and begins anew; by what was known before, its next batch would look like a gap. */
 void rebuild_reset(struct broker *b, struct partition *p, struct slice producers)
 {
-    p->checkpoint.must_copy_again = false;
+    checkpoint_set_copy_again(p, false);
     memories_empty(b, p);
     if (producers.n > 0 && txn_decode(p->producers, producers, b->now_ms, NULL))
         memories_empty(b, p);
@@ -419,6 +428,12 @@ void rebuild_replay(struct broker *b, struct partition *p)
                   LOG_I("partition", p->index), LOG_I("records", r.records));
 }
 
+void rebuild_replay_again(struct broker *b, struct partition *p)
+{
+    p->replay_window_ms = 0;
+    rebuild_replay(b, p);
+}
+
 void rebuild_replays(struct broker *b)
 {
     struct map_iter it = {0};
@@ -429,8 +444,7 @@ void rebuild_replays(struct broker *b)
             struct partition *p = t->partition[i];
             if (!p || !p->replay_window_ms)
                 continue;
-            p->replay_window_ms = 0;
-            rebuild_replay(b, p);
+            rebuild_replay_again(b, p);
         }
     }
 }

@@ -4,11 +4,15 @@
 
 #include "broker/partitions/partition.h"
 
+void rebuild_init(struct broker *b, struct partition *p); /* of a new partition */
 void rebuild_producers(struct broker *b, struct partition *p);
 /* If producer state was loaded without some lost records, have they since been restored or
  * skipped? */
 bool rebuild_gap_closed(struct partition *p);
+void rebuild_mark_incomplete(struct partition *p); /* until the next rebuild_producers */
 void rebuild_replay(struct broker *b, struct partition *p);
+void rebuild_replay_again(struct broker *b,
+                          struct partition *p); /* even if the window is the same */
 /* Refills the replay memory after the wall clock was set back, because expired signatures count
  * again. */
 void rebuild_replays(struct broker *b);
@@ -32,5 +36,10 @@ void rebuild_forget(struct broker *b, struct partition *p);
  * producer state: a marker between the two would be lost, leaving its transaction open forever. */
 void rebuild_before_start(struct broker *b, struct partition *p, int64_t offset);
 void rebuild_start_moved(struct broker *b, struct partition *p);
+
+static inline void partition_signed(struct partition *p, int64_t until_ms)
+{
+    p->signed_until_ms = until_ms > p->signed_until_ms ? until_ms : p->signed_until_ms;
+}
 
 #endif

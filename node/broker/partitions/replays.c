@@ -5,6 +5,7 @@
 #include "base/minmax.h"
 #include "broker/partitions/outcomes.h"
 #include "broker/partitions/produce_steps.h"
+#include "broker/partitions/rebuild.h"
 #include "broker/partitions/topic_memory.h"
 #include "broker/partitions/transactions/txn_outcome.h"
 #include "log/tail.h"

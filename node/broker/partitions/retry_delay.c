@@ -13,8 +13,8 @@ static int64_t due_until_ms(const struct broker *b, const struct partition *p)
 static bool still_waits(const struct partition *p, int64_t until_ms)
 {
     const struct partition_waiting *w = &p->waiting;
-    return w->epoch == p->leader_epoch && w->found_ms <= until_ms && until_ms < w->appended_ms &&
-           w->offset >= plog_start_offset(p->log);
+    return partition_has_version(p, w->version) && w->found_ms <= until_ms &&
+           until_ms < w->appended_ms && w->offset >= plog_start_offset(p->log);
 }
 
 /* Returns the first offset in log order that is not due, so that no later record is delivered
@@ -37,7 +37,7 @@ static int64_t first_waiting(const struct broker *b, struct partition *p)
     p->waiting = (struct partition_waiting){.offset = offset,
                                             .appended_ms = appended_ms,
                                             .found_ms = until_ms,
-                                            .epoch = p->leader_epoch};
+                                            .version = partition_version(p)};
     return offset;
 }
 

@@ -20,6 +20,14 @@
 
 #include "base/log.h"
 
+void role_init(const struct broker *b, struct partition *p)
+{
+    p->leader_epoch = -1;
+    offsets_forget_leader(p);
+    start_forget_held(p);
+    standing_init(b, p);
+}
+
 /* What was begun under the old role cannot be finished under it. */
 void role_resign(struct broker *b, struct partition *p)
 {
@@ -34,7 +42,7 @@ void role_resign(struct broker *b, struct partition *p)
     p->replicated = false;
     fetcher_leave(b, p);
     p->role = ROLE_NONE;
-    p->leader_high_watermark = -1;
+    offsets_forget_leader(p);
 }
 
 static void role_lead(struct broker *b, struct partition *p)
@@ -50,7 +58,8 @@ static void role_lead(struct broker *b, struct partition *p)
 static void role_follow(struct broker *b, struct partition *p)
 {
     p->role = ROLE_FOLLOWER;
-    p->start_wish = plog_start_offset(p->log);
+    start_become_follower(p);
+    copy_begin(p);
     fetcher_follow(b, p, p->view->leader);
     log_event(LOG_DEBUG, "broker", "follows", LOG_S("topic", p->topic->name),
               LOG_I("partition", p->index), LOG_I("epoch", p->view->leader_epoch),
@@ -101,10 +110,10 @@ static bool role_was_handed_over(const struct broker *b, const struct partition 
 /* Returns false while an elected log that does not continue the tier has to stay as it is. */
 static bool role_align(struct broker *b, struct partition *p, bool is_elected)
 {
-    p->standing.term.saves_log = false;
+    standing_set_saving(p, false);
     if (is_elected && !p->is_local_only && tier_log_is_misaligned(p)) {
         /* The tier may have lost these records, or have others at their offsets. */
-        p->standing.term.saves_log = !discard_prepare(b, p->topic->view, p->log, 0);
+        standing_set_saving(p, !discard_prepare(b, p->topic->view, p->log, 0));
         if (p->standing.term.saves_log)
             return false;
         tier_log_align(b, p);
@@ -119,7 +128,7 @@ void role_apply(struct broker *b, struct partition *p)
     enum partition_role role = role_of_view(b, p);
     bool first = p->role == ROLE_NONE && p->leader_epoch < 0;
     if (first) /* as noted before the last stop */
-        p->high_watermark = plog_high_watermark(p->log) > 0 ? plog_high_watermark(p->log) : 0;
+        offsets_load_watermark(p);
     if (v->leader_epoch != p->leader_epoch)
         p->handed_over = role_was_handed_over(b, p);
     p->known_leader = v->leader;

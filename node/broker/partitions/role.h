@@ -4,6 +4,7 @@
 
 #include "broker/partitions/partition.h"
 
+void role_init(const struct broker *b, struct partition *p); /* of a new partition: no role yet */
 /* Call when the partition's entry in the view has changed. */
 void role_apply(struct broker *b, struct partition *p);
 void role_forget(struct broker *b, struct partition *p); /* the partition is being removed */

@@ -18,6 +18,12 @@ static void wait_until(struct broker *b, struct partition *p, int64_t until_ms)
     all->expire_ms = all->expire_ms ? min_i64(all->expire_ms, look_ms) : look_ms;
 }
 
+void standing_init(const struct broker *b, struct partition *p)
+{
+    p->standing = (struct partition_standing){.unproven = !b->partitions.has_view,
+                                              .term = {.leader_epoch = -1}};
+}
+
 bool standing_replaces_snapshot(const struct partition *p)
 {
     struct partition_history h = view_history(p->topic->view, p->index);
@@ -85,6 +91,34 @@ bool standing_expire(struct broker *b, struct partition *p)
     else
         p->standing.term.wait_until_ms = 0;
     return (until_ms && until_ms <= b->now_ms) || p->standing.term.saves_log;
+}
+
+/* ---- what other files have found ---- */
+
+void standing_allow_truncation(struct partition *p)
+{
+    p->standing.term.may_truncate = true;
+}
+
+void standing_note_continued(const struct broker *b, struct partition *p)
+{
+    p->standing.exempt = !view_allows(b->view, FEATURE_HISTORY);
+}
+
+void standing_set_saving(struct partition *p, bool saves_log)
+{
+    p->standing.term.saves_log = saves_log;
+}
+
+void standing_set_yield(struct partition *p, const struct standing_yield *yield)
+{
+    p->standing.term.yield = *yield;
+}
+
+void standing_mark_outdated(struct partition *p, int32_t leader_epoch)
+{
+    p->standing.outdated = true;
+    p->standing.outdated_epoch = leader_epoch;
 }
 
 /* ---- after a loss of power ---- */

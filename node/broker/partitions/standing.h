@@ -6,6 +6,7 @@
 
 #include "broker/partitions/partition.h"
 
+void standing_init(const struct broker *b, struct partition *p);
 /* Updates p->standing from the view. Call it before the role is chosen. */
 void standing_look(struct broker *b, struct partition *p);
 bool standing_may_lead(const struct partition *p);
@@ -17,6 +18,15 @@ void standing_heard(struct broker *b, struct partition *p, int32_t node, bool ag
 /* Ends the wait for other replicas if its time is over. Returns true if it has just ended, or if
  * the role waits for a copy (discard.h). */
 bool standing_expire(struct broker *b, struct partition *p);
+
+/* ---- what other files have found (struct partition_standing) ---- */
+
+void standing_allow_truncation(struct partition *p); /* the leader has consented */
+/* The leader continues this follower's log, so it has missed no unclean election. */
+void standing_note_continued(const struct broker *b, struct partition *p);
+void standing_set_saving(struct partition *p, bool saves_log);
+void standing_set_yield(struct partition *p, const struct standing_yield *yield);
+void standing_mark_outdated(struct partition *p, int32_t leader_epoch);
 
 /* ---- after a loss of power (deferral_awaits_comparison) ---- */
 

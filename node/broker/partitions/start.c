@@ -44,6 +44,8 @@ static void start_raise(struct broker *b, struct partition *p)
 
 void start_lead(struct partition *p)
 {
+    if (plog_held_start(p->log) > p->start_held) /* as known before a restart */
+        p->start_held = plog_held_start(p->log);
     p->start_wish = plog_start_wanted(p->log);
     replica_leader_set_start(p->lead, p->start_wish, p->start_held);
 }
@@ -52,6 +54,22 @@ void start_resign(struct partition *p)
 {
     int64_t told = start_told(p);
     p->start_held = told > p->start_held ? told : p->start_held;
+}
+
+void start_become_follower(struct partition *p)
+{
+    p->start_wish = plog_start_offset(p->log);
+}
+
+void start_forget_held(struct partition *p)
+{
+    p->start_held = -1;
+}
+
+void start_lower_held(struct partition *p)
+{
+    if (p->start_held > plog_start_offset(p->log))
+        p->start_held = plog_start_offset(p->log);
 }
 
 void start_wish(struct broker *b, struct partition *p, int64_t offset)

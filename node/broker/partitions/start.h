@@ -16,6 +16,10 @@ int64_t start_for_clients(const struct partition *p);
 int64_t start_cut(const struct partition *p);
 void start_lead(struct partition *p);   /* this node becomes the leader */
 void start_resign(struct partition *p); /* this node stops leading */
+void start_become_follower(struct partition *p);
+/* For a resync, after which the start that all possible leaders have may be lower than before. */
+void start_forget_held(struct partition *p);
+void start_lower_held(struct partition *p); /* to this log's start */
 /* For DeleteRecords and retention: raises the start to `offset` once the in-sync replicas have
  * raised theirs. */
 void start_wish(struct broker *b, struct partition *p, int64_t offset);

@@ -61,19 +61,15 @@ static struct partition *partition_new(struct broker *b, struct topic_row *t, in
     struct partition *p = MEM_NEW(struct partition);
     p->topic = t;
     p->index = index;
-    p->leader_epoch = -1;
     p->is_local_only = b->config.borrowed && !b->config.tier.has_store;
-    p->leader_high_watermark = p->start_held = -1;
-    p->standing = (struct partition_standing){.unproven = !b->partitions.has_view,
-                                              .term = {.leader_epoch = -1}};
+    role_init(b, p);
     struct plog_id id = {.partition = index};
     memcpy(id.topic, t->id.bytes, sizeof id.topic);
     p->log = store_find(b->store, &id);
     if (!p->log)
         p->log = store_create(b->store, &id, b->now_ms);
     plog_set_user(p->log, p);
-    p->replay_id = ++b->partitions.next_replay_id;
-    p->note_after_bytes = BROKER_NOTE_BYTES;
+    rebuild_init(b, p);
     rebuild_producers(b, p);
     partition_apply(b, p);
     return p;

@@ -81,7 +81,7 @@ static bool search_batch(void *arg, int64_t base_offset, struct slice bytes)
 
 static bool is_in_gap(const struct partition *p, int64_t offset)
 {
-    return p->gap.epoch == p->leader_epoch && p->gap.from <= offset && offset < p->gap.to;
+    return partition_has_version(p, p->gap.version) && p->gap.from <= offset && offset < p->gap.to;
 }
 
 bool unread_is_known_empty(const struct partition *p, int64_t from, int64_t end)
@@ -100,7 +100,7 @@ struct unread unread_first(const struct broker *b, struct partition *p, int64_t 
         return (struct unread){s.at, s.at < partition_stable_offset(p)};
     /* All groups that are caught up are in the same gap, so only one gap is cached. */
     s.at = s.passed < BATCHES_MAX || s.at > end ? end : s.at;
-    p->gap = (struct partition_gap){resumes ? p->gap.from : from, s.at, p->leader_epoch};
+    p->gap = (struct partition_gap){resumes ? p->gap.from : from, s.at, partition_version(p)};
     return (struct unread){s.at, s.at == end};
 }
 
@@ -147,7 +147,7 @@ struct unread unread_first_tiered(struct broker *b, struct partition *p, int64_t
         return (struct unread){s.at, true};
     s.at = min_i64(s.at, end);
     if (s.at > from)
-        p->gap = (struct partition_gap){resumes ? p->gap.from : from, s.at, p->leader_epoch};
+        p->gap = (struct partition_gap){resumes ? p->gap.from : from, s.at, partition_version(p)};
     return s.at < end && tier_serves(p, s.at) ? (struct unread){s.at, false}
                                               : unread_first(b, p, from, end);
 }

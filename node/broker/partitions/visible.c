@@ -11,7 +11,7 @@ int64_t visible_offset(const struct broker *b, enum audience audience, struct pa
                        bool committed)
 {
     if (committed && checkpoint_held_offset(p) < INT64_MAX)
-        p->checkpoint.has_readers = true;
+        checkpoint_note_reader(p);
     int64_t end = committed ? partition_stable_offset(p) : p->high_watermark;
     if (audience != AUDIENCE_BACKUP)
         end = min_i64(end, standby_hidden_from(b, p));

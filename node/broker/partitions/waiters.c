@@ -71,10 +71,7 @@ void waiters_tell(struct broker *b)
         struct partition *p = b->partitions.changed;
         if (p->changed & CHANGED_LOG)
             offsets_moved(b, p); /* may record further changes */
-        unsigned change = p->changed;
-        b->partitions.changed = p->changed_next;
-        p->changed = 0;
-        tell(b, p, change);
+        tell(b, p, partition_take_changes(b, p));
     }
 }
 
@@ -88,20 +85,9 @@ void waiters_end(struct broker *b, struct partition *p, int16_t error)
     b->partitions.hooks->resign(b, p);
 }
 
-static void forget_changes(struct broker *b, struct partition *p)
-{
-    struct partition **at = &b->partitions.changed;
-    if (!p->changed)
-        return;
-    while (*at != p)
-        at = &(*at)->changed_next;
-    *at = p->changed_next;
-    p->changed = 0;
-}
-
 void waiters_dismiss(struct broker *b, struct partition *p, int16_t error)
 {
-    forget_changes(b, p);
+    (void)partition_take_changes(b, p);
     produce_fail_all(b, p, error);
     fetch_fail_all(b, p, error);
     wake_watches(b, p, CHANGED_ROLE);

@@ -265,8 +265,7 @@ void led_queue_acquire(struct broker *b, struct queue_take_part *part, struct qu
     struct acquisition a;
     queue_attempts_tick(b, q);
     led_queue_trim(b, q);
-    part->leader_epoch = q->partition->leader_epoch;
-    part->log_generation = plog_generation(q->partition->log);
+    part->version = partition_version(q->partition);
     part->has_dead_letters = q->policy.dead_letters;
     a.part = part;
     a.queue = q;

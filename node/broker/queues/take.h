@@ -4,7 +4,7 @@
 #ifndef BROKER_QUEUES_TAKE_H
 #define BROKER_QUEUES_TAKE_H
 
-#include "broker/state.h"
+#include "broker/partitions/partition.h"
 #include "queue/types.h"
 
 /* Where a group begins on a partition for which it has no state. */
@@ -42,8 +42,7 @@ struct queue_take_part {
     struct send_part *piece;
     uint32_t pieces_n;
     uint64_t size_bytes;
-    int32_t leader_epoch;
-    uint32_t log_generation;
+    struct partition_version version;
     bool has_dead_letters; /* the queue keeps the records that it gives up */
 
     /* Not for the caller. */

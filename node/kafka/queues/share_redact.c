@@ -53,17 +53,10 @@ static bool needs_redaction(const struct broker *b, const struct share_work *wor
     return p && (share_is_masked(b, work, p->topic) || has_erased(p, part->taken));
 }
 
-/* Has the partition had neither another leader nor a cut since the take? */
-static bool is_same_log(const struct partition *p, const struct queue_take_part *taken)
-{
-    return p && p->leader_epoch == taken->leader_epoch &&
-           plog_generation(p->log) == taken->log_generation;
-}
-
 /* Do the file ranges still hold what the take has found in an earlier step? */
 static bool is_intact(const struct partition *p, const struct queue_take_part *taken)
 {
-    if (!is_same_log(p, taken))
+    if (!p || !partition_has_version(p, taken->version))
         return false;
     for (const struct send_part *s = taken->piece; s < taken->piece + taken->pieces_n; s++)
         if (!s->buf && (s->range.next_offset <= plog_start_offset(p->log) ||
@@ -193,7 +186,7 @@ static bool may_be_sent(const struct broker *b, const struct share_work *work,
     const struct partition *p = partition_of(b, part);
     if (!item)
         return is_intact(p, part->taken) && !needs_redaction(b, work, part);
-    return is_same_log(p, part->taken) && item->result &&
+    return p && partition_has_version(p, part->taken->version) && item->result &&
            item->masks == share_is_masked(b, work, p->topic) &&
            redact_item_is_current(b, &work->redaction, item, p);
 }

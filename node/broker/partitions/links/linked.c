@@ -5,6 +5,7 @@
 #include "broker/partitions/cut.h"
 #include "broker/partitions/erasure/erase_arrival.h"
 #include "broker/partitions/fetcher.h"
+#include "broker/partitions/lead.h"
 #include "broker/partitions/links/early_producers.h"
 #include "broker/partitions/produce_steps.h"
 #include "broker/partitions/restore/restore.h"
@@ -122,7 +123,7 @@ bool linked_decide(struct broker *b, struct produce_part *part)
     const char *why = NULL;
     int16_t error = linked_check(b, part, &why);
     if (!error && part->append->link.opens_session)
-        p->link_session = part->append->link.session;
+        lead_open_link_session(p, part->append->link.session);
     if (!error) /* also on a full disk, which it can relieve */
         linked_raise_start(b, p, part->append->link.start_offset);
     if (!error && part->batch.bytes.n > 0 && part->append->origin != APPEND_STANDBY &&

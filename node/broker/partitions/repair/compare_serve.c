@@ -50,14 +50,14 @@ static void give_way(struct broker *b, struct partition *p, const struct questio
         [YIELD_TO_COMPLETE] = "this replica lacks acknowledged records, and another one takes over",
         [YIELD_CONFLICT] = "replicas have conflicting acknowledged records",
     };
-    struct standing_yield *y = &p->standing.term.yield;
-    *y = (struct standing_yield){
+    const struct standing_yield *y = &(struct standing_yield){
         .cause = cause,
         .node = q->node,
         .broker_epoch = q->broker_epoch,
         .last_epoch = replica_summary_epoch_at(&q->log, q->log.end),
         .offset = replica_common_end(own, &q->log),
     };
+    standing_set_yield(p, y);
     b->partitions.comparisons.yield_due = true;
     b->metrics.outdated_leaders += y->cause != YIELD_TO_LONGER;
     log_event(y->cause == YIELD_TO_LONGER ? LOG_INFO : LOG_ERROR, "broker", events[y->cause],

@@ -1,6 +1,7 @@
 /* Schedules surveys and repairs of damage. At most one survey and one repair run at a time. An
  * *attempt* goes through the damaged segments of a replica, with one job for each. */
 #include "broker/partitions/repair/repair.h"
+#include "broker/partitions/cleaner.h"
 #include "broker/partitions/erasure/erase_arrival.h"
 #include "broker/partitions/fetch_wait.h"
 #include "broker/partitions/fetcher.h"
@@ -437,7 +438,7 @@ static void reopen_gap(struct broker *b, struct partition *p)
         wake_at(b->partitions.repairs, b->now_ms + BROKER_REPAIR_AGAIN_MS);
         return;
     }
-    p->incomplete = true;
+    rebuild_mark_incomplete(p);
     role_apply(b, p);
 }
 
@@ -465,13 +466,11 @@ static bool look_at(struct broker *b, struct partition *p)
     if (p->incomplete)
         give_way(b, p);
     if (!plog_has_damage(p->log)) {
-        if (p->repair.found_ms && p->replay_blind_until_ms > b->early_ms) {
-            p->replay_window_ms = 0;
-            rebuild_replay(b, p);
-        }
+        if (p->repair.found_ms && p->replay_blind_until_ms > b->early_ms)
+            rebuild_replay_again(b, p);
         /* Another replica's repair may be waiting for this one to compact. */
-        if (p->repair.found_ms && p->clean_again_ms > b->now_ms)
-            p->clean_again_ms = b->now_ms;
+        if (p->repair.found_ms)
+            cleaner_retry_now(b, p);
         p->repair = (struct partition_repair){.hand_over_ms = p->repair.hand_over_ms};
         return false;
     }

@@ -32,6 +32,23 @@ static inline void checkpoint_before_marker(struct partition *p, int64_t offset)
             p->outcomes ? min_i64(txn_outcomes_first_open(p->outcomes, NULL), offset) : offset;
 }
 
+/* The transactions from which it was computed have been cut off, or are loaded again. */
+static inline void checkpoint_forget_first_held(struct partition *p)
+{
+    p->checkpoint.first_held = 0;
+}
+
+static inline void checkpoint_set_copy_again(struct partition *p, bool must_copy_again)
+{
+    p->checkpoint.must_copy_again = must_copy_again;
+}
+
+/* A consumer has been held, so the next checkpoint is stored sooner. */
+static inline void checkpoint_note_reader(struct partition *p)
+{
+    p->checkpoint.has_readers = true;
+}
+
 void checkpoint_apply(struct broker *b, struct partition *p); /* takes up the view's checkpoint */
 /* Applies it to all replicas. Returns false if it has not changed. */
 bool checkpoint_view_moved(struct broker *b);

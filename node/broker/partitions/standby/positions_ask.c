@@ -1,4 +1,5 @@
 #include "broker/partitions/standby/positions_ask.h"
+#include "broker/partitions/standing.h"
 #include "broker/positions_call.h"
 
 #include "base/codec.h"
@@ -54,8 +55,7 @@ static void take_entry(struct broker *b, const uint8_t *entry)
     int64_t end = max_i64(plog_end_offset(p->log), partition_tier_row(p).end);
     if (position <= end)
         return;
-    p->standing.outdated = true;
-    p->standing.outdated_epoch = (int32_t)be32_get(entry + 20);
+    standing_mark_outdated(p, (int32_t)be32_get(entry + 20));
     b->metrics.outdated_leaders++;
     log_event(LOG_ERROR, "broker", "the only replica lacks records that a group has read",
               LOG_S("topic", view_topic_name(t->view)), LOG_I("partition", index),

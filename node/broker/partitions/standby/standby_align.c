@@ -3,6 +3,7 @@
 #include "broker/partitions/cut.h"
 #include "broker/partitions/role.h"
 #include "broker/partitions/standby/standby.h"
+#include "broker/partitions/start.h"
 #include "broker/partitions/tier/state.h"
 #include "broker/partitions/tier/tiering.h"
 #include "broker/partitions/transactions/stable.h"
@@ -144,7 +145,7 @@ static bool change_log(struct broker *b, struct partition *p, struct replica_dec
         b->metrics.truncations += is_done;
     }
     /* Unlike that of any other leader, this log's start may have fallen. */
-    p->start_held = min_i64(p->start_held, plog_start_offset(p->log));
+    start_lower_held(p);
     role_apply(b, p);
     if (p->tier)
         tiering_delete_before(b, p, min_i64(in->log_start_offset, plog_end_offset(p->log)));

@@ -1,5 +1,6 @@
 #include "broker/partitions/tier/tiering.h"
 #include "broker/partitions/produce_steps.h"
+#include "broker/partitions/standby/checkpoint_hold.h"
 #include "broker/partitions/tier/cache.h"
 #include "broker/partitions/tier/call.h"
 #include "broker/partitions/tier/skip.h"
@@ -77,7 +78,8 @@ static void leader_begin(struct broker *b, struct partition *p)
     struct tier_leader *l = p->tier = MEM_NEW(struct tier_leader);
     l->partition = p;
     l->row = partition_tier_row(p);
-    p->checkpoint.must_copy_again |= has_revoked_commits(b, l);
+    if (has_revoked_commits(b, l))
+        checkpoint_set_copy_again(p, true);
     l->inherited_end = plog_end_offset(p->log);
     l->retention = (struct tier_retention){.expired_ms = INT64_MIN, .keep_bytes = -1};
     /* Late enough for the requests of the previous leader to have ended. */

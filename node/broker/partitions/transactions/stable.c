@@ -45,3 +45,10 @@ struct txn_outcomes *partition_outcomes(struct broker *b, struct partition *p)
         p->outcomes = txn_outcomes_new(broker_random(b));
     return p->outcomes;
 }
+
+struct txn_outcomes *partition_swap_outcomes(struct partition *p, struct txn_outcomes *outcomes)
+{
+    struct txn_outcomes *previous = p->outcomes;
+    p->outcomes = outcomes;
+    return previous;
+}

@@ -22,5 +22,8 @@ void partition_aborted(const struct partition *p, int64_t from, int64_t to, abor
 
 struct txn_outcomes *partition_outcomes(struct broker *b,
                                         struct partition *p); /* created on demand */
+/* Takes `outcomes`, and returns the previous ones, which the caller then owns. Either may be NULL.
+ */
+struct txn_outcomes *partition_swap_outcomes(struct partition *p, struct txn_outcomes *outcomes);
 
 #endif
