@@ -280,6 +280,8 @@ void import_topic(struct importing *x, const struct imported_topic *t)
     if (!import_require(x, (old || has_shape) && is_complete(x, t, &topic),
                         "a topic is incomplete"))
         return;
+    if (!old)
+        tier_topic_imported(x->p, t->id);
     if (old && old->is_retained)
         end_retention(x, t);
     if ((has_shape && follow_shape(x, t, &topic, &shape)) || is_changed)

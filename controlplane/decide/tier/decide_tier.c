@@ -122,6 +122,20 @@ static void delete_purged(struct plan *p)
         bytes_printf(&p->detail, ",\"purged\":%zu", n);
 }
 
+/* A site that ran an earlier release when a topic returned still has its purge. The controller asks
+ * for this decision when it sees one. A new removal rewrites the row, which then stays. */
+static void delete_obsolete_purges(struct plan *p)
+{
+    for (size_t i = 0; i < p->v->tier_purges_n; i++) {
+        const struct topic_id *id = &p->v->tier_purge[i].topic;
+        const struct view_topic *t = view_topic_by_id(p->v, id);
+        if (!t || t->deleted)
+            continue;
+        struct row r = tier_purge_row(id, 0, &p->arena);
+        facts_delete(&p->facts, &r, rows_rev(&p->c->rows, &r));
+    }
+}
+
 void decide_tier(struct plan *p)
 {
     const struct request_tier *asked = &p->r->tier;
@@ -137,6 +151,7 @@ void decide_tier(struct plan *p)
         committed_n = put_items(p);
     bytes_printf(&p->detail, ",\"node\":%d,\"partitions\":%zu", asked->sender_id, committed_n);
     put_store_id(p);
+    delete_obsolete_purges(p);
     delete_purged(p);
 }
 
@@ -155,4 +170,19 @@ void tier_topic_removed(struct plan *p, const struct view_topic *t)
         return;
     struct row purge = tier_purge_row(&t->id, p->r->now_ms, &p->arena);
     facts_put_any(&p->facts, &purge);
+}
+
+void tier_topic_imported(struct plan *p, struct slice id)
+{
+    struct topic_id topic;
+    if (id.n != sizeof topic.bytes)
+        return;
+    memcpy(topic.bytes, id.p, id.n);
+    struct row purge = tier_purge_row(&topic, 0, &p->arena);
+    if (!rows_rev(&p->c->rows, &purge))
+        return;
+    facts_delete_any(&p->facts, &purge);
+    /* The purge may have left files, even if the topic is not tiered now. */
+    struct row mark = topic_state_row(id, TOPIC_STATE_WAS_TIERED, SLICE_LIT("1"));
+    facts_put_any(&p->facts, &mark);
 }

@@ -8,6 +8,8 @@
  * topic leaves. */
 /* The topic is permanently deleted: removes its rows and records that its objects must go. */
 void tier_topic_removed(struct plan *p, const struct view_topic *t);
+/* A standby adds a topic. If it is one that this site has removed, its purge ends. */
+void tier_topic_imported(struct plan *p, struct slice id);
 
 /* ---- plan_tiering.c: Decides whether a topic can be tiered, and reports what a change of its
  * tiering means. */

@@ -175,7 +175,7 @@ void tier_commit_step(struct broker *b)
         return;
     size_t n = collect(b, NULL, REQUEST_TIER_ITEMS_MAX);
     all->has_ready = false;
-    if (n == 0 && !tier_marker_offer(b) && !all->purge.is_finished)
+    if (n == 0 && !tier_marker_offer(b) && !all->purge.is_finished && !all->purge.has_obsolete)
         return;
     struct request *r = request_new(REQUEST_TIER);
     struct request_tier_item *item = arena_zalloc(&r->arena, n + 1, sizeof *item);
@@ -188,7 +188,9 @@ void tier_commit_step(struct broker *b)
                                     .store_id = tier_marker_offer(b),
                                     .purged = purged,
                                     .purged_n = all->purge.is_finished};
-    all->purge.is_finished = false; /* if this fails, the next pass finds it so again */
+    /* If the request fails, the next pass finds both again. */
+    all->purge.is_finished = false;
+    all->purge.has_obsolete = false;
     all->is_sent = catalogue_ask(b, r, NULL, 0, answered);
     if (!all->is_sent)
         answered(b, NULL, 0, &(struct result){.code = ERR_LIMIT});

@@ -14,9 +14,10 @@
  * found no twin cluster that uses it (tier_sweep_step). Each attempt also needs the controller's
  * lease (call.c), so that a replaced leader stops.
  *
- * Pages and roots are only an index, and need nothing more. An object may be the last copy of its
- * records, so deletion_is_ready decides again before each attempt. Unless its records are deleted
- * or outside the tier, the objects that now have them are read first (confirm.c).
+ * deletion_is_ready decides again before each attempt. A file that was queued because its topic was
+ * removed stays if a resync has brought the topic back. Otherwise pages and roots, which are only
+ * an index, need nothing more. An object may be the last copy of its records. Unless these are
+ * deleted or outside the tier, the objects that now have them are read first (confirm.c).
  *
  * The queue is only in memory, and giving up a deletion is always safe, because a later sweep finds
  * the file. A leader gives up a partition's deletions when it resigns, or needs a rebuild. */
@@ -44,6 +45,12 @@ bool tier_file_name_parse(struct broker *b, struct slice name, struct tier_file_
     return tier_name_parse(name, &out->entry);
 }
 
+bool tier_topic_is_live(const struct view *v, const struct topic_id *topic)
+{
+    const struct view_topic *t = view_topic_by_id(v, topic);
+    return t && !t->deleted;
+}
+
 /* A file is stray if its topic is deleted, or if the partition has given up its row after tiering
  * was turned off. Such a file has arrived late, or the store has got it back. */
 bool tier_is_stray(const struct broker *b, const struct view_topic *t,
@@ -51,8 +58,8 @@ bool tier_is_stray(const struct broker *b, const struct view_topic *t,
 {
     const struct partition *p = f->partition;
 
-    /* An unknown topic may be one that the catalogue has lost. A deleted one never returns, because
-     * a restore assigns new IDs. It has no leader, so the controller deletes its files. */
+    /* An unknown topic may be one that the catalogue has lost. A deleted one has no leader, so
+     * the controller deletes its files. */
     if (!t)
         return false;
     if (t->deleted)
@@ -82,22 +89,38 @@ bool tier_is_stray(const struct broker *b, const struct view_topic *t,
 
 /* ---- names that wait for their deletion ---- */
 
-void tier_garbage_add_name(struct tier_garbage *g, const char *prefix, struct slice name,
-                           int64_t end)
+struct queued {
+    int64_t end; /* of an object; 0: unknown */
+    bool is_for_removal;
+};
+
+static void garbage_add(struct tier_garbage *g, const char *prefix, struct slice name,
+                        struct queued q)
 {
     bytes_printf(&g->names, "%s%.*s", prefix, SLICE_FMT(name));
     bytes_add_u8(&g->names, 0);
-    bytes_add(&g->names, &end, sizeof end);
+    bytes_add(&g->names, &q, sizeof q);
     g->n++;
 }
 
-static const char *garbage_take(const struct bytes *names, size_t *at, int64_t *end)
+void tier_garbage_add_name(struct tier_garbage *g, const char *prefix, struct slice name,
+                           int64_t end)
+{
+    garbage_add(g, prefix, name, (struct queued){.end = end});
+}
+
+void tier_garbage_add_removed(struct tier_garbage *g, const char *prefix, struct slice name)
+{
+    garbage_add(g, prefix, name, (struct queued){.is_for_removal = true});
+}
+
+static const char *garbage_take(const struct bytes *names, size_t *at, struct queued *q)
 {
     ASSERT(*at < names->n);
     const char *name = (const char *)names->p + *at;
     *at += strlen(name) + 1;
-    memcpy(end, names->p + *at, sizeof *end);
-    *at += sizeof *end;
+    memcpy(q, names->p + *at, sizeof *q);
+    *at += sizeof *q;
     return name;
 }
 
@@ -140,10 +163,10 @@ void tier_garbage_spare(struct broker *b, struct tier_leader *l, bool spares_roo
     g->names = (struct bytes){0};
     g->at = g->n = 0;
     for (; n > 0; n--) {
-        int64_t end;
-        struct slice name = slice_str(garbage_take(&queued, &at, &end));
+        struct queued q;
+        struct slice name = slice_str(garbage_take(&queued, &at, &q));
         if (!is_file_of(l, name, spares_roots))
-            tier_garbage_add_name(g, "", name, end);
+            garbage_add(g, "", name, q);
     }
     bytes_free(&queued);
     for (struct tier_deletion *d = g->deletion; d < g->deletion + TIER_DELETES_MAX; d++) {
@@ -211,6 +234,23 @@ static enum tier_deletion_verdict stray_confirm(struct broker *b, struct tier_de
     return TIER_DELETION_BEGINS;
 }
 
+/* With an outdated view, this node may even have listed files that the returned topic uses. */
+static bool topic_has_returned(struct broker *b, const struct tier_deletion *d)
+{
+    struct slice name = slice_from(slice_str(d->call.request->name), b->view->cluster_id.n + 1);
+    struct tier_file_name f;
+    return tier_file_name_parse(b, name, &f) && tier_topic_is_live(b->view, &f.topic);
+}
+
+static enum tier_deletion_verdict deletion_decide(struct broker *b, struct tier_deletion *d)
+{
+    if (d->is_for_removal && topic_has_returned(b, d))
+        return TIER_DELETION_DENIED;
+    if (d->leader)
+        return tier_confirm_replacements(b, d);
+    return stray_confirm(b, d);
+}
+
 /* Called before each attempt, also after a failed one. */
 static bool deletion_is_ready(struct broker *b, struct tier_call *call)
 {
@@ -218,7 +258,7 @@ static bool deletion_is_ready(struct broker *b, struct tier_call *call)
     struct tier_deletion *d = OWNER_OF(call, struct tier_deletion, call);
     struct tier_leader *l = d->leader;
     ASSERT(call->request->kind == TIER_OP_DELETE);
-    enum tier_deletion_verdict verdict = l ? tier_confirm_replacements(b, d) : stray_confirm(b, d);
+    enum tier_deletion_verdict verdict = deletion_decide(b, d);
     if (verdict == TIER_DELETION_BEGINS)
         return true;
     if (verdict == TIER_DELETION_WAITS)
@@ -241,18 +281,19 @@ static bool deletion_is_ready(struct broker *b, struct tier_call *call)
 static void deletion_begin(struct broker *b, struct tier_garbage *g, struct tier_deletion *d)
 {
     struct tier_file_name file;
-    int64_t end;
+    struct queued q;
     ASSERT(g->n > 0 && !tier_call_is_pending(&d->call));
     ASSERT(tier_is_usable(b) && b->partitions.tiering->twin_search.is_alone);
-    const char *name = garbage_take(&g->names, &g->at, &end);
+    const char *name = garbage_take(&g->names, &g->at, &q);
     g->n--;
     *d = (struct tier_deletion){
-        .call = {.done = deleted, .failed = deletion_failed, .is_ready = deletion_is_ready}};
+        .call = {.done = deleted, .failed = deletion_failed, .is_ready = deletion_is_ready},
+        .is_for_removal = q.is_for_removal};
     if (tier_file_name_parse(b, slice_from(slice_str(name), b->view->cluster_id.n + 1), &file) &&
         file.partition && file.entry.level == TIER_LEVEL_OBJECT) {
         d->leader = file.partition->tier;
         d->object = file.entry;
-        d->object.end = end;
+        d->object.end = q.end;
     }
     tier_call_begin(b, &d->call, tier_op_new(TIER_OP_DELETE, name));
 }
@@ -267,7 +308,8 @@ static void garbage_take_turns(struct broker *b, struct tier_garbage *g)
     for (struct tier_deletion *d = g->deletion + 1; d < g->deletion + TIER_DELETES_MAX; d++) {
         if (g->n == 0 || b->now_ms - d->call.begun_ms < TIER_DELETE_TURN_MS)
             continue;
-        tier_garbage_add_name(g, "", slice_str(d->call.request->name), d->object.end);
+        struct queued q = {.end = d->object.end, .is_for_removal = d->is_for_removal};
+        garbage_add(g, "", slice_str(d->call.request->name), q);
         deletion_cancel(b, d);
     }
 }

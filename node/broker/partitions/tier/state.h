@@ -289,6 +289,7 @@ struct tier_space {
 
 struct tier_deletion {
     struct tier_call call;
+    bool is_for_removal; /* it was queued because its topic was removed */
     /* The rest is for confirm.c. */
     struct tier_leader *leader; /* NULL: the file is no object, or its partition has no tier */
     struct tier_entry object;   /* end 0: unknown */
@@ -298,7 +299,7 @@ struct tier_deletion {
 
 struct tier_garbage {
     struct tier_deletion deletion[TIER_DELETES_MAX];
-    struct bytes names; /* each is followed by a NUL, and by its end offset or 0 as an int64_t */
+    struct bytes names; /* each is followed by a NUL and a struct queued (garbage.c) */
     size_t at, n;
 };
 
@@ -323,9 +324,11 @@ struct tier_sweep {
 struct tier_purge {
     struct tier_listing listing;
     struct topic_id topic;
+    int64_t removed_ms;
     bool is_final, found_any;
-    bool is_finished; /* the catalogue may forget the topic */
-    struct map begun; /* topic -> the time of its first pass, as an owned int64_t */
+    bool is_finished;  /* the catalogue may forget the topic */
+    bool has_obsolete; /* the catalogue has a purge of a live topic, and must be asked to drop it */
+    struct map begun;  /* topic -> its owned struct first_pass (sweep.c) */
 };
 
 struct tier_directory {

@@ -88,9 +88,15 @@ bool tier_is_stray(const struct broker *b, const struct view_topic *t,
 /* How long a request that has timed out may take to have its effect. */
 int64_t tier_latest_effect_ms(const struct tiering *all);
 
+/* A resync can bring a removed topic back with its ID, and so with its directory in the store.
+ * Nothing may be deleted because of the removal while this is true. */
+bool tier_topic_is_live(const struct view *v, const struct topic_id *topic);
+
 /* Queues a listed name, whatever the room. `end` is an object's end offset; 0: unknown. */
 void tier_garbage_add_name(struct tier_garbage *g, const char *prefix, struct slice name,
                            int64_t end);
+/* The same for a file of a removed topic. The deletion is given up if the topic returns. */
+void tier_garbage_add_removed(struct tier_garbage *g, const char *prefix, struct slice name);
 bool tier_garbage_has_room(const struct tiering *all); /* for listed names */
 /* Queues the deletion of an entry's file and its copy. False: the queue is full. */
 bool tier_garbage_add(struct broker *b, const char *prefix, const struct tier_entry *entry);

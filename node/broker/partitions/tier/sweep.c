@@ -338,6 +338,30 @@ static struct slice key_of(const struct topic_id *topic)
     return slice_of(topic->bytes, sizeof topic->bytes);
 }
 
+struct first_pass {
+    int64_t ended_ms;
+    int64_t removed_ms; /* of its purge: a topic that has returned can be removed again */
+};
+
+static const struct first_pass *first_pass_of(const struct tier_purge *purge,
+                                              const struct view_tier_purge *row)
+{
+    const struct first_pass *first = map_get(&purge->begun, key_of(&row->topic));
+    return first && first->removed_ms == row->removed_ms ? first : NULL;
+}
+
+static void first_pass_note(const struct broker *b, struct tier_purge *purge)
+{
+    struct first_pass *first = map_get(&purge->begun, key_of(&purge->topic));
+    if (first && first->removed_ms == purge->removed_ms)
+        return;
+    if (!first) {
+        first = MEM_NEW(struct first_pass);
+        map_put(&purge->begun, key_of(&purge->topic), first);
+    }
+    *first = (struct first_pass){.ended_ms = b->now_ms, .removed_ms = purge->removed_ms};
+}
+
 static void purge_forget(struct tier_purge *purge)
 {
     for (struct map_iter it = {0}; map_next(&purge->begun, &it);)
@@ -351,7 +375,7 @@ static void purge_forget(struct tier_purge *purge)
  * either direction, so this node also measures a least wait by itself. */
 static void purge_begin(struct broker *b, struct tier_purge *purge)
 {
-    const struct tiering *all = b->partitions.tiering;
+    struct tiering *all = b->partitions.tiering;
     char prefix[TIER_PREFIX_MAX];
     if (b->view->tier_purges_n == 0 && purge->begun.n > 0) {
         purge_forget(purge);
@@ -359,14 +383,20 @@ static void purge_begin(struct broker *b, struct tier_purge *purge)
     }
     for (size_t i = 0; i < b->view->tier_purges_n; i++) {
         const struct view_tier_purge *row = &b->view->tier_purge[i];
-        const int64_t *begun_ms = map_get(&purge->begun, key_of(&row->topic));
-        int64_t waited_ms = begun_ms ? b->now_ms - *begun_ms : 0;
+        if (tier_topic_is_live(b->view, &row->topic)) {
+            purge->has_obsolete = true;
+            all->has_ready = true;
+            continue;
+        }
+        const struct first_pass *first = first_pass_of(purge, row);
+        int64_t waited_ms = first ? b->now_ms - first->ended_ms : 0;
         purge->is_final = waited_ms >= tier_latest_effect_ms(all) &&
                           max_i64(waited_ms, b->early_ms - row->removed_ms) >= all->config.purge_ms;
         /* A further pass would find what is still being deleted. */
-        if (begun_ms && (!purge->is_final || !tier_garbage_is_gone(all)))
+        if (first && (!purge->is_final || !tier_garbage_is_gone(all)))
             continue;
         purge->topic = row->topic;
+        purge->removed_ms = row->removed_ms;
         purge->found_any = false;
         tier_prefix(b->view->cluster_id, &row->topic, -1, prefix);
         tier_listing_begin(b, &purge->listing, prefix);
@@ -387,13 +417,15 @@ static void purge_step(struct broker *b, bool is_tick)
     struct tier_purge *purge = &all->purge;
     enum tier_result result = TIER_WAIT;
     struct slice name;
+    if (purge->listing.prefix[0] && tier_topic_is_live(b->view, &purge->topic))
+        tier_listing_end(b, &purge->listing);
     if (!purge->listing.prefix[0] && is_tick && !purge->is_finished &&
         b->view->controller == b->config.node_id)
         purge_begin(b, purge);
     while (purge->listing.prefix[0] && tier_garbage_has_room(all) &&
            (result = tier_listing_peek(b, &purge->listing, &name)) == TIER_FOUND) {
         if (is_tier_file(name)) {
-            tier_garbage_add_name(&all->garbage, purge->listing.prefix, name, 0);
+            tier_garbage_add_removed(&all->garbage, purge->listing.prefix, name);
             purge->found_any = true;
         }
         tier_listing_pass(&purge->listing);
@@ -401,11 +433,7 @@ static void purge_step(struct broker *b, bool is_tick)
     if (result != TIER_NONE)
         return;
     tier_listing_end(b, &purge->listing);
-    if (!map_get(&purge->begun, key_of(&purge->topic))) {
-        int64_t *begun_ms = MEM_NEW(int64_t);
-        *begun_ms = b->now_ms;
-        map_put(&purge->begun, key_of(&purge->topic), begun_ms);
-    }
+    first_pass_note(b, purge);
     purge->is_finished = purge->is_final && !purge->found_any;
     all->has_ready |= purge->is_finished;
 }
@@ -433,7 +461,10 @@ static void stray_examine(struct broker *b, struct tier_listing *listing, struct
     bool is_needed_index =
         t && !t->deleted && !is_object && strcmp(prefix, all->strays.with_objects) == 0;
     if (!is_needed_index && tier_is_stray(b, t, &f)) {
-        tier_garbage_add_name(&all->garbage, listing->prefix, name, 0);
+        if (tier_topic_is_live(b->view, &f.topic))
+            tier_garbage_add_name(&all->garbage, listing->prefix, name, 0);
+        else
+            tier_garbage_add_removed(&all->garbage, listing->prefix, name);
         all->counters.orphans++;
         return;
     }

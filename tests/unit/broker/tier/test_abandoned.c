@@ -665,6 +665,43 @@ static void test_returned_files_of_a_removed_topic_are_deleted(void **state)
     site_free(s);
 }
 
+static void expect_files_stay(struct site *s)
+{
+    size_t files_n = s->store.n;
+    world_run_ms(s->w, 4 * SETTLE_MS);
+    assert_int_equal(s->store.n, files_n);
+    assert_true(tier_garbage_is_gone(world_broker(s->w)->partitions.tiering));
+    expect_new(s, 0);
+}
+
+/* As after a resync by an earlier release. */
+static void test_the_purge_of_a_live_topic_deletes_nothing(void **state)
+{
+    struct site *s = site_new("new", BRIEFLY, RECORDS, 1);
+    (void)state;
+    world_run_ms(s->w, 4 * SETTLE_MS);
+    const struct view_tier_purge purge = {.topic = replica(s)->topic->id};
+    struct view *v = (struct view *)world_broker(s->w)->view;
+    v->tier_purge = &purge;
+    v->tier_purges_n = 1;
+    expect_files_stay(s);
+    site_free(s);
+}
+
+static void test_queued_files_stay_when_their_topic_has_returned(void **state)
+{
+    struct site *s = site_new("new", BRIEFLY, RECORDS, 1);
+    struct tier_garbage *g = &world_broker(s->w)->partitions.tiering->garbage;
+    (void)state;
+    world_run_ms(s->w, 4 * SETTLE_MS);
+    for (size_t i = 0; i < s->store.n; i++)
+        if (slice_starts(slice_str(s->store.object[i]->name), slice_str(replica(s)->tier->prefix)))
+            tier_garbage_add_removed(g, "", slice_str(s->store.object[i]->name));
+    assert_true(g->n > 0);
+    expect_files_stay(s);
+    site_free(s);
+}
+
 static bool denies_deletions;
 
 void __real_sim_store_execute(struct sim_store *s, struct tier_op *op);
@@ -778,6 +815,8 @@ int main(void)
         cmocka_unit_test(test_an_unsaved_log_leads_if_it_only_lags_or_its_loss_is_accepted),
         cmocka_unit_test(test_an_outdated_view_reports_no_directory),
         cmocka_unit_test(test_returned_files_of_a_removed_topic_are_deleted),
+        cmocka_unit_test(test_the_purge_of_a_live_topic_deletes_nothing),
+        cmocka_unit_test(test_queued_files_stay_when_their_topic_has_returned),
         cmocka_unit_test(test_files_of_an_untiered_partition_stay_unless_its_log_covers_them),
         cmocka_unit_test(test_a_late_upload_is_deleted_after_tiering_has_ended),
         cmocka_unit_test(test_the_store_loses_an_object_that_an_erasure_has_just_written),

@@ -248,6 +248,29 @@ static void a_removed_topic_is_retained_for_a_day(void **state)
     sites_compare(a, b);
 }
 
+static void a_topic_that_a_resync_returns_is_not_purged(void **state)
+{
+    struct world *a = *state, *b = a + 1;
+    struct request *r = world_request(a, REQUEST_TIER);
+    r->tier.store_id = 1;
+    cluster_do(a, r, true);
+    world_must(
+        a,
+        "[" TEAM("t") "," BYTES_TOPIC("x", ",\"retention\":{\"time\":\"7y\",\"local\":\"2d\"}") "]",
+        true);
+    const struct topic_id id = topic(a, "x")->id;
+    (void)sites_copy(a, b);
+    cluster_do(a, named(a, REQUEST_DELETE, "x", NULL, NULL), true);
+    assert_int_equal(cat_view(a->a)->tier_purges_n, 1);
+    sites_fail_over(b);
+    sites_resync(a, b);
+    (void)sites_copy(b, a);
+    assert_memory_equal(&topic(a, "x")->id, &id, sizeof id);
+    assert_int_equal(cat_view(a->a)->tier_purges_n, 0);
+    assert_true(leaf_of(topic(a, "x"))->body->was_tiered);
+    catalogue_check_invariants(a->a);
+}
+
 #define DENY(topics)                                                                               \
     "{\"kind\":\"Grant\",\"name\":\"no\",\"effect\":\"deny\",\"principals\":[\"bob\"],"            \
     "\"operations\":[\"read\"],\"topics\":[" topics "]}"
@@ -359,6 +382,7 @@ int main(void)
         PAIR(a_primary_that_went_back_is_not_followed),
         PAIR(only_its_own_primary_is_followed),
         PAIR(a_removed_topic_is_retained_for_a_day),
+        PAIR(a_topic_that_a_resync_returns_is_not_purged),
         PAIR(a_retained_topic_does_not_escape_a_deny),
         PAIR(a_mask_that_was_never_copied_prevents_retention),
         PAIR(undeleting_returns_the_same_versions),

@@ -2,6 +2,7 @@
 #include "../cluster.h"
 
 #include "catalogue/restore/archive.h"
+#include "catalogue/tier/tier_rows.h"
 #include "decide/decide.h"
 #include "decide/recovery/recover.h"
 
@@ -396,6 +397,27 @@ static void test_a_removed_topic_is_purged(void **state)
     world_close(&w);
 }
 
+/* Earlier releases keep the purge when a resync brings the topic back. */
+static void test_the_purge_of_a_live_topic_is_dropped(void **state)
+{
+    (void)state;
+    struct world w;
+    struct facts facts = {0};
+    open_with_store(&w);
+    struct request *r = world_request(&w, REQUEST_TIER);
+    const struct topic_id ids[] = {topic_of(&w)->id, {{1}}};
+    for (size_t i = 0; i < 2; i++) {
+        struct row purge = tier_purge_row(&ids[i], 1, &r->arena);
+        facts_put_any(&facts, &purge);
+    }
+    world_commit(&w, &facts);
+    facts_free(&facts);
+    send(&w, r, true);
+    assert_int_equal(view_of(&w)->tier_purges_n, 1);
+    assert_memory_equal(&view_of(&w)->tier_purge->topic, &ids[1], sizeof *ids);
+    world_close(&w);
+}
+
 static void test_uploads_without_a_row_are_purged(void **state)
 {
     (void)state;
@@ -548,6 +570,7 @@ int main(void)
         cmocka_unit_test(test_rows_outlive_tiering),
         cmocka_unit_test(test_rows_outlive_settings_and_adoption),
         cmocka_unit_test(test_a_removed_topic_is_purged),
+        cmocka_unit_test(test_the_purge_of_a_live_topic_is_dropped),
         cmocka_unit_test(test_uploads_without_a_row_are_purged),
         cmocka_unit_test(test_the_first_store_id_stays),
         cmocka_unit_test(test_a_recovery_takes_rows_from_the_store),
