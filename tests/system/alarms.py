@@ -19,7 +19,6 @@ import link_status
 import personal_readers
 from cluster import Cluster
 from damage import LINES, change
-from deleting import apply, writ
 from faults import DAY, Clocks, Faulty
 from fitness import Stallable
 from groups import Member
@@ -35,6 +34,7 @@ from share_worker import Worker
 from snapshots import Snapshots, outdated_node_is_elected
 from standby_node import SiteNode, pair
 from suites import needs, suite
+from support.command_line import apply, writ
 from tier_node import TierNode
 from tls_door import Authority
 from webhook_receiver import Receiver

@@ -3,7 +3,7 @@ import subprocess
 import sys
 
 from suites import needs
-from upgrade import Upgraded, files_of
+from support.releases import Upgraded, files_of
 
 from node import BINARY, main, wait
 

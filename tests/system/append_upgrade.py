@@ -3,10 +3,10 @@ import json
 import sys
 from typing import Any
 
-from backup import Place, backup, restore
-from backup_beside import ORDERS, TEAM, WEB, apply, run
 from suites import needs
-from upgrade import RECORD, Upgraded, files_of
+from support.backup_shop import ORDERS, TEAM, WEB, apply, run
+from support.backups import Place, backup, restore
+from support.releases import RECORD, Upgraded, files_of
 
 import node
 

@@ -7,8 +7,8 @@ import tempfile
 
 import yaml
 from examples import example
-from pages import typed
 from suites import suite
+from support.transcripts import typed
 
 from node import BINARY, Node, main
 

@@ -4,7 +4,7 @@ import sys
 from typing import Any
 
 from cluster import Cluster
-from deleting import apply
+from support.command_line import apply
 
 from node import main, wait
 

@@ -3,9 +3,9 @@ import sys
 from pathlib import Path
 
 from audit_placement import topics
-from deleting import apply
 from suites import needs
-from upgrade import Upgraded
+from support.command_line import apply
+from support.releases import Upgraded
 
 import node
 

@@ -4,18 +4,17 @@ import contextlib
 import json
 import os
 import random
-import shutil
 import signal
 import socket
 import struct
 import subprocess
-import tempfile
 import threading
 import time
 
 from cluster import Cluster
 from governing import PRODUCER, TEAM, TOPIC
 from suites import suite
+from support.backups import Place, backup, json_of, key, restore, writ
 
 from node import BINARY, Node, main, wait
 
@@ -35,48 +34,6 @@ WORLD = """
 ---
 {kind: Policy, name: root, prefix: shop., signing: {required: false}}
 """
-
-
-class Place:
-    """with Place() as p: a folder for backups and keys."""
-
-    def __enter__(self):
-        self.path = tempfile.mkdtemp(prefix="writ-backup-")
-        return self
-
-    def __exit__(self, *what):
-        shutil.rmtree(self.path, ignore_errors=True)
-
-    def __truediv__(self, name):
-        return os.path.join(self.path, name)
-
-
-def writ(*words, check=True, env=None, stdin=None):
-    done = subprocess.run([BINARY, *words], text=True, input=stdin, timeout=300, capture_output=True,
-                          env=dict(os.environ, **(env or {})), check=False)
-    if check and done.returncode:
-        raise AssertionError(f"writ {words}: {done.returncode} {done.stderr}")
-    return done
-
-
-def text_of(path):
-    with open(path, encoding="utf-8") as f:
-        return f.read()
-
-
-def backup(c, where, *words, **more):
-    return writ("backup", where, "--data", c.me["data"], *words, **more)
-
-
-def restore(c, where, *words, **more):
-    return writ("restore", where, "--data", c.me["data"], *words, **more)
-
-
-def key(path):
-    """a new key pair in a file; the public half"""
-    writ("key", "new", "--out", path, "--kid", "till/k1")
-    with open(path, encoding="utf-8") as f:
-        return json.load(f)["x"]
 
 
 def delete_before(c, topic, partition, offset):
@@ -270,11 +227,6 @@ def kill_until_done(chance, command, where, c, place):
         killed += 1
         if place and os.path.exists(where + "/manifest.json"):
             writ("backup", where, "--verify")
-
-
-def json_of(where):
-    with open(os.path.join(where, "manifest.json"), encoding="utf-8") as f:
-        return json.load(f)
 
 
 @contextlib.contextmanager

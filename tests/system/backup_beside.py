@@ -10,7 +10,6 @@ import uuid
 from collections.abc import Iterator
 from typing import Any
 
-from backup import Place, backup, json_of, restore, writ
 from backup_transactions import position
 from raw_client import (
     OFFSET_COMMIT,
@@ -22,14 +21,12 @@ from raw_client import (
     text,
 )
 from suites import suite
+from support.backup_shop import ORDERS, TEAM, WEB, apply, delete, metric, run
+from support.backups import Place, backup, json_of, restore, writ
 
 import node
 
 CASE_DEFAULTS = suite("gate")
-TEAM = {"kind": "Team", "name": "shop"}
-WEB = {"kind": "Producer", "name": "web", "team": "shop", "topics": ["shop.*"], "principals": ["anonymous"]}
-ORDERS = {"kind": "Topic", "name": "shop.orders", "team": "shop", "mode": "quarantine",
-          "value": {"format": "json", "schema": {"type": "object"}}}
 
 
 @contextlib.contextmanager
@@ -37,24 +34,6 @@ def shared() -> Iterator[node.Node]:
     """Each case leaves no restore open."""
     with node.Node("--governance", "off") as n:
         yield n
-
-
-def apply(n: node.Node, *documents: dict[str, Any]) -> None:
-    status, body, _ = n.http("POST", "/v1/apply", {"documents": documents})
-    assert status == 200, body
-
-
-def run(n: node.Node, *words: str) -> str:
-    return str(writ(*words, "--data", n.data).stdout)
-
-
-def delete(n: node.Node, *topics: str) -> None:
-    for topic in topics:
-        run(n, "delete", "topic", topic, "--accept", "loses-records")
-
-
-def metric(n: node.Node, name: str) -> float:
-    return next(float(line.split()[1]) for line in n.http("GET", "/metrics")[1].splitlines() if line.startswith(name + " "))
 
 
 def unit_of(n: node.Node, topic: str) -> Any:

@@ -9,8 +9,8 @@ import threading
 from collections.abc import Callable
 from typing import Self
 
-from backup import backup, writ
 from suites import suite
+from support.backups import backup, writ
 
 import node
 

@@ -7,11 +7,11 @@ import subprocess
 import sys
 from pathlib import Path
 
-from backup import Place, backup, json_of, restore, writ
-from backup_beside import ORDERS, TEAM, WEB, apply, run
 from backup_transactions import position
 from faults import Faulty
 from suites import suite
+from support.backup_shop import ORDERS, TEAM, WEB, apply, run
+from support.backups import Place, backup, json_of, restore, writ
 
 import node
 

@@ -9,7 +9,6 @@ import subprocess
 import sys
 from pathlib import Path
 
-from backup import Place, backup, json_of, restore, writ
 from cluster import Cluster
 from issuer import Issuer
 from kafka import KafkaAdminClient
@@ -17,6 +16,7 @@ from kafka.admin import NewTopic
 from oauth import Cluster as WithIssuer
 from raw_client import Client
 from suites import suite
+from support.backups import Place, backup, json_of, restore, writ
 
 import node
 

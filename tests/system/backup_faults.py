@@ -7,13 +7,13 @@ import subprocess
 import sys
 import time
 
-from backup import Place, backup, json_of, restore, writ
-from backup_beside import ORDERS, TEAM, WEB, apply, metric
 from cluster import Cluster
 from kafka import KafkaAdminClient
 from kafka.admin import NewTopic
 from raw_client import Client
 from suites import suite
+from support.backup_shop import ORDERS, TEAM, WEB, apply, metric
+from support.backups import Place, backup, json_of, restore, writ
 
 import node
 

@@ -8,11 +8,11 @@ import sys
 from collections.abc import Callable
 from typing import Any
 
-from backup import Place, backup, key, restore, writ
 from kafka import KafkaAdminClient, KafkaConsumer, TopicPartition
 from kafka.admin import NewTopic
 from raw_client import GROUP_RESOURCE, TOPIC_RESOURCE, Client, Transactions, text
 from suites import suite
+from support.backups import Place, backup, key, restore, writ
 
 import node
 

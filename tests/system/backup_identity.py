@@ -2,9 +2,9 @@
 import sys
 import time
 
-from backup import Place, backup, restore
 from events_node import EventsNode
 from raw_client import Client
+from support.backups import Place, backup, restore
 from webhook_receiver import POLICY, Receiver, apply, writ
 
 from node import main, wait

@@ -2,11 +2,11 @@
 import subprocess
 import sys
 
-from backup import Place
 from backup_identity import first_life, second_life
 from events_node import EventsNode
 from suites import needs
-from upgrade import files_of
+from support.backups import Place
+from support.releases import files_of
 
 from node import main
 

@@ -6,8 +6,8 @@ import subprocess
 import threading
 from typing import ClassVar
 
-from backup import Place, backup, writ
 from suites import suite
+from support.backups import Place, backup, writ
 
 from node import Node, main
 

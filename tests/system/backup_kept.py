@@ -9,8 +9,6 @@ import sys
 import time
 from typing import Any
 
-from backup import Place, backup, json_of, restore, writ
-from backup_beside import delete, metric, run
 from backup_bucket import WHERE, Handler, Store
 from backup_damage import damage, files
 from backup_transactions import position
@@ -20,6 +18,8 @@ from kafka import KafkaAdminClient
 from kafka.admin import NewTopic
 from raw_client import Client, Transactions
 from suites import suite
+from support.backup_shop import delete, metric, run
+from support.backups import Place, backup, json_of, restore, writ
 
 import node
 

@@ -7,8 +7,6 @@ import subprocess
 import sys
 import time
 
-from backup import Place, backup, json_of, restore, writ
-from backup_beside import delete
 from backup_bucket import WHERE, Handler, Store
 from backup_kept import (
     OFF,
@@ -26,6 +24,8 @@ from kafka.admin import NewPartitions
 from object_stores import SmallStore
 from raw_client import Client, Transactions
 from suites import suite
+from support.backup_shop import delete
+from support.backups import Place, backup, json_of, restore, writ
 
 import node
 

@@ -5,9 +5,9 @@ import pathlib
 import subprocess
 import sys
 
-from backup import backup, json_of, restore, writ
 from events_node import EventsCluster
 from suites import suite
+from support.backups import backup, json_of, restore, writ
 from webhook_receiver import POLICY, Receiver, apply, status_of
 
 from node import BINARY, Node, main, wait

@@ -8,7 +8,7 @@ import time
 
 import boto3
 import botocore.exceptions
-from backup import Place, backup, restore, writ
+from support.backups import Place, backup, restore, writ
 
 from node import Node, main
 

@@ -4,9 +4,9 @@ import subprocess
 import sys
 import threading
 
-from backup import Place, backup, restore
 from raw_client import Client, Transactions
 from suites import suite
+from support.backups import Place, backup, restore
 
 import node
 

@@ -2,12 +2,12 @@
 import subprocess
 import sys
 
-from backup import Place, backup, restore, writ
-from backup_beside import ORDERS, TEAM, WEB, apply, delete
 from backup_kept import lines, restored, roll_back, snapshot
 from raw_client import Client, Transactions
 from suites import needs
-from upgrade import files_of
+from support.backup_shop import ORDERS, TEAM, WEB, apply, delete
+from support.backups import Place, backup, restore, writ
+from support.releases import files_of
 
 import node
 

@@ -7,11 +7,11 @@ import types
 import uuid
 from typing import Any
 
-from backup import Place, backup, restore
 from kafka_messages import Connection
 from standby_node import SiteNode
 from suites import needs
-from upgrade import CLUSTER_LEVELS, MAIN, Upgraded, files_of
+from support.backups import Place, backup, restore
+from support.releases import CLUSTER_LEVELS, MAIN, Upgraded, files_of
 from webhook_receiver import POLICY, Receiver, apply, status_of
 
 import node

@@ -4,7 +4,7 @@ import sys
 
 from governing import TEAM, TOPIC
 from suites import needs
-from upgrade import Upgraded
+from support.releases import Upgraded
 
 import node
 

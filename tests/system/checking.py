@@ -9,8 +9,8 @@ import uuid
 import kafka
 from examples import example
 from framing import COUNT, PRODUCER, TEAM, WIDER, framed
-from pages import typed
 from suites import suite
+from support.transcripts import typed
 
 from node import BINARY, Node, main, wait
 

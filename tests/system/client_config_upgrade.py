@@ -4,7 +4,7 @@ import sys
 
 from client_config_cluster import USER, Scene, kcat_round_trip, make_keys, settings
 from suites import needs, suite
-from upgrade import Upgraded
+from support.releases import Upgraded
 
 from node import main, port_stem
 

@@ -3,10 +3,10 @@ import os
 import subprocess
 import sys
 
-from backup import Place
 from commands_upgrade import fill, restored, run
 from suites import needs
-from upgrade import MAIN, Upgraded, files_of
+from support.backups import Place
+from support.releases import MAIN, Upgraded, files_of
 
 import node
 

@@ -4,8 +4,6 @@ import subprocess
 import sys
 from typing import Any
 
-from backup import Place, backup, restore, writ
-from backup_beside import TEAM, WEB, apply
 from backup_kept import OFF, TOPIC, create_on, elect, lose_volume
 from cluster import Cluster
 from object_stores import SmallStore
@@ -13,7 +11,9 @@ from objects import call, put, send
 from raw_client import Client
 from standby_node import pair
 from suites import needs
-from upgrade import MAIN, Upgraded, files_of
+from support.backup_shop import TEAM, WEB, apply
+from support.backups import Place, backup, restore, writ
+from support.releases import MAIN, Upgraded, files_of
 from webhook_receiver import POLICY, Receiver
 
 import node

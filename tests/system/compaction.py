@@ -6,16 +6,16 @@ import time
 from typing import Any
 
 from cluster import Cluster
-from deleting import token, writ
 from kafka import KafkaConsumer, TopicPartition
 from kafka.admin import ConfigResource, KafkaAdminClient, NewTopic
 from suites import suite
+from support.command_line import token, writ
+from support.keyed_records import Record, put, read
 
 import node
 
 CASE_DEFAULTS = suite("gate")
 SOON = {"cleanup.policy": "compact", "max.compaction.lag.ms": "1000"}
-Record = tuple[int, str, str]  # offset, key, value: NULL of a tombstone
 
 
 def create(n: Any, topic: str, settings: dict[str, str], replicas: int = 1) -> None:
@@ -23,17 +23,6 @@ def create(n: Any, topic: str, settings: dict[str, str], replicas: int = 1) -> N
     admin.create_topics([NewTopic(topic, 1, replicas, topic_configs=settings)])
     admin.close()
     node.wait(lambda: len(n.http("GET", f"/v1/topics/{topic}/partitions")[1]["items"][0]["isr"]) == replicas)
-
-
-def put(n: Any, topic: str, keys: Any, value: str, *more: str) -> None:
-    """An empty value is a tombstone."""
-    n.produce(topic, [f"k{k}:{value}" for k in keys], "-K:", "-Z", "-X", "batch.num.messages=7", *more)
-
-
-def read(n: Any, topic: str, at: str = "beginning") -> list[Record]:
-    out = n.kcat("-C", "-t", topic, "-o", at, "-e", "-q", "-Z", "-X", "check.crcs=true", "-X",
-                 "fetch.wait.max.ms=10", "-f", "%o %k %s\n").stdout
-    return [(int(o), k, v) for o, k, v in map(str.split, out.splitlines())]
 
 
 def table(records: list[Record]) -> dict[str, str]:

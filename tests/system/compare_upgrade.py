@@ -28,7 +28,7 @@ from comparison.lockstep import Lockstep, Report
 from comparison.results import CHANGES, Changes, differences, parse_output
 from comparison.side import Side
 from suites import PREVIOUS, RELEASES, needs
-from upgrade import MAIN, files_of
+from support.releases import MAIN, files_of
 
 import node
 

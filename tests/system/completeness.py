@@ -15,13 +15,13 @@ from pathlib import Path
 from types import SimpleNamespace
 from typing import Any
 
-from deleting import apply, writ
 from events_node import EventsCluster
 from kafka.record.default_records import DefaultRecordBatchBuilder
-from proofs import prove
 from raw_client import PRODUCE, Client, produce_request
-from signed_groups import writ_sign
 from suites import suite
+from support.command_line import apply, writ
+from support.proving import prove
+from support.signing import writ_sign
 from tracing import node_command, trace
 
 from node import main, wait

@@ -2,11 +2,11 @@
 import sys
 from typing import Any
 
-from approvals import admins, set_up, team, topic
 from console_browser import browser, expect
 from events_node import EventsCluster
-from rights import user
 from suites import suite
+from support.teams import admins, set_up, team, topic
+from support.users import user
 
 from node import main
 

@@ -1,12 +1,12 @@
 """A user without any permission finds a topic in the console, asks for it, withdraws the request, and changes her password."""
 import sys
 
-from approvals import admins, request, set_up, team, topic
 from console_browser import browser, expect
 from events_node import EventsCluster
-from rights import PASSWORD, ask, user
 from self_service import grant, policy, producer
 from suites import suite
+from support.teams import admins, request, set_up, team, topic
+from support.users import PASSWORD, ask, user
 from team_member import MemberNode
 from team_rights import JSON, consume, run
 

@@ -5,11 +5,11 @@ import pathlib
 import sys
 import tempfile
 
-from approvals import admins, apply, set_up, team, topic
 from console_browser import browser, expect
 from events_node import EventsNode
-from rights import PASSWORD, user, writ_as
 from suites import suite
+from support.teams import admins, apply, set_up, team, topic
+from support.users import PASSWORD, user, writ_as
 
 from node import main, wait
 

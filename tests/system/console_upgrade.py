@@ -6,9 +6,9 @@ from pathlib import Path
 
 from events_node import Events, bearer
 from governing import TEAM
-from sessions import Browser, audited
 from suites import needs
-from upgrade import Upgraded, files_of
+from support.browser_sessions import Browser, audited
+from support.releases import Upgraded, files_of
 
 import node
 

@@ -7,8 +7,8 @@ import urllib.parse
 
 from console_browser import Shop, browser, expect
 from events_node import EventsCluster, EventsNode
-from sessions import CodeIssuer
 from suites import suite
+from support.browser_sessions import CodeIssuer
 
 from node import main, wait
 

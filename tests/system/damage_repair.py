@@ -4,10 +4,10 @@ import shutil
 import sys
 from typing import Any
 
-from backup import backup, restore, writ
 from damage import change, segment_with
 from raw_client import Client, Transactions
 from suites import suite
+from support.backups import backup, restore, writ
 
 import node
 

@@ -6,12 +6,12 @@ import sys
 import tempfile
 from typing import Any
 
-from approvals import accept, admins, apply, pending, send, set_up, team
 from kafka.admin import KafkaAdminClient, NewTopic
 from kafka.errors import PolicyViolationError
 from proto_options import STAND_IN
-from rights import user, writ_as
 from suites import suite
+from support.teams import accept, admins, apply, pending, send, set_up, team
+from support.users import user, writ_as
 
 from node import BINARY, Node, main
 

@@ -7,9 +7,9 @@ from pathlib import Path
 from typing import Any
 
 import tracing
-from deleting import apply, writ
 from kafka import KafkaProducer
 from suites import suite
+from support.command_line import apply, writ
 from tracing import ANYBODY, TEAM, expect, send, topic, trace
 
 from node import BINARY, Node, main, wait

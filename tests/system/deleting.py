@@ -8,34 +8,13 @@ from typing import Any
 
 from cluster import Cluster
 from suites import suite
+from support.command_line import apply, token, writ
 
-from node import BINARY, Node, main, wait
+from node import Node, main, wait
 
 CASE_DEFAULTS = suite("gate")
 POLICY = {"kind": "Policy", "name": "keep", "prefix": "kept.", "deletion": {"grace": "1h"}}
 CONTRACT = {"kind": "Topic", "name": "kept.a", "team": "t", "partitions": 3, "value": {"format": "bytes"}}
-
-
-def writ(n: Any, *args: str, code: int = 0, by: str = "") -> str:
-    """The command line, as a person uses it; what it says. by: a named token."""
-    with tempfile.NamedTemporaryFile("w", suffix=".token") as token:
-        token.write(by or n.status["token"])
-        token.flush()
-        done = subprocess.run([BINARY, *args, "--server", ",".join(m["admin"] for m in n.status["nodes"]),
-                               "--token-file", token.name],
-                              stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, timeout=60, check=False)
-    assert done.returncode == code, f"writ {args}: {done.returncode} {done.stdout}"
-    return done.stdout
-
-
-def token(n: Any, name: str, role: str) -> str:
-    """Another person's."""
-    return next(w for w in writ(n, "token", "add", name, "--role", role).split() if w.startswith("writ_"))
-
-
-def apply(n: Any, *documents: dict[str, Any]) -> None:
-    """All of them, as one change."""
-    n.change("POST", "/v1/apply", {"documents": list(documents)})
 
 
 def read(n: Any, topic: str, group: str) -> set[str]:

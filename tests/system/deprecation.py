@@ -3,9 +3,9 @@ import json
 import sys
 from typing import Any
 
-from approvals import admins, apply, send, set_up, team, topic
-from frameworks import writ
 from suites import suite
+from support.framework_requests import writ
+from support.teams import admins, apply, send, set_up, team, topic
 
 from node import Node, main, wait
 

@@ -8,8 +8,8 @@ from collections.abc import Iterator
 from typing import Any
 
 from confluent_kafka import Consumer, Producer, TopicPartition
-from deleting import apply, writ
 from suites import needs
+from support.command_line import apply, writ
 
 from node import Node, main, wait
 

@@ -4,7 +4,7 @@ import pathlib
 import sys
 
 from suites import needs
-from upgrade import Upgraded
+from support.releases import Upgraded
 
 from node import main, wait
 

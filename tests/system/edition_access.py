@@ -7,11 +7,21 @@ import sys
 from collections.abc import Iterator
 from typing import Any
 
-from approvals import accept, admins, apply, pending, send, set_up, team, token, topic
 from events_node import EventsNode
 from events_reader import path_of
-from rights import user, writ, writ_as
 from self_service import can, grant, policy, producer, refusal
+from support.teams import (
+    accept,
+    admins,
+    apply,
+    pending,
+    send,
+    set_up,
+    team,
+    token,
+    topic,
+)
+from support.users import user, writ, writ_as
 from webhook_receiver import Receiver
 
 from node import BINARY, main, wait

@@ -5,7 +5,7 @@ import sys
 import tempfile
 
 from formation import Named
-from frameworks import GOVERNED, TEAM, document, writ
+from support.framework_requests import GOVERNED, TEAM, document, writ
 
 import node
 

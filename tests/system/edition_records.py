@@ -11,8 +11,11 @@ from typing import Any
 
 import raw_client
 from events_node import EventsNode
-from events_queue import report, take_exactly
-from frameworks import (
+from kafka.partitioner.default import murmur2
+from share_worker import REJECT, Worker
+from suites import suite
+from support.events_worker import report, take_exactly
+from support.framework_requests import (
     ID,
     NOTE,
     apply,
@@ -24,9 +27,6 @@ from frameworks import (
     send,
     writ,
 )
-from kafka.partitioner.default import murmur2
-from share_worker import REJECT, Worker
-from suites import suite
 
 import node
 

@@ -5,12 +5,12 @@ import sys
 import time
 from typing import Any
 
-from approvals import admins, apply, send, set_up, team, token, topic
 from edition_records import DAY_MS, log_start, produce
 from events_node import EventsNode
-from rights import user, writ, writ_as
 from self_service import grant, producer
 from suites import suite
+from support.teams import admins, apply, send, set_up, team, token, topic
+from support.users import user, writ, writ_as
 
 from node import main, wait
 

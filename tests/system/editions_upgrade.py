@@ -3,7 +3,7 @@ import functools
 import sys
 
 from suites import needs
-from upgrade import Upgraded
+from support.releases import Upgraded
 
 import node
 

@@ -1,32 +1,21 @@
 """Old erasures become summaries, which are still listed and reported, and which backups and restores still apply."""
 import json
-import os
 import pathlib
 import sys
 from typing import Any
 
-from approvals import send
-from backup import Place, backup, restore
 from erasure_backup import ACCEPT, MARKER, ON, SUBJECT, make, people
 from erasure_backup import send as send_people
 from link_node import LinkNode
 from marker_search import files_with
 from suites import suite
+from support.backups import Place, backup, restore
+from support.foreign_erasures import foreign_erasure, foreign_topic
+from support.teams import send
 
 import node
 
 CASE_DEFAULTS = suite("gate")
-
-
-def foreign_erasure(number: int, topics: list[dict[str, Any]]) -> dict[str, Any]:
-    """A finished erasure by offsets, in topics of another cluster."""
-    return {"id": number, "key": os.urandom(16).hex(), "reference": f"foreign-{number}", "created_ms": number, "done_ms": number + 1,
-            "steps": [{"time_ms": number, "not_covered": [], "topics": topics}]}
-
-
-def foreign_topic(number: int, partitions: int, subject: str = "") -> dict[str, Any]:
-    return {"name": f"foreign.{number}", "subject": subject, "id": f"{number + 1:032x}", "origin": f"{number + 1:032x}", "created_ms": 1,
-            "partitions": [{"partition": i, "end": 0, "records": 0, "ranges": []} for i in range(partitions)]}
 
 
 def exported(n: Any) -> list[dict[str, Any]]:

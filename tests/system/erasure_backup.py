@@ -6,13 +6,13 @@ import shutil
 import sys
 import time
 
-from backup import Place, backup, restore, writ
 from backup_bucket import Store
 from kafka import KafkaProducer
 from link_node import LinkNode
 from marker_search import count_in, files_with
 from object_stores import SmallStore
 from suites import suite
+from support.backups import Place, backup, restore, writ
 
 import node
 

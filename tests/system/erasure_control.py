@@ -3,15 +3,15 @@ import json
 import pathlib
 import sys
 
-from backup import Place, backup, restore
-from backup import writ as offline
-from deleting import writ
 from erasure_subjects import write
 from events_node import bearer
 from marker_search import files_with
 from objects import call, problem, put, send
 from standby_node import SiteCluster, SiteNode, pair
 from suites import suite
+from support.backups import Place, backup, restore
+from support.backups import writ as offline
+from support.command_line import writ
 from tracing import trace
 
 import node

@@ -4,11 +4,11 @@ import json
 import subprocess
 import sys
 
-from backup import Place, backup, restore
 from kafka import KafkaProducer
 from marker_search import files_with
 from standby_node import SiteCluster, SiteNode, pair
 from suites import suite
+from support.backups import Place, backup, restore
 
 import node
 

@@ -5,12 +5,12 @@ import shutil
 import sys
 import time
 
-from backup import Place, backup, restore, writ
 from kafka import KafkaProducer
 from link_node import LinkNode
 from marker_search import files_with
 from standby_node import pair
 from suites import suite
+from support.backups import Place, backup, restore, writ
 
 import node
 

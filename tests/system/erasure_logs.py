@@ -4,10 +4,10 @@ import subprocess
 import sys
 from pathlib import Path
 
-from events_queue import report, take_exactly
 from link_node import LinkCluster, LinkNode
 from marker_search import files_with
 from suites import suite
+from support.events_worker import report, take_exactly
 
 import node
 

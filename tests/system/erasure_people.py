@@ -7,11 +7,11 @@ import sys
 from collections.abc import Iterator
 from typing import Any
 
-from approvals import send
-from backup import Place, backup, restore
 from erasure_subjects import LOSES, exported, offsets, post, preview, write
 from link_node import LinkNode
 from suites import suite
+from support.backups import Place, backup, restore
+from support.teams import send
 
 import node
 

@@ -7,15 +7,15 @@ from contextlib import closing
 from pathlib import Path
 from typing import Any
 
-from backup import Place, backup, restore
-from backup import writ as run
-from deleting import apply, writ
-from events_queue import report, take, take_exactly
 from marker_search import files_with
 from object_stores import DirectoryStore, SmallStore
 from objects import CHUNK, content, exists, put, send
 from small_s3 import RejectionError
 from suites import suite
+from support.backups import Place, backup, restore
+from support.backups import writ as run
+from support.command_line import apply, writ
+from support.events_worker import report, take, take_exactly
 from tier_node import STAYS, TierCluster, TierNode
 from tracing import trace
 

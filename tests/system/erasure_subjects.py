@@ -9,14 +9,14 @@ from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
 
-from approvals import accept, admins, apply, pending, send, set_up, team
-from backup import Place, backup, restore
 from kafka.record.default_records import DefaultRecordBatchBuilder
 from marker_search import files_with
 from object_stores import DirectoryStore
 from raw_client import PRODUCE, Client, Transactions, produce_request
-from rights import user, writ_as
 from suites import suite
+from support.backups import Place, backup, restore
+from support.teams import accept, admins, apply, pending, send, set_up, team
+from support.users import user, writ_as
 from tier_node import TierCluster, TierNode, chosen_store
 
 import node

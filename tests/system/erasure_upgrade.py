@@ -1,9 +1,9 @@
 """A cluster of release 0.4.0 whose catalogue erasures have filled upgrades node by node, and then has room again."""
 import sys
 
-from erasure_archive import foreign_erasure, foreign_topic
 from suites import needs, suite
-from upgrade import Upgraded
+from support.foreign_erasures import foreign_erasure, foreign_topic
+from support.releases import Upgraded
 
 import node
 

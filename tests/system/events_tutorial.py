@@ -8,8 +8,8 @@ import threading
 from dev import Dev
 from events_read_browser import running
 from examples import example
-from pages import typed
 from suites import suite
+from support.transcripts import typed
 from tutorials import with_variables
 
 from node import main, wait

@@ -4,7 +4,7 @@ import sys
 from events_node import Events
 from events_reader import Stream, page, path_of
 from suites import needs
-from upgrade import Upgraded
+from support.releases import Upgraded
 
 from node import main, wait
 

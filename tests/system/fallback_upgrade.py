@@ -6,8 +6,6 @@ import shutil
 import sys
 from typing import Any
 
-from backup import Place
-from backup_beside import apply
 from backup_bucket import WHERE, Handler, Store
 from commands_upgrade import (
     ACCEPT,
@@ -24,7 +22,9 @@ from commands_upgrade import (
     run,
 )
 from suites import needs
-from upgrade import CLUSTER_LEVELS, MAIN, Upgraded
+from support.backup_shop import apply
+from support.backups import Place
+from support.releases import CLUSTER_LEVELS, MAIN, Upgraded
 
 import node
 

@@ -9,10 +9,10 @@ import time
 from typing import Any
 
 from cluster import Cluster
-from deleting import apply
 from disk import metric
 from raw_client import Client
 from suites import suite
+from support.command_line import apply
 
 import node
 

@@ -8,12 +8,12 @@ import sys
 from pathlib import Path
 from typing import Any
 
-from deleting import apply, writ
 from events_node import EventsCluster, EventsNode
 from kafka import KafkaConsumer, KafkaProducer, TopicPartition
 from kafka.errors import KafkaError
 from kafka.structs import OffsetAndMetadata
 from suites import suite
+from support.command_line import apply, writ
 from webhook_receiver import Receiver
 
 import node

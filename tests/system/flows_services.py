@@ -4,9 +4,9 @@ import sys
 from typing import Any
 
 from confluent_kafka import Consumer, Producer, TopicPartition
-from deleting import apply, writ
 from events_node import EventsNode
 from suites import needs
+from support.command_line import apply, writ
 
 from node import main, wait
 

@@ -2,11 +2,11 @@
 import sys
 from typing import Any
 
-from deleting import writ
 from governing import TEAM
 from kafka import KafkaProducer
-from proofs import prove
-from signed_groups import ORDERS, PRODUCER, apply, contract, new_key, post, read
+from support.command_line import writ
+from support.proving import prove
+from support.signing import ORDERS, PRODUCER, apply, contract, new_key, post, read
 
 import node
 

@@ -11,8 +11,8 @@ from contextlib import closing, contextmanager
 
 from events_node import EventsCluster, connect, request
 from examples import examples
-from pages import assert_in_order, typed
 from suites import suite
+from support.transcripts import assert_in_order, typed
 
 from node import BINARY, ROOT, main, wait
 

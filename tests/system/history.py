@@ -12,10 +12,10 @@ from typing import Any
 import objects
 import rescue
 from events_node import Events, EventsCluster
-from events_queue import numbers_of, report, take, take_exactly
 from kafka import KafkaConsumer, KafkaProducer, TopicPartition
 from raw_client import OFFSET_COMMIT, Client, one_partition, text
 from suites import suite
+from support.events_worker import numbers_of, report, take, take_exactly
 from webhook_receiver import POLICY, Receiver, apply, status_of, writ
 
 from node import main, wait

@@ -8,14 +8,14 @@ import sys
 import types
 from collections.abc import Iterator
 
-from backup import backup, restore, writ
 from backup_kept import elect, lose_volume
 from backup_refill import lines
 from events_node import EventsCluster
-from events_queue import numbers_of, report, take_exactly
 from history import OFFSET_FETCH, REASSIGN, compact
 from raw_client import OFFSET_COMMIT, Client, one_partition, text
 from suites import suite
+from support.backups import backup, restore, writ
+from support.events_worker import numbers_of, report, take_exactly
 
 from node import main, wait
 

@@ -17,7 +17,7 @@ from kafka.record.default_records import DefaultRecordBatchBuilder
 from kafka_messages import Connection
 from raw_client import PRODUCE, Client, produce_request
 from suites import needs
-from upgrade import MAIN, files_of
+from support.releases import MAIN, files_of
 from webhook_receiver import Receiver
 
 from node import main, wait

@@ -4,9 +4,18 @@ import sys
 import time
 from typing import Any
 
-from deleting import writ
 from governing import TEAM
-from signed_groups import ORDERS, PRODUCER, apply, contract, new_key, post, read, signed
+from support.command_line import writ
+from support.signing import (
+    ORDERS,
+    PRODUCER,
+    apply,
+    contract,
+    new_key,
+    post,
+    read,
+    signed,
+)
 
 import node
 

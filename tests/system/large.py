@@ -10,7 +10,7 @@ from typing import Any
 
 from cluster import Cluster
 from suites import needs, suite
-from upgrade import Upgraded
+from support.releases import Upgraded
 
 import node
 

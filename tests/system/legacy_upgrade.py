@@ -7,9 +7,9 @@ import sys
 from collections.abc import Callable
 from typing import Any
 
-from backup import Place, writ
 from suites import needs
-from upgrade import CLUSTER_LEVELS, MAIN, Upgraded
+from support.backups import Place, writ
+from support.releases import CLUSTER_LEVELS, MAIN, Upgraded
 
 import node
 

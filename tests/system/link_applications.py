@@ -9,11 +9,11 @@ from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
 from typing import Any
 
-from approvals import admins, apply, send, set_up, team, topic
 from kafka.admin import NewTopic
 from link_node import LinkCluster, LinkNode
 from raw_client import ADD_PARTITIONS, Client, Transactions, one_partition
 from suites import suite
+from support.teams import admins, apply, send, set_up, team, topic
 
 from node import main, wait
 

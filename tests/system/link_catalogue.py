@@ -7,11 +7,11 @@ import sys
 from collections.abc import Iterator
 from typing import Any
 
-from deleting import writ
 from kafka import KafkaConsumer, OffsetAndMetadata, TopicPartition
-from proofs import prove
-from signed_groups import apply
 from suites import suite
+from support.command_line import writ
+from support.proving import prove
+from support.signing import apply
 
 import node
 

@@ -7,7 +7,7 @@ import sys
 from key_files import company
 from serving import run
 from suites import needs
-from upgrade import Upgraded
+from support.releases import Upgraded
 
 import node
 

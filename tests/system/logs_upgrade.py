@@ -2,7 +2,7 @@
 import sys
 
 from suites import needs
-from upgrade import Upgraded
+from support.releases import Upgraded
 
 import node
 

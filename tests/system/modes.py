@@ -10,10 +10,10 @@ import time
 from typing import Any
 
 from cluster import Cluster
-from deleting import writ
 from governing import PRODUCER, TEAM, TOPIC
 from kafka_messages import Connection
 from suites import suite
+from support.command_line import writ
 
 import node
 

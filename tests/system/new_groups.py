@@ -17,8 +17,8 @@ from confluent_kafka import (
     TopicPartition,
 )
 from confluent_kafka.admin import AdminClient, NewPartitions, NewTopic
-from deleting import apply
 from suites import needs, suite
+from support.command_line import apply
 
 from node import Node, main, wait
 

@@ -8,9 +8,9 @@ import subprocess
 import sys
 import tempfile
 
-from frameworks import GOVERNED, TEAM, document, writ
 from proto_options import schema
 from suites import suite
+from support.framework_requests import GOVERNED, TEAM, document, writ
 
 import node
 

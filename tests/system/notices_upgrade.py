@@ -5,11 +5,11 @@ import re
 import sys
 from typing import Any
 
-from backup import Place
 from commands_upgrade import PEOPLE, fill, node_of, rejected, run
 from fallback_upgrade import NEWER, upgrade
 from suites import needs
-from upgrade import CLUSTER_LEVELS, MAIN, Upgraded
+from support.backups import Place
+from support.releases import CLUSTER_LEVELS, MAIN, Upgraded
 
 import node
 

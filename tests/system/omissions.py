@@ -5,9 +5,9 @@ import sys
 import tempfile
 from pathlib import Path
 
-from deleting import writ
 from queues import FLAGS, JOBS, leave_backlog
 from suites import suite
+from support.command_line import writ
 
 import node
 

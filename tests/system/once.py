@@ -5,9 +5,9 @@ import sys
 from typing import Any
 
 from cluster import Cluster
-from deleting import writ
 from governing import TEAM
 from kafka import KafkaProducer
+from support.command_line import writ
 
 import node
 

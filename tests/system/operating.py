@@ -4,7 +4,7 @@ import pty
 import subprocess
 import time
 
-from backup import Place, text_of, writ
+from support.backups import Place, text_of, writ
 
 from node import BINARY, Node, main
 

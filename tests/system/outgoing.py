@@ -13,11 +13,11 @@ import threading
 import urllib.parse
 from typing import Self, TypeVar
 
-from backup import Place, backup, writ
 from backup_bucket import Handler, Store
 from importing import Source, record
 from issuer import Issuer
 from suites import suite
+from support.backups import Place, backup, writ
 from tls_door import Authority
 
 import node

@@ -7,13 +7,13 @@ import sys
 import tempfile
 
 from examples import example, examples
+from support.transcripts import assert_in_order, typed
 from team_member import MemberNode
 from tutorials import AWAIT_UPDATE, STOPPED, with_own_node
 
-from node import BINARY, ROOT, Node, main, port_stem
+from node import BINARY, ROOT, Node, main
 
 FENCED = re.compile(r"^ *```(\w*)\n(.*?)^ *```$", re.MULTILINE | re.DOTALL)
-BUILDS = re.compile(r"^(\./deploy/install-packages|cmake|export PATH=).*\n", re.MULTILINE)
 NOT_SOURCES = {"build", "node_modules", "target", "venv"}
 INDEX = "docs/README.md"
 
@@ -23,32 +23,9 @@ def text_of(page):
         return f.read()
 
 
-def with_free_ports(lines):
-    """Ports 909N, 919N, ... become others that nobody uses."""
-    for named in ("909", "919", "929", "939"):
-        lines = re.sub(rf"\b{named}(?=[1-3]\b|\$i)", str(port_stem()), lines)
-    return lines
-
-
-def typed(lines, folder, **variables):
-    """What a person sees who types these lines in the project's folder; they write below another one."""
-    env = dict(os.environ, PATH=os.path.dirname(BINARY) + ":" + os.environ["PATH"], **variables)
-    lines = BUILDS.sub("", lines).replace("/tmp/", folder + "/")
-    done = subprocess.run(["bash", "-m"], input=lines, cwd=ROOT, env=env, text=True, timeout=120,
-                          stdout=subprocess.PIPE, stderr=subprocess.STDOUT, check=False)
-    return done.stdout
-
-
 def blocks(page, language):
     """All blocks of code in that language on a page."""
     return [m[2] for m in FENCED.finditer(text_of(page)) if m[1] == language]
-
-
-def assert_in_order(sights, told):
-    at = 0
-    for sight in sights:
-        at = told.find(sight, at)
-        assert at >= 0, (sight, told)
 
 
 def test_readme():

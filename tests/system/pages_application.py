@@ -5,8 +5,8 @@ import sys
 import tempfile
 
 from examples import example, examples
-from pages import assert_in_order, typed
 from suites import needs
+from support.transcripts import assert_in_order, typed
 from tutorials import STOPPED, with_own_node
 
 from node import ROOT, main

@@ -3,11 +3,11 @@ import os
 import shutil
 import sys
 
-from backup import writ
 from examples import example
 from pages_operations import typed
 from rescue import Cluster
 from suites import suite
+from support.backups import writ
 
 from node import main, wait
 

@@ -2,12 +2,12 @@
 import json
 import sys
 
-from approvals import admins, apply, set_up, team
 from console_browser import browser, expect
 from events_node import EventsNode
 from personal_marks import TEXT, grant, schema, topic
-from rights import user, writ
 from suites import suite
+from support.teams import admins, apply, set_up, team
+from support.users import user, writ
 
 from node import main
 

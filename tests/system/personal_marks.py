@@ -8,9 +8,9 @@ import tempfile
 from collections.abc import Iterator
 from typing import Any
 
-from approvals import accept, admins, apply, pending, send, set_up, team, token
-from rights import user, writ, writ_as
 from suites import suite
+from support.teams import accept, admins, apply, pending, send, set_up, team, token
+from support.users import user, writ, writ_as
 
 from node import BINARY, Node, main, wait
 

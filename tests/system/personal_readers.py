@@ -12,13 +12,13 @@ from typing import Any
 
 import websockets
 from events_node import EventsCluster, EventsNode, bearer
-from events_queue import report, served, take, take_exactly
 from events_reader import Stream, all_pages, page, path_of, writ
 from events_websocket import receive
 from kafka import KafkaConsumer, TopicPartition
 from raw_client import Client, Transactions
 from share_worker import ACCEPT, REJECT, Worker
 from suites import suite
+from support.events_worker import report, served, take, take_exactly
 from tls_door import Authority
 from webhook_receiver import POLICY, Receiver, apply
 

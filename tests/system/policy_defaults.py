@@ -4,7 +4,8 @@ import os
 import sys
 import tempfile
 
-from frameworks import (
+from kafka_messages import Connection
+from support.framework_requests import (
     GOVERNED,
     ID,
     PRODUCER,
@@ -15,7 +16,6 @@ from frameworks import (
     register,
     writ,
 )
-from kafka_messages import Connection
 
 import node
 

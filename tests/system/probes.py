@@ -11,8 +11,8 @@ from http.client import HTTPException
 from pathlib import Path
 
 from cluster import Cluster
-from deleting import writ
 from suites import suite
+from support.command_line import writ
 
 import node
 

@@ -12,12 +12,13 @@ from collections.abc import Iterator
 from typing import Any
 
 from cluster import Cluster
-from deleting import writ
 from examples import example
 from governing import TEAM
-from pages import assert_in_order, typed
 from raw_client import PRODUCE, Client, produce_request
-from signed_groups import (
+from suites import suite
+from support.command_line import writ
+from support.proving import next_millisecond, prove, verify
+from support.signing import (
     ORDERS,
     PRODUCER,
     apply,
@@ -29,34 +30,13 @@ from signed_groups import (
     verified,
     writ_sign,
 )
-from suites import suite
+from support.transcripts import assert_in_order, typed
 
 import node
 
 CASE_DEFAULTS = suite("gate")
 PAGE = "docs/how-to/audit.md"
 OPEN = {**PRODUCER, "name": "open", "principals": ["anonymous"]}
-
-
-def verify(path: str, key: str, code: int = 0) -> Any:
-    done = subprocess.run([node.BINARY, "verify-proof", path, f"--public={key}", "-o", "json"],
-                          capture_output=True, text=True, timeout=120, check=False)
-    assert done.returncode == code, done
-    return json.loads(done.stdout) if done.stdout else done.stderr
-
-
-def prove(n: Any, topic: str, offset: int, partition: int = 0, code: int = 0) -> Any:
-    """The verified proof, with each list of sentences joined."""
-    path = f"{n.base}/{topic}-{offset}.proof"
-    writ(n, "prove", topic, str(partition), str(offset), "--out", path)
-    told = verify(path, writ(n, "audit", "key").strip(), code)
-    return {**told, "proves": "\n".join(told["proves"]), "cannot_prove": "\n".join(told["cannot_prove"]), "path": path}
-
-
-def next_millisecond() -> None:
-    """The next change then has a later time than the last signature."""
-    now = time.time()
-    node.wait(lambda: time.time() > now + 0.002)
 
 
 @contextlib.contextmanager

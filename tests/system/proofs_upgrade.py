@@ -2,10 +2,10 @@
 import sys
 
 from governing import TEAM
-from proofs import prove
-from signed_groups import ORDERS, PRODUCER, apply, contract, new_key
 from suites import RELEASES, needs
-from upgrade import Upgraded
+from support.proving import prove
+from support.releases import Upgraded
+from support.signing import ORDERS, PRODUCER, apply, contract, new_key
 
 import node
 

@@ -6,12 +6,12 @@ import sys
 from collections.abc import Iterator
 from typing import Any
 
-from deleting import writ
 from examples import example
 from governing import TEAM
-from pages import assert_in_order
 from rules import OPEN, wait_counted
-from signed_groups import apply, post
+from support.command_line import writ
+from support.signing import apply, post
+from support.transcripts import assert_in_order
 
 import node
 

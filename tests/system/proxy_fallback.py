@@ -5,12 +5,12 @@ import socket
 import sys
 import threading
 
-from backup import Place, backup, writ
 from backup_bucket import Store
 from importing import Source, record
 from issuer import Issuer
 from namespace import enter_namespace
 from outgoing import Proxy, copy, with_tls
+from support.backups import Place, backup, writ
 from tls_door import Authority
 
 import node

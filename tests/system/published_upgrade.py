@@ -4,7 +4,7 @@ import json
 import sys
 
 from suites import needs
-from upgrade import Upgraded
+from support.releases import Upgraded
 
 import node
 

@@ -5,9 +5,9 @@ from collections.abc import Callable
 from typing import Any
 
 from events_node import EventsCluster
-from events_queue import send, served, take, take_exactly
 from share_worker import ACCEPT, Worker, compact
 from suites import needs
+from support.events_worker import send, served, take, take_exactly
 
 from node import main, wait
 

@@ -8,15 +8,15 @@ import sys
 import time
 from typing import Any
 
-from backup import BINARY
 from cluster import Cluster
-from deleting import apply, writ
 from kafka import KafkaProducer
 from share_worker import ACCEPT, REJECT, RELEASE, Worker
 from standby_node import SiteNode, pair
 from suites import suite
+from support.command_line import apply, writ
 
 import node
+from node import BINARY
 
 CASE_DEFAULTS = suite("gate")
 JOBS, DEAD = "jobs", "jobs.dead.mail"

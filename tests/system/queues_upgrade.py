@@ -1,10 +1,10 @@
 """Queues while a cluster is upgraded from release 0.3.0."""
 import sys
 
-from deleting import writ
 from queues import JOBS, backlog_alarms, leave_backlog
 from suites import needs
-from upgrade import Upgraded
+from support.command_line import writ
+from support.releases import Upgraded
 
 from node import main, wait
 

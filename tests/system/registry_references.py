@@ -7,12 +7,12 @@ import urllib.parse
 from collections.abc import Iterator
 from typing import Any
 
-from approvals import admins, apply, send, set_up, team
 from link_node import LinkNode
 from link_rules import grant, record_type
 from link_rules import send as produce
 from standby_node import SiteNode, pair
 from suites import suite
+from support.teams import admins, apply, send, set_up, team
 
 import node
 

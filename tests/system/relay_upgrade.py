@@ -3,7 +3,7 @@ import sys
 
 from relay import RECORDS, fill, read, settings, writ
 from suites import needs
-from upgrade import Upgraded
+from support.releases import Upgraded
 
 from node import main, port_stem, wait
 

@@ -8,12 +8,12 @@ from pathlib import Path
 from typing import Any, Self
 
 from cluster import Cluster
-from deleting import apply as apply_documents
-from deleting import writ
 from events_node import EventsCluster
 from examples import example
-from rights import PASSWORD
 from suites import suite
+from support.command_line import apply as apply_documents
+from support.command_line import writ
+from support.users import PASSWORD
 from team_member import MEMBER, MemberNode
 
 import node

@@ -5,7 +5,7 @@ from typing import Any
 
 from fallback_upgrade import NEWER
 from suites import PREVIOUS, needs
-from upgrade import (
+from support.releases import (
     CLUSTER_LEVELS,
     MAIN,
     Upgraded,

@@ -1,6 +1,5 @@
 """Who may do what, on three processes: what is revoked is refused everywhere at once, also while a node is
 away, and by that one when it is back. Prints how long that took."""
-import base64
 import json
 import os
 import socket
@@ -13,6 +12,7 @@ from typing import Any
 
 from cluster import Cluster
 from suites import suite
+from support.users import PASSWORD, ask, user, writ, writ_as
 
 from node import BINARY, Node, main, wait
 
@@ -50,13 +50,6 @@ class Asker(threading.Thread):
                 else:
                     self.last_allowed = asked
                 time.sleep(0.001)
-
-
-def writ(c: Any, *words: str, check: bool = True) -> "subprocess.CompletedProcess[str]":
-    done = subprocess.run([BINARY, *words, "--data", c.status["nodes"][0]["data"]], capture_output=True, text=True,
-                          timeout=60, check=False)
-    assert not check or done.returncode == 0, f"writ {words}: {done.stderr}{done.stdout}"
-    return done
 
 
 def give(c: Any) -> None:
@@ -252,9 +245,6 @@ def test_who_is_refused_is_told() -> None:
         assert "without a login (anonymous) was last active at 20" in said, "it still comes"
 
 
-PASSWORD = "correct horse"
-
-
 def company(n: Any, *more: dict[str, Any]) -> None:
     """Access is on: ada administers, olga is the team shop, bob the team billing, till an application."""
     def topic(name: str, **fields: str) -> dict[str, Any]:
@@ -265,24 +255,13 @@ def company(n: Any, *more: dict[str, Any]) -> None:
         {"kind": "Producer", "name": "till", "team": "shop", "topics": ["shop.orders"], "principals": ["till", "anonymous"]},
         {"kind": "Grant", "name": "admins", "principals": ["ada"], "role": "administrator"}, *more]})
     assert status == 200, body
-    for user in ("ada", "olga", "bob", "till"):
-        assert n.http("PUT", f"/v1/users/{user}", {"password": PASSWORD})[0] == 200
+    for name in ("ada", "olga", "bob", "till"):
+        assert n.http("PUT", f"/v1/users/{name}", {"password": PASSWORD})[0] == 200
     writ(n, "access", "on")
-
-
-def user(name: str) -> str:
-    return f"{name}:{PASSWORD}"
 
 
 def token(n: Any, name: str, role: str, prefix: str, *more: str) -> str:
     return writ(n, "token", "add", name, "--role", role, "--prefix", prefix, *more).stdout.strip()
-
-
-def ask(n: Any, who: str, method: str, path: str, body: Any = None) -> tuple[int, Any]:
-    """who: a token, or user and password."""
-    field = f"Basic {base64.b64encode(who.encode()).decode()}" if ":" in who else f"Bearer {who}"
-    status, answer, _ = n.http(method, path, body, token=False, headers={"Authorization": field, "Content-Type": "application/json"})
-    return status, answer
 
 
 def test_the_registry_is_no_teams() -> None:
@@ -340,11 +319,6 @@ def test_a_token_sees_its_groups_and_traffic() -> None:
         writ(n, "delete", "grant", "g")
         for who, names in ((held, {"web.readers"}), (viewer, {"web.readers", "reports", "shop.orders"})):
             assert {i["name"] for i in ask(n, who, "GET", "/v1/access/preview")[1]["items"]} == names
-
-
-def writ_as(n: Any, who: str, *words: str) -> "subprocess.CompletedProcess[str]":
-    return subprocess.run([BINARY, *words, "--server", n.me["admin"]], env=dict(os.environ, WRIT_TOKEN=who),
-                          capture_output=True, text=True, timeout=60, check=False)
 
 
 def test_a_team_has_its_quarantine() -> None:

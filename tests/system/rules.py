@@ -7,13 +7,13 @@ import sys
 from collections.abc import Iterator
 from typing import Any
 
-from deleting import writ
 from examples import example
 from governing import TEAM
-from pages import assert_in_order, typed
-from proofs import next_millisecond, prove
-from signed_groups import PRODUCER, apply, new_key, post, read, signed
 from suites import suite
+from support.command_line import writ
+from support.proving import next_millisecond, prove
+from support.signing import PRODUCER, apply, new_key, post, read, signed
+from support.transcripts import assert_in_order, typed
 from team_member import MemberNode
 
 import node

@@ -3,7 +3,10 @@ import json
 import sys
 from typing import Any
 
-from approvals import (
+from self_service import ask_access, can, grant, policy, producer, refusal
+from suites import suite
+from support.framework_requests import offer
+from support.teams import (
     WRITER,
     accept,
     admins,
@@ -15,10 +18,7 @@ from approvals import (
     token,
     topic,
 )
-from frameworks import offer
-from rights import writ
-from self_service import ask_access, can, grant, policy, producer, refusal
-from suites import suite
+from support.users import writ
 
 from node import Node, main, wait
 

@@ -5,9 +5,9 @@ import shutil
 import subprocess
 import sys
 
-from backup import restore, writ
-from backup_beside import ORDERS, TEAM, WEB, apply
 from suites import suite
+from support.backup_shop import ORDERS, TEAM, WEB, apply
+from support.backups import restore, writ
 
 import node
 

@@ -3,7 +3,7 @@ import sys
 from typing import Any
 
 from suites import needs
-from upgrade import Upgraded
+from support.releases import Upgraded
 
 import node
 

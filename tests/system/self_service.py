@@ -4,11 +4,21 @@ import re
 import sys
 from typing import Any
 
-from approvals import accept, admins, apply, request, send, set_up, team, token, topic
 from cluster import Cluster
-from frameworks import ask_for, create, offer
-from rights import PASSWORD, ask, user, writ, writ_as
 from suites import suite
+from support.framework_requests import ask_for, create, offer
+from support.teams import (
+    accept,
+    admins,
+    apply,
+    request,
+    send,
+    set_up,
+    team,
+    token,
+    topic,
+)
+from support.users import PASSWORD, ask, user, writ, writ_as
 
 from node import Node, main, port_stem, wait
 

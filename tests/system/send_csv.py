@@ -4,7 +4,7 @@ import pathlib
 import sys
 import tempfile
 
-from frameworks import GOVERNED, TEAM, record, writ
+from support.framework_requests import GOVERNED, TEAM, record, writ
 
 import node
 

@@ -1,7 +1,6 @@
 """The state of release 0.6.0 that does not fit into the cluster of upgrade_state_0_6_0.py."""
 import sys
 
-from backup_beside import TEAM, WEB
 from backup_kept import elect
 from commands_upgrade import PEOPLE
 from dev import Dev, project
@@ -12,7 +11,8 @@ from snapshots import discarded
 from standby_surplus import check_held_failback
 from standby_transactions_upgrade import Released
 from suites import needs
-from upgrade import CLUSTER_LEVELS, Upgraded, files_of
+from support.backup_shop import TEAM, WEB
+from support.releases import CLUSTER_LEVELS, Upgraded, files_of
 
 import node
 

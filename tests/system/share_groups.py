@@ -9,8 +9,8 @@ from typing import Any
 
 from confluent_kafka import admin
 from examples import example
-from pages import assert_in_order, typed
 from suites import needs
+from support.transcripts import assert_in_order, typed
 from team_member import MEMBER, MemberNode, kafka_login
 
 from node import BINARY, Node, main, wait

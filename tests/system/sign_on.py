@@ -14,8 +14,8 @@ from typing import Any
 from events_node import EventsCluster, EventsNode, Reply
 from events_reader import apply, writ
 from issuer import Key
-from sessions import Browser, CodeIssuer
 from suites import suite
+from support.browser_sessions import Browser, CodeIssuer
 
 from node import BINARY, main, port_stem, wait
 

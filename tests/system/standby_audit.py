@@ -5,11 +5,11 @@ import sys
 from pathlib import Path
 
 from governing import TEAM
-from proofs import next_millisecond, prove, verify
 from raw_client import Client, Transactions
-from signed_groups import ORDERS, PRODUCER, apply, contract, new_key, post, signed
 from standby_node import SiteNode, pair
 from suites import suite
+from support.proving import next_millisecond, prove, verify
+from support.signing import ORDERS, PRODUCER, apply, contract, new_key, post, signed
 
 import node
 

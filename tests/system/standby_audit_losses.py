@@ -10,8 +10,6 @@ from pathlib import Path
 import objects
 from damage import change
 from governing import TEAM
-from proofs import next_millisecond
-from signed_groups import ORDERS, PRODUCER, apply, contract, new_key, post, signed
 from standby_audit import (
     GOVERNED,
     assert_proved,
@@ -24,6 +22,8 @@ from standby_audit import (
 )
 from standby_node import SiteCluster, SiteNode, pair
 from suites import suite
+from support.proving import next_millisecond
+from support.signing import ORDERS, PRODUCER, apply, contract, new_key, post, signed
 
 import node
 

@@ -9,11 +9,11 @@ import sys
 import time
 
 import raw_client
-from events_queue import numbers_of, post, report, send, take_exactly
 from raw_client import Client, Transactions, one_partition, text
 from site_proxy import Balancer
 from standby_node import SiteCluster, SiteNode, pair
 from suites import needs, suite
+from support.events_worker import numbers_of, post, report, send, take_exactly
 from tls_door import Authority, Door
 from webhook_receiver import POLICY, Receiver, apply
 

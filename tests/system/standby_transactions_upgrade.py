@@ -8,7 +8,7 @@ from standby_node import SiteNode
 from standby_roles import await_ends, balanced, topic_id
 from standby_transactions import FAILOVER, await_values, prepare_bank, stored, transfer
 from suites import PREVIOUS, needs
-from upgrade import MAIN, files_of
+from support.releases import MAIN, files_of
 
 from node import main, wait
 

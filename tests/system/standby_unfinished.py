@@ -6,7 +6,6 @@ import sys
 import time
 
 import raw_client
-from events_queue import numbers_of, report, send, take_exactly
 from kafka.admin import ConfigResource
 from raw_client import Client, Transactions, text
 from standby_node import SiteNode, pair
@@ -23,6 +22,7 @@ from standby_roles import (
     write_error,
 )
 from suites import suite
+from support.events_worker import numbers_of, report, send, take_exactly
 from webhook_receiver import POLICY, Receiver, apply
 
 from node import main, wait

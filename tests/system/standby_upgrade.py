@@ -6,7 +6,7 @@ from site_proxy import Balancer
 from standby_commands import SWITCHOVER
 from standby_node import SiteNode
 from suites import needs, suite
-from upgrade import Upgraded
+from support.releases import Upgraded
 
 from node import main, wait
 

@@ -6,12 +6,22 @@ import sys
 from collections.abc import Iterator
 from typing import Any
 
-from approvals import accept, admins, apply, request, send, set_up, team, token, topic
 from registry_references import register, schema
-from rights import writ
 from self_service import can, grant, policy, producer, refusal
 from standby_node import SiteNode
 from suites import suite
+from support.teams import (
+    accept,
+    admins,
+    apply,
+    request,
+    send,
+    set_up,
+    team,
+    token,
+    topic,
+)
+from support.users import writ
 from team_member import MemberNode
 from team_rights import JSON, post, run
 from team_usage import usage

@@ -7,7 +7,7 @@ import pathlib
 from typing import Any
 
 from events_node import EventsNode
-from rights import PASSWORD, user, writ
+from support.users import PASSWORD, user, writ
 
 from node import port_stem
 

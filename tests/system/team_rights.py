@@ -8,11 +8,21 @@ from collections.abc import Iterator
 from typing import Any
 from urllib.parse import quote
 
-from approvals import accept, admins, apply, delete, request, send, set_up, team, topic
 from events_node import EventsNode
-from rights import PASSWORD, user, writ, writ_as
 from self_service import ask_access, can, grant, policy, producer, refusal
 from suites import suite
+from support.teams import (
+    accept,
+    admins,
+    apply,
+    delete,
+    request,
+    send,
+    set_up,
+    team,
+    topic,
+)
+from support.users import PASSWORD, user, writ, writ_as
 from team_member import MemberNode, kafka_login
 
 from node import main, wait

@@ -8,11 +8,11 @@ import threading
 import types
 
 import raw_client
-from approvals import admins, apply, send, set_up, team, topic
 from cluster import Cluster
 from events_node import EventsNode
-from rights import user, writ, writ_as
 from suites import suite
+from support.teams import admins, apply, send, set_up, team, topic
+from support.users import user, writ, writ_as
 
 from node import main, wait
 

@@ -6,10 +6,10 @@ import shutil
 import sys
 import time
 
-from events_queue import numbers_of, post, take_exactly
 from events_reader import Stream, all_pages, page, path_of
 from object_stores import DirectoryStore, SmallStore
 from suites import suite
+from support.events_worker import numbers_of, post, take_exactly
 from tier_node import (
     EARLIEST,
     KAFKA_STORAGE_ERROR,

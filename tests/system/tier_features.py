@@ -7,14 +7,14 @@ from functools import partial
 from pathlib import Path
 from typing import Any
 
-from backup_beside import metric
 from cluster import Cluster
-from deleting import apply, writ
 from object_stores import DirectoryStore
 from objects import exists, put, send
-from proofs import prove
 from raw_client import Client, Transactions
 from suites import suite
+from support.backup_shop import metric
+from support.command_line import apply, writ
+from support.proving import prove
 from tracing import PARENT, TRACE, node_command, trace
 
 from node import Node, main, wait

@@ -4,11 +4,11 @@ import re
 import sys
 from pathlib import Path
 
-from backup import Place, restore, writ
 from kafka.admin import KafkaAdminClient, NewPartitions, NewTopic
 from object_stores import SmallStore
 from rescue import Cluster, of_each
 from suites import suite
+from support.backups import Place, restore, writ
 
 import node
 

@@ -8,11 +8,11 @@ from collections.abc import Iterator
 
 import websockets
 from alarms import declare, send, topic
-from events_queue import numbers_of, report, take
 from events_reader import Stream, all_pages, page, path_of
 from events_websocket import receive
 from raw_client import Client, Transactions
 from suites import suite
+from support.events_worker import numbers_of, report, take
 from tier_node import MOVES, STAYS, TierNode, chosen_store, lines
 from webhook_receiver import POLICY, Receiver, apply
 

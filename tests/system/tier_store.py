@@ -11,7 +11,6 @@ from collections.abc import Iterator
 from pathlib import Path
 from typing import NamedTuple
 
-from backup import backup, restore, writ
 from object_stores import (
     BucketStore,
     DirectoryStore,
@@ -25,6 +24,7 @@ from object_stores import (
 from outgoing import NAME, Proxy
 from small_s3 import Handler, RejectionError
 from suites import suite
+from support.backups import backup, restore, writ
 from tls_door import Authority
 
 import node

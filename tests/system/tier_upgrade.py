@@ -7,8 +7,8 @@ from pathlib import Path
 from disk import metric
 from object_stores import DirectoryStore
 from suites import needs, suite
+from support.releases import Upgraded
 from tier_node import MOVES, lines, numbers_in
-from upgrade import Upgraded
 
 import node
 

@@ -13,10 +13,10 @@ from pathlib import Path
 from typing import Any
 
 from cluster import Cluster
-from deleting import apply, token, writ
 from kafka import KafkaConsumer, KafkaProducer
 from raw_client import PRODUCE, Client, Transactions, batch, produce_request
 from suites import suite
+from support.command_line import apply, token, writ
 
 from node import BINARY, Node, main, wait
 

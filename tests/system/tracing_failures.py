@@ -4,11 +4,11 @@ import sys
 from collections.abc import Iterator
 from typing import Any
 
-from deleting import token, writ
 from events_node import EventsNode
-from events_queue import report, take_exactly
 from raw_client import PRODUCE, Client, batch, produce_request
 from suites import suite
+from support.command_line import token, writ
+from support.events_worker import report, take_exactly
 from tracing import OBJECT, PARENT, send, trace
 from webhook_receiver import POLICY, Receiver, apply
 

@@ -4,7 +4,7 @@ import sys
 import tempfile
 from pathlib import Path
 
-from deleting import apply
+from support.command_line import apply
 from tracing import ANYBODY, TEAM, expect, send, topic
 
 from node import Node, main, wait

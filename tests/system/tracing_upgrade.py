@@ -2,10 +2,10 @@
 import sys
 from pathlib import Path
 
-from deleting import apply
 from suites import needs
+from support.command_line import apply
+from support.releases import Upgraded
 from tracing import ANYBODY, TEAM, topic
-from upgrade import Upgraded
 
 import node
 

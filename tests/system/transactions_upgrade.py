@@ -3,9 +3,9 @@ import subprocess
 import sys
 from typing import Any
 
-from compaction import put, read
 from suites import needs
-from upgrade import Upgraded
+from support.keyed_records import put, read
+from support.releases import Upgraded
 
 import node
 

@@ -4,10 +4,10 @@ import json
 import subprocess
 from typing import Any
 
-import signed_groups
 from events_node import Events, Reply
-from events_queue import numbers_of, report, take, take_exactly
-from proofs import prove, verify
+from support import signing
+from support.events_worker import numbers_of, report, take, take_exactly
+from support.proving import prove, verify
 from webhook_receiver import POLICY, Receiver
 
 import node
@@ -73,12 +73,12 @@ class StateOf030(Events):
         return [{"kind": "Team", "name": "shop"}, POLICY,
                 {"kind": "Producer", "name": "web", "team": "shop", "principals": ["admin"],
                  "topics": ["shop.files", "shop.jobs", "shop.events"]},
-                {**signed_groups.PRODUCER, "name": "signer", "topics": ["shop.signed"]},
+                {**signing.PRODUCER, "name": "signer", "topics": ["shop.signed"]},
                 topic("files", attachments={"max_size": "1MiB", "unused": "30d"}),
                 topic("jobs", queue={"dead_letters": "keep"}, index=["header:ticket"]),
                 topic("events", once={"id": "cloudevent", "window": "1d"}),
                 topic("rows", value=rows),
-                signed_groups.contract("shop.signed", **copies),
+                signing.contract("shop.signed", **copies),
                 self.receiver.hook("jobs", "shop.jobs", start="earliest")]
 
     def fill(self) -> None:
@@ -107,8 +107,8 @@ class StateOf030(Events):
         path = f"{self.c.base}/group.key"
         subprocess.run([node.BINARY, "key", "new", "--kid", "signer/k1", "--out", path], check=True, capture_output=True)
         self.c.writ("key", "add", "signer", "k1", "--public", path)
-        *records, self.made["unsent"] = signed_groups.signed(signed_groups.writ_sign.Signer.from_file(path), "shop.signed", 3)
-        assert [signed_groups.post(self.c, record)["offset"] for record in records] == [0, 1]
+        *records, self.made["unsent"] = signing.signed(signing.writ_sign.Signer.from_file(path), "shop.signed", 3)
+        assert [signing.post(self.c, record)["offset"] for record in records] == [0, 1]
         self.made["proof"] = prove(self.c, "shop.signed", 0)["path"]
 
     def go_on_after_restore(self) -> None:
@@ -117,7 +117,7 @@ class StateOf030(Events):
         assert [self.send_event(event_id).get("duplicate") for event_id in ("first", "second")] == [True, None]
         assert numbers_of(take_exactly(self, "workers", 1)) == [3] and not take(self, "workers")
         assert self.writer_id() == self.made["writer"]
-        assert signed_groups.post(self.c, self.made["unsent"])["offset"] == 2
+        assert signing.post(self.c, self.made["unsent"])["offset"] == 2
         node.wait(lambda: self.position("webhook.jobs") == [4] and self.traced("t-1") == [1])
 
     def go_on(self) -> None:

@@ -1,8 +1,8 @@
 """The state that release 0.4.0 added to a data directory and to a backup, for the tests in upgrade.py."""
 from typing import Any
 
-from events_queue import numbers_of
 from link_node import LinkNode
+from support.events_worker import numbers_of
 from tier_node import MOVES
 from upgrade_state import StateOf030
 

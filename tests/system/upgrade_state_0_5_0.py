@@ -6,8 +6,8 @@ import pathlib
 import subprocess
 from typing import Any
 
-from erasure_archive import foreign_erasure, foreign_topic
-from sessions import PASSWORD
+from support.browser_sessions import PASSWORD
+from support.foreign_erasures import foreign_erasure, foreign_topic
 from upgrade_state_0_4_0 import OBJECTS, StateOf040, pair
 
 import node

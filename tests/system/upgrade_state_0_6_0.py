@@ -5,10 +5,10 @@ import json
 import re
 from typing import Any
 
-from events_queue import numbers_of
 from objects import exists, put, send
 from registry_references import schema
-from sessions import PASSWORD, basic
+from support.browser_sessions import PASSWORD, basic
+from support.events_worker import numbers_of
 from upgrade_state_0_5_0 import LOSES, StateOf050
 
 import node

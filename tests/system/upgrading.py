@@ -2,9 +2,9 @@
 import os
 import threading
 
-from backup import Place, text_of, writ
 from cluster import Cluster
 from suites import suite
+from support.backups import Place, text_of, writ
 
 from node import BINARY, ROOT, main
 

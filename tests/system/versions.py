@@ -5,9 +5,9 @@ import shutil
 import subprocess
 import sys
 
-from backup import Place, text_of, writ
 from cluster import Cluster
 from suites import suite
+from support.backups import Place, text_of, writ
 
 import node
 

@@ -5,11 +5,11 @@ import re
 import sys
 from typing import Any
 
-from approvals import admins, apply, request, send, set_up, team, token, topic
-from frameworks import ask_for
 from raw_client import Client
-from rights import PASSWORD, writ
 from suites import suite
+from support.framework_requests import ask_for
+from support.teams import admins, apply, request, send, set_up, team, token, topic
+from support.users import PASSWORD, writ
 
 from node import Node, main, wait
 

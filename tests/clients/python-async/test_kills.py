@@ -17,7 +17,7 @@ from unittest import mock
 import pytest
 from cluster import Cluster
 from examples import example
-from pages import typed
+from support.transcripts import typed
 
 from node import port_stem, wait
 

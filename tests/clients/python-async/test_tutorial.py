@@ -3,7 +3,7 @@ import os
 import re
 
 from examples import example, examples
-from pages import assert_in_order, typed, with_free_ports
+from support.transcripts import assert_in_order, typed, with_free_ports
 from tutorials import STOPPED, with_own_node
 
 PAGE = "docs/start/first-application.md"

@@ -1,5 +1,5 @@
 """Users, tokens, permissions, approvals, sessions and the audit log."""
-from sessions import PASSWORD, CodeIssuer, basic
+from support.browser_sessions import PASSWORD, CodeIssuer, basic
 
 from comparison.shop import LOSES, open_shop, order, produce, topic
 from comparison.side import Side

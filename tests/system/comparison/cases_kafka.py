@@ -1,6 +1,6 @@
 """Kafka requests, in every version that the previous release serves."""
 from kafka_messages import Connection, Message
-from sessions import PASSWORD
+from support.browser_sessions import PASSWORD
 
 import node
 from comparison import wire

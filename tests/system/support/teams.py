@@ -1,0 +1,64 @@
+"""Teams with their administrators, and changes that need their approval."""
+import re
+from typing import Any
+
+from support.users import PASSWORD, ask, user, writ
+
+
+def team(name: str, *members: str) -> dict[str, Any]:
+    return {"kind": "Team", "name": name, "members": list(members)}
+
+
+def topic(name: str, owner: str, **more: Any) -> dict[str, Any]:
+    return {"kind": "Topic", "name": name, "team": owner, "value": {"format": "bytes"}, **more}
+
+
+def admins(*names: str) -> dict[str, Any]:
+    return {"kind": "Grant", "name": "admins", "principals": list(names), "role": "administrator"}
+
+
+def set_up(n: Any, users: str, *documents: dict[str, Any]) -> None:
+    for name in users.split():
+        assert n.http("PUT", f"/v1/users/{name}", {"password": PASSWORD})[0] == 200
+    apply(n, None, *documents)
+    writ(n, "access", "on")
+
+
+def send(n: Any, who: str | None, method: str, path: str, body: Any = None) -> tuple[int, Any]:
+    """who: a user, a token, or None for root."""
+    if who is None:
+        return n.http(method, path, body)[:2]
+    return ask(n, who if who.startswith("writ_") else user(who), method, path, body)
+
+
+def apply(n: Any, who: str | None, *documents: dict[str, Any]) -> None:
+    status, body = send(n, who, "POST", "/v1/apply", {"documents": documents})
+    assert status == 200, body
+
+
+def pending(response: tuple[int, Any]) -> int:
+    assert response[0] == 409 and response[1]["code"] == "change.waits", response
+    return int(re.findall(r"change accept (\d+)", response[1]["detail"])[0])
+
+
+def request(n: Any, who: str | None, *documents: dict[str, Any]) -> int:
+    return pending(send(n, who, "POST", "/v1/apply", {"documents": documents}))
+
+
+def delete(n: Any, who: str | None, name: str) -> int:
+    return pending(send(n, who, "DELETE", f"/v1/topics/{name}?accept=loses-records"))
+
+
+def accept(n: Any, who: str | None, change: int) -> str:
+    """The problem's code, or "done"."""
+    status, body = send(n, who, "POST", f"/v1/changes/{change}/accept")
+    return "done" if status < 300 else body["code"]
+
+
+def token(n: Any, who: str | None, name: str, role: str, principal: str) -> str:
+    status, body = send(n, who, "POST", "/v1/tokens", {"name": name, "role": role, "principal": principal})
+    assert status == 201, body
+    return body["token"]
+
+
+WRITER = {"kind": "Producer", "name": "writer", "team": "shop", "topics": ["shop.*"], "principals": ["anonymous"]}

@@ -1,0 +1,31 @@
+"""Runs the commands of an example in the manual, and compares their output with it."""
+import os
+import re
+import subprocess
+
+from node import BINARY, ROOT, port_stem
+
+BUILDS = re.compile(r"^(\./deploy/install-packages|cmake|export PATH=).*\n", re.MULTILINE)
+
+
+def with_free_ports(lines):
+    """Ports 909N, 919N, ... become others that nobody uses."""
+    for named in ("909", "919", "929", "939"):
+        lines = re.sub(rf"\b{named}(?=[1-3]\b|\$i)", str(port_stem()), lines)
+    return lines
+
+
+def typed(lines, folder, **variables):
+    """What a person sees who types these lines in the project's folder; they write below another one."""
+    env = dict(os.environ, PATH=os.path.dirname(BINARY) + ":" + os.environ["PATH"], **variables)
+    lines = BUILDS.sub("", lines).replace("/tmp/", folder + "/")
+    done = subprocess.run(["bash", "-m"], input=lines, cwd=ROOT, env=env, text=True, timeout=120,
+                          stdout=subprocess.PIPE, stderr=subprocess.STDOUT, check=False)
+    return done.stdout
+
+
+def assert_in_order(sights, told):
+    at = 0
+    for sight in sights:
+        at = told.find(sight, at)
+        assert at >= 0, (sight, told)
