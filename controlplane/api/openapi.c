@@ -1,6 +1,6 @@
 /* /openapi.json: OpenAPI 3.1 made of the route tables, components.json and the documents' field
  * tables, so that none can name what another lacks. tests/unit/api compares them, and
- * tests/system/openapi.py makes requests from it and holds the API to them. */
+ * tests/system/tools/openapi.py makes requests from it and holds the API to them. */
 #include "api/internal.h"
 
 #include "base/check.h"

@@ -1,5 +1,5 @@
 /* Spells the schemas of the OpenAPI document so that client generators can use them. Each schema
- * allows the same values before and after. tests/system/openapi_clients.py checks the result. */
+ * allows the same values before and after. tests/system/tools/openapi_clients.py checks that. */
 #include "api/internal.h"
 
 #include "base/check.h"

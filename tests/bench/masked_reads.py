@@ -7,7 +7,7 @@ import sys
 from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "system"))
-from personal_readers import MASK, clear, declare, set_up
+from masks.personal_readers import MASK, clear, declare, set_up
 
 from node import Node
 

@@ -13,7 +13,7 @@ import aiokafka
 import pydantic
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "system"))
-from events_node import EventsNode
+from support.events_node import EventsNode
 
 from node import BINARY
 

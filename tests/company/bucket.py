@@ -5,7 +5,7 @@ import threading
 import time
 
 import paths  # noqa: F401
-from object_stores import PREFIX, SmallStore
+from support.object_stores import PREFIX, SmallStore
 
 DELAY_S, UNDO_S = 0.030, 120
 

@@ -12,8 +12,8 @@ from accounting import Commit
 from application import PATIENCE_S, Application
 from books import seen_by_http
 from catalogue import ANALYST, FILES, ORDERS, SIGNUPS, WRITER
-from events_node import request
-from webhook_receiver import POLICY, Receiver
+from support.events_node import request
+from support.webhook_receiver import POLICY, Receiver
 
 QUEUE, DEAD_LETTERS = f"/v1/topics/{ORDERS}/queues/packers", ORDERS + ".dead.packers"
 

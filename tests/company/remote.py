@@ -8,8 +8,8 @@ from pathlib import Path
 
 from confluent_kafka import Producer
 from probes import PULSE, SILENT, read
-from site_proxy import Balancer
 from sites import PATIENCE_S, Site, settings_text
+from support.site_proxy import Balancer
 
 from node import port_stem, wait
 

@@ -10,7 +10,7 @@ from cloudevents.core.bindings import kafka as kafka_binding
 from cloudevents.core.v1.event import CloudEvent
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.dirname(os.path.realpath(__file__))), "system"))
-from events_node import EventsNode
+from support.events_node import EventsNode
 
 
 def stored(n, topic, count):

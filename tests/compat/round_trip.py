@@ -20,8 +20,8 @@ import avro_values
 import fastavro
 import msgpack
 import protobuf_values
-from events_node import EventsNode
 from google.protobuf import json_format
+from support.events_node import EventsNode
 
 import node
 

@@ -161,7 +161,7 @@ class Runners(unittest.TestCase):
         for path, expected in (("node/commands/backup/save.c", "sim system_backup.a system_serving.a"),
                                ("node/queue/queue.h", "queue broker sim system_backup.a system_webhooks.a system_serving.a"),
                                ("tests/unit/wire/test_message.c", "wire"),
-                               ("tests/system/webhook_receiver.py", "system_webhooks.a"),
+                               ("tests/system/support/webhook_receiver.py", "system_webhooks.a"),
                                ("docs/README.md", ""),
                                ("CMakeLists.txt", " ".join(tests))):
             self.assertEqual(changed.select(tests, [path]), {"layer", *expected.split()}, path)

@@ -96,7 +96,7 @@ set_tests_properties(compat_librdkafka_new refusal_librdkafka_new PROPERTIES
                      FIXTURES_REQUIRED librdkafka_new)
 
 # Backups in an S3 server from PyPI.
-add_test(NAME backup_s3 COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/backup_s3.sh ${CMAKE_BINARY_DIR})
+add_test(NAME backup_s3 COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/backup/backup_s3.sh ${CMAKE_BINARY_DIR})
 # AsyncAPI documents of many catalogues before their official parser, from npm.
 add_test(NAME asyncapi_parser COMMAND ${compat}/asyncapi.sh)
 set_tests_properties(backup_s3 asyncapi_parser PROPERTIES LABELS soak TIMEOUT 900

@@ -7,7 +7,7 @@ import subprocess
 import sys
 
 import node
-import tls
+from connections import tls
 from suites import suite
 
 CASE_DEFAULTS = suite("gate")

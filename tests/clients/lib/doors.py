@@ -7,7 +7,7 @@ import sys
 ROOT = pathlib.Path(__file__).resolve().parents[3]
 sys.path[:0] = [str(ROOT / "tests" / "harness"), str(ROOT / "tests" / "system")]
 import certificates
-import issuer
+from support import issuer
 
 from node import port_stem
 

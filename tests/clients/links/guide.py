@@ -13,10 +13,10 @@ import sys
 
 import apache_kafka
 from apache_kafka import HERE, PATIENCE_S
-from examples import example
-from link_node import LinkCluster
-from pages_operations import environment, typed
+from manual.pages_operations import environment, typed
 from scene import Scene
+from support.examples import example
+from support.link_node import LinkCluster
 
 import node
 

@@ -3,8 +3,8 @@ import subprocess
 from concurrent.futures import ThreadPoolExecutor
 
 import apache_kafka
-from link_node import LinkNode
 from scene import PASSWORD, Scene, documented_acls
+from support.link_node import LinkNode
 
 WHEN_IDLE = ("--when-idle", "--quiet-time", "2s")
 ALTER = [("cluster", "Alter")]

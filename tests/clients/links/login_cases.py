@@ -7,7 +7,7 @@ import sys
 import time
 
 from apache_kafka import PATIENCE_S
-from link_node import LinkNode
+from support.link_node import LinkNode
 
 import node
 

@@ -11,7 +11,7 @@ from decimal import Decimal
 
 import own_models
 import pytest
-from client_config_cluster import WAYS, secured, topic_of
+from support.client_config_cluster import WAYS, secured, topic_of
 
 ORDER = {"title": "Order", "type": "object", "required": ["total"], "properties": {
     "total": {"type": "integer", "minimum": 0}, "mailTo": {"type": "string"}, "currency": {"type": "string", "default": "EUR"}}}

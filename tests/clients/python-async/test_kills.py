@@ -16,7 +16,7 @@ from unittest import mock
 
 import pytest
 from cluster import Cluster
-from examples import example
+from support.examples import example
 from support.transcripts import typed
 
 from node import port_stem, wait

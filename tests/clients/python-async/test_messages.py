@@ -11,7 +11,7 @@ import typing
 
 import pydantic
 import pytest
-from message_documents import (
+from support.message_documents import (
     CHANNELS,
     TEXT,
     VALUES,

@@ -11,9 +11,9 @@ from uuid import UUID
 
 import jsonschema
 import pytest
-from message_documents import CHANNELS, document, record
 from own_models import Card, Line, Order, Status, Transfer, order
 from pydantic import BaseModel, Field, SecretStr, create_model
+from support.message_documents import CHANNELS, document, record
 
 MODES = ("validation", "serialization")
 PRICE = {"type": "object", "required": ["amount"], "properties": {"amount": {"type": "number", "multipleOf": 1e-20}, "note": {"type": "string"}}}

@@ -2,9 +2,9 @@
 import os
 import re
 
-from examples import example, examples
+from support.examples import example, examples
 from support.transcripts import assert_in_order, typed, with_free_ports
-from tutorials import STOPPED, with_own_node
+from support.tutorials import STOPPED, with_own_node
 
 PAGE = "docs/start/first-application.md"
 STEPS = ("contract", "start", "package", "install", "service", "orders", "handle", "clean-up")

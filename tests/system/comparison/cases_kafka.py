@@ -1,6 +1,6 @@
 """Kafka requests, in every version that the previous release serves."""
-from kafka_messages import Connection, Message
 from support.browser_sessions import PASSWORD
+from support.kafka_messages import Connection, Message
 
 import node
 from comparison import wire

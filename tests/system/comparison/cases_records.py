@@ -7,7 +7,7 @@ import json
 from typing import Any
 
 import websockets
-from webhook_receiver import POLICY, Delivery
+from support.webhook_receiver import POLICY, Delivery
 
 import node
 from comparison import wire

@@ -3,7 +3,7 @@ import pathlib
 import re
 import subprocess
 
-from kafka_messages import read_apis
+from support.kafka_messages import read_apis
 
 import node
 from comparison.lockstep import Report

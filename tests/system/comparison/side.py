@@ -11,9 +11,9 @@ import traceback
 from collections.abc import Callable, Sequence
 from typing import Any
 
-from events_node import EventsNode, Reply, bearer
-from kafka_messages import Connection, Message
-from webhook_receiver import Receiver
+from support.events_node import EventsNode, Reply, bearer
+from support.kafka_messages import Connection, Message
+from support.webhook_receiver import Receiver
 
 import node
 from comparison import wire

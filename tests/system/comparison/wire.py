@@ -5,8 +5,8 @@ from typing import Any
 from kafka.record.default_records import DefaultRecordBatchBuilder
 from kafka.record.memory_records import MemoryRecords
 from kafka.record.util import calc_crc32c
-from kafka_messages import APIS, Codec, Connection, Field, Message
-from share_worker import Reader
+from support.kafka_messages import APIS, Codec, Connection, Field, Message
+from support.share_worker import Reader
 
 import node
 

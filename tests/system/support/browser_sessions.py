@@ -5,8 +5,8 @@ import os
 import urllib.parse
 from typing import Any
 
-from events_node import Reply
-from issuer import Issuer, encode
+from support.events_node import Reply
+from support.issuer import Issuer, encode
 
 PASSWORD = "correct horse battery"
 

@@ -5,9 +5,8 @@ import struct
 import subprocess
 from typing import Any
 
-import raw_client
-
 import node
+from support import raw_client
 
 GOVERNED = ("--governance", "on")
 TEAM = {"kind": "Team", "name": "data"}

@@ -9,16 +9,16 @@ from typing import Any
 
 from cluster import Cluster
 from governing import PRODUCER, TEAM, TOPIC
-from link_node import LinkNode
 from suites import RELEASES
-from upgrade_state import StateOf030
-from upgrade_state_0_4_0 import StateOf040
-from upgrade_state_0_5_0 import StateOf050
-from upgrade_state_0_6_0 import StateOf060
-from webhook_receiver import Receiver
 
 import node
 from support.keyed_records import put
+from support.link_node import LinkNode
+from support.upgrade_state import StateOf030
+from support.upgrade_state_0_4_0 import StateOf040
+from support.upgrade_state_0_5_0 import StateOf050
+from support.upgrade_state_0_6_0 import StateOf060
+from support.webhook_receiver import Receiver
 
 MAIN = "main"
 CLUSTER_LEVELS = {release: level for level, release in enumerate([*RELEASES, MAIN])}  # the highest cluster level of each

@@ -1,5 +1,5 @@
 /* Which clients find unlisted derived topics in the list of all topics.
- * tests/system/derived_topics.py has real consumers, permissions and Links. */
+ * tests/system/consumers/derived_topics.py has real consumers, permissions and Links. */
 #include "governed.h"
 
 #include "kafka/metadata/metadata.h"

@@ -1,5 +1,5 @@
 /* Escapes and limits of each format, and where a login may go. The real clients read such files in
- * tests/system/client_config*.py. */
+ * tests/system/tools/client_config*.py. */
 #include "connect/formats.h"
 
 #include <setjmp.h>

@@ -1,5 +1,5 @@
-/* The readings of cells, and rows under schemas of each format. tests/system/send_csv.py sends
- * them. */
+/* The readings of cells, and rows under schemas of each format. tests/system/tools/send_csv.py
+ * sends them. */
 #include "csv/sheet.h"
 #include "schema/place.h"
 

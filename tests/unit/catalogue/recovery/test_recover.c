@@ -219,7 +219,7 @@ static void test_the_order_of_the_survivors_does_not_matter(void **state)
 
 /* After both survivors had failed, a lost node with the log of node 2 was elected uncleanly. The
  * survivors look as they would without that, so node 2 follows, and saves the records that it
- * discards (tests/system/snapshots.py). */
+ * discards (tests/system/storage/snapshots.py). */
 static void test_an_election_that_no_survivor_shows(void **state)
 {
     (void)state;

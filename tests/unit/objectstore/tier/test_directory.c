@@ -1,5 +1,5 @@
-/* A store in a directory, through the interface of tierstore.h. tests/system/tier_store.py has what
- * it shares with a bucket. */
+/* A store in a directory, through the interface of tierstore.h. tests/system/tier/tier_store.py has
+ * what it shares with a bucket. */
 #include "objectstore/tier/limits.h"
 #include "objectstore/tier/tierstore.h"
 #include "os/clock.h"

@@ -1,0 +1,1 @@
+"""Logins, tokens, permissions, teams and approvals."""

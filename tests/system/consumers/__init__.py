@@ -1,0 +1,1 @@
+"""Groups, queues and retry topics."""

@@ -1,0 +1,1 @@
+"""Links, which copy from another cluster."""

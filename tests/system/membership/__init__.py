@@ -1,0 +1,1 @@
+"""Forming a cluster, placing its replicas, and nodes that fail."""

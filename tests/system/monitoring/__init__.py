@@ -1,0 +1,1 @@
+"""Alarms, logs, flows and traces."""

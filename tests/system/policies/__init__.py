@@ -1,0 +1,1 @@
+"""Contracts, Policies and their plans."""

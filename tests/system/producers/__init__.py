@@ -1,0 +1,1 @@
+"""Partitioning, deduplication and transactions."""

@@ -1,0 +1,1 @@
+"""Schemas, their registry and AsyncAPI."""

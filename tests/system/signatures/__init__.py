@@ -1,0 +1,1 @@
+"""Signatures, proofs and the audit log."""

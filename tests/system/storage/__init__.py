@@ -1,0 +1,1 @@
+"""Logs on disk, their damage and their recovery."""

@@ -1,0 +1,157 @@
+"""The console in Debian's Chromium, for tests. Importing this module installs Playwright and axe beside the program
+under test, and restarts the test with that Python.
+
+    with Shop() as c, browser(c) as page:
+        page.open("topics")
+        expect(page.link("sales.orders")).to_be_visible()
+        page.check()    # axe, in the light and the dark theme
+
+A violation of the Content-Security-Policy, an uncaught exception or a dialog of the browser fails the test.
+With WRIT_SCREENSHOTS=DIRECTORY, check(NAME) also saves screenshots.
+"""
+import base64
+import contextlib
+import os
+import pathlib
+import signal
+import subprocess
+import sys
+import tarfile
+
+from node import BINARY, ROOT, wait
+from support.events_node import EventsCluster
+
+WORK = pathlib.Path(os.environ.get("WRIT_BROWSER_TOOLS") or pathlib.Path(BINARY).parent / "clients" / "browser")
+AXE = "axe-core-4.14.1.tgz"
+TIMEOUT_MS = 90_000
+
+if pathlib.Path(sys.prefix) != WORK / "venv":
+    WORK.mkdir(parents=True, exist_ok=True)
+    subprocess.run([ROOT + "/tests/clients/lib/prepare-python", WORK, "playwright==1.66.1", "greenlet==3.5.6"],
+                   check=True, stdout=subprocess.DEVNULL)
+    if not (WORK / AXE).exists():
+        subprocess.run(["npm", "pack", "--silent", "axe-core@4.14.1"], cwd=WORK, check=True, stdout=subprocess.DEVNULL)
+    os.execv(WORK / "venv/bin/python", [str(WORK / "venv/bin/python"), *sys.orig_argv[1:]])
+
+from playwright.sync_api import expect, sync_playwright
+
+expect.set_options(timeout=TIMEOUT_MS)
+
+
+class Shop(EventsCluster):
+    """Three nodes on which deploy/samples/shop runs. Its first orders are ord-10200 to ord-10211."""
+    shop = None
+
+    def __enter__(self):
+        super().__enter__()
+        try:
+            self.shop = int(subprocess.check_output([ROOT + "/deploy/samples/shop/run", "--dir", self.dir, "--detach",
+                                                     "--rate", "0.5", "--minutes", "15"], timeout=300))
+            wait(lambda: self.http("GET", "/v1/topics/sales.orders.dead.payments-cashier/records")[1].get("items"), 180)
+        except BaseException:
+            self.__exit__(*sys.exc_info())
+            raise
+        return self
+
+    def kill_node(self, number):
+        """Returns when the others have taken over."""
+        self.call("kill", str(number))
+
+        def taken_over():
+            cluster = self.http("GET", "/v1/cluster")[1]
+            return cluster["nodes"]["fenced"] == 1 and not cluster["partitions"]["leaderless"]
+        wait(taken_over, 120)
+
+    def close_shop(self):
+        if self.shop:
+            with contextlib.suppress(ProcessLookupError):
+                os.killpg(self.shop, signal.SIGTERM)
+        self.shop = None
+
+    def __exit__(self, kind, value, trace):
+        self.close_shop()
+        super().__exit__(kind, value, trace)
+
+
+class Page:
+    """Playwright's page, with a few additions."""
+
+    def __init__(self, page, origin):
+        self.page, self.origin, self.faults = page, origin, []
+        page.expose_function("reportViolation", lambda text: self.faults.append("policy: " + text))
+        page.add_init_script("""addEventListener("securitypolicyviolation",
+            e => reportViolation(`${e.violatedDirective} ${e.blockedURI} ${e.sample}`))""")
+        page.on("pageerror", lambda error: self.faults.append(f"exception: {error}"))
+        page.on("dialog", lambda dialog: (self.faults.append("dialog: " + dialog.message), dialog.dismiss()))
+
+    def __getattr__(self, name):
+        return getattr(self.page, name)
+
+    def sign_in(self, token):
+        """The token can also be USER:PASSWORD."""
+        credential = "Basic " + base64.b64encode(token.encode()).decode() if ":" in token else "Bearer " + token
+        response = self.page.request.post(self.origin + "/v1/session", data={}, headers={
+            "Authorization": credential, "X-Writ-Console": "1", "Origin": self.origin})
+        assert response.status == 201, response.text()
+
+    def open(self, path):
+        self.page.goto(f"{self.origin}/console/{path}")
+        expect(self.page.get_by_role("heading", level=1)).to_be_visible()
+        self.settle()
+
+    def settle(self):
+        """Waits until nothing is loading."""
+        expect(self.page.locator("[aria-busy=true]")).to_have_count(0)
+
+    def link(self, name):
+        return self.page.get_by_role("link", name=name, exact=True).first
+
+    def button(self, name):
+        return self.page.get_by_role("button", name=name, exact=True).last
+
+    def field(self, label):
+        return self.page.get_by_label(label, exact=True)
+
+    def row(self, text):
+        return self.page.get_by_role("row").filter(has_text=text).first
+
+    def shows(self, text):
+        expect(self.page.locator("body")).to_contain_text(text)
+
+    def clipboard(self):
+        return self.page.evaluate("navigator.clipboard.readText()")
+
+    def check(self, name=None):
+        """axe finds nothing in either theme, and nothing is wider than a tablet."""
+        self.settle()
+        if not self.page.evaluate("'axe' in window"):
+            with tarfile.open(WORK / AXE) as archive:
+                self.page.evaluate(archive.extractfile("package/axe.min.js").read().decode() + ";0")
+        for scheme, width in ("dark", 820), ("light", 1440):
+            self.page.emulate_media(color_scheme=scheme)
+            self.page.set_viewport_size({"width": width, "height": 900})
+            found = self.page.evaluate("""async () => (await axe.run({preload: false, resultTypes: ["violations"]})).violations
+                .map(v => `${v.id}: ${v.nodes[0].html} ${v.nodes[0].failureSummary}`)""")
+            if name and "WRIT_SCREENSHOTS" in os.environ:
+                self.page.screenshot(path=f"{os.environ['WRIT_SCREENSHOTS']}/{name}-{scheme}.png", caret="initial")
+            assert not found, (self.page.url, scheme, found)
+            assert self.page.evaluate("document.documentElement.scrollWidth") <= width, f"{self.page.url} is too wide"
+        assert not self.faults, self.faults
+
+
+@contextlib.contextmanager
+def browser(c, token=None, at=None, signed_in=True):
+    """A page at node `at`, signed in with the token, by default the admin token."""
+    with sync_playwright() as playwright:
+        chromium = playwright.chromium.launch(executable_path="/usr/bin/chromium", args=["--disable-gpu"], timeout=300_000)
+        try:
+            context = chromium.new_context(viewport={"width": 1440, "height": 900}, reduced_motion="reduce", locale="en-US",
+                                           timezone_id="UTC", permissions=["clipboard-read", "clipboard-write"])
+            context.set_default_timeout(TIMEOUT_MS)
+            page = Page(context.new_page(), c.url(at, admin=True))
+            if signed_in:
+                page.sign_in(token or c.status["token"])
+            yield page
+            assert not page.faults, page.faults
+        finally:
+            chromium.close()

@@ -1,0 +1,1 @@
+"""The command line, generated code and the development cluster."""

@@ -1,0 +1,104 @@
+"""Backups that earlier releases wrote are continued and restored."""
+import subprocess
+import sys
+
+from backup.backup_kept import lines, restored, roll_back, snapshot
+from suites import needs
+from support.backup_shop import ORDERS, TEAM, WEB, apply, delete
+from support.backups import Place, backup, restore, writ
+from support.raw_client import Client, Transactions
+from support.releases import files_of
+
+import node
+
+
+@needs("0.2.0")
+def test_a_backup_of_0_2_0_is_restored() -> None:
+    program, tool = files_of("0.2.0")
+    released = node.Node("--governance", "optional", env={"WRIT_BINARY": program})
+    released.tool = tool
+    with Place() as place:
+        with released as old:
+            apply(old, TEAM, WEB, ORDERS, {**ORDERS, "name": "shop.gone", "mode": "enforce"})
+            old.produce("shop.orders", ["{}", "bad"])
+            old.produce("shop.gone", ["{}"])
+            old.produce("plain", ["one"])
+            apply(old, {**ORDERS, "mode": "enforce"})
+            subprocess.run([program, "backup", place / "b", "--data", old.data], check=True, capture_output=True)
+            backup(old, place / "new")  # this program, against the older node
+            delete(old, "shop.gone")
+            subprocess.run([program, "backup", place / "b", "--data", old.data], check=True, capture_output=True)
+            backup(old, place / "new")
+        assert "not its contract" in writ("backup", place / "b", "--verify").stderr
+        for where, governance, has_contract in (place / "b", "on", False), (place / "new", "off", True):
+            with node.Node("--governance", governance) as new:
+                told = restore(new, where).stderr
+                assert "Assumed: governance: optional" in told and ("not its contract" in told) != has_contract, told
+                found = [new.consume(t) for t in ("shop.orders", "shop.orders.quarantine", "shop.gone", "plain")]
+                assert found == [["{}"], ["bad"], ["{}"], ["one"]], found
+                assert new.produce("shop.orders", ["bad"], check=False).returncode != 0
+                new.produce("plain", ["two"])
+                apply(new, ORDERS)  # the quarantine is recognised as one
+
+
+@needs("0.2.0")
+def test_deleted_topics_of_0_2_0_leave_governance_on() -> None:
+    program, tool = files_of("0.2.0")
+    released = node.Node("--governance", "on", env={"WRIT_BINARY": program})
+    released.tool = tool
+    with Place() as place:
+        with released as old:
+            apply(old, TEAM, WEB, ORDERS, {**ORDERS, "name": "shop.gone"})
+            old.produce("shop.gone", ["{}", "bad"])
+            subprocess.run([program, "backup", place / "b", "--data", old.data], check=True, capture_output=True)
+            delete(old, "shop.gone")
+            subprocess.run([program, "backup", place / "b", "--data", old.data], check=True, capture_output=True)
+        with node.Node("--governance", "on") as new:
+            assert "Assumed: governance: on" in restore(new, place / "b").stderr
+            assert [new.consume(t) for t in ("shop.gone", "shop.gone.quarantine")] == [["{}"], ["bad"]]
+            assert new.produce("shop.gone", ["{}"], check=False).returncode != 0
+            apply(new, {**ORDERS, "name": "shop.gone", "mode": "enforce", "retention": {"time": "forever"}})
+            new.produce("shop.gone", ["{}"])
+
+
+def continue_backup_of(release: str) -> None:
+    """The node has that release too, so neither it nor the backup has a record of histories."""
+    program, tool = files_of(release)
+    released = node.Node("--governance", "off", env={"WRIT_BINARY": program})
+    released.tool = tool
+    with Place() as place:
+        with released as old:
+            for topic in "lost", "intact":
+                old.produce(topic, lines("old", 0, 5))
+            old.kill()  # a new leader epoch
+            old.start()
+            with Client(old) as client:
+                payer = Transactions(client, "payer")
+                payer.produce("intact", b"aborted")
+                payer.end(False)
+                node.wait(lambda: old.kcat("-Q", "-t", "intact:0:-1").stdout.split()[-1] == "7")
+            old.produce("intact", ["last"])
+            snapshot(old, place / "disk")
+            old.produce("lost", lines("old", 5, 10))
+            subprocess.run([program, "backup", place / "b", "--data", old.data], check=True, capture_output=True)
+            roll_back(old, place / "disk")
+            for topic in "lost", "intact":
+                old.produce(topic, lines("new", 5, 15))
+            done = backup(old, place / "b", check=False)
+            assert done.returncode == 1 and "lost/0 has lost" in done.stderr and "intact/0" not in done.stderr, done
+        subprocess.run([program, "backup", place / "b", "--verify"], check=True, capture_output=True)
+        assert restored(place / "b", ["lost", "intact"]) == [lines("old", 0, 10), [*lines("old", 0, 5), "last", *lines("new", 5, 15)]]
+
+
+@needs("0.2.0")
+def test_a_backup_of_0_2_0_is_continued() -> None:
+    continue_backup_of("0.2.0")
+
+
+@needs("0.3.0")
+def test_a_backup_of_0_3_0_is_continued() -> None:
+    continue_backup_of("0.3.0")
+
+
+if __name__ == "__main__":
+    node.main(sys.modules[__name__])
