@@ -16,6 +16,7 @@
   problems   every error code and its status are declared, and only one file searches messages for words
   paths      every source path that a page names exists
   bodies     the uses of cJSON and the hand-written schemas only become fewer
+  imports    the imports of system tests from each other only become fewer
 
 layer.py --update SOURCE BUILD: writes the generated documents anew.
 layer.py --self-test: makes each check fire on a small tree made for it.
@@ -33,6 +34,7 @@ import tempfile
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
 import owners  # noqa: E402
 import problems  # noqa: E402
+import system_files  # noqa: E402
 import walls  # noqa: E402
 
 FILE_LINES_MAX = 700
@@ -390,7 +392,8 @@ def run(root, build):
               ("data", check_data(build)), ("names", check_names(build)), ("cycles", check_cycles(root)), ("length", check_length(root)),
               ("documents", check_documents(root, build)), ("papers", check_papers(root)),
               ("paths", check_paths(root)), ("disclosure", check_disclosure(root)), ("handlers", check_handlers(root)),
-              ("bodies", check_bodies(root)), ("problems", check_problems(root))]
+              ("bodies", check_bodies(root)), ("problems", check_problems(root)),
+              ("imports", system_files.check_imports(root, walls.TEST_FILE_IMPORTS))]
     failed = 0
     for name, breaches in checks:
         found = list(breaches)
@@ -448,6 +451,9 @@ def self_test():
             'static void reject(const char *code)\n{\n    api_problem(x, 409, code, "it is");\n}\n'
             '    reject("a"); outcome_set(o, ERR_INVALID, c ? "a" : "undeclared", ""); api_problem(x, 400, "a", "");\n'
             '    strcmp(r->reason, "misspelt"); strstr(err->msg, "word"); strstr(s, "two words"); strstr(url, "://");\n')
+        put(t, "tests/system/a/cases.py", "def test_one(): pass\n")
+        put(t, "tests/system/b/user.py", "from a import (\n    cases,\n)\nfrom support.shared import x\n")
+        put(t, "tests/system/support/shared.py", "from a.cases import x\n")
         put(t, "doc.md", "old\n")
         put(t, "docs/page.md", "See [here](../doc.md) and there.md.\n")
         put(t, "docs/paths.md", "`base/up.c`, `node/wire/`, `lo*.c` and `a/b`, but `admit/up.c` and `node/gone`.\n")
@@ -459,6 +465,8 @@ def self_test():
             "cycles": (list(check_cycles(t)), 2), "length": (list(check_length(t)), 2), "documents": (list(check_documents(t, build)), 1),
             "papers": (list(check_papers(t)), 1), "paths": (list(check_paths(t)), 2),
             "parts": (list(check_parts(t)), 2), "disclosure": (list(check_disclosure(t)), 4), "bodies": (list(check_bodies(t)), 2),
+            "more imports": (list(system_files.check_imports(t, 1)), 1), "same imports": (list(system_files.check_imports(t, 2)), 0),
+            "fewer imports": (list(system_files.check_imports(t, 3)), 1),
             "handlers": (list(check_handlers(t)), 1), "owners": owners.self_test(),
             "problems": (list(check_problems(t)), 9),
         }
