@@ -11,5 +11,5 @@ file(CONFIGURE OUTPUT ${CMAKE_CURRENT_BINARY_DIR}/components.inc CONTENT "${arra
 
 file(GLOB_RECURSE sources CONFIGURE_DEPENDS *.c)
 writ_room(NAME api PURE SOURCES ${sources}
-  USES access alarm base doctor fields flows schema sign policy proof catalogue connect asyncapi registry routes bodies LIBS libcrypto libsodium)
+  USES access alarm base doctor fields flows schema sign policy proof catalogue clientconfig asyncapi registry routes bodies LIBS libcrypto libsodium)
 target_include_directories(writ_api PRIVATE ${CMAKE_CURRENT_BINARY_DIR})

@@ -1,6 +1,6 @@
 #include "api/handlers.h"
 
-#include "connect/merge.h"
+#include "clientconfig/merge.h"
 
 void api_connection_gather(struct api_ctx *x, struct api_pending *p)
 {

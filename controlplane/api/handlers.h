@@ -23,7 +23,7 @@ bool api_checks_owner(const struct api_ctx *x);
 const char *api_decision_denial(struct api_ctx *x, struct slice id, bool accepts);
 
 /* ---- connection.c: GET /v1/connection: how clients connect to the cluster
- * (connect/description.h). */
+ * (clientconfig/description.h). */
 /* Asks every node for its own description. p->on_gathered must be set. */
 void api_connection_gather(struct api_ctx *x, struct api_pending *p);
 /* Appends the cluster's description, as one line of JSON. */

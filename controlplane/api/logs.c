@@ -1,6 +1,6 @@
 /* The log lines of all nodes. Each node returns a page of its own lines and of the copies that it
- * holds (node/logstore), so one line can arrive several times, and a dead node's lines arrive from
- * its peers. */
+ * holds (node/diagnostics), so one line can arrive several times, and a dead node's lines arrive
+ * from its peers. */
 #include "api/internal.h"
 
 #include <inttypes.h>

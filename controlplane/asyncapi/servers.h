@@ -2,7 +2,7 @@
 #ifndef ASYNCAPI_SERVERS_H
 #define ASYNCAPI_SERVERS_H
 
-#include "connect/description.h"
+#include "clientconfig/description.h"
 
 /* Writes the value of "servers". A listener that no node has described is omitted, because its
  * protocol is not known. `admin_serves_events`: the admin listeners are servers too. Returns the

@@ -18,7 +18,7 @@ struct asyncapi_scope {
     /* JSON: [{"topic", "deprecated"}, ...], with the documents that the caller may see using each
      * deprecated topic. May be empty. */
     struct slice deprecations;
-    struct slice connection; /* JSON of connect/description.h, from which the servers are made */
+    struct slice connection; /* JSON of clientconfig/description.h, which gives the servers */
 };
 
 bool asyncapi_includes(const struct asyncapi_scope *scope, const struct view_topic *t);

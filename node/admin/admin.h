@@ -31,7 +31,7 @@ struct admin_hooks {
     void (*rollout)(void *arg, struct bytes *out); /* why not in sync; empty if it is */
     void (*note)(void *arg, char out[IDENTITY_NOTE_BYTES]);
     void (*metrics)(void *arg, struct metric_set *out);
-    /* The node's own connect/description.h. It reads files, and runs on the ledger thread. */
+    /* The node's own clientconfig/description.h. It reads files, and runs on the ledger thread. */
     void (*connection)(void *arg, struct bytes *out);
     bool (*lacks_lease)(void *arg);    /* see struct api_call; may be NULL */
     bool (*has_site_lease)(void *arg); /* likewise */

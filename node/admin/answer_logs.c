@@ -1,7 +1,7 @@
 /* This node's part of GET /v1/logs. */
 #include "admin/ask.h"
 
-#include "logstore/logstore.h"
+#include "diagnostics/logstore.h"
 #include "threads/logger.h"
 
 int answer_logs(struct ask *a, struct ledger *l, struct err *err)

@@ -9,7 +9,7 @@
 #include "auditstore/refusals.h"
 #include "base/codec.h"
 #include "base/mem.h"
-#include "logstore/logstore.h"
+#include "diagnostics/logstore.h"
 #include "policy/trace/correlation.h"
 #include "policy/trace/trace_id.h"
 #include "trace/thread/tracer.h"

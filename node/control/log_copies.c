@@ -3,7 +3,7 @@
 #include "control/internal.h"
 
 #include "base/mem.h"
-#include "logstore/logstore.h"
+#include "diagnostics/logstore.h"
 
 #include <stdatomic.h>
 

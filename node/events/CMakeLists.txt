@@ -13,5 +13,5 @@ writ_room(NAME events PURE
     read/ticket_routes.c read/topic.c
     send/batcher.c send/broken_text.c send/cloudevents.c send/convert.c send/envelope.c send/headers.c send/lanes.c
     send/members.c send/prepare.c send/plain.c send/proxy.c send/record.c send/response.c send/send.c send/send_routes.c
-  USES routes catalogue access flows objects quota usage queue wire timer policy sign schema base
+  USES routes catalogue access flows attachments quota usage queue wire timer policy sign schema base
   LIBS libcrypto libsodium)

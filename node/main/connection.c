@@ -2,7 +2,7 @@
 
 #include "address/address.h"
 #include "admin/admin.h"
-#include "connect/description.h"
+#include "clientconfig/description.h"
 #include "httpclient/authority.h"
 #include "main/listeners.h"
 #include "main/node.h"

@@ -5,7 +5,7 @@
 #include "admin/admin.h"
 #include "base/check.h"
 #include "base/log.h"
-#include "connect/merge.h"
+#include "clientconfig/merge.h"
 #include "main/issuer.h"
 #include "main/listeners.h"
 #include "main/node.h"

@@ -1,7 +1,7 @@
 #include "main/observe.h"
 
 #include "admin/admin.h"
-#include "logstore/logstore.h"
+#include "diagnostics/logstore.h"
 #include "otlp/otlp.h"
 #include "threads/log_output.h"
 #include "threads/logger.h"

@@ -2,7 +2,7 @@
 
 #include "address/address.h"
 #include "admin/admin.h"
-#include "connect/description.h"
+#include "clientconfig/description.h"
 #include "disk/volume.h"
 #include "doctor/node_report.h"
 #include "main/conf_parts.h"

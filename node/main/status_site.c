@@ -3,7 +3,7 @@
 #include "alarm/table.h"
 #include "api/standby/site_status.h"
 #include "catalogue/standby/site_addresses.h"
-#include "connect/description.h"
+#include "clientconfig/description.h"
 #include "main/listeners.h"
 #include "main/node.h"
 

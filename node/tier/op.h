@@ -2,7 +2,7 @@
  * each once, in any order and many at a time, and returns it (EVENT_TIER_DONE). The broker does
  * the retrying, so the shell's duty is only to end every operation in bounded time.
  *
- * Backups use the same operations, through objectstore/backup/location.h. */
+ * Backups use the same operations, through commands/backup/location/location.h. */
 #ifndef TIER_OP_H
 #define TIER_OP_H
 

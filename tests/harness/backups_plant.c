@@ -4,10 +4,10 @@
 #include "catalogue/restore/archive.h"
 #include "commands/backup/cut_log.h"
 #include "commands/backup/erasing.h"
+#include "commands/backup/location/adapter.h"
 #include "commands/backup/parts.h"
 #include "decide/recovery/recover.h"
 #include "harness/cluster_plant.h"
-#include "objectstore/backup/adapter.h"
 
 const struct cluster_plant backups_plants[] = {
     {PLANT_DELETED_TOPIC_FORGOTTEN, "160", "a run removes a deleted topic from the backup"},

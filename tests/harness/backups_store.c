@@ -1,8 +1,8 @@
 /* The store of the backups with its faults, and the stores and files that the commands open. */
 #include "harness/backups.h"
 
+#include "commands/backup/location/location.h"
 #include "harness/cluster_plant.h"
-#include "objectstore/backup/location.h"
 #include "objectstore/tier/tierstore.h"
 #include "os/clock.h"
 

@@ -18,7 +18,7 @@ LEAST_PERCENT = 70
 REQUIRED = {
     "broker/queues": r"node/broker/queues/",
     "queue": r"node/queue/",
-    "attachments": r"node/objects/|node/(admit|broker|events)/.*(object|attachment)",
+    "attachments": r"node/attachments/|node/(admit|broker|events)/.*(object|attachment)",
     "idempotency keys": r"node/broker/.*(idempotency|outcomes)",
     "the gateway's core": r"node/(events|webhook)/",
     "HTTP queues": r"node/events/queue/",

@@ -1,10 +1,10 @@
 #include "harness/http_plant.h"
 #include "harness/cluster_plant.h"
 
+#include "attachments/sweep.h"
 #include "broker/partitions/produce_steps.h"
 #include "events/read/scan.h"
 #include "events/read/ticket.h"
-#include "objects/sweep.h"
 #include "wire/outcome.h"
 
 enum http_plant {

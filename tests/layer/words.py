@@ -16,7 +16,7 @@ MEANINGS = {
     "checkpoint": ("that of a write-ahead log or of a standby",
                    r"node/(log|auditstore|disk|runtime|broker|kafka|wire|mirror|commands/recover)/|controlplane/(catalogue|decide|api/standby)/"),
     "place": ("a position, such as a field of a record; a backup has a location",
-              r"(?!node/objectstore/backup/|node/commands/(backup|restore)/(?!erased_places).*:place(_(?!set)|$))"),
+              r"(?!node/commands/backup/location/|node/commands/(backup|restore)/(?!erased_places).*:place(_(?!set)|$))"),
     "link": ("a Link, or the module of that name; a history has steps", r"(?!.*/(history_chain|histories)\.|.*:history_link)"),
 }
 # An older word, the usual one, and the number of different identifiers that have it. The numbers only fall.
@@ -68,7 +68,7 @@ def changed_counts(uses):
 
 
 def self_test():
-    uses = uses_in({"node/objectstore/backup/a.c": 'struct place *WINGS_MAX, census, history_link, standing, checkpoint; "a_census"',
+    uses = uses_in({"node/commands/backup/location/a.c": 'struct place *WINGS_MAX, census, history_link, standing, checkpoint; "a_census"',
                     "node/mirror/a.c": "int census, place, link, outstanding; /* standing */"})
     assert len(list(second_meanings(uses))) == len(MEANINGS)
     assert any("write 'layer'" in line for line in changed_counts(uses))

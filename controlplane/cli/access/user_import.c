@@ -6,7 +6,7 @@
 #include "base/codec.h"
 #include "base/json_write.h"
 #include "cli/access/user_file.h"
-#include "connect/description.h"
+#include "clientconfig/description.h"
 #include "documents/text.h"
 
 #include <sodium.h>

@@ -5,7 +5,7 @@
 #include "base/codec.h"
 #include "cli/applications/client_files.h"
 #include "cli/commands.h"
-#include "connect/formats.h"
+#include "clientconfig/formats.h"
 #include "policy/editions/edition.h"
 
 #include <stdarg.h>

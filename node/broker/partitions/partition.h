@@ -413,7 +413,7 @@ struct partition {
      * New leader: `objects` is freed, and loaded anew if this node leads.
      * Cut: likewise at a standby. The next sweep scans the whole log. */
     struct object_keeper *objects; /* owned; on the leader of an object index */
-    uint64_t object_scans;         /* sweeps that have begun to scan it (objects/sweep.h) */
+    uint64_t object_scans;         /* sweeps that have begun to scan it (attachments/sweep.h) */
 
     /* The group coordinator.
      * Owner: broker/coordinators/

@@ -6,7 +6,7 @@
 #include "base/arena.h"
 #include "base/map.h"
 #include "catalogue/features.h"
-#include "objectstore/backup/location.h"
+#include "commands/backup/location/location.h"
 #include "policy/editions/behaviour.h"
 
 enum {

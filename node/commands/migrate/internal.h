@@ -2,9 +2,9 @@
 #ifndef COMMANDS_MIGRATE_INTERNAL_H
 #define COMMANDS_MIGRATE_INTERNAL_H
 
+#include "attachments/format.h"
 #include "cli/tool.h"
 #include "httpclient/https.h"
-#include "objects/format.h"
 #include "wire/batch.h"
 
 /* ---- registry_source.c: The registry that writ registry import reads: its requests, with retries

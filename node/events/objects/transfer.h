@@ -2,9 +2,9 @@
 #ifndef EVENTS_OBJECTS_TRANSFER_H
 #define EVENTS_OBJECTS_TRANSFER_H
 
+#include "attachments/format.h"
 #include "events/client/client.h"
 #include "events/http/exchange.h"
-#include "objects/format.h"
 
 /* Each transfer holds about two chunks in memory. */
 enum {

@@ -3,5 +3,3 @@ writ_test(NAME s3_credentials SOURCES s3/test_credentials.c USES s3 base WRAP s3
 writ_test(NAME tierstore_directory SOURCES tier/test_directory.c USES tierstore base WRAP fsync renameat fstat)
 writ_test(NAME tierstore_results SOURCES tier/test_results.c USES tierstore base)
 writ_test(NAME s3_command SOURCES s3/test_command.c USES s3 base)
-writ_test(NAME backup_place SOURCES backup/test_adapter.c ../../harness/sim_store.c USES backup tier base)
-target_include_directories(unit_objectstore PRIVATE ${PROJECT_SOURCE_DIR}/tests)

@@ -1,9 +1,9 @@
 #include "broker/partitions/objects/steps.h"
 #include "broker/partitions/objects/store.h"
 
+#include "attachments/format.h"
 #include "base/backoff.h"
 #include "base/codec.h"
-#include "objects/format.h"
 
 enum { CLAIM_WAIT_MS = 5000, PAUSE_FIRST_MS = 2, PAUSE_MAX_MS = 256 };
 

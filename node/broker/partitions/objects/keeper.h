@@ -2,9 +2,9 @@
 #ifndef BROKER_PARTITIONS_OBJECTS_KEEPER_H
 #define BROKER_PARTITIONS_OBJECTS_KEEPER_H
 
+#include "attachments/sweep.h"
 #include "broker/partitions/partition.h"
 #include "catalogue/erasure/erasures.h"
-#include "objects/sweep.h"
 
 enum {
     OBJECT_APPEND_ROOM_BYTES = 128 << 10, /* for the records of one step */

@@ -1,4 +1,5 @@
-/* Drives the sweeps of an object index (objects/sweep.h), and deletes the chunks of its garbage. */
+/* Drives the sweeps of an object index (attachments/sweep.h), and deletes the chunks of its
+ * garbage. */
 #include "broker/partitions/objects/serve.h"
 #include "broker/partitions/objects/steps.h"
 #include "broker/partitions/rebuild.h"

@@ -5,7 +5,7 @@
 
 #include "broker/peer_call.h"
 
-/* PEER_CALL_OBJECT_SCAN: which objects do the records of a partition name (objects/sweep.h)? */
+/* PEER_CALL_OBJECT_SCAN: which objects do the records of a partition name (attachments/sweep.h)? */
 enum {
     /* The request. */
     OBJECT_SCAN_STORE = 0, /* topic ID */

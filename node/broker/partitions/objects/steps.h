@@ -2,11 +2,11 @@
 #ifndef BROKER_PARTITIONS_OBJECTS_STEPS_H
 #define BROKER_PARTITIONS_OBJECTS_STEPS_H
 
+#include "attachments/format.h"
 #include "broker/partitions/objects/keeper.h"
 #include "broker/partitions/produce.h"
 #include "broker/peer_call.h"
 #include "catalogue/erasure/erasures.h"
-#include "objects/format.h"
 
 /* ---- claim.c: Before a batch whose records name stored objects is appended, its leader *claims*
  * them at the leader of the object index. That tells it which are missing, and keeps the others

@@ -258,7 +258,7 @@ void tier_uploads_cancel(struct broker *b, struct tier_leader *l);
 void tier_uploads_cancel_erased(struct broker *b, struct tier_leader *l,
                                 const struct partition_erasures *erasures);
 
-/* ---- uses.c: The attachments that tiered records name, for their sweeps (objects/sweep.h). */
+/* ---- uses.c: The attachments that tiered records name, for their sweeps (attachments/sweep.h). */
 /* Could the partition have records in the store below what it takes for its log start? */
 bool tier_start_is_doubted(const struct partition *p);
 /* Appends about max_bytes of uses (tier/attachments.h) from an offset that tier_serves, and

@@ -1,0 +1,56 @@
+/* The settings with which a client connects, under the names that each library gives them. */
+#ifndef CLIENTCONFIG_SETTINGS_H
+#define CLIENTCONFIG_SETTINGS_H
+
+#include "clientconfig/description.h"
+#include "policy/contract.h"
+
+/* One application's way into the cluster. All is borrowed, and a text that is absent is NULL. */
+struct connect_client {
+    const struct connect_description *cluster;
+    const struct connect_listener *listener;
+    bool logs_in;
+    enum connect_mechanism mechanism;
+    const char *user, *password; /* with OAUTHBEARER, the client's ID and secret at the issuer */
+    const char *token_endpoint, *scope;
+    const char *http_token; /* a token of Writ, for the schema registry and events over HTTP */
+    /* Both are NULL if the system's authorities suffice. Otherwise the first is set, and the second
+     * too for the formats that need a file. */
+    const char *authorities, *authorities_file;
+    const char *certificate_file, *key_file; /* in PEM; for Java they are the same file */
+    enum contract_partitioner partitioner;   /* Java has no setting for crc32 */
+    bool has_short_timeouts;
+};
+
+enum { CONNECT_SETTINGS_MAX = 28 };
+
+/* librdkafka before 1.9 rejects this setting, and kcat is often linked with such a version. */
+#define CONNECT_SETUP_TIMEOUT "socket.connection.setup.timeout.ms"
+
+struct connect_settings {
+    struct connect_setting {
+        const char *name, *value;
+    } item[CONNECT_SETTINGS_MAX];
+    size_t n;
+};
+
+/* Each appends to *out. Values borrow from the client, or are in the arena. */
+void connect_java_settings(const struct connect_client *c, struct arena *a,
+                           struct connect_settings *out);
+void connect_librdkafka_settings(const struct connect_client *c, struct arena *a,
+                                 struct connect_settings *out);
+/* For the registry client of confluent-kafka. */
+void connect_registry_settings(const struct connect_client *c, struct arena *a,
+                               struct connect_settings *out);
+
+bool connect_uses_oauth(const struct connect_client *c);
+/* Whether the client reaches the registry by HTTPS. Only then is the registry given the
+ * credentials of the Kafka login. */
+bool connect_registry_is_encrypted(const struct connect_client *c);
+bool connect_registry_has_login(const struct connect_client *c);
+bool connect_registry_has_certificate(const struct connect_client *c);
+/* The URL by which the client reaches an admin listener. */
+const char *connect_registry_url(const struct connect_client *c, const struct connect_http *h,
+                                 struct arena *a);
+
+#endif

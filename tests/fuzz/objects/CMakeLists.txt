@@ -1,1 +1,0 @@
-writ_fuzzer(NAME objects_parsers SOURCES fuzz_parsers.c USES objects policy base)

@@ -1,1 +1,0 @@
-writ_test(NAME logstore SOURCES test_logstore.c USES logstore base)
