@@ -5,12 +5,14 @@
 
 /* ---- reading ---- */
 
-/* Returns 1 with the input's next batch, 0 at its end, or an error. */
-static int next_batch(struct clean_round *r, struct disk *disk, struct wire_batch *b)
+/* Reads the input's next batch, or sets *is_at_end. Returns 0 or an error. */
+static int next_batch(struct clean_round *r, struct disk *disk, struct wire_batch *b,
+                      bool *is_at_end)
 {
     const struct clean_input *in = &r->input[r->at];
     struct log_reader *x = &r->reader;
     struct slice bytes;
+    *is_at_end = false;
     if (!r->reads) {
         log_path_segment(&r->id, in->base, in->generation, ".log", r->path);
         *x = (struct log_reader){.path = r->path,
@@ -29,19 +31,21 @@ static int next_batch(struct clean_round *r, struct disk *disk, struct wire_batc
         x->offset = in->hole_offset;
         r->reads = true;
         bytes = slice_of(r->hole_batch, sizeof r->hole_batch);
-        return wire_batch_parse(bytes, b, &r->err) ? ERR_CORRUPT : 1;
+        return wire_batch_parse(bytes, b, &r->err) ? ERR_CORRUPT : 0;
     }
     int e = log_reader_next(x, &bytes, &r->err);
     r->reads = e == 1;
+    /* A copy of a file that has lost its end would make the loss permanent. */
     if (e == 0 && x->offset != in->end) {
         return err_set(&r->err, ERR_CORRUPT, "%s ends at offset %lld, not at %lld", r->path,
                        (long long)x->offset, (long long)in->end);
     }
     if (e != 1) {
+        *is_at_end = e == 0;
         return e;
     }
     r->counts.read_bytes += bytes.n;
-    return wire_batch_parse(bytes, b, &r->err) ? ERR_CORRUPT : 1;
+    return wire_batch_parse(bytes, b, &r->err) ? ERR_CORRUPT : 0;
 }
 
 static int in_batch(struct clean_round *r, const struct wire_batch *b, int code)
@@ -54,8 +58,12 @@ static int read_keys(struct clean_round *r, struct disk *disk)
 {
     struct wire_batch b;
     const struct clean_input *in = &r->input[r->at];
-    int e = in->end <= r->from || in->end <= r->start ? 0 : next_batch(r, disk, &b);
-    if (e == 1) {
+    bool is_at_end = true;
+    int e = 0;
+    if (in->end > r->from && in->end > r->start) {
+        e = next_batch(r, disk, &b, &is_at_end);
+    }
+    if (!e && !is_at_end) {
         e = in_batch(r, &b, clean_batch_keys(r, &b));
         if (r->keys_end > wire_batch_last_offset(&b)) {
             return e;
@@ -87,16 +95,26 @@ static uint64_t output_bytes(const struct clean_output *o)
 /* May the input after `at` be appended to the same output, which by then has `bytes` bytes? */
 static bool may_join(const struct clean_round *r, uint64_t bytes)
 {
-    const struct clean_input *first = &r->input[r->out.first], *next = &r->input[r->at + 1];
-    if (r->at + 1 == r->inputs_n || next->end - first->base >= INT32_MAX ||
-        next->appended_ms - first->created_ms > r->span_ms) {
+    ASSERT(r->out.first <= r->at && r->at < r->inputs_n);
+    if (r->at + 1 == r->inputs_n) {
         return false;
     }
-    /* A tiny output does not get its own file. A large one is not copied again for each small
-     * segment that follows it. */
-    return (bytes + next->size <= r->segment_bytes || bytes <= LOG_CLEAN_TRIFLE_BYTES) &&
-           (r->out.changed || bytes <= LOG_CLEAN_JOIN_BYTES ||
-            bytes <= (uint64_t)next->size * LOG_CLEAN_JOIN_TIMES);
+    const struct clean_input *first = &r->input[r->out.first], *next = &r->input[r->at + 1];
+    /* The index stores offsets relative to the segment's base, in 32 bits. */
+    if (next->end - first->base >= INT32_MAX) {
+        return false;
+    }
+    /* Retention removes whole segments, so a long span would keep old records for too long. */
+    if (next->appended_ms - first->created_ms > r->span_ms) {
+        return false;
+    }
+    /* A tiny output does not get its own file, even if the result exceeds the segment size. */
+    if (bytes + next->size > r->segment_bytes && bytes > LOG_CLEAN_TRIFLE_BYTES) {
+        return false;
+    }
+    /* A large, unchanged one is not copied again for each small segment that follows it. */
+    return r->out.changed || bytes <= LOG_CLEAN_JOIN_BYTES ||
+           bytes <= (uint64_t)next->size * LOG_CLEAN_JOIN_TIMES;
 }
 
 static void output_begin(struct clean_round *r, bool changed)
@@ -117,12 +135,18 @@ static void output_begin(struct clean_round *r, bool changed)
     r->reads = false;
 }
 
-/* A round without keys reads only the segments that have expired tombstones or markers. */
 static bool has_work(const struct clean_round *r, const struct clean_input *in)
 {
-    return in->end > r->start &&
-           (r->keys_end > r->from ||
-            (in->horizon_ms && in->horizon_ms <= r->time_ms && in->base < r->purge_below));
+    if (in->end <= r->start) {
+        return false;
+    }
+    /* A new key may supersede a record of any segment. */
+    if (r->keys_end > r->from) {
+        return true;
+    }
+    /* A round without keys reads only the segments that have expired tombstones or markers. */
+    bool has_expired = in->horizon_ms != 0 && in->horizon_ms <= r->time_ms;
+    return has_expired && in->base < r->purge_below;
 }
 
 void clean_output_end(struct clean_round *r, size_t at)
@@ -196,9 +220,14 @@ static int output_add(struct clean_round *r, struct disk *disk, struct slice byt
 static bool output_grow(struct clean_output *o, const struct wire_batch *gone)
 {
     struct log_batch last;
-    if (!o->may_grow || !log_batch_parse(o->tail.p + o->last_at, &last) ||
-        last.epoch != gone->partition_leader_epoch ||
-        wire_batch_last_offset(gone) - last.base_offset >= INT32_MAX - 1) {
+    if (!o->may_grow || !log_batch_parse(o->tail.p + o->last_at, &last)) {
+        return false;
+    }
+    if (last.epoch != gone->partition_leader_epoch) {
+        return false;
+    }
+    /* A batch stores its last offset as a difference, in 32 bits. */
+    if (wire_batch_last_offset(gone) - last.base_offset >= INT32_MAX - 1) {
         return false;
     }
     wire_batch_set_last_offset(o->tail.p + o->last_at, wire_batch_last_offset(gone));
@@ -211,10 +240,14 @@ static int copy_batch(struct clean_round *r, struct disk *disk, const struct wir
     struct clean_left left;
     uint8_t empty[WIRE_BATCH_HEADER_BYTES];
     int e = in_batch(r, b, clean_batch_left(r, b, &left));
-    if (e || (!left.bytes.n && output_grow(&r->out, b))) {
+    if (e) {
         return e;
     }
+    /* A log has a batch for every offset, so some batch must keep those of a removed one. */
     if (!left.bytes.n) {
+        if (output_grow(&r->out, b)) {
+            return 0;
+        }
         wire_batch_put_empty(empty, b->base_offset, wire_batch_last_offset(b),
                              b->partition_leader_epoch);
         left = (struct clean_left){slice_of(empty, sizeof empty), true};
@@ -227,6 +260,7 @@ static int copy_batch(struct clean_round *r, struct disk *disk, const struct wir
 static int output_finish(struct clean_round *r, struct disk *disk)
 {
     char path[DISK_PATH_MAX], dir[DISK_PATH_MAX];
+    ASSERT(!r->out.trial);
     output_seal(&r->out);
     int e = output_write(r, disk, r->out.tail.n);
     if (e) {
@@ -245,26 +279,42 @@ static int output_finish(struct clean_round *r, struct disk *disk)
     return 0;
 }
 
+/* A trial writes nothing. It begins again as a real copy at the first change, and also if only the
+ * time of the segment's next purge differs. Otherwise the segment stays as it is. */
+static void trial_continue(struct clean_round *r, bool is_at_end)
+{
+    const struct clean_output *o = &r->out;
+    bool has_new_horizon = is_at_end && o->horizon_ms != r->input[r->at].horizon_ms;
+    if (o->changed || has_new_horizon) {
+        output_begin(r, true);
+    } else if (is_at_end) {
+        clean_output_end(r, r->at + 1);
+    }
+}
+
 static int copy(struct clean_round *r, struct disk *disk)
 {
-    struct clean_output *o = &r->out;
     struct wire_batch b;
-    int e = next_batch(r, disk, &b);
-    bool ends = e == 0;
-    e = e == 1 ? copy_batch(r, disk, &b) : e;
+    bool is_at_end;
+    int e = next_batch(r, disk, &b, &is_at_end);
+    if (!e && !is_at_end) {
+        e = copy_batch(r, disk, &b);
+    }
     if (e) {
         return e;
     }
-    if (o->trial && (o->changed || (ends && o->horizon_ms != r->input[r->at].horizon_ms))) {
-        output_begin(r, true);
-    } else if (ends && o->trial) {
-        clean_output_end(r, r->at + 1);
-    } else if (ends && may_join(r, output_bytes(o))) {
-        r->at++;
-    } else if (ends) {
-        return output_finish(r, disk);
+    if (r->out.trial) {
+        trial_continue(r, is_at_end);
+        return 0;
     }
-    return 0;
+    if (!is_at_end) {
+        return 0;
+    }
+    if (may_join(r, output_bytes(&r->out))) {
+        r->at++;
+        return 0;
+    }
+    return output_finish(r, disk);
 }
 
 /* ---- a step ---- */
@@ -294,8 +344,8 @@ static void begin(struct clean_round *r)
 /* Skips ahead if retention has removed the input being read or the output's first input. */
 static void follow_start(struct clean_round *r, struct disk *disk)
 {
-    if ((r->phase == PHASE_COPY || r->phase == PHASE_MADE) &&
-        r->input[r->out.first].end <= r->start) {
+    bool has_output = r->phase == PHASE_COPY || r->phase == PHASE_MADE;
+    if (has_output && r->input[r->out.first].end <= r->start) {
         output_remove(r, disk);
         clean_output_end(r, r->out.first + 1);
     }

@@ -62,21 +62,28 @@ bool tier_describe(struct tier_entry *name, struct slice footer, uint32_t positi
     return true;
 }
 
+/* If both were of one history, `whole` would have the records of `part`, and so their times. */
 static bool is_within_but_older(const struct tier_entry *part, const struct tier_entry *whole)
 {
-    return !part->has_excess && whole->first <= part->first && part->end <= whole->end &&
-           part->newest_record_ms >= 0 && part->newest_ms < whole->oldest_ms;
+    if (part->has_excess || part->newest_record_ms < 0) /* its times prove nothing */
+        return false;
+    if (part->first < whole->first || part->end > whole->end)
+        return false;
+    return part->newest_ms < whole->oldest_ms;
 }
 
 bool tier_entries_contradict(const struct tier_entry *a, const struct tier_entry *b)
 {
     if (a->version > 0 || b->version > 0) /* an erasure changes sizes and times */
         return false;
+    if (a->first == b->first && a->first_ms != b->first_ms)
+        return true;
+    /* The size of an entry with excess is not that of its range. */
     bool is_same_range =
         a->first == b->first && a->end == b->end && !a->has_excess && !b->has_excess;
-    return (a->first == b->first && a->first_ms != b->first_ms) ||
-           (is_same_range && a->size_bytes != b->size_bytes) || is_within_but_older(a, b) ||
-           is_within_but_older(b, a);
+    if (is_same_range && a->size_bytes != b->size_bytes)
+        return true;
+    return is_within_but_older(a, b) || is_within_but_older(b, a);
 }
 
 /* ---- a manifest as a plain list ---- */
@@ -139,8 +146,8 @@ bool tier_gaps_exclude(struct slice gaps, struct tier_gap *range)
     for (int64_t before = -1; range->first != before;) { /* they are not sorted */
         before = range->first;
         for (struct slice rest = gaps; tier_gap_take(&rest, &gap);)
-            range->first =
-                gap.first <= range->first ? max_i64(range->first, gap.end) : range->first;
+            if (gap.first <= range->first)
+                range->first = max_i64(range->first, gap.end);
     }
     for (struct slice rest = gaps; tier_gap_take(&rest, &gap);)
         if (gap.first > range->first && gap.first < gap.end)
@@ -160,19 +167,25 @@ struct covering {
 /* All valid objects have the same records, except that a higher version lacks erased ones. */
 static bool reaches_further(const struct tier_entry *a, const struct tier_entry *than)
 {
-    return a->end != than->end ? a->end > than->end : a->version >= than->version;
+    if (a->end != than->end)
+        return a->end > than->end;
+    return a->version >= than->version;
 }
 
 static const struct tier_entry *object_with(struct covering *c, int64_t offset)
 {
     for (; c->next < c->objects->n && c->objects->file[c->next].entry.first <= offset; c->next++) {
         const struct tier_listed *o = &c->objects->file[c->next];
-        if (o->is_described && !o->is_damaged && (!c->best || reaches_further(&o->entry, c->best)))
+        if (!o->is_described || o->is_damaged)
+            continue;
+        if (!c->best || reaches_further(&o->entry, c->best))
             c->best = &o->entry;
     }
     return c->best && c->best->end > offset ? c->best : NULL;
 }
 
+/* Offsets in a gap were given up, so no object is sought for them. An object is cut at the end of
+ * the hole, because the manifest's own objects are known to be of the current history. */
 static void cover_hole(struct covering *c, struct tier_gap hole, struct slice gaps,
                        struct tier_parts *out)
 {

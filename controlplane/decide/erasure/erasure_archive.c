@@ -1,5 +1,6 @@
 #include "decide/erasure/erasure_archive.h"
 
+#include "base/check.h"
 #include "base/codec.h"
 #include "catalogue/erasure/erasure_limits.h"
 #include "catalogue/erasure/erasure_members.h"
@@ -47,8 +48,10 @@ struct open_pack {
 
 static bool has_room(const struct open_pack *o, size_t size_bytes)
 {
-    return o->pack.n == 0 || (o->pack.n < ERASURE_PACK_MEMBERS_MAX &&
-                              o->size_bytes + size_bytes <= ERASURE_PACK_FULL_BYTES);
+    if (o->pack.n == 0) /* an erasure that is larger than a full pack gets one for itself */
+        return true;
+    return o->pack.n < ERASURE_PACK_MEMBERS_MAX &&
+           o->size_bytes + size_bytes <= ERASURE_PACK_FULL_BYTES;
 }
 
 /* That of the newest packed erasure if it has room for `first`, or else a new one. */
@@ -75,6 +78,7 @@ static struct open_pack open_pack_for(struct plan *p, const struct view_erasure 
 static void add_to_pack(struct plan *p, struct open_pack *o, const struct view_erasure *e,
                         struct packed_erasure packed)
 {
+    ASSERT(o->pack.n < ERASURE_PACK_MEMBERS_MAX);
     erasure_take_out(p, e);
     o->pack.item[o->pack.n++] = packed;
     o->size_bytes += packed_erasure_bytes(&packed);
@@ -94,20 +98,25 @@ static size_t pack_finished(struct plan *p)
     for (size_t i = 0; i < view_erasures_n(p->v) && p->facts.ops.n < ERASURE_PACK_FULL_BYTES / 4;
          i++) {
         const struct view_erasure *e = view_erasure_at(p->v, i);
-        if (!needs_packing(e) || (n > 0 && stored_bytes(e) > ERASURE_PACK_FULL_BYTES))
+        if (!needs_packing(e))
+            continue;
+        /* A large erasure is packed by a request of its own, which limits the log entry. */
+        bool is_large = stored_bytes(e) > ERASURE_PACK_FULL_BYTES;
+        if (is_large && n > 0)
             continue;
         if (erasure_is_summary(e)) {
             struct open_pack own = open_pack_for(p, e);
             add_to_pack(p, &own, e, erasure_as_packed(e));
             erasure_put_pack(p, own.name, own.pack, false);
         } else {
-            shared = shared.pack.item ? shared : open_pack_for(p, e);
+            if (!shared.pack.item)
+                shared = open_pack_for(p, e);
             if (!has_room(&shared, stored_bytes(e)))
                 break;
             add_to_pack(p, &shared, e, erasure_as_packed(e));
         }
         n++;
-        if (stored_bytes(e) > ERASURE_PACK_FULL_BYTES)
+        if (is_large)
             break;
     }
     if (shared.pack.n > 0)
@@ -117,7 +126,8 @@ static size_t pack_finished(struct plan *p)
 
 /* --- summarizing --- */
 
-/* Returns false, and changes nothing, if the summary would be too large. */
+/* Replaces the erasures by their summary in the same entry, so that their records stay erased.
+ * Returns false, and changes nothing, if the summary would be too large. */
 static bool put_summary(struct plan *p, const struct view_erasure *const *e, size_t n)
 {
     struct erasure_summary s = erasures_summarize(p->v, e, n, &p->arena);
@@ -144,12 +154,16 @@ struct gathering {
 
 static bool can_gather(const struct gathering *g, const struct view_erasure *e)
 {
-    size_t partitions = erasure_body_of(e)->partitions_n;
-    return g->n == 0 ||
-           (g->members < (partitions > SUMMARY_MEMBERS ? partitions : SUMMARY_MEMBERS) &&
-            g->size_bytes + ((const struct leaf_erasure *)e)->head.n <= SUMMARY_FULL_BYTES &&
-            g->ranges_n + erasure_body_of(e)->ranges_n <= ERASURE_STEP_RANGES_MAX &&
-            erasures_can_be_summarized_together(g->e[0], e));
+    if (g->n == 0)
+        return true;
+    if (g->members >= SUMMARY_MEMBERS && g->members >= erasure_body_of(e)->partitions_n)
+        return false;
+    if (g->size_bytes + ((const struct leaf_erasure *)e)->head.n > SUMMARY_FULL_BYTES)
+        return false;
+    /* A summary has a single step. */
+    if (g->ranges_n + erasure_body_of(e)->ranges_n > ERASURE_STEP_RANGES_MAX)
+        return false;
+    return erasures_can_be_summarized_together(g->e[0], e);
 }
 
 static void gather(struct gathering *g, const struct view_erasure *e)
@@ -196,10 +210,17 @@ static size_t summarize_oldest(struct plan *p)
         if (can_gather(&g, e))
             gather(&g, e);
     }
-    size_t first = g.n > 0 && erasure_is_summary(g.e[0]) ? 1 : 0;
-    if (g.n > 0 && put_summary(p, g.e, g.n))
-        return taken + g.n - first;
-    return taken + (g.n > 0 && put_summary(p, g.e + first, 1));
+    if (g.n == 0)
+        return taken;
+    size_t summaries_n = erasure_is_summary(g.e[0]) ? 1 : 0;
+    ASSERT(summaries_n < g.n);
+    if (put_summary(p, g.e, g.n))
+        return taken + g.n - summaries_n;
+
+    /* They are too large together. The oldest one alone still makes progress. */
+    if (put_summary(p, g.e + summaries_n, 1))
+        return taken + 1;
+    return taken;
 }
 
 /* Looks at some summaries and oversized erasures, from a random one on, and writes the first again
@@ -214,8 +235,10 @@ static void drop_expired_ranges(struct plan *p)
             continue;
         partitions += erasure_body_of(e)->partitions_n;
         size_t expired = erasure_expired_ranges(p->v, e);
-        if (expired < REVISED_RANGES_LEAST || expired < ranges_n / REVISED_SHARES ||
-            ranges_n - expired > ERASURE_SUMMARY_RANGES_MAX)
+        bool is_worth_writing =
+            expired >= REVISED_RANGES_LEAST && expired >= ranges_n / REVISED_SHARES;
+        bool fits_summary = ranges_n - expired <= ERASURE_SUMMARY_RANGES_MAX;
+        if (!is_worth_writing || !fits_summary)
             continue;
         (void)put_summary(p, &e, 1);
         return;

@@ -12,8 +12,11 @@ static const char step_exists, step_is_gone;
 static void set_surplus(struct plan *p, const struct row *step, bool is_surplus)
 {
     struct row mark = erasure_surplus_row(step, &p->c->scratch);
-    if (is_surplus != (rows_rev(&p->c->rows, &mark) != 0))
-        (is_surplus ? facts_put_any : facts_delete_any)(&p->facts, &mark);
+    bool is_marked = rows_rev(&p->c->rows, &mark) != 0;
+    if (is_surplus && !is_marked)
+        facts_put_any(&p->facts, &mark);
+    if (!is_surplus && is_marked)
+        facts_delete_any(&p->facts, &mark);
 }
 
 static struct row step_row_at(struct plan *p, const struct view_erasure *e, size_t i)
@@ -59,8 +62,10 @@ static void flag_members(const struct view_erasure *summary, const struct view_e
 {
     for (size_t i = 0; i < erasure_members_n(summary); i++) {
         const uint8_t *key = summary->members.keys.p + i * ERASURE_KEY_BYTES;
-        flag[i] |= erasure_is_summary(e) ? i < erasure_members_n(e)
-                                         : memcmp(key, e->key, ERASURE_KEY_BYTES) == 0;
+        if (erasure_is_summary(e)) /* its members are the first ones of the later summary */
+            flag[i] |= i < erasure_members_n(e);
+        else
+            flag[i] |= memcmp(key, e->key, ERASURE_KEY_BYTES) == 0;
     }
 }
 
@@ -138,6 +143,8 @@ static bool has_other_steps(const struct view_erasure *local, const struct view_
     return false;
 }
 
+/* Nodes confirm erasures by sequence. A step may keep an old one only if this site has already had
+ * its records to erase. Otherwise an earlier confirmation would count for them. */
 static void set_sequences(struct plan *p, const struct view_erasure *local,
                           const struct view_erasure *copy, struct packed_erasure *e)
 {
@@ -146,9 +153,12 @@ static void set_sequences(struct plan *p, const struct view_erasure *local,
         known = local->sequence;
     for (size_t k = 0; k < e->steps_n; k++) {
         size_t i = erasure_step_find(local, erasure_body_of(copy)->hash[k]);
-        e->step[k].sequence = i != SIZE_MAX ? erasure_body_of(local)->step[i].sequence
-                              : known       ? known
-                                            : erasure_next_sequence(p);
+        if (i != SIZE_MAX)
+            e->step[k].sequence = erasure_body_of(local)->step[i].sequence;
+        else if (known)
+            e->step[k].sequence = known;
+        else
+            e->step[k].sequence = erasure_next_sequence(p);
     }
 }
 
@@ -217,6 +227,17 @@ static bool has_surplus(struct plan *p, const struct view_erasure *e)
     return false;
 }
 
+/* An erasure may be dropped only if a summary stands for it, so that its records stay erased. The
+ * primary would not take back such a one. `is_gone`: the copy has removed it. */
+static bool is_obsolete(struct plan *p, const struct view_erasure *e, bool is_gone)
+{
+    if (erasure_has_note(p, NOTE_HEAD, e->key)) /* the primary still has it */
+        return false;
+    if (erasure_has_note(p, NOTE_SUPERSEDED, e->key))
+        return is_gone || has_surplus(p, e);
+    return is_gone && view_supersedes_erasure(p->v, e);
+}
+
 /* The copy has no pack with this erasure. */
 static void keep_local(struct plan *p, const struct view_erasure *e)
 {
@@ -229,11 +250,7 @@ static void keep_local(struct plan *p, const struct view_erasure *e)
         erasure_body_of(e)->steps_n ? step_row_at(p, e, 0) : row_new(TABLE_META);
     bool is_gone =
         leaves_pack || map_get(&p->marks.erasure_steps, first.cell[META_NAME].b) == &step_is_gone;
-    /* The primary would not take back what a summary supersedes. */
-    bool is_obsolete = erasure_has_note(p, NOTE_SUPERSEDED, e->key)
-                           ? is_gone || has_surplus(p, e)
-                           : is_gone && view_supersedes_erasure(p->v, e);
-    if (is_obsolete && !erasure_has_note(p, NOTE_HEAD, e->key)) {
+    if (is_obsolete(p, e, is_gone)) {
         erasure_take_out(p, e);
         return;
     }
@@ -245,7 +262,9 @@ static void keep_local(struct plan *p, const struct view_erasure *e)
     for (size_t i = 0; i < erasure_body_of(e)->steps_n; i++) {
         const struct row r = step_row_at(p, e, i);
         const char *said = map_get(&p->marks.erasure_steps, r.cell[META_NAME].b);
-        if (leaves_pack ? said != &step_exists : said == &step_is_gone)
+        /* A packed step had no row, so the copy does not report that it is gone. */
+        bool primary_lacks = said == &step_is_gone || (leaves_pack && !said);
+        if (primary_lacks)
             set_surplus(p, &r, true);
     }
 }

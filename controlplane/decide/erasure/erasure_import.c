@@ -43,9 +43,12 @@ static const struct view_topic *relative_of(const struct merging *x,
 {
     const struct view_topic *t =
         map_get(&x->by_origin, slice_of(topic->origin.bytes, sizeof topic->origin.bytes));
-    t = t ? t : view_topic_live(x->p->v, topic->name);
+    if (!t)
+        t = view_topic_live(x->p->v, topic->name);
     if (!t || is_present(x->p->v, topic))
         return NULL;
+
+    /* The same name proves nothing: an unrelated topic has other records at these offsets. */
     const struct erasure_topic here = erasure_topic_of(x->p, t, SLICE_NULL);
     return erasure_topics_are_related(&here, topic) ? t : NULL;
 }
@@ -61,7 +64,7 @@ static struct erasure_partition bind_partition(struct plan *p, const struct view
     size_t n = with_ranges ? from->range_n : 0;
     struct erased_range *range = arena_zalloc(&p->arena, n + 1, sizeof *range);
     for (size_t i = 0; i < n; i++) {
-        if (erased_range_is_cover(from, &from->range[i]))
+        if (erased_range_is_cover(from, &from->range[i])) /* it includes other people's records */
             continue;
         range[to.range_n] = from->range[i];
         to.range_n += erased_range_bind(&range[to.range_n], origin, t, from->partition,
@@ -172,9 +175,9 @@ static void assign_ids(struct merging *x, const struct view_erasure *listed,
 static bool add_listed_step(struct plan *p, const struct view_erasure *listed,
                             const struct view_erasure *known, const struct erasure_step *step)
 {
-    return !(known && erasure_is_summary(known) &&
-             erasure_includes(known, step->topic, step->topics_n)) &&
-           erasure_put_step(p, listed->key, *step);
+    if (known && erasure_is_summary(known) && erasure_includes(known, step->topic, step->topics_n))
+        return false;
+    return erasure_put_step(p, listed->key, *step);
 }
 
 /* A restore drops the records of its lists before it appends, so it leaves a finished erasure
@@ -194,9 +197,14 @@ static void import_erasure(struct merging *x, size_t i)
         bool is_new = add_listed_step(p, listed, known, step);
         const struct erasure_step bound = bind_step(x, step, is_new ? NULL : known, !is_applied);
         bool binds = bound.topics_n > 0 && erasure_put_step(p, listed->key, bound);
-        adds_work |= is_new && admit_step(p, listed, step);
-        adds_work |= binds && !is_applied && admit_step(p, listed, &bound);
-        steps += is_new + binds;
+        if (is_new) {
+            steps++;
+            adds_work |= admit_step(p, listed, step);
+        }
+        if (binds)
+            steps++;
+        if (binds && !is_applied)
+            adds_work |= admit_step(p, listed, &bound);
     }
     if (steps == 0)
         return;
@@ -206,12 +214,18 @@ static void import_erasure(struct merging *x, size_t i)
         erasure_unpack(p, known);
     else
         assign_ids(x, listed, &head.e);
+
+    /* A finished erasure stays finished only if no node has to look for more records. */
     if (head.e.done_ms && !adds_work)
         head.checked_steps = head.done_steps = steps + (known ? known->steps : 0);
     erasure_put_head(p, &head);
-    *(known ? &x->extended : &x->added) += erasure_members_n(listed);
+    if (known)
+        x->extended += erasure_members_n(listed);
+    else
+        x->added += erasure_members_n(listed);
 }
 
+/* Every node must be able to read the rows that the import would write. */
 static bool cluster_can_store(struct plan *p, const struct erasure_list *list)
 {
     for (size_t i = 0; i < erasure_list_n(list); i++) {
@@ -220,8 +234,10 @@ static bool cluster_can_store(struct plan *p, const struct erasure_list *list)
         for (size_t k = 0; k < (size_t)e->steps; k++)
             is_later |=
                 erasure_step_ranges(erasure_list_step(list, i, k)) > ERASURE_STEP_RANGES_MAX;
-        if (is_later || erasure_needs_kinds(e))
-            return plan_needs(p, is_later ? FEATURE_ERASURE_ARCHIVE : FEATURE_SUBJECT_KINDS);
+        if (is_later)
+            return plan_needs(p, FEATURE_ERASURE_ARCHIVE);
+        if (erasure_needs_kinds(e))
+            return plan_needs(p, FEATURE_SUBJECT_KINDS);
     }
     return erasure_list_n(list) == 0 || plan_needs(p, FEATURE_PERSONAL);
 }

@@ -27,6 +27,15 @@ static bool is_copied(const struct broker *b, const struct produce_part *part)
     return link_copies(part->partition->topic->view->link);
 }
 
+/* The topic must still be a copy, and the request must open a session or be of the current one. */
+static bool may_write(const struct broker *b, const struct produce_part *part)
+{
+    const struct append_link *link = &part->append->link;
+    if (!is_copied(b, part) || link->session == 0)
+        return false;
+    return link->opens_session || link->session == part->partition->link_session;
+}
+
 static int16_t linked_check(const struct broker *b, const struct produce_part *part,
                             const char **why)
 {
@@ -37,8 +46,7 @@ static int16_t linked_check(const struct broker *b, const struct produce_part *p
         *why = "the leader's catalogue is behind";
         return WIRE_E_NOT_LEADER_OR_FOLLOWER;
     }
-    if (writes && (!is_copied(b, part) || link->session == 0 ||
-                   (!link->opens_session && link->session != p->link_session))) {
+    if (writes && !may_write(b, part)) {
         *why = "the topic or its leader has changed";
         return WIRE_E_NOT_LEADER_OR_FOLLOWER;
     }
@@ -46,6 +54,7 @@ static int16_t linked_check(const struct broker *b, const struct produce_part *p
         *why = "fewer replicas are in sync than min.insync.replicas";
         return WIRE_E_NOT_ENOUGH_REPLICAS;
     }
+    /* The end of the log is not final while an open transaction still lacks its marker. */
     if (!writes && p->outcomes && partition_stable_offset(p) < plog_end_offset(p->log)) {
         *why = "a transaction is still open";
         return WIRE_E_CONCURRENT_TRANSACTIONS;
@@ -104,6 +113,17 @@ static int append_exact(struct broker *b, struct produce_part *part, const struc
     return 0;
 }
 
+/* A standby keeps the primary's batches as they are. */
+static int linked_append(struct broker *b, struct produce_part *part,
+                         const struct wire_batch *batch, struct err *err)
+{
+    if (part->append->origin == APPEND_STANDBY)
+        return append_exact(b, part, batch, err);
+    return append_converted(b, part, batch, err);
+}
+
+/* The copy follows the source's log start, but only over replicated records (invariant 14). A
+ * tiered partition has its log start in the catalogue. */
 static void linked_raise_start(struct broker *b, struct partition *p, int64_t offset)
 {
     offset = min_i64(offset, p->high_watermark);
@@ -132,12 +152,12 @@ bool linked_decide(struct broker *b, struct produce_part *part)
         why = WIRE_APPEND_AWAITS_UPLOADS;
     }
     while (!error && part->batch.bytes.n > 0) {
-        if ((error = linked_check_batch(b, part, &batch, &why)))
+        error = linked_check_batch(b, part, &batch, &why);
+        if (error)
             break;
         if (store_room(b->store) < linked_room_bytes(b, part, &batch))
             return false;
-        if (part->append->origin == APPEND_STANDBY ? append_exact(b, part, &batch, &err)
-                                                   : append_converted(b, part, &batch, &err)) {
+        if (linked_append(b, part, &batch, &err) != 0) {
             error = err.code == ERR_UNAVAILABLE ? WIRE_E_NOT_ENOUGH_REPLICAS
                                                 : WIRE_E_OFFSET_OUT_OF_RANGE;
             why = err.msg;
@@ -148,6 +168,10 @@ bool linked_decide(struct broker *b, struct produce_part *part)
         produce_refuse(b, part, error, why);
         return true;
     }
+
+    /* The copier continues from the end in the response. So the response waits until the whole log
+     * is replicated, even if this request has added nothing. */
+    ASSERT(part->batch.bytes.n == 0);
     part->base_offset = part->needed_offset = plog_end_offset(p->log);
     produce_wait(b, part);
     return true;

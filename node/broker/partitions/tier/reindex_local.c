@@ -41,11 +41,14 @@ static void local_built(struct broker *b, struct work *work)
 {
     struct tier_build *job = (struct tier_build *)work;
     struct tier_reindex *r = job->reindex;
-    if (r)
-        r->job = NULL;
-    if (!r) {
+    if (!r) { /* it was cancelled, and has kept its place until now */
         b->partitions.tiering->reindex_uploads_n--;
-    } else if (!job->body) {
+        tier_build_free(work);
+        return;
+    }
+    ASSERT(r->job == job && r->is_uploading);
+    r->job = NULL;
+    if (!job->body) {
         struct plog *log = r->leader->partition->log;
         if (job->err.code == ERR_CORRUPT && job->failed_offset >= plog_start_wanted(log))
             plog_suspect(log, job->failed_offset, job->failed_offset + 1);
@@ -80,9 +83,12 @@ static struct tier_build *local_build(struct broker *b, struct tier_reindex *r,
 static bool may_build(const struct broker *b, const struct tier_reindex *r)
 {
     const struct partition *p = r->leader->partition;
-    return b->partitions.tiering->reindex_uploads_n < TIER_REINDEX_UPLOADS_MAX &&
-           b->now_ms >= r->build_again_ms &&
-           !standby_lacks_erasure_start(b, p, view_erased(p->topic->view, p->index));
+    if (b->partitions.tiering->reindex_uploads_n >= TIER_REINDEX_UPLOADS_MAX)
+        return false;
+    if (b->now_ms < r->build_again_ms)
+        return false;
+    /* Below the primary's log start nothing was searched, so the log may have erased records. */
+    return !standby_lacks_erasure_start(b, p, view_erased(p->topic->view, p->index));
 }
 
 /* Returns true when the log has nothing more for this part. */
@@ -101,6 +107,8 @@ static bool part_upload(struct broker *b, struct tier_reindex *r, const struct t
         }
         r->job = local_build(b, r, part, range);
         if (!r->job) {
+            /* The log may have the records after its damage. These can fill a missing part, but
+             * would cut off the rest of a damaged object. */
             const struct plog_damage *d = plog_damage_from(p->log, range.first);
             r->offset = d && part->is_missing ? d->next : range.end;
             r->build_failures = 0;
@@ -119,11 +127,13 @@ static bool part_upload(struct broker *b, struct tier_reindex *r, const struct t
 static int64_t first_wanted(const struct tier_reindex *r, const struct tier_part *part)
 {
     const struct tier_entry *e = &part->entry;
-    const struct tier_damage *d = tier_damage_from(
-        r->leader, max_i64(e->first, plog_start_wanted(r->leader->partition->log)));
     if (part->is_missing)
         return e->first;
-    return d && tier_name_eq(&d->object, e) ? min_i64(d->first, e->end) : e->end;
+    int64_t local = max_i64(e->first, plog_start_wanted(r->leader->partition->log));
+    const struct tier_damage *d = tier_damage_from(r->leader, local);
+    if (d && tier_name_eq(&d->object, e))
+        return min_i64(d->first, e->end);
+    return e->end;
 }
 
 bool reindex_upload_local(struct broker *b, struct tier_reindex *r)

@@ -76,8 +76,13 @@ static enum tier_result index_open(struct broker *b, struct tier_reindex *r,
         tier_names_find(entry->level == TIER_LEVEL_ROOT ? &r->roots : &r->pages, entry) != NULL;
     r->differs |= !is_listed;
     tier_asker_init(&a, b, r->leader->partition);
-    if (tier_cache_get(&a, entry, entry, &c) != TIER_FOUND)
-        return !is_listed || (c && c->damaged_n >= TIER_DAMAGE_FAILURES) ? TIER_NONE : TIER_WAIT;
+    if (tier_cache_get(&a, entry, entry, &c) != TIER_FOUND) {
+        /* A store that only fails must not make the rebuild give up a listed file. */
+        bool is_damaged = c && c->damaged_n >= TIER_DAMAGE_FAILURES;
+        if (is_listed && !is_damaged)
+            return TIER_WAIT;
+        return TIER_NONE;
+    }
     *out = buf_bytes(c->bytes);
     return tier_block_open(*out, &block) ? TIER_FOUND : TIER_NONE;
 }
@@ -101,16 +106,19 @@ static bool entries_visit(struct broker *b, struct tier_reindex *r,
     while (r->unvisited_n > 0) {
         struct tier_entry e = r->unvisited[r->unvisited_n - 1];
         struct slice bytes;
-        enum tier_result result =
-            e.level == TIER_LEVEL_OBJECT ? TIER_FOUND : index_open(b, r, &e, &bytes);
+        if (e.level == TIER_LEVEL_OBJECT) {
+            r->unvisited_n--;
+            visit(b, r, &e);
+            continue;
+        }
+        enum tier_result result = index_open(b, r, &e, &bytes);
         if (result == TIER_WAIT)
             return false;
         r->unvisited_n--;
-        r->lacks_entries |= result == TIER_NONE;
-        if (e.level == TIER_LEVEL_OBJECT)
-            visit(b, r, &e);
-        else if (result == TIER_FOUND)
+        if (result == TIER_FOUND)
             entries_push(r, bytes, e.end);
+        else
+            r->lacks_entries = true;
     }
     return true;
 }
@@ -179,8 +187,13 @@ static void older_object(const struct broker *b, struct tier_reindex *r,
                          const struct tier_entry *object)
 {
     struct tier_listed *o = tier_names_find(&r->objects, object);
-    if (o && !o->is_described && !object->has_excess && !is_from_the_future(r, object) &&
-        valid_end_by_name(b, r, object->end, &r->older_root) == object->end)
+    if (!o || o->is_described || is_from_the_future(r, object))
+        return;
+    /* If the entry is not that of the whole object, or the history has changed within it, the
+     * object is left to be described by its footer. */
+    if (object->has_excess)
+        return;
+    if (valid_end_by_name(b, r, object->end, &r->older_root) == object->end)
         object_admit(o, *object, object->end);
 }
 
@@ -201,16 +214,21 @@ bool reindex_read_older_root(struct broker *b, struct tier_reindex *r)
     while (r->older_n > 0) {
         struct tier_entry root = r->roots.file[r->older_n - 1].entry;
         struct slice bytes;
-        enum tier_result result =
-            tier_root_is_newer(&committed, &root) ? index_open(b, r, &root, &bytes) : TIER_NONE;
+        enum tier_result result = TIER_NONE;
+        /* A root that is newer than the row's is not known to have been committed. */
+        if (tier_root_is_newer(&committed, &root))
+            result = index_open(b, r, &root, &bytes);
         if (result == TIER_WAIT)
             return false;
-        r->older_n = result == TIER_FOUND ? 0 : r->older_n - 1;
         r->older_root = root;
-        if (result == TIER_FOUND && r->root.n == 0)
+        if (result != TIER_FOUND) {
+            r->older_n--;
+            continue;
+        }
+        r->older_n = 0;
+        if (r->root.n == 0) /* otherwise the committed root has told the gaps */
             older_gaps(b, r, &root, gaps_of(bytes));
-        if (result == TIER_FOUND)
-            entries_push(r, bytes, INT64_MAX);
+        entries_push(r, bytes, INT64_MAX);
     }
     return entries_visit(b, r, older_object);
 }
@@ -316,9 +334,11 @@ bool reindex_read_footers(struct broker *b, struct tier_reindex *r)
     int64_t below = r->next_object < r->objects.n ? holes_end(r) : 0;
     bool is_complete = true;
     for (struct tier_footer_read *read = r->read; read < r->read + TIER_REINDEX_READS; read++) {
-        if (!tier_call_is_pending(&read->call) && (read->object = next_undescribed(r, below))) {
+        if (!tier_call_is_pending(&read->call)) {
             read->reindex = r;
-            read_begin(b, read, NULL, size_arrived);
+            read->object = next_undescribed(r, below);
+            if (read->object)
+                read_begin(b, read, NULL, size_arrived);
         }
         is_complete &= !tier_call_is_pending(&read->call);
     }

@@ -32,7 +32,9 @@ static enum finding marks_compare(struct tier_batch_mark x, struct tier_batch_ma
     if (x.crc != y.crc)
         return FINDING_OTHER;
     /* A producer can repeat a batch in another history, after other records. */
-    return x.epoch == y.epoch || x.epoch < 0 || y.epoch < 0 ? FINDING_SAME : FINDING_NONE;
+    if (x.epoch >= 0 && y.epoch >= 0 && x.epoch != y.epoch)
+        return FINDING_NONE;
+    return FINDING_SAME;
 }
 
 static void sample_failed(struct broker *b, struct tier_call *call, const struct tier_op *op)
@@ -105,8 +107,9 @@ static enum finding objects_compare(struct broker *b, struct tier_reindex *r,
     if (tier_entries_contradict(x, y))
         return FINDING_OTHER;
     bool has_x = sample_take(b, r, 0, x, offset), has_y = sample_take(b, r, 1, y, offset);
-    return has_x && has_y ? marks_compare(r->vetting.sample[0].mark, r->vetting.sample[1].mark)
-                          : FINDING_PENDING;
+    if (!has_x || !has_y)
+        return FINDING_PENDING;
+    return marks_compare(r->vetting.sample[0].mark, r->vetting.sample[1].mark);
 }
 
 /* ---- what is known of the current history ---- */
@@ -139,10 +142,16 @@ static enum finding by_manifest(struct broker *b, struct tier_reindex *r,
         if (!tier_entry_is_placeholder(&part->entry) &&
             tier_entries_contradict(object, &part->entry))
             return FINDING_OTHER;
-        last = part->is_missing ? last : &part->entry;
+        if (!part->is_missing)
+            last = &part->entry;
     }
-    enum finding finding = last ? objects_compare(b, r, object, last) : FINDING_NONE;
-    return finding == FINDING_SAME && last->end < usable_end(r, object) ? FINDING_NONE : finding;
+    if (!last)
+        return FINDING_NONE;
+    enum finding finding = objects_compare(b, r, object, last);
+    /* The histories may have parted after the offset that was compared. */
+    if (finding == FINDING_SAME && last->end < usable_end(r, object))
+        return FINDING_NONE;
+    return finding;
 }
 
 static struct tier_batch_mark local_mark(struct broker *b, struct plog *log, int64_t offset)
@@ -150,10 +159,14 @@ static struct tier_batch_mark local_mark(struct broker *b, struct plog *log, int
     struct tier_batch_mark mark = {0};
     struct plog_range range;
     struct log_batch batch;
-    if (offset < plog_start_wanted(log) ||
-        plog_read(b->store, log, offset, 1, INT64_MAX, &range, NULL) != 0 ||
-        range.size_bytes == 0 || range.first_batch_bytes < LOG_BATCH_HEADER_BYTES)
+    if (offset < plog_start_wanted(log))
         return mark;
+    if (plog_read(b->store, log, offset, 1, INT64_MAX, &range, NULL) != 0)
+        return mark;
+    if (range.size_bytes == 0 || range.first_batch_bytes < LOG_BATCH_HEADER_BYTES)
+        return mark;
+
+    /* A damaged batch would refute a good object, so it leaves the mark unknown. */
     size_t n = (size_t)range.first_batch_bytes;
     uint8_t *bytes = mem_zalloc(n, 1);
     if (store_range_read(b->store, &range, range.position, bytes, n) &&
@@ -207,7 +220,7 @@ static bool could_fill_hole(const struct tier_reindex *r, const struct tier_list
     return false;
 }
 
-/* Returns false if it has to wait. */
+/* The first source that has a finding decides. Returns false if it has to wait. */
 static bool object_vet(struct broker *b, struct tier_reindex *r, struct tier_listed *o)
 {
     static enum finding (*const source[])(struct broker *, struct tier_reindex *,
@@ -221,8 +234,10 @@ static bool object_vet(struct broker *b, struct tier_reindex *r, struct tier_lis
         enum finding finding = source[*next](b, r, &o->entry);
         if (finding == FINDING_PENDING)
             return false;
-        if (finding != FINDING_NONE)
-            o->trust = finding == FINDING_SAME ? TIER_TRUST_PROVEN : TIER_TRUST_REFUTED;
+        if (finding == FINDING_SAME)
+            o->trust = TIER_TRUST_PROVEN;
+        if (finding == FINDING_OTHER)
+            o->trust = TIER_TRUST_REFUTED;
     }
     return true;
 }
@@ -292,9 +307,11 @@ static bool object_limit(struct broker *b, struct tier_reindex *r, struct tier_l
         return true;
     if (!object_vet(b, r, o))
         return false;
-    enum finding finding = o->trust == TIER_TRUST_PROVEN     ? FINDING_SAME
-                           : o->trust == TIER_TRUST_UNPROVEN ? by_successor(b, r, o)
-                                                             : FINDING_OTHER;
+    enum finding finding = FINDING_OTHER;
+    if (o->trust == TIER_TRUST_PROVEN)
+        finding = FINDING_SAME;
+    else if (o->trust == TIER_TRUST_UNPROVEN)
+        finding = by_successor(b, r, o);
     if (finding == FINDING_PENDING)
         return false;
     if (finding == FINDING_SAME)
@@ -312,8 +329,24 @@ static bool object_limit(struct broker *b, struct tier_reindex *r, struct tier_l
 static bool pair_is_due(const struct tier_reindex *r, const struct tier_listed *x,
                         const struct tier_listed *y)
 {
-    return x->trust >= TIER_TRUST_UNPROVEN && y->trust >= TIER_TRUST_UNPROVEN &&
-           (x->trust == y->trust) == (r->vetting.pass == VETTING_EQUAL_PAIRS);
+    if (x->trust < TIER_TRUST_UNPROVEN || y->trust < TIER_TRUST_UNPROVEN)
+        return false;
+    if (r->vetting.pass == VETTING_EQUAL_PAIRS)
+        return x->trust == y->trust;
+    ASSERT(r->vetting.pass == VETTING_UNEQUAL_PAIRS);
+    return x->trust != y->trust;
+}
+
+/* Of two objects with different records, the less trusted one is refuted. With equal trust neither
+ * is used, because offsets that are reported as lost are better than wrong records. */
+static void conflict_settle(struct tier_listed *x, struct tier_listed *y)
+{
+    if (x->trust < y->trust)
+        x->trust = TIER_TRUST_REFUTED;
+    else if (y->trust < x->trust)
+        y->trust = TIER_TRUST_REFUTED;
+    else
+        x->is_disputed = y->is_disputed = true;
 }
 
 static bool pairs_vet(struct broker *b, struct tier_reindex *r, struct tier_listed *x)
@@ -322,14 +355,13 @@ static bool pairs_vet(struct broker *b, struct tier_reindex *r, struct tier_list
     for (struct tier_listed *y = x + 1 + r->vetting.other;
          x->trust >= TIER_TRUST_UNPROVEN && y < end && y->entry.first < x->entry.end;
          y++, r->vetting.other++) {
-        enum finding finding =
-            pair_is_due(r, x, y) ? objects_compare(b, r, &x->entry, &y->entry) : FINDING_NONE;
+        if (!pair_is_due(r, x, y))
+            continue;
+        enum finding finding = objects_compare(b, r, &x->entry, &y->entry);
         if (finding == FINDING_PENDING)
             return false;
-        if (finding == FINDING_OTHER && x->trust == y->trust)
-            x->is_disputed = y->is_disputed = true;
-        else if (finding == FINDING_OTHER)
-            (x->trust < y->trust ? x : y)->trust = TIER_TRUST_REFUTED;
+        if (finding == FINDING_OTHER)
+            conflict_settle(x, y);
     }
     return true;
 }

@@ -1,3 +1,5 @@
+/* Copies an object without its erased records. Nothing is deleted here: the old object stays until
+ * a commit has replaced it by the copy, which is offered only once the store has it. */
 #include "broker/partitions/tier/build.h"
 #include "broker/partitions/tier/cache.h"
 #include "broker/partitions/tier/call.h"
@@ -51,11 +53,14 @@ static void copy_built(struct broker *b, struct work *work)
 {
     struct tier_build *job = (struct tier_build *)work;
     struct tier_rewrite *r = job->rewrite;
-    if (r)
-        r->job = NULL;
-    if (!r) {
+    if (!r) { /* it was cancelled, and has kept its place until now */
         b->partitions.tiering->rewrites_n--;
-    } else if (!job->body) {
+        tier_build_free(work);
+        return;
+    }
+    ASSERT(r->job == job);
+    r->job = NULL;
+    if (!job->body) {
         log_event(LOG_ERROR, "tier", "an object cannot be rewritten for an erasure",
                   LOG_T("why", job->err.msg), LOG_S("topic", r->leader->partition->topic->name),
                   LOG_I("partition", job->partition), LOG_I("offset", job->failed_offset));
@@ -97,10 +102,12 @@ static bool gather(struct tier_asker *a, struct tier_rewrite *r, const struct ti
         int64_t first = max_i64(piece.first, r->first), end = min_i64(piece.end, r->old.end);
         struct tier_cached *c = NULL;
         a->is_ahead = i > r->piece;
-        if (!tier_gaps_include(gaps, first, end) &&
-            tier_cache_get(a, &piece, &r->old, &c) != TIER_FOUND)
+        /* Only a gap may become empty batches. Any other piece is awaited, or the copy would lose
+         * records that are not erased. */
+        bool is_in_gap = tier_gaps_include(gaps, first, end);
+        if (!is_in_gap && tier_cache_get(a, &piece, &r->old, &c) != TIER_FOUND)
             continue;
-        if (i > r->piece)
+        if (i > r->piece) /* an earlier piece has not arrived */
             continue;
         if (c) {
             bytes_add_slice(&r->batches, buf_bytes(c->bytes));
@@ -126,8 +133,9 @@ static void download(struct broker *b, struct tier_rewrite *r, struct slice gaps
     tier_asker_init(&a, b, l->partition);
     a.is_urgent = true; /* readers must not hold up an erasure */
     a.extra = TIER_EXTRA_PIECE;
-    if (tier_source_open(&a.source, &r->old, &footer) != TIER_FOUND ||
-        !gather(&a, r, &footer, gaps))
+    if (tier_source_open(&a.source, &r->old, &footer) != TIER_FOUND)
+        return;
+    if (!gather(&a, r, &footer, gaps))
         return;
     struct tier_build *job =
         tier_build_of_batches(b, l->partition, r->first, r->old.end, &r->batches);
@@ -143,13 +151,13 @@ bool tier_rewrite_step(struct broker *b, struct tier_leader *l, const struct tie
     if (l->erase.rewrite && !tier_name_eq(&l->erase.rewrite->old, &stale->entry))
         tier_rewrite_cancel(b, l);
     struct tier_rewrite *r = l->erase.rewrite;
-    if (!r && b->now_ms < l->erase.again_ms)
-        return false;
-    if (!r && all->rewrites_n >= TIER_REWRITES_MAX) {
-        tier_cache_await(b, l->partition);
-        return false;
-    }
     if (!r) {
+        if (b->now_ms < l->erase.again_ms)
+            return false;
+        if (all->rewrites_n >= TIER_REWRITES_MAX) {
+            tier_cache_await(b, l->partition);
+            return false;
+        }
         r = l->erase.rewrite = MEM_NEW(struct tier_rewrite);
         *r = (struct tier_rewrite){.leader = l,
                                    .old = stale->entry,
@@ -158,6 +166,7 @@ bool tier_rewrite_step(struct broker *b, struct tier_leader *l, const struct tie
         all->rewrites_n++;
     }
     if (r->is_stored) {
+        ASSERT(!r->job && !tier_call_is_pending(&r->put));
         *out = r->with;
         tier_rewrite_cancel(b, l);
         return true;
