@@ -125,7 +125,7 @@ static struct commit_work *commit_items(const struct broker *b, struct request_r
 }
 
 /* librdkafka fails a commit after three attempts within 0.3 s, which a coordinator may need to
- * load. Only a connection's first request waits, so that waiting commits keep their order. */
+ * load. Only a connection's first request waits. */
 static bool commit_awaits_load(struct broker *b, const struct request_row *row)
 {
     const struct wire_offset_commit_request *req = row->request;
@@ -133,6 +133,14 @@ static bool commit_awaits_load(struct broker *b, const struct request_row *row)
     return row->conn && row->conn->first == row && software_is_librdkafka(row->conn) &&
            b->now_ms - row->received_ms < LOAD_WAIT_MS &&
            groups_find(b, req->group_id, true, &c) == WIRE_E_COORDINATOR_LOAD_IN_PROGRESS;
+}
+
+/* Such a commit must not be stored, because the waiting one would then move the offsets back. */
+static bool commit_is_behind_waiting(const struct request_row *row)
+{
+    const struct request_row *first = row->conn ? row->conn->first : row;
+    return first != row && first->header.api_key == WIRE_OFFSET_COMMIT &&
+           first->state == ROW_ACTIVE && !first->work;
 }
 
 static void commit_begin(struct broker *b, struct request_row *row)
@@ -146,6 +154,8 @@ static void commit_begin(struct broker *b, struct request_row *row)
     struct commit_work *work = row->work = commit_items(b, row, refused);
     struct coordinator *c;
     int16_t error = refused ? refused : groups_find(b, req->group_id, true, &c);
+    if (!error && commit_is_behind_waiting(row))
+        error = WIRE_E_COORDINATOR_LOAD_IN_PROGRESS;
     /* A member's commit counts as a heartbeat, because some clients send none while it fails. */
     if (req->generation_id_or_member_epoch >= 0 && conn_is_off_primary(b, row->conn))
         off_primary_note_request(b, row->conn, WIRE_HEARTBEAT);

@@ -1,6 +1,8 @@
 /* Consumer groups over several brokers: what a coordinator has answered, the next one knows. */
 #include "trio.h"
 
+#include "broker/coordinators/groups.h"
+
 #include <stdio.h>
 #include <stdlib.h>
 
@@ -317,10 +319,18 @@ static void test_a_commit_of_librdkafka_waits_for_the_load(void **state)
     t->part[0].partition_epoch++;
     t->refuse_alter = false;
     trio_publish(t);
+    /* A later commit that arrives before the waiting one is stored must not be undone by it. */
     const struct wire_offset_commit_response *r;
+    struct coordinator *loaded;
+    for (int ms = 0; ms < 1000 && groups_find(t->node[2].broker, SLICE_LIT("g"), true, &loaded);
+         ms++)
+        trio_run_ms(t, 1);
+    commit_send(t, c2, "g", 4);
     TRIO_UNTIL(t, 1000, (r = trio_poll(t, c2, WIRE_OFFSET_COMMIT, 8)) != NULL);
     assert_int_equal(commit_error(r), 0);
-    assert_int_equal(committed_wait(t, c2, "g"), 3);
+    TRIO_UNTIL(t, 1000, (r = trio_poll(t, c2, WIRE_OFFSET_COMMIT, 8)) != NULL);
+    int64_t last_stored = commit_error(r) == 0 ? 4 : 3;
+    assert_int_equal(committed_wait(t, c2, "g"), last_stored);
     trio_free(t);
 }
 
