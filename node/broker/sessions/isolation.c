@@ -102,14 +102,17 @@ void isolation_note_fetch(const struct broker *b, struct conn *c, bool is_replic
     isolation_note_reader(b, c);
 }
 
+/* Any leader in this node's view may be down or replaced, so the other replicas take turns. */
 int32_t isolation_diverted_leader(const struct broker *b, const struct conn *c,
                                   const struct view_partition *p)
 {
-    if (p->leader != b->config.node_id || p->replicas_n < 2)
+    if (p->replicas_n < 2)
         return p->leader;
-    int32_t last = p->replicas_n - 1;
+    int32_t self = b->config.node_id, last = p->replicas_n - 1;
+    if (!view_ids_have(p->replicas, p->replicas_n, self))
+        return p->replicas[c->diversion.count % (uint32_t)p->replicas_n];
     int32_t node = p->replicas[c->diversion.count % (uint32_t)last];
-    return node == p->leader ? p->replicas[last] : node;
+    return node == self ? p->replicas[last] : node;
 }
 
 /* ---- Java's client ----
@@ -173,6 +176,8 @@ static void look_at(struct broker *b, struct conn *c)
         begin_waiting(b, c);
         if (c->first->header.api_key == WIRE_FETCH && c->first->state == ROW_ACTIVE)
             c->first->handler->hurry(b, c->first);
+        if (c->closing) /* it was dismissed, and has now had its last response */
+            return;
     }
     if (!may_close || stays_connected(c) || !c->dismiss_ms || b->now_ms < c->dismiss_ms) {
         c->is_dismissed = false;

@@ -157,6 +157,18 @@ static void test_librdkafka_tries_each_replica_and_stays_connected(void **state)
     assert_int_equal(trio_fetch(t, conn, 0, 1)->error_code, 0);
 }
 
+/* The leader in the isolated node's view may have failed since. */
+static void test_librdkafka_is_diverted_from_another_leader(void **state)
+{
+    struct trio *t = *state;
+    trio_elect(t, 0, 2);
+    trio_run_ms(t, SHORT_MS);
+    uint64_t conn = connect_as(t, "librdkafka");
+    isolate(t);
+    assert_int_equal(leader_told(t, conn, true), 2);
+    TRIO_UNTIL(t, 4 * SOON_MS, leader_told(t, conn, true) == 3);
+}
+
 /* Its partitions may all be on the nodes that are down. */
 static void test_librdkafka_may_wait_for_leaders(void **state)
 {
@@ -186,6 +198,7 @@ int main(void)
         CASE(test_nobody_is_sent_away_before_or_after),
         CASE(test_java_cannot_return_at_once),
         CASE(test_librdkafka_tries_each_replica_and_stays_connected),
+        CASE(test_librdkafka_is_diverted_from_another_leader),
         CASE(test_librdkafka_may_wait_for_leaders),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
