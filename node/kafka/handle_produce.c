@@ -205,7 +205,7 @@ static void produce_finish(struct broker *b, struct append *a)
             o->record_errors = writes_record_errors(&row->arena, part);
             o->record_errors_n = part->record_errors_n;
             adapt_rejection(part, o);
-            if (part->is_split)
+            if (part->awaits_split)
                 quotas_expect_again(row->conn, in->partition_data[j].records.n);
             o->repeats = part->repeats;
             o->outcomes = part->outcome;

@@ -444,6 +444,12 @@ bool txn_request_split(struct txn_producers *t, int64_t producer_id,
     return p && txn_splitting_request(&unstored_of(p)->splitting, r, now_ms);
 }
 
+bool txn_is_splitting(const struct txn_producers *t, int64_t producer_id)
+{
+    const struct producer *p = find(t, producer_id);
+    return p && p->unstored && p->unstored->splitting.pending_n > 0;
+}
+
 /* ---- what is stored ---- */
 
 static void store(struct txn_producers *t, struct producer *p, const struct txn_batch *b,

@@ -4,12 +4,13 @@
 #include "base/minmax.h"
 #include "txn/limits.h"
 
+/* A single long pause is an outage or a quota, and no reason to give up the remaining pieces. */
 static void update_delay(struct txn_splitting *s, int64_t now_ms)
 {
     int64_t elapsed_ms = max_i64(now_ms - s->updated_ms, 0);
     s->updated_ms = now_ms;
     if (s->pending_n > 0)
-        s->delay_ms = min_i64(s->delay_ms + elapsed_ms, s->limit_ms);
+        s->delay_ms = min_i64(s->delay_ms + min_i64(elapsed_ms, s->limit_ms / 4), s->limit_ms);
     else
         s->delay_ms = max_i64(s->delay_ms - elapsed_ms, 0);
 }
@@ -46,6 +47,7 @@ bool txn_splitting_request(struct txn_splitting *s, const struct txn_split_reque
     if (times >= TXN_SPLIT_TIMES_MAX || !has_time(s, r))
         return false;
     s->last = r->batch;
+    s->record_bytes = r->size_bytes / r->batch.records_n;
     s->times = (uint8_t)(times + 1);
     if (s->pending_n < r->batch.records_n) /* otherwise it is a piece, and counted already */
         s->pending_n = r->batch.records_n;
@@ -56,5 +58,8 @@ void txn_splitting_finish(struct txn_splitting *s, int32_t records_n, int64_t no
 {
     ASSERT(records_n >= 0);
     update_delay(s, now_ms);
+    /* The client's buffer is limited, so a delay affects only as many bytes after it. */
+    int64_t left_bytes = min_i64(records_n * s->record_bytes, TXN_CLIENT_BUFFER_BYTES);
+    s->delay_ms -= s->delay_ms * left_bytes / TXN_CLIENT_BUFFER_BYTES;
     s->pending_n = records_n < s->pending_n ? s->pending_n - records_n : 0;
 }

@@ -15,6 +15,7 @@ struct txn_split_batch {
 
 struct txn_split_request {
     struct txn_split_batch batch;
+    int32_t size_bytes; /* of the batch */
     int32_t timeout_ms; /* of the Produce request; the client's delivery timeout is no shorter */
     int64_t age_ms;     /* of the batch by its first timestamp; INT64_MAX: unknown */
 };
@@ -23,9 +24,10 @@ struct txn_split_request {
 struct txn_splitting {
     struct txn_split_batch last; /* the batch that the producer was last asked to split, */
     uint8_t times;               /* and how often in a row */
+    int64_t record_bytes;        /* the mean in that batch */
     int32_t pending_n; /* records of split batches that are neither stored nor rejected yet */
-    /* Rises with the clock while records are pending, up to limit_ms, and otherwise falls with it.
-     */
+    /* An estimate of what splitting adds to the wait of a queued record, up to limit_ms. It rises
+     * with the clock while records are pending, and otherwise falls with it. */
     int64_t delay_ms;
     int64_t limit_ms;
     int64_t updated_ms;

@@ -47,7 +47,8 @@ struct produce_part {
     struct batch_span *span; /* span_note.c; NULL: the batch is not traced */
     /* The response. */
     int16_t error;
-    bool is_split; /* the error asks the client to send the records again in smaller batches */
+    bool is_split;     /* the error asks the client to send the records again in smaller batches */
+    bool awaits_split; /* see rejected_awaits_split */
     int64_t base_offset;
     int64_t start_offset;
     int64_t append_time_ms; /* -1: the producer's timestamps were kept */

@@ -41,6 +41,7 @@ void produce_answer(struct broker *b, struct produce_part *part, int16_t error)
         sequence_rejected_in_transaction(b, p, &part->batch);
     if (error) {
         rejected_note(b, p, part);
+        part->awaits_split = rejected_awaits_split(p, part);
         sequence_charge(p, &part->batch, part->append); /* that may have made an entry */
     }
     if (part->gate.question)

@@ -136,10 +136,18 @@ bool rejected_needs_split(const struct broker *b, const struct produce_part *par
     struct txn_split_request request = {
         .batch = {part->append->payer, batch->producer_epoch, batch->base_sequence,
                   batch->records_count},
+        .size_bytes = batch->batch_length,
         .timeout_ms = part->append->timeout_ms,
         .age_ms = age_of(batch, b->time_ms),
     };
     return txn_request_split(part->partition->producers, batch->producer_id, &request, b->now_ms);
+}
+
+bool rejected_awaits_split(const struct partition *p, const struct produce_part *part)
+{
+    return part->append->can_split && is_idempotent_client(part) &&
+           fate_of(part) == TXN_FATE_FAILED &&
+           txn_is_splitting(p->producers, part->batch.producer_id);
 }
 
 /* An idempotent producer has retries, and they cannot change the order of its records. */

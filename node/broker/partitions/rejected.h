@@ -23,6 +23,9 @@ enum rejected_gap rejected_check_gap(const struct broker *b, const struct produc
  * ones can be stored? If so, the request is recorded. */
 bool rejected_needs_split(const struct broker *b, const struct produce_part *part);
 
+/* Will the client send this finished part again because it, or an earlier batch, is split? */
+bool rejected_awaits_split(const struct partition *p, const struct produce_part *part);
+
 /* Is the verdict to be sent in a retriable error first, so that the client writes it to its log?
  * The repetition of the batch then gets false. */
 bool rejected_needs_warning(const struct broker *b, const struct produce_part *part,

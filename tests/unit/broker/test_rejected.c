@@ -366,11 +366,13 @@ static void test_records_that_are_sent_again_count_once_as_usage(void **state)
     int64_t before = c->holder->used[USAGE_BYTES_IN];
     EXPECT(&s, 0, text, SPLIT);
     int64_t once = c->holder->used[USAGE_BYTES_IN] - before;
+    assert_int_not_equal(send_as(&s, PID, RECORDS_MAX, text + 1).error, 0); /* it was in flight */
     EXPECT(&s, 0, text, SPLIT);
     EXPECT(&s, 0, "x", BAD);
     EXPECT(&s, 0, text + 1, 0);
+    EXPECT(&s, RECORDS_MAX - 1, text + 1, 0);
     assert_true(once > RECORDS_MAX);
-    assert_in_range(c->holder->used[USAGE_BYTES_IN] - before, once, once + once / 10);
+    assert_in_range(c->holder->used[USAGE_BYTES_IN] - before, 2 * once, 2 * once + once / 10);
     world_free(s.w);
 }
 

@@ -11,13 +11,14 @@ enum { TIMEOUT_MS = 30000, RECORDS = 100, STEP_MS = 100 };
 
 struct producer_model {
     struct txn_splitting state;
-    int32_t sequence;
+    int32_t sequence, record_bytes;
     int64_t now_ms;
 };
 
 static bool must_split(struct producer_model *p, int32_t records_n, int64_t age_ms)
 {
-    struct txn_split_request r = {{1, 0, p->sequence, records_n}, TIMEOUT_MS, age_ms};
+    struct txn_split_request r = {
+        {1, 0, p->sequence, records_n}, records_n * p->record_bytes, TIMEOUT_MS, age_ms};
     return txn_splitting_request(&p->state, &r, p->now_ms);
 }
 
@@ -62,6 +63,25 @@ static void test_a_producer_without_a_backlog_always_splits(void **state)
     }
 }
 
+/* It reprocesses old records, and splits all the time. But its buffer takes only seconds. */
+static void test_a_producer_with_a_short_queue_always_splits(void **state)
+{
+    struct producer_model p = {.record_bytes = 5000};
+    (void)state;
+    for (int i = 0; i < 10 * TIMEOUT_MS / STEP_MS; i++)
+        assert_true(send_mixed(&p, INT64_MAX, STEP_MS, 0));
+}
+
+static void test_splitting_continues_after_an_outage(void **state)
+{
+    struct producer_model p = {0};
+    (void)state;
+    assert_true(must_split(&p, RECORDS, 0));
+    p.now_ms += TIMEOUT_MS;
+    finish(&p, RECORDS / 2);
+    assert_true(must_split(&p, RECORDS / 2, TIMEOUT_MS));
+}
+
 static void test_one_long_batch_is_given_up_and_the_producer_recovers(void **state)
 {
     struct producer_model p = {0};
@@ -82,7 +102,7 @@ static void test_one_long_batch_is_given_up_and_the_producer_recovers(void **sta
 static void test_repetitions_count_on_one_connection(void **state)
 {
     struct txn_splitting s = {0};
-    struct txn_split_request r = {{1, 0, 0, 2}, TIMEOUT_MS, 0};
+    struct txn_split_request r = {{1, 0, 0, 2}, 100, TIMEOUT_MS, 0};
     (void)state;
     for (; r.batch.conn <= 2; r.batch.conn++) {
         assert_true(txn_splitting_request(&s, &r, 0));
@@ -98,7 +118,7 @@ static void test_any_timeout_is_handled(void **state)
     (void)state;
     for (size_t i = 0; i < sizeof timeouts_ms / sizeof *timeouts_ms; i++) {
         struct txn_splitting s = {0};
-        struct txn_split_request r = {{1, 0, 0, INT32_MAX}, timeouts_ms[i], 0};
+        struct txn_split_request r = {{1, 0, 0, INT32_MAX}, INT32_MAX, timeouts_ms[i], 0};
         assert_int_equal(txn_splitting_request(&s, &r, 1), timeouts_ms[i] > 0);
     }
 }
@@ -108,6 +128,8 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_a_backlog_takes_half_the_timeout_and_twice_its_own_time),
         cmocka_unit_test(test_a_producer_without_a_backlog_always_splits),
+        cmocka_unit_test(test_a_producer_with_a_short_queue_always_splits),
+        cmocka_unit_test(test_splitting_continues_after_an_outage),
         cmocka_unit_test(test_one_long_batch_is_given_up_and_the_producer_recovers),
         cmocka_unit_test(test_repetitions_count_on_one_connection),
         cmocka_unit_test(test_any_timeout_is_handled),
