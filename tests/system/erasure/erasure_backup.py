@@ -102,7 +102,7 @@ def test_an_older_backup_brings_nothing_back():
         send(n, "shop.people", "ada")  # she returns
         backup(n, place / "new")
         listed = place / "new/erasures.json"
-        assert "ada" not in re.sub("[0-9a-f]{32,}", "", pathlib.Path(listed).read_text())  # random digits can spell it
+        assert "ada" not in re.sub("[0-9A-Za-z_-]{22,}", "", pathlib.Path(listed).read_text())  # random hex or base64 can spell it
 
         def check(restored):
             assert people(restored, "shop.people") == [(1, "bob"), (2, "cy")]
