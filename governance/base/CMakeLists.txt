@@ -9,6 +9,6 @@ add_custom_command(
 
 writ_room(NAME base PURE SOURCES check.c mem.c slice.c buf.c bytes.c err.c arena.c map.c codec.c
           utf8.c quantity.c crc32c.c log.c decimal.c json.c json_names.c json_value.c json_equal.c json_canonical.c
-          json_write.c field_path.c http_message.c ip.c mask_id.c metrics.c neutral.c omissions.c phrases.c problem.c shell_word.c uri.c uri_secrets.c yaml_scalar.c yaml_write.c version.c ${tables})
+          json_write.c field_path.c generation.c http_message.c ip.c mask_id.c metrics.c neutral.c omissions.c phrases.c problem.c shell_word.c uri.c uri_secrets.c yaml_scalar.c yaml_write.c version.c ${tables})
 set_source_files_properties(version.c PROPERTIES COMPILE_DEFINITIONS WRIT_VERSION="${PROJECT_VERSION}")
 target_include_directories(writ_base PRIVATE ${CMAKE_CURRENT_BINARY_DIR}/generated)

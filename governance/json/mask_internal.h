@@ -69,6 +69,7 @@ bool trial_put_scalar(struct value_trial *t, const struct applied *rules, uint8_
 struct sample_wish {
     uint32_t attempt, variant;
     uint64_t length; /* in code points, which repetitions try to reach */
+    uint64_t seed;   /* not 0: repetitions and characters are random */
 };
 int64_t regex_sample(struct slice pattern, struct sample_wish wish, pcre2_match_data *match,
                      pcre2_match_context *context, struct bytes *out);

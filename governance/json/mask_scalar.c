@@ -178,7 +178,7 @@ static bool put_matching(struct string_trial *s, struct slice neutral, uint32_t 
     bool is_found = false;
     for (uint32_t attempt = 0; attempt < FILL_ATTEMPTS && !is_found && t->steps >= 0; attempt++) {
         /* Assertions often demand several kinds of character, and those need room. */
-        struct sample_wish wish = {attempt, variant, attempt == FILL_ATTEMPTS - 1 ? 12 : 0};
+        struct sample_wish wish = {attempt, variant, attempt == FILL_ATTEMPTS - 1 ? 12 : 0, 0};
         wish.length = s->length > wish.length ? s->length : wish.length;
         bytes_clear(&all);
         for (const struct applied *a = s->rules; a && !is_found; a = a->next) {

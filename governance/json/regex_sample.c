@@ -1,6 +1,7 @@
 /* Makes a text from a regular expression that has been compiled. It ignores assertions and back
  * references, so the caller validates the result. */
 #include "base/codec.h"
+#include "base/random.h"
 #include "json/mask_internal.h"
 
 enum {
@@ -8,6 +9,7 @@ enum {
     SAMPLE_BYTES_MAX = 64 * 1024,
     SAMPLE_CLASS_STEPS = 50, /* for compiling one class */
     SAMPLE_CHOICES_MAX = 96,
+    SAMPLE_RANDOM_REPETITIONS_MAX = 256,
 };
 
 struct sampler {
@@ -16,6 +18,7 @@ struct sampler {
     uint64_t missing;  /* repetitions that may still be added */
     uint32_t variant;  /* what the characters so far have not expressed of it */
     uint32_t position; /* of the character, for attempts that mix them */
+    uint64_t random;   /* if the wish has a seed */
     pcre2_match_data *match;
     pcre2_match_context *context;
     struct bytes *out;
@@ -102,6 +105,8 @@ static void put_characters(struct sampler *s, struct slice atom, uint64_t n)
         }
         /* Attempts 2 and 3 avoid a leading zero. Later ones mix the kinds of character. */
         uint32_t shift = s->wish.attempt > 3 ? s->position++ : s->wish.attempt > 1;
+        if (s->wish.seed)
+            shift = (uint32_t)random_below(&s->random, choices_n);
         bytes_add_u8(s->out, choice[(shift + s->variant) % choices_n]);
         s->variant /= choices_n;
     }
@@ -138,6 +143,10 @@ static uint64_t read_repetitions(struct sampler *s)
     s->p += s->p < s->end && *s->p == '?';
     uint64_t room = most > least ? most - least : 0, more = s->missing < room ? s->missing : room;
     s->missing -= more;
+    if (s->wish.seed && more == 0) {
+        bool is_longest = room <= SAMPLE_RANDOM_REPETITIONS_MAX && random_below(&s->random, 4) == 0;
+        more = is_longest ? room : random_below(&s->random, (room < 3 ? room : 3) + 1);
+    }
     return least + more;
 }
 
@@ -183,7 +192,21 @@ static void put_sequence(struct sampler *s, int depth)
     }
 }
 
-/* Odd attempts take the last alternative, and others the first. */
+/* Odd attempts take the last alternative, and others the first. With a seed, even attempts take
+ * each in turn, and odd ones any. */
+static uint64_t choose_alternative(struct sampler *s, struct slice body)
+{
+    uint64_t n = 1;
+    if (!s->wish.seed && s->wish.attempt % 2 == 0)
+        return 0;
+    for (const uint8_t *p = body.p; p < slice_end(body); p = after_atom(p, slice_end(body)))
+        n += *p == '|';
+    if (!s->wish.seed)
+        return n - 1;
+    s->work += (int64_t)body.n / 64;
+    return s->wish.attempt % 2 ? random_below(&s->random, n) : s->wish.attempt / 2 % n;
+}
+
 static void put_alternatives(struct sampler *s, struct slice body, int depth)
 {
     const uint8_t *resume = s->p, *end = s->end;
@@ -192,9 +215,9 @@ static void put_alternatives(struct sampler *s, struct slice body, int depth)
         return;
     s->p = body.p;
     s->end = slice_end(body);
-    for (const uint8_t *p = body.p; s->wish.attempt % 2 && p < s->end; p = after_atom(p, s->end))
-        if (*p == '|')
-            s->p = p + 1;
+    for (uint64_t skipped = choose_alternative(s, body); skipped > 0;
+         s->p = after_atom(s->p, s->end))
+        skipped -= *s->p == '|';
     put_sequence(s, depth);
     s->p = resume;
     s->end = end;
@@ -205,6 +228,7 @@ int64_t regex_sample(struct slice pattern, struct sample_wish wish, pcre2_match_
 {
     struct sampler s = {.wish = wish,
                         .variant = wish.variant,
+                        .random = wish.seed,
                         .match = match,
                         .context = context,
                         .out = out,
