@@ -9,9 +9,10 @@
 
 #include <stdlib.h>
 
+/* Equal classes are never verified, so differences in two small arguments must not cancel out. */
 static uint64_t mix(uint64_t h, uint64_t v)
 {
-    return json_hash_mix(h + 0x9e3779b97f4a7c15u, v);
+    return json_hash_mix(json_hash_mix(h, 0x9e3779b97f4a7c15u), v);
 }
 
 static uint64_t class_at(const uint64_t *classes, uint32_t rule)
@@ -24,17 +25,51 @@ static uint64_t text_class(struct slice s)
     return hash_bytes(s, 1);
 }
 
-static uint64_t values_class(const struct rule_values *values, uint64_t kind)
+static uint64_t decimal_class(const struct decimal *d)
 {
-    uint64_t sum = 0;
+    if (d->huge)
+        return text_class(d->text);
+    uint64_t h = d->n == 0 ? 1 : mix(d->negative, (uint64_t)d->exponent);
+    for (uint32_t i = 0; i < d->n; i++)
+        h = mix(h, decimal_digit(d, i));
+    return h;
+}
+
+/* The validator's hashes of values (hash.c) collide too easily. The parser limits the depth. */
+static uint64_t value_class(const struct json_doc *doc, uint32_t node, struct bytes *text)
+{
+    enum json_type type = json_type(doc, node);
+    uint32_t end = doc->node[node].next;
+    uint64_t h = 0;
+    if (type == JSON_STRING) {
+        h = text_class(node_string(doc, node, text));
+    } else if (type == JSON_NUMBER) {
+        struct decimal d = decimal_of(json_raw(doc, node));
+        h = decimal_class(&d);
+    } else if (type == JSON_ARRAY) {
+        for (uint32_t i = node + 1; i < end; i = doc->node[i].next)
+            h = mix(h, value_class(doc, i, text));
+    } else if (type == JSON_OBJECT) {
+        for (uint32_t i = node + 1; i < end; i = doc->node[i + 1].next) {
+            uint64_t name = text_class(node_string(doc, i, text));
+            h += mix(name, value_class(doc, i + 1, text));
+        }
+    }
+    return mix(type, h);
+}
+
+static uint64_t values_class(const struct json_program *p, const struct rule_values *values,
+                             struct bytes *text)
+{
+    uint64_t sum = values != NULL;
     for (uint32_t i = 0; values && i < values->n; i++)
-        sum += mix(kind, values->list[i].hash);
-    return values ? mix(sum, kind) : 0;
+        sum += value_class(&p->constants, values->list[i].node, text);
+    return sum;
 }
 
 static uint64_t bound_class(const struct bound *b)
 {
-    return b->present ? decimal_hash(&b->value) | 1 : 0;
+    return b->present ? decimal_class(&b->value) : 0;
 }
 
 static uint64_t number_class(const struct rule_number *n)
@@ -44,7 +79,7 @@ static uint64_t number_class(const struct rule_number *n)
     uint64_t h = mix(bound_class(&n->minimum), bound_class(&n->maximum));
     h = mix(h, bound_class(&n->exclusive_minimum));
     h = mix(h, bound_class(&n->exclusive_maximum));
-    return mix(h, n->has_divisor ? decimal_hash(&n->divisor) | 1 : 0);
+    return mix(h, n->has_divisor ? decimal_class(&n->divisor) : 0);
 }
 
 static uint64_t string_class(const struct rule_string *s)
@@ -111,17 +146,23 @@ uint64_t op_class(const uint64_t *c, const struct rule_op *op)
     return op->kind == OP_DEPENDENT ? mix(h, text_class(op->name)) : h;
 }
 
-static uint64_t rule_class(const uint64_t *c, const struct rule *r)
+/* The class of the keywords that use no other rules, which is the same in each round. */
+static uint64_t leaf_class(const struct json_program *p, const struct rule *r, struct bytes *text)
+{
+    uint64_t h = mix(types_of(r->types), r->draft4_integer && (r->types & TYPE_INTEGER));
+    h = mix(h, values_class(p, r->values, text));
+    h = mix(h, values_class(p, r->constant, text));
+    return mix(mix(h, number_class(r->number)), string_class(r->string));
+}
+
+static uint64_t rule_class(const uint64_t *c, const struct rule *r, uint64_t leaf)
 {
     uint64_t ops = 0;
     if (r->never)
         return 13;
     for (uint32_t i = 0; i < r->ops_n; i++)
         ops += mix(17, op_class(c, &r->ops[i]));
-    uint64_t h = mix(types_of(r->types), r->draft4_integer && (r->types & TYPE_INTEGER));
-    h = mix(h, values_class(r->values, 19) + values_class(r->constant, 23));
-    h = mix(mix(h, number_class(r->number)), string_class(r->string));
-    return mix(mix(mix(h, array_class(c, r->array)), object_class(c, r->object)), ops);
+    return mix(mix(mix(leaf, array_class(c, r->array)), object_class(c, r->object)), ops);
 }
 
 static uint32_t count_classes(const uint64_t *classes, uint32_t n, uint64_t *sorted)
@@ -147,14 +188,27 @@ static int64_t round_price(const struct json_program *p)
     return price;
 }
 
-static void next_round(const struct side side[2], const uint64_t *now, uint64_t *next)
+/* The caller frees the result. */
+static uint64_t *leaf_classes(const struct side side[2], uint32_t n)
+{
+    uint64_t *leaves = mem_zalloc(n, sizeof *leaves), *next = leaves;
+    struct bytes text = {0};
+    for (int k = 0; k < 2; k++)
+        for (uint32_t i = 0; i < side[k].program->rules_n; i++)
+            *next++ = leaf_class(side[k].program, &side[k].program->rules[i], &text);
+    bytes_free(&text);
+    return leaves;
+}
+
+static void next_round(const struct side side[2], const uint64_t *leaves, const uint64_t *now,
+                       uint64_t *next)
 {
     uint32_t at = 0;
     for (int k = 0; k < 2; k++) {
         const struct json_program *p = side[k].program;
         const uint64_t *classes = now + at;
-        for (uint32_t i = 0; i < p->rules_n; i++)
-            next[at++] = rule_class(classes, &p->rules[i]);
+        for (uint32_t i = 0; i < p->rules_n; i++, at++)
+            next[at] = rule_class(classes, &p->rules[i], leaves[at]);
     }
 }
 
@@ -164,13 +218,13 @@ bool rule_classes(struct side side[2])
 {
     uint32_t n = side[0].program->rules_n + side[1].program->rules_n, before = 0, different = 1;
     uint64_t *now = mem_zalloc(n, sizeof *now), *next = mem_zalloc(n, sizeof *next);
-    uint64_t *sorted = mem_zalloc(n, sizeof *sorted);
+    uint64_t *sorted = mem_zalloc(n, sizeof *sorted), *leaves = leaf_classes(side, n);
     int64_t price = round_price(side[0].program) + round_price(side[1].program);
     int64_t steps = JSON_COMPARE_CLASS_STEPS;
     for (uint32_t rounds = 1; different > before && steps >= 0; rounds *= 2) {
         before = different;
         for (uint32_t i = 0; i < rounds && steps >= 0; i++, steps -= price) {
-            next_round(side, now, next);
+            next_round(side, leaves, now, next);
             uint64_t *swap = now;
             now = next;
             next = swap;
@@ -179,6 +233,7 @@ bool rule_classes(struct side side[2])
     }
     mem_free(next);
     mem_free(sorted);
+    mem_free(leaves);
     side[0].classes = now;
     side[1].classes = now + side[0].program->rules_n;
     return steps >= 0;

@@ -18,12 +18,16 @@ struct goal {
 static struct goal goal_of(const struct compare *v, const struct facts *f, uint64_t rule)
 {
     struct goal g = {.rule = rule, .types = f->types, .strict = v->strict};
+    g.types |= (uint32_t)f->tried_types << 8;
+    g.facts = f->present.p ? hash_bytes(f->present, 0) : 0;
     for (uint32_t i = 0; i < f->is_n; i++)
-        g.facts += json_hash_mix(class_of(v, f->is[i]), 1);
+        g.facts += json_hash_mix(class_of(v, f->is[i]), f->is[i].side == WRITER ? 1 : 4);
+    for (uint32_t i = 0; i < f->maybe_n; i++)
+        g.facts += json_hash_mix(class_of(v, f->maybe[i]), 5);
     for (uint32_t i = 0; i < f->isnt_n; i++)
         g.facts += json_hash_mix(class_of(v, f->isnt[i]), 2);
     for (uint32_t i = 0; i < f->done_n; i++)
-        g.facts += json_hash_mix((uintptr_t)f->done[i], 3);
+        g.facts += json_hash_mix(json_hash_mix((uintptr_t)f->done[i], 3), f->taken[i].rule);
     return g;
 }
 
@@ -42,88 +46,6 @@ static bool has_op(const struct compare *v, const struct facts *f, uint64_t clas
                 return true;
     }
     return false;
-}
-
-static bool excludes(struct compare *v, const struct facts *f, struct part r)
-{
-    if (facts_have_denied(v, f, r))
-        return true;
-    struct facts *both = facts_new(v, f);
-    facts_add(v, both, r);
-    bool ok = is_impossible(v, both);
-    facts_done(v, both);
-    return ok;
-}
-
-/* oneOf: one branch accepts all the values, so check that the others accept none of them. */
-static bool is_only(struct compare *v, const struct facts *f, uint32_t side,
-                    const struct rule_op *op, uint32_t branch)
-{
-    for (uint32_t i = 0; i < op->branches_n; i++)
-        if (i != branch && !excludes(v, f, (struct part){side, op->branches[i]}))
-            return false;
-    return true;
-}
-
-static bool union_meets(struct compare *v, const struct facts *f, struct part r,
-                        const struct rule_op *op)
-{
-    const char *keyword = op->kind == OP_ONE ? "oneOf" : "anyOf";
-    struct schema_conflicts *found = v->found;
-    uint32_t candidate = 0, candidates = 0;
-    bool overlap = false;
-    v->found = NULL;
-    for (uint32_t i = 0; i < op->branches_n && !v->over; i++) {
-        struct part b = {r.side, op->branches[i]};
-        if (fits(v, f, b)) {
-            if (op->kind == OP_ANY || is_only(v, f, r.side, op, i)) {
-                v->found = found;
-                return true;
-            }
-            overlap = true;
-        }
-        if (found && !excludes(v, f, b)) {
-            candidate = i;
-            candidates++;
-        }
-    }
-    v->found = found;
-    if (overlap)
-        return conflict(v, f, r, keyword, "may match a writer's value with two branches");
-    if (candidates == 1)
-        return fits(v, f, (struct part){r.side, op->branches[candidate]});
-    return conflict(v, f, r, keyword,
-                    candidates == 0
-                        ? "has no branch that accepts the writer's values"
-                        : "has no branch that is certain to accept all of the writer's values");
-}
-
-static bool if_meets(struct compare *v, const struct facts *f, struct part r,
-                     const struct rule_op *op)
-{
-    struct facts *yes = facts_new(v, f), *no = facts_new(v, f);
-    facts_add(v, yes, (struct part){r.side, op->rule});
-    facts_deny(v, no, (struct part){r.side, op->rule});
-    bool ok = op->then_rule == RULE_NONE || fits(v, yes, (struct part){r.side, op->then_rule});
-    if (op->else_rule != RULE_NONE && (ok || v->found))
-        ok = fits(v, no, (struct part){r.side, op->else_rule}) && ok;
-    facts_done(v, no);
-    facts_done(v, yes);
-    return ok;
-}
-
-static bool choice_meets(struct compare *v, const struct facts *f, struct part r,
-                         const struct rule_op *op)
-{
-    struct part p = {r.side, op->rule};
-    if (op->kind == OP_ANY || op->kind == OP_ONE)
-        return union_meets(v, f, r, op);
-    if (op->kind == OP_IF)
-        return if_meets(v, f, r, op);
-    if (op->kind == OP_DEPENDENT)
-        return !may_have(v, f, op->name) || fits(v, f, p);
-    return excludes(v, f, p) ||
-           conflict(v, f, r, "not", "may reject a value that the writer allows");
 }
 
 static bool op_meets(struct compare *v, const struct facts *f, struct part r,
@@ -194,6 +116,8 @@ static bool meets(struct compare *v, const struct facts *f, struct part r)
     struct few few;
     if (facts_few(v, f, &few))
         return few_meet(v, f, r, &few);
+    if ((rule->constant || rule->values) && range_fits(v, f, r))
+        return true;
     if (rule->never)
         return conflict(v, f, r, NULL, "accepts nothing, but the writer allows values");
     bool ok = types_meet(v, f, r);
@@ -251,15 +175,20 @@ static bool each_type_impossible(struct compare *v, const struct facts *f)
     return never;
 }
 
-/* Do the facts imply one of the rules in `isnt`? */
+/* Do the facts imply one of the rules in `isnt`? A failed attempt asks the same of the remaining
+ * rules, which would try each subset of them unless it is marked as tried. */
 static bool contradicts(struct compare *v, const struct facts *f)
 {
+    if ((f->types & ~f->tried_types) == 0)
+        return false;
     struct facts *rest = facts_new(v, f);
     bool never = false;
     for (uint32_t i = 0; i < f->isnt_n && !never; i++) {
-        *rest = *f;
+        facts_copy(rest, f);
         rest->isnt[i] = rest->isnt[--rest->isnt_n];
-        never = fits(v, rest, f->isnt[i]);
+        rest->tried_types = f->types;
+        never =
+            discriminate(v, f, f->isnt[i]) != DISCRIMINATORS_EXCLUDE && fits(v, rest, f->isnt[i]);
     }
     facts_done(v, rest);
     return never;
@@ -274,6 +203,10 @@ bool is_impossible(struct compare *v, const struct facts *f)
         return false;
     if (facts_few(v, f, &few))
         return few_impossible(v, f, &few);
+    struct goal g = goal_of(v, f, 0);
+    struct slice key = slice_of(&g, sizeof g);
+    if (f->isnt_n > 0 && map_get(&v->known, key))
+        return false;
     struct schema_conflicts *found = v->found;
     bool strict = v->strict, must = v->must;
     v->depth++;
@@ -283,6 +216,8 @@ bool is_impossible(struct compare *v, const struct facts *f)
     bool never = f->types & (f->types - 1) ? each_type_impossible(v, f)
                                            : f->types == TYPE_OBJECT && object_impossible(v, f);
     never = never || contradicts(v, f);
+    if (!never && f->isnt_n > 0)
+        map_put(&v->known, key, state_of(FAILS, 0, 0));
     v->found = found;
     v->strict = strict;
     v->must = must;
@@ -294,6 +229,8 @@ bool is_impossible(struct compare *v, const struct facts *f)
 static bool add_case(struct compare *v, uint32_t side, const struct rule_op *op, uint32_t i,
                      struct facts *f)
 {
+    f->done[f->done_n] = op;
+    f->taken[f->done_n++] = (struct part){side, i < op->branches_n ? op->branches[i] : RULE_NONE};
     if (op->kind == OP_IF) {
         uint32_t next = i == 0 ? op->then_rule : op->else_rule;
         if (i == 0)
@@ -304,7 +241,7 @@ static bool add_case(struct compare *v, uint32_t side, const struct rule_op *op,
             facts_add(v, f, (struct part){side, next});
         return i < 2;
     }
-    if (i >= op->branches_n)
+    if (i >= op->branches_n || !compare_charge(v, op->branches_n / 16))
         return false;
     facts_add(v, f, (struct part){side, op->branches[i]});
     for (uint32_t k = 0; op->kind == OP_ONE && k < op->branches_n; k++)
@@ -318,7 +255,7 @@ static bool is_choice(const struct facts *f, const struct rule_op *op)
     for (uint32_t i = 0; i < f->done_n; i++)
         if (f->done[i] == op)
             return false;
-    return op->kind == OP_ANY || op->kind == OP_ONE || op->kind == OP_IF;
+    return op->branches_n > 1 || op->kind == OP_IF;
 }
 
 static bool case_fits(struct compare *v, const struct facts *f, struct part r, uint32_t side,
@@ -327,8 +264,7 @@ static bool case_fits(struct compare *v, const struct facts *f, struct part r, u
     struct facts *next = facts_new(v, f);
     bool ok = true;
     for (uint32_t i = 0; (ok || v->found) && !v->over; i++) {
-        *next = *f;
-        next->done[next->done_n++] = op;
+        facts_copy(next, f);
         if (!add_case(v, side, op, i, next))
             break;
         ok = fits(v, next, r) && ok;
@@ -351,14 +287,31 @@ static bool each_type_fits(struct compare *v, const struct facts *f, struct part
     return ok;
 }
 
+/* Many conditions are usually independent, and trying all their combinations would use up the
+ * steps before a conflict is found. */
+static bool may_split_condition(const struct compare *v, const struct facts *f)
+{
+    enum { COMBINED_CONDITIONS_MAX = 6 };
+    uint32_t conditions = 0;
+    bool has_split = false;
+    for (uint32_t i = 0; i < f->done_n; i++)
+        has_split |= f->done[i]->kind == OP_IF;
+    for (uint32_t i = 0; has_split && i < f->is_n; i++)
+        for (uint32_t k = 0; k < rule_at(v, f->is[i])->ops_n; k++)
+            conditions += rule_at(v, f->is[i])->ops[k].kind == OP_IF;
+    return !v->is_exact || conditions <= COMBINED_CONDITIONS_MAX;
+}
+
 /* Splits the proof into the cases that the writer distinguishes: union branches, conditions and
  * types. */
 static bool fits_by_cases(struct compare *v, const struct facts *f, struct part r)
 {
+    bool splits_conditions = may_split_condition(v, f);
     for (uint32_t i = 0; i < f->is_n && f->done_n < FACTS_CASES_MAX; i++) {
         const struct rule *rule = rule_at(v, f->is[i]);
         for (uint32_t k = 0; k < rule->ops_n && !v->over; k++)
-            if (is_choice(f, &rule->ops[k]) && case_fits(v, f, r, f->is[i].side, &rule->ops[k]))
+            if (is_choice(f, &rule->ops[k]) && (splits_conditions || rule->ops[k].kind != OP_IF) &&
+                case_fits(v, f, r, f->is[i].side, &rule->ops[k]))
                 return true;
     }
     return !v->over && rule_at(v, r)->ops_n > 0 && each_type_fits(v, f, r);
@@ -436,7 +389,9 @@ static bool wait(struct compare *v, const struct facts *f, struct part r)
     struct goal g = goal_of(v, f, class_of(v, r) + r.rule);
     if (map_put(&v->told, slice_of(&g, sizeof g), v) == NULL && compare_charge(v, 60)) {
         MEM_ROOM(v->waiting, v->waiting_n, v->waiting_cap, 16);
-        v->waiting[v->waiting_n++] = (struct waiting){*f, r};
+        size_t size_bytes = facts_size_bytes(f);
+        const void *copy = memcpy(arena_alloc(&v->arena, size_bytes), f, size_bytes);
+        v->waiting[v->waiting_n++] = (struct waiting){copy, size_bytes, r};
     }
     return !v->over;
 }
@@ -445,7 +400,7 @@ bool fits(struct compare *v, const struct facts *f, struct part r)
 {
     if (f->types == 0 || facts_have(v, f, r))
         return true;
-    if (!compare_charge(v, 2 + f->is_n))
+    if (!compare_charge(v, 2 + f->is_n + f->maybe_n))
         return false;
     return v->must ? wait(v, f, r) : fits_nested(v, f, r);
 }
@@ -455,6 +410,20 @@ bool child_fits(struct compare *v, const struct facts *f, struct part r)
     v->level++;
     bool ok = fits(v, f, r);
     v->level--;
+    return ok;
+}
+
+bool is_provable(struct compare *v, const struct facts *f, struct part r, bool strict)
+{
+    struct schema_conflicts *found = v->found;
+    bool must = v->must, was_strict = v->strict;
+    v->found = NULL;
+    v->strict = strict;
+    v->must = false;
+    bool ok = fits(v, f, r);
+    v->must = must;
+    v->strict = was_strict;
+    v->found = found;
     return ok;
 }
 
@@ -480,7 +449,7 @@ static bool fits_all(struct compare *v, const struct facts *f, struct part root)
     fits(v, f, root);
     for (uint32_t i = 0; i < v->waiting_n && (ok || v->found) && !v->over; i++) {
         struct part r = v->waiting[i].rule;
-        *at = v->waiting[i].facts; /* copy: the list may be reallocated */
+        memcpy(at, v->waiting[i].facts, v->waiting[i].size_bytes);
         v->must = is_plain(v, at, r);
         ok = (v->must ? meets(v, at, r) : fits_nested(v, at, r)) && ok;
     }
@@ -503,18 +472,28 @@ void compare_end(struct compare *v)
     mem_free(v->side[0].classes);
     map_free(&v->known);
     map_free(&v->told);
+    map_free(&v->branches);
+    arena_free(&v->arena);
     bytes_free(&v->text);
     json_scratch_free(v->scratch);
 }
 
-static bool takes(const struct json_program *reader, const struct json_program *writer, bool strict,
-                  struct schema_conflicts *found, bool *untyped)
+/* Which members a writer is taken to send. */
+enum members_sent {
+    SENDS_ANY,      /* all that its schema allows */
+    SENDS_DECLARED, /* see declared.c */
+    SENDS_COVERED,  /* those that the rules cover which certainly apply, as in release 0.6.0 */
+};
+
+static bool takes(const struct json_program *reader, const struct json_program *writer,
+                  enum members_sent members, struct schema_conflicts *found, bool *untyped)
 {
     struct compare v = {.side = {{.program = reader}, {.program = writer}},
                         .scratch = json_scratch_new(),
                         .steps = JSON_COMPARE_STEPS,
                         .assumed = UINT32_MAX,
-                        .strict = strict,
+                        .strict = members == SENDS_ANY,
+                        .is_exact = members == SENDS_DECLARED,
                         .found = found};
     struct part root = {READER, reader->root};
     struct facts f = {.types = TYPE_ANY};
@@ -536,7 +515,17 @@ bool json_program_takes(const struct json_program *reader, const struct json_pro
                         bool strict, struct schema_conflicts *found)
 {
     bool untyped;
-    return takes(reader, writer, strict, found, &untyped);
+    if (strict)
+        return takes(reader, writer, SENDS_ANY, found, &untyped);
+    return takes(reader, writer, SENDS_COVERED, NULL, &untyped) ||
+           json_program_takes_declared(reader, writer, found);
+}
+
+bool json_program_takes_declared(const struct json_program *reader,
+                                 const struct json_program *writer, struct schema_conflicts *found)
+{
+    bool untyped;
+    return takes(reader, writer, SENDS_DECLARED, found, &untyped);
 }
 
 /* Has the writer nothing in place of the reader's list of values or branches? */
@@ -555,7 +544,8 @@ bool json_program_leaves_open(const struct json_program *newer, const struct jso
     struct schema_conflicts found = {.item = mem_zalloc(CONFLICTS_MAX, sizeof *found.item),
                                      .cap = CONFLICTS_MAX};
     bool untyped = false;
-    bool open = !takes(older, newer, true, &found, &untyped) && (untyped || found.n > found.cap);
+    bool open =
+        !takes(older, newer, SENDS_ANY, &found, &untyped) && (untyped || found.n > found.cap);
     for (size_t i = 0; i < found.n && i < found.cap; i++)
         open |= lacks_choices(&found.item[i]);
     mem_free(found.item);

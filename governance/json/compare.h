@@ -8,6 +8,8 @@
 #include "base/map.h"
 #include "json/run.h"
 
+#include <stddef.h>
+
 enum { READER, WRITER };
 
 struct side {
@@ -20,29 +22,50 @@ struct part {
     uint32_t side, rule;
 };
 
-enum { FACTS_IS_MAX = 40, FACTS_ISNT_MAX = 16, FACTS_CASES_MAX = 3 };
+enum { FACTS_IS_MAX = 160, FACTS_ISNT_MAX = 16, FACTS_CASES_MAX = 3 };
 
 /* Describes a value that is valid under every rule in `is` and under none in `isnt`. Facts that
  * do not fit are dropped, which only means that less is known. */
 struct facts {
-    struct part is[FACTS_IS_MAX], isnt[FACTS_ISNT_MAX];
+    struct part isnt[FACTS_ISNT_MAX];
     const struct rule_op *done[FACTS_CASES_MAX]; /* operations already split into cases */
+    struct part taken[FACTS_CASES_MAX];          /* for a union in `done`: this case's branch */
+    /* Rules of the writer that apply to some of these values, and so may declare members. The
+     * comparison's arena owns them. */
+    const struct part *maybe;
+    uint32_t maybe_n;
+    struct slice present; /* a member that the value has, or SLICE_NULL */
     uint8_t is_n, isnt_n, done_n;
-    uint8_t types; /* possible types; TYPE_NUMBER: a non-integer */
+    uint8_t types;       /* possible types; TYPE_NUMBER: a non-integer */
+    uint8_t tried_types; /* for these, a contradiction with `isnt` is already being sought */
+    struct part is[FACTS_IS_MAX]; /* last, so that a copy can omit the unused ones */
 };
+
+static inline size_t facts_size_bytes(const struct facts *f)
+{
+    return offsetof(struct facts, is) + (f->is_n * sizeof *f->is);
+}
+
+static inline void facts_copy(struct facts *to, const struct facts *from)
+{
+    memcpy(to, from, facts_size_bytes(from));
+}
 
 /* A goal that must hold for the comparison to succeed. It is queued instead of being proved
  * recursively. */
 struct waiting {
-    struct facts facts;
+    const void *facts; /* the used part of a struct facts, in the comparison's arena */
+    size_t size_bytes;
     struct part rule;
 };
 
 struct compare {
     struct side side[2];
     struct json_scratch_run *scratch;
-    struct map known; /* goals that were settled, or are being settled */
-    struct map told;  /* goals whose conflicts were reported */
+    struct map known;    /* goals that were settled, or are being settled */
+    struct map told;     /* goals whose conflicts were reported */
+    struct map branches; /* how many branches of a oneOf have a class */
+    struct arena arena;
     struct bytes text;
     struct schema_problem problem;
     struct waiting *waiting;
@@ -51,13 +74,14 @@ struct compare {
     uint32_t spare_n, spare_cap;
     int64_t steps;
     uint32_t depth;
-    uint32_t level;                 /* nesting depth within the value */
-    uint32_t assumed;               /* the outermost goal that was assumed to hold */
-    bool strict;                    /* also consider names that no rule mentions */
-    bool must;                      /* the current goal is required to hold */
-    bool over;                      /* the work limit was exceeded */
-    bool deep;                      /* the nesting limit was exceeded */
-    bool untyped;                   /* in some conflict, the writer allows every type */
+    uint32_t level;   /* nesting depth within the value */
+    uint32_t assumed; /* the outermost goal that was assumed to hold */
+    bool strict;      /* also consider names that no rule mentions */
+    bool is_exact;    /* otherwise branches declare no members unless they are split into cases */
+    bool must;        /* the current goal is required to hold */
+    bool over;        /* the work limit was exceeded */
+    bool deep;        /* the nesting limit was exceeded */
+    bool untyped;     /* in some conflict, the writer allows every type */
     struct schema_conflicts *found; /* NULL: do not collect conflicts */
 };
 
@@ -90,14 +114,22 @@ uint8_t types_of(uint8_t types); /* a rule's types; number implies integer */
 void facts_add(struct compare *v, struct facts *f, struct part p);
 void facts_deny(struct compare *v, struct facts *f, struct part p);
 bool facts_have(const struct compare *v, const struct facts *f, struct part p);
+/* Like facts_have, but a rule of the reader does not stand for one of the writer. */
+bool facts_have_own(const struct compare *v, const struct facts *f, struct part p);
 bool facts_have_denied(const struct compare *v, const struct facts *f, struct part p);
 bool facts_require(const struct compare *v, const struct facts *f, struct slice name);
 const struct property *find_property(const struct rule *r, struct slice name);
 bool name_matches(struct compare *v, const struct pattern *pattern, struct slice name);
 /* Computes the facts about the member `name`. Returns false if no rule covers that name. */
 bool facts_member(struct compare *v, const struct facts *f, struct slice name, struct facts *out);
-/* May a value have the member? A name that no rule covers counts only in strict mode. */
-bool may_have(struct compare *v, const struct facts *f, struct slice name);
+/* Does every object with these facts have the member, if only because another one needs it? */
+bool facts_imply_member(struct compare *v, const struct facts *f, struct slice name);
+/* Adds the subschemas whose condition is known, from `if` and dependentSchemas. */
+void facts_apply_conditions(struct compare *v, struct facts *f);
+/* Restricts the facts to the objects that have the member. */
+void facts_assume_member(struct compare *v, struct facts *f, struct slice name);
+/* Is it one of the usual ways to write a pattern that every text matches? */
+bool pattern_matches_all(const struct pattern *pattern);
 /* Does the rule's unevaluatedProperties apply to a member that no subschema names or matches? */
 bool limits_others(struct compare *v, struct part p);
 /* Computes the facts about members whose names no rule lists. */
@@ -111,6 +143,23 @@ bool may_evaluate(struct compare *v, struct part p, struct slice name, uint32_t 
 bool op_may_evaluate(struct compare *v, uint32_t side, const struct rule_op *op, struct slice name,
                      uint32_t depth);
 
+/* discriminator.c: compares the members for which both the facts and a rule list the values. */
+enum discrimination {
+    DISCRIMINATORS_MAY_AGREE,
+    DISCRIMINATORS_DIFFER,  /* but a value may lack that member */
+    DISCRIMINATORS_EXCLUDE, /* no value with these facts is valid under the rule */
+};
+enum discrimination discriminate(struct compare *v, const struct facts *f, struct part r);
+
+/* declared.c: unless the comparison is strict, a writer sends only the members that its schema
+ * declares. Like facts_member, but returns whether a value may have the member. */
+bool declared_member(struct compare *v, const struct facts *f, struct slice name,
+                     struct facts *out);
+/* The same for facts_others and facts_item. */
+bool declared_others(struct compare *v, const struct facts *f, struct facts *out);
+void declared_item(struct compare *v, const struct facts *f, uint32_t index, struct facts *out);
+bool may_have(struct compare *v, const struct facts *f, struct slice name);
+
 /* few.c: a small set of possible values, each of which can be validated directly. */
 struct few {
     const struct json_program *program; /* NULL: use `words` */
@@ -121,6 +170,8 @@ struct few {
 bool facts_few(const struct compare *v, const struct facts *f, struct few *out);
 /* Writes the i-th value as JSON to v->text. Returns false if the facts exclude it. */
 bool few_value(struct compare *v, const struct facts *f, const struct few *few, uint32_t i);
+/* Are the values null, booleans and a short range of integers, which r all accepts? */
+bool range_fits(struct compare *v, const struct facts *f, struct part r);
 bool text_is_valid(struct compare *v, struct part p, struct schema_problem *problem);
 
 /* conflict.c: records a conflict if they are being collected, and always returns false.
@@ -134,6 +185,9 @@ const struct json_doc *compare_source(struct compare *v, struct part p);
 bool leaf_meets(struct compare *v, const struct facts *f, struct part r);
 bool object_meets(struct compare *v, const struct facts *f, struct part r);
 bool array_meets(struct compare *v, const struct facts *f, struct part r);
+/* compare_choice.c: an operation of r other than OP_MUST and OP_DYNAMIC. */
+bool choice_meets(struct compare *v, const struct facts *f, struct part r,
+                  const struct rule_op *op);
 /* Single keywords of r, which must have keywords for arrays or objects respectively. */
 bool contains_meets(struct compare *v, const struct facts *f, struct part r);
 bool names_meet(struct compare *v, const struct facts *f, struct part r);
@@ -146,6 +200,8 @@ bool has_same_op(const struct compare *v, struct part r, uint64_t class); /* see
 bool fits(struct compare *v, const struct facts *f, struct part r);
 /* Like fits, for a member or item of the value. */
 bool child_fits(struct compare *v, const struct facts *f, struct part r);
+/* Like fits, for a goal that is not required to hold, and whose conflicts are not reported. */
+bool is_provable(struct compare *v, const struct facts *f, struct part r, bool strict);
 /* Can it be proved that no value has these facts? */
 bool is_impossible(struct compare *v, const struct facts *f);
 void compare_end(struct compare *v); /* frees what it holds */

@@ -14,6 +14,10 @@ static struct sizes sizes_of(struct compare *v, const struct facts *f)
         struct part rest = {f->is[i].side, a ? a->items : RULE_NONE};
         if (!a)
             continue;
+        if (rest.rule == RULE_NONE && a->contains == RULE_NONE && rule_at(v, f->is[i])->ops_n == 0)
+            rest.rule = a->unevaluated;
+        if (a->contains != RULE_NONE && a->min_contains > s.min)
+            s.min = a->min_contains;
         s.min = a->min > s.min ? a->min : s.min;
         s.max = a->max < s.max ? a->max : s.max;
         if (rest.rule != RULE_NONE && rule_at(v, rest)->never && a->prefix_n < s.max)
@@ -58,7 +62,7 @@ static bool items_meet(struct compare *v, const struct facts *f, struct part r,
             rule = a->unevaluated; /* too strict if a subschema evaluates the item */
         if (rule == RULE_NONE)
             continue;
-        facts_item(v, f, i, item);
+        declared_item(v, f, i, item);
         ok = child_fits(v, item, (struct part){r.side, rule}) && ok;
     }
     facts_done(v, item);

@@ -9,20 +9,13 @@ struct members {
     bool is_pattern;
 };
 
-/* Like fits, for a goal that is not required to hold. `depth` counts against the nesting limit. */
-static bool is_provable(struct compare *v, const struct facts *f, struct part r, uint32_t depth)
+/* `depth` counts against the nesting limit. */
+static bool branch_always_fits(struct compare *v, const struct facts *f, struct part r,
+                               uint32_t depth)
 {
-    struct schema_conflicts *found = v->found;
-    bool must = v->must, strict = v->strict;
-    v->found = NULL;
-    v->strict = true;
-    v->must = false;
     v->depth += depth;
-    bool ok = fits(v, f, r);
+    bool ok = is_provable(v, f, r, true);
     v->depth -= depth;
-    v->must = must;
-    v->strict = strict;
-    v->found = found;
     return ok;
 }
 
@@ -32,7 +25,7 @@ static bool always_applies(struct compare *v, const struct facts *f, uint32_t si
 {
     struct part condition = {side, op->rule};
     if (op->kind == OP_ANY || op->kind == OP_ONE)
-        return is_provable(v, f, (struct part){side, op->branches[k]}, depth);
+        return branch_always_fits(v, f, (struct part){side, op->branches[k]}, depth);
     if (op->kind == OP_IF)
         return k < 2 ? facts_have(v, f, condition) : facts_have_denied(v, f, condition);
     for (uint32_t i = 0; op->kind == OP_DEPENDENT && i < f->done_n; i++)
@@ -122,24 +115,6 @@ static bool name_fits(struct compare *v, const struct facts *f, const struct fac
     return child_fits(v, member, rest) && ok;
 }
 
-/* Checks members whose names are in neither schema. */
-static bool others_fit(struct compare *v, const struct facts *f, const struct facts *member,
-                       struct part r)
-{
-    const struct rule_object *o = rule_at(v, r)->object;
-    bool unevaluated = o->additional == RULE_NONE && o->unevaluated != RULE_NONE, ok = true;
-    struct part rest = {r.side, unevaluated ? o->unevaluated : o->additional};
-    if (rest.rule != RULE_NONE && rule_at(v, rest)->never && !is_impossible(v, member))
-        ok = conflict(v, f, r, unevaluated ? "unevaluatedProperties" : "additionalProperties",
-                      "accepts only the members that it names; the writer allows others");
-    else if (rest.rule != RULE_NONE)
-        ok = child_fits(v, member, rest);
-    for (uint32_t i = 0; i < o->patterns_n && (ok || v->found); i++)
-        if (v->strict || member->is_n > 0)
-            ok = child_fits(v, member, (struct part){r.side, o->patterns[i].rule}) && ok;
-    return ok;
-}
-
 /* Is the value known to satisfy r's i-th entry of patternProperties? */
 static bool has_same_pattern(struct compare *v, const struct facts *f, struct part r, uint32_t i)
 {
@@ -155,6 +130,41 @@ static bool has_same_pattern(struct compare *v, const struct facts *f, struct pa
     return false;
 }
 
+/* Does one of the patterns match every name, so that there are no additional members? */
+static bool matches_all_names(const struct rule_object *o)
+{
+    for (uint32_t i = 0; o && i < o->patterns_n; i++)
+        if (pattern_matches_all(o->patterns[i].pattern))
+            return true;
+    return false;
+}
+
+/* Checks members whose names are in neither schema. */
+static bool others_fit(struct compare *v, const struct facts *f, struct part r)
+{
+    const struct rule_object *o = rule_at(v, r)->object;
+    bool unevaluated = o->additional == RULE_NONE && o->unevaluated != RULE_NONE, ok = true;
+    struct part rest = {r.side, unevaluated ? o->unevaluated : o->additional};
+    for (uint32_t i = 0; i < f->is_n; i++)
+        if (matches_all_names(rule_at(v, f->is[i])->object))
+            return true;
+    if (matches_all_names(o))
+        rest.rule = RULE_NONE;
+    struct facts *member = facts_new(v, NULL);
+    bool are_sent = declared_others(v, f, member);
+    if (rest.rule != RULE_NONE && rule_at(v, rest)->never && !is_impossible(v, member))
+        ok = conflict(v, f, r, unevaluated ? "unevaluatedProperties" : "additionalProperties",
+                      "accepts only the members that it names; the writer allows others");
+    else if (rest.rule != RULE_NONE)
+        ok = child_fits(v, member, rest);
+    for (uint32_t i = 0; i < o->patterns_n && (ok || v->found); i++)
+        if ((are_sent || (v->is_exact && pattern_matches_all(o->patterns[i].pattern))) &&
+            !has_same_pattern(v, f, r, i))
+            ok = child_fits(v, member, (struct part){r.side, o->patterns[i].rule}) && ok;
+    facts_done(v, member);
+    return ok;
+}
+
 /* Checks members that match one of the writer's patterns and are not listed as properties. */
 static bool pattern_fits(struct compare *v, const struct facts *f, const struct pattern *pattern,
                          const struct facts *member, struct part r)
@@ -164,6 +174,7 @@ static bool pattern_fits(struct compare *v, const struct facts *f, const struct 
     bool same = o->additional == RULE_NONE && rest != RULE_NONE &&
                 is_evaluated(v, f, r, (struct members){pattern->source, true}, 0);
     bool ok = true;
+    same |= matches_all_names(o);
     for (uint32_t i = 0; i < o->patterns_n; i++) {
         same |= slice_eq(o->patterns[i].pattern->source, pattern->source);
         if (!has_same_pattern(v, f, r, i))
@@ -196,8 +207,7 @@ static bool unlisted_fit(struct compare *v, const struct facts *f, struct part w
     for (uint32_t k = 0; o && k < o->properties_n && (ok || v->found) && !v->over; k++) {
         struct slice name = o->properties[k].name;
         const struct property *p = find_property(rule_at(v, r), name);
-        if (!(p && p->rule != RULE_NONE) && (facts_member(v, f, name, member) || v->strict) &&
-            member->types != 0)
+        if (!(p && p->rule != RULE_NONE) && declared_member(v, f, name, member))
             ok = name_fits(v, f, member, r, name) && ok;
     }
     facts_done(v, member);
@@ -213,8 +223,10 @@ static void assume_applies(struct compare *v, struct facts *f, struct part subsc
         facts_add(v, f, (struct part){subschema.side, op->rule});
     else if (op->kind == OP_IF && k == 2)
         facts_deny(v, f, (struct part){subschema.side, op->rule});
-    else if (op->kind == OP_DEPENDENT && f->done_n < FACTS_CASES_MAX)
+    else if (op->kind == OP_DEPENDENT && f->done_n < FACTS_CASES_MAX) {
+        f->taken[f->done_n] = subschema;
         f->done[f->done_n++] = op;
+    }
 }
 
 /* The writer's unevaluatedProperties does not restrict the members that a subschema of w evaluates,
@@ -239,7 +251,7 @@ static bool branches_fit(struct compare *v, const struct facts *checked, const s
             struct part branch = {w.side, next};
             if (next == RULE_NONE || !compare_charge(v, 1) || facts_have_denied(v, f, branch))
                 continue;
-            *in = *f;
+            facts_copy(in, f);
             assume_applies(v, in, branch, op, k);
             if (!(in->types & TYPE_OBJECT))
                 continue;
@@ -263,16 +275,13 @@ static bool members_fit(struct compare *v, const struct facts *f, struct part r)
     bool rest = o->additional != RULE_NONE || o->patterns_n > 0 || o->unevaluated != RULE_NONE;
     for (uint32_t k = 0; k < o->properties_n && (ok || v->found) && !v->over; k++) {
         struct slice name = o->properties[k].name;
-        if (o->properties[k].rule != RULE_NONE && (facts_member(v, f, name, member) || v->strict) &&
-            member->types != 0)
+        if (o->properties[k].rule != RULE_NONE && declared_member(v, f, name, member))
             ok = name_fits(v, f, member, r, name) && ok;
     }
     for (uint32_t i = 0; rest && i < f->is_n && (ok || v->found); i++)
         ok = unlisted_fit(v, f, f->is[i], r) && ok;
-    if (rest && (ok || v->found)) {
-        facts_others(v, f, member);
-        ok = others_fit(v, f, member, r) && ok;
-    }
+    if (rest && (ok || v->found))
+        ok = others_fit(v, f, r) && ok;
     for (uint32_t i = 0; rest && i < f->is_n && (ok || v->found); i++) {
         ok = patterns_fit(v, f, f->is[i], r) && ok;
         if (limits_others(v, f->is[i]))
@@ -287,7 +296,7 @@ static bool required_meet(struct compare *v, const struct facts *f, struct part 
     const struct rule_object *o = rule_at(v, r)->object;
     bool ok = true;
     for (uint32_t i = 0; i < o->properties_n && compare_charge(v, f->is_n); i++)
-        if (o->properties[i].required && !facts_require(v, f, o->properties[i].name))
+        if (o->properties[i].required && !facts_imply_member(v, f, o->properties[i].name))
             ok = conflict(v, f, r, "required", "requires %.*s, which the writer may omit",
                           SLICE_FMT(o->properties[i].name));
     return ok;
@@ -315,11 +324,14 @@ static bool dependents_meet(struct compare *v, const struct facts *f, struct par
         const struct dependent_required *d = &o->dependents[i];
         if (!may_have(v, f, d->name))
             continue;
+        struct facts *known = facts_new(v, f);
+        facts_assume_member(v, known, d->name);
         for (uint32_t k = 0; k < d->n; k++)
-            if (!dependent_meets(v, f, d, d->required[k]))
+            if (!facts_imply_member(v, known, d->required[k]))
                 ok = conflict(v, f, r, "dependentRequired",
                               "requires %.*s together with %.*s, but the writer may omit it",
                               SLICE_FMT(d->required[k]), SLICE_FMT(d->name));
+        facts_done(v, known);
     }
     return ok;
 }
@@ -357,11 +369,30 @@ static bool counts_meet(struct compare *v, const struct facts *f, struct part r)
     return ok;
 }
 
+/* Does the rule w allow only its own properties, whose names are all valid under `names`? */
+static bool listed_names_fit(struct compare *v, struct part w, struct part names)
+{
+    const struct rule_object *o = rule_at(v, w)->object;
+    bool ok = o && o->patterns_n == 0 && o->additional != RULE_NONE &&
+              rule_at(v, (struct part){w.side, o->additional})->never;
+    for (uint32_t i = 0; ok && i < o->properties_n; i++) {
+        struct json_writer text;
+        bytes_clear(&v->text);
+        json_writer_init(&text, &v->text);
+        json_put_string(&text, o->properties[i].name);
+        ok = text_is_valid(v, names, NULL) && !v->over;
+    }
+    return ok;
+}
+
 bool names_meet(struct compare *v, const struct facts *f, struct part r)
 {
     struct part names = {r.side, rule_at(v, r)->object->names};
     if (names.rule == RULE_NONE)
         return true;
+    for (uint32_t i = 0; i < f->is_n; i++)
+        if (listed_names_fit(v, f->is[i], names))
+            return true;
     struct facts *name = facts_new(v, NULL);
     name->types = TYPE_STRING;
     for (uint32_t i = 0; i < f->is_n; i++) {

@@ -9,6 +9,12 @@ uint8_t types_of(uint8_t types)
     return types & TYPE_NUMBER ? types | TYPE_INTEGER : types;
 }
 
+static void begin(struct facts *out)
+{
+    memset(out, 0, offsetof(struct facts, is));
+    out->types = TYPE_ANY;
+}
+
 struct facts *facts_new(struct compare *v, const struct facts *like)
 {
     if (v->spare_n == v->spare_cap) {
@@ -16,12 +22,10 @@ struct facts *facts_new(struct compare *v, const struct facts *like)
         v->spare[v->spare_cap++] = MEM_NEW(struct facts);
     }
     struct facts *f = v->spare[v->spare_n++];
-    if (like) {
-        *f = *like;
-    } else {
-        f->is_n = f->isnt_n = f->done_n = 0;
-        f->types = TYPE_ANY;
-    }
+    if (like)
+        facts_copy(f, like);
+    else
+        begin(f);
     return f;
 }
 
@@ -40,6 +44,15 @@ bool facts_have(const struct compare *v, const struct facts *f, struct part p)
     return false;
 }
 
+bool facts_have_own(const struct compare *v, const struct facts *f, struct part p)
+{
+    uint64_t class = class_of(v, p);
+    for (uint32_t i = 0; i < f->is_n; i++)
+        if (class_of(v, f->is[i]) == class && (f->is[i].side == WRITER || p.side == READER))
+            return true;
+    return false;
+}
+
 bool facts_have_denied(const struct compare *v, const struct facts *f, struct part p)
 {
     for (uint32_t i = 0; i < f->isnt_n; i++)
@@ -51,10 +64,13 @@ bool facts_have_denied(const struct compare *v, const struct facts *f, struct pa
 void facts_add(struct compare *v, struct facts *f, struct part p)
 {
     const struct rule *r = rule_at(v, p);
-    if (f->is_n == FACTS_IS_MAX || facts_have(v, f, p) || !compare_charge(v, 1))
+    if (f->is_n == FACTS_IS_MAX || facts_have_own(v, f, p) || !compare_charge(v, 1))
         return;
     f->is[f->is_n++] = p;
+    f->tried_types = 0;
     f->types &= r->never ? 0 : types_of(r->types);
+    if (r->number && r->number->has_divisor && decimal_is_integer(&r->number->divisor))
+        f->types &= (uint8_t)~TYPE_NUMBER;
     if (r->values)
         f->types &= types_of(r->values->types);
     if (r->constant)
@@ -67,6 +83,8 @@ void facts_add(struct compare *v, struct facts *f, struct part p)
             facts_add(v, f, q);
         else if (r->ops[i].kind == OP_NOT)
             facts_deny(v, f, q);
+        else if (r->ops[i].branches_n == 1)
+            facts_add(v, f, (struct part){p.side, r->ops[i].branches[0]});
     }
 }
 
@@ -78,7 +96,10 @@ void facts_deny(struct compare *v, struct facts *f, struct part p)
         f->types &= (uint8_t)~types_of(r->types);
     else if (f->isnt_n < FACTS_ISNT_MAX)
         f->isnt[f->isnt_n++] = p;
-    (void)v;
+    f->tried_types = 0;
+    if (r->types == TYPE_ANY && r->leaf == 0 && !r->object && !r->array && r->ops_n == 1 &&
+        r->ops[0].kind == OP_NOT)
+        facts_add(v, f, (struct part){p.side, r->ops[0].rule});
 }
 
 const struct property *find_property(const struct rule *r, struct slice name)
@@ -102,6 +123,71 @@ bool facts_require(const struct compare *v, const struct facts *f, struct slice 
         if (p && p->required)
             return true;
     }
+    return false;
+}
+
+static bool has_member(const struct compare *v, const struct facts *f, struct slice name)
+{
+    return (f->present.p && slice_eq(f->present, name)) || facts_require(v, f, name);
+}
+
+bool facts_imply_member(struct compare *v, const struct facts *f, struct slice name)
+{
+    if (has_member(v, f, name))
+        return true;
+    for (uint32_t i = 0; i < f->is_n; i++) {
+        const struct rule_object *o = rule_at(v, f->is[i])->object;
+        for (uint32_t k = 0; o && k < o->dependents_n; k++) {
+            const struct dependent_required *d = &o->dependents[k];
+            for (uint32_t n = 0; n < d->n && compare_charge(v, 1); n++)
+                if (slice_eq(d->required[n], name) && has_member(v, f, d->name))
+                    return true;
+        }
+    }
+    return false;
+}
+
+/* The subschema of a conditional operation that is known to apply, or RULE_NONE. */
+static uint32_t known_consequence(const struct compare *v, const struct facts *f, uint32_t side,
+                                  const struct rule_op *op)
+{
+    struct part condition = {side, op->rule};
+    if (op->kind == OP_DEPENDENT)
+        return f->types == TYPE_OBJECT && has_member(v, f, op->name) ? op->rule : RULE_NONE;
+    if (op->kind != OP_IF)
+        return RULE_NONE;
+    if (facts_have(v, f, condition))
+        return op->then_rule;
+    return facts_have_denied(v, f, condition) ? op->else_rule : RULE_NONE;
+}
+
+void facts_apply_conditions(struct compare *v, struct facts *f)
+{
+    for (uint32_t i = 0; i < f->is_n; i++) {
+        const struct rule *r = rule_at(v, f->is[i]);
+        for (uint32_t k = 0; k < r->ops_n && compare_charge(v, 1); k++) {
+            uint32_t next = known_consequence(v, f, f->is[i].side, &r->ops[k]);
+            if (next != RULE_NONE)
+                facts_add(v, f, (struct part){f->is[i].side, next});
+        }
+    }
+}
+
+void facts_assume_member(struct compare *v, struct facts *f, struct slice name)
+{
+    f->types &= TYPE_OBJECT;
+    f->present = name;
+    f->tried_types = 0;
+    facts_apply_conditions(v, f);
+}
+
+bool pattern_matches_all(const struct pattern *pattern)
+{
+    /* Not ^.*$, because a dot does not match a line break. */
+    static const char *const sources[] = {"", "^", "$", ".*", "^.*", ".*$", "(.*)", "^[\\s\\S]*$"};
+    for (size_t i = 0; i < sizeof sources / sizeof *sources; i++)
+        if (slice_eq_str(pattern->source, sources[i]))
+            return true;
     return false;
 }
 
@@ -152,12 +238,6 @@ bool op_may_evaluate(struct compare *v, uint32_t side, const struct rule_op *op,
     return false;
 }
 
-static void begin(struct facts *out)
-{
-    out->is_n = out->isnt_n = out->done_n = 0;
-    out->types = TYPE_ANY;
-}
-
 static void add_rule(struct compare *v, struct facts *out, uint32_t side, uint32_t rule)
 {
     if (rule != RULE_NONE)
@@ -191,15 +271,6 @@ bool facts_member(struct compare *v, const struct facts *f, struct slice name, s
         spoken |= p != NULL || matched;
     }
     return spoken || out->is_n > 0;
-}
-
-/* May a value have the member? A name that no rule covers counts only in strict mode. */
-bool may_have(struct compare *v, const struct facts *f, struct slice name)
-{
-    struct facts *member = facts_new(v, NULL);
-    bool ok = (facts_member(v, f, name, member) || v->strict) && member->types != 0;
-    facts_done(v, member);
-    return ok;
 }
 
 bool limits_others(struct compare *v, struct part p)

@@ -58,10 +58,8 @@ static uint8_t type_of(const struct few *few, uint32_t i)
     return decimal_is_integer(&d) ? TYPE_INTEGER : TYPE_NUMBER;
 }
 
-bool few_value(struct compare *v, const struct facts *f, const struct few *few, uint32_t i)
+static bool text_has_facts(struct compare *v, const struct facts *f)
 {
-    if (!put_text(v, few, i) || (few->program && !(f->types & type_of(few, i))))
-        return false;
     for (uint32_t k = 0; k < f->is_n && !v->over; k++)
         if (!text_is_valid(v, f->is[k], NULL))
             return false;
@@ -69,4 +67,50 @@ bool few_value(struct compare *v, const struct facts *f, const struct few *few, 
         if (text_is_valid(v, f->isnt[k], NULL))
             return false;
     return true;
+}
+
+bool few_value(struct compare *v, const struct facts *f, const struct few *few, uint32_t i)
+{
+    return put_text(v, few, i) && (!few->program || f->types & type_of(few, i)) &&
+           text_has_facts(v, f);
+}
+
+/* Narrows *limit to the bound. `inward` is 1 for a lower bound, and -1 for an upper one. */
+static void narrow_range(const struct bound *b, bool is_exclusive, int inward, int64_t *limit)
+{
+    if (!b->present || !b->small || b->small_value == INT64_MIN || b->small_value == INT64_MAX)
+        return;
+    int64_t value = b->small_value + (is_exclusive ? inward : 0);
+    if (inward > 0 ? value > *limit : value < *limit)
+        *limit = value;
+}
+
+bool range_fits(struct compare *v, const struct facts *f, struct part r)
+{
+    enum { RANGE_MAX = 1024 };
+    int64_t low = INT64_MIN, high = INT64_MAX;
+    if (f->types & ~(TYPE_NULL | TYPE_BOOLEAN | TYPE_INTEGER))
+        return false;
+    for (uint32_t i = 0; i < f->is_n; i++) {
+        const struct rule_number *n = rule_at(v, f->is[i])->number;
+        if (!n)
+            continue;
+        narrow_range(&n->minimum, false, 1, &low);
+        narrow_range(&n->exclusive_minimum, true, 1, &low);
+        narrow_range(&n->maximum, false, -1, &high);
+        narrow_range(&n->exclusive_maximum, true, -1, &high);
+    }
+    if (low == INT64_MIN || high == INT64_MAX || (uint64_t)high - (uint64_t)low >= RANGE_MAX)
+        return false;
+    const struct few words = {.n = 3, .words = f->types & (TYPE_NULL | TYPE_BOOLEAN)};
+    for (uint32_t i = 0; i < words.n; i++)
+        if (few_value(v, f, &words, i) && !text_is_valid(v, r, NULL))
+            return false;
+    for (int64_t value = low; value <= high && !v->over; value++) {
+        bytes_clear(&v->text);
+        bytes_printf(&v->text, "%lld", (long long)value);
+        if (text_has_facts(v, f) && !text_is_valid(v, r, NULL))
+            return false;
+    }
+    return !v->over;
 }

@@ -61,10 +61,16 @@ static void normal(struct slice text, const struct schema_reference *refs, size_
     json_text_canonical(text, &limits, out);
 }
 
-/* JSON values are read exactly as they were written, so `reads` and `takes` are the same check. */
+/* JSON values are read exactly as they were written, so both ask the same. `reads` decides whether
+ * a change is blocked, and must pass what earlier releases did. `takes` predicts its impact. */
+static bool reads(const void *reader, const void *writer, struct schema_conflicts *found)
+{
+    return json_program_takes(reader, writer, false, found);
+}
+
 static bool takes(const void *newer, const void *older, struct schema_conflicts *found)
 {
-    return json_program_takes(newer, older, false, found);
+    return json_program_takes_declared(newer, older, found);
 }
 
 static bool same_values(const void *a, const void *b)
@@ -97,7 +103,7 @@ const struct record_format json_record_format = {
     .needs = needs,
     .same_text = same_text,
     .normal = normal,
-    .reads = takes,
+    .reads = reads,
     .takes = takes,
     .same_values = same_values,
     .scratch_new = scratch_new,

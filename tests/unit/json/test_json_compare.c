@@ -147,6 +147,42 @@ static const struct change changes[] = {
      SEALED("'anyOf':[{'properties':{'a':" S ",'c':" S "}},{'properties':{'b':" S "}}]"), NULL},
     {SEALED("'patternProperties':{'a':" I "},'anyOf':[{'patternProperties':{'b':" S "}},{}]"),
      "{'patternProperties':{'a':" I "}}", NULL},
+    /* rules that a weak hash confuses */
+    {"{'const':'e1'}", "{'const':'e11'}", "const /const: rejects \"e1\", which the writer allows"},
+    {"{'minimum':-100}", "{'minimum':10}",
+     "minimum /minimum: rejects numbers below 10, which the writer allows"},
+    {"{'maxLength':8}", "{'minLength':1,'maxLength':11}",
+     "minLength /minLength: rejects strings of fewer than 1 characters, which the writer allows"},
+    /* other spellings of an open object */
+    {"{'additionalProperties':true}", "{'additionalProperties':true,'properties':{'b':" I "}}",
+     NULL},
+    {"{'additionalProperties':{'title':'any'}}", "{'properties':{'b':" I "}}", NULL},
+    {"{'unevaluatedProperties':{'allOf':[true]}}", "{'properties':{'b':" I "}}", NULL},
+    {"{'patternProperties':{'.*':{}}}", "{'properties':{'b':" I "}}", NULL},
+    {"{'additionalProperties':{}}", "{'patternProperties':{'^x':" I "}}", NULL},
+    {"{'properties':{'b':{}}}",
+     "{'properties':{'b':{'type':['null','boolean','number','string','array']}}}",
+     "type /properties/b/type: rejects object, which the writer allows"},
+    /* other spellings of a constraint */
+    {"{'additionalProperties':" S "}",
+     "{'patternProperties':{'':" S "},'additionalProperties':false}", NULL},
+    {"{'patternProperties':{'.*':" S "}}", "{'additionalProperties':" S "}", NULL},
+    {S, "{'type':'string','pattern':'.*'}", NULL},
+    {"{'type':'number','multipleOf':1}", I, NULL},
+    {"{'type':'integer','minimum':1,'exclusiveMaximum':4}", "{'enum':[1,2,3]}", NULL},
+    {"{'type':'integer','minimum':1,'maximum':4}", "{'enum':[1,2,3]}",
+     "enum /enum: accepts only certain values; the writer allows others"},
+    {"{'dependentRequired':{'a':['b']}}", "{'dependentSchemas':{'a':{'required':['b']}}}", NULL},
+    {"{'dependentSchemas':{'a':{'required':['b']}}}", "{'dependentRequired':{'a':['b']}}", NULL},
+    {"{'properties':{'a':{}},'additionalProperties':false}", "{'propertyNames':{'maxLength':1}}",
+     NULL},
+    {"{'not':{'not':{'minimum':1}}}", "{'minimum':0}", NULL},
+    /* a branch that needs a new member matches no earlier value */
+    {"{'type':'object','required':['a']}", "{'oneOf':[{'required':['a']},{'required':['b']}]}",
+     NULL},
+    {"{'type':'object','required':['a'],'properties':{'b':" S "}}",
+     "{'oneOf':[{'required':['a']},{'required':['b']}]}",
+     "oneOf /oneOf: may match a writer's value with two branches"},
     {"true", "false", "false : accepts nothing, but the writer allows values"},
     {"false", "{'type':'null'}", NULL},
 };
@@ -176,6 +212,7 @@ static void each_change(void **state)
         bool ok = json_program_takes(newer, older, false, &found);
         assert_int_equal(ok, found.n == 0);
         assert_int_equal(ok, json_program_takes(newer, older, false, NULL));
+        assert_int_equal(ok, json_program_takes_declared(newer, older, NULL));
         if (!ok)
             snprintf(text, sizeof text, "%s %s: %s", first.rule, first.path, first.message);
         if (strcmp(text, changes[i].conflict ? changes[i].conflict : "none") != 0) {
@@ -207,6 +244,83 @@ static void every_reason_with_both_places(void **state)
     assert_string_equal(item[3].other_text, "[1,2]");
     json_program_free(older);
     json_program_free(newer);
+}
+
+/* Release 0.6.0 passed these changes, so they are reported but not blocked. */
+static void members_of_branches_are_declared(void **state)
+{
+    static const char *const pairs[][2] = {
+        {"{'anyOf':[{'properties':{'a':" I "}},{'required':['b']}]}", "{'properties':{'a':" S "}}"},
+        {"{'if':{'required':['b']},'then':{'properties':{'a':" I "}}}",
+         "{'properties':{'a':" S "}}"},
+        {"{'dependentSchemas':{'b':{'properties':{'a':" I "}}}}", "{'properties':{'a':" S "}}"},
+        {"{'items':{},'anyOf':[{'items':{'properties':{'a':" I "}}},{'maxItems':0}]}",
+         "{'items':{'properties':{'a':" S "}}}"},
+    };
+    (void)state;
+    for (size_t i = 0; i < sizeof pairs / sizeof *pairs; i++) {
+        struct json_program *older = compile(pairs[i][0]), *newer = compile(pairs[i][1]);
+        assert_false(json_program_takes_declared(newer, older, NULL));
+        assert_true(json_program_takes(newer, older, false, NULL));
+        json_program_free(older);
+        json_program_free(newer);
+    }
+}
+
+/* Ways to write a list of event types. A branch takes its number and further properties. */
+static const struct union_style {
+    const char *name, *keyword;
+    const char *before_number, *before_properties, *end;
+    int types;
+} union_styles[] = {
+    {"a required constant", "oneOf", "{'required':['id','type'],'properties':{'type':{'const':'e",
+     "'},'id':" S, "}}", 300},
+    {"a common base", "oneOf",
+     "{'allOf':[{'$ref':'#/$defs/base'},{'properties':{'type':{'enum':['e", "']}", "}}]}", 200},
+    {"pydantic's constant with a default", "oneOf",
+     "{'type':'object','required':['id'],'properties':{'type':{'type':'string','const':'e",
+     "'},'id':" S, "}}", 60},
+    {"no discriminator", "oneOf", "{'required':['m", "'],'properties':{'id':" S, "}}", 40},
+    {"anyOf", "anyOf", "{'required':['type'],'properties':{'type':{'const':'e", "'}", "}}", 300},
+    {"conditions", "allOf", "{'if':{'properties':{'type':{'const':'e",
+     "'}}},'then':{'required':['id'],'properties':{'id':" S, "}}}", 60},
+};
+
+/* `more` goes into the second type, or into all. */
+static struct json_program *event_types(const struct union_style *s, const char *more, bool in_all)
+{
+    struct bytes text = {0};
+    bytes_printf(&text, "{'type':'object','$defs':{'base':{'required':['id','type']}},'%s':[",
+                 s->keyword);
+    for (int i = 0; i < s->types; i++)
+        bytes_printf(&text, "%s%s%d%s%s%s", i ? "," : "", s->before_number, i, s->before_properties,
+                     in_all || i == 1 ? more : "", s->end);
+    bytes_add_str(&text, "]}");
+    struct json_program *p = compile(bytes_cstr(&text));
+    bytes_free(&text);
+    return p;
+}
+
+static void many_event_types_may_change(void **state)
+{
+    (void)state;
+    for (size_t i = 0; i < 2 * sizeof union_styles / sizeof *union_styles; i++) {
+        const struct union_style *s = &union_styles[i / 2];
+        struct json_program *plain = event_types(s, "", false);
+        struct json_program *text = event_types(s, ",'note':" S, i % 2);
+        struct json_program *number = event_types(s, ",'note':" I, i % 2);
+        struct schema_conflict first = {0};
+        struct schema_conflicts found = {.item = &first, .cap = 1};
+        if (!json_program_takes_declared(text, plain, NULL))
+            fail_msg("%s (%zu): a property cannot be added", s->name, i % 2);
+        if (!json_program_takes_declared(plain, text, NULL))
+            fail_msg("%s (%zu): a property cannot be removed", s->name, i % 2);
+        if (json_program_takes(number, text, false, &found) || found.n == 0)
+            fail_msg("%s (%zu): a changed type is no conflict", s->name, i % 2);
+        json_program_free(plain);
+        json_program_free(text);
+        json_program_free(number);
+    }
 }
 
 static int64_t cpu_ms(void)
@@ -278,6 +392,8 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(each_change),
         cmocka_unit_test(every_reason_with_both_places),
+        cmocka_unit_test(members_of_branches_are_declared),
+        cmocka_unit_test(many_event_types_may_change),
         cmocka_unit_test(it_ends),
         cmocka_unit_test(a_large_ring),
     };
