@@ -23,6 +23,9 @@ struct resolver {
     enum rules rules;
     bool ignores_moves; /* of branches with the same shape */
     struct map seen;    /* pairs of types; one in progress counts as readable */
+    struct map names;   /* from a wide type and a name in it to its position + 1 */
+    struct bytes key;
+    bool indexes_names;
     uint32_t depth;
     int64_t steps;                  /* remaining work budget */
     struct schema_conflicts *found; /* NULL: do not collect reasons */
@@ -146,16 +149,49 @@ static bool same_name(struct resolver *v, const struct avro_type *r, const struc
                 SLICE_FMT(w->name));
 }
 
+static struct slice name_at(const struct avro_type *t, uint32_t i)
+{
+    return t->kind == AVRO_ENUM ? t->symbol[i] : t->field[i].name;
+}
+
+static struct slice name_key(struct resolver *v, const struct avro_type *t, struct slice name)
+{
+    uintptr_t address = (uintptr_t)t;
+    bytes_clear(&v->key);
+    bytes_add_slice(&v->key, slice_of(&address, sizeof address));
+    bytes_add_slice(&v->key, name);
+    return bytes_slice(&v->key);
+}
+
+/* The position of a record's field or an enum's symbol, or t->n. A wide type is indexed once, so
+ * that the work follows the size of the schemas. */
+static uint32_t position_of(struct resolver *v, const struct avro_type *t, struct slice name)
+{
+    uint32_t i = 0;
+    if (t->n <= AVRO_NARROW_FIELDS_MAX || !v->indexes_names) {
+        while (i < t->n && !slice_eq(name_at(t, i), name))
+            i++;
+        return i;
+    }
+    if (!map_get(&v->names, name_key(v, t, name_at(t, 0))))
+        for (i = t->n; i > 0; i--)
+            map_put(&v->names, name_key(v, t, name_at(t, i - 1)), (void *)(uintptr_t)i);
+    i = (uint32_t)(uintptr_t)map_get(&v->names, name_key(v, t, name));
+    return i > 0 ? i - 1 : t->n;
+}
+
 /* Finds the writer's field for the reader's i-th field, by name or by alias. */
 static uint32_t find_field(struct resolver *v, const struct avro_type *r, uint32_t i,
                            const struct avro_type *w)
 {
     if (i < w->n && slice_eq(w->field[i].name, r->field[i].name))
         return i; /* usually at the same position */
+    uint32_t named = position_of(v, w, r->field[i].name);
+    if (named < w->n || r->field[i].aliases == JSON_NONE) {
+        v->steps -= named == w->n && w->n >= 8; /* a field that is found costs its type's step */
+        return named;
+    }
     v->steps -= w->n / 8;
-    for (uint32_t k = 0; k < w->n; k++)
-        if (slice_eq(w->field[k].name, r->field[i].name))
-            return k;
     for (uint32_t k = 0; k < w->n; k++)
         if (is_alias(v->reader, r, r->field[i].aliases, w->field[k].name))
             return k;
@@ -255,12 +291,9 @@ static bool reads_enum(struct resolver *v, const struct avro_type *r, const stru
     if (v->rules != RULES_LOSSLESS && json_get(doc, r->node, "default") != JSON_NONE)
         return true;
     bool ok = true;
-    v->steps -= (int64_t)r->n * w->n / 64;
+    v->steps -= (int64_t)(r->n < 64 ? r->n : 64) * w->n / 64;
     for (uint32_t i = 0; i < w->n && v->steps >= 0 && (ok || v->found); i++) {
-        bool found = false;
-        for (uint32_t k = 0; k < r->n && !found; k++)
-            found = slice_eq(r->symbol[k], w->symbol[i]);
-        if (!found)
+        if (position_of(v, r, w->symbol[i]) == r->n)
             ok = fail(v, r, w, "symbols", "lacks the symbol %.*s, and has no default",
                       SLICE_FMT(w->symbol[i]));
     }
@@ -532,10 +565,13 @@ static bool resolve(const struct avro_schema *reader, const struct avro_schema *
     struct resolver v = {.reader = reader,
                          .writer = writer,
                          .rules = rules,
+                         .indexes_names = true,
                          .steps = AVRO_RESOLVE_STEPS,
                          .found = found};
     bool ok = reads(&v, reader->root, writer->root);
     map_free(&v.seen);
+    map_free(&v.names);
+    bytes_free(&v.key);
     if (found && v.steps < 0)
         found->unknown = true;
     return ok && v.steps >= 0;

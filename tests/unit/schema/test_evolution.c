@@ -365,6 +365,37 @@ static void bytes_without_a_length(void **state)
     schema_unref(s);
 }
 
+/* A record with `n` fields and an enum with `n` symbols, after `added` further ones of each. */
+static struct schema *wide_record(int added, int n)
+{
+    struct bytes text = {0};
+    bytes_add_str(&text, "{'type':'record','name':'R','fields':[");
+    for (int i = -added; i < n; i++)
+        bytes_printf(&text, "{'name':'f%d','type':'int','default':0},", i + n);
+    bytes_add_str(&text, "{'name':'e','type':{'type':'enum','name':'E','symbols':['first'");
+    for (int i = -added; i < n; i++)
+        bytes_printf(&text, ",'s%d'", i + n);
+    bytes_add_str(&text, "]}}]}");
+    struct schema *s = compile(bytes_cstr(&text));
+    bytes_free(&text);
+    return s;
+}
+
+static void a_wide_record_may_gain_a_field_in_front(void **state)
+{
+    struct schema *older = wide_record(0, 5000), *newer = wide_record(1, 5000);
+    struct schema_conflict first = {0};
+    struct schema_conflicts found = {.item = &first, .cap = 1};
+    (void)state;
+    assert_true(schema_reads(newer, older, NULL));
+    assert_false(schema_reads(older, newer, &found));
+    assert_false(found.unknown);
+    assert_int_equal(found.n, 1);
+    assert_string_equal(first.message, "lacks the symbol s4999, and has no default");
+    schema_unref(older);
+    schema_unref(newer);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -375,6 +406,7 @@ int main(void)
         cmocka_unit_test(doubtful_numbers),
         cmocka_unit_test(a_recursive_first_message_may_be_renamed),
         cmocka_unit_test(bytes_without_a_length),
+        cmocka_unit_test(a_wide_record_may_gain_a_field_in_front),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
